@@ -1,12 +1,14 @@
 //! `tom block`, `tom unblock`, `tom port`: who may write to this node.
 
 use clap::{Args, Subcommand};
-use serde_json::{Value, json};
-use tom::api::{Request, request};
+use serde_json::json;
+use tom::api::from_json::FromJson;
+use tom::api::{Address, Request, TypedRequest, request};
 
-use super::control::Conversation;
+use super::control::{Answer, Connection};
 use super::host::Host;
-use super::{Common, DONE, say, who};
+use super::who::{self, Directory};
+use super::{Common, DONE, WrongInput, say};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum What {
@@ -39,106 +41,122 @@ pub(crate) struct PortArgs {
     close: bool,
 }
 
-/// The request, and what to say when it is done. A list has no such words.
-async fn request(common: &Common, what: What) -> anyhow::Result<(Request, Option<String>)> {
-    Ok(match what {
-        What::Block { who: None } => (request::Blocked::new().into(), None),
+pub(crate) async fn run(common: &Common, what: What) -> anyhow::Result<u8> {
+    match what {
+        What::Block { who: None } => list_blocked(common).await?,
         What::Block { who: Some(who) } => {
             let who = who::find(common, &who).await?;
-            (
-                request::Block::new(who.address.into()).into(),
-                Some(format!(
-                    "{} is blocked; `tom unblock` lifts that",
-                    who.in_full()
-                )),
-            )
+            let done = format!("{} is blocked; `tom unblock` lifts that", who.in_full());
+            change(common, request::Block::new(who.address.into()).into(), done).await?;
         }
         What::Unblock { who } => {
             let who = who::find(common, &who).await?;
-            (
+            let done = format!("{} is not blocked", who.in_full());
+            change(
+                common,
                 request::Unblock::new(who.address.into()).into(),
-                Some(format!("{} is not blocked", who.in_full())),
+                done,
             )
+            .await?;
         }
-        What::Port(PortArgs { name: None, .. }) => (request::Ports::new().into(), None),
-        What::Port(PortArgs {
-            name: Some(name),
-            close: true,
-            ..
-        }) => (
-            request::ClosePort::new(name.clone()).into(),
-            Some(format!("{name} is closed")),
-        ),
-        What::Port(PortArgs {
-            name: Some(name),
-            allow,
-            anybody,
-            ..
-        }) => {
-            let mut open = request::OpenPort::new(name.clone()).public(anybody);
-            for who in allow {
-                let who = who::entitled(common, &who, "to write to the port")?;
-                open.allow.push(who.address.into());
-            }
-            anyhow::ensure!(
-                anybody || !open.allow.is_empty(),
-                super::WrongInput("say who may write to it, with --allow WHO or --anybody".into())
-            );
-            (
-                open.into(),
-                Some(format!(
-                    "{name} is open; read it with `tom listen --port {name}`"
-                )),
-            )
-        }
-    })
-}
-
-pub(crate) async fn run(common: &Common, what: What) -> anyhow::Result<u8> {
-    let (request, done) = request(common, what).await?;
-    let host = Host::for_settings(common).await?;
-    let answer = host.talk().await?.call(request).await;
-    host.end().await;
-    let (answer, people) = (answer?, who::Directory::open(&common.dir()?, Vec::new())?);
-    let name = |address: &Value| people.name_and_address(address.as_str().unwrap_or_default());
-    for item in answer.as_array().into_iter().flatten() {
-        match (item["port"].as_str(), common.json) {
-            (None, true) => say::line(json!({ "address": item })),
-            (None, false) => say::line(name(item)),
-            (Some(_), true) => say::line(item),
-            (Some(port), false) => {
-                let everybody = (item["public"] == true).then(|| "anybody".into());
-                let allowed: Vec<_> = item["allow"]
-                    .as_array()
-                    .into_iter()
-                    .flatten()
-                    .map(name)
-                    .chain(everybody)
-                    .collect();
-                say::line(format_args!("{port}  open to {}", allowed.join(", ")));
-            }
-        }
-    }
-    match done {
-        Some(_) if common.json => say::line(answer),
-        Some(text) => say::line(text),
-        None if answer == json!([]) && !common.json => say::aside("none"),
-        None => {}
+        What::Port(args) => port(common, args).await?,
     }
     Ok(DONE)
 }
 
-/// What has arrived earlier can still be read.
+async fn port(common: &Common, args: PortArgs) -> anyhow::Result<()> {
+    let Some(name) = args.name else {
+        return list_ports(common).await;
+    };
+    if args.close {
+        let done = format!("{name} is closed");
+        return change(common, request::ClosePort::new(name).into(), done).await;
+    }
+    let done = format!("{name} is open; read it with `tom listen --port {name}`");
+    let mut open = request::OpenPort::new(name).public(args.anybody);
+    for who in args.allow {
+        let who = who::entitled(common, &who, "to write to the port")?;
+        open.allow.push(who.address.into());
+    }
+    anyhow::ensure!(
+        args.anybody || !open.allow.is_empty(),
+        WrongInput("say who may write to it, with --allow WHO or --anybody".into())
+    );
+    change(common, open.into(), done).await
+}
+
+/// Makes a request of the running node, or of one that is started just for it.
+async fn ask(common: &Common, request: Request) -> anyhow::Result<serde_json::Value> {
+    let host = Host::for_settings(common).await?;
+    let answer = host.talk().await?.call_for_json(request).await;
+    host.end().await;
+    answer
+}
+
+async fn change(common: &Common, request: Request, done: String) -> anyhow::Result<()> {
+    let answer = ask(common, request).await?;
+    if common.json {
+        say::line(answer);
+    } else {
+        say::line(done);
+    }
+    Ok(())
+}
+
+async fn list<T: FromJson, R: TypedRequest<Reply = Vec<T>>>(
+    common: &Common,
+    request: R,
+) -> anyhow::Result<Vec<Answer<T>>> {
+    let answer = Answer::<R::Reply>::read(ask(common, request.into()).await?)?;
+    if answer.is_empty() && !common.json {
+        say::aside("none");
+    }
+    Ok(answer.into_items())
+}
+
+async fn list_blocked(common: &Common) -> anyhow::Result<()> {
+    let blocked = list(common, request::Blocked::new()).await?;
+    let people = Directory::open(&common.dir()?, Vec::new())?;
+    for address in blocked {
+        if common.json {
+            say::line(json!({ "address": address.json }));
+        } else {
+            say::line(people.name_and_address(&address.typed.to_string()));
+        }
+    }
+    Ok(())
+}
+
+async fn list_ports(common: &Common) -> anyhow::Result<()> {
+    let ports = list(common, request::Ports::new()).await?;
+    let people = Directory::open(&common.dir()?, Vec::new())?;
+    let name = |address: &Address| people.name_and_address(&address.to_string());
+    for open in ports {
+        if common.json {
+            say::line(open);
+            continue;
+        }
+        let mut allowed: Vec<String> = open.allow.iter().map(name).collect();
+        if open.public {
+            allowed.push("anybody".into());
+        }
+        say::line(format_args!(
+            "{}  open to {}",
+            open.port,
+            allowed.join(", ")
+        ));
+    }
+    Ok(())
+}
+
+/// A closed port gets a note and no error, since what has arrived earlier can still be read.
 pub(crate) async fn note_if_closed(
     common: &Common,
-    node: &mut Conversation,
+    node: &mut Connection,
     port: &str,
 ) -> anyhow::Result<()> {
     let ports = node.call(request::Ports::new()).await?;
-    if !ports
-        .as_array()
-        .is_some_and(|ports| ports.iter().any(|open| open["port"] == port))
-    {
+    if !ports.iter().any(|open| open.port == port) {
         let text = format!(
             "this port is closed, so nothing new will come; open it with `tom port {port} --allow WHO`"
         );

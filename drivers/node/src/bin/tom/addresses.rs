@@ -39,6 +39,7 @@ impl std::str::FromStr for Advertised {
 
 /// A host name for invites, with or without a port.
 pub(super) fn host(text: &str) -> Result<String, tom::ParsePeerError> {
+    // Only a whole peer can be parsed, so the host gets some address and some port.
     let anybody = tom::Identity::from_seed([1; 32]).address();
     let port = if text.contains(':') { "" } else { ":1" };
     tom::Peer::parse(&format!("{anybody}@{text}{port}")).map(|_| text.into())

@@ -1,10 +1,10 @@
 //! `tom anchor`: reads an identity's anchor, or sets this node's.
 
 use clap::Args;
-use serde_json::Value;
-use tom::api::{Hex, Request, request};
+use tom::api::reply::{Anchor, AnchorChange};
+use tom::api::{Hex, request};
 
-use super::control::Conversation;
+use super::control::Connection;
 use super::{COULD_NOT, Common, DONE, NOT_PROVEN, say, who};
 
 #[derive(Debug, Args)]
@@ -34,30 +34,35 @@ pub(crate) async fn run(common: &Common, args: AnchorArgs) -> anyhow::Result<u8>
         Some(text) => Some(who::find(common, text).await?.address.into()),
         None => None,
     };
-    let request: Request = match args.set {
-        Some(state) => request::SetAnchor::new(Hex(state.into())).into(),
-        None => request::Anchor::new().of(of).into(),
+    let mut node = Connection::running(common).await?;
+    let anchor = match args.set {
+        Some(state) => {
+            node.call_with_json(request::SetAnchor::new(Hex(state.into())))
+                .await?
+        }
+        None => node.call_with_json(request::Anchor::new().of(of)).await?,
     };
-    let answer = Conversation::running(common).await?.ask(&request).await?;
     if common.json {
-        say::line(&answer);
+        say::line(&anchor);
     } else {
-        let change = answer.get("set").map(change);
-        change.into_iter().chain(lines(&answer)).for_each(say::line);
+        if let Some(set) = &anchor.set {
+            say::line(change(set));
+        }
+        say::line(lines(&anchor).join("\n"));
     }
-    Ok(if answer["set"]["confirmed"] == false {
+    Ok(if anchor.set.as_ref().is_some_and(|set| !set.confirmed) {
         NOT_PROVEN
-    } else if answer["answered"] == 0 {
+    } else if anchor.answered == 0 {
         COULD_NOT
     } else {
         DONE
     })
 }
 
-fn change(set: &Value) -> String {
+fn change(set: &AnchorChange) -> String {
     let tries = say::NODE_TRIES;
-    match set["version"].as_u64() {
-        Some(version) if set["confirmed"] == true => format!("set        as version {version}"),
+    match set.version {
+        Some(version) if set.confirmed => format!("set        as version {version}"),
         Some(version) => {
             format!("set        signed as version {version}, but the observers do not show it yet")
         }
@@ -65,41 +70,40 @@ fn change(set: &Value) -> String {
     }
 }
 
-fn lines(report: &Value) -> Vec<String> {
-    let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
-    let [version, answered, agree, days] =
-        ["version", "answered", "agree", "days"].map(|key| &report[key]);
-    let mut lines = vec![format!("address    {}", text(&report["address"]))];
+fn lines(anchor: &Anchor) -> Vec<String> {
+    let answered = anchor.answered;
+    let mut lines = vec![format!("address    {}", anchor.address)];
     if answered == 0 {
         lines.push("anchor     unknown: no observer answered; see `tom status`".into());
         return lines;
     }
-    if let Some(state) = report["state"].as_str() {
+    if let Some(state) = &anchor.state {
+        let version = anchor.version.unwrap_or(0);
         lines.push(format!("anchor     version {version}, state {state}"));
         lines.push(format!(
-            "observers  {answered} answered, {agree} with this anchor"
+            "observers  {answered} answered, {} with this anchor",
+            anchor.agree
         ));
     } else {
         lines.push("anchor     none".into());
         lines.push(format!("observers  {answered} answered"));
     }
-    if let Some(since) = report["known_since"].as_str() {
+    if let Some(since) = &anchor.known_since {
+        let days = anchor.days.unwrap_or(0);
         let unit = if days == 1 { "day" } else { "days" };
-        let last = text(&report["last_seen"]);
+        let last = anchor.last_seen.as_deref().unwrap_or_default();
         lines.push(format!(
             "known      since {since}; seen on {days} {unit}, last on {last}"
         ));
     }
-    if let Some(claims) = report["evidence"].as_array() {
-        let version = &report["evidence"][0]["version"];
+    if let Some(claims @ [first, ..]) = anchor.evidence.as_deref() {
         lines.push(format!(
-            "evidence   it signed two states as version {version} (--json has the signatures)"
+            "evidence   it signed two states as version {} (--json has the signatures)",
+            first.version
         ));
-        lines.extend(
-            claims
-                .iter()
-                .map(|claim| format!("  {}", text(&claim["state"]))),
-        );
+        for claim in claims {
+            lines.push(format!("  {}", claim.state));
+        }
     }
     lines
 }

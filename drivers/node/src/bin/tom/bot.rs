@@ -1,4 +1,4 @@
-//! `tom bot`
+//! `tom bot`: answers each message with an echo, or with the output of a command.
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
@@ -7,12 +7,13 @@ use std::time::Duration;
 use anyhow::{Context, bail, ensure};
 use clap::Args;
 use futures_util::future::try_join_all;
-use serde_json::{Value, json};
+use serde_json::json;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::time::Instant;
 use tom::api::{Hex, request};
 
-use super::control::{Conversation, text};
+use super::control::replies::{Failure, Message};
+use super::control::{self, Connection};
 use super::host::Host;
 use super::process::Process;
 use super::{Common, DONE, Join, WrongInput, ending, say, who};
@@ -21,6 +22,10 @@ use super::{Common, DONE, Join, WrongInput, ending, say, who};
 const MAX_OUTPUT: usize = 65_000;
 /// Otherwise two bots would answer each other as fast as they can.
 const ANSWERS_A_MINUTE: u32 = 60;
+const MINUTE: Duration = Duration::from_secs(60);
+/// How often an allowed sender's message looks whether the minute is over.
+const LOOK_AGAIN: Duration = Duration::from_secs(1);
+/// The most senders whose answers are counted.
 const MAX_SENDERS: usize = 4_096;
 
 #[derive(Debug, Args)]
@@ -75,14 +80,13 @@ pub(crate) async fn run(common: &Common, args: BotArgs) -> anyhow::Result<u8> {
         }
         listeners.push(node);
     }
-    let (ended, status) = (ending::requested(false), request::Status::new());
-    let address = host.talk().await?.call(status).await?["address"].take();
-    let shown = address.as_str().unwrap_or_default();
+    let ended = ending::requested(false);
+    let address = host.talk().await?.status().await?.address;
     say::never_wait();
     if common.json {
         say::line(json!({ "answering": address }));
     } else {
-        say::line(format_args!("answering as {shown}; end with Ctrl-C"));
+        say::line(format_args!("answering as {address}; end with Ctrl-C"));
     }
     let serving = listeners
         .iter_mut()
@@ -103,26 +107,25 @@ async fn serve(
     common: &Common,
     args: &BotArgs,
     host: &Host,
-    node: &mut Conversation,
+    node: &mut Connection,
 ) -> anyhow::Result<()> {
     let mut answered = Answered::new(Instant::now());
     loop {
         let messages = node.next_messages().await?;
         ensure!(!messages.is_empty(), say::NODE_STOPPED);
-        // `tom trace` sends empty ones.
-        for message in messages.iter().filter(|message| message["hex"] != "") {
-            let from = text(message, "from");
+        for message in messages.iter().filter(|message| !message.is_trace()) {
+            let from = &message.from;
             // Somebody who is allowed by name has a listener of their own, which may wait.
             while !args.allow.is_empty() && !answered.admit(Instant::now(), from) {
-                tokio::time::sleep(Duration::from_secs(1)).await;
+                tokio::time::sleep(LOOK_AGAIN).await;
             }
             let outcome = if !args.allow.is_empty() || answered.admit(Instant::now(), from) {
-                answer(args, host, from, message).await?
+                answer(args, host, message).await?
             } else {
                 format!("no answer: they have had {ANSWERS_A_MINUTE} in this minute")
             };
             if common.json {
-                say::line(json!({ "from": from, "id": message["id"], "outcome": outcome }));
+                say::line(json!({ "from": from, "id": message.id, "outcome": outcome }));
             } else {
                 let name = who::Directory::open(&common.dir()?, Vec::new())?.full_name(from);
                 say::line(format_args!("{name}: {outcome}"));
@@ -133,9 +136,10 @@ async fn serve(
 }
 
 /// Says what became of the message. Fails only if no message could be answered.
-async fn answer(args: &BotArgs, host: &Host, to: &str, message: &Value) -> anyhow::Result<String> {
-    let input = say::unhex(text(message, "hex")).map_err(WrongInput)?;
-    let (output, outcome) = if args.only_sessions && message["in_session"] != true {
+async fn answer(args: &BotArgs, host: &Host, message: &Message) -> anyhow::Result<String> {
+    let to = &message.from;
+    let input = message.hex.0.clone();
+    let (output, outcome) = if args.only_sessions && !message.in_session {
         let request = "tom bot: not run, since it came outside a session; send it again";
         (
             request.into(),
@@ -159,8 +163,10 @@ async fn answer(args: &BotArgs, host: &Host, to: &str, message: &Value) -> anyho
     let mut node = host.talk().await?;
     node.put(&submit).await?;
     let accepted = node.answer_or_error().await?.context(say::NODE_STOPPED)?;
-    let refusal = accepted["error"].as_str();
-    Ok(refusal.map_or(outcome, |error| format!("no answer: {error}")))
+    let failure: Failure = control::read(&accepted)?;
+    Ok(failure
+        .error
+        .map_or(outcome, |error| format!("no answer: {error}")))
 }
 
 async fn output_of(
@@ -170,6 +176,7 @@ async fn output_of(
 ) -> anyhow::Result<Vec<u8>> {
     let pipes = child.stdin.take().zip(child.stdout.take());
     let (mut stdin, stdout) = pipes.context("the command has no pipes")?;
+    // Both at once, since a command may fill its output pipe before it has read all its input.
     let write = async move {
         let _it_need_not_read = stdin.write_all(input).await;
         Ok(())
@@ -213,7 +220,7 @@ impl Answered {
 
     fn admit(&mut self, now: Instant, sender: &str) -> bool {
         // A full table starts anew, since refusing would let a crowd shut others out.
-        if now - self.since >= Duration::from_secs(60) || self.counts.len() >= MAX_SENDERS {
+        if now - self.since >= MINUTE || self.counts.len() >= MAX_SENDERS {
             *self = Self::new(now);
         }
         let count = self.counts.entry(sender.to_owned()).or_default();

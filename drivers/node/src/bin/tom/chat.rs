@@ -1,4 +1,5 @@
-//! `tom chat`: sends typed lines to one person and prints their messages.
+//! `tom chat`: sends typed lines to one person and prints their messages. It is the line-by-line view of the model in
+//! `conversation`, and keeps an own line only until its state is final.
 //!
 //! | file | subject |
 //! |---|---|
@@ -23,21 +24,23 @@ use std::time::Duration;
 
 use anyhow::anyhow;
 use clap::Args;
-use serde_json::{Value, json};
+use serde_json::json;
 use tokio::time::{Instant, MissedTickBehavior};
-use tom::MessageState;
 use tom::api::request;
 
-use super::control::{Conversation, Request};
+use super::control::{Connection, Request};
+use super::conversation::{Progress, Update};
 use super::host::Host;
 use super::who::{self, Bare, Who};
 use super::{Common, DONE, Join, NOT_PROVEN, ending, say};
-use lines::{Line, Lines};
+use lines::{Change, Line, Lines};
 use post::{News, Post};
 use screen::{Screen, Typed};
 
 /// A line's progress is shown if it is undelivered after this long.
 const SOON: Duration = Duration::from_secs(1);
+/// How often the chat looks for such lines.
+const LOOK: Duration = Duration::from_millis(250);
 
 #[derive(Debug, Args)]
 #[command(
@@ -90,7 +93,8 @@ pub(crate) async fn run(common: &Common, args: ChatArgs) -> anyhow::Result<u8> {
     let mut lines = chat.lines;
     // The node may have these or not.
     let unanswered = post.unaccepted.len() as u64;
-    (lines.sent, lines.lost) = (lines.sent + unanswered, lines.lost + unanswered);
+    lines.sent += unanswered;
+    lines.lost += unanswered;
     drop(post);
     let left = screen.close().saturating_sub(lines.sent);
     if left > 0 {
@@ -114,14 +118,16 @@ impl Chat<'_> {
         wait: Duration,
     ) -> anyhow::Result<()> {
         let mut events = self.host.talk().await?;
-        events.ask(&Request::Events).await?;
+        events.tell(&Request::Events).await?;
         // A connection for occasional queries.
         let mut node = self.host.talk().await?;
         self.screen.greet(self.json, &self.who.shown);
         let hear = heard::listen(self.host, self.who, self.screen, self.json);
         tokio::pin!(hear);
-        let (mut new, mut is_typing, mut end) = (Vec::new(), true, None);
-        let mut look = tokio::time::interval(SOON / 4);
+        let mut new = Vec::new();
+        let mut is_typing = true;
+        let mut end = None;
+        let mut look = tokio::time::interval(LOOK);
         look.set_missed_tick_behavior(MissedTickBehavior::Delay);
         loop {
             let room = post.room(self.lines.unproven_count());
@@ -129,7 +135,7 @@ impl Chat<'_> {
                 // The order matters: a line must be seen before its events.
                 biased;
                 news = post.news() => self.news(news?),
-                fact = events.answer() => self.fact(&fact?.ok_or_else(gone)?),
+                event = events.next_event() => self.update(Update::of(event?.ok_or_else(gone)?)),
                 ended = &mut hear => return ended,
                 _ = look.tick() => {
                     post.check()?;
@@ -152,79 +158,78 @@ impl Chat<'_> {
     }
 
     fn news(&mut self, news: News) {
-        match news {
-            News::Accepted(number, line, delivery) => {
-                self.lines.sent += 1;
-                self.lines
-                    .add(number, line, delivery["id"].as_str().unwrap_or_default());
-                self.reached(number, delivery);
-            }
+        let change = match news {
+            News::Accepted {
+                number,
+                line,
+                delivery,
+            } => Some(self.lines.add(number, *line, delivery)),
+            News::Settled { number, delivery } => self.lines.take_answer(number, delivery),
             News::Refused(error) => {
                 self.lines.sent += 1;
                 self.lines.lost += 1;
                 self.screen.error(self.json, &error);
+                None
             }
-            News::Settled(number, delivery) => self.reached(number, delivery),
+        };
+        if let Some(change) = change {
+            self.show(change);
         }
     }
 
-    fn fact(&mut self, fact: &Value) {
-        if fact.get("event").and_then(Value::as_str) == Some("missed") {
-            self.lines.doubt();
-        } else if let Some((number, delivery)) = self.lines.fact(fact) {
-            self.reached(number, delivery);
+    fn update(&mut self, update: Option<Update>) {
+        match update {
+            Some(Update::Message { id, progress }) => self.advance(&id, progress),
+            Some(Update::Missed) => self.lines.doubt(),
+            Some(Update::Proven(_) | Update::Group { .. } | Update::StoreFails) | None => {}
         }
     }
 
-    /// Updates a line's state and prints any change.
-    fn reached(&mut self, number: u64, delivery: Value) {
-        let state = delivery["state"].as_str().and_then(MessageState::from_name);
-        let (Some(state), Some(line)) = (state, self.lines.open.get_mut(&number)) else {
+    fn advance(&mut self, id: &str, progress: Progress) {
+        if let Some(change) = self.lines.advance(id, progress) {
+            self.show(change);
+        }
+    }
+
+    /// Prints a line's new state, and then forgets the line if that state is final.
+    fn show(&mut self, change: Change) {
+        let Some(line) = self.lines.get(change.number) else {
             return;
         };
-        let was_proven = line.is_proven();
-        let news = |what: &str| delivery[what] != line.delivery[what];
-        // Events from before the node's first answer come after it.
-        if state < line.state || !(news("state") || news("holders")) {
-            return;
-        }
-        line.state = state;
-        line.delivery = delivery;
-        let label = self.screen.label(line);
+        let state = line.entry.state;
+        let is_newly_proven = state.is_proven() && !change.was_proven;
         if self.json {
             self.screen
-                .print(json!({ "line": number, "sent": line.delivery }));
-        } else if state == MessageState::Expired {
-            let meaning = say::meaning(state);
+                .print(json!({ "line": change.number, "sent": line.report }));
+        } else if state.is_expired() {
+            let meaning = state.meaning().unwrap_or_default();
+            let label = self.screen.label(&line.entry);
             self.screen.print(format_args!("  ? {meaning}: {label}"));
-        } else if let Screen::Plain(_) = self.screen
-            && line.is_proven()
-            && !was_proven
-        {
-            let ms = line.delivery["us"].as_u64().unwrap_or(0) / 1_000;
+        } else if is_newly_proven && matches!(self.screen, Screen::Plain(_)) {
+            // An editor shows this with the mark in its prompt.
+            let ms = line.took.as_millis();
+            let label = self.screen.label(&line.entry);
             self.screen
                 .print(format_args!("  ✓ delivered in {ms} ms: {label}"));
         }
-        self.lines.settle(number);
+        self.lines.settle(change.number);
     }
 
-    /// Prints the progress of slow lines.
-    async fn report_slow_lines(&mut self, node: &mut Conversation) -> anyhow::Result<()> {
+    /// Prints the progress of slow lines, once for each state.
+    async fn report_slow_lines(&mut self, node: &mut Connection) -> anyhow::Result<()> {
         let mut notices = Vec::new();
         for number in self.lines.slow() {
-            let untold = |line: &&mut Line| line.told != Some(line.state) && !line.is_proven();
-            let line = self.lines.open.get_mut(&number).filter(untold);
-            let Some(id) = line.map(|line| line.id().to_owned()) else {
+            let Some(line) = self.lines.untold(number) else {
                 continue;
             };
+            let id = line.entry.id.clone();
             // An event may have been missed.
-            let path = node.call(request::Path::new(say::parse(&id)?)).await?;
-            self.fact(&path);
-            if let Some(line) = self.lines.open.get_mut(&number).filter(untold) {
-                line.told = Some(line.state);
-                let (name, meaning) = (line.state.name(), say::meaning(line.state));
-                let label = self.screen.label(line);
-                notices.push(format!("  … {name} ({meaning}): {label}"));
+            if let Some(path) = node.call(request::Path::new(say::parse(&id)?)).await? {
+                self.advance(&id, Progress::reached(path.state.0));
+            }
+            if let Some(line) = self.lines.untold(number) {
+                line.told = Some(line.entry.state);
+                notices.push(format!("  … {}", progress(self.screen, line)));
             }
         }
         notices.dedup();
@@ -233,6 +238,17 @@ impl Chat<'_> {
         }
         Ok(())
     }
+}
+
+/// An unproven line's state, what that means, and which line it is.
+fn progress(screen: &Screen, line: &Line) -> String {
+    let state = line.entry.state;
+    let meaning = state.meaning().unwrap_or_default();
+    format!(
+        "{} ({meaning}): {}",
+        state.name(),
+        screen.label(&line.entry)
+    )
 }
 
 fn gone() -> anyhow::Error {
@@ -249,11 +265,7 @@ fn sum_up(json: bool, screen: &Screen, lines: &Lines, afterwards: Option<&str>) 
         say::line(json!({ "lines": lines.sent, "unproven": unproven }));
         return NOT_PROVEN;
     }
-    let notice = |line: &Line| {
-        let (name, meaning) = (line.state.name(), say::meaning(line.state));
-        let label = screen.label(line);
-        format!("  not proven delivered: {name} ({meaning}): {label}")
-    };
+    let notice = |line| format!("  not proven delivered: {}", progress(screen, line));
     let mut notices: Vec<_> = lines.unproven().map(notice).collect();
     notices.dedup();
     let afterwards = afterwards.map_or(String::new(), |what| format!("; {what}"));

@@ -1,5 +1,20 @@
 //! The client's side of the local API: one JSON value per line, a request, then answers. The manual and the schema
 //! are in the folder `api`.
+//!
+//! JSON becomes types here, so that the rest of the command names no key of an answer. The running node may be of
+//! another release than the command, so unknown fields and events are ignored, and missing fields read as empty.
+//!
+//! | file | subject |
+//! |---|---|
+//! | `answer` | an answer both as a type and as JSON |
+//! | `replies` | the answers that only the local API has |
+//! | `status` | the answer to `status` |
+
+mod answer;
+pub(crate) mod replies;
+pub(crate) mod status;
+#[cfg(test)]
+pub(crate) mod tests;
 
 use std::path::Path;
 use std::time::Duration;
@@ -9,10 +24,14 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader, Lines};
 use tokio::net::TcpStream;
-use tom::api;
+use tom::api::from_json::{self, FromJson};
+use tom::api::{self, Event, TypedRequest, request};
 use tom::local_api::{Stream, Token};
 
-use super::Common;
+use super::{Common, WrongInput};
+pub(crate) use answer::{Answer, add_fields, read, readable};
+use replies::{Admitted, Failure, Listening, Message};
+use status::Status;
 pub(crate) use tom::local_api::{Access, Request, loopback};
 
 /// The time to connect over TCP and authenticate.
@@ -22,9 +41,14 @@ const SETTLED: Duration = Duration::from_secs(5);
 /// What one read takes from the node.
 const BUFFER: usize = 64 << 10;
 
+/// A request whose reply the command can read.
+pub(crate) trait Call: TypedRequest<Reply: FromJson> {}
+
+impl<R: TypedRequest<Reply: FromJson>> Call for R {}
+
 /// A connection to a running node.
 #[derive(Debug)]
-pub(crate) struct Conversation {
+pub(crate) struct Connection {
     lines: Lines<BufReader<Stream>>,
     /// Messages have to be confirmed: a node of an earlier release does not wait for that.
     confirms: bool,
@@ -32,7 +56,7 @@ pub(crate) struct Conversation {
     pub(crate) port: Option<String>,
 }
 
-impl Conversation {
+impl Connection {
     fn new(stream: Stream) -> Self {
         Self {
             lines: BufReader::with_capacity(BUFFER, stream).lines(),
@@ -58,10 +82,10 @@ impl Conversation {
 
     #[cfg(not(unix))]
     pub(crate) async fn open(dir: &Path) -> anyhow::Result<Option<Self>> {
-        match tom::local_api::is_served(dir) {
-            true => Self::over_tcp(&Access::file(dir)).await.map(Some),
-            false => Ok(None),
+        if !tom::local_api::is_served(dir) {
+            return Ok(None);
         }
+        Self::over_tcp(&Access::file(dir)).await.map(Some)
     }
 
     async fn over_tcp(file: &Path) -> anyhow::Result<Self> {
@@ -69,12 +93,11 @@ impl Conversation {
         let stream = TcpStream::connect(access.address).await?;
         stream.set_nodelay(true)?;
         let mut node = Self::new(Stream::Right(stream));
-        let answer = node
-            .ask(&Request::Auth {
-                token: access.token,
-            })
-            .await?;
-        let token = Token::deserialize(&answer["node_token"]).ok();
+        let auth = Request::Auth {
+            token: access.token,
+        };
+        let admitted: Answer<Admitted> = node.ask(&auth).await?;
+        let token = Token::deserialize(&admitted.node_token).ok();
         ensure!(
             token == Some(access.node_token),
             "another program has taken its port"
@@ -124,12 +147,16 @@ impl Conversation {
             .context("the running node does not take the request")
     }
 
-    /// The next answer; `None` when there are no more.
-    pub(crate) async fn answer(&mut self) -> anyhow::Result<Option<Value>> {
+    /// The next answer; `None` when there are no more. Safe to cancel.
+    pub(crate) async fn answer<T: FromJson>(&mut self) -> anyhow::Result<Option<Answer<T>>> {
+        self.next_json().await?.map(Answer::read).transpose()
+    }
+
+    async fn next_json(&mut self) -> anyhow::Result<Option<Value>> {
         self.answer_or_error().await?.map(checked).transpose()
     }
 
-    /// The same, but an error of the node stays an answer. Safe to cancel.
+    /// The next answer as JSON, even if it reports an error. Safe to cancel.
     pub(crate) async fn answer_or_error(&mut self) -> anyhow::Result<Option<Value>> {
         let line = self
             .lines
@@ -139,20 +166,65 @@ impl Conversation {
         let Some(line) = line else { return Ok(None) };
         serde_json::from_str(&line)
             .map(Some)
-            .context("the running node does not speak this version; restart it")
+            .context(answer::OTHER_VERSION)
     }
 
-    /// Sends a request and returns its single answer.
-    pub(crate) async fn ask(&mut self, request: &impl Serialize) -> anyhow::Result<Value> {
+    async fn expect_json(&mut self) -> anyhow::Result<Value> {
+        let json = self.next_json().await?;
+        json.context("the running node hung up without an answer")
+    }
+
+    /// Makes a request that only the local API has, and returns its first answer.
+    pub(crate) async fn ask<T: FromJson>(
+        &mut self,
+        request: &Request,
+    ) -> anyhow::Result<Answer<T>> {
         self.put(request).await?;
-        self.answer()
-            .await?
-            .ok_or_else(|| anyhow!("the running node hung up without an answer"))
+        Answer::read(self.expect_json().await?)
     }
 
-    /// The same for a request of the engine's vocabulary.
-    pub(crate) async fn call(&mut self, request: impl Into<api::Request>) -> anyhow::Result<Value> {
-        self.ask(&request.into()).await
+    /// The same for a request whose answer says only that it has succeeded.
+    pub(crate) async fn tell(&mut self, request: &Request) -> anyhow::Result<()> {
+        self.put(request).await?;
+        self.expect_json().await.map(drop)
+    }
+
+    /// Makes a request of the engine's vocabulary, and returns its reply unread.
+    ///
+    /// The typed calls below all go through this one. It is not generic, so a router's binary has it once.
+    pub(crate) async fn call_for_json(&mut self, request: api::Request) -> anyhow::Result<Value> {
+        self.put(&request).await?;
+        self.expect_json().await
+    }
+
+    /// Makes a request of the engine's vocabulary, and returns the reply that it names.
+    pub(crate) async fn call<R: Call>(&mut self, request: R) -> anyhow::Result<R::Reply> {
+        read(&self.call_for_json(request.into()).await?)
+    }
+
+    /// The same for a reply that `--json` prints.
+    pub(crate) async fn call_with_json<R: Call>(
+        &mut self,
+        request: R,
+    ) -> anyhow::Result<Answer<R::Reply>> {
+        Answer::read(self.call_for_json(request.into()).await?)
+    }
+
+    /// The local API adds to the engine's status, so this reply has a type of its own.
+    pub(crate) async fn status(&mut self) -> anyhow::Result<Status> {
+        read(&self.call_for_json(request::Status::new().into()).await?)
+    }
+
+    /// The next event after [`Request::Events`] that the command acts on; `None` when the node has stopped. Safe to
+    /// cancel.
+    pub(crate) async fn next_event(&mut self) -> anyhow::Result<Option<Event>> {
+        while let Some(json) = self.next_json().await? {
+            // An event that cannot be read is of a later release.
+            if let Ok(Some(event)) = from_json::event(&json) {
+                return Ok(Some(event));
+            }
+        }
+        Ok(None)
     }
 
     /// Subscribes to messages from one sender, or from all senders without their own listener. Returns true if they
@@ -168,21 +240,22 @@ impl Conversation {
             confirm: true,
             window: Some(window),
         };
-        let answer = self.ask(&listen).await?;
-        self.confirms = answer.get("confirm").and_then(Value::as_bool) == Some(true);
-        let others = answer.get("others").and_then(Value::as_u64);
-        Ok(others.is_some_and(|others| others > 0))
+        let listening: Answer<Listening> = self.ask(&listen).await?;
+        self.confirms = listening.confirm;
+        Ok(listening.others > 0)
     }
 
     /// The next messages, which stay with the node until [`Self::confirm`]. If this connection closes first, the next
     /// listener gets them. None at all: the node has stopped. Safe to cancel.
-    pub(crate) async fn next_messages(&mut self) -> anyhow::Result<Vec<Value>> {
+    pub(crate) async fn next_messages(&mut self) -> anyhow::Result<Vec<Answer<Message>>> {
         let mut messages = Vec::new();
-        let mut next = self.answer().await?;
-        while let Some(mut answer) = next.take() {
-            messages.push(answer.get_mut("message").map(Value::take).unwrap_or(answer));
-            if self.confirms && self.lines.get_mut().buffer().contains(&b'\n') {
-                next = self.answer().await?;
+        while let Some(mut answer) = self.next_json().await? {
+            let message = answer.get_mut("message").map(Value::take);
+            messages.push(Answer::read(message.unwrap_or(answer))?);
+            // Only whole lines in the buffer are taken, since a wait here could be cancelled and lose the messages.
+            let has_more = self.lines.get_mut().buffer().contains(&b'\n');
+            if !self.confirms || !has_more {
+                break;
             }
         }
         Ok(messages)
@@ -204,8 +277,8 @@ impl Conversation {
         let finish = async {
             self.put(&Request::Stop).await?;
             // A message that was on its way stays with the node.
-            while let Some(answer) = self.answer().await?
-                && answer.get("listening").is_none()
+            while let Some(answer) = self.answer::<Listening>().await?
+                && answer.listening.is_none()
             {}
             anyhow::Ok(())
         };
@@ -213,23 +286,12 @@ impl Conversation {
     }
 }
 
-/// Turns an answer that is an error into one.
+/// Turns an answer that reports an error into an `Err`.
 pub(crate) fn checked(answer: Value) -> anyhow::Result<Value> {
-    let Some(error) = answer["error"].as_str() else {
-        return Ok(answer);
-    };
-    if answer["input"] == true {
-        return Err(super::WrongInput(error.to_owned()).into());
+    let failure: Failure = read(&answer)?;
+    match failure.error {
+        None => Ok(answer),
+        Some(error) if failure.input => Err(WrongInput(error).into()),
+        Some(error) => bail!("{error}"),
     }
-    bail!("{error}")
-}
-
-/// A field of an answer, or nothing.
-pub(crate) fn text<'a>(answer: &'a Value, field: &str) -> &'a str {
-    answer[field].as_str().unwrap_or_default()
-}
-
-/// The items of an answer that is a list, or none.
-pub(crate) fn list(answer: &Value) -> &[Value] {
-    answer.as_array().map_or(&[], Vec::as_slice)
 }

@@ -78,35 +78,34 @@ fn walk(form: Form, bytes: &[u8]) -> Vec<Field> {
         {
             parts.pop();
         }
-        let depth = parts.len();
-        let (text, json, bad) = match value {
-            Value::Part => {
-                parts.push(range.clone());
-                (String::new(), Json::Null, false)
-            }
-            Value::Int(number) => {
-                let meaning = meaning(name, number).map(|word| format!(" ({word})"));
-                (
-                    format!("{number}{}", meaning.unwrap_or_default()),
-                    json!(number),
-                    false,
-                )
-            }
-            Value::Bytes(bytes) => (say::hex(bytes), json!(say::hex(bytes)), false),
-            Value::Bad(drop) => {
-                let text = format!("drop {} {}", drop.code(), drop.name());
-                let json = json!({ "number": drop.code(), "reason": drop.name() });
-                (text, json, true)
-            }
-        };
-        fields.push(Field {
-            depth,
+        let mut field = Field {
+            depth: parts.len(),
             name,
-            range,
-            text,
-            json,
-            bad,
-        });
+            range: range.clone(),
+            text: String::new(),
+            json: Json::Null,
+            bad: false,
+        };
+        match value {
+            Value::Part => parts.push(range),
+            Value::Int(number) => {
+                field.text = match meaning(name, number) {
+                    Some(word) => format!("{number} ({word})"),
+                    None => number.to_string(),
+                };
+                field.json = json!(number);
+            }
+            Value::Bytes(bytes) => {
+                field.text = say::hex(bytes);
+                field.json = json!(field.text);
+            }
+            Value::Bad(drop) => {
+                field.text = format!("drop {} {}", drop.code(), drop.name());
+                field.json = json!({ "number": drop.code(), "reason": drop.name() });
+                field.bad = true;
+            }
+        }
+        fields.push(field);
     };
     match form {
         Form::Guess if describe_check(bytes, &mut visit) => {}

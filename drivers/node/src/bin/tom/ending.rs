@@ -30,11 +30,13 @@ pub(crate) fn requested(with_stdin: bool) -> impl Future<Output = ()> + Unpin {
 /// The byte on stdin with which the demo suspends a node where there is no signal for that. The next one resumes it.
 pub(crate) const SUSPEND: u8 = 0x13;
 
+/// Returns when stdin ends.
 fn follow_parent(runtime: &tokio::runtime::Handle) {
     let mut suspended = None;
     for byte in std::io::stdin().lock().bytes().map_while(Result::ok) {
         if cfg!(not(unix)) && suspended.take().is_none() && byte == SUSPEND {
             let (hold, resumed) = std::sync::mpsc::channel::<()>();
+            // This blocks the node's only thread until `hold` is dropped.
             runtime.spawn(async move { resumed.recv() });
             suspended = Some(hold);
         }
@@ -63,6 +65,7 @@ fn signals() -> Vec<BoxFuture<'static, ()>> {
 fn ignores_hangup() -> bool {
     let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
     match status.lines().find_map(|line| line.strip_prefix("SigIgn:")) {
+        // The lowest bit of the mask is signal 1, SIGHUP.
         Some(mask) => u128::from_str_radix(mask.trim(), 16).is_ok_and(|mask| mask & 1 != 0),
         None => !std::io::IsTerminal::is_terminal(&std::io::stdout()),
     }

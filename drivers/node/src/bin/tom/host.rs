@@ -1,12 +1,15 @@
 //! The node that a long-running command uses: the running one, or its own.
 
 use anyhow::{Context, anyhow};
-use serde_json::Value;
+
 use tom::Client;
-use tom::api::{Request, request};
+
 use tom::local_api::{self, Control};
 
-use super::control::Conversation;
+use super::control::Connection;
+use super::control::status::Status;
+#[cfg(feature = "cli")]
+use super::control::{Answer, Call};
 use super::who::Who;
 use super::{Common, Join, invited, say, send};
 
@@ -34,22 +37,18 @@ impl Host {
 
     /// For a command that only reads or changes what a node has stored.
     pub(crate) async fn for_settings(common: &Common) -> anyhow::Result<Self> {
-        let runs = Conversation::find(common).await?.is_some();
-        Self::with(
-            common,
-            &if runs {
-                Join::default()
-            } else {
-                Join::offline()
-            },
-            None,
-        )
-        .await
+        let runs = Connection::find(common).await?.is_some();
+        let join = if runs {
+            Join::default()
+        } else {
+            Join::offline()
+        };
+        Self::with(common, &join, None).await
     }
 
     async fn with(common: &Common, join: &Join, who: Option<&Who>) -> anyhow::Result<Self> {
         let dir = common.dir()?;
-        if let Some(mut node) = Conversation::find(common).await? {
+        if let Some(mut node) = Connection::find(common).await? {
             join.nothing_beside(&dir)?;
             if let Some(who) = who {
                 who.introduce(common.json, &mut node).await?;
@@ -84,23 +83,26 @@ impl Host {
     }
 
     /// Opens a control connection.
-    pub(crate) async fn talk(&self) -> anyhow::Result<Conversation> {
-        Conversation::find(&self.common)
+    pub(crate) async fn talk(&self) -> anyhow::Result<Connection> {
+        Connection::find(&self.common)
             .await?
             .ok_or_else(|| anyhow!("the node has ended; start it again with `tom node`"))
     }
 
     /// Makes one request on a connection of its own, so that it can be given up.
-    pub(crate) async fn ask(&self, request: impl Into<Request>) -> anyhow::Result<Value> {
-        let answer = async { self.talk().await?.call(request).await };
-        let answer = tokio::time::timeout(send::ACCEPTED, answer).await;
-        answer
-            .context("the node has not answered in 10 s, and may still do it; see `tom status`")?
+    #[cfg(feature = "cli")]
+    pub(crate) async fn ask<R: Call>(&self, request: R) -> anyhow::Result<Answer<R::Reply>> {
+        in_time(async { self.talk().await?.call_with_json(request).await }).await
+    }
+
+    /// The node's status, asked in the same way.
+    pub(crate) async fn status(&self) -> anyhow::Result<Status> {
+        in_time(async { self.talk().await?.status().await }).await
     }
 
     /// Prints the node's problems, if it still runs and has any.
     pub(crate) async fn warn(&self, json: bool) {
-        if let Ok(status) = self.ask(request::Status::new()).await {
+        if let Ok(status) = self.status().await {
             super::status::warn(json, &status);
         }
     }
@@ -121,4 +123,9 @@ impl Host {
             client.shutdown().await;
         }
     }
+}
+
+async fn in_time<T>(answer: impl Future<Output = anyhow::Result<T>>) -> anyhow::Result<T> {
+    let answer = tokio::time::timeout(send::ACCEPTED, answer).await;
+    answer.context("the node has not answered in 10 s, and may still do it; see `tom status`")?
 }

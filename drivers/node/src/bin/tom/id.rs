@@ -1,9 +1,8 @@
-//! `tom id`
+//! `tom id`: prints this node's address.
 
 use serde_json::json;
-use tom::api::request;
 
-use super::control::Conversation;
+use super::control::Connection;
 use super::{Common, DONE, say};
 
 pub(crate) fn run(common: &Common) -> anyhow::Result<u8> {
@@ -23,14 +22,12 @@ pub(crate) fn run(common: &Common) -> anyhow::Result<u8> {
 
 /// With `--api-file`, the identity is not in this data directory.
 pub(crate) async fn ask(common: &Common) -> anyhow::Result<u8> {
-    let mut node = Conversation::running(common).await?;
-    let status = node.call(request::Status::new()).await?;
+    let mut node = Connection::running(common).await?;
+    let status = node.status().await?;
     if common.json {
-        say::line(
-            json!({ "address": status["address"], "handle": status["handle"], "file": null }),
-        );
+        say::line(json!({ "address": status.address, "handle": status.handle, "file": null }));
     } else {
-        say::line(status["address"].as_str().unwrap_or_default());
+        say::line(status.address);
     }
     Ok(DONE)
 }

@@ -1,4 +1,4 @@
-//! `tom invite`
+//! `tom invite`: prints an invite to the running node, and its QR code.
 
 use std::io::IsTerminal;
 
@@ -11,11 +11,12 @@ use terminal_size::{Height, Width};
 use tom::Invite;
 use tom::api::request;
 
-use super::control::Conversation;
+use super::control::Connection;
 use super::{Common, DONE, say};
 
 /// The margin that a camera needs, in modules of the code.
 const QUIET: usize = 4;
+/// Black on white, from the 256 colours, which no theme changes.
 const COLOURS: &str = "\x1b[38;5;16;48;5;231m";
 
 #[derive(Debug, Args)]
@@ -33,20 +34,17 @@ pub(crate) struct InviteArgs {
 }
 
 pub(crate) async fn run(common: &Common, args: InviteArgs) -> anyhow::Result<u8> {
-    let mut node = Conversation::running(common).await?;
+    let mut node = Connection::running(common).await?;
     let made = node
-        .call(request::Invite::new().at(args.at).name(args.name))
+        .call_with_json(request::Invite::new().at(args.at).name(args.name))
         .await?;
     if common.json {
         say::line(made);
         return Ok(DONE);
     }
-    let invite: Invite = made["invite"].as_str().unwrap_or_default().parse()?;
-    for warning in made["warnings"].as_array().into_iter().flatten() {
-        say::aside(format_args!(
-            "tom: {}",
-            warning.as_str().unwrap_or_default()
-        ));
+    let invite: Invite = made.invite.parse()?;
+    for warning in &made.warnings {
+        say::aside(format_args!("tom: {warning}"));
     }
     let stdout = std::io::stdout();
     if !args.qr && !stdout.is_terminal() {
@@ -121,7 +119,8 @@ mod tests {
             rows.push(cells.iter().map(|c| "█▄".contains(*c)).collect());
         }
         const SCALE: usize = 4;
-        let (width, height) = (SCALE * rows[0].len(), SCALE * rows.len());
+        let width = SCALE * rows[0].len();
+        let height = SCALE * rows.len();
         let shade = |x: usize, y: usize| {
             if rows[y / SCALE][x / SCALE] {
                 0

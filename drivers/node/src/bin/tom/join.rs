@@ -1,6 +1,6 @@
 //! The options of every command that may run a node.
 
-use std::net::SocketAddr;
+use std::net::{Ipv4Addr, SocketAddr};
 
 use clap::Args;
 
@@ -58,13 +58,9 @@ pub(crate) struct Join {
 impl Join {
     /// For a command that only reads or changes what a node has stored. It needs no network.
     pub(crate) fn offline() -> Self {
-        let (listen, advertise) = (
-            Some(([127, 0, 0, 1], 0).into()),
-            Some(vec![Advertised::None]),
-        );
         Self {
-            listen,
-            advertise,
+            listen: Some((Ipv4Addr::LOCALHOST, 0).into()),
+            advertise: Some(vec![Advertised::None]),
             closed: true,
             ..Self::default()
         }
@@ -110,10 +106,10 @@ impl Join {
         }
         #[cfg(feature = "dht")]
         {
-            builder = self
-                .dht_routers
-                .iter()
-                .fold(builder.public(self.public), tom::Builder::dht_router);
+            builder = builder.public(self.public);
+            for router in &self.dht_routers {
+                builder = builder.dht_router(router);
+            }
         }
         if (self.public || !self.dht_routers.is_empty()) && !cfg!(feature = "dht") {
             return Err(not_built("--public").into());

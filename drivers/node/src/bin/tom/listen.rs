@@ -1,15 +1,16 @@
-//! `tom listen`
+//! `tom listen`: prints messages as they arrive, and confirms each only once it has been read.
 
 use std::time::Duration;
 
 use anyhow::Context;
 use clap::Args;
-use serde_json::Value;
+use serde_json::json;
 use tokio::time::Instant;
 use tom::api::request;
 
 use super::chat::text;
-use super::control::Conversation;
+use super::control::replies::Message;
+use super::control::{Answer, Connection, add_fields};
 use super::host::Host;
 use super::reader::Reader;
 use super::{Common, DONE, Join, ending, say, who};
@@ -42,7 +43,8 @@ pub(crate) async fn run(common: &Common, args: ListenArgs) -> anyhow::Result<u8>
     if let Some(client) = host.own()
         && !common.json
     {
-        let (address, local) = (client.address(), client.local_addr());
+        let address = client.address();
+        let local = client.local_addr();
         say::aside(format_args!(
             "listening as {address} on {local} (udp); end with Ctrl-C"
         ));
@@ -82,10 +84,11 @@ async fn print(
     args: &ListenArgs,
     host: &Host,
     reader: &Reader,
-    node: &mut Conversation,
+    node: &mut Connection,
 ) -> anyhow::Result<()> {
     let mut left = args.count.unwrap_or(u64::MAX);
-    let (dir, mut asked) = (common.dir()?, None::<Instant>);
+    let dir = common.dir()?;
+    let mut asked: Option<Instant> = None;
     let mut people = who::Directory::open(&dir, Vec::new())?;
     // The node confirms the oldest, so none that it has handed over may be skipped.
     let mut unprinted = Vec::new();
@@ -113,8 +116,10 @@ async fn print(
         confirmed
             .context("the node has stopped, and will hand over what was last printed once more")?;
         left -= lines.len() as u64;
+        // With --read there is one message at a time. One that was not printed gets no receipt.
         if args.read
-            && let ([message], [_]) = (&messages[..], &lines[..])
+            && lines.len() == 1
+            && let [message] = &messages[..]
         {
             tell_read(host, node, message).await?;
         }
@@ -122,8 +127,8 @@ async fn print(
     Ok(())
 }
 
-async fn tell_read(host: &Host, node: &mut Conversation, message: &Value) -> anyhow::Result<()> {
-    if message["in_session"] == false {
+async fn tell_read(host: &Host, node: &mut Connection, message: &Message) -> anyhow::Result<()> {
+    if !message.in_session {
         // The new session is usable once the confirmation is durable. An earlier receipt would start a second
         // handshake.
         let earlier = std::mem::replace(node, host.talk().await?);
@@ -131,35 +136,34 @@ async fn tell_read(host: &Host, node: &mut Conversation, message: &Value) -> any
         earlier.finish().await;
         node.listen(None, 1).await?;
     }
-    let field = |name: &str| message[name].as_str().unwrap_or_default();
-    let read = request::Read::new(say::parse(field("from"))?, say::parse(field("id"))?);
+    let read = request::Read::new(say::parse(&message.from)?, say::parse(&message.id)?);
     host.talk().await?.call(read).await.map(drop)
 }
 
 /// What is printed for these messages. An empty one gets only a note.
-fn lines(common: &Common, messages: &[Value], people: &who::Directory) -> Vec<String> {
+fn lines(common: &Common, messages: &[Answer<Message>], people: &who::Directory) -> Vec<String> {
     let mut lines = Vec::new();
     let columns = text::columns();
-    for run in messages.chunk_by(|one, next| one["from"] == next["from"]) {
-        let from = run[0]["from"].as_str().unwrap_or_default();
-        let (petname, name) = (people.petname(from), people.full_name(from));
+    // Looking a name up costs more than a line, so it is done once for each run of one sender's messages.
+    for run in messages.chunk_by(|one, next| one.from == next.from) {
+        let from = &run[0].from;
+        let petname = people.petname(from);
+        let name = people.full_name(from);
         for message in run {
-            let head = format!("{name}{}: ", say::lateness(message));
-            match message["text"].as_str() {
-                _ if common.json => {
-                    let mut message = message.clone();
-                    message["name"] = petname.into();
-                    lines.push(message.to_string());
-                }
+            if common.json {
+                let mut json = message.json.clone();
+                add_fields(&mut json, json!({ "name": petname }));
+                lines.push(json.to_string());
+                continue;
+            }
+            let head = format!("{name}{}: ", say::lateness(message.late));
+            match message.text() {
                 Some("") => say::aside(format_args!(
                     "{name} sent an empty message, as `tom trace` does"
                 )),
                 // Further lines are indented, so that they cannot pass for somebody else's. `--json` has the exact text.
                 Some(text) => lines.push(text::message(&head, text, columns)),
-                None => lines.push(format!(
-                    "{head}(hex) {}",
-                    message["hex"].as_str().unwrap_or_default()
-                )),
+                None => lines.push(format!("{head}(hex) {}", message.hex)),
             }
         }
     }

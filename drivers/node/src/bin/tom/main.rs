@@ -1,5 +1,8 @@
 //! The command `tom`: its options and subcommands. See `tom help`.
 //!
+//! Most subcommands are clients of a running node, which they reach through `control`. Some start a node of their own
+//! if none runs (`host`). `who` resolves the people that a command names, and `say` prints.
+//!
 //! Exit codes: 0 done; 1 could not be done; 2 wrong input; 3 a message that is not proven delivered
 //! yet, or a new anchor that no observer has shown yet.
 
@@ -18,6 +21,7 @@ mod bot;
 mod chat;
 mod config;
 mod control;
+mod conversation;
 mod decode;
 mod demo;
 mod ending;

@@ -18,6 +18,7 @@ const PATIENCE: Duration = Duration::from_secs(5);
 const MAX_REQUEST: usize = 8 << 10;
 /// With more connections, the oldest is closed.
 const MAX_CLIENTS: usize = 16;
+const READ_SIZE: usize = 1 << 10;
 
 /// Parses the metrics address. It must be on loopback, since metrics reveal the node's activity and need no password.
 pub(crate) fn loopback(text: &str) -> Result<SocketAddr, String> {
@@ -77,7 +78,8 @@ fn is_loopback(host: &str) -> bool {
 
 async fn answer(mut stream: TcpStream, client: &Client) -> anyhow::Result<()> {
     let mut request = Vec::new();
-    let mut part = [0; 1024];
+    let mut part = [0; READ_SIZE];
+    // An empty line ends the headers.
     while !request.windows(4).any(|end| end == b"\r\n\r\n") {
         let count = stream.read(&mut part).await?;
         if count == 0 || request.len() > MAX_REQUEST {
@@ -88,7 +90,8 @@ async fn answer(mut stream: TcpStream, client: &Client) -> anyhow::Result<()> {
     let status = client.report().await?;
     let line = String::from_utf8_lossy(&request);
     let mut words = line.split([' ', '?', '\r']);
-    let (method, path) = (words.next(), words.next());
+    let method = words.next();
+    let path = words.next();
     let (code, body) = if !is_for_this_machine(&line) {
         (
             "403 Forbidden",

@@ -11,6 +11,7 @@ use tom::{Address, Client};
 use super::say;
 use super::who::Directory;
 
+/// How often it looks at the node.
 const LOOK: Duration = Duration::from_secs(1);
 /// A node with more links mentions only the people that its owner has named.
 const FEW: usize = 8;
@@ -27,7 +28,8 @@ struct Allowance {
 impl Allowance {
     fn admit(&mut self, now: Instant, line: String) -> Option<String> {
         if now - self.since >= HOUR {
-            (self.since, self.used) = (now, 0);
+            self.since = now;
+            self.used = 0;
         }
         self.used += 1;
         match self.used.cmp(&LINES_AN_HOUR) {
@@ -45,7 +47,9 @@ pub(super) async fn run(client: Client, dir: PathBuf, joins: bool) {
             "next, in another window: `tom invite` brings somebody in, and `tom stop` ends this node",
         );
     }
-    let (mut linked, mut waiting, mut told_waiting) = (BTreeSet::new(), 0, 0);
+    let mut linked = BTreeSet::new();
+    let mut waiting = 0;
+    let mut told_waiting = 0;
     let mut allowance = Allowance {
         since: Instant::now(),
         used: 0,
@@ -60,13 +64,16 @@ pub(super) async fn run(client: Client, dir: PathBuf, joins: bool) {
         if now != linked
             && let Ok(people) = people(&client, &dir).await
         {
-            changes(&linked, &now, &people)
-                .into_iter()
-                .filter_map(|line| allowance.admit(Instant::now(), line))
-                .for_each(say::line);
+            for change in changes(&linked, &now, &people) {
+                if let Some(line) = allowance.admit(Instant::now(), change) {
+                    say::line(line);
+                }
+            }
             linked = now;
         }
-        let stayed = std::mem::replace(&mut waiting, report.waiting).min(waiting);
+        // Only a message that has waited through two looks has no listener.
+        let stayed = waiting.min(report.waiting);
+        waiting = report.waiting;
         // Ever more seldom, so that nobody can fill the log.
         if stayed > 0 && stayed >= 2 * told_waiting {
             let what = if stayed == 1 {
@@ -112,10 +119,11 @@ fn changes(before: &BTreeSet<Address>, now: &BTreeSet<Address>, people: &Directo
                 .chars()
                 .all(|c| c.is_alphanumeric() || "-_.·".contains(c));
         let word = if is_word { &name } else { &address };
-        lines.push(match now.contains(peer) {
-            true => format!("{name} is here; talk with `tom chat {word}`"),
-            false => format!("{name} is no longer linked"),
-        });
+        if now.contains(peer) {
+            lines.push(format!("{name} is here; talk with `tom chat {word}`"));
+        } else {
+            lines.push(format!("{name} is no longer linked"));
+        }
     }
     if now.is_empty() {
         lines.push("no link is left; the node goes on trying".into());

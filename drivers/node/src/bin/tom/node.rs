@@ -1,4 +1,4 @@
-//! `tom node`
+//! `tom node`: runs a node, and serves the local API through which the other commands use it.
 
 use std::io::ErrorKind;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
@@ -13,6 +13,8 @@ use super::{
     Common, DONE, Join, WrongInput, config, control, ending, invited, metrics, narrator, not_built,
     say, tcp,
 };
+
+const MEGABYTE: u64 = 1_000_000;
 
 /// A transport for links.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
@@ -106,10 +108,10 @@ impl NodeArgs {
 }
 
 fn builder(args: &NodeArgs, dir: &std::path::Path) -> anyhow::Result<tom::Builder> {
-    let mut builder = args
-        .hosts
-        .iter()
-        .fold(args.join.builder(dir)?, tom::Builder::host);
+    let mut builder = args.join.builder(dir)?;
+    for host in &args.hosts {
+        builder = builder.host(host);
+    }
     #[cfg(feature = "lan")]
     {
         builder = builder.lan_when_alone(!args.no_lan);
@@ -119,10 +121,12 @@ fn builder(args: &NodeArgs, dir: &std::path::Path) -> anyhow::Result<tom::Builde
     if quic && args.link.contains(&Medium::Noise) {
         builder = builder.noise(next_to(args.join.listen));
     }
-    builder = args.tcp.iter().copied().fold(builder, tcp::listen);
+    for listen in &args.tcp {
+        builder = tcp::listen(builder, *listen);
+    }
     builder = builder.phone(args.phone).server(args.server);
     builder = builder.roaming(args.roaming);
-    builder = builder.max_waiting(args.max_waiting, u64::from(args.max_waiting_mb) * 1_000_000);
+    builder = builder.max_waiting(args.max_waiting, u64::from(args.max_waiting_mb) * MEGABYTE);
     #[cfg(feature = "radio")]
     {
         builder = args.radio.apply(builder);
@@ -148,10 +152,10 @@ pub(crate) async fn run(
     let dir = common.dir()?;
     let listener = local_api::claim(&dir)?;
     let adversary = args.adversary.then(Adversary::default);
-    let builder = adversary
-        .iter()
-        .cloned()
-        .fold(builder(&args, &dir)?, tom::Builder::adversary);
+    let mut builder = builder(&args, &dir)?;
+    if let Some(adversary) = &adversary {
+        builder = builder.adversary(adversary.clone());
+    }
     warn_before_start(common, &args);
     let client = tokio::select! {
         client = super::start(builder) => client.map_err(plain)?,
@@ -218,7 +222,8 @@ async fn print_ready(
     metrics: Option<SocketAddr>,
     api: Option<SocketAddr>,
 ) -> anyhow::Result<()> {
-    let (address, local) = (client.address(), client.local_addr());
+    let address = client.address();
+    let local = client.local_addr();
     let report = client.report().await?;
     let noise = report.noise.map(reachable);
     if common.json {
@@ -247,10 +252,12 @@ async fn print_ready(
             say::line(format_args!("listening on {at} (tcp, ws, wss)"));
         }
         if let Some(radio) = report.radio {
-            say::line(match radio.modem == tom::ModemHealth::Lost {
-                true => format!("waiting for a modem at {}", radio.port.display()),
-                false => format!("on the air through {}", radio.port.display()),
-            });
+            let port = radio.port.display();
+            if radio.modem == tom::ModemHealth::Lost {
+                say::line(format_args!("waiting for a modem at {port}"));
+            } else {
+                say::line(format_args!("on the air through {port}"));
+            }
         }
         if let Some(addr) = api {
             let file = control::Access::file(&common.dir()?);
@@ -275,7 +282,9 @@ fn plain(error: tom::Error) -> anyhow::Error {
     let tom::Error::Bind { addr, source } = &error else {
         return error.into();
     };
-    let (ip, port, kind) = (addr.ip(), addr.port(), source.kind());
+    let ip = addr.ip();
+    let port = addr.port();
+    let kind = source.kind();
     if kind == ErrorKind::AddrInUse {
         anyhow!(
             "port {port} is in use, perhaps by another `tom node`; end it, or give --listen another port"

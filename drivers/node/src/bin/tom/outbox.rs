@@ -2,64 +2,64 @@
 
 use serde_json::{Value, json};
 use tom::Waiting;
+use tom::api::reply::Unsettled;
 use tom::api::request;
 
-use super::control::Conversation;
+use super::control::{Answer, Connection};
 use super::{Common, DONE, WrongInput, say, who};
 
 pub(crate) async fn run(common: &Common) -> anyhow::Result<u8> {
     let dir = common.dir()?;
-    let mut node = Conversation::find(common).await?;
+    let mut node = Connection::find(common).await?;
     let messages = match &mut node {
-        Some(node) => node.call(request::Outbox::new()).await?,
+        Some(node) => node.call_with_json(request::Outbox::new()).await?,
         None => {
             let builder = tom::Client::builder().data(&dir);
-            to_json(&builder.store(super::store(&dir)).outbox()?)
+            Answer::read(to_json(&builder.store(super::store(&dir)).outbox()?))?
         }
     };
-    let messages = messages.as_array().into_iter().flatten();
+    let messages = messages.into_items();
     let people = who::Directory::ask(&dir, node.as_mut()).await?;
-    let mut count = 0;
-    for message in messages {
-        count += 1;
+    for message in &messages {
         if common.json {
             say::line(message);
-            continue;
+        } else {
+            say::line(describe(message, &people));
         }
-        let text = |name: &str| {
-            message
-                .get(name)
-                .and_then(Value::as_str)
-                .unwrap_or_default()
-        };
-        let secs = |name: &str| say::span(message.get(name).and_then(Value::as_u64).unwrap_or(0));
-        let to = people.name(text("to"));
-        let (state, meaning) = say::progress(text("state"), &message["carriers"]);
-        say::line(format_args!(
-            "{}  for {to}, since {}, {} left: {state} ({meaning}){}",
-            text("id"),
-            secs("age_s"),
-            secs("left_s"),
-            say::kept(message.get("holders").and_then(Value::as_u64).unwrap_or(0)),
-        ));
     }
     if !common.json {
-        let idle = match node {
-            None if count > 0 => "; no node runs here: `tom node` sends them",
-            _ => "",
+        let count = messages.len();
+        let idle = if node.is_none() && count > 0 {
+            "; no node runs here: `tom node` sends them"
+        } else {
+            ""
         };
         say::aside(format_args!("{count} wait{idle}"));
     }
     Ok(DONE)
 }
 
+fn describe(message: &Answer<Unsettled>, people: &who::Directory) -> String {
+    // A node of an earlier release gives ids whose halves differ, and `tom send` has printed both. An `Id` keeps one.
+    let id = message.json["id"].as_str().unwrap_or_default();
+    let to = people.name(&message.to.to_string());
+    let (state, meaning) = say::progress(message.state.0.name(), message.carriers);
+    format!(
+        "{id}  for {to}, since {}, {} left: {state} ({meaning}){}",
+        say::span(message.age_s),
+        say::span(message.left_s),
+        say::kept(message.holders.into()),
+    )
+}
+
 /// `tom recall`.
 pub(crate) async fn recall(common: &Common, id: String) -> anyhow::Result<u8> {
-    let Some(mut node) = Conversation::find(common).await? else {
+    let Some(mut node) = Connection::find(common).await? else {
         let what = "no node runs here that could tell others; start `tom node`";
         return Err(WrongInput(what.into()).into());
     };
-    let answer = node.call(request::Recall::new(say::parse(&id)?)).await?;
+    let recall = request::Recall::new(say::parse(&id)?);
+    let answer = node.call_for_json(recall.into()).await?;
     if common.json {
         say::line(answer);
     } else {

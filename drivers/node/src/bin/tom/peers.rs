@@ -4,12 +4,12 @@ use std::time::Duration;
 
 use anyhow::anyhow;
 use clap::Args;
-use serde_json::Value;
-use tom::Address;
-use tom::api::request;
+use tom::api::reply::KnownPeer;
+use tom::api::{Hex, request};
 use tom::names::claimed;
 
-use super::control::{Conversation, list, text};
+use super::control::Connection;
+use super::control::status::Status;
 use super::{Common, DONE, say, who};
 
 /// Pages beyond this node's neighbourhood: each is a sixteenth of all handles.
@@ -30,58 +30,67 @@ pub(crate) struct PeersArgs {
 
 pub(crate) async fn run(common: &Common, args: &PeersArgs) -> anyhow::Result<u8> {
     let dir = common.dir()?;
-    let Some(mut node) = Conversation::find(common).await? else {
+    let Some(mut node) = Connection::find(common).await? else {
         return Err(anyhow!(
             "no node runs with the files in {}; start one with `tom node --join tom://...`",
             dir.display()
         ));
     };
     if let Some(page) = args.page {
-        // The middle of the page.
-        let first = (page - 1) << 4 | 8;
-        let handle = tom::api::Hex(vec![first, 0, 0, 0, 0, 0, 0, 0]);
-        node.call(request::LookUp::new(handle)).await?;
+        node.call(request::LookUp::new(middle_of(page))).await?;
         tokio::time::sleep(LOOK).await;
     }
-    let peers = node.call(request::Peers::new()).await?;
-    let status = node.call(request::Status::new()).await?;
-    let shown = list(&peers).iter().filter(|peer| {
-        args.page.is_none_or(|page| {
-            let digit = text(peer, "handle").get(..1).unwrap_or_default();
-            u8::from_str_radix(digit, 16).ok() == Some(page - 1)
-        })
-    });
+    let peers = node.call_with_json(request::Peers::new()).await?;
+    let status = node.status().await?;
     if let Err(error) = who::remember(&dir, who::present(&peers)) {
         tracing::warn!("these names hold only while the node knows them: {error:#}");
     }
     let names = who::names(&dir)?;
-    let links = list(&status["links"]);
-    let now = tom_host::clock::unix().as_secs();
-    for peer in shown {
+    for peer in peers.into_items() {
+        if args.page.is_some_and(|page| !is_on(page, &peer)) {
+            continue;
+        }
         if common.json {
             say::line(peer);
             continue;
         }
-        let address: Address = text(peer, "address").parse()?;
-        let called = names
-            .of(&address)
-            .map_or_else(|| claimed(text(peer, "name"), &address), str::to_owned);
-        let near = if peer.get("near") == Some(&Value::Bool(true)) {
-            "neighbour".into()
-        } else if links.iter().any(|link| link["peer"] == peer["address"]) {
-            "linked".into()
-        } else {
-            // A peer record outlives its owner by up to 25 minutes.
-            let age = now.saturating_sub(peer["time"].as_u64().unwrap_or(0));
-            format!("heard {} min ago", age / 60)
+        let address = peer.address.0;
+        let called = match names.of(&address) {
+            Some(petname) => petname.to_owned(),
+            None => claimed(&peer.name, &address),
         };
-        say::line(format_args!("{called:24} {near:16} {address}"));
-    }
-    if !common.json {
-        say::aside(format_args!(
-            "{} can be dialled",
-            super::status::size(&status)
+        say::line(format_args!(
+            "{called:24} {:16} {address}",
+            presence(&peer, &status)
         ));
     }
+    if !common.json {
+        let size = super::status::size(&status.network);
+        say::aside(format_args!("{size} can be dialled"));
+    }
     Ok(DONE)
+}
+
+/// The handle in the middle of a page. A page has the handles that begin with one hexadecimal digit.
+fn middle_of(page: u8) -> Hex {
+    let digit = page - 1;
+    Hex(vec![digit << 4 | 0x8, 0, 0, 0, 0, 0, 0, 0])
+}
+
+fn is_on(page: u8, peer: &KnownPeer) -> bool {
+    peer.handle.starts_with(&format!("{:x}", page - 1))
+}
+
+/// How certain it is that a peer is there.
+fn presence(peer: &KnownPeer, status: &Status) -> String {
+    if peer.near {
+        return "neighbour".into();
+    }
+    if status.has_link(&peer.address.to_string()) {
+        return "linked".into();
+    }
+    // A peer record outlives its owner by up to 25 minutes.
+    let now = tom_host::clock::unix().as_secs();
+    let age_s = now.saturating_sub(peer.time.into());
+    format!("heard {} min ago", age_s / 60)
 }

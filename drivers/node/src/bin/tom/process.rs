@@ -17,6 +17,8 @@ pub(crate) const TOPIC_SECRET: &str = "TOM_TOPIC_SECRET";
 const SECRETS: [&str; 3] = ["TOM_PASSPHRASE", MCP_TOKEN, TOPIC_SECRET];
 /// Stands for a topic's secret that was withheld, so that a child's `tom pub` does not publish to everybody instead.
 pub(crate) const TOPICS_ARE_PRIVATE: &str = "TOM_TOPICS_ARE_PRIVATE";
+/// The most bytes of a program's log that are read at once.
+const LOG_BUFFER: usize = 4 << 10;
 
 /// A command whose environment has none of the user's secrets for `tom`.
 pub(crate) fn without_secrets(program: impl AsRef<OsStr>) -> Command {
@@ -56,7 +58,7 @@ impl Process {
 /// The log may quote the other node, which must not control the terminal.
 async fn show_log(mut log: ChildStderr) {
     let show = |bytes: &[u8]| _ = say::Log.write(as_text(bytes).as_bytes());
-    let mut waiting = Vec::with_capacity(4 << 10);
+    let mut waiting = Vec::with_capacity(LOG_BUFFER);
     while let Ok(1..) = log.read_buf(&mut waiting).await {
         let whole = waiting.len() - unfinished_len(&waiting);
         show(waiting.drain(..whole).as_slice());

@@ -5,14 +5,20 @@ pub(super) mod options;
 #[cfg(feature = "radio")]
 mod regions;
 
-use serde_json::{Value, json};
+use serde_json::json;
 
+use super::control::replies::Delivery;
+use super::control::status::Radio;
 use super::say;
 use super::who::Directory;
 
+/// The decimal places by which a unit differs from its thousandth, and from its millionth.
+const THOUSANDTHS: u32 = 3;
+const MILLIONTHS: u32 = 6;
+
 /// Says on stderr how long a delivery waits for the air, if it does.
-pub(super) fn note_wait(json: bool, delivery: &Value) {
-    if let Some(ms) = delivery["radio_wait_ms"].as_u64() {
+pub(super) fn note_wait(json: bool, delivery: &Delivery) {
+    if let Some(ms) = delivery.radio_wait_ms {
         let wait = say::span(ms.div_ceil(1_000));
         let text =
             format!("the radio's duty cycle holds this message back; it may leave in {wait}");
@@ -20,50 +26,44 @@ pub(super) fn note_wait(json: bool, delivery: &Value) {
     }
 }
 
-pub(super) fn lines(radio: &Value, names: &Directory) -> Vec<String> {
-    let Some(port) = radio["port"].as_str() else {
-        return Vec::new();
-    };
-    let number = |key: &str| radio[key].as_u64().unwrap_or(0);
-    let budget = match radio["budget_ms"].as_u64() {
-        Some(ms) => format!(" of {} s", decimal(ms, 3)),
+pub(super) fn lines(radio: &Radio, names: &Directory) -> Vec<String> {
+    let budget = match radio.budget_ms {
+        Some(ms) => format!(" of {} s", decimal(ms, THOUSANDTHS)),
         None => String::new(),
     };
-    let wait = match number("wait_ms") {
+    let wait = match radio.wait_ms {
         0 => "at once".to_owned(),
         ms => format!("in {}", say::span(ms.div_ceil(1_000))),
     };
-    let signal = radio["rssi_dbm"].as_i64().map_or(String::new(), |rssi| {
-        format!(", the last at {rssi} dBm, SNR {} dB", radio["snr_db"])
-    });
-    let guests: Vec<_> = radio["guests"].as_array().into_iter().flatten().collect();
+    let signal = match radio.rssi_dbm {
+        Some(rssi) => format!(", the last at {rssi} dBm, SNR {} dB", radio.snr_db),
+        None => String::new(),
+    };
     let mut lines = vec![
         format!(
-            "radio      {port}: {} MHz, {} kHz, SF{}, {} dBm; {} packets sent, {} heard{signal}",
-            decimal(number("frequency_hz"), 6),
-            decimal(number("bandwidth_hz"), 3),
-            radio["sf"],
-            radio["power_dbm"],
-            radio["sent"],
-            radio["heard"],
+            "radio      {}: {} MHz, {} kHz, SF{}, {} dBm; {} packets sent, {} heard{signal}",
+            radio.port,
+            decimal(radio.frequency_hz, MILLIONTHS),
+            decimal(radio.bandwidth_hz, THOUSANDTHS),
+            radio.sf,
+            radio.power_dbm,
+            radio.sent,
+            radio.heard,
         ),
         format!(
             "airtime    {} s{budget} used in the last hour; a short message may leave {wait}",
-            decimal(number("airtime_ms"), 3),
+            decimal(radio.airtime_ms, THOUSANDTHS),
         ),
-        format!("guests     {}", guests.len()),
+        format!("guests     {}", radio.guests.len()),
     ];
-    lines.extend(
-        guests
-            .into_iter()
-            .filter_map(Value::as_str)
-            .map(|guest| format!("  {}", names.full_name(guest))),
-    );
+    for guest in &radio.guests {
+        lines.push(format!("  {}", names.full_name(guest)));
+    }
     lines
 }
 
-pub(super) fn warning(radio: &Value) -> Option<String> {
-    let what = match radio["modem"].as_str()? {
+pub(super) fn warning(radio: &Radio) -> Option<String> {
+    let what = match radio.modem.as_str() {
         "lost" => "does not answer, so nothing goes on the air: is it plugged in?",
         "spent" => {
             "has used this hour's airtime, earlier runs included, so packets wait up to an hour"
@@ -75,7 +75,8 @@ pub(super) fn warning(radio: &Value) -> Option<String> {
 
 /// A number of thousandths or millionths, without trailing zeros.
 fn decimal(value: u64, places: u32) -> String {
-    let (unit, width) = (10u64.pow(places), places as usize);
+    let unit = 10u64.pow(places);
+    let width = places as usize;
     let text = format!("{}.{:0width$}", value / unit, value % unit);
     text.trim_end_matches('0').trim_end_matches('.').to_owned()
 }

@@ -12,6 +12,7 @@ use tom::MessageState;
 use tom::api::Hex;
 
 use super::WrongInput;
+use super::control::add_fields;
 
 /// What becomes of a message that is not proven delivered when a command ends.
 pub(crate) const NODE_TRIES: &str = "the node goes on trying";
@@ -71,11 +72,12 @@ pub(crate) fn never_wait() {
 
 /// Gives that thread a moment to finish.
 pub(crate) fn flush() {
+    const PATIENCE: Duration = Duration::from_secs(1);
     let (mark, reached) = mpsc::channel();
     if let Some(printer) = PRINTER.get()
         && printer.try_send(Printed::Mark(mark)).is_ok()
     {
-        let _or_stuck = reached.recv_timeout(Duration::from_secs(1));
+        let _or_stuck = reached.recv_timeout(PATIENCE);
     }
 }
 
@@ -134,7 +136,7 @@ pub(crate) fn error(json: bool, error: &anyhow::Error) {
 /// Prints a note to stderr. In JSON mode it prints the fields together with the text.
 pub(crate) fn note(json: bool, mut fields: Value, text: &str) {
     if json {
-        fields["note"] = text.into();
+        add_fields(&mut fields, json!({ "note": text }));
         aside(format_args!("{fields}"));
     } else {
         aside(format_args!("tom: {text}"));
@@ -207,18 +209,15 @@ pub(crate) fn kept(holders: u64) -> String {
 }
 
 /// Marks a message that was written before others that were shown already.
-pub(crate) fn lateness(message: &serde_json::Value) -> &'static str {
-    if message["late"] == true {
-        " (late)"
-    } else {
-        ""
-    }
+pub(crate) const fn lateness(is_late: bool) -> &'static str {
+    if is_late { " (late)" } else { "" }
 }
 
 /// A state's name and meaning. A message that roaming nodes have taken along has left, whatever its state.
-pub(crate) fn progress<'a>(state: &'a str, carriers: &Value) -> (&'a str, &'static str) {
-    match (state, carriers.as_u64()) {
-        ("pending", Some(1..)) => ("carried", "given to somebody who may meet the recipient"),
-        _ => (state, MessageState::from_name(state).map_or("", meaning)),
+pub(crate) fn progress(state: &str, carriers: u8) -> (&str, &'static str) {
+    let known = MessageState::from_name(state);
+    if known == Some(MessageState::Pending) && carriers > 0 {
+        return ("carried", "given to somebody who may meet the recipient");
     }
+    (state, known.map_or("", meaning))
 }

@@ -1,4 +1,4 @@
-//! `tom send`
+//! `tom send`: sends one message through the running node, or through one of its own, and waits for the proof.
 
 use std::ffi::OsString;
 use std::io::{IsTerminal, Read};
@@ -6,12 +6,13 @@ use std::time::Duration;
 
 use anyhow::Context;
 use clap::Args;
-use serde_json::Value;
+use serde_json::json;
 use tom::Outgoing;
-use tom::api::request;
-use tom::local_api::json;
+use tom::api::{Id, request};
+use tom::local_api;
 
-use super::control::{Conversation, Request};
+use super::control::replies::Delivery;
+use super::control::{self, Answer, Connection, Request, add_fields};
 use super::{Common, DONE, Join, NOT_PROVEN, WrongInput, invited, say, status, who};
 
 /// More than any message may have, but small enough to reach the node and get its error.
@@ -51,6 +52,15 @@ pub(crate) struct SendArgs {
     join: Join,
 }
 
+/// How far a message has come when the command stops waiting.
+struct Outcome {
+    delivery: Answer<Delivery>,
+    /// How many roaming nodes have taken it along.
+    carriers: u8,
+    /// What becomes of it if it is not proven.
+    afterwards: &'static str,
+}
+
 pub(crate) async fn run(common: &Common, mut args: SendArgs) -> anyhow::Result<u8> {
     let dir = common.dir()?;
     let who = who::recipient(common, &args.join, &args.address, who::Bare::Refused).await?;
@@ -64,10 +74,11 @@ pub(crate) async fn run(common: &Common, mut args: SendArgs) -> anyhow::Result<u
         .map(tom::Port::named)
         .transpose()
         .map_err(|error| WrongInput(error.to_string()))?;
-    let (to, bytes) = (who.address, message(args.text)?);
+    let to = who.address;
+    let bytes = message(args.text)?;
     let wait = Duration::from_secs(if args.no_wait { 0 } else { args.wait });
-    let told = |delivery: &Value, otherwise| report(common, delivery, args.no_wait, otherwise);
-    if let Some(mut node) = Conversation::find(common).await? {
+
+    if let Some(mut node) = Connection::find(common).await? {
         args.join.nothing_beside(&dir)?;
         who.introduce(common.json, &mut node).await?;
         if port.is_some() {
@@ -83,8 +94,8 @@ pub(crate) async fn run(common: &Common, mut args: SendArgs) -> anyhow::Result<u
             port: args.port,
         })
         .await?;
-        let (delivery, otherwise) = follow(common, &mut node, args.no_wait).await?;
-        return Ok(told(&delivery, otherwise));
+        let outcome = follow(common, &mut node, args.no_wait).await?;
+        return Ok(report(common, &outcome, args.no_wait));
     }
     if args.no_wait && args.join.no_store {
         let what = "no node runs here and nothing is to be kept, so nobody would send it; leave out \
@@ -98,49 +109,62 @@ pub(crate) async fn run(common: &Common, mut args: SendArgs) -> anyhow::Result<u
         client.clone(),
         args.join.invites,
     ));
-    let mut sending =
-        accepted(client.submit(Outgoing::new(to, bytes).port(port.unwrap_or_default()))).await??;
+    let message = Outgoing::new(to, bytes).port(port.unwrap_or_default());
+    let mut sending = accepted(client.submit(message)).await??;
     let delivery = sending.wait(wait).await;
-    let otherwise = if args.join.no_store {
+    let afterwards = if args.join.no_store {
         say::NOBODY_TRIES
     } else {
         say::NEXT_NODE_TRIES
     };
-    let code = told(&json::delivery(&delivery), otherwise);
+    let outcome = Outcome {
+        delivery: Answer::read(local_api::json::delivery(&delivery))?,
+        carriers: 0,
+        afterwards,
+    };
+    let code = report(common, &outcome, args.no_wait);
     if code == NOT_PROVEN {
-        status::warn(common.json, &json::status(&client).await?);
+        let status = control::read(&local_api::json::status(&client).await?)?;
+        status::warn(common.json, &status);
     }
     client.shutdown().await;
     Ok(code)
 }
 
-/// Reads the running node's answers. Also returns what becomes of the message if it is not proven.
-async fn follow(
-    common: &Common,
-    node: &mut Conversation,
-    no_wait: bool,
-) -> anyhow::Result<(Value, &'static str)> {
-    let first = accepted(node.answer()).await??;
+/// Reads the running node's two answers: one when it has accepted the message, and one when the wait is over.
+async fn follow(common: &Common, node: &mut Connection, no_wait: bool) -> anyhow::Result<Outcome> {
+    let first = accepted(node.answer::<Delivery>()).await??;
     let first = first.context("the running node hung up and has not taken the message")?;
     super::radio::note_wait(common.json, &first);
-    let was_held = !first["radio_wait_ms"].is_null();
-    let mut last = node.answer().await?.unwrap_or(first);
+    let was_held = first.radio_wait_ms.is_some();
+    let last = node.answer().await?.unwrap_or(first);
     if !was_held {
         super::radio::note_wait(common.json, &last);
     }
-    if no_wait || last["delivered"] == true {
-        return Ok((last, say::NODE_TRIES));
+    let mut outcome = Outcome {
+        delivery: last,
+        carriers: 0,
+        afterwards: say::NODE_TRIES,
+    };
+    if no_wait || outcome.delivery.delivered {
+        return Ok(outcome);
     }
-    let Ok(status) = node.call(request::Status::new()).await else {
-        return Ok((last, say::NODE_STOPPED));
+    let Ok(status) = node.status().await else {
+        outcome.afterwards = say::NODE_STOPPED;
+        return Ok(outcome);
     };
     status::warn(common.json, &status);
+    // Only the outbox tells of carriers.
     let outbox = node.call(request::Outbox::new()).await.unwrap_or_default();
-    let mut waiting = outbox.as_array().into_iter().flatten();
-    if let Some(message) = waiting.find(|message| message["id"] == last["id"]) {
-        last["carriers"] = message["carriers"].clone();
+    let id: Option<Id> = outcome.delivery.id.parse().ok();
+    if let Some(message) = outbox.iter().find(|message| Some(message.id) == id) {
+        outcome.carriers = message.carriers;
+        add_fields(
+            &mut outcome.delivery.json,
+            json!({ "carriers": message.carriers }),
+        );
     }
-    Ok((last, say::NODE_TRIES))
+    Ok(outcome)
 }
 
 /// The bytes to send: the words given, or all of stdin.
@@ -181,36 +205,31 @@ pub(super) async fn accepted<T>(answer: impl Future<Output = T>) -> anyhow::Resu
     answer.context(NOT_ACCEPTED)
 }
 
-fn report(common: &Common, delivery: &Value, no_wait: bool, otherwise: &str) -> u8 {
-    let text = |name: &str| {
-        delivery
-            .get(name)
-            .and_then(Value::as_str)
-            .unwrap_or_default()
-    };
-    let delivered = delivery
-        .get("delivered")
-        .and_then(Value::as_bool)
-        .unwrap_or(false);
+/// Prints the outcome, and returns the exit code.
+fn report(common: &Common, outcome: &Outcome, no_wait: bool) -> u8 {
+    let Outcome {
+        delivery,
+        carriers,
+        afterwards,
+    } = outcome;
+    let id = &delivery.id;
     if common.json {
         say::line(delivery);
-    } else if delivered {
-        let ms = delivery.get("us").and_then(Value::as_u64).unwrap_or(0) / 1_000;
-        say::line(format_args!("delivered in {ms} ms, message {}", text("id")));
-    } else if no_wait {
+    } else if delivery.delivered {
         say::line(format_args!(
-            "accepted, message {}; {otherwise}",
-            text("id")
+            "delivered in {} ms, message {id}",
+            delivery.ms()
         ));
+    } else if no_wait {
+        say::line(format_args!("accepted, message {id}; {afterwards}"));
     } else {
-        let state = text("state");
-        let (state, meaning) = say::progress(state, &delivery["carriers"]);
-        let kept = say::kept(delivery.get("holders").and_then(Value::as_u64).unwrap_or(0));
+        let (state, meaning) = say::progress(&delivery.state, *carriers);
+        let kept = say::kept(delivery.holders);
         say::line(format_args!(
-            "not proven delivered: {state} ({meaning}){kept}; {otherwise}"
+            "not proven delivered: {state} ({meaning}){kept}; {afterwards}"
         ));
     }
-    if delivered || no_wait {
+    if delivery.delivered || no_wait {
         DONE
     } else {
         NOT_PROVEN

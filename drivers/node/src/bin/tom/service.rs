@@ -51,6 +51,7 @@ pub(crate) fn run(common: &Common, args: &ServiceArgs) -> anyhow::Result<u8> {
 }
 
 fn install(common: &Common, print: bool) -> anyhow::Result<u8> {
+    // The parsed options no longer tell which of them the user has given.
     let given = Cli::command().get_matches();
     let given = given
         .subcommand_matches("service")
@@ -136,7 +137,8 @@ fn command(dir: &Path, given: &ArgMatches) -> anyhow::Result<Vec<String>> {
     }
     words.push("node".into());
     for arg in NodeArgs::augment_args(clap::Command::new("node")).get_arguments() {
-        let (id, name) = (arg.get_id().as_str(), arg.get_long().unwrap_or_default());
+        let id = arg.get_id().as_str();
+        let name = arg.get_long().unwrap_or_default();
         if given
             .value_source(id)
             .is_none_or(|source| source == ValueSource::DefaultValue)
@@ -144,7 +146,9 @@ fn command(dir: &Path, given: &ArgMatches) -> anyhow::Result<Vec<String>> {
             continue;
         }
         if !arg.get_action().takes_values() {
-            words.extend(given.get_flag(id).then(|| format!("--{name}")));
+            if given.get_flag(id) {
+                words.push(format!("--{name}"));
+            }
             continue;
         }
         for value in given.get_raw(id).into_iter().flatten() {
@@ -158,7 +162,7 @@ fn command(dir: &Path, given: &ArgMatches) -> anyhow::Result<Vec<String>> {
     Ok(words)
 }
 
-/// A restart does not fix wrong options.
+/// The unit's text. Exit code 2 prevents a restart, since that does not fix wrong options.
 fn unit(words: &[String]) -> String {
     let mut line = String::new();
     for (at, word) in words.iter().enumerate() {

@@ -1,4 +1,4 @@
-//! `tom stop`
+//! `tom stop`: ends the running node, and waits until it has released its files.
 
 use std::time::Duration;
 
@@ -6,24 +6,26 @@ use anyhow::ensure;
 use serde_json::json;
 use tokio::time::{Instant, sleep};
 
-use super::control::{Conversation, Request};
+use super::control::{Connection, Request};
 use super::{Common, DONE, say};
 
 /// A large store takes a while to close.
 const PATIENCE: Duration = Duration::from_secs(60);
+const LOOK_AGAIN: Duration = Duration::from_millis(20);
 
 pub(crate) async fn run(common: &Common) -> anyhow::Result<u8> {
-    let (dir, node) = (common.dir()?, Conversation::find(common).await?);
+    let dir = common.dir()?;
+    let node = Connection::find(common).await?;
     let stopped = node.is_some();
     if let Some(mut node) = node {
-        node.ask(&Request::Shutdown).await?;
+        node.tell(&Request::Shutdown).await?;
         let end = Instant::now() + PATIENCE;
         while common.api_file.is_none() && tom::local_api::is_in_use(&dir) {
             ensure!(
                 Instant::now() < end,
                 "the node has not ended yet; is its disk slow?"
             );
-            sleep(Duration::from_millis(20)).await;
+            sleep(LOOK_AGAIN).await;
         }
     }
     if common.json {

@@ -1,4 +1,4 @@
-//! `tom stress`
+//! `tom stress`: sends pings and then a burst, and reports delivery, delays and reconnections.
 #![expect(clippy::float_arithmetic, reason = "figures for a report")]
 
 use std::collections::BTreeSet;
@@ -8,17 +8,19 @@ use anyhow::Context;
 use clap::{Args, value_parser};
 use futures_util::{FutureExt, StreamExt, TryStreamExt, stream};
 use serde::Serialize;
-use serde_json::{Value, json};
+use serde_json::json;
 use tokio::time::Instant;
-use tom::api::request;
+use tom::api::{Event, request};
 
-use super::control::{Conversation, Request};
+use super::control::{Answer, Connection, Request};
 use super::host::Host;
 use super::{Common, DONE, Join, NOT_PROVEN, ending, say, trace, who};
 
 /// Each message that waits for its proof takes one connection to the node.
 const IN_FLIGHT: usize = 32;
 const HEADS: &str = "         sent  delivered  per second     median        p99        max  direct";
+/// A phase counts as at least this long, so that its rate is a number.
+const SHORTEST_PHASE: Duration = Duration::from_micros(1);
 
 #[derive(Debug, Args)]
 #[command(
@@ -78,12 +80,16 @@ impl Phase {
             let rank = (delays.len() * percent).div_ceil(100).checked_sub(1)?;
             Some(delays[rank] as f64 / 1_000.0)
         };
-        let went = |direct| proofs().filter(|it| it.direct == Some(direct)).count();
+        let went = |direct| {
+            proofs()
+                .filter(|proof| proof.direct == Some(direct))
+                .count()
+        };
         let known = went(true) + went(false);
         Self {
             sent: results.len(),
             delivered: delays.len(),
-            per_second: delays.len() as f64 / took.as_secs_f64().max(1e-6),
+            per_second: delays.len() as f64 / took.max(SHORTEST_PHASE).as_secs_f64(),
             median_ms: percentile(50),
             p99_ms: percentile(99),
             max_ms: percentile(100),
@@ -92,7 +98,9 @@ impl Phase {
     }
 
     fn print(&self, name: &str) {
-        let (sent, delivered, rate) = (self.sent, self.delivered, self.per_second);
+        let sent = self.sent;
+        let delivered = self.delivered;
+        let rate = self.per_second;
         let [median, p99, max] = [self.median_ms, self.p99_ms, self.max_ms]
             .map(|delay| delay.map_or("-".into(), |ms| format!("{ms:.1} ms")));
         let percent = |share| format!("{:.0} %", 100.0 * share);
@@ -108,19 +116,22 @@ impl Phase {
 struct Links {
     lost: u64,
     reconnections: u64,
-    down: BTreeSet<String>,
+    down: BTreeSet<tom::Address>,
 }
 
 impl Links {
     /// Ends only with the node.
-    async fn watch(&mut self, mut node: Conversation) -> anyhow::Result<(Phase, Phase)> {
+    async fn watch(&mut self, mut node: Connection) -> anyhow::Result<(Phase, Phase)> {
         loop {
-            let event = node.answer().await?.context(say::NODE_STOPPED)?;
-            let peer = event["peer"].as_str().unwrap_or_default();
-            match event["event"].as_str() {
-                Some("neighbour_down") => self.lost += u64::from(self.down.insert(peer.into())),
-                Some("neighbour_up") => self.reconnections += u64::from(self.down.remove(peer)),
-                _ => {}
+            let event = node.next_event().await?.context(say::NODE_STOPPED)?;
+            if let Event::NeighbourDown { peer, .. } = event
+                && self.down.insert(peer.0)
+            {
+                self.lost += 1;
+            } else if let Event::NeighbourUp { peer, .. } = event
+                && self.down.remove(&peer.0)
+            {
+                self.reconnections += 1;
             }
         }
     }
@@ -129,8 +140,9 @@ impl Links {
 pub(crate) async fn run(common: &Common, args: StressArgs) -> anyhow::Result<u8> {
     let who = who::recipient(common, &args.join, &args.address, who::Bare::Refused).await?;
     let host = Host::open(common, &args.join, &who).await?;
-    let (mut links, mut events) = (Links::default(), host.talk().await?);
-    events.ask(&Request::Events).await?;
+    let mut links = Links::default();
+    let mut events = host.talk().await?;
+    events.tell(&Request::Events).await?;
     let result = tokio::select! {
         result = phases(&args, &host, who.address.to_string()) => result,
         result = links.watch(events) => result,
@@ -141,7 +153,12 @@ pub(crate) async fn run(common: &Common, args: StressArgs) -> anyhow::Result<u8>
         host.warn(common.json).await;
     }
     host.end().await;
-    let ((pings, burst), lost, reconnections) = (result?, links.lost, links.reconnections);
+    let (pings, burst) = result?;
+    let Links {
+        lost,
+        reconnections,
+        ..
+    } = links;
     if common.json {
         say::line(json!({
             "to": who.address.to_string(), "pings": pings, "burst": burst,
@@ -167,7 +184,8 @@ async fn phases(args: &StressArgs, host: &Host, to: String) -> anyhow::Result<(P
         trace: false,
         port: None,
     };
-    let (ended, wait) = (ending::requested(false).shared(), args.wait);
+    let ended = ending::requested(false).shared();
+    let wait = args.wait;
     let phase = async |count: u32, interval: Duration| {
         let begun = Instant::now();
         let due = stream::iter(0..count).then(async |number| {
@@ -187,23 +205,24 @@ async fn phases(args: &StressArgs, host: &Host, to: String) -> anyhow::Result<(P
     Ok((pings, burst))
 }
 
+/// Sends one message. Returns `None` if it is not proven within `wait`.
 async fn prove(host: &Host, message: &Request, wait: Duration) -> anyhow::Result<Option<Proof>> {
-    let (mut node, mut last) = (host.talk().await?, Value::Null);
+    let mut node = host.talk().await?;
     node.put(message).await?;
+    let mut last = Answer::empty()?;
     let proven = tokio::time::timeout(wait, trace::furthest(&mut node, &mut last)).await;
     proven.unwrap_or(Ok(()))?;
-    let (true, Some(id), Some(us)) = (
-        last["delivered"] == true,
-        last["id"].as_str(),
-        last["us"].as_u64(),
-    ) else {
+    if !last.delivered {
         return Ok(None);
-    };
+    }
     drop(node);
-    let path = host.ask(request::Path::new(say::parse(id)?)).await?;
-    let attempt = path["attempts"].as_array().and_then(|all| all.last());
-    let direct = attempt.and_then(|attempt| attempt["direct"].as_bool());
-    Ok(Some(Proof { us, direct }))
+    let path = host.ask(request::Path::new(say::parse(&last.id)?)).await?;
+    let attempt = path.typed.as_ref().and_then(|path| path.attempts.last());
+    let direct = attempt.map(|attempt| attempt.direct);
+    Ok(Some(Proof {
+        us: last.us,
+        direct,
+    }))
 }
 
 #[cfg(test)]
@@ -213,7 +232,8 @@ mod tests {
     #[test]
     fn only_proven_messages_count_and_percentiles_are_nearest_ranks() {
         let proof = |ms: u64| {
-            let (us, direct) = (ms * 1_000, (ms <= 100).then_some(ms <= 25));
+            let us = ms * 1_000;
+            let direct = (ms <= 100).then_some(ms <= 25);
             Some(Proof { us, direct })
         };
         let results: Vec<_> = (1..=200).rev().map(proof).chain([None]).collect();

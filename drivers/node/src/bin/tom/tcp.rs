@@ -2,8 +2,9 @@
 
 use std::net::SocketAddr;
 
-use serde_json::Value;
 use tom::{Builder, TcpFallback};
+
+use super::control::status::{Link, Status};
 
 /// The value of `--tcp` without an address.
 pub(super) const AUTO: &str = "auto";
@@ -51,18 +52,19 @@ impl From<Fallback> for TcpFallback {
 }
 
 /// Where the node accepts TCP, if it does.
-pub(super) fn status_line(status: &Value) -> Option<String> {
-    let all: Vec<_> = status["tcp"]
-        .as_array()?
-        .iter()
-        .filter_map(Value::as_str)
-        .collect();
-    (!all.is_empty()).then(|| format!("fallback   offered at {} (tcp, ws, wss)", all.join(", ")))
+pub(super) fn status_line(status: &Status) -> Option<String> {
+    if status.tcp.is_empty() {
+        return None;
+    }
+    Some(format!(
+        "fallback   offered at {} (tcp, ws, wss)",
+        status.tcp.join(", ")
+    ))
 }
 
 /// A link's other end and its transport. An older node names no transport.
-pub(super) fn place(link: &Value) -> String {
-    let at = link["tcp_remote"].as_str().or(link["remote"].as_str());
-    let transport = link["transport"].as_str().unwrap_or("udp");
-    format!("{} ({transport})", at.unwrap_or_default())
+pub(super) fn place(link: &Link) -> String {
+    let at = link.tcp_remote.as_ref().unwrap_or(&link.remote);
+    let transport = link.transport.as_deref().unwrap_or("udp");
+    format!("{at} ({transport})")
 }

@@ -1,19 +1,23 @@
-//! `tom trace`
+//! `tom trace`: sends an empty message, and shows its attempts and the relays that named themselves.
 
 use std::time::Duration;
 
 use clap::Args;
-use serde_json::{Value, json};
+use serde_json::json;
+use tom::api::reply::{Attempt, KnownPeer, Path};
 use tom::api::request;
 use tom::names::{Names, claimed};
 
-use super::control::{Conversation, Request, list, text};
+use super::control::replies::Delivery;
+use super::control::{Answer, Connection, Request};
 use super::host::Host;
 use super::who::Who;
 use super::{Common, DONE, Join, NOT_PROVEN, say, who};
 
 /// How often the node is asked whether the recipient has reported the relays.
 const POLL: Duration = Duration::from_millis(20);
+/// A trace lives as long as the command waits for it, but no longer than this.
+const MAX_LIFE_S: u64 = 3_600;
 
 /// An empty message is a message: the core has no other envelope that an application can send and that is
 /// acknowledged.
@@ -44,38 +48,42 @@ pub(crate) async fn run(common: &Common, args: TraceArgs) -> anyhow::Result<u8> 
         to: who.address.to_string(),
         hex: String::new(),
         // Nobody needs it later.
-        life_s: Some(args.wait.clamp(1, 3_600)),
+        life_s: Some(args.wait.clamp(1, MAX_LIFE_S)),
         trace: true,
     };
     node.put(&probe).await?;
-    let mut last = node.answer().await?.unwrap_or_default();
+    let mut last = match node.answer().await? {
+        Some(first) => first,
+        None => Answer::empty()?,
+    };
     let wait = Duration::from_secs(args.wait);
     let _over = tokio::time::timeout(wait, furthest(&mut node, &mut last)).await;
+    // The first connection may still be following the message.
     let mut node = host.talk().await?;
-    let path = path(&mut node, &last, wait / 4).await?;
+    let path = path(&mut node, &last, wait).await?;
     let peers = node.call(request::Peers::new()).await?;
-    if !is_delivered(&last) {
+    if !last.delivered {
         host.warn(common.json).await;
     }
     host.end().await;
     if common.json {
-        say::line(json!({ "delivery": last, "path": path }));
+        say::line(json!({ "delivery": last.json, "path": path.json }));
     } else {
         let names = who::names(&dir)?;
-        tell(&who, &names, &last, &path);
-        for line in relays(&path, &names, &peers) {
-            say::line(line);
+        tell(&who, &names, &last, path.typed.as_ref());
+        if let Some(path) = &path.typed {
+            tell_relays(path, &names, &peers);
         }
     }
-    Ok(if is_delivered(&last) {
-        DONE
-    } else {
-        NOT_PROVEN
-    })
+    Ok(if last.delivered { DONE } else { NOT_PROVEN })
 }
 
-pub(crate) async fn furthest(node: &mut Conversation, last: &mut Value) -> anyhow::Result<()> {
-    while !is_delivered(last)
+/// Follows a message until it is proven or the node stops. The result is in `last`, so it outlasts a timeout.
+pub(crate) async fn furthest(
+    node: &mut Connection,
+    last: &mut Answer<Delivery>,
+) -> anyhow::Result<()> {
+    while !last.delivered
         && let Some(answer) = node.answer().await?
     {
         *last = answer;
@@ -83,122 +91,117 @@ pub(crate) async fn furthest(node: &mut Conversation, last: &mut Value) -> anyho
     Ok(())
 }
 
-/// The path report. The relays come in a message of their own, which a recipient of release 0.1 never sends.
+/// The path of a message whose proof was given `wait` to come.
+///
+/// The relays come in a message of their own, which a recipient of release 0.1 never sends. So they get only a quarter
+/// of that time.
 pub(crate) async fn path(
-    node: &mut Conversation,
-    last: &Value,
+    node: &mut Connection,
+    last: &Delivery,
     wait: Duration,
-) -> anyhow::Result<Value> {
-    let status = node.call(request::Status::new()).await?;
-    let open = status
-        .pointer("/network/neighbours")
-        .and_then(Value::as_u64)
-        > Some(0);
-    let (id, begun) = (text(last, "id").to_owned(), tokio::time::Instant::now());
-    let request = tom::api::Request::from(request::Path::new(say::parse(&id)?));
+) -> anyhow::Result<Answer<Option<Path>>> {
+    let is_in_open_network = node.status().await?.network.neighbours > 0;
+    let begun = tokio::time::Instant::now();
+    let id = say::parse(&last.id)?;
     loop {
-        let path = node.ask(&request).await?;
-        let relayed = list(&path["attempts"])
-            .last()
-            .is_some_and(|attempt| !is_direct(attempt));
-        let expected = open && relayed && is_delivered(last) && list(&path["declared"]).is_empty();
-        if !expected || begun.elapsed() >= wait {
+        let path = node.call_with_json(request::Path::new(id)).await?;
+        let lacks_relays = path.typed.as_ref().is_some_and(lacks_relays);
+        let are_relays_due = is_in_open_network && last.delivered && lacks_relays;
+        if !are_relays_due || begun.elapsed() >= wait / 4 {
             return Ok(path);
         }
         tokio::time::sleep(POLL).await;
     }
 }
 
-/// One line for each relay: the start of its handle, and its name if this node knows one.
-fn relays(path: &Value, names: &Names, peers: &Value) -> Vec<String> {
-    let name = |relay: &str| {
-        let mut named = names.iter();
-        if let Some((name, _)) = named.find(|(_, who)| who.handle().to_string().starts_with(relay))
-        {
-            return Some(name.to_owned());
+/// Whether a message went over relays, and none has been reported.
+fn lacks_relays(path: &Path) -> bool {
+    let was_relayed = path.attempts.last().is_some_and(|attempt| !attempt.direct);
+    was_relayed && path.declared.is_empty()
+}
+
+/// Prints a line for each relay: the start of its handle, and its name if this node knows one.
+fn tell_relays(path: &Path, names: &Names, peers: &[KnownPeer]) {
+    for (number, hop) in (1..).zip(&path.declared) {
+        let relay = hop.relay.to_string();
+        let name = match relay_name(&relay, names, peers) {
+            Some(name) => format!(" ({name})"),
+            None => String::new(),
+        };
+        say::line(format_args!(
+            "relay {number}    {relay}{name}: says it held it for {} ms",
+            hop.held_ms
+        ));
+    }
+}
+
+/// The petname, or else the claimed name, of somebody whose handle begins with these digits.
+fn relay_name(digits: &str, names: &Names, peers: &[KnownPeer]) -> Option<String> {
+    for (petname, address) in names.iter() {
+        if address.handle().to_string().starts_with(digits) {
+            return Some(petname.to_owned());
         }
-        let mut known = list(peers)
-            .iter()
-            .filter(|peer| !text(peer, "name").is_empty());
-        let peer = known.find(|peer| text(peer, "handle").starts_with(relay))?;
-        Some(claimed(
-            text(peer, "name"),
-            &text(peer, "address").parse().ok()?,
-        ))
-    };
-    let line = |(at, hop): (u32, &Value)| {
-        let (relay, held) = (text(hop, "relay"), after(hop, "held_ms").unwrap_or(0));
-        let name = name(relay)
-            .map(|name| format!(" ({name})"))
-            .unwrap_or_default();
-        format!("relay {at}    {relay}{name}: says it held it for {held} ms")
-    };
-    (1..).zip(list(&path["declared"])).map(line).collect()
+    }
+    let is_meant = |peer: &&KnownPeer| !peer.name.is_empty() && peer.handle.starts_with(digits);
+    let peer = peers.iter().find(is_meant)?;
+    Some(claimed(&peer.name, &peer.address.0))
 }
 
-fn is_delivered(delivery: &Value) -> bool {
-    delivery.get("delivered").and_then(Value::as_bool) == Some(true)
-}
-
-fn tell(who: &Who, names: &Names, last: &Value, path: &Value) {
-    let attempts = list(&path["attempts"]);
-    let there = |attempt: &Value| is_direct(attempt) && after(attempt, "taken_ms").is_some();
+/// Prints the outcome and the attempts. Without a path, the node has forgotten the message.
+fn tell(who: &Who, names: &Names, last: &Delivery, path: Option<&Path>) {
+    let attempts = path.map_or(&[][..], |path| &path.attempts);
+    let has_arrived = |attempt: &Attempt| attempt.direct && attempt.taken_ms.is_some();
     let shown = &who.shown;
-    if is_delivered(last) {
-        let ms = last.get("us").and_then(Value::as_u64).unwrap_or(0) / 1_000;
-        say::line(format_args!("{shown}: delivered in {ms} ms, proven"));
-    } else if attempts.iter().any(there) {
+    if last.delivered {
+        say::line(format_args!(
+            "{shown}: delivered in {} ms, proven",
+            last.ms()
+        ));
+    } else if attempts.iter().any(has_arrived) {
         say::line(format_args!(
             "{shown}: their node says it has it; no proof, since nobody there has taken it yet"
         ));
     } else {
-        let state = text(last, "state");
+        let state = &last.state;
         let meaning = tom::MessageState::from_name(state).map_or("", say::meaning);
         say::line(format_args!("{shown}: {state} ({meaning}), no proof"));
     }
-    let way = |handle: &str| {
-        if handle == who.address.handle().to_string() {
+    let way = |handle: &String| {
+        if *handle == who.address.handle().to_string() {
             return "directly".to_owned();
         }
-        let mut known = names
+        let named = names
             .iter()
-            .filter(|(_, who)| who.handle().to_string() == handle);
-        format!("over {}", known.next().map_or(handle, |(name, _)| name))
+            .find(|(_, address)| address.handle().to_string() == *handle);
+        format!("over {}", named.map_or(handle.as_str(), |(name, _)| name))
     };
-    for (at, attempt) in (1..).zip(attempts) {
-        let way = way(text(attempt, "neighbour"));
-        say::line(format_args!("attempt {at}  {way}: {}", fate(attempt)));
+    for (number, attempt) in (1..).zip(attempts) {
+        let way = way(&attempt.neighbour);
+        say::line(format_args!("attempt {number}  {way}: {}", fate(attempt)));
     }
-    let sends = path.get("sends").and_then(Value::as_u64).unwrap_or(0);
+    let sends = path.map_or(0, |path| path.sends);
     if sends == 0 {
         say::line("no neighbour to send it over; join with --seed, --join or --peer");
-    } else if sends > attempts.len() as u64 {
+    } else if sends as usize > attempts.len() {
         say::line(format_args!("{sends} attempts in all"));
     }
-    let backups = list(&path["backups"]).iter().filter_map(Value::as_str);
-    let backups: Vec<String> = backups.map(way).collect();
-    if !backups.is_empty() {
+    if let Some(path) = path
+        && !path.backups.is_empty()
+    {
+        let backups: Vec<String> = path.backups.iter().map(way).collect();
         say::line(format_args!("next ways  {}", backups.join(", ")));
     }
 }
 
 /// An attempt's outcome, as neighbours report it.
-pub(crate) fn fate(attempt: &Value) -> String {
-    let Some(taken) = after(attempt, "taken_ms") else {
+pub(crate) fn fate(attempt: &Attempt) -> String {
+    let Some(taken) = attempt.taken_ms else {
         return "not taken".into();
     };
-    match after(attempt, "passed_ms") {
+    match attempt.passed_ms {
         Some(passed) => {
             format!("taken after {taken} ms, handed to the recipient's link after {passed} ms")
         }
         None => format!("taken after {taken} ms"),
     }
-}
-
-fn is_direct(attempt: &Value) -> bool {
-    attempt.get("direct").and_then(Value::as_bool) == Some(true)
-}
-
-fn after(attempt: &Value, name: &str) -> Option<u64> {
-    attempt.get(name).and_then(Value::as_u64)
 }

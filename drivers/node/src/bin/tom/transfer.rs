@@ -3,13 +3,14 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use anyhow::{Context, anyhow, bail};
+use anyhow::{Context, bail};
 use clap::Args;
 use indicatif::{DecimalBytes, ProgressBar, ProgressStyle};
-use serde_json::Value;
-use tom::api::{Hex, request};
+use tom::api::from_json::Named;
+use tom::api::reply::Transfer;
+use tom::api::{Hex, TransferState, request};
 
-use super::control::{Conversation, text};
+use super::control::{Answer, Connection};
 use super::host::Host;
 use super::who::{self, Directory, Who};
 use super::{Common, DONE, Join, NOT_PROVEN, WrongInput, ending, say};
@@ -20,6 +21,8 @@ const LINGER: u32 = 100;
 /// The node answers a send at once, unless it has to compare the path with an earlier transfer.
 const USUAL_ANSWER: Duration = Duration::from_secs(2);
 const BAR: &str = "{msg} {wide_bar} {decimal_bytes} of {decimal_total_bytes}, {decimal_bytes_per_sec}, {eta} left";
+/// The hexadecimal digits in a transfer's id.
+const ID_DIGITS: usize = 16;
 
 #[derive(Debug, Args)]
 #[command(
@@ -39,6 +42,7 @@ pub(crate) struct GetArgs {
     join: Join,
 }
 
+/// The absolute path as text, since the node has another working directory.
 pub(crate) fn whole(path: &Path) -> anyhow::Result<String> {
     let wrong = |why: String| WrongInput(format!("cannot use {}: {why}", path.display()));
     let whole = std::fs::canonicalize(path)
@@ -58,99 +62,93 @@ pub(crate) fn is_hidden(name: &str) -> bool {
     name.trim_start_matches(is_skipped).starts_with('.')
 }
 
-fn id(transfer: &Value) -> Result<Hex, WrongInput> {
-    say::parse(text(transfer, "id"))
-}
-
-fn describe(transfer: &Value) -> String {
-    let size = DecimalBytes(transfer["size"].as_u64().unwrap_or(0));
-    let name = text(transfer, "name").escape_debug();
-    match transfer["files"].as_u64() {
-        Some(1) => format!("{name} ({size})"),
-        files => format!("{name} ({} files, {size})", files.unwrap_or(0)),
+fn describe(transfer: &Transfer) -> String {
+    let size = DecimalBytes(transfer.size);
+    let name = transfer.name.escape_debug();
+    match transfer.files {
+        1 => format!("{name} ({size})"),
+        files => format!("{name} ({files} files, {size})"),
     }
 }
 
-async fn all(node: &mut Conversation) -> anyhow::Result<Vec<Value>> {
-    let all = node.call(request::Transfers::new()).await;
-    Ok(serde_json::from_value(all.context(
-        "a transfer that has begun resumes when the node runs again",
-    )?)?)
+async fn all(node: &mut Connection) -> anyhow::Result<Vec<Answer<Transfer>>> {
+    let all = node.call_with_json(request::Transfers::new()).await;
+    let all = all.context("a transfer that has begun resumes when the node runs again")?;
+    Ok(all.into_items())
 }
 
-/// Shows a transfer until it has ended, or has left the state `until`.
+/// Shows a transfer until it has ended, or has left the state `only_while`.
 async fn watch(
     common: &Common,
-    node: &mut Conversation,
-    mut transfer: Value,
-    until: Option<&str>,
-) -> anyhow::Result<Value> {
+    node: &mut Connection,
+    mut transfer: Answer<Transfer>,
+    only_while: Option<TransferState>,
+) -> anyhow::Result<Transfer> {
     let bar = if common.json {
         ProgressBar::hidden()
     } else {
         ProgressBar::no_length()
-    }
-    .with_style(ProgressStyle::with_template(BAR)?);
-    let mut shown = String::new();
+    };
+    bar.set_style(ProgressStyle::with_template(BAR)?);
+    let mut shown = None;
     loop {
-        let state = text(&transfer, "state").to_owned();
-        bar.set_length(transfer["size"].as_u64().unwrap_or(0));
-        bar.set_position(transfer["done"].as_u64().unwrap_or(0));
-        if state != shown {
+        let state = transfer.state;
+        bar.set_length(transfer.size);
+        bar.set_position(transfer.done);
+        if shown != Some(state) {
+            shown = Some(state);
             bar.reset_eta();
-            bar.set_message(state.clone());
+            bar.set_message(state.name());
             if common.json {
                 say::line(&transfer);
-            } else if state == "offered" {
-                bar.suspend(|| {
-                    say::aside(format_args!(
-                        "offering {}; it moves once they run `tom get`",
-                        describe(&transfer)
-                    ))
-                });
+            } else if state == TransferState::Offered {
+                let text = format!(
+                    "offering {}; it moves once they run `tom get`",
+                    describe(&transfer)
+                );
+                bar.suspend(|| say::aside(text));
             }
         }
-        if !["hashing", "offered", "moving"].contains(&state.as_str())
-            || until.is_some_and(|until| until != state)
-        {
+        let is_under_way = matches!(
+            state,
+            TransferState::Hashing | TransferState::Offered | TransferState::Moving
+        );
+        if !is_under_way || only_while.is_some_and(|watched| watched != state) {
             bar.finish_and_clear();
-            return Ok(transfer);
+            return Ok(transfer.typed);
         }
-        shown = state;
         tokio::time::sleep(LOOK_AGAIN).await;
         let found = all(node)
             .await?
             .into_iter()
-            .find(|other| other["id"] == transfer["id"]);
-        transfer = found
-            .ok_or_else(|| anyhow!("the transfer has not moved for a day, and is given up"))?;
+            .find(|other| other.id == transfer.id);
+        transfer = found.context("the transfer has not moved for a day, and is given up")?;
     }
 }
 
-fn check(transfer: &Value) -> anyhow::Result<()> {
-    if matches!(text(transfer, "state"), "failed" | "cancelled") {
-        bail!(
-            "{}: {}",
-            describe(transfer),
-            say::printable(transfer["error"].as_str().unwrap_or("it was cancelled"))
-        );
+/// Fails if the transfer has failed or was cancelled.
+fn check(transfer: &Transfer) -> anyhow::Result<()> {
+    if matches!(
+        transfer.state,
+        TransferState::Failed | TransferState::Cancelled
+    ) {
+        let why = transfer.error.as_deref().unwrap_or("it was cancelled");
+        bail!("{}: {}", describe(transfer), say::printable(why));
     }
     Ok(())
 }
 
 /// A transfer that only a new offer can mend says so in its error.
-fn can_resume(transfer: &Value) -> bool {
-    let needs_offer = |words| text(transfer, "error").ends_with(words);
-    text(transfer, "state") == "failed"
-        && !["sent again", "ask for the file again"]
-            .into_iter()
-            .any(needs_offer)
+fn can_resume(transfer: &Transfer) -> bool {
+    let why = transfer.error.as_deref().unwrap_or_default();
+    let needs_offer = why.ends_with("sent again") || why.ends_with("ask for the file again");
+    transfer.state == TransferState::Failed && !needs_offer
 }
 
-/// The folder that holds a part of it. In any other, all would have to come again.
-pub(crate) fn begun_in(transfer: &Value) -> Option<&str> {
-    let (folder, _name) = text(transfer, "path").rsplit_once('/')?;
-    (transfer["done"] != 0).then_some(folder)
+/// The folder that holds the `done` bytes of a transfer to `path`. In any other, all would have to come again.
+pub(crate) fn begun_in(path: Option<&str>, done: u64) -> Option<&str> {
+    let (folder, _name) = path?.rsplit_once('/')?;
+    (done > 0).then_some(folder)
 }
 
 /// Runs a command's work, and then ends its own node, if it has one.
@@ -169,9 +167,8 @@ async fn finish(
     if let Some(client) = host.own() {
         for _ in 0..LINGER {
             tokio::time::sleep(LOOK_AGAIN).await;
-            if !client
-                .outbox()
-                .await?
+            let outbox = client.outbox().await?;
+            if !outbox
                 .iter()
                 .any(|message| message.age < LOOK_AGAIN * LINGER)
             {
@@ -183,8 +180,11 @@ async fn finish(
     result
 }
 
-async fn make_offer(node: &mut Conversation, offer: request::SendFile) -> anyhow::Result<Value> {
-    let mut answer = std::pin::pin!(node.call(offer));
+async fn make_offer(
+    node: &mut Connection,
+    offer: request::SendFile,
+) -> anyhow::Result<Answer<Transfer>> {
+    let mut answer = std::pin::pin!(node.call_with_json(offer));
     if let Ok(answer) = tokio::time::timeout(USUAL_ANSWER, &mut answer).await {
         return answer;
     }
@@ -205,20 +205,24 @@ pub(crate) async fn send(
     finish(Host::open(common, join, who).await?, async |host| {
         let mut node = host.talk().await?;
         let transfer = make_offer(&mut node, offer).await?;
-        let transfer = watch(common, &mut node, transfer, no_wait.then_some("hashing")).await?;
+        let only_while = no_wait.then_some(TransferState::Hashing);
+        let transfer = watch(common, &mut node, transfer, only_while).await?;
         check(&transfer)?;
-        match text(&transfer, "state") {
-            _ if common.json => {}
-            "done" => say::line(format_args!(
+        if common.json {
+            return Ok(DONE);
+        }
+        if transfer.state == TransferState::Done {
+            say::line(format_args!(
                 "delivered {} to {}",
                 describe(&transfer),
                 who.shown
-            )),
-            _ => say::line(format_args!(
+            ));
+        } else {
+            say::line(format_args!(
                 "offered, transfer {}; {}",
-                text(&transfer, "id"),
+                transfer.id,
                 host.afterwards()
-            )),
+            ));
         }
         Ok(DONE)
     })
@@ -227,30 +231,27 @@ pub(crate) async fn send(
 
 async fn list(common: &Common) -> anyhow::Result<u8> {
     let host = Host::for_settings(common).await?;
-    let (all, is_offline) = (all(&mut host.talk().await?).await, host.own().is_some());
+    let all = all(&mut host.talk().await?).await;
+    let is_offline = host.own().is_some();
     host.end().await;
-    let (all, people) = (all?, Directory::open(&common.dir()?, Vec::new())?);
+    let all = all?;
+    let people = Directory::open(&common.dir()?, Vec::new())?;
     for transfer in &all {
         if common.json {
             say::line(transfer);
             continue;
         }
-        let (way, peer) = (
-            if transfer["outgoing"] == true {
-                "to"
-            } else {
-                "from"
-            },
-            people.full_name(text(transfer, "peer")),
-        );
-        let why = transfer["error"]
-            .as_str()
-            .map_or(String::new(), |why| format!(": {}", say::printable(why)));
+        let way = if transfer.outgoing { "to" } else { "from" };
+        let peer = people.full_name(&transfer.peer.to_string());
+        let why = match &transfer.error {
+            Some(why) => format!(": {}", say::printable(why)),
+            None => String::new(),
+        };
         say::line(format_args!(
             "{}  {} {way} {peer}, {}{why}",
-            text(transfer, "id"),
+            transfer.id,
             describe(transfer),
-            text(transfer, "state")
+            transfer.state.name()
         ));
     }
     if !common.json {
@@ -271,7 +272,7 @@ pub(crate) async fn get(common: &Common, args: GetArgs) -> anyhow::Result<u8> {
         return list(common).await;
     };
     let into = whole(args.into.as_deref().unwrap_or(".".as_ref()))?;
-    let is_id = which.len() == 16 && which.bytes().all(|digit| digit.is_ascii_hexdigit());
+    let is_id = which.len() == ID_DIGITS && which.bytes().all(|digit| digit.is_ascii_hexdigit());
     let who = if is_id {
         None
     } else {
@@ -285,94 +286,115 @@ pub(crate) async fn get(common: &Common, args: GetArgs) -> anyhow::Result<u8> {
         let mut node = host.talk().await?;
         for transfer in choose(common, &mut node, which, who.as_ref(), args.cancel).await? {
             if args.cancel {
-                let cancelled = node
-                    .call(request::CancelTransfer::new(id(&transfer)?))
-                    .await?;
-                say::line(if common.json {
-                    cancelled.to_string()
-                } else {
-                    format!("cancelled {}", describe(&transfer))
-                });
+                cancel(common, &mut node, &transfer).await?;
                 continue;
             }
-            let transfer = match text(&transfer, "state") {
-                "moving" | "done" => transfer,
-                _ => {
-                    let begun = begun_in(&transfer).filter(|_| args.into.is_none());
-                    let into = begun.unwrap_or(&into).into();
-                    node.call(request::GetFile::new(id(&transfer)?, into))
-                        .await?
-                }
+            let begun = begun_in(transfer.path.as_deref(), transfer.done);
+            let folder = match begun {
+                Some(begun) if args.into.is_none() => begun.to_owned(),
+                Some(_) | None => into.clone(),
             };
-            let transfer = watch(common, &mut node, transfer, None).await?;
-            check(&transfer).map_err(|error| match can_resume(&transfer) {
-                true => anyhow!("{error}. Then `tom get {}` goes on", text(&transfer, "id")),
-                false => error,
-            })?;
-            if !common.json {
-                say::line(format_args!(
-                    "got {}: {}",
-                    describe(&transfer),
-                    say::printable(text(&transfer, "path"))
-                ));
-            }
+            fetch(common, &mut node, transfer, folder).await?;
         }
         Ok(DONE)
     })
     .await
 }
 
-/// The transfer with this id, or those from a sender that are still to come.
+async fn cancel(common: &Common, node: &mut Connection, transfer: &Transfer) -> anyhow::Result<()> {
+    let cancel = request::CancelTransfer::new(transfer.id.clone());
+    let cancelled = node.call_for_json(cancel.into()).await?;
+    if common.json {
+        say::line(cancelled);
+    } else {
+        say::line(format_args!("cancelled {}", describe(transfer)));
+    }
+    Ok(())
+}
+
+/// Accepts or resumes a transfer, unless it moves or is done already, and shows it until it has ended.
+async fn fetch(
+    common: &Common,
+    node: &mut Connection,
+    mut transfer: Answer<Transfer>,
+    folder: String,
+) -> anyhow::Result<()> {
+    if !matches!(transfer.state, TransferState::Moving | TransferState::Done) {
+        let get = request::GetFile::new(transfer.id.clone(), folder);
+        transfer = node.call_with_json(get).await?;
+    }
+    let transfer = watch(common, node, transfer, None).await?;
+    if let Err(error) = check(&transfer) {
+        if can_resume(&transfer) {
+            bail!("{error}. Then `tom get {}` goes on", transfer.id);
+        }
+        return Err(error);
+    }
+    if !common.json {
+        let path = say::printable(transfer.path.as_deref().unwrap_or_default());
+        say::line(format_args!("got {}: {path}", describe(&transfer)));
+    }
+    Ok(())
+}
+
+/// The transfer with this id, or those from a sender that are still to come. It waits for a sender's first offer.
 async fn choose(
     common: &Common,
-    node: &mut Conversation,
+    node: &mut Connection,
     id: &str,
     who: Option<&Who>,
     cancels: bool,
-) -> anyhow::Result<Vec<Value>> {
-    let (peer, mut has_said) = (who.map(|who| who.address.to_string()), common.json);
+) -> anyhow::Result<Vec<Answer<Transfer>>> {
+    let is_meant = |transfer: &Answer<Transfer>| match who {
+        Some(who) => {
+            let is_to_come = matches!(
+                transfer.state,
+                TransferState::Offered | TransferState::Moving
+            );
+            transfer.peer.0 == who.address && !transfer.outgoing && is_to_come
+        }
+        None => transfer.id.to_string().eq_ignore_ascii_case(id) && (cancels || !transfer.outgoing),
+    };
+    let awaited = who.filter(|_| !cancels);
+    let mut has_said_so = common.json;
     let mut left_out = Vec::new();
     loop {
         let mut found = all(node).await?;
-        found.retain(|transfer| match &peer {
-            Some(peer) => {
-                transfer["peer"] == *peer
-                    && transfer["outgoing"] == false
-                    && matches!(text(transfer, "state"), "offered" | "moving")
-            }
-            None => {
-                text(transfer, "id").eq_ignore_ascii_case(id)
-                    && (cancels || transfer["outgoing"] == false)
-            }
-        });
-        if who.is_some() && !cancels {
+        found.retain(is_meant);
+        if awaited.is_some() {
             left_out = leave_out_hidden(&mut found, &left_out);
         }
-        match who {
-            _ if !found.is_empty() => return Ok(found),
-            Some(who) if !cancels && !std::mem::replace(&mut has_said, true) => {
-                say::aside(format_args!("waiting for an offer from {}", who.shown))
-            }
-            Some(_) if !cancels => tokio::time::sleep(LOOK_AGAIN).await,
-            _ => {
-                return Err(
-                    WrongInput("there is no such offer; `tom get` lists them".into()).into(),
-                );
-            }
+        if !found.is_empty() {
+            return Ok(found);
         }
+        let Some(sender) = awaited else {
+            bail!(WrongInput(
+                "there is no such offer; `tom get` lists them".into()
+            ));
+        };
+        if !has_said_so {
+            say::aside(format_args!("waiting for an offer from {}", sender.shown));
+            has_said_so = true;
+        }
+        tokio::time::sleep(LOOK_AGAIN).await;
     }
 }
 
-/// Takes out the offers with hidden names, and returns them. It tells the user of those that are not `known`.
-fn leave_out_hidden(transfers: &mut Vec<Value>, known: &[Value]) -> Vec<Value> {
-    let needs_id = |it: &mut Value| it["state"] == "offered" && is_hidden(text(it, "name"));
-    let hidden: Vec<_> = transfers.extract_if(.., needs_id).collect();
-    for offer in hidden.iter().filter(|offer| !known.contains(offer)) {
-        say::aside(format_args!(
-            "not taken: {} is hidden, and programs may run it unasked; if you expect it, run `tom get {}`",
-            describe(offer),
-            text(offer, "id")
-        ));
+/// Takes out the offers with hidden names, and returns their ids. It tells the user of those that are not `known`.
+fn leave_out_hidden(transfers: &mut Vec<Answer<Transfer>>, known: &[Hex]) -> Vec<Hex> {
+    let needs_id = |transfer: &mut Answer<Transfer>| {
+        transfer.state == TransferState::Offered && is_hidden(&transfer.name)
+    };
+    let mut hidden = Vec::new();
+    for offer in transfers.extract_if(.., needs_id) {
+        if !known.contains(&offer.id) {
+            say::aside(format_args!(
+                "not taken: {} is hidden, and programs may run it unasked; if you expect it, run `tom get {}`",
+                describe(&offer),
+                offer.id
+            ));
+        }
+        hidden.push(offer.typed.id);
     }
     hidden
 }

@@ -65,8 +65,7 @@ pub(crate) async fn run(common: &Common, args: WebArgs) -> anyhow::Result<u8> {
     let ended = ending::requested(false);
     let host = Host::alone(common, &args.join).await?;
     let made = host.talk().await?.call(request::Invite::new()).await?;
-    let invite = made["invite"].as_str().unwrap_or_default();
-    let url = format!("http://{}/#{invite}", listener.local_addr()?);
+    let url = format!("http://{}/#{}", listener.local_addr()?, made.invite);
     say::never_wait();
     if common.json {
         say::line(json!({ "url": url }));

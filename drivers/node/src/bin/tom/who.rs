@@ -3,12 +3,13 @@
 
 use std::path::Path;
 
-use serde_json::{Value, json};
+use serde_json::json;
+use tom::api::reply::KnownPeer;
 use tom::api::request;
 use tom::names::{Names, claimed, is_claimed};
 use tom::{Address, Invite, InviteError, ParsePeerError, Peer};
 
-use super::control::Conversation;
+use super::control::Connection;
 use super::{Common, Join, WrongInput, invited, say};
 
 /// The file of peers that `tom peers` has shown: one `ADDRESS NAME` per line, the latest first.
@@ -35,14 +36,10 @@ impl Who {
     }
 
     /// Has the running node dial them until they answer, and says so if they do not at first.
-    pub(crate) async fn introduce(
-        &self,
-        json: bool,
-        node: &mut Conversation,
-    ) -> anyhow::Result<()> {
+    pub(crate) async fn introduce(&self, json: bool, node: &mut Connection) -> anyhow::Result<()> {
         if let Some(invite) = &self.invite {
-            let peer = invite.peer.to_string();
-            if node.call(request::Dial::new(peer).retry(true)).await?["ok"] != true {
+            let dial = request::Dial::new(invite.peer.to_string()).retry(true);
+            if !node.call(dial).await?.ok {
                 invited::say_unanswered(json, invite);
             }
         }
@@ -95,7 +92,7 @@ impl Directory {
         })
     }
 
-    pub(crate) async fn ask(dir: &Path, node: Option<&mut Conversation>) -> anyhow::Result<Self> {
+    pub(crate) async fn ask(dir: &Path, node: Option<&mut Connection>) -> anyhow::Result<Self> {
         match node {
             Some(node) => Self::open(dir, present(&node.call(request::Peers::new()).await?)),
             None => Self::open(dir, Vec::new()),
@@ -220,7 +217,7 @@ async fn find_among(common: &Common, text: &str, bare: Bare) -> anyhow::Result<W
         }
         return Ok(who);
     }
-    let present = match Conversation::find(common).await? {
+    let present = match Connection::find(common).await? {
         Some(mut node) => present(&node.call(request::Peers::new()).await?),
         None => Vec::new(),
     };
@@ -246,21 +243,22 @@ pub(crate) fn peer(dir: &Path, text: &str) -> anyhow::Result<Peer> {
 }
 
 /// The peers that a running node knows.
-pub(crate) fn present(peers: &Value) -> Vec<Other> {
-    let text = |peer: &Value, field| peer.get(field).and_then(Value::as_str).map(str::to_owned);
-    let peers = peers.as_array().into_iter().flatten();
-    let known =
-        peers.filter_map(|peer| Some((text(peer, "address")?.parse().ok()?, text(peer, "name")?)));
-    known.collect()
+pub(crate) fn present(peers: &[KnownPeer]) -> Vec<Other> {
+    let claim = |peer: &KnownPeer| (peer.address.0, peer.name.clone());
+    peers.iter().map(claim).collect()
 }
 
 /// The known peers, then those that `tom peers` showed earlier, so that offline people can be addressed too. An earlier
 /// name stays, or it would come to mean another key that has copied it and its mark.
 fn shown(dir: &Path, mut present: Vec<Other>) -> Vec<Other> {
     let text = std::fs::read_to_string(dir.join(SHOWN)).unwrap_or_default();
-    let before = text.lines().filter_map(|line| line.split_once(' '));
-    for (address, name) in before.filter_map(|(address, name)| Some((address.parse().ok()?, name)))
-    {
+    for line in text.lines() {
+        let Some((address, name)) = line.split_once(' ') else {
+            continue;
+        };
+        let Ok(address) = address.parse() else {
+            continue;
+        };
         let mut claims = present.iter().filter(|(other, _)| *other == address);
         let has_room = claims.clone().count() < MAX_SHOWN_EACH;
         if has_room && claims.all(|(_, claim)| claim != name) {

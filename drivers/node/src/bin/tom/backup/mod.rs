@@ -20,6 +20,10 @@ use sealed::{Files, Key, Salt, Sealed};
 
 /// There is room for as many full rosters as a node can have.
 const MAX_LEN: u64 = 512 << 20;
+/// A backup does not name these, so they can never change.
+const ARGON2_KIB: u32 = 64 << 10;
+const ARGON2_PASSES: u32 = 3;
+const ARGON2_LANES: u32 = 4;
 /// The name of the store's decisions. A backup of release 0.3 has none.
 const DECISIONS: &str = "decisions";
 const IDENTITY: &str = "identity";
@@ -96,7 +100,7 @@ impl BackupArgs {
 
 fn derive_key(passphrase: &str, salt: &Salt) -> anyhow::Result<Zeroizing<Key>> {
     let mut key = Zeroizing::new([0; 32]);
-    Params::new(64 << 10, 3, 4, None)
+    Params::new(ARGON2_KIB, ARGON2_PASSES, ARGON2_LANES, None)
         .map(|params| Argon2::new(Algorithm::Argon2id, Version::V0x13, params))
         .and_then(|argon| argon.hash_password_into(passphrase.as_bytes(), salt, &mut *key))
         .map_err(|error| anyhow!("cannot derive the key: {error}"))?;
@@ -104,7 +108,8 @@ fn derive_key(passphrase: &str, salt: &Salt) -> anyhow::Result<Zeroizing<Key>> {
 }
 
 fn seal(files: &Files, passphrase: &str) -> anyhow::Result<Vec<u8>> {
-    let (salt, nonce) = (tom_host::random()?, tom_host::random()?);
+    let salt = tom_host::random()?;
+    let nonce = tom_host::random()?;
     let key = derive_key(passphrase, &salt)?;
     let backup = sealed::seal(files, &key, &salt, &nonce);
     backup
@@ -124,7 +129,8 @@ fn unseal(
 }
 
 pub(crate) fn save(common: &Common, args: &BackupArgs) -> anyhow::Result<u8> {
-    let (dir, mut files) = (common.dir()?, Files::new());
+    let dir = common.dir()?;
+    let mut files = Files::new();
     let identity = tom::Identity::load(&dir.join(IDENTITY))?;
     let identity =
         identity.with_context(|| format!("there is no identity in {}", dir.display()))?;
@@ -178,7 +184,8 @@ fn address_in(files: &Files) -> anyhow::Result<tom::Address> {
 }
 
 pub(crate) fn restore(common: &Common, args: &BackupArgs) -> anyhow::Result<u8> {
-    let (dir, mut backup) = (common.dir()?, Vec::new());
+    let dir = common.dir()?;
+    let mut backup = Vec::new();
     std::fs::File::open(&args.file)
         .and_then(|file| file.take(MAX_LEN).read_to_end(&mut backup))
         .map_err(failed("read", &args.file))?;
@@ -194,16 +201,14 @@ pub(crate) fn restore(common: &Common, args: &BackupArgs) -> anyhow::Result<u8> 
     let decisions = files.get(DECISIONS).map_or("", String::as_str);
     let decisions = say::unhex(decisions).map_err(WrongInput)?;
     tom::store::import_decisions(&store(&dir), &address, &decisions)?;
-    for (name, hex) in FILES
-        .into_iter()
-        .filter_map(|name| Some((name, files.get(name)?)))
-    {
+    for name in FILES {
+        let path = dir.join(name);
         // What is there already is newer.
-        if !dir.join(name).exists() {
-            write_new(
-                &dir.join(name),
-                &Zeroizing::new(say::unhex(hex).map_err(WrongInput)?),
-            )?;
+        if let Some(hex) = files.get(name)
+            && !path.exists()
+        {
+            let bytes = Zeroizing::new(say::unhex(hex).map_err(WrongInput)?);
+            write_new(&path, &bytes)?;
         }
     }
     let missing = if files.contains_key(DECISIONS) {

@@ -46,7 +46,8 @@ impl<'a> Sealed<'a> {
     /// `None`: the key is wrong, or the backup is damaged.
     pub(super) fn open(&self, key: &Key) -> Option<Files> {
         let mut body = Zeroizing::new(self.body.to_vec());
-        let (nonce, tag) = (self.nonce.into(), self.tag.into());
+        let nonce = self.nonce.into();
+        let tag = self.tag.into();
         XChaCha20Poly1305::new(key.into())
             .decrypt_inout_detached(nonce, MAGIC, (&mut body[..]).into(), tag)
             .ok()?;

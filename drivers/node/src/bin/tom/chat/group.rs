@@ -1,33 +1,27 @@
 //! `tom chat GROUP`: typed lines are posts.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::time::Duration;
 
-use serde_json::{Value, json};
+use serde_json::json;
 use tokio::time::{Instant, sleep_until};
-use tom::api::request;
+use tom::api::{GroupState, request};
 
 use super::screen::{Screen, Typed};
 use super::{gone, text::short};
-use crate::control::{Conversation, Request, text};
+use crate::control::{Connection, Request};
+use crate::conversation::{Entry, Update};
 use crate::groups::named::{self, Group};
-use crate::groups::post::is_delivered;
-use crate::groups::read::{Cursor, shown};
+use crate::groups::read::{Cursor, ReadPost};
 use crate::{Common, DONE, NOT_PROVEN, ending, groups, say, who};
-
-/// An own post that lacks a proof.
-struct Open {
-    label: String,
-    /// The members whose proofs have been shown.
-    told: BTreeSet<String>,
-}
 
 struct Chat<'a> {
     json: bool,
     group: Group,
     people: who::Directory,
     screen: &'a Screen,
-    open: BTreeMap<String, Open>,
+    /// The own posts that lack a proof, by id.
+    open: BTreeMap<String, Entry>,
     typed: u64,
     /// The lines that were refused, or were for nobody.
     lost: usize,
@@ -36,14 +30,15 @@ struct Chat<'a> {
 /// Whether a name is that of a group that this node is in, and no person's. Anybody can claim a name or send an
 /// invitation, so neither counts.
 pub(super) async fn is_meant(common: &Common, given: &str) -> bool {
-    let Ok(Some(mut node)) = Conversation::find(common).await else {
+    let Ok(Some(mut node)) = Connection::find(common).await else {
         return false;
     };
     // A node of an earlier release has no groups.
-    let all = named::all(&mut node).await.unwrap_or_default();
-    let is_joined = |group: &&Value| group["state"] == "member";
+    let all = node.call(request::Groups::new()).await.unwrap_or_default();
+    let meant = named::meant(&all, given);
+    let is_joined = meant.iter().any(|group| group.state == GroupState::Member);
     let person = common.dir().and_then(|dir| who::certain(&dir, given));
-    named::meant(&all, given).iter().any(is_joined) && !matches!(person, Ok(Some(_)))
+    is_joined && !matches!(person, Ok(Some(_)))
 }
 
 pub(super) async fn run(common: &Common, given: &str, wait_s: u64) -> anyhow::Result<u8> {
@@ -63,7 +58,8 @@ pub(super) async fn run(common: &Common, given: &str, wait_s: u64) -> anyhow::Re
         ended = chat.talk(common, typed, Duration::from_secs(wait_s)) => ended,
         () = ending::requested(false) => Ok(()),
     };
-    let (lines, unproven) = (chat.typed, chat.open.len() + chat.lost);
+    let lines = chat.typed;
+    let unproven = chat.open.len() + chat.lost;
     let left = screen.close().saturating_sub(lines);
     if left > 0 {
         say::line(format_args!("your last lines were not sent: {left}"));
@@ -86,20 +82,19 @@ impl Chat<'_> {
         mut typed: Typed,
         wait: Duration,
     ) -> anyhow::Result<()> {
-        let mut events = Conversation::running(common).await?;
-        events.ask(&Request::Events).await?;
+        let mut events = Connection::running(common).await?;
+        events.tell(&Request::Events).await?;
         self.screen.greet_group(self.json, &self.group.name);
         let mut cursor = Cursor::default();
         for post in cursor.catch_up(&mut self.group).await? {
             self.show(post).await?;
         }
-        let (id, mut end) = (self.group.id.to_string(), None);
+        let mut end = None;
         while end.is_none() || !self.open.is_empty() {
             tokio::select! {
-                event = events.answer() => {
-                    let event = event?.ok_or_else(gone)?;
-                    if event["event"] == "missed" || event["group"] == id {
-                        self.hear(&event, &mut cursor).await?;
+                event = events.next_event() => {
+                    if let Some(update) = Update::of(event?.ok_or_else(gone)?) {
+                        self.update(update, &mut cursor).await?;
                     }
                 }
                 line = typed.recv(), if end.is_none() => match line {
@@ -108,40 +103,60 @@ impl Chat<'_> {
                 },
                 () = sleep_until(end.unwrap_or_else(Instant::now)), if end.is_some() => break,
             }
-            let mark = match (self.typed, self.open.len()) {
-                (0, _) => " ",
-                (_, 0) if self.lost == 0 => "✓",
-                _ => "…",
+            let mark = if self.typed == 0 {
+                " "
+            } else if self.open.is_empty() && self.lost == 0 {
+                "✓"
+            } else {
+                "…"
             };
             self.screen.mark(mark, self.typed);
         }
         Ok(())
     }
 
-    async fn hear(&mut self, event: &Value, cursor: &mut Cursor) -> anyhow::Result<()> {
-        if event["event"] == "proven" {
-            return self.check(text(event, "id")).await;
-        }
-        // Only own posts have that count.
-        let posts = cursor.catch_up(&mut self.group).await?.into_iter();
-        for post in posts.filter(|post| post["unproven"].is_null()) {
-            self.show(post).await?;
-        }
-        if event["event"] == "missed" {
-            for id in self.open.keys().cloned().collect::<Vec<_>>() {
-                self.check(&id).await?;
+    async fn update(&mut self, update: Update, cursor: &mut Cursor) -> anyhow::Result<()> {
+        let own_id = self.group.id.to_string();
+        match update {
+            Update::Proven(post) if post.chat == own_id => self.check(&post.id).await?,
+            Update::Group { id, has_left } if id == own_id => {
+                self.show_new_posts(cursor).await?;
+                anyhow::ensure!(
+                    !has_left,
+                    "you are no member of {} any more",
+                    self.group.name
+                );
             }
-        } else if event["state"] == "left" {
-            anyhow::bail!("you are no member of {} any more", self.group.name);
+            Update::Missed => {
+                self.show_new_posts(cursor).await?;
+                let unproven: Vec<String> = self.open.keys().cloned().collect();
+                for id in unproven {
+                    self.check(&id).await?;
+                }
+            }
+            Update::Proven(_)
+            | Update::Group { .. }
+            | Update::Message { .. }
+            | Update::StoreFails => {}
         }
         Ok(())
     }
 
-    async fn show(&self, post: Value) -> anyhow::Result<()> {
+    async fn show_new_posts(&mut self, cursor: &mut Cursor) -> anyhow::Result<()> {
+        for read in cursor.catch_up(&mut self.group).await? {
+            // Only own posts have that count, and the user has typed those.
+            if read.post.unproven.is_none() {
+                self.show(read).await?;
+            }
+        }
+        Ok(())
+    }
+
+    async fn show(&self, read: ReadPost) -> anyhow::Result<()> {
         let line = if self.json {
-            json!({ "post": post }).to_string()
+            json!({ "post": read.post.json }).to_string()
         } else {
-            shown(&self.people.name(text(&post, "author")), &post)
+            read.shown(&self.people.name(&read.post.author.to_string()))
         };
         self.screen.show(line).await
     }
@@ -150,21 +165,12 @@ impl Chat<'_> {
         if line.is_empty() {
             return Ok(());
         }
-        let label = short(&String::from_utf8_lossy(&line));
+        self.typed += 1;
         // It counts as lost until the node has answered, since the chat may be ended meanwhile.
-        (self.typed, self.lost) = (self.typed + 1, self.lost + 1);
-        let post: anyhow::Result<Value> = match groups::body(line) {
-            Ok(hex) => self.group.ask(|id| request::Post::new(id, hex)).await,
-            Err(error) => Err(error),
-        };
-        match post {
-            Ok(post) if post["unproven"] == 0 => {
-                let error = anyhow::anyhow!("the group has no other member: {label}");
-                self.screen.error(self.json, &error);
-            }
-            Ok(post) => {
-                let (id, told) = (text(&post, "id").to_owned(), BTreeSet::new());
-                self.open.insert(id, Open { label, told });
+        self.lost += 1;
+        match self.hand_to_node(line).await {
+            Ok(entry) => {
+                self.open.insert(entry.id.clone(), entry);
                 self.lost -= 1;
             }
             Err(error) => self.screen.error(self.json, &error),
@@ -172,30 +178,42 @@ impl Chat<'_> {
         Ok(())
     }
 
+    /// Fails if the node refuses the line, or if the post is for nobody.
+    async fn hand_to_node(&mut self, line: Vec<u8>) -> anyhow::Result<Entry> {
+        let hex = groups::body(line)?;
+        let post = self.group.ask(|id| request::Post::new(id, hex)).await?;
+        let entry = Entry::posted(&self.group.id.to_string(), &post, true);
+        anyhow::ensure!(
+            post.unproven != Some(0),
+            "the group has no other member: {}",
+            short(&entry.text)
+        );
+        Ok(entry)
+    }
+
     /// Shows who is new among those who have proven a post.
     async fn check(&mut self, id: &str) -> anyhow::Result<()> {
-        let Some(open) = self.open.get_mut(id) else {
+        let Some(entry) = self.open.get_mut(id) else {
             return Ok(());
         };
         // It may have expired. The end of the node shows in its events.
         let Ok(proofs) = self.group.proofs(&say::parse(id)?, Duration::ZERO).await else {
             return Ok(());
         };
-        let new: Vec<String> = proofs
-            .iter()
-            .filter(|proof| proof.proven && open.told.insert(proof.address.clone()))
-            .map(|proof| self.people.name(&proof.address))
-            .collect();
-        let delivered = is_delivered(&proofs);
+        let new = entry.take_proofs(&proofs);
+        let delivered = entry.is_delivered();
         if self.json && !new.is_empty() {
             let proofs = json!({ "id": id, "delivered": delivered, "proofs": proofs });
             self.screen.print(json!({ "sent": proofs }));
         } else if !new.is_empty() {
             let mark = if delivered { '✓' } else { '…' };
-            let (new, proven, all) = (new.join(", "), open.told.len(), proofs.len());
+            let names: Vec<String> = new.iter().map(|member| self.people.name(member)).collect();
             self.screen.print(format_args!(
-                "  {mark} proven by {new} ({proven} of {all}): {}",
-                open.label
+                "  {mark} proven by {} ({} of {}): {}",
+                names.join(", "),
+                entry.proven_count(),
+                proofs.len(),
+                short(&entry.text)
             ));
         }
         if delivered {

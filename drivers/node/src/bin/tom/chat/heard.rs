@@ -1,12 +1,10 @@
 //! A chat's incoming messages.
 
 use anyhow::anyhow;
-use jiff::Timestamp;
-use serde_json::Value;
-use tom::api::request;
 
 use super::screen::Screen;
 use super::{Host, Who, gone, say, text};
+use crate::conversation::Entry;
 
 /// Shows messages until the node stops. Each is then confirmed and marked as read.
 pub(super) async fn listen(
@@ -15,7 +13,8 @@ pub(super) async fn listen(
     screen: &Screen,
     json: bool,
 ) -> anyhow::Result<()> {
-    let (mut ears, mut node) = (host.talk().await?, host.talk().await?);
+    let mut ears = host.talk().await?;
+    let mut node = host.talk().await?;
     if ears
         .listen(Some(who.address.to_string()), screen.window())
         .await?
@@ -28,35 +27,28 @@ pub(super) async fn listen(
         if messages.is_empty() {
             return Err(gone());
         }
-        // A trace is a message without text.
-        let with_text = || messages.iter().filter(|message| message["hex"] != "");
-        let lines: Vec<_> = match json {
-            true => messages.iter().map(Value::to_string).collect(),
-            false => with_text()
-                .map(|message| line(message, &screen.name(who)))
-                .collect(),
+        let with_text = messages.iter().filter(|message| !message.is_trace());
+        let entries: Vec<Entry> = with_text.map(|message| Entry::received(message)).collect();
+        let lines: Vec<String> = if json {
+            messages.iter().map(ToString::to_string).collect()
+        } else {
+            let name = screen.name(who);
+            entries.iter().map(|entry| line(entry, &name)).collect()
         };
         if !lines.is_empty() {
             screen.show(lines.join("\n")).await?;
         }
         ears.confirm(messages.len()).await?;
-        for message in with_text() {
-            let id = say::parse(message["id"].as_str().unwrap_or_default())?;
+        for entry in &entries {
+            let receipt = entry.read_receipt(who.address)?;
             // Without room for a receipt the chat goes on.
-            let _ = node.call(request::Read::new(who.address.into(), id)).await;
+            let _ = node.call(receipt).await;
         }
     }
 }
 
-fn line(message: &Value, name: &str) -> String {
-    let field = |name: &str| message[name].as_str().unwrap_or_default();
-    let written = field("time").parse();
-    let time = text::clock(written.unwrap_or_else(|_| Timestamp::now()));
-    let bytes = say::unhex(field("hex")).unwrap_or_default();
-    let text = String::from_utf8_lossy(&bytes);
-    text::message(
-        &format!("{time} {name}{}: ", say::lateness(message)),
-        &text,
-        text::columns(),
-    )
+fn line(entry: &Entry, name: &str) -> String {
+    let time = text::clock(entry.written());
+    let head = format!("{time} {name}{}: ", say::lateness(entry.late));
+    text::message(&head, &entry.text, text::columns())
 }

@@ -1,56 +1,62 @@
-//! A chat's outgoing lines.
+//! A chat's outgoing lines, from the node's accepting them until they are read or given up.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
-use jiff::Timestamp;
 use serde_json::{Value, json};
 use tokio::time::Instant;
 use tom::MessageState;
 
 use super::SOON;
+use crate::control::replies::Delivery;
+use crate::control::{Answer, add_fields};
+use crate::conversation::{DeliveryState, Entry, Progress, short_id};
 
-/// The maximum number of unread lines tracked. The oldest is evicted.
+/// The most delivered lines that wait for a read receipt. The oldest is evicted.
 const UNREAD: usize = 1_000;
 
-/// A line that was neither read nor given up.
+/// An own message, and what the chat has said about it.
 pub(super) struct Line {
-    pub(super) text: String,
-    pub(super) at: Timestamp,
+    pub(super) entry: Entry,
     since: Instant,
-    pub(super) state: MessageState,
-    /// Its state, as the node reports it.
-    pub(super) delivery: Value,
+    /// How long it took to reach its state.
+    pub(super) took: Duration,
+    /// What `--json` prints: the node's last answer, with what events have changed since.
+    pub(super) report: Value,
     /// The last state shown to the user.
-    pub(super) told: Option<MessageState>,
+    pub(super) told: Option<DeliveryState>,
 }
 
 impl Line {
-    pub(super) fn new(at: Timestamp, text: String) -> Self {
+    pub(super) fn new(entry: Entry) -> Self {
         Self {
-            text,
-            at,
+            entry,
             since: Instant::now(),
-            state: MessageState::Pending,
-            delivery: Value::Null,
+            took: Duration::ZERO,
+            report: Value::Null,
             told: None,
         }
     }
 
-    pub(super) fn is_proven(&self) -> bool {
-        matches!(self.state, MessageState::Delivered | MessageState::Read)
+    fn keep_answer(&mut self, delivery: Answer<Delivery>) {
+        self.took = Duration::from_micros(delivery.us);
+        self.report = delivery.json;
     }
+}
 
-    pub(super) fn id(&self) -> &str {
-        self.delivery["id"].as_str().unwrap_or_default()
-    }
+/// A line has a new state, or more holders. Show it, and then call [`Lines::settle`].
+#[derive(Clone, Copy)]
+pub(super) struct Change {
+    pub(super) number: u64,
+    pub(super) was_proven: bool,
 }
 
 /// All tracked lines, by input line number.
 #[derive(Default)]
 pub(super) struct Lines {
-    pub(super) open: BTreeMap<u64, Line>,
+    open: BTreeMap<u64, Line>,
     unproven: BTreeSet<u64>,
-    by_id: BTreeMap<String, u64>,
+    by_short_id: BTreeMap<String, u64>,
     pub(super) sent: u64,
     /// Refused, or expired without a proof.
     pub(super) lost: u64,
@@ -58,22 +64,106 @@ pub(super) struct Lines {
 }
 
 impl Lines {
-    pub(super) fn add(&mut self, number: u64, line: Line, id: &str) {
+    /// Tracks a line that the node has accepted.
+    pub(super) fn add(
+        &mut self,
+        number: u64,
+        mut line: Line,
+        delivery: Answer<Delivery>,
+    ) -> Change {
         if self.open.len() - self.unproven.len() >= UNREAD
-            && let Some((&oldest, _)) = self.open.iter().find(|(_, line)| line.is_proven())
+            && let Some((&oldest, _)) = self.open.iter().find(|(_, line)| line.entry.is_delivered())
         {
             self.remove(oldest);
         }
-        self.by_id.insert(id.into(), number);
+        line.entry.id.clone_from(&delivery.id);
+        line.entry.advance(Progress::of(&delivery));
+        line.keep_answer(delivery);
+        self.sent += 1;
+        self.by_short_id
+            .insert(short_id(&line.entry.id).into(), number);
         self.unproven.insert(number);
         self.open.insert(number, line);
+        Change {
+            number,
+            was_proven: false,
+        }
+    }
+
+    /// Takes in a later answer of the node. Returns `None` if it is no news.
+    pub(super) fn take_answer(
+        &mut self,
+        number: u64,
+        delivery: Answer<Delivery>,
+    ) -> Option<Change> {
+        let line = self.open.get_mut(&number)?;
+        let was_proven = line.entry.is_delivered();
+        if !line.entry.advance(Progress::of(&delivery)) {
+            return None;
+        }
+        line.keep_answer(delivery);
+        Some(Change { number, was_proven })
+    }
+
+    /// Takes in an event. Returns `None` if it is no news, or is about another program's message.
+    pub(super) fn advance(&mut self, id: &str, progress: Progress) -> Option<Change> {
+        let number = *self.by_short_id.get(short_id(id))?;
+        let line = self.open.get_mut(&number)?;
+        let was_proven = line.entry.is_delivered();
+        if !line.entry.advance(progress) {
+            return None;
+        }
+        line.took = line.since.elapsed();
+        let changed = json!({
+            "state": line.entry.state,
+            "holders": line.entry.holders,
+            "delivered": line.entry.is_delivered(),
+            "us": u64::try_from(line.took.as_micros()).unwrap_or(u64::MAX),
+        });
+        add_fields(&mut line.report, changed);
+        Some(Change { number, was_proven })
+    }
+
+    /// Notes a line's proof, and forgets one whose state is final.
+    pub(super) fn settle(&mut self, number: u64) {
+        let Some(line) = self.open.get(&number) else {
+            return;
+        };
+        let state = line.entry.state;
+        if state == DeliveryState::Known(MessageState::Read) {
+            self.read += 1;
+            self.remove(number);
+        } else if state.is_expired() {
+            self.lost += 1;
+            self.remove(number);
+        } else if state.is_proven() {
+            self.unproven.remove(&number);
+        }
     }
 
     fn remove(&mut self, number: u64) {
         self.unproven.remove(&number);
         if let Some(line) = self.open.remove(&number) {
-            self.by_id.remove(line.id());
+            self.by_short_id.remove(short_id(&line.entry.id));
         }
+    }
+
+    /// An event was missed, so the states shown may be stale.
+    pub(super) fn doubt(&mut self) {
+        for line in self.open.values_mut() {
+            line.told = None;
+        }
+    }
+
+    /// A line, if it is unproven and the user has not been told its state.
+    pub(super) fn untold(&mut self, number: u64) -> Option<&mut Line> {
+        let is_untold =
+            |line: &&mut Line| line.told != Some(line.entry.state) && !line.entry.is_delivered();
+        self.open.get_mut(&number).filter(is_untold)
+    }
+
+    pub(super) fn get(&self, number: u64) -> Option<&Line> {
+        self.open.get(&number)
     }
 
     pub(super) fn unproven(&self) -> impl Iterator<Item = &Line> {
@@ -96,52 +186,16 @@ impl Lines {
         self.unproven.iter().copied().filter(is_slow).collect()
     }
 
-    /// An event was missed, so the states shown may be stale.
-    pub(super) fn doubt(&mut self) {
-        self.open.values_mut().for_each(|line| line.told = None);
-    }
-
     /// A symbol for the progress of the latest lines.
     pub(super) fn mark(&self) -> &'static str {
-        match (self.unproven().next(), self.open.is_empty(), self.read) {
-            (Some(_), ..) => "…",
-            (None, false, _) => "✓",
-            (None, true, 0) => "",
-            (None, true, _) => "✓✓",
+        if !self.unproven.is_empty() {
+            "…"
+        } else if !self.open.is_empty() {
+            "✓"
+        } else if self.read > 0 {
+            "✓✓"
+        } else {
+            ""
         }
-    }
-
-    /// The line that an event refers to, and its new state.
-    pub(super) fn fact(&self, fact: &Value) -> Option<(u64, Value)> {
-        let id = fact.get("id")?.as_str()?;
-        let (number, line) = self.open.get_key_value(self.by_id.get(id)?)?;
-        let mut delivery = line.delivery.clone();
-        for known in ["state", "holders"] {
-            if let Some(value) = fact.get(known) {
-                delivery[known] = value.clone();
-            }
-        }
-        let took = line.since.elapsed().as_micros();
-        delivery["us"] = json!(u64::try_from(took).unwrap_or(u64::MAX));
-        let state = delivery["state"].as_str().and_then(MessageState::from_name);
-        delivery["delivered"] = json!(matches!(
-            state,
-            Some(MessageState::Delivered | MessageState::Read)
-        ));
-        Some((*number, delivery))
-    }
-
-    /// Notes a line's proof, and forgets one whose state is final.
-    pub(super) fn settle(&mut self, number: u64) {
-        match self.open.get(&number).map(|line| line.state) {
-            Some(MessageState::Read) => self.read += 1,
-            Some(MessageState::Expired) => self.lost += 1,
-            Some(MessageState::Delivered) => {
-                self.unproven.remove(&number);
-                return;
-            }
-            _ => return,
-        }
-        self.remove(number);
     }
 }

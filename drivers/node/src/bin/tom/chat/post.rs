@@ -9,10 +9,12 @@ use jiff::Timestamp;
 use serde_json::Value;
 use tokio::time::Instant;
 
-use super::super::control::{Conversation, Request, checked};
-use super::super::{WrongInput, say, send};
 use super::gone;
 use super::lines::Line;
+use crate::control::replies::{Delivery, Failure, Version};
+use crate::control::{self, Answer, Connection, Request, checked};
+use crate::conversation::Entry;
+use crate::{WrongInput, say, send};
 
 /// The most lines that wait to be accepted.
 const WINDOW: usize = 256;
@@ -21,22 +23,31 @@ const WINDOW: usize = 256;
 const FLOWING: Duration = Duration::from_millis(100);
 const UNDER_WAY: usize = 1_024;
 /// Longer than any message lives.
-const UNTIL_SETTLED: u64 = 25 * 3_600_000;
+const UNTIL_SETTLED_MS: u64 = 25 * 3_600_000;
+/// The version of the local API that brought tags.
+const API_WITH_TAGS: u32 = 2;
 
 /// What the node says about a line, which is known by its number.
 pub(super) enum News {
-    Accepted(u64, Line, Value),
+    Accepted {
+        number: u64,
+        line: Box<Line>,
+        delivery: Answer<Delivery>,
+    },
     Refused(anyhow::Error),
-    Settled(u64, Value),
+    Settled {
+        number: u64,
+        delivery: Answer<Delivery>,
+    },
 }
 
 pub(super) struct Post {
-    node: Conversation,
+    node: Connection,
     to: String,
     /// A node of release 0.1 or 0.2 knows no tags, and takes one line at a time.
     has_tags: bool,
-    /// The answers of such a node.
-    answers: VecDeque<Value>,
+    /// The answers of such a node, each with the number of its line.
+    answers: VecDeque<(u64, Value)>,
     number: u64,
     pub(super) unaccepted: BTreeMap<u64, Line>,
     /// Since when the node has had lines and accepted none.
@@ -45,10 +56,10 @@ pub(super) struct Post {
 }
 
 impl Post {
-    pub(super) async fn open(mut node: Conversation, to: String) -> Self {
-        let version = node.ask(&Request::Version).await;
+    pub(super) async fn open(mut node: Connection, to: String) -> Self {
+        let version = node.ask::<Version>(&Request::Version).await;
         Self {
-            has_tags: version.is_ok_and(|version| version["api"].as_u64() >= Some(2)),
+            has_tags: version.is_ok_and(|version| version.api >= API_WITH_TAGS),
             node,
             to,
             answers: VecDeque::new(),
@@ -61,12 +72,12 @@ impl Post {
 
     /// How many more lines it takes now.
     pub(super) fn room(&self, unproven: usize) -> usize {
-        let window = match self.has_tags {
-            true if self.last_settled.elapsed() < FLOWING => {
-                WINDOW.min(UNDER_WAY.saturating_sub(unproven))
-            }
-            true => WINDOW,
-            false => 1,
+        let window = if !self.has_tags {
+            1
+        } else if self.last_settled.elapsed() < FLOWING {
+            WINDOW.min(UNDER_WAY.saturating_sub(unproven))
+        } else {
+            WINDOW
         };
         window.saturating_sub(self.unaccepted.len())
     }
@@ -83,11 +94,12 @@ impl Post {
             let (at, line) = line.context("cannot read what is typed")?;
             self.number += 1;
             if !line.trim_ascii().is_empty() {
-                self.unaccepted.insert(
-                    self.number,
-                    Line::new(at, String::from_utf8_lossy(&line).into_owned()),
-                );
-                let wait_ms = if self.has_tags { UNTIL_SETTLED } else { 0 };
+                // It gets its id when the node accepts it.
+                let mut entry =
+                    Entry::sent(&self.to, "", String::from_utf8_lossy(&line).into_owned());
+                entry.time = at.as_second();
+                self.unaccepted.insert(self.number, Line::new(entry));
+                let wait_ms = if self.has_tags { UNTIL_SETTLED_MS } else { 0 };
                 requests.push(Request::Send {
                     port: None,
                     to: self.to.clone(),
@@ -99,16 +111,36 @@ impl Post {
         }
         send::accepted(self.node.put_all(&requests)).await??;
         if !self.has_tags && !requests.is_empty() {
-            let mut answer = send::accepted(self.node.answer_or_error())
-                .await??
-                .ok_or_else(gone)?;
-            if answer["error"].is_null() {
-                answer = self.node.answer().await?.ok_or_else(gone)?;
-            }
-            answer["tag"] = self.number.into();
-            self.answers.push_back(answer);
+            let answer = self.untagged_answer().await?;
+            self.answers.push_back((self.number, answer));
         }
         Ok(())
+    }
+
+    /// A node without tags answers a line twice, unless it refuses it. The later answer counts.
+    async fn untagged_answer(&mut self) -> anyhow::Result<Value> {
+        let first = send::accepted(self.node.answer_or_error()).await??;
+        let first = first.ok_or_else(gone)?;
+        if control::read::<Failure>(&first)?.error.is_some() {
+            return Ok(first);
+        }
+        let second = self.node.answer::<Delivery>().await?;
+        Ok(second.ok_or_else(gone)?.json)
+    }
+
+    /// The next answer, with the number of its line. Safe to cancel.
+    async fn next_answer(&mut self) -> anyhow::Result<(u64, Value)> {
+        if let Some(numbered) = self.answers.pop_front() {
+            return Ok(numbered);
+        }
+        let mut answer = self.node.answer_or_error().await?.ok_or_else(gone)?;
+        // The tag is the chat's own, so `--json` does not pass it on.
+        let tag = answer
+            .as_object_mut()
+            .and_then(|fields| fields.remove("tag"));
+        let number = tag.and_then(|tag| tag.as_u64());
+        let number = number.with_context(|| format!("the node has answered {answer}"))?;
+        Ok((number, answer))
     }
 
     /// Fails if the node has accepted nothing for too long.
@@ -120,25 +152,27 @@ impl Post {
 
     /// Safe to cancel.
     pub(super) async fn news(&mut self) -> anyhow::Result<News> {
-        let mut answer = match self.answers.pop_front() {
-            Some(answer) => answer,
-            None => self.node.answer_or_error().await?.ok_or_else(gone)?,
-        };
-        let tag = answer
-            .as_object_mut()
-            .and_then(|fields| fields.remove("tag")?.as_u64());
-        let number = tag.with_context(|| format!("the node has answered {answer}"))?;
+        let (number, answer) = self.next_answer().await?;
+        let delivery = checked(answer).and_then(Answer::read);
         let Some(line) = self.unaccepted.remove(&number) else {
             self.last_settled = Instant::now();
-            return Ok(News::Settled(number, checked(answer)?));
+            return Ok(News::Settled {
+                number,
+                delivery: delivery?,
+            });
         };
         self.waits_since = Instant::now();
-        match checked(answer) {
+        match delivery {
+            Ok(delivery) => Ok(News::Accepted {
+                number,
+                line: Box::new(line),
+                delivery,
+            }),
             // A line that cannot be sent does not end the chat.
             Err(error) if error.is::<WrongInput>() => Ok(News::Refused(
                 error.context(format!("line {number} is not sent")),
             )),
-            answer => Ok(News::Accepted(number, line, answer?)),
+            Err(error) => Err(error),
         }
     }
 }

@@ -13,15 +13,19 @@ use reedline::{
 };
 use tokio::sync::{mpsc, oneshot};
 
-use super::super::reader::Reader;
-use super::lines::Line;
 use super::typed::Meant;
 use super::{Who, say, text, typed};
+use crate::conversation::Entry;
+use crate::reader::Reader;
 
 /// How often the editor polls for output.
 const LOOK: Duration = Duration::from_millis(10);
 /// The capacity of the queue of typed lines. The editor blocks when it is full.
 const AHEAD: usize = 1_000;
+/// How long the editor may take to give the terminal back.
+const CLOSING: Duration = Duration::from_secs(3);
+/// The characters of an address that stand for somebody without a name.
+const SHORT_ADDRESS: usize = 12;
 
 /// Typed lines with their times. They are bytes, since input from a file need not be text.
 pub(super) type Typed = mpsc::Receiver<io::Result<(Timestamp, Vec<u8>)>>;
@@ -107,16 +111,16 @@ impl Screen {
             && who.shown == who.address.to_string()
         {
             // A terminal has no room for a whole address each time.
-            return who.shown.chars().take(12).chain(['…']).collect();
+            return who.shown.chars().take(SHORT_ADDRESS).chain(['…']).collect();
         }
         who.shown.clone()
     }
 
     /// Identifies a sent line by its time if the screen shows one, or else by its text.
-    pub(super) fn label(&self, line: &Line) -> String {
+    pub(super) fn label(&self, line: &Entry) -> String {
         match self {
             Self::Plain(_) => text::short(&line.text),
-            Self::Edited(_) => format!("your line of {}", text::clock(line.at)),
+            Self::Edited(_) => format!("your line of {}", text::clock(line.written())),
         }
     }
 
@@ -138,7 +142,7 @@ impl Screen {
         };
         editor.stop.store(true, Ordering::Relaxed);
         // The editor never returns from a terminal that has hung up.
-        let _ended_or_stuck = editor.ended.recv_timeout(Duration::from_secs(3));
+        let _ended_or_stuck = editor.ended.recv_timeout(CLOSING);
         let mut desk = lock(&editor.desk);
         desk.over = true;
         desk.typed
@@ -181,10 +185,14 @@ impl Desk {
 
     /// Prints the pending lines without an editor.
     fn flush(&mut self) {
-        self.next().into_iter().for_each(say::line);
+        for lines in self.next() {
+            say::line(lines);
+        }
+        // This tells those who wait that their lines are printed.
         self.next();
     }
 
+    /// Hands over the waiting lines. Those handed over before are on the screen by now.
     fn next(&mut self) -> Vec<String> {
         for tell in self.painted.drain(..).flatten() {
             let _ = tell.send(());

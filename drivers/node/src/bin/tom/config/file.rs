@@ -12,6 +12,10 @@ use crate::WrongInput;
 
 const HEAD: &str = "# The options of `tom node`. Remove the # before one to set it, and restart the node.\n\
                     # Flags override this file, and `tom config` shows what is in force.\n";
+/// An unknown key that is this similar to an option, by Jaro-Winkler, is taken for a typing error.
+const TYPO_LIKENESS: f64 = 0.75;
+/// The width of the comments in a new file.
+const COMMENT_COLUMNS: usize = 100;
 
 /// A key with its values, as the command line would give them.
 #[derive(Debug, PartialEq, Eq)]
@@ -82,11 +86,10 @@ fn with_small_booleans(line: &str) -> String {
 
 impl ConfigFile {
     pub(super) fn read(dir: &Path) -> anyhow::Result<Self> {
-        let (path, changed) = (dir.join(FILE), false);
         let mut file = Self {
-            path,
+            path: dir.join(FILE),
             text: None,
-            changed,
+            changed: false,
         };
         match std::fs::read(&file.path) {
             Ok(bytes) => {
@@ -99,7 +102,8 @@ impl ConfigFile {
                     io::ErrorKind::NotFound | io::ErrorKind::NotADirectory
                 ) => {}
             Err(error) => {
-                let (path, remedy) = (file.path.display(), tom_host::remedy(&error));
+                let path = file.path.display();
+                let remedy = tom_host::remedy(&error);
                 return Err(anyhow!("cannot read {path}: {error}; {remedy}"));
             }
         }
@@ -134,9 +138,11 @@ impl ConfigFile {
         })?;
         let mut pairs: Vec<_> = table.get_ref().iter().collect();
         pairs.sort_by_key(|(key, _)| key.span().start);
-        let (mut entries, mut words) = (Vec::<Entry>::new(), vec!["node".to_owned()]);
+        let mut entries = Vec::<Entry>::new();
+        let mut words = vec!["node".to_owned()];
         for (key, value) in pairs {
-            let (line, key) = (line_of(key.span().start), plain_key(key.get_ref()));
+            let line = line_of(key.span().start);
+            let key = plain_key(key.get_ref());
             let wrong = |what: String| self.wrong(line, what);
             let arg = find(command, &key).map_err(wrong)?;
             if let Some(first) = entries.iter().find(|entry| entry.key == key) {
@@ -146,11 +152,14 @@ impl ConfigFile {
                 )));
             }
             let values = values(arg, value, &text).map_err(wrong)?;
-            let flags = values.iter().filter_map(|value| match is_switch(arg) {
-                true => (value == "true").then(|| format!("--{key}")),
-                false => Some(format!("--{key}={value}")),
-            });
-            words.extend(flags);
+            for value in &values {
+                if !is_switch(arg) {
+                    words.push(format!("--{key}={value}"));
+                } else if value == "true" {
+                    words.push(format!("--{key}"));
+                }
+            }
+            // The flags so far are parsed after each line, so that an error names the line that causes it.
             // What an option requires may come in a later line, or as a flag.
             if let Err(error) = command.clone().try_get_matches_from(&words)
                 && error.kind() != clap::error::ErrorKind::MissingRequiredArgument
@@ -163,7 +172,9 @@ impl ConfigFile {
                     .trim_start_matches("error: ");
                 return Err(wrong(what.split_whitespace().collect::<Vec<_>>().join(" ")));
             }
-            entries.extend((!values.is_empty()).then_some(Entry { key, values, line }));
+            if !values.is_empty() {
+                entries.push(Entry { key, values, line });
+            }
         }
         Ok(entries)
     }
@@ -225,7 +236,7 @@ fn find<'a>(command: &'a Command, key: &str) -> Result<&'a Arg, String> {
         .ok_or_else(|| {
             let likeness = |arg: &Arg| strsim::jaro_winkler(key, long(arg));
             let nearest = options(command).max_by(|a, b| likeness(a).total_cmp(&likeness(b)));
-            match nearest.filter(|arg| likeness(arg) >= 0.75) {
+            match nearest.filter(|arg| likeness(arg) >= TYPO_LIKENESS) {
                 Some(arg) => format!("`{key}` is no option; did you mean `{}`?", long(arg)),
                 None => format!("`{key}` is no option; `tom help node` lists them"),
             }
@@ -276,7 +287,7 @@ fn values(
 fn template(command: &Command) -> String {
     let describe = |arg: &Arg| {
         let help = arg.get_help().map(ToString::to_string).unwrap_or_default();
-        let wrapped = textwrap::Options::new(100)
+        let wrapped = textwrap::Options::new(COMMENT_COLUMNS)
             .initial_indent("# ")
             .subsequent_indent("# ");
         let name = arg

@@ -75,13 +75,16 @@ pub(crate) fn apply(cli: Cli, given: &ArgMatches) -> anyhow::Result<(Cli, InForc
     let joins = |command: &Command| command.get_arguments().any(|arg| long(arg) == "seed");
     let may_run_node =
         Cli::command().find_subcommand(name).is_some_and(joins) && cli.common.api_file.is_none();
+    // A command that only talks to a running node has no use for the file.
     let dir = match cli.common.dir() {
         Ok(dir) if name == "node" || name == "config" => dir,
         Ok(dir) if may_run_node && !tom::local_api::is_served(&dir) => dir,
         _ => return Ok((cli, InForce::default())),
     };
     let mut entries = ConfigFile::read(&dir)?.entries(&node_command())?;
-    let (mut root, name) = (Cli::command(), if name == "config" { "node" } else { name });
+    let mut root = Cli::command();
+    // `tom config` shows what a plain `tom node` would get.
+    let name = if name == "config" { "node" } else { name };
     let command = root.find_subcommand(name).cloned().unwrap_or_default();
     let is_shown = matches!(cli.what, super::What::Config);
     if !is_shown {
@@ -90,30 +93,30 @@ pub(crate) fn apply(cli: Cli, given: &ArgMatches) -> anyhow::Result<(Cli, InForc
     for entry in &entries {
         // Defaults have to live as long as the program.
         let values = entry.values.iter().map(|value| &*value.clone().leak());
-        let default = |arg: Arg| match long(&arg) == entry.key {
-            true => arg.default_values(values.clone()),
-            false => arg,
+        let default = |arg: Arg| {
+            if long(&arg) == entry.key {
+                arg.default_values(values.clone())
+            } else {
+                arg
+            }
         };
         root = root
             .mut_args(default)
             .mut_subcommand(name, |command| command.mut_args(default));
     }
-    let matches = match is_shown {
-        true => root.try_get_matches_from(["tom", "node"])?,
-        false => root.try_get_matches()?,
+    let matches = if is_shown {
+        root.try_get_matches_from(["tom", "node"])?
+    } else {
+        root.try_get_matches()?
     };
     let in_force = match matches.subcommand() {
         Some(("node", own)) => in_force(own, &entries),
         _ => InForce::default(),
     };
-    Ok((
-        if is_shown {
-            cli
-        } else {
-            Cli::from_arg_matches(&matches)?
-        },
-        in_force,
-    ))
+    if is_shown {
+        return Ok((cli, in_force));
+    }
+    Ok((Cli::from_arg_matches(&matches)?, in_force))
 }
 
 /// Whether an entry applies to a command. A flag that contradicts it wins, and that is said.
@@ -171,8 +174,10 @@ pub(crate) fn record(common: &Common, InForce(settings): &InForce) -> anyhow::Re
         LASTING.contains(&&*setting.option)
             && (setting.option != "advertise" || setting.value == ["none"])
     };
-    let (command, mut file) = (node_command(), ConfigFile::read(&dir)?);
-    let (mut saved, mut earlier) = (Vec::new(), Vec::new());
+    let command = node_command();
+    let mut file = ConfigFile::read(&dir)?;
+    let mut saved = Vec::new();
+    let mut earlier = Vec::new();
     for setting in settings.iter().filter(is_lasting) {
         if setting.source == COMMAND_LINE
             && file.set(&command, &setting.option, &setting.value.concat())

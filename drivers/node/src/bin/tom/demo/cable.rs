@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::process::Stdio;
 use std::sync::Arc;
+use std::time::Duration;
 
 use anyhow::{Context, anyhow};
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
@@ -13,6 +14,11 @@ use tokio::process::{Child as Process, ChildStdin, Command};
 use super::Stage;
 use super::child::first_line;
 use crate::{DONE, ending, say};
+
+/// No datagram is longer.
+const MAX_DATAGRAM: usize = 65_536;
+/// The pause after an error, as while the far end is absent.
+const RECEIVE_AGAIN: Duration = Duration::from_millis(10);
 
 /// A cable's process. Dropping it cuts the cable.
 #[derive(Debug)]
@@ -85,7 +91,7 @@ pub(crate) async fn run() -> anyhow::Result<u8> {
 
 async fn carry(near: Arc<UdpSocket>, target: SocketAddr) -> anyhow::Result<()> {
     let mut ways: BTreeMap<SocketAddr, Arc<UdpSocket>> = BTreeMap::new();
-    let mut buf = vec![0; 65_536];
+    let mut buf = vec![0; MAX_DATAGRAM];
     loop {
         let (len, from) = near.recv_from(&mut buf).await?;
         let way = match ways.get(&from) {
@@ -104,13 +110,13 @@ async fn carry(near: Arc<UdpSocket>, target: SocketAddr) -> anyhow::Result<()> {
 }
 
 async fn back(way: Arc<UdpSocket>, near: Arc<UdpSocket>, to: SocketAddr) {
-    let mut buf = vec![0; 65_536];
+    let mut buf = vec![0; MAX_DATAGRAM];
     loop {
         match way.recv(&mut buf).await {
             Ok(len) => {
                 let _ = near.send_to(buf.get(..len).unwrap_or_default(), to).await;
             }
-            Err(_) => tokio::time::sleep(std::time::Duration::from_millis(10)).await,
+            Err(_) => tokio::time::sleep(RECEIVE_AGAIN).await,
         }
     }
 }

@@ -5,15 +5,17 @@ use std::process::Stdio;
 use std::time::Duration;
 
 use anyhow::{Context, anyhow};
-use serde_json::Value;
+use serde::Deserialize;
 use tokio::io::{AsyncBufReadExt, BufReader};
 use tokio::process::{Child as Process, Command};
 use tom::Address;
-use tom::api::request;
+use tom::api::reply::Counters;
 
 use super::ears::{Ears, States};
 use super::{PATIENCE, Stage};
-use crate::control::{Conversation, Request};
+use crate::control::replies::Delivery;
+use crate::control::status::Status;
+use crate::control::{Answer, Call, Connection, Request};
 use crate::say;
 
 /// A running `tom node`. Dropping it kills the process, by its id.
@@ -27,6 +29,18 @@ pub(crate) struct Child {
     process: Process,
     /// The node ends when this is closed.
     _stdin: std::io::PipeWriter,
+}
+
+/// The first line of `tom --json node`.
+#[derive(Deserialize)]
+struct FirstLine {
+    ready: Ready,
+}
+
+#[derive(Deserialize)]
+struct Ready {
+    address: tom::api::Address,
+    peer: String,
 }
 
 /// The outcome of a child's message.
@@ -71,22 +85,13 @@ impl Child {
             .take()
             .ok_or_else(|| anyhow!("a child has no stdout"))?;
         let line = first_line(out, name).await?;
-        let ready: Value = serde_json::from_str(&line)?;
-        let field = |name: &str| {
-            ready
-                .pointer(&format!("/ready/{name}"))
-                .and_then(Value::as_str)
-                .unwrap_or_default()
-        };
-        let address = field("address")
-            .parse()
-            .map_err(|_| anyhow!("{name} printed no address"))?;
-        let peer = field("peer").to_owned();
+        let FirstLine { ready } =
+            serde_json::from_str(&line).with_context(|| format!("{name} printed no address"))?;
         Ok(Self {
             name: name.into(),
             dir,
-            address,
-            peer,
+            address: ready.address.0,
+            peer: ready.peer,
             process,
             _stdin: stdin,
         })
@@ -103,26 +108,33 @@ impl Child {
     }
 
     /// Opens a control connection.
-    pub(crate) async fn open(&self) -> anyhow::Result<Conversation> {
-        Conversation::open(&self.dir)
+    pub(crate) async fn open(&self) -> anyhow::Result<Connection> {
+        Connection::open(&self.dir)
             .await?
             .ok_or_else(|| anyhow!("{} does not answer on its control socket", self.name))
     }
 
-    /// Sends one request.
-    pub(crate) async fn ask(&self, request: &impl serde::Serialize) -> anyhow::Result<Value> {
-        let mut conversation = self.open().await?;
-        tokio::time::timeout(PATIENCE, conversation.ask(request))
-            .await
-            .map_err(|_| anyhow!("{} does not answer", self.name))?
+    /// Makes one request of the engine's vocabulary.
+    pub(crate) async fn call<R: Call>(&self, request: R) -> anyhow::Result<R::Reply> {
+        self.in_time(self.open().await?.call(request)).await
     }
 
-    /// The same for a request of the engine's vocabulary.
-    pub(crate) async fn call(
+    /// Tells a relay that was started with `--adversary` how to misbehave.
+    pub(crate) async fn misbehave(&self, how: &str) -> anyhow::Result<()> {
+        let request = Request::Misbehave { how: how.into() };
+        self.in_time(self.open().await?.tell(&request)).await
+    }
+
+    async fn status(&self) -> anyhow::Result<Status> {
+        self.in_time(self.open().await?.status()).await
+    }
+
+    async fn in_time<T>(
         &self,
-        request: impl Into<tom::api::Request>,
-    ) -> anyhow::Result<Value> {
-        self.ask(&request.into()).await
+        answer: impl Future<Output = anyhow::Result<T>>,
+    ) -> anyhow::Result<T> {
+        let answer = tokio::time::timeout(PATIENCE, answer).await;
+        answer.map_err(|_| anyhow!("{} does not answer", self.name))?
     }
 
     /// Has it send a text, and waits for the proof for at most `wait`.
@@ -132,8 +144,8 @@ impl Child {
         text: &str,
         wait: Duration,
     ) -> anyhow::Result<Sent> {
-        let mut conversation = self.open().await?;
-        send_over(&mut conversation, to, text, wait).await
+        let mut connection = self.open().await?;
+        send_over(&mut connection, to, text, wait).await
     }
 
     /// Starts receiving its messages.
@@ -146,42 +158,22 @@ impl Child {
         States::open(self.open().await?).await
     }
 
-    /// A number from its status, for example `/counters/forwarded`.
-    pub(crate) async fn number(&self, pointer: &str) -> anyhow::Result<u64> {
-        let status = self.call(request::Status::new()).await?;
-        status
-            .pointer(pointer)
-            .and_then(Value::as_u64)
-            .ok_or_else(|| anyhow!("the status has no {pointer}"))
+    /// What it has counted so far.
+    pub(crate) async fn counters(&self) -> anyhow::Result<Counters> {
+        Ok(self.status().await?.counters)
     }
 
     /// How often it has counted the drop with this number.
     pub(crate) async fn drops(&self, number: u8) -> anyhow::Result<u64> {
-        let status = self.call(request::Status::new()).await?;
-        let drops = status
-            .get("drops")
-            .and_then(Value::as_array)
-            .cloned()
-            .unwrap_or_default();
-        let count = drops
-            .iter()
-            .find(|drop| drop.get("number").and_then(Value::as_u64) == Some(number.into()))
-            .and_then(|drop| drop.get("count").and_then(Value::as_u64));
-        Ok(count.unwrap_or(0))
+        let status = self.status().await?;
+        let counted = status.drops.iter().find(|drop| drop.number == number);
+        Ok(counted.map_or(0, |drop| drop.count))
     }
 
     /// The addresses it has links with now.
     pub(crate) async fn neighbours(&self) -> anyhow::Result<Vec<String>> {
-        let status = self.call(request::Status::new()).await?;
-        let links = status
-            .get("links")
-            .and_then(Value::as_array)
-            .cloned()
-            .unwrap_or_default();
-        Ok(links
-            .iter()
-            .filter_map(|link| link.get("peer").and_then(Value::as_str).map(str::to_owned))
-            .collect())
+        let links = self.status().await?.links;
+        Ok(links.into_iter().map(|link| link.peer).collect())
     }
 
     /// Waits until it has links with `count` others.
@@ -236,7 +228,7 @@ impl Child {
 
 /// Sends a text through a control connection.
 pub(crate) async fn send_over(
-    conversation: &mut Conversation,
+    connection: &mut Connection,
     to: Address,
     text: &str,
     wait: Duration,
@@ -249,30 +241,24 @@ pub(crate) async fn send_over(
         hex: say::hex(text.as_bytes()),
         wait_ms,
     };
-    conversation.put(&request).await?;
-    let mut last = Value::Null;
-    for _ in 0..2 {
-        let answer = tokio::time::timeout(wait + PATIENCE, conversation.answer()).await;
-        let answer = answer.map_err(|_| anyhow!("the sender does not answer"))??;
-        last = answer.ok_or_else(|| anyhow!("the sender hung up"))?;
-    }
-    let text = |name: &str| {
-        last.get(name)
-            .and_then(Value::as_str)
-            .unwrap_or_default()
-            .to_owned()
-    };
-    let delivered = last
-        .get("delivered")
-        .and_then(Value::as_bool)
-        .unwrap_or(false);
-    let us = last.get("us").and_then(Value::as_u64).unwrap_or(0);
+    connection.put(&request).await?;
+    let _accepted = next_delivery(connection, wait).await?;
+    let last = next_delivery(connection, wait).await?.typed;
     Ok(Sent {
-        id: text("id"),
-        state: text("state"),
-        delivered,
-        took: Duration::from_micros(us),
+        id: last.id,
+        state: last.state,
+        delivered: last.delivered,
+        took: Duration::from_micros(last.us),
     })
+}
+
+async fn next_delivery(
+    connection: &mut Connection,
+    wait: Duration,
+) -> anyhow::Result<Answer<Delivery>> {
+    let answer = tokio::time::timeout(wait + PATIENCE, connection.answer()).await;
+    let answer = answer.map_err(|_| anyhow!("the sender does not answer"))??;
+    answer.context("the sender hung up")
 }
 
 /// The first line a child prints.

@@ -38,9 +38,9 @@ pub(crate) async fn play(stage: &Stage) -> anyhow::Result<Shown> {
     // On a busy machine B may answer so late that A rightly retries over C. Then count again.
     let mut rounds = 1;
     let (before, after, slowest) = loop {
-        let retries = a.number("/counters/retries").await?;
+        let retries = a.counters().await?.retries;
         let counted = bypass(&a, &b, &c, &hears, &mut ids).await;
-        if counted.is_ok() || rounds == ROUNDS || a.number("/counters/retries").await? == retries {
+        if counted.is_ok() || rounds == ROUNDS || a.counters().await?.retries == retries {
             break counted?;
         }
         rounds += 1;
@@ -52,7 +52,7 @@ pub(crate) async fn play(stage: &Stage) -> anyhow::Result<Shown> {
         format!("no proof after the cut; the message is {}", back.state)
     })?;
     let (_, heard) = hears.hear("over C again").await?;
-    let again = c.number("/counters/forwarded").await?;
+    let again = c.counters().await?.forwarded;
     must(
         again > after && heard.neighbour == c.address.to_string(),
         || "the message after the cut did not come over C".into(),
@@ -95,13 +95,13 @@ async fn bypass(
     ids: &mut Vec<String>,
 ) -> anyhow::Result<(u64, u64, Duration)> {
     let before = until("C coming to rest", || async {
-        let before = c.number("/counters/forwarded").await?;
+        let before = c.counters().await?.forwarded;
         tokio::time::sleep(STILL).await;
-        Ok((c.number("/counters/forwarded").await? == before).then_some(before))
+        Ok((c.counters().await?.forwarded == before).then_some(before))
     })
     .await?;
     let slowest = send_directly(a, b, hears, ids).await?;
-    let after = c.number("/counters/forwarded").await?;
+    let after = c.counters().await?.forwarded;
     must(after == before, || {
         format!(
             "C handed on {} envelopes during the direct messages",

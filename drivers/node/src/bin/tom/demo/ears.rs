@@ -4,12 +4,12 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use anyhow::anyhow;
-use serde_json::Value;
 use tokio::sync::Notify;
 use tokio::time::Instant;
+use tom::api::{Event, Id};
 
 use super::PATIENCE;
-use crate::control::{Conversation, Request};
+use crate::control::{Connection, Request};
 
 /// A log of timestamped items. Recording stops on drop.
 #[derive(Debug)]
@@ -24,6 +24,14 @@ struct Inner<T> {
     more: Notify,
 }
 
+impl<T> Inner<T> {
+    fn note(&self, item: T) {
+        let mut list = self.list.lock().unwrap_or_else(PoisonError::into_inner);
+        list.push((Instant::now(), item));
+        self.more.notify_waiters();
+    }
+}
+
 impl<T> Drop for Noted<T> {
     fn drop(&mut self) {
         self.task.abort();
@@ -31,42 +39,17 @@ impl<T> Drop for Noted<T> {
 }
 
 impl<T: Clone + Send + 'static> Noted<T> {
-    async fn open(
-        mut conversation: Conversation,
-        request: &Request,
-        read: impl Fn(&Value) -> Option<T> + Send + 'static,
-    ) -> anyhow::Result<Self> {
-        // The first answer says that nothing is missed from here on.
-        conversation.ask(request).await?;
+    /// Runs `record` in a task. It ends with an error when the child does, and what is noted by then stays.
+    fn start<F>(record: impl FnOnce(Arc<Inner<T>>) -> F) -> Self
+    where
+        F: Future<Output = anyhow::Result<()>> + Send + 'static,
+    {
         let inner = Arc::new(Inner {
             list: Mutex::new(Vec::new()),
             more: Notify::new(),
         });
-        let into = inner.clone();
-        let task = tokio::spawn(async move {
-            while let Ok(Some(value)) = conversation.answer().await {
-                if let Some(item) = read(&value) {
-                    let now = Instant::now();
-                    into.list
-                        .lock()
-                        .unwrap_or_else(PoisonError::into_inner)
-                        .push((now, item));
-                    into.more.notify_waiters();
-                }
-                if value.get("message").is_some()
-                    && conversation
-                        .put(&Request::Taken { count: None })
-                        .await
-                        .is_err()
-                {
-                    break;
-                }
-            }
-        });
-        Ok(Self {
-            inner,
-            task: task.abort_handle(),
-        })
+        let task = tokio::spawn(record(inner.clone())).abort_handle();
+        Self { inner, task }
     }
 
     fn all(&self) -> Vec<(Instant, T)> {
@@ -80,6 +63,7 @@ impl<T: Clone + Send + 'static> Noted<T> {
     async fn wait(&self, limit: Duration, wanted: impl Fn(&T) -> bool) -> Option<(Instant, T)> {
         let look = async {
             loop {
+                // Enabled before the look, so that an item which comes in between still wakes this.
                 let more = self.inner.more.notified();
                 tokio::pin!(more);
                 more.as_mut().enable();
@@ -108,25 +92,24 @@ pub(crate) struct Heard {
 pub(crate) struct Ears(Noted<Heard>);
 
 impl Ears {
-    pub(crate) async fn open(conversation: Conversation) -> anyhow::Result<Self> {
-        let read = |value: &Value| {
-            let message = value.get("message")?;
-            let text = |name: &str| Some(message.get(name)?.as_str()?.to_owned());
-            Some(Heard {
-                from: text("from")?,
-                text: text("text")?,
-                id: text("id")?,
-                neighbour: text("neighbour")?,
-                in_session: message.get("in_session").and_then(Value::as_bool)?,
-            })
-        };
-        let listen = Request::Listen {
-            port: None,
-            window: None,
-            from: None,
-            confirm: true,
-        };
-        Ok(Self(Noted::open(conversation, &listen, read).await?))
+    pub(crate) async fn open(mut connection: Connection) -> anyhow::Result<Self> {
+        // Once this is answered, nothing is missed.
+        connection.listen(None, 1).await?;
+        Ok(Self(Noted::start(|log| async move {
+            while let Some(message) = connection.next_messages().await?.pop() {
+                if let Some(text) = message.text() {
+                    log.note(Heard {
+                        from: message.from.clone(),
+                        text: text.to_owned(),
+                        id: message.id.clone(),
+                        neighbour: message.neighbour.clone(),
+                        in_session: message.in_session,
+                    });
+                }
+                connection.confirm(1).await?;
+            }
+            Ok(())
+        })))
     }
 
     /// Waits for the message with this text.
@@ -148,14 +131,17 @@ impl Ears {
 pub(crate) struct States(Noted<(String, String)>);
 
 impl States {
-    pub(crate) async fn open(conversation: Conversation) -> anyhow::Result<Self> {
-        let read = |value: &Value| {
-            let text = |name: &str| Some(value.get(name)?.as_str()?.to_owned());
-            Some((text("id")?, text("state")?))
-        };
-        Ok(Self(
-            Noted::open(conversation, &Request::Events, read).await?,
-        ))
+    pub(crate) async fn open(mut connection: Connection) -> anyhow::Result<Self> {
+        // Once this is answered, nothing is missed.
+        connection.tell(&Request::Events).await?;
+        Ok(Self(Noted::start(|log| async move {
+            while let Some(event) = connection.next_event().await? {
+                if let Event::Message { id, state, .. } = event {
+                    log.note((Id::from(id).to_string(), state.to_string()));
+                }
+            }
+            Ok(())
+        })))
     }
 
     /// Waits until a message reaches a state; says when.

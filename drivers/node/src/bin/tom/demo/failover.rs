@@ -14,7 +14,7 @@ use tom::api::request;
 use super::child::{Child, Sent, send_over};
 use super::report::{Shown, ms_text};
 use super::{PATIENCE, Stage, Step, must, shown, until};
-use crate::control::{Conversation, Request};
+use crate::control::Connection;
 
 /// The interval between messages.
 const PACE: Duration = Duration::from_millis(40);
@@ -22,6 +22,10 @@ const PACE: Duration = Duration::from_millis(40);
 const BOUND: Duration = Duration::from_secs(3);
 /// How long a message of the conversation may take in the end.
 const LONGEST: Duration = Duration::from_secs(12);
+/// The time for the conversation to settle after a loss, and for late copies to come.
+const SETTLE: Duration = Duration::from_millis(300);
+/// Three are lost, and one is left.
+const RELAYS: usize = 4;
 
 /// What is known of one message.
 #[derive(Clone, Debug)]
@@ -43,7 +47,7 @@ pub(crate) async fn play(stage: &Stage) -> anyhow::Result<Shown> {
     let mut gaps = Vec::new();
     let mut stopped = None;
     for loss in ["killed", "stopped", "swallowing"] {
-        tokio::time::sleep(Duration::from_millis(300)).await;
+        tokio::time::sleep(SETTLE).await;
         let at = carrier(&a, &lines, &relays).await?;
         let begin = Instant::now();
         let victim = relays.get_mut(at).ok_or_else(|| anyhow!("no such relay"))?;
@@ -53,7 +57,8 @@ pub(crate) async fn play(stage: &Stage) -> anyhow::Result<Shown> {
                     child.kill().await?;
                 }
                 if stage.breaks(Step::Failover) {
-                    relays.iter_mut().for_each(|relay| *relay = None);
+                    // Dropping a child kills it.
+                    relays.fill_with(|| None);
                 }
             }
             "stopped" => {
@@ -65,11 +70,7 @@ pub(crate) async fn play(stage: &Stage) -> anyhow::Result<Shown> {
                 let child = victim
                     .as_ref()
                     .ok_or_else(|| anyhow!("it is gone already"))?;
-                child
-                    .ask(&Request::Misbehave {
-                        how: "swallow".into(),
-                    })
-                    .await?;
+                child.misbehave("swallow").await?;
             }
         }
         let gap = talk.delivered_since(begin).await.map_err(|_| {
@@ -96,7 +97,7 @@ pub(crate) async fn play(stage: &Stage) -> anyhow::Result<Shown> {
 async fn start(stage: &Stage) -> anyhow::Result<(Child, Child, Vec<Option<Child>>)> {
     let mut relays: Vec<Option<Child>> = Vec::new();
     let mut args = vec!["--advertise".to_owned(), "none".to_owned()];
-    for n in 0..4 {
+    for n in 0..RELAYS {
         let relay = Child::start(
             stage,
             &format!("fail-{n}"),
@@ -109,8 +110,8 @@ async fn start(stage: &Stage) -> anyhow::Result<(Child, Child, Vec<Option<Child>
     let args: Vec<&str> = args.iter().map(String::as_str).collect();
     let a = Child::start(stage, "fail-a", &args).await?;
     let b = Child::start(stage, "fail-b", &args).await?;
-    a.linked(4).await?;
-    b.linked(4).await?;
+    a.linked(RELAYS).await?;
+    b.linked(RELAYS).await?;
     Ok((a, b, relays))
 }
 
@@ -159,7 +160,7 @@ async fn check(
     })
     .await?;
     // Copies that are late would come now.
-    tokio::time::sleep(Duration::from_millis(300)).await;
+    tokio::time::sleep(SETTLE).await;
     let mut seen: BTreeMap<String, u32> = BTreeMap::new();
     for heard in hears.all() {
         *seen.entry(heard.text).or_default() += 1;
@@ -193,19 +194,14 @@ async fn carrier(a: &Child, lines: &Lines, relays: &[Option<Child>]) -> anyhow::
             };
             let Some(id) = last else { return Ok(None) };
             let path = a.call(request::Path::new(crate::say::parse(&id)?)).await?;
-            let attempts = path
-                .get("attempts")
-                .and_then(Value::as_array)
-                .cloned()
-                .unwrap_or_default();
-            let handle = attempts
-                .last()
-                .and_then(|attempt| attempt.get("neighbour")?.as_str());
-            Ok(relays.iter().position(|relay| {
-                relay.as_ref().is_some_and(|relay| {
-                    handle == Some(relay.address.handle().to_string().as_str())
-                })
-            }))
+            let Some(attempt) = path.and_then(|mut path| path.attempts.pop()) else {
+                return Ok(None);
+            };
+            let has_carried =
+                |relay: &Child| relay.address.handle().to_string() == attempt.neighbour;
+            Ok(relays
+                .iter()
+                .position(|relay| relay.as_ref().is_some_and(has_carried)))
         },
     )
     .await
@@ -242,13 +238,14 @@ impl Talk {
                 into.lock()
                     .unwrap_or_else(PoisonError::into_inner)
                     .insert(number, line);
-                let (dir, into) = (dir.clone(), into.clone());
+                let dir = dir.clone();
+                let into = into.clone();
                 open.spawn(async move {
-                    let mut conversation = Conversation::open(&dir)
+                    let mut connection = Connection::open(&dir)
                         .await?
                         .ok_or_else(|| anyhow!("A is gone"))?;
                     let text = format!("line {number}");
-                    let sent = send_over(&mut conversation, to, &text, LONGEST).await?;
+                    let sent = send_over(&mut connection, to, &text, LONGEST).await?;
                     let mut lines = into.lock().unwrap_or_else(PoisonError::into_inner);
                     if let Some(line) = lines.get_mut(&number) {
                         line.ended = Some((Instant::now(), sent));

@@ -3,13 +3,14 @@
 use std::time::Duration;
 
 use anyhow::{Context, bail};
-use serde_json::{Value, json};
 use tokio::time::{Instant, sleep};
+use tom::Address;
+use tom::api::reply::Group;
+use tom::api::{GroupState, Hex, request};
 
 use super::child::Child;
 use super::report::{Shown, ms_text};
-use super::{Stage, Step, must, shown};
-use crate::say;
+use super::{LOOK_AGAIN, Stage, Step, must, shown};
 
 /// The smallest group that uses a hub.
 const MEMBERS: usize = 9;
@@ -18,21 +19,11 @@ const PATIENCE: Duration = Duration::from_secs(20);
 
 pub(crate) async fn play(stage: &Stage) -> anyhow::Result<Shown> {
     let (mut members, group) = gather(stage).await?;
-    let listed = json!({ "do": "groups" });
-    let mut author = None;
-    for (at, member) in members.iter().enumerate() {
-        let keepers = member.ask(&listed).await?[0]["keepers"].take();
-        if keepers[0].is_string() && !has(&keepers, &json!(member.address.to_string())) {
-            author = Some((at, keepers));
-            break;
-        }
-    }
-    let (author, keepers) = author.context("the group has no hub")?;
+    let (author, hub) = choose_author(&members).await?;
     let author = members.swap_remove(author);
     let (first, before) = post(&author, &group, "before", &members).await?;
 
-    let is_hub = |member: &Child| keepers[0] == member.address.to_string();
-    let hub = members.iter().position(is_hub);
+    let hub = members.iter().position(|member| member.address == hub);
     let mut hub = members.swap_remove(hub.context("the hub is no member")?);
     hub.kill().await?;
     if stage.breaks(Step::Group)
@@ -42,19 +33,17 @@ pub(crate) async fn play(stage: &Stage) -> anyhow::Result<Shown> {
     }
     let (second, after) = post(&author, &group, "after", &members).await?;
     let proven = proven(&author, &group, &second).await?;
-    must(!proven.contains(&hub.address.to_string()), || {
+    must(!proven.contains(&hub.address), || {
         "a dead member counts as proven".into()
     })?;
     for member in &members {
-        let posts = json!({ "do": "posts", "group": group });
-        let posts = member.ask(&posts).await?;
-        let ids = posts.as_array().into_iter().flatten();
-        let ids: Vec<_> = ids.filter_map(|post| post["id"].as_str()).collect();
-        must(ids == [first.as_str(), second.as_str()], || {
+        let posts = member.call(request::Posts::new(group.clone())).await?;
+        let ids: Vec<&Hex> = posts.iter().map(|post| &post.id).collect();
+        must(ids == [&first, &second], || {
             format!("{} does not have each post once", member.name)
         })?;
     }
-    Ok(shown(after, vec![first, second])
+    Ok(shown(after, vec![first.to_string(), second.to_string()])
         .line(format!(
             "the hub of {MEMBERS} members is killed; the {} readers who run prove the next post",
             proven.len()
@@ -67,12 +56,22 @@ pub(crate) async fn play(stage: &Stage) -> anyhow::Result<Shown> {
         .fact("proven", proven.len()))
 }
 
-fn has(list: &Value, item: &Value) -> bool {
-    list.as_array().is_some_and(|list| list.contains(item))
+/// Finds a member that is none of the keepers of its own posts. Returns its place, and the address of its hub.
+async fn choose_author(members: &[Child]) -> anyhow::Result<(usize, Address)> {
+    for (at, member) in members.iter().enumerate() {
+        let groups = member.call(request::Groups::new()).await?;
+        if let Some(group) = groups.first()
+            && let Some(hub) = group.keepers.first()
+            && !group.keepers.contains(&member.address.into())
+        {
+            return Ok((at, hub.0));
+        }
+    }
+    bail!("the group has no hub")
 }
 
 /// Starts the members, each linked with all others, and gives their group's id.
-async fn gather(stage: &Stage) -> anyhow::Result<(Vec<Child>, Value)> {
+async fn gather(stage: &Stage) -> anyhow::Result<(Vec<Child>, Hex)> {
     let mut members: Vec<Child> = Vec::new();
     for n in 1..=MEMBERS {
         let peers = members.iter().flat_map(|other| ["--peer", &other.peer]);
@@ -82,66 +81,80 @@ async fn gather(stage: &Stage) -> anyhow::Result<(Vec<Child>, Value)> {
         members.push(member);
     }
     let (owner, others) = members.split_first().context("there is no member")?;
-    let create = json!({ "do": "create_group", "name": "demo" });
-    let group = owner.ask(&create).await?["group"].take();
+    let group = owner
+        .call(request::CreateGroup::new("demo".into()))
+        .await?
+        .group;
     for other in others {
-        let address = other.address.to_string();
-        let invite = json!({ "do": "invite_member", "group": group, "address": address });
-        owner.ask(&invite).await?;
+        owner
+            .call(request::InviteMember::new(
+                group.clone(),
+                other.address.into(),
+            ))
+            .await?;
     }
     for other in others {
-        listed(other, "state", json!("invited")).await?;
-        let accept = json!({ "do": "accept_invitation", "group": group });
-        other.ask(&accept).await?;
+        wait_for(other, "an invitation", |group| {
+            group.state == GroupState::Invited
+        })
+        .await?;
+        other
+            .call(request::AcceptInvitation::new(group.clone()))
+            .await?;
     }
     for member in &members {
-        listed(member, "members", json!(MEMBERS)).await?;
+        wait_for(member, "the whole roster", |group| {
+            group.members as usize == MEMBERS
+        })
+        .await?;
     }
     Ok((members, group))
 }
 
-/// Waits until a field of the member's only group has this value.
-async fn listed(member: &Child, field: &str, value: Value) -> anyhow::Result<()> {
+/// Waits until the member's only group is as `wanted`, which means that the member has `what`.
+async fn wait_for(member: &Child, what: &str, wanted: fn(&Group) -> bool) -> anyhow::Result<()> {
     let end = Instant::now() + PATIENCE;
-    while member.ask(&json!({ "do": "groups" })).await?[0][field] != value {
+    loop {
+        let groups = member.call(request::Groups::new()).await?;
+        if groups.first().is_some_and(wanted) {
+            return Ok(());
+        }
         must(Instant::now() < end, || {
-            format!("{} has no group whose `{field}` is {value}", member.name)
+            format!("{} has not got {what}", member.name)
         })?;
-        sleep(Duration::from_millis(10)).await;
+        sleep(LOOK_AGAIN).await;
     }
-    Ok(())
 }
 
 /// The addresses that have proven a post.
-async fn proven(author: &Child, group: &Value, post: &str) -> anyhow::Result<Vec<String>> {
-    let proofs = json!({ "do": "proofs", "group": group, "post": post });
-    let proofs = author.ask(&proofs).await?;
-    let proofs = proofs.as_array().into_iter().flatten();
-    let proven = proofs.filter(|proof| proof["proven"] == true);
-    let addresses = proven.filter_map(|proof| proof["address"].as_str());
-    Ok(addresses.map(str::to_owned).collect())
+async fn proven(author: &Child, group: &Hex, post: &Hex) -> anyhow::Result<Vec<Address>> {
+    let proofs = author
+        .call(request::Proofs::new(group.clone(), post.clone()))
+        .await?;
+    let proven = proofs.iter().filter(|proof| proof.proven);
+    Ok(proven.map(|proof| proof.address.0).collect())
 }
 
 /// Posts a text, and waits until all readers have proven it. Gives its id and that time.
 async fn post(
     author: &Child,
-    group: &Value,
+    group: &Hex,
     text: &str,
     readers: &[Child],
-) -> anyhow::Result<(String, Duration)> {
+) -> anyhow::Result<(Hex, Duration)> {
     let begin = Instant::now();
-    let post = json!({ "do": "post", "group": group, "hex": say::hex(text.as_bytes()) });
-    let post = author.ask(&post).await?;
-    let id = post["id"].as_str().context("a post has no id")?;
+    let post = author
+        .call(request::Post::new(group.clone(), Hex(text.into())))
+        .await?;
     loop {
-        let proven = proven(author, group, id).await?;
-        let owes = |reader: &&Child| !proven.contains(&reader.address.to_string());
+        let proven = proven(author, group, &post.id).await?;
+        let owes = |reader: &&Child| !proven.contains(&reader.address);
         match readers.iter().find(owes) {
-            None => return Ok((id.to_owned(), begin.elapsed())),
+            None => return Ok((post.id, begin.elapsed())),
             Some(reader) if begin.elapsed() > PATIENCE => {
                 bail!("{} has not proven the post `{text}`", reader.name);
             }
-            Some(_) => sleep(Duration::from_millis(10)).await,
+            Some(_) => sleep(LOOK_AGAIN).await,
         }
     }
 }

@@ -23,10 +23,11 @@ pub(crate) async fn play(stage: &Stage) -> anyhow::Result<Shown> {
     let beyond = ["--advertise", "none", "--peer", peer(MOST)];
     let beyond = Child::start(stage, "hops-beyond", &beyond).await?;
     for (at, child) in chain.iter().enumerate() {
+        // The eighth also has B.
         child.linked(if at + 1 == MOST { 3 } else { 2 }).await?;
     }
     if stage.breaks(Step::Hops)
-        && let Some(middle) = chain.get_mut(3)
+        && let Some(middle) = chain.get_mut(MOST / 2 - 1)
     {
         middle.kill().await?;
     }
@@ -42,7 +43,7 @@ pub(crate) async fn play(stage: &Stage) -> anyhow::Result<Shown> {
     })?;
     b_hears.hear("over eight").await?;
     for child in chain.iter().take(MOST) {
-        let forwarded = child.number("/counters/forwarded").await?;
+        let forwarded = child.counters().await?.forwarded;
         must(forwarded > 0, || {
             format!("{} handed nothing on", child.name)
         })?;

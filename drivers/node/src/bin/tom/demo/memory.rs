@@ -60,7 +60,8 @@ pub(crate) fn search_memory(pid: u32, needles: &[Vec<u8>]) -> anyhow::Result<Sea
 /// The bounds of a readable region of `/proc/PID/maps` that is memory.
 fn readable(line: &str) -> Option<(u64, u64)> {
     let mut words = line.split_whitespace();
-    let (range, rights) = (words.next()?, words.next()?);
+    let range = words.next()?;
+    let rights = words.next()?;
     let name = words.nth(3).unwrap_or_default();
     if !rights.starts_with('r')
         || name.starts_with("/dev")

@@ -40,6 +40,8 @@ use report::{Report, Shown};
 const WATCHDOG: Duration = Duration::from_secs(110);
 /// The time limit for an operation that normally takes milliseconds.
 pub(crate) const PATIENCE: Duration = Duration::from_secs(4);
+/// The pause between two looks at what a step waits for.
+const LOOK_AGAIN: Duration = Duration::from_millis(10);
 
 #[derive(Debug, Args)]
 pub(crate) struct DemoArgs {
@@ -202,7 +204,7 @@ where
                 PATIENCE.as_secs()
             ));
         }
-        tokio::time::sleep(Duration::from_millis(10)).await;
+        tokio::time::sleep(LOOK_AGAIN).await;
     }
 }
 

@@ -1,5 +1,7 @@
 //! Steps `relayed`, `acked`, `read`, `replied`: a message crosses a relay and is answered.
 
+use std::time::Duration;
+
 use anyhow::anyhow;
 use serde_json::json;
 use tokio::time::Instant;
@@ -9,7 +11,13 @@ use super::child::Child;
 use super::ears::Ears;
 use super::report::{Shown, ms_text};
 use super::{PATIENCE, Stage, Step, memory, must, random, shown, shuffle};
+use crate::conversation::short_id;
 use crate::say;
+
+/// A's neighbours, of which C is one.
+const RELAYS: usize = 4;
+/// How far two times that this process notes may be off.
+const SLACK: Duration = Duration::from_millis(50);
 
 /// A with four neighbours, one of which reaches B.
 pub(crate) struct World {
@@ -26,9 +34,9 @@ pub(crate) struct World {
 
 impl World {
     pub(crate) async fn build(stage: &Stage) -> anyhow::Result<Self> {
-        let c = usize::try_from(random()? % 4).unwrap_or(0);
+        let c = usize::try_from(random()? % RELAYS as u64).unwrap_or(0);
         let mut relays = Vec::new();
-        for n in 0..4 {
+        for n in 0..RELAYS {
             relays
                 .push(Child::start(stage, &format!("relay-{n}"), &["--advertise", "none"]).await?);
         }
@@ -45,11 +53,12 @@ impl World {
             a_args.extend(["--peer", peer]);
         }
         let a = Child::start(stage, "a", &a_args).await?;
-        a.linked(4).await?;
+        a.linked(RELAYS).await?;
         if !stage.breaks(Step::Relayed) {
             b.linked(1).await?;
         }
-        let (b_hears, a_hears) = (Some(b.ears().await?), a.ears().await?);
+        let b_hears = Some(b.ears().await?);
+        let a_hears = a.ears().await?;
         Ok(Self {
             a,
             b,
@@ -79,7 +88,8 @@ impl World {
             self.a.send(self.b.address, &canary, PATIENCE),
             self.b_hears()?.hear(&canary),
         );
-        let (sent, (at, heard)) = (sent?, heard?);
+        let sent = sent?;
+        let (at, heard) = heard?;
         let c = self.c()?;
         must(heard.from == self.a.address.to_string(), || {
             "B saw another sender than A".into()
@@ -123,7 +133,7 @@ impl World {
         must(log > 0, || {
             "C has written no log, though it was told to".into()
         })?;
-        let forwarded = c.number("/counters/forwarded").await?;
+        let forwarded = c.counters().await?.forwarded;
         must(forwarded > 0, || "C says that it handed nothing on".into())?;
 
         let memory_text = if memory::MEMORY {
@@ -178,10 +188,9 @@ impl World {
             format!("states {went:?}")
         })?;
         // Both times are noted by this process, which may be descheduled in between.
-        must(
-            taken <= claimed + std::time::Duration::from_millis(50),
-            || "A claimed delivery before B's application had the message".into(),
-        )?;
+        must(taken <= claimed + SLACK, || {
+            "A claimed delivery before B's application had the message".into()
+        })?;
         self.second = sent.id.clone();
         Ok(shown(sent.took, vec![sent.id])
             .line(format!("A was told: {}", went.join(", ")))
@@ -193,9 +202,9 @@ impl World {
         let states = self.a.states().await?;
         let begin = Instant::now();
         if !stage.breaks(Step::Read) {
-            let id = self.second.get(..16).unwrap_or_default().to_owned();
+            let id = short_id(&self.second);
             self.b
-                .call(request::Read::new(self.a.address.into(), say::parse(&id)?))
+                .call(request::Read::new(self.a.address.into(), say::parse(id)?))
                 .await?;
         }
         let at = states.reach(&self.second, "read").await?;
@@ -213,7 +222,8 @@ impl World {
             self.b.send(self.a.address, text, PATIENCE),
             self.a_hears.hear(text),
         );
-        let (sent, (at, heard)) = (sent?, heard?);
+        let sent = sent?;
+        let (at, heard) = heard?;
         must(heard.from == self.b.address.to_string(), || {
             "A saw another sender than B".into()
         })?;

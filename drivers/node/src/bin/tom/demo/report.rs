@@ -7,6 +7,10 @@ use serde_json::{Map, Value, json};
 use super::Step;
 use crate::say;
 
+/// People see the first digits of the first few ids of a step.
+const ID_DIGITS: usize = 8;
+const MAX_IDS: usize = 6;
+
 /// The result of a successful step.
 #[derive(Debug)]
 pub(crate) struct Shown {
@@ -86,9 +90,13 @@ impl Report {
             for line in lines {
                 say::line(format_args!("{:36}{line}", ""));
             }
-            let ids: Vec<&str> = shown.ids.iter().filter_map(|id| id.get(..8)).collect();
-            let more = ids.len().saturating_sub(6);
-            let ids = ids.into_iter().take(6).collect::<Vec<_>>().join(" ");
+            let ids: Vec<&str> = shown
+                .ids
+                .iter()
+                .filter_map(|id| id.get(..ID_DIGITS))
+                .collect();
+            let more = ids.len().saturating_sub(MAX_IDS);
+            let ids = ids.into_iter().take(MAX_IDS).collect::<Vec<_>>().join(" ");
             let more = if more > 0 {
                 format!(" and {more} more")
             } else {
@@ -118,12 +126,11 @@ impl Report {
             if self.steps.contains_key(step.name()) {
                 continue;
             }
-            let mut value = json!({ "ok": false, "ms": null, "message_ids": [] });
-            if failed == Some(step) {
-                value["error"] = json!(why);
+            let value = if failed == Some(step) {
+                json!({ "ok": false, "ms": null, "message_ids": [], "error": why })
             } else {
-                value["skipped"] = json!(true);
-            }
+                json!({ "ok": false, "ms": null, "message_ids": [], "skipped": true })
+            };
             self.steps.insert(step.name().into(), value);
         }
         if self.json {
@@ -136,8 +143,8 @@ impl Report {
             say::line(format_args!("  FAIL  {:<15} {:>9}  {why}", step.name(), ""));
         }
         say::line("");
-        let seconds = took.as_millis() / 100;
-        let took = format!("{}.{} s", seconds / 10, seconds % 10);
+        let tenths = took.as_millis() / 100;
+        let took = format!("{}.{} s", tenths / 10, tenths % 10);
         if self.all_ok() {
             say::line(format_args!("All {} promises held, in {took}.", self.held));
         } else {

@@ -6,20 +6,17 @@ use tom::api::request;
 use super::child::Child;
 use super::report::Shown;
 use super::{PATIENCE, Stage, Step, must, shown};
-use crate::control::Request;
+
+/// A session is ready after a round trip, so this many messages are plenty.
+const MAX_BEFORE_SESSION: usize = 20;
 
 pub(crate) async fn play(stage: &Stage) -> anyhow::Result<Shown> {
     let evil = Child::start(stage, "evil", &["--advertise", "none", "--adversary"]).await?;
     let good = Child::start(stage, "good", &["--advertise", "none"]).await?;
-    let quiet = ["--advertise", "none", "--peer"];
-    let [flag, none, peer] = quiet;
-    let a = Child::start(
-        stage,
-        "tamper-a",
-        &[flag, none, peer, &evil.peer, peer, &good.peer],
-    )
-    .await?;
-    let b = Child::start(stage, "tamper-b", &[flag, none, peer, &evil.peer]).await?;
+    let b_args = ["--advertise", "none", "--peer", &evil.peer];
+    let a_args = [&b_args[..], &["--peer", &good.peer]].concat();
+    let a = Child::start(stage, "tamper-a", &a_args).await?;
+    let b = Child::start(stage, "tamper-b", &b_args).await?;
     a.linked(2).await?;
     b.linked(1).await?;
     let hears = b.ears().await?;
@@ -31,10 +28,7 @@ pub(crate) async fn play(stage: &Stage) -> anyhow::Result<Shown> {
     }
     let number = DropReason::BadTag.code();
     let before = b.drops(number).await?;
-    evil.ask(&Request::Misbehave {
-        how: "tamper".into(),
-    })
-    .await?;
+    evil.misbehave("tamper").await?;
 
     let sent = a.send(b.address, "untouched", PATIENCE).await?;
     must(sent.delivered, || {
@@ -73,7 +67,7 @@ pub(crate) async fn play(stage: &Stage) -> anyhow::Result<Shown> {
 async fn begin_session(a: &Child, b: &Child, hears: &super::ears::Ears) -> anyhow::Result<usize> {
     let mut honest = 0;
     let mut in_session = false;
-    while !in_session && honest < 20 {
+    while !in_session && honest < MAX_BEFORE_SESSION {
         honest += 1;
         let text = format!("before {honest}");
         let sent = a.send(b.address, &text, PATIENCE).await?;

@@ -3,12 +3,11 @@
 
 use anyhow::bail;
 use clap::Args;
-use serde::de::DeserializeOwned;
-use serde_json::{Value, json};
-use tom::api::{Hex, Request, request};
+use serde_json::json;
+use tom::api::{GroupState, Hex, reply, request};
 use tom::names::Names;
 
-use crate::control::{Conversation, text};
+use crate::control::{Answer, Call, Connection};
 use crate::{Common, WrongInput, say, who};
 
 #[derive(Debug, Args)]
@@ -35,16 +34,25 @@ pub(crate) enum Purpose {
     Decline,
 }
 
+/// How well a group suits a purpose. Among the groups of one name, those that suit best are meant.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Fit {
+    Best,
+    Second,
+    Worst,
+}
+
 impl Purpose {
-    /// Among the groups of one name, those of the lowest rank are meant.
-    fn rank(self, group: &Value, names: &Names) -> u8 {
-        let inviter = text(group, "inviter").parse().ok();
-        let is_from_friend = inviter.is_some_and(|inviter| names.of(&inviter).is_some());
-        match (self, text(group, "state")) {
-            (Self::Use | Self::Accept, "member" | "joining") => 0,
-            (Self::Use, "left") => 1,
-            (Self::Accept | Self::Decline, "invited") => u8::from(!is_from_friend),
-            _ => 2,
+    fn fit(self, group: &reply::Group, names: &Names) -> Fit {
+        let is_from_friend = group
+            .inviter
+            .is_some_and(|inviter| names.of(&inviter.0).is_some());
+        match (self, group.state) {
+            (Self::Use | Self::Accept, GroupState::Member | GroupState::Joining) => Fit::Best,
+            (Self::Use, GroupState::Left) => Fit::Second,
+            (Self::Accept | Self::Decline, GroupState::Invited) if is_from_friend => Fit::Best,
+            (Self::Accept | Self::Decline, GroupState::Invited) => Fit::Second,
+            _ => Fit::Worst,
         }
     }
 }
@@ -55,7 +63,7 @@ pub(crate) struct Group {
     pub(crate) id: Hex,
     /// Its owner chose this.
     pub(crate) name: String,
-    pub(crate) node: Conversation,
+    pub(crate) node: Connection,
 }
 
 impl Group {
@@ -68,59 +76,59 @@ impl Group {
         common: &Common,
         given: &str,
     ) -> anyhow::Result<Self> {
-        let mut node = Conversation::running(common).await?;
-        let all = all(&mut node).await?;
+        let mut node = Connection::running(common).await?;
+        let all = node.call(request::Groups::new()).await?;
         let names = who::names(&common.dir()?)?;
         let mut found = meant(&all, given);
-        let best = found.iter().map(|group| purpose.rank(group, &names)).min();
-        let others: Vec<&Value> = found
-            .extract_if(.., |group| Some(purpose.rank(group, &names)) != best)
+        let best = found.iter().map(|group| purpose.fit(group, &names)).min();
+        let others: Vec<&reply::Group> = found
+            .extract_if(.., |group| Some(purpose.fit(group, &names)) != best)
             .collect();
         let Some(first) = found.first() else {
             bail!(WrongInput(format!(
                 "`{given}` is no name or id in `tom group list`"
             )));
         };
-        if found.iter().any(|other| other["group"] != first["group"]) {
-            let ids: Vec<&str> = found.iter().map(|group| text(group, "group")).collect();
+        if found.iter().any(|other| other.group != first.group) {
+            let ids: Vec<String> = found.iter().map(|group| group.group.to_string()).collect();
             bail!(WrongInput(format!(
                 "several groups are called `{given}`; give the id of one: {}",
                 ids.join(", ")
             )));
         }
-        let is_passed_over =
-            |other: &&Value| other["state"] == "invited" && other["group"] != first["group"];
+        let is_passed_over = |other: &&reply::Group| {
+            other.state == GroupState::Invited && other.group != first.group
+        };
         if purpose != Purpose::Use && others.iter().any(is_passed_over) {
             let text = format!(
                 "a stranger's invitation is called `{given}` too; to answer that one, give its id"
             );
-            say::note(common.json, json!({ "group": first["group"] }), &text);
+            say::note(common.json, json!({ "group": first.group }), &text);
         }
         Ok(Self {
-            id: say::parse(text(first, "group"))?,
-            name: say::printable(text(first, "name")),
+            id: first.group.clone(),
+            name: say::printable(&first.name),
             node,
         })
     }
 
     /// Makes the request that `make` gives for the group's id.
-    pub(crate) async fn ask<T: DeserializeOwned, R: Into<Request>>(
+    pub(crate) async fn ask<R: Call>(
         &mut self,
         make: impl FnOnce(Hex) -> R,
-    ) -> anyhow::Result<T> {
-        let request: Request = make(self.id.clone()).into();
-        Ok(serde_json::from_value(self.node.ask(&request).await?)?)
+    ) -> anyhow::Result<Answer<R::Reply>> {
+        self.node.call_with_json(make(self.id.clone())).await
     }
 }
 
-pub(crate) async fn all(node: &mut Conversation) -> anyhow::Result<Vec<Value>> {
-    let groups = node.call(request::Groups::new()).await?;
-    Ok(serde_json::from_value(groups)?)
-}
-
 /// An id comes first, since anybody can name a group after another's id.
-pub(crate) fn meant<'a>(all: &'a [Value], given: &str) -> Vec<&'a Value> {
-    let is_id = all.iter().any(|group| group["group"] == given);
-    let field = if is_id { "group" } else { "name" };
-    all.iter().filter(|group| group[field] == given).collect()
+pub(crate) fn meant<'a>(all: &'a [reply::Group], given: &str) -> Vec<&'a reply::Group> {
+    let with_id: Vec<_> = all
+        .iter()
+        .filter(|group| group.group.to_string() == given)
+        .collect();
+    if !with_id.is_empty() {
+        return with_id;
+    }
+    all.iter().filter(|group| group.name == given).collect()
 }

@@ -4,13 +4,13 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::Args;
-use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
+use serde_json::json;
 use tokio::time::{Instant, sleep};
+use tom::api::reply::Proof;
 use tom::api::{Hex, request};
 
 use super::named::{Group, GroupArg};
-use crate::control::text;
+use crate::conversation::is_proven_by_all;
 use crate::{Common, DONE, NOT_PROVEN, say, transfer, who};
 
 const LOOK_AGAIN: Duration = Duration::from_millis(50);
@@ -45,15 +45,13 @@ pub(crate) struct ProofsArgs {
     wait: u32,
 }
 
-#[derive(Debug, Deserialize, Serialize)]
-pub(crate) struct Proof {
-    pub(crate) address: String,
-    pub(crate) proven: bool,
+/// Whether a post has reached everybody that it is for.
+pub(crate) fn is_delivered(proofs: &[Proof]) -> bool {
+    is_proven_by_all(proven_count(proofs), proofs.len())
 }
 
-/// A post that is for nobody is not delivered.
-pub(crate) fn is_delivered(proofs: &[Proof]) -> bool {
-    !proofs.is_empty() && proofs.iter().all(|proof| proof.proven)
+fn proven_count(proofs: &[Proof]) -> usize {
+    proofs.iter().filter(|proof| proof.proven).count()
 }
 
 impl Group {
@@ -65,14 +63,14 @@ impl Group {
     ) -> anyhow::Result<Vec<Proof>> {
         let end = Instant::now() + wait;
         let request = |group| request::Proofs::new(group, post.clone());
-        let mut proofs: Vec<Proof> = self.ask(request).await?;
+        let mut proofs = self.ask(request).await?.typed;
         while proofs.iter().any(|proof| !proof.proven) && Instant::now() < end {
             sleep(LOOK_AGAIN).await;
             // The node has the post. An error would invite posting it again.
             let Ok(later) = self.ask(request).await else {
                 break;
             };
-            proofs = later;
+            proofs = later.typed;
         }
         Ok(proofs)
     }
@@ -80,14 +78,14 @@ impl Group {
 
 pub(super) async fn post(common: &Common, args: PostArgs) -> anyhow::Result<u8> {
     let mut group = args.group.open(common).await?;
-    let post: Value = if let Some(path) = &args.file {
+    let post = if let Some(path) = &args.file {
         let path = transfer::whole(path)?;
         group.ask(|id| request::PostFile::new(id, path)).await?
     } else {
         let hex = super::given_body(args.text.unwrap_or_default())?;
         group.ask(|id| request::Post::new(id, hex)).await?
     };
-    report(common, group, &say::parse(text(&post, "id"))?, args.wait).await
+    report(common, group, &post.id, args.wait).await
 }
 
 pub(super) async fn proofs(common: &Common, args: ProofsArgs) -> anyhow::Result<u8> {
@@ -109,10 +107,10 @@ async fn report(common: &Common, mut group: Group, post: &Hex, wait_s: u32) -> a
     }
     for proof in &proofs {
         let state = if proof.proven { "proven " } else { "not yet" };
-        let name = people.full_name(&proof.address);
+        let name = people.full_name(&proof.address.to_string());
         say::line(format_args!("{state}  {name}"));
     }
-    let proven = proofs.iter().filter(|proof| proof.proven).count();
+    let proven = proven_count(&proofs);
     say::line(match proofs.len() {
         0 => format!("post {post} is for nobody: the group had no other member"),
         all if delivered => format!("post {post} is delivered: proven by {all} of {all}"),

@@ -4,12 +4,13 @@ use std::path::PathBuf;
 
 use clap::Args;
 use indicatif::DecimalBytes;
-use serde_json::Value;
+use serde_json::json;
+use tom::api::reply::Post;
 use tom::api::{Hex, request};
 
 use super::named::{Group, GroupArg};
 use crate::chat::text::{columns, message};
-use crate::control::text;
+use crate::control::{Answer, add_fields};
 use crate::{Common, DONE, NOT_PROVEN, ending, say, transfer, who};
 
 #[derive(Debug, Args)]
@@ -42,35 +43,66 @@ pub(crate) struct Cursor {
     /// The `after` of its next request.
     pub(crate) place: u64,
     /// The highest `order` that it has had.
-    order: String,
+    order: Vec<u8>,
+}
+
+/// A post as a reader gets it. Its JSON also has the fields `text` and `late`.
+#[derive(Debug)]
+pub(crate) struct ReadPost {
+    pub(crate) post: Answer<Post>,
+    /// It belongs before one that the reader has had.
+    is_late: bool,
+}
+
+impl ReadPost {
+    fn new(mut post: Answer<Post>, is_late: bool) -> Self {
+        let added = json!({ "late": is_late, "text": text_of(&post) });
+        add_fields(&mut post.json, added);
+        Self { post, is_late }
+    }
+
+    /// The post after its `head`.
+    pub(crate) fn shown(&self, head: &str) -> String {
+        let head = format!("{head}{}", say::lateness(self.is_late));
+        let Some(file) = &self.post.file else {
+            return shown(&head, &self.post.hex);
+        };
+        let size = DecimalBytes(file.size);
+        let name = file.name.escape_debug();
+        format!(
+            "{head} offers a file, post {} ({size}): {name}",
+            self.post.id
+        )
+    }
 }
 
 impl Cursor {
-    /// Sorts new posts into the common order, and adds the fields `text` and `late`.
-    pub(crate) fn take(&mut self, mut posts: Vec<Value>) -> Vec<Value> {
-        posts.sort_by(|one, other| text(one, "order").cmp(text(other, "order")));
-        for post in &mut posts {
-            self.place = self.place.max(post["place"].as_u64().unwrap_or(0));
-            let is_late = text(post, "order") < self.order.as_str();
+    /// Sorts new posts into the common order, and moves past them.
+    pub(crate) fn take(&mut self, mut posts: Vec<Answer<Post>>) -> Vec<ReadPost> {
+        posts.sort_by(|one, other| one.order.0.cmp(&other.order.0));
+        let mut read = Vec::new();
+        for post in posts {
+            self.place = self.place.max(post.place);
+            let is_late = post.order.0 < self.order;
             if !is_late {
-                self.order = text(post, "order").to_owned();
+                self.order.clone_from(&post.order.0);
             }
-            post["late"] = is_late.into();
-            post["text"] = utf8(post).filter(|_| post["file"].is_null()).into();
+            read.push(ReadPost::new(post, is_late));
         }
-        posts
+        read
     }
 
     /// All the posts that the node has beyond this place.
-    pub(crate) async fn catch_up(&mut self, group: &mut Group) -> anyhow::Result<Vec<Value>> {
-        let (mut all, mut after) = (Vec::new(), self.place);
+    pub(crate) async fn catch_up(&mut self, group: &mut Group) -> anyhow::Result<Vec<ReadPost>> {
+        let mut all = Vec::new();
+        let mut after = self.place;
         loop {
-            let page: Vec<Value> = group.ask(|id| request::Posts::new(id).after(after)).await?;
-            let Some(last) = page.last().and_then(|post| post["place"].as_u64()) else {
+            let page = group.ask(|id| request::Posts::new(id).after(after)).await?;
+            let Some(last) = page.last() else {
                 return Ok(self.take(all));
             };
-            after = last;
-            all.extend(page);
+            after = last.place;
+            all.extend(page.into_items());
         }
     }
 
@@ -81,24 +113,21 @@ impl Cursor {
 }
 
 /// The bytes of a post or a publication, if they are text.
-pub(super) fn utf8(item: &Value) -> Option<String> {
-    String::from_utf8(say::unhex(text(item, "hex")).ok()?).ok()
+pub(crate) fn utf8(bytes: &Hex) -> Option<&str> {
+    str::from_utf8(&bytes.0).ok()
 }
 
-/// A post or a publication after its `head`. Only the head's end, which is `:` before a text, tells what follows.
-pub(crate) fn shown(head: &str, item: &Value) -> String {
-    let (head, file) = (format!("{head}{}", say::lateness(item)), &item["file"]);
-    if file.is_object() {
-        let size = DecimalBytes(file["size"].as_u64().unwrap_or(0));
-        let (name, id) = (text(file, "name").escape_debug(), text(item, "id"));
-        return format!("{head} offers a file, post {id} ({size}): {name}");
-    }
-    match item["text"].as_str() {
-        Some(body) if !body.is_empty() => message(&format!("{head}: "), body, columns()),
-        _ => {
-            let size = text(item, "hex").len() / 2;
-            format!("{head} sends {size} bytes that are no text")
-        }
+/// A post's text, unless it has a file or its bytes are no text.
+pub(crate) fn text_of(post: &Post) -> Option<&str> {
+    utf8(&post.hex).filter(|_| post.file.is_none())
+}
+
+/// The bytes of a post or a publication after its `head`. Only the head's end, which is `:` before a text, tells what
+/// follows.
+pub(super) fn shown(head: &str, bytes: &Hex) -> String {
+    match utf8(bytes) {
+        Some(text) if !text.is_empty() => message(&format!("{head}: "), text, columns()),
+        Some(_) | None => format!("{head} sends {} bytes that are no text", bytes.0.len()),
     }
 }
 
@@ -109,12 +138,12 @@ pub(super) async fn read(common: &Common, args: ReadArgs) -> anyhow::Result<u8> 
     let mut posts = cursor.catch_up(&mut group).await?;
     let mut ended = ending::requested(false);
     loop {
-        for post in &posts {
+        for read in &posts {
             if common.json {
-                say::line(post);
+                say::line(&read.post);
             } else {
-                let (id, author) = (text(post, "id"), people.name(text(post, "author")));
-                say::line(shown(&format!("{id} {author}"), post));
+                let author = people.name(&read.post.author.to_string());
+                say::line(read.shown(&format!("{} {author}", read.post.id)));
             }
         }
         if !args.follow {
@@ -124,21 +153,21 @@ pub(super) async fn read(common: &Common, args: ReadArgs) -> anyhow::Result<u8> 
             page = group.ask(|id| cursor.next(id)) => page?,
             () = &mut ended => return Ok(DONE),
         };
-        posts = cursor.take(page);
+        posts = cursor.take(page.into_items());
     }
 }
 
 pub(super) async fn get(common: &Common, args: GetArgs) -> anyhow::Result<u8> {
     let mut group = args.group.open(common).await?;
     let into = transfer::whole(&args.into)?;
-    let fetched: Value = tokio::select! {
+    let fetched = tokio::select! {
         fetched = group.ask(|id| request::FetchFile::new(id, args.post, into)) => fetched?,
         () = ending::requested(false) => return Ok(NOT_PROVEN),
     };
     if common.json {
         say::line(fetched);
     } else {
-        say::line(say::printable(text(&fetched, "path")));
+        say::line(say::printable(fetched.path.as_deref().unwrap_or_default()));
     }
     Ok(DONE)
 }

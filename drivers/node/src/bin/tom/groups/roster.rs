@@ -3,12 +3,12 @@
 use std::time::Duration;
 
 use clap::Args;
-use serde_json::Value;
 use tokio::time::{Instant, sleep};
-use tom::api::request;
+use tom::api::from_json::Named;
+use tom::api::{GroupState, request};
 
-use super::named::{self, GroupArg, Purpose};
-use crate::control::{Conversation, text};
+use super::named::{GroupArg, Purpose};
+use crate::control::{Answer, Connection};
 use crate::{Common, DONE, NOT_PROVEN, say, who};
 
 const LOOK_AGAIN: Duration = Duration::from_millis(50);
@@ -52,7 +52,8 @@ pub(crate) struct LeaveArgs {
     force: bool,
 }
 
-fn tell(common: &Common, answer: &Value, words: impl std::fmt::Display) -> u8 {
+/// Prints the node's answer with `--json`, and otherwise these words.
+fn tell<T>(common: &Common, answer: &Answer<T>, words: impl std::fmt::Display) -> u8 {
     if common.json {
         say::line(answer);
     } else {
@@ -62,25 +63,41 @@ fn tell(common: &Common, answer: &Value, words: impl std::fmt::Display) -> u8 {
 }
 
 pub(super) async fn create(common: &Common, name: String) -> anyhow::Result<u8> {
-    let mut node = Conversation::running(common).await?;
-    let group = node.call(request::CreateGroup::new(name)).await?;
-    let (id, name) = (text(&group, "group"), text(&group, "name"));
-    Ok(tell(common, &group, format_args!("{id}  {name}")))
+    let mut node = Connection::running(common).await?;
+    let group = node.call_with_json(request::CreateGroup::new(name)).await?;
+    Ok(tell(
+        common,
+        &group,
+        format_args!("{}  {}", group.group, group.name),
+    ))
 }
 
 pub(super) async fn list(common: &Common) -> anyhow::Result<u8> {
-    let mut node = Conversation::running(common).await?;
+    let mut node = Connection::running(common).await?;
     let people = who::Directory::ask(&common.dir()?, Some(&mut node)).await?;
-    let all = named::all(&mut node).await?;
+    let all = node
+        .call_with_json(request::Groups::new())
+        .await?
+        .into_items();
     for group in &all {
-        let part = match text(group, "state") {
-            "invited" => format!("invited by {}", people.full_name(text(group, "inviter"))),
-            "member" => format!("one of {}", group["members"]),
-            state => state.to_owned(),
+        let part = if group.state == GroupState::Invited {
+            let inviter = group.inviter.map(|inviter| inviter.to_string());
+            format!(
+                "invited by {}",
+                people.full_name(&inviter.unwrap_or_default())
+            )
+        } else if group.state == GroupState::Member {
+            format!("one of {}", group.members)
+        } else {
+            group.state.name().to_owned()
         };
         // The name comes last, so that it cannot imitate another column.
-        let (id, name) = (text(group, "group"), say::printable(text(group, "name")));
-        tell(common, group, format_args!("{id}  {part}  {name}"));
+        let name = say::printable(&group.name);
+        tell(
+            common,
+            group,
+            format_args!("{}  {part}  {name}", group.group),
+        );
     }
     if all.is_empty() && !common.json {
         say::aside("tom: no groups yet; make one with `tom group create NAME`");
@@ -91,10 +108,10 @@ pub(super) async fn list(common: &Common) -> anyhow::Result<u8> {
 pub(super) async fn members(common: &Common, group: GroupArg) -> anyhow::Result<u8> {
     let mut group = group.open(common).await?;
     let people = who::Directory::ask(&common.dir()?, Some(&mut group.node)).await?;
-    let members: Vec<Value> = group.ask(request::Members::new).await?;
+    let members = group.ask(request::Members::new).await?.into_items();
     for member in &members {
-        let (role, name) = (text(member, "role"), text(member, "address"));
-        let name = people.full_name(name);
+        let role = member.role.name();
+        let name = people.full_name(&member.address.to_string());
         tell(common, member, format_args!("{role:<7}  {name}"));
     }
     Ok(DONE)
@@ -116,16 +133,20 @@ pub(super) async fn invite(common: &Common, args: MemberArgs) -> anyhow::Result<
 
 pub(super) async fn accept(common: &Common, args: AcceptArgs) -> anyhow::Result<u8> {
     let mut group = args.group.open_to(Purpose::Accept, common).await?;
-    let mut now: Value = group.ask(request::AcceptInvitation::new).await?;
+    let mut now = group.ask(request::AcceptInvitation::new).await?;
     let end = Instant::now() + Duration::from_secs(args.wait.into());
-    while now["state"] == "joining" && Instant::now() < end {
+    while now.state == GroupState::Joining && Instant::now() < end {
         sleep(LOOK_AGAIN).await;
-        let mut all = named::all(&mut group.node).await?.into_iter();
-        if let Some(later) = all.find(|other| other["group"] == now["group"]) {
+        let all = group
+            .node
+            .call_with_json(request::Groups::new())
+            .await?
+            .into_items();
+        if let Some(later) = all.into_iter().find(|other| other.group == now.group) {
             now = later;
         }
     }
-    if now["state"] == "member" {
+    if now.state == GroupState::Member {
         return Ok(tell(common, &now, format_args!("joined {}", group.name)));
     }
     let words = "accepted; you are a member once the inviter's node has added you";

@@ -6,12 +6,13 @@ use std::time::Duration;
 
 use anyhow::{bail, ensure};
 use clap::Args;
-use serde_json::{Value, json};
+use serde_json::json;
 use tokio::time::{Instant, sleep};
+use tom::api::reply::Publication;
 use tom::api::{Hex, request};
 
 use super::read::{shown, utf8};
-use crate::control::{Conversation, text};
+use crate::control::{Answer, Connection, add_fields};
 use crate::process::{TOPIC_SECRET as SECRET, TOPICS_ARE_PRIVATE};
 use crate::services::target;
 use crate::{Common, DONE, NOT_PROVEN, WrongInput, ending, say, who};
@@ -73,7 +74,7 @@ impl TopicArgs {
 #[derive(Debug)]
 pub(crate) struct Topic {
     id: Hex,
-    node: Conversation,
+    node: Connection,
 }
 
 impl Topic {
@@ -87,25 +88,31 @@ impl Topic {
             WrongInput("the secret is empty, so the topic would be public".into())
         );
         let subscribe = request::Subscribe::new(target::service(common, name).await?);
-        let mut node = Conversation::running(common).await?;
+        let mut node = Connection::running(common).await?;
         let subscription = node.call(subscribe.secret(secret)).await?;
-        let id = say::parse(text(&subscription, "topic"))?;
-        Ok(Self { id, node })
+        Ok(Self {
+            id: subscription.topic,
+            node,
+        })
     }
 
     async fn peers(&mut self) -> anyhow::Result<u64> {
         let all = self.node.call(request::Subscriptions::new()).await?;
-        let (mut all, id) = (all.as_array().into_iter().flatten(), self.id.to_string());
-        let own = all.find(|other| other["topic"] == id);
-        Ok(own.and_then(|own| own["peers"].as_u64()).unwrap_or(0))
+        let own = all.iter().find(|other| other.topic == self.id);
+        Ok(own.map_or(0, |own| own.peers.into()))
     }
 
-    /// Waits for the publications beyond a place, and adds the field `text`.
-    pub(crate) async fn next(&mut self, after: u64) -> anyhow::Result<Vec<Value>> {
+    /// Waits for the publications beyond a place, and adds the field `text` to their JSON.
+    pub(crate) async fn next(&mut self, after: u64) -> anyhow::Result<Vec<Answer<Publication>>> {
         let next = request::Publications::new(self.id.clone()).after(after);
-        let mut page: Vec<Value> = serde_json::from_value(self.node.call(next.wait(true)).await?)?;
+        let mut page = self
+            .node
+            .call_with_json(next.wait(true))
+            .await?
+            .into_items();
         for publication in &mut page {
-            publication["text"] = utf8(publication).into();
+            let added = json!({ "text": utf8(&publication.hex) });
+            add_fields(&mut publication.json, added);
         }
         Ok(page)
     }
@@ -124,7 +131,7 @@ impl Topic {
         let publish = request::Publish::new(self.id.clone(), hex).grant(grant);
         let published = self.node.call(publish).await?;
         sleep(LINGER).await;
-        Ok(published["peers"].as_u64().unwrap_or(0))
+        Ok(published.peers.into())
     }
 }
 
@@ -146,19 +153,20 @@ pub(super) async fn publish(common: &Common, args: PubArgs) -> anyhow::Result<u8
 pub(super) async fn subscribe(common: &Common, args: TopicArgs) -> anyhow::Result<u8> {
     let mut topic = args.join(common).await?;
     let people = who::Directory::ask(&common.dir()?, Some(&mut topic.node)).await?;
-    let (mut after, mut ended) = (0, ending::requested(false));
+    let mut after = 0;
+    let mut ended = ending::requested(false);
     loop {
         let page = tokio::select! {
             page = topic.next(after) => page?,
             () = &mut ended => return Ok(DONE),
         };
         for publication in page {
-            after = publication["place"].as_u64().unwrap_or(after);
+            after = publication.place;
             if common.json {
                 say::line(publication);
             } else {
-                let publisher = people.full_name(text(&publication, "publisher"));
-                say::line(shown(&publisher, &publication));
+                let publisher = people.full_name(&publication.publisher.to_string());
+                say::line(shown(&publisher, &publication.hex));
             }
         }
     }

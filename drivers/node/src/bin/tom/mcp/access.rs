@@ -1,4 +1,6 @@
 //! Who may use which tools of a shared server, and which messages therefore pass.
+//!
+//! The messages are another program's JSON-RPC. They stay untyped, since what is not checked has to pass unchanged.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,6 +15,9 @@ const NO_METHOD: i32 = -32601;
 const INVALID_PARAMS: i32 = -32602;
 /// The first of the codes that JSON-RPC leaves to servers.
 pub(super) const REFUSED: i32 = -32000;
+
+/// The one right that stands for no tool: it lets a provider list itself.
+const RIGHT_TO_LIST: u8 = 31;
 
 /// What a caller with only some tools may send, besides calls of them.
 const METHODS: [&str; 8] = [
@@ -73,7 +78,7 @@ fn is_port(before: &str, after: &str) -> bool {
 pub(super) fn right(text: &str) -> Result<(u8, Tools), &'static str> {
     let parse = |(right, names): (&str, &str)| {
         Some((
-            right.parse().ok().filter(|right| *right < 31)?,
+            right.parse().ok().filter(|right| *right < RIGHT_TO_LIST)?,
             tools(names)?,
         ))
     };
@@ -117,6 +122,7 @@ fn error(id: &Value, code: i32, why: &str) -> Value {
     json!({ "jsonrpc": "2.0", "id": id, "error": { "code": code, "message": why } })
 }
 
+/// Removes all other fields of an object.
 fn keep(object: Option<&mut Value>, fields: &[&str]) {
     if let Some(Value::Object(object)) = object {
         object.retain(|name, _| fields.contains(&&**name));

@@ -57,6 +57,7 @@ pub(super) struct ServeArgs {
 
 pub(super) async fn serve(common: &Common, args: &ServeArgs) -> anyhow::Result<u8> {
     let mut people = BTreeMap::new();
+    let mut allow = Vec::new();
     for text in &args.allow {
         let (who, access) = access::person(text).ok_or_else(|| {
             WrongInput(format!(
@@ -70,8 +71,9 @@ pub(super) async fn serve(common: &Common, args: &ServeArgs) -> anyhow::Result<u
                 "`{who}` is allowed twice; write WHO:TOOL,TOOL once"
             ))
         );
+        allow.push(address.into());
     }
-    let allow: Vec<String> = people.keys().cloned().collect();
+
     let rules = Rules {
         people,
         rights: args.rights.clone(),
@@ -79,6 +81,7 @@ pub(super) async fn serve(common: &Common, args: &ServeArgs) -> anyhow::Result<u
     let offer = args.offer.open(common, &args.name, &allow).await?;
     // Processes are few, so one caller must not have them all.
     let running = RefCell::new(Vec::<String>::new());
+    // More streams than servers are accepted, so that a caller who finds no room is told so.
     let serving = offer.run(2 * MAX_SERVERS, async |caller, stream| {
         let Some(access) = rules.access(caller) else {
             return turn_away(stream, "the grant gives no tool of this server").await;

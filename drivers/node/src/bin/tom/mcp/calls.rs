@@ -4,10 +4,12 @@ use anyhow::bail;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
+use tom::api::from_json::Named;
+use tom::api::{self, request};
 
 use super::server::Server;
-use super::tool::{Effect, Tool, wait};
-use crate::control::text;
+use super::tool::{Effect, MAX_WAIT_S, Tool, USUAL_WAIT_S, wait};
+
 use crate::services::call::request_hex;
 use crate::services::target::{self, TargetArgs};
 use crate::services::{ask, own_address};
@@ -29,12 +31,11 @@ pub(super) struct Providers {
     providers: Vec<Provider>,
 }
 
-#[derive(Deserialize, Serialize, JsonSchema)]
+#[derive(Serialize, JsonSchema)]
 struct Provider {
     /// Its address.
     address: String,
     /// The tags that it has given itself.
-    #[serde(alias = "tags")]
     untrusted_tags: Vec<String>,
 }
 
@@ -48,12 +49,16 @@ impl Tool for FindService {
     async fn run(self, server: &Server) -> anyhow::Result<Providers> {
         let service = target::service(&server.common, &self.service).await?;
         // The tags are a model's text, so they stay on this machine.
-        let find = json!({ "do": "find", "service": service });
-        let mut providers: Vec<Provider> = ask(&server.common, find).await?;
-        providers.retain(|provider| {
-            let mut wanted = self.tags.iter();
-            wanted.all(|tag| provider.untrusted_tags.contains(tag))
-        });
+        let found = ask(&server.common, request::Find::new(service)).await?;
+        let mut providers = Vec::new();
+        for provider in found.typed {
+            if self.tags.iter().all(|tag| provider.tags.contains(tag)) {
+                providers.push(Provider {
+                    address: provider.address.to_string(),
+                    untrusted_tags: provider.tags,
+                });
+            }
+        }
         Ok(Providers { providers })
     }
 }
@@ -89,27 +94,25 @@ pub(super) struct Outcome {
     untrusted_hex: Option<String>,
 }
 
-async fn call(
-    common: &Common,
-    mut request: Value,
-    body: &str,
-    wait_s: u32,
-) -> anyhow::Result<Outcome> {
-    request["hex"] = request_hex(body.as_bytes())?.into();
-    request["deadline_ms"] = (wait(wait_s.max(1)).as_secs() * 1_000).into();
-    let answer: Value = ask(common, request).await?;
-    let field = |name: &str| answer[name].as_str().map(str::to_owned);
-    let hex = field("hex").filter(|_| answer["outcome"] == "replied");
-    let reply = hex
-        .as_ref()
-        .and_then(|hex| String::from_utf8(say::unhex(hex).ok()?).ok());
-    Ok(Outcome {
-        outcome: text(&answer, "outcome").to_owned(),
-        provider: field("provider"),
-        reason: field("reason"),
-        untrusted_hex: hex.filter(|_| reply.is_none()),
-        untrusted_text: reply,
-    })
+async fn call(common: &Common, request: request::Call, wait_s: u32) -> anyhow::Result<Outcome> {
+    let deadline_ms = u32::try_from(wait(wait_s.max(1)).as_millis())?;
+    let called = ask(common, request.deadline_ms(Some(deadline_ms)))
+        .await?
+        .typed;
+    let mut outcome = Outcome {
+        outcome: called.outcome.name().to_owned(),
+        provider: called.provider.map(|provider| provider.to_string()),
+        reason: called.reason,
+        untrusted_text: None,
+        untrusted_hex: None,
+    };
+    if called.outcome == api::Outcome::Replied {
+        match str::from_utf8(&called.hex.0) {
+            Ok(text) => outcome.untrusted_text = Some(text.to_owned()),
+            Err(_) => outcome.untrusted_hex = Some(called.hex.to_string()),
+        }
+    }
+    Ok(outcome)
 }
 
 impl Tool for CallService {
@@ -126,14 +129,9 @@ impl Tool for CallService {
             grant,
             tags: self.tags,
         };
-        let request = target.resolve(&server.common).await?.request("call");
-        call(
-            &server.common,
-            request,
-            &self.text,
-            self.wait_s.unwrap_or(10),
-        )
-        .await
+        let target = target.resolve(&server.common).await?;
+        let request = target.call(request_hex(self.text.into_bytes())?);
+        call(&server.common, request, self.wait_s.unwrap_or(USUAL_WAIT_S)).await
     }
 }
 
@@ -143,15 +141,17 @@ pub(super) async fn custom(
     service: &str,
     arguments: &Value,
 ) -> anyhow::Result<Value> {
-    let request = json!({ "do": "call", "service": service, "to": [own_address(common).await?] });
-    let answer = call(common, request, &arguments.to_string(), u32::MAX).await?;
+    let own = say::parse(&own_address(common).await?)?;
+    let hex = request_hex(arguments.to_string().into_bytes())?;
+    let request = request::Call::new(service.into(), hex).to(vec![own]);
+    let answer = call(common, request, MAX_WAIT_S).await?;
     let reason = answer.reason.unwrap_or_default();
     match (answer.untrusted_text, answer.untrusted_hex) {
         (Some(text), _) => {
             Ok(serde_json::from_str(&text).map_or_else(|_| json!({ "text": text }), Value::Object))
         }
         (None, Some(hex)) => Ok(json!({ "hex": hex })),
-        (None, None) if answer.outcome == "refused" => {
+        (None, None) if answer.outcome == api::Outcome::Refused.name() => {
             bail!("refused, so it has not run: {reason}")
         }
         (None, None) => bail!("no reply, and it may have run: {reason}"),

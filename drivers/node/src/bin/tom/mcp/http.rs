@@ -19,6 +19,9 @@ use crate::process::MCP_TOKEN as TOKEN;
 use crate::services::tunnel;
 use crate::{WrongInput, say, web};
 
+/// A token has 128 bits, which are twice as many hexadecimal digits as bytes.
+const TOKEN_BYTES: usize = 16;
+
 pub(super) fn loopback(text: &str) -> Result<SocketAddr, &'static str> {
     let at = Some(tunnel::local(text)?).filter(|at| at.ip().is_loopback());
     at.ok_or(
@@ -28,11 +31,11 @@ pub(super) fn loopback(text: &str) -> Result<SocketAddr, &'static str> {
 
 fn token() -> anyhow::Result<String> {
     let Some(token) = std::env::var_os(TOKEN) else {
-        return Ok(say::hex(&tom_host::random::<16>()?));
+        return Ok(say::hex(&tom_host::random::<TOKEN_BYTES>()?));
     };
     let token = token.to_string_lossy().into_owned();
     ensure!(
-        token.len() >= 32 && token.bytes().all(|byte| byte.is_ascii_alphanumeric()),
+        token.len() >= 2 * TOKEN_BYTES && token.bytes().all(|byte| byte.is_ascii_alphanumeric()),
         WrongInput(format!(
             "{TOKEN} needs 32 or more letters and digits, as from `openssl rand -hex 16`"
         ))

@@ -2,15 +2,15 @@
 
 use std::time::Duration;
 
-use anyhow::{Context, ensure};
+use anyhow::ensure;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use serde_json::Value;
+
 use tokio::time::{Instant, timeout_at};
 
 use super::server::Server;
-use super::tool::{Effect, Tool, wait};
-use crate::control::{Conversation, Request, text};
+use super::tool::{Effect, Tool, USUAL_WAIT_S, wait};
+use crate::control::{Connection, Request, replies};
 use crate::services::target;
 use crate::{say, send, who};
 
@@ -32,7 +32,7 @@ pub(super) struct SendMessage {
     wait_s: Option<u32>,
 }
 
-#[derive(Deserialize, Serialize, JsonSchema)]
+#[derive(Serialize, JsonSchema)]
 pub(super) struct Delivery {
     /// The message's id.
     id: String,
@@ -59,15 +59,21 @@ impl Tool for SendMessage {
         let request = Request::Send {
             tag: None,
             port: None,
-            to: target::reach(&server.common, &self.to).await?,
+            to: target::reach(&server.common, &self.to).await?.to_string(),
             hex: say::hex(self.text.as_bytes()),
-            wait_ms: wait(self.wait_s.unwrap_or(10)).as_secs() * 1_000,
+            wait_ms: wait(self.wait_s.unwrap_or(USUAL_WAIT_S)).as_secs() * 1_000,
         };
-        let mut node = Conversation::running(&server.common).await?;
-        let accepted = send::accepted(node.ask(&request)).await??;
+        let mut node = Connection::running(&server.common).await?;
+        let accepted = send::accepted(node.ask::<replies::Delivery>(&request)).await??;
         // The node has the message now. An error would invite sending it again.
         let last = node.answer().await.ok().flatten();
-        Ok(serde_json::from_value(last.unwrap_or(accepted))?)
+        let last = last.unwrap_or(accepted).typed;
+        Ok(Delivery {
+            id: last.id,
+            delivered: last.delivered,
+            state: last.state,
+            holders: last.holders.try_into()?,
+        })
     }
 }
 
@@ -104,16 +110,17 @@ struct Message {
 }
 
 impl Message {
-    fn new(message: &Value, people: &who::Directory) -> Self {
-        let (from, body) = (text(message, "from"), message["text"].as_str());
+    fn new(message: &replies::Message, people: &who::Directory) -> Self {
+        let from = &message.from;
+        let text = message.text();
         Self {
-            // An id is unique only for its sender.
-            key: format!("{from:.24}-{:.16}", text(message, "id")),
-            from: from.to_owned(),
+            // An id is unique only for its sender. The starts of both are enough, and a model has less to copy.
+            key: format!("{from:.24}-{:.16}", message.id),
+            from: from.clone(),
             name: people.petname(from).map(str::to_owned),
-            time: message["time"].as_str().map(str::to_owned),
-            untrusted_text: body.map(str::to_owned),
-            untrusted_hex: body.is_none().then(|| text(message, "hex").to_owned()),
+            time: message.time.clone(),
+            untrusted_text: text.map(str::to_owned),
+            untrusted_hex: text.is_none().then(|| message.hex.to_string()),
         }
     }
 }
@@ -130,15 +137,16 @@ impl Tool for Receive {
     async fn run(self, server: &Server) -> anyhow::Result<Inbox> {
         let _alone = server.inbox.lock().await;
         let people = server.people()?;
-        let mut node = Conversation::running(&server.common).await?;
+        let mut node = Connection::running(&server.common).await?;
         node.listen(None, WINDOW).await?;
         let mut end = Instant::now() + wait(self.wait_s.unwrap_or(0)).max(QUIET);
         let mut messages = Vec::new();
         while let Ok(next) = timeout_at(end, node.next_messages()).await {
-            let next = Some(next?).filter(|next| !next.is_empty());
-            for message in next.context(say::NODE_STOPPED)? {
+            let next = next?;
+            ensure!(!next.is_empty(), say::NODE_STOPPED);
+            for message in next {
+                let is_trace = message.is_trace();
                 let message = Message::new(&message, &people);
-                let is_trace = message.untrusted_text.as_deref() == Some("");
                 // The node confirms only the oldest.
                 if messages.is_empty() && (is_trace || self.handled.contains(&message.key)) {
                     node.confirm(1).await?;

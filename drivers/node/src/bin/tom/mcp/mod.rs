@@ -1,5 +1,8 @@
 //! The Model Context Protocol: the node's own server, and other servers carried over streams. The manual is `MCP.md`.
 //!
+//! A model reads the tools' results, so whatever somebody else has written goes into a field that begins with
+//! `untrusted_`. That is why each tool copies the node's reply into a type of its own.
+//!
 //! | file | subject |
 //! |---|---|
 //! | `server.rs` | the node's own server: its list of tools, and custom ones |

@@ -2,12 +2,12 @@
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
+use tom::api::request;
 
 use super::server::Server;
-use super::tool::{Effect, Tool, wait};
-use crate::control::{Conversation, Request, list, text};
-use crate::services::{ask, target};
+use super::tool::{Effect, Tool, USUAL_WAIT_S, wait};
+use crate::control::{Connection, Request};
+use crate::services::target;
 use crate::{send, trace, who};
 
 #[derive(Deserialize, JsonSchema)]
@@ -40,33 +40,33 @@ impl Tool for Peers {
     type Output = People;
 
     async fn run(self, server: &Server) -> anyhow::Result<People> {
-        let common = &server.common;
-        let known: Vec<Value> = ask(common, json!({ "do": "peers" })).await?;
-        let status: Value = ask(common, json!({ "do": "status" })).await?;
-        let names = who::names(&common.dir()?)?;
-        let linked: Vec<&str> = list(&status["links"])
-            .iter()
-            .map(|link| text(link, "peer"))
-            .collect();
-        let others = linked
-            .iter()
-            .copied()
-            .chain(known.iter().map(|peer| text(peer, "address")));
-        let named = names
-            .iter()
-            .map(|(name, address)| (Some(name.to_owned()), address.to_string()));
+        let mut node = Connection::running(&server.common).await?;
+        let known = node.call(request::Peers::new()).await?;
+        let status = node.status().await?;
+        let names = who::names(&server.common.dir()?)?;
         let mut peers = Vec::<Peer>::new();
-        for (name, address) in named.chain(others.map(|address| (None, address.to_owned()))) {
-            if peers.iter().all(|peer| peer.address != address) {
-                let record = known.iter().find(|peer| peer["address"] == address);
-                let claim = record.map(|peer| text(peer, "name").to_owned());
-                peers.push(Peer {
-                    name,
-                    untrusted_name: claim.filter(|claim| !claim.is_empty()),
-                    linked: linked.contains(&&*address),
-                    address,
-                });
+        let mut add = |address: String, name: Option<&str>| {
+            if peers.iter().any(|peer| peer.address == address) {
+                return;
             }
+            let key = address.parse().ok();
+            let record = known.iter().find(|peer| Some(peer.address) == key);
+            let claim = record.map(|peer| peer.name.clone());
+            peers.push(Peer {
+                name: name.map(str::to_owned),
+                untrusted_name: claim.filter(|claim| !claim.is_empty()),
+                linked: status.has_link(&address),
+                address,
+            });
+        };
+        for (name, address) in names.iter() {
+            add(address.to_string(), Some(name));
+        }
+        for link in &status.links {
+            add(link.peer.clone(), None);
+        }
+        for peer in &known {
+            add(peer.address.to_string(), None);
         }
         Ok(People { peers })
     }
@@ -90,7 +90,7 @@ pub(super) struct Node {
     outbox: Vec<Unproven>,
 }
 
-#[derive(Deserialize, Serialize, JsonSchema)]
+#[derive(Serialize, JsonSchema)]
 struct Unproven {
     /// The id that `send` gave.
     id: String,
@@ -108,13 +108,20 @@ impl Tool for Status {
     type Output = Node;
 
     async fn run(self, server: &Server) -> anyhow::Result<Node> {
-        let status: Value = ask(&server.common, json!({ "do": "status" })).await?;
+        let mut node = Connection::running(&server.common).await?;
+        let status = node.status().await?;
+        let outbox = node.call(request::Outbox::new()).await?;
+        let outbox = outbox.iter().map(|message| Unproven {
+            id: message.id.to_string(),
+            to: message.to.to_string(),
+            state: message.state.to_string(),
+        });
         Ok(Node {
-            address: text(&status, "address").to_owned(),
-            name: status["name"].as_str().map(str::to_owned),
-            links: list(&status["links"]).len(),
-            network_size: status["network"]["size"].as_u64().unwrap_or(0),
-            outbox: ask(&server.common, json!({ "do": "outbox" })).await?,
+            address: status.address,
+            name: status.name,
+            links: status.links.len(),
+            network_size: status.network.size,
+            outbox: outbox.collect(),
         })
     }
 }
@@ -140,7 +147,7 @@ pub(super) struct Route {
     relays: Vec<String>,
 }
 
-#[derive(Deserialize, Serialize, JsonSchema)]
+#[derive(Serialize, JsonSchema)]
 struct Attempt {
     /// The handle of the neighbour that it went to.
     neighbour: String,
@@ -158,34 +165,36 @@ impl Tool for Trace {
     type Output = Route;
 
     async fn run(self, server: &Server) -> anyhow::Result<Route> {
-        let wait = wait(self.wait_s.unwrap_or(10).max(1));
+        let wait = wait(self.wait_s.unwrap_or(USUAL_WAIT_S).max(1));
         let probe = Request::Follow {
-            to: target::reach(&server.common, &self.to).await?,
+            to: target::reach(&server.common, &self.to).await?.to_string(),
             hex: String::new(),
             life_s: Some(wait.as_secs()),
             trace: true,
             port: None,
         };
-        let mut node = Conversation::running(&server.common).await?;
+        let mut node = Connection::running(&server.common).await?;
         let mut last = send::accepted(node.ask(&probe)).await??;
         let _over = tokio::time::timeout(wait, trace::furthest(&mut node, &mut last)).await;
-        let mut node = Conversation::running(&server.common).await?;
-        let path = trace::path(&mut node, &last, wait / 4).await?;
-        let delivered = last["delivered"] == true;
-        Ok(Route {
-            delivered,
-            round_trip_ms: last["us"]
-                .as_u64()
-                .filter(|_| delivered)
-                .map(|us| us / 1_000),
-            attempts: list(&path["attempts"])
-                .iter()
-                .map(Attempt::deserialize)
-                .collect::<Result<_, _>>()?,
-            relays: list(&path["declared"])
-                .iter()
-                .map(|hop| text(hop, "relay").to_owned())
-                .collect(),
-        })
+        let mut node = Connection::running(&server.common).await?;
+        let mut route = Route {
+            delivered: last.delivered,
+            round_trip_ms: last.delivered.then(|| last.ms()),
+            attempts: Vec::new(),
+            relays: Vec::new(),
+        };
+        if let Some(path) = trace::path(&mut node, &last, wait).await?.typed {
+            for attempt in path.attempts {
+                route.attempts.push(Attempt {
+                    neighbour: attempt.neighbour,
+                    direct: attempt.direct,
+                    taken_ms: attempt.taken_ms,
+                });
+            }
+            for hop in path.declared {
+                route.relays.push(hop.relay.to_string());
+            }
+        }
+        Ok(route)
     }
 }

@@ -9,12 +9,14 @@ use rmcp::model::{
 };
 use rmcp::service::RequestContext;
 use rmcp::{ErrorData, RoleServer, ServerHandler};
-use serde_json::{Value, json};
+use serde_json::Value;
+use tom::api::reply::Served;
+use tom::api::request;
 
 use super::files::{self, Folder};
 use super::tool::{Entry, entry};
 use super::{calls, groups, messages, network, topics};
-use crate::control::text;
+
 use crate::services::ask;
 use crate::{Common, who};
 
@@ -75,26 +77,32 @@ impl Server {
 
     /// The node's described services, each with its tool. Without a node there are none, and the other tools say why.
     async fn custom(&self) -> Vec<(String, model::Tool)> {
-        let services = ask::<Vec<Value>>(&self.common, json!({ "do": "services" })).await;
-        let custom = services
-            .unwrap_or_default()
-            .into_iter()
-            .filter_map(|service| {
-                let full_name = text(&service, "service");
-                let name = full_name
-                    .split('@')
-                    .next()
-                    .filter(|name| self.built_in(name).is_none())?;
-                let description = service["description"].as_str()?.to_owned();
-                let input =
-                    serde_json::from_str(text(&service, "input_schema")).unwrap_or_default();
-                let tool = model::Tool::new(name.to_owned(), description, of_object(input));
-                Some((
-                    full_name.to_owned(),
-                    tool.with_raw_output_schema(of_object(JsonObject::new())),
-                ))
-            });
-        custom.collect()
+        let Ok(services) = ask(&self.common, request::Services::new()).await else {
+            return Vec::new();
+        };
+        let mut custom = Vec::new();
+        for served in services.typed {
+            if let Some(tool) = self.tool_of(&served) {
+                custom.push((served.service, tool));
+            }
+        }
+        custom
+    }
+
+    /// A service is no tool if it has no description, or if a built-in tool has its name.
+    fn tool_of(&self, served: &Served) -> Option<model::Tool> {
+        let description = served.description.clone()?;
+        let (name, _owner) = served
+            .service
+            .split_once('@')
+            .unwrap_or((&served.service, ""));
+        if self.built_in(name).is_some() {
+            return None;
+        }
+        let schema = served.input_schema.as_deref().unwrap_or_default();
+        let input = serde_json::from_str(schema).unwrap_or_default();
+        let tool = model::Tool::new(name.to_owned(), description, of_object(input));
+        Some(tool.with_raw_output_schema(of_object(JsonObject::new())))
     }
 
     /// `None` if there is no such tool.

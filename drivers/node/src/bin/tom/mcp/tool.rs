@@ -13,10 +13,11 @@ use serde::de::DeserializeOwned;
 use serde_json::Value;
 
 use super::server::Server;
-use crate::services::without_nulls;
 
 /// Clients give up after about a minute.
-const MAX_WAIT_S: u32 = 50;
+pub(super) const MAX_WAIT_S: u32 = 50;
+/// How long a tool waits for another node unless it is told otherwise. The descriptions name both numbers.
+pub(super) const USUAL_WAIT_S: u32 = 10;
 
 /// What a tool does besides answering.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -85,6 +86,19 @@ fn schema<T: JsonSchema>() -> Arc<JsonObject> {
         .entry("properties")
         .or_insert(JsonObject::new().into());
     Arc::new(schema)
+}
+
+/// Leaves out the fields that are null, at any depth.
+fn without_nulls(value: Value) -> Value {
+    match value {
+        Value::Object(fields) => fields
+            .into_iter()
+            .filter(|(_, value)| !value.is_null())
+            .map(|(name, value)| (name, without_nulls(value)))
+            .collect(),
+        Value::Array(items) => items.into_iter().map(without_nulls).collect(),
+        Value::Null | Value::Bool(_) | Value::Number(_) | Value::String(_) => value,
+    }
 }
 
 pub(super) fn wait(seconds: u32) -> Duration {

@@ -5,8 +5,8 @@ use serde::{Deserialize, Serialize};
 use tokio::time::timeout;
 
 use super::server::Server;
-use super::tool::{Effect, Tool, wait};
-use crate::control::text;
+use super::tool::{Effect, Tool, USUAL_WAIT_S, wait};
+use crate::groups::read::utf8;
 use crate::groups::topics::Topic;
 use crate::{groups, say};
 
@@ -45,7 +45,7 @@ impl Tool for Publish {
         let hex = groups::body(self.text.into_bytes())?;
         let grant = self.grant.as_deref().map(say::parse).transpose()?;
         let mut topic = Topic::join(&server.common, &self.topic, self.secret).await?;
-        let wait = wait(self.wait_s.unwrap_or(10));
+        let wait = wait(self.wait_s.unwrap_or(USUAL_WAIT_S));
         let peers = topic.publish(hex, grant, wait).await?;
         Ok(Published { peers })
     }
@@ -87,12 +87,15 @@ impl Tool for ReadTopic {
 
     async fn run(self, server: &Server) -> anyhow::Result<Heard> {
         let mut topic = Topic::join(&server.common, &self.topic, self.secret).await?;
-        let page = timeout(wait(self.wait_s.unwrap_or(10)), topic.next(0)).await;
+        let page = timeout(wait(self.wait_s.unwrap_or(USUAL_WAIT_S)), topic.next(0)).await;
         let page = page.unwrap_or_else(|_| Ok(Vec::new()))?;
-        let publications = page.iter().take(WINDOW).map(|item| Publication {
-            publisher: text(item, "publisher").to_owned(),
-            untrusted_text: item["text"].as_str().map(str::to_owned),
-            untrusted_hex: item["text"].is_null().then(|| text(item, "hex").to_owned()),
+        let publications = page.iter().take(WINDOW).map(|publication| {
+            let text = utf8(&publication.hex);
+            Publication {
+                publisher: publication.publisher.to_string(),
+                untrusted_text: text.map(str::to_owned),
+                untrusted_hex: text.is_none().then(|| publication.hex.to_string()),
+            }
         });
         Ok(Heard {
             publications: publications.collect(),

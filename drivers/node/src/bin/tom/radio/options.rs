@@ -6,9 +6,13 @@ use clap::{Args, value_parser};
 use tom::{Builder, RNodeSettings};
 use tom_core::radio::MeshError;
 
-use super::decimal;
 use super::regions::Region;
+use super::{MILLIONTHS, decimal};
 use crate::WrongInput;
+
+/// Duty cycles, in thousandths: no limit, and the 1 % that a radio without a region keeps to.
+const ALWAYS: u16 = 1_000;
+const CAUTIOUS_DUTY: u16 = 10;
 
 #[derive(Debug, Args)]
 pub(crate) struct RadioArgs {
@@ -38,20 +42,20 @@ pub(crate) struct RadioArgs {
 
 impl RadioArgs {
     fn settings(&self) -> RNodeSettings {
-        let mut it = self
+        let mut settings = self
             .region
             .unwrap_or(Region::Eu868)
             .settings(self.frequency);
         let most_duty = if self.region.is_some() {
-            it.duty
+            settings.duty
         } else {
-            it.duty.min(10)
+            settings.duty.min(CAUTIOUS_DUTY)
         };
-        it.duty = self.duty.unwrap_or(most_duty);
-        it.spreading = self.sf.unwrap_or(it.spreading);
-        it.bandwidth = self.bandwidth.unwrap_or(it.bandwidth);
-        it.power = self.power.unwrap_or(it.power);
-        it
+        settings.duty = self.duty.unwrap_or(most_duty);
+        settings.spreading = self.sf.unwrap_or(settings.spreading);
+        settings.bandwidth = self.bandwidth.unwrap_or(settings.bandwidth);
+        settings.power = self.power.unwrap_or(settings.power);
+        settings
     }
 
     /// A frequency without a region is the user's own affair.
@@ -77,9 +81,11 @@ impl RadioArgs {
 
     /// What a radio without a region is about to do.
     pub(crate) fn assumption(&self) -> Option<String> {
-        self.radio.as_ref().filter(|_| self.region.is_none())?;
+        if self.radio.is_none() || self.region.is_some() {
+            return None;
+        }
         let settings = self.settings();
-        let megahertz = decimal(settings.frequency.into(), 6);
+        let megahertz = decimal(settings.frequency.into(), MILLIONTHS);
         let assumed = match Region::Eu868.check(&settings) {
             Ok(()) => "assumes the region EU868 (Europe)".to_owned(),
             Err(why) => format!("keeps no region's rules ({why})"),
@@ -100,19 +106,21 @@ impl RadioArgs {
 /// Reads a decimal number in units of its last allowed place.
 fn scaled(text: &str, places: usize) -> Option<u32> {
     let (whole, part) = text.split_once('.').unwrap_or((text, ""));
-    (part.len() <= places).then_some(())?;
+    if part.len() > places {
+        return None;
+    }
     format!("{whole}{part:0<places$}").parse().ok()
 }
 
 fn duty(text: &str) -> Result<u16, &'static str> {
     let share = match text {
-        "none" => Some(1_000),
+        "none" => Some(ALWAYS.into()),
         _ => text
             .strip_suffix('%')
             .and_then(|percent| scaled(percent, 1)),
     };
     let share = share.and_then(|share| u16::try_from(share).ok());
-    let share = share.filter(|share| (1..=1_000).contains(share));
+    let share = share.filter(|share| (1..=ALWAYS).contains(share));
     share.ok_or("write a share from 0.1% to 100%, or `none`")
 }
 

@@ -1,9 +1,11 @@
 //! What the licence-free bands allow. `drivers/radio/README.md` names the sources.
 
+use std::ops::Range;
+
 use clap::ValueEnum;
 use tom::RNodeSettings;
 
-use super::decimal;
+use super::{THOUSANDTHS, decimal};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 #[value(rename_all = "UPPER")]
@@ -22,17 +24,100 @@ pub(super) enum Region {
     In865,
 }
 
-/// A range of frequencies in kHz, with its highest power in dBm and its duty cycle in thousandths.
-struct Band(u32, u32, u8, u16);
-
-pub(super) struct Rules {
-    /// The default channel's frequency in kHz, and its spreading factor.
-    channel: (u32, u8),
-    bands: &'static [Band],
-    /// In kHz. Where it is 500, a narrower channel would have to hop, which an RNode cannot.
-    least_bandwidth: u32,
-    dwell: Option<u16>,
+/// A range of frequencies with one set of limits.
+struct Band {
+    low_khz: u32,
+    high_khz: u32,
+    max_power_dbm: u8,
+    /// In thousandths of any hour.
+    max_duty: u16,
 }
+
+impl Band {
+    const fn new(khz: Range<u32>, max_power_dbm: u8, max_duty: u16) -> Self {
+        Self {
+            low_khz: khz.start,
+            high_khz: khz.end,
+            max_power_dbm,
+            max_duty,
+        }
+    }
+
+    const fn hz(&self) -> Range<u32> {
+        1_000 * self.low_khz..1_000 * self.high_khz
+    }
+
+    fn in_words(&self) -> String {
+        let low = decimal(self.low_khz.into(), THOUSANDTHS);
+        let high = decimal(self.high_khz.into(), THOUSANDTHS);
+        format!("{low} to {high} MHz")
+    }
+}
+
+struct Rules {
+    /// The default channel's frequency, and its spreading factor.
+    channel_khz: u32,
+    spreading: u8,
+    bands: &'static [Band],
+    /// Where it is 500, a narrower channel would have to hop, which an RNode cannot.
+    least_bandwidth_khz: u32,
+    /// How long one packet may last.
+    dwell_ms: Option<u16>,
+}
+
+const EU868: Rules = Rules {
+    channel_khz: 868_300,
+    spreading: 9,
+    bands: &[
+        Band::new(863_000..865_000, 14, 1),
+        Band::new(865_000..868_600, 14, 10),
+        Band::new(868_700..869_200, 14, 1),
+        Band::new(869_400..869_650, 27, 100),
+        Band::new(869_700..870_000, 14, 10),
+    ],
+    least_bandwidth_khz: 0,
+    dwell_ms: None,
+};
+
+const EU433: Rules = Rules {
+    channel_khz: 433_175,
+    spreading: 9,
+    bands: &[Band::new(433_050..434_000, 10, 100)],
+    least_bandwidth_khz: 0,
+    dwell_ms: None,
+};
+
+const US915: Rules = Rules {
+    channel_khz: 915_000,
+    spreading: 9,
+    bands: &[Band::new(902_000..928_000, 30, 1_000)],
+    least_bandwidth_khz: 500,
+    dwell_ms: None,
+};
+
+const AU915: Rules = Rules {
+    channel_khz: 921_500,
+    spreading: 9,
+    bands: &[Band::new(915_000..928_000, 30, 1_000)],
+    least_bandwidth_khz: 500,
+    dwell_ms: None,
+};
+
+const AS923: Rules = Rules {
+    channel_khz: 923_200,
+    spreading: 7,
+    bands: &[Band::new(923_000..923_500, 13, 10)],
+    least_bandwidth_khz: 0,
+    dwell_ms: Some(400),
+};
+
+const IN865: Rules = Rules {
+    channel_khz: 866_000,
+    spreading: 9,
+    bands: &[Band::new(865_000..867_000, 30, 10)],
+    least_bandwidth_khz: 0,
+    dwell_ms: None,
+};
 
 impl Region {
     pub(super) fn name(self) -> String {
@@ -40,99 +125,66 @@ impl Region {
     }
 
     const fn rules(self) -> Rules {
-        const fn rules(
-            channel: (u32, u8),
-            bands: &'static [Band],
-            least_bandwidth: u32,
-            dwell: Option<u16>,
-        ) -> Rules {
-            Rules {
-                channel,
-                bands,
-                least_bandwidth,
-                dwell,
-            }
-        }
-        const EUROPE: &[Band] = &[
-            Band(863_000, 865_000, 14, 1),
-            Band(865_000, 868_600, 14, 10),
-            Band(868_700, 869_200, 14, 1),
-            Band(869_400, 869_650, 27, 100),
-            Band(869_700, 870_000, 14, 10),
-        ];
         match self {
-            Self::Eu868 => rules((868_300, 9), EUROPE, 0, None),
-            Self::Eu433 => rules((433_175, 9), &[Band(433_050, 434_000, 10, 100)], 0, None),
-            Self::Us915 => rules(
-                (915_000, 9),
-                &[Band(902_000, 928_000, 30, 1_000)],
-                500,
-                None,
-            ),
-            Self::Au915 => rules(
-                (921_500, 9),
-                &[Band(915_000, 928_000, 30, 1_000)],
-                500,
-                None,
-            ),
-            Self::As923 => rules(
-                (923_200, 7),
-                &[Band(923_000, 923_500, 13, 10)],
-                0,
-                Some(400),
-            ),
-            Self::In865 => rules((866_000, 9), &[Band(865_000, 867_000, 30, 10)], 0, None),
+            Self::Eu868 => EU868,
+            Self::Eu433 => EU433,
+            Self::Us915 => US915,
+            Self::Au915 => AU915,
+            Self::As923 => AS923,
+            Self::In865 => IN865,
         }
     }
 
     /// Its settings at this frequency, or on its default channel. The power stays within what every modem has.
     pub(super) fn settings(self, frequency: Option<u32>) -> RNodeSettings {
         let rules = self.rules();
-        let mut it = RNodeSettings::eu868(rules.channel.1);
-        it.frequency = frequency.unwrap_or(1_000 * rules.channel.0);
-        it.bandwidth = it.bandwidth.max(1_000 * rules.least_bandwidth);
-        it.dwell = rules.dwell;
-        if let Some(Band(_, _, power, duty)) = self.band(it.frequency) {
-            (it.power, it.duty) = (it.power.min(*power), *duty);
+        let mut settings = RNodeSettings::eu868(rules.spreading);
+        settings.frequency = frequency.unwrap_or(1_000 * rules.channel_khz);
+        settings.bandwidth = settings.bandwidth.max(1_000 * rules.least_bandwidth_khz);
+        settings.dwell = rules.dwell_ms;
+        if let Some(band) = self.band(settings.frequency) {
+            settings.power = settings.power.min(band.max_power_dbm);
+            settings.duty = band.max_duty;
         }
-        it
+        settings
     }
 
     fn band(self, frequency: u32) -> Option<&'static Band> {
         let mut bands = self.rules().bands.iter();
-        bands.find(|Band(low, high, ..)| (1_000 * low..1_000 * high).contains(&frequency))
+        bands.find(|band| band.hz().contains(&frequency))
     }
 
     /// Says which rule these settings break.
-    pub(super) fn check(self, it: &RNodeSettings) -> Result<(), String> {
-        let (name, rules) = (self.name(), self.rules());
-        let range = |Band(low, high, ..): &Band| {
-            format!(
-                "{} to {} MHz",
-                decimal((*low).into(), 3),
-                decimal((*high).into(), 3)
-            )
-        };
-        let Some(band @ Band(low, high, power, duty)) = self.band(it.frequency) else {
-            let bands: Vec<_> = rules.bands.iter().map(range).collect();
+    pub(super) fn check(self, settings: &RNodeSettings) -> Result<(), String> {
+        let name = self.name();
+        let rules = self.rules();
+        let Some(band) = self.band(settings.frequency) else {
+            let bands: Vec<_> = rules.bands.iter().map(Band::in_words).collect();
             return Err(format!("{name} allows only {}", bands.join(", ")));
         };
-        let widest = 2 * (it.frequency - 1_000 * low).min(1_000 * high - it.frequency);
-        let limit = if it.bandwidth > widest {
+        // The channel lies evenly around its frequency, so the nearer edge of the band limits it.
+        let room_below = settings.frequency - band.hz().start;
+        let room_above = band.hz().end - settings.frequency;
+        let widest = 2 * room_below.min(room_above);
+        let limit = if settings.bandwidth > widest {
             format!(
                 "at most {} kHz around this frequency",
-                decimal(widest.into(), 3)
+                decimal(widest.into(), THOUSANDTHS)
             )
-        } else if it.bandwidth < 1_000 * rules.least_bandwidth {
-            format!("no channel under {} kHz", rules.least_bandwidth)
-        } else if it.power > *power {
-            format!("at most {power} dBm")
-        } else if it.duty > *duty {
-            format!("a duty cycle of at most {}%", decimal((*duty).into(), 1))
+        } else if settings.bandwidth < 1_000 * rules.least_bandwidth_khz {
+            format!("no channel under {} kHz", rules.least_bandwidth_khz)
+        } else if settings.power > band.max_power_dbm {
+            format!("at most {} dBm", band.max_power_dbm)
+        } else if settings.duty > band.max_duty {
+            // A thousandth is a percent's first decimal place.
+            format!(
+                "a duty cycle of at most {}%",
+                decimal(band.max_duty.into(), 1)
+            )
         } else {
             return Ok(());
         };
-        Err(format!("from {}, {name} allows {limit}", range(band)))
+        Err(format!("from {}, {name} allows {limit}", band.in_words()))
     }
 }
 

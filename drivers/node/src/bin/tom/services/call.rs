@@ -4,11 +4,12 @@ use std::io::{self, IsTerminal, Read};
 
 use anyhow::{Context, ensure};
 use clap::Args;
-use serde_json::{Value, json};
+use serde_json::json;
+use tom::api::{Hex, Outcome, request};
 
 use super::target::{self, TargetArgs};
 use super::{ask, stream};
-use crate::control::text;
+use crate::control::add_fields;
 use crate::{COULD_NOT, Common, DONE, NOT_PROVEN, WrongInput, say, who};
 
 /// The most bytes in a request.
@@ -41,12 +42,12 @@ pub(crate) struct FindArgs {
 }
 
 /// The `hex` of a call. The node would hang up on a much longer line without saying why.
-pub(crate) fn request_hex(bytes: &[u8]) -> anyhow::Result<String> {
+pub(crate) fn request_hex(bytes: Vec<u8>) -> anyhow::Result<Hex> {
     ensure!(
         bytes.len() <= MAX_REQUEST,
         WrongInput(format!("a request has at most {MAX_REQUEST} bytes"))
     );
-    Ok(say::hex(bytes))
+    Ok(Hex(bytes))
 }
 
 pub(super) async fn call(common: &Common, args: CallArgs) -> anyhow::Result<u8> {
@@ -56,27 +57,29 @@ pub(super) async fn call(common: &Common, args: CallArgs) -> anyhow::Result<u8> 
         let mut input = io::stdin().take(MAX_REQUEST as u64 + 1);
         input.read_to_end(&mut bytes).context("reading stdin")?;
     }
-    let mut request = args.target.resolve(common).await?.request("call");
-    request["hex"] = request_hex(&bytes)?.into();
-    request["deadline_ms"] = (args.wait * 1_000).into();
-    request["idempotent"] = args.idempotent.into();
-    let mut answer: Value = ask(common, request).await?;
-    let reply = say::unhex(text(&answer, "hex")).map_err(anyhow::Error::msg)?;
-    let (code, meaning) = match text(&answer, "outcome") {
-        "replied" => (DONE, ""),
-        "refused" => (COULD_NOT, "refused, so it has not run"),
-        _ => (NOT_PROVEN, "no reply, and it may have run"),
+    let target = args.target.resolve(common).await?;
+    let call = target
+        .call(request_hex(bytes)?)
+        .deadline_ms(Some(args.wait * 1_000))
+        .idempotent(args.idempotent);
+    let mut answer = ask(common, call).await?;
+    let reply = &answer.typed.hex.0;
+    let (code, meaning) = match answer.outcome {
+        Outcome::Replied => (DONE, ""),
+        Outcome::Refused => (COULD_NOT, "refused, so it has not run"),
+        Outcome::Unknown => (NOT_PROVEN, "no reply, and it may have run"),
     };
     if common.json {
-        answer["text"] = str::from_utf8(&reply).ok().filter(|_| code == DONE).into();
+        let text = str::from_utf8(reply).ok().filter(|_| code == DONE);
+        add_fields(&mut answer.json, json!({ "text": text }));
         say::line(answer);
     } else if code == DONE {
-        stream::print(&reply).await?;
+        stream::print(reply).await?;
         if io::stdout().is_terminal() && !reply.ends_with(b"\n") {
             say::line("");
         }
     } else {
-        let reason = say::printable(text(&answer, "reason"));
+        let reason = say::printable(answer.reason.as_deref().unwrap_or_default());
         say::aside(format_args!("tom: {meaning}: {reason}"));
     }
     Ok(code)
@@ -84,8 +87,8 @@ pub(super) async fn call(common: &Common, args: CallArgs) -> anyhow::Result<u8> 
 
 pub(super) async fn find(common: &Common, args: FindArgs) -> anyhow::Result<u8> {
     let service = target::service(common, &args.service).await?;
-    let find = json!({ "do": "find", "service": service, "tags": args.tags });
-    let providers: Vec<Value> = ask(common, find).await?;
+    let find = request::Find::new(service.clone()).tags(args.tags);
+    let providers = ask(common, find).await?.into_items();
     ensure!(
         !providers.is_empty(),
         "no provider of `{}` was found",
@@ -98,13 +101,8 @@ pub(super) async fn find(common: &Common, args: FindArgs) -> anyhow::Result<u8> 
             say::line(provider);
             continue;
         }
-        let tags = provider["tags"].as_array().into_iter().flatten();
-        let tags: Vec<&str> = tags.filter_map(Value::as_str).collect();
-        let line = format!(
-            "{}  {}",
-            people.full_name(text(&provider, "address")),
-            tags.join(",")
-        );
+        let name = people.full_name(&provider.address.to_string());
+        let line = format!("{name}  {}", provider.tags.join(","));
         say::line(say::printable(line.trim_end()));
     }
     Ok(DONE)

@@ -1,14 +1,18 @@
 //! `tom grant`, `tom grants` and `tom revoke`
 
 use clap::Args;
-use serde_json::{Value, json};
-use tom::api::Hex;
+use tom::api::reply::Granted;
+use tom::api::{Hex, request};
 
 use super::{ALL_RIGHTS, ask, target};
-use crate::control::text;
+
 use crate::{Common, DONE, WrongInput, say, who};
 
+/// The length of a grant's id. A whole grant is longer.
 const ID_BYTES: usize = 8;
+const DAY_S: u32 = 86_400;
+/// No grant lasts longer.
+const MAX_LIFE_S: u32 = 30 * DAY_S;
 
 #[derive(Debug, Args)]
 #[command(after_help = "A grant works only for its holder, so it need not be kept secret.")]
@@ -54,7 +58,7 @@ pub(crate) struct ListArgs {
 }
 
 fn seconds(text: &str) -> Result<u32, &'static str> {
-    let units = [('s', 1), ('m', 60), ('h', 3_600), ('d', 86_400)];
+    let units = [('s', 1), ('m', 60), ('h', 3_600), ('d', DAY_S)];
     let in_unit = |(unit, seconds)| {
         text.strip_suffix(unit)?
             .parse::<u32>()
@@ -63,7 +67,7 @@ fn seconds(text: &str) -> Result<u32, &'static str> {
     };
     let seconds = units.into_iter().find_map(in_unit);
     seconds
-        .filter(|seconds| (1..=30 * 86_400).contains(seconds))
+        .filter(|seconds| (1..=MAX_LIFE_S).contains(seconds))
         .ok_or("write a number and s, m, h or d, from 1s to 30d")
 }
 
@@ -72,19 +76,21 @@ pub(super) async fn grant(common: &Common, args: GrantArgs) -> anyhow::Result<u8
     // Right 0 may be meant for the topic, and a grant that is passed on is for what its issuer has said.
     let only_service = !args.topic && !args.rights.contains(&0) && args.from.is_none();
     let rights = args.rights.iter().map(|right| 1u32 << right);
-    let request = json!({
-        "do": "grant", "holder": holder.address.to_string(),
-        "service": target::service(common, &args.service).await?,
-        "rights": rights.reduce(|all, right| all | right),
-        "life_s": args.life_s, "depth": args.depth, "parent": args.from,
-        "only_service": only_service, "only_topic": args.topic,
-    });
-    let grant: Value = ask(common, request).await?;
+    let service = target::service(common, &args.service).await?;
+    let request = request::Grant::new(holder.address.into(), service)
+        .rights(rights.reduce(|all, right| all | right))
+        .life_s(args.life_s.map(u64::from))
+        .depth(args.depth)
+        .parent(args.from)
+        .only_service(only_service)
+        .only_topic(args.topic);
+    let grant = ask(common, request).await?;
     if common.json {
         say::line(grant);
     } else {
-        say::line(text(&grant, "grant"));
-        let (id, terms) = (text(&grant, "id"), terms(&grant));
+        say::line(&grant.grant);
+        let id = &grant.id;
+        let terms = terms(&grant);
         say::aside(format_args!(
             "tom: {terms}; {} gives it with --grant, and `tom revoke {id}` ends it",
             holder.shown
@@ -93,44 +99,43 @@ pub(super) async fn grant(common: &Common, args: GrantArgs) -> anyhow::Result<u8
     Ok(DONE)
 }
 
-fn terms(grant: &Value) -> String {
-    let rights = match grant["rights"].as_u64().unwrap_or(0) {
-        rights if rights == u64::from(ALL_RIGHTS) => "all rights".to_owned(),
-        rights => {
-            let given = (0..32).filter(|right| rights >> right & 1 == 1);
-            let given: Vec<String> = given.map(|right| right.to_string()).collect();
-            format!("rights {}", given.join(","))
-        }
+fn terms(grant: &Granted) -> String {
+    let rights = if grant.rights == ALL_RIGHTS {
+        "all rights".to_owned()
+    } else {
+        let given = (0..u32::BITS).filter(|right| grant.rights >> right & 1 == 1);
+        let given: Vec<String> = given.map(|right| right.to_string()).collect();
+        format!("rights {}", given.join(","))
     };
     let now = tom_host::clock::unix().as_secs();
-    match grant["expires"].as_u64().unwrap_or(0).saturating_sub(now) {
+    match u64::from(grant.expires).saturating_sub(now) {
         0 => format!("{rights}, expired"),
         left => format!("{rights} for {}", say::span(left)),
     }
 }
 
 /// The whole grant, if this is its id.
-async fn whole_grant(common: &Common, id_or_grant: &Hex) -> anyhow::Result<String> {
-    let given = id_or_grant.to_string();
+async fn whole_grant(common: &Common, id_or_grant: Hex) -> anyhow::Result<Hex> {
     if id_or_grant.0.len() != ID_BYTES {
-        return Ok(given);
+        return Ok(id_or_grant);
     }
-    let made: Vec<Value> = ask(common, json!({ "do": "grants" })).await?;
-    let found = made.iter().find(|made| made["id"] == given);
-    let found = found.ok_or_else(|| WrongInput(format!("`{given}` is no id in `tom grants`")))?;
-    Ok(text(found, "grant").to_owned())
+    let made = ask(common, request::Grants::new()).await?.typed;
+    let found = made.into_iter().find(|made| made.id == id_or_grant);
+    let found =
+        found.ok_or_else(|| WrongInput(format!("`{id_or_grant}` is no id in `tom grants`")))?;
+    Ok(found.grant)
 }
 
 async fn confirm(common: &Common, named: &[String]) -> anyhow::Result<()> {
-    let (mut grants, mut issuers) = (Vec::new(), Vec::new());
+    let mut request = request::ConfirmGrants::new();
     for word in named {
+        // An address begins with `tom1`, so it is never hexadecimal.
         match word.parse::<Hex>() {
-            Ok(grant) => grants.push(whole_grant(common, &grant).await?),
-            Err(_) => issuers.push(word),
+            Ok(grant) => request.grants.push(whole_grant(common, grant).await?),
+            Err(_) => request.issuers.push(say::parse(word)?),
         }
     }
-    let request = json!({ "do": "confirm_grants", "grants": grants, "issuers": issuers });
-    ask::<Value>(common, request).await.map(drop)
+    ask(common, request).await.map(drop)
 }
 
 pub(super) async fn list(common: &Common, args: ListArgs) -> anyhow::Result<u8> {
@@ -138,14 +143,14 @@ pub(super) async fn list(common: &Common, args: ListArgs) -> anyhow::Result<u8> 
         confirm(common, named).await?;
     }
     let people = who::Directory::open(&common.dir()?, Vec::new())?;
-    for grant in ask::<Vec<Value>>(common, json!({ "do": "grants" })).await? {
+    for grant in ask(common, request::Grants::new()).await?.into_items() {
         if common.json {
             say::line(grant);
             continue;
         }
-        let (id, service) = (text(&grant, "id"), text(&grant, "service"));
-        let holder = people.name_and_address(text(&grant, "holder"));
-        let state = if grant["shut"] == true {
+        let Granted { id, service, .. } = &grant.typed;
+        let holder = people.name_and_address(&grant.holder.to_string());
+        let state = if grant.shut {
             ", shut until `tom grants --confirm`"
         } else {
             ""
@@ -159,19 +164,15 @@ pub(super) async fn list(common: &Common, args: ListArgs) -> anyhow::Result<u8> 
 }
 
 pub(super) async fn revoke(common: &Common, args: RevokeArgs) -> anyhow::Result<u8> {
-    let grant = whole_grant(common, &args.grant).await?;
+    let grant = whole_grant(common, args.grant).await?;
     let mut providers = Vec::new();
     for provider in &args.providers {
-        providers.push(target::reach(common, provider).await?);
+        providers.push(target::reach(common, provider).await?.into());
     }
-    let answer: Value = ask(
-        common,
-        json!({ "do": "revoke", "grant": grant, "providers": providers }),
-    )
-    .await?;
+    let answer = ask(common, request::Revoke::new(grant).providers(providers)).await?;
     if common.json {
         say::line(answer);
-    } else if providers.is_empty() {
+    } else if args.providers.is_empty() {
         say::line("revoked at this node; tell any other provider with --at");
     } else {
         say::line("revoked at this node; the others honour it until the notice reaches them");

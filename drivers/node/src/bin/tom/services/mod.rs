@@ -17,11 +17,9 @@ pub(crate) mod target;
 pub(crate) mod tunnel;
 
 use clap::Subcommand;
-use serde::de::DeserializeOwned;
-use serde_json::Value;
 
 use crate::Common;
-use crate::control::{Conversation, text};
+use crate::control::{Answer, Call, Connection};
 
 /// The rights of a listed key: all but that to list oneself as a provider.
 pub(crate) const ALL_RIGHTS: u32 = 0x7fff_ffff;
@@ -58,26 +56,15 @@ pub(crate) async fn run(common: &Common, command: Command) -> anyhow::Result<u8>
     }
 }
 
-/// Makes one request of the running node. Fields that are null are left out.
-pub(crate) async fn ask<T: DeserializeOwned>(common: &Common, request: Value) -> anyhow::Result<T> {
-    let mut node = Conversation::running(common).await?;
-    let answer = node.ask(&without_nulls(request)).await?;
-    Ok(serde_json::from_value(answer)?)
-}
-
-pub(crate) fn without_nulls(value: Value) -> Value {
-    match value {
-        Value::Object(fields) => fields
-            .into_iter()
-            .filter(|(_, value)| !value.is_null())
-            .map(|(name, value)| (name, without_nulls(value)))
-            .collect(),
-        Value::Array(items) => items.into_iter().map(without_nulls).collect(),
-        Value::Null | Value::Bool(_) | Value::Number(_) | Value::String(_) => value,
-    }
+/// Makes one request of the running node.
+pub(crate) async fn ask<R: Call>(common: &Common, request: R) -> anyhow::Result<Answer<R::Reply>> {
+    Connection::running(common)
+        .await?
+        .call_with_json(request)
+        .await
 }
 
 pub(crate) async fn own_address(common: &Common) -> anyhow::Result<String> {
-    let status = ask(common, serde_json::json!({ "do": "status" })).await?;
-    Ok(text(&status, "address").to_owned())
+    let status = Connection::running(common).await?.status().await?;
+    Ok(status.address)
 }

@@ -3,11 +3,11 @@
 use clap::Args;
 use futures_util::{TryStreamExt, stream};
 use serde_json::json;
-use tom::api::Hex;
+use tom::api::{Address, Hex, request};
 
+use super::own_address;
 use super::stream::Stream;
-use super::{own_address, without_nulls};
-use crate::control::{Conversation, text};
+use crate::control::Connection;
 use crate::{Common, DONE, ending, say, who};
 
 #[derive(Debug, Args)]
@@ -38,7 +38,7 @@ pub(crate) struct Caller {
 pub(crate) struct Offer<'a> {
     common: &'a Common,
     service: String,
-    _holds_the_service: Conversation,
+    _holds_the_service: Connection,
 }
 
 impl OfferArgs {
@@ -47,7 +47,7 @@ impl OfferArgs {
         &self,
         common: &'a Common,
         name: &str,
-        allow: &[String],
+        allow: &[Address],
     ) -> anyhow::Result<Offer<'a>> {
         let service = match name.split_once('@') {
             Some((name, owner)) => {
@@ -56,17 +56,21 @@ impl OfferArgs {
             }
             None => name.to_owned(),
         };
-        let mut node = Conversation::running(common).await?;
-        let serve = json!({
-            "do": "serve", "service": service, "allow": allow, "public": self.anybody,
-            "list": self.list, "tags": self.tags, "grant": self.grant,
-        });
-        node.ask(&without_nulls(serve)).await?;
+        let mut node = Connection::running(common).await?;
+        let serve = request::Serve::new(service.clone())
+            .allow(allow.to_vec())
+            .public(self.anybody)
+            .list(self.list)
+            .tags(self.tags.clone())
+            .grant(self.grant.clone());
+        node.call(serve).await?;
         let target = format!("{}/{service}", own_address(common).await?);
-        let whom = match allow.len() {
-            _ if self.anybody => "everybody",
-            0 => "those with a grant from `tom grant`",
-            _ => "those you have allowed or given a grant",
+        let whom = if self.anybody {
+            "everybody"
+        } else if allow.is_empty() {
+            "those with a grant from `tom grant`"
+        } else {
+            "those you have allowed or given a grant"
         };
         say::never_wait();
         if common.json {
@@ -109,17 +113,20 @@ impl Offer<'_> {
 
     async fn accept(&self) -> anyhow::Result<(Caller, Stream)> {
         loop {
-            let mut node = Conversation::running(self.common).await?;
+            let mut node = Connection::running(self.common).await?;
             let accepted = node
-                .ask(&json!({ "do": "accept", "service": self.service }))
+                .call(request::Accept::new(self.service.clone()))
                 .await?;
             // These services take no calls. Hanging up resets one.
-            if accepted["request"].is_null() {
+            if accepted.request.is_none() {
                 let caller = Caller {
-                    address: text(&accepted, "from").to_owned(),
-                    rights: serde_json::from_value(accepted["rights"].clone())?,
+                    address: accepted.from.to_string(),
+                    rights: accepted.rights,
                 };
-                return Ok((caller, Stream::new(self.common, node, &accepted).await?));
+                return Ok((
+                    caller,
+                    Stream::new(self.common, node, accepted.stream).await?,
+                ));
             }
         }
     }

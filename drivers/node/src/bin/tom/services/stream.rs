@@ -2,14 +2,13 @@
 
 use std::io::{self, IsTerminal};
 
-use anyhow::Context;
 use bytes::Bytes;
 use futures_util::{StreamExt, stream};
-use serde_json::{Value, json};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
+use tom::api::{Hex, request};
 
 use super::target::Target;
-use crate::control::{Conversation, text};
+use crate::control::Connection;
 use crate::{Common, say};
 
 /// The most bytes in one write.
@@ -24,39 +23,36 @@ pub(crate) struct Stream {
 /// Its connection has opened the stream, so dropping it closes that.
 #[derive(Debug)]
 pub(crate) struct Reader {
-    node: Conversation,
+    node: Connection,
     stream: u64,
     ended: bool,
 }
 
 #[derive(Debug)]
 pub(crate) struct Writer {
-    node: Conversation,
+    node: Connection,
     stream: u64,
 }
 
 impl Stream {
     pub(crate) async fn connect(common: &Common, target: &Target) -> anyhow::Result<Self> {
-        let mut node = Conversation::running(common).await?;
-        let opened = node.ask(&target.request("connect")).await?;
-        Self::new(common, node, &opened).await
+        let mut node = Connection::running(common).await?;
+        let opened = node.call(target.connect()).await?;
+        Self::new(common, node, opened.stream).await
     }
 
-    /// Takes the stream that `connect` or `accept` has `opened` on this connection.
+    /// Takes the stream that `connect` or `accept` has opened on this connection.
     pub(super) async fn new(
         common: &Common,
-        node: Conversation,
-        opened: &Value,
+        node: Connection,
+        stream: u64,
     ) -> anyhow::Result<Self> {
-        let stream = opened["stream"]
-            .as_u64()
-            .context("the node has named no stream")?;
         let reader = Reader {
             node,
             stream,
             ended: false,
         };
-        let node = Conversation::running(common).await?;
+        let node = Connection::running(common).await?;
         Ok(Self {
             reader,
             writer: Writer { node, stream },
@@ -65,8 +61,8 @@ impl Stream {
 
     /// Resets the stream unless this direction has ended. The node would take seconds to miss a waiting reader.
     pub(crate) async fn close(self, common: &Common) {
-        let close = json!({ "do": "stream_close", "stream": self.reader.stream });
-        let _or_gone_already = super::ask::<Value>(common, close).await;
+        let close = request::StreamClose::new(self.reader.stream);
+        let _or_gone_already = super::ask(common, close).await;
     }
 }
 
@@ -74,10 +70,12 @@ impl Reader {
     /// The next bytes, or `None` at the proper end. A reset is an error.
     pub(crate) async fn next(&mut self) -> anyhow::Result<Option<Bytes>> {
         while !self.ended {
-            let read = json!({ "do": "stream_read", "stream": self.stream });
-            let read = self.node.ask(&read).await?;
-            self.ended = read["ended"] == true;
-            let bytes = say::unhex(text(&read, "hex")).map_err(anyhow::Error::msg)?;
+            let chunk = self
+                .node
+                .call(request::StreamRead::new(self.stream))
+                .await?;
+            self.ended = chunk.ended;
+            let Hex(bytes) = chunk.hex;
             if !bytes.is_empty() {
                 return Ok(Some(bytes.into()));
             }
@@ -102,7 +100,8 @@ impl Reader {
 
     /// Copies to stdout. A terminal gets only text.
     pub(crate) async fn print(&mut self) -> anyhow::Result<()> {
-        let (is_text, mut waiting) = (io::stdout().is_terminal(), Vec::new());
+        let is_text = io::stdout().is_terminal();
+        let mut waiting = Vec::new();
         while let Some(bytes) = self.next().await? {
             waiting.extend_from_slice(&bytes);
             let held = if is_text { unfinished_len(&waiting) } else { 0 };
@@ -148,8 +147,8 @@ impl Writer {
     }
 
     async fn put(&mut self, bytes: &[u8], end: bool) -> anyhow::Result<()> {
-        let write = json!({ "do": "stream_write", "stream": self.stream, "hex": say::hex(bytes), "end": end });
-        self.node.ask(&write).await.map(drop)
+        let write = request::StreamWrite::new(self.stream, Hex(bytes.into())).end(end);
+        self.node.call(write).await.map(drop)
     }
 
     /// Writes all of `input`, and ends this direction.
@@ -168,7 +167,9 @@ impl Writer {
 
     /// Waits until the other application has read everything.
     pub(super) async fn wait(&mut self) -> anyhow::Result<()> {
-        let wait = json!({ "do": "stream_wait", "stream": self.stream });
-        self.node.ask(&wait).await.map(drop)
+        self.node
+            .call(request::StreamWait::new(self.stream))
+            .await
+            .map(drop)
     }
 }

@@ -1,11 +1,10 @@
 //! How a service is named: `WHO/SERVICE` at one provider, or `SERVICE[@OWNER]` through the directory.
 
 use clap::Args;
-use serde_json::{Value, json};
-use tom::api::Hex;
+use serde_json::json;
+use tom::api::{Address, Hex, request};
 
-use super::without_nulls;
-use crate::control::Conversation;
+use crate::control::Connection;
 use crate::{Common, say, who};
 
 #[derive(Debug, Args)]
@@ -20,9 +19,15 @@ pub(crate) struct TargetArgs {
     pub(crate) tags: Vec<String>,
 }
 
-/// The fields that name a target in a request.
+/// A service, and where to look for it.
 #[derive(Debug)]
-pub(crate) struct Target(Value);
+pub(crate) struct Target {
+    service: String,
+    /// Empty if the directory is to choose.
+    to: Vec<Address>,
+    tags: Vec<String>,
+    grant: Option<Hex>,
+}
 
 impl TargetArgs {
     pub(crate) async fn resolve(&self, common: &Common) -> anyhow::Result<Target> {
@@ -32,33 +37,42 @@ impl TargetArgs {
             None => (None, &*self.target),
         };
         let service = service(common, name).await?;
-        let to = match provider {
-            Some(provider) => Some([reach(common, provider).await?]),
-            None => {
-                note_if_open(common, &service);
-                None
-            }
-        };
-        let fields =
-            json!({ "service": service, "to": to, "tags": self.tags, "grant": self.grant });
-        Ok(Target(without_nulls(fields)))
+        let mut to = Vec::new();
+        match provider {
+            Some(provider) => to.push(reach(common, provider).await?.into()),
+            None => note_if_open(common, &service),
+        }
+        Ok(Target {
+            service,
+            to,
+            tags: self.tags.clone(),
+            grant: self.grant.clone(),
+        })
     }
 }
 
 impl Target {
-    pub(crate) fn request(&self, name: &str) -> Value {
-        let mut request = self.0.clone();
-        request["do"] = name.into();
-        request
+    pub(crate) fn connect(&self) -> request::Connect {
+        request::Connect::new(self.service.clone())
+            .to(self.to.clone())
+            .tags(self.tags.clone())
+            .grant(self.grant.clone())
+    }
+
+    pub(crate) fn call(self, hex: Hex) -> request::Call {
+        request::Call::new(self.service, hex)
+            .to(self.to)
+            .tags(self.tags)
+            .grant(self.grant)
     }
 }
 
 /// Resolves a person, and has the node dial them if they are given with a place.
-pub(crate) async fn reach(common: &Common, text: &str) -> anyhow::Result<String> {
+pub(crate) async fn reach(common: &Common, text: &str) -> anyhow::Result<tom::Address> {
     let who = who::find(common, text).await?;
-    let mut node = Conversation::running(common).await?;
+    let mut node = Connection::running(common).await?;
     who.introduce(common.json, &mut node).await?;
-    Ok(who.address.to_string())
+    Ok(who.address)
 }
 
 /// Resolves the owner in `SERVICE[@OWNER]`.

@@ -18,6 +18,8 @@ use crate::{Common, DONE, WrongInput, say, who};
 
 /// Each takes two connections to the node, which allows 128 over TCP.
 const MAX_CONNECTIONS: usize = 48;
+/// The pause after a failed accept.
+const ACCEPT_AGAIN: Duration = Duration::from_millis(100);
 
 #[derive(Debug, Args)]
 pub(crate) struct ExposeArgs {
@@ -67,7 +69,7 @@ pub(super) async fn expose(common: &Common, args: ExposeArgs) -> anyhow::Result<
     let mut allow = Vec::new();
     for text in &args.allow {
         let who = who::entitled(common, text, "to connect")?;
-        allow.push(who.address.to_string());
+        allow.push(who.address.into());
     }
     let (host, port) = &args.server;
     let offer = args.offer.open(common, &args.name, &allow).await?;
@@ -161,7 +163,7 @@ pub(crate) fn connections(listener: TcpListener) -> impl futures_util::Stream<It
             match listener.accept().await {
                 Ok((socket, _)) => return Some((socket, listener)),
                 // A lack of file descriptors passes.
-                Err(_) => tokio::time::sleep(Duration::from_millis(100)).await,
+                Err(_) => tokio::time::sleep(ACCEPT_AGAIN).await,
             }
         }
     })

@@ -1,19 +1,22 @@
 //! Role, score and vital signs in `tom status`.
 
-use serde_json::Value;
 use tom::Role;
+use tom::api::reply::Score;
+
+use crate::control::status::Status;
 
 /// A node of release 0.1 reports none of this.
-pub(super) fn lines(status: &Value) -> Vec<String> {
-    let (Some(role), score) = (status["role"].as_str(), &status["score"]) else {
+pub(super) fn lines(status: &Status) -> Vec<String> {
+    let Some(role) = &status.role else {
         return Vec::new();
     };
     let mut lines = vec![
         format!("role       {role}: {}", work(role)),
-        format!("balance    {}", balance(score)),
-        format!("standing   {}", standing(score)),
+        format!("balance    {}", balance(&status.score)),
+        format!("standing   {}", standing(&status.score)),
     ];
-    if let Some(count @ 1..) = status["network"]["subnets"].as_u64() {
+    let count = status.network.subnets;
+    if count > 0 {
         lines.push(format!(
             "subnets    {count} joined, for shorter routes to contacts"
         ));
@@ -32,8 +35,8 @@ fn work(role: &str) -> &'static str {
     }
 }
 
-fn balance(score: &Value) -> String {
-    let balance = score["balance"].as_i64().unwrap_or(0);
+fn balance(score: &Score) -> String {
+    let balance = score.balance;
     let meaning = match balance {
         ..-9 => "it takes more than it gives",
         -9..10 => "about even",
@@ -42,11 +45,11 @@ fn balance(score: &Value) -> String {
     format!("{balance} (from -100 to 100): {meaning}")
 }
 
-fn standing(score: &Value) -> String {
-    let Some(percent) = score["standing_percent"].as_u64() else {
+fn standing(score: &Score) -> String {
+    let Some(percent) = score.standing_percent else {
         return "no neighbour has rated it yet".into();
     };
-    let share = if score["probation"] == true {
+    let share = if score.probation {
         "a newcomer's"
     } else {
         "a full"
@@ -59,18 +62,20 @@ mod tests {
     use serde_json::json;
 
     use super::*;
+    use crate::control::read;
 
     #[test]
     fn a_node_of_the_first_release_has_no_role() {
-        assert_eq!(lines(&json!({ "store": "works" })), [""; 0]);
+        assert_eq!(lines(&read(&json!({ "store": "works" })).unwrap()), [""; 0]);
     }
 
     #[test]
     fn a_node_that_mostly_takes_is_told_so() {
         let mut taker = tom::Score::default();
-        (taker.balance, taker.standing) = (-60, Some(40));
-        let lines =
-            lines(&json!({ "role": "client", "score": tom::api::reply::Score::from(taker) }));
+        taker.balance = -60;
+        taker.standing = Some(40);
+        let status = json!({ "role": "client", "score": Score::from(taker) });
+        let lines = lines(&read(&status).unwrap());
         assert!(lines[1].ends_with("-60 (from -100 to 100): it takes more than it gives"));
         assert!(lines[2].contains("40 % of a full share"));
     }

@@ -3,13 +3,11 @@
 use std::path::Path;
 
 use anyhow::{Context, bail, ensure};
-use serde_json::Value;
-use tom::api::{Hex, Request, request};
+use tom::api::{GroupState, Hex, TransferState, request};
 
-use super::history::Entry;
-use super::model::{Model, is_person};
-use super::news::entry;
-use crate::control::text;
+use super::model::Model;
+use crate::control::Call;
+use crate::conversation::{Attachment, Entry, is_person};
 use crate::{say, transfer, who};
 
 /// The files of groups that are being hashed or fetched.
@@ -61,7 +59,8 @@ impl Model<'_> {
 
     /// A stranger may suggest the name of a friend.
     fn give_name(&mut self, name: &str) -> anyhow::Result<String> {
-        let (address, mut names) = (self.person()?, who::names(&self.common.dir()?)?);
+        let address = self.person()?;
+        let mut names = who::names(&self.common.dir()?)?;
         let owner = names.get(name).filter(|owner| *owner != address);
         ensure!(
             owner.is_none() && names.mistaken_for(name, &address).is_none(),
@@ -90,11 +89,9 @@ impl Model<'_> {
         } else {
             let submit = request::Submit::new(self.person()?.into(), hex).trace(true);
             let accepted = self.ask(submit).await?;
-            self.history.add(Entry {
-                text: line.into(),
-                state: "pending".into(),
-                ..entry(&self.view.open, "", text(&accepted, "id"))
-            });
+            let id = accepted.id.to_string();
+            self.history
+                .add(Entry::sent(&self.view.open, &id, line.into()));
         }
         self.open(self.view.open.clone());
         Ok(String::new())
@@ -103,44 +100,55 @@ impl Model<'_> {
     async fn offer(&mut self, path: &str) -> anyhow::Result<()> {
         let path = whole(path)?;
         if let Some(group) = self.open_group() {
-            return self.begin(request::PostFile::new(group, path)).await;
+            let post = request::PostFile::new(group, path);
+            return self.begin(post, |_| String::new()).await;
         }
         let request = request::SendFile::new(self.person()?.into(), path);
-        let file = self.ask(request).await?;
-        let entry = entry(&self.view.open, "", text(&file, "id"));
-        let text = text(&file, "name").into();
-        self.history.add(Entry {
-            text,
-            file,
-            ..entry
-        });
+        let transfer = self.ask(request).await?;
+        let mut entry = Entry::new(&self.view.open, "", &transfer.id.to_string());
+        entry.text = transfer.typed.name;
+        entry.file = transfer.json;
+        self.history.add(entry);
         Ok(())
     }
 
-    /// Starts a request that answers only when it is done.
-    async fn begin(&mut self, request: impl Into<Request>) -> anyhow::Result<()> {
+    /// Starts a request that answers only when it is done. `notice` makes the line that reports its reply.
+    async fn begin<R: Call + 'static>(
+        &mut self,
+        request: R,
+        notice: fn(R::Reply) -> String,
+    ) -> anyhow::Result<()> {
         ensure!(self.jobs.len() < MAX_JOBS, "first let other files finish");
-        let (mut node, request) = (self.host.talk().await?, request.into());
-        self.jobs.push(Box::pin(async move {
-            let answer = node.call(request).await?;
-            let saved = answer["path"].as_str().map(|it| format!("saved as {it}"));
-            Ok(saved.unwrap_or_default())
-        }));
+        let mut node = self.host.talk().await?;
+        self.jobs.push(Box::pin(
+            async move { node.call(request).await.map(notice) },
+        ));
         Ok(())
     }
 
     fn invitation(&self) -> Option<Hex> {
         let group = self.group(&self.view.open)?;
-        self.open_group().filter(|_| group["state"] == "invited")
+        self.open_group()
+            .filter(|_| group.state == GroupState::Invited)
     }
 
-    /// The selected file, or else the last one that `fits`.
-    fn file(&self, fits: impl Fn(&Entry) -> bool) -> anyhow::Result<(Hex, Value)> {
-        let is_meant = |entry: &&Entry| self.view.selected.as_ref().is_none_or(|key| entry.is(key));
-        let found = (self.shown().into_iter().filter(is_meant))
-            .rfind(|entry| entry.chat == self.view.open && entry.file.is_object() && fits(entry))
-            .context("there is no such file or invitation here")?;
-        Ok((say::parse(&found.id)?, found.file.clone()))
+    /// The selected file, or else the last one. It has to be one that `fits`, and that is neither done nor cancelled.
+    fn file(&self, fits: impl Fn(&Entry) -> bool) -> anyhow::Result<(Hex, Attachment)> {
+        for entry in self.shown().into_iter().rev() {
+            let is_meant = self.view.selected.as_ref().is_none_or(|key| entry.is(key));
+            if is_meant
+                && entry.chat == self.view.open
+                && fits(entry)
+                && let Some(file) = entry.attachment()
+                && !matches!(
+                    file.state,
+                    Some(TransferState::Done | TransferState::Cancelled)
+                )
+            {
+                return Ok((say::parse(&entry.id)?, file));
+            }
+        }
+        bail!("there is no such file or invitation here")
     }
 
     async fn accept(&mut self, folder: &str) -> anyhow::Result<()> {
@@ -150,19 +158,25 @@ impl Model<'_> {
                 .await
                 .map(drop);
         }
-        let (id, file) = self.file(|entry| !entry.is_own() && !is_over(entry))?;
+        let (id, file) = self.file(|entry| !entry.is_own())?;
         ensure!(
-            self.view.selected.is_some() || !transfer::is_hidden(text(&file, "name")),
+            self.view.selected.is_some() || !transfer::is_hidden(&file.name),
             "that file is hidden, and programs may run it unasked; if you expect it, select it with ↑"
         );
         let into = whole(match folder {
-            "" => transfer::begun_in(&file).unwrap_or("."),
+            "" => transfer::begun_in(file.path.as_deref(), file.done).unwrap_or("."),
             folder => folder,
         })?;
-        match self.open_group() {
-            Some(group) => self.begin(request::FetchFile::new(group, id, into)).await,
-            None => self.ask(request::GetFile::new(id, into)).await.map(drop),
-        }
+        let Some(group) = self.open_group() else {
+            return self.ask(request::GetFile::new(id, into)).await.map(drop);
+        };
+        self.begin(request::FetchFile::new(group, id, into), |fetched| {
+            fetched
+                .path
+                .map(|path| format!("saved as {path}"))
+                .unwrap_or_default()
+        })
+        .await
     }
 
     async fn decline(&mut self) -> anyhow::Result<()> {
@@ -171,13 +185,9 @@ impl Model<'_> {
             self.open(String::new());
             return Ok(());
         }
-        let (id, _) = self.file(|entry| is_person(&entry.chat) && !is_over(entry))?;
+        let (id, _) = self.file(|entry| is_person(&entry.chat))?;
         self.ask(request::CancelTransfer::new(id)).await.map(drop)
     }
-}
-
-fn is_over(entry: &Entry) -> bool {
-    matches!(text(&entry.file, "state"), "done" | "cancelled")
 }
 
 /// No shell has seen the path, so `~` is still there.

@@ -7,17 +7,22 @@ use ratatui::style::{Style, Stylize};
 use ratatui::text::Line;
 use ratatui::widgets::{Block, Borders, List, ListState, Padding, Paragraph};
 use textwrap::core::display_width;
+use tom::api::from_json::Named;
+use tom::api::{GroupState, TransferState};
 
-use super::history::Key;
-use super::model::{Chat, Model, is_person};
+use super::model::{Chat, Model};
 use super::rows;
 use crate::chat::text::harmless;
-use crate::control::{list, text};
+use crate::conversation::{Key, is_person};
 
+/// The columns of the list at the side, and those of them that its border and its padding take.
 const SIDE: u16 = 22;
+const SIDE_FRAME: u16 = 2;
 /// A narrower window has no list at the side.
 const NARROW: u16 = 50;
 const MAX_TRANSFERS: usize = 3;
+const MAX_NOTICE_ROWS: usize = 4;
+const PROMPT: &str = "> ";
 const HINT: &str = "Tab conversation · ↑↓ select · Ctrl-P path · Ctrl-F search · F1 help";
 const HELP: &str = "\
 Tab, Shift-Tab   next and previous conversation
@@ -49,7 +54,9 @@ pub(super) fn window(frame: &mut Frame<'_>, model: &mut Model<'_>) -> Vec<Key> {
             } else {
                 Style::new()
             };
-            let rows = rows::wrap("", notice, area.width).into_iter().take(4);
+            let rows = rows::wrap("", notice, area.width)
+                .into_iter()
+                .take(MAX_NOTICE_ROWS);
             rows.map(|row| row.style(style)).collect()
         }
         None => vec![Line::from(HINT).dim()],
@@ -77,11 +84,12 @@ pub(super) fn window(frame: &mut Frame<'_>, model: &mut Model<'_>) -> Vec<Key> {
 }
 
 fn status(model: &Model<'_>) -> String {
-    let (status, address) = (&model.status, text(&model.status, "address"));
-    let name = status["name"]
-        .as_str()
-        .map_or(model.name(address), Into::into);
-    let links = match list(&status["links"]).len() {
+    let status = &model.status;
+    let name = status
+        .name
+        .clone()
+        .unwrap_or_else(|| model.name(&status.address));
+    let links = match status.links.len() {
         0 => "no link".into(),
         1 => "1 link".into(),
         count => format!("{count} links"),
@@ -97,24 +105,26 @@ fn status(model: &Model<'_>) -> String {
     };
     format!(
         " {name} · role: {} · {links}{history}{dropped}",
-        text(status, "role")
+        status.role.as_deref().unwrap_or_default()
     )
 }
 
 fn title(model: &Model<'_>) -> String {
-    let (open, name) = (&model.view.open, model.name(&model.view.open));
+    let open = &model.view.open;
+    let name = model.name(&model.view.open);
     if let Some(words) = &model.view.search {
         return format!("Found {} with \"{words}\"", model.shown().len());
     }
     match model.group(open) {
-        Some(group) if group["state"] == "invited" => {
-            let inviter = model.people.full_name(text(group, "inviter"));
+        Some(group) if group.state == GroupState::Invited => {
+            let inviter = group.inviter.map(|inviter| inviter.to_string());
+            let inviter = model.people.full_name(&inviter.unwrap_or_default());
             format!("{name}: /accept or /decline\ninvited by {inviter}")
         }
-        Some(group) if group["state"] == "member" => {
-            format!("{name} · members: {}", group["members"])
+        Some(group) if group.state == GroupState::Member => {
+            format!("{name} · members: {}", group.members)
         }
-        Some(group) => format!("{name} · {}", text(group, "state")),
+        Some(group) => format!("{name} · {}", group.state.name()),
         None if open.is_empty() => "Keys and commands".into(),
         None if model.strangers().contains(open) => {
             format!("{name} is a stranger: answer, /name or /block\n{open}")
@@ -122,10 +132,7 @@ fn title(model: &Model<'_>) -> String {
         None if is_person(open) && model.people.petname(open).is_none() => {
             format!("{name}\n{open}")
         }
-        None if list(&model.status["links"])
-            .iter()
-            .any(|it| it["peer"] == *open) =>
-        {
+        None if model.status.has_link(open) => {
             format!("{name} · direct link")
         }
         None => name,
@@ -134,7 +141,7 @@ fn title(model: &Model<'_>) -> String {
 
 /// A name is cut, so that the mark of a claimed one and the number after it stay visible.
 fn with_number(name: &str, number: &str) -> Line<'static> {
-    let room = usize::from(SIDE - 2).saturating_sub(display_width(number));
+    let room = usize::from(SIDE - SIDE_FRAME).saturating_sub(display_width(number));
     let (name, mark) = name.split_at(name.rfind('·').unwrap_or(name.len()));
     let cut = |text: &str, room: usize| {
         let mut text: String = text.chars().map(harmless).take(room).collect();
@@ -151,17 +158,22 @@ fn sidebar(frame: &mut Frame<'_>, model: &Model<'_>, area: Rect) {
     let block = Block::new()
         .borders(Borders::RIGHT)
         .padding(Padding::left(1));
-    let moving = list(&model.transfers)
-        .iter()
-        .filter(|it| it["state"] == "moving");
-    let progress = |it| with_number(text(it, "name"), &format!("{} %", rows::percent(it)));
-    let moving: Vec<_> = moving.take(MAX_TRANSFERS).map(progress).collect();
+    let transfers = model.transfers.iter();
+    let mut moving = Vec::new();
+    for transfer in transfers
+        .filter(|transfer| transfer.state == TransferState::Moving)
+        .take(MAX_TRANSFERS)
+    {
+        let percent = rows::percent(transfer.done, transfer.size);
+        moving.push(with_number(&transfer.name, &format!("{percent} %")));
+    }
     let heights = [Fill(1), Length(moving.len() as u16)];
     let [chats, files] = block.inner(area).layout(&Layout::vertical(heights));
     frame.render_widget(block.border_style(Style::new().dim()), area);
     frame.render_widget(Paragraph::new(moving), files);
 
-    let (mut items, mut state) = (Vec::new(), ListState::default());
+    let mut items = Vec::new();
+    let mut state = ListState::default();
     for section in model
         .chats()
         .chunk_by(|one, next| one.section == next.section)
@@ -190,7 +202,8 @@ fn sidebar(frame: &mut Frame<'_>, model: &Model<'_>, area: Rect) {
 
 /// Builds the rows from the bottom, and only as many as are needed.
 fn entries(frame: &mut Frame<'_>, model: &mut Model<'_>, area: Rect) -> Vec<Key> {
-    let (height, mut scroll) = (usize::from(area.height), model.view.scroll);
+    let height = usize::from(area.height);
+    let mut scroll = model.view.scroll;
     let mut sought = model.view.selected.as_ref().filter(|_| model.view.reveal);
     let mut rows = Vec::new();
     for entry in model.shown().into_iter().rev() {
@@ -200,6 +213,7 @@ fn entries(frame: &mut Frame<'_>, model: &mut Model<'_>, area: Rect) -> Vec<Key>
         let below = rows.len();
         let own = rows::entry(model, entry, area.width).into_iter();
         rows.extend(own.rev().map(|row| (entry, row)));
+        // Scroll no further than it takes to have the selected entry in the pane.
         if sought.take_if(|key| entry.is(key)).is_some() {
             scroll = scroll.min(below).max(rows.len().saturating_sub(height));
         }
@@ -208,13 +222,15 @@ fn entries(frame: &mut Frame<'_>, model: &mut Model<'_>, area: Rect) -> Vec<Key>
     let visible = rows.into_iter().skip(scroll).take(height).rev();
     let (keys, rows): (Vec<_>, Vec<_>) = visible.map(|(entry, row)| (entry.key(), row)).unzip();
     frame.render_widget(Paragraph::new(rows), area);
-    (model.view.scroll, model.view.reveal) = (scroll, false);
+    model.view.scroll = scroll;
+    model.view.reveal = false;
     keys
 }
 
 /// One row, which scrolls so that the cursor stays in it.
 fn draft(frame: &mut Frame<'_>, model: &mut Model<'_>, area: Rect) {
-    let (draft, width) = (model.draft(), usize::from(area.width));
+    let draft = model.draft();
+    let width = usize::from(area.width);
     let shown = |c| {
         if c == '\n' {
             '↵'
@@ -227,10 +243,12 @@ fn draft(frame: &mut Frame<'_>, model: &mut Model<'_>, area: Rect) {
     let chars = draft.value().chars().map(shown);
     let before = chars.clone().take(draft.cursor());
     let mut before: String = before.skip(draft.cursor().saturating_sub(width)).collect();
-    while display_width(&before) + 3 > width && !before.is_empty() {
+    // The cursor needs a column too.
+    while PROMPT.len() + display_width(&before) >= width && !before.is_empty() {
         before.remove(0);
     }
     let after: String = chars.skip(draft.cursor()).take(width).collect();
-    frame.render_widget(Line::from(format!("> {before}{after}")), area);
-    frame.set_cursor_position((area.x + 2 + display_width(&before) as u16, area.y));
+    frame.render_widget(Line::from(format!("{PROMPT}{before}{after}")), area);
+    let column = PROMPT.len() + display_width(&before);
+    frame.set_cursor_position((area.x + column as u16, area.y));
 }

@@ -8,9 +8,10 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, ensure};
 use jiff::Timestamp;
-use serde::{Deserialize, Serialize};
-use serde_json::Value;
 
+use crate::conversation::{Entry, Key};
+
+/// The room for all entries, and the part of it that strangers may take.
 const MAX_BYTES: usize = 8_000_000;
 const MAX_BYTES_OF_STRANGERS: usize = 1_000_000;
 /// What an entry counts for besides its text, and each of its proofs.
@@ -20,52 +21,8 @@ const MAX_TRIMMED_POSTS: usize = 10_000;
 /// The node gives a post again for a day.
 const TRIMMED_POST_SECS: i64 = 2 * 24 * 3_600;
 
-/// A message, a post or a file.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-#[serde(default)]
-pub(super) struct Entry {
-    /// The other person's address, or a group's id.
-    pub(super) chat: String,
-    /// Empty in this node's own.
-    pub(super) author: String,
-    pub(super) id: String,
-    /// In Unix seconds.
-    pub(super) time: i64,
-    /// What a post is sorted by.
-    pub(super) order: String,
-    pub(super) text: String,
-    pub(super) unread: bool,
-    pub(super) late: bool,
-    /// The user had written in its conversation before. This outlasts the trimming of what they wrote.
-    pub(super) follows_own: bool,
-    /// Only in the file, where such a line removes the entry.
-    pub(super) trimmed: bool,
-    /// Of an own message: the node's word for it, or `unknown`.
-    pub(super) state: String,
-    pub(super) holders: u64,
-    /// Of an own post: each member, and whether they have proven it.
-    pub(super) proofs: Vec<(String, bool)>,
-    /// The rest is as the local API gives it.
-    pub(super) path: Value,
-    pub(super) file: Value,
-}
-
-/// Its conversation, its author and its id.
-pub(super) type Key = [String; 3];
-
+/// What an entry means for the room in the history.
 impl Entry {
-    pub(super) fn key(&self) -> Key {
-        [&self.chat, &self.author, &self.id].map(String::clone)
-    }
-
-    pub(super) fn is(&self, [chat, author, id]: &Key) -> bool {
-        self.id == *id && self.author == *author && self.chat == *chat
-    }
-
-    pub(super) fn is_own(&self) -> bool {
-        self.author.is_empty()
-    }
-
     fn shows_answer(&self) -> bool {
         self.is_own() || self.follows_own
     }
@@ -77,10 +34,6 @@ impl Entry {
     /// A contact's unread message is nowhere else. The node still has a post.
     fn must_stay(&self, strangers: &BTreeSet<String>) -> bool {
         self.unread && self.author == self.chat && !strangers.contains(&self.chat)
-    }
-
-    pub(super) fn is_under_way(&self) -> bool {
-        ["pending", "sent", "relayed", "passed"].contains(&self.state.as_str())
     }
 }
 
@@ -148,8 +101,10 @@ impl History {
                 None => self.entries.push(entry),
             }
         }
-        let trimmed: Vec<_> = self.entries.extract_if(.., |it| it.trimmed).collect();
-        trimmed.into_iter().for_each(|it| self.remember_trimmed(it));
+        let trimmed: Vec<_> = self.entries.extract_if(.., |entry| entry.trimmed).collect();
+        for entry in trimmed {
+            self.remember_trimmed(entry);
+        }
         Ok(())
     }
 
@@ -164,7 +119,8 @@ impl History {
         tom_host::replace(&self.path, &text)?;
         tom_host::sync_dir(&self.path)?;
         self.file = Some(File::options().append(true).open(&self.path)?);
-        (self.needs_rewrite, self.appended) = (false, 0);
+        self.needs_rewrite = false;
+        self.appended = 0;
         Ok(())
     }
 
@@ -180,8 +136,10 @@ impl History {
             }
             _ => Ok(()),
         };
-        // Nothing may follow half a line.
-        self.file.take_if(|_| result.is_err());
+        if result.is_err() {
+            // Nothing may follow half a line.
+            self.file = None;
+        }
         result.with_context(|| self.problem())
     }
 
@@ -220,14 +178,15 @@ impl History {
         for entry in &self.entries {
             *is_answered.entry(&entry.chat).or_default() |= entry.shows_answer();
         }
-        is_answered.into_iter().filter(|it| !it.1).map(|it| it.0)
+        is_answered.retain(|_, is_answered| !*is_answered);
+        is_answered.into_keys()
     }
 
     /// Ignores a repeat.
     pub(super) fn add(&mut self, mut entry: Entry) {
         let key = entry.key();
-        if self.get(&key).is_none() && !self.trimmed_posts.iter().any(|it| it.is(&key)) {
-            let last = self.entries.iter().rfind(|it| it.chat == entry.chat);
+        if self.get(&key).is_none() && !self.trimmed_posts.iter().any(|post| post.is(&key)) {
+            let last = self.entries.iter().rfind(|other| other.chat == entry.chat);
             entry.follows_own = last.is_some_and(Entry::shows_answer);
             self.unsaved += &line(&entry);
             self.entries.push(entry);
@@ -245,7 +204,7 @@ impl History {
     }
 
     pub(super) fn mark_all_read(&mut self, chat: &str) {
-        for entry in self.entries.iter_mut().filter(|it| it.chat == chat) {
+        for entry in self.entries.iter_mut().filter(|entry| entry.chat == chat) {
             entry.unread = false;
         }
         self.needs_rewrite = true;
@@ -258,7 +217,10 @@ impl History {
 
     /// Whether so much of contacts is unread that further messages should stay with the node.
     pub(super) fn is_crowded(&self, strangers: &BTreeSet<String>) -> bool {
-        let kept = self.entries.iter().filter(|it| it.must_stay(strangers));
+        let kept = self
+            .entries
+            .iter()
+            .filter(|entry| entry.must_stay(strangers));
         kept.map(Entry::weight).sum::<usize>() >= MAX_BYTES / 2
     }
 
@@ -266,15 +228,24 @@ impl History {
     /// Returns how many of them were unread.
     pub(super) fn trim(&mut self, strangers: &BTreeSet<String>) -> usize {
         let is_of_stranger = |entry: &Entry| strangers.contains(&entry.chat);
-        let staying = self.entries.iter().filter(|it| it.must_stay(strangers));
+        let staying = self
+            .entries
+            .iter()
+            .filter(|entry| entry.must_stay(strangers));
         let room = MAX_BYTES.saturating_sub(staying.map(Entry::weight).sum());
         self.shrink(MAX_BYTES_OF_STRANGERS, is_of_stranger)
             + self.shrink(room, |entry| !entry.must_stay(strangers))
     }
 
+    /// Trims the entries that `counts` chooses until they fit the room. Returns how many of those dropped were unread.
     fn shrink(&mut self, room: usize, counts: impl Fn(&Entry) -> bool) -> usize {
         let mut chats = BTreeMap::<&str, (usize, VecDeque<usize>)>::new();
-        for (place, entry) in self.entries.iter().enumerate().filter(|it| counts(it.1)) {
+        for (place, entry) in self
+            .entries
+            .iter()
+            .enumerate()
+            .filter(|(_, entry)| counts(entry))
+        {
             let (size, places) = chats.entry(&entry.chat).or_default();
             *size += entry.weight();
             places.push_back(place);
@@ -286,11 +257,13 @@ impl History {
             && let Some(oldest) = places.pop_front()
         {
             let weight = self.entries[oldest].weight();
-            (total, *size) = (total - weight, *size - weight);
+            total -= weight;
+            *size -= weight;
             dropped.insert(oldest);
         }
         let mut places = 0..;
-        let is_dropped = |_: &mut Entry| places.next().is_some_and(|it| dropped.contains(&it));
+        let is_dropped =
+            |_: &mut Entry| places.next().is_some_and(|place| dropped.contains(&place));
         let dropped: Vec<_> = self.entries.extract_if(.., is_dropped).collect();
         let unread = dropped.iter().filter(|entry| entry.unread).count();
         for entry in dropped {
@@ -309,6 +282,7 @@ impl History {
         unread
     }
 
+    /// Keeps a trimmed post from being added again while the node still has it.
     fn remember_trimmed(&mut self, entry: Entry) {
         let is_recent = entry.time > Timestamp::now().as_second() - TRIMMED_POST_SECS;
         if is_recent && !entry.order.is_empty() {

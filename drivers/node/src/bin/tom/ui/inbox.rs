@@ -3,17 +3,19 @@
 use std::collections::VecDeque;
 
 use anyhow::ensure;
-use serde_json::Value;
 
-use super::history::Key;
 use super::model::Model;
-use crate::control::Conversation;
+use crate::control::replies::Message;
+use crate::control::{Answer, Connection};
+use crate::conversation::Key;
 use crate::say;
 
 const MAX_UNCONFIRMED: usize = 256;
+/// When that many are held, strangers' messages among this many of the oldest give way.
+const MAY_GIVE_WAY: usize = MAX_UNCONFIRMED / 4;
 
 pub(super) struct Inbox {
-    node: Conversation,
+    node: Connection,
     /// Oldest first, which is the only order in which they can be confirmed.
     unconfirmed: VecDeque<Key>,
 }
@@ -29,13 +31,13 @@ impl Inbox {
     }
 
     /// Safe to cancel.
-    pub(super) async fn next(&mut self) -> anyhow::Result<Vec<Value>> {
+    pub(super) async fn next(&mut self) -> anyhow::Result<Vec<Answer<Message>>> {
         let messages = self.node.next_messages().await?;
         ensure!(!messages.is_empty(), say::NODE_STOPPED);
         Ok(messages)
     }
 
-    pub(super) fn receive(&mut self, model: &mut Model<'_>, messages: &[Value]) {
+    pub(super) fn receive(&mut self, model: &mut Model<'_>, messages: &[Answer<Message>]) {
         let keys = messages.iter().map(|message| model.receive(message));
         self.unconfirmed.extend(keys);
     }
@@ -48,16 +50,12 @@ impl Inbox {
     /// may be closed at any time. Only a stranger's gives way, so that strangers cannot hold up the others.
     pub(super) async fn confirm(&mut self, model: &Model<'_>) -> anyhow::Result<()> {
         let is_only_in_memory = |key: &Key| {
-            !model.history.is_kept() && model.history.get(key).is_some_and(|it| it.unread)
+            !model.history.is_kept() && model.history.get(key).is_some_and(|entry| entry.unread)
         };
         let strangers = model.strangers();
-        let may_give_way = if self.is_full() {
-            MAX_UNCONFIRMED / 4
-        } else {
-            0
-        };
-        let is_done = |(place, key @ [chat, ..]): &(usize, &Key)| {
-            !is_only_in_memory(key) || (*place < may_give_way && strangers.contains(chat))
+        let may_give_way = if self.is_full() { MAY_GIVE_WAY } else { 0 };
+        let is_done = |(place, key): &(usize, &Key)| {
+            !is_only_in_memory(key) || (*place < may_give_way && strangers.contains(&key.chat))
         };
         let count = self
             .unconfirmed

@@ -25,7 +25,8 @@ impl Model<'_> {
                 if self.view.selected.is_none() {
                     self.select(-1);
                 }
-                (self.view.shows_path, self.view.reveal) = (!self.view.shows_path, true);
+                self.view.shows_path = !self.view.shows_path;
+                self.view.reveal = true;
             }
             (KeyCode::F(1), _) => self.open(String::new()),
             (KeyCode::Esc, _) => self.open(self.view.open.clone()),
@@ -44,7 +45,8 @@ impl Model<'_> {
     fn paste(&mut self, text: &str) {
         let text = text.replace("\r\n", "\n").replace('\r', "\n");
         let draft = self.draft();
-        let (old, cursor) = (draft.value().chars(), draft.cursor());
+        let old = draft.value().chars();
+        let cursor = draft.cursor();
         let new = old
             .clone()
             .take(cursor)
@@ -66,7 +68,8 @@ impl Model<'_> {
 
     /// Below the last entry, nothing is selected.
     fn select(&mut self, step: isize) {
-        let (shown, selected) = (self.shown(), self.view.selected.as_ref());
+        let shown = self.shown();
+        let selected = self.view.selected.as_ref();
         let place = selected.and_then(|key| shown.iter().position(|entry| entry.is(key)));
         let place = place.unwrap_or(shown.len()).saturating_add_signed(step);
         self.view.selected = shown.get(place).map(|entry| entry.key());
@@ -74,7 +77,8 @@ impl Model<'_> {
     }
 
     async fn enter(&mut self) {
-        let (chat, line) = (self.view.open.clone(), self.draft().value().to_owned());
+        let chat = self.view.open.clone();
+        let line = self.draft().value().to_owned();
         if !line.trim().is_empty() {
             let outcome = self.carry_out(&line).await;
             // A line that has failed stays, so that it can be corrected.
@@ -82,9 +86,12 @@ impl Model<'_> {
                 self.drafts.remove(&chat);
             }
             self.report(outcome);
-        } else if let (Some(_), Some(found)) = (&self.view.search, self.view.selected.clone()) {
-            self.open(found[0].clone());
-            (self.view.selected, self.view.reveal) = (Some(found), true);
+        } else if self.view.search.is_some()
+            && let Some(found) = self.view.selected.clone()
+        {
+            self.open(found.chat.clone());
+            self.view.selected = Some(found);
+            self.view.reveal = true;
         }
     }
 }

@@ -1,4 +1,5 @@
-//! `tom ui`: all conversations in one window, as a client of the local API.
+//! `tom ui`: all conversations in one window, as a client of the local API. It is the full-screen view of the model in
+//! `conversation`, and keeps entries in a history. A message is in the history before the node may forget it.
 //!
 //! | file | subject |
 //! |---|---|
@@ -34,6 +35,7 @@ use tokio::time::MissedTickBehavior;
 
 use crate::chat::text;
 use crate::control::Request;
+use crate::conversation::Update;
 use crate::host::Host;
 use crate::{Common, DONE, Join, WrongInput, ending, say};
 use history::History;
@@ -74,6 +76,7 @@ pub(crate) async fn run(common: &Common, args: UiArgs) -> anyhow::Result<u8> {
         Err(error) => Err(error).context("cannot use the terminal"),
     };
     let saved = model.history.save();
+    // Without a history on disk, this is the last chance to see these.
     let unseen = model.history.entries().iter().filter(|entry| entry.unread);
     for entry in unseen.filter(|_| !model.history.is_kept() || saved.is_err()) {
         let head = format!("{}: ", model.people.full_name(&entry.author));
@@ -81,7 +84,7 @@ pub(crate) async fn run(common: &Common, args: UiArgs) -> anyhow::Result<u8> {
     }
     inbox.close(model.has_ended && result.is_ok()).await;
     let unproven = model.history.entries().iter();
-    match unproven.filter(|entry| entry.is_under_way()).count() {
+    match unproven.filter(|entry| entry.state.is_under_way()).count() {
         0 => {}
         // The node may be gone.
         count if result.is_err() => say::line(format_args!("not proven delivered yet: {count}")),
@@ -112,7 +115,8 @@ impl Screen {
 impl Drop for Screen {
     fn drop(&mut self) {
         let _may_be_gone = execute!(io::stdout(), EnableLineWrap, event::DisableBracketedPaste);
-        let _may_be_gone = (self.0.show_cursor(), ratatui::try_restore());
+        let _may_be_gone = self.0.show_cursor();
+        let _may_be_gone = ratatui::try_restore();
         say::mute(false);
     }
 }
@@ -120,9 +124,13 @@ impl Drop for Screen {
 /// Reading cannot be cancelled, so it has a thread of its own.
 fn keyboard() -> mpsc::Receiver<event::Event> {
     let (sender, keys) = mpsc::channel(BATCH);
-    std::thread::spawn(
-        move || while event::read().is_ok_and(|it| sender.blocking_send(it).is_ok()) {},
-    );
+    std::thread::spawn(move || {
+        while let Ok(key) = event::read() {
+            if sender.blocking_send(key).is_err() {
+                return;
+            }
+        }
+    });
     keys
 }
 
@@ -132,19 +140,22 @@ async fn show(
     terminal: &mut DefaultTerminal,
 ) -> anyhow::Result<()> {
     let mut events = model.host.talk().await?;
-    events.ask(&Request::Events).await?;
+    events.tell(&Request::Events).await?;
     model.refresh().await?;
     model.catch_up().await?;
-    let (mut keys, mut ended) = (keyboard(), ending::requested(false));
+    let mut keys = keyboard();
+    let mut ended = ending::requested(false);
     let mut ticks = tokio::time::interval(REFRESH);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
     let mut is_crowded = model.history.is_crowded(&model.strangers());
     while !model.has_ended {
         let mut typed = Vec::new();
         tokio::select! {
-            event = events.answer() => {
+            event = events.next_event() => {
+                if let Some(update) = Update::of(event?.context(say::NODE_STOPPED)?) {
+                    model.update(update).await?;
+                }
                 // The next tick draws it, so that a flood of events costs no drawing.
-                model.hear(&event?.context(say::NODE_STOPPED)?).await?;
                 continue;
             }
             messages = inbox.next(), if !is_crowded => inbox.receive(model, &messages?),

@@ -4,19 +4,23 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use futures_util::future::LocalBoxFuture;
 use futures_util::stream::FuturesUnordered;
-use serde_json::Value;
-use tom::api::Request;
+use tom::api::GroupState;
+use tom::api::reply::{Group, KnownPeer, Transfer};
 use tui_input::Input;
 
-use super::history::{Entry, History, Key};
+use super::history::History;
 use crate::chat::text::harmless;
-use crate::control::{list, text};
+use crate::control::status::Status;
+use crate::control::{Answer, Call};
+use crate::conversation::{Entry, Key, is_person};
 use crate::groups::read::Cursor;
 use crate::host::Host;
 use crate::{Common, who};
 
 /// The most rows for the newest requests, and for others who are present.
 const MAX_STRANGERS: usize = 100;
+/// The last characters of an address stand for somebody without a name.
+const ADDRESS_END: usize = 12;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Section {
@@ -55,10 +59,10 @@ pub(super) struct Model<'a> {
     pub(super) host: &'a Host,
     pub(super) history: History,
     pub(super) people: who::Directory,
-    pub(super) status: Value,
-    pub(super) peers: Value,
-    pub(super) groups: Value,
-    pub(super) transfers: Value,
+    pub(super) status: Status,
+    pub(super) peers: Vec<KnownPeer>,
+    pub(super) groups: Vec<Group>,
+    pub(super) transfers: Vec<Answer<Transfer>>,
     pub(super) cursors: BTreeMap<String, Cursor>,
     pub(super) view: View,
     /// One for each conversation, so that a line cannot go to the wrong one.
@@ -83,10 +87,10 @@ impl<'a> Model<'a> {
             host,
             history,
             people: who::Directory::open(&common.dir()?, Vec::new())?,
-            status: Value::Null,
-            peers: Value::Null,
-            groups: Value::Null,
-            transfers: Value::Null,
+            status: Answer::empty()?.typed,
+            peers: Vec::new(),
+            groups: Vec::new(),
+            transfers: Vec::new(),
             cursors: BTreeMap::new(),
             view: View::default(),
             drafts: BTreeMap::new(),
@@ -97,7 +101,7 @@ impl<'a> Model<'a> {
         })
     }
 
-    pub(super) async fn ask(&self, request: impl Into<Request>) -> anyhow::Result<Value> {
+    pub(super) async fn ask<R: Call>(&self, request: R) -> anyhow::Result<Answer<R::Reply>> {
         self.host.ask(request).await
     }
 
@@ -122,19 +126,18 @@ impl<'a> Model<'a> {
         self.view.open = chat;
     }
 
-    pub(super) fn group(&self, id: &str) -> Option<&Value> {
-        list(&self.groups).iter().find(|group| group["group"] == id)
+    pub(super) fn group(&self, id: &str) -> Option<&Group> {
+        self.groups
+            .iter()
+            .find(|group| group.group.to_string() == id)
     }
 
     /// A group has `#` before its name, which no person has.
     pub(super) fn name(&self, chat: &str) -> String {
         match self.group(chat) {
-            Some(group) => format!("#{}", text(group, "name"))
-                .chars()
-                .map(harmless)
-                .collect(),
+            Some(group) => format!("#{}", group.name).chars().map(harmless).collect(),
             None if is_person(chat) => match self.people.name(chat) {
-                address if address == chat => format!("…{}", &chat[chat.len() - 12..]),
+                address if address == chat => format!("…{}", &chat[chat.len() - ADDRESS_END..]),
                 name => name,
             },
             None => format!("#{chat}"),
@@ -151,33 +154,40 @@ impl<'a> Model<'a> {
     }
 
     pub(super) fn chats(&self) -> Vec<Chat> {
+        // The section and the unread count of each conversation. A later insertion overrides an earlier one.
         let mut rows = BTreeMap::<String, (Section, usize)>::new();
-        let named = list(&self.peers).iter().filter(|peer| peer["name"] != "");
+        let named = self.peers.iter().filter(|peer| !peer.name.is_empty());
         for peer in named.take(MAX_STRANGERS) {
-            rows.insert(text(peer, "address").into(), (Section::Present, 0));
+            rows.insert(peer.address.to_string(), (Section::Present, 0));
         }
         for address in self.people.named() {
             rows.insert(address.to_string(), (Section::People, 0));
         }
-        for group in list(&self.groups).iter().filter(|it| it["state"] != "left") {
-            let is_invitation = group["state"] == "invited";
+        for group in self
+            .groups
+            .iter()
+            .filter(|group| group.state != GroupState::Left)
+        {
+            let is_invitation = group.state == GroupState::Invited;
             let row = if is_invitation {
                 (Section::Requests, 1)
             } else {
                 (Section::Groups, 0)
             };
-            rows.insert(text(group, "group").into(), row);
+            rows.insert(group.group.to_string(), row);
         }
-        let (strangers, mut requests) = (self.strangers(), BTreeSet::new());
+        let strangers = self.strangers();
+        let mut requests = BTreeSet::new();
         for Entry { chat, unread, .. } in self.history.entries().iter().rev() {
-            let section = match (is_person(chat), strangers.contains(chat)) {
-                (false, _) => Section::Groups,
-                (true, false) => Section::People,
-                _ if requests.len() >= MAX_STRANGERS && !requests.contains(chat) => continue,
-                _ => {
-                    requests.insert(chat);
-                    Section::Requests
-                }
+            let section = if !is_person(chat) {
+                Section::Groups
+            } else if !strangers.contains(chat) {
+                Section::People
+            } else if requests.len() < MAX_STRANGERS || requests.contains(chat) {
+                requests.insert(chat);
+                Section::Requests
+            } else {
+                continue;
             };
             let row = rows.entry(chat.clone()).or_insert((section, 0));
             *row = (section, row.1 + usize::from(*unread));
@@ -205,16 +215,11 @@ impl<'a> Model<'a> {
         let all = self.history.entries().iter();
         if let Some(words) = &self.view.search {
             return all
-                .filter(|it| it.text.to_lowercase().contains(words))
+                .filter(|entry| entry.text.to_lowercase().contains(words))
                 .collect();
         }
-        let mut shown: Vec<_> = all.filter(|it| it.chat == self.view.open).collect();
+        let mut shown: Vec<_> = all.filter(|entry| entry.chat == self.view.open).collect();
         shown.sort_by_key(|entry| &entry.order);
         shown
     }
-}
-
-/// A group's id is hexadecimal.
-pub(super) fn is_person(chat: &str) -> bool {
-    chat.starts_with("tom1") && chat.is_ascii() && chat.len() > 12
 }

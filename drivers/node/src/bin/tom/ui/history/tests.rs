@@ -26,7 +26,12 @@ fn a_crowd_of_strangers_and_a_busy_friend_push_out_only_their_own() {
         history.trim(&strangers);
         history.save().unwrap();
     }
-    let of = |chat: &'static str| history.entries().iter().filter(move |it| it.chat == chat);
+    let of = |chat: &'static str| {
+        history
+            .entries()
+            .iter()
+            .filter(move |entry| entry.chat == chat)
+    };
     assert_eq!((of("ann").count(), of("ben").count()), (1, 138));
     assert_eq!(history.entries().len(), 1 + 138 + 20);
     assert_eq!(of("ben").next_back().unwrap().id, "299");
@@ -42,7 +47,8 @@ fn unread_messages_of_contacts_stay_and_those_of_strangers_are_counted() {
     for (chat, count) in [("eve", 30), ("ann", 200)] {
         assert!(!history.is_crowded(&strangers));
         for id in 0..count {
-            let (author, unread) = (chat.into(), true);
+            let author = chat.into();
+            let unread = true;
             history.add(Entry {
                 author,
                 unread,
@@ -60,7 +66,8 @@ fn unread_messages_of_contacts_stay_and_those_of_strangers_are_counted() {
 
 #[test]
 fn half_a_last_line_is_dropped_but_a_damaged_one_is_left_alone() {
-    let (dir, first) = (folder("cut"), entry("ann", 0, 1));
+    let dir = folder("cut");
+    let first = entry("ann", 0, 1);
     let mut history = History::open(&dir, true).unwrap();
     history.add(first.clone());
     history.change(&first.key(), |entry| entry.late = true);
@@ -79,7 +86,8 @@ fn half_a_last_line_is_dropped_but_a_damaged_one_is_left_alone() {
 
 #[test]
 fn a_trimmed_entry_stays_away_after_a_restart_and_a_post_is_not_taken_again() {
-    let (dir, nobody) = (folder("trimmed"), BTreeSet::new());
+    let dir = folder("trimmed");
+    let nobody = BTreeSet::new();
     let post = |id: usize| Entry {
         order: format!("{id:03}"),
         ..entry("club", id, 49_500)
@@ -126,7 +134,8 @@ fn only_the_latest_trimmed_posts_are_remembered() {
 
 #[test]
 fn somebody_stays_answered_when_the_answer_is_trimmed() {
-    let (dir, nobody) = (folder("answered"), BTreeSet::new());
+    let dir = folder("answered");
+    let nobody = BTreeSet::new();
     let mut history = History::open(&dir, false).unwrap();
     let from = |chat: &str, id| Entry {
         author: chat.into(),

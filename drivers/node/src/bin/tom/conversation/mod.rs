@@ -1,0 +1,27 @@
+//! The model behind `tom chat` and `tom ui`: what a conversation holds, and how far each own message has come.
+//!
+//! It does no I/O and prints nothing. Both commands turn the node's answers into entries and its events into updates,
+//! and differ in how they show them and how long they keep them. An own message counts as delivered only with the
+//! recipient's proof, and an own post only with that of every other member.
+//!
+//! | file | subject |
+//! |---|---|
+//! | `entry` | a message, a post or a file in a conversation |
+//! | `delivery` | the delivery state of an own message or post |
+//! | `update` | what an event of the node means for conversations |
+#![cfg_attr(
+    not(feature = "cli"),
+    allow(
+        dead_code,
+        unused_imports,
+        reason = "this build has no groups and no `tom ui`"
+    )
+)]
+
+mod delivery;
+mod entry;
+mod update;
+
+pub(crate) use delivery::{DeliveryState, Progress, is_proven_by_all};
+pub(crate) use entry::{Attachment, Entry, Key, Route, is_person, short_id};
+pub(crate) use update::Update;

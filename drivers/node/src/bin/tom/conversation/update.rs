@@ -1,0 +1,54 @@
+//! What an event of the node means for conversations.
+
+use tom::api::{Event, GroupState, Id};
+
+use super::{Key, Progress, short_id};
+
+/// A change that a view has to take in.
+#[derive(Debug)]
+pub(crate) enum Update {
+    /// An own message has come further. `id` is [short](short_id).
+    Message { id: String, progress: Progress },
+    /// Further members have proven an own post. The request `proofs` gives all.
+    Proven(Key),
+    /// A group has new posts or other members.
+    Group { id: String, has_left: bool },
+    /// The node has skipped events, so any state may be stale.
+    Missed,
+    /// The node cannot write its store, so messages wait.
+    StoreFails,
+}
+
+impl Update {
+    /// Returns `None` for an event that concerns no conversation.
+    #[expect(
+        clippy::wildcard_enum_match_arm,
+        reason = "most events are about links"
+    )]
+    pub(crate) fn of(event: Event) -> Option<Self> {
+        let message = |id: tom::MessageId, progress| Self::Message {
+            id: short_id(&Id::from(id).to_string()).into(),
+            progress,
+        };
+        Some(match event {
+            Event::Message { id, state, .. } => message(id, Progress::reached(state.0)),
+            Event::Kept { id, holders, .. } => message(id, Progress::kept_by(holders.into())),
+            Event::Proven { group, id, .. } => Self::Proven(Key {
+                chat: group.to_string(),
+                author: String::new(),
+                id: id.to_string(),
+            }),
+            Event::Post { group, .. } => Self::Group {
+                id: group.to_string(),
+                has_left: false,
+            },
+            Event::Group { group, state, .. } => Self::Group {
+                id: group.to_string(),
+                has_left: state == GroupState::Left,
+            },
+            Event::Missed { .. } => Self::Missed,
+            Event::StoreFails => Self::StoreFails,
+            _ => return None,
+        })
+    }
+}
