@@ -28,7 +28,7 @@ use crate::{Invite, Peer};
 
 pub use connectivity::Connectivity;
 
-/// A node to be started. Every setting has a default.
+/// The settings of a node that is about to start. Every setting has a default.
 ///
 /// ```no_run
 /// # async fn example() -> Result<(), Box<dyn std::error::Error>> {
@@ -151,7 +151,7 @@ impl Builder {
         self
     }
 
-    /// The identity itself, instead of a file.
+    /// Sets the node's identity directly, so that no file is read.
     #[must_use]
     pub fn identity(mut self, identity: Identity) -> Self {
         self.identity = Some(identity);
@@ -174,8 +174,8 @@ impl Builder {
         self
     }
 
-    /// Like [`store`](Builder::store), but only for the user's decisions. Messages stay in memory. Without either, a
-    /// restart lifts every block and every revocation.
+    /// Like [`store`](Builder::store), but keeps only the user's decisions, such as blocks, grants and groups. Messages
+    /// stay in memory. Without either kind of store, a restart lifts every block and every revocation.
     #[must_use]
     pub fn store_only_decisions(mut self, path: impl Into<PathBuf>) -> Self {
         self.store = Some(path.into());
@@ -292,8 +292,9 @@ impl Builder {
         self
     }
 
-    /// Takes messages and offers of files only from those whom this node has written to or joined, or who have a name in
-    /// its [data directory](Builder::data). Others get no proof. Ports and services still admit whom they list.
+    /// Whether to take messages and offers of files only from contacts: those whom this node has written to or joined,
+    /// or who have a name in its [data directory](Builder::data). Others get no proof. Ports and services still admit
+    /// whom they list.
     #[must_use]
     pub fn contacts_only(mut self, on: bool) -> Self {
         self.contacts_only = on;
@@ -365,7 +366,7 @@ impl Builder {
         self
     }
 
-    /// Makes it a relay that misbehaves on purpose.
+    /// Makes the node a relay that misbehaves on purpose.
     #[doc(hidden)]
     #[must_use]
     pub fn adversary(mut self, adversary: Adversary) -> Self {

@@ -75,7 +75,7 @@ pub struct Outgoing {
 }
 
 impl Outgoing {
-    /// A message with normal priority and the longest lifetime, nearly 24 hours.
+    /// Creates a message with normal priority and the longest lifetime, nearly 24 hours.
     pub fn new(to: PublicKey, bytes: impl Into<Vec<u8>>) -> Self {
         Self {
             to,
@@ -94,14 +94,14 @@ impl Outgoing {
         self
     }
 
-    /// Sets the priority, here and at relays.
+    /// Sets the message's priority, both at this node and at relays.
     #[must_use]
     pub fn class(mut self, class: Class) -> Self {
         self.class = class;
         self
     }
 
-    /// Sends it to a named port. It arrives only once that is open to this node.
+    /// Sends the message to a named port. It arrives only once the recipient has opened that port to this node.
     #[must_use]
     pub fn port(mut self, port: Port) -> Self {
         self.port = port;
@@ -130,7 +130,7 @@ impl Client {
         Self::builder().start().await
     }
 
-    /// A node with other settings.
+    /// Returns a builder, which starts a node with other settings.
     #[must_use]
     pub fn builder() -> Builder {
         Builder::default()
@@ -142,7 +142,7 @@ impl Client {
         self.inner.address
     }
 
-    /// Where its socket is bound.
+    /// The local address to which the node's UDP socket is bound.
     #[must_use]
     pub fn local_addr(&self) -> SocketAddr {
         self.inner.local
@@ -218,19 +218,20 @@ impl Client {
         }
     }
 
-    /// A stream of incoming messages. With several streams, each message goes to one of them.
+    /// Returns a stream of the incoming messages on the default port. With several streams, each message goes to one of
+    /// them.
     #[must_use]
     pub fn messages(&self) -> Messages {
         Messages::new(self.inner.inbox.clone(), (Port::default(), None))
     }
 
-    /// A stream of one sender's messages. While it exists, [`Client::messages`] does not get them.
+    /// Returns a stream of one sender's messages. While it exists, [`Client::messages`] does not get them.
     #[must_use]
     pub fn messages_from(&self, from: PublicKey) -> Messages {
         Messages::new(self.inner.inbox.clone(), (Port::default(), Some(from)))
     }
 
-    /// A stream of events from now on. Each stream gets every event.
+    /// Returns a stream of the node's events from now on. Each stream gets every event.
     #[must_use]
     pub fn events(&self) -> Events {
         Events {
@@ -238,13 +239,14 @@ impl Client {
         }
     }
 
-    /// Like [`Client::events`], in the vocabulary that all languages share. It also says why a peer cannot be linked.
+    /// Like [`Client::events`], but in the vocabulary that all languages share. This stream also has the events about
+    /// files, groups and peers that cannot be linked.
     #[must_use]
     pub fn api_events(&self) -> ApiEvents {
         ApiEvents(subscribe(&self.inner.events))
     }
 
-    /// A stream of the open network's broadcasts from now on. [`request::Broadcast`] sends one.
+    /// Returns a stream of the open network's broadcasts from now on. [`request::Broadcast`] sends one.
     #[must_use]
     pub fn broadcasts(&self) -> Broadcasts {
         Broadcasts(subscribe(&self.inner.broadcasts))
@@ -296,7 +298,7 @@ impl Client {
             .await
     }
 
-    /// The node as it is now.
+    /// Returns a snapshot of the node: its links, counters, role and more.
     ///
     /// # Errors
     /// The node was shut down.
@@ -359,7 +361,7 @@ impl Client {
         Ok(self.in_pump(|pump| pump.engine.join(invite.peer)).await??)
     }
 
-    /// Dials a peer once, unless a link exists. Returns whether there is a link now. A lost link is not dialled
+    /// Dials a peer once, unless it is linked already. Returns whether there is a link now. A lost link is not dialled
     /// again.
     ///
     /// # Errors

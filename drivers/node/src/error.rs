@@ -20,9 +20,9 @@ pub enum Error {
     Store {
         /// The file.
         path: PathBuf,
-        /// What is wrong with it.
+        /// What is wrong with the store.
         what: String,
-        /// What to do.
+        /// What the user can do about it.
         remedy: String,
     },
     /// Another node uses the store.
@@ -33,7 +33,7 @@ pub enum Error {
         "cannot listen on {addr}: {source}; choose another address or end the program that uses it"
     )]
     Bind {
-        /// The address asked for.
+        /// The address that the node was to listen on.
         addr: SocketAddr,
         /// The system's reason.
         source: io::Error,
@@ -53,7 +53,7 @@ pub enum Error {
     /// A TCP listener could not be opened.
     #[error("cannot listen on {addr} (tcp): {source}; {}", tcp_remedy(source))]
     BindTcp {
-        /// The address asked for.
+        /// The address that the node was to listen on.
         addr: SocketAddr,
         /// The system's reason.
         source: io::Error,
@@ -72,7 +72,7 @@ pub enum Error {
     #[cfg(feature = "radio")]
     #[error("cannot use the radio at {}: {source}", port.display())]
     Radio {
-        /// Its serial port.
+        /// The modem's serial port.
         port: PathBuf,
         /// What is wrong, and what to do.
         source: crate::RNodeError,

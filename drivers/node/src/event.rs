@@ -9,20 +9,20 @@ use tom_core::identity::PublicKey;
 use tom_core::wire::MessageId;
 use tom_engine::api;
 
-/// Something that happened.
+/// Something that a node reports without being asked.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Event {
     /// One of this node's messages reached a state.
     Message {
-        /// The message.
+        /// The message's id.
         id: MessageId,
-        /// The state. `into()` makes it a [`MessageState`](crate::MessageState).
+        /// The state that the message has reached. `into()` converts it to a [`MessageState`](crate::MessageState).
         state: crate::State,
     },
     /// Holders have shown that they have one of this node's messages in custody. This does not prove delivery.
     Kept {
-        /// The message.
+        /// The message's id.
         id: MessageId,
         /// The number of holders.
         holders: u8,
@@ -52,13 +52,13 @@ pub enum Event {
     Incompatible {
         /// The neighbour.
         peer: PublicKey,
-        /// The version it speaks.
+        /// The version of the protocol that the neighbour speaks.
         version: u8,
     },
     /// A neighbour reports a second node with this identity, which means that the data directory was copied. Each
     /// message reaches only one of the two, so stop one.
     Twin {
-        /// The neighbour that reports it.
+        /// The neighbour that reports the second node.
         by: PublicKey,
     },
     /// The [store](crate::Builder::store) cannot be written, for example because the disk is full. Outgoing and
@@ -72,12 +72,12 @@ pub enum Event {
     Missed(u64),
     /// This node has its first [role](crate::Client::role), or a new one.
     Role {
-        /// The role.
+        /// The node's new role.
         role: crate::Role,
     },
     /// This node has signed a [new anchor](crate::Client::set_anchor), and is sending it to its observers.
     AnchorSet {
-        /// Its version.
+        /// The new anchor's version.
         version: u32,
     },
 }
@@ -118,7 +118,7 @@ pub struct Events {
 }
 
 impl Events {
-    /// The next event; `None` when the node has been shut down. Safe to cancel.
+    /// Waits for the next event. Returns `None` once the node has been shut down. Safe to cancel.
     pub async fn next(&mut self) -> Option<Event> {
         loop {
             if let Some(event) = Event::from_api(self.all.next().await?) {
@@ -128,12 +128,13 @@ impl Events {
     }
 }
 
-/// Like [`Events`], in the vocabulary that all languages share. It has every event, also those with text.
+/// Like [`Events`], but in the vocabulary that all languages share. It has every event, including those that [`Event`]
+/// lacks.
 #[derive(Debug)]
 pub struct ApiEvents(pub(crate) broadcast::Receiver<api::Event>);
 
 impl ApiEvents {
-    /// The next event; `None` when the node has been shut down. Safe to cancel.
+    /// Waits for the next event. Returns `None` once the node has been shut down. Safe to cancel.
     pub async fn next(&mut self) -> Option<api::Event> {
         match self.0.recv().await {
             Ok(event) => Some(event),
@@ -147,18 +148,18 @@ impl ApiEvents {
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Broadcast {
-    /// At most 1,000 bytes.
+    /// The broadcast's payload, of at most 1,000 bytes.
     pub bytes: Vec<u8>,
-    /// The neighbour that forwarded it.
+    /// The neighbour that forwarded the broadcast.
     pub neighbour: PublicKey,
 }
 
-/// The broadcasts since this stream was created. One that falls 512 behind skips the oldest.
+/// The broadcasts since this stream was created. A stream that falls 512 broadcasts behind skips the oldest.
 #[derive(Debug)]
 pub struct Broadcasts(pub(crate) broadcast::Receiver<Broadcast>);
 
 impl Broadcasts {
-    /// The next broadcast; `None` when the node has been shut down. Safe to cancel.
+    /// Waits for the next broadcast. Returns `None` once the node has been shut down. Safe to cancel.
     pub async fn next(&mut self) -> Option<Broadcast> {
         loop {
             match self.0.recv().await {

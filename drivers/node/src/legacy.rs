@@ -16,29 +16,29 @@ pub use tom_core::output::State;
 pub use tom_core::report::{PathReport, PeerView, Vitals};
 pub use tom_core::storage::Limits;
 
-/// A node at one moment.
+/// A snapshot of a running node.
 #[derive(Clone, Debug)]
 #[deprecated(note = "use `Report`")]
 pub struct Status {
-    /// Its identity.
+    /// The node's address.
     pub address: PublicKey,
-    /// Where its socket is bound.
+    /// The local address to which the node's UDP socket is bound.
     pub listen: SocketAddr,
-    /// Where it listens for Noise links, if it [does](crate::Builder::noise).
+    /// The local address of the node's [socket for Noise links](crate::Builder::noise), if it has one.
     pub noise: Option<SocketAddr>,
-    /// How long it has run.
+    /// The time since the node started.
     pub uptime: Duration,
-    /// Its live links.
+    /// The node's live links.
     pub links: Vec<LinkStatus>,
-    /// The candidates it advertises.
+    /// The addresses at which the node tells others to dial it.
     pub candidates: Vec<SocketAddr>,
     /// The number of unconfirmed messages in the inbox.
     pub waiting: usize,
     /// Whether messages survive the process.
     pub store: StoreState,
-    /// Figures of the open network; all zero for a node outside it.
+    /// The node's place in the open network. Outside that network, all figures are zero.
     pub vitals: Vitals,
-    /// What the engine has counted.
+    /// The node's counts of messages, sessions, bytes and drops.
     pub stats: Stats,
     /// How full the engine's tables are.
     pub tables: Vec<TableUse>,
@@ -57,7 +57,7 @@ pub enum StoreState {
 }
 
 impl Status {
-    /// The drops that were counted: reason and count.
+    /// Lists each reason for which the node has dropped input, with its count.
     pub fn drops(&self) -> impl Iterator<Item = (Drop, u64)> + '_ {
         crate::status::drops(&self.stats)
     }
@@ -103,7 +103,7 @@ impl Client {
             .collect())
     }
 
-    /// The node as it is now.
+    /// Returns a snapshot of the node.
     ///
     /// # Errors
     /// The node was shut down.
@@ -133,8 +133,8 @@ impl Client {
 /// A relay on a declared path. Prefer [`Message::relays`](crate::Message::relays), whose items can grow.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Hop {
-    /// The first four bytes of its handle.
+    /// The first four bytes of the relay's handle.
     pub relay: [u8; 4],
-    /// How long it says it held the message, 65.535 s for that or more.
+    /// How long the relay says it held the message, capped at 65.535 s.
     pub held: Duration,
 }

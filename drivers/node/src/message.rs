@@ -25,41 +25,43 @@ use crate::pump::Command;
 
 /// A decrypted and authenticated message.
 pub struct Message {
-    /// Its stable id: the sender's handle and the reference the sender knows it by.
+    /// The message's stable id: the sender's handle, and the reference by which the sender knows the message.
     pub id: DeliveryId,
     /// The authenticated sender.
     pub from: PublicKey,
-    /// The port that it was sent to.
+    /// The port that the message was sent to.
     pub port: Port,
     /// The payload.
     pub bytes: Vec<u8>,
-    /// When it was written, by the sender's clock. The time is too early if the sender shortened the lifetime.
+    /// When the message was written, by the sender's clock. The time is too early if the sender shortened the lifetime.
     pub written: SystemTime,
-    /// When it expires, by the sender's clock.
+    /// When the message expires, by the sender's clock.
     pub ends: SystemTime,
-    /// False for a 0-RTT message. An attacker who later steals this node's identity could decrypt such a message, and
-    /// it may be delivered again after a restart.
+    /// Whether the message came in a session. It is false for a 0-RTT message. An attacker who later steals this node's
+    /// identity could decrypt such a message, and it may be delivered again after a restart.
     pub in_session: bool,
-    /// Its priority.
+    /// The message's priority.
     pub class: Class,
-    /// The neighbour it came from: the sender itself, or a relay.
+    /// The neighbour that handed the message over: the sender itself, or a relay.
     pub neighbour: PublicKey,
-    /// The relays it crossed, in order, if the sender asked for a trace. The relays' claims are not verified.
+    /// The relays that the message crossed, in order, if the sender asked for a trace. The relays' claims are not
+    /// verified.
     pub declared: Vec<Hop>,
-    /// Whether a message that its sender wrote later has come already. A gap holds those back for five seconds.
+    /// Whether the application already has a message that the same sender wrote later. The node holds later messages
+    /// back for five seconds while an earlier one is missing.
     pub late: bool,
     /// `ends` on the monotonic clock, since this machine's wall clock may be wrong.
     expiry: tom_core::time::Instant,
     commands: mpsc::WeakSender<Command>,
 }
 
-/// A relay on a declared path.
+/// A relay that named itself on the path of a traced message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Relay {
-    /// The first four bytes of its handle.
+    /// The first four bytes of the relay's handle.
     pub handle: [u8; 4],
-    /// How long it says it held the message, capped at 65.535 s.
+    /// How long the relay says it held the message, capped at 65.535 s.
     pub held: Duration,
 }
 
@@ -101,7 +103,7 @@ impl Message {
         String::from_utf8_lossy(&self.bytes)
     }
 
-    /// Whether it is empty and expired, like a `tom trace` that arrived while nobody listened.
+    /// Whether the message is empty and has expired, like a `tom trace` that arrived while nobody listened.
     #[must_use]
     pub fn is_old_probe(&self) -> bool {
         self.bytes.is_empty() && self.expiry <= clock::now()

@@ -15,18 +15,19 @@ use tom_core::wire::MessageId;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[must_use = "a message may not be delivered yet"]
 pub struct Delivery {
-    /// The message.
+    /// The message's id.
     pub id: MessageId,
-    /// The furthest state it has reached.
+    /// The furthest state that the message has reached.
     pub state: crate::State,
-    /// How many holders have shown that they have it in custody. This does not prove delivery.
+    /// How many other nodes have shown that they hold the message for its recipient. This does not prove delivery.
     pub holders: u8,
-    /// The time since it was submitted.
+    /// The time since the message was submitted.
     pub took: Duration,
 }
 
 impl Delivery {
-    /// The furthest state it has reached, as the type that can grow.
+    /// The furthest state that the message has reached. Unlike the field's type, this one can gain states in later
+    /// releases.
     #[must_use]
     pub fn state(&self) -> MessageState {
         self.state.into()
@@ -61,7 +62,7 @@ impl Sending {
         self.id
     }
 
-    /// Its current progress.
+    /// Returns the message's current progress.
     pub fn now(&self) -> Delivery {
         let Progress { state, holders } = *self.progress.borrow();
         Delivery {
@@ -72,7 +73,7 @@ impl Sending {
         }
     }
 
-    /// Waits for the next change. Returns `None` when no more will come. Safe to cancel.
+    /// Waits until the message's progress changes. Returns `None` when it can change no more. Safe to cancel.
     pub async fn further(&mut self) -> Option<Delivery> {
         self.progress.changed().await.ok()?;
         Some(self.now())

@@ -13,56 +13,56 @@ use tom_core::wire::MessageId;
 use tom_engine::Engine;
 use tom_host::Identity;
 
-/// A node at one moment.
+/// A snapshot of a running node.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Report {
-    /// Its identity.
+    /// The node's address.
     pub address: PublicKey,
-    /// The name it claims in the open network.
+    /// The name that the node claims in the open network.
     pub name: Option<String>,
-    /// Where its socket is bound.
+    /// The local address to which the node's UDP socket is bound.
     pub listen: SocketAddr,
-    /// Where its [socket for Noise links](crate::Builder::noise) is bound, if it has one.
+    /// The local address of the node's [socket for Noise links](crate::Builder::noise), if it has one.
     pub noise: Option<SocketAddr>,
-    /// How long it has run.
+    /// The time since the node started.
     pub uptime: Duration,
-    /// Its live links.
+    /// The node's live links.
     pub links: Vec<LinkStatus>,
     /// What each of the `links` runs over, in the same order.
     pub transports: Vec<crate::LinkTransport>,
-    /// Where it accepts links over TCP and WebSocket, if it [does](crate::Builder::offer_tcp).
+    /// The addresses at which the node [accepts links over TCP and WebSocket](crate::Builder::offer_tcp).
     pub tcp: Vec<SocketAddr>,
-    /// The candidates it advertises.
+    /// The addresses at which the node tells others to dial it.
     pub candidates: Vec<SocketAddr>,
-    /// Its NAT, port mapping and IPv6 connectivity.
+    /// The node's NAT, port mapping and IPv6 connectivity.
     pub reachability: crate::Reachability,
     /// The number of unconfirmed messages in the inbox.
     pub waiting: usize,
-    /// What waits in the store because the tables are full. `None` without a store.
+    /// The messages that wait in the store because the tables are full. `None` without a store.
     pub queues: Option<tom_engine::api::reply::Queues>,
     /// Whether messages survive the process.
     pub store: StoreHealth,
-    /// At its start the node found that its store was copied or restored from a backup. Make sure that no node runs
-    /// on the other copy.
+    /// Whether the node found at its start that its store was copied or restored from a backup. Make sure that no node
+    /// runs on the other copy.
     pub copied: bool,
     /// The neighbour that reported a second node with this identity: [`Event::Twin`](crate::Event::Twin).
     pub twin: Option<PublicKey>,
     /// How many seconds this machine's clock is ahead of the neighbours' (negative: behind), or 0 if they agree.
     pub clock_ahead: i64,
-    /// Figures of the open network; all zero for a node outside it.
+    /// The node's place in the open network. Outside that network, all figures are zero.
     pub vitals: NetworkStatus,
-    /// The work that the open network has lately given it.
+    /// The work that the open network has recently given the node.
     pub role: crate::Role,
-    /// What it has given and taken, and how its neighbours rate it.
+    /// How much work the node has done for others and they for it, and how its neighbours rate it.
     pub score: crate::Score,
     /// The health of the open network.
     pub vital_signs: crate::VitalSigns,
-    /// What the engine has counted.
+    /// The node's counts of messages, sessions, bytes and drops.
     pub stats: Stats,
     /// How full the engine's tables are.
     pub tables: Vec<TableUsage>,
-    /// Its radio, if it has one. The radio's links are not among the `links`.
+    /// The node's radio, if it has one. The radio's links are not among the `links`.
     pub radio: Option<RadioStatus>,
 }
 
@@ -79,7 +79,7 @@ pub enum StoreHealth {
 }
 
 impl StoreHealth {
-    /// Its stable name, as `tom --json status` prints it.
+    /// The variant's stable name, as `tom --json status` prints it.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -93,25 +93,26 @@ impl StoreHealth {
 /// A message of this node that is under way.
 #[derive(Clone, Debug)]
 pub struct Waiting {
-    /// Its id.
+    /// The message's id.
     pub id: MessageId,
     /// The recipient.
     pub to: PublicKey,
-    /// How far it has come.
+    /// The furthest state that the message has reached.
     #[expect(deprecated, reason = "released with this type")]
     pub state: crate::State,
-    /// How long since it was accepted, restarts included.
+    /// The time since the node accepted the message, counted across restarts.
     pub age: Duration,
-    /// The time until it expires.
+    /// The time until the message expires.
     pub left: Duration,
-    /// Its length as it travels, in bytes.
+    /// The message's length on the wire, in bytes.
     pub len: u32,
-    /// How many holders have shown that they have it in custody.
+    /// How many other nodes have shown that they hold the message for its recipient.
     pub holders: u8,
 }
 
 impl Waiting {
-    /// The furthest state it has reached, as the type that can grow.
+    /// The furthest state that the message has reached. Unlike the field's type, this one can gain states in later
+    /// releases.
     #[must_use]
     pub fn state(&self) -> MessageState {
         self.state.into()
@@ -132,23 +133,23 @@ impl Waiting {
     }
 }
 
-/// One link at one moment.
+/// A snapshot of a live link to a neighbour.
 #[derive(Clone, Debug)]
 pub struct LinkStatus {
-    /// Who is at the other end.
+    /// The neighbour's address.
     pub peer: PublicKey,
     /// The neighbour's UDP address. The port is 0 if it is unknown, because the neighbour dialled over TCP.
     pub remote: SocketAddr,
-    /// This node dialled.
+    /// Whether this node dialled the neighbour.
     pub dialed: bool,
-    /// How long it has been up.
+    /// The time since the link came up.
     pub age: Duration,
-    /// Its round trip time.
+    /// The link's round-trip time.
     pub rtt: Duration,
 }
 
 impl Report {
-    /// The drops that were counted: reason and count.
+    /// Lists each reason for which the node has dropped input, with its count.
     pub fn drops(&self) -> impl Iterator<Item = (DropReason, u64)> + '_ {
         drops(&self.stats)
     }
@@ -161,7 +162,7 @@ pub(crate) fn drops(stats: &Stats) -> impl Iterator<Item = (DropReason, u64)> + 
     all.filter(|(_, count)| *count > 0)
 }
 
-/// A node's radio at one moment.
+/// A snapshot of a node's radio.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct RadioStatus {
@@ -181,15 +182,15 @@ pub struct RadioStatus {
     pub power: u8,
     /// How long this node has transmitted in the last hour, since its start.
     pub airtime: Duration,
-    /// How long it may transmit in any hour. `None`: no limit.
+    /// How long the node may transmit in any hour, or `None` if there is no limit.
     pub budget: Option<Duration>,
     /// How long the duty cycle would hold back a new message of 40 bytes.
     pub wait: Duration,
     /// The nodes on the air that have joined this gateway.
     pub guests: Vec<PublicKey>,
-    /// Packets sent.
+    /// The number of packets that the radio has sent.
     pub sent: u32,
-    /// Packets heard, whoever they were for.
+    /// The number of packets that the radio has heard, whoever they were for.
     pub heard: u32,
     /// The power in dBm and the signal-to-noise ratio in dB of the last packet.
     pub signal: Option<(i16, i8)>,
@@ -199,17 +200,17 @@ pub struct RadioStatus {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum ModemHealth {
-    /// It transmits and receives.
+    /// The modem transmits and receives.
     Works,
-    /// It only receives, because by its own count the hour's airtime is used up. That count includes earlier runs of
-    /// the node, so the waits that the node names are too short.
+    /// The modem only receives, because by its own count the hour's airtime is used up. That count includes earlier
+    /// runs of the node, so the waits that the node names are too short.
     Spent,
-    /// It does not answer. The node keeps looking for it.
+    /// The modem does not answer. The node keeps looking for it.
     Lost,
 }
 
 impl ModemHealth {
-    /// Its stable name, as `tom --json status` prints it.
+    /// The variant's stable name, as `tom --json status` prints it.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {

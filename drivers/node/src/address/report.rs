@@ -7,7 +7,8 @@ use tom_host::{AddressKind, Nat64Prefix};
 
 use crate::{Client, Error};
 
-/// A node's place in the network. [`AddressKind::of`] classifies the addresses.
+/// How others can reach a node: its NAT, its port mapping and its IP addresses. [`AddressKind::of`] classifies the
+/// addresses.
 #[derive(Clone, Copy, Debug)]
 #[non_exhaustive]
 pub struct Reachability {
@@ -17,7 +18,7 @@ pub struct Reachability {
     pub mapping: PortMapping,
     /// The source of the node's IPv4 packets. `None` without a default route, or if the node uses no IPv4.
     pub ipv4: Option<IpAddr>,
-    /// The same for IPv6.
+    /// The source of the node's IPv6 packets. `None` without a default route, or if the node uses no IPv6.
     pub ipv6: Option<IpAddr>,
     /// The prefix through which IPv4 peers are dialled, in a network that has only IPv6.
     pub nat64: Option<Nat64Prefix>,
@@ -27,7 +28,7 @@ pub struct Reachability {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum PortMapping {
-    /// The node's [settings](crate::Connectivity::port_mapping()) rule it out.
+    /// The node's [settings](crate::Connectivity::port_mapping()) rule out port mapping.
     Off,
     /// The node has not asked: it has no private IPv4 address, or neither an invite nor a link to the internet yet.
     Idle,
@@ -38,7 +39,7 @@ pub enum PortMapping {
     /// The router forwards a port.
     #[non_exhaustive]
     Mapped {
-        /// How it was asked.
+        /// The protocol by which the router was asked.
         protocol: MappingProtocol,
         /// The router's outer address. If that is not public, there is a second NAT.
         outside: SocketAddr,
@@ -57,7 +58,7 @@ impl PortMapping {
         }
     }
 
-    /// Its stable name, as `tom --json status` prints it.
+    /// The variant's stable name, as `tom --json status` prints it.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -77,14 +78,14 @@ impl PortMapping {
 pub enum MappingProtocol {
     /// The Port Control Protocol (RFC 6887).
     Pcp,
-    /// Its predecessor (RFC 6886).
+    /// The NAT Port Mapping Protocol (RFC 6886), which preceded PCP.
     NatPmp,
     /// UPnP's Internet Gateway Device protocol.
     Upnp,
 }
 
 impl MappingProtocol {
-    /// Its stable name, as `tom --json status` prints it.
+    /// The variant's stable name, as `tom --json status` prints it.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {

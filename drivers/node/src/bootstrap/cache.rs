@@ -35,7 +35,7 @@ impl Cache {
         }
     }
 
-    /// The peers: friends first, and the latest first of either kind.
+    /// The cached peers: friends before others, and within each kind the latest first.
     #[must_use]
     pub fn peers(&self) -> &[Peer] {
         self.contacts.peers()

@@ -17,13 +17,13 @@ use crate::pump::Advertise;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Connectivity {
-    /// See [`Connectivity::ipv6_only()`].
+    /// Whether links use only IPv6. See [`Connectivity::ipv6_only()`].
     pub ipv6_only: bool,
-    /// See [`Connectivity::port_mapping()`]. `None` is the default.
+    /// Whether to ask the router to forward a port, or `None` for the default. See [`Connectivity::port_mapping()`].
     pub port_mapping: Option<bool>,
-    /// See [`Connectivity::relayed()`].
+    /// Whether this node's messages may pass through relays. See [`Connectivity::relayed()`].
     pub relayed: bool,
-    /// See [`Connectivity::strict()`].
+    /// Whether to turn off what a security policy may forbid. See [`Connectivity::strict()`].
     pub strict: bool,
 }
 

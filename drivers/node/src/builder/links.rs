@@ -41,9 +41,10 @@ impl Builder {
         self
     }
 
-    /// For a device that is carried around without an internet. It links to the nodes that it finds in the
-    /// [local network](Self::lan). Those that roam too carry each other's messages towards their recipients, and so
-    /// learn who those are for. Links to other nodes are as usual. It needs the open network. Default: no.
+    /// Makes this a roaming node, for a device that is carried around without internet access. It links to the nodes
+    /// that it finds in the [local network](Self::lan). Nodes that both roam carry each other's messages towards their
+    /// recipients, and so learn who those are for. Links to other nodes are as usual. It needs the open network.
+    /// Default: no.
     #[must_use]
     pub fn roaming(mut self, roaming: bool) -> Self {
         self.sources.roaming = roaming;

@@ -6,8 +6,8 @@ use super::Client;
 use crate::{Error, MessageId};
 
 impl Client {
-    /// How long the radio's duty cycle holds back the last packet of this message. Losses and a busy channel can add
-    /// to it. `None`: the message does not wait for the air.
+    /// How long the radio's duty cycle holds back the last packet of this message. Losses and a busy channel can add to
+    /// that time. Returns `None` if the message is not waiting for the radio.
     ///
     /// # Errors
     /// The node was shut down.

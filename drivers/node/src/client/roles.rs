@@ -12,7 +12,7 @@ use crate::{Address, AnchorReport, Error, Refusal, Role, Score, VitalSigns};
 const RETRY: Duration = Duration::from_millis(250);
 
 impl Client {
-    /// The work that the open network has lately given this node. No setting chooses it.
+    /// The work that the open network has recently given this node. No setting chooses it.
     /// [`Event::Role`](crate::Event::Role) reports each change.
     ///
     /// # Errors
@@ -21,7 +21,8 @@ impl Client {
         Ok(self.report().await?.role)
     }
 
-    /// What this node has given and taken, and how its neighbours rate it. All zero outside the open network.
+    /// How much work this node has done for others and they for it, and how its neighbours rate it. Outside the open
+    /// network, all figures are zero.
     ///
     /// # Errors
     /// The node was shut down.

@@ -54,7 +54,7 @@ impl Drop for Farewell {
     }
 }
 
-/// A service of this node. It ends when this is dropped.
+/// A service that this node offers. Dropping this value ends the service.
 #[derive(Debug)]
 pub struct Service {
     name: String,
@@ -62,17 +62,18 @@ pub struct Service {
     accepting: Option<JoinHandle<Result<Incoming, Error>>>,
 }
 
-/// A call or a stream that a caller has opened. If it is dropped, the caller cannot tell whether it has run.
+/// A call or a stream that a caller has opened. If you drop it unanswered, the caller cannot tell whether its call has
+/// run.
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct Incoming {
     /// The authenticated caller.
     pub from: Address,
-    /// The bits of its grant. One that is allowed without a grant has all but the highest.
+    /// The rights in the caller's grant, one bit each. A caller that is admitted without a grant has bits 0 to 30.
     pub rights: u32,
-    /// The request, if it is a call.
+    /// The caller's whole request, if this is a call.
     pub request: Option<Vec<u8>>,
-    /// The stream. Of a call it has nothing more to read.
+    /// The stream to the caller. If this is a call, nothing is left to read from it.
     pub stream: Stream,
 }
 
@@ -125,14 +126,15 @@ async fn to_its_end<T: Send + 'static>(
 }
 
 impl Client {
-    /// A stream of the messages for a named port. [`request::OpenPort`] opens it, and [`Outgoing::port`](crate::Outgoing::port)
-    /// sends to it.
+    /// Returns a stream of the messages on a named port. [`request::OpenPort`] opens it, and
+    /// [`Outgoing::port`](crate::Outgoing::port) sends to it.
     #[must_use]
     pub fn messages_on(&self, port: Port) -> Messages {
         Messages::new(self.inner.inbox.clone(), (port, None))
     }
 
-    /// Takes calls and streams under a name. With a `description`, `tom mcp` offers it as a tool.
+    /// Offers a service, which takes calls and streams under a name. If it has a `description`, `tom mcp` offers it as
+    /// a tool.
     ///
     /// # Errors
     /// The name is malformed or taken, or the node was shut down.
@@ -154,7 +156,7 @@ impl Client {
     /// Opens a stream to a service.
     ///
     /// # Errors
-    /// No provider has admitted it in time.
+    /// No provider has accepted the stream in time.
     pub async fn connect(&self, connect: request::Connect) -> Result<Stream, Error> {
         let client = self.clone();
         to_its_end(async move {

@@ -18,8 +18,8 @@ const CHUNK: usize = 120_000;
 
 type Pending = Option<JoinHandle<Result<Reply, Error>>>;
 
-/// Bytes in order, to and from a service. If it is dropped before `shutdown` has returned, the other end gets an error
-/// and never an end of file.
+/// An ordered stream of bytes between a caller and a service, in both directions. If it is dropped before `shutdown`
+/// has returned, the other end gets an error instead of an end of file.
 #[derive(Debug)]
 pub struct Stream {
     pub(super) id: u64,
@@ -60,13 +60,14 @@ impl Stream {
         }
     }
 
-    /// The authenticated other end.
+    /// The authenticated address of the other end.
     #[must_use]
     pub const fn peer(&self) -> Address {
         self.peer
     }
 
-    /// Writes the end, and waits until the other application has read all up to it. Nothing else proves that it has.
+    /// Ends this direction, and waits until the application at the other end has read everything. Nothing else proves
+    /// that it has.
     ///
     /// # Errors
     /// The stream was reset first.

@@ -8,8 +8,8 @@ pub use tom_engine::TransportKind;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct LinkTransport {
-    /// The protocol.
+    /// The protocol that the link runs over.
     pub kind: TransportKind,
-    /// The other end of its TCP connection, if it has one.
+    /// The remote address of the link's TCP connection, if it has one.
     pub tcp_remote: Option<SocketAddr>,
 }

@@ -3,12 +3,12 @@
 //! Addresses are secure but unreadable. A **petname** is your own name for one address, and only you can change it. A
 //! **claimed name** is what somebody calls themselves. Anybody can claim any name, so it is shown with a short hash
 //! of the key (see [`claimed`]). [`Names::mistaken_for`] finds the petname that it could be confused with.
-//!
-//! | file | subject |
-//! |---|---|
-//! | `mod.rs` | your petnames, and their file |
-//! | `answered.rs` | the names in invites that you have only written to |
-//! | `claimed.rs` | how a claimed name is shown, and what it looks like |
+
+// | file | subject |
+// |---|---|
+// | `mod.rs` | your petnames, and their file |
+// | `answered.rs` | the names in invites that you have only written to |
+// | `claimed.rs` | how a claimed name is shown, and what it looks like |
 
 mod answered;
 mod claimed;
@@ -37,7 +37,7 @@ pub struct Names {
     answered: Vec<(String, Address)>,
 }
 
-/// Why names cannot be used.
+/// Why the file of petnames cannot be read or changed.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum NameError {
@@ -57,7 +57,7 @@ pub enum NameError {
         /// The line's number, from 1.
         line: usize,
     },
-    /// This cannot be a petname.
+    /// This text is not a valid petname.
     #[error(
         "`{0}` cannot be a name: take 1 to 32 letters, digits, `-`, `_` or `.`, beginning with a letter or digit and not with tom1"
     )]
@@ -162,7 +162,7 @@ impl Names {
         Ok(before)
     }
 
-    /// Names similar to `text`, the closest first.
+    /// The petnames that are similar to `text`, the closest first.
     #[must_use]
     pub fn near(&self, text: &str) -> Vec<&str> {
         let text = text.to_lowercase();
