@@ -4,17 +4,18 @@ use std::net::{AddrParseError, SocketAddr, ToSocketAddrs};
 
 /// An address of this machine. Only the system knows the numbers of interfaces, as in `[fe80::1%eth0]:4433`.
 pub(super) fn local(text: &str) -> Result<SocketAddr, String> {
-    let parsed = text
-        .parse()
-        .map_err(|error: AddrParseError| error.to_string());
+    let error = match text.parse::<SocketAddr>() {
+        Ok(addr) => return Ok(addr),
+        Err(error) => error,
+    };
     let with_card = text
-        .rsplit_once("]:")
-        .filter(|(ip, _)| ip.starts_with('[') && ip.contains('%'));
-    let (Err(_), Some((ip, port))) = (&parsed, with_card) else {
-        return parsed;
+        .strip_prefix('[')
+        .and_then(|rest| rest.rsplit_once("]:"));
+    let Some((ip, port)) = with_card.filter(|(ip, _)| ip.contains('%')) else {
+        return Err(error.to_string());
     };
     let port = port.parse::<u16>().map_err(|error| error.to_string())?;
-    let found = (&ip[1..], port).to_socket_addrs().ok();
+    let found = (ip, port).to_socket_addrs().ok();
     let found = found.and_then(|mut found| found.next());
     found.ok_or_else(|| "no network card here has this name, or the address needs none".into())
 }

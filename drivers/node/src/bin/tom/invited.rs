@@ -50,7 +50,7 @@ fn name(json: bool, dir: &Path, invite: &Invite, how: Use) -> anyhow::Result<()>
         return Ok(());
     };
     let is_answered = names.answered().any(|(_, other)| *other == address);
-    if names.of(&address).is_some() || how == Use::Answers && is_answered {
+    if names.of(&address).is_some() || (how == Use::Answers && is_answered) {
         return Ok(());
     }
     tom::private_dir(dir)?;
@@ -113,18 +113,19 @@ pub(super) async fn unanswered(client: &Client, mut invites: Vec<Invite>) -> Vec
     let end = tokio::time::Instant::now() + PATIENCE;
     invites.retain(|invite| invite.peer.address != client.address());
     while let Ok(status) = client.report().await {
-        invites.retain(|invite| {
-            status.links.iter().all(|link| {
-                let mut relays = invite.peer.relays();
-                link.peer != invite.peer.address && relays.all(|relay| relay.address != link.peer)
-            })
-        });
+        invites.retain(|invite| !status.links.iter().any(|link| reaches(link, invite)));
         if invites.is_empty() || end <= tokio::time::Instant::now() {
             return invites;
         }
         tokio::time::sleep(POLL).await;
     }
     Vec::new()
+}
+
+/// Whether a link goes to the maker of an invite, or to one of the relays that it names.
+fn reaches(link: &tom::LinkStatus, invite: &Invite) -> bool {
+    let mut relays = invite.peer.relays();
+    link.peer == invite.peer.address || relays.any(|relay| relay.address == link.peer)
 }
 
 /// Prints which of these invites nobody answers.

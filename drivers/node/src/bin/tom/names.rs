@@ -1,4 +1,4 @@
-//! `tom name`, `tom names`
+//! `tom name` and `tom names`: the user's own names for people.
 
 use clap::Args;
 use serde_json::json;

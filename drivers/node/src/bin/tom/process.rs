@@ -71,10 +71,9 @@ async fn show_log(mut log: ChildStderr) {
 impl Drop for Process {
     fn drop(&mut self) {
         use rustix::process::{Pid, Signal, kill_process_group};
-        if let Some(group) = self
-            .0
-            .id()
-            .and_then(|id| Pid::from_raw(id.try_into().ok()?))
+        if let Some(id) = self.0.id()
+            && let Ok(id) = i32::try_from(id)
+            && let Some(group) = Pid::from_raw(id)
         {
             let _or_ended_already = kill_process_group(group, Signal::KILL);
         }

@@ -94,10 +94,13 @@ pub(crate) struct Log;
 
 impl Write for Log {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        match PRINTER.get() {
-            _ if IS_MUTED.load(Relaxed) => {}
-            Some(printer) => _ = printer.try_send(Printed::Err(bytes.into())),
-            None => _ = io::stderr().write_all(bytes),
+        if IS_MUTED.load(Relaxed) {
+            return Ok(bytes.len());
+        }
+        if let Some(printer) = PRINTER.get() {
+            let _or_dropped = printer.try_send(Printed::Err(bytes.into()));
+        } else {
+            let _or_closed = io::stderr().write_all(bytes);
         }
         Ok(bytes.len())
     }
@@ -117,6 +120,7 @@ pub(crate) fn line(text: impl std::fmt::Display) {
     if let Some(printer) = PRINTER.get() {
         let _or_dropped = printer.try_send(Printed::Out(text.to_string()));
     } else if let Err(unprinted) = write(text) {
+        // The parsed options are not at hand here.
         let json = std::env::args_os().any(|arg| arg == "--json");
         let code = super::failed(json, &unprinted.into());
         std::process::exit(code.into());

@@ -155,14 +155,14 @@ async fn follow(common: &Common, node: &mut Connection, no_wait: bool) -> anyhow
     };
     status::warn(common.json, &status);
     // Only the outbox tells of carriers.
-    let outbox = node.call(request::Outbox::new()).await.unwrap_or_default();
+    let outbox = node.call_with_json(request::Outbox::new()).await;
+    let outbox = outbox.map(Answer::into_items).unwrap_or_default();
     let id: Option<Id> = outcome.delivery.id.parse().ok();
     if let Some(message) = outbox.iter().find(|message| Some(message.id) == id) {
         outcome.carriers = message.carriers;
-        add_fields(
-            &mut outcome.delivery.json,
-            json!({ "carriers": message.carriers }),
-        );
+        // As the node has said it, so null if it is of a release without roaming.
+        let carriers = json!({ "carriers": message.json["carriers"] });
+        add_fields(&mut outcome.delivery.json, carriers);
     }
     Ok(outcome)
 }

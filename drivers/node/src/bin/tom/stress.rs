@@ -77,6 +77,7 @@ impl Phase {
         let mut delays: Vec<u64> = proofs().map(|proof| proof.us).collect();
         delays.sort_unstable();
         let percentile = |percent: usize| {
+            // The nearest rank. Without a delay there is none.
             let rank = (delays.len() * percent).div_ceil(100).checked_sub(1)?;
             Some(delays[rank] as f64 / 1_000.0)
         };

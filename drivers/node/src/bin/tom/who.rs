@@ -116,19 +116,29 @@ impl Directory {
 
     /// The petname, or else the claimed name with its mark, or else the address.
     pub(crate) fn name(&self, address: &str) -> String {
-        let claim = || {
-            let key: Address = address.parse().ok()?;
-            let claims = self
-                .claims
-                .get_or_init(|| shown(&self.dir, self.present.clone()));
-            let claims = claims.iter().map(|(other, name)| (&**name, other));
-            let (name, _) = claims
-                .chain(self.names.answered())
-                .find(|(name, other)| **other == key && !name.is_empty())?;
-            Some(claimed(name, &key))
+        let Ok(key) = address.parse() else {
+            return address.to_owned();
         };
-        let petname = self.petname(address).map(str::to_owned);
-        petname.or_else(claim).unwrap_or_else(|| address.to_owned())
+        if let Some(petname) = self.names.of(&key) {
+            return petname.to_owned();
+        }
+        match self.claim_of(&key) {
+            Some(claim) => claimed(claim, &key),
+            None => address.to_owned(),
+        }
+    }
+
+    /// What somebody calls themselves in the open network, or else in an invite that the user has written to.
+    fn claim_of(&self, key: &Address) -> Option<&str> {
+        let in_network = self
+            .claims
+            .get_or_init(|| shown(&self.dir, self.present.clone()));
+        let in_network = in_network
+            .iter()
+            .map(|(address, name)| (name.as_str(), address));
+        let mut all = in_network.chain(self.names.answered());
+        let (name, _) = all.find(|(name, address)| *address == key && !name.is_empty())?;
+        Some(name)
     }
 
     /// The same with the address after a claimed name, whose mark anybody can copy.
@@ -168,11 +178,11 @@ pub(crate) fn certain(dir: &Path, text: &str) -> anyhow::Result<Option<Who>> {
 pub(crate) fn entitled(common: &Common, text: &str, right: &str) -> anyhow::Result<Who> {
     let dir = common.dir()?;
     let Some(who) = certain(&dir, text)? else {
-        let advice = match names(&dir)?.near(text).join(" or ") {
-            near if near.is_empty() => {
-                "ask them for their address, and write that or name it with `tom name`".to_owned()
-            }
-            near => format!("did you mean {near}?"),
+        let near = names(&dir)?.near(text).join(" or ");
+        let advice = if near.is_empty() {
+            "ask them for their address, and write that or name it with `tom name`".to_owned()
+        } else {
+            format!("did you mean {near}?")
         };
         return Err(wrong(format!(
             "`{text}` is no name that you have given or joined by, and anybody can claim a name or copy its mark; \
@@ -318,6 +328,7 @@ fn known(dir: &Path, names: &Names, text: &str) -> anyhow::Result<Option<Who>> {
 /// Resolves a claimed name.
 fn claiming(names: &Names, text: &str, others: &[Other], bare: Bare) -> anyhow::Result<Who> {
     let text = text.trim();
+    // A name with its mark comes first, then a likely typing error in a petname, and a bare claim last.
     let among = |is_meant: &dyn Fn(&Other) -> bool| -> Vec<&Other> {
         others.iter().filter(|other| is_meant(other)).collect()
     };

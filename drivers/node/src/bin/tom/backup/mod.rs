@@ -1,4 +1,4 @@
-//! `tom backup`, `tom restore`
+//! `tom backup` and `tom restore`: the identity, names, settings and decisions in one file, under a passphrase.
 //!
 //! The key of a backup is Argon2id of the passphrase in NFC, with 64 MiB, three passes and four lanes (RFC 9106,
 //! section 4). Of the store it has only the decisions: an old copy of the rest would use keys twice.
@@ -144,7 +144,9 @@ pub(crate) fn save(common: &Common, args: &BackupArgs) -> anyhow::Result<u8> {
     // A running node replaces each of them at once, so every one is whole.
     for name in FILES {
         match std::fs::read(dir.join(name)) {
-            Ok(bytes) => _ = files.insert(name.into(), say::hex(&bytes)),
+            Ok(bytes) => {
+                files.insert(name.into(), say::hex(&bytes));
+            }
             Err(error) if error.kind() == io::ErrorKind::NotFound => {}
             Err(error) => return Err(failed("read", &dir.join(name))(error)),
         }
@@ -170,9 +172,11 @@ fn write_new(path: &Path, bytes: &[u8]) -> anyhow::Result<()> {
     let mut file = tom_host::new_private(path).map_err(failed("write", path))?;
     let written = file.write_all(bytes).and_then(|()| file.sync_all());
     let written = written.and_then(|()| tom_host::sync_dir(path));
-    written
-        .inspect_err(|_| _ = std::fs::remove_file(path))
-        .map_err(failed("write", path))
+    if written.is_err() {
+        // Half a file would be taken for a whole one.
+        let _ = std::fs::remove_file(path);
+    }
+    written.map_err(failed("write", path))
 }
 
 fn address_in(files: &Files) -> anyhow::Result<tom::Address> {

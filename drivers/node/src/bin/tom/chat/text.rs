@@ -78,11 +78,12 @@ pub(super) fn short(text: &str) -> String {
 
 /// Replaces control and text-direction characters with a marker, and all white space with spaces.
 pub(crate) fn harmless(c: char) -> char {
-    match c {
-        '\t' => c,
-        _ if crate::say::steers_terminal(c) => char::REPLACEMENT_CHARACTER,
-        _ if c.is_whitespace() => ' ',
-        _ => c,
+    if crate::say::steers_terminal(c) {
+        char::REPLACEMENT_CHARACTER
+    } else if c.is_whitespace() && c != '\t' {
+        ' '
+    } else {
+        c
     }
 }
 

@@ -199,6 +199,7 @@ impl ConfigFile {
                 .is_some_and(|(name, _)| plain_key(name) == key)
         };
         let set = lines.iter().position(|line| has_key(line));
+        // The list of all options has each as a comment.
         let offered = || {
             lines
                 .iter()
@@ -209,13 +210,13 @@ impl ConfigFile {
             None => lines.push(&new),
         }
         let end = if old.contains('\r') { "\r\n" } else { "\n" };
-        let kept = self.text.replace(lines.join(end) + end);
-        let is_sound = self.entries(command).is_ok();
-        if !is_sound {
-            self.text = kept;
+        let earlier = self.text.replace(lines.join(end) + end);
+        if self.entries(command).is_err() {
+            self.text = earlier;
+            return false;
         }
-        self.changed |= is_sound;
-        is_sound
+        self.changed = true;
+        true
     }
 
     /// Writes the changes, or the list of all options if there is no file yet.

@@ -7,6 +7,8 @@
 
 mod file;
 
+use std::path::Path;
+
 use anyhow::Context;
 use clap::parser::ValueSource;
 use clap::{Arg, ArgMatches, Command, CommandFactory, FromArgMatches};
@@ -195,16 +197,16 @@ pub(crate) fn record(common: &Common, InForce(settings): &InForce) -> anyhow::Re
     if !earlier.is_empty() {
         notes.push(format!("{path} sets {}", earlier.join(", ")));
     }
-    match file.save(&command) {
-        _ if saved.is_empty() => {}
-        Ok(()) => notes.push(format!(
-            "saved for later starts in {path}: {}",
-            saved.join(", ")
-        )),
-        Err(error) => notes.push(format!(
-            "give {} again at the next start: cannot write {path}: {error}",
-            saved.join(", ")
-        )),
+    // This also writes the list of all options if there is no file yet.
+    let written = file.save(&command);
+    if !saved.is_empty() {
+        let flags = saved.join(", ");
+        notes.push(match written {
+            Ok(()) => format!("saved for later starts in {path}: {flags}"),
+            Err(error) => {
+                format!("give {flags} again at the next start: cannot write {path}: {error}")
+            }
+        });
     }
     for note in notes {
         say::note(common.json, json!({ "config": path }), &note);
@@ -212,14 +214,19 @@ pub(crate) fn record(common: &Common, InForce(settings): &InForce) -> anyhow::Re
     Ok(())
 }
 
+/// `None` if no node runs, or if it has not recorded its options, as one of an earlier release has not.
+fn of_running_node(dir: &Path) -> Option<Vec<Setting>> {
+    if !tom::local_api::is_served(dir) {
+        return None;
+    }
+    let text = std::fs::read(dir.join(RUNNING)).ok()?;
+    serde_json::from_slice(&text).ok()
+}
+
 /// `tom config`
 pub(crate) fn show(common: &Common, InForce(next): InForce) -> anyhow::Result<u8> {
     let dir = common.dir()?;
-    let running = tom::local_api::is_served(&dir).then(|| std::fs::read(dir.join(RUNNING)).ok());
-    let running = running
-        .flatten()
-        .and_then(|text| serde_json::from_slice(&text).ok());
-    let (whose, settings): (_, Vec<Setting>) = match running {
+    let (whose, settings) = match of_running_node(&dir) {
         Some(settings) => ("the running node", settings),
         None => ("the next `tom node`", next),
     };

@@ -1,4 +1,4 @@
-//! `tom group post` and `tom group proofs`
+//! `tom group post` and `tom group proofs`: a post, and each member's proof that it has it.
 
 use std::path::PathBuf;
 use std::time::Duration;

@@ -1,4 +1,4 @@
-//! `tom group read` and `tom group get`
+//! `tom group read` and `tom group get`. Posts arrive in any order, and are shown in the one that all members share.
 
 use std::path::PathBuf;
 

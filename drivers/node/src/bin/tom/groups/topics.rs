@@ -1,4 +1,4 @@
-//! `tom pub` and `tom sub`
+//! `tom pub` and `tom sub`. A subscription belongs to its connection, so it ends with the command.
 
 use std::env::VarError;
 use std::path::PathBuf;

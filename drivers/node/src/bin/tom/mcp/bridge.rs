@@ -124,6 +124,7 @@ fn line(message: &Value) -> Vec<u8> {
 async fn relay(access: &Access, server: &mut Child, stream: &mut Stream) -> anyhow::Result<()> {
     let pipes = server.stdin.take().zip(server.stdout.take());
     let (mut stdin, stdout) = pipes.context("the server has no pipes")?;
+    // Both directions write to the caller: one answers, and the other refuses.
     let writer = Mutex::new(&mut stream.writer);
     let inward = async {
         let mut requests = lines(stream.reader.bytes(), MAX_REQUEST);

@@ -46,15 +46,14 @@ impl Folder {
     /// The path of something that is wholly inside. The error does not tell what exists outside.
     fn inside(&self, relative: &str) -> anyhow::Result<PathBuf> {
         let descends = |part| matches!(part, Component::Normal(_) | Component::CurDir);
-        let path = Path::new(relative)
-            .components()
-            .all(descends)
-            .then(|| self.0.join(relative));
-        let path = path.and_then(|path| path.canonicalize().ok());
-        let path = path.filter(|path| path.starts_with(&self.0));
-        let path = path.with_context(|| {
-            format!("`{relative}` is no relative path of anything in the shared folder")
-        })?;
+        let outside =
+            || format!("`{relative}` is no relative path of anything in the shared folder");
+        ensure!(Path::new(relative).components().all(descends), outside());
+        // A link on the way may lead out, so the resolved path is checked too.
+        let path = self.0.join(relative).canonicalize().ok();
+        let path = path
+            .filter(|path| path.starts_with(&self.0))
+            .with_context(outside)?;
         let mut left = vec![path.clone()];
         while let Some(next) = left.pop() {
             let kind = next.symlink_metadata()?.file_type();

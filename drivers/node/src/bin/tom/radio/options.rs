@@ -1,4 +1,4 @@
-//! `tom node --radio`
+//! The options of `tom node --radio`, and the check that they keep a region's rules.
 
 use std::path::PathBuf;
 

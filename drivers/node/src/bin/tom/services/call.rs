@@ -1,4 +1,4 @@
-//! `tom call` and `tom find`
+//! `tom call` and `tom find`: one request to a service, and the directory's list of its providers.
 
 use std::io::{self, IsTerminal, Read};
 

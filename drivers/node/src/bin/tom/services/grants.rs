@@ -1,4 +1,4 @@
-//! `tom grant`, `tom grants` and `tom revoke`
+//! `tom grant`, `tom grants` and `tom revoke`: signed rights to use a service or to publish in a topic.
 
 use clap::Args;
 use tom::api::reply::Granted;
