@@ -12,151 +12,151 @@ use crate::Engine;
 use crate::ports::HAS_STREAMS;
 use crate::services::parse_topic;
 
-/// What has become of a call. These three will always be all.
+/// The outcome of a call to a service. No later release will add another.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "snake_case")]
 pub enum Outcome {
-    /// The whole reply has come.
+    /// The whole reply has arrived.
     Replied,
-    /// It has not run, and never will.
+    /// The call has not run, and never will.
     Refused,
-    /// It may have run.
+    /// No reply has arrived, and the call may have run.
     Unknown,
 }
 
-/// How far a transfer has come.
+/// The state of a file transfer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
 pub enum TransferState {
-    /// The sender reads it for the first time.
+    /// The sender is reading the file to compute its hashes.
     Hashing,
-    /// It waits for the recipient's user.
+    /// The offer waits for the recipient's user to accept it.
     Offered,
-    /// It was accepted, and goes on whenever both nodes run.
+    /// The offer was accepted, and the transfer continues whenever both nodes run.
     Moving,
-    /// The recipient has all of it, verified and durable. Only this proves delivery.
+    /// The recipient has the whole file, verified and on disk. Only this state proves delivery.
     Done,
-    /// It has stopped. What has arrived is kept.
+    /// The transfer has stopped. The part that has arrived is kept.
     Failed,
-    /// One of the users has ended it.
+    /// The sender or the recipient has cancelled the transfer.
     Cancelled,
 }
 
 replies! {
-    /// An open port.
+    /// A port that is open for messages.
     OpenedPort {
-        /// Its name.
+        /// The port's name.
         port: String,
-        /// What stands for it in messages.
+        /// The number that stands for the port's name in messages.
         number: u32,
-        /// Who may write to it.
+        /// The addresses that may write to the port.
         allow: Vec<Address>,
-        /// Everybody may.
+        /// Whether everybody may write to the port.
         public: bool,
     }
-    /// A service of this node.
+    /// A service that this node offers.
     Served {
-        /// Its name.
+        /// The service's name.
         service: String,
-        /// Who may use it without a grant.
+        /// The addresses that may use the service without a grant.
         allow: Vec<Address>,
-        /// Everybody may.
+        /// Whether everybody may use the service.
         public: bool,
-        /// It is in the directory.
+        /// Whether the service is listed in the directory.
         listed: bool,
-        /// Its tags there.
+        /// The service's tags in the directory.
         tags: Vec<String>,
-        /// What it does, if it is a tool.
+        /// What the service does, if it is an MCP tool.
         description: Option<String>,
-        /// That tool's JSON Schema, as text.
+        /// The JSON Schema of the MCP tool's arguments, as text.
         input_schema: Option<String>,
     }
-    /// A stream that a caller has opened. It has to be closed, or answered with `reply`.
+    /// A stream or a call that a caller has opened. Close it, or answer a call with the request `reply`.
     Accepted {
-        /// Its number at this node.
+        /// The stream's number at this node.
         stream: u64,
-        /// The caller.
+        /// The caller's authenticated address.
         from: Address,
-        /// Those of its grant. Without one it has all but right 31.
+        /// The rights in the caller's grant, one bit each. A caller that is admitted without a grant has bits 0 to 30.
         rights: u32,
-        /// The whole request, if it is a call.
+        /// The caller's whole request, if this is a call.
         request: Option<Hex>,
-        /// How long its caller will wait.
+        /// How long the caller will wait, in milliseconds.
         deadline_ms: Option<u64>,
     }
-    /// A stream that a provider has admitted. It has to be closed.
+    /// A stream that a provider has accepted. Close it when you are done.
     Connected {
-        /// Its number at this node.
+        /// The stream's number at this node.
         stream: u64,
-        /// The provider.
+        /// The provider's address.
         provider: Address,
     }
-    /// The outcome of a call.
+    /// The result of a call to a service.
     Called {
-        /// Whether it has run.
+        /// Whether the call was answered, was refused, or may have run.
         outcome: Outcome,
-        /// The reply.
+        /// The provider's reply, if there is one.
         hex: Hex,
-        /// Who has replied, or may have run it.
+        /// The provider that has replied, or that may have run the call.
         provider: Option<Address>,
-        /// Why there is no reply, for people. The wording may change.
+        /// Why there is no reply, in words for people. The wording may change.
         reason: Option<String>,
     }
-    /// Bytes of a stream.
+    /// The next bytes of a stream.
     Chunk {
-        /// Up to 120,000. There are none only at the end.
+        /// Up to 120,000 bytes. They are empty only at the stream's end.
         hex: Hex,
-        /// These are the last.
+        /// Whether these are the stream's last bytes.
         ended: bool,
     }
-    /// An entry of the directory.
+    /// A provider of a service, as the directory lists it.
     Provider {
-        /// Who offers the service.
+        /// The provider's address.
         address: Address,
-        /// What it says of itself.
+        /// The tags that the provider has given itself.
         tags: Vec<String>,
     }
     /// A grant that this node has signed.
     Granted {
-        /// What its holder shows.
+        /// The signed grant, which its holder presents to a provider.
         grant: Hex,
-        /// The start of its last link's id.
+        /// The grant's short id: the first bytes of the id of the last link in its chain.
         id: Hex,
-        /// Who may use it.
+        /// The address that may use the grant.
         holder: Address,
         /// The service's name.
         service: String,
-        /// Its bits.
+        /// The rights that the grant gives, one bit each.
         rights: u32,
-        /// In Unix seconds.
+        /// When the grant expires, in Unix seconds.
         expires: u32,
-        /// It is refused until `confirm_grants`, because its revocation may have been lost.
+        /// Whether the grant is refused until `confirm_grants`, because its revocation may have been lost.
         shut: bool,
     }
-    /// A file or a folder on its way.
+    /// A transfer of a file or a folder, in either direction.
     Transfer {
-        /// Its id at this node.
+        /// The transfer's id at this node.
         id: Hex,
-        /// The other end.
+        /// The address of the other end.
         peer: Address,
-        /// This node sends it.
+        /// Whether this node is the sender.
         outgoing: bool,
-        /// What the sender calls it.
+        /// The name that the sender gave the file or folder.
         name: String,
-        /// The bytes of all its files.
+        /// The total size of all its files, in bytes.
         size: u64,
-        /// Their number.
+        /// The number of files in the transfer.
         files: u32,
-        /// The bytes hashed, sent or written so far.
+        /// The number of bytes that were hashed, sent or written so far.
         done: u64,
-        /// How far it has come.
+        /// The transfer's state.
         state: TransferState,
-        /// Why it has stopped, for people. The wording may change.
+        /// Why the transfer has stopped, in words for people. The wording may change.
         error: Option<String>,
-        /// Where it is, or will be, on this machine.
+        /// Where the file or folder is, or will be, on this machine.
         path: Option<String>,
     }
 }

@@ -4,7 +4,7 @@
 /// A router's build does not know those marked `[skip]`.
 macro_rules! requests {
     ($(
-        $(#[doc = $doc:literal])+
+        #[doc = $doc:literal]
         $([$on_router:ident])? $name:literal $request:ident -> $reply:ty {
             $(#[doc = $field_doc:literal] $field:ident: $type:ty,)*
             $([#[doc = $optional_doc:literal] $optional:ident: $optional_type:ty],)*
@@ -12,13 +12,13 @@ macro_rules! requests {
     )*) => {
         use super::reply;
 
-        /// A request. Make one with `into()` from the type of the same name.
+        /// Any request. Make one with `into()` from the struct that has the variant's name.
         #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
         #[serde(tag = "do")]
         #[non_exhaustive]
         pub enum Request {
             $(
-                $(#[doc = $doc])+
+                #[doc = $doc]
                 #[serde(rename = $name)]
                 $(#[cfg_attr(tom_router, serde($on_router))])?
                 $request($request),
@@ -36,7 +36,7 @@ macro_rules! requests {
         }
 
         $(
-            $(#[doc = $doc])+
+            #[doc = $doc]
             #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
             #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
             #[non_exhaustive]
@@ -46,7 +46,7 @@ macro_rules! requests {
             }
 
             impl $request {
-                /// The request, with defaults for what is optional.
+                /// Creates the request, with the default for each optional field.
                 #[must_use]
                 #[allow(clippy::new_without_default, reason = "only some have no required field")]
                 pub fn new($($field: $type),*) -> Self {

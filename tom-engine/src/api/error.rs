@@ -11,10 +11,10 @@ use crate::noise::DialError;
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum RequestError {
-    /// The request is malformed.
+    /// The request is malformed. The text says how.
     #[error("{0}")]
     Input(String),
-    /// The node refused it; nothing changed.
+    /// The node refused the request, and nothing has changed.
     #[error("{}", refusal_text(*.0))]
     Refused(Refusal),
     /// The node cannot stay linked with more peers.
@@ -31,21 +31,21 @@ pub enum RequestError {
     /// The new anchor was not signed in time, probably because the disk fails.
     #[error("the anchor is not signed yet, and the node goes on trying; see its status")]
     NotSigned,
-    /// As many messages wait as the node has room for, and none is leaving.
+    /// The outbox has no room for another message, and no waiting message is leaving.
     #[error(
         "the outbox is full: {messages} messages with {bytes} bytes wait in the store for {heaviest}; wait until they \
          have arrived, recall some, or raise the limit"
     )]
     #[non_exhaustive]
     OutboxFull {
-        /// The recipient that has most of the room.
+        /// The recipient whose messages take up the most room.
         heaviest: super::Address,
-        /// How many wait for it.
+        /// How many messages wait for that recipient.
         messages: u32,
-        /// Their payloads together.
+        /// The total size of their payloads, in bytes.
         bytes: u64,
     },
-    /// Another application has a service of this name.
+    /// Another application already offers a service of this name.
     #[error("`{0}` is served here already; end that, or choose another name")]
     PortTaken(String),
     /// No provider has admitted a stream. The text says why.
@@ -58,16 +58,16 @@ pub enum RequestError {
     #[error("the group is full: with its devices it has room for {most}")]
     #[non_exhaustive]
     GroupFull {
-        /// The limit.
+        /// The most members and invitations that the group can have.
         most: u32,
     },
     /// A group has had as many changes as its roster holds.
     #[error("the group's roster is full; start a new group")]
     RosterFull,
-    /// This node's posts of the last day take its share of the room.
+    /// This node's posts of the last day have used up its share of the room for posts.
     #[error("there is no room for more posts until earlier ones expire")]
     NoRoomForPosts,
-    /// So many of this node's posts lack a proof.
+    /// The node cannot leave a group, because this many of its posts are not proven by every member.
     #[error("{0} of your posts are not proven by every member; wait, or leave by force")]
     UnprovenPosts(u32),
     /// A post's file has not arrived. The text says why.
@@ -81,7 +81,7 @@ pub enum RequestError {
 }
 
 impl RequestError {
-    /// Whether the request was at fault.
+    /// Whether the request itself was at fault, so that repeating it cannot help.
     #[must_use]
     pub const fn is_input(&self) -> bool {
         matches!(self, Self::Input(_) | Self::Refused(Refusal::Misuse(_)))

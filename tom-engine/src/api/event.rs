@@ -10,187 +10,187 @@ use tom_core::wire::MessageId;
 use super::reply::Relay;
 use super::{Address, GroupState, Hex, Id, Role, State, TransferState};
 
-/// Something that happened. In JSON it is an object with its name in the field `event`.
+/// Something that a node reports without being asked. In JSON it is an object with the event's name in the field `event`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(tag = "event", rename_all = "snake_case")]
 #[non_exhaustive]
 pub enum Event {
-    /// An outgoing message has reached a state.
+    /// An outgoing message has reached a new state.
     #[non_exhaustive]
     Message {
-        /// The message.
+        /// The message's id.
         #[serde(serialize_with = "as_id")]
         #[cfg_attr(feature = "schema", schemars(with = "Id"))]
         id: MessageId,
-        /// The state.
+        /// The state that the message has reached.
         state: State,
     },
     /// Other nodes hold an outgoing message for its recipient. This does not prove delivery.
     #[non_exhaustive]
     Kept {
-        /// The message.
+        /// The message's id.
         #[serde(serialize_with = "as_id")]
         #[cfg_attr(feature = "schema", schemars(with = "Id"))]
         id: MessageId,
-        /// How many have shown that they have it.
+        /// How many nodes have shown that they hold the message.
         holders: u8,
     },
-    /// No other node holds this unproven message, so it can arrive only while this one runs. It comes after 8 s, or at
-    /// once if the message has to wait in the store. `kept` may still follow.
+    /// No other node holds an unproven outgoing message, so it can arrive only while this node runs. The event comes
+    /// after 8 s, or at once if the message has to wait in the store. The event `kept` may still follow.
     #[non_exhaustive]
     NotKept {
-        /// The message.
+        /// The message's id.
         #[serde(serialize_with = "as_id")]
         #[cfg_attr(feature = "schema", schemars(with = "Id"))]
         id: MessageId,
     },
-    /// A message has come whose sender asked for a trace, and relays have named themselves. Nothing verifies this.
+    /// A message has arrived whose sender asked for a trace, and relays have named themselves. Their claims are not verified.
     #[non_exhaustive]
     Traced {
-        /// The message.
+        /// The message's id.
         id: Id,
-        /// Its sender.
+        /// The sender's address.
         from: Address,
-        /// The relays, in the order in which it passed them.
+        /// The relays, in the order in which the message passed them.
         relays: Vec<Relay>,
     },
-    /// The message that comes next was written before others that have been handed over already.
+    /// The next incoming message was written before others that the application already has.
     #[non_exhaustive]
     Late {
-        /// The message.
+        /// The late message's id.
         id: Id,
-        /// Its sender.
+        /// The sender's address.
         from: Address,
     },
-    /// A session is ready.
+    /// A session with a contact is ready.
     #[non_exhaustive]
     Session {
-        /// The contact.
+        /// The contact's address.
         peer: Address,
     },
     /// A 0-RTT message was sealed without a prekey, although its recipient has published one before.
     #[non_exhaustive]
     NoPrekey {
-        /// The recipient.
+        /// The recipient's address.
         peer: Address,
     },
-    /// A link is up.
+    /// A link to a neighbour is up.
     #[non_exhaustive]
     NeighbourUp {
-        /// The neighbour.
+        /// The neighbour's address.
         peer: Address,
-        /// The link.
+        /// The driver's number for the link.
         #[serde(skip)]
         link: LinkId,
     },
-    /// A link is gone.
+    /// A link to a neighbour is gone.
     #[non_exhaustive]
     NeighbourDown {
-        /// The neighbour.
+        /// The neighbour's address.
         peer: Address,
     },
-    /// A friend, a kept peer or one that was dialled on request cannot be linked. Relays may still reach it. This
-    /// comes once, until there has been a link.
+    /// The node cannot link with a friend, a kept peer or a peer that it was asked to dial. Relays may still reach that
+    /// peer. The event is not repeated until there has been a link.
     #[non_exhaustive]
     Unreachable {
-        /// The peer.
+        /// The peer's address.
         peer: Address,
-        /// Why, for people. The wording may change.
+        /// Why there is no link, in words for people. The wording may change.
         reason: String,
     },
     /// A neighbour speaks another version of the protocol, so its link is closed.
     #[non_exhaustive]
     Incompatible {
-        /// The neighbour.
+        /// The neighbour's address.
         peer: Address,
-        /// The version that it speaks.
+        /// The version of the protocol that the neighbour speaks.
         version: u8,
     },
     /// A neighbour sees a second node with this identity.
     #[non_exhaustive]
     Twin {
-        /// The neighbour.
+        /// The address of the neighbour that reports the second node.
         by: Address,
     },
-    /// The node has a new role.
+    /// The open network has given this node a new role.
     #[non_exhaustive]
     Role {
-        /// The role.
+        /// The node's new role.
         role: Role,
     },
     /// The node has signed a new anchor.
     #[non_exhaustive]
     AnchorSet {
-        /// Its version.
+        /// The new anchor's version.
         version: u32,
     },
     /// The node has found an internal error. Please report it.
     #[non_exhaustive]
     Bug {
-        /// What did not hold.
+        /// The invariant that did not hold.
         #[serde(skip)]
         bug: Bug,
     },
-    /// A file has been offered, or a transfer has another state. `transfers` has the rest.
+    /// A file has been offered, or a transfer has reached a new state. The request `transfers` gives the details.
     #[non_exhaustive]
     Transfer {
-        /// Its id.
+        /// The transfer's id.
         id: Hex,
-        /// The other end.
+        /// The address of the other end.
         peer: Address,
-        /// This node sends it.
+        /// Whether this node is the sender.
         outgoing: bool,
-        /// The state.
+        /// The state that the transfer has reached.
         state: TransferState,
     },
-    /// An invitation has come, or the members of a group have changed.
+    /// An invitation to a group has arrived, or a group's members have changed.
     #[non_exhaustive]
     #[cfg_attr(tom_router, serde(skip))]
     Group {
-        /// The group.
+        /// The group's id.
         group: Hex,
-        /// This node's part in it.
+        /// The state of this node's membership.
         state: GroupState,
     },
-    /// Somebody has declined this node's invitation.
+    /// Somebody has declined this node's invitation to a group.
     #[non_exhaustive]
     #[cfg_attr(tom_router, serde(skip))]
     Declined {
-        /// The group.
+        /// The group's id.
         group: Hex,
-        /// Who was invited.
+        /// The address that has declined.
         by: Address,
     },
-    /// A post is stored, and `posts` gives it.
+    /// A new post in a group is stored. The request `posts` returns it.
     #[non_exhaustive]
     #[cfg_attr(tom_router, serde(skip))]
     Post {
-        /// The group.
+        /// The group's id.
         group: Hex,
-        /// The post.
+        /// The post's id.
         id: Hex,
-        /// Who has written it.
+        /// The author's address.
         author: Address,
     },
-    /// Members have proven one of this node's posts.
+    /// Further members of a group have proven that they have one of this node's posts.
     #[non_exhaustive]
     #[cfg_attr(tom_router, serde(skip))]
     Proven {
-        /// The group.
+        /// The group's id.
         group: Hex,
-        /// The post.
+        /// The post's id.
         id: Hex,
-        /// Those who are new.
+        /// The members whose proofs are new.
         members: Vec<Address>,
     },
-    /// The driver cannot write its store. Messages wait.
+    /// The driver cannot write its store, so messages wait until it can.
     StoreFails,
     /// The driver can write its store again.
     StoreWorks,
     /// The application has read too slowly, and its driver has skipped events.
     Missed {
-        /// How many.
+        /// The number of events that were skipped.
         count: u64,
     },
 }
@@ -200,7 +200,7 @@ fn as_id<S: serde::Serializer>(id: &MessageId, serializer: S) -> Result<S::Ok, S
 }
 
 impl Event {
-    /// Its JSON.
+    /// Writes the event as JSON.
     #[must_use]
     pub fn to_json(&self) -> String {
         serde_json::to_string(self).unwrap_or_default()
@@ -234,7 +234,7 @@ impl Event {
         })
     }
 
-    /// The core's event, if this is one of those.
+    /// Converts this to the core's event. Returns `None` for an event that only the engine or a driver reports.
     #[must_use]
     pub const fn to_core(&self) -> Option<core_api::Event> {
         use core_api::Event as Core;

@@ -8,118 +8,118 @@ use serde::Serialize;
 use super::reply::replies;
 use super::{Address, Hex};
 
-/// This node's part in a group.
+/// The state of this node's membership in a group.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
 pub enum GroupState {
-    /// It has an invitation, which its user has not answered.
+    /// This node has an invitation that its user has not answered.
     Invited,
-    /// It has accepted, and waits for its inviter to add it.
+    /// This node has accepted an invitation, and waits for its inviter to add it.
     Joining,
-    /// It reads and posts.
+    /// A member of a group, or somebody who is invited to it.
     Member,
-    /// It has left, or was removed.
+    /// This node has left the group, or was removed.
     Left,
 }
 
-/// What somebody may do in a group.
+/// Somebody's role in a group.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
 pub enum MemberRole {
-    /// Also names admins.
+    /// The owner may do all that an admin may, and appoints the admins.
     Owner,
-    /// Also invites and removes.
+    /// An admin may read and post, and may invite and remove members.
     Admin,
-    /// Reads and posts.
+    /// A member may read and post.
     Member,
-    /// This node has invited them, and has no answer yet.
+    /// This node has invited them, and they have not answered yet.
     Invited,
 }
 
 replies! {
     /// A group, or an invitation to one.
     Group {
-        /// Its id.
+        /// The group's id.
         group: Hex,
-        /// What its owner calls it.
+        /// The name that the owner gave the group.
         name: String,
-        /// Who has made it.
+        /// The address that created the group.
         owner: Address,
-        /// This node's part in it.
+        /// The state of this node's membership.
         state: GroupState,
-        /// Who has invited this node.
+        /// The address that invited this node.
         inviter: Option<Address>,
-        /// How many it has, as far as this node knows.
+        /// The number of members, as far as this node knows.
         members: u32,
-        /// The hub, the shadow and the candidate of this node's next post. A small group has none.
+        /// The members that will distribute this node's next post: the hub, its shadow and the candidate. A small group has none.
         keepers: Vec<Address>,
     }
     /// Somebody in a group.
     Member {
-        /// Who it is.
+        /// The member's address.
         address: Address,
-        /// What they may do.
+        /// The member's role in the group.
         role: MemberRole,
     }
-    /// A post. Each member keeps it for a day.
+    /// A post in a group. Each member keeps it for a day.
     Post {
-        /// Its id.
+        /// The post's id.
         id: Hex,
-        /// Who has written it.
+        /// The author's address.
         author: Address,
-        /// Counts that author's posts, so a gap shows one that is late or has expired.
+        /// The post's number among its author's posts. A gap means that a post is late or has expired.
         number: u32,
-        /// Rises in the order of arrival at this node. It is the `after` that gives the later ones.
+        /// The post's position in the order of arrival at this node. Give it as `after` to get the later posts.
         place: u64,
-        /// Sorting by this gives every member the same order.
+        /// A sort key that gives every member the same order of posts.
         order: Hex,
-        /// In Unix seconds.
+        /// When the post expires, in Unix seconds.
         expires: u32,
-        /// Its bytes, or none if it has a file.
+        /// The post's bytes. They are empty if the post offers a file.
         hex: Hex,
-        /// What `fetch_file` gets.
+        /// The file that the post offers, which the request `fetch_file` fetches.
         file: Option<PostedFile>,
-        /// Of this node's own post: how many members have not proven it yet.
+        /// How many members have not proven the post yet. Only this node's own posts have this count.
         unproven: Option<u32>,
     }
-    /// The file or the folder of a post.
+    /// The file or the folder that a post offers.
     PostedFile {
-        /// What its author calls it.
+        /// The name that the post's author gave the file or folder.
         name: String,
-        /// The bytes of all its files.
+        /// The total size of all its files, in bytes.
         size: u64,
-        /// Their number.
+        /// The number of files that the post offers.
         files: u32,
     }
-    /// What the author of a post knows of one member.
+    /// Whether one member of a group has proven that it has a post.
     Proof {
-        /// The member.
+        /// The member's address.
         address: Address,
-        /// Its node has stored the post, and has shown that with a receipt.
+        /// Whether the member's node has stored the post, and has proven that with a receipt.
         proven: bool,
     }
     /// A topic that this node has subscribed to.
     Subscription {
-        /// Its id.
+        /// The topic's id.
         topic: Hex,
-        /// The subscribers that it exchanges publications with. Without one, nobody gets them yet.
+        /// How many other subscribers this node exchanges publications with. While it is 0, no other node gets them.
         peers: u32,
-        /// How many publications it has had from them.
+        /// How many different publications this node has received from other subscribers.
         received: u64,
-        /// The same with duplicates.
+        /// How many publications this node has received, including duplicates.
         copies: u64,
     }
-    /// A publication. Each subscriber keeps it for 90 s.
+    /// A publication in a topic. Each subscriber keeps it for 90 s.
     Publication {
-        /// Rises in the order of arrival at this node. It is the `after` that gives the later ones.
+        /// The publication's position in the order of arrival at this node. Give it as `after` to get the later ones.
         place: u64,
-        /// Who has signed it.
+        /// The address that signed the publication.
         publisher: Address,
-        /// Its bytes.
+        /// The publication's bytes.
         hex: Hex,
     }
 }

@@ -9,351 +9,351 @@ use super::declare::requests;
 use super::{Address, Hex, Id, ReceivedId};
 
 requests! {
-    /// Puts a message into the outbox, or fails if that is full. Events report its progress.
+    /// Puts a message into the outbox, or fails if the outbox is full. Events report its progress.
     "submit" Submit -> reply::Submitted {
-        /// The recipient.
+        /// The recipient's address.
         to: Address,
-        /// The payload.
+        /// The message's payload.
         hex: Hex,
-        [/** The lifetime in seconds, from 1 to 86,100, which is the default. */ life_s: Option<u64>],
-        [/** Asks relays to name themselves. `path` shows them once the message is proven. */ trace: bool],
-        [/** The name of the recipient's port. It has to be open, and a node of release 0.2 has none. */ port: Option<String>],
-        [/** Neither end tells the other its addresses. A node of release 0.2 drops such a message. */ quiet: bool],
-        [/** The user has not asked for it, as with a bot's answer, so it makes its recipient no contact. */ automatic: bool],
+        [/** The message's lifetime in seconds, from 1 to 86,100. Default: 86,100. */ life_s: Option<u64>],
+        [/** Whether to ask relays to name themselves. The request `path` lists them once the message is proven. */ trace: bool],
+        [/** The name of the recipient's port, which has to be open. A node of release 0.2 has no named ports. */ port: Option<String>],
+        [/** Whether both ends keep their IP addresses from each other. A node of release 0.2 drops such a message. */ quiet: bool],
+        [/** Whether a program sends this unasked, as a bot does. The recipient then does not become a contact. */ automatic: bool],
     }
-    /// Sends a read receipt.
+    /// Tells the sender of a received message that it was read.
     "read" Read -> reply::Done {
         /// The sender of the message.
         from: Address,
-        /// The message.
+        /// The id of the message that was read.
         id: ReceivedId,
     }
-    /// Lists the messages under way, oldest first.
+    /// Lists the outgoing messages that are still under way, oldest first.
     "outbox" Outbox -> Vec<reply::Unsettled> {}
-    /// Stops sending a message, and tells its holders to delete it.
+    /// Stops sending a message, and tells the nodes that hold it to delete it.
     "recall" Recall -> reply::Done {
-        /// The message.
+        /// The id of the message to recall.
         id: Id,
     }
-    /// Gives the attempts made for a message, or null if the node has forgotten it.
+    /// Returns the attempts to deliver a message, or null if the node has forgotten the message.
     "path" Path -> Option<reply::Path> {
-        /// The message.
+        /// The id of an outgoing message.
         id: Id,
     }
-    /// Sends up to 1,000 bytes to everybody in the open network. Nothing proves that they arrive.
+    /// Sends up to 1,000 bytes to everybody in the open network, without proof of delivery.
     "broadcast" Broadcast -> reply::Done {
-        /// The payload.
+        /// The broadcast's payload.
         hex: Hex,
     }
-    /// Gives the node's address, links, role, score and counters.
+    /// Returns the node's address, links, role, score and counters.
     "status" Status -> reply::Status {}
     /// Lists the peer records that the node knows, with the names that their owners claim.
     "peers" Peers -> Vec<reply::KnownPeer> {}
-    /// Starts a lookup, whose results appear in `peers`.
+    /// Starts a search for peer records. The request `peers` lists the results.
     "look_up" LookUp -> reply::Done {
-        /// The handle to look near: 16 digits.
+        /// The handle to search near, as 16 hexadecimal digits.
         handle: Hex,
     }
-    /// Makes an invite to this node.
+    /// Creates an invite with which others can reach this node.
     "invite" Invite -> reply::Invite {
-        [/** Each `HOST:PORT` to name. Default: every way to the node, with relays if it is behind a NAT. */ at: Vec<String>],
-        [/** The name to claim. Default: the node's own. */ name: Option<String>],
+        [/** Each `HOST:PORT` to put in the invite. Default: all of the node's addresses, and relays if it is behind a NAT. */ at: Vec<String>],
+        [/** The name to claim in the invite. Default: the node's own name. */ name: Option<String>],
     }
-    /// Dials the maker of an invite until they answer, and again whenever they are lost.
+    /// Dials the maker of an invite until they answer, and again whenever the link is lost.
     "join" Join -> reply::Joining {
-        /// `tom://...`
+        /// The invite, which begins with `tom://`.
         invite: String,
     }
-    /// Stays linked with a peer.
+    /// Dials a peer now, and again whenever the link is lost.
     "keep" Keep -> reply::Done {
-        /// `ADDRESS@HOST:PORT`
+        /// The peer, as `ADDRESS@HOST:PORT`.
         peer: String,
     }
-    /// Dials a peer once, unless there is a link. `ok` says whether there is one.
+    /// Dials a peer once, unless it is linked already. The reply's `ok` says whether there is a link now.
     "dial" Dial -> reply::Done {
-        /// `ADDRESS@HOST:PORT`
+        /// The peer, as `ADDRESS@HOST:PORT`.
         peer: String,
-        [/** Answers within 5 s, and goes on trying as `join` does. */ retry: bool],
+        [/** Whether to keep dialling, as the request `join` does. The reply then comes within 5 s. */ retry: bool],
     }
-    /// Reads an anchor. The reply says nothing if `answered` is 0.
+    /// Reads the 32 bytes that an identity has published. If the reply's `answered` is 0, nothing is known.
     "anchor" Anchor -> reply::Anchor {
-        [/** Its owner. Default: this node. */ of: Option<Address>],
+        [/** The address of the anchor's owner. Default: this node. */ of: Option<Address>],
     }
-    /// Publishes the next version of this node's anchor, and reads it back.
+    /// Publishes the next version of this node's anchor, and reads it back from the observers.
     "set_anchor" SetAnchor -> reply::Anchor {
-        /// The state: 32 bytes.
+        /// The anchor's new state, which has 32 bytes.
         hex: Hex,
-        [/** Answers as soon as it is signed, without reading it back. */ unconfirmed: bool],
+        [/** Whether to reply as soon as the anchor is signed, without reading it back. */ unconfirmed: bool],
     }
-    /// Opens a port for messages, or changes who may write to it. It stays open across restarts.
+    /// Opens a port for messages, or changes who may write to it. The port stays open across restarts.
     "open_port" OpenPort -> reply::OpenedPort {
-        /// Its name, such as `org.example.chat`.
+        /// The port's name, such as `org.example.chat`.
         port: String,
-        [/** Who may write to it. */ allow: Vec<Address>],
-        [/** Everybody may. */ public: bool],
+        [/** The addresses that may write to the port. */ allow: Vec<Address>],
+        [/** Whether everybody may write to the port. */ public: bool],
     }
-    /// Closes a port. Messages that have arrived can still be read.
+    /// Closes a port. Messages that have already arrived can still be read.
     "close_port" ClosePort -> reply::Done {
-        /// Its name.
+        /// The port's name.
         port: String,
     }
     /// Lists the open ports.
     "ports" Ports -> Vec<reply::OpenedPort> {}
-    /// Closes every port and service to an address. Its messages get no proof, and it is not told.
+    /// Closes every port and service to an address. Its messages get no proof, and it is not told of the block.
     "block" Block -> reply::Done {
-        /// The address.
+        /// The address to block.
         address: Address,
     }
-    /// Lifts a block. Messages that have not expired may then arrive.
+    /// Lifts a block. Messages from that address that have not expired may then arrive.
     "unblock" Unblock -> reply::Done {
-        /// The address.
+        /// The address to unblock.
         address: Address,
     }
     /// Lists the blocked addresses.
     "blocked" Blocked -> Vec<Address> {}
-    /// Takes streams and calls under a name. Only this node, those allowed and holders of grants get in.
+    /// Offers a service, which takes streams and calls. It admits only this node, allowed addresses and holders of grants.
     [skip] "serve" Serve -> reply::Done {
-        /// `NAME`, or `NAME@ADDRESS` if that address's grants count too.
+        /// The service's name: `NAME`, or `NAME@ADDRESS` to honour that address's grants too.
         service: String,
-        [/** Who may use it. */ allow: Vec<Address>],
-        [/** Everybody may. */ public: bool],
-        [/** Enters it in the directory. */ list: bool],
-        [/** What to find it by there. */ tags: Vec<String>],
-        [/** The owner's grant with right 31, to list another's name. */ grant: Option<Hex>],
-        [/** Makes it a tool of `tom mcp`, and says what it does. */ description: Option<String>],
-        [/** That tool's JSON Schema, as text. */ input_schema: Option<String>],
+        [/** The addresses that may use the service without a grant. */ allow: Vec<Address>],
+        [/** Whether everybody may use the service. */ public: bool],
+        [/** Whether to list the service in the directory. */ list: bool],
+        [/** The tags by which others can find the service in the directory. */ tags: Vec<String>],
+        [/** A grant from the name's owner with right 31. It is needed to list a name that another address owns. */ grant: Option<Hex>],
+        [/** What the service does. With a description, `tom mcp` offers the service as a tool. */ description: Option<String>],
+        [/** The JSON Schema of the MCP tool's arguments, as text. */ input_schema: Option<String>],
     }
-    /// Ends a service. Streams that were accepted go on.
+    /// Stops offering a service. Streams that were already accepted stay open.
     [skip] "unserve" Unserve -> reply::Done {
-        /// Its name.
+        /// The service's name.
         service: String,
     }
-    /// Lists this node's services.
+    /// Lists the services that this node offers.
     [skip] "services" Services -> Vec<reply::Served> {}
-    /// Waits for the next stream or call of a service.
+    /// Waits for the next stream or call to one of this node's services.
     [skip] "accept" Accept -> reply::Accepted {
-        /// Its name.
+        /// The service's name.
         service: String,
     }
-    /// Answers a call, and closes its stream.
+    /// Answers a call, and closes the call's stream.
     [skip] "reply" ReplyTo -> reply::Done {
-        /// The call.
+        /// The number of the call's stream, as the request `accept` gave it.
         stream: u64,
-        /// At most 120,000 bytes.
+        /// The answer, of at most 120,000 bytes.
         hex: Hex,
     }
     /// Opens a stream to a service.
     [skip] "connect" Connect -> reply::Connected {
-        /// `NAME` or `NAME@ADDRESS`
+        /// The service's name: `NAME` or `NAME@ADDRESS`.
         service: String,
-        [/** The providers, in the order of trying. Default: those in the directory. */ to: Vec<Address>],
-        [/** What those must all have. */ tags: Vec<String>],
-        [/** What lets this node in. */ grant: Option<Hex>],
-        [/** Default: 10,000. */ deadline_ms: Option<u32>],
+        [/** The providers to try, in this order. Default: the providers in the directory. */ to: Vec<Address>],
+        [/** The tags that a provider from the directory must all have. */ tags: Vec<String>],
+        [/** A grant that admits this node to the service. */ grant: Option<Hex>],
+        [/** How long to try, in milliseconds. Default: 10,000. */ deadline_ms: Option<u32>],
     }
     /// Sends a request to a service, and waits for the outcome.
     [skip] "call" Call -> reply::Called {
-        /// `NAME` or `NAME@ADDRESS`
+        /// The service's name: `NAME` or `NAME@ADDRESS`.
         service: String,
-        /// At most 120,000 bytes.
+        /// The request, of at most 120,000 bytes.
         hex: Hex,
-        [/** The providers, in the order of trying. Default: those in the directory. */ to: Vec<Address>],
-        [/** What those must all have. */ tags: Vec<String>],
-        [/** What lets this node in. */ grant: Option<Hex>],
-        [/** Default: 10,000. */ deadline_ms: Option<u32>],
-        [/** It may run more than once, so a silent provider can be replaced. */ idempotent: bool],
+        [/** The providers to try, in this order. Default: the providers in the directory. */ to: Vec<Address>],
+        [/** The tags that a provider from the directory must all have. */ tags: Vec<String>],
+        [/** A grant that admits this node to the service. */ grant: Option<Hex>],
+        [/** How long to wait for the reply, in milliseconds. Default: 10,000. */ deadline_ms: Option<u32>],
+        [/** Whether the call may safely run more than once. If so, another provider is tried when one stays silent. */ idempotent: bool],
     }
-    /// Waits for bytes of a stream, or for its end.
+    /// Waits for the next bytes of a stream, or for its end.
     [skip] "stream_read" StreamRead -> reply::Chunk {
-        /// The stream.
+        /// The stream's number.
         stream: u64,
     }
     /// Writes to a stream, and waits until there is room for more.
     [skip] "stream_write" StreamWrite -> reply::Done {
-        /// The stream.
+        /// The stream's number.
         stream: u64,
-        /// At most 120,000 bytes.
+        /// The bytes to write, at most 120,000.
         hex: Hex,
-        [/** These are the last. */ end: bool],
+        [/** Whether these are the last bytes in this direction. */ end: bool],
     }
-    /// Waits until the other application has read up to the end. Nothing else proves that.
+    /// Waits until the application at the other end has read a stream to its end. Nothing else proves that it has.
     [skip] "stream_wait" StreamWait -> reply::Done {
-        /// The stream.
+        /// The stream's number.
         stream: u64,
     }
-    /// Lets go of a stream. If its end was written, all of it still leaves. Otherwise it is reset.
+    /// Releases a stream. If its end was written, the remaining bytes are still sent. Otherwise the stream is reset.
     [skip] "stream_close" StreamClose -> reply::Done {
-        /// The stream.
+        /// The stream's number.
         stream: u64,
     }
-    /// Finds providers in the directory. Anybody can offer a name without an owner.
+    /// Finds a service's providers in the directory. Anybody can offer a name that has no owner.
     [skip] "find" Find -> Vec<reply::Provider> {
-        /// `NAME` or `NAME@ADDRESS`
+        /// The service's name: `NAME` or `NAME@ADDRESS`.
         service: String,
-        [/** What they must all have. */ tags: Vec<String>],
+        [/** The tags that a provider must all have. */ tags: Vec<String>],
     }
-    /// Signs a right to use a service. It is of no use to anybody but its holder.
+    /// Signs a grant, which lets one address use a service. The grant is useless to anybody else.
     [skip] "grant" Grant -> reply::Granted {
-        /// Who gets it.
+        /// The address that gets the grant.
         holder: Address,
         /// The service's name.
         service: String,
-        [/** Bits that the service gives a meaning. Default: all but 31, which allows listing. */ rights: Option<u32>],
-        [/** Default: a day. At most 30. */ life_s: Option<u64>],
-        [/** How often it may be passed on, up to 3. */ depth: u8],
-        [/** A grant that this node holds, to pass on. */ parent: Option<Hex>],
-        [/** It does not let its holder publish in the topic of that name. */ only_service: bool],
-        [/** It lets its holder publish in the topic of that name, and opens no service. */ only_topic: bool],
+        [/** The rights, one bit each. The service defines bits 0 to 30, and bit 31 allows listing it. Default: bits 0 to 30. */ rights: Option<u32>],
+        [/** The grant's lifetime in seconds, at most 30 days. Default: one day. */ life_s: Option<u64>],
+        [/** How many times the grant may be passed on, at most 3. */ depth: u8],
+        [/** A grant that this node holds and passes on. */ parent: Option<Hex>],
+        [/** Whether the grant is only for the service, and not for publishing in the topic of the same name. */ only_service: bool],
+        [/** Whether the grant is only for publishing in the topic of this name, and not for the service. */ only_topic: bool],
     }
     /// Lists the valid grants that this node has signed.
     [skip] "grants" Grants -> Vec<reply::Granted> {}
-    /// Revokes a grant that this node has signed, and all made from it. Another provider honours it until its message arrives.
+    /// Revokes a grant that this node has signed, and all grants derived from it. Other providers honour it until they are told.
     [skip] "revoke" Revoke -> reply::Done {
-        /// The grant.
+        /// The grant to revoke.
         grant: Hex,
-        [/** Whom to tell, besides its issuer. */ providers: Vec<Address>],
+        [/** The providers to tell, besides the grant's issuer. */ providers: Vec<Address>],
     }
-    /// Opens grants that are shut because a revocation may have been lost. Without fields: those that `grants` lists.
+    /// Accepts grants again that are refused because a revocation may have been lost. Default: all that the request `grants` lists.
     [skip] "confirm_grants" ConfirmGrants -> reply::Done {
-        [/** These, but nothing that was passed on from them. */ grants: Vec<Hex>],
-        [/** Every grant that these have issued, even one whose revocation was lost. */ issuers: Vec<Address>],
+        [/** The grants to accept again. Grants that were derived from them stay refused. */ grants: Vec<Hex>],
+        [/** The issuers whose grants are all accepted again, including any whose revocation was lost. */ issuers: Vec<Address>],
     }
-    /// Offers a file or a folder. The node serves it, across restarts, until it has arrived or has rested for a day.
+    /// Offers a file or a folder. The node serves it, across restarts, until it has arrived or has been idle for a day.
     [skip] "send_file" SendFile -> reply::Transfer {
-        /// The recipient.
+        /// The recipient's address.
         to: Address,
-        /// Its whole path.
+        /// The absolute path of the file or folder.
         path: String,
     }
-    /// Accepts an offer, or resumes a transfer that has failed. It writes over nothing.
+    /// Accepts an offered file or folder, or resumes a failed transfer. It never overwrites anything.
     [skip] "get_file" GetFile -> reply::Transfer {
-        /// Its id.
+        /// The transfer's id.
         transfer: Hex,
-        /// The whole path of an existing folder.
+        /// The absolute path of the existing folder to write into.
         into: String,
     }
-    /// Declines an offer, or ends a transfer.
+    /// Declines an offered file, or cancels a transfer.
     [skip] "cancel_transfer" CancelTransfer -> reply::Transfer {
-        /// Its id.
+        /// The transfer's id.
         transfer: Hex,
     }
-    /// Lists offers and transfers, the one that has rested longest first.
+    /// Lists offers and transfers of files, beginning with the one that has been idle longest.
     [skip] "transfers" Transfers -> Vec<reply::Transfer> {}
-    /// Makes a group, with this node as its owner.
+    /// Creates a group that this node owns.
     [skip] "create_group" CreateGroup -> reply::Group {
-        /// Up to 64 bytes.
+        /// The group's name, of at most 64 bytes.
         name: String,
     }
-    /// Lists this node's groups, and its invitations.
+    /// Lists this node's groups, and the invitations that it has received.
     [skip] "groups" Groups -> Vec<reply::Group> {}
-    /// Lists the members of a group, and whom this node has invited.
+    /// Lists the members of a group, and the addresses that this node has invited to it.
     [skip] "members" Members -> Vec<reply::Member> {
-        /// The group.
+        /// The group's id.
         group: Hex,
     }
-    /// Invites somebody, who has a day to answer. It needs the owner or an admin.
+    /// Invites somebody to a group. They have a day to answer. Only the owner and admins may invite.
     [skip] "invite_member" InviteMember -> reply::Done {
-        /// The group.
+        /// The group's id.
         group: Hex,
-        /// Whom to invite.
+        /// The address to invite.
         address: Address,
     }
-    /// Accepts an invitation. This node is a member once its inviter has heard of that.
+    /// Accepts an invitation to a group. This node becomes a member once its inviter has received the answer.
     [skip] "accept_invitation" AcceptInvitation -> reply::Group {
-        /// The group.
+        /// The group's id.
         group: Hex,
     }
-    /// Declines an invitation, and tells its inviter.
+    /// Declines an invitation to a group, and tells the inviter.
     [skip] "decline_invitation" DeclineInvitation -> reply::Done {
-        /// The group.
+        /// The group's id.
         group: Hex,
     }
-    /// Removes a member, or withdraws an invitation. They get no post whose author knows of that.
+    /// Removes a member, or withdraws an invitation. Once an author knows of the removal, its posts no longer go to that address.
     [skip] "remove_member" RemoveMember -> reply::Done {
-        /// The group.
+        /// The group's id.
         group: Hex,
-        /// Whom to remove.
+        /// The address to remove.
         address: Address,
     }
-    /// Makes a member an admin, or ends that. It needs the owner.
+    /// Promotes a member to admin, or demotes an admin. Only the group's owner may do this.
     [skip] "set_admin" SetAdmin -> reply::Done {
-        /// The group.
+        /// The group's id.
         group: Hex,
-        /// The member.
+        /// The member's address.
         address: Address,
-        /// Whether they are to be one.
+        /// Whether the member is to be an admin.
         admin: bool,
-        [/** Also takes back all that they did from their first removal on. */ undo: bool],
+        [/** Whether demoting also reverts all that the admin did, from their first removal of a member on. */ undo: bool],
     }
-    /// Leaves a group. If its owner leaves, its admins stay as they are.
+    /// Leaves a group. If the owner leaves, the group keeps the admins that it has.
     [skip] "leave_group" LeaveGroup -> reply::Done {
-        /// The group.
+        /// The group's id.
         group: Hex,
-        [/** Even if some of this node's posts are not proven. */ force: bool],
+        [/** Whether to leave even if some of this node's posts are not proven by every member. */ force: bool],
     }
-    /// Posts to a group. It is delivered to a member only once `proofs` says so.
+    /// Posts to a group. The post is delivered to a member only once the request `proofs` says so.
     [skip] "post" Post -> reply::Post {
-        /// The group.
+        /// The group's id.
         group: Hex,
-        /// At most 16,384 bytes, or 800 if a member is on a radio.
+        /// The post's bytes: at most 16,384, or 800 if a member is on a radio.
         hex: Hex,
     }
-    /// Gives the next posts in the order of arrival, with this node's own. Ask again for more.
+    /// Returns a group's next posts in the order of arrival, including this node's own. Repeat the request for more.
     [skip] "posts" Posts -> Vec<reply::Post> {
-        /// The group.
+        /// The group's id.
         group: Hex,
-        [/** The `place` of the last one that you have had. */ after: u64],
-        [/** Answers only once there is one. */ wait: bool],
+        [/** The `place` of the last post that you have seen. Default: 0, which starts at the oldest. */ after: u64],
+        [/** Whether to wait until there is at least one post. */ wait: bool],
     }
-    /// Says for each member whether it has proven one of this node's posts.
+    /// Says for each member of a group whether it has proven that it has one of this node's posts.
     [skip] "proofs" Proofs -> Vec<reply::Proof> {
-        /// The group.
+        /// The group's id.
         group: Hex,
-        /// Its id.
+        /// The post's id.
         post: Hex,
     }
-    /// Hashes a file or a folder, and then posts it. Members fetch it from whoever has it.
+    /// Hashes a file or a folder, and then posts it to a group. Members fetch it from any member that has it.
     [skip] "post_file" PostFile -> reply::Post {
-        /// The group.
+        /// The group's id.
         group: Hex,
-        /// Its whole path.
+        /// The absolute path of the file or folder.
         path: String,
     }
-    /// Fetches a post's file, and answers when it is whole. `transfers` shows its progress.
+    /// Fetches the file of a post, and replies once it is complete. The request `transfers` shows its progress.
     [skip] "fetch_file" FetchFile -> reply::Transfer {
-        /// The group.
+        /// The group's id.
         group: Hex,
-        /// Its id.
+        /// The post's id.
         post: Hex,
-        /// The whole path of an existing folder.
+        /// The absolute path of the existing folder to write into.
         into: String,
     }
-    /// Subscribes to a topic, until as many `unsubscribe` have come or the node stops.
+    /// Subscribes to a topic, until each `subscribe` has had its `unsubscribe` or the node stops.
     [skip] "subscribe" Subscribe -> reply::Subscription {
-        /// `NAME`, or `NAME@ADDRESS` if only that address and those with its grant may publish.
+        /// The topic's name: `NAME`, or `NAME@ADDRESS` if only that address and the holders of its grants may publish.
         name: String,
-        [/** Makes it private to those who know this. Choose one that nobody can guess. */ secret: Option<String>],
+        [/** Makes the topic private to those who know this secret. Choose one that nobody can guess. */ secret: Option<String>],
     }
-    /// Ends a subscription.
+    /// Ends a subscription to a topic.
     [skip] "unsubscribe" Unsubscribe -> reply::Done {
-        /// Its id.
+        /// The topic's id.
         topic: Hex,
     }
-    /// Lists this node's topics.
+    /// Lists the topics that this node has subscribed to.
     [skip] "subscriptions" Subscriptions -> Vec<reply::Subscription> {}
-    /// Publishes in a topic that this node has subscribed to. Nothing proves that it arrives.
+    /// Publishes in a topic that this node has subscribed to, without proof of delivery.
     [skip] "publish" Publish -> reply::Subscription {
-        /// Its id.
+        /// The topic's id.
         topic: Hex,
-        /// At most 16,384 bytes.
+        /// The publication's bytes, at most 16,384.
         hex: Hex,
-        [/** The owner's, for the topic's name and with right 0. */ grant: Option<Hex>],
+        [/** A grant from the topic's owner, made for the topic's name and with right 0. */ grant: Option<Hex>],
     }
-    /// Gives the next publications in the order of arrival, with this node's own.
+    /// Returns a topic's next publications in the order of arrival, including this node's own.
     [skip] "publications" Publications -> Vec<reply::Publication> {
-        /// Its id.
+        /// The topic's id.
         topic: Hex,
-        [/** The `place` of the last one that you have had. */ after: u64],
-        [/** Answers only once there is one. */ wait: bool],
+        [/** The `place` of the last publication that you have seen. Default: 0, which starts at the oldest. */ after: u64],
+        [/** Whether to wait until there is at least one publication. */ wait: bool],
     }
 }

@@ -33,184 +33,184 @@ macro_rules! counters {
 }
 
 counters! {
-    /// Messages accepted from the application.
+    /// The messages that the node has accepted from the application.
     sent,
-    /// Those that were proven.
+    /// The outgoing messages that were proven delivered.
     delivered,
-    /// Those that expired.
+    /// The outgoing messages that expired without a proof.
     expired,
-    /// Those that were proven after they had expired.
+    /// The outgoing messages that were proven after they had expired.
     late,
-    /// Messages handed to the application.
+    /// The incoming messages that were handed to the application.
     received,
-    /// Copies of messages that had come before.
+    /// The copies of incoming messages that had arrived before.
     duplicates,
-    /// Envelopes forwarded for others.
+    /// The envelopes that the node has forwarded for others.
     forwarded,
-    /// Proofs forwarded for others.
+    /// The proofs that the node has forwarded for others.
     acks_passed,
-    /// Transmissions after the first.
+    /// The transmissions of messages beyond the first of each.
     retries,
-    /// Messages that were sealed again.
+    /// The outgoing messages that were sealed again.
     resealed,
-    /// Sessions established.
+    /// The sessions that were established.
     sessions,
-    /// 0-RTT messages decrypted.
+    /// The 0-RTT messages that were decrypted.
     seals_opened,
-    /// Bytes that came over links.
+    /// The bytes that were received over links.
     bytes_in,
-    /// Bytes sent over links.
+    /// The bytes that were sent over links.
     bytes_out,
-    /// Internal errors.
+    /// The internal errors that the node has found.
     bugs,
 }
 
 replies! {
-    /// A node at one moment.
+    /// A snapshot of a running node.
     Status {
-        /// Its identity.
+        /// The node's address.
         address: Address,
-        /// Its handle.
+        /// The node's handle, which is a short hash of its address.
         handle: String,
-        /// The name that it claims in the open network.
+        /// The name that the node claims in the open network.
         name: Option<String>,
-        /// How long it has run.
+        /// The seconds since the node started.
         uptime_s: u64,
-        /// Its live links, without a radio's.
+        /// The node's live links, except those over a radio.
         links: Vec<LinkStatus>,
-        /// Where it tells others to dial it.
+        /// Each `HOST:PORT` at which the node tells others to dial it.
         candidates: Vec<String>,
         /// The neighbour that reported a second node with this identity.
         twin: Option<Address>,
-        /// Earlier grants are shut, because a revocation may have been lost, and `confirm_grants` has not been used.
+        /// Whether earlier grants are refused until `confirm_grants`, because a revocation may have been lost.
         doubts_grants: bool,
-        /// How far its clock is ahead of the neighbours', or 0 if they agree.
+        /// How many seconds the node's clock is ahead of its neighbours' clocks, or 0 if they agree.
         clock_ahead_s: i64,
-        /// The work that the open network has lately given it.
+        /// The work that the open network has recently given the node.
         role: Role,
-        /// What it has given and taken.
+        /// How much work the node has done for others, and they for it.
         score: Score,
         /// The health of the open network.
         vital_signs: VitalSigns,
-        /// Its place in the open network. All zero outside it.
+        /// The node's place in the open network. Outside that network, all figures are zero.
         network: Network,
-        /// What it has counted.
+        /// The node's counts of messages, sessions and bytes.
         counters: Counters,
-        /// Why it has dropped bytes.
+        /// How often the node has dropped input, for each reason.
         drops: Vec<DropCount>,
-        /// How full its tables are.
+        /// How full each of the node's tables is.
         tables: Vec<Table>,
-        /// What waits in its store because its tables are full. Null if nothing can.
+        /// The messages that wait in the store because the tables are full. Null if the node stores no messages.
         queues: Option<Queues>,
     }
-    /// The messages that wait in the store.
+    /// The messages that wait in the store because the node's tables are full.
     Queues {
-        /// Those that are to be sent.
+        /// The messages that wait to be sent.
         outgoing: Queue,
-        /// Those that the application has not taken.
+        /// The received messages that wait for the application to take them.
         incoming: Queue,
     }
     /// The messages that wait in the store in one direction.
     Queue {
-        /// How many.
+        /// The number of waiting messages.
         messages: u32,
-        /// Their payloads together.
+        /// The total size of their payloads, in bytes.
         bytes: u64,
-        /// The limit of `messages`.
+        /// The most messages that may wait.
         max_messages: u32,
-        /// The limit of `bytes`.
+        /// The most bytes that may wait.
         max_bytes: u64,
-        /// The larger of the two shares. Friends that have little may exceed the limits by a quarter.
+        /// How full the queue is, by messages or by bytes, whichever is more. Friends with few messages in it may raise this to 125.
         full_percent: u32,
-        /// The recipient or sender that has most.
+        /// The recipient or sender that takes up the most room in the queue.
         heaviest: Option<Address>,
     }
-    /// One link.
+    /// A live link to a neighbour.
     LinkStatus {
-        /// Who is at the other end.
+        /// The neighbour's address.
         peer: Address,
-        /// The peer's UDP address.
+        /// The neighbour's IP address and UDP port.
         remote: String,
-        /// `quic`, `noise`, `tcp`, `ws`, `wss`, `webtransport` or `webrtc`.
+        /// What the link runs over: `quic`, `noise`, `tcp`, `ws`, `wss`, `webtransport` or `webrtc`.
         transport: &'static str,
-        /// This node dialled.
+        /// Whether this node dialled the neighbour.
         dialed: bool,
-        /// How long it has been up.
+        /// The seconds since the link came up.
         age_s: u64,
     }
-    /// What a node has forwarded or held for others, and they for it.
+    /// How much a node has forwarded or held for others, and they for it.
     Score {
-        /// Its work for others. It halves in 11 hours.
+        /// The bytes that the node has forwarded or held for others. The figure halves every 11 hours.
         given_bytes: u64,
-        /// Their work for it.
+        /// The bytes that others have forwarded or held for the node.
         taken_bytes: u64,
-        /// From -100, if it only takes, to 100, if it only gives.
+        /// The node's balance, from -100 if it only takes to 100 if it only gives.
         balance: i8,
-        /// The share that its neighbours give it when they are short of room.
+        /// The share that the node's neighbours give it when they are short of room, in percent.
         standing_percent: Option<u8>,
-        /// Most neighbours still charge it together with its address block.
+        /// Whether most neighbours still treat the node as a newcomer, and charge it together with its block of IP addresses.
         probation: bool,
     }
     /// The health of the open network, as this node or its neighbours measure it.
     VitalSigns {
-        /// The messages that were proven promptly.
+        /// The percentage of messages that were proven promptly.
         prompt_percent: Option<u8>,
-        /// The time until a proof.
+        /// The median time until a message is proven, in milliseconds.
         delay_ms: Option<u64>,
-        /// The neighbours that were lost.
+        /// The percentage of neighbours that are lost in an epoch.
         lost_percent: Option<u8>,
-        /// The balance of its neighbours.
+        /// The median balance of the node's neighbours, from -100 to 100.
         neighbours_balance: Option<i8>,
-        /// The identities that it observes.
+        /// The number of identities that this node observes.
         observed: u32,
-        /// Those of them that have signed two states as one version.
+        /// The number of observed identities that have signed two states of an anchor as one version.
         evidence: u32,
     }
     /// A node's place in the open network.
     Network {
-        /// Its neighbours there.
+        /// The number of the node's neighbours in the open network.
         neighbours: u32,
-        /// The peer records that it knows.
+        /// The number of peer records that the node knows.
         peers: u32,
-        /// Strangers can dial it.
+        /// Whether strangers can dial the node.
         serves: bool,
-        /// It is a member of the ring.
+        /// Whether the node is a member of the ring.
         in_ring: bool,
-        /// Its position there: 16 digits.
+        /// The node's position in the ring, as 16 hexadecimal digits.
         position: Option<String>,
-        /// The members through which it is reached.
+        /// The number of ring members through which others reach the node.
         homes: u32,
-        /// The subnets that it has joined.
+        /// The number of subnets that the node has joined.
         subnets: u32,
         /// The estimated number of nodes that can be dialled.
         size: u64,
-        /// The error of that estimate. 100 means "or more".
+        /// The error of the estimated size, in percent. 100 means that the size is only a lower bound.
         size_error_percent: u8,
-        /// The lookups under way.
+        /// The number of lookups under way.
         look_ups: u32,
-        /// The envelopes that it holds for others.
+        /// The number of envelopes that the node holds for others.
         kept: u32,
-        /// Their bytes.
+        /// The total size of the envelopes that the node holds for others, in bytes.
         kept_bytes: u64,
     }
-    /// How often bytes were dropped for one reason.
+    /// How often the node has dropped input for one reason.
     DropCount {
         /// The reason's number.
         number: u8,
-        /// Its name.
+        /// The reason's name.
         reason: &'static str,
-        /// How often.
+        /// How often input was dropped for this reason.
         count: u64,
     }
-    /// How full one table is.
+    /// How full one of the node's tables is.
     Table {
-        /// Its name.
+        /// The table's name.
         table: &'static str,
-        /// Its entries now.
+        /// The number of entries that the table has now.
         len: u32,
-        /// The most that it has had.
+        /// The most entries that the table has had.
         high_water: u32,
-        /// The most that it can have.
+        /// The most entries that the table can have.
         capacity: u32,
     }
 }

@@ -43,19 +43,19 @@ macro_rules! text_value {
 }
 
 text_value! {
-    /// An identity: `tom1...`.
+    /// A node's address, which is its public key. Its text begins with `tom1`.
     #[derive(Copy)]
     Address(PublicKey) { "pattern": "^(tom1[0-9a-z]{59}|TOM1[0-9A-Z]{59})$" }
 }
 
 text_value! {
-    /// Bytes, as hexadecimal digits. White space between them does not count.
+    /// Bytes, written as hexadecimal digits. White space between the digits is ignored.
     Hex(Vec<u8>) { "pattern": "^\\s*([0-9a-fA-F]\\s*[0-9a-fA-F]\\s*)*$" }
 }
 
 text_value! {
     /// A message's id, which is the same at both ends. The recipient knows only the first half of a [`MessageId`],
-    /// so that half is written twice. The second may be anything, or missing.
+    /// so that half is written twice. When an id is read, its second half is ignored and may be missing.
     #[derive(Copy)]
     Id(Reference) { "pattern": "^([0-9a-fA-F]{16}){1,2}$" }
 }
@@ -73,7 +73,7 @@ text_value! {
 }
 
 text_value! {
-    /// The work that the open network has lately given a node.
+    /// The work that the open network has recently given a node.
     #[derive(Copy)]
     Role(tom_core::api::Role) { "examples": tom_core::api::Role::ALL.iter().map(|role| role.name()).collect::<Vec<_>>() }
 }
@@ -177,7 +177,7 @@ impl FromStr for Hex {
 }
 
 impl Id {
-    /// An id under which the core finds this outgoing message.
+    /// Converts this id to a [`MessageId`] by which the core finds the outgoing message.
     #[must_use]
     pub fn message_id(self) -> MessageId {
         let mut bytes = [0; 16];

@@ -9,43 +9,43 @@ from __future__ import annotations
 from typing import Literal, TypeAlias, TypedDict
 
 class AcceptRequest(TypedDict):
-    """Waits for the next stream or call of a service."""
+    """Waits for the next stream or call to one of this node's services."""
     do: Literal["accept"]
-    service: str  # Its name.
+    service: str  # The service's name.
 
 Address: TypeAlias = str
 
 Hex: TypeAlias = str
 
 _Accepted = TypedDict("_Accepted", {
-    "deadline_ms": int | None,  # How long its caller will wait.
-    "from": Address,  # The caller.
-    "request": Hex | None,  # The whole request, if it is a call.
-    "rights": int,  # Those of its grant. Without one it has all but right 31.
-    "stream": int,  # Its number at this node.
+    "deadline_ms": int | None,  # How long the caller will wait, in milliseconds.
+    "from": Address,  # The caller's authenticated address.
+    "request": Hex | None,  # The caller's whole request, if this is a call.
+    "rights": int,  # The rights in the caller's grant, one bit each. A caller that is admitted without a grant has bits 0 to 30.
+    "stream": int,  # The stream's number at this node.
 })
 
 class Accepted(_Accepted):
-    """A stream that a caller has opened. It has to be closed, or answered with `reply`."""
+    """A stream or a call that a caller has opened. Close it, or answer a call with the request `reply`."""
 
 AcceptAnswer: TypeAlias = Accepted
 
 class AcceptInvitationRequest(TypedDict):
-    """Accepts an invitation. This node is a member once its inviter has heard of that."""
+    """Accepts an invitation to a group. This node becomes a member once its inviter has received the answer."""
     do: Literal["accept_invitation"]
-    group: Hex  # The group.
+    group: Hex  # The group's id.
 
 GroupState: TypeAlias = Literal["invited"] | Literal["joining"] | Literal["member"] | Literal["left"]
 
 class Group(TypedDict):
     """A group, or an invitation to one."""
-    group: Hex  # Its id.
-    inviter: Address | None  # Who has invited this node.
-    keepers: list[Address]  # The hub, the shadow and the candidate of this node's next post. A small group has none.
-    members: int  # How many it has, as far as this node knows.
-    name: str  # What its owner calls it.
-    owner: Address  # Who has made it.
-    state: GroupState  # This node's part in it.
+    group: Hex  # The group's id.
+    inviter: Address | None  # The address that invited this node.
+    keepers: list[Address]  # The members that will distribute this node's next post: the hub, its shadow and the candidate. A small group has none.
+    members: int  # The number of members, as far as this node knows.
+    name: str  # The name that the owner gave the group.
+    owner: Address  # The address that created the group.
+    state: GroupState  # The state of this node's membership.
 
 AcceptInvitationAnswer: TypeAlias = Group
 
@@ -54,47 +54,47 @@ _AnchorRequest = TypedDict("_AnchorRequest", {
 })
 
 class AnchorRequest(_AnchorRequest, total=False):
-    """Reads an anchor. The reply says nothing if `answered` is 0."""
-    of: Address | None  # Its owner. Default: this node.
+    """Reads the 32 bytes that an identity has published. If the reply's `answered` is 0, nothing is known."""
+    of: Address | None  # The address of the anchor's owner. Default: this node.
 
 class Claim(TypedDict):
-    """A signed state of an anchor."""
-    day: int  # The day of the signature, counted from 1970.
-    signature: Hex  # The signature.
-    state: Hex  # The state.
-    version: int  # The version.
+    """One state of an anchor, with its owner's signature."""
+    day: int  # The day of the signature, in days since 1970.
+    signature: Hex  # The owner's signature.
+    state: Hex  # The anchor's 32 bytes.
+    version: int  # The anchor's version.
 
 class AnchorChange(TypedDict):
-    """What has become of a new anchor."""
-    confirmed: bool  # An observer has shown it.
-    version: int | None  # Null if no observer answered. The node then goes on trying while it runs.
+    """What became of a new anchor."""
+    confirmed: bool  # Whether an observer has shown that it holds the new anchor.
+    version: int | None  # The new anchor's version, or null if no observer answered. The node then keeps trying while it runs.
 
 _Anchor = TypedDict("_Anchor", {
-    "address": Address,  # The identity.
-    "agree": int,  # How many of them hold this anchor.
+    "address": Address,  # The address of the anchor's owner.
+    "agree": int,  # How many of the observers that answered hold this anchor.
     "answered": int,  # How many observers answered.
-    "days": int | None,  # On how many days it was seen.
-    "evidence": list[Claim] | None,  # Two states that it signed as the same version.
-    "known_since": str | None,  # The day in UTC on which it was first seen, as `2026-12-31`.
-    "last_seen": str | None,  # The day on which it was last seen.
+    "days": int | None,  # On how many days the identity was seen.
+    "evidence": list[Claim] | None,  # Two different states that the owner signed as the same version, if it has done so.
+    "known_since": str | None,  # The day in UTC on which the identity was first seen, as in `2026-12-31`.
+    "last_seen": str | None,  # The day in UTC on which the identity was last seen.
     "state": Hex | None,  # The anchor's 32 bytes.
-    "version": int | None,  # The version of its anchor. 0 means that the observers hold none.
+    "version": int | None,  # The anchor's version. 0 means that the observers hold no anchor.
 })
 
 class Anchor(_Anchor, total=False):
-    """What an identity's observers say. What is unknown is null."""
-    set: AnchorChange | None  # The result of `set_anchor`.
+    """What an identity's observers report about its anchor and its presence. Whatever is unknown is null."""
+    set: AnchorChange | None  # What became of the new anchor. Only the reply to `set_anchor` has this field.
 
 AnchorAnswer: TypeAlias = Anchor
 
 class BlockRequest(TypedDict):
-    """Closes every port and service to an address. Its messages get no proof, and it is not told."""
-    address: Address  # The address.
+    """Closes every port and service to an address. Its messages get no proof, and it is not told of the block."""
+    address: Address  # The address to block.
     do: Literal["block"]
 
 class Done(TypedDict):
-    """A request was carried out."""
-    ok: bool  # False only for a dial that has found no link.
+    """The reply to a request that was carried out and has no other result."""
+    ok: bool  # True, except in the reply to a `dial` that has made no link.
 
 BlockAnswer: TypeAlias = Done
 
@@ -105,41 +105,41 @@ class BlockedRequest(TypedDict):
 BlockedAnswer: TypeAlias = list[Address]
 
 class BroadcastRequest(TypedDict):
-    """Sends up to 1,000 bytes to everybody in the open network. Nothing proves that they arrive."""
+    """Sends up to 1,000 bytes to everybody in the open network, without proof of delivery."""
     do: Literal["broadcast"]
-    hex: Hex  # The payload.
+    hex: Hex  # The broadcast's payload.
 
 BroadcastAnswer: TypeAlias = Done
 
 _CallRequest = TypedDict("_CallRequest", {
     "do": Literal["call"],
-    "hex": Hex,  # At most 120,000 bytes.
-    "service": str,  # `NAME` or `NAME@ADDRESS`
+    "hex": Hex,  # The request, of at most 120,000 bytes.
+    "service": str,  # The service's name: `NAME` or `NAME@ADDRESS`.
 })
 
 class CallRequest(_CallRequest, total=False):
     """Sends a request to a service, and waits for the outcome."""
-    deadline_ms: int | None  # Default: 10,000.
-    grant: Hex | None  # What lets this node in.
-    idempotent: bool  # It may run more than once, so a silent provider can be replaced.
-    tags: list[str]  # What those must all have.
-    to: list[Address]  # The providers, in the order of trying. Default: those in the directory.
+    deadline_ms: int | None  # How long to wait for the reply, in milliseconds. Default: 10,000.
+    grant: Hex | None  # A grant that admits this node to the service.
+    idempotent: bool  # Whether the call may safely run more than once. If so, another provider is tried when one stays silent.
+    tags: list[str]  # The tags that a provider from the directory must all have.
+    to: list[Address]  # The providers to try, in this order. Default: the providers in the directory.
 
 Outcome: TypeAlias = Literal["replied"] | Literal["refused"] | Literal["unknown"]
 
 class Called(TypedDict):
-    """The outcome of a call."""
-    hex: Hex  # The reply.
-    outcome: Outcome  # Whether it has run.
-    provider: Address | None  # Who has replied, or may have run it.
-    reason: str | None  # Why there is no reply, for people. The wording may change.
+    """The result of a call to a service."""
+    hex: Hex  # The provider's reply, if there is one.
+    outcome: Outcome  # Whether the call was answered, was refused, or may have run.
+    provider: Address | None  # The provider that has replied, or that may have run the call.
+    reason: str | None  # Why there is no reply, in words for people. The wording may change.
 
 CallAnswer: TypeAlias = Called
 
 class CancelTransferRequest(TypedDict):
-    """Declines an offer, or ends a transfer."""
+    """Declines an offered file, or cancels a transfer."""
     do: Literal["cancel_transfer"]
-    transfer: Hex  # Its id.
+    transfer: Hex  # The transfer's id.
 
 TransferState: TypeAlias = (
     Literal["hashing"]
@@ -151,24 +151,24 @@ TransferState: TypeAlias = (
 )
 
 class Transfer(TypedDict):
-    """A file or a folder on its way."""
-    done: int  # The bytes hashed, sent or written so far.
-    error: str | None  # Why it has stopped, for people. The wording may change.
-    files: int  # Their number.
-    id: Hex  # Its id at this node.
-    name: str  # What the sender calls it.
-    outgoing: bool  # This node sends it.
-    path: str | None  # Where it is, or will be, on this machine.
-    peer: Address  # The other end.
-    size: int  # The bytes of all its files.
-    state: TransferState  # How far it has come.
+    """A transfer of a file or a folder, in either direction."""
+    done: int  # The number of bytes that were hashed, sent or written so far.
+    error: str | None  # Why the transfer has stopped, in words for people. The wording may change.
+    files: int  # The number of files in the transfer.
+    id: Hex  # The transfer's id at this node.
+    name: str  # The name that the sender gave the file or folder.
+    outgoing: bool  # Whether this node is the sender.
+    path: str | None  # Where the file or folder is, or will be, on this machine.
+    peer: Address  # The address of the other end.
+    size: int  # The total size of all its files, in bytes.
+    state: TransferState  # The transfer's state.
 
 CancelTransferAnswer: TypeAlias = Transfer
 
 class ClosePortRequest(TypedDict):
-    """Closes a port. Messages that have arrived can still be read."""
+    """Closes a port. Messages that have already arrived can still be read."""
     do: Literal["close_port"]
-    port: str  # Its name.
+    port: str  # The port's name.
 
 ClosePortAnswer: TypeAlias = Done
 
@@ -177,113 +177,114 @@ _ConfirmGrantsRequest = TypedDict("_ConfirmGrantsRequest", {
 })
 
 class ConfirmGrantsRequest(_ConfirmGrantsRequest, total=False):
-    """Opens grants that are shut because a revocation may have been lost. Without fields: those that `grants` lists."""
-    grants: list[Hex]  # These, but nothing that was passed on from them.
-    issuers: list[Address]  # Every grant that these have issued, even one whose revocation was lost.
+    """Accepts grants again that are refused because a revocation may have been lost. Default: all that the request
+    `grants` lists."""
+    grants: list[Hex]  # The grants to accept again. Grants that were derived from them stay refused.
+    issuers: list[Address]  # The issuers whose grants are all accepted again, including any whose revocation was lost.
 
 ConfirmGrantsAnswer: TypeAlias = Done
 
 _ConnectRequest = TypedDict("_ConnectRequest", {
     "do": Literal["connect"],
-    "service": str,  # `NAME` or `NAME@ADDRESS`
+    "service": str,  # The service's name: `NAME` or `NAME@ADDRESS`.
 })
 
 class ConnectRequest(_ConnectRequest, total=False):
     """Opens a stream to a service."""
-    deadline_ms: int | None  # Default: 10,000.
-    grant: Hex | None  # What lets this node in.
-    tags: list[str]  # What those must all have.
-    to: list[Address]  # The providers, in the order of trying. Default: those in the directory.
+    deadline_ms: int | None  # How long to try, in milliseconds. Default: 10,000.
+    grant: Hex | None  # A grant that admits this node to the service.
+    tags: list[str]  # The tags that a provider from the directory must all have.
+    to: list[Address]  # The providers to try, in this order. Default: the providers in the directory.
 
 class Connected(TypedDict):
-    """A stream that a provider has admitted. It has to be closed."""
-    provider: Address  # The provider.
-    stream: int  # Its number at this node.
+    """A stream that a provider has accepted. Close it when you are done."""
+    provider: Address  # The provider's address.
+    stream: int  # The stream's number at this node.
 
 ConnectAnswer: TypeAlias = Connected
 
 class CreateGroupRequest(TypedDict):
-    """Makes a group, with this node as its owner."""
+    """Creates a group that this node owns."""
     do: Literal["create_group"]
-    name: str  # Up to 64 bytes.
+    name: str  # The group's name, of at most 64 bytes.
 
 CreateGroupAnswer: TypeAlias = Group
 
 class DeclineInvitationRequest(TypedDict):
-    """Declines an invitation, and tells its inviter."""
+    """Declines an invitation to a group, and tells the inviter."""
     do: Literal["decline_invitation"]
-    group: Hex  # The group.
+    group: Hex  # The group's id.
 
 DeclineInvitationAnswer: TypeAlias = Done
 
 _DialRequest = TypedDict("_DialRequest", {
     "do": Literal["dial"],
-    "peer": str,  # `ADDRESS@HOST:PORT`
+    "peer": str,  # The peer, as `ADDRESS@HOST:PORT`.
 })
 
 class DialRequest(_DialRequest, total=False):
-    """Dials a peer once, unless there is a link. `ok` says whether there is one."""
-    retry: bool  # Answers within 5 s, and goes on trying as `join` does.
+    """Dials a peer once, unless it is linked already. The reply's `ok` says whether there is a link now."""
+    retry: bool  # Whether to keep dialling, as the request `join` does. The reply then comes within 5 s.
 
 DialAnswer: TypeAlias = Done
 
 class FetchFileRequest(TypedDict):
-    """Fetches a post's file, and answers when it is whole. `transfers` shows its progress."""
+    """Fetches the file of a post, and replies once it is complete. The request `transfers` shows its progress."""
     do: Literal["fetch_file"]
-    group: Hex  # The group.
-    into: str  # The whole path of an existing folder.
-    post: Hex  # Its id.
+    group: Hex  # The group's id.
+    into: str  # The absolute path of the existing folder to write into.
+    post: Hex  # The post's id.
 
 FetchFileAnswer: TypeAlias = Transfer
 
 _FindRequest = TypedDict("_FindRequest", {
     "do": Literal["find"],
-    "service": str,  # `NAME` or `NAME@ADDRESS`
+    "service": str,  # The service's name: `NAME` or `NAME@ADDRESS`.
 })
 
 class FindRequest(_FindRequest, total=False):
-    """Finds providers in the directory. Anybody can offer a name without an owner."""
-    tags: list[str]  # What they must all have.
+    """Finds a service's providers in the directory. Anybody can offer a name that has no owner."""
+    tags: list[str]  # The tags that a provider must all have.
 
 class Provider(TypedDict):
-    """An entry of the directory."""
-    address: Address  # Who offers the service.
-    tags: list[str]  # What it says of itself.
+    """A provider of a service, as the directory lists it."""
+    address: Address  # The provider's address.
+    tags: list[str]  # The tags that the provider has given itself.
 
 FindAnswer: TypeAlias = list[Provider]
 
 class GetFileRequest(TypedDict):
-    """Accepts an offer, or resumes a transfer that has failed. It writes over nothing."""
+    """Accepts an offered file or folder, or resumes a failed transfer. It never overwrites anything."""
     do: Literal["get_file"]
-    into: str  # The whole path of an existing folder.
-    transfer: Hex  # Its id.
+    into: str  # The absolute path of the existing folder to write into.
+    transfer: Hex  # The transfer's id.
 
 GetFileAnswer: TypeAlias = Transfer
 
 _GrantRequest = TypedDict("_GrantRequest", {
     "do": Literal["grant"],
-    "holder": Address,  # Who gets it.
+    "holder": Address,  # The address that gets the grant.
     "service": str,  # The service's name.
 })
 
 class GrantRequest(_GrantRequest, total=False):
-    """Signs a right to use a service. It is of no use to anybody but its holder."""
-    depth: int  # How often it may be passed on, up to 3.
-    life_s: int | None  # Default: a day. At most 30.
-    only_service: bool  # It does not let its holder publish in the topic of that name.
-    only_topic: bool  # It lets its holder publish in the topic of that name, and opens no service.
-    parent: Hex | None  # A grant that this node holds, to pass on.
-    rights: int | None  # Bits that the service gives a meaning. Default: all but 31, which allows listing.
+    """Signs a grant, which lets one address use a service. The grant is useless to anybody else."""
+    depth: int  # How many times the grant may be passed on, at most 3.
+    life_s: int | None  # The grant's lifetime in seconds, at most 30 days. Default: one day.
+    only_service: bool  # Whether the grant is only for the service, and not for publishing in the topic of the same name.
+    only_topic: bool  # Whether the grant is only for publishing in the topic of this name, and not for the service.
+    parent: Hex | None  # A grant that this node holds and passes on.
+    rights: int | None  # The rights, one bit each. The service defines bits 0 to 30, and bit 31 allows listing it. Default: bits 0 to 30.
 
 class Granted(TypedDict):
     """A grant that this node has signed."""
-    expires: int  # In Unix seconds.
-    grant: Hex  # What its holder shows.
-    holder: Address  # Who may use it.
-    id: Hex  # The start of its last link's id.
-    rights: int  # Its bits.
+    expires: int  # When the grant expires, in Unix seconds.
+    grant: Hex  # The signed grant, which its holder presents to a provider.
+    holder: Address  # The address that may use the grant.
+    id: Hex  # The grant's short id: the first bytes of the id of the last link in its chain.
+    rights: int  # The rights that the grant gives, one bit each.
     service: str  # The service's name.
-    shut: bool  # It is refused until `confirm_grants`, because its revocation may have been lost.
+    shut: bool  # Whether the grant is refused until `confirm_grants`, because its revocation may have been lost.
 
 GrantAnswer: TypeAlias = Granted
 
@@ -294,7 +295,7 @@ class GrantsRequest(TypedDict):
 GrantsAnswer: TypeAlias = list[Granted]
 
 class GroupsRequest(TypedDict):
-    """Lists this node's groups, and its invitations."""
+    """Lists this node's groups, and the invitations that it has received."""
     do: Literal["groups"]
 
 GroupsAnswer: TypeAlias = list[Group]
@@ -304,101 +305,101 @@ _InviteRequest = TypedDict("_InviteRequest", {
 })
 
 class InviteRequest(_InviteRequest, total=False):
-    """Makes an invite to this node."""
-    at: list[str]  # Each `HOST:PORT` to name. Default: every way to the node, with relays if it is behind a NAT.
-    name: str | None  # The name to claim. Default: the node's own.
+    """Creates an invite with which others can reach this node."""
+    at: list[str]  # Each `HOST:PORT` to put in the invite. Default: all of the node's addresses, and relays if it is behind a NAT.
+    name: str | None  # The name to claim in the invite. Default: the node's own name.
 
 class Invite(TypedDict):
-    """An invite to this node."""
-    address: Address  # The address in it.
-    invite: str  # `tom://...`
-    name: str | None  # The name in it.
-    places: list[str]  # Each `HOST:PORT` in it.
-    relays: list[str]  # Each relay in it, as `ADDRESS@HOST:PORT`.
-    warnings: list[str]  # What may keep it from working, for people. The wording may change.
+    """An invite with which others can reach this node."""
+    address: Address  # This node's address, as the invite names it.
+    invite: str  # The invite's text, which begins with `tom://`.
+    name: str | None  # The name that the invite claims.
+    places: list[str]  # Each `HOST:PORT` that the invite names.
+    relays: list[str]  # Each relay that the invite names, as `ADDRESS@HOST:PORT`.
+    warnings: list[str]  # What may keep the invite from working, in words for people. The wording may change.
 
 InviteAnswer: TypeAlias = Invite
 
 class InviteMemberRequest(TypedDict):
-    """Invites somebody, who has a day to answer. It needs the owner or an admin."""
-    address: Address  # Whom to invite.
+    """Invites somebody to a group. They have a day to answer. Only the owner and admins may invite."""
+    address: Address  # The address to invite.
     do: Literal["invite_member"]
-    group: Hex  # The group.
+    group: Hex  # The group's id.
 
 InviteMemberAnswer: TypeAlias = Done
 
 class JoinRequest(TypedDict):
-    """Dials the maker of an invite until they answer, and again whenever they are lost."""
+    """Dials the maker of an invite until they answer, and again whenever the link is lost."""
     do: Literal["join"]
-    invite: str  # `tom://...`
+    invite: str  # The invite, which begins with `tom://`.
 
 class Joining(TypedDict):
     """The node has begun to dial the maker of an invite. The event `neighbour_up` or `unreachable` follows."""
-    address: Address  # The maker.
-    name: str | None  # The name that they claim.
+    address: Address  # The address of the invite's maker.
+    name: str | None  # The name that the invite's maker claims.
 
 JoinAnswer: TypeAlias = Joining
 
 class KeepRequest(TypedDict):
-    """Stays linked with a peer."""
+    """Dials a peer now, and again whenever the link is lost."""
     do: Literal["keep"]
-    peer: str  # `ADDRESS@HOST:PORT`
+    peer: str  # The peer, as `ADDRESS@HOST:PORT`.
 
 KeepAnswer: TypeAlias = Done
 
 _LeaveGroupRequest = TypedDict("_LeaveGroupRequest", {
     "do": Literal["leave_group"],
-    "group": Hex,  # The group.
+    "group": Hex,  # The group's id.
 })
 
 class LeaveGroupRequest(_LeaveGroupRequest, total=False):
-    """Leaves a group. If its owner leaves, its admins stay as they are."""
-    force: bool  # Even if some of this node's posts are not proven.
+    """Leaves a group. If the owner leaves, the group keeps the admins that it has."""
+    force: bool  # Whether to leave even if some of this node's posts are not proven by every member.
 
 LeaveGroupAnswer: TypeAlias = Done
 
 class LookUpRequest(TypedDict):
-    """Starts a lookup, whose results appear in `peers`."""
+    """Starts a search for peer records. The request `peers` lists the results."""
     do: Literal["look_up"]
-    handle: Hex  # The handle to look near: 16 digits.
+    handle: Hex  # The handle to search near, as 16 hexadecimal digits.
 
 LookUpAnswer: TypeAlias = Done
 
 class MembersRequest(TypedDict):
-    """Lists the members of a group, and whom this node has invited."""
+    """Lists the members of a group, and the addresses that this node has invited to it."""
     do: Literal["members"]
-    group: Hex  # The group.
+    group: Hex  # The group's id.
 
 MemberRole: TypeAlias = Literal["owner"] | Literal["admin"] | Literal["member"] | Literal["invited"]
 
 class Member(TypedDict):
     """Somebody in a group."""
-    address: Address  # Who it is.
-    role: MemberRole  # What they may do.
+    address: Address  # The member's address.
+    role: MemberRole  # The member's role in the group.
 
 MembersAnswer: TypeAlias = list[Member]
 
 _OpenPortRequest = TypedDict("_OpenPortRequest", {
     "do": Literal["open_port"],
-    "port": str,  # Its name, such as `org.example.chat`.
+    "port": str,  # The port's name, such as `org.example.chat`.
 })
 
 class OpenPortRequest(_OpenPortRequest, total=False):
-    """Opens a port for messages, or changes who may write to it. It stays open across restarts."""
-    allow: list[Address]  # Who may write to it.
-    public: bool  # Everybody may.
+    """Opens a port for messages, or changes who may write to it. The port stays open across restarts."""
+    allow: list[Address]  # The addresses that may write to the port.
+    public: bool  # Whether everybody may write to the port.
 
 class OpenedPort(TypedDict):
-    """An open port."""
-    allow: list[Address]  # Who may write to it.
-    number: int  # What stands for it in messages.
-    port: str  # Its name.
-    public: bool  # Everybody may.
+    """A port that is open for messages."""
+    allow: list[Address]  # The addresses that may write to the port.
+    number: int  # The number that stands for the port's name in messages.
+    port: str  # The port's name.
+    public: bool  # Whether everybody may write to the port.
 
 OpenPortAnswer: TypeAlias = OpenedPort
 
 class OutboxRequest(TypedDict):
-    """Lists the messages under way, oldest first."""
+    """Lists the outgoing messages that are still under way, oldest first."""
     do: Literal["outbox"]
 
 Id: TypeAlias = str
@@ -406,45 +407,45 @@ Id: TypeAlias = str
 State: TypeAlias = str
 
 class Unsettled(TypedDict):
-    """A message under way."""
-    age_s: int  # Seconds since it was accepted, restarts included.
-    bytes: int  # Its length as it travels.
-    carriers: int  # How many copies were given to roaming nodes since the start. Nothing shows that they have them.
-    holders: int  # How many holders have shown that they have it in custody.
-    id: Id  # Its id.
-    left_s: int  # Seconds until it expires.
-    state: State  # How far it has come.
-    to: Address  # The recipient.
+    """An outgoing message that is still under way."""
+    age_s: int  # The seconds since the node accepted the message, counted across restarts.
+    bytes: int  # The message's length on the wire, in bytes.
+    carriers: int  # How many copies were given to roaming nodes since this node started. Nothing shows that they have kept them.
+    holders: int  # How many other nodes have shown that they hold the message for its recipient.
+    id: Id  # The message's id.
+    left_s: int  # The seconds until the message expires.
+    state: State  # The furthest state that the message has reached.
+    to: Address  # The recipient's address.
 
 OutboxAnswer: TypeAlias = list[Unsettled]
 
 class PathRequest(TypedDict):
-    """Gives the attempts made for a message, or null if the node has forgotten it."""
+    """Returns the attempts to deliver a message, or null if the node has forgotten the message."""
     do: Literal["path"]
-    id: Id  # The message.
+    id: Id  # The id of an outgoing message.
 
 class Attempt(TypedDict):
     """One transmission of a message."""
-    direct: bool  # That neighbour is the recipient.
-    neighbour: str  # The handle of the neighbour that it went to.
-    passed_ms: int | None  # When it said that it passed it on.
-    taken_ms: int | None  # When the neighbour said that it accepted it.
+    direct: bool  # Whether that neighbour is the recipient.
+    neighbour: str  # The handle of the neighbour that the message was sent to.
+    passed_ms: int | None  # After how many milliseconds the neighbour said that it had passed the message on.
+    taken_ms: int | None  # After how many milliseconds the neighbour said that it had accepted the message.
 
 class Relay(TypedDict):
-    """A relay on a declared path."""
-    held_ms: int  # How long it says it held the message.
-    relay: Hex  # The first four bytes of its handle.
+    """A relay that named itself on the path of a traced message."""
+    held_ms: int  # How long the relay says it held the message, in milliseconds.
+    relay: Hex  # The first four bytes of the relay's handle.
 
 class Path(TypedDict):
-    """The attempts made for a message."""
-    age_ms: int  # The time since it was accepted.
+    """The attempts to deliver an outgoing message."""
+    age_ms: int  # The milliseconds since the node accepted the message.
     attempts: list[Attempt]  # The first attempt and the latest ones.
     backups: list[str]  # The handles of the neighbours to try next.
-    declared: list[Relay]  # The relays that named themselves. Nothing verifies this.
-    id: Id  # The message.
-    in_session: bool  # False for a 0-RTT message.
-    sends: int  # How often it was sent.
-    state: State  # How far it has come.
+    declared: list[Relay]  # The relays that named themselves. Their claims are not verified.
+    id: Id  # The message's id.
+    in_session: bool  # Whether the message was sent in a session. It is false for a 0-RTT message.
+    sends: int  # How many times the message was transmitted.
+    state: State  # The furthest state that the message has reached.
 
 PathAnswer: TypeAlias = Path | None
 
@@ -453,15 +454,15 @@ class PeersRequest(TypedDict):
     do: Literal["peers"]
 
 class KnownPeer(TypedDict):
-    """A peer record of the open network."""
-    address: Address  # Its owner.
-    at: list[str]  # Where it says it can be dialled.
-    handle: str  # The owner's handle.
-    name: str  # The name that it claims, or empty. Anybody may claim any name.
-    near: bool  # It is a neighbour.
-    serves: bool  # It claims that strangers can dial it.
-    service: int  # Its service level.
-    time: int  # When it signed the record, in Unix seconds.
+    """The signed record in which a node of the open network describes itself."""
+    address: Address  # The peer's address.
+    at: list[str]  # Each `HOST:PORT` at which the peer says it can be dialled.
+    handle: str  # The peer's handle.
+    name: str  # The name that the peer claims, or an empty text. Anybody can claim any name.
+    near: bool  # Whether the peer is a neighbour of this node.
+    serves: bool  # Whether the peer claims that strangers can dial it.
+    service: int  # The level of service that the peer offers to the network.
+    time: int  # When the peer signed the record, in Unix seconds.
 
 PeersAnswer: TypeAlias = list[KnownPeer]
 
@@ -472,98 +473,98 @@ class PortsRequest(TypedDict):
 PortsAnswer: TypeAlias = list[OpenedPort]
 
 class PostRequest(TypedDict):
-    """Posts to a group. It is delivered to a member only once `proofs` says so."""
+    """Posts to a group. The post is delivered to a member only once the request `proofs` says so."""
     do: Literal["post"]
-    group: Hex  # The group.
-    hex: Hex  # At most 16,384 bytes, or 800 if a member is on a radio.
+    group: Hex  # The group's id.
+    hex: Hex  # The post's bytes: at most 16,384, or 800 if a member is on a radio.
 
 class PostedFile(TypedDict):
-    """The file or the folder of a post."""
-    files: int  # Their number.
-    name: str  # What its author calls it.
-    size: int  # The bytes of all its files.
+    """The file or the folder that a post offers."""
+    files: int  # The number of files that the post offers.
+    name: str  # The name that the post's author gave the file or folder.
+    size: int  # The total size of all its files, in bytes.
 
 class Post(TypedDict):
-    """A post. Each member keeps it for a day."""
-    author: Address  # Who has written it.
-    expires: int  # In Unix seconds.
-    file: PostedFile | None  # What `fetch_file` gets.
-    hex: Hex  # Its bytes, or none if it has a file.
-    id: Hex  # Its id.
-    number: int  # Counts that author's posts, so a gap shows one that is late or has expired.
-    order: Hex  # Sorting by this gives every member the same order.
-    place: int  # Rises in the order of arrival at this node. It is the `after` that gives the later ones.
-    unproven: int | None  # Of this node's own post: how many members have not proven it yet.
+    """A post in a group. Each member keeps it for a day."""
+    author: Address  # The author's address.
+    expires: int  # When the post expires, in Unix seconds.
+    file: PostedFile | None  # The file that the post offers, which the request `fetch_file` fetches.
+    hex: Hex  # The post's bytes. They are empty if the post offers a file.
+    id: Hex  # The post's id.
+    number: int  # The post's number among its author's posts. A gap means that a post is late or has expired.
+    order: Hex  # A sort key that gives every member the same order of posts.
+    place: int  # The post's position in the order of arrival at this node. Give it as `after` to get the later posts.
+    unproven: int | None  # How many members have not proven the post yet. Only this node's own posts have this count.
 
 PostAnswer: TypeAlias = Post
 
 class PostFileRequest(TypedDict):
-    """Hashes a file or a folder, and then posts it. Members fetch it from whoever has it."""
+    """Hashes a file or a folder, and then posts it to a group. Members fetch it from any member that has it."""
     do: Literal["post_file"]
-    group: Hex  # The group.
-    path: str  # Its whole path.
+    group: Hex  # The group's id.
+    path: str  # The absolute path of the file or folder.
 
 PostFileAnswer: TypeAlias = Post
 
 _PostsRequest = TypedDict("_PostsRequest", {
     "do": Literal["posts"],
-    "group": Hex,  # The group.
+    "group": Hex,  # The group's id.
 })
 
 class PostsRequest(_PostsRequest, total=False):
-    """Gives the next posts in the order of arrival, with this node's own. Ask again for more."""
-    after: int  # The `place` of the last one that you have had.
-    wait: bool  # Answers only once there is one.
+    """Returns a group's next posts in the order of arrival, including this node's own. Repeat the request for more."""
+    after: int  # The `place` of the last post that you have seen. Default: 0, which starts at the oldest.
+    wait: bool  # Whether to wait until there is at least one post.
 
 PostsAnswer: TypeAlias = list[Post]
 
 class ProofsRequest(TypedDict):
-    """Says for each member whether it has proven one of this node's posts."""
+    """Says for each member of a group whether it has proven that it has one of this node's posts."""
     do: Literal["proofs"]
-    group: Hex  # The group.
-    post: Hex  # Its id.
+    group: Hex  # The group's id.
+    post: Hex  # The post's id.
 
 class Proof(TypedDict):
-    """What the author of a post knows of one member."""
-    address: Address  # The member.
-    proven: bool  # Its node has stored the post, and has shown that with a receipt.
+    """Whether one member of a group has proven that it has a post."""
+    address: Address  # The member's address.
+    proven: bool  # Whether the member's node has stored the post, and has proven that with a receipt.
 
 ProofsAnswer: TypeAlias = list[Proof]
 
 _PublicationsRequest = TypedDict("_PublicationsRequest", {
     "do": Literal["publications"],
-    "topic": Hex,  # Its id.
+    "topic": Hex,  # The topic's id.
 })
 
 class PublicationsRequest(_PublicationsRequest, total=False):
-    """Gives the next publications in the order of arrival, with this node's own."""
-    after: int  # The `place` of the last one that you have had.
-    wait: bool  # Answers only once there is one.
+    """Returns a topic's next publications in the order of arrival, including this node's own."""
+    after: int  # The `place` of the last publication that you have seen. Default: 0, which starts at the oldest.
+    wait: bool  # Whether to wait until there is at least one publication.
 
 class Publication(TypedDict):
-    """A publication. Each subscriber keeps it for 90 s."""
-    hex: Hex  # Its bytes.
-    place: int  # Rises in the order of arrival at this node. It is the `after` that gives the later ones.
-    publisher: Address  # Who has signed it.
+    """A publication in a topic. Each subscriber keeps it for 90 s."""
+    hex: Hex  # The publication's bytes.
+    place: int  # The publication's position in the order of arrival at this node. Give it as `after` to get the later ones.
+    publisher: Address  # The address that signed the publication.
 
 PublicationsAnswer: TypeAlias = list[Publication]
 
 _PublishRequest = TypedDict("_PublishRequest", {
     "do": Literal["publish"],
-    "hex": Hex,  # At most 16,384 bytes.
-    "topic": Hex,  # Its id.
+    "hex": Hex,  # The publication's bytes, at most 16,384.
+    "topic": Hex,  # The topic's id.
 })
 
 class PublishRequest(_PublishRequest, total=False):
-    """Publishes in a topic that this node has subscribed to. Nothing proves that it arrives."""
-    grant: Hex | None  # The owner's, for the topic's name and with right 0.
+    """Publishes in a topic that this node has subscribed to, without proof of delivery."""
+    grant: Hex | None  # A grant from the topic's owner, made for the topic's name and with right 0.
 
 class Subscription(TypedDict):
     """A topic that this node has subscribed to."""
-    copies: int  # The same with duplicates.
-    peers: int  # The subscribers that it exchanges publications with. Without one, nobody gets them yet.
-    received: int  # How many publications it has had from them.
-    topic: Hex  # Its id.
+    copies: int  # How many publications this node has received, including duplicates.
+    peers: int  # How many other subscribers this node exchanges publications with. While it is 0, no other node gets them.
+    received: int  # How many different publications this node has received from other subscribers.
+    topic: Hex  # The topic's id.
 
 PublishAnswer: TypeAlias = Subscription
 
@@ -572,454 +573,458 @@ ReceivedId: TypeAlias = str
 _ReadRequest = TypedDict("_ReadRequest", {
     "do": Literal["read"],
     "from": Address,  # The sender of the message.
-    "id": ReceivedId,  # The message.
+    "id": ReceivedId,  # The id of the message that was read.
 })
 
 class ReadRequest(_ReadRequest):
-    """Sends a read receipt."""
+    """Tells the sender of a received message that it was read."""
 
 ReadAnswer: TypeAlias = Done
 
 class RecallRequest(TypedDict):
-    """Stops sending a message, and tells its holders to delete it."""
+    """Stops sending a message, and tells the nodes that hold it to delete it."""
     do: Literal["recall"]
-    id: Id  # The message.
+    id: Id  # The id of the message to recall.
 
 RecallAnswer: TypeAlias = Done
 
 class RemoveMemberRequest(TypedDict):
-    """Removes a member, or withdraws an invitation. They get no post whose author knows of that."""
-    address: Address  # Whom to remove.
+    """Removes a member, or withdraws an invitation. Once an author knows of the removal, its posts no longer go to that
+    address."""
+    address: Address  # The address to remove.
     do: Literal["remove_member"]
-    group: Hex  # The group.
+    group: Hex  # The group's id.
 
 RemoveMemberAnswer: TypeAlias = Done
 
 class ReplyRequest(TypedDict):
-    """Answers a call, and closes its stream."""
+    """Answers a call, and closes the call's stream."""
     do: Literal["reply"]
-    hex: Hex  # At most 120,000 bytes.
-    stream: int  # The call.
+    hex: Hex  # The answer, of at most 120,000 bytes.
+    stream: int  # The number of the call's stream, as the request `accept` gave it.
 
 ReplyAnswer: TypeAlias = Done
 
 _RevokeRequest = TypedDict("_RevokeRequest", {
     "do": Literal["revoke"],
-    "grant": Hex,  # The grant.
+    "grant": Hex,  # The grant to revoke.
 })
 
 class RevokeRequest(_RevokeRequest, total=False):
-    """Revokes a grant that this node has signed, and all made from it. Another provider honours it until its message
-    arrives."""
-    providers: list[Address]  # Whom to tell, besides its issuer.
+    """Revokes a grant that this node has signed, and all grants derived from it. Other providers honour it until they
+    are told."""
+    providers: list[Address]  # The providers to tell, besides the grant's issuer.
 
 RevokeAnswer: TypeAlias = Done
 
 class SendFileRequest(TypedDict):
-    """Offers a file or a folder. The node serves it, across restarts, until it has arrived or has rested for a day."""
+    """Offers a file or a folder. The node serves it, across restarts, until it has arrived or has been idle for a
+    day."""
     do: Literal["send_file"]
-    path: str  # Its whole path.
-    to: Address  # The recipient.
+    path: str  # The absolute path of the file or folder.
+    to: Address  # The recipient's address.
 
 SendFileAnswer: TypeAlias = Transfer
 
 _ServeRequest = TypedDict("_ServeRequest", {
     "do": Literal["serve"],
-    "service": str,  # `NAME`, or `NAME@ADDRESS` if that address's grants count too.
+    "service": str,  # The service's name: `NAME`, or `NAME@ADDRESS` to honour that address's grants too.
 })
 
 class ServeRequest(_ServeRequest, total=False):
-    """Takes streams and calls under a name. Only this node, those allowed and holders of grants get in."""
-    allow: list[Address]  # Who may use it.
-    description: str | None  # Makes it a tool of `tom mcp`, and says what it does.
-    grant: Hex | None  # The owner's grant with right 31, to list another's name.
-    input_schema: str | None  # That tool's JSON Schema, as text.
-    list: bool  # Enters it in the directory.
-    public: bool  # Everybody may.
-    tags: list[str]  # What to find it by there.
+    """Offers a service, which takes streams and calls. It admits only this node, allowed addresses and holders of
+    grants."""
+    allow: list[Address]  # The addresses that may use the service without a grant.
+    description: str | None  # What the service does. With a description, `tom mcp` offers the service as a tool.
+    grant: Hex | None  # A grant from the name's owner with right 31. It is needed to list a name that another address owns.
+    input_schema: str | None  # The JSON Schema of the MCP tool's arguments, as text.
+    list: bool  # Whether to list the service in the directory.
+    public: bool  # Whether everybody may use the service.
+    tags: list[str]  # The tags by which others can find the service in the directory.
 
 ServeAnswer: TypeAlias = Done
 
 class ServicesRequest(TypedDict):
-    """Lists this node's services."""
+    """Lists the services that this node offers."""
     do: Literal["services"]
 
 class Served(TypedDict):
-    """A service of this node."""
-    allow: list[Address]  # Who may use it without a grant.
-    description: str | None  # What it does, if it is a tool.
-    input_schema: str | None  # That tool's JSON Schema, as text.
-    listed: bool  # It is in the directory.
-    public: bool  # Everybody may.
-    service: str  # Its name.
-    tags: list[str]  # Its tags there.
+    """A service that this node offers."""
+    allow: list[Address]  # The addresses that may use the service without a grant.
+    description: str | None  # What the service does, if it is an MCP tool.
+    input_schema: str | None  # The JSON Schema of the MCP tool's arguments, as text.
+    listed: bool  # Whether the service is listed in the directory.
+    public: bool  # Whether everybody may use the service.
+    service: str  # The service's name.
+    tags: list[str]  # The service's tags in the directory.
 
 ServicesAnswer: TypeAlias = list[Served]
 
 _SetAdminRequest = TypedDict("_SetAdminRequest", {
-    "address": Address,  # The member.
-    "admin": bool,  # Whether they are to be one.
+    "address": Address,  # The member's address.
+    "admin": bool,  # Whether the member is to be an admin.
     "do": Literal["set_admin"],
-    "group": Hex,  # The group.
+    "group": Hex,  # The group's id.
 })
 
 class SetAdminRequest(_SetAdminRequest, total=False):
-    """Makes a member an admin, or ends that. It needs the owner."""
-    undo: bool  # Also takes back all that they did from their first removal on.
+    """Promotes a member to admin, or demotes an admin. Only the group's owner may do this."""
+    undo: bool  # Whether demoting also reverts all that the admin did, from their first removal of a member on.
 
 SetAdminAnswer: TypeAlias = Done
 
 _SetAnchorRequest = TypedDict("_SetAnchorRequest", {
     "do": Literal["set_anchor"],
-    "hex": Hex,  # The state: 32 bytes.
+    "hex": Hex,  # The anchor's new state, which has 32 bytes.
 })
 
 class SetAnchorRequest(_SetAnchorRequest, total=False):
-    """Publishes the next version of this node's anchor, and reads it back."""
-    unconfirmed: bool  # Answers as soon as it is signed, without reading it back.
+    """Publishes the next version of this node's anchor, and reads it back from the observers."""
+    unconfirmed: bool  # Whether to reply as soon as the anchor is signed, without reading it back.
 
 SetAnchorAnswer: TypeAlias = Anchor
 
 class StatusRequest(TypedDict):
-    """Gives the node's address, links, role, score and counters."""
+    """Returns the node's address, links, role, score and counters."""
     do: Literal["status"]
 
 class Counters(TypedDict):
     """What the node has counted since its start."""
-    acks_passed: int  # Proofs forwarded for others.
-    bugs: int  # Internal errors.
-    bytes_in: int  # Bytes that came over links.
-    bytes_out: int  # Bytes sent over links.
-    delivered: int  # Those that were proven.
-    duplicates: int  # Copies of messages that had come before.
-    expired: int  # Those that expired.
-    forwarded: int  # Envelopes forwarded for others.
-    late: int  # Those that were proven after they had expired.
-    received: int  # Messages handed to the application.
-    resealed: int  # Messages that were sealed again.
-    retries: int  # Transmissions after the first.
-    seals_opened: int  # 0-RTT messages decrypted.
-    sent: int  # Messages accepted from the application.
-    sessions: int  # Sessions established.
+    acks_passed: int  # The proofs that the node has forwarded for others.
+    bugs: int  # The internal errors that the node has found.
+    bytes_in: int  # The bytes that were received over links.
+    bytes_out: int  # The bytes that were sent over links.
+    delivered: int  # The outgoing messages that were proven delivered.
+    duplicates: int  # The copies of incoming messages that had arrived before.
+    expired: int  # The outgoing messages that expired without a proof.
+    forwarded: int  # The envelopes that the node has forwarded for others.
+    late: int  # The outgoing messages that were proven after they had expired.
+    received: int  # The incoming messages that were handed to the application.
+    resealed: int  # The outgoing messages that were sealed again.
+    retries: int  # The transmissions of messages beyond the first of each.
+    seals_opened: int  # The 0-RTT messages that were decrypted.
+    sent: int  # The messages that the node has accepted from the application.
+    sessions: int  # The sessions that were established.
 
 class DropCount(TypedDict):
-    """How often bytes were dropped for one reason."""
-    count: int  # How often.
+    """How often the node has dropped input for one reason."""
+    count: int  # How often input was dropped for this reason.
     number: int  # The reason's number.
-    reason: str  # Its name.
+    reason: str  # The reason's name.
 
 class LinkStatus(TypedDict):
-    """One link."""
-    age_s: int  # How long it has been up.
-    dialed: bool  # This node dialled.
-    peer: Address  # Who is at the other end.
-    remote: str  # The peer's UDP address.
-    transport: str  # `quic`, `noise`, `tcp`, `ws`, `wss`, `webtransport` or `webrtc`.
+    """A live link to a neighbour."""
+    age_s: int  # The seconds since the link came up.
+    dialed: bool  # Whether this node dialled the neighbour.
+    peer: Address  # The neighbour's address.
+    remote: str  # The neighbour's IP address and UDP port.
+    transport: str  # What the link runs over: `quic`, `noise`, `tcp`, `ws`, `wss`, `webtransport` or `webrtc`.
 
 class Network(TypedDict):
     """A node's place in the open network."""
-    homes: int  # The members through which it is reached.
-    in_ring: bool  # It is a member of the ring.
-    kept: int  # The envelopes that it holds for others.
-    kept_bytes: int  # Their bytes.
-    look_ups: int  # The lookups under way.
-    neighbours: int  # Its neighbours there.
-    peers: int  # The peer records that it knows.
-    position: str | None  # Its position there: 16 digits.
-    serves: bool  # Strangers can dial it.
+    homes: int  # The number of ring members through which others reach the node.
+    in_ring: bool  # Whether the node is a member of the ring.
+    kept: int  # The number of envelopes that the node holds for others.
+    kept_bytes: int  # The total size of the envelopes that the node holds for others, in bytes.
+    look_ups: int  # The number of lookups under way.
+    neighbours: int  # The number of the node's neighbours in the open network.
+    peers: int  # The number of peer records that the node knows.
+    position: str | None  # The node's position in the ring, as 16 hexadecimal digits.
+    serves: bool  # Whether strangers can dial the node.
     size: int  # The estimated number of nodes that can be dialled.
-    size_error_percent: int  # The error of that estimate. 100 means "or more".
-    subnets: int  # The subnets that it has joined.
+    size_error_percent: int  # The error of the estimated size, in percent. 100 means that the size is only a lower bound.
+    subnets: int  # The number of subnets that the node has joined.
 
 class Queue(TypedDict):
     """The messages that wait in the store in one direction."""
-    bytes: int  # Their payloads together.
-    full_percent: int  # The larger of the two shares. Friends that have little may exceed the limits by a quarter.
-    heaviest: Address | None  # The recipient or sender that has most.
-    max_bytes: int  # The limit of `bytes`.
-    max_messages: int  # The limit of `messages`.
-    messages: int  # How many.
+    bytes: int  # The total size of their payloads, in bytes.
+    full_percent: int  # How full the queue is, by messages or by bytes, whichever is more. Friends with few messages in it may raise this to 125.
+    heaviest: Address | None  # The recipient or sender that takes up the most room in the queue.
+    max_bytes: int  # The most bytes that may wait.
+    max_messages: int  # The most messages that may wait.
+    messages: int  # The number of waiting messages.
 
 class Queues(TypedDict):
-    """The messages that wait in the store."""
-    incoming: Queue  # Those that the application has not taken.
-    outgoing: Queue  # Those that are to be sent.
+    """The messages that wait in the store because the node's tables are full."""
+    incoming: Queue  # The received messages that wait for the application to take them.
+    outgoing: Queue  # The messages that wait to be sent.
 
 Role: TypeAlias = str
 
 class Score(TypedDict):
-    """What a node has forwarded or held for others, and they for it."""
-    balance: int  # From -100, if it only takes, to 100, if it only gives.
-    given_bytes: int  # Its work for others. It halves in 11 hours.
-    probation: bool  # Most neighbours still charge it together with its address block.
-    standing_percent: int | None  # The share that its neighbours give it when they are short of room.
-    taken_bytes: int  # Their work for it.
+    """How much a node has forwarded or held for others, and they for it."""
+    balance: int  # The node's balance, from -100 if it only takes to 100 if it only gives.
+    given_bytes: int  # The bytes that the node has forwarded or held for others. The figure halves every 11 hours.
+    probation: bool  # Whether most neighbours still treat the node as a newcomer, and charge it together with its block of IP addresses.
+    standing_percent: int | None  # The share that the node's neighbours give it when they are short of room, in percent.
+    taken_bytes: int  # The bytes that others have forwarded or held for the node.
 
 class Table(TypedDict):
-    """How full one table is."""
-    capacity: int  # The most that it can have.
-    high_water: int  # The most that it has had.
-    len: int  # Its entries now.
-    table: str  # Its name.
+    """How full one of the node's tables is."""
+    capacity: int  # The most entries that the table can have.
+    high_water: int  # The most entries that the table has had.
+    len: int  # The number of entries that the table has now.
+    table: str  # The table's name.
 
 class VitalSigns(TypedDict):
     """The health of the open network, as this node or its neighbours measure it."""
-    delay_ms: int | None  # The time until a proof.
-    evidence: int  # Those of them that have signed two states as one version.
-    lost_percent: int | None  # The neighbours that were lost.
-    neighbours_balance: int | None  # The balance of its neighbours.
-    observed: int  # The identities that it observes.
-    prompt_percent: int | None  # The messages that were proven promptly.
+    delay_ms: int | None  # The median time until a message is proven, in milliseconds.
+    evidence: int  # The number of observed identities that have signed two states of an anchor as one version.
+    lost_percent: int | None  # The percentage of neighbours that are lost in an epoch.
+    neighbours_balance: int | None  # The median balance of the node's neighbours, from -100 to 100.
+    observed: int  # The number of identities that this node observes.
+    prompt_percent: int | None  # The percentage of messages that were proven promptly.
 
 class Status(TypedDict):
-    """A node at one moment."""
-    address: Address  # Its identity.
-    candidates: list[str]  # Where it tells others to dial it.
-    clock_ahead_s: int  # How far its clock is ahead of the neighbours', or 0 if they agree.
-    counters: Counters  # What it has counted.
-    doubts_grants: bool  # Earlier grants are shut, because a revocation may have been lost, and `confirm_grants` has not been used.
-    drops: list[DropCount]  # Why it has dropped bytes.
-    handle: str  # Its handle.
-    links: list[LinkStatus]  # Its live links, without a radio's.
-    name: str | None  # The name that it claims in the open network.
-    network: Network  # Its place in the open network. All zero outside it.
-    queues: Queues | None  # What waits in its store because its tables are full. Null if nothing can.
-    role: Role  # The work that the open network has lately given it.
-    score: Score  # What it has given and taken.
-    tables: list[Table]  # How full its tables are.
+    """A snapshot of a running node."""
+    address: Address  # The node's address.
+    candidates: list[str]  # Each `HOST:PORT` at which the node tells others to dial it.
+    clock_ahead_s: int  # How many seconds the node's clock is ahead of its neighbours' clocks, or 0 if they agree.
+    counters: Counters  # The node's counts of messages, sessions and bytes.
+    doubts_grants: bool  # Whether earlier grants are refused until `confirm_grants`, because a revocation may have been lost.
+    drops: list[DropCount]  # How often the node has dropped input, for each reason.
+    handle: str  # The node's handle, which is a short hash of its address.
+    links: list[LinkStatus]  # The node's live links, except those over a radio.
+    name: str | None  # The name that the node claims in the open network.
+    network: Network  # The node's place in the open network. Outside that network, all figures are zero.
+    queues: Queues | None  # The messages that wait in the store because the tables are full. Null if the node stores no messages.
+    role: Role  # The work that the open network has recently given the node.
+    score: Score  # How much work the node has done for others, and they for it.
+    tables: list[Table]  # How full each of the node's tables is.
     twin: Address | None  # The neighbour that reported a second node with this identity.
-    uptime_s: int  # How long it has run.
+    uptime_s: int  # The seconds since the node started.
     vital_signs: VitalSigns  # The health of the open network.
 
 StatusAnswer: TypeAlias = Status
 
 class StreamCloseRequest(TypedDict):
-    """Lets go of a stream. If its end was written, all of it still leaves. Otherwise it is reset."""
+    """Releases a stream. If its end was written, the remaining bytes are still sent. Otherwise the stream is reset."""
     do: Literal["stream_close"]
-    stream: int  # The stream.
+    stream: int  # The stream's number.
 
 StreamCloseAnswer: TypeAlias = Done
 
 class StreamReadRequest(TypedDict):
-    """Waits for bytes of a stream, or for its end."""
+    """Waits for the next bytes of a stream, or for its end."""
     do: Literal["stream_read"]
-    stream: int  # The stream.
+    stream: int  # The stream's number.
 
 class Chunk(TypedDict):
-    """Bytes of a stream."""
-    ended: bool  # These are the last.
-    hex: Hex  # Up to 120,000. There are none only at the end.
+    """The next bytes of a stream."""
+    ended: bool  # Whether these are the stream's last bytes.
+    hex: Hex  # Up to 120,000 bytes. They are empty only at the stream's end.
 
 StreamReadAnswer: TypeAlias = Chunk
 
 class StreamWaitRequest(TypedDict):
-    """Waits until the other application has read up to the end. Nothing else proves that."""
+    """Waits until the application at the other end has read a stream to its end. Nothing else proves that it has."""
     do: Literal["stream_wait"]
-    stream: int  # The stream.
+    stream: int  # The stream's number.
 
 StreamWaitAnswer: TypeAlias = Done
 
 _StreamWriteRequest = TypedDict("_StreamWriteRequest", {
     "do": Literal["stream_write"],
-    "hex": Hex,  # At most 120,000 bytes.
-    "stream": int,  # The stream.
+    "hex": Hex,  # The bytes to write, at most 120,000.
+    "stream": int,  # The stream's number.
 })
 
 class StreamWriteRequest(_StreamWriteRequest, total=False):
     """Writes to a stream, and waits until there is room for more."""
-    end: bool  # These are the last.
+    end: bool  # Whether these are the last bytes in this direction.
 
 StreamWriteAnswer: TypeAlias = Done
 
 _SubmitRequest = TypedDict("_SubmitRequest", {
     "do": Literal["submit"],
-    "hex": Hex,  # The payload.
-    "to": Address,  # The recipient.
+    "hex": Hex,  # The message's payload.
+    "to": Address,  # The recipient's address.
 })
 
 class SubmitRequest(_SubmitRequest, total=False):
-    """Puts a message into the outbox, or fails if that is full. Events report its progress."""
-    automatic: bool  # The user has not asked for it, as with a bot's answer, so it makes its recipient no contact.
-    life_s: int | None  # The lifetime in seconds, from 1 to 86,100, which is the default.
-    port: str | None  # The name of the recipient's port. It has to be open, and a node of release 0.2 has none.
-    quiet: bool  # Neither end tells the other its addresses. A node of release 0.2 drops such a message.
-    trace: bool  # Asks relays to name themselves. `path` shows them once the message is proven.
+    """Puts a message into the outbox, or fails if the outbox is full. Events report its progress."""
+    automatic: bool  # Whether a program sends this unasked, as a bot does. The recipient then does not become a contact.
+    life_s: int | None  # The message's lifetime in seconds, from 1 to 86,100. Default: 86,100.
+    port: str | None  # The name of the recipient's port, which has to be open. A node of release 0.2 has no named ports.
+    quiet: bool  # Whether both ends keep their IP addresses from each other. A node of release 0.2 drops such a message.
+    trace: bool  # Whether to ask relays to name themselves. The request `path` lists them once the message is proven.
 
 class Submitted(TypedDict):
-    """A message is in the outbox. It is not delivered yet."""
-    id: Id  # Its id, which its recipient sees too.
+    """The reply to `submit`: the message is in the outbox, and is not delivered yet."""
+    id: Id  # The message's id, which its recipient sees too.
 
 SubmitAnswer: TypeAlias = Submitted
 
 _SubscribeRequest = TypedDict("_SubscribeRequest", {
     "do": Literal["subscribe"],
-    "name": str,  # `NAME`, or `NAME@ADDRESS` if only that address and those with its grant may publish.
+    "name": str,  # The topic's name: `NAME`, or `NAME@ADDRESS` if only that address and the holders of its grants may publish.
 })
 
 class SubscribeRequest(_SubscribeRequest, total=False):
-    """Subscribes to a topic, until as many `unsubscribe` have come or the node stops."""
-    secret: str | None  # Makes it private to those who know this. Choose one that nobody can guess.
+    """Subscribes to a topic, until each `subscribe` has had its `unsubscribe` or the node stops."""
+    secret: str | None  # Makes the topic private to those who know this secret. Choose one that nobody can guess.
 
 SubscribeAnswer: TypeAlias = Subscription
 
 class SubscriptionsRequest(TypedDict):
-    """Lists this node's topics."""
+    """Lists the topics that this node has subscribed to."""
     do: Literal["subscriptions"]
 
 SubscriptionsAnswer: TypeAlias = list[Subscription]
 
 class TransfersRequest(TypedDict):
-    """Lists offers and transfers, the one that has rested longest first."""
+    """Lists offers and transfers of files, beginning with the one that has been idle longest."""
     do: Literal["transfers"]
 
 TransfersAnswer: TypeAlias = list[Transfer]
 
 class UnblockRequest(TypedDict):
-    """Lifts a block. Messages that have not expired may then arrive."""
-    address: Address  # The address.
+    """Lifts a block. Messages from that address that have not expired may then arrive."""
+    address: Address  # The address to unblock.
     do: Literal["unblock"]
 
 UnblockAnswer: TypeAlias = Done
 
 class UnserveRequest(TypedDict):
-    """Ends a service. Streams that were accepted go on."""
+    """Stops offering a service. Streams that were already accepted stay open."""
     do: Literal["unserve"]
-    service: str  # Its name.
+    service: str  # The service's name.
 
 UnserveAnswer: TypeAlias = Done
 
 class UnsubscribeRequest(TypedDict):
-    """Ends a subscription."""
+    """Ends a subscription to a topic."""
     do: Literal["unsubscribe"]
-    topic: Hex  # Its id.
+    topic: Hex  # The topic's id.
 
 UnsubscribeAnswer: TypeAlias = Done
 
 class MessageEvent(TypedDict):
-    """An outgoing message has reached a state."""
+    """An outgoing message has reached a new state."""
     event: Literal["message"]
-    id: Id  # The message.
-    state: State  # The state.
+    id: Id  # The message's id.
+    state: State  # The state that the message has reached.
 
 class KeptEvent(TypedDict):
     """Other nodes hold an outgoing message for its recipient. This does not prove delivery."""
     event: Literal["kept"]
-    holders: int  # How many have shown that they have it.
-    id: Id  # The message.
+    holders: int  # How many nodes have shown that they hold the message.
+    id: Id  # The message's id.
 
 class NotKeptEvent(TypedDict):
-    """No other node holds this unproven message, so it can arrive only while this one runs. It comes after 8 s, or at
-    once if the message has to wait in the store. `kept` may still follow."""
+    """No other node holds an unproven outgoing message, so it can arrive only while this node runs. The event comes
+    after 8 s, or at once if the message has to wait in the store. The event `kept` may still follow."""
     event: Literal["not_kept"]
-    id: Id  # The message.
+    id: Id  # The message's id.
 
 _TracedEvent = TypedDict("_TracedEvent", {
     "event": Literal["traced"],
-    "from": Address,  # Its sender.
-    "id": Id,  # The message.
-    "relays": list[Relay],  # The relays, in the order in which it passed them.
+    "from": Address,  # The sender's address.
+    "id": Id,  # The message's id.
+    "relays": list[Relay],  # The relays, in the order in which the message passed them.
 })
 
 class TracedEvent(_TracedEvent):
-    """A message has come whose sender asked for a trace, and relays have named themselves. Nothing verifies this."""
+    """A message has arrived whose sender asked for a trace, and relays have named themselves. Their claims are not
+    verified."""
 
 _LateEvent = TypedDict("_LateEvent", {
     "event": Literal["late"],
-    "from": Address,  # Its sender.
-    "id": Id,  # The message.
+    "from": Address,  # The sender's address.
+    "id": Id,  # The late message's id.
 })
 
 class LateEvent(_LateEvent):
-    """The message that comes next was written before others that have been handed over already."""
+    """The next incoming message was written before others that the application already has."""
 
 class SessionEvent(TypedDict):
-    """A session is ready."""
+    """A session with a contact is ready."""
     event: Literal["session"]
-    peer: Address  # The contact.
+    peer: Address  # The contact's address.
 
 class NoPrekeyEvent(TypedDict):
     """A 0-RTT message was sealed without a prekey, although its recipient has published one before."""
     event: Literal["no_prekey"]
-    peer: Address  # The recipient.
+    peer: Address  # The recipient's address.
 
 class NeighbourUpEvent(TypedDict):
-    """A link is up."""
+    """A link to a neighbour is up."""
     event: Literal["neighbour_up"]
-    peer: Address  # The neighbour.
+    peer: Address  # The neighbour's address.
 
 class NeighbourDownEvent(TypedDict):
-    """A link is gone."""
+    """A link to a neighbour is gone."""
     event: Literal["neighbour_down"]
-    peer: Address  # The neighbour.
+    peer: Address  # The neighbour's address.
 
 class UnreachableEvent(TypedDict):
-    """A friend, a kept peer or one that was dialled on request cannot be linked. Relays may still reach it. This comes
-    once, until there has been a link."""
+    """The node cannot link with a friend, a kept peer or a peer that it was asked to dial. Relays may still reach that
+    peer. The event is not repeated until there has been a link."""
     event: Literal["unreachable"]
-    peer: Address  # The peer.
-    reason: str  # Why, for people. The wording may change.
+    peer: Address  # The peer's address.
+    reason: str  # Why there is no link, in words for people. The wording may change.
 
 class IncompatibleEvent(TypedDict):
     """A neighbour speaks another version of the protocol, so its link is closed."""
     event: Literal["incompatible"]
-    peer: Address  # The neighbour.
-    version: int  # The version that it speaks.
+    peer: Address  # The neighbour's address.
+    version: int  # The version of the protocol that the neighbour speaks.
 
 class TwinEvent(TypedDict):
     """A neighbour sees a second node with this identity."""
-    by: Address  # The neighbour.
+    by: Address  # The address of the neighbour that reports the second node.
     event: Literal["twin"]
 
 class RoleEvent(TypedDict):
-    """The node has a new role."""
+    """The open network has given this node a new role."""
     event: Literal["role"]
-    role: Role  # The role.
+    role: Role  # The node's new role.
 
 class AnchorSetEvent(TypedDict):
     """The node has signed a new anchor."""
     event: Literal["anchor_set"]
-    version: int  # Its version.
+    version: int  # The new anchor's version.
 
 class BugEvent(TypedDict):
     """The node has found an internal error. Please report it."""
     event: Literal["bug"]
 
 class TransferEvent(TypedDict):
-    """A file has been offered, or a transfer has another state. `transfers` has the rest."""
+    """A file has been offered, or a transfer has reached a new state. The request `transfers` gives the details."""
     event: Literal["transfer"]
-    id: Hex  # Its id.
-    outgoing: bool  # This node sends it.
-    peer: Address  # The other end.
-    state: TransferState  # The state.
+    id: Hex  # The transfer's id.
+    outgoing: bool  # Whether this node is the sender.
+    peer: Address  # The address of the other end.
+    state: TransferState  # The state that the transfer has reached.
 
 class GroupEvent(TypedDict):
-    """An invitation has come, or the members of a group have changed."""
+    """An invitation to a group has arrived, or a group's members have changed."""
     event: Literal["group"]
-    group: Hex  # The group.
-    state: GroupState  # This node's part in it.
+    group: Hex  # The group's id.
+    state: GroupState  # The state of this node's membership.
 
 class DeclinedEvent(TypedDict):
-    """Somebody has declined this node's invitation."""
-    by: Address  # Who was invited.
+    """Somebody has declined this node's invitation to a group."""
+    by: Address  # The address that has declined.
     event: Literal["declined"]
-    group: Hex  # The group.
+    group: Hex  # The group's id.
 
 class PostEvent(TypedDict):
-    """A post is stored, and `posts` gives it."""
-    author: Address  # Who has written it.
+    """A new post in a group is stored. The request `posts` returns it."""
+    author: Address  # The author's address.
     event: Literal["post"]
-    group: Hex  # The group.
-    id: Hex  # The post.
+    group: Hex  # The group's id.
+    id: Hex  # The post's id.
 
 class ProvenEvent(TypedDict):
-    """Members have proven one of this node's posts."""
+    """Further members of a group have proven that they have one of this node's posts."""
     event: Literal["proven"]
-    group: Hex  # The group.
-    id: Hex  # The post.
-    members: list[Address]  # Those who are new.
+    group: Hex  # The group's id.
+    id: Hex  # The post's id.
+    members: list[Address]  # The members whose proofs are new.
 
 class StoreFailsEvent(TypedDict):
-    """The driver cannot write its store. Messages wait."""
+    """The driver cannot write its store, so messages wait until it can."""
     event: Literal["store_fails"]
 
 class StoreWorksEvent(TypedDict):
@@ -1028,7 +1033,7 @@ class StoreWorksEvent(TypedDict):
 
 class MissedEvent(TypedDict):
     """The application has read too slowly, and its driver has skipped events."""
-    count: int  # How many.
+    count: int  # The number of events that were skipped.
     event: Literal["missed"]
 
 Event: TypeAlias = (
