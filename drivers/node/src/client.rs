@@ -15,7 +15,7 @@ use tom_core::api::DeliveryId;
 use tom_core::identity::PublicKey;
 use tom_core::report::{MessagePath, PeerInfo};
 use tom_core::wire::{Class, Handle, MessageId};
-use tom_engine::api::{self, Hex, Reply, Request, RequestError, request};
+use tom_engine::api::{self, Hex, Reply, Request, RequestError, TypedRequest, request};
 use tom_engine::{Invite, Peer, Port};
 
 use crate::builder::Builder;
@@ -32,6 +32,10 @@ pub use stream::Stream;
 
 /// How long an invite waits for a port mapping. All three protocols are tried within this time.
 const ROUTER_PATIENCE: Duration = Duration::from_secs(10);
+/// How often it asks whether the mapping is there.
+const ASK_AGAIN: Duration = Duration::from_millis(50);
+/// How long a node that stops gives the resets of its streams to leave.
+const RESET_GRACE: Duration = Duration::from_millis(200);
 
 /// A running node. Clones share it, and it stops when the last one is dropped.
 ///
@@ -71,7 +75,7 @@ pub struct Outgoing {
 }
 
 impl Outgoing {
-    /// A message with normal priority and the longest lifetime, nearly 24 hours.
+    /// Creates a message with normal priority and the longest lifetime, nearly 24 hours.
     pub fn new(to: PublicKey, bytes: impl Into<Vec<u8>>) -> Self {
         Self {
             to,
@@ -90,14 +94,14 @@ impl Outgoing {
         self
     }
 
-    /// Sets the priority, here and at relays.
+    /// Sets the message's priority, both at this node and at relays.
     #[must_use]
     pub fn class(mut self, class: Class) -> Self {
         self.class = class;
         self
     }
 
-    /// Sends it to a named port. It arrives only once that is open to this node.
+    /// Sends the message to a named port. It arrives only once the recipient has opened that port to this node.
     #[must_use]
     pub fn port(mut self, port: Port) -> Self {
         self.port = port;
@@ -126,7 +130,7 @@ impl Client {
         Self::builder().start().await
     }
 
-    /// A node with other settings.
+    /// Returns a builder, which starts a node with other settings.
     #[must_use]
     pub fn builder() -> Builder {
         Builder::default()
@@ -138,7 +142,7 @@ impl Client {
         self.inner.address
     }
 
-    /// Where its socket is bound.
+    /// The local address to which the node's UDP socket is bound.
     #[must_use]
     pub fn local_addr(&self) -> SocketAddr {
         self.inner.local
@@ -214,19 +218,20 @@ impl Client {
         }
     }
 
-    /// A stream of incoming messages. With several streams, each message goes to one of them.
+    /// Returns a stream of the incoming messages on the default port. With several streams, each message goes to one of
+    /// them.
     #[must_use]
     pub fn messages(&self) -> Messages {
         Messages::new(self.inner.inbox.clone(), (Port::default(), None))
     }
 
-    /// A stream of one sender's messages. While it exists, [`Client::messages`] does not get them.
+    /// Returns a stream of one sender's messages. While it exists, [`Client::messages`] does not get them.
     #[must_use]
     pub fn messages_from(&self, from: PublicKey) -> Messages {
         Messages::new(self.inner.inbox.clone(), (Port::default(), Some(from)))
     }
 
-    /// A stream of events from now on. Each stream gets every event.
+    /// Returns a stream of the node's events from now on. Each stream gets every event.
     #[must_use]
     pub fn events(&self) -> Events {
         Events {
@@ -234,19 +239,31 @@ impl Client {
         }
     }
 
-    /// Like [`Client::events`], in the vocabulary that all languages share. It also says why a peer cannot be linked.
+    /// Like [`Client::events`], but in the vocabulary that all languages share. This stream also has the events about
+    /// files, groups and peers that cannot be linked.
     #[must_use]
     pub fn api_events(&self) -> ApiEvents {
         ApiEvents(subscribe(&self.inner.events))
     }
 
-    /// A stream of the open network's broadcasts from now on. [`request::Broadcast`] sends one.
+    /// Returns a stream of the open network's broadcasts from now on. [`request::Broadcast`] sends one.
     #[must_use]
     pub fn broadcasts(&self) -> Broadcasts {
         Broadcasts(subscribe(&self.inner.broadcasts))
     }
 
-    /// Makes any [request] of the vocabulary that all languages share, and waits for its reply.
+    /// Makes any [request](mod@request) of the vocabulary that all languages share, and waits for its reply. The reply has the
+    /// type that the request names, such as a list of groups for [`request::Groups`].
+    ///
+    /// # Errors
+    /// The request has failed, or the node was shut down.
+    pub async fn request<R: TypedRequest>(&self, request: R) -> Result<R::Reply, Error> {
+        let reply = self.call(Into::<Request>::into(request)).await?;
+        // A running node always answers with the type that the request names.
+        R::reply_in(reply).ok_or(Error::Stopped)
+    }
+
+    /// Like [`Client::request`], for a request that is chosen at run time. The reply is an enum of all replies.
     ///
     /// # Errors
     /// The request has failed, or the node was shut down.
@@ -255,7 +272,7 @@ impl Client {
         if matches!(&request, Request::Invite(invite) if invite.at.is_empty()) {
             let end = Instant::now() + ROUTER_PATIENCE;
             while !self.in_pump(Pump::prepare_invite).await? && Instant::now() < end {
-                tokio::time::sleep(Duration::from_millis(50)).await;
+                tokio::time::sleep(ASK_AGAIN).await;
             }
         }
         Command::call(&self.inner.commands, request).await
@@ -281,7 +298,7 @@ impl Client {
             .await
     }
 
-    /// The node as it is now.
+    /// Returns a snapshot of the node: its links, counters, role and more.
     ///
     /// # Errors
     /// The node was shut down.
@@ -344,14 +361,14 @@ impl Client {
         Ok(self.in_pump(|pump| pump.engine.join(invite.peer)).await??)
     }
 
-    /// Dials a peer once, unless a link exists. Returns whether there is a link now. A lost link is not dialled
+    /// Dials a peer once, unless it is linked already. Returns whether there is a link now. A lost link is not dialled
     /// again.
     ///
     /// # Errors
     /// The node was shut down.
     pub async fn dial(&self, peer: &Peer) -> Result<bool, Error> {
-        let reply = self.call(request::Dial::new(peer.to_string())).await?;
-        Ok(matches!(reply, Reply::Done(done) if done.ok))
+        let dialled = self.request(request::Dial::new(peer.to_string())).await?;
+        Ok(dialled.ok)
     }
 
     /// Stops the node and tells its neighbours. Undelivered messages wait in the [store](Builder::store) for the next
@@ -364,7 +381,7 @@ impl Client {
                 .unwrap_or(false)
         {
             // Closing a link discards what it has not sent.
-            tokio::time::sleep(std::time::Duration::from_millis(200)).await;
+            tokio::time::sleep(RESET_GRACE).await;
         }
         let _ended_already = Command::ask(&self.inner.commands, Command::Shutdown).await;
     }

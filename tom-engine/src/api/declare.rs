@@ -10,12 +10,19 @@ macro_rules! requests {
             $([#[doc = $optional_doc:literal] $optional:ident: $optional_type:ty],)*
         }
     )*) => {
-        /// A request. Make one with `into()` from the type of the same name.
+        use super::reply;
+
+        /// Any request. Make one with `into()` from the struct that has the variant's name.
         #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
         #[serde(tag = "do")]
         #[non_exhaustive]
         pub enum Request {
-            $(#[doc = $doc] #[serde(rename = $name)] $(#[cfg_attr(tom_router, serde($on_router))])? $request($request),)*
+            $(
+                #[doc = $doc]
+                #[serde(rename = $name)]
+                $(#[cfg_attr(tom_router, serde($on_router))])?
+                $request($request),
+            )*
         }
 
         /// The name of each request, with the schemas of its fields and of its reply.
@@ -25,7 +32,6 @@ macro_rules! requests {
             replies: &mut schemars::SchemaGenerator,
         ) -> Vec<(&'static str, schemars::Schema, schemars::Schema)> {
             use schemars::JsonSchema;
-            use super::reply;
             alloc::vec![$(($name, $request::json_schema(requests), replies.subschema_for::<$reply>())),*]
         }
 
@@ -40,7 +46,7 @@ macro_rules! requests {
             }
 
             impl $request {
-                /// The request, with defaults for what is optional.
+                /// Creates the request, with the default for each optional field.
                 #[must_use]
                 #[allow(clippy::new_without_default, reason = "only some have no required field")]
                 pub fn new($($field: $type),*) -> Self {
@@ -60,6 +66,17 @@ macro_rules! requests {
             impl From<$request> for Request {
                 fn from(request: $request) -> Self {
                     Self::$request(request)
+                }
+            }
+
+            impl super::typed::Sealed for $request {}
+
+            impl super::TypedRequest for $request {
+                type Reply = $reply;
+
+                #[inline]
+                fn reply_in(reply: super::Reply) -> Option<$reply> {
+                    super::typed::FromReply::from_reply(reply)
                 }
             }
         )*

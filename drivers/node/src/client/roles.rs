@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
+use tom_engine::api::Hex;
 use tom_engine::api::request::{Anchor, SetAnchor};
-use tom_engine::api::{Hex, Reply, reply};
 
 use super::Client;
 use crate::{Address, AnchorReport, Error, Refusal, Role, Score, VitalSigns};
@@ -12,7 +12,7 @@ use crate::{Address, AnchorReport, Error, Refusal, Role, Score, VitalSigns};
 const RETRY: Duration = Duration::from_millis(250);
 
 impl Client {
-    /// The work that the open network has lately given this node. No setting chooses it.
+    /// The work that the open network has recently given this node. No setting chooses it.
     /// [`Event::Role`](crate::Event::Role) reports each change.
     ///
     /// # Errors
@@ -21,7 +21,8 @@ impl Client {
         Ok(self.report().await?.role)
     }
 
-    /// What this node has given and taken, and how its neighbours rate it. All zero outside the open network.
+    /// How much work this node has done for others and they for it, and how its neighbours rate it. Outside the open
+    /// network, all figures are zero.
     ///
     /// # Errors
     /// The node was shut down.
@@ -49,7 +50,7 @@ impl Client {
     /// change or eight readings, and after shutdown.
     pub async fn set_anchor(&self, state: [u8; 32]) -> Result<u32, Error> {
         let request = SetAnchor::new(Hex(state.into())).unconfirmed(true);
-        let change = anchor_in(self.call(request).await?).and_then(|anchor| anchor.set);
+        let change = self.request(request).await?.set;
         change
             .and_then(|change| change.version)
             .ok_or(Error::NoObserver)
@@ -64,22 +65,10 @@ impl Client {
     /// The node is not in the open network, has no usable wall time, or was shut down.
     pub async fn anchor(&self, of: Address) -> Result<AnchorReport, Error> {
         loop {
-            match self.call(Anchor::new().of(Some(of.into()))).await {
+            match self.request(Anchor::new().of(Some(of.into()))).await {
                 Err(Error::Refused(Refusal::Backpressure)) => tokio::time::sleep(RETRY).await,
-                reply => {
-                    return anchor_in(reply?)
-                        .and_then(|anchor| anchor.report)
-                        .ok_or(Error::NoObserver);
-                }
+                reply => return reply?.report.ok_or(Error::NoObserver),
             }
         }
-    }
-}
-
-fn anchor_in(reply: Reply) -> Option<reply::Anchor> {
-    if let Reply::Anchor(anchor) = reply {
-        Some(*anchor)
-    } else {
-        None
     }
 }

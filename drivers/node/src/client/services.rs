@@ -28,7 +28,8 @@ impl Farewell {
 
     /// The request is made whether or not the result is awaited.
     pub(super) fn start(&self, request: impl Into<Request>) -> JoinHandle<Result<Reply, Error>> {
-        let (client, request) = (self.client.clone(), request.into());
+        let client = self.client.clone();
+        let request = request.into();
         self.runtime
             .spawn(async move { client.call(request).await })
     }
@@ -53,7 +54,7 @@ impl Drop for Farewell {
     }
 }
 
-/// A service of this node. It ends when this is dropped.
+/// A service that this node offers. Dropping this value ends the service.
 #[derive(Debug)]
 pub struct Service {
     name: String,
@@ -61,17 +62,18 @@ pub struct Service {
     accepting: Option<JoinHandle<Result<Incoming, Error>>>,
 }
 
-/// A call or a stream that a caller has opened. If it is dropped, the caller cannot tell whether it has run.
+/// A call or a stream that a caller has opened. If you drop it unanswered, the caller cannot tell whether its call has
+/// run.
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct Incoming {
     /// The authenticated caller.
     pub from: Address,
-    /// The bits of its grant. One that is allowed without a grant has all but the highest.
+    /// The rights in the caller's grant, one bit each. A caller that is admitted without a grant has bits 0 to 30.
     pub rights: u32,
-    /// The request, if it is a call.
+    /// The caller's whole request, if this is a call.
     pub request: Option<Vec<u8>>,
-    /// The stream. Of a call it has nothing more to read.
+    /// The stream to the caller. If this is a call, nothing is left to read from it.
     pub stream: Stream,
 }
 
@@ -97,23 +99,16 @@ impl Service {
     /// The node was shut down.
     pub async fn accept(&mut self) -> Result<Incoming, Error> {
         let accepting = self.accepting.get_or_insert_with(|| {
-            let (client, accept) = (
-                self.unserve.client.clone(),
-                request::Accept::new(self.name.clone()),
-            );
+            let client = self.unserve.client.clone();
+            let accept = request::Accept::new(self.name.clone());
             self.unserve.runtime.spawn(async move {
-                let Reply::Accepted(accepted) = client.call(accept).await? else {
-                    return Err(Error::Stopped);
-                };
-                let (from, stream) = (
-                    accepted.from.0,
-                    Stream::new(&client, accepted.stream, accepted.from.0),
-                );
+                let accepted = client.request(accept).await?;
+                let from = accepted.from.0;
                 Ok(Incoming {
                     from,
                     rights: accepted.rights,
                     request: accepted.request.map(|Hex(bytes)| bytes),
-                    stream,
+                    stream: Stream::new(&client, accepted.stream, from),
                 })
             })
         });
@@ -131,19 +126,21 @@ async fn to_its_end<T: Send + 'static>(
 }
 
 impl Client {
-    /// A stream of the messages for a named port. [`request::OpenPort`] opens it, and [`Outgoing::port`](crate::Outgoing::port)
-    /// sends to it.
+    /// Returns a stream of the messages on a named port. [`request::OpenPort`] opens it, and
+    /// [`Outgoing::port`](crate::Outgoing::port) sends to it.
     #[must_use]
     pub fn messages_on(&self, port: Port) -> Messages {
         Messages::new(self.inner.inbox.clone(), (port, None))
     }
 
-    /// Takes calls and streams under a name. With a `description`, `tom mcp` offers it as a tool.
+    /// Offers a service, which takes calls and streams under a name. If it has a `description`, `tom mcp` offers it as
+    /// a tool.
     ///
     /// # Errors
     /// The name is malformed or taken, or the node was shut down.
     pub async fn serve(&self, service: request::Serve) -> Result<Service, Error> {
-        let (client, name) = (self.clone(), service.service.clone());
+        let client = self.clone();
+        let name = service.service.clone();
         to_its_end(async move {
             client.call(service).await?;
             let unserve = Farewell::new(&client, request::Unserve::new(name.clone()));
@@ -159,13 +156,11 @@ impl Client {
     /// Opens a stream to a service.
     ///
     /// # Errors
-    /// No provider has admitted it in time.
+    /// No provider has accepted the stream in time.
     pub async fn connect(&self, connect: request::Connect) -> Result<Stream, Error> {
         let client = self.clone();
         to_its_end(async move {
-            let Reply::Connected(connected) = client.call(connect).await? else {
-                return Err(Error::Stopped);
-            };
+            let connected = client.request(connect).await?;
             Ok(Stream::new(&client, connected.stream, connected.provider.0))
         })
         .await
@@ -176,9 +171,6 @@ impl Client {
     /// # Errors
     /// The request is malformed, or the node was shut down. In the second case the call may have run.
     pub async fn call_service(&self, call: request::Call) -> Result<reply::Called, Error> {
-        let Reply::Called(called) = self.call(call).await? else {
-            return Err(Error::Stopped);
-        };
-        Ok(called)
+        self.request(call).await
     }
 }

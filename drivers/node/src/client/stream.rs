@@ -18,8 +18,8 @@ const CHUNK: usize = 120_000;
 
 type Pending = Option<JoinHandle<Result<Reply, Error>>>;
 
-/// Bytes in order, to and from a service. If it is dropped before `shutdown` has returned, the other end gets an error
-/// and never an end of file.
+/// An ordered stream of bytes between a caller and a service, in both directions. If it is dropped before `shutdown`
+/// has returned, the other end gets an error instead of an end of file.
 #[derive(Debug)]
 pub struct Stream {
     pub(super) id: u64,
@@ -60,13 +60,14 @@ impl Stream {
         }
     }
 
-    /// The authenticated other end.
+    /// The authenticated address of the other end.
     #[must_use]
     pub const fn peer(&self) -> Address {
         self.peer
     }
 
-    /// Writes the end, and waits until the other application has read all up to it. Nothing else proves that it has.
+    /// Ends this direction, and waits until the application at the other end has read everything. Nothing else proves
+    /// that it has.
     ///
     /// # Errors
     /// The stream was reset first.
@@ -92,7 +93,8 @@ impl AsyncRead for Stream {
             this.reading
                 .get_or_insert_with(|| this.close.start(request::StreamRead::new(this.id)));
             if let Some(Reply::Chunk(chunk)) = ready!(poll_reply(&mut this.reading, cx))? {
-                (this.unread, this.has_ended) = (chunk.hex.0.into(), chunk.ended);
+                this.unread = chunk.hex.0.into();
+                this.has_ended = chunk.ended;
             }
         }
         let len = this.unread.len().min(buf.remaining());
@@ -126,7 +128,8 @@ impl AsyncWrite for Stream {
         if !self.is_shut_down {
             ready!(self.as_mut().poll_flush(cx))?;
             let end = request::StreamWrite::new(self.id, Hex(Vec::new())).end(true);
-            (self.writing, self.is_shut_down) = (Some(self.close.start(end)), true);
+            self.writing = Some(self.close.start(end));
+            self.is_shut_down = true;
         }
         self.poll_flush(cx)
     }

@@ -3,12 +3,13 @@
 
 use std::path::Path;
 
-use serde_json::{Value, json};
+use serde_json::json;
+use tom::api::reply::KnownPeer;
 use tom::api::request;
 use tom::names::{Names, claimed, is_claimed};
 use tom::{Address, Invite, InviteError, ParsePeerError, Peer};
 
-use super::control::Conversation;
+use super::control::Connection;
 use super::{Common, Join, WrongInput, invited, say};
 
 /// The file of peers that `tom peers` has shown: one `ADDRESS NAME` per line, the latest first.
@@ -35,14 +36,10 @@ impl Who {
     }
 
     /// Has the running node dial them until they answer, and says so if they do not at first.
-    pub(crate) async fn introduce(
-        &self,
-        json: bool,
-        node: &mut Conversation,
-    ) -> anyhow::Result<()> {
+    pub(crate) async fn introduce(&self, json: bool, node: &mut Connection) -> anyhow::Result<()> {
         if let Some(invite) = &self.invite {
-            let peer = invite.peer.to_string();
-            if node.call(request::Dial::new(peer).retry(true)).await?["ok"] != true {
+            let dial = request::Dial::new(invite.peer.to_string()).retry(true);
+            if !node.call(dial).await?.ok {
                 invited::say_unanswered(json, invite);
             }
         }
@@ -95,7 +92,7 @@ impl Directory {
         })
     }
 
-    pub(crate) async fn ask(dir: &Path, node: Option<&mut Conversation>) -> anyhow::Result<Self> {
+    pub(crate) async fn ask(dir: &Path, node: Option<&mut Connection>) -> anyhow::Result<Self> {
         match node {
             Some(node) => Self::open(dir, present(&node.call(request::Peers::new()).await?)),
             None => Self::open(dir, Vec::new()),
@@ -119,19 +116,29 @@ impl Directory {
 
     /// The petname, or else the claimed name with its mark, or else the address.
     pub(crate) fn name(&self, address: &str) -> String {
-        let claim = || {
-            let key: Address = address.parse().ok()?;
-            let claims = self
-                .claims
-                .get_or_init(|| shown(&self.dir, self.present.clone()));
-            let claims = claims.iter().map(|(other, name)| (&**name, other));
-            let (name, _) = claims
-                .chain(self.names.answered())
-                .find(|(name, other)| **other == key && !name.is_empty())?;
-            Some(claimed(name, &key))
+        let Ok(key) = address.parse() else {
+            return address.to_owned();
         };
-        let petname = self.petname(address).map(str::to_owned);
-        petname.or_else(claim).unwrap_or_else(|| address.to_owned())
+        if let Some(petname) = self.names.of(&key) {
+            return petname.to_owned();
+        }
+        match self.claim_of(&key) {
+            Some(claim) => claimed(claim, &key),
+            None => address.to_owned(),
+        }
+    }
+
+    /// What somebody calls themselves in the open network, or else in an invite that the user has written to.
+    fn claim_of(&self, key: &Address) -> Option<&str> {
+        let in_network = self
+            .claims
+            .get_or_init(|| shown(&self.dir, self.present.clone()));
+        let in_network = in_network
+            .iter()
+            .map(|(address, name)| (name.as_str(), address));
+        let mut all = in_network.chain(self.names.answered());
+        let (name, _) = all.find(|(name, address)| *address == key && !name.is_empty())?;
+        Some(name)
     }
 
     /// The same with the address after a claimed name, whose mark anybody can copy.
@@ -171,11 +178,11 @@ pub(crate) fn certain(dir: &Path, text: &str) -> anyhow::Result<Option<Who>> {
 pub(crate) fn entitled(common: &Common, text: &str, right: &str) -> anyhow::Result<Who> {
     let dir = common.dir()?;
     let Some(who) = certain(&dir, text)? else {
-        let advice = match names(&dir)?.near(text).join(" or ") {
-            near if near.is_empty() => {
-                "ask them for their address, and write that or name it with `tom name`".to_owned()
-            }
-            near => format!("did you mean {near}?"),
+        let near = names(&dir)?.near(text).join(" or ");
+        let advice = if near.is_empty() {
+            "ask them for their address, and write that or name it with `tom name`".to_owned()
+        } else {
+            format!("did you mean {near}?")
         };
         return Err(wrong(format!(
             "`{text}` is no name that you have given or joined by, and anybody can claim a name or copy its mark; \
@@ -220,7 +227,7 @@ async fn find_among(common: &Common, text: &str, bare: Bare) -> anyhow::Result<W
         }
         return Ok(who);
     }
-    let present = match Conversation::find(common).await? {
+    let present = match Connection::find(common).await? {
         Some(mut node) => present(&node.call(request::Peers::new()).await?),
         None => Vec::new(),
     };
@@ -246,21 +253,22 @@ pub(crate) fn peer(dir: &Path, text: &str) -> anyhow::Result<Peer> {
 }
 
 /// The peers that a running node knows.
-pub(crate) fn present(peers: &Value) -> Vec<Other> {
-    let text = |peer: &Value, field| peer.get(field).and_then(Value::as_str).map(str::to_owned);
-    let peers = peers.as_array().into_iter().flatten();
-    let known =
-        peers.filter_map(|peer| Some((text(peer, "address")?.parse().ok()?, text(peer, "name")?)));
-    known.collect()
+pub(crate) fn present(peers: &[KnownPeer]) -> Vec<Other> {
+    let claim = |peer: &KnownPeer| (peer.address.0, peer.name.clone());
+    peers.iter().map(claim).collect()
 }
 
 /// The known peers, then those that `tom peers` showed earlier, so that offline people can be addressed too. An earlier
 /// name stays, or it would come to mean another key that has copied it and its mark.
 fn shown(dir: &Path, mut present: Vec<Other>) -> Vec<Other> {
     let text = std::fs::read_to_string(dir.join(SHOWN)).unwrap_or_default();
-    let before = text.lines().filter_map(|line| line.split_once(' '));
-    for (address, name) in before.filter_map(|(address, name)| Some((address.parse().ok()?, name)))
-    {
+    for line in text.lines() {
+        let Some((address, name)) = line.split_once(' ') else {
+            continue;
+        };
+        let Ok(address) = address.parse() else {
+            continue;
+        };
         let mut claims = present.iter().filter(|(other, _)| *other == address);
         let has_room = claims.clone().count() < MAX_SHOWN_EACH;
         if has_room && claims.all(|(_, claim)| claim != name) {
@@ -320,6 +328,7 @@ fn known(dir: &Path, names: &Names, text: &str) -> anyhow::Result<Option<Who>> {
 /// Resolves a claimed name.
 fn claiming(names: &Names, text: &str, others: &[Other], bare: Bare) -> anyhow::Result<Who> {
     let text = text.trim();
+    // A name with its mark comes first, then a likely typing error in a petname, and a bare claim last.
     let among = |is_meant: &dyn Fn(&Other) -> bool| -> Vec<&Other> {
         others.iter().filter(|other| is_meant(other)).collect()
     };
