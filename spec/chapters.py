@@ -17,6 +17,8 @@ from tool.layout import ROOT, SPEC
 from tool.marked import Marked
 
 FRONT = {"README": "About this specification", "porting": "Port a leaf"}
+# About this implementation, and no part of the specification.
+BACK = {"architecture": "Architecture"}
 PROFILES = ["codec", "leaf", "relay", "full"]
 RULE_ID = r"[A-Z]{3}-\d+"
 RULE_START = re.compile(rf"^(- \*\*({RULE_ID})\*\* (?:\*\(Part of [^)]*\)\* )?)(?:\*\(Modified by .*?\.\)\* )?", re.M)
@@ -125,7 +127,7 @@ class Book:
 
 
 def check_chapters(book: Book, cases: list[Case]) -> Iterator[str]:
-    for page in sorted({path.stem for path in (SPEC / "src").glob("*.md")} - {"SUMMARY", "index", *FRONT, *book.chapters}):
+    for page in sorted({path.stem for path in (SPEC / "src").glob("*.md")} - {"SUMMARY", "index", *FRONT, *BACK, *book.chapters}):
         yield f"{page}.md is in no part"
     tables = source("conformance").read_text().partition("## Profiles\n")[2].partition("\n#")[0]
     addons = set(re.findall(r"^\| `(\w+)` \|", tables, re.M)) - set(PROFILES)
@@ -183,6 +185,7 @@ def summary(book: Book) -> str:
     lines += ["", "# Specification", "", *(f"- [{title}]({page}.md)" for page, title in FRONT.items())]
     for part in book.parts:
         lines += ["", f"# {part.title}", "", *(f"- [{chapter.title}]({chapter.page}.md)" for chapter in part.chapters)]
+    lines += ["", "# The Rust code", "", *(f"- [{title}]({page}.md)" for page, title in BACK.items())]
     return "\n".join(lines) + "\n"
 
 

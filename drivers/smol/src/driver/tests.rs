@@ -22,6 +22,7 @@ use tom_tape::transcript::{Alone, Came, Step, Story, stories};
 
 use super::*;
 use crate::Options;
+use crate::client::SendRequest;
 use crate::client::{Client, Message};
 use crate::endpoint::{self, Endpoint, Event, Sending};
 

@@ -182,7 +182,6 @@ fn unit(words: &[String]) -> String {
     format!(
         "[Unit]\n\
          Description=ToM, The Open Messaging: a node\n\
-         Documentation={}\n\
          \n\
          [Service]\n\
          ExecStart={}\n\
@@ -192,7 +191,6 @@ fn unit(words: &[String]) -> String {
          \n\
          [Install]\n\
          WantedBy=default.target\n",
-        env!("CARGO_PKG_REPOSITORY"),
         line.trim_start(),
     )
 }
