@@ -842,12 +842,14 @@ _SubmitRequest = TypedDict("_SubmitRequest", {
 })
 
 class SubmitRequest(_SubmitRequest, total=False):
-    """Puts a message into the outbox, or fails if the outbox is full. Events report its progress."""
+    """Puts a message into the outbox, or fails if the outbox is still full after `wait_ms`. Events report its
+    progress."""
     automatic: bool  # Whether a program sends this unasked, as a bot does. The recipient then does not become a contact.
     life_s: int | None  # The message's lifetime in seconds, from 1 to 86,100. Default: 86,100.
     port: str | None  # The name of the recipient's port, which has to be open. A node of release 0.2 has no named ports.
     quiet: bool  # Whether both ends keep their IP addresses from each other. A node of release 0.2 drops such a message.
     trace: bool  # Whether to ask relays to name themselves. The request `path` lists them once the message is proven.
+    wait_ms: int  # For how many milliseconds to wait for room in the outbox. Messages that wait for the same port of one recipient are accepted in order. Default: 0.
 
 class Submitted(TypedDict):
     """The reply to `submit`: the message is in the outbox, and is not delivered yet."""
