@@ -100,3 +100,20 @@ fn a_subscriber_that_leaves_tells_its_peer_and_becomes_idle() {
     assert!(leaver.topics.is_idle());
     assert_eq!(stayer.peers(), 0);
 }
+
+#[test]
+fn a_graft_that_repeats_an_id_brings_one_copy() {
+    let (mut publisher, _reader) = two_peers();
+    let request = request::Publish::new(publisher.topic.clone(), Hex(b"hello".into()));
+    let (topics, bench, mut below) = publisher.parts();
+    topics.publish(bench, &below, &request).unwrap();
+    topics.run(bench, &mut below);
+    bench.take_sent();
+
+    let subscription = topics.subscriptions.values_mut().next().unwrap();
+    let id = subscription.cache.own_and_recent(bench.now)[0];
+    subscription.on_graft(key(2), &[id; 5]);
+    subscription.wake(bench);
+    topics.run(bench, &mut below);
+    assert_eq!(bench.take_sent().len(), 1);
+}

@@ -227,11 +227,15 @@ impl Subscription {
 
     /// Spec TOP-8.
     pub(super) fn on_graft(&mut self, from: PublicKey, ids: &[ShortId]) {
-        if let Some(peer) = self.peers.get_mut(&from) {
-            let is_to_queue = |id: &&ShortId| self.cache.has(id) && !peer.to_send.contains(id);
-            let wanted: Vec<&ShortId> = ids.iter().filter(is_to_queue).collect();
-            peer.to_send.extend(wanted);
-            peer.is_eager = true;
+        let Some(peer) = self.peers.get_mut(&from) else {
+            return;
+        };
+        peer.is_eager = true;
+        for id in ids {
+            // Each is queued once, or a short frame that repeats one id would bring many copies.
+            if self.cache.has(id) && !peer.to_send.contains(id) {
+                peer.to_send.push_back(*id);
+            }
         }
     }
 
@@ -257,9 +261,11 @@ impl Subscription {
             self.alarm.ring_by(awaited.graft_at);
         }
         for (key, wanted) in wanted_from {
-            if let Some(peer) = self.peers.get_mut(&key) {
-                peer.is_eager = true;
-            }
+            let Some(peer) = self.peers.get_mut(&key) else {
+                // It was dropped or blocked after it had named them.
+                continue;
+            };
+            peer.is_eager = true;
             for ids in wanted.chunks(MAX_ITEMS) {
                 self.topic.send(cx, key, &Frame::Graft(ids));
             }
