@@ -1,4 +1,4 @@
-//! The one place that decides who may. Spec: ports, "Who may".
+//! The one place that decides who is let in, by contacts, ports, blocks and grants. Spec: ports, "Who may".
 //!
 //! It only reads: the contacts, the ports with the blocked addresses, and the services with their grants. What the
 //! rooms above it know comes with the [`Door`].

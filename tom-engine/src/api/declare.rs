@@ -1,4 +1,4 @@
-//! The macro behind the requests.
+//! The macros behind the requests and their replies.
 
 /// Declares each request: its name, its type, its reply, its required fields, and its optional ones in brackets.
 /// A router's build does not know those marked `[skip]`.
@@ -83,3 +83,36 @@ macro_rules! requests {
     };
 }
 pub(super) use requests;
+
+/// Declares `Reply`: each variant with the type that it holds, in a `Box` if that is large. A router's build does not
+/// know those marked `[skip]`.
+macro_rules! any_reply {
+    ($(#[doc = $doc:literal] $([$on_router:ident])? $variant:ident($type:ty $(, in $pointer:ident)?),)*) => {
+        /// The reply to any request. Its JSON is that of the variant's contents.
+        #[derive(Clone, Debug, Serialize)]
+        #[serde(untagged)]
+        #[non_exhaustive]
+        pub enum Reply {
+            $(
+                #[doc = $doc]
+                $(#[cfg_attr(tom_router, serde($on_router))])?
+                $variant(any_reply!(@held $type $(, $pointer)?)),
+            )*
+        }
+
+        $(impl super::typed::FromReply for $type {
+            #[inline]
+            fn from_reply(reply: Reply) -> Option<Self> {
+                let Reply::$variant(contents) = reply else {
+                    return None;
+                };
+                Some(any_reply!(@take contents $(, $pointer)?))
+            }
+        })*
+    };
+    (@held $type:ty) => { $type };
+    (@held $type:ty, $pointer:ident) => { $pointer<$type> };
+    (@take $contents:ident) => { $contents };
+    (@take $contents:ident, $pointer:ident) => { *$contents };
+}
+pub(super) use any_reply;

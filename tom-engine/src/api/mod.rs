@@ -5,7 +5,6 @@
 //!
 //! Later releases add requests, fields, events and values such as states. Ignore what you do not know.
 
-mod above;
 mod date;
 mod declare;
 pub(crate) mod durable;
@@ -20,11 +19,11 @@ pub mod reply;
 pub mod request;
 #[cfg(feature = "schema")]
 mod schema;
+mod services;
 mod status;
 mod typed;
 mod values;
 
-pub use above::{Outcome, TransferState};
 pub(crate) use date::date;
 pub use error::RequestError;
 pub use event::Event;
@@ -34,6 +33,7 @@ pub use reply::Reply;
 pub use request::Request;
 #[cfg(feature = "schema")]
 pub use schema::schema;
+pub use services::{Outcome, TransferState};
 pub use typed::TypedRequest;
 pub use values::{Address, Hex, Id, ReceivedId, Role, State};
 

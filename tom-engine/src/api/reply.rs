@@ -10,10 +10,11 @@ use tom_core::report::{AnchorReport, MessagePath, PeerInfo};
 use tom_core::time::Span;
 use tom_core::wire::TraceEntry;
 
-pub use super::above::{
+use super::declare::any_reply;
+pub use super::groups::{Group, Member, Post, PostedFile, Proof, Publication, Subscription};
+pub use super::services::{
     Accepted, Called, Chunk, Connected, Granted, OpenedPort, Provider, Served, Transfer,
 };
-pub use super::groups::{Group, Member, Post, PostedFile, Proof, Publication, Subscription};
 pub use super::status::{
     Counters, DropCount, LinkStatus, Network, Queue, Queues, Score, Status, Table, VitalSigns,
 };
@@ -46,11 +47,7 @@ macro_rules! replies {
 }
 pub(super) use replies;
 
-/// The reply to any request. Its JSON is that of the variant's contents.
-#[derive(Clone, Debug, Serialize)]
-#[serde(untagged)]
-#[non_exhaustive]
-pub enum Reply {
+any_reply! {
     /// The reply to `dial`, and to the requests that have no result.
     Done(Done),
     /// The reply to `submit`.
@@ -60,7 +57,7 @@ pub enum Reply {
     /// The reply to `path`.
     Path(Option<Path>),
     /// The reply to `status`.
-    Status(Box<Status>),
+    Status(Status, in Box),
     /// The reply to `peers`.
     Peers(Vec<KnownPeer>),
     /// The reply to `invite`.
@@ -68,7 +65,7 @@ pub enum Reply {
     /// The reply to `join`.
     Joining(Joining),
     /// The reply to `anchor` and `set_anchor`.
-    Anchor(Box<Anchor>),
+    Anchor(Anchor, in Box),
     /// The reply to `open_port`.
     OpenedPort(OpenedPort),
     /// The reply to `ports`.
@@ -76,62 +73,43 @@ pub enum Reply {
     /// The reply to `blocked`.
     Blocked(Vec<Address>),
     /// The reply to `services`.
-    #[cfg_attr(tom_router, serde(skip))]
-    Services(Vec<Served>),
+    [skip] Services(Vec<Served>),
     /// The reply to `accept`.
-    #[cfg_attr(tom_router, serde(skip))]
-    Accepted(Accepted),
+    [skip] Accepted(Accepted),
     /// The reply to `connect`.
-    #[cfg_attr(tom_router, serde(skip))]
-    Connected(Connected),
+    [skip] Connected(Connected),
     /// The reply to `call`.
-    #[cfg_attr(tom_router, serde(skip))]
-    Called(Called),
+    [skip] Called(Called),
     /// The reply to `stream_read`.
-    #[cfg_attr(tom_router, serde(skip))]
-    Chunk(Chunk),
+    [skip] Chunk(Chunk),
     /// The reply to `find`.
-    #[cfg_attr(tom_router, serde(skip))]
-    Providers(Vec<Provider>),
+    [skip] Providers(Vec<Provider>),
     /// The reply to `grant`.
-    #[cfg_attr(tom_router, serde(skip))]
-    Granted(Granted),
+    [skip] Granted(Granted),
     /// The reply to `grants`.
-    #[cfg_attr(tom_router, serde(skip))]
-    Grants(Vec<Granted>),
+    [skip] Grants(Vec<Granted>),
     /// The reply to `send_file`, `get_file`, `fetch_file` and `cancel_transfer`.
-    #[cfg_attr(tom_router, serde(skip))]
-    Transfer(Box<Transfer>),
+    [skip] Transfer(Transfer, in Box),
     /// The reply to `transfers`.
-    #[cfg_attr(tom_router, serde(skip))]
-    Transfers(Vec<Transfer>),
+    [skip] Transfers(Vec<Transfer>),
     /// The reply to `create_group` and `accept_invitation`.
-    #[cfg_attr(tom_router, serde(skip))]
-    Group(Box<Group>),
+    [skip] Group(Group, in Box),
     /// The reply to `groups`.
-    #[cfg_attr(tom_router, serde(skip))]
-    Groups(Vec<Group>),
+    [skip] Groups(Vec<Group>),
     /// The reply to `members`.
-    #[cfg_attr(tom_router, serde(skip))]
-    Members(Vec<Member>),
+    [skip] Members(Vec<Member>),
     /// The reply to `post` and `post_file`.
-    #[cfg_attr(tom_router, serde(skip))]
-    Post(Box<Post>),
+    [skip] Post(Post, in Box),
     /// The reply to `posts`.
-    #[cfg_attr(tom_router, serde(skip))]
-    Posts(Vec<Post>),
+    [skip] Posts(Vec<Post>),
     /// The reply to `proofs`.
-    #[cfg_attr(tom_router, serde(skip))]
-    Proofs(Vec<Proof>),
+    [skip] Proofs(Vec<Proof>),
     /// The reply to `subscribe` and `publish`.
-    #[cfg_attr(tom_router, serde(skip))]
-    Subscription(Subscription),
+    [skip] Subscription(Subscription),
     /// The reply to `subscriptions`.
-    #[cfg_attr(tom_router, serde(skip))]
-    Subscriptions(Vec<Subscription>),
+    [skip] Subscriptions(Vec<Subscription>),
     /// The reply to `publications`.
-    #[cfg_attr(tom_router, serde(skip))]
-    Publications(Vec<Publication>),
+    [skip] Publications(Vec<Publication>),
 }
 
 impl Reply {

@@ -14,7 +14,7 @@ use crate::store_key::{BadRecord, Kind};
 use crate::wire::Reader;
 use earlier::Earlier;
 
-/// Beyond so many, the one that the user has turned to least recently is forgotten.
+/// Beyond this many, the one that the user has turned to least recently is forgotten.
 const MAX_CONTACTS: usize = 4_096;
 
 #[derive(Debug)]

@@ -17,16 +17,16 @@ use super::{Context, News, Settled};
 use crate::Port;
 use crate::sorted::SortedMap;
 
-/// For so long the core repeats a live message.
+/// For this long the core repeats a live message.
 const LIFETIME: Span = Span::from_secs(60);
 /// A loose frame is given up after this long.
 const LOOSE_LIFETIME: Span = Span::from_secs(5);
-/// A frame without a proof for so long is taken for lost, and not for waiting in a queue.
+/// A frame without a proof for this long is taken for lost, and not for waiting in a queue.
 const IN_QUEUE: Span = Span::from_millis(700);
 const MAX_LOOSE_PER_PEER: usize = 16;
-/// So many frames may be under way to each peer, however many others have.
+/// This many frames may be under way to each peer, however many others have.
 const ALWAYS_ALLOWED: u32 = 2;
-/// The core keeps a message in blocks of so many bytes.
+/// The core keeps a message in blocks of this many bytes.
 const BLOCK_LEN: usize = 256;
 /// About what the envelope and the link add to a payload.
 const OVERHEAD: usize = 100;

@@ -57,7 +57,7 @@ pub(crate) trait Context {
     // Its peers.
 
     fn reach(&self) -> Reach;
-    /// The first so many peers to which it has a link.
+    /// The first `most` peers to which it has a link.
     fn neighbours(&self, most: usize) -> Vec<PublicKey>;
     /// Whether it has a link to this peer that carries many long frames at a time.
     fn has_wide_link(&self, peer: &PublicKey) -> bool;

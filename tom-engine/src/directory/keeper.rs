@@ -12,7 +12,7 @@ use crate::wire::directory::Entry;
 const CAPACITY: usize = 4_096;
 const MAX_FOR_NAME: usize = 64;
 const MAX_OF_PROVIDER: usize = 32;
-/// With at most so many bytes, the entries of one answer fit a 0-RTT message.
+/// With at most this many bytes, the entries of one answer fit a 0-RTT message.
 const MAX_ANSWER: usize = 1_000;
 
 #[derive(Debug)]

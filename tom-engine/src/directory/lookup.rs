@@ -19,12 +19,12 @@ use crate::wire::name;
 
 /// What has not answered within a step is asked again, or others are asked.
 const STEP: Span = Span::from_millis(300);
-/// After the first entry, other keepers get so long to add theirs.
+/// After the first entry, other keepers get this long to add theirs.
 const GRACE: Span = Span::from_millis(100);
 const PATIENCE: Span = Span::from_secs(4);
-/// If the ring has named nobody after so many steps, the neighbours are asked.
+/// If the ring has named nobody after this many steps, the neighbours are asked.
 const STEPS_FOR_RING: u32 = 2;
-/// So many keepers should answer at each point.
+/// This many keepers should answer at each point.
 const KEEPERS: usize = 2;
 const MAX_MEMBERS: usize = 8;
 /// With fewer members the network is too small for a ring to say much.

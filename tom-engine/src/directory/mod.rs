@@ -131,7 +131,7 @@ impl Directory {
         }
     }
 
-    /// Asks the keepers to keep an entry for so many minutes.
+    /// Asks the keepers to keep an entry for this many minutes.
     fn offer(&mut self, cx: &dyn Context, listing: &Listing, minutes: u8) {
         let name = listing.name;
         let nonce = self.rng.next_u64();

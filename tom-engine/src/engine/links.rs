@@ -204,7 +204,7 @@ impl<K: Keys> Engine<K> {
         self.feed_guarded(input);
     }
 
-    /// How long a radio holds a message back. `unsent` gives the wait for so many bytes that the mesh does not have
+    /// How long a radio holds a message back. `unsent` gives the wait for this many bytes that the mesh does not have
     /// yet, and `queued` that for an envelope that it has.
     pub fn mesh_wait(
         &mut self,

@@ -1,5 +1,5 @@
 //! The engine's public face. It joins a [messenger](crate::messenger), which moves messages, and the
-//! [rooms](crate::rooms), which build on those, and holds no logic of its own.
+//! [rooms](crate::rooms), which build on those, and holds no protocol logic of its own.
 
 mod config;
 mod links;

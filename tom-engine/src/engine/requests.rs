@@ -1,4 +1,7 @@
 //! Gives each request to the part that carries it out. A request without an arm here does not compile.
+//!
+//! The order of the arms matters: two guards in the match refuse all that follows them, on a node without ports and in a
+//! router's build.
 
 use alloc::boxed::Box;
 use alloc::format;

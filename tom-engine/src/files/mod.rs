@@ -34,7 +34,7 @@ use tom_core::time::Instant;
 
 use crate::api::{RequestError, reply};
 use crate::output::{FileAnswer, FileError};
-use crate::services::Connection;
+use crate::services::ConnectOutcome;
 use crate::sorted::{SortedMap, sort_by_key};
 use crate::streams::StreamId;
 pub(crate) use contents::Contents;
@@ -113,7 +113,7 @@ impl Transfers {
     }
 
     /// Takes the outcome of an attempt to reach a sender.
-    pub(crate) fn take_connection(&mut self, connection: Connection) {
+    pub(crate) fn take_connection(&mut self, connection: ConnectOutcome) {
         if let Some(transfer) = self.all.get_mut(&connection.transfer)
             && let Side::Receiving(sink) = &mut transfer.side
         {

@@ -11,7 +11,7 @@ use crate::services::Services;
 use crate::sorted::{SortedMap, sort_by};
 use crate::streams::Streams;
 
-/// A transfer is forgotten so long after it last moved.
+/// A transfer is forgotten this long after it last moved.
 const KEPT_FOR: Span = Span::from_secs(24 * 3_600);
 /// That is wall time, for which there is no timer. So the room looks this often while it has any transfer.
 const SWEEP_EVERY: Span = Span::from_secs(600);

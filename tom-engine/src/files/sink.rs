@@ -19,7 +19,7 @@ use crate::wire::tree::PIECE;
 
 /// What is written becomes durable so often. A restart repeats no more.
 const SYNC_EVERY: Span = Span::from_millis(250);
-/// So many bytes of the root are in the name of the hidden folder.
+/// This many bytes of the root are in the name of the hidden folder.
 const ROOT_BYTES_IN_NAME: usize = 8;
 
 /// What a recipient's jobs do, in their order.

@@ -75,7 +75,7 @@ impl Addressees {
         is_on_radio && has_several_readers && self.best_class() >= Some(COMPUTER)
     }
 
-    /// Checks that so many more members fit. The class of a newcomer counts if it is known.
+    /// Checks that this many more members fit. The class of a newcomer counts if it is known.
     pub(super) fn check_room(
         &self,
         newcomers: usize,

@@ -5,7 +5,7 @@ use alloc::vec::Vec;
 use tom_core::identity::PublicKey;
 use tom_core::time::{Instant, Span};
 
-use super::frames::tell;
+use super::frames::tell_stored;
 use super::group::{Fate, Group};
 use super::inviting::INVITED_FOR;
 use super::sync::{FEW_ENTRIES, NO_MORE};
@@ -99,7 +99,7 @@ fn say_farewell(cx: &mut dyn Context, group: &Group, entries: &[EntryBytes]) {
                 next: NO_MORE,
                 entries,
             };
-            let _one_member_is_enough = tell(cx, &group.id, member, &frame);
+            let _one_member_is_enough = tell_stored(cx, &group.id, member, &frame);
         }
     }
 }

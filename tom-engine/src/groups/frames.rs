@@ -41,7 +41,7 @@ pub(super) fn tell_live(cx: &mut dyn Context, group: &ShortId, to: PublicKey, fr
 }
 
 /// Sends a frame that is stored, repeated and put into custody.
-pub(super) fn tell(
+pub(super) fn tell_stored(
     cx: &mut dyn Context,
     group: &ShortId,
     to: PublicKey,

@@ -22,7 +22,7 @@ const ADDRESSEES_PER_BYTE: usize = 4;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Plan {
     Nothing,
-    /// Its author waits for the receipt of the member with the number `hub`. It has tried so many hubs.
+    /// Its author waits for the receipt of the member with the number `hub`. It has tried this many hubs.
     HandOver {
         hub: usize,
         tries: u8,

@@ -5,7 +5,7 @@ use alloc::vec::Vec;
 use tom_core::identity::PublicKey;
 use tom_core::time::UnixTime;
 
-use super::frames::tell;
+use super::frames::tell_stored;
 use super::group::Group;
 use super::posts::oldest_of_heaviest;
 use super::{DAY, Groups, record, short_id};
@@ -181,7 +181,7 @@ impl Groups {
                 stay: invitation.stay,
                 class: cx.device_class(),
             };
-            tell(cx, &id, invitation.inviter, &accept)?;
+            tell_stored(cx, &id, invitation.inviter, &accept)?;
         }
         self.invitations.take(cx, &is_to_group);
         Ok(group)
@@ -200,7 +200,7 @@ impl Groups {
             return Err(no_invitation());
         }
         for invitation in &declined {
-            tell(
+            tell_stored(
                 cx,
                 &id,
                 invitation.inviter,

@@ -3,7 +3,7 @@
 use tom_core::identity::PublicKey;
 use tom_core::time::{Span, UnixTime};
 
-use super::frames::tell;
+use super::frames::tell_stored;
 use super::group::Group;
 use super::{DAY, record};
 use crate::api::{Event, Hex, RequestError};
@@ -45,7 +45,7 @@ impl Group {
         let stay = last_stay.checked_add(1).ok_or(RequestError::RosterFull)?;
         let until = cx.time().plus(INVITED_FOR);
         let charter = self.roster.charter.clone();
-        tell(cx, &self.id, key, &Frame::Invite { stay, charter })?;
+        tell_stored(cx, &self.id, key, &Frame::Invite { stay, charter })?;
 
         let invited = Invited { stay, until };
         record::store_invited(cx, &self.id, &key, invited);

@@ -5,7 +5,7 @@ use alloc::vec::Vec;
 use tom_core::identity::PublicKey;
 
 use super::admins::{Ending, open_logs_of};
-use super::frames::{tell, tell_live};
+use super::frames::{tell_live, tell_stored};
 use super::group::{Group, Part};
 use super::here::Here;
 use super::record;
@@ -198,7 +198,7 @@ impl Group {
             self.sign(cx, Change::Remove { key: own, stay })?;
         } else if self.state != GroupState::Left {
             for remover in removers_of(self, &own) {
-                let _repeated_hourly = tell(cx, &self.id, remover, &Frame::Leave(stay));
+                let _repeated_hourly = tell_stored(cx, &self.id, remover, &Frame::Leave(stay));
             }
         }
         self.part.consent = Part::NO_CONSENT;

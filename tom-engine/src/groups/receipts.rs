@@ -6,7 +6,7 @@ use tom_core::identity::PublicKey;
 use tom_core::time::{Instant, Span};
 
 use super::carry::AUTHOR_WAITS;
-use super::frames::{Route, tell, tell_live};
+use super::frames::{Route, tell_live, tell_stored};
 use super::group::Group;
 use super::held::{Held, Plan};
 use super::{DAY, record};
@@ -203,7 +203,7 @@ impl Group {
                 if route.is_live {
                     tell_live(cx, &self.id, route.peer, &frame);
                 } else {
-                    let _its_author_asks_again = tell(cx, &self.id, route.peer, &frame);
+                    let _its_author_asks_again = tell_stored(cx, &self.id, route.peer, &frame);
                 }
             }
         }

@@ -5,7 +5,7 @@ use alloc::{vec, vec::Vec};
 use tom_core::identity::PublicKey;
 use tom_core::time::{Instant, Span};
 
-use super::frames::{tell, tell_live};
+use super::frames::{tell_live, tell_stored};
 use super::group::{Alarm, Group};
 use super::here::Here;
 use super::record;
@@ -258,27 +258,26 @@ impl Group {
         tell_live(cx, &self.id, peer, &Frame::Entries { next, entries });
     }
 
-    /// Tells a newcomer or a former member, which need not be online. Spec GRP-5, GRP-7.
+    /// Sends a newcomer or a former member the roster's entries that it may see. They go as stored messages, since it
+    /// need not be online. Spec GRP-5, GRP-7.
+    ///
+    /// A full outbox may refuse them. The recipient then gets them in answer to its next HERE. Spec GRP-11.
     pub(super) fn send_entries(&self, cx: &mut dyn Context, to: PublicKey) {
-        let places = self.places_lacked_by(&to, &[]);
-        if places.len() > MAX_UNASKED && self.is_member(&to) {
-            // The unknown view makes it ask for them.
-            let _it_asks_anyway = tell(cx, &self.id, to, &Here::of(self, &to).frame());
+        let lacked = self.places_lacked_by(&to, &[]);
+        if lacked.len() > MAX_UNASKED && self.is_member(&to) {
+            // That is too many to send unasked. The HERE names a view that it does not know, so it asks for them.
+            let here = Here::of(self, &to);
+            let _may_be_refused = tell_stored(cx, &self.id, to, &here.frame());
             return;
         }
-        // A former member has the older ones.
-        let newest = &places[places.len().saturating_sub(MAX_UNASKED)..];
+        // Only a former member can be owed more than that here, and it has the older ones from its time in the group.
+        let newest = &lacked[lacked.len().saturating_sub(MAX_UNASKED)..];
         for places in newest.chunks(FEW_ENTRIES) {
-            let entries = &entries_at(&self.roster, places);
-            let _it_asks_anyway = tell(
-                cx,
-                &self.id,
-                to,
-                &Frame::Entries {
-                    next: NO_MORE,
-                    entries,
-                },
-            );
+            let frame = Frame::Entries {
+                next: NO_MORE,
+                entries: &entries_at(&self.roster, places),
+            };
+            let _may_be_refused = tell_stored(cx, &self.id, to, &frame);
         }
     }
 }

@@ -7,7 +7,7 @@ use tom_core::identity::PublicKey;
 use tom_core::wire::port::PortHeader;
 
 use super::carry::AUTHOR_WAITS;
-use super::frames::tell;
+use super::frames::tell_stored;
 use super::group::Group;
 use super::held::{Held, Plan};
 use super::record;
@@ -139,7 +139,7 @@ impl Group {
         };
         for member in &self.current.members {
             if member.key != *own {
-                let _offered_later = tell(cx, &self.id, member.key, &frame);
+                let _offered_later = tell_stored(cx, &self.id, member.key, &frame);
             }
         }
         if let Some(held) = self.posts.all.get_mut(id) {

@@ -188,7 +188,7 @@ impl<K: Keys> Messenger<K> {
     pub(crate) fn end_restoring(&mut self) {
         if self.records.restoring.take().is_some() {
             for answer in core::mem::take(&mut self.records.deferred) {
-                let _not_deferred_again = self.answer(answer);
+                let _not_deferred_again = self.feed_or_defer(answer);
             }
         }
     }
@@ -198,12 +198,12 @@ impl<K: Keys> Messenger<K> {
         if key.kind == RecordKind::Outbox {
             self.note_stored_outgoing(key, ok);
         }
-        self.answer(Answer::Persisted { key, version, ok })?;
+        self.feed_or_defer(Answer::Persisted { key, version, ok })?;
         if ok
             && key.kind == RecordKind::Inbox
             && let Some(id) = self.records.note_stored_message(&key.id, version)
         {
-            self.answer(Answer::Taken(id))?;
+            self.feed_or_defer(Answer::Taken(id))?;
         }
         Ok(())
     }
@@ -249,7 +249,7 @@ impl<K: Keys> Messenger<K> {
             message.confirmed = Some(id);
             return Ok(());
         }
-        self.answer(Answer::Taken(id))
+        self.feed_or_defer(Answer::Taken(id))
     }
 
     fn store_confirmation(&mut self, id: [u8; 16]) {
@@ -281,7 +281,9 @@ impl<K: Keys> Messenger<K> {
         true
     }
 
-    fn answer(&mut self, answer: Answer) -> Result<(), Refusal> {
+    /// Gives the core an answer. While records are restored it must get no other input, so the answer then waits.
+    /// Spec DRV-16.
+    fn feed_or_defer(&mut self, answer: Answer) -> Result<(), Refusal> {
         if self.records.is_restoring() {
             if self.records.deferred.len() >= MAX_DEFERRED {
                 return Err(Refusal::Backpressure);
@@ -289,6 +291,7 @@ impl<K: Keys> Messenger<K> {
             self.records.deferred.push_back(answer);
             return Ok(());
         }
+        // The core refuses it only if the message or the record has ended meanwhile, and then nothing is owed.
         self.feed_or_drain(|| match answer {
             Answer::Taken(id) => Input::Taken(id),
             Answer::Persisted { key, version, ok } => Input::Persisted { key, version, ok },

@@ -21,7 +21,7 @@ const REPORTED_GAPS: usize = 16;
 /// The senders that are remembered, beside those whose messages wait.
 const CAPACITY: usize = 2_048;
 const TIPS: usize = 4;
-/// A message is late if one that is at most so many numbers further has been handed over.
+/// A message is late if one that is at most this many numbers further has been handed over.
 const NEAR: u64 = 1 << 20;
 
 #[derive(Debug)]

@@ -12,7 +12,7 @@ use super::{FOLLOWS, Number};
 
 /// The recipients whose last number is remembered. Forgetting one delays its next message.
 const CAPACITY: usize = 1_024;
-/// If the last number is not known, the next one skips at least so many, and a random number below `SKIP_SPREAD`.
+/// If the last number is not known, the next one skips at least this many, and a random number below `SKIP_SPREAD`.
 const SKIP_LEAST: u64 = 1 << 24;
 const SKIP_SPREAD: u64 = 1 << 40;
 

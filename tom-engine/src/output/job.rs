@@ -35,7 +35,7 @@ impl fmt::Debug for FileJob {
 pub enum FileStep {
     /// List a file, or a folder with all that is in it. Anything but files and folders inside it is an error.
     Scan(String),
-    /// Append so many bytes of a file to the answer. Fails with [`FileError::Changed`] unless the file is as found.
+    /// Append this many bytes of a file to the answer. Fails with [`FileError::Changed`] unless the file is as found.
     #[non_exhaustive]
     Read {
         /// The file, with its whole path.

@@ -14,7 +14,7 @@ use crate::api::durable::Change;
 use crate::api::{Reply, RequestError, RequestId};
 use crate::sorted::SortedMap;
 
-/// With so many replies waiting for the disk, further requests that change it are refused.
+/// With this many replies waiting for the disk, further requests that change it are refused.
 pub(crate) const MAX_WAITING: usize = 4_096;
 
 #[derive(Debug)]

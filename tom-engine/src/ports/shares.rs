@@ -33,7 +33,7 @@ impl Shares {
         }
     }
 
-    /// Whether that is less than so many quarters of a port's share of the inbox.
+    /// Whether that is less than this many quarters of a port's share of the inbox.
     const fn is_below(&self, unread: Unread, quarters: u32) -> bool {
         4 * unread.messages < quarters * self.inbox.entries
             && 4 * unread.blocks < quarters * self.inbox.blocks

@@ -18,11 +18,11 @@ use crate::streams::{Failure, MAX_CHUNK, Open, Reason, StreamId, Streams};
 use crate::wire::name::ServiceId;
 
 pub(super) const MAX_PROVIDERS: usize = 64;
-/// A provider has so long to answer before the next is asked too.
+/// A provider has this long to answer before the next is asked too.
 const NEXT_AFTER: Span = Span::from_millis(500);
 /// One of several providers is used without asking if it was heard within this time.
 const FRESH: Span = Span::from_secs(2);
-/// So often a stream that has not run is opened again with the same provider.
+/// A stream that has not run is opened again with the same provider at most this many times.
 const MAX_REOPENINGS: u8 = 4;
 
 /// Who waits for the outcome.
@@ -35,7 +35,7 @@ pub(crate) enum Owner {
 
 /// The outcome of a transfer's attempt.
 #[derive(Debug)]
-pub(crate) struct Connection {
+pub(crate) struct ConnectOutcome {
     pub(crate) transfer: [u8; 8],
     /// An error has no reason if the provider has not answered.
     pub(crate) stream: Result<StreamId, Option<Reason>>,
@@ -309,12 +309,12 @@ impl Attempt {
         }
     }
 
-    fn into_connection(
+    fn into_outcome(
         mut self,
         streams: &mut Streams,
         transfer: [u8; 8],
         end: &End,
-    ) -> Connection {
+    ) -> ConnectOutcome {
         let stream = match end {
             End::Connected(opened) => Ok(opened.stream),
             End::Replied(_) | End::Failed => {
@@ -322,7 +322,7 @@ impl Attempt {
                 Err(self.reason)
             }
         };
-        Connection { transfer, stream }
+        ConnectOutcome { transfer, stream }
     }
 }
 
@@ -332,7 +332,7 @@ impl Services {
         cx.wake();
     }
 
-    /// Connects a transfer to its peer. A [`Connection`] follows, unless the attempt is cancelled.
+    /// Connects a transfer to its peer. A [`ConnectOutcome`] follows, unless the attempt is cancelled.
     pub(crate) fn connect_transfer(
         &mut self,
         cx: &mut dyn Context,
@@ -372,12 +372,13 @@ impl Services {
         }
     }
 
-    /// Lets every attempt go on. Returns the outcomes that transfers wait for.
+    /// Takes each attempt one step further, and replies to the requests whose attempts have ended. The outcomes for
+    /// transfers are returned, since this room may not call the one above it.
     pub(crate) fn run_attempts(
         &mut self,
         cx: &mut dyn Context,
         streams: &mut Streams,
-    ) -> Vec<Connection> {
+    ) -> Vec<ConnectOutcome> {
         let mut connections = Vec::new();
         for mut attempt in core::mem::take(&mut self.attempts) {
             let Some(end) = attempt.run(cx, streams) else {
@@ -386,7 +387,7 @@ impl Services {
             };
             match attempt.owner {
                 Owner::Request(request) => cx.reply(request, attempt.into_reply(streams, end)),
-                Owner::Transfer(id) => connections.push(attempt.into_connection(streams, id, &end)),
+                Owner::Transfer(id) => connections.push(attempt.into_outcome(streams, id, &end)),
             }
         }
         connections

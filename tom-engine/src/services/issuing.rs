@@ -15,7 +15,7 @@ use crate::wire::grant::{Grant, PROVIDE, PUBLISH, Scope, Terms};
 
 /// How often a grant may be passed on. Each time adds a signature that every provider has to check.
 const MAX_DEPTH: u8 = 3;
-/// So many bytes of a link's id tell a user's grants apart.
+/// This many bytes of a link's id tell a user's grants apart.
 const SHOWN_ID_LEN: usize = 8;
 
 impl Services {

@@ -31,7 +31,7 @@ use crate::sorted::SortedMap;
 use crate::streams::{StreamId, Streams};
 use crate::wire::name::ServiceId;
 use attempts::Attempt;
-pub(crate) use attempts::{Connection, Owner};
+pub(crate) use attempts::{ConnectOutcome, Owner};
 use doubt::Doubt;
 use grants::Grants;
 use guests::Guest;

@@ -4,7 +4,7 @@ use alloc::vec::Vec;
 use core::ops::{Bound, RangeBounds};
 use core::{fmt, slice};
 
-/// A map keeps room for so many entries, so that one which comes and goes allocates nothing.
+/// A map keeps room for this many entries, so that one which comes and goes allocates nothing.
 const SPARE: usize = 4;
 
 /// Its methods do what those of `BTreeMap` do. Box large values if entries often come and go.

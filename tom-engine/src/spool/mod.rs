@@ -38,7 +38,7 @@ impl Default for SpoolLimits {
 }
 
 impl StoreKey {
-    /// [`Engine::restore`](crate::Engine::restore) needs only so many bytes of a record that [is spooled](Self::is_spooled).
+    /// [`Engine::restore`](crate::Engine::restore) needs only this many bytes of a record that [is spooled](Self::is_spooled).
     pub const SPOOLED_HEAD: usize = record::MAX_HEAD_LEN;
 
     /// Whether this is the key of a message that waits in the store, and that is read with

@@ -21,7 +21,7 @@ use crate::{Output, Port};
 
 /// How often the queues are searched for expired messages, and offered to the core in any case.
 const SWEEP: Span = Span::from_secs(1);
-/// A queue from which nothing has left for so long has stalled.
+/// A queue from which nothing has left for this long has stalled.
 const STALLED: Span = Span::from_secs(2);
 
 pub(crate) fn expired(id: [u8; 16]) -> Event {

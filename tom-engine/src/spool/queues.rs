@@ -44,9 +44,9 @@ pub(super) struct Queue {
     pub(super) port: Port,
     pub(super) entries: VecDeque<Entry>,
     bytes: u64,
-    /// So many at the front have been asked for.
+    /// This many at the front have been asked for.
     pub(super) ahead: usize,
-    /// So many at the end still have their place in the core's inbox.
+    /// This many at the end still have their place in the core's inbox.
     pub(super) in_core: usize,
     /// When a message last left it, or it began.
     pub(super) moved: Instant,

@@ -26,7 +26,7 @@ pub(super) struct Segment {
     pub(super) is_last: bool,
 }
 
-/// Moves so many bytes from the front of a queue to the end of a vector.
+/// Moves this many bytes from the front of a queue to the end of a vector.
 fn move_front(from: &mut VecDeque<u8>, len: usize, to: &mut Vec<u8>) {
     let (first, second) = from.as_slices();
     let split = len.min(first.len());

@@ -51,14 +51,16 @@ pub(crate) type StreamId = u64;
 
 #[derive(Debug)]
 pub(crate) struct Streams {
-    /// Boxed, since a stream is taken out and put back whenever it sends.
+    /// This includes streams that have failed, and released ones whose last frames are not proven yet. They are boxed,
+    /// since a stream is taken out and put back whenever it sends.
     all: SortedMap<StreamId, Box<Stream>>,
     by_number: SortedMap<(PublicKey, u64), StreamId>,
     last_id: StreamId,
     /// The stream that has sent last.
     turn: StreamId,
     pub(crate) tokens: Tokens,
-    /// The streams that the application has, with its requests.
+    /// The streams that the application has accepted or connected and not closed, with its waiting requests. Those of
+    /// transfers and of this node's own calls are not among them.
     handed: SortedMap<StreamId, requests::Waiting>,
     sweep_at: Option<Instant>,
 }
@@ -110,7 +112,7 @@ impl Streams {
     fn insert(&mut self, stream: Stream) -> StreamId {
         self.last_id += 1;
         let id = self.last_id;
-        self.by_number.insert((stream.peer, stream.number), id);
+        self.by_number.insert((stream.peer, stream.wire_number), id);
         self.all.insert(id, Box::new(stream));
         id
     }

@@ -42,13 +42,13 @@ pub(super) fn send_loose(cx: &mut dyn Context, to: PublicKey, flags: u8, frame: 
 impl Streams {
     /// Asks a provider for a token, or whether it is there, unless it has just been asked.
     pub(crate) fn ask_provider(&mut self, cx: &mut dyn Context, provider: PublicKey) {
-        // A repetition may go as a 0-RTT message, in case the handshake has failed.
+        // A repetition may go as a 0-RTT message, in case the handshake has failed. Look before this ASK is noted.
         let flags = if self.tokens.has_asked(&provider) {
             PortHeader::QUIET
         } else {
             PortHeader::QUIET | PortHeader::SESSION
         };
-        if let Some(nonce) = self.tokens.ask(cx.now(), provider) {
+        if let Some(nonce) = self.tokens.begin_ask(cx.now(), provider) {
             send_loose(cx, provider, flags, Frame::Ask { nonce });
         }
     }
@@ -150,7 +150,7 @@ impl Streams {
             }
         }
         if stream.is_released && (is_flushed || stream.failure.is_some()) {
-            self.by_number.remove(&(stream.peer, stream.number));
+            self.by_number.remove(&(stream.peer, stream.wire_number));
             return None;
         }
         let segment_len = stream.has_payload().then(|| stream.segment_len(cx));

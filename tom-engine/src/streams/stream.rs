@@ -23,7 +23,7 @@ const HEADS: usize = PortHeader::LEN + SEGMENT_HEAD;
 /// The bytes of a segment that every relay carries, and of one on a direct link. Spec STR-15.
 const SHORT: usize = CARRIED_BY_ALL as usize - ENVELOPE - HEADS;
 const LONG: usize = 32_768;
-/// After a stall, segments stay short for so long.
+/// After a stall, segments stay short for this long.
 const SHORT_AFTER_STALL: Span = Span::from_secs(60);
 /// If the core refuses a long segment, it will refuse the next too.
 const SHORT_AFTER_REFUSAL: Span = Span::from_secs(24 * 3_600);
@@ -31,10 +31,10 @@ const SHORT_AFTER_REFUSAL: Span = Span::from_secs(24 * 3_600);
 /// The most credit that one stream gives.
 const MAX_WINDOW: u64 = 2 << 20;
 
-/// After so much silence a stream asks whether its peer is there, and at last gives up. Spec STR-16.
+/// After this much silence a stream asks whether its peer is there, and at last gives up. Spec STR-16.
 const PROBE_AFTER: Span = Span::from_secs(10);
 const GIVE_UP_AFTER: Span = Span::from_secs(120);
-/// Two clocks may differ in their rate by one part in so many. Spec STR-7.
+/// Two clocks may differ in their rate by one part in this many. Spec STR-7.
 const CLOCK_TOLERANCE: u64 = 64;
 
 /// The payload of a frame, with room for `more` bytes.
@@ -60,8 +60,8 @@ pub(super) enum Opener {
 #[derive(Debug)]
 pub(crate) struct Stream {
     pub(crate) peer: PublicKey,
-    /// Its number in frames.
-    pub(super) number: u64,
+    /// What frames call it. The application and the other rooms know it by its [`StreamId`].
+    pub(super) wire_number: u64,
     pub(super) opener: Opener,
     /// One request and one reply. The reply is all the acknowledgement that the request needs.
     is_call: bool,
@@ -99,14 +99,14 @@ impl Stream {
     pub(super) fn new(
         now: Instant,
         peer: PublicKey,
-        number: u64,
+        wire_number: u64,
         opener: Opener,
         is_call: bool,
     ) -> Self {
         let is_accepted = opener != Opener::ThisNode;
         Self {
             peer,
-            number,
+            wire_number,
             opener,
             is_call,
             is_bulk: false,
@@ -215,7 +215,7 @@ impl Stream {
 
     fn credit(&self) -> Vec<u8> {
         let frame = Frame::Credit {
-            stream: self.number,
+            stream: self.wire_number,
             done: self.incoming.is_done,
             limit: self.incoming.limit,
         };
@@ -260,7 +260,7 @@ impl Stream {
     pub(super) fn take_reset(&mut self) -> Option<Frame<'static>> {
         let failure = self.failure?;
         core::mem::take(&mut self.owes_reset).then_some(Frame::Reset {
-            stream: self.number,
+            stream: self.wire_number,
             unseen: failure.is_unseen,
             reason: failure.reason as u8,
             age: 0,
@@ -290,7 +290,7 @@ impl Stream {
         }
         let segment = self.outgoing.next_segment(max)?;
         let head = Frame::Segment {
-            stream: self.number,
+            stream: self.wire_number,
             end: segment.is_last,
             offset: segment.offset,
             bytes: &[],

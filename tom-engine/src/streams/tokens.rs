@@ -10,11 +10,11 @@ use tom_core::time::{Instant, Span};
 
 use crate::sorted::SortedMap;
 
-/// Of each table.
+/// The most callers that have a token of this node, and the most providers that it has asked for one.
 const CAPACITY: usize = 1_024;
-/// So many numbers belong to one token.
+/// This many numbers belong to one token.
 const NUMBERS: u64 = 1 << 32;
-/// So many of the latest are remembered one by one. All earlier ones count as seen.
+/// This many of the latest are remembered one by one. All earlier ones count as seen.
 const WINDOW: u64 = 1_024;
 const ASK_AGAIN: Span = Span::from_secs(2);
 /// A greater step of the wall clock, in milliseconds, is no rounding or drift.
@@ -76,7 +76,7 @@ struct Held {
 pub(super) enum Opening {
     New,
     Seen,
-    /// It fits no token, and none has been forgotten for so long.
+    /// It fits no token, and none has been forgotten for this long.
     Stale(Span),
 }
 
@@ -158,8 +158,9 @@ impl Tokens {
         self.held.contains_key(provider)
     }
 
-    /// The nonce of an ASK, if one is due. Spec STR-3.
-    pub(super) fn ask(&mut self, now: Instant, provider: PublicKey) -> Option<u64> {
+    /// Notes that an ASK leaves now, and returns its nonce, unless the last one has only just left. A new provider gets
+    /// an entry, in place of the least active one if the table is full. Spec STR-3.
+    pub(super) fn begin_ask(&mut self, now: Instant, provider: PublicKey) -> Option<u64> {
         if let Some(held) = self.held.get_mut(&provider) {
             if now.since(held.asked) < ASK_AGAIN {
                 return None;
@@ -172,7 +173,8 @@ impl Tokens {
         {
             self.held.remove(&oldest);
         }
-        // A snapshot repeats what the generator gives, and the same nonce would bring the same token.
+        // A restored snapshot repeats what the generator gives, and the same nonce would bring the same token. The
+        // clock's offset differs after each restore. Spec STR-17.
         let nonce = u64::from_le_bytes(self.rng.array()) ^ self.clock_offset;
         let held = Held {
             nonce,
@@ -261,7 +263,7 @@ mod tests {
         let mut number_for_call = |caller: &mut Tokens, unix_ms| {
             caller.note_clock(now, unix_ms);
             if caller.heard(&key(2)).is_none() {
-                let nonce = caller.ask(now, key(2)).unwrap();
+                let nonce = caller.begin_ask(now, key(2)).unwrap();
                 caller.take(&key(2), nonce, provider.give(now, key(1), nonce));
             }
             caller.next_stream(&key(2)).unwrap()
@@ -287,7 +289,7 @@ mod tests {
         for number in 0..=CAPACITY {
             let other = *SoftKeys::from_seed(crate::wire::hash(&[&number.to_le_bytes()])).public();
             tokens.give(Instant::from_millis(9), other, 0);
-            tokens.ask(now, other);
+            tokens.begin_ask(now, other);
         }
         assert_eq!(
             (tokens.given.len(), tokens.held.len()),
@@ -299,7 +301,7 @@ mod tests {
     #[test]
     fn a_token_that_comes_back_repeats_no_stream_number() {
         let mut caller = Tokens::new(rng(), Instant::ZERO);
-        let nonce = caller.ask(Instant::ZERO, key(2)).unwrap();
+        let nonce = caller.begin_ask(Instant::ZERO, key(2)).unwrap();
         let streams = [500, 100, 500].map(|token| {
             caller.take(&key(2), nonce, token);
             caller.next_stream(&key(2)).unwrap()

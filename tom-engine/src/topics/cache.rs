@@ -13,7 +13,7 @@ use crate::sorted::{SortedMap, SortedSet};
 use crate::wire::roster::ShortId;
 use crate::wire::topic::Publication;
 
-/// A publication counts for so many bytes more than it has, for its entries in the tables.
+/// A publication counts for this many bytes more than it has, for its entries in the tables.
 const OVERHEAD: usize = 512;
 /// A publisher may take as much as stays free, a peer twice that, and a topic four times. So the busiest are refused
 /// first. Spec TOP-9.
@@ -23,7 +23,7 @@ const TOPIC_SHARE: usize = 4;
 const RECENT: Span = Span::from_secs(5);
 /// A purge visits every publication, so it runs no more often than this.
 const PURGE_INTERVAL: Span = Span::from_secs(1);
-/// One reply has less than so many bytes of publications. Each counts for its body and for its other fields.
+/// One reply has less than this many bytes of publications. Each counts for its body and for its other fields.
 const MAX_PAGE_BYTES: usize = 100_000;
 const PAGE_BYTES_BESIDE_BODY: usize = 256;
 

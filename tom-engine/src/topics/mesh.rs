@@ -14,11 +14,11 @@ use crate::guard::Door;
 use crate::wire::roster::ShortId;
 use crate::wire::topic::{Frame, MAX_REFERRALS};
 
-/// A subscriber with so many peers refers any other to them. Spec TOP-4.
+/// A subscriber with this many peers refers any other to them. Spec TOP-4.
 pub(super) const MAX_PEERS: usize = 12;
-/// A peer that has been silent for so long gets another JOIN, which it has to answer. Spec TOP-5.
+/// A peer that has been silent for this long gets another JOIN, which it has to answer. Spec TOP-5.
 const PROBE_AFTER: Span = Span::from_secs(60);
-/// One that has been silent for so long is taken for gone. Spec TOP-5.
+/// One that has been silent for this long is taken for gone. Spec TOP-5.
 const DROP_AFTER: Span = Span::from_secs(75);
 
 #[derive(Debug)]

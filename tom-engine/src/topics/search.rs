@@ -11,7 +11,7 @@ use crate::context::Context;
 use crate::directory::Directory;
 use crate::sorted::SortedMap;
 
-/// A subscriber asks others until so many have welcomed it, and again whenever it has fewer peers.
+/// A subscriber asks others until this many have welcomed it, and again whenever it has fewer peers.
 const WANTED_PEERS: usize = 4;
 /// Of more candidates than this, the oldest are forgotten.
 const MAX_CANDIDATES: usize = 64;

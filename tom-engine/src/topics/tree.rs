@@ -23,17 +23,17 @@ use crate::wire::roster::ShortId;
 use crate::wire::topic::{Frame, LABEL, Publication};
 use crate::wire::{Hash, SIGNATURE_LEN, prefix};
 
-/// A publication expires so many seconds after it was made.
+/// A publication expires this many seconds after it was made.
 const LIFE_SECS: u64 = 90;
-/// Ids are gathered for so long, so that one HAVE names several. Spec TOP-7 allows 200 ms.
+/// Ids are gathered for this long, so that one HAVE names several. Spec TOP-7 allows 200 ms.
 const NAME_AFTER: Span = Span::from_millis(100);
-/// A publication that was named gets so long to come, before each GRAFT. Spec TOP-8.
+/// A publication that was named gets this long to come, before each GRAFT. Spec TOP-8.
 const GRAFT_AFTER: Span = Span::from_millis(300);
 /// Publications that have found no room to be sent are tried again after this long, if no round comes earlier.
 const RETRY_AFTER: Span = Span::from_millis(100);
 /// The most publications that one peer has named and that are awaited.
 const MAX_AWAITED: usize = 512;
-/// A node publishes no more while so many wait to be sent to each of its eager peers.
+/// A node publishes no more while this many wait to be sent to each of its eager peers.
 const MAX_BACKLOG: usize = 64;
 
 /// A publication that has been named, but has not come.

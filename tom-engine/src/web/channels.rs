@@ -27,7 +27,7 @@ const MAX_BEGUN_PER_PEER: usize = 8;
 const PERIOD: Span = Span::from_secs(600);
 const MAX_ASKED: usize = 512;
 const FIRST_PAUSE: Span = Span::from_secs(10);
-/// An ASK is outstanding for so long.
+/// An ASK is outstanding for this long.
 const PATIENCE: Span = Span::from_secs(5);
 const MAX_STUN_SERVERS: usize = 2;
 

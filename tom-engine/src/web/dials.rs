@@ -19,7 +19,7 @@ const MAX_DIALS: usize = 32;
 const MAX_CASUAL: usize = 8;
 const MAX_PLACES: usize = 4;
 const FAILURE_COUNTS_FOR: Span = Span::from_secs(300);
-/// After so many failures only urgent dials begin, and after so many more only one in each pause.
+/// After this many failures only urgent dials begin, and after this many more only one in each pause.
 const FEW_FAILURES: usize = 3;
 const MANY_FAILURES: usize = 5;
 const PAUSE: Span = Span::from_secs(30);

@@ -10,9 +10,9 @@ use tom_core::wire::{Frames, Handle};
 use super::Tab;
 use crate::sorted::SortedSet;
 
-/// A tab that has so many peer records looks for no more.
+/// A tab that has this many peer records looks for no more.
 const ENOUGH: usize = 32;
-/// Each answer has up to four records, and a link carries only so many (OVL-8).
+/// Each answer has up to four records, and a link carries only this many (OVL-8).
 const LOOKUPS_AT_ONCE: usize = 3;
 
 /// The first bytes of the handles that lists have named, in the order in which they came.

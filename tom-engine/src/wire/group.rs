@@ -58,7 +58,7 @@ pub struct Post<'a> {
     pub body: &'a [u8],
 }
 
-/// Reads a count, and so many short ids in strictly ascending order.
+/// Reads a count, and this many short ids in strictly ascending order.
 fn read_view<'a>(reader: &mut Reader<'a>) -> Option<&'a [ShortId]> {
     let count = usize::from(reader.u8()?);
     if count > MAX_HEADS {

@@ -201,7 +201,7 @@ impl Roster {
         heads
     }
 
-    /// Whether there is room for an entry, after which there would be so many heads.
+    /// Whether there is room for an entry, after which there would be this many heads.
     fn has_room(&self, entry: &Entry, heads_after: usize) -> bool {
         if matches!(entry.change, Change::Open(_)) && self.logs.len() >= MAX_LOGS {
             return false;

@@ -6,7 +6,7 @@ use super::{Hash, hash};
 
 /// The bytes in each piece but the last.
 pub const PIECE: u64 = 65_536;
-/// A group has at least so many pieces, and as many more as it takes to have no more than so many groups.
+/// A group has at least this many pieces, and as many more as it takes to have no more than this many groups.
 const MIN_GROUP_LEN: u64 = 1_024;
 const MAX_GROUPS: u64 = 1_024;
 /// The first byte of what is hashed, so that no piece can pass for a node of the tree.

@@ -1,5 +1,5 @@
 //! `api/schema.json` and the manual's tables of requests and events are generated from the engine's vocabulary.
-//! `api/connection.json` adds what only this server has. `TOM_UPDATE=1 cargo test -p tom generated` rewrites them.
+//! `api/connection.json` adds what only this server has. CONTRIBUTING.md has the command that rewrites them.
 
 use std::path::Path;
 

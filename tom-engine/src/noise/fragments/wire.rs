@@ -106,10 +106,15 @@ impl<'a> Control<'a> {
     }
 }
 
-/// The datagram with each HELLO changed, or `None` if it has none.
+/// More than the longest HELLO, with its frame's head.
+const HELLO_BUFFER_LEN: usize = 32;
+
+/// The datagram with each HELLO changed, or `None` if there is none to change. A HELLO that cannot be read stays as it is.
+///
+/// An edit may change a HELLO's length, so the datagram is rebuilt. Nothing is copied until a HELLO is found.
 pub(super) fn edit_hellos(datagram: &[u8], mut edit: impl FnMut(&mut Hello)) -> Option<Vec<u8>> {
     let mut edited = Vec::new();
-    let mut copied = 0;
+    let mut copied_up_to = 0;
     let mut at = 0;
     while let Some(&[ftype, low, high]) = datagram.get(at..).and_then(<[u8]>::first_chunk) {
         let end = at + FRAME_HEAD_LEN + usize::from(u16::from_le_bytes([low, high]));
@@ -118,15 +123,16 @@ pub(super) fn edit_hellos(datagram: &[u8], mut edit: impl FnMut(&mut Hello)) -> 
             && let Ok(Frame::Hello(mut hello)) = Frame::parse(ftype, body)
         {
             edit(&mut hello);
-            let mut frame = [0; 32];
+            let mut frame = [0; HELLO_BUFFER_LEN];
+            // This cannot fail, since every HELLO fits.
             let len = Frame::Hello(hello).emit(&mut frame).ok()?;
-            edited.extend_from_slice(&datagram[copied..at]);
+            edited.extend_from_slice(&datagram[copied_up_to..at]);
             edited.extend_from_slice(&frame[..len]);
-            copied = end;
+            copied_up_to = end;
         }
         at = end;
     }
-    (copied > 0).then(|| [&edited, &datagram[copied..]].concat())
+    (copied_up_to > 0).then(|| [&edited, &datagram[copied_up_to..]].concat())
 }
 
 #[cfg(test)]

@@ -10,7 +10,7 @@ pub(in crate::tests) struct Files {
     /// The time of every file.
     pub(super) version: u64,
     pub(super) written: usize,
-    /// The disk is full once so many bytes have been written.
+    /// The disk is full once this many bytes have been written.
     pub(super) room: Option<usize>,
     /// No job that reads is answered.
     pub(super) reads_hang: bool,

@@ -14,7 +14,7 @@ use crate::wire::{Hash, hash};
 const SECS_PER_DAY: u64 = 86_400;
 const DAYS_PER_WEEK: u64 = 7;
 const SECS_PER_WEEK: u64 = DAYS_PER_WEEK * SECS_PER_DAY;
-/// A certificate is also valid for so many days before and after its week. That makes 13 days, and a browser accepts
+/// A certificate is also valid for this many days before and after its week. That makes 13 days, and a browser accepts
 /// at most 14.
 const MARGIN_DAYS: u64 = 3;
 

@@ -15,7 +15,7 @@ use tom_core::time::{Instant, Span};
 use super::{Config, Endpoint, Event, Sending};
 use crate::tests::network::Network;
 
-/// One packet takes so long.
+/// One packet takes this long.
 const DELAY: Span = Span::from_millis(10);
 
 struct End {
