@@ -106,8 +106,9 @@ impl StoreKey {
     /// The key of the peers of earlier runs, for a driver that stores only records.
     pub(crate) const CONTACTS: Self = Self([0xfe; 17]);
 
-    /// If a revocation may have been lost, restore this key with no bytes in place of any stored record, and store it
-    /// so. Earlier grants then stay shut until the user confirms them. Spec DRV-36.
+    /// The key of the record that puts earlier grants in doubt. If a revocation may have been lost, restore this key
+    /// with empty contents in place of any stored record, and store it that way. Earlier grants are then refused until
+    /// the user confirms them. Spec DRV-36.
     pub const DOUBT: Self = Kind::Doubt.only_key();
 
     /// The key of the empty record whose answer lets replies leave. Spec DRV-34.

@@ -6,7 +6,7 @@ use core::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[non_exhaustive]
 pub enum AddressKind {
-    /// Routed in the internet. The ranges for documentation and benchmarks count, since test networks use them.
+    /// Routed on the internet. This includes the ranges for documentation and benchmarks, since test networks use them.
     Public,
     /// Private IPv4 (RFC 1918).
     Private,
@@ -65,19 +65,19 @@ impl AddressKind {
         }
     }
 
-    /// Whether it is [`Public`](Self::Public).
+    /// Whether this kind is [`Public`](Self::Public).
     #[must_use]
     pub const fn is_public(self) -> bool {
         matches!(self, Self::Public)
     }
 
-    /// Whether it is 6to4 or Teredo, whose packets pass through relays of unknown operators.
+    /// Whether this kind is 6to4 or Teredo, whose packets pass through relays of unknown operators.
     #[must_use]
     pub const fn is_tunnel(self) -> bool {
         matches!(self, Self::SixToFour | Self::Teredo)
     }
 
-    /// Its stable name, as `tom --json status` prints it.
+    /// The kind's stable name, as `tom --json status` prints it.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {

@@ -9,8 +9,8 @@ use tom_core::wire::CandidateList;
 
 pub use kind::AddressKind;
 
-/// Whether an address from another node is safe to dial. Group addresses never are, and loopback addresses
-/// only if `loopback` is set.
+/// Whether an address from another node is safe to dial. Multicast and broadcast addresses never are, and loopback
+/// addresses only if `loopback` is set.
 #[must_use]
 pub fn may_be_dialled(addr: SocketAddr, loopback: bool) -> bool {
     // An IPv4 address written as IPv6 goes where it goes.

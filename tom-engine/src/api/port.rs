@@ -26,7 +26,7 @@ impl Port {
     /// The port with a name such as `org.example.chat`.
     ///
     /// # Errors
-    /// The text is no such name, or belongs to the protocol.
+    /// The name is invalid, or is reserved for the protocol.
     pub fn named(name: &str) -> Result<Self, RequestError> {
         let port = Self(name::port(checked_name(name)?));
         if port.own().is_some() {
@@ -37,7 +37,7 @@ impl Port {
         Ok(port)
     }
 
-    /// Its number, which is 0 for the default.
+    /// The port's number. The default port is 0.
     #[must_use]
     pub const fn number(self) -> u32 {
         u32::from_le_bytes(self.0.0)

@@ -20,11 +20,11 @@ use jumps::Jumps;
 
 /// Sees every input and output of the core, as a flight recorder does.
 pub trait Recorder: Send + Sync + UnwindSafe + RefUnwindSafe {
-    /// An input, before the core decrypts it in place.
+    /// Records an input, before the core decrypts it in place.
     fn input(&mut self, now: Instant, input: &Input<'_>);
-    /// The core's verdict on the last input.
+    /// Records the core's verdict on the last input.
     fn verdict(&mut self, verdict: Verdict);
-    /// An output.
+    /// Records an output of the core.
     fn output(&mut self, now: Instant, output: &core_api::Output<'_>);
 }
 

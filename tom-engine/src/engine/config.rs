@@ -8,36 +8,37 @@ use crate::{JoinConfig, SpoolLimits, TcpFallback, noise};
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Config {
-    /// The Noise links over packets. With `None` the node has only the links that its driver feeds.
+    /// The settings of the Noise links over packets. With `None` the node has only the links that its driver runs.
     pub noise: Option<noise::Config>,
-    /// Whether those links carry frames that are longer than a packet. Spec: link-noise, "Long frames".
+    /// Whether Noise links over packets carry frames that are longer than a packet. Spec: link-noise, "Long frames".
     pub fragments: bool,
     /// The driver's own transport, if it has one that can dial.
     pub transport: Option<TransportConfig>,
-    /// Where a first link may come from.
+    /// Where the node looks for its first link.
     pub join: JoinConfig,
     /// Whether the driver answers [`Output::Resolve`](crate::Output::Resolve). If not, host names are skipped.
     pub resolver: bool,
     /// Whether a node of the open network dials loopback addresses while all its neighbours are on this machine.
     /// A node that advertises a loopback address always does.
     pub loopback_when_local: bool,
-    /// Whether the node remembers the ids of confirmed messages beyond the core's table. A durable one stores them
-    /// as records of its own.
+    /// Whether the node remembers the ids of confirmed messages beyond the core's table. A durable node stores these
+    /// ids as separate records.
     pub stores_confirmations: bool,
-    /// Whether the driver stores [decisions](crate::StoreKey::is_decision) even if the node is not durable. A grant in
-    /// this node's name that it has no record of then stays shut, since its revocation is gone too.
+    /// Whether the driver stores [decisions](crate::StoreKey::is_decision) even if the node is not durable. If so, the
+    /// node refuses a grant in its own name that it has no record of, since a revocation would have been lost too.
     pub stores_decisions: bool,
     /// Whether the list of contacts is among the stored decisions. If not, each start rebuilds it from the sessions.
     pub stores_contacts: bool,
-    /// Whether a durable node proves a confirmed message only once its record is stored.
+    /// Whether a durable node sends the proof for a confirmed message only once the message's record is stored.
     pub proof_waits_for_store: bool,
-    /// Whether outgoing messages say which one they follow, so that their recipient can keep their order. That costs
-    /// 8 bytes for each that is written while another is under way.
+    /// Whether each outgoing message names its predecessor, so that the recipient can keep them in order. This adds 8
+    /// bytes to a message that is sent while another is under way.
     pub numbers_messages: bool,
     /// How much may wait in a durable node's store when the core is full. The driver then has to answer
     /// [`Output::Load`](crate::Output::Load). Default: nothing.
     pub spool: Option<SpoolLimits>,
-    /// Whether the node has ports, and with them streams and services. Without, it treats them as release 0.2 does.
+    /// Whether the node has ports, and with them streams and services. If not, it treats traffic for ports as release
+    /// 0.2 does.
     pub ports: bool,
     /// Whether the driver answers [`Output::File`](crate::Output::File). If not, offers of files find a closed port.
     pub files: bool,
@@ -68,11 +69,11 @@ impl Default for Config {
 #[derive(Clone, Copy, Debug)]
 #[non_exhaustive]
 pub struct TransportConfig {
-    /// How long a peer has to answer it before Noise is tried too.
+    /// How long a peer has to answer over this transport before Noise is tried too.
     pub head_start: Span,
-    /// The most peers that it can keep linked.
+    /// The maximum number of peers that the transport can keep linked.
     pub max_kept: usize,
-    /// The keep-alive interval of its links at rest. `None`: all links have the same.
+    /// The keep-alive interval of the transport's links at rest. `None` if all its links use the same interval.
     pub rest_interval: Option<Span>,
     /// Where the driver dials over TCP if UDP stays silent. Default: nowhere.
     pub tcp: TcpFallback,

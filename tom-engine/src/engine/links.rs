@@ -19,29 +19,29 @@ use crate::rooms::Doorman;
 use crate::{Link, LinkEvent, Peer, Transmit};
 
 impl<K: Keys> Engine<K> {
-    /// The live links, without a radio's.
+    /// The live links, except those over a radio.
     pub fn links(&self) -> impl Iterator<Item = (LinkId, &Link)> + Clone {
         self.messenger.network.links()
     }
 
-    /// One of the [`links`](Self::links).
+    /// The link with this id, if it is among the live [`links`](Self::links).
     #[must_use]
     pub fn link(&self, id: LinkId) -> Option<&Link> {
         self.messenger.network.link(id)
     }
 
-    /// Grows whenever a link comes, goes or moves.
+    /// A counter that increases whenever a link comes up, goes down or changes its address.
     #[must_use]
     pub const fn link_changes(&self) -> u64 {
         self.messenger.network.links.changes
     }
 
-    /// Sets this machine's addresses at the start, without loopback and link-local ones.
+    /// Sets this machine's addresses at startup. Leave out loopback and link-local addresses.
     pub fn set_interfaces(&mut self, addrs: &[IpAddr]) {
         self.messenger.network.links.interfaces = addrs.to_vec();
     }
 
-    /// Reports that this machine has other addresses now, has none, or has slept.
+    /// Reports that this machine's addresses have changed or are gone, or that it has resumed from sleep.
     pub fn network_changed(&mut self, now: Instant, addrs: &[IpAddr]) {
         self.start(now);
         self.messenger
@@ -101,7 +101,7 @@ impl<K: Keys> Engine<K> {
         messenger.base.feed_with(input, admission)
     }
 
-    /// Gives back a datagram for which its link has no room. It comes again after [`LinkEvent::Writable`].
+    /// Hands back a datagram for which its link has no room. It is output again after [`LinkEvent::Writable`].
     pub fn blocked(&mut self, transmit: Transmit) {
         self.messenger
             .network
@@ -165,28 +165,29 @@ impl<K: Keys> Engine<K> {
         self.messenger.network.noise.as_ref()?.endpoint.outgoing()
     }
 
-    /// The [`packets`](Self::packets) have left. That may unblock a link, so poll again before you sleep.
+    /// Reports that the [`packets`](Self::packets) have been sent. That may unblock a link, so poll again before you
+    /// sleep.
     pub fn packets_sent(&mut self) {
         if let Some(noise) = &mut self.messenger.network.noise {
             noise.endpoint.sent();
         }
     }
 
-    /// Sets the most packets in a batch. Some paths support fewer than the system first reported.
+    /// Sets the maximum number of packets in a batch. Some paths support fewer than the system first reported.
     pub fn set_segments(&mut self, segments: usize) {
         if let Some(noise) = &mut self.messenger.network.noise {
             noise.endpoint.takes(segments);
         }
     }
 
-    /// The number of peers that have a Noise link, or are in its handshake.
+    /// The number of peers that have a Noise link or are in a Noise handshake.
     #[must_use]
     pub fn noise_peers(&self) -> usize {
         let noise = self.messenger.network.noise.as_ref();
         noise.map_or(0, |noise| noise.endpoint.peers())
     }
 
-    /// Takes an input that a [mesh](tom_core::radio) has made. Poll after each: the mesh's links get
+    /// Takes an input from a radio [mesh](tom_core::radio). Poll after each call: the mesh's links get
     /// [`Output::Transmit`](crate::Output::Transmit) and [`Output::Close`](crate::Output::Close) like any other.
     pub fn mesh_input(&mut self, now: Instant, input: Input<'_>) {
         self.start(now);
@@ -204,8 +205,8 @@ impl<K: Keys> Engine<K> {
         self.feed_guarded(input);
     }
 
-    /// How long a radio holds a message back. `unsent` gives the wait for so many bytes that the mesh does not have
-    /// yet, and `queued` that for an envelope that it has.
+    /// How long a message has to wait for the radio. `unsent` returns the wait for a number of bytes that the mesh does
+    /// not have yet, and `queued` the wait for an envelope that the mesh has queued.
     pub fn mesh_wait(
         &mut self,
         id: MessageId,
@@ -251,7 +252,7 @@ impl<K: Keys> Engine<K> {
         self.messenger.network.is_kept(peer)
     }
 
-    /// Answers [`Output::Resolve`](crate::Output::Resolve), with no address if no name resolves.
+    /// Answers an [`Output::Resolve`](crate::Output::Resolve). Pass no addresses if none of the names resolves.
     pub fn resolved(&mut self, now: Instant, peer: &Peer, addrs: &[SocketAddr]) {
         self.start(now);
         self.messenger

@@ -27,7 +27,7 @@ pub enum Acceptance {
 }
 
 impl<K: Keys> Engine<K> {
-    /// Queues a message. On a durable node it is safe, and leaves, only once its record is stored.
+    /// Queues a message. On a durable node, it is neither safe nor sent until its record is stored.
     ///
     /// # Errors
     /// After [`Refusal::Backpressure`], poll and call again. After [`Refusal::Full`], wait until a message settles.
@@ -35,11 +35,11 @@ impl<K: Keys> Engine<K> {
         self.send_on(now, Port::default(), false, message)
     }
 
-    /// The same for any port of the recipient. With `quiet`, neither end tells the other its addresses. A node of
-    /// release 0.2 drops all but what [`send`](Self::send) gives.
+    /// Queues a message like [`send`](Self::send), but for any port of the recipient. With `quiet`, neither end tells
+    /// the other its addresses. A node of release 0.2 drops any message that `send` could not have sent.
     ///
     /// # Errors
-    /// As [`send`](Self::send).
+    /// As for [`send`](Self::send).
     pub fn send_on(
         &mut self,
         now: Instant,
@@ -85,7 +85,7 @@ impl<K: Keys> Engine<K> {
         Ok(Acceptance::Later(submission.id))
     }
 
-    /// Confirms that the application has a message safely, so that its sender gets the proof. Spec DRV-12.
+    /// Confirms that the application has safely received a message, so that its sender gets the proof. Spec DRV-12.
     ///
     /// # Errors
     /// No unconfirmed message has this id.
@@ -99,14 +99,15 @@ impl<K: Keys> Engine<K> {
         self.messenger.outbox()
     }
 
-    /// What waits in the store because the core has no room for it. `None` without [`Config::spool`](crate::Config::spool).
+    /// The messages that wait in the store because the core has no room for them. `None` without
+    /// [`Config::spool`](crate::Config::spool).
     #[must_use]
     pub fn queues(&self) -> Option<Queues> {
         self.messenger.spool.get().map(Spool::describe)
     }
 
-    /// Names what is full, after [`send`](Self::send) has said [`Refusal::Full`]. `None` if there is no
-    /// [spool](crate::Config::spool), or if this recipient's messages are leaving, so that room will come.
+    /// An error that explains which queue is full, after [`send`](Self::send) has returned [`Refusal::Full`]. `None` if
+    /// there is no [spool](crate::Config::spool), or if this recipient's queue is draining, so that there will be room.
     #[must_use]
     pub fn stalled_queue(&self, now: Instant, to: &PublicKey) -> Option<RequestError> {
         self.messenger.spool.stalled_queue(now, to)

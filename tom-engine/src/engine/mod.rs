@@ -28,7 +28,7 @@ pub use messages::Acceptance;
 
 /// A whole node without I/O. `K` holds its identity.
 ///
-/// `now` comes from a monotonic clock. An earlier one than the last counts as the last.
+/// `now` comes from a monotonic clock. If it goes backwards, the engine keeps the latest value.
 pub struct Engine<K: Keys> {
     pub(crate) messenger: Messenger<K>,
     pub(crate) rooms: Rooms,
@@ -37,8 +37,8 @@ pub struct Engine<K: Keys> {
 }
 
 impl<K: Keys> Engine<K> {
-    /// Makes a whole node of a new core. `keys` are the core's, and `seed` must be fresh at every start. Call
-    /// [`clock`](Self::clock) next.
+    /// Builds an engine around a new core. `keys` must be the core's keys, and `seed` must be fresh at every start.
+    /// Call [`clock`](Self::clock) next.
     pub fn new(node: Node<Heap, K>, keys: K, config: Config, seed: &Seed, now: Instant) -> Self {
         let messenger = Messenger::new(node, keys, &config, seed, now);
         let core = CoreFacts {
@@ -96,7 +96,7 @@ impl<K: Keys> Engine<K> {
         self.messenger.tick();
     }
 
-    /// When the next [`tick`](Self::tick) is due. It may have passed. Ask after polling.
+    /// When the next [`tick`](Self::tick) is due. The deadline may be in the past. Call this after polling.
     #[must_use]
     pub fn deadline(&self) -> Option<Instant> {
         let deadlines = [self.messenger.deadline(), self.rooms_deadline()];
@@ -112,7 +112,7 @@ impl<K: Keys> Engine<K> {
         deadlines.into_iter().flatten().min()
     }
 
-    /// Notes the time, for the calls that take none. It runs no timer.
+    /// Updates the time for the methods that have no `now` argument. It runs no timers.
     pub fn advance(&mut self, now: Instant) {
         self.messenger.advance(now);
     }
@@ -157,7 +157,7 @@ impl<K: Keys> Engine<K> {
         self.messenger.base.wall_clock_has_jumped(now, unix_ms)
     }
 
-    /// The wall time that the node uses. It differs from the driver's if the neighbours contradict that.
+    /// The wall time that the node uses. It differs from the driver's clock if the neighbours contradict that clock.
     #[must_use]
     pub fn time(&self) -> UnixTime {
         self.messenger.base.time()
@@ -174,7 +174,7 @@ impl<K: Keys> Engine<K> {
         &mut self.messenger.base.node
     }
 
-    /// When it was made.
+    /// When the engine was created.
     #[must_use]
     pub const fn started(&self) -> Instant {
         self.messenger.base.started
@@ -196,7 +196,7 @@ impl<K: Keys> Engine<K> {
         self.messenger.network.tamperer = Some(tamperer);
     }
 
-    /// Drops incoming datagrams while `paused`, for example because the disk is behind. Their senders repeat them.
+    /// Drops incoming datagrams while `paused`, for example because the disk is behind. Their senders retransmit them.
     pub const fn pause(&mut self, paused: bool) {
         self.messenger.network.is_paused = paused;
     }
@@ -208,7 +208,7 @@ impl<K: Keys> Engine<K> {
         self.rooms.streams.reset_all()
     }
 
-    /// Whether grants are shut because a revocation may have been lost, and the user has not
+    /// Whether earlier grants are refused because a revocation may have been lost, and the user has not
     /// [confirmed](crate::api::request::ConfirmGrants) any yet.
     #[must_use]
     pub fn doubts_grants(&self) -> bool {

@@ -13,7 +13,7 @@ use crate::address::candidate_list;
 use crate::api::RequestError;
 
 impl<K: Keys> Engine<K> {
-    /// Sets the addresses at which contacts may dial this node. They are told the first eight.
+    /// Sets the addresses at which contacts may dial this node. Contacts are told only the first eight.
     pub fn advertise(&mut self, now: Instant, addrs: &[SocketAddr]) {
         self.start(now);
         let candidates = &mut self.messenger.network.candidates;
@@ -25,7 +25,7 @@ impl<K: Keys> Engine<K> {
         }
     }
 
-    /// The addresses that it advertises.
+    /// The addresses that this node advertises.
     #[must_use]
     pub fn candidates(&self) -> &[SocketAddr] {
         self.messenger.network.candidates()
@@ -34,12 +34,12 @@ impl<K: Keys> Engine<K> {
     /// Dials a peer until it answers, and again whenever it is lost, as the request `join` does.
     ///
     /// # Errors
-    /// The node has as many friends as it can.
+    /// The node has reached its limit of friends.
     pub fn join(&mut self, peer: Peer) -> Result<(), RequestError> {
         self.messenger.join(&peer)
     }
 
-    /// Sets further first contacts, such as those in a file. They replace those of the last call.
+    /// Sets additional seeds, such as those in a file. They replace those of the last call.
     pub fn list_seeds(&mut self, now: Instant, seeds: Vec<Peer>) {
         self.advance(now);
         self.messenger
@@ -57,8 +57,8 @@ impl<K: Keys> Engine<K> {
             .found_nearby(&mut self.messenger.base, peer);
     }
 
-    /// Reports a node that was found in a public directory, such as a DHT. It is visited once, since it may be in
-    /// another network. The caller decides which of its addresses are safe to dial.
+    /// Reports a node that was found in a public directory, such as a DHT. The engine dials it once, since it may
+    /// belong to another network. The caller decides which of its addresses are safe to dial.
     pub fn found_in_directory(&mut self, now: Instant, peer: &Peer) {
         self.start(now);
         self.messenger
@@ -71,19 +71,20 @@ impl<K: Keys> Engine<K> {
         self.messenger.network.seeker.missing_friends()
     }
 
-    /// Names this machine's temporary addresses (RFC 8981), each with a stable one in its network if that is known.
-    /// Invites name the stable one, or else warn.
+    /// Sets this machine's temporary addresses (RFC 8981), each with a stable one in its network if that is known.
+    /// An invite uses the stable address, or comes with a warning if there is none.
     pub fn set_temporary_addresses(&mut self, temporary: Vec<(IpAddr, Option<IpAddr>)>) {
         self.messenger.network.own_places.temporary = temporary;
     }
 
-    /// This node with every way to it, as its invite names them. `None`: it tells nobody where it is.
+    /// This node as a peer, with all the addresses and relays that its invite lists. `None` if it tells nobody where it
+    /// is.
     pub fn own_peer(&mut self) -> Option<Peer> {
         self.messenger.network.own_peer(&mut self.messenger.base)
     }
 
-    /// From now on, takes messages and offers of files only from contacts: those whom this node has written to or
-    /// joined, those whom a port lists, and `named`. With `None` it takes them from everybody again.
+    /// From now on, accepts messages and file offers only from contacts: the nodes that this one has written to or
+    /// joined, those that a port allows, and those in `named`. With `None` it accepts them from everybody again.
     pub fn admit_only_contacts(&mut self, named: Option<Vec<PublicKey>>) {
         self.messenger.contacts.admit_only(named);
     }

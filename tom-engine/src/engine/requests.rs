@@ -33,7 +33,8 @@ impl<K: Keys> Engine<K> {
         self.accept(now, Ok(request))
     }
 
-    /// Like [`request`](Self::request), for its JSON. Text that is no request gets an error as its reply.
+    /// Starts a request that is given as JSON, like [`request`](Self::request). Text that is not a valid request gets
+    /// an error as its reply.
     ///
     /// # Errors
     /// [`Refusal::Backpressure`]: poll and call again.
@@ -43,8 +44,8 @@ impl<K: Keys> Engine<K> {
         self.accept(now, request)
     }
 
-    /// Says that nobody waits for a reply any more, which frees its place. What the request has started goes on, and
-    /// a reply may still come.
+    /// Stops waiting for a request's reply, which frees the request's slot. Work that the request has started
+    /// continues, and a reply may still come.
     pub fn cancel(&mut self, id: RequestId) {
         self.messenger.cancel(id);
         if HAS_STREAMS {

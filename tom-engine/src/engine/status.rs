@@ -11,7 +11,7 @@ use crate::api::Address;
 use crate::api::reply::{DropCount, LinkStatus, Status, Table};
 
 impl<K: Keys> Engine<K> {
-    /// The reply to the request `status`.
+    /// The node's status, as the request `status` returns it.
     pub fn status(&mut self) -> Status {
         let base = &self.messenger.base;
         let links = self.links().map(|(_, link)| LinkStatus {

@@ -10,7 +10,7 @@ use crate::store_key::{BadRecord, Kind};
 use crate::{FileAnswer, FileError, HAS_STREAMS, StoreKey};
 
 impl<K: Keys> Engine<K> {
-    /// Whether it stores messages and sessions.
+    /// Whether the node stores messages and sessions.
     #[must_use]
     pub const fn is_durable(&self) -> bool {
         self.messenger.base.node.settings().durable
@@ -23,7 +23,7 @@ impl<K: Keys> Engine<K> {
         self.messenger.base.outputs.is_stored(key) && self.messenger.records.is_in_turn(key)
     }
 
-    /// Reads a record back. `age` is the time since it was first stored, or zero if that is not known.
+    /// Restores a stored record. `age` is the time since it was first stored, or zero if that is not known.
     ///
     /// # Errors
     /// The record is damaged, has expired, finds no room or [comes too late](Self::may_restore). Go on with the next.
@@ -88,7 +88,7 @@ impl<K: Keys> Engine<K> {
     /// Answers an [`Output::Store`](crate::Output::Store). After a failure, a record of the core is offered again. Spec DRV-28.
     ///
     /// # Errors
-    /// Too many answers wait for the end of restoring.
+    /// Too many answers are waiting for the restore to finish.
     pub fn stored(
         &mut self,
         now: Instant,

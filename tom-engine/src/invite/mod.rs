@@ -25,10 +25,10 @@ use peer::{SCHEME, after_scheme, pasted};
 /// The longest name in an invite, in bytes of UTF-8.
 const MAX_NAME: usize = 64;
 
-/// A peer, its candidates and its claimed name.
+/// An invitation to join a peer: its address, where to dial it, and the name that it claims.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Invite {
-    /// The address and candidates.
+    /// The inviter's address, and where to dial it.
     pub peer: Peer,
     /// The claimed name. It is not verified.
     pub name: Option<String>,

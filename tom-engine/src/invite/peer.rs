@@ -14,8 +14,8 @@ use tom_core::identity::{AddressError, PublicKey};
 pub struct Peer {
     /// The identity that must answer.
     pub address: PublicKey,
-    /// Where: `host:port`, `1.2.3.4:port` or `[::1]:port`; several are separated by commas. One with an `ADDRESS@`
-    /// before it is a [relay](Self::relays).
+    /// Where to dial the node: `host:port`, `1.2.3.4:port` or `[::1]:port`, or several of these separated by commas. An
+    /// entry that begins with `ADDRESS@` is a [relay](Self::relays).
     pub place: String,
 }
 
@@ -23,7 +23,7 @@ pub struct Peer {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum ParsePeerError {
-    /// No `@` in it.
+    /// The text has no `@`.
     #[error(
         "a peer is written ADDRESS@HOST:PORT, for example tom1...@192.0.2.7:4433; there is no @"
     )]
@@ -212,7 +212,7 @@ impl Peer {
         }
     }
 
-    /// The nodes through which it is reached if it cannot be dialled.
+    /// The relays through which the peer is reached if it cannot be dialled.
     pub fn relays(&self) -> impl Iterator<Item = Self> {
         self.place.split(',').filter_map(|relay| {
             let (address, place) = relay.split_once('@')?;
@@ -227,7 +227,7 @@ impl Peer {
         self.place.split(',').filter(|place| !place.contains('@'))
     }
 
-    /// The same without its relays.
+    /// A copy of this peer without its relays.
     #[must_use]
     pub fn direct(&self) -> Self {
         Self {
@@ -242,7 +242,7 @@ impl Peer {
             .any(|place| place.parse::<SocketAddr>().is_err())
     }
 
-    /// Its hosts and ports. IPv6 addresses come without brackets, as resolvers want them.
+    /// The peer's hosts and ports. IPv6 addresses come without brackets, as resolvers want them.
     pub fn hosts(&self) -> impl Iterator<Item = (&str, u16)> {
         let places = self.places().filter(|place| *place != crate::web::NO_HOST);
         let places = places.filter_map(split);
@@ -256,7 +256,7 @@ impl Peer {
     }
 }
 
-/// Why a text is not a peer. Prefer [`Peer::parse`], whose error can grow.
+/// Why a text is not a peer. Prefer [`Peer::parse`], whose error type can gain variants.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum PeerError {
     /// There is no `@`.
@@ -276,7 +276,7 @@ pub enum PeerError {
 impl FromStr for Peer {
     type Err = PeerError;
 
-    /// See [`Peer::parse`].
+    /// Parses `ADDRESS@HOST:PORT`. See [`Peer::parse`].
     fn from_str(text: &str) -> Result<Self, PeerError> {
         Self::parse(text).map_err(|error| match error {
             ParsePeerError::NoAt => PeerError::NoAt,

@@ -19,7 +19,7 @@ const MAX_ADDRS: usize = 4;
 /// The separator after the friends.
 const FRIENDS_ABOVE: &str = "# above: people this node has written to or was invited by";
 
-/// Peers of earlier runs. They reveal whom the node knows, so store them privately.
+/// The peers remembered from earlier runs. They reveal whom the node knows, so store them privately.
 #[derive(Clone, Debug, Default)]
 pub struct Contacts {
     peers: Vec<Peer>,
@@ -44,7 +44,7 @@ impl Contacts {
         }
     }
 
-    /// The peers: friends first, and the latest first of either kind.
+    /// The remembered peers: friends before others, and the most recent first within each group.
     #[must_use]
     pub fn peers(&self) -> &[Peer] {
         &self.peers

@@ -32,11 +32,11 @@ use crate::{Output, Peer};
 pub use contacts::Contacts;
 pub(crate) use seek::{Motive, Seeker};
 
-/// Where a first link may come from.
+/// Where a node looks for its first link.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct JoinConfig {
-    /// First contacts, and the makers of invites.
+    /// The peers to dial first: seed nodes, and the nodes whose invites were given.
     pub seeds: Vec<Peer>,
     /// The peers to dial even when the node has other links.
     pub friends: BTreeSet<PublicKey>,
@@ -44,7 +44,7 @@ pub struct JoinConfig {
     pub contacts: Option<Contacts>,
     /// Ask for [`Output::SearchLan`] once a wanted peer does not answer.
     pub lan_when_alone: bool,
-    /// Make no occasional visits, since each costs a handshake.
+    /// Skip the occasional dials to known peers other than seeds, since each costs a handshake.
     pub phone: bool,
     /// Link to everybody in the local network.
     pub roaming: bool,

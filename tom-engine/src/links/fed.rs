@@ -19,23 +19,23 @@ const MAX_REFUSED: usize = 64;
 #[derive(Debug)]
 #[non_exhaustive]
 pub enum LinkEvent {
-    /// It is up, and its peer is authenticated.
+    /// A link is up, and its peer is authenticated.
     Up(LinkId, Link),
-    /// Its handshake still runs, but it can carry 0-RTT data. Spec: link-quic, "Early data".
+    /// A link's handshake is still in progress, but the link can carry 0-RTT data. Spec: link-quic, "Early data".
     Early(LinkId, Link),
-    /// One of its ends has closed it. Report this after [`Output::Close`] too.
+    /// One end has closed a link. Report this after [`Output::Close`] too.
     Closed(LinkId),
-    /// The network or a restart has ended it.
+    /// A network failure or a restart has ended a link.
     Cut(LinkId),
-    /// It has another MTU.
+    /// A link's MTU has changed.
     Mtu(LinkId, u32),
-    /// It has room again after [`Engine::blocked`](crate::Engine::blocked).
+    /// A link has room again after [`Engine::blocked`](crate::Engine::blocked).
     Writable(LinkId),
-    /// Its peer is at this address now.
+    /// A link's peer has moved to this address.
     Moved(LinkId, SocketAddr),
-    /// A dial has ended without a link. The text says why, for people.
+    /// A dial has ended without a link. The text is a human-readable reason.
     DialFailed(PublicKey, String),
-    /// The same for [`Output::DialStream`].
+    /// A dial for [`Output::DialStream`] has ended without a link. The text is a human-readable reason.
     StreamDialFailed(PublicKey, String),
 }
 

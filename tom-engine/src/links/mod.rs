@@ -41,19 +41,19 @@ pub(crate) const MAX_FRAME: u32 = 65_538;
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct Link {
-    /// Who is at the other end.
+    /// The identity at the other end.
     pub peer: PublicKey,
     /// The peer's UDP address. The port is 0 if it is unknown, because the peer dialled over a stream.
     pub remote: SocketAddr,
-    /// This node dialled.
+    /// Whether this node dialled.
     pub dialed: bool,
-    /// What it runs over.
+    /// The protocol that carries the link.
     pub transport: TransportKind,
     /// The largest bundle of frames worth sending at once, in bytes.
     pub mtu: u32,
-    /// The largest single frame that it carries, in bytes.
+    /// The largest single frame that the link carries, in bytes.
     pub max_frame: u32,
-    /// When it came up. The engine sets this.
+    /// When the link came up. The engine sets this.
     pub since: Instant,
     /// Datagrams that found no room. The core gives no more until there is.
     refused: Vec<Transmit>,

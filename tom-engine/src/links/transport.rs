@@ -25,7 +25,7 @@ impl TransportKind {
         matches!(self, Self::Quic | Self::Noise)
     }
 
-    /// Its stable name, as `tom --json status` prints it.
+    /// The transport's stable name, as `tom --json status` prints it.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {

@@ -45,7 +45,7 @@ pub struct StreamLink<K> {
 }
 
 impl<K: Keys> StreamLink<K> {
-    /// Dials `peer`, or without one answers anybody. `seed` must be fresh, and `unix_ms` is wall time.
+    /// Dials `peer`, or accepts any peer if it is `None`. `seed` must be fresh, and `unix_ms` is wall time.
     ///
     /// # Errors
     /// The handshake cannot start.
@@ -80,7 +80,7 @@ impl<K: Keys> StreamLink<K> {
         self.peer
     }
 
-    /// Whether packets wait to be written.
+    /// Whether any packets are waiting to be written.
     #[must_use]
     pub fn has_packets(&self) -> bool {
         !self.unsent.is_empty()
@@ -91,7 +91,7 @@ impl<K: Keys> StreamLink<K> {
         self.unsent.pop_front()
     }
 
-    /// Takes a packet as the [`Gate`](tom_core::link::Gate) has judged it, and returns its datagram if it has one.
+    /// Processes a packet that has been through the [`Gate`](tom_core::link::Gate), and returns its datagram, if any.
     /// All connections of a node share one gate.
     ///
     /// # Errors

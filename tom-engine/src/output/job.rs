@@ -9,13 +9,13 @@ pub use crate::wire::manifest::FileKind;
 /// The least that an entry inside a folder takes in a manifest: 11 bytes, and a path such as `a/b`.
 const SHORTEST_ENTRY: usize = 14;
 
-/// Steps to take in order, until one fails. Answer with [`Engine::file_job_done`](crate::Engine::file_job_done).
-/// Jobs may run side by side.
+/// File operations for the driver to run in order, until one fails. Answer with
+/// [`Engine::file_job_done`](crate::Engine::file_job_done). Jobs may run concurrently.
 #[non_exhaustive]
 pub struct FileJob {
-    /// What the answer names.
+    /// Identifies the job in its answer.
     pub ticket: u64,
-    /// The steps.
+    /// The steps, in order.
     pub steps: Vec<FileStep>,
 }
 
@@ -28,42 +28,44 @@ impl fmt::Debug for FileJob {
     }
 }
 
-/// One step of a [`FileJob`]. A path is one that the application has named, with components added after `/`. A driver
-/// has to fail a step that it does not know.
+/// One step of a [`FileJob`]. Each path is one that the application gave, with any further components appended after
+/// `/`. A driver must fail a step that it does not know.
 #[derive(Debug)]
 #[non_exhaustive]
 pub enum FileStep {
-    /// List a file, or a folder with all that is in it. Anything but files and folders inside it is an error.
+    /// List a file, or a folder with everything in it. An entry that is neither a file nor a folder is an error.
     Scan(String),
-    /// Append so many bytes of a file to the answer. Fails with [`FileError::Changed`] unless the file is as found.
+    /// Append `len` bytes of a file to the answer. Fails with [`FileError::Changed`] if the file has changed since the
+    /// scan.
     #[non_exhaustive]
     Read {
-        /// The file, with its whole path.
+        /// The file as the scan found it, but with its full path.
         file: Found,
-        /// Where to begin.
+        /// The offset of the first byte to read.
         offset: u64,
-        /// How many bytes.
+        /// The number of bytes to read.
         len: usize,
     },
-    /// Write into a file, which is made if `offset` is 0. Fails with [`FileError::Changed`] if that would leave a hole.
+    /// Write to a file, which is created if `offset` is 0. Fails with [`FileError::Changed`] if that would leave a
+    /// hole.
     #[non_exhaustive]
     Write {
         /// The file.
         path: String,
-        /// Whether its owner may run it.
+        /// Whether the file's owner may execute it.
         executable: bool,
-        /// Where to begin.
+        /// The offset of the first byte to write.
         offset: u64,
-        /// The bytes.
+        /// The bytes to write.
         bytes: Vec<u8>,
     },
-    /// Make a folder, unless it exists.
+    /// Create a folder, unless it exists.
     MakeFolder(String),
-    /// Make a file's contents, or a folder's names, durable.
+    /// Make a file's contents, or a folder's entries, durable.
     Sync(String),
-    /// Fail if anything has this name.
+    /// Fail if anything exists at this path.
     ExpectFree(String),
-    /// Give the first path the second name, which must be free.
+    /// Rename the first path to the second, which must not exist.
     Rename(String, String),
     /// Remove a folder, if it is empty.
     RemoveFolder(String),
@@ -73,21 +75,21 @@ pub enum FileStep {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Found {
-    /// What follows the path that was scanned: nothing, or each component after a `/`.
+    /// The part after the scanned path: empty, or one or more components that each begin with `/`.
     pub path: String,
-    /// What it is.
+    /// Whether this is a plain file, an executable or a folder.
     pub kind: FileKind,
-    /// Its length, or 0 for a folder.
+    /// The file's length in bytes, or 0 for a folder.
     pub size: u64,
-    /// Anything that changes when a file does, such as its time.
+    /// Any value that changes when the file does, such as its modification time.
     pub version: u64,
 }
 
 impl Found {
-    /// The most that a scan may find: a manifest has room for no more.
+    /// The maximum number of entries in a scan. A manifest has no room for more.
     pub const MAX: usize = crate::wire::manifest::MAX_LEN / SHORTEST_ENTRY;
 
-    /// Its fields, in their order.
+    /// Creates an entry from its fields.
     #[must_use]
     pub const fn new(path: String, kind: FileKind, size: u64, version: u64) -> Self {
         Self {
@@ -99,13 +101,13 @@ impl Found {
     }
 }
 
-/// What the steps of a job have given.
+/// The results of the steps of a [`FileJob`].
 #[derive(Debug, Default)]
 #[non_exhaustive]
 pub struct FileAnswer {
-    /// Of all reads.
+    /// The bytes of all reads, concatenated.
     pub bytes: Vec<u8>,
-    /// Of all scans, in any order.
+    /// The entries that all scans found, in any order.
     pub found: Vec<Found>,
 }
 
@@ -113,8 +115,8 @@ pub struct FileAnswer {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum FileError {
-    /// A file is gone, or is not as it was.
+    /// A file is missing or has changed.
     Changed,
-    /// Anything else, for people: what has happened to which file, and what to do.
+    /// Any other failure, as a human-readable text: what happened to which file, and what to do.
     Other(String),
 }

@@ -22,18 +22,18 @@ pub(crate) use queue::Outputs;
 #[cfg(test)]
 pub(crate) use replies::MAX_WAITING;
 
-/// One thing for the driver to do. It may ignore what it does not know. Every address that another node has named
-/// has passed [`may_be_dialled`](crate::address::may_be_dialled).
+/// One thing for the driver to do. The driver may ignore variants that it does not know. Every address that came from
+/// another node has passed [`may_be_dialled`](crate::address::may_be_dialled).
 #[non_exhaustive]
 pub enum Output {
-    /// Hand this to the application, then call [`Engine::confirm`](crate::Engine::confirm).
+    /// Hand this message to the application, then call [`Engine::confirm`](crate::Engine::confirm).
     Message(Message),
     /// An event for the application.
     Event(Event),
     /// A broadcast of the open network. Its origin is not authenticated, and it may be repeated.
     #[non_exhaustive]
     Broadcast {
-        /// At most 1,000 bytes.
+        /// The broadcast's contents: at most 1,000 bytes.
         payload: Vec<u8>,
         /// The neighbour that forwarded it.
         neighbour: PublicKey,
@@ -42,28 +42,28 @@ pub enum Output {
     /// [stored](crate::Engine::stored).
     #[non_exhaustive]
     Reply {
-        /// The request.
+        /// The request that this answers.
         id: RequestId,
-        /// Its result.
+        /// The reply, or why the request failed.
         result: Result<Reply, RequestError>,
     },
     /// Store the version and the bytes durably, in the order of the outputs. Then call
     /// [`Engine::stored`](crate::Engine::stored).
     #[non_exhaustive]
     Store {
-        /// The record replaces any other with this key.
+        /// The record's key. The record replaces any other with this key.
         key: StoreKey,
-        /// Its version.
+        /// The record's version.
         version: u32,
-        /// From this time on, it may be removed unasked.
+        /// The time from which the record may be removed without a `Forget`.
         expires: Option<UnixTime>,
-        /// Its contents, which hold secrets.
+        /// The record's contents, which include secrets.
         bytes: Zeroizing<Vec<u8>>,
     },
     /// Remove the record with this key, if it exists.
     Forget(StoreKey),
     /// Read this record once all earlier outputs are stored, and call [`Engine::loaded`](crate::Engine::loaded).
-    /// Answer in the order of asking. This comes only with [`Config::spool`](crate::Config::spool).
+    /// Answer loads in the order of the outputs. This occurs only with [`Config::spool`](crate::Config::spool).
     Load(StoreKey),
     /// Store this text privately. At the next start, [`Contacts::parse`](crate::Contacts::parse) reads it.
     Contacts(String),
@@ -81,20 +81,20 @@ pub enum Output {
         /// The packet.
         bytes: Vec<u8>,
     },
-    /// A check got through, so packets to `remote` leave from `socket` now. A driver with a transport of its own
-    /// also dials there, and reports no failure.
+    /// A connectivity check got through, so send packets for `remote` from `socket` from now on. A driver with a
+    /// transport of its own also dials there, and reports no failure.
     #[non_exhaustive]
     Connect {
         /// The identity that must answer.
         peer: PublicKey,
         /// The socket of the punched path.
         socket: SocketId,
-        /// Its other end.
+        /// The remote end of the punched path.
         remote: SocketAddr,
     },
-    /// Send a datagram over a link that the driver feeds.
+    /// Send a datagram over a link that the driver runs.
     Transmit(Transmit),
-    /// Close a link that the driver feeds.
+    /// Close a link that the driver runs.
     Close(LinkId),
     /// Dial once over the driver's transport, and report a link or a failure.
     #[non_exhaustive]
@@ -103,16 +103,16 @@ pub enum Output {
         peer: PublicKey,
         /// The addresses to try.
         addrs: Vec<SocketAddr>,
-        /// The peer has a Noise link or a stream already, which this one is to replace.
+        /// Whether the new link is to replace a Noise link or a stream link that the peer already has.
         upgrade: bool,
     },
-    /// Dial once over TCP, and report a link or [`StreamDialFailed`](crate::LinkEvent::StreamDialFailed). This comes
+    /// Dial once over TCP, and report a link or [`StreamDialFailed`](crate::LinkEvent::StreamDialFailed). This occurs
     /// only with [`TransportConfig::tcp`](crate::TransportConfig::tcp).
     #[non_exhaustive]
     DialStream {
         /// The identity that must answer.
         peer: PublicKey,
-        /// Its UDP addresses. Try only those that the setting [covers](crate::TcpFallback::covers).
+        /// The peer's UDP addresses. Try only those that the TCP fallback [covers](crate::TcpFallback::covers).
         addrs: Vec<SocketAddr>,
     },
     /// Stay linked over the driver's transport, and report every link and failure.
@@ -128,10 +128,10 @@ pub enum Output {
     KeepAlive {
         /// The link.
         link: LinkId,
-        /// `None` is the transport's usual one.
+        /// The new interval, or `None` for the transport's default.
         interval: Option<Span>,
     },
-    /// Read or write files. This comes only with [`Config::files`](crate::Config::files).
+    /// Read or write files. This occurs only with [`Config::files`](crate::Config::files).
     File(crate::FileJob),
     /// The answer for a message that [has waited for room](crate::Engine::send_or_wait).
     #[doc(hidden)]
@@ -170,7 +170,7 @@ impl fmt::Debug for Output {
     }
 }
 
-/// A datagram for a link that the driver feeds. If the link does not take it, give it back to
+/// A datagram for a link that the driver runs. If the link does not take it, give it back to
 /// [`Engine::blocked`](crate::Engine::blocked) or [`Engine::lost`](crate::Engine::lost).
 #[derive(Debug)]
 pub struct Transmit {
@@ -178,7 +178,7 @@ pub struct Transmit {
     pub link: LinkId,
     /// The datagram.
     pub bytes: Vec<u8>,
-    /// The link's handshake still runs, so this is 0-RTT data.
+    /// Whether this is 0-RTT data, sent while the link's handshake is still in progress.
     pub early: bool,
     pub(crate) ticket: Option<Ticket>,
 }
@@ -186,29 +186,29 @@ pub struct Transmit {
 /// A decrypted and authenticated message.
 #[non_exhaustive]
 pub struct Message {
-    /// Its stable id.
+    /// The message's stable id.
     pub id: DeliveryId,
     /// The authenticated sender.
     pub from: PublicKey,
-    /// The port that it is for.
+    /// The port that the message is addressed to.
     pub port: crate::Port,
     /// The plaintext.
     pub payload: Vec<u8>,
     /// False for a 0-RTT message, which has weaker guarantees.
     pub in_session: bool,
-    /// Its priority.
+    /// The message's priority.
     pub class: Class,
-    /// The neighbour it came from: the sender itself, or a relay.
+    /// The neighbour that the message came from: the sender itself, or a relay.
     pub neighbour: PublicKey,
     /// The relays that named themselves, if the sender asked for a trace. Nothing verifies this.
     pub relays: Vec<TraceEntry>,
-    /// When it was written, by the sender's clock. The time is too early if the sender shortened the lifetime.
+    /// When the message was written, by the sender's clock. The time is too early if the sender shortened the lifetime.
     pub written: UnixTime,
-    /// When it expires, by the sender's clock.
+    /// When the message expires, by the sender's clock.
     pub ends: UnixTime,
-    /// `ends` on the monotonic clock, since this machine's wall clock may be wrong.
+    /// When the message expires on the monotonic clock, since this machine's wall clock may be wrong.
     pub expiry: Instant,
-    /// Whether a message that its sender wrote later has been handed over already, after a gap of five seconds.
+    /// Whether a later message from the same sender was handed over first, after waiting five seconds for this one.
     pub late: bool,
     /// Whether it had arrived before the last restart.
     pub(crate) restored: bool,

@@ -22,9 +22,9 @@ use queues::Side;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct SpoolLimits {
-    /// Default: 20,000.
+    /// The maximum number of messages. Default: 20,000.
     pub messages: u32,
-    /// Their payloads together. Default: 256 MB.
+    /// The maximum total size of the payloads, in bytes. Default: 256 MB.
     pub bytes: u64,
 }
 
@@ -38,7 +38,8 @@ impl Default for SpoolLimits {
 }
 
 impl StoreKey {
-    /// [`Engine::restore`](crate::Engine::restore) needs only so many bytes of a record that [is spooled](Self::is_spooled).
+    /// [`Engine::restore`](crate::Engine::restore) needs only this many bytes from the start of a record that
+    /// [is spooled](Self::is_spooled).
     pub const SPOOLED_HEAD: usize = record::MAX_HEAD_LEN;
 
     /// Whether this is the key of a message that waits in the store, and that is read with

@@ -12,13 +12,13 @@ pub const MAX_SIZE: u64 = 1 << 44;
 const MAX_PATH: usize = 1_024;
 const MAX_COMPONENT: usize = 255;
 
-/// What an entry of a transfer is.
+/// The kind of an entry in a file transfer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum FileKind {
     /// A plain file.
     File = 0,
-    /// A file that its owner may run.
+    /// A file that its owner may execute.
     Executable = 1,
     /// A folder.
     Folder = 2,

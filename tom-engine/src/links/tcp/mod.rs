@@ -22,12 +22,12 @@ pub(crate) use schedule::Schedule;
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum TcpFallback {
-    /// None.
+    /// Never try TCP.
     Off,
-    /// Public addresses of other machines.
+    /// Try TCP only at public addresses of other machines.
     #[default]
     Public,
-    /// Private and loopback addresses too.
+    /// Try TCP at public, private and loopback addresses.
     Any,
 }
 

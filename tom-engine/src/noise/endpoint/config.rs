@@ -14,18 +14,18 @@ const UDP_MAX: usize = 65_507;
 pub struct Config {
     /// The maximum number of peers that are linked or in a handshake, at least 1.
     pub peers: usize,
-    /// How many of them may be strangers, whose address is not yet verified. A new one replaces the oldest.
+    /// How many of the `peers` may be strangers, whose address is not yet verified. A new stranger replaces the oldest.
     pub strangers: usize,
-    /// Handshakes read before others are asked for a cookie and a stamp.
+    /// How many handshakes are accepted before further ones must present a cookie and a proof-of-work stamp.
     pub gate: GateConfig,
     /// The longest UDP payload that every path carries, up to 65,507 bytes. Packets are never fragmented, so
     /// longer ones are lost. IPv6 guarantees 1,232.
     pub packet: usize,
-    /// How long a dial may take; a peer that is kept is dialled for ever.
+    /// How long a dial may take. A kept peer is dialled indefinitely.
     pub dial: Span,
     /// Links block when this many bytes are queued for the socket.
     pub waiting: usize,
-    /// Packets the system takes in one call: 64 with segmentation offload, else 1.
+    /// The number of packets per system call: 64 with segmentation offload, otherwise 1.
     pub segments: usize,
 }
 
@@ -51,7 +51,7 @@ impl Config {
         self.packet.clamp(DATA_OVERHEAD + 64, UDP_MAX) - DATA_OVERHEAD
     }
 
-    /// The longest single frame, in bytes. A traced frame may be longer than the bundles: all but the
+    /// The longest single frame, in bytes. A traced frame may exceed the [`mtu`](Self::mtu), since all but the
     /// narrowest paths carry it.
     #[must_use]
     pub fn max_frame(&self) -> usize {

@@ -56,7 +56,7 @@ impl<K: Keys> Endpoint<K> {
         Ok(())
     }
 
-    /// Dials a peer over a punched path at once. Another dial to it goes on. A failure is not reported.
+    /// Dials a peer over a punched path at once. Any other dial to that peer continues. A failure is not reported.
     ///
     /// # Errors
     /// A [`DialError`].
@@ -174,7 +174,7 @@ impl<K: Keys> Endpoint<K> {
         }
     }
 
-    /// Ends a link. The other end finds out by silence.
+    /// Ends a link. The other end is not told, and notices only the silence.
     pub fn close(&mut self, now: Instant, link: LinkId) {
         let Some(at) = self.peers.linked(link) else {
             return;

@@ -47,28 +47,28 @@ const TIMERS_PER_TICK: usize = 64;
 pub enum Event {
     /// A link is up, and its peer is authenticated.
     Up {
-        /// Its number; none is used twice.
+        /// The link's id, which is never reused.
         link: LinkId,
-        /// Who is at the other end.
+        /// The identity at the other end.
         peer: PublicKey,
-        /// Where it is now.
+        /// The peer's current address.
         remote: SocketAddr,
-        /// This end dialled.
+        /// Whether this end dialled.
         dialed: bool,
     },
     /// A link is gone.
     Down {
-        /// Its number.
+        /// The link's id.
         link: LinkId,
     },
     /// A link that answered [`Sending::Last`] has room again.
     Writable {
-        /// Its number.
+        /// The link's id.
         link: LinkId,
     },
     /// A dial ended without a link.
     DialFailed {
-        /// Who was dialled.
+        /// The peer that was dialled.
         peer: PublicKey,
     },
 }
@@ -88,7 +88,7 @@ pub enum Sending {
 /// A datagram that arrived.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Datagram<'b> {
-    /// On which link.
+    /// The link on which the datagram arrived.
     pub link: LinkId,
     /// Link frames, decrypted in place.
     pub bytes: &'b mut [u8],
@@ -118,7 +118,7 @@ pub struct Endpoint<K> {
 }
 
 impl<K: Keys> Endpoint<K> {
-    /// An endpoint of an identity. `seed` must be fresh at every start.
+    /// Creates an endpoint for an identity. `seed` must be fresh at every start.
     #[must_use]
     pub fn new(keys: K, config: Config, seed: &Seed, now: Instant) -> Self {
         let own = keys.public().to_x();
@@ -140,7 +140,7 @@ impl<K: Keys> Endpoint<K> {
         }
     }
 
-    /// Tells the wall time in milliseconds, which protects handshakes from being replayed.
+    /// Sets wall time, in milliseconds since 1970. It protects handshakes from being replayed.
     pub fn clock(&mut self, now: Instant, unix_ms: u64) {
         self.wall = Some((now, unix_ms));
         for peer in self.peers.iter_mut() {
@@ -200,7 +200,7 @@ impl<K: Keys> Endpoint<K> {
         }
     }
 
-    /// When the next [`tick`](Self::tick) is due; `None` while nothing is.
+    /// When the next [`tick`](Self::tick) is due; `None` if no timer is running.
     #[must_use]
     pub fn deadline(&self) -> Option<Instant> {
         self.alarms.first().map(|(due, _)| *due)
@@ -273,7 +273,7 @@ impl<K: Keys> Endpoint<K> {
         self.outgoing.takes(segments);
     }
 
-    /// The batch that [`outgoing`](Self::outgoing) shows has left.
+    /// Reports that the batch from [`outgoing`](Self::outgoing) has been sent.
     pub fn sent(&mut self) {
         self.outgoing.sent();
         if !self.blocked.is_empty() && self.outgoing.is_low() {
@@ -287,7 +287,7 @@ impl<K: Keys> Endpoint<K> {
         }
     }
 
-    /// Peers in the table: linked, being dialled or being answered.
+    /// The number of peers that are linked, or in a handshake that either end began.
     #[must_use]
     pub fn peers(&self) -> usize {
         self.peers.len()
@@ -300,14 +300,14 @@ impl<K: Keys> Endpoint<K> {
         peer.path.map(|path| path.remote)
     }
 
-    /// How many packets were not used for this reason.
+    /// How many packets were rejected for this reason.
     #[must_use]
     pub fn rejected(&self, reason: Reject) -> u64 {
         let at = usize::from(reason.code() - Reject::UnknownPacket.code());
         self.rejects.get(at).copied().unwrap_or(0)
     }
 
-    /// Its settings.
+    /// The endpoint's settings.
     #[must_use]
     pub const fn config(&self) -> &Config {
         &self.config

@@ -35,16 +35,16 @@ impl From<SocketAddr> for Path {
 /// Packets that leave together.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Batch {
-    /// Where they go.
+    /// The path that the packets take.
     pub path: Path,
-    /// The length of each, but for the last, which may be shorter.
+    /// The length of each packet. The last one may be shorter.
     pub each: usize,
     /// The packets, concatenated.
     pub bytes: Vec<u8>,
 }
 
 impl Batch {
-    /// Its packets one by one.
+    /// Iterates over the batch's packets.
     pub fn packets(&self) -> impl Iterator<Item = &[u8]> {
         self.bytes.chunks(self.each.max(1))
     }
