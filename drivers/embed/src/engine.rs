@@ -24,7 +24,7 @@ const LATEST: u64 = u32::MAX as u64 * 1_000;
 
 /// A node with its Noise links. Call [`poll`](Self::poll) until it returns `None` before you sleep.
 ///
-/// `now` comes from a monotonic clock. An earlier one than the last counts as the last.
+/// `now` comes from a monotonic clock. If it goes backwards, the engine keeps the latest value.
 pub struct Engine {
     pub(crate) inner: tom_engine::Engine<Identity>,
     pub(crate) durable: bool,
@@ -67,17 +67,17 @@ impl Engine {
         self.inner.address()
     }
 
-    /// The work that the open network has lately given this node.
+    /// The role that the open network has recently given this node.
     pub fn role(&mut self) -> Role {
         self.inner.core().role()
     }
 
-    /// What this node has given and taken. All zero outside an open network.
+    /// How much this node has forwarded or held for others, and they for it. All zero outside an open network.
     pub fn score(&mut self) -> Score {
         self.inner.core().score()
     }
 
-    /// When the next [`tick`](Self::tick) is due. Ask after polling.
+    /// When the next [`tick`](Self::tick) is due. Call this after polling.
     #[must_use]
     pub fn deadline(&self) -> Option<Instant> {
         if self.file_jobs.is_empty() {
@@ -94,12 +94,12 @@ impl Engine {
         Ok(())
     }
 
-    /// Reads a record back. Records come sorted by key, after [`clock`](Self::clock) and before other inputs.
+    /// Restores a stored record. Restore records in key order, after [`clock`](Self::clock) and before other inputs.
     pub fn restore(&mut self, now: Instant, record: Record<'_>) -> Result<(), Error> {
         self.restore_any(now, record.key.into(), record.version, record.bytes)
     }
 
-    /// Like [`restore`](Self::restore), also for the records of [`Options::remember`].
+    /// Like [`restore`](Self::restore), but also accepts the records of [`Options::remember`].
     pub fn restore_any(
         &mut self,
         now: Instant,
@@ -160,7 +160,7 @@ impl Engine {
         Ok(())
     }
 
-    /// Queues a message. On a durable node it is safe, and leaves, only once its record is stored.
+    /// Queues a message. On a durable node, it is neither safe nor sent until its record is stored.
     pub fn send(&mut self, now: Instant, message: Outgoing<'_>) -> Result<MessageId, Error> {
         Ok(self.inner.send(checked(now)?, message)?)
     }
@@ -171,7 +171,7 @@ impl Engine {
         Ok(self.inner.request_json(checked(now)?, json)?)
     }
 
-    /// Confirms that the application has a message safely. A volatile node then acknowledges it. A durable
+    /// Confirms that the application has safely received a message. A volatile node then acknowledges it. A durable
     /// node acknowledges it when its record is stored, and never earlier.
     pub fn done(&mut self, now: Instant, id: [u8; 16]) -> Result<(), Error> {
         let [a, b, c, d, e, f, g, h, reference @ ..] = id;
@@ -193,7 +193,7 @@ impl Engine {
         self.stored_any(now, key.into(), version, ok)
     }
 
-    /// Like [`stored`](Self::stored), also for the records of [`Options::remember`].
+    /// Like [`stored`](Self::stored), but also accepts the records of [`Options::remember`].
     pub fn stored_any(
         &mut self,
         now: Instant,

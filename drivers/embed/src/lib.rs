@@ -34,7 +34,7 @@ pub use tom_core;
 pub use tom_engine;
 pub use tom_host::Identity;
 
-/// No packet, payload or record from [`Engine::poll`] is longer, without [`Options::long`].
+/// The maximum length of a packet, payload or record from [`Engine::poll`], unless [`Options::long`] is set.
 pub const MAX_OUTPUT: usize = 4_096;
 /// The longest payload of a message, which must fit in one packet without [`Options::long`].
 pub const MAX_PAYLOAD: usize = 1_066;

@@ -22,9 +22,9 @@ pub struct Options {
     /// Carry messages of up to 65 kB. Payloads and records are then longer than [`MAX_OUTPUT`](crate::MAX_OUTPUT).
     pub long: bool,
     /// Remember contacts, and find them again. A durable node stores them, and the ids of confirmed messages, as
-    /// records that only [`Engine::poll_all`](crate::Engine::poll_all) gives.
+    /// records that only [`Engine::poll_all`](crate::Engine::poll_all) returns.
     pub remember: bool,
-    /// Send and take files. [`Engine::tick`](crate::Engine::tick) then reads and writes them, a megabyte at a time.
+    /// Send and receive files. [`Engine::tick`](crate::Engine::tick) then reads and writes them, a megabyte at a time.
     pub files: bool,
     /// The name to claim in the open network and in invites.
     pub name: Option<Name>,

@@ -8,7 +8,7 @@ use tom_core::time::UnixTime;
 
 use crate::Engine;
 
-/// One thing for the caller to do with the bytes that come with it.
+/// One thing for the caller to do. [`Engine::poll`] returns it together with the bytes that it refers to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Output {
     /// Send the bytes as one UDP packet. A failure counts as packet loss.
@@ -18,7 +18,7 @@ pub enum Output {
     },
     /// Hand the bytes to the application, then call [`Engine::done`].
     Message {
-        /// Its stable id.
+        /// The message's stable id.
         id: [u8; 16],
         /// The authenticated sender.
         from: PublicKey,
@@ -29,16 +29,16 @@ pub enum Output {
     Event(Event),
     /// Store the version and the bytes durably, in the order of the outputs. Then call [`Engine::stored`].
     Store {
-        /// The record replaces any other with this key.
+        /// The record's key. The record replaces any other with this key.
         key: RecordKey,
-        /// Its version.
+        /// The record's version.
         version: u32,
-        /// From this time on, it may be removed unasked.
+        /// The time from which the record may be removed without a `Forget`.
         expires: Option<UnixTime>,
     },
     /// Remove a record, if it exists.
     Forget {
-        /// Its key.
+        /// The record's key.
         key: RecordKey,
     },
 }
@@ -49,12 +49,13 @@ pub enum Output {
 pub enum Polled {
     /// Send the bytes to this address as one UDP packet. A failure counts as packet loss.
     Packet(SocketAddr, Vec<u8>),
-    /// A message, an event, a broadcast, a reply, or a record to store or forget. Ignore any other.
+    /// A message, an event, a broadcast, a reply, or a record to store or forget. Ignore any other output.
     Output(tom_engine::Output),
 }
 
 impl Engine {
-    /// The next output, and its packet, payload or record. It skips what only [`poll_all`](Self::poll_all) can give.
+    /// The next output, and its packet, payload or record. It skips the outputs that only [`poll_all`](Self::poll_all)
+    /// can return.
     pub fn poll(&mut self) -> Option<(Output, &[u8])> {
         loop {
             if let Some((output, bytes)) = narrow(self.poll_all()?) {

@@ -28,9 +28,9 @@ pub enum Error<E> {
     Unreadable(RecordKey),
     /// The region is not aligned to pages, or has fewer than two.
     Region,
-    /// Something else is in the region. Nothing was written to it.
+    /// The region holds data that is not a store. Nothing was written to it.
     Foreign,
-    /// A part of the store is missing, so that none of it can be trusted. Nothing was written to it.
+    /// Part of the store is missing, so none of it can be trusted. Nothing was written to it.
     Damaged,
     /// The store holds more records than this program's capacity. Nothing was written to it.
     TooMany,

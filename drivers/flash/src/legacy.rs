@@ -6,19 +6,19 @@ use tom_core::output::{Record, RecordKey};
 use crate::{Error, Kept, NorFlash, Store};
 
 impl<F: NorFlash, const RECORDS: usize> Store<F, RECORDS> {
-    /// See [`Self::save`].
+    /// Makes a record durable, like [`Self::save`].
     #[deprecated = "use `save`"]
     pub async fn put(&mut self, record: &Record<'_>) -> Result<(), Error<F::Error>> {
         self.save(&(*record).into()).await
     }
 
-    /// See [`Self::remove`].
+    /// Removes a record, like [`Self::remove`].
     #[deprecated = "use `remove`"]
     pub async fn forget(&mut self, key: RecordKey) -> Result<(), Error<F::Error>> {
         self.remove(key.into()).await
     }
 
-    /// See [`Self::load_next`]. A damaged record is reported as [`Error::Unreadable`].
+    /// Reads the next record, like [`Self::load_next`]. A damaged record is reported as [`Error::Unreadable`].
     #[deprecated = "use `load_next`"]
     pub async fn next<'b>(
         &mut self,

@@ -6,7 +6,7 @@
 //! use tom_core::{Node, api::{Input, Output}, storage::Storage, time::Instant};
 //! use tom_flash::{Error, NorFlash, Store};
 //!
-//! /// A start: everything kept goes to the node before anything else but the time does.
+//! /// At startup, give the node every stored record before any other input except the time.
 //! async fn restore<F: NorFlash>(
 //!     node: &mut Node<impl Storage>, store: &mut Store<F, 96>, now: Instant, buf: &mut [u8],
 //! ) -> Result<(), Error<F::Error>> {
@@ -17,7 +17,7 @@
 //!             None => return Ok(()),
 //!             Some(Err(_key)) => {} // that one is lost, and no other
 //!         }
-//!         // Here the node's outputs are done, as ever.
+//!         // Handle the node's outputs here, as usual.
 //!     }
 //! }
 //!

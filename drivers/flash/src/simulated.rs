@@ -11,14 +11,14 @@ use embedded_storage_async::nor_flash::{
 };
 use heapless::Vec;
 
-/// Why the simulated flash did nothing.
+/// Why an operation on the simulated flash failed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Fault {
-    /// The power is cut, see [`Nor::cut_after`], or was cut while this was written, see [`Nor::set_ecc`].
+    /// The power is off (see [`Nor::cut_after`]), or was cut while these bytes were written (see [`Nor::set_ecc`]).
     Cut,
     /// A word was written that had not been erased.
     NotErased,
-    /// Past the end, or not at the start of a word or page.
+    /// The access is past the end, or is not aligned to a word or page.
     Place,
 }
 
@@ -74,7 +74,7 @@ impl<M: AsRef<[u8]> + AsMut<[u8]>, const WORD: usize, const PAGE: usize> Nor<M, 
         }
     }
 
-    /// Cuts the power in the middle of this step, counting from 1; 0: at once. `None`: the power is back.
+    /// Cuts the power in the middle of the given step, counting from 1, or at once for 0. `None` restores the power.
     pub const fn cut_after(&mut self, steps: Option<u32>) {
         self.left = steps;
     }
@@ -97,12 +97,12 @@ impl<M: AsRef<[u8]> + AsMut<[u8]>, const WORD: usize, const PAGE: usize> Nor<M, 
         }
     }
 
-    /// How many steps were done.
+    /// The number of steps so far: words written and pages erased.
     pub const fn steps(&self) -> u64 {
         self.steps
     }
 
-    /// What the flash holds.
+    /// The contents of the flash.
     pub fn memory(&mut self) -> &mut [u8] {
         self.memory.as_mut()
     }
@@ -238,7 +238,7 @@ impl<M: AsRef<[u8]> + AsMut<[u8]>, const WORD: usize, const PAGE: usize> NorFlas
 ///
 /// # Panics
 ///
-/// If it waits.
+/// If the future is not ready at once.
 pub fn at_once<T>(work: impl Future<Output = T>) -> T {
     match pin!(work).poll(&mut Context::from_waker(Waker::noop())) {
         Poll::Ready(done) => done,

@@ -29,7 +29,7 @@ impl Slot {
     }
 }
 
-/// Up to `RECORDS` records on the flash `F`.
+/// A store for up to `RECORDS` records on the flash `F`.
 #[derive(Debug)]
 pub struct Store<F, const RECORDS: usize> {
     log: Log<F>,

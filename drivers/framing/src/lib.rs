@@ -24,7 +24,7 @@ use cobs::{DecodeResult, DecoderState};
 pub enum Step<'b> {
     /// The frame is not complete yet.
     More,
-    /// A frame was broken off, is empty or is longer than the buffer; it is skipped to its end. Spec NLK-25.
+    /// A frame is truncated, empty or longer than the buffer. The rest of it is skipped. Spec NLK-25.
     Bad,
     /// A complete frame, at the start of the buffer.
     Frame(&'b mut [u8]),
@@ -49,7 +49,7 @@ impl Deframer {
         }
     }
 
-    /// Takes the next byte of the stream. `buf` is the same on every call and bounds the frame.
+    /// Takes the next byte of the stream. Pass the same `buf` on every call. Its size limits the length of a frame.
     pub fn feed<'b>(&mut self, byte: u8, buf: &'b mut [u8]) -> Step<'b> {
         if self.skipping {
             // The rest of a bad frame says nothing; the zero ends it.
@@ -85,7 +85,7 @@ impl Deframer {
     }
 }
 
-/// The bytes of `frame` on the line, with the closing zero.
+/// Encodes `frame` for the byte stream, including the closing zero.
 pub fn encoded(frame: &[u8]) -> impl Iterator<Item = u8> + '_ {
     Encoded {
         rest: frame,

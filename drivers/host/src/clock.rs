@@ -64,7 +64,7 @@ pub fn boot() -> Option<u128> {
     })
 }
 
-/// Wall time; 1970 when the system has none.
+/// The wall time, or the start of 1970 if the system has none.
 #[must_use]
 pub fn unix() -> UnixTime {
     UnixTime::from_secs(unix_ms() / 1_000)

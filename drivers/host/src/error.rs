@@ -11,17 +11,17 @@ pub enum Error {
     Identity {
         /// The file.
         path: PathBuf,
-        /// What is wrong with it.
+        /// What is wrong with the file.
         what: String,
-        /// What to do.
+        /// How to fix the problem.
         remedy: String,
     },
-    /// No place for the node's files is known.
+    /// The directory for the node's files cannot be determined.
     #[error(
         "no place for the node's files is known: HOME is not set; set HOME or name a directory"
     )]
     NoDataDir,
-    /// The system gives no random bytes.
+    /// The system provides no random bytes.
     #[error("the system gives no random bytes ({0}); a node cannot run without them")]
     Random(getrandom::Error),
 }

@@ -76,21 +76,21 @@ pub fn remedy(error: &io::Error) -> &'static str {
     }
 }
 
-/// Whether nobody but its owner can read a file.
+/// Whether a file can be read only by its owner.
 #[must_use]
 #[cfg(unix)]
 pub fn is_private(about: &fs::Metadata) -> bool {
     std::os::unix::fs::MetadataExt::mode(about) & 0o077 == 0
 }
 
-/// Whether nobody but its owner can read a file: here its directory sees to that.
+/// Whether a file can be read only by its owner. On this platform, its directory ensures that.
 #[must_use]
 #[cfg(not(unix))]
 pub fn is_private(_about: &fs::Metadata) -> bool {
     true
 }
 
-/// The same path with a suffix added to the file name.
+/// Returns `path` with `end` appended to its file name.
 #[must_use]
 pub fn beside(path: &Path, end: &str) -> PathBuf {
     let mut path = path.as_os_str().to_owned();
@@ -172,7 +172,7 @@ pub fn sync_dir(path: &Path) -> io::Result<()> {
     Ok(())
 }
 
-/// Makes a directory, if need be, that only its owner can enter.
+/// Creates a directory that only its owner can enter, unless it exists.
 ///
 /// # Errors
 /// Any I/O error.

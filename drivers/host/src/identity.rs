@@ -28,7 +28,7 @@ const LOOK_AGAIN: Duration = Duration::from_millis(20);
 pub struct Identity(Arc<SoftKeys>);
 
 impl Identity {
-    /// The identity of a 32-byte secret, for tests and for keys kept elsewhere.
+    /// Derives an identity from a 32-byte secret, for tests and for keys kept elsewhere.
     #[must_use]
     pub fn from_seed(mut seed: [u8; 32]) -> Self {
         let keys = SoftKeys::from_seed(seed);
@@ -39,12 +39,12 @@ impl Identity {
     /// Generates a random identity.
     ///
     /// # Errors
-    /// The system gives no random bytes.
+    /// The system provides no random bytes.
     pub fn generate() -> Result<Self, Error> {
         Ok(Self::from_seed(random()?))
     }
 
-    /// Its public half: the address others send to.
+    /// The identity's public key: the address that others send to.
     #[must_use]
     pub fn address(&self) -> PublicKey {
         *self.0.public()
@@ -83,7 +83,7 @@ impl Identity {
     /// Reads the identity in `path`; `None` when there is no such file.
     ///
     /// # Errors
-    /// As [`Identity::load_or_create`].
+    /// As for [`Identity::load_or_create`].
     pub fn load(path: &Path) -> Result<Option<Self>, Error> {
         let file = match fs::File::open(path) {
             Ok(file) => file,

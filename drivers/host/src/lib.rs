@@ -31,7 +31,7 @@ pub use transfer::take_file_steps;
 /// A node's seed. Its streams mix in more of the system's entropy before each key that they draw. Spec ENT-1, ENT-5.
 ///
 /// # Errors
-/// The system gives none.
+/// The system provides no random bytes.
 pub fn seed() -> Result<tom_core::entropy::Seed, Error> {
     let seed = tom_core::entropy::Seed::new(random()?);
     Ok(seed.with_source(|bytes| {
@@ -42,7 +42,7 @@ pub fn seed() -> Result<tom_core::entropy::Seed, Error> {
 /// `N` bytes from the system's generator. Spec ENT-1.
 ///
 /// # Errors
-/// The system gives none.
+/// The system provides no random bytes.
 pub fn random<const N: usize>() -> Result<[u8; N], Error> {
     let mut bytes = [0; N];
     getrandom::fill(&mut bytes).map_err(Error::Random)?;

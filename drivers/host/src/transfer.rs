@@ -8,10 +8,10 @@ use std::path::{Component, Path, PathBuf};
 
 use tom_engine::{FileAnswer, FileError, FileKind, FileStep, Found};
 
-/// Takes the steps of a [`FileJob`](tom_engine::FileJob). It blocks.
+/// Runs the steps of a [`FileJob`](tom_engine::FileJob). This blocks.
 ///
 /// # Errors
-/// That of the first step that fails.
+/// The error of the first step that fails.
 pub fn take_file_steps(steps: Vec<FileStep>) -> Result<FileAnswer, FileError> {
     let mut answer = FileAnswer::default();
     for step in steps {

@@ -40,21 +40,22 @@ pub struct Config {
     /// The size of each link's buffer for incoming datagrams while the inbox is full. On overflow the oldest
     /// are discarded.
     pub datagram_receive_bytes: usize,
-    /// Bytes of stream data under way in each direction, per link: at least rate times round trip.
+    /// The limit on stream data in flight, in bytes per link and direction. It should be at least the bandwidth-delay
+    /// product.
     pub window_bytes: u32,
-    /// Messages (streams) under way in each direction, per link.
+    /// The maximum number of messages (streams) in flight, per link and direction.
     pub max_streams: u32,
     /// Packet size assumed before the path was probed, in bytes of UDP payload, at least 1200.
     pub initial_mtu: u16,
-    /// Largest packet size probed for, in bytes of UDP payload. Above 1472 both ends need it, and the buffer
-    /// that packets are received in grows with it.
+    /// Largest packet size probed for, in bytes of UDP payload. Above 1472 both ends need this setting, and the receive
+    /// buffer grows with it.
     pub mtu_ceiling: u16,
     /// Whether the kernel may split one large write into packets (GSO). Turn it off if it stops a device from
     /// sending.
     pub segmentation_offload: bool,
-    /// Socket buffer asked of the kernel in each direction; it may grant less.
+    /// The socket buffer size to request in each direction. The kernel may grant less.
     pub socket_buffer_bytes: usize,
-    /// Wait before the first redial of a kept peer after a failure.
+    /// The delay before the first redial of a kept peer after a failure.
     pub redial_first: Duration,
     /// The longest wait between redials.
     pub redial_max: Duration,

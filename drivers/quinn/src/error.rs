@@ -57,19 +57,19 @@ impl std::error::Error for KeyRefusal {}
 pub enum DialError {
     /// No address was given that this socket can reach.
     NoAddress,
-    /// The identity asked for is this node's own.
+    /// The dialled identity is this node's own.
     OwnIdentity,
-    /// The identity asked for is not a usable Ed25519 public key.
+    /// The dialled identity is not a usable Ed25519 public key.
     BadIdentity(KeyRefusal),
     /// [`Config::max_dials`](crate::Config::max_dials) dials are under way.
     TooManyDials,
-    /// [`Config::max_links`](crate::Config::max_links) or the bound per peer is reached here.
+    /// This node has reached [`Config::max_links`](crate::Config::max_links), or the limit of links per peer.
     LinksFull,
     /// The node at `addr` could not prove the dialled identity.
     Untrusted {
         /// The address that answered.
         addr: SocketAddr,
-        /// What was wrong with its key.
+        /// What was wrong with the node's key.
         why: KeyRefusal,
     },
     /// The peer answered and refused, or the handshake failed.
@@ -83,7 +83,7 @@ pub enum DialError {
     NoAnswer {
         /// How many addresses were tried.
         addresses: usize,
-        /// How long they were given.
+        /// How long the dial waited for an answer.
         waited: Duration,
     },
     /// The transport is shut down.
@@ -165,7 +165,7 @@ pub enum DownReason {
     TimedOut,
     /// The peer no longer knows the link, because it restarted or timed out first.
     PeerRestarted,
-    /// The peer sent what the transport does not allow.
+    /// The peer sent something that the transport does not allow.
     Violation(&'static str),
     /// QUIC ended the link.
     Failed(String),

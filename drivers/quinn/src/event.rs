@@ -57,7 +57,7 @@ pub enum Event {
     Down {
         /// The link's number.
         link: LinkId,
-        /// Why it ended.
+        /// Why the link ended.
         reason: DownReason,
     },
     /// The longest message that travels as one datagram has changed; longer ones use streams.
@@ -83,7 +83,7 @@ pub enum Event {
     DialFailed {
         /// The identity that was dialled.
         peer: PeerId,
-        /// Why it failed.
+        /// Why the dial failed.
         why: DialError,
     },
 }
@@ -102,7 +102,7 @@ impl Events {
         self.inbox.recv_many(into, max).await
     }
 
-    /// The oldest event if one waits.
+    /// Returns the oldest pending event, if any, without waiting.
     pub fn try_recv(&mut self) -> Option<Event> {
         self.inbox.try_recv()
     }

@@ -10,15 +10,16 @@ pub(crate) const LONGEST_REST: Duration = Duration::from_secs(30);
 /// A shorter idle timeout was chosen on purpose, so no peer may stretch it.
 const USUAL_IDLE: Duration = Duration::from_secs(15);
 
-/// What [`Transport::bind_with`](crate::Transport::bind_with) can turn on. All of it is off by default.
+/// The optional features that [`Transport::bind_with`](crate::Transport::bind_with) can turn on. All are off by
+/// default.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Options {
-    /// Gives up a link a few seconds after data on it goes unanswered, and lets one end send the keep-alives.
+    /// Gives up on a link a few seconds after data on it goes unanswered, and lets one end send the keep-alives.
     /// Probes are empty link datagrams, which the reader must ignore.
     pub probe: bool,
-    /// Gives up peers on this machine as quickly. Otherwise they get the whole idle timeout, because their
-    /// silence means a busy process and never a broken path.
+    /// Makes `probe` give up on peers on this machine as quickly as on remote ones. Otherwise they get the whole idle
+    /// timeout, because their silence means a busy process and never a broken path.
     pub probe_local: bool,
     /// A longer keep-alive interval for all links, at most 30 s. Peers are asked to respect it. Needs `probe`.
     pub rest: Option<Duration>,

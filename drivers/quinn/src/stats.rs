@@ -45,11 +45,11 @@ pub struct LinkStats {
 /// Counters of one transport, since it was bound.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct TransportStats {
-    /// Live links now.
+    /// The current number of live links.
     pub links: usize,
-    /// Links that came up by a peer's dial.
+    /// Links that peers dialled.
     pub accepted: u64,
-    /// Links that came up by a dial from here.
+    /// Links that this transport dialled.
     pub dialed: u64,
     /// Incoming handshakes that failed: wrong protocol, refused key, lost packets.
     pub handshakes_failed: u64,

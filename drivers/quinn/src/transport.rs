@@ -80,10 +80,10 @@ pub(crate) struct Counters {
 impl Transport {
     /// Binds the socket and starts to listen; must be called inside a tokio runtime.
     ///
-    /// `[::]:port` serves IPv4 and IPv6 where the system allows it; port 0 takes any.
+    /// `[::]:port` serves IPv4 and IPv6 where the system allows it; port 0 lets the system choose.
     ///
     /// # Errors
-    /// When the address cannot be bound, a setting cannot work, the key is no valid identity or
+    /// The address cannot be bound, a setting is invalid, the key is not a valid identity, or
     /// there is no runtime. Nothing is left behind.
     pub fn bind(
         addr: SocketAddr,
@@ -189,7 +189,7 @@ impl Transport {
         true
     }
 
-    /// No longer keeps `peer` connected; its links stay.
+    /// Stops keeping `peer` connected. Its existing links stay up.
     pub fn forget(&self, peer: &PeerId) {
         let mut kept = self.kept.lock().unwrap_or_else(PoisonError::into_inner);
         self.shared.watch(*peer, None);
@@ -198,9 +198,8 @@ impl Transport {
 
     /// Sends one link datagram of at most [`MAX_MESSAGE`](crate::MAX_MESSAGE) bytes.
     ///
-    /// Up to the link's `mtu` it travels as a datagram, which the network may lose; beyond, as a
-    /// stream of its own, which arrives unless the link goes down. Messages may overtake each
-    /// other.
+    /// A message of up to the link's `mtu` travels as a QUIC datagram, which the network may lose. A longer one gets
+    /// its own stream, which arrives unless the link goes down. Messages may overtake each other.
     pub fn send(&self, link: LinkId, bytes: &[u8]) -> SendOutcome {
         match self.shared.registry().get(link) {
             Some(link) => link.send(bytes),
@@ -218,8 +217,8 @@ impl Transport {
         self.runtime.spawn(moved::here(self.shared.clone()));
     }
 
-    /// Gives this end of a link a longer keep-alive interval, at most 30 s, or the usual one again. The peer keeps
-    /// its own pace. Has no effect without [`Options::probe`], or with an idle timeout under 15 s.
+    /// Gives this end of a link a longer keep-alive interval, at most 30 s, or restores the default with `None`. The
+    /// peer keeps its own pace. Has no effect without [`Options::probe`], or with an idle timeout under 15 s.
     pub fn relax(&self, link: LinkId, interval: Option<Duration>) {
         if self.shared.options.may_rest(&self.shared.config)
             && let Some(link) = self.shared.registry().get(link)

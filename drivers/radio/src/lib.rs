@@ -47,9 +47,9 @@ pub use station::Station;
 /// A packet that a radio has received.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Heard {
-    /// Its length in bytes.
+    /// The packet's length in bytes.
     pub len: usize,
-    /// Its signal-to-noise ratio in dB, or 0 if the radio does not measure it.
+    /// The packet's signal-to-noise ratio in dB, or 0 if the radio does not measure it.
     pub snr: i8,
 }
 
@@ -61,7 +61,8 @@ pub trait Radio {
     /// Why the radio failed.
     type Error: core::fmt::Debug;
 
-    /// Its modulation, from which [the airtime](Medium::airtime) of a packet follows. Give the mesh the same.
+    /// The radio's modulation, which determines [the airtime](Medium::airtime) of a packet. The mesh must use the same
+    /// one.
     fn medium(&self) -> Medium;
 
     /// Transmits a packet at once.
@@ -76,17 +77,17 @@ pub trait Radio {
 
 /// A monotonic clock that keeps running in sleep.
 pub trait Clock {
-    /// The present moment.
+    /// The current time.
     fn now(&self) -> Instant;
 
-    /// Sleeps until this moment.
+    /// Sleeps until `at`.
     async fn sleep_until(&self, at: Instant);
 }
 
-/// This modulation with an RNode's timing. Every radio on a channel with an RNode needs it.
+/// Returns `lora` with an RNode's timing. Every radio that shares a channel with an RNode needs this timing.
 ///
-/// The modem's preamble has 18 symbols and lasts 24 ms at least. Before each packet it waits for 2 to 16 slots, each
-/// of 12 symbols but between 24 and 100 ms. It waits longer when it has just sent much.
+/// The modem's preamble has 18 symbols and lasts at least 24 ms. Before each packet it waits for 2 to 16 slots, each
+/// of 12 symbols but between 24 and 100 ms. It waits longer after heavy use.
 #[must_use]
 pub const fn like_rnode(lora: Lora) -> Lora {
     const fn clamp(value: u64, least: u16, most: u16) -> u16 {

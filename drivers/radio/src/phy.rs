@@ -41,7 +41,8 @@ pub struct Tuning {
 
 /// A LoRa chip as a [`Radio`]. `C` is [`Sx126x`] or [`Sx127x`].
 ///
-/// It waits for the chip's interrupt line asleep. Commands block, so that dropping a future cannot tear one.
+/// It sleeps while it waits for the chip's interrupt line. Commands block, so that dropping a future cannot interrupt
+/// one.
 pub struct Phy<C, D> {
     chip: C,
     delay: D,

@@ -10,7 +10,7 @@ use tom_core::time::Instant;
 
 use crate::{Clock, Radio};
 
-/// A node whose only links are those of its mesh. The large parts are borrowed, so they can lie in statics.
+/// A node whose only links are those of its mesh. The large parts are borrowed, so they can live in statics.
 pub struct Station<
     'a,
     S: Storage,
@@ -23,7 +23,7 @@ pub struct Station<
 > {
     /// The node. Send messages and confirm deliveries here, between two calls of [`run`](Self::run).
     pub node: &'a mut Node<S, K>,
-    /// Its mesh, which knows [how long](Mesh::wait) a message would wait.
+    /// The node's mesh, which knows [how long](Mesh::wait) a message would wait.
     pub mesh: &'a mut Mesh<N, BYTES, GUESTS>,
     /// The node's keys.
     pub keys: &'a K,
@@ -31,7 +31,7 @@ pub struct Station<
     pub buf: &'a mut [u8],
     /// The radio.
     pub radio: R,
-    /// The clock of node and mesh.
+    /// The clock of both the node and the mesh.
     pub clock: T,
 }
 
@@ -45,13 +45,13 @@ impl<
     const GUESTS: usize,
 > Station<'_, S, K, R, T, N, BYTES, GUESTS>
 {
-    /// Runs until `app` returns something, or with `None` until the moment `until`. It sleeps whenever it can.
+    /// Runs the node until `app` returns a value, or returns `None` once `until` is reached. It sleeps whenever it can.
     ///
     /// `app` gets the node's messages, events and records. Call this again soon: in between, nothing is relayed or
     /// repeated, and packets may be missed.
     ///
     /// # Errors
-    /// The radio failed. A packet may have been lost, which the mesh mends if you go on.
+    /// The radio failed. A packet may have been lost, which the mesh recovers from if you continue.
     ///
     /// # Panics
     /// `buf` is too short for the node's outputs.

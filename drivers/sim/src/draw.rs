@@ -13,13 +13,13 @@ use siphasher::sip128::{Hasher128, SipHasher13};
 pub enum Purpose {
     /// Whether a packet is lost.
     Loss = 1,
-    /// How much later than usual it comes.
+    /// How much later than usual a packet arrives.
     Jitter = 2,
-    /// Whether it is overtaken, and by how much.
+    /// Whether a packet is overtaken, and by how much.
     Reorder = 3,
-    /// Whether it comes twice.
+    /// Whether a packet arrives twice.
     Duplicate = 4,
-    /// Whether it is damaged, and where.
+    /// Whether a packet is damaged, and where.
     Corrupt = 5,
     /// How long the good and the bad spells of a link last.
     Spell = 6,
@@ -31,7 +31,7 @@ pub enum Purpose {
     Backoff = 9,
     /// What an adversary does with a packet.
     Adversary = 10,
-    /// When an application takes a message, when a check looks.
+    /// When an application confirms a message, and when a check runs.
     Application = 11,
 }
 
@@ -73,7 +73,7 @@ impl Chance {
     /// Always.
     pub const ALWAYS: Self = Self(1 << 32);
 
-    /// The nearest chance to a probability; below 0 is never, above 1 always.
+    /// Converts a probability to the nearest chance. Values below 0 mean never, and values above 1 mean always.
     #[must_use]
     #[expect(
         clippy::float_arithmetic,
@@ -123,7 +123,7 @@ impl Stream {
         unit(self.bits())
     }
 
-    /// Fills `out`.
+    /// Fills `out` with random bytes.
     pub fn fill(&mut self, out: &mut [u8]) {
         self.0.fill_bytes(out);
     }

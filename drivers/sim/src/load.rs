@@ -45,11 +45,11 @@ impl Loaded {
         )?)
     }
 
-    /// Checks a scenario's text; errors call it `name`. The files it names are looked for in `data`,
-    /// else beside `name`; then in the directory `TOM_SIM_DATA`.
+    /// Parses and checks a scenario's text. Errors use `name` as its file name. Data files are looked for in `data`, or
+    /// beside `name` without it, and then in the directory `TOM_SIM_DATA`.
     ///
     /// # Errors
-    /// The text is wrong, or a file it names.
+    /// The text is invalid, or a file that it names is.
     pub fn of_text(
         text: &str,
         name: &str,
@@ -85,7 +85,7 @@ impl Loaded {
         })
     }
 
-    /// Everything that its file says.
+    /// Everything that the scenario's file says.
     #[must_use]
     pub fn plan(&self) -> Plan {
         Plan {
@@ -95,7 +95,7 @@ impl Loaded {
         }
     }
 
-    /// Plays it with this seed: with whole engines if it has the table `[engine]`, and else with cores.
+    /// Runs the scenario with this seed: with whole engines if it has the table `[engine]`, and otherwise with cores.
     ///
     /// # Errors
     /// A data file cannot be read, or there are too many events.
@@ -204,7 +204,7 @@ pub(crate) fn table(scenario: &Scenario, files: &Files) -> Result<Table, Scenari
     })
 }
 
-/// The suite of this name.
+/// The suite with this name.
 ///
 /// # Errors
 /// The name is unknown. The error lists the valid ones.

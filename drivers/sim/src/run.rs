@@ -31,11 +31,11 @@ pub struct Outcome {
     pub scenario: String,
     /// The seed.
     pub seed: u64,
-    /// The cryptography.
+    /// The cryptographic suite.
     pub suite: String,
     /// The fingerprint of everything that happened, in hex: the same on every machine.
     pub hash: String,
-    /// How it ended.
+    /// How the run ended.
     pub verdict: Verdict,
     /// What is wrong, in words; empty when nothing is.
     pub wrong: Vec<Wrong>,
@@ -74,7 +74,7 @@ pub enum Verdict {
     Passed,
     /// A figure is not what the scenario asserts.
     Failed,
-    /// After the last fault not everything was proven in time.
+    /// Not every message was proven in time after the last fault.
     Liveness,
     /// An invariant did not hold.
     Safety,
@@ -87,13 +87,13 @@ pub enum Verdict {
 pub struct Wrong {
     /// The invariant, or the assertion.
     pub what: String,
-    /// When, in simulated seconds, where it has a moment.
+    /// When it went wrong, in simulated seconds, if that was at a particular moment.
     pub at_s: Option<f64>,
     /// The node.
     pub node: Option<u32>,
-    /// A description.
+    /// A description of the failure.
     pub detail: String,
-    /// The message it is about.
+    /// The number of the message concerned, if any.
     pub message: Option<u32>,
 }
 

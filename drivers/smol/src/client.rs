@@ -31,17 +31,17 @@ pub(crate) struct SendRequest {
 /// A node's status.
 #[derive(Clone, Debug)]
 pub struct Status {
-    /// Its neighbours and their addresses.
+    /// The node's neighbours and their addresses.
     pub links: Vec<(PublicKey, SocketAddr)>,
     /// The number of peers that are linked or in a handshake.
     pub peers: usize,
-    /// What its engine has counted.
+    /// The engine's counters.
     pub stats: Stats,
 }
 
 /// A decrypted and authenticated message.
 pub struct Message {
-    /// Its stable id.
+    /// The message's stable id.
     pub id: DeliveryId,
     /// The authenticated sender.
     pub from: PublicKey,
@@ -66,7 +66,7 @@ impl fmt::Debug for Message {
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Broadcast {
-    /// At most 1,000 bytes.
+    /// The broadcast's contents: at most 1,000 bytes.
     pub bytes: Vec<u8>,
     /// The neighbour that forwarded it.
     pub neighbour: PublicKey,
@@ -91,7 +91,7 @@ impl Client {
         self.address
     }
 
-    /// Where its socket is bound.
+    /// The address that the node's socket is bound to.
     #[must_use]
     pub const fn local_addr(&self) -> SocketAddr {
         self.local
@@ -119,20 +119,22 @@ impl Client {
         state.map_err(Error::Refused)
     }
 
-    /// The next message; `None` when the node has ended. Its sender gets the proof when this returns it. Safe
-    /// to cancel.
+    /// Waits for the next message, or returns `None` once the node has stopped. The sender gets its proof when the
+    /// message is returned. Safe to cancel.
     pub async fn next(&self) -> Option<Message> {
         let message = self.messages.recv().await.ok()?;
         self.taken.try_send(message.id).ok()?;
         Some(message)
     }
 
-    /// The next event; `None` when the node has ended. The latest 256 wait, and each goes to one caller.
+    /// Waits for the next event, or returns `None` once the node has stopped. The latest 256 events are buffered, and
+    /// each goes to one caller.
     pub async fn next_event(&self) -> Option<Event> {
         self.events.recv().await.ok()
     }
 
-    /// The next broadcast; `None` when the node has ended. The latest 256 wait, and each goes to one caller.
+    /// Waits for the next broadcast, or returns `None` once the node has stopped. The latest 256 broadcasts are
+    /// buffered, and each goes to one caller.
     pub async fn next_broadcast(&self) -> Option<Broadcast> {
         self.broadcasts.recv().await.ok()
     }

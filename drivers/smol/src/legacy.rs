@@ -10,7 +10,7 @@ use tom_core::storage::Limits;
 
 use crate::{Client, Driver, Error, Identity, Options, endpoint};
 
-/// See [`Options`].
+/// The predecessor of [`Options`], which documents the fields.
 #[deprecated = "use `Options`"]
 #[expect(missing_docs, reason = "the successor documents the fields")]
 #[derive(Clone, Debug)]
@@ -38,7 +38,7 @@ impl Default for Settings {
 }
 
 impl Driver {
-    /// See [`Self::bind`].
+    /// Opens the socket of a node, like [`Self::bind`].
     #[deprecated = "use `bind`"]
     pub fn new(identity: Identity, settings: Settings) -> Result<(Client, Self), Error> {
         let options = Options::default()
@@ -53,7 +53,7 @@ impl Driver {
 }
 
 impl Client {
-    /// See [`Self::send_message`].
+    /// Sends a message, like [`Self::send_message`].
     #[deprecated = "use `send_message`"]
     pub async fn send(&self, to: PublicKey, bytes: impl Into<Vec<u8>>) -> Result<State, Error> {
         self.send_message(to, bytes).await.map(State::from)

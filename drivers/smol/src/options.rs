@@ -12,20 +12,20 @@ use crate::endpoint;
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Options {
-    /// Where its socket is bound. Default: any port, on IPv6 and IPv4.
+    /// The address to bind the socket to. Default: any port, on IPv6 and IPv4.
     pub listen: SocketAddr,
     /// The peers to stay linked with, and their addresses.
     pub peers: Vec<(PublicKey, Vec<SocketAddr>)>,
     /// The addresses advertised to contacts for direct links. With `None`, the node detects them, and punches
     /// holes through NATs.
     pub advertise: Option<Vec<SocketAddr>>,
-    /// The engine's settings. Records are not kept, so `durable` must be off.
+    /// The engine's settings. Records are not stored, so `durable` must be off.
     pub engine: Settings,
     /// The sizes of the engine's tables.
     pub limits: Capacities,
-    /// The settings of its links.
+    /// The settings of the Noise links.
     pub links: endpoint::Config,
-    /// Whether it carries messages of up to 65 kB, in fragments. Default: no, a message must fit in a packet.
+    /// Whether the node carries messages of up to 65 kB, in fragments. Default: no, a message must fit in a packet.
     pub long_messages: bool,
 }
 
@@ -44,43 +44,43 @@ impl Default for Options {
 }
 
 impl Options {
-    /// Sets the field `listen`.
+    /// Sets the address to bind the socket to.
     #[must_use]
     pub fn listen(self, listen: SocketAddr) -> Self {
         Self { listen, ..self }
     }
 
-    /// Sets the field `peers`.
+    /// Sets the peers to stay linked with, and their addresses.
     #[must_use]
     pub fn peers(self, peers: Vec<(PublicKey, Vec<SocketAddr>)>) -> Self {
         Self { peers, ..self }
     }
 
-    /// Sets the field `advertise`.
+    /// Sets the addresses advertised to contacts. With `None`, the node detects them.
     #[must_use]
     pub fn advertise(self, advertise: Option<Vec<SocketAddr>>) -> Self {
         Self { advertise, ..self }
     }
 
-    /// Sets the field `engine`.
+    /// Sets the engine's settings, in which `durable` must be off.
     #[must_use]
     pub fn engine(self, engine: Settings) -> Self {
         Self { engine, ..self }
     }
 
-    /// Sets the field `limits`.
+    /// Sets the sizes of the engine's tables.
     #[must_use]
     pub fn limits(self, limits: Capacities) -> Self {
         Self { limits, ..self }
     }
 
-    /// Sets the field `links`.
+    /// Sets the settings of the Noise links.
     #[must_use]
     pub fn links(self, links: endpoint::Config) -> Self {
         Self { links, ..self }
     }
 
-    /// Sets the field `long_messages`.
+    /// Sets whether the node carries messages of up to 65 kB, in fragments.
     #[must_use]
     pub fn long_messages(self, long_messages: bool) -> Self {
         Self {

@@ -34,7 +34,7 @@ pub struct Intake {
 }
 
 impl Intake {
-    /// Half a megabyte for packets.
+    /// Allocates half a megabyte of receive buffers.
     #[must_use]
     pub fn new() -> Self {
         Self {
@@ -102,13 +102,13 @@ impl Socket {
         self.io.try_clone()
     }
 
-    /// Where it is bound.
+    /// The address that the socket is bound to.
     #[must_use]
     pub const fn local(&self) -> SocketAddr {
         self.local
     }
 
-    /// Packets the system takes in one call: for [`Config::segments`](crate::endpoint::Config::segments).
+    /// The number of packets per system call, for [`Config::segments`](crate::endpoint::Config::segments).
     #[must_use]
     pub fn segments(&self) -> usize {
         self.state.max_gso_segments()

@@ -2,18 +2,18 @@
 
 use serde::{Deserialize, Serialize};
 
-/// The first line.
+/// The first line of a tape.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Header {
     /// Always `tom-tape`.
     pub format: String,
-    /// 1.
+    /// The version of the format, which is 1.
     pub version: u32,
-    /// `leaf`, `relay` or `full`.
+    /// The node's profile: `leaf`, `relay` or `full`.
     pub profile: String,
     /// The capacities of the node's tables.
     pub limits: Limits,
-    /// Its settings.
+    /// The node's settings.
     pub config: Config,
     /// Wall time at the start, in seconds since 1970.
     pub started: u64,
@@ -40,7 +40,7 @@ pub struct Config {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[expect(missing_docs, reason = "named as the tables are")]
 pub struct Limits {
-    /// `desktop`, `server` or `minimum`, or `other`.
+    /// The name of this set of capacities: `desktop`, `server`, `minimum` or `other`.
     pub name: String,
     pub links: u32,
     pub contacts: u32,
@@ -60,7 +60,7 @@ pub struct Limits {
     pub scratch: u32,
 }
 
-/// One line after the first.
+/// One input or output: any line of a tape but the first.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Entry {
     /// Milliseconds since the start.
@@ -83,7 +83,7 @@ pub enum What {
         mtu: u32,
         max_frame: u32,
         dialed: bool,
-        /// It was up when the oldest entry that is left was written.
+        /// Whether the link was already up when the oldest remaining entry was written.
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         synthetic: bool,
     },
@@ -115,10 +115,10 @@ pub enum What {
         len: u32,
         #[serde(default, skip_serializing_if = "Option::is_none")]
         lifetime_ms: Option<u64>,
-        /// 0 control, 1 interactive, 2 normal, 3 bulk.
+        /// The priority: 0 control, 1 interactive, 2 normal, 3 bulk.
         class: u8,
         trace: bool,
-        /// The number of the message; none when it was refused.
+        /// The message's number, or `None` if it was refused.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         message: Option<u32>,
     },
@@ -159,7 +159,7 @@ pub enum What {
         message: u32,
         state: u8,
     },
-    /// Output: the node closes a link; it is down from here.
+    /// Output: the node closes a link, which is down from then on.
     Close {
         link: u32,
     },
@@ -174,12 +174,12 @@ pub enum What {
 /// One frame of a datagram.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Frame {
-    /// The frame's type; 0: what follows is no frame.
+    /// The frame's type, or 0 if the remaining bytes are not a frame.
     #[serde(rename = "type")]
     pub ftype: u8,
-    /// The kind of the envelope in it.
+    /// The kind of the envelope in the frame, if any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub kind: Option<u8>,
-    /// Its body, or what is left, in bytes.
+    /// The length in bytes of the frame's body, or of the remaining bytes if they are not a frame.
     pub len: u32,
 }

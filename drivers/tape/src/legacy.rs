@@ -10,14 +10,14 @@ use tom_core::time::{Instant, UnixTime};
 use crate::{Entry, Header, Recorder, What};
 
 impl Recorder {
-    /// See [`Self::header_for`].
+    /// The first line of a tape, like [`Self::header_for`].
     #[deprecated = "use `header_for`"]
     #[must_use]
     pub fn header(config: &Config, limits: &Limits, started: UnixTime) -> Header {
         Self::header_for(&(*config).into(), &(*limits).into(), started)
     }
 
-    /// See [`Self::input_entry`].
+    /// The entry for an input, like [`Self::input_entry`].
     #[deprecated = "use `input_entry`"]
     pub fn input(&mut self, now: Instant, input: &Input<'_>) -> Entry {
         let copy = match *input {
@@ -38,7 +38,7 @@ impl Recorder {
         self.input_entry(now, &copy.into())
     }
 
-    /// See [`Self::output_entry`].
+    /// The entry for an output, like [`Self::output_entry`].
     #[deprecated = "use `output_entry`"]
     pub fn output(&mut self, now: Instant, output: &Output<'_>) -> Option<Entry> {
         self.output_entry(now, &output.clone().into())
@@ -47,7 +47,7 @@ impl Recorder {
 
 #[cfg(feature = "transcripts")]
 impl<K: tom_core::identity::Keys> crate::transcript::Alone<K> {
-    /// See [`Self::play`].
+    /// Feeds an input, like [`Self::play`].
     #[deprecated = "use `play`"]
     pub fn feed(&mut self, now: Instant, input: &tom_core::tape::Owned) {
         self.play(now, &input.clone().into());

@@ -4,7 +4,7 @@
 //! messages appear as numbers that are local to the tape.
 //!
 //! [`Recorder`] turns a node's inputs and outputs into [`Entry`]s, [`Ring`] keeps the latest of them
-//! in a bounded file, [`read`] gives a tape back. A [`Line`] is an entry that can also tell of NAT
+//! in a bounded file, and [`read`] reads a tape back. A [`Line`] is an entry that can also describe NAT
 //! traversal and anchors.
 
 mod entry;

@@ -58,7 +58,7 @@ impl<K: Ord + Copy> Names<K> {
 }
 
 impl Recorder {
-    /// A tape that begins now.
+    /// Creates the recorder for a tape that begins at `started`.
     #[must_use]
     pub const fn new(started: Instant) -> Self {
         Self {
@@ -69,7 +69,7 @@ impl Recorder {
         }
     }
 
-    /// The first line of a tape of a node with these settings.
+    /// The first line of the tape for a node with these settings.
     #[must_use]
     pub fn header_for(config: &Settings, limits: &Capacities, started: UnixTime) -> Header {
         let profile = match config.profile {
@@ -222,7 +222,7 @@ impl Recorder {
         }
     }
 
-    /// The entry of an output, if it is one by which runs are compared.
+    /// The entry for an output, or `None` if that output is not used to compare runs.
     pub fn output_entry(&mut self, now: Instant, output: &Output<'_>) -> Option<Entry> {
         let what = match output {
             Output::Deliver(delivery) => What::Deliver {

@@ -28,14 +28,14 @@ pub struct Ring {
 /// A tape that was read.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Tape {
-    /// Its first line.
+    /// The tape's first line.
     pub header: Header,
-    /// The remaining lines.
+    /// The lines after the header.
     pub entries: Vec<Entry>,
 }
 
 impl Ring {
-    /// The smallest bound that makes sense, in bytes.
+    /// The smallest useful limit on a tape's size, in bytes.
     pub const SMALLEST: usize = 64 << 10;
 
     /// Starts a tape in a private file, replacing any existing file.
@@ -173,7 +173,7 @@ impl Ring {
 /// Reads a tape; a last line that was cut off is left out.
 ///
 /// # Errors
-/// The file cannot be read, or is no tape of this version.
+/// The file cannot be read, or is not a tape of this version.
 pub fn read(path: &Path) -> io::Result<Tape> {
     let (FirstLine { header, .. }, lines) = read_lines(path)?;
     let entries = lines.into_iter().map(|line| line.entry).collect();
@@ -183,7 +183,7 @@ pub fn read(path: &Path) -> io::Result<Tape> {
 /// Like [`read`], but keeps what the tape says about NAT traversal.
 ///
 /// # Errors
-/// The file cannot be read, or is no tape of this version.
+/// The file cannot be read, or is not a tape of this version.
 pub fn read_lines(path: &Path) -> io::Result<(FirstLine, Vec<Line>)> {
     let mut lines = io::BufReader::new(File::open(path)?).lines();
     let first = lines.next().transpose()?.unwrap_or_default();

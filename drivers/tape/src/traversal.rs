@@ -9,7 +9,7 @@ use crate::entry::{Entry, Header};
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct FirstLine {
-    /// The keys that every tape has.
+    /// The fields that every tape's first line has.
     #[serde(flatten)]
     pub header: Header,
     /// The settings for NAT traversal, if it was on.
@@ -40,7 +40,7 @@ pub struct TraversalConfig {
     pub relayed: bool,
 }
 
-/// A whole line after the first.
+/// A line of a tape after the first: an entry, and what it says about NAT traversal or anchors.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Line {
@@ -87,9 +87,9 @@ pub enum Traversal {
 #[serde(tag = "is", rename_all = "snake_case")]
 #[non_exhaustive]
 pub enum AnchorCommand {
-    /// The node's own anchor is to be set.
+    /// Set the node's own anchor.
     Set,
-    /// Somebody's anchor is to be read.
+    /// Read an identity's anchor.
     Read,
     /// A kind that a later version wrote.
     #[serde(other)]

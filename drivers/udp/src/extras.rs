@@ -24,7 +24,7 @@ pub struct Extras<S> {
 }
 
 impl<S> Extras<S> {
-    /// An empty table. Its sockets will have the IP address of `listener`.
+    /// Creates an empty table. Its sockets will have the IP address of `listener`.
     #[must_use]
     pub fn new(listener: SocketAddr) -> Self {
         Self {
@@ -97,7 +97,8 @@ impl<S> Extras<S> {
         self.sockets.get(&self.routes.socket(remote))
     }
 
-    /// Tries `read` on each socket until one has something. The next call starts after it, so that none starves.
+    /// Tries `read` on each socket until one yields a value. The next call starts after that socket, so that none
+    /// starves.
     pub fn read<T>(&mut self, mut read: impl FnMut(&S) -> Option<T>) -> Option<(u16, T)> {
         let first = self.sockets.range(self.turn..);
         let mut all = first.chain(self.sockets.range(..self.turn));

@@ -15,14 +15,14 @@ pub struct Translator {
 }
 
 impl Translator {
-    /// Whether IPv4 packets pass. Default: yes.
+    /// Sets whether IPv4 packets pass. Default: yes.
     #[must_use]
     pub const fn ipv4(mut self, allowed: bool) -> Self {
         self.no_ipv4 = !allowed;
         self
     }
 
-    /// Whether packets to and from 6to4 and Teredo addresses pass. Default: yes.
+    /// Sets whether packets to and from 6to4 and Teredo addresses pass. Default: yes.
     #[must_use]
     pub const fn tunnels(mut self, allowed: bool) -> Self {
         self.no_tunnels = !allowed;
@@ -35,7 +35,7 @@ impl Translator {
         *self.prefix.read().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// From now on, public IPv4 addresses are reached through this prefix, or directly.
+    /// Sets the prefix through which public IPv4 addresses are reached. With `None` they are reached directly.
     pub fn set_prefix(&self, prefix: Option<Nat64Prefix>) {
         *self.prefix.write().unwrap_or_else(PoisonError::into_inner) = prefix;
     }
@@ -49,7 +49,7 @@ impl Translator {
         }
     }
 
-    /// Where to send a packet that is meant for `to`. `None`: drop it.
+    /// Where to send a packet that is meant for `to`. `None` means that it must be dropped.
     #[must_use]
     pub fn outbound(&self, to: SocketAddr) -> Option<SocketAddr> {
         // A peer's private address means nothing behind the gateway (RFC 6052, section 3.1).
@@ -62,7 +62,7 @@ impl Translator {
         self.allows(to.ip()).then_some(to)
     }
 
-    /// Who sent a packet whose source is `from`. `None`: drop it.
+    /// The real sender of a packet whose source is `from`. `None` means that the packet must be dropped.
     #[must_use]
     pub fn inbound(&self, from: SocketAddr) -> Option<SocketAddr> {
         if let IpAddr::V6(ip) = from.ip().to_canonical()

@@ -20,7 +20,7 @@ pub(crate) use tickets::Tickets;
 /// Datagrams reported before the handshake ends. Further ones are dropped, and their sender repeats them (QLK-10).
 const DATAGRAMS: usize = 16;
 
-/// A link whose handshake still runs. Nothing proves yet that the peer is there.
+/// A link whose handshake is still in progress. Nothing proves yet that the peer is there.
 ///
 /// With [`Options::early_data`](crate::Options::early_data), two events may come before a link's `Up`:
 /// [`Event::Writable`] at the end that dials, and [`Event::Received`] at the other. If the handshake fails,
@@ -52,7 +52,7 @@ impl Unproven {
 }
 
 impl Transport {
-    /// Describes a link, if it is still early.
+    /// Describes a link whose handshake is still in progress. `None` for any other link.
     pub fn early(&self, link: LinkId) -> Option<Early> {
         self.shared.unproven.lock().get(&link).map(|it| it.0)
     }

@@ -19,13 +19,13 @@ use crate::transport::{Shared, Transport};
 /// Sockets have numbers. 0 is the listener, and 1 to 258 are extra sockets. An extra socket accepts links only
 /// from addresses that it has sent a check to. It closes 10 s after its last check or link.
 impl Transport {
-    /// Keeps the datagrams that `filter` recognises from QUIC, for [`take_bare`](Self::take_bare). Up to 1,024 of
-    /// them wait, of up to 2,048 bytes each. Only the first call has an effect.
+    /// Diverts the datagrams that `filter` recognises away from QUIC, to [`take_bare`](Self::take_bare). The queue
+    /// holds 1,024 datagrams of up to 2,048 bytes each. Only the first call has an effect.
     pub fn divert(&self, filter: fn(&[u8]) -> bool) {
         let _already_set = self.shared.sockets.diverted.filter.set(filter);
     }
 
-    /// Waits until [`take_bare`](Self::take_bare) has something. Safe to cancel.
+    /// Waits until [`take_bare`](Self::take_bare) has a datagram to return. Safe to cancel.
     pub async fn bare_ready(&self) {
         let diverted = &self.shared.sockets.diverted;
         while diverted.waiting().is_empty() {
@@ -90,7 +90,8 @@ impl Transport {
 
 /// # Another link protocol on the same sockets
 impl Transport {
-    /// Whether a diverted packet of such a link may use the socket that it reached. If so, answers leave from there.
+    /// Whether a diverted packet of another link protocol may use the socket on which it arrived. If so, replies are
+    /// sent from that socket.
     pub fn admit(&self, bare: &Bare) -> bool {
         self.shared
             .sockets

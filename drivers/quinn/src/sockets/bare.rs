@@ -18,13 +18,13 @@ const MAX_LEN: usize = 2_048;
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Bare {
-    /// The socket that it reached; 0 is the listener.
+    /// The socket on which the datagram arrived; 0 is the listener.
     pub socket: u16,
-    /// Its source, never in IPv4-mapped form.
+    /// The source address, never in IPv4-mapped form.
     pub remote: SocketAddr,
-    /// The local address that it was sent to, if the system tells.
+    /// The local address that the datagram was sent to, if the system reports it.
     pub local: Option<IpAddr>,
-    /// Its payload.
+    /// The datagram's payload.
     pub bytes: Vec<u8>,
 }
 

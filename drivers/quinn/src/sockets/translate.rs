@@ -7,12 +7,12 @@ use super::{Sockets, canonical};
 
 /// Maps between the addresses that links show and those on the network, as NAT64 needs (RFC 6052).
 ///
-/// It is asked for every batch of packets, and never given an IPv4-mapped address. Each method must undo the other.
+/// It is called for every batch of packets, and never given an IPv4-mapped address. Each method must undo the other.
 pub trait Translator: Debug + Send + Sync {
     /// Where a packet for `remote` really goes. `None` drops it.
     fn outbound(&self, remote: SocketAddr) -> Option<SocketAddr>;
 
-    /// Whom a packet from `source` is from. `None` drops it.
+    /// The address to show as the sender of a packet from `source`. `None` drops the packet.
     fn inbound(&self, source: SocketAddr) -> Option<SocketAddr>;
 }
 

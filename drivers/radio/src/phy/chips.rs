@@ -40,7 +40,7 @@ pub enum Receiver {
     Done,
 }
 
-/// A chip on its SPI bus, with its pins. Only [`Sx126x`] and [`Sx127x`] are chips.
+/// A chip on its SPI bus, with its pins. Only [`Sx126x`] and [`Sx127x`] implement this trait.
 pub trait Chip {
     /// The highest power that the driver sets rightly, in dBm.
     #[doc(hidden)]
@@ -71,7 +71,7 @@ pub struct Sx126x<S, P, V: sx126x::Sx126xVariant> {
     pub spi: S,
     /// Reset, DIO1, BUSY and the antenna switch: a `lora_phy::iv::GenericSx126xInterfaceVariant`.
     pub pins: P,
-    /// How the chip is built in.
+    /// Returns the chip's configuration for this board.
     pub config: fn() -> sx126x::Config<V>,
 }
 
@@ -81,7 +81,7 @@ pub struct Sx127x<S, P> {
     pub spi: S,
     /// Reset, DIO0 and the antenna switch: a `lora_phy::iv::GenericSx127xInterfaceVariant`.
     pub pins: P,
-    /// How the chip is built in.
+    /// Returns the chip's configuration for this board.
     pub config: fn() -> sx127x::Config<sx127x::Sx1276>,
 }
 

@@ -3,7 +3,7 @@
 use core::fmt;
 use std::io;
 
-/// Why a modem cannot be used. Open it again to go on.
+/// Why a modem cannot be used. Reopen it to continue.
 #[derive(Debug)]
 #[non_exhaustive]
 pub enum RNodeError {
@@ -15,13 +15,13 @@ pub enum RNodeError {
     NoRNode,
     /// The modem did not confirm the setting with this name.
     Unconfirmed(&'static str),
-    /// The modem took another value for a setting.
+    /// The modem applied a different value for a setting than the one requested.
     Refused {
         /// The setting's name, with its unit.
         setting: &'static str,
-        /// The value that it was given.
+        /// The requested value.
         asked: u32,
-        /// The value that it took.
+        /// The value that the modem applied.
         got: u32,
     },
     /// The radio did not start, or has stopped.
@@ -30,9 +30,9 @@ pub enum RNodeError {
     Fault(u8),
     /// A packet to send was empty, or had over 254 bytes.
     Length,
-    /// Another program has the port.
+    /// Another program is using the port.
     InUse,
-    /// The modem runs on saved settings, and would only pretend to take others.
+    /// The modem runs on saved settings, and would confirm new ones without applying them.
     Tnc,
     /// The modem has stopped answering.
     Silent,

@@ -40,9 +40,9 @@ const LONGEST: usize = 254;
 /// How strongly a packet was heard.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Signal {
-    /// Its power in dBm.
+    /// The received power in dBm.
     pub rssi: i16,
-    /// Its signal-to-noise ratio in dB.
+    /// The signal-to-noise ratio in dB.
     pub snr: i8,
 }
 
@@ -73,7 +73,7 @@ impl RNode {
     /// its own, which outlasts this process.
     ///
     /// # Errors
-    /// There is no modem, another program has it, or it does not take a setting.
+    /// There is no modem, another program is using it, or it rejects a setting.
     pub async fn open(port: impl AsRef<Path>, settings: RNodeSettings) -> Result<Self, RNodeError> {
         let mut modem = Self {
             port: port::Port::open(port.as_ref())?,
@@ -112,7 +112,7 @@ impl RNode {
         self.settings.mesh_on(self.medium())
     }
 
-    /// Whether the modem has taken the duty cycle as a limit of its own. The mesh keeps it in any case.
+    /// Whether the modem itself enforces the duty cycle. The mesh observes it in any case.
     #[must_use]
     pub const fn keeps_limit(&self) -> bool {
         self.keeps_limit
@@ -271,7 +271,8 @@ impl Radio for RNode {
         Medium::Lora(self.lora)
     }
 
-    /// Returns when the modem has the packet. It transmits after its back-off, which [`Lora::delay`] allows for.
+    /// Returns once the modem has the packet. The modem transmits it after its back-off, which [`Lora::delay`] allows
+    /// for.
     async fn send(&mut self, packet: &[u8]) -> Result<(), RNodeError> {
         if !(1..=LONGEST).contains(&packet.len()) {
             return Err(RNodeError::Length);
@@ -308,7 +309,8 @@ impl Radio for RNode {
         }
     }
 
-    /// The modem listens by itself. This only keeps packets from piling up in one that [may not send](Self::is_spent).
+    /// The modem listens before it transmits, so this only keeps packets from piling up while it
+    /// [has no airtime left](Self::is_spent).
     async fn is_clear(&mut self) -> Result<bool, RNodeError> {
         Ok(!self.is_spent())
     }

@@ -37,7 +37,7 @@ pub struct RNodeSettings {
     pub power: u8,
     /// The share of any hour that the modem may transmit, in thousandths. 1,000 means no limit.
     pub duty: u16,
-    /// The longest that one packet may last, in milliseconds. Packets are cut to fit.
+    /// The maximum airtime of one packet, in milliseconds. Packet sizes are limited to fit.
     pub dwell: Option<u16>,
 }
 
@@ -57,7 +57,8 @@ impl RNodeSettings {
         }
     }
 
-    /// The settings of a mesh on such a modem. Once it is open, prefer [`RNode::mesh`](super::RNode::mesh).
+    /// The mesh settings for a modem with these settings. Once the modem is open, prefer
+    /// [`RNode::mesh`](super::RNode::mesh).
     #[must_use]
     pub fn mesh(&self) -> MeshSettings {
         self.mesh_on(Medium::Lora(self.lora()))

@@ -27,9 +27,9 @@ use seen::Seen;
 /// An adversary's state.
 #[derive(Clone, Debug)]
 pub struct Adversary {
-    /// What it does, or `Lie` if this closed enum cannot express that.
+    /// The adversary's behaviour, or `Lie` if the closed enum [`AdversaryKind`] cannot express it.
     pub kind: AdversaryKind,
-    /// What it has done.
+    /// What the adversary has done so far.
     pub did: Did,
     behaviour: Behaviour,
     draws: u64,
@@ -60,7 +60,7 @@ pub struct Did {
 /// An adversary's reaction to a datagram.
 #[derive(Clone, Debug, Default)]
 pub struct Doing {
-    /// The bytes for its own core, if any.
+    /// The bytes to pass to the adversary's own core, if any.
     pub inward: Vec<u8>,
     /// The datagrams to send, each with its time and link.
     pub outward: Vec<(Span, u32, Vec<u8>)>,

@@ -18,7 +18,7 @@ const TAIL: Span = Span::from_secs(30);
 pub struct Figures {
     /// The number of nodes.
     pub nodes: u32,
-    /// How long it lasted.
+    /// How long the run lasted.
     pub lasted: Time,
     /// Inputs handled.
     pub events: u64,
@@ -56,7 +56,7 @@ impl Figures {
 pub struct OnLinks {
     /// All bytes, including link overhead.
     pub all: u64,
-    /// The bytes of handshakes and keep-alives.
+    /// The bytes of the links' own handshakes and keep-alives.
     pub own: u64,
 }
 
@@ -65,7 +65,7 @@ pub struct OnLinks {
 pub struct Judged {
     /// What is asserted.
     pub assert: String,
-    /// What was measured; none when there was nothing to measure.
+    /// The measured value, or `None` if there was nothing to measure.
     pub measured: Option<f64>,
 }
 

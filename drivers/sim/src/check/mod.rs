@@ -50,13 +50,13 @@ const CROSSED: Span = Span::from_secs(120);
 pub struct Violation {
     /// The invariant.
     pub invariant: Invariant,
-    /// When it happens.
+    /// When the violation happened.
     pub at: Time,
     /// The node.
     pub node: u32,
     /// What happened, in words.
     pub what: String,
-    /// The message it is about.
+    /// The number of the message concerned, if any.
     pub number: Option<u32>,
 }
 
@@ -105,7 +105,7 @@ impl Checks {
         self.broken.as_ref()
     }
 
-    /// Every message of the run, by its number from 1.
+    /// Every message of the run, in the order of their numbers, which start at 1.
     pub fn told(&self) -> impl Iterator<Item = &Told> {
         self.truth.all()
     }
@@ -306,7 +306,7 @@ impl Checks {
         self.tally.drops(reason)
     }
 
-    /// Whether an envelope of this reference is one of the node's own.
+    /// Whether `node` is the original sender of the envelope with this reference.
     #[must_use]
     pub fn knows(&self, node: u32, reference: Reference) -> bool {
         self.proofs.knows(node, reference)

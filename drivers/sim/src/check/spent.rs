@@ -12,7 +12,7 @@ const GOSSIP: usize = 17;
 /// Bytes by purpose, including headers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Spent {
-    /// Handshakes of links, and their ends.
+    /// Handshakes that open links, and packets that close them.
     pub dials: u64,
     /// Keeping links alive.
     pub keep_alive: u64,

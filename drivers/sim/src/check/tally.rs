@@ -40,7 +40,7 @@ pub struct Tally {
     pub(crate) class_rates: Vec<(String, f64)>,
     /// By table and statistic: the most entries at a running node.
     pub(crate) tables: Vec<(String, f64)>,
-    /// Lookups of running nodes: the successful ones, and all.
+    /// The number of successful lookups of running nodes, and the number of all such lookups.
     pub looked_up: (u64, u64),
     /// Samples of the bytes in custody per running node, with their times.
     kept: Vec<(Time, f64)>,
@@ -50,7 +50,7 @@ pub struct Tally {
     pub retries: u64,
     /// Messages sealed again.
     pub resealed: u64,
-    /// Messages that came again and were acknowledged again.
+    /// Messages that arrived again and were acknowledged again.
     pub duplicates: u64,
     /// Proofs that arrived after expiry.
     pub late: u64,
@@ -80,7 +80,7 @@ impl Tally {
         }
     }
 
-    /// How often a situation came up, and when first.
+    /// How often a situation occurred, and when it first did.
     #[must_use]
     pub fn seen(&self, situation: Situation) -> Option<(u64, Time)> {
         self.seen.get(&situation).copied()

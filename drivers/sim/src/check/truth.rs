@@ -15,48 +15,48 @@ use crate::time::{Span, Time};
 /// What is true of one message, and what its sender was told.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Told {
-    /// Its number in the run, from 1.
+    /// The message's number in the run, from 1.
     pub number: u32,
     /// The sender.
     pub from: u32,
     /// The recipient.
     pub to: u32,
-    /// The id that the sender gave it.
+    /// The id that the sender gave the message.
     pub id: MessageId,
     /// Bytes of payload.
     pub len: u32,
-    /// Which entry of `traffic` it belongs to.
+    /// The index of the `traffic` entry that the message belongs to.
     pub traffic: u16,
-    /// When its sender accepted it.
+    /// When the sending node accepted the message.
     pub accepted: Time,
-    /// When it expires.
+    /// When the message expires.
     pub ends: Time,
-    /// What its sender was told last.
+    /// The last state reported to the sender.
     pub state: tom_core::output::State,
-    /// When the recipient's application got it first.
+    /// When the recipient's application first received the message.
     pub delivered: Option<Time>,
-    /// It arrived over a direct link.
+    /// Whether the message arrived over a direct link.
     pub direct: bool,
     pub(crate) way: way::Way,
-    /// It was sent again before it was delivered.
+    /// Whether the message was sent again before it was delivered.
     pub again: bool,
-    /// How often an application got it.
+    /// How many times an application received the message.
     pub deliveries: u32,
     /// The recipient's start at which it was delivered last.
     in_start: u16,
-    /// When the recipient's application confirmed it or its inbox record became durable.
+    /// When the recipient's application confirmed the message, or its inbox record became durable.
     pub safe: Option<Time>,
-    /// The recipient's application confirmed it.
+    /// Whether the recipient's application confirmed the message.
     pub taken: bool,
     /// Its application confirmed it, and the recipient's disk shows that: it never comes again.
     over: bool,
     /// Its sender was restored from a backup in which it is not settled.
     revived: bool,
-    /// When its sender was told that it was delivered.
+    /// When the sender was told that the message was delivered.
     pub proven: Option<Time>,
-    /// When its sender last received a valid proof.
+    /// When the sender last received a valid proof.
     pub proof_came: Option<Time>,
-    /// Its sender lost its memory while it was under way.
+    /// Whether the sender lost its state while the message was under way.
     pub orphaned: bool,
 }
 
@@ -74,7 +74,7 @@ pub enum Fate {
 }
 
 impl Told {
-    /// A message just accepted.
+    /// Creates the entry for a message that has just been accepted.
     #[must_use]
     pub const fn new(number: u32, from: u32, to: u32, id: MessageId) -> Self {
         Self {
@@ -103,7 +103,7 @@ impl Told {
         }
     }
 
-    /// What had become of it by `now`.
+    /// What had become of the message by `now`.
     #[must_use]
     pub fn fate(&self, now: Time) -> Fate {
         match (self.delivered, self.proven) {

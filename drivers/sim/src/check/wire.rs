@@ -16,15 +16,15 @@ use crate::time::{Span, Time};
 /// An envelope as it leaves its original sender.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Own {
-    /// Its reference.
+    /// The envelope's reference.
     pub reference: Reference,
-    /// The commitment a proof of it must open.
+    /// The commitment that a proof of the envelope must open.
     pub commit: Commit,
-    /// Its expiry, in Unix seconds.
+    /// When the envelope expires, in Unix seconds.
     pub expiry: u32,
     /// The recipient.
     pub dst: Handle,
-    /// Which attempt it is, from 0.
+    /// The attempt number, from 0.
     pub attempt: u8,
 }
 

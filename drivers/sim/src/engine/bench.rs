@@ -15,16 +15,16 @@ pub enum Size {
     Quick,
     /// A minute or two: up to a million nodes.
     Usual,
-    /// Also ten million pending events.
+    /// Like `Usual`, and also with ten million pending events.
     Full,
 }
 
 /// The results of the benchmark.
 #[derive(Clone, Debug, Default)]
 pub struct Bench {
-    /// Queues by themselves.
+    /// The results for the queues alone.
     pub holds: Vec<HoldRow>,
-    /// A network of toy nodes.
+    /// The results for networks of toy nodes.
     pub toys: Vec<ToyRow>,
 }
 
@@ -33,30 +33,31 @@ pub struct Bench {
 pub struct HoldRow {
     /// How many events are pending.
     pub pending: u32,
-    /// Nanoseconds per event in the heap; none where CPU time cannot be read.
+    /// Nanoseconds per event with the heap. `None` if CPU time cannot be read.
     pub heap_ns: Option<f64>,
-    /// The same in the wheel.
+    /// Nanoseconds per event with the wheel. `None` if CPU time cannot be read.
     pub wheel_ns: Option<f64>,
 }
 
-/// A network of toy nodes.
+/// The benchmark's results for one network of toy nodes.
 #[derive(Clone, Copy, Debug)]
 pub struct ToyRow {
     /// The network's parameters.
     pub toy: Toy,
     /// Simulated time that was measured.
     pub simulated: Span,
-    /// How many events that was.
+    /// The number of events in the measured time.
     pub events: u64,
-    /// Events a second of CPU time with the heap; none where CPU time cannot be read.
+    /// Events per CPU second with the heap. `None` if CPU time cannot be read.
     pub heap_rate: Option<f64>,
-    /// The same with the wheel.
+    /// Events per CPU second with the wheel. `None` if CPU time cannot be read.
     pub wheel_rate: Option<f64>,
-    /// Simulated seconds in a second of CPU time with the wheel.
+    /// Simulated seconds per CPU second with the wheel.
     pub speed: Option<f64>,
-    /// Bytes the network and the wheel hold, per node.
+    /// The memory of the network and the wheel, in bytes per node.
     pub node_bytes: u64,
-    /// Resident memory of the whole program with them, in bytes, where the system tells.
+    /// The resident memory of the whole process, including the network and the wheel, in bytes, if the system reports
+    /// it.
     pub resident: Option<u64>,
 }
 

@@ -29,29 +29,29 @@ pub struct RunHash {
 /// What happened in a window of time.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Window {
-    /// How many events.
+    /// The number of events in the window.
     pub events: u64,
-    /// Their fingerprint.
+    /// The fingerprint of the window's events.
     pub print: u64,
 }
 
 /// One event of the window that is watched.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Seen {
-    /// When it happened and who caused it.
+    /// When the event happened and who caused it.
     pub key: Key,
     /// The node.
     pub node: u32,
-    /// What kind it was.
+    /// The kind of the event.
     pub kind: u32,
-    /// The hash of its bytes.
+    /// The hash of the event's bytes.
     pub bytes: u64,
     /// The node's hash chain after this event.
     pub chain: u64,
 }
 
 impl RunHash {
-    /// The hash of a run of `nodes` nodes (more may come), with a fingerprint each `window`.
+    /// Creates the hash for a run of `nodes` nodes, with one fingerprint per `window`. More nodes may be added later.
     #[must_use]
     pub fn new(nodes: usize, window: Span) -> Self {
         Self {
@@ -63,7 +63,7 @@ impl RunHash {
         }
     }
 
-    /// Keeps every event of the window of this number.
+    /// Keeps every event of the window with this number.
     #[must_use]
     pub fn watching(mut self, window: u64) -> Self {
         self.watched = Some((window, Vec::new()));
@@ -126,7 +126,7 @@ impl RunHash {
                 .sum::<u64>()
     }
 
-    /// What happened in each window, by number; those with no event are left out.
+    /// What happened in each window, by number. Windows without events are left out.
     #[must_use]
     pub fn windows(&self) -> BTreeMap<u64, Window> {
         let mut all = self.clone_without_chains();

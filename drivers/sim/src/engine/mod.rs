@@ -26,14 +26,14 @@ use crate::time::Time;
 
 /// When an event happens and who caused it: the total order of a run.
 ///
-/// Keys are unique: a source counts its events up. Between equal keys no order is promised.
+/// Keys are unique: each source numbers its events. The order of equal keys is unspecified.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Key {
-    /// When it happens.
+    /// When the event happens.
     pub time: Time,
-    /// The node that caused it; the scenario and the checks are sources too.
+    /// The node that caused the event. The scenario and the checks are sources too.
     pub source: u32,
-    /// How many events that source had caused before.
+    /// The number of events that the source had caused before this one.
     pub sequence: u32,
 }
 
@@ -71,13 +71,13 @@ impl PartialOrd for Key {
 ///
 /// Events cannot be removed. To cancel a timer, give it a generation and ignore the stale event.
 pub trait Queue<T: Copy>: Clone + Default {
-    /// Adds an event. One that is already late is the next to come.
+    /// Adds an event. One that is already overdue comes out next.
     fn push(&mut self, key: Key, item: T);
 
     /// Takes the first event that happens before `until`, if there is one.
     fn pop_before(&mut self, until: Time) -> Option<(Key, T)>;
 
-    /// When the first event happens. May look at many events; a loop wants [`pop_before`] instead.
+    /// When the first event happens. This may scan many events, so use [`pop_before`] in a loop.
     ///
     /// [`pop_before`]: Queue::pop_before
     fn next_time(&self) -> Option<Time>;
@@ -85,7 +85,7 @@ pub trait Queue<T: Copy>: Clone + Default {
     /// How many events are pending.
     fn len(&self) -> usize;
 
-    /// The memory it holds, in bytes.
+    /// The queue's memory use, in bytes.
     fn memory(&self) -> usize;
 
     /// Whether nothing is pending.
@@ -93,7 +93,7 @@ pub trait Queue<T: Copy>: Clone + Default {
         self.len() == 0
     }
 
-    /// Takes the first event. (One at [`Time::NEVER`] never comes.)
+    /// Removes and returns the first event. An event at [`Time::NEVER`] is never returned.
     fn pop(&mut self) -> Option<(Key, T)> {
         self.pop_before(Time::NEVER)
     }

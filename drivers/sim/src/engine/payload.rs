@@ -3,8 +3,7 @@
 //! An event holds a four-byte [`Handle`], and all copies of a packet share one buffer. There is one
 //! arena per buffer size, so snapshots are cheap and freed buffers are reused at once.
 
-/// The bytes of an event, by number. It stands for one reference: give each to [`Payloads::free`] or
-/// [`Payloads::take`] once.
+/// One reference to the bytes of an event. Pass each handle to [`Payloads::free`] or [`Payloads::take`] exactly once.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Handle(u32);
 
@@ -39,12 +38,12 @@ pub struct Payloads {
     most: Use,
 }
 
-/// How much is in use.
+/// How many buffers and bytes are in use.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Use {
     /// Buffers with at least one reference.
     pub buffers: u64,
-    /// The bytes in them.
+    /// The total bytes in the referenced buffers.
     pub bytes: u64,
 }
 
@@ -101,7 +100,7 @@ impl Payloads {
         handle
     }
 
-    /// The bytes.
+    /// The bytes that a handle refers to.
     #[must_use]
     pub fn get(&self, handle: Handle) -> &[u8] {
         let arena = &self.arenas[handle.class()];
@@ -109,14 +108,14 @@ impl Payloads {
         &arena.bytes[from..from + arena.mark(handle).len as usize]
     }
 
-    /// One more reference to the same bytes.
+    /// Returns another reference to the same bytes.
     #[must_use]
     pub fn share(&mut self, handle: Handle) -> Handle {
         self.arenas[handle.class()].live(handle).refs += 1;
         handle
     }
 
-    /// How many references there are.
+    /// The number of references to a handle's buffer.
     #[must_use]
     pub fn references(&self, handle: Handle) -> u32 {
         self.arenas[handle.class()].mark(handle).refs
@@ -132,7 +131,7 @@ impl Payloads {
         &mut self.arenas[class].bytes[at * size(class)..][..len]
     }
 
-    /// Cuts the bytes off after `len`, for this reference alone.
+    /// Truncates the bytes to `len`, for this reference only.
     pub fn truncate(&mut self, handle: &mut Handle, len: usize) {
         let old = self.change(handle).len();
         let len = len.min(old);
@@ -154,7 +153,7 @@ impl Payloads {
         }
     }
 
-    /// Moves the bytes into `out`, whose content they replace, and gives the reference back.
+    /// Replaces the contents of `out` with the bytes, and releases the reference.
     pub fn take(&mut self, handle: Handle, out: &mut Vec<u8>) {
         out.clear();
         out.extend_from_slice(self.get(handle));
@@ -173,7 +172,7 @@ impl Payloads {
         self.most
     }
 
-    /// The memory it holds, in bytes.
+    /// The memory that the buffers occupy, in bytes.
     #[must_use]
     pub fn memory(&self) -> usize {
         let held =

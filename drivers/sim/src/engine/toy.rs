@@ -31,11 +31,11 @@ const PREFETCH_DISTANCE: usize = 8;
 /// The parameters of a toy network.
 #[derive(Clone, Copy, Debug)]
 pub struct Toy {
-    /// How many nodes, at least one.
+    /// The number of nodes, at least one.
     pub nodes: u32,
-    /// How often each pings another.
+    /// The interval at which each node pings another.
     pub ping: Span,
-    /// How often a message starts; never when there is none.
+    /// The interval at which a new message is flooded. With `None` there are no messages.
     pub flood: Option<Span>,
     /// The seed.
     pub seed: u64,
@@ -115,7 +115,7 @@ struct Network {
 }
 
 impl Toy {
-    /// The network at its start, with its events in a `Q`.
+    /// Starts the network, with its events in a queue of type `Q`.
     #[must_use]
     pub fn start<Q: Queue<Event>>(self) -> Running<Q> {
         let mut graph = Stream::new(self.seed, "graph");
@@ -163,7 +163,7 @@ impl<Q: Queue<Event>> Running<Q> {
         self.events += run(&mut self.queue, &mut self.network, until);
     }
 
-    /// The memory it holds, in bytes.
+    /// The network's memory use, in bytes.
     #[must_use]
     pub fn memory(&self) -> usize {
         let Network {

@@ -53,7 +53,8 @@ impl Clock {
         (at.0 as u128 * self.rate as u128 / STEP) as u64
     }
 
-    /// The first moment at which it shows `local_ms` or more; [`Time::NEVER`] beyond all runs.
+    /// The first moment at which the monotonic clock shows at least `local_ms`, or [`Time::NEVER`] if no run lasts that
+    /// long.
     #[must_use]
     pub const fn true_time_of(&self, local_ms: u64) -> Time {
         let at = (local_ms as u128 * STEP).div_ceil(self.rate as u128);
@@ -64,7 +65,7 @@ impl Clock {
         }
     }
 
-    /// The time of day it shows, in milliseconds since 1970, never less than 0; `None`: it has none.
+    /// The time that the wall clock shows, in milliseconds since 1970 and never negative. `None` without a wall clock.
     #[must_use]
     pub fn wall_ms(&self, at: Time) -> Option<u64> {
         let wall = i128::from(self.wall?) + i128::from(self.local_ms(at));

@@ -11,13 +11,13 @@ use crate::time::Span;
 /// Bytes of an IPv4 and a UDP header: 20 + 8.
 pub const IP_UDP: u32 = 28;
 
-/// How many bytes more an IPv6 header has.
+/// The extra bytes of an IPv6 header over an IPv4 header.
 pub const IPV6_MORE: u32 = 20;
 
-/// A dial that is not through by then has failed: `dial_timeout` of `tom-quinn`'s defaults.
+/// A dial fails if it takes longer than this. It is the default `dial_timeout` of `tom-quinn`.
 pub const DIAL_TIMEOUT: Span = Span::from_secs(10);
 
-/// A link that hears nothing for this long is down: `idle_timeout` of `tom-quinn`'s defaults.
+/// A link that hears nothing for this long is down. It is the default `idle_timeout` of `tom-quinn`.
 pub const IDLE_TIMEOUT: Span = Span::from_secs(15);
 
 /// The keep-alive interval of a QUIC link at rest in the open network (QLK-4).
@@ -35,16 +35,16 @@ pub const NOISE_OWES: Span = Span::from_secs(10);
 /// 31 to 35 of UDP payload. One comes for every second datagram, or 25 ms after a single one.
 pub const QUIC_ACK: u32 = IP_UDP + 32;
 
-/// Bytes around the data of a stream in each QUIC packet, headers excluded: 8,000 bytes took 8,186
-/// in six packets.
+/// The overhead of stream data in each QUIC packet, without IP and UDP headers. As measured, 8,000 bytes took 8,186 in
+/// six packets.
 pub const QUIC_STREAM: u32 = 31;
 
-/// The largest QUIC packet, without IP and UDP headers, once the path was probed: `mtu_ceiling` of
-/// `tom-quinn`'s defaults.
+/// The largest QUIC packet, without IP and UDP headers, once the path has been probed. It is the default `mtu_ceiling`
+/// of `tom-quinn`.
 pub const QUIC_LARGEST: u32 = 1_452;
 
-/// What either end of a fresh QUIC link sends to find out how large packets may be, headers
-/// included: 1326, 1389, 1420 and 1452 of UDP payload, one per round trip, each acknowledged.
+/// The sizes of the MTU probes that each end of a new QUIC link sends, headers included. They carry 1326, 1389, 1420
+/// and 1452 bytes of UDP payload. One is sent per round trip, and each is acknowledged.
 pub const QUIC_PROBES: [u32; 4] = [
     IP_UDP + 1_326,
     IP_UDP + 1_389,
@@ -57,16 +57,16 @@ pub const QUIC_PROBES: [u32; 4] = [
 pub struct KeepAlive {
     /// The idle time after which either end sends a keep-alive.
     pub every: Span,
-    /// Its bytes, headers included.
+    /// The size of a keep-alive in bytes, headers included.
     pub ask: u32,
-    /// The bytes of the answer.
+    /// The size of the answer to a keep-alive, in bytes.
     pub answer: u32,
 }
 
-/// The packets of one dial, in turns: the dialler's first, then the other end's, and so on; bytes
-/// with headers. Links without a handshake have none.
+/// The packet sizes of one dial, headers included, flight by flight: first the dialler's, then the other end's, and so
+/// on. Links without a handshake have none.
 ///
-/// The dialler's end is up when it has the second turn, one round trip after it began; the other end
+/// The dialler's end is up when it has the second flight, one round trip after it began; the other end
 /// when it has the third, or for Noise the first datagram.
 #[must_use]
 pub const fn flights(transport: Transport) -> &'static [&'static [u32]] {
@@ -100,9 +100,9 @@ pub const fn retry(n: u32) -> Option<Span> {
     }
 }
 
-/// How an idle link is kept alive; `None`: it is not, and does not go down for being idle.
+/// How an idle link is kept alive. `None` if it is not, in which case it never goes down for being idle.
 ///
-/// QUIC: `keep_alive` of `tom-quinn`'s defaults, 36 bytes asked and 33 answered.
+/// QUIC uses the default `keep_alive` of `tom-quinn`, with 36 bytes sent and 33 answered.
 #[must_use]
 pub const fn keep_alive(transport: Transport) -> Option<KeepAlive> {
     match transport {

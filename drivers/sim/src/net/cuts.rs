@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-/// What is cut and broken now.
+/// The current partitions and broken paths.
 #[derive(Clone, Debug, Default)]
 pub struct Cuts {
     cuts: Vec<Cut>,
@@ -50,7 +50,7 @@ impl Cuts {
         self.cuts.retain(|cut| cut.name != name);
     }
 
-    /// Breaks the path from `a` to `b`, and with `one_way` only that.
+    /// Breaks the path from `a` to `b`, and also the reverse path unless `one_way` is set.
     pub fn sever(&mut self, a: u32, b: u32, one_way: bool) {
         self.broken.insert((a, b));
         if !one_way {

@@ -10,10 +10,10 @@ pub const TWICE_WITHIN: Span = Span::from_millis(20);
 /// What happened to a packet's bytes on its way.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Damage {
-    /// Nothing.
+    /// The packet is undamaged.
     #[default]
     None,
-    /// This bit of it is flipped, counted from the first byte's lowest.
+    /// The bit with this index is flipped, counted from the lowest bit of the first byte.
     Flip(u32),
 }
 

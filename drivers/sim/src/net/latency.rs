@@ -14,7 +14,7 @@ pub const SAME_PLACE: Span = Span::from_micros(500);
 /// The parsed contents of a latency file.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub enum Table {
-    /// Nothing: the latency names no file.
+    /// The latency model names no file.
     #[default]
     None,
     /// Coordinates whose distance is milliseconds one way.
@@ -23,12 +23,12 @@ pub enum Table {
     Matrix(Vec<Vec<Option<f32>>>),
 }
 
-/// A latency without the table it needs, or with an empty one.
+/// The error for a latency model whose table is missing or empty.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("the latency names a file of which no line can be used")]
 pub struct NoTable;
 
-/// One-way delays between all pairs of nodes: no memory per node, whatever the model.
+/// One-way delays between all pairs of nodes. No model needs memory per node.
 #[derive(Clone, Debug)]
 pub struct Distances {
     model: Model,
@@ -56,10 +56,10 @@ enum Model {
 }
 
 impl Distances {
-    /// The delays of a latency in the run with this seed.
+    /// Creates the delays of a latency model for the run with this seed.
     ///
-    /// `asymmetry` is in percent: each path has one direction that takes between 100 and this many
-    /// percent of the other, drawn evenly; at most 100 is none.
+    /// `asymmetry` is in percent: one direction of each path takes between 100 and this many percent of the other's
+    /// delay, drawn uniformly. A value of 100 or less makes paths symmetric.
     pub fn new(
         latency: &Latency,
         asymmetry: u32,
@@ -128,7 +128,7 @@ impl Distances {
         self.least
     }
 
-    /// Where a node is, for a map: in a plane of no particular unit. `None`: only distances are known.
+    /// A node's position for a map, in a plane with no particular unit. `None` if only distances are known.
     #[must_use]
     pub fn point(&self, node: u32) -> Option<(i64, i64)> {
         match &self.model {

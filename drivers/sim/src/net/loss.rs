@@ -65,7 +65,7 @@ impl Losses {
         }
     }
 
-    /// How many packets met a bad spell of their path.
+    /// The number of packets that were sent during a bad spell of their path.
     #[must_use]
     pub const fn met(&self) -> u64 {
         self.met

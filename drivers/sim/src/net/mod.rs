@@ -36,7 +36,7 @@ pub mod nth {
     pub const WALL: u64 = 5;
     /// Where in its cell a radio stands.
     pub const MAST: u64 = 6;
-    /// The first number nobody here uses.
+    /// The first number that the network models do not use.
     pub const FREE: u64 = 64;
 }
 
@@ -44,26 +44,26 @@ pub mod nth {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[repr(u8)]
 pub enum Why {
-    /// The path lost it.
+    /// The packet was lost at random on its path.
     Loss,
-    /// An access link had no room for it.
+    /// An access link had no room for the packet.
     Queue,
-    /// Its path is cut or broken.
+    /// The packet's path is cut or broken.
     Cut,
-    /// It is larger than what the path carries.
+    /// The packet is larger than its path carries.
     Mtu,
-    /// Its receiver was down, suspended or asleep.
+    /// The receiver was down, suspended or asleep.
     Asleep,
-    /// A NAT did not let it in or out.
+    /// A NAT did not let the packet in or out.
     Nat,
-    /// On the air another one destroyed it, or its receiver was sending or too far away.
+    /// A radio packet collided with another, or its receiver was transmitting or out of range.
     Air,
-    /// It was damaged and the link that authenticates dropped it.
+    /// The packet was damaged, so an authenticating link dropped it.
     Damaged,
 }
 
 impl Why {
-    /// All of them, in the order of [`Counts`].
+    /// All reasons, in the order of [`Counts`].
     pub const ALL: [Self; 8] = [
         Self::Loss,
         Self::Queue,
@@ -75,7 +75,7 @@ impl Why {
         Self::Damaged,
     ];
 
-    /// Its name in metrics.
+    /// The reason's name in metrics.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -101,13 +101,13 @@ impl Counts {
         self.0[why as usize] += 1;
     }
 
-    /// How many for this reason.
+    /// The number of packets lost for this reason.
     #[must_use]
     pub const fn of(&self, why: Why) -> u64 {
         self.0[why as usize]
     }
 
-    /// How many in all.
+    /// The total number of lost packets.
     #[must_use]
     pub fn total(&self) -> u64 {
         self.0.iter().sum()

@@ -6,7 +6,7 @@ use crate::draw::mix;
 use crate::scenario::model::Nat;
 use crate::time::{Span, Time};
 
-/// A mapping nobody sent through for this long is gone. RFC 4787 (REQ-5) asks for two minutes at
+/// A mapping expires once nothing has been sent through it for this long. RFC 4787 (REQ-5) asks for two minutes at
 /// least; many home routers forget after 30 s, and a protocol must live with those.
 pub const TIMEOUT: Span = Span::from_secs(30);
 
@@ -68,10 +68,10 @@ pub struct Gate {
 }
 
 impl Gate {
-    /// A gate whose outermost address is `ip`. Of two translators in a row the inner one has the
-    /// address `ip ^ 2^31`, which nobody outside may have.
+    /// Creates a gate whose outermost address is `ip`. With two NATs in a row, the inner one has the address
+    /// `ip ^ 2^31`, which no node outside may use.
     ///
-    /// With `hairpin`, what is sent to the gate's own address comes back in; never through two.
+    /// With `hairpin`, packets sent to the gate's own address come back in, but never through two NATs.
     #[must_use]
     pub fn new(kind: Nat, ip: u32, timeout: Span, hairpin: bool) -> Self {
         let make = |kind, ip, hairpin| Translator {
@@ -105,7 +105,8 @@ impl Gate {
         }
     }
 
-    /// Sends from `inner` to `to`: the endpoint the receiver sees, or `None` if it does not get out.
+    /// Passes a packet from `inner` to `to`. Returns the source that the receiver sees, or `None` if the packet is
+    /// blocked.
     pub fn outbound(&mut self, now: Time, inner: Endpoint, to: Endpoint) -> Option<Endpoint> {
         if self.kind == Nat::Blocked {
             return None;
@@ -115,8 +116,8 @@ impl Gate {
             .try_fold(inner, |inner, step| step.outbound(now, inner, to))
     }
 
-    /// A packet from `from` comes to `to` at the gate's outermost address: the node's own endpoint
-    /// that gets it, or `None` if it is not let in. Without a translator that is `to`.
+    /// Passes a packet from `from` to `to`, at the gate's outermost address. Returns the node's own endpoint that
+    /// receives it, or `None` if the packet is blocked. Without a NAT, that endpoint is `to`.
     #[must_use]
     pub fn inbound(&self, now: Time, from: Endpoint, to: Endpoint) -> Option<Endpoint> {
         if self.kind == Nat::Blocked {

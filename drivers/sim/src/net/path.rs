@@ -23,12 +23,12 @@ pub struct Flight {
     pub lost: Option<Why>,
 }
 
-/// A packet at the far end's access link; [`Path::land`] says when it is through that.
+/// A packet at the far end's access link; [`Path::land`] says when it has crossed that link.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Arrival {
     /// The arrival time.
     pub at: Time,
-    /// What happened to its bytes.
+    /// What happened to the packet's bytes.
     pub damage: Damage,
 }
 
@@ -114,8 +114,8 @@ impl Lines {
 }
 
 impl Path {
-    /// The paths of a topology in the run with this seed. `bandwidth` says what each node's access
-    /// link is, if not the topology's: at most 65,536 kinds.
+    /// Creates the paths of a topology for the run with this seed. `bandwidth` gives a node's access link if it differs
+    /// from the topology's. There can be at most 65,536 different ones.
     pub fn new(
         topology: &Topology,
         seed: u64,
@@ -145,7 +145,7 @@ impl Path {
         })
     }
 
-    /// From here on packets draw as in the run of another seed; delays stay as they are.
+    /// Uses another seed for the draws of later packets. The paths' delays do not change.
     pub fn reseed(&mut self, seed: u64) {
         self.seed = seed;
         self.usual.reseed(seed);
@@ -171,7 +171,7 @@ impl Path {
         }
     }
 
-    /// Where a node is, for a map; `None` where the latency knows only distances.
+    /// A node's position for a map. `None` if the latency model has only distances.
     #[must_use]
     pub fn point(&self, node: u32) -> Option<(i64, i64)> {
         self.distances.point(node)
@@ -315,7 +315,7 @@ impl Path {
         self.distances.one_way(from, to)
     }
 
-    /// No packet arrives sooner after it left: the window in which nodes cannot affect each other.
+    /// The minimum delay of any packet. Within this time, nodes cannot affect each other.
     #[must_use]
     pub const fn least(&self) -> Span {
         jitter::least(self.jitter, self.distances.least())
@@ -327,15 +327,16 @@ impl Path {
         self.mtu
     }
 
-    /// How many packets were held back so that others overtake them, and how many met a bad spell.
+    /// The number of packets that were held back for others to overtake, and the number that were sent during a bad
+    /// spell.
     #[must_use]
     pub fn disorder(&self) -> (u64, u64) {
         let now = self.weather.as_ref().map_or(0, Losses::met);
         (self.held, self.met + self.usual.met() + now)
     }
 
-    /// Counts a packet that got lost outside of the paths: its receiver slept, a NAT did not let it
-    /// in.
+    /// Counts a packet that was lost outside the paths, for example because its receiver was asleep or a NAT blocked
+    /// it.
     pub const fn count(&mut self, why: Why) {
         self.counts.add(why);
     }

@@ -14,7 +14,7 @@ pub struct Full {
 pub struct Rate {
     /// Bits per second; 0 is unlimited.
     pub bits_per_second: u64,
-    /// Bytes that wait at most, the packet being sent included.
+    /// The maximum number of queued bytes, including the packet being sent.
     pub queue: u32,
 }
 
@@ -70,7 +70,7 @@ impl Queue {
         if at.0 > now.0 { at } else { now }
     }
 
-    /// How many bytes wait now.
+    /// The number of bytes queued at `now`.
     #[must_use]
     pub const fn waiting(&self, rate: Rate, now: Time) -> u64 {
         let left = self.busy_until.since(now).0 as u128;

@@ -10,13 +10,13 @@ use crate::time::{Span, Time};
 
 pub use air::{Air, AirSlot, Deferred, Ground};
 
-/// Bytes of the longest packet.
+/// The length of the longest packet, in bytes.
 pub const LONGEST: u32 = 255;
 
 /// Symbols of the preamble that are sent before the sync word; LoRaWAN's and the radios' default.
 pub const PREAMBLE: u32 = 8;
 
-/// The time over which a share of airtime counts: an hour (ETSI EN 300 220-1).
+/// The period over which the duty cycle is measured: an hour (ETSI EN 300 220-1).
 pub const OBSERVED: Span = Span::from_secs(3_600);
 
 /// The byte that a LoRa radio puts before each packet of the mesh. Spec RAD-2.
@@ -110,7 +110,7 @@ impl Budget {
         Err(Time((oldest + BINS as u64) * MINUTE))
     }
 
-    /// What was sent in the last hour.
+    /// The airtime used in the last hour.
     #[must_use]
     pub fn sent(&mut self, now: Time) -> Span {
         self.roll(now.0 / MINUTE);

@@ -5,13 +5,13 @@ use crate::time::{Span, Time};
 /// The time awake and the period. If they are equal, the node never sleeps.
 pub type Duty = (Span, Span);
 
-/// Whether it is awake.
+/// Whether a node with this duty cycle is awake at `at`.
 #[must_use]
 pub const fn awake(at: Time, duty: Duty, phase: Span) -> bool {
     always(duty) || within(at, duty, phase) < duty.0.0
 }
 
-/// When it is awake next: `at` if it is. One that is never awake gives [`Time::NEVER`].
+/// When a node is next awake: `at` if it is awake then, and [`Time::NEVER`] if it never is.
 #[must_use]
 pub const fn next_awake(at: Time, duty: Duty, phase: Span) -> Time {
     if awake(at, duty, phase) {
@@ -23,7 +23,7 @@ pub const fn next_awake(at: Time, duty: Duty, phase: Span) -> Time {
     at.plus(Span(duty.1.0 - within(at, duty, phase)))
 }
 
-/// When it is asleep next: `at` if it is. One that is always awake gives [`Time::NEVER`].
+/// When a node is next asleep: `at` if it is asleep then, and [`Time::NEVER`] if it never is.
 #[must_use]
 pub const fn next_asleep(at: Time, duty: Duty, phase: Span) -> Time {
     if !awake(at, duty, phase) {

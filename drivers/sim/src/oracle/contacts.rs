@@ -23,11 +23,12 @@ const HAND_OVER: Span = Span(1);
 /// The routing strategy.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Routing {
-    /// To everyone met.
+    /// A node passes a message to everyone it meets.
     Epidemic,
-    /// To the receiver alone.
+    /// A node passes a message only to its recipient.
     Direct,
-    /// Half of this many copies to everyone met who has none, the last copy to the receiver alone.
+    /// A message starts with this many copies. A node gives half of its copies to each node it meets that has none, and
+    /// its last copy only to the recipient.
     SprayAndWait(u16),
 }
 
@@ -36,11 +37,11 @@ pub enum Routing {
 pub struct Outcome {
     /// How many messages there were.
     pub messages: usize,
-    /// How many came to their receivers.
+    /// How many messages reached their recipients.
     pub delivered: usize,
-    /// The mean time they took, in seconds.
+    /// The mean delivery time, in seconds.
     pub latency: f64,
-    /// The mean number of times they were handed over.
+    /// The mean number of hops of a delivered message.
     pub hops: f64,
 }
 

@@ -19,7 +19,7 @@ pub const DATA_VARIABLE: &str = "TOM_SIM_DATA";
 pub struct Row {
     /// What is reproduced.
     pub oracle: &'static str,
-    /// In which case.
+    /// The case that this row measures.
     pub case: String,
     /// The known result.
     pub published: f64,
@@ -34,7 +34,7 @@ pub struct Row {
 }
 
 impl Row {
-    /// A result that was measured.
+    /// Creates a row for a result that was measured.
     #[must_use]
     pub fn new(
         oracle: &'static str,
@@ -70,22 +70,22 @@ impl Row {
     }
 }
 
-/// How much is run: the whole, or what a test has time for.
+/// Whether to run a check in full, or in a size that suits a test.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Effort {
     /// Fewer nodes and fewer runs, wider bands.
     Small,
-    /// What the known results were measured with.
+    /// The size at which the known results were measured.
     Whole,
 }
 
-/// The directory with real inputs, where the environment names one.
+/// The directory with real inputs, if the environment names one.
 #[must_use]
 pub fn data_dir() -> Option<PathBuf> {
     std::env::var_os(DATA_VARIABLE).map(PathBuf::from)
 }
 
-/// All known results; those that need a file of `data` are left out where it is not there.
+/// Reproduces all known results. Those that need a file in `data` are not measured if the file is missing.
 #[must_use]
 pub fn oracles(data: Option<&Path>) -> Vec<Row> {
     let mut rows = percolation::rows(Effort::Whole);
@@ -95,7 +95,7 @@ pub fn oracles(data: Option<&Path>) -> Vec<Row> {
     rows
 }
 
-/// Rows as a table.
+/// Displays rows as a table.
 #[derive(Clone, Copy, Debug)]
 pub struct Table<'a>(pub &'a [Row]);
 

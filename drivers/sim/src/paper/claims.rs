@@ -8,7 +8,7 @@ use super::size::Growth;
 use crate::scenario::ScenarioError;
 use crate::scenario::model::Op;
 
-/// A group of rows.
+/// A claim about ToM, which a group of rows tests.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Claim {
     /// How many lookups succeed.
@@ -36,7 +36,7 @@ pub enum Claim {
 }
 
 impl Claim {
-    /// All of them, in the order of the table.
+    /// All claims, in the order of the table.
     pub const ALL: [Self; 11] = [
         Self::LookUp,
         Self::Crash,
@@ -79,7 +79,7 @@ pub enum Extent {
     Full,
 }
 
-/// The rows of a claim; `data` is where real inputs are.
+/// Measures the rows of a claim. `data` is the directory with real inputs.
 ///
 /// # Errors
 /// One of the scenarios is invalid.

@@ -24,25 +24,25 @@ pub struct Row {
     pub what: String,
     /// The published result and its source.
     pub published: String,
-    /// What came out here: the median and the range it lies in with 95 % confidence. `None`: nothing
-    /// was measured, and `published` says why.
+    /// ToM's result: the median and its 95 % confidence interval. `None` if nothing was measured, and then `published`
+    /// says why.
     pub ours: Option<Estimate>,
-    /// Over how many seeds.
+    /// The number of seeds that were run.
     pub seeds: usize,
-    /// Whether ours matches or beats the published result. `None` if they are shown only for context.
+    /// Whether ToM's result matches or beats the published result. `None` if they are shown only for context.
     pub holds: Option<bool>,
-    /// The command that reproduces it.
+    /// The command that reproduces this row.
     pub command: String,
 }
 
-/// A median, and the range it lies in.
+/// A median and its confidence interval.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Estimate {
     /// The median over seeds.
     pub median: f64,
-    /// The lower end of its 95 % interval.
+    /// The lower end of the 95 % confidence interval.
     pub low: f64,
-    /// The upper end.
+    /// The upper end of the 95 % confidence interval.
     pub high: f64,
 }
 
@@ -69,7 +69,7 @@ impl fmt::Display for Estimate {
     }
 }
 
-/// Rows as a table.
+/// Displays rows as a table.
 #[derive(Clone, Copy, Debug)]
 pub struct Table<'a>(pub &'a [Row]);
 

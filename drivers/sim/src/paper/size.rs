@@ -180,7 +180,7 @@ impl Curve {
 }
 
 impl Growth {
-    /// Plays networks of 30, 300 and 3,000 nodes, and in full of 30,000 too.
+    /// Runs networks of 30, 300 and 3,000 nodes, and with [`Extent::Full`] also of 30,000.
     ///
     /// # Errors
     /// A scenario is invalid.

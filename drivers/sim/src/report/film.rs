@@ -19,11 +19,11 @@ pub struct Film {
     pub scenario: Arc<Scenario>,
     /// The profiles, links and external events generated from the seed.
     pub schedule: Arc<Schedule>,
-    /// Its last moment.
+    /// The last moment of the run.
     pub end: Time,
     /// The nodes.
     pub nodes: Vec<FilmNode>,
-    /// The facts.
+    /// The trace of what happened.
     pub trace: Trace,
     /// The messages, in the order of their numbers.
     pub told: Vec<Told>,
@@ -32,11 +32,11 @@ pub struct Film {
 /// One node of a film.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FilmNode {
-    /// Its profile's class.
+    /// The class of the node's profile.
     pub class: String,
-    /// It forwards for others.
+    /// Whether the node forwards for others.
     pub relays: bool,
-    /// Where it is, where the latency says so.
+    /// The node's position, if the latency model has positions.
     pub point: Option<(i64, i64)>,
 }
 

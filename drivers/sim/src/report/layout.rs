@@ -5,7 +5,7 @@ use std::f64::consts::TAU;
 use super::film::Film;
 use crate::scenario::model::Shape;
 
-/// The map is a square of this side.
+/// The side length of the square map.
 pub const SIDE: u32 = 10_000;
 /// Room between the nodes and the square's sides.
 const RIM: f64 = 300.0;

@@ -8,9 +8,9 @@ use crate::run::Outcome;
 /// Outcomes by scenario and suite, then by seed.
 #[derive(Clone, Debug, Default)]
 pub struct Runs {
-    /// Where they come from.
+    /// The name of the outcomes' source.
     pub name: String,
-    /// By scenario and suite, then by seed.
+    /// The outcomes by scenario and suite, then by seed.
     pub by: BTreeMap<(String, String), BTreeMap<u64, Outcome>>,
 }
 
@@ -20,19 +20,19 @@ pub struct Runs {
 pub struct Unread {
     /// The file.
     pub file: PathBuf,
-    /// The line, from 1, where it is about one.
+    /// The line number, from 1, if the problem is in one line.
     pub line: Option<usize>,
-    /// What is wrong with it.
+    /// What is wrong with the file or the line.
     pub why: Why,
 }
 
 /// What is wrong with a file or a line.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Why {
-    /// It cannot be read.
+    /// The file cannot be read.
     #[error("cannot be read: {0}")]
     Io(String),
-    /// It is not an outcome.
+    /// The text is not an outcome.
     #[error("is no outcome: {0}")]
     Json(String),
     /// There is another outcome of the same run.
@@ -45,7 +45,7 @@ pub enum Why {
         /// The suite.
         suite: String,
     },
-    /// There is nothing in it.
+    /// The input holds no outcomes.
     #[error("holds no outcome")]
     Nothing,
 }

@@ -34,7 +34,7 @@ const SCRIPT: &str = concat!(
 /// Renders a run as a self-contained HTML page.
 ///
 /// # Errors
-/// Its data cannot be written as JSON.
+/// The run cannot be written as JSON.
 pub fn page(film: &Film) -> serde_json::Result<String> {
     let data = json_in_script(&serde_json::to_string(&Data::of(film))?);
     let title = format!("{} seed {}", film.outcome.scenario, film.outcome.seed);

@@ -46,10 +46,10 @@ struct File<'a> {
     trace_events: &'a [Event],
 }
 
-/// The run as trace events.
+/// Renders a run as trace events for Perfetto.
 ///
 /// # Errors
-/// It cannot be written as JSON.
+/// The run cannot be written as JSON.
 pub fn perfetto(film: &Film) -> serde_json::Result<String> {
     let mut out = Out::default();
     messages(film, &mut out);

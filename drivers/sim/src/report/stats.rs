@@ -5,14 +5,14 @@ use crate::draw::Stream;
 /// The number of bootstrap resamples.
 const RESAMPLES: usize = 2_000;
 
-/// A mean and the range it lies in with 95 % confidence.
+/// A mean and its 95 % confidence interval.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Interval {
     /// The mean.
     pub mean: f64,
-    /// The lower end.
+    /// The lower end of the interval.
     pub low: f64,
-    /// The upper end.
+    /// The upper end of the interval.
     pub high: f64,
 }
 

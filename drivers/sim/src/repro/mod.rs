@@ -45,7 +45,7 @@ use crate::scenario::{External, Schedule, units};
 use crate::time::{Span, Time};
 use crate::world::Setup;
 
-/// The first line of every such file.
+/// The first line of every `.repro` file.
 pub const MAGIC: &str = "tom-sim repro 1";
 
 /// Sections, in their order.
@@ -77,13 +77,13 @@ pub struct Expect {
     pub what: String,
     /// The node.
     pub node: Option<u32>,
-    /// When it happens.
+    /// When the violation happened.
     pub at: Option<Time>,
-    /// The message it is about.
+    /// The number of the message concerned, if any.
     pub message: Option<u32>,
     /// The run's fingerprint, in hex; empty when it is not known.
     pub hash: String,
-    /// A description.
+    /// A description of the failure.
     pub detail: String,
 }
 
@@ -114,7 +114,7 @@ impl Expect {
         }
     }
 
-    /// How a run differs from this, one line each; empty when it does not.
+    /// How an outcome differs from the expected one, with one line per difference. Empty if they agree.
     #[must_use]
     pub fn differences(&self, outcome: &Outcome) -> Vec<String> {
         let now = Self::of(outcome);
@@ -165,7 +165,7 @@ impl Repro {
         }
     }
 
-    /// The run to play again; `table` is the content of the latency file, where one is named.
+    /// The setup that replays the failure. `table` holds the contents of the latency file, if the scenario names one.
     #[must_use]
     pub fn setup(&self, table: Arc<Table>) -> Setup {
         let mut setup = Setup::new(
@@ -179,7 +179,7 @@ impl Repro {
     }
 }
 
-/// The name of the file of a failure: that of the scenario, with the seed.
+/// The file name for a failure: the scenario's name and the seed.
 #[must_use]
 pub fn file_name(scenario: &str, seed: u64) -> String {
     let tame = |c: char| match c {

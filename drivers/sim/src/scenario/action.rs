@@ -19,10 +19,10 @@ pub enum Action {
     Start {
         /// The node.
         node: u32,
-        /// It has a new IP address.
+        /// Whether the node gets a new IP address.
         #[serde(default)]
         moves: bool,
-        /// Its disk is empty. It keeps its identity.
+        /// Whether the node starts with an empty disk. It keeps its identity.
         #[serde(default)]
         forget: bool,
     },
@@ -43,7 +43,7 @@ pub enum Action {
     Restart {
         /// The node.
         node: u32,
-        /// It has a new IP address.
+        /// Whether the node gets a new IP address.
         #[serde(default)]
         moves: bool,
     },
@@ -62,12 +62,12 @@ pub enum Action {
         from: u32,
         /// The recipient.
         to: u32,
-        /// Bytes of payload. A shorter one grows to 16.
+        /// The payload's length in bytes. A payload shorter than 16 is padded to 16.
         #[serde(default = "defaults::int::<200>", with = "values::bytes")]
         size: u32,
-        /// How long it may live; `None`: the longest.
+        /// The message's lifetime. `None` means the longest possible.
         lifetime: Option<Span>,
-        /// Its priority.
+        /// The message's priority.
         #[serde(default)]
         priority: Priority,
         /// The number of the recipient's port, if not the default.
@@ -76,7 +76,7 @@ pub enum Action {
     /// Every node but the first joins an earlier one, which the seed chooses.
     #[non_exhaustive]
     JoinAll {
-        /// The time that this is spread over.
+        /// The period over which the nodes' turns are spread.
         over: Span,
     },
     /// From now on no packet passes between two nodes, so they need a relay.
@@ -92,9 +92,9 @@ pub enum Action {
     OpenPort {
         /// The node.
         node: u32,
-        /// Any number.
+        /// An arbitrary number that identifies the port.
         port: u32,
-        /// The one node that may write to it; by default all may.
+        /// The only node that may write to the port. By default all may.
         only: Option<u32>,
     },
     /// A node blocks another.
@@ -105,7 +105,7 @@ pub enum Action {
         /// The other node.
         peer: u32,
     },
-    /// It lifts that block.
+    /// A node unblocks another.
     #[non_exhaustive]
     Unblock {
         /// The node that has blocked.
@@ -120,7 +120,7 @@ pub enum Action {
         from: u32,
         /// The recipient.
         to: u32,
-        /// Its bytes.
+        /// The file's size in bytes.
         #[serde(with = "values::bytes")]
         size: u32,
     },
@@ -129,15 +129,15 @@ pub enum Action {
     Serve {
         /// The provider.
         node: u32,
-        /// Any number.
+        /// An arbitrary number that identifies the service.
         service: u32,
-        /// It needs no grant.
+        /// Whether callers need no grant.
         #[serde(default)]
         public: bool,
-        /// The time that it needs for a reply.
+        /// How long the service takes to reply.
         takes: Option<Span>,
     },
-    /// A node calls a service, with its last grant for that.
+    /// A node calls a service, with the last grant that it got for that service.
     #[non_exhaustive]
     Call {
         /// The caller.
@@ -146,10 +146,10 @@ pub enum Action {
         service: u32,
         /// The provider; by default those in the directory.
         to: Option<u32>,
-        /// It may run more than once.
+        /// Whether the call may run more than once.
         #[serde(default)]
         idempotent: bool,
-        /// It shows this node's grant instead.
+        /// The node whose grant the caller presents instead of its own.
         grant_of: Option<u32>,
     },
     /// A node gives a grant, or passes on its own. Its engine may refuse that.
@@ -157,21 +157,21 @@ pub enum Action {
     Grant {
         /// The signer.
         node: u32,
-        /// Who gets it.
+        /// The node that gets the grant.
         holder: u32,
         /// The service.
         service: u32,
-        /// A set of bits.
+        /// The granted rights, as a set of bits.
         rights: u32,
-        /// How long it holds.
+        /// How long the grant is valid.
         life: Span,
     },
-    /// A node revokes the last grant that another has got.
+    /// A node revokes the last grant that another node received.
     #[non_exhaustive]
     Revoke {
         /// The signer.
         node: u32,
-        /// Who has it.
+        /// The node that holds the grant.
         holder: u32,
         /// The service.
         service: u32,
@@ -179,15 +179,15 @@ pub enum Action {
     /// Nodes that the seed chooses list new names in the directory.
     #[non_exhaustive]
     OfferNames {
-        /// How many names.
+        /// The number of names to list.
         count: u32,
     },
-    /// Nodes that the seed chooses look for those names.
+    /// Nodes that the seed chooses search for the names of [`OfferNames`](Self::OfferNames).
     #[non_exhaustive]
     FindNames {
-        /// How many searches.
+        /// The number of searches.
         count: u32,
-        /// The time that they are spread over.
+        /// The period over which the searches are spread.
         over: Span,
     },
     /// A node's disk is copied.
@@ -196,83 +196,84 @@ pub enum Action {
         /// The node.
         node: u32,
     },
-    /// It crashes, and starts from that copy.
+    /// A node crashes, and restarts from the copy that [`BackUp`](Self::BackUp) made.
     #[non_exhaustive]
     RollBack {
         /// The node.
         node: u32,
     },
-    /// Node 0 makes the group, and invites. Whoever is invited accepts.
+    /// Node 0 creates the group and invites members. Every invited node accepts.
     #[non_exhaustive]
     Group {
         /// The nodes below this number take part.
         people: u32,
-        /// How many of them it invites; by default all.
+        /// How many of the `people` are invited. By default all are.
         invited: Option<u32>,
         /// The longest time until an invitation is accepted.
         hesitation: Option<Span>,
     },
-    /// An admin invites.
+    /// An admin invites a node to the group.
     #[non_exhaustive]
     Invite {
         /// The admin.
         node: u32,
-        /// Whom.
+        /// The node to invite.
         member: u32,
     },
-    /// An admin removes.
+    /// An admin removes a member from the group.
     #[non_exhaustive]
     Remove {
         /// The admin.
         node: u32,
-        /// Whom.
+        /// The member to remove.
         member: u32,
     },
-    /// The owner names an admin, or ends that.
+    /// The group's owner makes a member an admin, or takes that role away.
     #[non_exhaustive]
     Admin {
         /// The member.
         member: u32,
-        /// Whether it is to be one.
+        /// Whether the member is to be an admin.
         is: bool,
     },
     /// A member posts.
     #[non_exhaustive]
     Post {
-        /// The author; by default the seed chooses one that runs.
+        /// The author; by default the seed chooses one that is up.
         from: Option<u32>,
-        /// Its bytes.
+        /// The post's size in bytes.
         #[serde(default = "defaults::int::<100>", with = "values::bytes")]
         size: u32,
     },
-    /// A keeper of a member's next post crashes.
+    /// One of the members that would distribute a member's next post crashes.
     #[non_exhaustive]
     CrashKeeper {
-        /// That member.
+        /// The author of the post.
         of: u32,
-        /// 0 is the hub, 1 the shadow and 2 the candidate.
+        /// Which of the post's keepers crashes: 0 is the hub, 1 the shadow and 2 the candidate.
         place: u32,
     },
-    /// From now on the group's people stop and start at random.
+    /// From now on, the nodes that take part in the group stop and start at random.
     #[non_exhaustive]
     ComeAndGo {
-        /// The mean time that one runs.
+        /// The mean time for which a node is up.
         up: Span,
-        /// The mean time that one is away.
+        /// The mean time for which a node is down.
         down: Span,
     },
-    /// The seed chooses a deed in the group: a post, a change of the roster, a crash, a backup, or a lie.
+    /// The seed chooses something to happen in the group: a post, a change of the roster, a crash, a backup, or a lie.
     #[non_exhaustive]
     Stir {},
-    /// The run fails unless the members that run agree on a roster without those removed, and have no expired post.
+    /// The run fails unless the members that are up agree on a roster without the removed members, and hold no expired
+    /// post.
     #[non_exhaustive]
     ExpectGroup {},
     /// Nodes subscribe to the topic, one after the other.
     #[non_exhaustive]
     Subscribe {
-        /// Those below this number.
+        /// The nodes below this number subscribe.
         people: u32,
-        /// The time that this is spread over.
+        /// The period over which the nodes' turns are spread.
         over: Span,
     },
     /// A subscriber publishes.
@@ -280,7 +281,7 @@ pub enum Action {
     Publish {
         /// The publisher; by default the seed chooses one.
         from: Option<u32>,
-        /// Its bytes.
+        /// The publication's size in bytes.
         #[serde(default = "defaults::int::<100>", with = "values::bytes")]
         size: u32,
     },
@@ -299,7 +300,7 @@ pub enum Action {
         age: Span,
         /// The share of all nodes that is affected. The seed chooses them.
         fraction: Chance,
-        /// It repeats at this interval with newly chosen nodes, until faults end.
+        /// The restore repeats at this interval with newly chosen nodes, until faults end.
         every: Option<Span>,
     },
     /// A node turns into an adversary, or back (`None`).
@@ -307,7 +308,7 @@ pub enum Action {
     Turn {
         /// The node.
         node: u32,
-        /// What it does from now on.
+        /// The node's behaviour from now on.
         into: Option<Behaviour>,
     },
     /// Durable nodes are copied. Neither copy knows of the other, and they take turns on the node's links.

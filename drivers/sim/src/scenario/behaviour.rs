@@ -33,7 +33,7 @@ pub enum Behaviour {
     Lie,
     /// Swallows the messages of applications, but forwards probes. It never confuses the two.
     Selective,
-    /// Answers a counter that is spent twice with the secret of its first ACK, and some messages with NO_KEY.
+    /// Answers a counter that is used twice with the secret of its first ACK, and answers some messages with NO_KEY.
     Forge,
 }
 
@@ -52,8 +52,8 @@ impl From<AdversaryKind> for Behaviour {
     }
 }
 
-/// Fails for a behaviour that the closed enum cannot express. Only an [`Action::Turn`](super::Action::Turn) can
-/// name such a one.
+/// Fails for a behaviour that the closed enum cannot express. Only an [`Action::Turn`](super::Action::Turn) can name
+/// such a behaviour.
 impl TryFrom<Behaviour> for AdversaryKind {
     type Error = LineError;
 

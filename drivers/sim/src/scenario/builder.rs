@@ -10,7 +10,7 @@ use super::{defaults, parse};
 use crate::draw::Chance;
 use crate::time::Span;
 
-/// Fills a scenario; [`Builder::build`] checks it like a file.
+/// Builds a scenario. [`Builder::build`] checks it as it would a file.
 #[derive(Clone, Debug)]
 pub struct Builder {
     scenario: Scenario,
@@ -18,7 +18,7 @@ pub struct Builder {
 }
 
 impl Scenario {
-    /// A scenario of this name; set at least [`Builder::nodes`] and [`Builder::duration`].
+    /// Starts building a scenario with this name. Set at least [`Builder::nodes`] and [`Builder::duration`].
     ///
     /// ```
     /// use tom_sim::scenario::{Scenario, model::{Op, Shape}, names::Metric};
@@ -61,17 +61,17 @@ macro_rules! setters {
 }
 
 setters! {
-    /// One sentence on what it shows.
+    /// One sentence on what the scenario shows.
     about(text: &str) scenario.about = text.to_owned();
-    /// How long it lasts.
+    /// How long the run lasts.
     duration(span: Span) scenario.duration = span;
-    /// Metrics count from here on.
+    /// The time from which metrics count.
     warmup(span: Span) scenario.warmup = span;
-    /// Faults end here.
+    /// The time at which faults end.
     faults_until(span: Span) scenario.faults_until = Some(span);
     /// The time allowed for proving all messages after faults end.
     converge_within(span: Span) scenario.converge_within = Some(span);
-    /// The cryptography.
+    /// The cryptographic suite.
     suite(suite: SuiteKind) scenario.suite = suite;
     /// Marks the scenario as an expected failure, with the reason.
     xfail(why: &str) scenario.xfail = Some(why.to_owned());
@@ -115,7 +115,7 @@ adders! {
 }
 
 impl Builder {
-    /// Which nodes keep a link.
+    /// Sets which nodes keep a link to each other.
     #[must_use]
     pub fn shape(mut self, shape: Shape) -> Self {
         self.scenario.topology.shape = shape;
@@ -123,7 +123,7 @@ impl Builder {
         self
     }
 
-    /// Any other field of the topology.
+    /// Changes any field of the topology.
     #[must_use]
     pub fn topology(mut self, change: impl FnOnce(&mut Topology)) -> Self {
         let before = self.scenario.topology.shape.clone();
@@ -160,19 +160,19 @@ impl Builder {
         })
     }
 
-    /// An invariant is shown in the table.
+    /// Names an invariant, so that it appears in the table of results.
     #[must_use]
     pub fn always(self, invariant: Invariant) -> Self {
         self.assert(Assert::Always(invariant.to_string()))
     }
 
-    /// A situation must have come up.
+    /// Asserts that a situation occurs.
     #[must_use]
     pub fn sometimes(self, situation: Situation) -> Self {
         self.assert(Assert::Sometimes(situation.to_string()))
     }
 
-    /// A metric over the whole run.
+    /// Asserts a bound on a metric over the whole run.
     #[must_use]
     pub fn require(self, metric: Metric, op: Op, value: f64) -> Self {
         self.assert(Assert::Metric {

@@ -9,7 +9,7 @@ use crate::time::{Span, Time};
 /// One external event.
 #[derive(Clone, Debug, PartialEq)]
 pub struct External {
-    /// When it happens.
+    /// When the event happens.
     pub at: Time,
     /// What happens.
     pub deed: Deed,
@@ -21,19 +21,19 @@ pub struct External {
 pub enum Deed {
     /// An application sends.
     Send {
-        /// Names the message in the whole run.
+        /// The message's number, which is unique in the run.
         number: u32,
         /// The sender.
         from: u32,
         /// The recipient.
         to: u32,
-        /// Bytes of payload, at least 16: it begins with a tag.
+        /// The payload's length in bytes. It is at least 16, since the payload begins with a tag.
         len: u32,
-        /// How long it may live; `None`: the longest.
+        /// The message's lifetime. `None` means the longest possible.
         lifetime: Option<Span>,
-        /// Its priority.
+        /// The message's priority.
         priority: Priority,
-        /// Which entry of `traffic` it belongs to.
+        /// The index of the `traffic` entry that the message belongs to.
         traffic: u16,
     },
     /// A node stops without warning.
@@ -45,16 +45,16 @@ pub enum Deed {
     Start {
         /// The node.
         node: u32,
-        /// Its disk is empty.
+        /// Whether the node starts with an empty disk.
         forget: bool,
     },
     /// Packets do not pass between two sides any more.
     Cut {
-        /// Names the cut for `Mend`.
+        /// The number by which `Mend` refers to this cut.
         cut: u32,
         /// The first side; all others are the second.
         side: Arc<[u32]>,
-        /// From the first side to the second they still pass.
+        /// Whether packets still pass from the first side to the second.
         one_way: bool,
     },
     /// A cut is over.
@@ -68,7 +68,7 @@ pub enum Deed {
         a: u32,
         /// The other node.
         b: u32,
-        /// From `b` to `a` packets still pass.
+        /// Whether packets still pass from `b` to `a`.
         one_way: bool,
     },
     /// The path between two nodes works again.
@@ -105,7 +105,7 @@ pub enum Deed {
     Suspend {
         /// The node.
         node: u32,
-        /// For how long.
+        /// How long the node is suspended.
         lasts: Span,
     },
     /// Sets the MTU of all paths, in bytes.
@@ -114,14 +114,14 @@ pub enum Deed {
     Disk {
         /// The node.
         node: u32,
-        /// It fails.
+        /// Whether the storage fails from now on.
         fails: bool,
     },
     /// A node turns into an adversary, or back (`None`).
     Turn {
         /// The node.
         node: u32,
-        /// What it does from now on.
+        /// The node's behaviour from now on.
         into: Option<AdversaryKind>,
     },
     /// The safety phase is over: every fault is mended, every node is started.

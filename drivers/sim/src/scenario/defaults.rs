@@ -217,7 +217,7 @@ impl Default for Assert {
 }
 
 impl Scenario {
-    /// How its nodes find each other; `None`: they do not.
+    /// How the scenario's nodes find each other, or `None` if they do not.
     #[must_use]
     pub fn open(&self) -> Option<Open> {
         let found = || (self.seeds() > 0).then(Open::default);

@@ -43,7 +43,7 @@ impl Dist {
     }
 }
 
-/// Whole microseconds, so that what is drawn prints short; saturates.
+/// Converts seconds to a span, saturating. It uses whole microseconds, so that drawn values print compactly.
 #[must_use]
 pub fn span_of_seconds(seconds: f64) -> Span {
     Span::from_micros(libm::round(seconds.max(0.0) * 1e6) as u64)

@@ -6,11 +6,11 @@
 pub struct ScenarioError {
     /// The file, as it was given.
     pub file: String,
-    /// The line in it, from 1 on.
+    /// The line number, from 1.
     pub line: usize,
     /// What is wrong.
     pub problem: String,
-    /// How to fix it.
+    /// How to fix the problem.
     pub remedy: String,
     /// The only problem is a missing data file, so a test may skip the scenario.
     pub absent: bool,

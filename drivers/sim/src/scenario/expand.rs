@@ -22,9 +22,9 @@ const MOST: usize = 20_000_000;
 pub struct Schedule {
     /// Everything that comes from outside, in order.
     pub externals: Vec<External>,
-    /// Per node: which of [`Scenario::profiles`] it has.
+    /// For each node, the index of its profile in [`Scenario::profiles`].
     pub profiles: Vec<u16>,
-    /// The links of the shape, sorted, the lesser end first.
+    /// The links of the shape, sorted, each with the lower node number first.
     pub links: Vec<(u32, u32)>,
     /// Each node's initial offset in its duty cycle, or zero if it has none.
     pub phases: Vec<Span>,

@@ -63,20 +63,21 @@ macro_rules! kinds {
 }
 
 kinds! {
-    /// A square matrix of round-trip times.
+    /// Reads a square matrix of round-trip times.
     matrix: Matrix(Matrix) by readers::matrix;
-    /// Coordinates whose distance is milliseconds one way.
+    /// Reads coordinates whose distances are one-way delays in milliseconds.
     points: Points([Point]) by readers::points;
-    /// Who meets whom, in order of time.
+    /// Reads a trace of who meets whom, in time order.
     contacts: Contacts([Contact]) by readers::contacts;
-    /// Who comes and goes, in order of time.
+    /// Reads a trace of nodes going up and down, in time order.
     up_downs: UpDowns([UpDown]) by readers::up_downs;
-    /// Who writes to whom, in order of time.
+    /// Reads a trace of who writes to whom, in time order.
     writes: Writes([Write]) by readers::writes;
 }
 
 impl Files {
-    /// The files of the scenario at this path: beside it, then in the directory `TOM_SIM_DATA`.
+    /// The data files of the scenario at this path. They are looked for beside it, then in the directory
+    /// `TOM_SIM_DATA`.
     #[must_use]
     pub fn of(scenario: impl AsRef<Path>) -> Self {
         Self {

@@ -8,7 +8,8 @@ use crate::draw::Stream;
 /// A link, the lesser end first.
 type Link = (u32, u32);
 
-/// The links a shape keeps, sorted, each once, the lesser end first; drawn from the stream `shape`.
+/// The links of a shape, sorted and without duplicates, each with the lower node number first. They are drawn from the
+/// stream `shape`.
 #[must_use]
 pub fn links(shape: &Shape, nodes: u32, stream: &mut Stream) -> Vec<Link> {
     let mut links: Vec<Link> = match shape {

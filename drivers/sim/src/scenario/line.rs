@@ -26,7 +26,7 @@ impl From<Bad> for LineError {
 }
 
 impl Deed {
-    /// The word its line begins with.
+    /// The word that begins this event's line.
     #[must_use]
     pub fn word(&self) -> &'static str {
         self.into()

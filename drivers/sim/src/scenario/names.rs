@@ -9,7 +9,7 @@ macro_rules! named {
         pub enum $name { $($(#[$vdoc])* $variant,)+ }
 
         impl $name {
-            /// All of them, in order.
+            /// All variants, in order.
             pub const ALL: &'static [Self] = &[$(Self::$variant,)+];
 
             /// The name as it is written.
@@ -36,29 +36,29 @@ macro_rules! named {
 named! {
     /// What is measured.
     Metric {
-        /// The share delivered, among messages whose recipient was up during their lifetime.
+        /// The share of messages delivered, among those whose recipient was up during their lifetime.
         DeliveryRate = "delivery_rate",
-        /// The share of those messages that was proven to the sender.
+        /// The share of messages proven to their sender, among those whose recipient was up during their lifetime.
         ProvenRate = "proven_rate",
-        /// The share delivered but never proven.
+        /// The share of messages delivered but never proven.
         UnprovenRate = "unproven_rate",
-        /// The share reported as expired.
+        /// The share of messages reported as expired.
         ExpiredRate = "expired_rate",
         /// Median time from sending to delivery.
         LatencyP50 = "latency_p50",
-        /// Its 99th percentile.
+        /// The 99th percentile of the time from sending to delivery.
         LatencyP99 = "latency_p99",
-        /// Its 99.9th percentile.
+        /// The 99.9th percentile of the time from sending to delivery.
         LatencyP999 = "latency_p999",
-        /// The longest.
+        /// The longest time from sending to delivery.
         LatencyMax = "latency_max",
         /// Median time from sending to proof.
         ProofLatencyP50 = "proof_latency_p50",
-        /// Its 99th percentile.
+        /// The 99th percentile of the time from sending to proof.
         ProofLatencyP99 = "proof_latency_p99",
         /// Bytes on links, including maintenance, per byte of payload delivered after the warm-up.
         Overhead = "overhead",
-        /// The same, counting only datagrams that carry frames, with their headers.
+        /// Like `overhead`, but counts only datagrams that carry frames, with their headers.
         FrameOverhead = "frame_overhead",
         /// Messages an application got twice.
         Duplicates = "duplicates",
@@ -70,7 +70,7 @@ named! {
         RelayedShare = "relayed_share",
         /// The share of deliveries that used a direct link.
         DirectShare = "direct_share",
-        /// From the end of faults until everything unexpired is proven.
+        /// The time from the end of faults until every unexpired message is proven.
         ConvergeTime = "converge_time",
         /// Events handled per node and simulated second.
         EventsPerNodeSecond = "events_per_node_second",
@@ -110,7 +110,8 @@ named! {
         Goodput = "goodput",
         /// The delivery rate between honest nodes.
         HonestRate = "honest_rate",
-        /// The same, for recipients that were up for at least a minute of the message's lifetime.
+        /// The delivery rate between honest nodes, for recipients that were up for at least a minute of the message's
+        /// lifetime.
         MetRate = "met_rate",
         /// In an open network: the mean bytes in custody per running node, over the window.
         Kept = "kept",
@@ -131,7 +132,7 @@ pub enum Measure {
 }
 
 impl Metric {
-    /// What its values can be.
+    /// The range of this metric's values.
     #[must_use]
     pub const fn measure(self) -> Measure {
         match self {
@@ -201,7 +202,7 @@ named! {
         Expired = "expired",
         /// A second copy was dropped.
         DuplicateDropped = "duplicate_dropped",
-        /// A node refused to take more.
+        /// A node refused to accept more.
         BackPressure = "back_pressure",
         /// A link had no room.
         LinkBlocked = "link_blocked",
@@ -253,7 +254,7 @@ named! {
         NoFalseExpired = "no_false_expired",
         /// No message is delivered after its expiry.
         Ttl = "ttl",
-        /// Nobody but the two ends sees a payload, and no NACK moves one out of its session.
+        /// Only the two ends see a payload, and no NACK moves a payload out of its session.
         NoPlaintext = "no_plaintext",
         /// No table holds more than it may, and no radio exceeds its duty cycle.
         TablesInCapacity = "tables_in_capacity",

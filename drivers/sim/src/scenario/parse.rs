@@ -33,7 +33,7 @@ impl Plan {
     /// Parses and validates any scenario file. `name` is its path.
     ///
     /// # Errors
-    /// Those of [`parse()`].
+    /// As for [`parse()`].
     pub fn parse(text: &str, name: &str) -> Result<Self, ScenarioError> {
         let source = Source::new(text, name)?;
         let plan = source.plan()?;

@@ -16,7 +16,7 @@ pub struct Plan {
     pub scenario: Scenario,
     /// The table `[engine]`. With it, each node is a whole [`tom_engine::Engine`] and not only a core.
     pub engine: Option<EngineOptions>,
-    /// The tables `[[event]]`. Those of the same moment happen in this order.
+    /// The tables `[[event]]`. Events with the same time happen in this order.
     pub events: Vec<Event>,
 }
 
@@ -35,13 +35,14 @@ impl From<Scenario> for Plan {
 #[serde(default, deny_unknown_fields)]
 #[non_exhaustive]
 pub struct EngineOptions {
-    /// Nodes remember where their contacts are. Only durable ones still know after a restart.
+    /// Whether nodes remember where their contacts are. Only durable nodes remember across a restart.
     pub contact_memory: bool,
-    /// Links carry frames that are longer than a packet.
+    /// Whether links carry frames that are longer than a packet.
     pub fragments: bool,
-    /// The share of nodes that know no ports, like those of release 0.2. It is taken from those that run no application.
+    /// The share of nodes that know no ports, like those of release 0.2. They are chosen among the nodes that run no
+    /// application.
     pub old: Chance,
-    /// The access link of the nodes that run no application, if not their profile's.
+    /// The access link of the nodes that run no application, if it differs from their profile's.
     pub relay_bandwidth: Option<Bandwidth>,
 }
 
@@ -61,14 +62,14 @@ impl Default for EngineOptions {
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
 pub struct Event {
-    /// When it happens.
+    /// When the event happens.
     pub at: Span,
     /// What happens.
     #[serde(rename = "kind")]
     pub action: Action,
-    /// How often it happens in all, if more than once. Its node may then be down.
+    /// How many times the event happens in total, if more than once. The node of a repeated event may be down.
     pub times: Option<u32>,
-    /// The time between those; by default a second.
+    /// The time between repetitions. Default: one second.
     pub apart: Option<Span>,
 }
 
@@ -122,7 +123,7 @@ impl Action {
 }
 
 impl TryFrom<Deed> for Action {
-    /// A deed that has no action, such as a fault of the network, is given back.
+    /// A deed that has no equivalent action, such as a network fault, is returned as the error.
     type Error = Deed;
 
     #[expect(clippy::wildcard_enum_match_arm, reason = "`Deed` does not grow")]

@@ -5,7 +5,7 @@ use super::error::{Bad, ScenarioError};
 use super::table;
 use crate::time::Span;
 
-/// A point whose distance to others is milliseconds one way.
+/// A point whose distances to other points are one-way delays in milliseconds.
 pub type Point = (f64, f64);
 /// The most rows of a matrix.
 const MOST_ROWS: usize = 20_000;
@@ -17,7 +17,7 @@ type Read<T> = Result<T, ScenarioError>;
 pub struct Matrix {
     /// The number of sites.
     pub size: usize,
-    /// Milliseconds, row by row.
+    /// The round-trip times in milliseconds, row by row.
     pub rtt_ms: Vec<f64>,
 }
 
@@ -34,26 +34,26 @@ impl Matrix {
 /// Two nodes meet or part.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Contact {
-    /// When, since the start of the trace.
+    /// The time since the start of the trace.
     pub at: Span,
     /// One node.
     pub a: u32,
     /// The other node.
     pub b: u32,
-    /// They meet.
+    /// True if the nodes meet, and false if they part.
     pub up: bool,
     /// The line of the file.
     pub line: usize,
 }
 
-/// A node comes or goes.
+/// A node goes up or down.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct UpDown {
-    /// When, since the start of the trace.
+    /// The time since the start of the trace.
     pub at: Span,
     /// The node.
     pub node: u32,
-    /// It comes.
+    /// True if the node goes up, and false if it goes down.
     pub up: bool,
     /// The line of the file.
     pub line: usize,
@@ -62,7 +62,7 @@ pub struct UpDown {
 /// A message in a traffic trace.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Write {
-    /// When, in seconds since the start of the trace.
+    /// The time in seconds since the start of the trace.
     pub at_s: f64,
     /// The sender, by the trace's number.
     pub from: u32,

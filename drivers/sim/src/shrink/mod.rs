@@ -91,13 +91,13 @@ impl std::fmt::Debug for Options<'_> {
 /// The progress of shrinking.
 #[derive(Clone, Copy, Debug)]
 pub struct Progress {
-    /// What is tried.
+    /// The current stage of shrinking.
     pub stage: &'static str,
     /// Completed runs.
     pub probes: u64,
     /// External events of the smallest failure so far.
     pub externals: usize,
-    /// Its nodes.
+    /// The number of nodes in the smallest failure so far.
     pub nodes: usize,
     /// Real seconds so far.
     pub seconds: f64,
@@ -110,13 +110,13 @@ pub struct Shrunk {
     pub setup: Setup,
     /// The result of the run.
     pub outcome: Outcome,
-    /// Its external events.
+    /// The external events of the smallest setup.
     pub externals: Vec<External>,
     /// Nodes that take part.
     pub nodes: usize,
-    /// Runs it took.
+    /// The number of runs that shrinking took.
     pub probes: u64,
-    /// Real seconds it took.
+    /// The real time that shrinking took, in seconds.
     pub seconds: f64,
     /// True if nothing more could be removed, false if time ran out.
     pub done: bool,
@@ -128,7 +128,7 @@ pub enum NoFailure {
     /// The run passes.
     #[error("the run passes: there is nothing to shrink")]
     Passed,
-    /// It fails in another way.
+    /// The run fails, but not in the expected way.
     #[error("the run does not fail in the way that was asked for, but {0}")]
     Other(String),
 }

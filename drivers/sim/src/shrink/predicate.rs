@@ -14,11 +14,11 @@ pub enum Predicate {
     Invariant(Invariant),
     /// The program panics with the same text.
     Panic(String),
-    /// The same assertion fails, and there is something to measure if there was.
+    /// The same assertion fails, and it has a measured value if the original failure had one.
     Assertion {
         /// What is asserted.
         what: String,
-        /// It was measured, and is wrong; else there was nothing to measure.
+        /// True if a value was measured and was wrong, and false if there was nothing to measure.
         measured: bool,
     },
     /// The plain heap and the wheel disagree.
@@ -36,7 +36,7 @@ impl Predicate {
         Self::new(outcome.verdict, &wrong.what, &wrong.detail)
     }
 
-    /// The failure of a verdict, what was wrong, and its detail: as [`Repro`] keeps them.
+    /// Builds the predicate from a verdict, what was wrong and its detail, as a [`Repro`] stores them.
     #[must_use]
     pub fn new(verdict: Verdict, what: &str, detail: &str) -> Option<Self> {
         match verdict {

@@ -26,11 +26,11 @@ pub fn cpu_ns() -> u64 {
 /// One operation under one suite.
 #[derive(Clone, Copy, Debug)]
 pub struct Row {
-    /// Under which suite.
+    /// The suite that was measured.
     pub suite: SuiteKind,
-    /// What was done.
+    /// The operation that was measured.
     pub what: &'static str,
-    /// What it cost, in nanoseconds: the best of several rounds.
+    /// The operation's cost in nanoseconds: the best of several rounds.
     pub ns: f64,
 }
 

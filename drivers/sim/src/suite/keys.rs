@@ -24,7 +24,7 @@ impl<C> Clone for SimKeys<C> {
 }
 
 impl<C> SimKeys<C> {
-    /// The identity of a 32-byte secret seed.
+    /// Derives an identity from a 32-byte secret seed.
     #[must_use]
     pub fn from_seed(seed: [u8; 32]) -> Self {
         let keys = SoftKeys::from_seed(seed);

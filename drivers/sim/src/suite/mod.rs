@@ -29,10 +29,10 @@ pub type Real = Tom1;
 
 /// A suite that simulated nodes can run.
 pub trait SimSuite: Suite + Send + Sync {
-    /// What holds a node's identity. A clone is the same identity: it costs a counter.
+    /// The type that holds a node's identity. A clone is the same identity, and only increments a reference count.
     type Keys: Keys + Clone + std::fmt::Debug + Send + Sync + 'static;
 
-    /// How scenarios name it.
+    /// The suite's name in scenarios.
     const KIND: SuiteKind;
 
     /// [`Self::KIND`], unless the suite is chosen at run time.
@@ -44,13 +44,13 @@ pub trait SimSuite: Suite + Send + Sync {
     /// The identity of a seed. All suites give one seed the same public key.
     fn keys(seed: [u8; 32]) -> Self::Keys;
 
-    /// The agreement of an identity with `their` key; `own` is the identity's own X25519 form.
+    /// The key agreement between an identity and `their` key; `own` is the identity's own X25519 form.
     ///
     /// # Errors
     /// [`WeakKey`] when `their` key is of small order.
     fn agree(keys: &SoftKeys, own: &XPublic, their: &XPublic) -> Result<SharedSecret, WeakKey>;
 
-    /// The signature of an identity that [`Suite::is_signed`] takes.
+    /// Signs a message, in the form that [`Suite::is_signed`] accepts.
     fn sign(keys: &SoftKeys, message: &[u8]) -> Signature {
         keys.sign(message)
     }
@@ -75,10 +75,10 @@ impl SimSuite for Real {
 
 /// Something to be done under a suite that is known only at run time.
 pub trait UnderSuite {
-    /// Its result.
+    /// The result of the work.
     type Out;
 
-    /// Does it.
+    /// Does the work under the suite `C`.
     fn run<C: SimSuite>(self) -> Self::Out;
 }
 

@@ -11,11 +11,11 @@ use crate::time::Time;
 /// One thing that happened.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Entry {
-    /// When it happens.
+    /// When the fact was recorded.
     pub at: Time,
     /// The node.
     pub node: u32,
-    /// What happens.
+    /// What happened.
     pub fact: Fact,
 }
 
@@ -24,41 +24,41 @@ pub struct Entry {
 pub enum Fact {
     /// A datagram arrived.
     Arrived {
-        /// From whom.
+        /// The neighbour that sent the datagram.
         from: u32,
-        /// How long it was under way, in microseconds.
+        /// How long the datagram was under way, in microseconds.
         under_way: u32,
-        /// Bytes.
+        /// The datagram's length in bytes.
         len: u32,
-        /// What was in it.
+        /// The frames in the datagram.
         frames: Vec<Seen>,
     },
     /// An application sent a message.
     Sent {
-        /// Its number.
+        /// The message's number.
         number: u32,
-        /// To whom.
+        /// The recipient.
         to: u32,
-        /// The reference of its first envelope.
+        /// The reference of the message's first envelope.
         reference: Reference,
     },
     /// A message was resealed into a new envelope.
     Resealed {
-        /// Its number.
+        /// The message's number.
         number: u32,
         /// The new envelope's reference.
         reference: Reference,
     },
     /// An application got a message.
     Delivered {
-        /// Its number.
+        /// The message's number.
         number: u32,
-        /// Over which neighbour.
+        /// The neighbour that the message came from.
         over: u32,
     },
     /// A sender was told of a state.
     Told {
-        /// Its number.
+        /// The message's number.
         number: u32,
         /// The state.
         state: tom_core::output::State,
@@ -67,44 +67,44 @@ pub enum Fact {
     Dropped(DropReason),
     /// A packet was lost. It is recorded at its sender, at the time of sending or of loss.
     Lost {
-        /// To whom it was going.
+        /// The node that the packet was sent to.
         to: u32,
-        /// Why.
+        /// Why the packet was lost.
         why: crate::net::Why,
-        /// What was in it; nothing for a packet of a handshake.
+        /// The frames in the packet. Empty for a handshake packet.
         frames: Vec<Seen>,
     },
     /// A link came up or went down.
     Link {
-        /// To whom.
+        /// The node at the other end.
         peer: u32,
-        /// It came up.
+        /// True if the link came up, and false if it went down.
         up: bool,
     },
     /// A node started or stopped.
     Life {
-        /// It started.
+        /// True if the node started, and false if it stopped.
         up: bool,
     },
     /// A node is suspended or sleeps.
     Still {
-        /// Until then.
+        /// When the node resumes.
         until: Time,
     },
     /// An external event, by its index in the schedule.
     Deed(u32),
 }
 
-/// One frame of a datagram; of those that name several envelopes, one for each.
+/// One frame of a datagram. A frame that names several envelopes appears once for each.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Seen {
     /// The frame's type.
     pub frame: u8,
-    /// The envelope's kind, of an ENVELOPE; else 0.
+    /// The envelope's kind for an ENVELOPE frame, and otherwise 0.
     pub kind: u8,
     /// Bytes of the frame's content.
     pub len: u32,
-    /// The envelope that it carries or refers to. For SEAL and DATA, their own reference.
+    /// The envelope that the frame carries or refers to. For SEAL and DATA, their own reference.
     pub about: Option<Reference>,
     /// Hops left.
     pub hop: u8,
@@ -117,7 +117,7 @@ pub struct Seen {
 pub struct Before {
     /// Nodes that were up.
     pub up: BTreeSet<u32>,
-    /// Ends of links that were up: whose, and to whom; with how many there were.
+    /// The number of links that were up, by node and peer.
     pub links: BTreeMap<(u32, u32), u32>,
     /// Suspended nodes, and when they resume.
     pub still: BTreeMap<u32, Time>,
@@ -189,7 +189,7 @@ impl Trace {
         }
     }
 
-    /// Keeps the facts of these nodes only.
+    /// Restricts the trace to the facts of these nodes.
     #[must_use]
     pub fn of(mut self, nodes: Vec<u32>) -> Self {
         self.only = Some(nodes);

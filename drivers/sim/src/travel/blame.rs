@@ -17,18 +17,18 @@ use crate::world::{Item, Setup, World};
 /// The result of continuing from one moment with other seeds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Blame {
-    /// How long before the failure.
+    /// How long before the failure the other runs branched off.
     pub before: Span,
-    /// The moment.
+    /// The moment at which the other runs branched off.
     pub from: Time,
     /// How many other runs were played.
     pub tried: u32,
-    /// How many of them failed in the same way.
+    /// How many of the other runs failed in the same way.
     pub failed: u32,
 }
 
 impl Blame {
-    /// The share that failed.
+    /// The share of the other runs that failed in the same way.
     #[must_use]
     pub fn share(&self) -> f64 {
         f64::from(self.failed) / f64::from(self.tried.max(1))
@@ -41,8 +41,8 @@ const BEFORE_MS: [u64; 18] = [
     500_000, 1_000_000, 2_000_000, 5_000_000,
 ];
 
-/// Plays `seeds` other runs from each of several moments before the failure at `at`, `jobs` at a time,
-/// each until as long after the failure as it began before it, at least 10 s.
+/// Branches off `seeds` other runs at each of several moments before the failure at `at`, and runs `jobs` of them at a
+/// time. Each continues past the failure for as long as it began before it, and for at least 10 s.
 ///
 /// # Errors
 /// The scenario names a latency file and there is no table.

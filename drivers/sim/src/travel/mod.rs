@@ -59,7 +59,7 @@ impl<C: SimSuite + Clone, Q: Queue<Item>> Traveller<C, Q> {
         &self.here
     }
 
-    /// The moment.
+    /// The current moment.
     #[must_use]
     pub const fn now(&self) -> Time {
         self.here.now()
@@ -71,7 +71,7 @@ impl<C: SimSuite + Clone, Q: Queue<Item>> Traveller<C, Q> {
         self.end
     }
 
-    /// How many worlds are kept beside the first and the present one.
+    /// The number of snapshots besides the first world and the current one.
     #[must_use]
     pub fn kept(&self) -> usize {
         self.kept.len()
@@ -117,7 +117,7 @@ impl<C: SimSuite + Clone, Q: Queue<Item>> Traveller<C, Q> {
         self.coming().is_some() && self.here.step()
     }
 
-    /// Goes to the first violation, if the run has one; else it is at its end.
+    /// Goes to the first violation, or to the end of the run if there is none.
     pub fn find_violation(&mut self) -> Option<&Violation> {
         self.go(self.end);
         self.here.checks().broken()

@@ -229,7 +229,7 @@ fn show_path<C: SimSuite + Clone, Q: Queue<Item>>(
     out
 }
 
-/// An event that is due, in one line.
+/// Describes a pending event in one line.
 #[must_use]
 pub fn describe<C: SimSuite, Q: Queue<Item>>(
     world: &World<C, Q>,

@@ -17,7 +17,7 @@ const RELAYS: u32 = 32;
 /// One run that was measured.
 #[derive(Clone, Debug)]
 pub struct RunRow {
-    /// The cryptography.
+    /// The cryptographic suite.
     pub suite: SuiteKind,
     /// The number of nodes.
     pub nodes: u32,
@@ -25,7 +25,7 @@ pub struct RunRow {
     pub events: u64,
     /// Inputs per second of processor time, with all checks.
     pub checked: f64,
-    /// The same without looking at every envelope.
+    /// Inputs per second of processor time, without the checks on every envelope.
     pub bare: f64,
     /// Simulated seconds per CPU second, without checks.
     pub speed: f64,
@@ -36,11 +36,11 @@ pub struct RunRow {
 /// The resource use of idle nodes.
 #[derive(Clone, Debug)]
 pub struct IdleRow {
-    /// Their tables.
+    /// The capacities of the nodes' tables.
     pub size: Size,
     /// The number of nodes.
     pub nodes: u32,
-    /// Resident memory per node, in bytes, where the system tells.
+    /// Resident memory per node, in bytes, if the system reports it.
     pub bytes: Option<u64>,
     /// Resident memory of the whole program, in bytes.
     pub resident: Option<u64>,
@@ -57,9 +57,9 @@ pub enum Wrong {
     /// A run gave a wrong result.
     #[error("{nodes} nodes under {suite}: {what}")]
     Result {
-        /// Nodes.
+        /// The number of nodes.
         nodes: u32,
-        /// The cryptography.
+        /// The cryptographic suite.
         suite: &'static str,
         /// What is wrong.
         what: String,

@@ -45,7 +45,7 @@ pub struct Setup {
     pub table: Arc<Table>,
     /// The capacity of the trace, if one is kept.
     pub trace: Option<usize>,
-    /// Record this node's tape.
+    /// The node whose tape is recorded, if any.
     pub record: Option<u32>,
     /// Whether to check every envelope. Turn this off only for benchmarks.
     pub checked: bool,

@@ -14,15 +14,15 @@ pub struct Said {
     /// The payload: the number of the broadcast, so that no two are the same.
     payload: [u8; 8],
     at: Time,
-    /// The number of other nodes that were up when it was sent.
+    /// The number of other nodes that were up when the broadcast was sent.
     pub others: u32,
     /// By node: the hops it took, or 0 if it did not arrive.
     hops: Vec<u16>,
-    /// How many heard it.
+    /// The number of nodes that received the broadcast.
     pub heard: u32,
-    /// The hops to the last node that received it.
+    /// The hops to the last node that received the broadcast.
     pub last_hop: u16,
-    /// The time until the last node received it.
+    /// The time until the last node received the broadcast.
     pub took: Span,
 }
 

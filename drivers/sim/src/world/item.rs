@@ -52,14 +52,14 @@ pub enum What {
         /// This end's link number.
         link: u32,
     },
-    /// If nothing has been heard on this link, it is down.
+    /// A link's idle timer expires. The link is down if nothing has been heard on it.
     Listen {
         /// This end's link number.
         link: u32,
     },
     /// A configured peer is dialled again.
     Redial {
-        /// Its index among the configured peers.
+        /// The peer's index among the configured peers.
         peer: u32,
     },
     /// A node of an open network that has no link dials somebody.
@@ -73,10 +73,10 @@ pub enum What {
     },
     /// The application confirms a message.
     Take {
-        /// Its slot in the application.
+        /// The message's slot in the application.
         slot: u32,
     },
-    /// The disk has done what it was asked.
+    /// The disk has finished a write.
     Stored {
         /// The write's position in its queue.
         slot: u32,
@@ -107,11 +107,11 @@ pub struct Flight {
     pub link: u32,
     /// The bytes.
     pub payload: Handle,
-    /// What is done to them on arrival.
+    /// The damage that is applied to the bytes on arrival.
     pub damage: Damage,
-    /// It is through the receiver's access link.
+    /// Whether the packet has crossed the receiver's access link.
     pub landed: bool,
-    /// How long it has been under way when it is due, in microseconds; for the trace alone.
+    /// How long the packet has been under way when it is due, in microseconds. Only the trace uses this.
     pub under_way: u32,
 }
 

@@ -175,7 +175,7 @@ impl<C: SimSuite> Member<C> {
         &self.public
     }
 
-    /// How many links it has that are up.
+    /// The number of the node's links that are up.
     #[must_use]
     pub fn links(&self) -> usize {
         let up = |end: &&End| end.state == EndState::Up;

@@ -143,7 +143,7 @@ pub struct World<C: SimSuite, Q> {
 /// Why a run stopped.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Stop {
-    /// It reached the moment asked for.
+    /// The run reached the requested moment.
     Reached,
     /// An invariant did not hold.
     Violated(Box<Violation>),
@@ -192,20 +192,20 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         self.trace
     }
 
-    /// Where a node is, for a map; `None` where the latency knows only distances.
+    /// A node's position for a map. `None` if the latency model has only distances.
     #[must_use]
     pub fn point(&self, node: u32) -> Option<(i64, i64)> {
         self.air.point(node)
     }
 
-    /// From here on links, applications and starting nodes draw as in the run of another seed. What was drawn for
-    /// positions, clocks, identities and the schedule stays.
+    /// Uses another seed for the later draws of links, applications and starting nodes. Positions, clocks, identities
+    /// and the schedule do not change.
     pub fn reseed(&mut self, seed: u64) {
         self.seed = seed;
         self.air.reseed(seed);
     }
 
-    /// What is due next, in order: at most `count` of it.
+    /// The next `count` pending events at most, in order.
     #[must_use]
     pub fn upcoming(&self, count: usize) -> Vec<(Key, Item)> {
         let mut queue = self.queue.clone();

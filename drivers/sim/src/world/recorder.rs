@@ -18,20 +18,20 @@ use crate::suite::SimSuite;
 /// What was done to a core.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Done {
-    /// It was given an input.
+    /// The core was given an input.
     Input(Instant, Owned),
-    /// It was asked for an output.
+    /// The core was polled for an output.
     Poll,
 }
 
-/// The tape of one life of a node.
+/// The tape of a node from one start to its stop.
 #[derive(Clone, Debug)]
 pub struct Recorder {
     /// The node.
     pub node: u32,
-    /// How the core was built: its settings, its seed, when.
+    /// The settings, seed and time with which the core was built.
     pub born: Option<(Config, [u8; 32], Instant)>,
-    /// What was done to it.
+    /// What was done to the core, in order.
     pub done: Vec<Done>,
     traversal: Option<TraversalSettings>,
     open: Option<NetworkSettings>,
@@ -114,7 +114,7 @@ impl Recorder {
     /// Replays the tape on a plain core and returns the count and hash of its outputs.
     ///
     /// # Errors
-    /// Nothing was recorded, or no core can be built of it.
+    /// Nothing was recorded, or no core can be built from the recording.
     pub fn play<S: Storage, C: SimSuite>(
         &self,
         storage: S,

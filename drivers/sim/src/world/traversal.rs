@@ -37,7 +37,7 @@ const LINGER: Span = Span::from_secs(10);
 pub struct Traversal {
     /// The settings of every node.
     pub settings: TraversalSettings,
-    /// Whether symmetric NATs count their ports up. Otherwise they choose them at random.
+    /// Whether symmetric NATs allocate ports sequentially. Otherwise they choose them at random.
     pub sequential: bool,
 }
 

@@ -27,10 +27,10 @@ const FRAMING: usize = 55;
 const UNREAD: usize = 256;
 
 impl Driver {
-    /// Opens the socket of a node. Nothing happens before the driver runs.
+    /// Opens the socket of a node. Nothing happens until the driver runs.
     ///
     /// # Errors
-    /// The socket cannot be bound, or a setting cannot work.
+    /// The socket cannot be bound, or a setting is invalid.
     pub fn bind(identity: Identity, options: Options) -> Result<(Client, Self), Error> {
         let now = clock::now();
         let refused = |error| Error::Bind(options.listen, error);

@@ -7,14 +7,14 @@ use tom_core::storage::Heap;
 use tom_core::tape::OwnedInput;
 use tom_core::time::Instant;
 
-/// What came out of a node.
+/// The outputs collected from a node.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Came {
     /// The concatenated frames of each instant. Drivers may group them into datagrams differently.
     pub frames: Vec<(Instant, Vec<u8>)>,
     /// Messages for the application.
     pub messages: Vec<(DeliveryId, Vec<u8>)>,
-    /// How many of its own messages were proven.
+    /// How many of the node's own messages were proven.
     pub proven: usize,
 }
 
@@ -45,7 +45,7 @@ impl<K: Keys> Alone<K> {
         self.wake(now);
     }
 
-    /// Wakes it at each of its deadlines up to a moment.
+    /// Wakes the engine at each of its deadlines up to `until`.
     pub fn wake(&mut self, until: Instant) {
         while let Some(due) = self.node.next_deadline().filter(|due| due.at <= until) {
             self.node.tick(due.at);

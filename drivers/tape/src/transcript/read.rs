@@ -19,13 +19,13 @@ pub struct Story {
     pub name: String,
     /// The secret of the node's identity.
     pub identity: [u8; 32],
-    /// The secret of its neighbour's.
+    /// The secret of the neighbour's identity.
     pub neighbour: [u8; 32],
-    /// When it began.
+    /// When the story began, on the monotonic clock.
     pub started: Instant,
-    /// Wall time then.
+    /// The wall time at which the story began.
     pub unix: UnixTime,
-    /// Its inputs: one link that comes up, datagrams, messages sent and taken, and time.
+    /// The node's inputs: one link that comes up, datagrams, messages sent and confirmed, and the passing of time.
     pub steps: Vec<Step>,
 }
 
@@ -111,7 +111,7 @@ enum In {
     },
 }
 
-/// Reads all transcripts of a directory that are such stories.
+/// Reads every transcript in a directory that has the form of a [`Story`].
 ///
 /// # Errors
 /// A file cannot be read.

@@ -9,13 +9,13 @@ use crate::time::{Span, Time};
 
 use super::{Budget, LONGEST, PREAMBLE, airtime, symbol};
 
-/// Packets remembered per cell at most; while there are this many, nobody else sends.
+/// The maximum number of packets remembered per cell. While a cell has this many, nobody else in it transmits.
 pub const CELL: usize = 1_024;
 
 /// The parameters shared by all cells.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Ground {
-    /// The side of a cell's square, in metres, at most 10^6; nodes stand evenly in it.
+    /// The side of a cell's square, in metres, at most 10^6; nodes are spread uniformly over it.
     pub side_m: u32,
     /// How far a packet is heard, in metres.
     pub range_m: u32,
@@ -55,21 +55,21 @@ pub struct AirSlot {
     pub from: Time,
     /// The end time, at which reception is decided.
     pub until: Time,
-    /// From here on it must not be disturbed: the last five symbols of the preamble are enough to
+    /// The time from which the packet must not be disturbed: the last five symbols of the preamble are enough to
     /// lock onto it (Bor et al., MSWiM 2016, section 4).
     pub locks: Time,
-    /// Its spreading factor; others are not heard and do not disturb.
+    /// The packet's spreading factor. Packets with another one are not heard and do not interfere.
     pub sf: u8,
-    /// Its bandwidth in Hz.
+    /// The packet's bandwidth in Hz.
     pub bandwidth: u32,
 }
 
-/// It cannot be sent now.
+/// A packet cannot be transmitted now.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Deferred {
-    /// When to try again; [`Time::NEVER`]: it is too long ever to be sent.
+    /// When to try again, or [`Time::NEVER`] if the packet is too long ever to be sent.
     pub until: Time,
-    /// The node has used up its share of time, or would by this packet alone.
+    /// Whether the node has used up its duty cycle, or this packet alone would exceed it.
     pub spent: bool,
 }
 
@@ -85,7 +85,7 @@ pub struct Air {
 }
 
 impl Air {
-    /// The air of the run with this seed.
+    /// Creates the radio channel for the run with this seed.
     #[must_use]
     pub const fn new(ground: Ground, seed: u64) -> Self {
         Self {
@@ -139,7 +139,7 @@ impl Air {
 
     /// Starts a transmission, if the channel seems free and the duty cycle allows it.
     ///
-    /// Calls are in the order of time. `sequence` is the node's own counting, for its draws.
+    /// Calls must be in time order. `sequence` is the node's own counter, which its draws depend on.
     pub fn transmit(
         &mut self,
         radio: &Radio,
@@ -195,10 +195,11 @@ impl Air {
         slot
     }
 
-    /// Whether `receiver` has the packet; asked at its end, in the order of time.
+    /// Whether `receiver` got the packet. Call this at the end of the packet, in time order.
     ///
-    /// It has not if it is out of range or was sending itself, or if another packet overlapped from
-    /// `locks` on and is not at least 6 dB weaker: twice as far, in free space. That one may be out of range.
+    /// Reception fails if the receiver is out of range or was transmitting. It also fails if another packet overlapped
+    /// from `locks` on and is not at least 6 dB weaker, which means twice as far away in free space. That packet's
+    /// sender may itself be out of range.
     #[must_use]
     pub fn received(&self, slot: &AirSlot, receiver: u32) -> bool {
         if receiver == slot.node || !self.hears(slot.cell, receiver, slot.node) {
@@ -238,7 +239,7 @@ impl Air {
         self.square(cell, a, b) <= u64::from(self.ground.range_m).pow(2)
     }
 
-    /// What a node has sent in the last hour.
+    /// The airtime that a node has used in the last hour.
     pub fn sent(&mut self, node: u32, now: Time) -> Span {
         self.budgets
             .get_mut(&node)

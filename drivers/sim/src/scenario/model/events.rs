@@ -15,10 +15,10 @@ use crate::time::Span;
 pub enum Churn {
     /// Each node is up and down in turn, from the start on.
     Sessions {
-        /// How long it is up, in seconds.
+        /// How long a node is up, in seconds.
         #[serde(rename = "up", default = "defaults::session", with = "values::dist_s")]
         up_s: Dist,
-        /// How long it is down, in seconds.
+        /// How long a node is down, in seconds.
         #[serde(
             rename = "down",
             default = "defaults::session",
@@ -28,13 +28,13 @@ pub enum Churn {
         /// The share of all nodes that is affected.
         #[serde(default = "defaults::per_mille::<1000>")]
         share: Chance,
-        /// Its state is gone when it comes back.
+        /// Whether nodes come back without their state.
         #[serde(default)]
         forget: bool,
     },
     /// Each node is offline at its own fixed hours, so every day after the first is the same.
     Daily {
-        /// How long it is away.
+        /// How long a node is offline each day.
         #[serde(default = "defaults::hours::<8>")]
         away: Span,
         /// The share of all nodes that is affected.
@@ -43,7 +43,7 @@ pub enum Churn {
     },
     /// Many nodes crash at once.
     Mass {
-        /// When it happens.
+        /// When the nodes crash.
         #[serde(default)]
         at: Span,
         /// The share of all nodes that is affected.
@@ -52,18 +52,18 @@ pub enum Churn {
         /// How the nodes are chosen.
         #[serde(default)]
         pick: Pick,
-        /// When they come back; `None`: never.
+        /// How long until the nodes come back. With `None` they never do.
         back_after: Option<Span>,
-        /// They return without their state.
+        /// Whether nodes come back without their state.
         #[serde(default)]
         forget: bool,
     },
     /// Many nodes join late, within a short time.
     FlashCrowd {
-        /// When the first comes.
+        /// When the first node joins.
         #[serde(default)]
         at: Span,
-        /// The time over which they join.
+        /// The period over which the nodes join.
         #[serde(default = "defaults::secs::<10>")]
         within: Span,
         /// The share of all nodes that is affected.
@@ -83,7 +83,7 @@ pub enum Pick {
     /// At random.
     #[default]
     Uniform,
-    /// Those with the most links first.
+    /// The nodes with the most links first.
     ByDegree,
     /// At random among the nodes of a class.
     Class(String),
@@ -97,10 +97,10 @@ pub enum Pick {
 pub enum Fault {
     /// No packet passes between two sides.
     Partition {
-        /// When it begins.
+        /// When the fault begins.
         #[serde(default)]
         at: Span,
-        /// How long it lasts.
+        /// How long the fault lasts.
         #[serde(default = "defaults::secs::<60>")]
         lasts: Span,
         /// The share of nodes on the first side.
@@ -109,43 +109,43 @@ pub enum Fault {
         /// Which nodes are on the first side.
         #[serde(default)]
         pick: Pick,
-        /// Packets still pass from the first side to the second.
+        /// Whether packets still pass from the first side to the second.
         #[serde(default)]
         one_way: bool,
     },
     /// Links fail and recover at random.
     Links {
-        /// When it begins.
+        /// When the fault begins.
         #[serde(default)]
         at: Span,
-        /// How long it goes on.
+        /// How long the fault lasts.
         #[serde(default = "defaults::secs::<60>")]
         lasts: Span,
         /// Link failures per simulated minute, in the whole network.
         #[serde(default = "defaults::real::<1>")]
         per_minute: f64,
-        /// How long one is gone, in seconds.
+        /// How long a failed link stays down, in seconds.
         #[serde(rename = "gone", default = "defaults::outage", with = "values::dist_s")]
         gone_s: Dist,
-        /// One direction only.
+        /// Whether links fail in one direction only.
         #[serde(default)]
         one_way: bool,
     },
     /// All links have a different loss for a while.
     Weather {
-        /// When it begins.
+        /// When the fault begins.
         #[serde(default)]
         at: Span,
-        /// How long it lasts.
+        /// How long the fault lasts.
         #[serde(default = "defaults::secs::<60>")]
         lasts: Span,
-        /// The loss in that time.
+        /// The packet loss while the fault lasts.
         #[serde(default = "defaults::no_loss")]
         loss: Loss,
     },
     /// Wall clocks step.
     ClockStep {
-        /// When it happens.
+        /// When the fault happens.
         #[serde(default)]
         at: Span,
         /// The share of all nodes that is affected.
@@ -157,13 +157,13 @@ pub enum Fault {
     },
     /// Nodes and their links are suspended and later resume.
     Suspend {
-        /// When it happens.
+        /// When the fault happens.
         #[serde(default)]
         at: Span,
         /// The share of all nodes that is affected.
         #[serde(default)]
         fraction: Chance,
-        /// How long, in seconds.
+        /// How long a node is suspended, in seconds.
         #[serde(
             rename = "lasts",
             default = "defaults::outage",
@@ -173,7 +173,7 @@ pub enum Fault {
     },
     /// Paths carry smaller packets from now on.
     Mtu {
-        /// When it happens.
+        /// When the fault happens.
         #[serde(default)]
         at: Span,
         /// The largest packet, in bytes.
@@ -182,10 +182,10 @@ pub enum Fault {
     },
     /// Storage of durable nodes fails for a while.
     Disk {
-        /// When it begins.
+        /// When the fault begins.
         #[serde(default)]
         at: Span,
-        /// How long it lasts.
+        /// How long the fault lasts.
         #[serde(default = "defaults::secs::<60>")]
         lasts: Span,
         /// The share of all nodes that is affected.
@@ -198,21 +198,21 @@ pub enum Fault {
 #[derive(Clone, Debug, PartialEq, Deserialize, Serialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Traffic {
-    /// Its name in metrics.
+    /// The name of this traffic in metrics.
     pub class: String,
     /// The senders, recipients and rate.
     #[serde(rename = "kind")]
     pub pattern: Pattern,
     /// The start time.
     pub from: Span,
-    /// Until when; `None`: to the end of the run.
+    /// The end time. `None` means the end of the run.
     pub until: Option<Span>,
     /// Bytes per message.
     #[serde(with = "values::dist_bytes")]
     pub size: Dist,
-    /// How long a message may live; `None`: the longest.
+    /// The lifetime of each message. `None` means the longest possible.
     pub lifetime: Option<Span>,
-    /// Its priority on the wire: control, interactive, normal, bulk.
+    /// The messages' priority on the wire: control, interactive, normal, bulk.
     pub priority: Priority,
 }
 
@@ -224,12 +224,12 @@ pub struct Traffic {
 pub enum Priority {
     /// Protocol traffic.
     Control,
-    /// Somebody waits for it.
+    /// Somebody is waiting for the message.
     Interactive,
-    /// The usual one.
+    /// The default priority.
     #[default]
     Normal,
-    /// It can wait.
+    /// The message can wait.
     Bulk,
 }
 
@@ -243,7 +243,7 @@ pub enum Pattern {
         #[serde(default = "defaults::real::<6>")]
         per_hour: f64,
     },
-    /// Pairs drawn once that write to each other in turn.
+    /// Pairs of nodes, drawn once, write to each other in turn.
     Conversations {
         /// How many pairs.
         #[serde(default = "defaults::int::<1>")]
@@ -273,11 +273,12 @@ pub enum Pattern {
     /// Explicit messages: time, sender and recipient.
     #[serde(with = "values::list")]
     List(Vec<(Span, u32, u32)>),
-    /// A trace of `seconds,from,to` per line, times divided by `speedup`, ids folded onto the nodes.
+    /// Messages from a trace with `seconds,from,to` on each line. Times are divided by `speedup`, and ids are mapped
+    /// onto the nodes.
     Trace {
         /// The file, plain or gzip.
         file: String,
-        /// How much faster than in the trace.
+        /// How many times faster than in the trace the messages are sent.
         #[serde(default = "defaults::real::<1>")]
         speedup: f64,
     },
@@ -287,7 +288,7 @@ pub enum Pattern {
 #[derive(Clone, Debug, PartialEq, Deserialize, Serialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Adversary {
-    /// What it does.
+    /// What the adversaries do.
     pub kind: AdversaryKind,
     /// The share of all nodes that is affected.
     pub fraction: Chance,
@@ -295,7 +296,7 @@ pub struct Adversary {
     pub pick: Pick,
     /// The start time.
     pub from: Span,
-    /// Until when; `None`: to the end of the run, or of the safety phase.
+    /// The end time. `None` means the end of the run, or of the safety phase.
     pub until: Option<Span>,
 }
 
@@ -320,8 +321,8 @@ pub enum AdversaryKind {
 }
 
 impl AdversaryKind {
-    /// [`Behaviour::Selective`]. As this enum is closed, its value is a delay without end.
+    /// Stands for [`Behaviour::Selective`]. Since this enum is closed, it is encoded as an endless delay.
     pub const SELECTIVE: Self = Self::Delay(Span(u64::MAX));
-    /// [`Behaviour::Forge`], likewise.
+    /// Stands for [`Behaviour::Forge`]. Since this enum is closed, it is encoded as an almost endless delay.
     pub const FORGE: Self = Self::Delay(Span(u64::MAX - 1));
 }

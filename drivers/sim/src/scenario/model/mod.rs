@@ -72,9 +72,9 @@ impl Scenario {
 #[derive(Clone, Debug, PartialEq, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
 pub struct Head {
-    /// A short name, the file's usually.
+    /// A short name, usually that of the file.
     pub name: String,
-    /// One sentence on what it shows.
+    /// One sentence on what the scenario shows.
     #[serde(default)]
     pub about: String,
     /// The version of this format: 1 or 2. See [`Scenario::traversal`].
@@ -82,7 +82,7 @@ pub struct Head {
     pub schema: u32,
     /// How long the run lasts, in simulated time.
     pub duration: Span,
-    /// Metrics count from here on.
+    /// The time from which metrics count.
     #[serde(default)]
     pub warmup: Span,
     /// The safety phase ends here: all faults are mended and all nodes are started. `None`: there
@@ -90,10 +90,10 @@ pub struct Head {
     pub faults_until: Option<Span>,
     /// In the liveness phase everything unexpired must be proven within this time.
     pub converge_within: Option<Span>,
-    /// The cryptography.
+    /// The cryptographic suite.
     #[serde(default)]
     pub suite: SuiteKind,
-    /// `Some(issue)`: it is expected to fail until that issue is done; passing fails the run.
+    /// The reason or issue, if the scenario is expected to fail. The run then fails if the scenario passes.
     pub xfail: Option<String>,
 }
 
@@ -103,27 +103,27 @@ pub struct Head {
 pub enum SuiteKind {
     /// The production suite.
     Real,
-    /// The same bytes, but both ends share each key agreement and decryption.
+    /// Produces the same bytes as `Real`, but both ends share each key agreement and decryption.
     RealMemo,
-    /// Same lengths and real identities; tags of SipHash, no secrecy.
+    /// Has real lengths and identities, but SipHash tags and no secrecy.
     #[default]
     SimFast,
 }
 
-/// A distribution; the unit is the field's.
+/// A probability distribution, in the unit of the field that holds it.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Dist {
     /// A fixed value.
     Constant(f64),
-    /// Lower and upper bound.
+    /// A uniform distribution, by its lower and upper bound.
     Uniform(f64, f64),
-    /// Mean and standard deviation.
+    /// A normal distribution, by its mean and standard deviation.
     Normal(f64, f64),
-    /// Mean.
+    /// An exponential distribution, by its mean.
     Exponential(f64),
-    /// Median and the standard deviation of the logarithm.
+    /// A lognormal distribution, by its median and the standard deviation of the logarithm.
     Lognormal(f64, f64),
-    /// Scale and shape.
+    /// A Weibull distribution, by its scale and shape.
     Weibull(f64, f64),
 }
 
@@ -131,19 +131,19 @@ pub enum Dist {
 #[derive(Clone, Debug, PartialEq, Deserialize, Serialize)]
 #[serde(try_from = "Keys<values::Scalar>", into = "Keys<toml::Value>")]
 pub enum Assert {
-    /// An invariant by name; all of them are checked anyway, naming one makes it show in the table.
+    /// An invariant by name. All invariants are checked anyway, but a named one appears in the table of results.
     Always(String),
     /// A situation that must have come up at least once over the seeds of a run.
     Sometimes(String),
     /// A metric compared with a value.
     Metric {
-        /// Its name.
+        /// The metric's name.
         metric: String,
-        /// Of this traffic class only.
+        /// Counts only the messages of this traffic class.
         class: Option<String>,
-        /// Over messages accepted in this part of the run.
+        /// Counts only the messages accepted in this part of the run.
         window: Option<(Span, Span)>,
-        /// How it is compared.
+        /// How the metric is compared with `value`.
         op: Op,
         /// The threshold: a ratio, a number or seconds.
         value: f64,

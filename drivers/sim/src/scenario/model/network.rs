@@ -14,7 +14,7 @@ use crate::time::Span;
 pub struct Topology {
     /// The number of nodes.
     pub nodes: u32,
-    /// Which of them keep a link.
+    /// Which nodes keep a link to each other.
     pub shape: Shape,
     /// The links of the shape are dialled within this time from the start.
     pub dial_within: Span,
@@ -28,7 +28,7 @@ pub struct Topology {
     pub loss: Loss,
     /// The chance that a packet is held back so that later ones overtake it.
     pub reorder: Chance,
-    /// How long such a packet is held back at most.
+    /// The longest time for which a reordered packet is held back.
     pub reorder_by: Span,
     /// The chance that a packet comes twice.
     pub duplicate: Chance,
@@ -37,8 +37,8 @@ pub struct Topology {
     /// The largest packet a path carries, in bytes.
     #[serde(with = "values::bytes")]
     pub mtu: u32,
-    /// The other direction of each link is slower by this factor drawn per link, in percent: 100 is
-    /// symmetric.
+    /// The most by which one direction of a link is slower than the other, in percent. The factor is drawn per link,
+    /// and 100 means symmetric.
     #[serde(with = "values::factor")]
     pub asymmetry: u32,
     /// Access links, unless a profile says otherwise.
@@ -67,7 +67,7 @@ pub struct Open {
 pub enum Shape {
     /// No links at first: a contact trace or introductions make them.
     None,
-    /// 0-1-2-...-n.
+    /// A chain of nodes: 0-1-2-...-n.
     Line,
     /// A line whose ends meet.
     Ring,
@@ -93,15 +93,15 @@ pub enum Shape {
         #[serde(default = "defaults::int::<8>")]
         degree: u32,
     },
-    /// Each leaf keeps links to this many of the relays, which form a regular graph.
+    /// Relays form a regular graph, and each leaf keeps links to some of them.
     Core {
-        /// How many nodes, from 0 on, are relays.
+        /// The number of relays. They are numbered from 0.
         #[serde(default = "defaults::int::<8>")]
         relays: u32,
-        /// Links of each relay to others.
+        /// The number of links from each relay to other relays.
         #[serde(default = "defaults::int::<4>")]
         degree: u32,
-        /// Relays each other node is linked to.
+        /// The number of relays that each leaf is linked to.
         #[serde(default = "defaults::int::<2>")]
         uplinks: u32,
     },
@@ -141,10 +141,10 @@ pub enum Transport {
 #[derive(Clone, Debug, PartialEq, Deserialize, Serialize)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 pub enum Latency {
-    /// The same for all.
+    /// The same delay for all pairs of nodes.
     #[serde(with = "values::constant_latency")]
     Constant(Span),
-    /// Drawn once per pair, both directions alike.
+    /// A delay between these bounds, drawn once per pair and equal in both directions.
     #[serde(with = "values::uniform_latency")]
     Uniform(Span, Span),
     /// The distance between two random points in a square, scaled so that its diagonal takes
@@ -153,17 +153,17 @@ pub enum Latency {
         /// The delay along the diagonal.
         #[serde(default = "defaults::millis::<150>")]
         across: Span,
-        /// The least delay.
+        /// The minimum delay.
         #[serde(default = "defaults::millis::<1>")]
         least: Span,
     },
-    /// A file of coordinates, `x,y` per line, whose distance is milliseconds one way; nodes draw
-    /// lines. Plain or gzip.
+    /// A file of coordinates, with `x,y` on each line, whose distances are one-way delays in milliseconds. Each node is
+    /// given a random line. Plain or gzip.
     Coordinates {
         /// The file.
         file: String,
     },
-    /// A square matrix of round-trip times in milliseconds; nodes draw rows. Plain or gzip.
+    /// A square matrix of round-trip times in milliseconds. Each node is given a random row. Plain or gzip.
     Matrix {
         /// The file.
         file: String,
@@ -174,14 +174,14 @@ pub enum Latency {
 #[derive(Clone, Copy, Debug, PartialEq, Deserialize, Serialize)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 pub enum Jitter {
-    /// None.
+    /// No jitter.
     None,
     /// Adds a uniform delay up to this bound.
     #[serde(with = "values::uniform_jitter")]
     Uniform(Span),
     /// The delay times a lognormal factor of median 1.
     Lognormal {
-        /// The standard deviation of its logarithm.
+        /// The standard deviation of the factor's logarithm.
         #[serde(default = "defaults::sigma")]
         sigma: f64,
     },
@@ -191,7 +191,7 @@ pub enum Jitter {
 #[derive(Clone, Copy, Debug, PartialEq, Deserialize, Serialize)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 pub enum Loss {
-    /// Each packet with this chance.
+    /// Each packet is lost independently, with this chance.
     #[serde(with = "values::bernoulli")]
     Bernoulli(Chance),
     /// The Gilbert-Elliott model: good and bad spells of exponential length, each with its own loss.

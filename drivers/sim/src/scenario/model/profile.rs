@@ -12,34 +12,35 @@ use crate::time::Span;
 #[derive(Clone, Debug, PartialEq, Deserialize, Serialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Profile {
-    /// What it is called in reports.
+    /// The profile's name in reports.
     pub class: String,
-    /// Its share of all nodes; the shares of all profiles sum to 1.
+    /// The share of all nodes that have this profile. The shares of all profiles sum to 1.
     #[serde(with = "values::share")]
     pub share: f64,
-    /// Its tables.
+    /// The capacities of the node's tables.
     pub size: Size,
-    /// It forwards for others.
+    /// Whether the node forwards for others.
     pub relays: bool,
-    /// The service level it announces in the open network, from 0 (none) to 4 (server).
+    /// The service level that the node announces in the open network, from 0 (none) to 4 (server).
     pub service: u32,
-    /// It keeps records and has them after a restart.
+    /// Whether the node stores records and restores them after a restart.
     pub durable: bool,
-    /// Its NAT.
+    /// The kind of NAT that the node is behind.
     pub nat: Nat,
     /// The time awake and the period. Each node has its own phase.
     #[serde(with = "values::duty")]
     pub duty: Option<(Span, Span)>,
-    /// Its access link, if not the topology's.
+    /// The node's access link, if it differs from the topology's.
     pub bandwidth: Option<Bandwidth>,
-    /// Its clocks, if not the topology's.
+    /// The node's clocks, if they differ from the topology's.
     pub clock: Option<ClockModel>,
-    /// The time its application needs to confirm a message, in milliseconds.
+    /// The time the node's application needs to confirm a message, in milliseconds.
     #[serde(rename = "takes_after", with = "values::dist_ms")]
     pub takes_after_ms: Dist,
-    /// The chance that its application says that a message was read.
+    /// The chance that the node's application marks a message as read.
     pub reads: Chance,
-    /// Its radio. On a transport other than `radio` it is then a gateway, unless its NAT is `blocked`.
+    /// The node's radio. On a transport other than `radio`, a node with a radio is a gateway, unless its NAT is
+    /// `blocked`.
     #[serde(deserialize_with = "values::radio")]
     pub radio: Option<Radio>,
 }
@@ -74,11 +75,11 @@ pub enum Nat {
     None,
     /// One outer port for all destinations; anybody may answer.
     FullCone,
-    /// One outer port; addresses written to may answer.
+    /// One outer port for all destinations. Only addresses that the node has sent to may answer.
     Restricted,
-    /// One outer port; addresses and ports written to may answer.
+    /// One outer port for all destinations. Only addresses and ports that the node has sent to may answer.
     PortRestricted,
-    /// An outer port per destination; only it may answer.
+    /// One outer port per destination. Only that destination may answer.
     Symmetric,
     /// A port-restricted home NAT behind the provider's symmetric NAT.
     Cgnat,
@@ -96,6 +97,6 @@ pub struct Radio {
     pub bandwidth: u32,
     /// The coding rate's denominator, 5 to 8.
     pub coding: u8,
-    /// The share of time it may send, in parts of 2^32: 1 % in EU868.
+    /// The share of time that the radio may transmit, in parts of 2^32: 1 % in EU868.
     pub duty: Chance,
 }
