@@ -5,7 +5,7 @@ const PAIRS = new Uint16Array(new TextEncoder().encode(DIGITS.join("")).buffer);
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
-/** Text becomes UTF-8. */
+/** Converts data to bytes. Text is encoded as UTF-8. */
 export function toBytes(data: string | Uint8Array): Uint8Array {
   if (typeof data === "string") return encoder.encode(data);
   if (data instanceof Uint8Array) return data;
@@ -15,7 +15,7 @@ export function toBytes(data: string | Uint8Array): Uint8Array {
 /** Invalid UTF-8 becomes U+FFFD. */
 export const toText = (bytes: Uint8Array | Uint16Array): string => decoder.decode(bytes);
 
-/** The form in which requests take bytes. */
+/** Encodes data as hexadecimal text, the form in which requests take bytes. */
 export function toHex(data: string | Uint8Array): string {
   const bytes = toBytes(data);
   const pairs = new Uint16Array(bytes.length);
@@ -23,7 +23,7 @@ export function toHex(data: string | Uint8Array): string {
   return toText(pairs);
 }
 
-/** Reads what {@link toHex} or a node has written. */
+/** Decodes hexadecimal text from {@link toHex} or from a node. */
 export function fromHex(hex: string): Bytes {
   const value = (at: number) => (hex.charCodeAt(at) & 15) + 9 * (hex.charCodeAt(at) >> 6);
   return new Uint8Array(hex.length >> 1).map((_, at) => (value(2 * at) << 4) | value(2 * at + 1));

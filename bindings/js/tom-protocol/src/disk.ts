@@ -32,13 +32,13 @@ export interface Steps {
   remove_folder(path: string): Promise<void>;
 }
 
-/** Only a browser's has the optional methods. */
+/** The storage for transferred files. The optional methods exist only in a browser. */
 export interface Disk {
-  /** For the node alone. */
+  /** The file operations of transfers. Only the node uses them. */
   steps: Steps;
-  /** Gives a file a path that requests take, for two days. */
+  /** Stores a file for two days, and returns the path by which requests refer to it. */
   add?(file: File): Promise<string>;
-  /** The file at a path, or all in that folder. */
+  /** Returns the file at a path, or all files in that folder. */
   open?(path: string): Promise<File[]>;
   /** Deletes a file or a folder. */
   remove?(path: string): Promise<void>;

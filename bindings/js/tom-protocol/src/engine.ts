@@ -33,17 +33,19 @@ export type NetworkOutput =
 
 /** All of a message but its payload. */
 export interface Heading {
-  /** The same at both ends. A message that is handed out again has the same `from` and `id`. */
+  /**
+   * The message's id, which is the same at both ends. A message that is handed out again has the same `from` and `id`.
+   */
   id: string;
   /** The authenticated sender. */
   from: string;
-  /** The name of its port, or null for the default one. */
+  /** The name of the message's port, or null for the default one. */
   port: string | null;
-  /** A message that its sender wrote later has come already. */
+  /** Whether a later message from the same sender has already been delivered. */
   late: boolean;
-  /** When it was written, by the sender's clock, in Unix seconds. */
+  /** When the message was written, by the sender's clock, in Unix seconds. */
   written: number;
-  /** Where it came from last: the sender itself, or a relay. */
+  /** The neighbour that the message came from: the sender itself, or a relay. */
   neighbour: string;
   /** The relays that named themselves, if the sender asked for a trace. Nothing verifies this. */
   relays: Relay[];

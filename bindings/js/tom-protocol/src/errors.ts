@@ -11,7 +11,7 @@ export class RequestError extends Error {
   }
 }
 
-/** The node has stopped before it answered. The request may have been carried out. */
+/** The node stopped before it answered. The request may have been carried out. */
 export class ClosedError extends Error {
   override name = "ClosedError";
 }

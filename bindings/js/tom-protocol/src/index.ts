@@ -1,4 +1,4 @@
-/** The raw level of ToM: one node, its requests and its events. `tom-sdk` is easier to use. */
+/** The low-level API of ToM: one node, its requests and its events. `tom-sdk` is easier to use. */
 
 import { platform } from "#platform";
 import type { Disk } from "./disk.js";
@@ -17,5 +17,5 @@ export const IS_TAB: boolean = platform.isTab;
 /** Opens an IndexedDB database in a browser, or else a folder. Only one node may use it at a time. */
 export const openStore = (name: string): Promise<Store> => platform.openStore(name);
 
-/** Where files are: in a browser, a database next to the store of this name, or else the file system. */
+/** Opens the storage for files: in a browser, a database next to the store of this name, or else the file system. */
 export const openDisk = (name: string): Disk => platform.openDisk(name);

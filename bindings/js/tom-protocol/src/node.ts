@@ -27,19 +27,19 @@ export interface NodeOptions {
   secret?: Uint8Array;
   /** Keeps messages and contacts across restarts. It belongs to one `secret`. */
   store?: Store;
-  /** Default: that of `openDisk("tom")`. */
+  /** The storage for transferred files. Default: `openDisk("tom")`. */
   disk?: Disk;
-  /** The name that it claims: up to 32 bytes. */
+  /** The name that the node claims: up to 32 bytes. */
   name?: string;
-  /** With false, it makes no data channels and punches no holes, which would show others its IP address. */
+  /** If false, the node opens no data channels and punches no holes, which would show others its IP address. */
   direct?: boolean;
-  /** In Node.js, the `IP:PORT` of its UDP socket. Default: all addresses, and any port. */
+  /** In Node.js, the `IP:PORT` of the node's UDP socket. Default: all addresses, and any port. */
   listen?: string;
   /** Where `tom.wasm` is, if not next to the code. */
   wasm?: URL;
-  /** Gets each message. Until it is confirmed, it keeps its place in the bounded inbox. */
+  /** Called for each message. Until it is confirmed, a message keeps its place in the bounded inbox. */
   onMessage?(message: Message): void;
-  /** Gets each event, such as a message's new state. Only `delivered` and `read` are proven. */
+  /** Called for each event, such as a message's new state. Only `delivered` and `read` are proven. */
   onEvent?(event: api.Event): void;
   onBroadcast?(broadcast: Broadcast): void;
 }
@@ -121,7 +121,7 @@ export class Node {
     });
   }
 
-  /** Begins to dial the maker of an invite, and returns their address. */
+  /** Starts dialling the node that made an invite, and returns its address. */
   async connect(invite: string): Promise<string> {
     return (await this.request({ do: "join", invite })).address;
   }
@@ -131,22 +131,22 @@ export class Node {
     return (await this.request({ do: "submit", to, hex: toHex(data) })).id;
   }
 
-  /** Says that the application has a message safely. A node without a store proves it only now. */
+  /** Confirms that the application has safely received a message. A node without a store sends the proof only then. */
   confirm({ from, id }: Pick<Message, "from" | "id">): void {
     this.#feed({ confirm: [from, id] });
   }
 
-  /** The work that the open network has lately given this node. */
+  /** The role that the open network has recently given this node. */
   async role(): Promise<api.Role> {
     return (await this.request({ do: "status" })).role;
   }
 
-  /** What it has forwarded or held for others, and they for it. */
+  /** What this node has forwarded or held for others, and they for it. */
   async score(): Promise<api.Score> {
     return (await this.request({ do: "status" })).score;
   }
 
-  /** Stops the node, but leaves its store open. Without one, unsettled messages are lost. */
+  /** Stops the node, but leaves its store open. Without a store, unsettled messages are lost. */
   async close(): Promise<void> {
     await this.#writer?.close();
     this.#stop(new ClosedError("the node has been closed"));

@@ -3,11 +3,11 @@
 import type { Event } from "./api.js";
 import type { Feed } from "./engine.js";
 
-/** Its bytes hold keys and messages, so keep them secret. */
+/** A record in a {@link Store}. Its bytes hold keys and messages, so keep them secret. */
 export interface StoredRecord {
   key: string;
   version: number;
-  /** From this Unix second on, it is removed. */
+  /** The Unix time, in seconds, from which the record is removed. */
   expires: number | null;
   bytes: Uint8Array;
 }

@@ -13,26 +13,26 @@ export class Files {
     this.#disk = disk;
   }
 
-  /** The path that requests take: a `File` in a browser, or else the whole path of a file or a folder. */
+  /** The path by which requests refer to `source`: a `File` in a browser, or else the full path of a file or folder. */
   async pathOf(source: File | string): Promise<string> {
     if (typeof source === "string") return source;
     if (!this.#disk.add) throw new RequestError("outside a browser, give the whole path of a file", true);
     return this.#disk.add(source);
   }
 
-  /** Where to put what arrives. A browser needs no choice. */
+  /** The folder in which to put a received transfer. `into` is optional only in a browser. */
   folderFor(id: string, into: string | undefined): string {
     if (into === undefined && !this.#disk.open)
       throw new RequestError("give the whole path of a folder to put it in", true);
     return into ?? `/received/${id}`;
   }
 
-  /** Offers a file. It moves once its recipient asks for it. */
+  /** Offers a file. The transfer starts once the recipient asks for it. */
   async offer(to: string, source: File | string): Promise<api.Transfer> {
     return this.#link.request({ do: "send_file", to, path: await this.pathOf(source) });
   }
 
-  /** Accepts an offer, or resumes a transfer that has failed. It writes over nothing. */
+  /** Accepts an offer, or resumes a transfer that has failed. It never overwrites a file. */
   async accept(id: string, into?: string): Promise<api.Transfer> {
     return this.#link.request({ do: "get_file", transfer: id, into: this.folderFor(id, into) });
   }
@@ -47,7 +47,7 @@ export class Files {
     return patiently(this.#link, { do: "transfers" });
   }
 
-  /** Waits until the recipient has all of it, verified and durable. Throws if it fails or is cancelled. */
+  /** Waits until the recipient has the whole transfer, verified and durable. Throws if it fails or is cancelled. */
   async done(id: string, onProgress?: (transfer: api.Transfer) => void): Promise<api.Transfer> {
     for (; ; await pause(LOOK_EVERY_MS)) {
       const transfer = (await this.list()).find((it) => it.id === id);

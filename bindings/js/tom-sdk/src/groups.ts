@@ -2,7 +2,7 @@ import { type api, type Bytes, fromHex, toHex } from "tom-protocol";
 import type { Files } from "./files.js";
 import { type Link, patiently, unlessEnded } from "./link.js";
 
-/** Sorting posts by `order` gives every member the same order. */
+/** A post in a group. Sorting posts by `order` gives every member the same order. */
 export interface Post extends api.Post {
   data: Bytes;
   text: string;
@@ -22,12 +22,12 @@ export class Group {
     this.#files = files;
   }
 
-  /** Invites somebody, who has a day to answer. It needs the owner or an admin. */
+  /** Invites somebody, who has a day to answer. Only the owner or an admin may invite. */
   async invite(address: string): Promise<void> {
     await this.#link.request({ do: "invite_member", group: this.id, address });
   }
 
-  /** This node is a member once its inviter has heard of this. The event `group` says so. */
+  /** Accepts the invitation. This node is a member once its inviter learns of that, which the event `group` reports. */
   async accept(): Promise<void> {
     await this.#link.request({ do: "accept_invitation", group: this.id });
   }
@@ -40,7 +40,7 @@ export class Group {
     await this.#link.request({ do: "remove_member", group: this.id, address });
   }
 
-  /** Throws while some of this node's posts are not proven, unless `force` is set. */
+  /** Leaves the group. Throws while some of this node's posts are not proven, unless `force` is set. */
   async leave(force = false): Promise<void> {
     await this.#link.request({ do: "leave_group", group: this.id, force });
   }
@@ -63,7 +63,7 @@ export class Group {
     return this.#link.request({ do: "post_file", group: this.id, path: await this.#files.pathOf(source) });
   }
 
-  /** Fetches a post's file from any member that has it, and resolves when it is whole. */
+  /** Fetches a post's file from any member that has it, and resolves when it is complete. */
   async fetchFile(post: string, into?: string): Promise<api.Transfer> {
     return this.#link.request({ do: "fetch_file", group: this.id, post, into: this.#files.folderFor(post, into) });
   }

@@ -4,22 +4,25 @@ import { afterRestart, type Link, unlessEnded, untilRestart } from "./link.js";
 /** The most bytes of one request to the node. */
 const MAX_CHUNK = 120_000;
 
-/** A call has not run, and never will. */
+/** A service call has not run, and never will. */
 export class RefusedError extends Error {
   override name = "RefusedError";
 }
 
-/** A call may have run. */
+/** A service call got no reply, but may have run. */
 export class UnknownOutcomeError extends Error {
   override name = "UnknownOutcomeError";
 }
 
-/** Only this node, those in `allow` and holders of a grant get in, or everybody with `public`. */
+/** A service's options. Only this node, those in `allow` and holders of a grant may use it, unless it is `public`. */
 export type ServeOptions = Omit<api.ServeRequest, "do" | "service">;
-/** Without `to`, the providers come from the directory. */
+/** The options of a service call. Without `to`, the providers come from the directory. */
 export type CallOptions = Omit<api.CallRequest, "do" | "service" | "hex">;
 
-/** Closing `writable` resolves once the other application has read up to the end. Nothing else proves that. */
+/**
+ * A two-way byte stream. Closing `writable` resolves once the other application has read up to the end. Nothing else
+ * proves that.
+ */
 export interface Stream {
   /** The authenticated other end. */
   peer: string;
@@ -30,21 +33,21 @@ export interface Stream {
 export interface Call {
   /** The authenticated caller. */
   from: string;
-  /** The bits of its grant. */
+  /** The rights bits of the caller's grant. */
   rights: number;
   data: Bytes;
   text: string;
 }
 
-/** What a service lacks a handler for is reset, and so is what a handler fails on. */
+/** A service's handlers. A call or stream is reset if it has no handler, or if its handler fails. */
 export interface Handlers {
-  /** Returns the reply: up to 120,000 bytes. */
+  /** Handles a call, and returns the reply: up to 120,000 bytes. */
   onCall?(call: Call): string | Uint8Array | Promise<string | Uint8Array>;
   onStream?(stream: Stream, rights: number): unknown;
 }
 
 export interface Service {
-  /** Frees the name. Calls and streams that were accepted go on. */
+  /** Ends the service and frees its name. Calls and streams that were already accepted continue. */
   close(): Promise<void>;
 }
 

@@ -8,16 +8,19 @@ import * as services from "./services.js";
 import { shareNode } from "./tabs/shared.js";
 import { subscribe, type Topic } from "./topics.js";
 
-/** `port` has to be open at the recipient. With `trace`, relays name themselves to it. */
 /** The most that the node can be asked to wait. */
 const MAX_WAIT_MS = 2 ** 32 - 1;
 
+/** A message's options. `port` has to be open at the recipient. With `trace`, relays name themselves to it. */
 export interface SendOptions extends Pick<api.SubmitRequest, "port" | "trace" | "quiet" | "life_s"> {
   /** How long `send` waits for the proof. Default: 10,000. */
   timeout_ms?: number;
 }
 
-/** There is no proof yet. Unless it has expired, the node goes on trying, so sending again makes a second message. */
+/**
+ * A message has no proof of delivery yet. Unless the message has expired, the node keeps trying, so sending it again
+ * creates a second message.
+ */
 export class UnprovenError extends Error {
   override name = "UnprovenError";
 
@@ -32,7 +35,7 @@ export class UnprovenError extends Error {
 /** How many messages' states are remembered: twice as many as can be under way. */
 const MAX_STATES = 2_048;
 
-/** A node, as {@link connect} gives it. */
+/** A node, as {@link connect} returns it. */
 export class Tom {
   readonly files: Files;
   readonly #listeners = new Set<(notice: Notice) => void>();
@@ -56,7 +59,7 @@ export class Tom {
     this.files = new Files(this.#link, openDisk(data));
   }
 
-  /** Use {@link connect}. */
+  /** Starts a node. Applications use {@link connect} instead. */
   static async start(options: Options): Promise<Tom> {
     const data = options.data === undefined && IS_TAB ? "tom" : options.data;
     const tom = new Tom(data ?? "tom");
@@ -69,7 +72,7 @@ export class Tom {
     return this.#backend.address;
   }
 
-  /** The identity, for the option `secret`. Whoever has it can read and write as this node. */
+  /** The identity's secret, for the option `secret`. Whoever has it can read and write as this node. */
   exportSecret(): Uint8Array {
     return Uint8Array.from(this.#backend.secret);
   }
@@ -79,17 +82,22 @@ export class Tom {
     return this.#backend.request(request, signal);
   }
 
-  /** Begins to dial the maker of an invite, now and after every restart, and returns their address. */
+  /** Dials the node that made an invite, now and after every restart, and returns its address. */
   async join(invite: string): Promise<string> {
     return (await patiently(this.#link, { do: "join", invite })).address;
   }
 
-  /** A `tom://` link to this node. That of a tab names the nodes that it has dialled, so make it once it is linked. */
+  /**
+   * A `tom://` link to this node. A tab's invite names the nodes that it has dialled, so create it once the tab has a
+   * link.
+   */
   async invite(): Promise<string> {
     return (await patiently(this.#link, { do: "invite" })).invite;
   }
 
-  /** Resolves only with the recipient's proof, and gives the message's id. `to` is an address or an invite. */
+  /**
+   * Sends a message, and resolves to its id only once the recipient's proof arrives. `to` is an address or an invite.
+   */
   async send(to: string, data: string | Uint8Array, options: SendOptions = {}): Promise<string> {
     const until = performance.now() + (options.timeout_ms ?? 10_000);
     const id = await this.submit(to, data, options);
@@ -104,7 +112,7 @@ export class Tom {
     return id;
   }
 
-  /** Resolves once the message is in the outbox, for which it waits up to `timeout_ms`. Events report its progress. */
+  /** Puts a message into the outbox, waiting up to `timeout_ms` for room. Events report its progress. */
   async submit(
     to: string,
     data: string | Uint8Array,
@@ -121,19 +129,20 @@ export class Tom {
   }
 
   /**
-   * Gives the messages of a port to `handler`, one at a time, and confirms each when that has resolved. Otherwise it
-   * comes again after a restart. The request `open_port` opens a named port. Returns what ends it.
+   * Passes the messages of a port to `handler`, one at a time, and confirms each once the handler has resolved. An
+   * unconfirmed message comes again after a restart. The request `open_port` opens a named port. Returns a function
+   * that removes the handler.
    */
   onMessage(handler: Handler, { port = null }: { port?: string | null } = {}): () => void {
     return this.#inbox.read(port, handler);
   }
 
-  /** Returns what ends it. */
+  /** Calls `listener` for each event. Returns a function that unsubscribes it. */
   onEvent(listener: (event: api.Event) => void): () => void {
     return this.#link.listen((notice) => "event" in notice && listener(notice.event));
   }
 
-  /** Returns what ends it. */
+  /** Calls `listener` for each broadcast. Returns a function that unsubscribes it. */
   onBroadcast(listener: (broadcast: Broadcast) => void): () => void {
     return this.#link.listen((notice) => "broadcast" in notice && listener(notice.broadcast));
   }
@@ -143,7 +152,7 @@ export class Tom {
     await this.request({ do: "read", from, id });
   }
 
-  /** The nodes that it has heard of, with the names that they claim. Anybody may claim any name. */
+  /** The nodes that this node has heard of, with the names that they claim. Anybody may claim any name. */
   peers(): Promise<api.KnownPeer[]> {
     return patiently(this.#link, { do: "peers" });
   }
@@ -152,12 +161,12 @@ export class Tom {
     return patiently(this.#link, { do: "status" });
   }
 
-  /** The work that the open network has lately given this node. */
+  /** The role that the open network has recently given this node. */
   async role(): Promise<api.Role> {
     return (await this.status()).role;
   }
 
-  /** What it has forwarded or held for others, and they for it. */
+  /** What this node has forwarded or held for others, and they for it. */
   async score(): Promise<api.Score> {
     return (await this.status()).score;
   }
@@ -180,12 +189,15 @@ export class Tom {
     return subscribe(this.#link, name, secret);
   }
 
-  /** Takes calls and streams under a name. */
+  /** Offers a service that accepts calls and streams under a name. */
   serve(service: string, options: services.ServeOptions & services.Handlers): Promise<services.Service> {
     return services.serve(this.#link, service, options);
   }
 
-  /** Returns the reply. Throws `RefusedError` if the call has not run. After any other failure it may have. */
+  /**
+   * Calls a service and returns the reply. Throws `RefusedError` if the call has not run. After any other failure it
+   * may have run.
+   */
   call(service: string, data: string | Uint8Array, options: services.CallOptions = {}): Promise<Bytes> {
     return services.call(this.#link, service, data, options);
   }

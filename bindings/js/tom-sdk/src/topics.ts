@@ -2,7 +2,7 @@ import { type Bytes, fromHex, toHex } from "tom-protocol";
 import { afterRestart, type Link, unlessEnded } from "./link.js";
 
 export interface Publication {
-  /** Who has signed it. */
+  /** The address that signed the publication. */
   publisher: string;
   data: Bytes;
   text: string;
@@ -10,9 +10,9 @@ export interface Publication {
 
 /** A subscription. Iterating it yields the publications, with this node's own. Nothing in a topic is proven. */
 export interface Topic extends AsyncIterable<Publication> {
-  /** Publishes up to 16,384 bytes. `grant` is the owner's, for a topic that has one. */
+  /** Publishes up to 16,384 bytes. In a topic that has an owner, pass the owner's `grant`. */
   publish(data: string | Uint8Array, grant?: string): Promise<void>;
-  /** The subscribers that it exchanges publications with. Without one, nobody gets them yet. */
+  /** The number of subscribers that this node exchanges publications with. While it is 0, nobody receives them. */
   peers(): Promise<number>;
   close(): Promise<void>;
 }

@@ -1,6 +1,6 @@
 """ToM, The Open Messaging: encrypted peer-to-peer messages with proof of delivery.
 
-`Client` is a complete node for asyncio, and `tom_protocol.blocking` has the same for scripts. `tom_protocol.engine` is
+`Client` is a complete node for asyncio, and `tom_protocol.blocking` has one for scripts. `tom_protocol.engine` is
 the protocol without I/O. `tom_protocol.api` has the types of requests, their answers and events.
 """
 

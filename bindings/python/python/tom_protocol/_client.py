@@ -35,7 +35,7 @@ class Client(AsyncCalls):
         peers: Nodes to stay linked with, in the same form.
         open: Whether to join the open network. Default: yes, unless only `peers` are given.
         lan: Whether to find nodes by multicast DNS. The local network then sees this node's address.
-        name: The name that it claims in the open network and in invites.
+        name: The name that the node claims in the open network and in invites.
         listen: The `IP:PORT` for QUIC and Noise links. Default: all addresses.
         noise: A separate `IP:PORT` for Noise links. Default: none.
         advertise: Each `IP:PORT` that others may dial. Default: those that the node detects.
@@ -185,7 +185,7 @@ class Client(AsyncCalls):
     async def hold(
         self, *, timeout: float | None = None, set_aside: float = 0, port: str | None = None
     ) -> AsyncIterator[Message]:
-        """Gives the next message, and confirms it when the block ends. After an exception it returns to the inbox.
+        """Yields the next message, and confirms it when the block ends. After an exception it returns to the inbox.
 
         If the block fails, the message stays unconfirmed but lets others pass for `set_aside` seconds. With
         `math.inf` it does so until the node closes. A cancelled block returns it at once.
@@ -221,16 +221,17 @@ class Client(AsyncCalls):
         description: str | None = None,
         input_schema: Mapping[str, object] | None = None,
     ) -> _services.Service:
-        """Takes calls and streams under a name. Only this node, those allowed and holders of grants get in.
+        """Offers a service for calls and streams. Only this node, allowed nodes and holders of grants may use it.
 
         Args:
             service: `NAME`, or `NAME@ADDRESS` if that address's grants count too.
-            allow: The addresses that may use it.
-            public: Whether everybody may.
-            listed: Whether to enter it in the directory.
-            tags: What to find it by there.
+            allow: The addresses that may use the service.
+            public: Whether everybody may use the service.
+            listed: Whether to list the service in the directory.
+            tags: The tags by which the service is found in the directory.
             grant: The owner's grant with right 31, to list another's name.
-            description: Makes it a tool of `tom mcp`, and says what it does. Requests and replies are JSON objects.
+            description: Describes the service, and makes it a tool of `tom mcp`. Requests and replies are then
+                JSON objects.
             input_schema: The JSON Schema of that tool's arguments.
         """
         request: api.ServeRequest = {
@@ -284,11 +285,11 @@ class Client(AsyncCalls):
         Args:
             service: `NAME` or `NAME@ADDRESS`.
             data: Up to 120,000 bytes.
-            to: The providers, in the order of trying. Default: those in the directory.
-            tags: What those in the directory must all have.
-            grant: What lets this node in, as the request `grant` gives it.
+            to: The providers, in the order in which to try them. Default: those in the directory.
+            tags: The tags that a provider from the directory must all have.
+            grant: The grant that admits this node, as the request `grant` returns it.
             timeout: In seconds.
-            idempotent: Whether it may run more than once, so that a silent provider can be replaced.
+            idempotent: Whether the call may run more than once, so that a silent provider can be replaced.
         """
         request: api.CallRequest = {
             "do": "call",
@@ -318,28 +319,28 @@ class Client(AsyncCalls):
         await bridge.run(node.recall(id))
 
     async def invite(self, at: str | Iterable[str] = ()) -> str:
-        """A `tom://` link with every way to this node. `at` replaces them by each `HOST:PORT` given."""
+        """A `tom://` link with every way to reach this node, or only with each `HOST:PORT` in `at`."""
         try:
             return (await self.call({"do": "invite", "at": _as_list(at)}))["invite"]
         except RefusedError as refusal:
             raise ValueError(str(refusal)) from None
 
     async def join(self, invite: str) -> str:
-        """Begins to dial the maker of an invite, and returns their address."""
+        """Starts dialling the node that made an invite, and returns its address."""
         bridge, node = self._started()
         return await bridge.run(node.join(invite))
 
     async def status(self) -> Status:
-        """The node as it is now."""
+        """The node's current status."""
         bridge, node = self._started()
         return await bridge.run(node.status())
 
     async def role(self) -> Role:
-        """The work that the open network has lately given this node."""
+        """The role that the open network has recently given this node."""
         return (await self.status()).role
 
     async def score(self) -> Score:
-        """What it has given and taken. All zero outside the open network."""
+        """What this node has done for others, and they for it. All zero outside the open network."""
         return (await self.status()).score
 
 
@@ -369,22 +370,22 @@ class Sending:
 
     @property
     def id(self) -> bytes:
-        """Its name in `Client.outbox` and for `Client.recall`."""
+        """The message's id in `Client.outbox` and for `Client.recall`."""
         return self._progress.now()[0]
 
     @property
     def message_id(self) -> bytes:
-        """The `Message.id` that its recipient sees."""
+        """The `Message.id` that the recipient sees."""
         return self._message_id
 
     @property
     def state(self) -> State:
-        """Its state, until it is proven or expires. `Client.events` reports read receipts and late proofs."""
+        """The message's state until its proof or expiry. `Client.events` reports read receipts and late proofs."""
         return self._progress.now()[1]
 
     @property
     def holders(self) -> int:
-        """How many nodes have it in custody for an offline recipient."""
+        """How many nodes hold the message for an offline recipient."""
         return self._progress.now()[2]
 
     async def wait_delivered(self, *, timeout: float | None = None) -> None:

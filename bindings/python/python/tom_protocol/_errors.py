@@ -21,7 +21,7 @@ class ClosedError(TomError):
 
 
 class RefusedError(TomError):
-    """The node cannot do this now. A call of a service has not run, and never will."""
+    """The node cannot carry out the request now. If it was a service call, it has not run and never will."""
 
     @property
     def reason(self) -> str:
@@ -33,7 +33,7 @@ class RefusedError(TomError):
 
 
 class UnknownOutcomeError(TomError):
-    """A call of a service has no reply, but may have run at `provider`."""
+    """A service call got no reply, but may have run at `provider`."""
 
     def __init__(self, text: str, provider: str | None = None) -> None:
         super().__init__(text)
@@ -43,7 +43,7 @@ class UnknownOutcomeError(TomError):
 class UnprovenError(TomError, TimeoutError):
     """No proof came in time. The message may have arrived, or may still arrive.
 
-    `sending` follows it further. It is `None` if the node had not yet said that it accepts the message.
+    `sending` keeps tracking the message. It is `None` if the node had not yet reported accepting the message.
     """
 
     def __init__(self, text: str, sending: Sending | None = None) -> None:

@@ -14,7 +14,7 @@ _T = TypeVar("_T")
 class Engine:
     MAX_PAYLOAD: ClassVar[int]
     MAX_LONG_PAYLOAD: ClassVar[int]
-    """The longest payload of a member."""
+    """The longest payload on an engine that was created with `member`."""
 
     def __new__(
         cls,
@@ -39,15 +39,15 @@ class Engine:
     def address(self) -> str:
         """The address that others send to."""
     def role(self) -> Role:
-        """The work that the open network has lately given this node."""
+        """The role that the open network has recently given this node."""
     def score(self) -> Score:
-        """What it has given and taken."""
+        """What this node has done for others, and they for it."""
     def clock(self, now: float, unix_time: float) -> None:
         """Sets the wall time. Call it first, and again when that clock jumps."""
     def restore(self, now: float, key: bytes, version: int, data: bytes) -> None:
         """Loads a stored record. Call it right after `clock`, in the order of the keys."""
     def advertise(self, now: float, at: Sequence[Endpoint]) -> None:
-        """Says where others may dial this node."""
+        """Sets where others may dial this node."""
     def peer(self, now: float, address: str, at: Sequence[Endpoint]) -> None:
         """Stays linked with a node."""
     def packet(self, now: float, data: bytes | bytearray, source: Endpoint) -> None:

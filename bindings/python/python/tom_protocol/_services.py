@@ -55,7 +55,7 @@ class Incoming:
     sender: str
     """The authenticated caller."""
     rights: int
-    """The bits of its grant. One that is allowed without a grant has all but bit 31."""
+    """The rights bits of the caller's grant. A caller that is allowed without a grant has all but bit 31."""
     is_call: bool
     request: bytes
     """The whole request of a call. Empty for a stream."""
@@ -80,14 +80,14 @@ class Incoming:
             raise ConnectionResetError(str(error)) from None
 
     def stream(self) -> tuple[asyncio.StreamReader, StreamWriter]:
-        """Gives the reader and the writer, once."""
+        """Returns the stream's reader and writer. It can be called only once."""
         self._check_unused()
         self._transport = Transport(self._node, self._stream, self.sender)
         self._close.detach()
         return self._transport.reader, StreamWriter(self._transport)
 
     def abort(self) -> None:
-        """Resets it, unless its reply or its end has been written."""
+        """Resets the call or stream, unless its reply or its end has been written."""
         if self._transport:
             self._transport.abandon()
         else:
@@ -161,7 +161,7 @@ class Service(AsyncIterator[Incoming]):
             asyncio.get_running_loop().call_exception_handler(context)
 
     async def close(self) -> None:
-        """Frees the name. Calls and streams that were accepted go on."""
+        """Ends the service and frees its name. Calls and streams that were already accepted continue."""
         self._unserve()
         if accepting := self._accepting:
             self._accepting = None

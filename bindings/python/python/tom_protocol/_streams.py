@@ -193,7 +193,7 @@ class StreamWriter(asyncio.StreamWriter):
         super().__init__(transport, transport.protocol, None, self._home)
 
     async def finish(self) -> None:
-        """Writes the end, and waits until the other program has taken all from its node. Nothing else proves that."""
+        """Writes an end of file, and waits until the other program has read everything. Nothing else proves that."""
         await self._stream.finish()
 
     def __del__(self) -> None:

@@ -25,9 +25,9 @@ class Message:
     in_session: bool
     """False for a 0-RTT message, which may be delivered again after a restart."""
     late: bool = False
-    """A message that its sender wrote later has come already."""
+    """Whether a later message from the same sender has already been delivered."""
     port: int = 0
-    """The `number` that the request `open_port` gave. The default port has 0."""
+    """The port's `number`, as the request `open_port` returned it. The default port is 0."""
 
     @property
     def text(self) -> str:
@@ -52,22 +52,22 @@ class Score:
     given: int
     taken: int
     balance: int
-    """From -100, if it only takes, to 100, if it only gives."""
+    """From -100, if the node only takes, to 100, if it only gives."""
     standing: int | None
-    """The share, in percent, that neighbours give it when they are short of room."""
+    """The share, in percent, that neighbours give the node when they are short of room."""
     probation: bool
-    """Whether most neighbours still charge it together with its address block."""
+    """Whether most neighbours still charge the node together with its address block."""
 
 
 @dataclass(frozen=True, slots=True)
 class Status:
-    """A node at one moment."""
+    """A snapshot of a node's status."""
 
     name: str | None
     listen: str
     noise: str | None
     candidates: list[str]
-    """Where it tells others to dial it."""
+    """The addresses at which the node tells others to dial it."""
     neighbours: list[str]
     inbox: int
     """The number of unconfirmed messages."""
@@ -110,7 +110,7 @@ class Notice:
 
     @property
     def event(self) -> api.Event:
-        """Its fields, such as the `peer` and the `reason` of `Unreachable`."""
+        """The event with its fields, such as the `peer` and the `reason` of `Unreachable`."""
         event: api.Event = json.loads(self._json)
         return event
 
@@ -121,7 +121,7 @@ class Broadcast:
 
     data: bytes
     neighbour: str
-    """The node that forwarded them."""
+    """The neighbour that forwarded the broadcast."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -149,7 +149,7 @@ class Store:
     version: int
     data: bytes = field(repr=False)
     expires: int | None
-    """The Unix time at which it should be deleted."""
+    """The Unix time at which the record should be deleted."""
 
 
 @dataclass(frozen=True, slots=True)

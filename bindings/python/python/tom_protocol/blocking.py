@@ -1,4 +1,4 @@
-"""The client for scripts without asyncio. Each call runs that of `tom_protocol.Client` and waits for it."""
+"""The client for scripts without asyncio. Each method runs its counterpart in `tom_protocol.Client` and waits."""
 
 from __future__ import annotations
 
@@ -146,7 +146,7 @@ class Client(BlockingCalls):
 
     @contextmanager
     def hold(self, *, timeout: float | None = None, set_aside: float = 0, port: str | None = None) -> Iterator[Message]:
-        """Gives the next message, and confirms it when the block ends. See `tom_protocol.Client.hold`."""
+        """Yields the next message, and confirms it when the block ends. See `tom_protocol.Client.hold`."""
         holding = self._client.hold(timeout=timeout, set_aside=set_aside, port=port)
         message = self._run(holding.__aenter__)
         try:
@@ -202,22 +202,22 @@ class Sending:
 
     @property
     def id(self) -> bytes:
-        """Its name in `Client.outbox` and for `Client.recall`."""
+        """The message's id in `Client.outbox` and for `Client.recall`."""
         return self._sending.id
 
     @property
     def message_id(self) -> bytes:
-        """The `Message.id` that its recipient sees."""
+        """The `Message.id` that the recipient sees."""
         return self._sending.message_id
 
     @property
     def state(self) -> State:
-        """Its state, until it is proven or expires."""
+        """The message's state, until it is proven or expires."""
         return self._sending.state
 
     @property
     def holders(self) -> int:
-        """How many nodes have it in custody for an offline recipient."""
+        """How many nodes hold the message for an offline recipient."""
         return self._sending.holders
 
     def wait_delivered(self, *, timeout: float | None = None) -> None:
@@ -237,7 +237,7 @@ class Service:
         return Incoming(self._client, self._client._run(lambda: self._service.accept(timeout=timeout)))
 
     def close(self) -> None:
-        """Frees the name. Calls and streams that were accepted go on."""
+        """Ends the service and frees its name. Calls and streams that were already accepted continue."""
         self._client._run(self._service.close)
 
     def __iter__(self) -> Iterator[Incoming]:
@@ -264,16 +264,16 @@ class Incoming:
         self._client._run(lambda: self._incoming.reply(data))
 
     def stream(self) -> Stream:
-        """Gives the stream, once."""
+        """Returns the stream. It can be called only once."""
         return Stream(self._client, *self._client._do(self._incoming.stream))
 
     def abort(self) -> None:
-        """Resets it, unless its reply or its end has been written."""
+        """Resets the call or stream, unless its reply or its end has been written."""
         self._client._do(self._incoming.abort)
 
 
 class Stream:
-    """Bytes in order, both ways. `with` closes it, or resets it after an exception."""
+    """An ordered, two-way byte stream. `with` closes it, or resets it after an exception."""
 
     def __init__(self, client: Client, reader: asyncio.StreamReader, writer: StreamWriter) -> None:
         self._client = client
@@ -281,24 +281,24 @@ class Stream:
         self.peer: str = writer.get_extra_info("peername")
 
     def read(self, size: int = -1) -> bytes:
-        """Up to `size` bytes, by default all. Gives none at the end, and raises `ConnectionResetError` after a reset."""
+        """Reads up to `size` bytes, by default all. Returns `b""` at the end. A reset raises `ConnectionResetError`."""
         return self._client._run(lambda: self._reader.read(size))
 
     def write(self, data: bytes | bytearray) -> None:
-        """Writes all, and waits until there is room for more."""
+        """Writes all of `data`, and waits until there is room for more."""
         self._client._do(lambda: self._writer.write(data))
         self._client._run(self._writer.drain)
 
     def write_eof(self) -> None:
-        """Writes the end. Reading goes on."""
+        """Writes an end of file. The stream can still be read."""
         self._client._do(self._writer.write_eof)
 
     def finish(self) -> None:
-        """Writes the end, and waits until the other program has taken all from its node. Nothing else proves that."""
+        """Writes an end of file, and waits until the other program has read everything. Nothing else proves that."""
         self._client._run(self._writer.finish)
 
     def close(self) -> None:
-        """Writes the end, and lets go of the stream."""
+        """Writes an end of file, and releases the stream."""
         if not self._writer.is_closing():
             self._client._do(self._writer.close)
             self._client._run(self._writer.wait_closed)

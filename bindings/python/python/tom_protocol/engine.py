@@ -32,6 +32,6 @@ class Engine(_native.Engine):
     def call(self, now: float, request: api.Request) -> int:
         """Starts a request. One `Reply` with the returned number follows.
 
-        From its first request on, an engine that is no member also gives `Broadcast` and every `Notice`.
+        From its first request on, an engine created without `member` also returns `Broadcast` and every `Notice`.
         """
         return self._call(now, json.dumps(request))
