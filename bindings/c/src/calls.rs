@@ -96,7 +96,7 @@ pub unsafe extern "C" fn tom_clock(node: *mut tom_node, now: i64, unix_ms: i64) 
 }
 
 /// Stays linked with a peer: "tom1...@IP:PORT", with up to eight `IP:PORT` or `[IPv6]:PORT` between commas.
-/// Call it again to change them. Host names are not resolved.
+/// Call it again to change the addresses. Host names are not resolved.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tom_peer(node: *mut tom_node, now: i64, peer: *const c_char) -> c_int {
     // SAFETY: the crate's contract.
@@ -156,7 +156,7 @@ pub unsafe extern "C" fn tom_tick(node: *mut tom_node, now: i64) -> c_int {
     unsafe { with(node, |node| status(node.engine.tick(instant(now)?))) }
 }
 
-/// The `now` at which tom_tick is due, or INT64_MAX if no timer runs. It may have passed. Ask after polling.
+/// The `now` at which tom_tick is due, or INT64_MAX if no timer runs. It may be past. Call it after polling.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tom_deadline(node: *mut tom_node) -> i64 {
     // SAFETY: the crate's contract.
@@ -198,7 +198,7 @@ pub unsafe extern "C" fn tom_poll(
 /// Queues a message for the address `to`, of which "@..." is ignored. TOM_EVENT_STATE reports its progress.
 ///
 /// `lifetime` is in seconds, up to 86,100; 0 selects that. Unless `id` is NULL, it receives TOM_ID_SIZE bytes.
-/// On a durable node the message is safe, and leaves, only once you have stored its record.
+/// On a durable node the message is neither safe nor sent until you have stored its record.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tom_send(
     node: *mut tom_node,
@@ -226,7 +226,7 @@ pub unsafe extern "C" fn tom_send(
 
 /// Starts a request that is given as JSON, such as `{"do":"invite"}`. README.md lists them.
 ///
-/// One TOM_OUT_REPLY follows, also if the text is no request. Unless `request` is NULL, it receives that output's
+/// One TOM_OUT_REPLY follows, even if the text is invalid. Unless `request` is NULL, it receives that output's
 /// `value`. From its first request on, a node from tom_new gives TOM_OUT_NOTICE and TOM_OUT_BROADCAST too.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tom_call(
@@ -248,7 +248,7 @@ pub unsafe extern "C" fn tom_call(
     }
 }
 
-/// Confirms that you have the received message `id` safely. The sender then gets its proof.
+/// Confirms that you have safely received the message `id`. The sender then gets its proof.
 /// A durable node instead sends the proof once the record is stored, and repeats unconfirmed messages at a restart.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tom_done(node: *mut tom_node, now: i64, id: *const u8) -> c_int {
@@ -282,7 +282,7 @@ pub unsafe extern "C" fn tom_stored(
     }
 }
 
-/// Reads a record back. Restore all records right after tom_clock, sorted by key as memcmp does.
+/// Restores a stored record. Restore all records right after tom_clock, sorted by key as memcmp does.
 /// After TOM_ERR_BAD_RECORD, go on with the next.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tom_restore(
@@ -305,7 +305,7 @@ pub unsafe extern "C" fn tom_restore(
     }
 }
 
-/// The TOM_ROLE_ that the open network has lately given this node.
+/// The TOM_ROLE_ that the open network has recently given this node.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tom_role(node: *mut tom_node) -> c_int {
     // SAFETY: the crate's contract.

@@ -10,11 +10,11 @@ pub const TOM_OK: c_int = 0;
 pub const TOM_ERR_NULL: c_int = -1;
 /// A time, length, flag, count or name is out of range.
 pub const TOM_ERR_RANGE: c_int = -2;
-/// This is not a valid tom1... address.
+/// An argument is not a valid tom1... address.
 pub const TOM_ERR_ADDRESS: c_int = -3;
-/// This is not an IPv4 or IPv6 address with a port.
+/// An argument is not an IPv4 or IPv6 address with a port.
 pub const TOM_ERR_SOCKET_ADDRESS: c_int = -4;
-/// This is the node's own address.
+/// The recipient or peer is the node itself.
 pub const TOM_ERR_OWN_ADDRESS: c_int = -5;
 /// The payload is longer than this node carries, or than its recipient is known to accept.
 pub const TOM_ERR_TOO_LONG: c_int = -6;
@@ -30,11 +30,11 @@ pub const TOM_ERR_FULL: c_int = -10;
 pub const TOM_ERR_UNKNOWN_ID: c_int = -11;
 /// The record is damaged or has expired.
 pub const TOM_ERR_BAD_RECORD: c_int = -12;
-/// Records need TOM_DURABLE, and are restored first, sorted by key.
+/// The node lacks TOM_DURABLE, or a record came too late. Restore records first, sorted by key.
 pub const TOM_ERR_ORDER: c_int = -13;
 /// Another thread is using this node.
 pub const TOM_ERR_IN_USE: c_int = -14;
-/// The system gives no random bytes.
+/// The system provides no random bytes.
 pub const TOM_ERR_ENTROPY: c_int = -15;
 /// A bug in libtom has stopped this node; free it.
 pub const TOM_ERR_PANIC: c_int = -16;

@@ -35,7 +35,7 @@ pub const TOM_DUAL_STACK: u32 = 32;
 pub const TOM_CLOSED: u32 = 64;
 /// Flag for tom_open: punch no holes through NATs.
 pub const TOM_NO_PUNCH: u32 = 128;
-/// Flag for tom_open: send and take files. tom_tick then reads and writes them, a megabyte at a time.
+/// Flag for tom_open: send and receive files. tom_tick then reads and writes them, a megabyte at a time.
 pub const TOM_FILES: u32 = 256;
 
 /// Send the buffer to `to` as one UDP packet. A failure counts as packet loss.
@@ -57,7 +57,7 @@ pub const TOM_OUT_BROADCAST: c_int = 8;
 
 /// Your message `id` has reached the TOM_STATE_ in `value`.
 pub const TOM_EVENT_STATE: c_int = 1;
-/// `value` holders store your message `id`. This is no proof of delivery.
+/// `value` holders store your message `id`. This does not prove delivery.
 pub const TOM_EVENT_KEPT: c_int = 2;
 /// A session with `peer` is ready.
 pub const TOM_EVENT_SESSION: c_int = 3;
@@ -78,26 +78,26 @@ pub const TOM_EVENT_ROLE: c_int = 10;
 
 /// No link has taken the message yet.
 pub const TOM_STATE_PENDING: c_int = 0;
-/// A link has taken it.
+/// A link has taken the message.
 pub const TOM_STATE_SENT: c_int = 1;
-/// A relay has accepted it.
+/// A relay has accepted the message.
 pub const TOM_STATE_RELAYED: c_int = 2;
-/// A relay claims to have passed it to the recipient.
+/// A relay claims to have passed the message to the recipient.
 pub const TOM_STATE_PASSED: c_int = 3;
 /// The recipient's proof has come back.
 pub const TOM_STATE_DELIVERED: c_int = 4;
-/// The recipient says that it was read.
+/// The recipient says that the message was read.
 pub const TOM_STATE_READ: c_int = 5;
-/// No proof came within the lifetime plus five minutes. A late proof still makes it delivered.
+/// No proof came within the lifetime plus five minutes. A late proof still marks the message as delivered.
 pub const TOM_STATE_EXPIRED: c_int = 6;
 
 /// The node sends and receives.
 pub const TOM_ROLE_CLIENT: c_int = 0;
-/// It is in the ring, and remembers the identities next to it.
+/// The node is in the ring, and remembers the identities next to it.
 pub const TOM_ROLE_OBSERVER: c_int = 1;
-/// It has forwarded or held a message for others.
+/// The node has forwarded or held a message for others.
 pub const TOM_ROLE_RELAY: c_int = 2;
-/// It has helped a newcomer to join.
+/// The node has helped a newcomer to join.
 pub const TOM_ROLE_GUARDIAN: c_int = 3;
-/// It was drawn to audit a relay.
+/// The node was chosen to audit a relay.
 pub const TOM_ROLE_VALIDATOR: c_int = 4;

@@ -28,7 +28,7 @@ pub struct tom_options {
 pub struct tom_record {
     /// From this time on, in seconds since 1970, you may remove the record unasked. 0 means never.
     pub expires: i64,
-    /// Grows with each change.
+    /// Increases with each change of the record.
     pub version: u32,
     /// Identifies the record.
     pub key: [u8; TOM_KEY_SIZE],
@@ -40,9 +40,9 @@ pub struct tom_record {
 pub struct tom_output {
     /// A TOM_OUT_ number.
     pub kind: c_int,
-    /// A TOM_EVENT_ number. Of a message: 0, or the `number` of its port from the request `open_port`.
+    /// A TOM_EVENT_ number. For a message, it is 0 or the `number` of its port from the request `open_port`.
     pub event: c_int,
-    /// Depends on the kind and the event.
+    /// A number whose meaning depends on `kind` and `event`.
     pub value: c_int,
     /// The length of `to`.
     pub to_len: u32,
@@ -78,14 +78,14 @@ impl Default for tom_output {
 #[repr(C)]
 #[derive(Clone, Copy, Debug, Default)]
 pub struct tom_score_report {
-    /// What it forwarded or held for others.
+    /// What the node forwarded or held for others.
     pub given: u32,
-    /// What others forwarded or held for it.
+    /// What others forwarded or held for the node.
     pub taken: u32,
-    /// From -100, if it only takes, to 100, if it only gives.
+    /// From -100, if the node only takes, to 100, if it only gives.
     pub balance: c_int,
-    /// The share, in percent, that its neighbours give it when they are short of room. -1 until one has said so.
+    /// The share, in percent, that neighbours give the node when they are short of room. -1 until one has said so.
     pub standing: c_int,
-    /// Whether most neighbours still charge it together with its address block.
+    /// Whether most neighbours still charge the node together with its address block.
     pub probation: bool,
 }
