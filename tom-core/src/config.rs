@@ -26,12 +26,12 @@ pub enum Profile {
     Leaf,
     /// Forwards for others with small tables.
     Relay,
-    /// Everything.
+    /// Takes part in the whole protocol.
     Full,
 }
 
 impl Profile {
-    /// The number in HELLO.
+    /// The profile's number in a HELLO frame.
     #[must_use]
     pub const fn code(self) -> u8 {
         match self {
@@ -52,7 +52,7 @@ pub struct Name {
 
 #[cfg(feature = "open")]
 impl Name {
-    /// Takes a name; `None` when it is empty, too long, or has control characters. Spec OVL-4.
+    /// Validates a name. Returns `None` if it is empty, too long, or has control characters. Spec OVL-4.
     #[must_use]
     pub fn new(text: &str) -> Option<Self> {
         let mut bytes = [0; crate::wire::open::MAX_NAME];
@@ -86,32 +86,34 @@ impl core::fmt::Debug for Name {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct NetworkSettings {
-    /// How many links the node chooses, 1 to 32: up to two homes, and in the ring a long link for each
-    /// beyond three. A server has an eighth of `most` as long links instead.
+    /// How many links the node chooses, 1 to 32. Up to two go to its homes, the ring members through which others reach
+    /// it. A ring member also keeps `wanted` minus three long links, or an eighth of `most` if it is a server.
     pub wanted: u8,
-    /// With this many neighbours, `wanted` to 112, it accepts only nodes that need it as a home or a leaf.
+    /// The number of neighbours at which the node accepts only nodes that need it as a home or for their leaf set. The
+    /// range is `wanted` to 112.
     pub most: u8,
     /// How many peer records to cache, 16 to 65,536. Each takes half a kilobyte.
     pub peers: u32,
     /// How many broadcasts to remember, 64 to 65,536. One in 32 keeps its payload, which takes a kilobyte.
     pub heard: u32,
-    /// How many envelopes to hold for offline recipients, including its own: 64 to 65,536, or 0 to turn
-    /// custody off. Each takes a kilobyte. Spec: custody.
+    /// How many envelopes to hold for offline recipients, including the node's own: 64 to 65,536, or 0 to turn custody
+    /// off. Each takes a kilobyte. Spec: custody.
     pub custody: u32,
-    /// The blocks of 256 bytes for each of those, on average: 1 to 255. With more than 2, they are allocated on
-    /// first use.
+    /// The average number of 256-byte blocks for each envelope in custody, 1 to 255. With more than 2, the blocks are
+    /// allocated on first use.
     pub custody_blocks: u8,
-    /// Whether 0-RTT messages use prekeys. The node has prekeys of its own only if `durable`. Spec: prekeys.
+    /// Whether 0-RTT messages use prekeys. The node has prekeys of its own only if it is `durable`. Spec: prekeys.
     pub prekeys: bool,
     /// Half the lifetime of a peer record, 10 s to a day. All nodes of a network must use the same value.
     pub epoch: Span,
-    /// The service level it offers: 0 none, 1 a small mains-powered device, 2 a phone, 3 a computer, 4 a
+    /// The service level that the node offers: 0 none, 1 a small mains-powered device, 2 a phone, 3 a computer, 4 a
     /// server.
     pub service: u8,
     /// The display name.
     pub name: Option<Name>,
-    /// Whether the driver's links come and go as people meet. Two such nodes carry each other's messages, and build
-    /// no ring over their link. It needs `custody`, and remembers as many nodes as `peers`. Spec: encounters.
+    /// Whether the node roams: its links come and go as people meet. Two roaming nodes carry each other's messages, and
+    /// build no ring over their link. A roaming node needs `custody`, and remembers up to `peers` nodes that it has
+    /// met. Spec: encounters.
     pub roaming: bool,
 }
 
@@ -185,13 +187,13 @@ impl NetworkSettings {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Settings {
-    /// What the node takes part in.
+    /// How much of the protocol the node takes part in.
     pub profile: Profile,
     /// How far clocks may differ: 1 s to 1 h. Default: 5 min.
     pub skew: Span,
     /// The longest envelope this node decrypts, in bytes: 1,200 to 65,533.
     pub max_envelope: u32,
-    /// Records survive a restart: nothing is acknowledged before its record is durable.
+    /// Whether records survive a restart. If so, nothing is acknowledged before its record is durable.
     pub durable: bool,
     /// How many 0-RTT messages to decrypt per second, 1 to 10,000. Aim for under a quarter of the CPU.
     pub seal_opens_per_second: u32,
@@ -199,7 +201,7 @@ pub struct Settings {
     pub retry_first: Span,
     /// The longest wait between two attempts.
     pub retry_max: Span,
-    /// The wait for a neighbour's TAKEN before another neighbour is tried.
+    /// How long to wait for a neighbour's TAKEN before trying another neighbour.
     pub taken_wait: Span,
     /// The timeout of a reachability probe.
     pub ask_wait: Span,
@@ -213,13 +215,14 @@ pub struct Settings {
     /// Spec LNK-32.
     #[cfg(feature = "open")]
     pub tell_seen: bool,
-    /// Hole punching. The driver must carry [`Check`](crate::api::Check)s, so it is off by default.
+    /// The settings for hole punching. The driver must carry [`Check`](crate::api::Check)s, so it is off by default.
     #[cfg(feature = "open")]
     pub traversal: Option<TraversalSettings>,
-    /// Whether the records that it will read back are known to be a copy, or were put back from one. It then sends in
-    /// none of their sessions. Spec HRD-6.
+    /// Whether the stored records are known to be a copy, or to have been restored from one. If so, the node does not
+    /// send in any session that it reads from them. Spec HRD-6.
     pub copied: bool,
-    /// Whether a full node keeps windows. The conformance profiles describe one that does not. Spec FLW-7.
+    /// Whether a full node keeps a send window for each recipient. The conformance profiles describe a node that does
+    /// not. Spec FLW-7.
     #[cfg(feature = "named-draws")]
     pub windows: bool,
     /// Whether the node is hardened. The conformance profiles describe one that is not. Spec: hardening.

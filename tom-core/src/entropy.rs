@@ -51,7 +51,7 @@ impl Seed {
     }
 
     /// Makes every stream of this seed mix in bytes from `source` before it draws a key or an id. A machine that is
-    /// put back from a snapshot then repeats none. A source that fails may leave its argument as it is.
+    /// restored from a snapshot then repeats no key or id. If the source fails, it may leave its argument unchanged.
     ///
     /// Leave this out where a run must be repeatable. Spec ENT-5.
     #[must_use]
@@ -140,7 +140,7 @@ impl Drbg {
         self.key = Tom1::hmac(&self.key, &[b"tom-reseed", &seed.0]);
     }
 
-    /// A seed for other streams, with this one's source.
+    /// Draws a seed for other streams. The seed has the same [source](Seed::with_source) as this stream.
     #[must_use]
     pub fn seed(&mut self) -> Seed {
         Seed(self.array(), self.source)
@@ -188,7 +188,8 @@ impl Drbg {
         out
     }
 
-    /// A random number: eight bytes, little endian. It is for jitter and choices, and asks no source.
+    /// A random number, made of eight bytes in little-endian order. It is meant for jitter and choices, so the stream
+    /// is not reseeded from its [source](Seed::with_source) first.
     #[must_use]
     pub fn next_u64(&mut self) -> u64 {
         let mut bytes = [0; 8];

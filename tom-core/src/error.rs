@@ -24,11 +24,11 @@ numbered! {
         NotCanonical = 4,
         /// The version nibble or the HELLO version is not 1.
         BadVersion = 5,
-        /// A reserved flag bit is set, or flags stand on an envelope that has none.
+        /// A reserved flag bit is set, or flags are set on a kind of envelope that has none.
         BadFlags = 6,
         /// The envelope kind is unknown or reserved.
         BadKind = 7,
-        /// More bytes than this node or link carries.
+        /// The input is longer than this node or link can carry.
         TooBig = 8,
         /// A count field is zero or over its bound.
         BadCount = 9,
@@ -57,12 +57,12 @@ numbered! {
         UnknownLink = 27,
         /// The frame came from a link whose peer may not send it.
         WrongLink = 28,
-        /// The bytes asked for more work than the peer's share allows now (REACH?, PING, HELLO).
+        /// The input asked for more work than the peer's share currently allows (REACH?, PING, HELLO).
         RateLimited = 29,
 
         /// The handshake of a SEAL did not authenticate.
         BadSeal = 40,
-        /// The commitment in the header is not the one the content's keys give.
+        /// The commitment in the header does not match the one derived from the content's keys.
         BadCommit = 41,
         /// The DATA envelope did not authenticate.
         BadTag = 42,
@@ -70,7 +70,7 @@ numbered! {
         UnknownSession = 43,
         /// This counter was already used. If it asked for an ACK, the ACK was queued again.
         Replay = 44,
-        /// The counter's epoch is gone.
+        /// The key epoch to which the counter belongs is no longer kept.
         TooOld = 45,
         /// The counter is too many epochs ahead.
         TooFarAhead = 46,
@@ -132,7 +132,7 @@ pub enum Refusal {
     Full(Full),
     /// Outputs are waiting; drain them and try again.
     Backpressure,
-    /// The node has no wall time yet, so it cannot say when a message ends. Feed `Input::Clock`.
+    /// The node has no wall time yet, so it cannot say when a message expires. Feed `Input::Clock`.
     NoClock,
 }
 
@@ -175,9 +175,9 @@ variant_codes! {
 /// A bounded table that had no room.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Full {
-    /// Which table.
+    /// The table that is full.
     pub table: TableName,
-    /// How many entries it holds at most.
+    /// The maximum number of entries in the table.
     pub capacity: u32,
 }
 
@@ -241,7 +241,7 @@ numbered! {
 pub enum ConfigError {
     /// A table's capacity is below the minimum or breaks its relation to another one.
     Capacity(TableName),
-    /// The longest frame is below what every relay must carry, or over the format's bound.
+    /// The maximum frame length is less than every relay must carry, or more than the format allows.
     MaxFrame,
     /// A time in the configuration is zero or out of its range.
     Time,

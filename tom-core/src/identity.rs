@@ -58,7 +58,7 @@ pub struct WeakKey;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct BadSignature;
 
-/// Why a text is not an address.
+/// Why a string is not a valid address.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum AddressError {
@@ -151,7 +151,7 @@ impl PublicKey {
         &self.0
     }
 
-    /// The bit that the X25519 form loses.
+    /// The key's sign bit, which its X25519 form loses.
     #[must_use]
     pub const fn sign_bit(&self) -> bool {
         let [.., high] = self.0;

@@ -9,7 +9,7 @@ pub enum Bug {
     StaleEntry,
     /// A table refused an entry after its room was checked.
     RoomVanished,
-    /// An encoder refused a value the core made itself.
+    /// An encoder refused a value that the core itself made.
     Encode,
 }
 

@@ -257,7 +257,7 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
         &self.keys
     }
 
-    /// The settings it was built with.
+    /// The settings with which the node was built.
     #[must_use]
     pub const fn settings(&self) -> &Settings {
         &self.config
@@ -327,7 +327,7 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
         self.world().peers()
     }
 
-    /// How the open network looks from here; all zero for a node that takes no part.
+    /// The open network as this node sees it. All values are zero if the node takes no part in one.
     #[cfg(feature = "open")]
     #[must_use]
     pub fn network_status(&mut self) -> crate::open::overlay::NetworkStatus {
@@ -352,7 +352,7 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
         self.world().streams(|rng| rng.name(named.clone()));
     }
 
-    /// The draws that used a supplied value.
+    /// The random draws that used a value from [`Self::name_draws`].
     #[cfg(feature = "named-draws")]
     pub fn drawn(&mut self) -> alloc::vec::Vec<crate::entropy::Draw> {
         let mut drawn = alloc::vec::Vec::new();
@@ -361,7 +361,7 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
         drawn
     }
 
-    /// The first draw for which no value was supplied.
+    /// The first random draw for which [`Self::name_draws`] supplied no value.
     #[cfg(feature = "named-draws")]
     pub fn starved(&mut self) -> Option<crate::entropy::Draw> {
         let mut starved = None;

@@ -28,11 +28,11 @@ pub const ATTEMPTS_KEPT: usize = 4;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct SendAttempt {
-    /// The neighbour it went to.
+    /// The neighbour to which the message was sent.
     pub neighbour: Handle,
-    /// The neighbour is the recipient itself.
+    /// Whether the neighbour is the recipient itself.
     pub direct: bool,
-    /// When it was handed to the link.
+    /// When the message was handed to the link.
     pub sent: Instant,
     /// The time until the neighbour's TAKEN, if one arrived.
     pub taken: Option<Span>,
@@ -44,23 +44,23 @@ pub struct SendAttempt {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct MessagePath {
-    /// Which message.
+    /// The message's id.
     pub id: MessageId,
     /// The reference of the message's current or last envelope.
     pub reference: Reference,
-    /// Its state.
+    /// The message's state.
     pub state: MessageState,
-    /// How long since it was accepted, or how long it took to settle.
+    /// The time since the message was accepted or, once it has settled, how long that took.
     pub age: Span,
-    /// Transmissions made.
+    /// How many times the message was transmitted.
     pub sends: u32,
     pub(crate) attempts: heapless::Vec<SendAttempt, ATTEMPTS_KEPT>,
     pub(crate) backups: heapless::Vec<Handle, 4>,
     /// When the next attempt is due; `None` when none is planned.
     pub next_attempt: Option<Instant>,
-    /// False for a 0-RTT message.
+    /// Whether the message is sent in a session, rather than as a 0-RTT message.
     pub in_session: bool,
-    /// How many holders have recently shown that they store it. Spec CUS-3.
+    /// How many holders have recently shown that they store the message. Spec CUS-3.
     #[cfg(feature = "open")]
     pub holders: u8,
     #[cfg(feature = "open")]
@@ -68,8 +68,8 @@ pub struct MessagePath {
 }
 
 impl MessagePath {
-    /// The relays that claim to have carried it, first relay first. Only a recipient in the open network reports
-    /// them, and only for an empty message that asked for a trace. The last four such reports are kept.
+    /// The relays that claim to have carried the message, first relay first. Only a recipient in the open network
+    /// reports them, and only for an empty message that asked for a trace. The last four such reports are kept.
     #[cfg(feature = "open")]
     pub fn relays(&self) -> impl Iterator<Item = crate::wire::TraceEntry> + '_ {
         let trace = crate::wire::Trace::parse(&self.declared);
@@ -93,21 +93,22 @@ impl MessagePath {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct UnsettledMessage {
-    /// Which message.
+    /// The message's id.
     pub id: MessageId,
     /// The recipient.
     pub to: PublicKey,
-    /// Its state.
+    /// The message's state.
     pub state: MessageState,
-    /// How long since it was accepted, or read back after a restart.
+    /// The time since the message was accepted, or read back after a restart.
     pub age: Span,
-    /// When it expires.
+    /// When the message expires.
     pub end: UnixTime,
-    /// Its length on the wire, in bytes.
+    /// The message's length on the wire, in bytes.
     pub len: u32,
-    /// How many holders have shown that they store it. Spec CUS-3.
+    /// How many holders have shown that they store the message. Spec CUS-3.
     pub holders: u8,
-    /// How many copies were given to roaming nodes since the start. Nothing shows that they have them. Spec ENC-7.
+    /// How many copies of the message were given to roaming nodes since this node started. Nothing proves that those
+    /// nodes have them. Spec ENC-7.
     pub carriers: u8,
 }
 
@@ -196,7 +197,7 @@ impl Transmissions {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct TableUsage {
-    /// Which table.
+    /// The table's name.
     pub table: TableName,
     /// The current number of entries.
     pub len: u32,

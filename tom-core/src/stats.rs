@@ -75,11 +75,11 @@ pub struct Stats {
     pub seals_opened: u64,
     /// Sessions that became usable.
     pub sessions: u64,
-    /// Bytes given out to transmit.
+    /// Bytes handed to the driver for transmission.
     pub bytes_out: u64,
     /// Bytes received.
     pub bytes_in: u64,
-    /// Inputs whose `now` was earlier than the one before.
+    /// Inputs whose `now` was earlier than that of the previous input.
     pub clock_steps_back: u64,
     /// Violations of internal invariants.
     pub bugs: u64,
@@ -116,7 +116,7 @@ impl Stats {
         self.drops.get(place(reason)).map_or(0, |n| wide(*n))
     }
 
-    /// All drops together.
+    /// The number of drops for all reasons together.
     #[must_use]
     pub fn drops_total(&self) -> u64 {
         self.drops

@@ -28,15 +28,15 @@ pub enum OwnedInput {
     Tick,
     /// [`LinkEvent::Up`].
     Up {
-        /// The driver's number.
+        /// The driver's number for the link.
         link: LinkId,
-        /// Who is at the other end.
+        /// The identity of the peer at the other end.
         peer: PublicKey,
         /// The largest bundle, in bytes.
         mtu: u32,
         /// The largest frame, in bytes.
         max_frame: u32,
-        /// This node dialled.
+        /// Whether this node dialled the link.
         dialed: bool,
         /// The peer's address as seen from here.
         observed: Vec<u8>,
@@ -57,13 +57,13 @@ pub enum OwnedInput {
     Send {
         /// The recipient.
         to: PublicKey,
-        /// The bytes.
+        /// The bytes to send.
         payload: Vec<u8>,
-        /// How long it may live.
+        /// The message's lifetime. `None` selects the maximum.
         lifetime: Option<Span>,
-        /// Its priority.
+        /// The message's priority.
         class: Class,
-        /// Ask for a declared path.
+        /// Whether to ask relays to add themselves to the message's declared path.
         trace: bool,
     },
     /// [`Command::Read`].
@@ -195,7 +195,7 @@ impl OwnedInput {
         }
     }
 
-    /// Feeds it to a node.
+    /// Feeds this input to a node.
     pub fn feed<S: Storage, K: Keys, C: Suite>(
         &self,
         node: &mut Node<S, K, C>,
@@ -204,7 +204,7 @@ impl OwnedInput {
         node.handle_input(now, self.as_input(&mut Vec::new()))
     }
 
-    /// Borrows it as an input. A datagram is copied to `copy`, because nodes decrypt in place.
+    /// Borrows this value as an [`Input`]. A datagram is copied to `copy`, because nodes decrypt in place.
     pub fn as_input<'a>(&'a self, copy: &'a mut Vec<u8>) -> Input<'a> {
         match *self {
             Self::Tick => Input::Tick,

@@ -10,7 +10,7 @@ mod tests;
 
 /// A moment on the driver's monotonic clock, in milliseconds since an arbitrary start.
 ///
-/// Kept as one more than the milliseconds, so that an `Option` of it takes no more room.
+/// It is stored as the milliseconds plus one, so that an `Option<Instant>` takes no extra room.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Instant(NonZeroU64);
 
@@ -26,7 +26,7 @@ impl Instant {
     /// The start of the clock.
     pub const ZERO: Self = Self(NonZeroU64::MIN);
 
-    /// A moment `ms` milliseconds after the start of the clock, which ends after 2^64 - 2.
+    /// The moment `ms` milliseconds after the start of the clock. The clock ends after 2^64 - 2 milliseconds.
     #[must_use]
     pub const fn from_millis(ms: u64) -> Self {
         Self(NonZeroU64::MIN.saturating_add(ms))

@@ -2,12 +2,12 @@
 
 use crate::time::Instant;
 
-/// When to feed `Input::Tick`, and who asked.
+/// When to feed `Input::Tick`, and why.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Deadline {
-    /// The moment.
+    /// The moment at which the tick is due.
     pub at: Instant,
-    /// The first concern that wants it.
+    /// Why the tick is needed. If there are several reasons, this is the first.
     pub why: WakeReason,
 }
 
@@ -26,15 +26,15 @@ impl Deadline {
 numbered! {
     /// Why the node wants to be woken.
     pub enum WakeReason {
-        /// A message wants another attempt, or ends.
+        /// A message is due for another attempt, or expires.
         Delivery = 0,
-        /// A question for a route runs out.
+        /// A reachability probe times out.
         Ask = 1,
-        /// A held envelope runs out.
+        /// An envelope has waited too long for its next hop.
         Forward = 2,
-        /// Tables are to be purged of what has ended.
+        /// Expired entries are due to be removed from the tables.
         Housekeeping = 3,
-        /// The open network wants something done.
+        /// A task of the open network is due.
         Overlay = 4,
         /// An envelope in custody expires or needs a check.
         Custody = 5,

@@ -13,7 +13,7 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
     /// Accepts a message for sending. Later events refer to it by the returned id.
     ///
     /// # Errors
-    /// Refused: no room, no wall time yet, or a value out of range. Nothing changed.
+    /// The node has no room or no wall time yet, or a value is out of range. Nothing changed.
     pub fn send_message(&mut self, now: Instant, send: Outgoing<'_>) -> Result<MessageId, Refusal> {
         match self.handle_input(now, Input::Command(Command::Send(send))) {
             Verdict::Accepted(Some(id)) => Ok(id),
@@ -28,12 +28,12 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
     /// Tells the sender of a delivered message that it was read.
     ///
     /// # Errors
-    /// Refused as [`Node::send_message`] is. Nothing changed.
+    /// The node has no room or no wall time yet, or `from` is this node. Nothing changed.
     pub fn read(&mut self, now: Instant, from: PublicKey, id: DeliveryId) -> Result<(), Refusal> {
         accepted(self.handle_input(now, Input::Command(Command::Read { from, id })))
     }
 
-    /// Sets the addresses at which this node can be dialled (a candidate list; spec: content).
+    /// Sets the addresses at which this node can be dialled, given as a candidate list. Spec: content.
     ///
     /// # Errors
     /// The list is malformed. Nothing changed.
@@ -65,20 +65,20 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
     /// message that has already arrived stays there, and a late proof still makes it Delivered.
     ///
     /// # Errors
-    /// No message with this id is under way, or outputs wait to be drained. Nothing changed.
+    /// No message with this id is under way, or outputs are waiting to be drained. Nothing changed.
     pub fn recall(&mut self, now: Instant, id: MessageId) -> Result<(), Refusal> {
         accepted(self.handle_input(now, Input::Command(Command::Recall(id))))
     }
 
-    /// Confirms that the application has a delivered message safely. The node then acknowledges it.
+    /// Confirms that the application has safely received a message. The node then acknowledges it.
     ///
     /// # Errors
-    /// The id is unknown, or outputs wait to be drained. Nothing changed.
+    /// The id is unknown, or outputs are waiting to be drained. Nothing changed.
     pub fn confirm(&mut self, now: Instant, id: DeliveryId) -> Result<(), Refusal> {
         accepted(self.handle_input(now, Input::Taken(id)))
     }
 
-    /// Hands over bytes that arrived on a link; they are decrypted in place.
+    /// Passes the node a datagram that arrived on a link. The bytes are decrypted in place.
     pub fn datagram(&mut self, now: Instant, link: LinkId, bytes: &mut [u8]) -> Verdict {
         self.handle_input(now, Input::Datagram { link, bytes })
     }
@@ -87,7 +87,7 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
     /// feed a [`LinkEvent::Up`] with their limits.
     ///
     /// # Errors
-    /// No room for one more link, or its number is in use. Nothing changed.
+    /// There is no room for another link, or the link's number is in use. Nothing changed.
     pub fn link_up(
         &mut self,
         now: Instant,
@@ -107,7 +107,7 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
         accepted(self.handle_input(now, Input::Link(up)))
     }
 
-    /// Sets wall time.
+    /// Sets the node's wall time.
     pub fn clock(&mut self, now: Instant, unix: UnixTime) {
         self.handle_input(
             now,
@@ -118,7 +118,7 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
         );
     }
 
-    /// Lets time pass.
+    /// Advances the node's time to `now`, and does the work that is due.
     pub fn tick(&mut self, now: Instant) {
         self.handle_input(now, Input::Tick);
     }

@@ -5,12 +5,12 @@ use crate::identity::PublicKey;
 use crate::wire::MessageId;
 
 numbered! {
-    /// The state of a message sent by this node. Spec: delivery, "States". No state means failure. Spec
-    /// DLV-2.
+    /// The state of a message sent by this node. Spec: delivery, "States". None of the states means failure.
+    /// Spec DLV-2.
     pub enum MessageState {
-        /// Accepted; no link has taken it yet.
+        /// The node has accepted the message, but no link has taken it yet.
         Pending = 0 => "pending",
-        /// Handed to a link.
+        /// The message was handed to a link.
         Sent = 1 => "sent",
         /// A relay said that it accepted the message.
         Relayed = 2 => "relayed",
@@ -18,9 +18,9 @@ numbered! {
         Passed = 3 => "passed",
         /// The recipient's own proof came back.
         Delivered = 4 => "delivered",
-        /// The recipient said it was read.
+        /// The recipient said that the message was read.
         Read = 5 => "read",
-        /// No proof arrived within the lifetime plus the clock skew. A late proof still makes it `Delivered`.
+        /// No proof arrived within the lifetime plus the clock skew. A late proof still makes the message `Delivered`.
         Expired = 6 => "expired",
     }
 }
@@ -28,15 +28,15 @@ numbered! {
 numbered! {
     /// The work that the open network has given a node within the past epoch. No node can choose it. Spec ACC-15.
     pub enum Role {
-        /// It sends and receives.
+        /// The node sends and receives messages.
         Client = 0 => "client",
-        /// It is in the ring, and remembers the identities next to it.
+        /// The node is a member of the ring, and remembers the identities next to it.
         Observer = 1 => "observer",
-        /// It has forwarded or held a message for others.
+        /// The node has forwarded or held a message for others.
         Relay = 2 => "relay",
-        /// It has helped a newcomer to join.
+        /// The node has helped a newcomer to join.
         Guardian = 3 => "guardian",
-        /// It was drawn to audit a relay.
+        /// The node was chosen at random to audit a relay.
         Validator = 4 => "validator",
     }
 }
@@ -47,15 +47,15 @@ numbered! {
 pub enum Event {
     /// One of this node's messages reached a state.
     Message {
-        /// The message.
+        /// The message's id.
         id: MessageId,
-        /// The state it reached.
+        /// The state that the message has reached.
         state: MessageState,
     },
     /// Holders have shown that they store one of this node's messages. This is not a proof of delivery. Spec
     /// CUS-3.
     Kept {
-        /// The message.
+        /// The message's id.
         id: MessageId,
         /// How many holders answered a fresh challenge.
         holders: u8,
@@ -65,8 +65,8 @@ pub enum Event {
         /// The other end of the session.
         peer: PublicKey,
     },
-    /// A message was sealed to the identity key of a peer that has published prekeys before. Either the peer
-    /// has been offline for long, or an attacker hopes to decrypt the message later. Spec PRE-7.
+    /// A message was sealed to the identity key of a peer that has published prekeys before. Either the peer has been
+    /// offline for a long time, or an attacker hopes to decrypt the message later. Spec PRE-7.
     NoPrekey {
         /// The recipient.
         peer: PublicKey,
@@ -87,28 +87,28 @@ pub enum Event {
     Incompatible {
         /// The neighbour.
         peer: PublicKey,
-        /// The version it speaks.
+        /// The version of the protocol that the neighbour speaks.
         version: u8,
     },
     /// A neighbour reports that another node uses this node's key, because the data folder was copied.
     /// Messages may reach either node. Spec LNK-34.
     Twin {
-        /// The neighbour that reports it.
+        /// The neighbour that reports the second node.
         by: PublicKey,
     },
     /// An internal invariant was violated and the input was dropped. Please report this.
     Bug(crate::invariant::Bug),
-    /// This node has its first role, or a new one.
+    /// The open network has given this node its first role, or a new one.
     Role {
-        /// The role.
+        /// The node's new role.
         role: Role,
     },
     /// This node's new anchor is on its way to its observers. Spec PRS-6.
     AnchorSet {
-        /// Its version.
+        /// The new anchor's version.
         version: u32,
     },
-    /// The reading of an anchor has ended. `Node::anchor` has the result. Spec PRS-14.
+    /// The node has finished reading an anchor. `Node::anchor` returns the result. Spec PRS-14.
     AnchorRead {
         /// The anchor's owner.
         peer: PublicKey,

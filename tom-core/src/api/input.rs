@@ -20,7 +20,7 @@ pub enum Input<'a> {
     Link(LinkEvent<'a>),
     /// Bytes arrived on a link. They are decrypted in place.
     Datagram {
-        /// The link they came on.
+        /// The link on which the bytes arrived.
         link: LinkId,
         /// One link datagram: one or more frames.
         bytes: &'a mut [u8],
@@ -31,14 +31,14 @@ pub enum Input<'a> {
     Sent {
         /// The ticket of the `Transmit`.
         ticket: Ticket,
-        /// The result.
+        /// Whether the link accepted the datagram.
         result: SendResult,
     },
-    /// Wall time. Feed it at the start and whenever the clock jumps.
+    /// The current wall time. Feed it at the start and whenever the clock jumps.
     Clock {
-        /// Now, in seconds since 1970.
+        /// The current time, in seconds since 1970.
         unix: UnixTime,
-        /// How far off it may be.
+        /// How far `unix` may be from the true time.
         error: Span,
     },
     /// The application confirms a delivered message, so its ACK may be sent.
@@ -47,7 +47,7 @@ pub enum Input<'a> {
     Restored(crate::api::Record<'a>),
     /// The result of a `Persist`.
     Persisted {
-        /// Which record.
+        /// The key of the record that was to be stored.
         key: RecordKey,
         /// The version that `Output::Persist` carried.
         version: u32,
@@ -62,14 +62,14 @@ pub enum Input<'a> {
     Moved {
         /// The link.
         link: LinkId,
-        /// The new address: a candidate list of one.
+        /// The new address, as a candidate list with one entry.
         observed: &'a [u8],
     },
     /// A link is slow, so the node waits longer for answers over it. Feed it right after the link's `Up`.
     Speed {
         /// The link.
         link: LinkId,
-        /// What it carries in a second.
+        /// How many bytes the link carries per second.
         bytes_per_second: u32,
         /// How long the answer to a short message takes, up to 109 minutes.
         round_trip: Span,
@@ -87,17 +87,17 @@ variant_codes! {
 pub enum LinkEvent<'a> {
     /// A link is up and its peer's identity is proven.
     Up {
-        /// The driver's number.
+        /// The driver's number for the link.
         link: LinkId,
-        /// Who is at the other end.
+        /// The identity of the peer at the other end.
         peer: PublicKey,
         /// The largest bundle of frames worth sending at once, in bytes.
         mtu: u32,
         /// The largest single frame the link carries, in bytes.
         max_frame: u32,
-        /// This node dialled.
+        /// Whether this node dialled the link.
         dialed: bool,
-        /// The peer's address as seen from here: a candidate list of one, or empty.
+        /// The peer's address as seen from here, as a candidate list with one entry. It may be empty.
         observed: &'a [u8],
     },
     /// A link is gone.
@@ -109,7 +109,7 @@ pub enum LinkEvent<'a> {
     Changed {
         /// The link.
         link: LinkId,
-        /// The new size of a bundle, in bytes.
+        /// The new size of the largest bundle of frames worth sending at once, in bytes.
         mtu: u32,
     },
     /// The link cannot accept more data for now. Its frames wait in the node.
@@ -146,9 +146,9 @@ pub enum Command<'a> {
     Send(Outgoing<'a>),
     /// Tell the sender of a received message that it was read.
     Read {
-        /// Who sent it.
+        /// The message's sender.
         from: PublicKey,
-        /// The id its delivery carried.
+        /// The id with which the message was delivered.
         id: DeliveryId,
     },
     /// The addresses this node can be dialled at: a candidate list (spec: content, "CANDIDATES").
@@ -170,7 +170,7 @@ pub enum Command<'a> {
         from: PublicKey,
         /// The message after the gap.
         before: Reference,
-        /// How many are missing.
+        /// How many messages are missing.
         missing: u8,
     },
     /// Ask the ring for the members nearest to a point. Each comes as an [`Event::Near`](super::Event::Near) with the
@@ -203,13 +203,13 @@ variant_codes! {
 pub struct Outgoing<'a> {
     /// The recipient's identity.
     pub to: PublicKey,
-    /// The bytes; length bounded by [`crate::Node::max_payload`].
+    /// The bytes to send, at most [`crate::Node::max_payload`] of them.
     pub payload: &'a [u8],
     /// The lifetime, from 1 s to 24 h minus the clock skew. `None` selects the maximum.
     pub lifetime: Option<Span>,
-    /// Its priority at this node and at relays.
+    /// The message's priority at this node and at relays.
     pub class: Class,
-    /// Ask relays to append themselves to a declared path.
+    /// Whether to ask relays to add themselves to the message's declared path.
     pub trace: bool,
     /// The id that both ends use in place of the envelope's. The recipient takes a message whose id it knows for a
     /// copy and acknowledges it, so **the first eight bytes must never be used twice**. Spec ORD-1.

@@ -8,9 +8,9 @@ use crate::wire::{Class, Handle, MessageId, Reference};
 /// Identifies a `Transmit`, so that the driver can report its result.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Ticket {
-    /// The link it is for.
+    /// The link that the transmission is for.
     pub link: LinkId,
-    /// Its number, counting all transmissions of the node.
+    /// The transmission's number, counted over all of the node's links.
     pub number: u32,
 }
 
@@ -63,7 +63,7 @@ pub enum Output<'b> {
     },
     /// An event for the application.
     Notify(Event),
-    /// Make this durable, then feed `Input::Persisted`.
+    /// Store this record durably, then feed `Input::Persisted`.
     Persist(Record<'b>),
     /// Remove this record from storage.
     Forget(RecordKey),
@@ -91,7 +91,7 @@ variant_codes! {
 pub struct Transmit<'b> {
     /// The link to send on.
     pub link: LinkId,
-    /// For `Input::Sent`.
+    /// The ticket to return in `Input::Sent`.
     pub ticket: Ticket,
     /// One link datagram.
     pub bytes: &'b [u8],
@@ -101,19 +101,21 @@ pub struct Transmit<'b> {
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Incoming<'b> {
-    /// Its stable id. Pass it to [`crate::Node::confirm`] once the application has the message safely.
+    /// The message's stable id. Pass it to [`crate::Node::confirm`] once the application has safely received the
+    /// message.
     pub id: DeliveryId,
     /// The authenticated sender.
     pub from: PublicKey,
     /// The plaintext.
     pub payload: &'b [u8],
-    /// False for a 0-RTT message, which has weaker guarantees (spec: security).
+    /// Whether the message arrived in a session. If not, it is a 0-RTT message, which has weaker guarantees (spec:
+    /// security).
     pub in_session: bool,
-    /// Its priority.
+    /// The message's priority.
     pub class: Class,
-    /// The neighbour it came from.
+    /// The neighbour from which the message arrived.
     pub neighbour: PublicKey,
-    /// The path relays declared: each entry `handle 4 | ms u16`; attested only hop by hop.
+    /// The path that the relays declared, as entries of `handle 4 | ms u16`. It is attested only hop by hop.
     pub declared_path: &'b [u8],
     /// Whether its id came from `orig`, and so may say which message it follows. Spec ORD-3.
     #[doc(hidden)]
@@ -126,7 +128,7 @@ pub struct Incoming<'b> {
 /// The result of [`crate::Node::handle_input`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Verdict {
-    /// It was used. A `Send` carries the id of its message.
+    /// The input was accepted. For a `Send`, this holds the new message's id.
     Accepted(Option<MessageId>),
     /// The caller's command was refused; nothing changed.
     Refused(Refusal),

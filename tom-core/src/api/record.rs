@@ -17,7 +17,7 @@ numbered! {
         Prekey = 6,
         /// The accounts of neighbours.
         Accounts = 7,
-        /// What this node observes of an identity that has an anchor.
+        /// What this node, as an observer, knows about an identity that has an anchor.
         Presence = 8,
         /// This node's own anchor.
         Anchor = 9,
@@ -29,7 +29,7 @@ numbered! {
 pub struct RecordKey {
     /// The kind of record.
     pub kind: RecordKind,
-    /// Unique within the kind.
+    /// The record's id, which is unique within its kind.
     pub id: [u8; 16],
 }
 
@@ -55,10 +55,10 @@ impl RecordKey {
 /// A record to store, or read back.
 #[derive(Clone, Copy, Debug)]
 pub struct Record<'a> {
-    /// Its key.
+    /// The key under which the record is stored.
     pub key: RecordKey,
-    /// Grows with each change of this record; echoed by `Input::Persisted`.
+    /// The record's version, which grows with each change. Return it in `Input::Persisted`.
     pub version: u32,
-    /// Its contents. They include keys and must be kept secret.
+    /// The record's contents. They include keys and must be kept secret.
     pub bytes: &'a [u8],
 }

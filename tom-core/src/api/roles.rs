@@ -11,7 +11,8 @@ use crate::storage::Storage;
 use crate::time::Instant;
 
 impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
-    /// The work that the open network has lately given this node. [`Event::Role`](super::Event::Role) reports each change.
+    /// The work that the open network has recently given this node. [`Event::Role`](super::Event::Role) reports each
+    /// change.
     #[must_use]
     pub fn role(&mut self) -> Role {
         self.world().role()
@@ -34,7 +35,8 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
     /// another call replaces the state.
     ///
     /// # Errors
-    /// As for [`Self::read_anchor`]. Nothing changed.
+    /// The node is not in an open network or has no wall time, or it is already reading eight other anchors. Nothing
+    /// changed.
     pub fn set_anchor(&mut self, now: Instant, state: [u8; 32]) -> Result<(), Refusal> {
         accepted(self.handle_input(now, Input::Command(Command::SetAnchor(state))))
     }
@@ -43,12 +45,14 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
     /// follows within about 30 s, and [`Self::anchor`] then has the result.
     ///
     /// # Errors
-    /// The node is not in an open network or has no wall time, or eight readings are under way. Nothing changed.
+    /// The node is not in an open network or has no wall time, or it is already reading eight other anchors. Nothing
+    /// changed.
     pub fn read_anchor(&mut self, now: Instant, of: PublicKey) -> Result<(), Refusal> {
         accepted(self.handle_input(now, Input::Command(Command::ReadAnchor(of))))
     }
 
-    /// The result of [`Self::read_anchor`], once it has ended and while it is among the latest eight.
+    /// The result of [`Self::read_anchor`] for this identity, once the reading has finished. Only the latest eight
+    /// readings are kept.
     #[must_use]
     pub fn anchor(&mut self, of: &PublicKey) -> Option<AnchorReport> {
         self.world().open.presence()?.report(of)

@@ -76,14 +76,14 @@ impl<T, const N: usize> FixedTable<T, N> {
 }
 
 impl<T: Entry, const N: usize> FixedTable<T, N> {
-    /// The table.
+    /// Borrows the storage as a [`Table`].
     pub fn view(&mut self) -> Table<'_, T> {
         Table::new(all(&mut self.slots), &mut self.buckets, &mut self.meta)
     }
 }
 
 impl<const N: usize> FixedTimers<N> {
-    /// No deadline set.
+    /// Creates storage in which no deadline is set.
     #[must_use]
     pub const fn new() -> Self {
         Self {
@@ -92,14 +92,14 @@ impl<const N: usize> FixedTimers<N> {
         }
     }
 
-    /// The timers.
+    /// Borrows the storage as [`Timers`].
     pub fn view(&mut self) -> Timers<'_> {
         Timers::new(&mut self.cells, &mut self.meta)
     }
 }
 
 impl<const N: usize> FixedPool<N> {
-    /// All blocks free.
+    /// Creates storage in which all blocks are free.
     #[must_use]
     pub const fn new() -> Self {
         Self {
@@ -114,14 +114,14 @@ impl<const N: usize> FixedPool<N> {
         &self.meta
     }
 
-    /// The pool.
+    /// Borrows the storage as a [`Pool`].
     pub fn view(&mut self) -> Pool<'_> {
         Pool::new(&mut self.blocks, &mut self.meta)
     }
 }
 
 impl<T, const N: usize> FixedSlab<T, N> {
-    /// All cells vacant.
+    /// Creates storage in which all cells are vacant.
     #[must_use]
     pub const fn new() -> Self {
         Self {
@@ -136,7 +136,7 @@ impl<T, const N: usize> FixedSlab<T, N> {
         &self.meta
     }
 
-    /// The slab.
+    /// Borrows the storage as a [`Slab`].
     pub fn view(&mut self) -> Slab<'_, T> {
         Slab::new(all(&mut self.cells), &mut self.meta)
     }

@@ -86,7 +86,7 @@ impl<T: Entry> HeapTable<T> {
         self.slots.give_back(|slot| !slot.is_vacant());
     }
 
-    /// The table.
+    /// Borrows the storage as a [`Table`].
     #[inline]
     pub fn view(&mut self) -> Table<'_, T> {
         Table::over(self.slots.lend(), self.buckets.lend(), &mut self.meta)
@@ -94,7 +94,7 @@ impl<T: Entry> HeapTable<T> {
 }
 
 impl HeapTimers {
-    /// No deadline set, for slots numbered below `capacity`.
+    /// Creates storage for the slots numbered below `capacity`, with no deadline set.
     #[must_use]
     pub fn new(capacity: u32) -> Self {
         Self {
@@ -118,7 +118,7 @@ impl HeapTimers {
         self.cells.give_back(|_| set);
     }
 
-    /// The timers.
+    /// Borrows the storage as [`Timers`].
     #[inline]
     pub fn view(&mut self) -> Timers<'_> {
         Timers::over(self.cells.lend(), &mut self.meta)
@@ -129,7 +129,7 @@ impl HeapTimers {
 const EAGER_BLOCKS: u32 = 8_192;
 
 impl HeapPool {
-    /// `blocks` free blocks.
+    /// Creates storage with `blocks` free blocks.
     #[must_use]
     pub fn new(blocks: u32) -> Self {
         let mut pool = Self::lazy(blocks);
@@ -158,7 +158,7 @@ impl HeapPool {
         self.blocks.give_back(|_| used);
     }
 
-    /// The pool.
+    /// Borrows the storage as a [`Pool`].
     #[inline]
     pub fn view(&mut self) -> Pool<'_> {
         Pool::over(self.blocks.lend(), &mut self.meta)
@@ -166,7 +166,7 @@ impl HeapPool {
 }
 
 impl<T> HeapSlab<T> {
-    /// `capacity` vacant cells.
+    /// Creates storage with `capacity` vacant cells.
     #[must_use]
     pub fn new(capacity: u32) -> Self {
         Self {
@@ -196,7 +196,7 @@ impl<T> HeapSlab<T> {
         self.cells.give_back(|_| used);
     }
 
-    /// The slab.
+    /// Borrows the storage as a [`Slab`].
     #[inline]
     pub fn view(&mut self) -> Slab<'_, T> {
         Slab::over(self.cells.lend(), &mut self.meta)

@@ -12,7 +12,7 @@ type Raw = u16;
 pub struct Idx(Raw);
 
 impl Idx {
-    /// No slot. It finds nothing in any container.
+    /// The index that names no slot. It finds nothing in any container.
     pub const NONE: Self = Self(0);
 
     /// The most slots a container uses; storage beyond it stays unused.
@@ -22,7 +22,7 @@ impl Idx {
     )]
     pub const MAX_SLOTS: u32 = Raw::MAX as u32 - 1;
 
-    /// The slot number `slot`, counted from 0; [`Idx::NONE`] from [`Idx::MAX_SLOTS`] on.
+    /// The index of slot number `slot`, counted from 0. It is [`Idx::NONE`] if `slot` is [`Idx::MAX_SLOTS`] or more.
     #[must_use]
     pub const fn new(slot: u32) -> Self {
         if slot < Self::MAX_SLOTS {

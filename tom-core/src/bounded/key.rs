@@ -1,6 +1,6 @@
 //! Keys of tables and their seeded hash.
 
-/// A random secret of each node. It prevents strangers from choosing keys that collide.
+/// The seed of a table's hash: a random secret of each node. It prevents strangers from choosing keys that collide.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
 pub struct Seed2(pub [u64; 2]);
 
@@ -22,13 +22,13 @@ impl Hash {
     }
 }
 
-/// What a table looks entries up by. Newtypes over arrays pass the array on.
+/// The key by which a table looks up its entries. A newtype over an array hashes that array.
 pub trait Key: Eq {
     /// The bytes that are hashed. Equal keys give equal bytes.
     fn hash_bytes(&self) -> impl AsRef<[u8]>;
 }
 
-/// An element of a table: carries its own key.
+/// An element of a table, which carries its own key.
 pub trait Entry {
     /// The type of the key.
     type Key: Key;

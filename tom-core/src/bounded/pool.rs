@@ -218,13 +218,13 @@ impl<'a> Pool<'a> {
         Some(chain)
     }
 
-    /// The length in bytes of a payload; none when it was freed.
+    /// The length of a payload in bytes, or `None` if it has been freed.
     #[must_use]
     pub fn len(&self, chain: Chain) -> Option<usize> {
         self.holds(chain).then_some(chain.len as usize)
     }
 
-    /// The payload block by block; nothing when it was freed.
+    /// Iterates over a payload block by block. Yields nothing if it has been freed.
     pub fn parts(&self, chain: Chain) -> impl Iterator<Item = &[u8]> + Clone {
         let mut at = chain.first;
         let mut left = if self.holds(chain) {
@@ -259,7 +259,7 @@ impl<'a> Pool<'a> {
         Some(len)
     }
 
-    /// Frees a payload and wipes every block of it; `false` when it was freed before. Spec MEM-5.
+    /// Frees a payload and wipes all of its blocks. Returns `false` if it was already freed. Spec MEM-5.
     pub fn free(&mut self, chain: Chain) -> bool {
         if !self.holds(chain) {
             return false;

@@ -159,7 +159,7 @@ impl<'a, T: Entry> Table<'a, T> {
         self.by_key(key)
     }
 
-    /// Like [`Table::find`], with the hash of that same key.
+    /// Like [`Table::find`], but takes the key's hash instead of computing it.
     #[must_use]
     pub fn find_hashed(&self, hash: Hash, key: &T::Key) -> Option<Idx> {
         let fits = |idx: &Idx| self.get(*idx).is_some_and(|value| value.key() == *key);
@@ -333,7 +333,7 @@ impl<'a, T: Entry> Table<'a, T> {
         });
     }
 
-    /// Makes an entry the newest one; `false` when the slot has none.
+    /// Makes an entry the newest one. Returns `false` if the slot is empty.
     pub fn touch(&mut self, idx: Idx) -> bool {
         if self.get(idx).is_none() {
             return false;

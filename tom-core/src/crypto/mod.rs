@@ -38,7 +38,7 @@ pub use sealed::Sealed;
 /// should assert that this is false, because Cargo unifies features across a workspace.
 pub const SIM_SUITES: bool = cfg!(feature = "sim-suites");
 
-/// Bytes an AEAD adds to its plaintext.
+/// The number of bytes that the AEAD adds to a plaintext.
 pub const TAG_LEN: usize = 16;
 
 pub(crate) mod sealed {

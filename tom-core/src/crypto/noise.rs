@@ -23,10 +23,10 @@ pub const PAYLOAD1_AT: usize = 80;
 /// Where the payload of message 2 begins.
 pub const PAYLOAD2_AT: usize = 32;
 
-/// Bytes message 1 adds to its payload.
+/// The number of bytes that message 1 adds to its payload.
 pub const OVERHEAD1: usize = PAYLOAD1_AT + TAG_LEN;
 
-/// Bytes message 2 adds to its payload.
+/// The number of bytes that message 2 adds to its payload.
 pub const OVERHEAD2: usize = PAYLOAD2_AT + TAG_LEN;
 
 /// Why a handshake message could not be read or written. The state is unchanged. So is the buffer,
@@ -100,9 +100,9 @@ pub struct Reopen {
 /// The state left after writing message 1.
 #[derive(Clone, Debug)]
 pub struct Written1 {
-    /// Reads message 2.
+    /// The state that reads message 2.
     pub initiator: Initiator,
-    /// Decrypts the payload again.
+    /// The state that lets the sender decrypt its own payload again.
     pub reopen: Reopen,
 }
 

@@ -7,13 +7,13 @@ use subtle::ConstantTimeEq;
 use super::Suite;
 use crate::identity::Handle;
 
-/// The secret of a SEAL, from the chaining key after the handshake's first message.
+/// The ACK secret of a SEAL, derived from the chaining key after the handshake's first message.
 #[must_use]
 pub fn ack_secret_seal<C: Suite>(ck: &[u8; 32]) -> [u8; 16] {
     first(&C::hmac(ck, &[b"tom-ack"]))
 }
 
-/// The secret of DATA envelope `n`; `dir` is 0 from initiator to responder, 1 the other way.
+/// The ACK secret of DATA envelope `n`. `dir` is 0 from initiator to responder, and 1 the other way.
 #[must_use]
 pub fn ack_secret_data<C: Suite>(ack_root: &[u8; 32], dir: u8, n: u32) -> [u8; 16] {
     first(&C::hmac(ack_root, &[&[dir], &n.to_le_bytes()]))

@@ -141,8 +141,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
 }
 
 impl Record<'_> {
-    /// The time from which nobody needs the record, whoever's clock is right. Storage may then remove it
-    /// unasked. `None`: it stays until it is forgotten. Spec DRV-29.
+    /// The time after which the record is no longer needed, even allowing for wrong clocks. Storage may then remove it
+    /// without being asked. With `None`, the record stays until the node forgets it. Spec DRV-29.
     #[must_use]
     pub fn end(&self) -> Option<UnixTime> {
         let (kind, bytes) = (self.key.kind, self.bytes);

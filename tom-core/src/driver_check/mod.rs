@@ -91,7 +91,7 @@ pub struct Breach {
     pub what: &'static str,
     /// The node whose driver broke the rule.
     pub node: PublicKey,
-    /// The time of that node's last input.
+    /// The time of the node's last input before the breach was found.
     pub at: Instant,
     /// The phase of the [`run`], if there is one.
     pub phase: Option<Phase>,
@@ -132,7 +132,7 @@ pub struct Plan {
 }
 
 impl Plan {
-    /// Only watches, and injects no faults.
+    /// A plan that only watches, and injects no faults.
     #[must_use]
     pub const fn quiet(seed: u64) -> Self {
         Self {
@@ -148,7 +148,7 @@ impl Plan {
         }
     }
 
-    /// Injects every kind of fault.
+    /// A plan that injects every kind of fault.
     #[must_use]
     pub const fn full(seed: u64) -> Self {
         Self {
@@ -223,7 +223,8 @@ impl Report {
         node.slot().attach(public, self.clone());
     }
 
-    /// As [`expect`], under the same plan.
+    /// Watches every node that this process builds with this identity from now on, under this report's plan. See
+    /// [`expect`].
     pub fn also_expect(&self, identity: &PublicKey) {
         let mut expected = EXPECTED.lock().unwrap_or_else(PoisonError::into_inner);
         expected.insert(*identity, self.clone());
@@ -235,6 +236,8 @@ impl Report {
         self.lock().settle();
     }
 
+    /// Asserts that the driver has broken no rule.
+    ///
     /// # Panics
     /// If a rule was broken. The message lists all breaches.
     #[track_caller]

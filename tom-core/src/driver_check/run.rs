@@ -27,7 +27,7 @@ pub enum Phase {
 }
 
 impl Phase {
-    /// All of them.
+    /// All phases, in order.
     pub const ALL: [Self; 6] = [
         Self::Quiet,
         Self::BackPressure,

@@ -8,16 +8,16 @@ use crate::time::Span;
 /// One of the two nodes of a [`run`](super::run()).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum End {
-    /// The first.
+    /// The first node.
     A,
-    /// The second.
+    /// The second node.
     B,
 }
 
 impl End {
     pub(super) const BOTH: [Self; 2] = [Self::A, Self::B];
 
-    /// The other one.
+    /// The other of the two nodes.
     #[must_use]
     pub const fn other(self) -> Self {
         match self {

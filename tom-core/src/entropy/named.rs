@@ -6,7 +6,7 @@ use alloc::vec::Vec;
 
 use super::{Draw, Drbg};
 
-/// The supplied values. Each list is used from the front.
+/// The values that a conformance case supplies in place of random draws. Each list is used from the front.
 #[derive(Clone, Debug, Default)]
 pub struct Named {
     /// Secrets of ephemeral keys.

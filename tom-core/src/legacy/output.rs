@@ -194,7 +194,7 @@ closed_enum! {
 }
 
 impl RecordKind {
-    /// All of them, in the order in which they are read back.
+    /// All kinds of record, in the order in which they are read back.
     pub const ALL: [Self; 6] = [
         Self::Session,
         Self::Outbox,

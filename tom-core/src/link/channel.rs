@@ -20,11 +20,11 @@ use crate::time::Instant;
 /// Whose handshakes a link answers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Accept {
-    /// None: the link only dials.
+    /// The link answers no handshakes, and only dials.
     Nobody,
-    /// Only this peer's.
+    /// The link answers only this peer's handshakes.
     Only(PublicKey),
-    /// Anyone's. The link belongs to the peer that completed the latest handshake.
+    /// The link answers anyone's handshakes. It belongs to the peer that completed the latest one.
     Anybody,
 }
 

@@ -101,11 +101,11 @@ pub struct Gate<C: Suite = Tom1> {
 #[derive(Debug)]
 #[must_use]
 pub enum Admit<'b> {
-    /// Pass it to [`NoiseLink::handle`](super::NoiseLink::handle).
+    /// Pass the packet to [`NoiseLink::handle`](super::NoiseLink::handle).
     Pass(Admitted<'b>),
     /// Send this COOKIE to the packet's source. It is shorter than the packet (NLK-23).
     Reply([u8; COOKIE_LEN]),
-    /// Drop it.
+    /// Drop the packet, for this reason.
     Drop(Reject),
 }
 

@@ -21,7 +21,7 @@ pub const COOKIE: u8 = 0xA4;
 /// First byte of INIT2.
 pub const INIT2: u8 = 0xA5;
 
-/// The payload of Noise message 1: `flags 1 | t_ms 7`.
+/// The length in bytes of the payload of Noise message 1: `flags 1 | t_ms 7`.
 pub const PAYLOAD_LEN: usize = 8;
 /// The length of INIT in bytes.
 pub const INIT_LEN: usize = 1 + 4 + 96 + PAYLOAD_LEN + MAC_LEN;
@@ -31,9 +31,9 @@ pub const RESP_LEN: usize = 1 + 4 + 4 + 48 + MAC_LEN;
 pub const COOKIE_LEN: usize = 1 + 4 + 16 + 1;
 /// The length of INIT2 in bytes.
 pub const INIT2_LEN: usize = INIT_LEN + 16 + 8;
-/// Bytes of DATA in front of its ciphertext.
+/// The number of bytes before the ciphertext in a DATA packet.
 pub const DATA_HEAD: usize = 1 + 4 + 4;
-/// Bytes DATA adds to a datagram.
+/// The number of bytes that a DATA packet adds to a datagram.
 pub const DATA_OVERHEAD: usize = DATA_HEAD + 16;
 /// The length of the first MAC in bytes.
 pub const MAC_LEN: usize = 8;

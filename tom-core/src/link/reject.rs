@@ -30,7 +30,7 @@ pub enum Reject {
     WrongPeer = 90,
     /// A reserved flag in the handshake's payload is set.
     BadFlags = 91,
-    /// The handshake is not newer than one this peer made before.
+    /// The handshake is no newer than an earlier one from the same peer.
     Stale = 92,
     /// Both ends dialled at once, and this end's handshake wins.
     Crossed = 93,

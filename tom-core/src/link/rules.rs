@@ -6,7 +6,7 @@ use crate::time::Span;
 pub const LIFE_PACKETS: u32 = 1 << 20;
 /// The maximum lifetime of a session. Spec NLK-17.
 pub const LIFE: Span = Span::from_secs(24 * 3_600);
-/// Data packets under one key. Spec NLK-14.
+/// The number of DATA packets that are sent under one key. Spec NLK-14.
 pub const KEY_PACKETS: u32 = 1 << 16;
 /// The size of the replay window, in counters. Spec NLK-15.
 pub const WINDOW: u32 = 64;
@@ -30,7 +30,7 @@ pub const SENDS_PER_HANDSHAKE: u8 = 4;
 
 /// How long an answered handshake waits for its first DATA. Spec NLK-12.
 pub const ANSWERED_LIFE: Span = Span::from_secs(60);
-/// Two sessions that began within this time in opposite directions are crossed. Spec NLK-21.
+/// Two sessions in opposite directions count as crossed if they began within this time of each other. Spec NLK-21.
 pub const CROSSED: Span = Span::from_secs(10);
 /// How long a replaced session still accepts packets after its last one. Spec NLK-21.
 pub const PREVIOUS_LIFE: Span = Span::from_secs(30);
@@ -39,10 +39,10 @@ pub const PREVIOUS_LIFE: Span = Span::from_secs(30);
 pub const KEEPALIVE: Span = Span::from_secs(10);
 /// How long the initiator waits for any answer before it makes a new handshake. Spec NLK-22.
 pub const SILENCE: Span = Span::from_secs(15);
-/// How long the responder waits before it does so. It waits longer, so that handshakes rarely
-/// cross. Spec NLK-22.
+/// How long the responder waits for any answer before it makes a new handshake. It waits longer than the initiator, so
+/// that handshakes rarely cross. Spec NLK-22.
 pub const SILENCE_LATE: Span = Span::from_secs(22);
-/// How long without an answer until the link is down. Spec NLK-22.
+/// How long a link may go without an answer before it is down. Spec NLK-22.
 pub const DEAD: Span = Span::from_secs(60);
 
 /// How long one cookie secret is used; the one before it is accepted too. Spec NLK-8.

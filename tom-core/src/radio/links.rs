@@ -93,7 +93,7 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
         }
     }
 
-    /// The node has closed or refused one of the mesh's links. It is offered again in a minute.
+    /// Tells the mesh that the node has closed or refused one of its links. The mesh offers the link again in a minute.
     pub fn close(&mut self, now: Instant, link: LinkId) {
         self.tick(now);
         let guests = self.joining.guests.iter_mut().map(|guest| &mut guest.offer);
@@ -105,14 +105,14 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
         }
     }
 
-    /// Whether a link is one of the mesh's.
+    /// Whether a link belongs to this mesh.
     #[must_use]
     pub const fn owns(&self, link: LinkId) -> bool {
         link.0.wrapping_sub(self.settings.link.0) <= if GUESTS == 0 { 0 } else { u16::MAX as u32 }
     }
 
-    /// The next input for the node. Drain the node's outputs before each call, so that it has room for the input.
-    /// `buf` is as long as the node's [`max_output`](crate::Node::max_output); a longer envelope is dropped.
+    /// The next input for the node. Drain the node's outputs before each call, so that it has room for the input. `buf`
+    /// must be as long as the node's [`max_output`](crate::Node::max_output); a longer envelope is dropped.
     #[cfg_attr(not(feature = "heap"), inline(never))]
     pub fn poll_input<'b>(&mut self, buf: &'b mut [u8]) -> Option<Input<'b>> {
         let now = self.now;

@@ -14,10 +14,11 @@ pub struct Lora {
     pub bandwidth: u32,
     /// The denominator of the coding rate, 5 to 8.
     pub coding: u8,
-    /// The symbols of the preamble, at least 6.
+    /// The length of the preamble in symbols, at least 6.
     pub preamble: u16,
     /// The milliseconds for which a modem with its own back-off, such as an RNode, may hold a packet on a clear
-    /// channel. Every node of a channel with such a modem needs it, or it repeats packets whose answer is on its way.
+    /// channel. Every node of a channel with such a modem needs this setting. Otherwise the node repeats packets whose
+    /// answer is on its way.
     pub delay: u16,
 }
 
@@ -29,7 +30,7 @@ impl Lora {
         delay: u16,
     }
 
-    /// This spreading factor at 125 kHz and a rate of 4/5, with a preamble of 8 symbols.
+    /// A modulation with this spreading factor, 125 kHz of bandwidth, a coding rate of 4/5 and a preamble of 8 symbols.
     #[must_use]
     pub const fn sf(spreading: u8) -> Self {
         Self {
@@ -54,15 +55,15 @@ impl Lora {
     }
 }
 
-/// What carries the packets. It must drop damaged ones.
+/// The medium that carries a mesh's packets. It must drop damaged packets.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Medium {
     /// A LoRa channel. The radio puts one lead byte before each packet. Spec RAD-2.
     Lora(Lora),
-    /// Any other medium, such as a slow line.
+    /// A medium other than LoRa, such as a slow line.
     Line {
-        /// Its speed, at least 4.
+        /// The medium's speed in bytes per second, at least 4.
         bytes_per_second: u32,
     },
 }
@@ -99,23 +100,24 @@ impl Medium {
     }
 }
 
-/// A node's place on the air. All nodes of a channel need the same modulation; the rest may differ.
+/// The settings of one node's mesh. All nodes of a channel need the same modulation; the other settings may differ.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct MeshSettings {
-    /// What carries the packets.
+    /// The medium that carries the packets.
     pub medium: Medium,
     /// The longest packet on the medium, 32 to 255 bytes. LoRa's lead byte counts.
     pub packet: u8,
     /// The share of any hour that this node may transmit, in thousandths. 1,000 means no limit.
     pub duty: u16,
-    /// Whether it repeats the packets of others. Even the mesh of a leaf can.
+    /// Whether the mesh repeats the packets of other nodes. Even the mesh of a leaf node can do so.
     pub relay: bool,
-    /// Whether it looks for a gateway, which gives it the time and makes it reachable from outside.
+    /// Whether the mesh looks for a gateway, which gives it the time and makes its node reachable from outside.
     pub join: bool,
-    /// Whether its node has other links, and forwards between them and the air. Needs room for guests.
+    /// Whether the node is a gateway: it has other links, and forwards between them and the radio. The mesh then needs
+    /// room for guests.
     pub gateway: bool,
-    /// The number of the channel's link at the node. The links to guests take the next 65,535.
+    /// The number by which the node knows its link to the channel. The links to guests take the next 65,535 numbers.
     pub link: LinkId,
 }
 
@@ -130,7 +132,7 @@ impl MeshSettings {
         link: LinkId,
     }
 
-    /// A relay with [this spreading factor](Lora::sf) and a duty cycle of 1 %. No packet takes over 2.5 s.
+    /// Settings for a relay with [this spreading factor](Lora::sf) and a duty cycle of 1 %. No packet takes over 2.5 s.
     #[must_use]
     pub const fn lora(spreading: u8) -> Self {
         Self {
@@ -148,7 +150,7 @@ impl MeshSettings {
         }
     }
 
-    /// One end of a line with this speed and longest packet. It has no duty cycle.
+    /// Settings for one end of a line with this speed and maximum packet length. A line has no duty cycle.
     #[must_use]
     pub const fn line(bytes_per_second: u32, packet: u8) -> Self {
         Self {
@@ -168,7 +170,7 @@ impl MeshSettings {
     /// Checks the settings before a radio is started with them.
     ///
     /// # Errors
-    /// One is out of range.
+    /// A setting is out of range.
     pub fn check(&self) -> Result<(), MeshError> {
         let sound = match self.medium {
             Medium::Lora(lora) => {

@@ -91,18 +91,18 @@ const HOUR: Span = Span::from_secs(3_600);
 pub struct MeshStats {
     /// Packets sent.
     pub sent: u32,
-    /// Packets heard, whoever they were for.
+    /// Packets received, including those meant for other nodes.
     pub heard: u32,
-    /// How often the channel was busy when the mesh wanted it.
+    /// How often the channel was busy when the mesh wanted to transmit.
     pub busy: u32,
-    /// Envelopes of its own node that it had no room or no way for. The node retries them.
+    /// Envelopes from the mesh's own node for which it had no room or no route. The node retries them.
     pub refused: u32,
 }
 
 /// One node's part of a radio network. See the [module](self).
 ///
-/// It holds `N` items of `BYTES` bytes in all, and remembers `N` trails and `N` next hops. A gateway has room for
-/// `GUESTS` guests. `C` is the node's suite.
+/// It holds up to `N` items, such as envelopes, with `BYTES` bytes in all. It remembers where `N` items came from, and
+/// `N` next hops. A gateway has room for `GUESTS` guests. `C` is the node's suite.
 #[cfg_attr(feature = "sim-suites", derive(Clone))]
 pub struct Mesh<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite = Tom1> {
     settings: MeshSettings,
@@ -175,12 +175,13 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
         })
     }
 
-    /// Sets wall time. Call it whenever the node is told. Without it, only a gateway's beacon gives the time.
+    /// Sets the mesh's wall time. Call this whenever you set the node's. Otherwise the mesh learns the time only from a
+    /// gateway's beacon.
     pub fn clock(&mut self, now: Instant, unix: UnixTime) {
         self.wall = Some((unix, now));
     }
 
-    /// When [`tick`](Self::tick) is due, or the mesh [wants the air](Self::wants_air).
+    /// When [`tick`](Self::tick) is due, or the mesh [wants to transmit](Self::wants_air).
     #[must_use]
     pub fn deadline(&self) -> Option<Instant> {
         let items = self.queue.items.iter().map(|item| {
@@ -199,7 +200,8 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
             .filter(|at| *at < NEVER)
     }
 
-    /// Lets time pass. Every call that takes `now` does so too.
+    /// Advances the mesh's time to `now`, and does the work that is due. `receive`, `transmit`, `close`, `busy` and
+    /// `poll_packet` do so too.
     pub fn tick(&mut self, now: Instant) {
         let now = self.now.max(now);
         self.now = now;
@@ -214,13 +216,13 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
         self.tick_joining();
     }
 
-    /// The settings that it was built with.
+    /// The settings with which the mesh was built.
     #[must_use]
     pub const fn settings(&self) -> &MeshSettings {
         &self.settings
     }
 
-    /// Its counters.
+    /// The mesh's counters.
     #[must_use]
     pub const fn stats(&self) -> MeshStats {
         self.stats
@@ -232,12 +234,12 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
         self.budget.used(now)
     }
 
-    /// Tells a new mesh of airtime that its radio has used before a restart, and how long ago. Spec RAD-10.
+    /// Tells a new mesh how much airtime its radio used before a restart, and how long ago. Spec RAD-10.
     pub fn carry_over(&mut self, ago: Span, airtime: Span) {
         self.budget.carry_over(ago, airtime);
     }
 
-    /// The bytes of the items that it holds.
+    /// The total size in bytes of the envelopes and other items that the mesh holds.
     #[must_use]
     pub fn held(&self) -> usize {
         self.queue

@@ -38,7 +38,8 @@ impl Arrival {
 }
 
 impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, BYTES, GUESTS, C> {
-    /// Takes a packet that has just ended, with its signal-to-noise ratio in dB. `keys` are the node's.
+    /// Handles a packet that has just been received in full, with its signal-to-noise ratio in dB. `keys` are the
+    /// node's.
     ///
     /// # Errors
     /// The reason why the packet, or the first of its records that was unusable, was dropped.

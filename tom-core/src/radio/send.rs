@@ -38,14 +38,14 @@ struct Sequel {
 }
 
 impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, BYTES, GUESTS, C> {
-    /// Whether a packet may leave now. If so, listen first. Then call [`poll_packet`](Self::poll_packet) if the
-    /// channel is clear, and [`busy`](Self::busy) if not. Spec RAD-12.
+    /// Whether the mesh wants to transmit a packet now. If so, listen to the channel first. Then call
+    /// [`poll_packet`](Self::poll_packet) if the channel is clear, and [`busy`](Self::busy) if not. Spec RAD-12.
     #[must_use]
     pub fn wants_air(&self, now: Instant) -> bool {
         self.air_at() <= now.max(self.now)
     }
 
-    /// The channel was busy when the mesh wanted it.
+    /// Tells the mesh that the channel was busy when it wanted to transmit.
     pub fn busy(&mut self, now: Instant) {
         self.tick(now);
         self.stats.busy = self.stats.busy.wrapping_add(1);
@@ -55,7 +55,7 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
         self.quiet = [until; 2];
     }
 
-    /// The packet to transmit now. Its airtime is booked, so it has to leave at once or not at all.
+    /// The packet to transmit now. Its airtime is already counted, so send it at once or not at all.
     #[cfg_attr(not(feature = "heap"), inline(never))]
     pub fn poll_packet<'b>(&mut self, now: Instant, buf: &'b mut [u8; 255]) -> Option<&'b [u8]> {
         self.tick(now);
@@ -298,15 +298,16 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
         self.budget.when(air, Lane::Messages).max(self.now)
     }
 
-    /// How long the duty cycle would hold back a new envelope of this length. That is 46 bytes more than its payload
-    /// in a session, and 126 more without. Losses, a busy channel and a round trip of waiting for company can add to it.
-    /// Spec RAD-11.
+    /// How long the duty cycle would hold back a new envelope of `len` bytes. An envelope is 46 bytes longer than its
+    /// payload in a session, and 126 bytes longer without one. Losses and a busy channel can add to the delay, as can
+    /// waiting up to a round trip to share a packet with other envelopes. Spec RAD-11.
     #[must_use]
     pub fn wait(&self, now: Instant, len: usize) -> Span {
         self.departure(usize::MAX, len).since(now)
     }
 
-    /// The same for an envelope that waits here. `None`: it has left, or the mesh never had it.
+    /// How long the duty cycle will hold back an envelope that is queued in the mesh. Returns `None` if the envelope
+    /// has been sent, or the mesh never had it.
     #[must_use]
     pub fn wait_of(&self, now: Instant, reference: Reference) -> Option<Span> {
         let id = self.trails.get(self.trail(reference)?)?.id;

@@ -10,7 +10,7 @@ use crate::routing::{Forward, Probe, Return, Route};
 use crate::session::{Contact, Contacts, Pending, Session};
 use crate::{delivery, routing, session};
 
-/// A node's tables as arrays. The parameters are the capacities of [`Capacities`], in its order.
+/// A node's tables as arrays. The parameters are the fields of [`Capacities`], in the same order.
 #[derive(Debug)]
 #[cfg_attr(feature = "sim-suites", derive(Clone))]
 pub struct Fixed<
@@ -54,9 +54,9 @@ pub struct Fixed<
     open: (),
 }
 
-/// A device that sends and receives and never forwards.
+/// The tables of a device that sends and receives, but never forwards.
 pub type Leaf = Fixed<2, 16, 4, 2, 8, 16, 4, 64, 64, 1, 1, 8, 1, 64, 13, 1_200>;
-/// A microcontroller that forwards for others too.
+/// The tables of a microcontroller that also forwards for others.
 pub type RelayMcu = Fixed<8, 32, 16, 8, 16, 48, 16, 64, 64, 8, 256, 64, 8, 192, 60, 1_200>;
 
 /// The size limit of a whole `leaf` node without an allocator, in bytes and including keys.
@@ -90,7 +90,7 @@ macro_rules! implement {
             #[allow(deprecated, reason = "a constant of release 0.1")]
             pub const LIMITS: super::Limits = super::Limits::of(Self::CAPACITIES);
 
-            /// The capacities.
+            /// The capacities of these tables.
             pub const CAPACITIES: Capacities = Capacities {
                 links: LINKS as u32,
                 contacts: CONTACTS as u32,

@@ -24,7 +24,7 @@ pub struct Capacities {
     pub inbox: u32,
     /// Decrypted 0-RTT messages, until they expire.
     pub opened: u32,
-    /// Messages delivered in session, for re-sealed copies.
+    /// Messages delivered in a session, remembered so that a copy that was sealed again is recognised.
     pub delivered: u32,
     /// Envelopes being forwarded.
     pub forwards: u32,
@@ -34,7 +34,7 @@ pub struct Capacities {
     pub routes: u32,
     /// Reachability probes in progress.
     pub asks: u32,
-    /// Outputs waiting.
+    /// Outputs waiting for `poll_output`.
     pub jobs: u32,
     /// Payload blocks of 256 bytes.
     pub blocks: u32,
@@ -62,7 +62,7 @@ impl Capacities {
         scratch: u32,
     }
 
-    /// A computer that takes part fully: about 7 MB.
+    /// Capacities for a computer that takes part fully. They need about 7 MB.
     #[must_use]
     pub const fn desktop() -> Self {
         Self {
@@ -85,7 +85,7 @@ impl Capacities {
         }
     }
 
-    /// A machine that relays for thousands.
+    /// Capacities for a machine that relays for thousands of nodes.
     #[must_use]
     pub const fn server() -> Self {
         Self {
@@ -108,7 +108,7 @@ impl Capacities {
         }
     }
 
-    /// A home router: 512 messages of a kilobyte, sent or received.
+    /// Capacities for a home router: 512 messages of a kilobyte, sent or received.
     #[must_use]
     pub const fn router() -> Self {
         Self {
@@ -131,7 +131,7 @@ impl Capacities {
         }
     }
 
-    /// A phone: few contacts at a time, and messages of full length.
+    /// Capacities for a phone: few contacts at a time, and messages of full length.
     #[must_use]
     pub const fn phone() -> Self {
         Self {
@@ -154,7 +154,7 @@ impl Capacities {
         }
     }
 
-    /// A full node of a simulator: at most 16 KB while it is idle on `Heap::on_demand`.
+    /// Capacities for a full node in a simulator. It needs at most 16 KB while it is idle on `Heap::on_demand`.
     #[must_use]
     pub const fn sim_full() -> Self {
         Self {
@@ -177,7 +177,8 @@ impl Capacities {
         }
     }
 
-    /// One of very many nodes of a simulator: at most 8 KB while it is idle on `Heap::on_demand`.
+    /// Capacities for one of very many nodes in a simulator. It needs at most 8 KB while it is idle on
+    /// `Heap::on_demand`.
     #[must_use]
     pub const fn sim_light() -> Self {
         Self {

@@ -1,6 +1,6 @@
 //! Where a node's tables live. Spec: memory.
 //!
-//! [`Fixed`] is arrays sized at compile time, for firmware; `Heap` (feature `heap`) takes its
+//! [`Fixed`] uses arrays sized at compile time, for firmware; `Heap` (feature `heap`) takes its
 //! capacities from [`Capacities`]. Both lend the same type-erased views, so the protocol is compiled once.
 
 /// The methods that both kinds of storage share. They differ only in who owns the slots, and in how
@@ -181,7 +181,7 @@ pub trait Storage: sealed::Sealed {
     #[cfg(feature = "heap")]
     #[doc(hidden)]
     fn give_back(&mut self) {}
-    /// The capacities.
+    /// How many entries each table can hold.
     fn capacities(&self) -> Capacities;
     /// The current and peak use of each table.
     #[doc(hidden)]

@@ -13,7 +13,7 @@ pub(super) const HAS_ORIG: u8 = 0x40;
 pub(super) const KIND: u8 = 0x3F;
 
 coded! {
-    /// The type of a content. Numbers 4 (PREKEY) and 5 (ACKMAP) are reserved.
+    /// The type of an envelope's content. Numbers 4 (PREKEY) and 5 (ACKMAP) are reserved.
     pub enum ContentKind {
         /// Padding. Its bytes are ignored.
         Pad = 0,
@@ -33,7 +33,7 @@ pub struct ContentHead {
     pub kind: ContentKind,
     /// Whether the recipient is asked for an ACK.
     pub asks_ack: bool,
-    /// The first envelope of a message that was sealed again.
+    /// If the message was sealed again, the reference of its first envelope.
     pub orig: Option<Reference>,
 }
 
@@ -104,12 +104,12 @@ impl ContentHead {
     }
 }
 
-/// A checked view of one content.
+/// A validated view of an envelope's content.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Content<'a> {
     /// Whether the recipient is asked for an ACK.
     pub asks_ack: bool,
-    /// The first envelope of a message that was sealed again.
+    /// If the message was sealed again, the reference of its first envelope.
     pub orig: Option<Reference>,
     /// The body.
     pub body: ContentBody<'a>,
@@ -190,7 +190,7 @@ pub struct References<'a> {
 }
 
 impl<'a> References<'a> {
-    /// All of `bytes` as references; `None` when there are none or bytes are left over.
+    /// Reads all of `bytes` as references. Returns `None` if there are none, or if bytes are left over.
     #[must_use]
     pub const fn exactly(bytes: &'a [u8]) -> Option<Self> {
         let (entries, rest) = bytes.as_chunks();

@@ -29,11 +29,11 @@ const MAX_BODY: usize = 24;
 pub struct Profile(pub u8);
 
 impl Profile {
-    /// Sends and receives for itself only.
+    /// A node that sends and receives only for itself.
     pub const LEAF: Self = Self(1);
-    /// Also forwards.
+    /// A node that sends, receives and forwards for others.
     pub const RELAY: Self = Self(2);
-    /// Also does everything else a node can do for others.
+    /// A node that forwards, and does everything else that a node can do for others.
     pub const FULL: Self = Self(3);
 
     /// Whether a neighbour of this profile forwards envelopes.
@@ -49,9 +49,9 @@ pub struct Hello {
     version: u8,
     /// The node's profile.
     pub profile: Profile,
-    /// The longest frame it accepts, in bytes.
+    /// The longest frame that the node accepts, in bytes.
     pub max_frame: u32,
-    /// Its wall time in seconds of Unix time, if it has any.
+    /// The node's wall time in Unix seconds, if it knows the time.
     pub unix: Option<u32>,
     /// Feature bits. Unknown bits are ignored.
     pub features: u32,
@@ -87,7 +87,7 @@ pub struct ReachAsk {
     pub handle: Handle,
     /// Matches the answer to the probe.
     pub nonce: u32,
-    /// How many more times it may be passed on, 0..=2.
+    /// How many more times the probe may be passed on, 0..=2.
     pub ttl: u8,
 }
 

@@ -104,13 +104,13 @@ impl Flags {
         self.0
     }
 
-    /// The same flags with the "commit present" bit as given.
+    /// Returns a copy with the "commit present" bit set or cleared.
     #[must_use]
     pub const fn with_commit(self, present: bool) -> Self {
         Self(set(self.0, Self::COMMIT, present))
     }
 
-    /// The same flags with the "trace wanted" bit as given.
+    /// Returns a copy with the "trace wanted" bit set or cleared.
     #[must_use]
     pub const fn with_trace(self, wanted: bool) -> Self {
         Self(set(self.0, Self::TRACE, wanted))
@@ -128,7 +128,7 @@ impl Flags {
         self.0 & Self::TRACE != 0
     }
 
-    /// The class.
+    /// The envelope's priority class.
     #[must_use]
     pub const fn class(self) -> Class {
         Class::from_bits((self.0 & Self::CLASS) >> 4)

@@ -14,7 +14,7 @@ macro_rules! name {
         pub struct $name(pub [u8; $len]);
 
         impl $name {
-            /// How many bytes it takes on the wire.
+            /// The value's length on the wire, in bytes.
             pub const LEN: usize = $len;
 
             /// The bytes as they appear on the wire.
@@ -85,7 +85,7 @@ impl Handle {
         *self == Self::NONE
     }
 
-    /// The first four bytes: how a trace names a relay.
+    /// The handle's first four bytes, by which a trace names a relay.
     #[must_use]
     pub const fn head(&self) -> [u8; 4] {
         let [a, b, c, d, ..] = self.0;
@@ -94,7 +94,7 @@ impl Handle {
 }
 
 impl MessageId {
-    /// The first half: the short name in receipts.
+    /// The first half of the id, by which receipts name the envelope.
     #[must_use]
     pub const fn reference(&self) -> Reference {
         let [a, b, c, d, e, f, g, h, ..] = self.0;

@@ -18,10 +18,10 @@ const RESERVED: u8 = 0xC0;
 /// How many unacknowledged messages a side accepts in a session.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Window {
-    /// 128 messages.
+    /// A window of 128 messages.
     #[default]
     Narrow,
-    /// 1,024 messages.
+    /// A window of 1,024 messages.
     Wide,
 }
 
@@ -84,11 +84,11 @@ impl MaxEnvelope {
 /// One side's session parameters.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Terms {
-    /// Whether its sessions survive a restart, so that a message for custody may be DATA.
+    /// Whether this side's sessions survive a restart. If so, a message that goes into custody may be a DATA envelope.
     pub persists: bool,
-    /// How many unacknowledged messages it accepts.
+    /// How many unacknowledged messages this side accepts.
     pub window: Window,
-    /// The longest envelope it accepts.
+    /// The longest envelope that this side accepts.
     pub max_envelope: MaxEnvelope,
 }
 
@@ -132,7 +132,7 @@ impl<'a> SealPayload<'a> {
     /// Parses a payload and returns a view of it. It does not parse the content. Spec ENV-12.
     ///
     /// # Errors
-    /// `BadContent` when a reserved bit is set, it is cut off, or there is no content.
+    /// `BadContent` when a reserved bit is set, the payload is cut off, or there is no content.
     pub fn parse(bytes: &'a [u8]) -> Result<Self, DropReason> {
         let mut reader = Reader::new(bytes);
         let byte = reader.u8().map_err(|_| DropReason::BadContent)?;

@@ -24,7 +24,7 @@ pub fn is_check(datagram: &[u8]) -> bool {
     datagram.len() == CHECK_LEN && datagram.starts_with(&MAGIC)
 }
 
-/// The check that one end of a punch sends.
+/// The connectivity check that one end of a hole punch sends.
 #[must_use]
 pub const fn check(token: [u8; 8], from_dialler: bool) -> [u8; CHECK_LEN] {
     let [m, n, o, p] = MAGIC;
@@ -32,12 +32,12 @@ pub const fn check(token: [u8; 8], from_dialler: bool) -> [u8; CHECK_LEN] {
     [m, n, o, p, from_dialler as u8, a, b, c, d, e, f, g, h]
 }
 
-/// How a NAT picks outside ports, from worst to best.
+/// How a NAT picks external ports, from worst to best.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Mapping {
-    /// Each destination gets another port.
+    /// Each destination gets a different port.
     Varying,
-    /// Too few neighbours have reported.
+    /// Too few neighbours have reported the address that they see.
     #[default]
     Unknown,
     /// All destinations get the same port.
@@ -62,12 +62,12 @@ pub struct Signal {
     pub mapping: Mapping,
     /// How long the answer is expected to travel, in milliseconds.
     pub wait: u16,
-    /// Where the sender's neighbours see it.
+    /// The address at which the sender's neighbours see it.
     pub outside: Option<SocketAddrV4>,
 }
 
 impl Signal {
-    /// Finds the entry in a candidate list. Spec NAT-5.
+    /// Finds the PUNCH entry in a candidate list. Spec NAT-5.
     #[must_use]
     pub fn find(list: &[u8]) -> Option<Self> {
         let mut list = Reader::new(list);

@@ -23,39 +23,42 @@ const DELAY_UNIT: u16 = 16;
 /// A neighbour with less weight than this is in debt. Spec ACC-13.
 const IN_DEBT: u32 = FULL_WEIGHT / 16 * 15;
 
-/// What a node has done for others, and they for it. Amounts are in units of 64 bytes, and halve in 11 hours.
+/// What a node has done for others, and what they have done for it. Amounts are in units of 64 bytes, and halve every
+/// 11 hours.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Score {
-    /// What it forwarded or held for others.
+    /// How much the node has forwarded or held for others.
     pub given: u32,
-    /// What others forwarded or held for it.
+    /// How much others have forwarded or held for the node.
     pub taken: u32,
-    /// From -100, if it only takes, to 100, if it only gives. Light use stays near 0.
+    /// The node's balance, from -100 if it only takes to 100 if it only gives. Light use stays near 0.
     pub balance: i8,
-    /// The share, in percent, that its neighbours give it when they are short of room. `None` until one has said so.
+    /// The share, in percent, that the node's neighbours give it when they are short of room. It is `None` until a
+    /// neighbour has reported a share.
     pub standing: Option<u8>,
-    /// Whether most neighbours still charge it together with its address block, as they do for the first day.
+    /// Whether most neighbours still charge the node together with its address block, as they do for the first day.
     pub probation: bool,
 }
 
-/// The health of the open network, as this node or its neighbours measure it. `None`: too few samples.
+/// The health of the open network, as this node or its neighbours measure it. A field is `None` if there are too few
+/// samples.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct VitalSigns {
     /// The percentage of relayed messages that were proven within 5 s, among those proven within a minute.
     pub prompt: Option<u8>,
-    /// The median time until a first message is proven.
+    /// The median time until a relayed 0-RTT message is proven.
     pub delay: Option<Span>,
-    /// The percentage of neighbouring members that are lost per epoch.
+    /// The percentage of neighbouring ring members that are lost per epoch.
     pub lost: Option<u8>,
     /// The median balance of the neighbours.
     pub balance: Option<i8>,
-    /// The estimated number of members.
+    /// The estimated number of ring members.
     pub size: u64,
-    /// The identities that this node observes.
+    /// How many identities this node observes.
     pub observed: u32,
-    /// Those of them that have signed two states of one version.
+    /// How many of the observed identities have signed two different states for one version of their anchor.
     pub evidence: u32,
 }
 

@@ -22,31 +22,32 @@ use crate::open::{audits, compat_0_1, neighbours, peers, ring};
 use crate::report::TableUsage;
 use crate::time::{Instant, Span};
 
-/// How the open network looks from here.
+/// The open network as one node sees it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct NetworkStatus {
-    /// Neighbours: links that both ends keep.
+    /// The number of neighbours, which are peers whose link both ends have agreed to keep.
     pub neighbours: u32,
-    /// Nodes whose peer records are known here.
+    /// The number of nodes whose peer records this node knows.
     pub peers: u32,
-    /// Strangers can dial this node.
+    /// Whether strangers can dial this node.
     pub serves: bool,
-    /// An estimate of how many nodes there are that others can dial; 0 before one can be made.
+    /// An estimate of how many nodes can be dialled, or 0 until there is an estimate.
     pub size: u64,
-    /// Its standard error, in percent.
+    /// The standard error of `size`, in percent.
     pub size_error: u8,
-    /// Lookups under way.
+    /// The number of lookups under way.
     pub look_ups: u32,
-    /// Envelopes held here for offline nodes. Spec: custody.
+    /// The number of envelopes that this node holds for offline nodes. Spec: custody.
     pub kept: u32,
-    /// Their bytes.
+    /// The total size in bytes of the envelopes that this node holds for offline nodes.
     pub kept_bytes: u64,
-    /// Its position on the ring, if it is a member. Spec: ring.
+    /// This node's position on the ring, if it is a member. Spec: ring.
     pub position: Option<u64>,
-    /// The neighbours through which strangers reach it.
+    /// The number of this node's homes, which are the neighbours through which strangers reach it.
     pub homes: u32,
-    /// The subnets that it has joined: homes of others, which carry its conversations with them.
+    /// The number of subnets that this node has joined. Each is the home of other nodes, and carries this node's
+    /// conversations with them.
     pub subnets: u32,
 }
 

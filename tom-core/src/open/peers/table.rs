@@ -18,19 +18,19 @@ pub(crate) const TRY_AGAIN: Span = Span::from_secs(60);
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct PeerInfo {
-    /// Its public key.
+    /// The peer's public key.
     pub key: PublicKey,
-    /// Its display name. Any node can claim any name.
+    /// The peer's display name. Any node can claim any name.
     pub name: Option<alloc::string::String>,
-    /// When it signed its peer record, in Unix seconds.
+    /// When the peer signed its peer record, in Unix seconds.
     pub time: u32,
-    /// Its service class, 0 to 4. Spec OVL-4.
+    /// The peer's service class, 0 to 4. Spec OVL-4.
     pub service: u8,
-    /// Strangers can dial it.
+    /// Whether strangers can dial the peer.
     pub serves: bool,
-    /// It is a neighbour.
+    /// Whether the peer is a neighbour of this node.
     pub near: bool,
-    /// Where it says it can be dialled.
+    /// The addresses at which the peer says that it can be dialled.
     pub addresses: CandidateList,
 }
 

@@ -34,17 +34,18 @@ const SCOUTS: usize = 2;
 pub struct AnchorReport {
     /// The highest version that the owner is known to have signed, or 0 if no anchor was found.
     pub version: u32,
-    /// The state of that version.
+    /// The anchor's state at `version`.
     pub state: [u8; 32],
-    /// The start of the day on which the owner was first seen. This and `days` are the observers' word.
+    /// The start of the day on which the owner was first seen. For this and `days`, the node has only the observers'
+    /// word.
     pub known_since: Option<UnixTime>,
-    /// The number of days on which it was seen.
+    /// The number of days on which the owner was seen.
     pub days: u16,
-    /// The start of the day of its current claim.
+    /// The start of the day of the owner's current claim to be present.
     pub last_seen: Option<UnixTime>,
-    /// How many observers answered. With 0, the report says nothing.
+    /// How many observers answered. If none did, the report says nothing.
     pub answered: u8,
-    /// How many of them hold this version and state.
+    /// How many of the observers that answered hold the reported version and state.
     pub agree: u8,
     /// Two claims of one version with different states. Anybody can check them with [`Claim::is_signed`].
     pub evidence: Option<[Claim; 2]>,

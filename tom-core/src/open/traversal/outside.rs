@@ -28,14 +28,14 @@ numbered! {
     /// The kind of NAT in front of a node's IPv4 socket. Spec NAT-3.
     #[derive(Default)]
     pub enum NatKind {
-        /// Too few neighbours have reported.
+        /// Too few neighbours have reported the address that they see.
         #[default]
         Unknown = 0 => "unknown",
         /// Neighbours see the node at an address that its driver gave.
         None = 1 => "none",
         /// All destinations see the same port. Hole punching is easy.
         Stable = 2 => "stable",
-        /// Each destination sees another port: a symmetric NAT.
+        /// Each destination sees a different port: a symmetric NAT.
         Varying = 3 => "varying",
     }
 }
@@ -54,11 +54,11 @@ impl From<NatKind> for Mapping {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct NatStatus {
-    /// The kind of NAT. With one observer it is a guess.
+    /// The kind of NAT. If only one neighbour has reported, this is a guess.
     pub kind: NatKind,
-    /// The outside address.
+    /// The address at which neighbours see the node.
     pub outside: Option<SocketAddr>,
-    /// How many neighbours report its IP address, up to eight.
+    /// How many neighbours report the IP address of `outside`, up to eight.
     pub observers: u8,
 }
 

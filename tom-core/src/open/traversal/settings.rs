@@ -4,8 +4,8 @@
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct TraversalSettings {
-    /// Whether to search for a port if a NAT gives each destination another one. A search takes up to 258
-    /// sockets and 2,000 small packets, and a firewall may take it for a port scan.
+    /// Whether to search for a port if a NAT gives each destination a different one. A search takes up to 258 sockets
+    /// and 2,000 small packets, and a firewall may mistake it for a port scan.
     pub search: bool,
     /// Whether the driver can bind [`SocketId::LOW_PORTS`](crate::api::SocketId::LOW_PORTS).
     pub low_ports: bool,

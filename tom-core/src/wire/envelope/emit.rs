@@ -168,7 +168,7 @@ fn emit_acks(out: &mut [u8], head: &Head, mut acks: Acks<'_>) -> Result<usize, T
     Ok(w.finish())
 }
 
-/// Writes an ACK proof by proof.
+/// Writes an ACK, one proof at a time.
 pub struct AckWriter<'a> {
     out: Writer<'a>,
     count: u8,

@@ -14,9 +14,9 @@ pub struct Head {
     pub flags: Flags,
     /// Which attempt of the sender this copy belongs to, 0..=15.
     pub attempt: u8,
-    /// How many more times it may be forwarded, 0..=8.
+    /// How many more times the envelope may be forwarded, 0..=8.
     pub hop: u8,
-    /// When it expires, in Unix seconds.
+    /// When the envelope expires, in Unix seconds.
     pub expiry: u32,
     /// The recipient. It is [`Handle::NONE`] for RESP, ACK and NACK, which follow the return route
     /// of their reference.

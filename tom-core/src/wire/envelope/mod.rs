@@ -39,8 +39,7 @@ pub const MAX_PROOFS: usize = 49;
 pub const RESP_LEN: usize = 80;
 /// The length of every NACK, in bytes.
 pub const NACK_LEN: usize = 28;
-/// What the first handshake message adds to its payload: an ephemeral key, a sealed static key, a
-/// tag.
+/// The bytes that the first handshake message adds to its payload: an ephemeral key, a sealed static key and a tag.
 pub const NOISE1_OVERHEAD: usize = 96;
 /// The length of the second handshake message with its fixed 5-byte payload.
 pub const NOISE2_LEN: usize = 53;
@@ -107,7 +106,7 @@ pub struct Envelope<'a> {
 pub enum Body<'a> {
     /// A 0-RTT message, which is sealed to a public key and needs no session.
     Seal {
-        /// Which of the recipient's keys it is sealed to; 0 is the identity key.
+        /// Which of the recipient's keys the message is sealed to; 0 is the identity key.
         kid: u8,
         /// The commitment to the ACK secret, if the commit flag is set.
         commit: Option<Commit>,
@@ -161,7 +160,7 @@ impl Body<'_> {
         }
     }
 
-    /// The commit in the header, of SEAL and DATA only.
+    /// The commitment to the ACK secret, if there is one. Only SEAL and DATA can have it.
     #[must_use]
     pub const fn commit(&self) -> Option<Commit> {
         match self {
@@ -174,11 +173,11 @@ impl Body<'_> {
 coded! {
     /// Why an envelope got no further.
     pub enum NackCode {
-        /// The recipient has no key for it: an unknown session or prekey.
+        /// The recipient has no key for the envelope: the session or prekey is unknown.
         NoKey = 1,
-        /// It is longer than the next link carries.
+        /// The envelope is longer than the next link can carry.
         TooBig = 2,
-        /// There was no room.
+        /// A node had no room for the envelope.
         Full = 3,
         /// No route to the destination is known.
         NoRoute = 4,

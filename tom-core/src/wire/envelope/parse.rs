@@ -18,9 +18,9 @@ impl<'a> Envelope<'a> {
     /// Checks an envelope and returns a view of it.
     ///
     /// # Errors
-    /// `TooBig` over 65,535 bytes; the header's drops; `Truncated` when a field is cut off;
-    /// `BadLength` when bytes trail or an ACK's count does not match; `BadCount` for an ACK of none
-    /// or more than 49; `BadNack` for an unknown code.
+    /// `TooBig` over 65,535 bytes; the errors of [`Head::parse`]; `Truncated` when a field is cut off; `BadLength` when
+    /// bytes trail or an ACK's count does not match; `BadCount` for an ACK with no proofs or more than 49; `BadNack`
+    /// for an unknown code.
     pub fn parse(bytes: &'a [u8]) -> Result<Self, DropReason> {
         if bytes.len() > MAX_ENVELOPE {
             return Err(DropReason::TooBig);

@@ -67,7 +67,7 @@ pub fn wrap_envelope(
     close(w)
 }
 
-/// Writes a TAKEN frame reference by reference.
+/// Writes a TAKEN frame, one reference at a time.
 pub struct TakenWriter<'a> {
     out: Writer<'a>,
     count: u8,

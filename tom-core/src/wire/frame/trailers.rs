@@ -84,7 +84,7 @@ impl<'a> Trailers<'a> {
 pub struct TraceEntry {
     /// The first four bytes of the relay's handle.
     pub handle: [u8; 4],
-    /// How long it held the envelope, in milliseconds. Saturates at 65,535.
+    /// How long the relay held the envelope, in milliseconds. Saturates at 65,535.
     pub ms: u16,
 }
 
@@ -98,7 +98,7 @@ impl<'a> Trace<'a> {
     /// Checks a trace.
     ///
     /// # Errors
-    /// `BadLength` when an entry is cut off, `BadCount` for none or more than 8.
+    /// `BadLength` when an entry is cut off, `BadCount` for no entries or more than 8.
     pub const fn parse(bytes: &'a [u8]) -> Result<Self, DropReason> {
         let (entries, rest) = bytes.as_chunks();
         if !rest.is_empty() {

@@ -44,9 +44,9 @@ const LABEL: &[u8] = b"tom-beat";
 /// A short-lived key for 0-RTT messages. Spec PRE-2.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Prekey {
-    /// Its number, as in a 0-RTT message's header.
+    /// The prekey's number, as in a 0-RTT message's header.
     pub kid: u8,
-    /// When it was made, in Unix seconds.
+    /// When the prekey was created, in Unix seconds.
     pub created: u32,
     /// The X25519 public key.
     pub key: [u8; 32],
@@ -55,7 +55,7 @@ pub struct Prekey {
 /// The fields that every peer record has.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct BeatHead {
-    /// When it was signed, in Unix seconds.
+    /// When the peer record was signed, in Unix seconds.
     pub time: u32,
     /// The node's service class: 0 none, 1 a small mains-powered device, 2 a phone, 3 a computer, 4
     /// a server.
@@ -80,16 +80,15 @@ pub struct Beat<'a> {
     pub key: [u8; 32],
     /// The time of signing and the node's service class.
     pub head: BeatHead,
-    /// Where it can be dialled, at most [`MAX_ADDRESSES`].
+    /// The addresses at which the owner can be dialled, at most [`MAX_ADDRESSES`].
     pub addresses: Option<Candidates<'a>>,
-    /// Its display name: 1 to [`MAX_NAME`] bytes, with no control characters. Any node can claim
-    /// any name.
+    /// The owner's display name: 1 to [`MAX_NAME`] bytes, with no control characters. Any node can claim any name.
     pub name: Option<&'a str>,
-    /// Its prekey.
+    /// The owner's prekey.
     pub prekey: Option<Prekey>,
-    /// Neighbours that relay to it, at most [`MAX_RELAYS`].
+    /// Neighbours that relay to the owner, at most [`MAX_RELAYS`].
     pub relays: Option<Contacts<'a>>,
-    /// Whether it routes over the ring. Nodes of release 0.1 do not.
+    /// Whether the owner routes over the ring. Nodes of release 0.1 do not.
     pub routes: bool,
 }
 
@@ -318,7 +317,7 @@ impl<'a> BeatWriter<'a> {
         self.out.patch(start - 1, &[len])
     }
 
-    /// Whether the peer record `signed` has the same contents, including the time.
+    /// Whether the signed peer record `signed` has exactly the contents written so far, including the time.
     #[must_use]
     pub fn says(mut self, signed: &[u8]) -> bool {
         let fields = u16::try_from(self.out.len() - BEAT_HEAD_LEN).unwrap_or(u16::MAX);

@@ -8,7 +8,7 @@ use crate::wire::candidates::{self, Candidate, Candidates};
 /// The maximum number of contacts in a list.
 pub const MAX_CONTACTS: usize = 12;
 
-/// One entry: `pk 32 | candidates`.
+/// One entry of a list of contacts: `pk 32 | candidates`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Contact<'a> {
     /// The key that must answer the dial. It has not been validated.
@@ -17,7 +17,7 @@ pub struct Contact<'a> {
     pub candidates: Candidates<'a>,
 }
 
-/// A checked list as it was received: `count 1 | contact*`.
+/// A validated list of contacts as it was received: `count 1 | contact*`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Contacts<'a> {
     entries: Reader<'a>,
@@ -57,7 +57,7 @@ fn entry<'a>(reader: &mut Reader<'a>) -> Result<Contact<'a>, DropReason> {
     Ok(Contact { key, candidates })
 }
 
-/// Appends a list to a buffer, entry by entry.
+/// Appends a list of contacts to a buffer, one entry at a time.
 pub struct ContactsWriter<'w, 'a> {
     out: &'w mut Writer<'a>,
     count_at: usize,

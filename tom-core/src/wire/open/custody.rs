@@ -29,7 +29,8 @@ coded! {
     }
 }
 
-/// The place of a message for `dst` that expires at `expiry` (Unix seconds). Spec CUS-1.
+/// The place of a message for `dst` that expires at `expiry` (Unix seconds). A place is a handle that groups the
+/// envelopes held for one recipient and day. Spec CUS-1.
 #[must_use]
 pub fn place_of(dst: Handle, expiry: u32) -> Handle {
     let day = (expiry / DAY).to_le_bytes();
@@ -93,7 +94,7 @@ impl Iterator for Checked<'_> {
     }
 }
 
-/// A checked view of one frame.
+/// A validated view of one custody frame.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum CustodyFrame<'a> {
     /// Asks whether the receiver holds these envelopes.
@@ -116,7 +117,7 @@ pub enum CustodyFrame<'a> {
         nonce: u32,
         /// The envelope in question.
         reference: Reference,
-        /// Its [`proof_of`], or all zero if the sender does not hold it.
+        /// The envelope's [`proof_of`], or all zero if the sender does not hold it.
         proof: [u8; 8],
     },
 }
@@ -184,7 +185,7 @@ impl<'a> CustodyFrame<'a> {
     }
 }
 
-/// Writes a CHECK frame reference by reference.
+/// Writes a CHECK frame, one reference at a time.
 pub struct CheckWriter<'a> {
     out: Writer<'a>,
     count: u8,

@@ -10,21 +10,21 @@ use crate::wire::ids::Reference;
 
 /// The most entries in an OFFER.
 pub const MAX_OFFERED: usize = 64;
-/// The highest level of an acquaintance.
+/// The highest level of an acquaintance. A level measures how often two nodes have met.
 pub const MAX_LEVEL: u8 = 8;
-/// The budget with which an envelope starts, and the most that a copy can have.
+/// The budget of copies with which an envelope starts, and the most that one copy can have.
 pub const MAX_BUDGET: u8 = 16;
 /// Where the envelope begins in a CARRY frame.
 pub const CARRIED_ENVELOPE_AT: usize = FRAME_HEAD_LEN + 2;
 
 numbered! {
-    /// The type of a frame of encounters.
+    /// The type of a frame that roaming nodes exchange when they meet.
     pub enum EncounterFrameType {
         /// Names envelopes that the sender holds.
         Offer = 34,
-        /// Asks for one of them.
+        /// Asks for an envelope that was offered.
         Want = 35,
-        /// Gives it.
+        /// Hands over an envelope that was asked for.
         Carry = 36,
     }
 }
@@ -32,11 +32,11 @@ numbered! {
 /// An entry of an OFFER.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Offered {
-    /// The envelope.
+    /// The reference of the offered envelope.
     pub reference: Reference,
-    /// The first four bytes of its recipient's handle.
+    /// The first four bytes of the recipient's handle.
     pub head: [u8; 4],
-    /// The level for the recipient from which a node takes it, 0..=9.
+    /// The lowest level of acquaintance with the recipient that a node needs to take the envelope, 0..=9.
     pub bar: u8,
 }
 
@@ -62,23 +62,23 @@ impl Iterator for Offers<'_> {
     }
 }
 
-/// A checked view of one frame.
+/// A validated view of one frame that roaming nodes exchange when they meet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum EncounterFrame<'a> {
     /// Names envelopes that the sender holds.
     Offer(Offers<'a>),
     /// Asks for an envelope.
     Want {
-        /// The envelope.
+        /// The reference of the wanted envelope.
         reference: Reference,
-        /// The sender's level for its recipient, 0..=8.
+        /// The sender's level of acquaintance with the envelope's recipient, 0..=8.
         level: u8,
     },
-    /// Gives an envelope.
+    /// Hands over an envelope.
     Carry {
         /// The budget of this copy, 1..=16.
         budget: u8,
-        /// The highest level for its recipient among those who have held it, 0..=8.
+        /// The highest level of acquaintance with the recipient among the nodes that have held this copy, 0..=8.
         mark: u8,
         /// The envelope, not yet parsed.
         envelope: &'a [u8],

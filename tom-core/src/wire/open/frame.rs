@@ -32,15 +32,15 @@ coded! {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u8)]
 pub enum Attachment {
-    /// Asks to become neighbours.
+    /// Asks the receiver to become a neighbour.
     Ask = 1,
-    /// Asks urgently, because the sender has no neighbours. Only a node with a full table refuses.
+    /// Asks urgently to become neighbours, because the sender has no neighbours. Only a node with a full table refuses.
     Need = 2,
-    /// Accepts.
+    /// Accepts a request to become neighbours.
     Yes = 3,
-    /// Refuses for lack of room.
+    /// Refuses a request to become neighbours, for lack of room.
     No = 4,
-    /// Ends the arrangement.
+    /// Tells the receiver that the two are no longer neighbours.
     Bye = 5,
 }
 
@@ -90,7 +90,7 @@ impl<'a> Iterator for Beats<'a> {
     }
 }
 
-/// A checked view of one frame.
+/// A validated view of one frame of the open network.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum OpenFrame<'a> {
     /// Negotiates whether two nodes stay neighbours.

@@ -9,7 +9,7 @@ use crate::wire::frame::FRAME_HEAD_LEN;
 #[cfg(test)]
 mod tests;
 
-/// The longest payload of a broadcast, in bytes: every link carries it.
+/// The longest payload of a broadcast, in bytes. Every link can carry this much.
 pub const MAX_GOSSIP: usize = 1_000;
 /// The maximum number of ids in an IHAVE.
 pub const MAX_HAVES: usize = 64;
@@ -84,14 +84,14 @@ impl Iterator for Haves<'_> {
     }
 }
 
-/// A checked view of one frame.
+/// A validated view of one frame of the broadcast tree.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum GossipFrame<'a> {
     /// A broadcast.
     Gossip {
-        /// How many nodes have forwarded it.
+        /// How many nodes have forwarded the broadcast.
         round: u8,
-        /// When it expires, in Unix seconds.
+        /// When the broadcast expires, in Unix seconds.
         expiry: u32,
         /// The application's bytes.
         payload: &'a [u8],
@@ -168,7 +168,7 @@ impl<'a> GossipFrame<'a> {
     }
 }
 
-/// Writes an IHAVE frame id by id.
+/// Writes an IHAVE frame, one id at a time.
 pub struct HaveWriter<'a> {
     out: Writer<'a>,
     count: u8,

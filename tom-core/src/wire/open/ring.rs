@@ -24,7 +24,7 @@ coded! {
         Links = 24,
         /// A request that travels to a point on the ring.
         Route = 25,
-        /// An answer that travels back.
+        /// The answer to a ROUTE, which travels back to the node that asked.
         Reply = 26,
         /// Asks for the members near the target of its ROUTE.
         Near = 27,
@@ -34,7 +34,7 @@ coded! {
 }
 
 impl RingFrameType {
-    /// Its name in the specification.
+    /// The frame type's name in the specification.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -50,11 +50,11 @@ impl RingFrameType {
 /// Where a node is, and what it can do.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Locator<'a> {
-    /// Its service class, as in a peer record.
+    /// The node's service class, as in a peer record.
     pub service: u8,
-    /// Its network coordinates in ms: x, y and height.
+    /// The node's network coordinates in ms: x, y and height.
     pub coordinates: [i16; 3],
-    /// Where it can be dialled, at most [`MAX_ADDRESSES`].
+    /// The addresses at which the node can be dialled, at most [`MAX_ADDRESSES`].
     pub addresses: Candidates<'a>,
 }
 
@@ -96,9 +96,9 @@ pub struct Listed {
     pub delay: u8,
     /// Whether the neighbour is a server.
     pub server: bool,
-    /// The upper half of its position, or 0 if it is not in the ring.
+    /// The upper half of the neighbour's position, or 0 if it is not in the ring.
     pub sector: u32,
-    /// The first four bytes of its handle, as a big-endian number.
+    /// The first four bytes of the neighbour's handle, as a big-endian number.
     pub head: u32,
 }
 
@@ -158,21 +158,21 @@ fn member<'a>(reader: &mut Reader<'a>) -> Result<([u8; 32], Locator<'a>), DropRe
 /// The part of a LINKS frame before its slots.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LinksHead<'a> {
-    /// The sender is in the ring.
+    /// Whether the sender is in the ring.
     pub member: bool,
-    /// The sender needs this link.
+    /// Whether the sender needs this link.
     pub keep: bool,
-    /// The sender asks for the receiver's whole list.
+    /// Whether the sender asks for the receiver's whole neighbour list.
     pub resend: bool,
-    /// The version that the slots change. With 0 they are the whole list.
+    /// The version of the neighbour list that the slots change. If it is 0, the slots are the whole list.
     pub since: u32,
-    /// The version of the list after the change. With 0 the frame has no list.
+    /// The version of the neighbour list after the change. If it is 0, the frame has no list.
     pub version: u32,
-    /// The sender.
+    /// Where the sender is, and what it can do.
     pub locator: Locator<'a>,
 }
 
-/// A checked view of one frame.
+/// A validated view of one frame of the ring.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum RingFrame<'a> {
@@ -182,14 +182,14 @@ pub enum RingFrame<'a> {
     Route {
         /// Matches the answers to this request.
         nonce: u32,
-        /// How many more times it may be forwarded.
+        /// How many more times the request may be forwarded.
         hop: u8,
-        /// The point.
+        /// The point on the ring to which the request travels.
         target: u64,
         /// One whole frame, of which only the length is checked.
         frame: &'a [u8],
     },
-    /// An answer that travels back.
+    /// The answer to a ROUTE, which travels back to the node that asked.
     Reply {
         /// The nonce of the request.
         nonce: u32,
@@ -305,7 +305,8 @@ impl<'a> RingFrame<'a> {
         close(w)
     }
 
-    /// The bytes of a ROUTE or REPLY that precede a frame of `len` bytes. `point` is `target` or `from`.
+    /// The bytes of a ROUTE or REPLY that precede a frame of `len` bytes. `point` is the `target` of a ROUTE, or the
+    /// `from` of a REPLY.
     ///
     /// # Errors
     /// [`TooShort`] when the whole would be longer than a frame may be.

@@ -19,7 +19,7 @@ const UNKNOWN: u8 = 255;
 numbered! {
     /// The type of a frame of accounts, presence or audits.
     pub enum RoleFrameType {
-        /// A node's vital signs, and the receiver's standing with it.
+        /// A node's vital signs, and the receiver's standing with that node.
         Vitals = 29 => "VITALS",
         /// Asks for a presence entry.
         PresenceAsk = 30 => "PRESENCE?",
@@ -35,17 +35,17 @@ numbered! {
 /// The body of VITALS. Spec ACC-17, ACC-18.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Vitals {
-    /// The receiver's weight, in percent.
+    /// The receiver's weight in the sender's queues, in percent.
     pub standing: u8,
     /// Whether the receiver is on probation.
     pub probation: bool,
     /// The sender's balance, from -100 to 100.
     pub balance: i8,
-    /// The sixteenths of its messages that were proven promptly.
+    /// The share of the sender's relayed messages that were proven promptly, in sixteenths.
     pub prompt: Option<u8>,
-    /// The median time to a first message's proof, in units of 16 ms.
+    /// The median time until a 0-RTT message is proven, in units of 16 ms.
     pub delay: Option<u8>,
-    /// The sixteenths of its neighbouring members that it lost.
+    /// The share of its neighbouring ring members that the sender lost, in sixteenths.
     pub lost: Option<u8>,
 }
 
@@ -77,7 +77,7 @@ fn byte(r: &mut Reader<'_>, valid: impl Fn(u8) -> bool) -> Result<u8, DropReason
 /// An identity's signed statement that it was present on a day, with its anchor.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Claim {
-    /// Days since 1970.
+    /// The day on which the owner was present, in days since 1970.
     pub day: u16,
     /// The anchor's version, or 0 if there is no anchor.
     pub version: u32,
@@ -88,7 +88,7 @@ pub struct Claim {
 }
 
 impl Claim {
-    /// Makes a claim.
+    /// Creates a claim and signs it with `keys`.
     #[must_use]
     pub fn sign(keys: &impl Keys, day: u16, version: u32, state: [u8; 32]) -> Self {
         let unsigned = Self {
@@ -103,7 +103,7 @@ impl Claim {
         }
     }
 
-    /// Whether `owner` signed it.
+    /// Whether `owner` signed this claim.
     #[must_use]
     pub fn is_signed<C: Suite>(&self, owner: &PublicKey) -> bool {
         C::is_signed(owner, &self.signed(owner), &Signature(self.signature))
@@ -128,9 +128,9 @@ pub struct Presence {
     pub key: [u8; 32],
     /// The first day on which the owner was seen.
     pub first: u16,
-    /// The number of days on which it was seen.
+    /// The number of days on which the owner was seen.
     pub days: u16,
-    /// The current claim, then the two that are evidence.
+    /// The owner's current claim, then two conflicting claims, if there is such evidence against the owner.
     pub claims: [Option<Claim>; MAX_CLAIMS],
 }
 
@@ -169,20 +169,20 @@ impl Presence {
     }
 }
 
-/// The body of AUDIT.
+/// The body of AUDIT: an observer's signed order to audit a member of the ring.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Order<'a> {
-    /// The observer's signature, which decides the validator.
+    /// The observer's signature, which determines the validator.
     pub signature: [u8; 64],
     /// The observer's key.
     pub observer: [u8; 32],
-    /// When it was signed, in Unix seconds.
+    /// When the order was signed, in Unix seconds.
     pub time: u32,
-    /// The point to which the verdict goes.
+    /// The point on the ring to which the verdict is sent.
     pub back: u64,
     /// The audited member's key.
     pub member: [u8; 32],
-    /// Where that member is.
+    /// Where the audited member is.
     pub locator: Locator<'a>,
 }
 
@@ -195,7 +195,7 @@ impl Order<'_> {
         self
     }
 
-    /// Whether the observer signed it.
+    /// Whether the observer signed this order.
     #[must_use]
     pub fn is_signed<C: Suite>(&self) -> bool {
         PublicKey::from_bytes(self.observer).is_ok_and(|key| {
@@ -207,7 +207,7 @@ impl Order<'_> {
         })
     }
 
-    /// The point whose nearest member is the validator.
+    /// The point on the ring whose nearest member is the validator.
     #[must_use]
     pub fn point(&self) -> u64 {
         let hash: [u8; 32] = Sha256::digest(self.signature).into();
@@ -230,11 +230,11 @@ impl Order<'_> {
     }
 }
 
-/// A checked view of one frame.
+/// A validated view of one frame of accounts, presence or audits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum RoleFrame<'a> {
-    /// A node's vital signs, and the receiver's standing with it.
+    /// A node's vital signs, and the receiver's standing with that node.
     Vitals(Vitals),
     /// Asks for the presence entry of this key.
     PresenceAsk([u8; 32]),
@@ -244,7 +244,7 @@ pub enum RoleFrame<'a> {
     Audit(Order<'a>),
     /// An audit's verdict.
     Audited {
-        /// The order's point.
+        /// The [`Order::point`] of the order that this verdict answers.
         point: u64,
         /// Whether the member forwarded a probe.
         passed: bool,
@@ -279,7 +279,7 @@ impl<'a> RoleFrame<'a> {
         Ok(frame)
     }
 
-    /// Its type.
+    /// The frame's type.
     #[must_use]
     pub const fn kind(&self) -> RoleFrameType {
         match self {
