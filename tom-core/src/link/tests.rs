@@ -3,13 +3,16 @@
 mod behaviour;
 mod chaos;
 mod hostile;
+#[path = "../../tests/network.rs"]
+mod network;
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 use std::format;
 use std::string::String;
 use std::vec;
 use std::vec::Vec;
 
+use self::network::Network;
 use super::packet::{DATA_HEAD, DATA_OVERHEAD, POLL_MAX};
 use super::{Accept, Admit, Gate, GateConfig, Heard, LinkOutput, NoiseLink, Reject, SealError};
 use crate::crypto::Tom1;
@@ -133,9 +136,8 @@ const DELAY_MS: u64 = 10;
 struct World {
     now: Instant,
     ends: [End; 2],
-    /// Arrival (time, order sent) to (receiver, packet).
-    medium: BTreeMap<(Instant, u64), (usize, Vec<u8>)>,
-    order: u64,
+    /// The packets in flight, each with its receiver.
+    medium: Network<Instant, (usize, Vec<u8>)>,
     /// The fates of the next packets. All later ones arrive.
     fates: VecDeque<Fate>,
     /// Every packet sent, with its receiver, as an eavesdropper would record it.
@@ -152,8 +154,7 @@ impl World {
         Self {
             now,
             ends: [End::new(1, a, config, now), End::new(2, b, config, now)],
-            medium: BTreeMap::new(),
-            order: 0,
+            medium: Network::new(),
             fates: VecDeque::new(),
             tape: Vec::new(),
         }
@@ -190,8 +191,7 @@ impl World {
         };
         for delay in delays {
             let at = self.now.plus(Span::from_millis(delay));
-            self.medium.insert((at, self.order), (to, packet.to_vec()));
-            self.order += 1;
+            self.medium.send(at, (to, packet.to_vec()));
         }
     }
 
@@ -233,17 +233,14 @@ impl World {
         loop {
             self.tick(0);
             self.tick(1);
-            let arrival = self.medium.first_key_value().map(|((at, _), _)| *at);
-            let due = self.ends.iter().filter_map(|end| end.link.deadline()).min();
-            let next = arrival.into_iter().chain(due).min().filter(|at| *at <= end);
-            let Some(next) = next else { break };
-            self.now = self.now.max(next);
-            while let Some(entry) = self.medium.first_entry().filter(|e| e.key().0 <= self.now) {
-                let (to, packet) = entry.remove();
+            let deadlines = self.ends.iter().filter_map(|end| end.link.deadline());
+            if !self.medium.advance(deadlines, &mut self.now, end) {
+                break;
+            }
+            while let Some((to, packet)) = self.medium.receive(self.now) {
                 self.deliver(to, &packet);
             }
         }
-        self.now = end;
     }
 
     fn deliver(&mut self, to: usize, packet: &[u8]) {
