@@ -37,7 +37,7 @@ pub fn rules(book: &Path) -> Result<Vec<Rule>> {
                 place = format!("{chapter}#{}", anchor(line));
             }
             let id = line.strip_prefix("- **").and_then(|it| it.split_once("**"));
-            if let Some((id, _)) = id.filter(|(id, _)| id.contains('-') && !id.contains(' ')) {
+            if let Some((id, _)) = id.filter(|(id, _)| is_rule_id(id)) {
                 rules.push(Rule {
                     id: id.to_owned(),
                     place: place.clone(),
@@ -46,6 +46,14 @@ pub fn rules(book: &Path) -> Result<Vec<Rule>> {
         }
     }
     Ok(rules)
+}
+
+/// Other list items begin in bold too.
+fn is_rule_id(text: &str) -> bool {
+    let Some((prefix, number)) = text.split_once('-') else {
+        return false;
+    };
+    prefix.bytes().all(|byte| byte.is_ascii_uppercase()) && number.parse::<u32>().is_ok()
 }
 
 /// A heading as its anchor.
