@@ -37,14 +37,19 @@ bare_cargo() {
     /usr/bin/cargo "$command" -Zbuild-std="${BARE_STD:-core}" --target "$target" "$@"
 }
 
-# need_packages COMMAND PACKAGES...: installs Debian packages when the command is missing.
-need_packages() {
-  local command=$1 sudo=""
-  shift
-  if command -v "$command" >/dev/null; then return; fi
+install_packages() {
+  local sudo=""
   if [ "$(id -u)" != 0 ]; then sudo=sudo; fi
   # Steps that run side by side take turns.
   DEBIAN_FRONTEND=noninteractive $sudo flock /run/lock/tom-apt.lock \
     sh -c 'apt-get update -qq; apt-get install -y -qq --no-install-recommends "$@"' - "$@" >/dev/null
+}
+
+# need_packages COMMAND PACKAGES...: installs Debian packages when the command is missing.
+need_packages() {
+  local command=$1
+  shift
+  if command -v "$command" >/dev/null; then return; fi
+  install_packages "$@"
   command -v "$command" >/dev/null || { echo "error: $command is missing after installing $*" >&2; return 1; }
 }
