@@ -123,7 +123,9 @@ async def listen(api: Api, up: Direction) -> None:
 async def send(api: Api, address: str, down: Direction, limit_s: float) -> None:
     sent = 0
     for oldest in range(down.count):
-        while sent < min(oldest + SPAN, down.count):
+        # The first message goes alone and makes a session. A burst without one uses up the node's quota (SES-37).
+        span = SPAN if oldest > 0 else 1
+        while sent < min(oldest + span, down.count):
             api.ask(do="send", to=address, hex=payload(sent), wait_ms=int(limit_s * 1000), tag=sent)
             sent += 1
         while oldest not in down.proven:

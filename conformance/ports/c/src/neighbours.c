@@ -74,6 +74,7 @@ bool tom_node_link_up(tom_node *node, uint64_t now, const tom_link_info *info) {
     if (peer) {
         peer->dialling = false;
         peer->dial_backoff = 0;
+        peer->next_probe_at = 0;      // the pause of RTE-53 is for a destination that nobody knows
         tom_on_new_route(node, peer); // RTE-32
     }
     tom_on_links_changed(node);

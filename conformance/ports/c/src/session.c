@@ -195,6 +195,7 @@ void tom_answer_seal(tom_node *node, const tom_link *link, tom_contact *peer, to
 }
 
 tom_drop tom_on_resp(tom_node *node, const tom_envelope *resp) {
+    tom_expire_sessions(node); // an ACK earlier in the datagram may have ended the handshake (SES-39)
     tom_contact *peer = NULL;
     EACH(tom_contact, contact, contacts)
         if (contact->handshake.used && contact->handshake.ref == resp->ref)
