@@ -112,6 +112,25 @@ test("a proof waits for the write, also while the store fails", async (t) => {
   assert.ok(events.includes("store_works"));
 });
 
+test("a request fails if the store goes on failing, and is stored once the store works", async (t) => {
+  const store = await openStore(folder());
+  const events: string[] = [];
+  let fails = false;
+  const write = (changes: Change[]) => (fails ? Promise.reject(new Error("full")) : store.write(changes));
+  const ann = await Node.start({
+    listen,
+    store: { load: () => store.load(), write, close: () => store.close() },
+    onEvent: ({ event }) => events.push(event),
+  });
+  t.after(() => ann.close());
+  const ben = await node(t);
+  fails = true;
+  await assert.rejects(ann.connect(await ben.invite()), /the store takes nothing/);
+  fails = false;
+  await until(() => events.includes("store_works"));
+  assert.equal(await ann.connect(await ben.invite()), ben.address);
+});
+
 test("identity, outbox, inbox and invites survive a restart and half a line", async (t) => {
   const [ann, data] = [await node(t), folder()];
   const before = await node(t, [await ann.invite()], { data });

@@ -128,8 +128,11 @@ test("a tab learns that its request has failed in the store of the tab that runs
   const [home, browser, url] = [await native(t), await launchProfile(t), await serve(t, TEST_PAGE)];
   const [first, second] = [await openTab(browser, url, []), await openTab(browser, url, [])];
   await first.page.evaluate(() => {
-    IDBObjectStore.prototype.put = () => {
-      throw new DOMException("no room", "QuotaExceededError");
+    const put = IDBObjectStore.prototype.put;
+    // Only the SDK's own record fails, so that the error is the browser's and not the engine's.
+    IDBObjectStore.prototype.put = function (value, key) {
+      if (key === "invites") throw new DOMException("no room", "QuotaExceededError");
+      return put.call(this, value, key);
     };
   });
   const join = (invite: string) => tom.request({ do: "join", invite }, AbortSignal.timeout(30_000));

@@ -25,6 +25,8 @@ export interface Store {
 
 /** A store may also hold an application's records, under other keys. */
 const IS_THE_ENGINES = /^[0-9a-f]{34}$/;
+/** The key of the empty record for which the replies to requests wait. */
+const BARRIER = "9e".repeat(17);
 const RETRY_MS = 1_000;
 
 /** Writes in batches: what comes during one write goes into the next. */
@@ -72,6 +74,7 @@ export class Writer {
         () => true,
       );
       if (failed !== fails) this.report({ event: failed ? "store_fails" : "store_works" });
+      if (failed && fails) this.#failReplies(changes);
       fails = failed;
       if (!failed) {
         for (const it of changes) if (typeof it !== "string") this.feed({ stored: [it.key, it.version, true] });
@@ -81,6 +84,13 @@ export class Writer {
       }
     }
     this.#writing = undefined;
+  }
+
+  /** A store that has failed twice in a row may never recover, and no request must wait for it for ever. */
+  #failReplies(changes: Change[]): void {
+    for (const change of changes) {
+      if (typeof change !== "string" && change.key === BARRIER) this.feed({ stored: [BARRIER, change.version, false] });
+    }
   }
 
   /** Waits for what is being written, but tries nothing again. */

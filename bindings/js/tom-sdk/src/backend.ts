@@ -75,7 +75,8 @@ export async function startNode(options: Options, notify: (notice: Notice) => vo
       onBroadcast: (broadcast) => notify({ broadcast }),
     });
     // A tab dials a private address only if an invite names it, so its contacts would not do.
-    await Promise.allSettled(invites.map((invite) => node.connect(invite)));
+    // The replies wait for the store, which must not hold up the start.
+    void Promise.allSettled(invites.map((invite) => node.connect(invite)));
     return {
       address: node.address,
       secret,
