@@ -45,6 +45,7 @@ impl Owned {
                 .for_each(Farewell::cancel),
             Request::Subscribe(_) => return self.subscribe(client, request).await,
             Request::Unsubscribe(unsubscribe) => self.release(&unsubscribe.topic)?,
+            Request::Submit(submit) => waits = submit.wait_ms > 0,
             Request::Posts(posts) => waits = posts.wait,
             Request::Publications(publications) => waits = publications.wait,
             Request::Accept(_)
