@@ -1,7 +1,7 @@
 //! Several applications on one node, and who may write to them. Spec: ports.
 //!
-//! This room holds the open ports and the blocked addresses. Both are the user's decisions, so each change goes to the
-//! store before it takes effect. The [guard](crate::guard) reads them; nothing here decides.
+//! This room holds the open ports and the blocked addresses. Both are the user's decisions, so each change is
+//! stored before its reply leaves. The [guard](crate::guard) reads them; nothing here decides.
 
 mod access;
 mod shares;
