@@ -4,6 +4,7 @@
 //! can run it on a [`bench`](mod@bench) in place of an engine. The context never calls a room: what the core reports
 //! while a room is at work waits in [`News`] for the next round.
 
+mod alarm;
 #[cfg(test)]
 pub(crate) mod bench;
 mod live;
@@ -24,6 +25,7 @@ use crate::contacts::ContactList;
 use crate::output::Outputs;
 use crate::wire::roster::{COMPUTER, ON_RADIO, PHONE, SERVER};
 use crate::{Port, StoreKey};
+pub(crate) use alarm::Alarm;
 pub(crate) use live::{Live, live_payload};
 pub(crate) use news::{Arrived, News, Settled};
 

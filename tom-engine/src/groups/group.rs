@@ -18,7 +18,7 @@ use super::sync::Pulls;
 use super::wanted::Wanted;
 use super::{Below, HOUR};
 use crate::api::GroupState;
-use crate::context::Context;
+use crate::context::{Alarm, Context};
 use crate::sorted::SortedMap;
 use crate::wire::prefix;
 use crate::wire::roster::{Change, Charter, Entry, Roster, ShortId};
@@ -42,26 +42,6 @@ impl Part {
 
     pub(super) const fn has_left(&self) -> bool {
         self.consent == Self::NO_CONSENT
-    }
-}
-
-/// When a group runs next. Each run sets it anew, from the timers that it finds still running.
-#[derive(Debug)]
-pub(super) struct Alarm {
-    pub(super) at: Instant,
-}
-
-impl Alarm {
-    pub(super) fn ring_by(&mut self, at: Instant) {
-        self.at = self.at.min(at);
-    }
-
-    /// Whether a timer has run out. If not, the alarm is set for it.
-    pub(super) fn check(&mut self, now: Instant, timer: Instant) -> bool {
-        if timer > now {
-            self.ring_by(timer);
-        }
-        timer <= now
     }
 }
 

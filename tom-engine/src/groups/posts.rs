@@ -8,11 +8,10 @@ use tom_core::identity::PublicKey;
 use tom_core::time::Span;
 
 use super::addressees::Addressees;
-use super::group::Alarm;
 use super::held::Held;
 use super::taking::Arrival;
 use super::{DAY, record};
-use crate::context::Context;
+use crate::context::{Alarm, Context};
 use crate::sorted::SortedMap;
 use crate::wire::group::{Post, Sums};
 use crate::wire::roster::{Member, ShortId};

@@ -6,11 +6,11 @@ use tom_core::identity::PublicKey;
 use tom_core::time::{Instant, Span};
 
 use super::frames::{tell_live, tell_stored};
-use super::group::{Alarm, Group};
+use super::group::Group;
 use super::here::Here;
 use super::record;
 use crate::api::GroupState;
-use crate::context::Context;
+use crate::context::{Alarm, Context};
 use crate::wire::group::Frame;
 use crate::wire::prefix;
 use crate::wire::roster::{Change, EntryBytes, Roster, ShortId};

@@ -6,9 +6,8 @@ use alloc::vec::Vec;
 use tom_core::identity::PublicKey;
 use tom_core::time::{Instant, Span};
 
-use super::subscription::Alarm;
 use crate::api::{Hex, reply};
-use crate::context::Context;
+use crate::context::{Alarm, Context};
 use crate::sorted::{SortedMap, SortedSet};
 use crate::wire::roster::ShortId;
 use crate::wire::topic::Publication;

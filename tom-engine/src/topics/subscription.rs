@@ -13,35 +13,13 @@ use super::search::Search;
 use super::topic::Topic;
 use super::tree::Tree;
 use crate::api::{Hex, Reply, RequestError, RequestId, reply};
-use crate::context::Context;
+use crate::context::{Alarm, Context};
 use crate::sorted::SortedMap;
 
 /// The most requests that may wait for a publication in one topic.
 const MAX_READERS: usize = 64;
 /// A subscription runs at least this often, since it joins one more peer every hour. Spec TOP-3.
 const LONGEST_SLEEP: Span = Span::from_secs(3_600);
-
-/// When a subscription runs next. Each run sets it anew, to the first of the timers that it meets.
-#[derive(Debug)]
-pub(super) struct Alarm {
-    pub(super) at: Instant,
-}
-
-impl Alarm {
-    /// Makes it ring no later than this.
-    pub(super) fn ring_by(&mut self, time: Instant) {
-        self.at = self.at.min(time);
-    }
-
-    /// Whether a timer has run out. If not, the alarm will ring for it.
-    pub(super) fn check(&mut self, now: Instant, timer: Instant) -> bool {
-        if timer <= now {
-            return true;
-        }
-        self.ring_by(timer);
-        false
-    }
-}
 
 /// A request that waits for a publication.
 #[derive(Debug)]
