@@ -7,8 +7,8 @@ here=$(cd "$(dirname "$0")" && pwd)
 . "$here/../lib.sh"
 [ $# = 1 ] || { [ $# = 3 ] && [ "$1" = --save ]; } || { echo "usage: history.sh [--save NAME] TOM"; exit 2; }
 command -v tmux >/dev/null || { echo "tmux is missing: apt install tmux"; exit 2; }
-faked=$(faketime -f +0 printenv LD_PRELOAD) || { echo "faketime is missing: apt install faketime"; exit 2; }
 alone "$@"
+faked=$(faketime -f +0 printenv LD_PRELOAD) || { echo "faketime is missing: apt install faketime"; exit 2; }
 real=$(realpath "${3:-$1}") tom=$work/tom
 export LC_ALL=C.UTF-8
 
