@@ -164,12 +164,16 @@ pub enum Misuse {
     BadRecord,
     /// The node takes no part in an open network.
     NotOpen,
+    /// The record comes too late: after a record of a later kind, or after an input that ends the restoring.
+    OutOfOrder,
+    /// The node does not store records of this kind, because it is not durable.
+    NotDurable,
 }
 
 variant_codes! {
     Misuse:
     TooLong = 1, Lifetime = 2, ToSelf = 3, UnknownId = 4, UnknownLink = 5, Candidates = 6,
-    BadRecord = 7, NotOpen = 8,
+    BadRecord = 7, NotOpen = 8, OutOfOrder = 9, NotDurable = 10,
 }
 
 /// A bounded table that had no room.

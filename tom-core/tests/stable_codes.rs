@@ -79,4 +79,6 @@ fn variants_with_data_have_numbers_and_names() {
     is!(Event::AnchorRead { peer: by }, 12, "AnchorRead");
     is!(Refusal::NoClock, 4, "NoClock");
     is!(Misuse::NotOpen, 8, "NotOpen");
+    is!(Misuse::OutOfOrder, 9, "OutOfOrder");
+    is!(Misuse::NotDurable, 10, "NotDurable");
 }

@@ -4,19 +4,14 @@
 //! dialled, invites, contact memory, joining and finding friends again, and one [vocabulary](api) of requests,
 //! replies and events. It is `no_std` and needs an allocator.
 //!
-//! A driver repeats three steps: feed what has happened, [`poll`](Engine::poll) and send
-//! [packets](Engine::packets) until none is left, and sleep until the [deadline](Engine::deadline).
-//!
 //! ```
-//! use tom_core::{Node, Settings, entropy::Seed, identity::SoftKeys, storage::*, time::Instant};
-//! use tom_engine::{Config, Engine, Output, api::request::Join};
+//! use tom_core::{entropy::Seed, identity::SoftKeys, time::Instant};
+//! use tom_engine::{Output, Setup, api::request::Join};
 //!
-//! // Take the key and both seeds from the system's entropy.
-//! let (keys, now) = (SoftKeys::from_seed([1; 32]), Instant::ZERO);
-//! let heap = Heap::with_capacities(Capacities::phone());
-//! let node = Node::with_settings(heap, &keys, Settings::default(), Seed::new([2; 32]), now).unwrap();
-//! let mut engine = Engine::new(node, &keys, Config::default(), &Seed::new([3; 32]), now);
-//! engine.clock(now, 1_800_000_000_000);
+//! // Take the key and the seed from the system's entropy, and both times from its clocks.
+//! let keys = SoftKeys::from_seed([1; 32]);
+//! let now = Instant::ZERO;
+//! let mut engine = Setup::volatile().start(&keys, &Seed::new([2; 32]), now, 1_800_000_000_000).unwrap();
 //!
 //! let invite = "tom://tom1qrgy4v3jws4mf2e6zd5t63s4unndqgj2kudqz6a0s5s2xvkfw7rnw4lysdd@192.0.2.7:4433";
 //! engine.request(now, Join::new(invite.into()).into()).unwrap();
@@ -27,15 +22,41 @@
 //!     }
 //! }
 //! while let Some(batch) = engine.packets() {
-//!     println!("send {} bytes to {}", batch.bytes.len(), batch.path.remote);
+//!     for packet in batch.packets() {
+//!         println!("send {} bytes to {}", packet.len(), batch.path.remote);
+//!     }
 //!     engine.packets_sent();
 //! }
 //! ```
+//!
+//! The crate `tom-host` has two complete examples. `whole_node` has a socket, a folder as its store, and files.
+//! `own_transport` runs over a transport that ToM does not know.
+//!
+//! # A driver's duties
+//!
+//! 1. **Start** with a fresh seed. Then [`restore`](Engine::restore) every record, sorted by key, before any other input.
+//! 2. **Poll** after each input, until [`poll`](Engine::poll) returns `None`. If a call is refused with `Backpressure`, poll
+//!    and make it again.
+//! 3. **Send** each of the [`packets`](Engine::packets) and each [`Output::Check`] as a UDP packet of its own, and give each
+//!    [`packet`](Engine::packet) that arrives to the engine.
+//! 4. **Time.** Call [`tick`](Engine::tick) at the [`deadline`](Engine::deadline), by a clock that never goes back and counts
+//!    sleep. Call [`clock`](Engine::clock) about once a minute, and when wall time has jumped.
+//! 5. **Store.** Carry out each [`Output::Store`] and [`Output::Forget`] in order, and answer each `Store` with
+//!    [`stored`](Engine::stored), once it would survive a power cut or has failed.
+//! 6. **Confirm.** Hand each [`Output::Message`] to the application, then [`confirm`](Engine::confirm) it.
+//! 7. **Answer** what your [`Config`] has switched on: [`Output::File`], [`Output::Load`] and [`Output::Resolve`].
+//! 8. **Links** over a transport of your own: authenticate the peer, report each [`LinkEvent`], and carry out
+//!    [`Output::Transmit`], [`Output::Close`] and [`Output::Dial`].
+//!
+//! The engine does the rest. It holds a reply until its change is stored, and reports a store that fails or does not
+//! answer. With the feature `driver-check`, the module `driver_check` tests a driver and names the duty that it breaks.
 //!
 //! The chapter "Architecture" of the book shows how the engine's parts fit together.
 #![cfg_attr(not(test), no_std)]
 
 extern crate alloc;
+#[cfg(all(feature = "driver-check", not(test)))]
+extern crate std;
 
 /// Whether a planted bug is active. Without `--cfg tom_planted` there are none.
 macro_rules! planted {
@@ -48,12 +69,24 @@ macro_rules! planted {
     }};
 }
 
+/// Makes a call to the driver kit, if that is built and watches this engine.
+macro_rules! watched {
+    ($watch:expr => $($call:tt)*) => {
+        #[cfg(feature = "driver-check")]
+        if let Some(watch) = &$watch {
+            watch.$($call)*;
+        }
+    };
+}
+
 pub mod address;
 pub mod api;
 mod base;
 mod contacts;
 mod context;
 mod directory;
+#[cfg(feature = "driver-check")]
+pub mod driver_check;
 mod engine;
 mod files;
 mod groups;
@@ -87,7 +120,7 @@ pub mod wire;
 
 pub use api::port::Port;
 pub use base::Recorder;
-pub use engine::{Acceptance, Config, Engine, TransportConfig};
+pub use engine::{Acceptance, Config, Engine, Setup, TransportConfig};
 pub use invite::{Invite, InviteError, ParsePeerError, Peer, PeerError};
 pub use join::{Contacts, JoinConfig};
 pub use links::{Link, LinkEvent, Tamperer, TcpFallback, TransportKind};

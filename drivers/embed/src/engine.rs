@@ -108,9 +108,6 @@ impl Engine {
         bytes: &[u8],
     ) -> Result<(), Error> {
         checked(now)?;
-        if !self.inner.may_restore(key) {
-            return Err(Error::Order);
-        }
         Ok(self.inner.restore(now, key, version, bytes, Span::ZERO)?)
     }
 

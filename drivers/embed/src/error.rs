@@ -50,6 +50,7 @@ impl From<Refusal> for Error {
             Refusal::Misuse(Misuse::ToSelf) => Self::OwnAddress,
             Refusal::Misuse(Misuse::UnknownId) => Self::UnknownId,
             Refusal::Misuse(Misuse::BadRecord) => Self::BadRecord,
+            Refusal::Misuse(Misuse::OutOfOrder | Misuse::NotDurable) => Self::Order,
             Refusal::Misuse(_) | _ => Self::Range,
         }
     }

@@ -103,6 +103,7 @@ impl Options {
         config.loopback_when_local = self.remember;
         config.stores_confirmations = self.remember;
         config.stores_contacts = self.remember;
+        config.stores_peers = self.remember;
         config.proof_waits_for_store = true;
         config
     }

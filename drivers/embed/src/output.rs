@@ -91,7 +91,6 @@ impl Engine {
                 self.file_jobs.push_back(job);
                 return self.poll_all();
             }
-            Some(output) if self.durable => Polled::Output(output.contacts_as_record()),
             Some(output) => Polled::Output(output),
         })
     }

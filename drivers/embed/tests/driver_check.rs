@@ -44,3 +44,17 @@ fn volatile_and_durable_engines_keep_the_rules_for_drivers() {
         assert_eq!(report.provoked().restarts, if durable { 4 } else { 2 });
     }
 }
+
+#[test]
+fn a_member_does_the_duties_of_an_engines_driver() {
+    for (seed, durable) in [(33, false), (34, true)] {
+        let mut member = Options::member();
+        member.durable = durable;
+        member.files = true;
+        let mut net = Net::empty();
+        for host in &mut net.hosts {
+            host.whole_disk = Some(Default::default());
+        }
+        tom_engine::driver_check::run(&mut Two(net, member), Plan::full(seed)).assert_clean();
+    }
+}

@@ -8,7 +8,8 @@ use tom_core::entropy::Seed;
 use tom_core::identity::PublicKey;
 use tom_core::time::{Instant, Span};
 use tom_core::wire::MessageId;
-use tom_embed::{Engine, Error, Identity, Options, Output};
+use tom_embed::{Engine, Error, Identity, Options, Output, Polled};
+use tom_engine::StoreKey;
 
 use crate::network::Network;
 
@@ -17,6 +18,8 @@ pub(crate) struct Host {
     pub(crate) engine: Option<Engine>,
     pub(crate) disk: BTreeMap<RecordKey, (u32, Vec<u8>)>,
     pub(crate) disk_full: bool,
+    /// Takes every kind of output, as C and Python do, and has the records that only those bring.
+    pub(crate) whole_disk: Option<BTreeMap<StoreKey, (u32, Vec<u8>)>>,
     /// Admits only packets from addresses that it has sent to.
     pub(crate) firewall: bool,
     pub(crate) sent_to: BTreeSet<SocketAddr>,
@@ -75,6 +78,9 @@ impl Net {
         engine
             .clock(now, 1_800_000_000_000 + now.as_millis())
             .unwrap();
+        for (key, (version, bytes)) in self.hosts[host].whole_disk.iter().flatten() {
+            engine.restore_any(now, *key, *version, bytes).unwrap();
+        }
         self.hosts[host].engine = Some(engine);
         for (key, (version, ref bytes)) in self.hosts[host].disk.clone() {
             self.call(host, |it, now| {
@@ -162,7 +168,37 @@ impl Host {
         self.engine.is_some() && (!self.firewall || self.sent_to.contains(&from))
     }
 
+    fn drain_all(&mut self, now: Instant) -> Vec<(SocketAddr, Vec<u8>)> {
+        use tom_engine::Output as Any;
+        let mut packets = Vec::new();
+        while let (Some(engine), Some(disk)) = (&mut self.engine, &mut self.whole_disk)
+            && let Some(polled) = engine.poll_all()
+        {
+            if let Polled::Packet(to, bytes) = polled {
+                packets.push((to, bytes));
+            } else if let Polled::Output(Any::Message(message)) = polled {
+                engine.done(now, message.id.to_bytes()).unwrap();
+                self.received.push(message.payload);
+            } else if let Polled::Output(Any::Store {
+                key,
+                version,
+                bytes,
+                ..
+            }) = polled
+            {
+                disk.insert(key, (version, bytes.to_vec()));
+                engine.stored_any(now, key, version, true).unwrap();
+            } else if let Polled::Output(Any::Forget(key)) = polled {
+                disk.remove(&key);
+            }
+        }
+        packets
+    }
+
     fn drain(&mut self, now: Instant) -> Vec<(SocketAddr, Vec<u8>)> {
+        if self.whole_disk.is_some() {
+            return self.drain_all(now);
+        }
         let mut packets = Vec::new();
         while let Some(engine) = &mut self.engine
             && let Some((output, bytes)) = engine.poll()

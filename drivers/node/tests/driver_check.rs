@@ -6,9 +6,9 @@ use std::time::Duration;
 use crate::common::{Dir, fixed_address, rebind};
 use tokio::runtime::{Builder, Runtime};
 use tom::{Client, Identity, Outgoing, Peer};
-use tom_core::driver_check::{End, Part, Plan, Subject, run};
 use tom_core::identity::PublicKey;
 use tom_core::time::Span;
+use tom_engine::driver_check::{End, Part, Plan, Subject, run};
 
 /// One node on a thread of its own, so that it can stand still alone.
 struct House {
@@ -148,7 +148,7 @@ fn keeps_the_rules(seed: u64, mut two: Two) {
     };
     let report = run(&mut two, plan);
     report.assert_clean();
-    let tried = report.provoked();
+    let tried = report.provoked;
     assert!(tried.late > 0 && tried.dials > 0, "{tried:?}");
     assert_eq!((tried.suspends, tried.restarts), (1, restarts), "{tried:?}");
     eprintln!("{tried:?}");

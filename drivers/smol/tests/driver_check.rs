@@ -8,9 +8,9 @@ use std::time::Duration;
 
 use async_io::block_on;
 use futures_lite::FutureExt;
-use tom_core::driver_check::{End, Part, Plan, Subject, run};
 use tom_core::identity::PublicKey;
 use tom_core::time::Span;
+use tom_engine::driver_check::{End, Part, Plan, Subject, run};
 use tom_smol::{Client, Driver, Identity, Options};
 
 /// One node on a thread of its own, so that it can stand still alone.
@@ -103,7 +103,7 @@ fn a_node_on_smol_keeps_the_rules() {
     };
     let report = run(&mut Two::default(), plan);
     report.assert_clean();
-    let tried = report.provoked();
+    let tried = report.provoked;
     assert!(tried.late > 0 && tried.dials > 0, "{tried:?}");
     assert_eq!((tried.suspends, tried.restarts), (1, 2), "{tried:?}");
     eprintln!("{tried:?}");

@@ -106,6 +106,17 @@ impl<S: crate::storage::Storage, K: crate::identity::Keys, C: crate::crypto::Sui
         })
     }
 
+    /// The port that an unsettled message is addressed to.
+    #[doc(hidden)]
+    pub fn port_of(&mut self, id: crate::wire::MessageId) -> Option<crate::wire::port::Port> {
+        let delivery = self.world().delivery;
+        let crate::delivery::Found::Live(index) = delivery.find_id(id)? else {
+            return None;
+        };
+        let header = delivery.outbox.get(index)?.port.header();
+        Some(header.unwrap_or_default().port)
+    }
+
     /// What a named port has in the inbox. Spec PRT-7.
     #[doc(hidden)]
     pub fn port_inbox(&mut self, port: crate::wire::port::Port) -> Unread {

@@ -28,6 +28,8 @@ impl Display for Misuse {
             Self::Candidates => "the candidate list is malformed",
             Self::BadRecord => "the record cannot be read back",
             Self::NotOpen => "this node takes no part in an open network",
+            Self::OutOfOrder => "records are restored first, sorted by key",
+            Self::NotDurable => "this node is not durable, and has no such records",
         })
     }
 }

@@ -123,8 +123,7 @@ fn refusal_text(refusal: Refusal) -> String {
             "the recipient is this node itself; give somebody else's address".into()
         }
         Refusal::Misuse(Misuse::NotOpen) => {
-            "this node keeps to its peers; start it in the open network, as with --seed, --join or --lan"
-                .into()
+            "this node keeps to its peers; start it in the open network".into()
         }
         Refusal::Misuse(Misuse::UnknownId) => {
             "that message is not known here any more; nothing was done".into()

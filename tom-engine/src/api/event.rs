@@ -16,7 +16,7 @@ use super::{Address, GroupState, Hex, Id, Role, State, TransferState};
 #[serde(tag = "event", rename_all = "snake_case")]
 #[non_exhaustive]
 pub enum Event {
-    /// An outgoing message has reached a new state.
+    /// A message that the application has submitted has reached a new state.
     #[non_exhaustive]
     Message {
         /// The message's id.
@@ -184,7 +184,7 @@ pub enum Event {
         /// The members whose proofs are new.
         members: Vec<Address>,
     },
-    /// The driver cannot write its store, so messages wait until it can.
+    /// The driver cannot write its store, or has left a record unanswered for 30 s. Messages wait until it works.
     StoreFails,
     /// The driver can write its store again.
     StoreWorks,

@@ -63,7 +63,7 @@ impl Bench {
     }
 
     pub(crate) fn take_outputs(&mut self) -> Vec<Output> {
-        core::iter::from_fn(|| self.outputs.pop()).collect()
+        core::iter::from_fn(|| self.outputs.pop(self.now)).collect()
     }
 
     /// The replies among the outputs. The others are dropped.

@@ -4,7 +4,8 @@ use tom_core::time::Span;
 
 use crate::{JoinConfig, SpoolLimits, TcpFallback, noise};
 
-/// How an engine is set up. By default it speaks Noise over packets, and carries messages of any length.
+/// How an engine is set up. By default it speaks Noise over packets, carries messages of any length, and remembers no
+/// peers. [`Setup`](crate::Setup) has the settings that most programs want.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Config {
@@ -29,6 +30,9 @@ pub struct Config {
     pub stores_decisions: bool,
     /// Whether the list of contacts is among the stored decisions. If not, each start rebuilds it from the sessions.
     pub stores_contacts: bool,
+    /// Whether a durable node that [remembers peers](JoinConfig::contacts) stores them as a record, in place of
+    /// [`Output::Contacts`](crate::Output::Contacts).
+    pub stores_peers: bool,
     /// Whether a durable node sends the proof for a confirmed message only once the message's record is stored.
     pub proof_waits_for_store: bool,
     /// Whether each outgoing message names its predecessor, so that the recipient can keep them in order. This adds 8
@@ -56,6 +60,7 @@ impl Default for Config {
             stores_confirmations: true,
             stores_decisions: false,
             stores_contacts: true,
+            stores_peers: false,
             proof_waits_for_store: false,
             numbers_messages: true,
             spool: None,

@@ -11,12 +11,13 @@ use tom_core::wire::punch::is_check;
 use tom_core::wire::{MessageId, Reference};
 
 use super::Engine;
+use crate::api::Event;
 use crate::guard::Guard;
-use crate::links::report_lost;
+use crate::links::{is_noise, report_lost};
 use crate::noise::fragments::Received;
 use crate::noise::{Batch, DialError, Path};
 use crate::rooms::Doorman;
-use crate::{Link, LinkEvent, Peer, Transmit};
+use crate::{Link, LinkEvent, Output, Peer, Transmit};
 
 impl<K: Keys> Engine<K> {
     /// The live links, except those over a radio.
@@ -49,9 +50,22 @@ impl<K: Keys> Engine<K> {
             .network_changed(&mut self.messenger.base, addrs);
     }
 
-    /// Reports what has happened to a link that the driver runs.
+    /// Reports what has happened to a link that the driver runs. The driver numbers its links, below 2^31, and uses no
+    /// number twice.
     pub fn link_event(&mut self, now: Instant, event: LinkEvent) {
         self.start(now);
+        if let LinkEvent::Up(id, link) | LinkEvent::Early(id, link) = &event
+            && is_noise(*id)
+        {
+            let outputs = &mut self.messenger.base.outputs;
+            outputs.push(Output::Close(*id));
+            outputs.emit(Event::Unreachable {
+                peer: link.peer.into(),
+                reason: "the driver's number for the link is too high; it must be below 2^31"
+                    .into(),
+            });
+            return;
+        }
         self.messenger.link_event(event);
     }
 
@@ -126,6 +140,7 @@ impl<K: Keys> Engine<K> {
     ) -> Result<(), Refusal> {
         self.start(now);
         self.messenger.base.outputs.check_room()?;
+        watched!(self.watch => packet(bytes));
         let remote = path.remote;
         if is_check(bytes) {
             let check = Check {
@@ -159,10 +174,13 @@ impl<K: Keys> Engine<K> {
         }
     }
 
-    /// The next packets to send. Once the socket has taken them, call [`packets_sent`](Self::packets_sent).
+    /// The next packets to send. Each of [`Batch::packets`] is a UDP packet of its own. Once the socket has taken them, call
+    /// [`packets_sent`](Self::packets_sent).
     #[must_use]
     pub fn packets(&self) -> Option<&Batch> {
-        self.messenger.network.noise.as_ref()?.endpoint.outgoing()
+        let batch = self.messenger.network.noise.as_ref()?.endpoint.outgoing()?;
+        watched!(self.watch => batch(batch));
+        Some(batch)
     }
 
     /// Reports that the [`packets`](Self::packets) have been sent. That may unblock a link, so poll again before you
@@ -255,6 +273,7 @@ impl<K: Keys> Engine<K> {
     /// Answers an [`Output::Resolve`](crate::Output::Resolve). Pass no addresses if none of the names resolves.
     pub fn resolved(&mut self, now: Instant, peer: &Peer, addrs: &[SocketAddr]) {
         self.start(now);
+        watched!(self.watch => resolved(peer));
         self.messenger
             .network
             .resolved(&mut self.messenger.base, peer, addrs);

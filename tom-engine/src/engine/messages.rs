@@ -48,6 +48,7 @@ impl<K: Keys> Engine<K> {
         message: Outgoing<'_>,
     ) -> Result<MessageId, Refusal> {
         self.advance(now);
+        watched!(self.watch => admit_message()?);
         let id = self.messenger.send(port, quiet, message)?;
         // Only now, since a message that is refused must not end the time for restoring.
         self.start(now);
@@ -85,12 +86,15 @@ impl<K: Keys> Engine<K> {
         Ok(Acceptance::Later(submission.id))
     }
 
-    /// Confirms that the application has safely received a message, so that its sender gets the proof. Spec DRV-12.
+    /// Confirms that the application has safely received a message. Until then it keeps its place in the inbox. A
+    /// volatile node sends the proof only now. A durable node has sent it once the message was stored, and hands the
+    /// message over again after a restart unless it was confirmed. Spec DRV-12.
     ///
     /// # Errors
     /// No unconfirmed message has this id.
     pub fn confirm(&mut self, now: Instant, id: DeliveryId) -> Result<(), Refusal> {
         self.advance(now);
+        watched!(self.watch => confirmed(id));
         self.messenger.confirm(id)
     }
 

@@ -6,6 +6,7 @@ mod links;
 mod messages;
 mod peers;
 mod requests;
+mod setup;
 mod status;
 mod store;
 
@@ -25,6 +26,7 @@ use crate::rooms::{CoreFacts, Rooms};
 use crate::{HAS_STREAMS, Output, Recorder, Tamperer};
 pub use config::{Config, TransportConfig};
 pub use messages::Acceptance;
+pub use setup::Setup;
 
 /// A whole node without I/O. `K` holds its identity.
 ///
@@ -34,11 +36,13 @@ pub struct Engine<K: Keys> {
     pub(crate) rooms: Rooms,
     /// The id of the last request.
     last_request: u64,
+    #[cfg(feature = "driver-check")]
+    pub(crate) watch: Option<crate::driver_check::Watch>,
 }
 
 impl<K: Keys> Engine<K> {
     /// Builds an engine around a new core. `keys` must be the core's keys, and `seed` must be fresh at every start.
-    /// Call [`clock`](Self::clock) next.
+    /// Call [`clock`](Self::clock) next. [`Setup::start`] does all of this.
     pub fn new(node: Node<Heap, K>, keys: K, config: Config, seed: &Seed, now: Instant) -> Self {
         let messenger = Messenger::new(node, keys, &config, seed, now);
         let core = CoreFacts {
@@ -48,6 +52,8 @@ impl<K: Keys> Engine<K> {
         };
         Self {
             rooms: Rooms::new(core, &config, seed, now),
+            #[cfg(feature = "driver-check")]
+            watch: crate::driver_check::Watch::attach(messenger.base.address(), &config, seed),
             messenger,
             last_request: 0,
         }
@@ -55,8 +61,15 @@ impl<K: Keys> Engine<K> {
 
     /// The next thing to do. Call it until it returns `None`, and then send the [packets](Self::packets).
     pub fn poll(&mut self) -> Option<Output> {
+        watched!(self.watch => probe(&mut self.messenger));
+        let output = self.next_output();
+        watched!(self.watch => polled(output.as_ref()));
+        output
+    }
+
+    fn next_output(&mut self) -> Option<Output> {
         loop {
-            if let Some(output) = self.messenger.base.outputs.pop() {
+            if let Some(output) = self.messenger.base.outputs.pop(self.messenger.base.now) {
                 return Some(output);
             }
             // The rooms wait until the messenger is done, so that one round sees all that has happened. The barrier comes
@@ -84,6 +97,7 @@ impl<K: Keys> Engine<K> {
     /// Runs a bounded number of due timers. The rest stay due. Extra calls are harmless.
     pub fn tick(&mut self, now: Instant) {
         self.start(now);
+        watched!(self.watch => ticked(now));
         if self.messenger.base.outputs.check_room().is_err() {
             return;
         }
@@ -99,7 +113,12 @@ impl<K: Keys> Engine<K> {
     /// When the next [`tick`](Self::tick) is due. The deadline may be in the past. Call this after polling.
     #[must_use]
     pub fn deadline(&self) -> Option<Instant> {
-        let deadlines = [self.messenger.deadline(), self.rooms_deadline()];
+        let deadlines = [
+            self.messenger.deadline(),
+            self.rooms_deadline(),
+            #[cfg(feature = "driver-check")]
+            self.watch.as_ref().and_then(|watch| watch.alarm()),
+        ];
         deadlines.into_iter().flatten().min()
     }
 
@@ -119,6 +138,7 @@ impl<K: Keys> Engine<K> {
 
     /// Advances time for an input after which no record may be restored. Spec DRV-16.
     fn start(&mut self, now: Instant) {
+        watched!(self.watch => begun());
         let Self {
             messenger, rooms, ..
         } = self;

@@ -62,6 +62,9 @@ impl<K: Keys> Engine<K> {
         request: Result<Request, RequestError>,
     ) -> Result<RequestId, Refusal> {
         self.start(now);
+        if matches!(request, Ok(Request::Submit(_))) {
+            watched!(self.watch => admit_message()?);
+        }
         let outputs = &mut self.messenger.base.outputs;
         outputs.check_room()?;
         let id = RequestId(self.last_request + 1);

@@ -1,6 +1,6 @@
 //! Gathers the reply to `status`.
 
-use alloc::string::ToString;
+use alloc::string::{String, ToString};
 
 use tom_core::error::DropReason;
 use tom_core::identity::Keys;
@@ -16,7 +16,11 @@ impl<K: Keys> Engine<K> {
         let base = &self.messenger.base;
         let links = self.links().map(|(_, link)| LinkStatus {
             peer: link.peer.into(),
-            remote: link.remote.to_string(),
+            remote: if link.has_address() {
+                link.remote.to_string()
+            } else {
+                String::new()
+            },
             transport: link.transport.name(),
             dialed: link.dialed,
             age_s: base.now.since(link.since).as_secs(),

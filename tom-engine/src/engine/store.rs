@@ -1,7 +1,7 @@
 //! What a driver tells the engine of its store and its files. Spec: driver, "Records".
 
 use tom_core::api::RecordKey;
-use tom_core::error::Refusal;
+use tom_core::error::{Misuse, Refusal};
 use tom_core::identity::Keys;
 use tom_core::time::{Instant, Span};
 
@@ -26,7 +26,8 @@ impl<K: Keys> Engine<K> {
     /// Restores a stored record. `age` is the time since it was first stored, or zero if that is not known.
     ///
     /// # Errors
-    /// The record is damaged, has expired, finds no room or [comes too late](Self::may_restore). Go on with the next.
+    /// After [`Misuse::BadRecord`] or [`Refusal::Full`], go on with the next record: this one is damaged, has expired or
+    /// finds no room. [`Misuse::OutOfOrder`] and [`Misuse::NotDurable`] are mistakes of the driver.
     pub fn restore(
         &mut self,
         now: Instant,
@@ -36,8 +37,13 @@ impl<K: Keys> Engine<K> {
         age: Span,
     ) -> Result<(), Refusal> {
         self.advance(now);
-        if !self.may_restore(key) {
-            return Err(BadRecord.into());
+        if !self.messenger.base.outputs.is_stored(key) {
+            return Err(Refusal::Misuse(Misuse::NotDurable));
+        }
+        let is_in_turn = self.messenger.records.is_in_turn(key);
+        watched!(self.watch => restored(key, is_in_turn));
+        if !is_in_turn {
+            return Err(Refusal::Misuse(Misuse::OutOfOrder));
         }
         match Kind::of(key) {
             Some(kind) => self.restore_own(kind, key, bytes)?,
@@ -85,7 +91,10 @@ impl<K: Keys> Engine<K> {
         }
     }
 
-    /// Answers an [`Output::Store`](crate::Output::Store). After a failure, a record of the core is offered again. Spec DRV-28.
+    /// Answers an [`Output::Store`](crate::Output::Store), with its key and its version. Spec DRV-28.
+    ///
+    /// After a failure, a record of the core is offered again, and any other fails the replies that wait for it. The
+    /// application gets the event [`StoreFails`](crate::api::Event::StoreFails), as it does if no answer comes for 30 s.
     ///
     /// # Errors
     /// Too many answers are waiting for the restore to finish.
@@ -97,6 +106,9 @@ impl<K: Keys> Engine<K> {
         ok: bool,
     ) -> Result<(), Refusal> {
         self.advance(now);
+        watched!(self.watch => stored(key, version, ok));
+        let base = &mut self.messenger.base;
+        base.outputs.writes.note_answer(base.now, key, version, ok);
         if let Some(key) = RecordKey::from_bytes(key.0) {
             return self.messenger.stored(key, version, ok);
         }
@@ -107,9 +119,16 @@ impl<K: Keys> Engine<K> {
         Ok(())
     }
 
+    /// Says whether writes fail, for a driver that repeats them itself and answers a record only once it is durable.
+    /// The application then hears of a failure at once.
+    pub const fn set_store_fails(&mut self, fails: bool) {
+        self.messenger.base.outputs.writes.note_driver(fails);
+    }
+
     /// Answers an [`Output::Load`](crate::Output::Load). `None`: the store has no such record.
     pub fn loaded(&mut self, now: Instant, key: StoreKey, bytes: Option<&[u8]>) {
         self.advance(now);
+        watched!(self.watch => loaded(key));
         self.messenger.loaded(key, bytes);
     }
 
@@ -121,6 +140,7 @@ impl<K: Keys> Engine<K> {
         answer: Result<FileAnswer, FileError>,
     ) {
         self.advance(now);
+        watched!(self.watch => file_job_done(ticket));
         if self.rooms.transfers.job_done(ticket, answer) {
             self.messenger.news.is_due = true;
         }

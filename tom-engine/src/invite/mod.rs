@@ -39,9 +39,7 @@ pub struct Invite {
 #[non_exhaustive]
 pub enum InviteError {
     /// The scheme is wrong.
-    #[error(
-        "an invite begins with tom://, as `tom invite` prints it; use --peer or --seed for ADDRESS@HOST:PORT"
-    )]
+    #[error("an invite begins with tom://; ADDRESS@HOST:PORT is a peer, not an invite")]
     Scheme,
     /// The address or a candidate is invalid.
     #[error("in the invite: {0}")]

@@ -96,13 +96,24 @@ impl<K: Keys> Network<K> {
         }
     }
 
-    pub(crate) fn seek_links(&mut self, base: &mut Base<K>) {
-        if self.seeker.wants_neighbours(base.now) {
-            let met = self.peers_to_remember(base);
-            if let Some(text) = self.seeker.remember(met, base.now) {
-                base.outputs.push(Output::Contacts(text));
-            }
+    /// Has the driver store where its peers are, if that is due and anything has changed.
+    pub(crate) fn remember_peers(&mut self, base: &mut Base<K>) {
+        if !self.seeker.wants_neighbours(base.now) {
+            return;
         }
+        let met = self.peers_to_remember(base);
+        let Some(text) = self.seeker.remember(met, base.now) else {
+            return;
+        };
+        let mut output = Output::Contacts(text);
+        if self.stores_peers {
+            output = output.contacts_as_record();
+        }
+        base.outputs.push(output);
+    }
+
+    pub(crate) fn seek_links(&mut self, base: &mut Base<K>) {
+        self.remember_peers(base);
         while let Some((peer, motive)) = self.seeker.next_dial(base.now) {
             self.dial(base, peer, Purpose::Search(motive));
         }

@@ -14,7 +14,7 @@ mod tcp;
 mod transport;
 
 use alloc::vec::Vec;
-use core::net::{IpAddr, SocketAddr};
+use core::net::{IpAddr, Ipv4Addr, SocketAddr};
 
 use tom_core::api::{self as core_api, LinkId};
 use tom_core::identity::{Keys, PublicKey};
@@ -31,11 +31,14 @@ pub use fed::LinkEvent;
 pub(crate) use fed::report_lost;
 pub(crate) use network::Network;
 pub use network::Tamperer;
+pub(crate) use packets::is_noise;
 pub use tcp::TcpFallback;
 pub use transport::TransportKind;
 
 /// The longest frame that the core makes: an envelope of 65,533 bytes with its header.
 pub(crate) const MAX_FRAME: u32 = 65_538;
+
+const NOWHERE: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::UNSPECIFIED), 0);
 
 /// A link to an authenticated peer.
 #[derive(Debug)]
@@ -43,7 +46,8 @@ pub(crate) const MAX_FRAME: u32 = 65_538;
 pub struct Link {
     /// The identity at the other end.
     pub peer: PublicKey,
-    /// The peer's UDP address. The port is 0 if it is unknown, because the peer dialled over a stream.
+    /// The peer's UDP address. The port is 0 if it is unknown, because the peer dialled over a stream. The IP address is
+    /// unspecified if the link has [none](Self::without_address).
     pub remote: SocketAddr,
     /// Whether this node dialled.
     pub dialed: bool,
@@ -81,6 +85,17 @@ impl Link {
             refused: Vec::new(),
             keep_alive: None,
         }
+    }
+
+    /// A link over a transport that has no IP addresses, such as a pipe or Bluetooth. The engine tells nobody where this
+    /// peer is, and never dials it.
+    #[must_use]
+    pub const fn without_address(peer: PublicKey, dialed: bool, mtu: u32) -> Self {
+        Self::new(peer, NOWHERE, dialed, TransportKind::Other, mtu)
+    }
+
+    pub(crate) fn has_address(&self) -> bool {
+        self.transport != TransportKind::Other || self.remote != NOWHERE
     }
 }
 
@@ -211,7 +226,7 @@ impl<K: Keys> Network<K> {
         bytes: &[u8],
         ticket: Option<core_api::Ticket>,
     ) {
-        if packets::is_noise(link) {
+        if is_noise(link) {
             return self.transmit_over_noise(base, link, bytes, ticket);
         }
         base.outputs.push(Output::Transmit(Transmit {
@@ -225,7 +240,7 @@ impl<K: Keys> Network<K> {
     /// The link stays in the table until its end is reported.
     pub(crate) fn close(&mut self, base: &mut Base<K>, id: LinkId) {
         match &mut self.noise {
-            Some(noise) if packets::is_noise(id) => noise.close(base.now, id),
+            Some(noise) if is_noise(id) => noise.close(base.now, id),
             Some(_) | None => {
                 self.links.early.remove(&id);
                 self.links.radio.remove(&id);

@@ -45,6 +45,8 @@ pub(crate) struct Network<K> {
     /// What contacts are told, once the driver has said it.
     pub(crate) candidates: Option<Vec<SocketAddr>>,
     loopback_when_local: bool,
+    /// The peers that it remembers are a record like any other.
+    pub(crate) stores_peers: bool,
     /// Datagrams are dropped, and so are sent again.
     pub(crate) is_paused: bool,
     pub(crate) tamperer: Option<Box<dyn Tamperer>>,
@@ -56,7 +58,7 @@ impl<K: Keys> Network<K> {
         let is_open = base.node.settings().open.is_some();
         let noise = config
             .noise
-            .map(|links| NoiseLinks::new(keys, links, config.fragments, seed, now));
+            .map(|links| NoiseLinks::new(keys, links, config.fragments, is_open, seed, now));
         Self {
             links: Links::default(),
             noise,
@@ -77,6 +79,7 @@ impl<K: Keys> Network<K> {
             ),
             candidates: None,
             loopback_when_local: config.loopback_when_local && is_open,
+            stores_peers: config.stores_peers && base.node.settings().durable,
             is_paused: false,
             tamperer: None,
         }

@@ -11,12 +11,13 @@ use super::{Link, TransportKind, report_lost};
 use crate::base::Base;
 use crate::links::Network;
 use crate::noise::fragments::{Fragments, Received};
+use crate::noise::greetings::Greetings;
 use crate::noise::{self, Endpoint, Path, Sending};
 
 /// Set in the ids of Noise links, to tell them from the driver's.
 const NOISE_BIT: u32 = 1 << 31;
 
-pub(super) const fn is_noise(link: LinkId) -> bool {
+pub(crate) const fn is_noise(link: LinkId) -> bool {
     link.0 & NOISE_BIT != 0
 }
 
@@ -31,6 +32,8 @@ const fn in_engine(link: LinkId) -> LinkId {
 pub(crate) struct NoiseLinks<K> {
     pub(crate) endpoint: Endpoint<K>,
     fragments: Option<Fragments>,
+    /// `None` in the open network, where the core repeats its HELLO, and without fragments.
+    greetings: Option<Greetings>,
     /// Links that were closed on purpose. The endpoint does not report them.
     closed: VecDeque<LinkId>,
 }
@@ -40,12 +43,14 @@ impl<K: Keys> NoiseLinks<K> {
         keys: K,
         config: noise::Config,
         fragments: bool,
+        is_open: bool,
         seed: &Seed,
         now: Instant,
     ) -> Self {
         Self {
             endpoint: Endpoint::new(keys, config, seed, now),
             fragments: fragments.then(Fragments::default),
+            greetings: (fragments && !is_open).then(Greetings::default),
             closed: VecDeque::new(),
         }
     }
@@ -56,7 +61,9 @@ impl<K: Keys> NoiseLinks<K> {
 
     pub(crate) fn deadline(&self) -> Option<Instant> {
         let fragments = self.fragments.as_ref().and_then(Fragments::deadline);
-        fragments.into_iter().chain(self.endpoint.deadline()).min()
+        let greetings = self.greetings.as_ref().and_then(Greetings::deadline);
+        let deadlines = [fragments, greetings, self.endpoint.deadline()];
+        deadlines.into_iter().flatten().min()
     }
 
     pub(super) fn close(&mut self, now: Instant, link: LinkId) {
@@ -71,7 +78,7 @@ impl<K: Keys> NoiseLinks<K> {
         self.closed.push_back(link);
     }
 
-    fn event(&mut self) -> Option<crate::LinkEvent> {
+    fn event(&mut self, now: Instant) -> Option<crate::LinkEvent> {
         if let Some(link) = self.closed.pop_front() {
             return Some(self.ended(link, crate::LinkEvent::Closed));
         }
@@ -87,6 +94,9 @@ impl<K: Keys> NoiseLinks<K> {
                 remote,
                 dialed,
             } => {
+                if let Some(greetings) = &mut self.greetings {
+                    greetings.link_up(now, link);
+                }
                 let config = self.endpoint.config();
                 let (mtu, max_frame) = match &mut self.fragments {
                     Some(fragments) => fragments.link_up(link, config),
@@ -104,7 +114,7 @@ impl<K: Keys> NoiseLinks<K> {
                     .as_ref()
                     .is_some_and(|fragments| fragments.is_full(link)) =>
             {
-                return self.event();
+                return self.event(now);
             }
             noise::Event::Writable { link } => crate::LinkEvent::Writable(in_engine(link)),
             noise::Event::DialFailed { peer } => {
@@ -116,6 +126,9 @@ impl<K: Keys> NoiseLinks<K> {
     fn ended(&mut self, link: LinkId, event: fn(LinkId) -> crate::LinkEvent) -> crate::LinkEvent {
         if let Some(fragments) = &mut self.fragments {
             fragments.link_down(in_endpoint(link));
+        }
+        if let Some(greetings) = &mut self.greetings {
+            greetings.link_down(in_endpoint(link));
         }
         event(link)
     }
@@ -141,6 +154,12 @@ impl<K: Keys> Network<K> {
         let Some(fragments) = &mut noise.fragments else {
             return Received::AsItCame;
         };
+        if let Some(greetings) = &mut noise.greetings
+            && let Some(hello) = greetings.note_received(now, in_endpoint(link), bytes)
+            && noise.endpoint.has_room()
+        {
+            let _asked_again = fragments.send(now, in_endpoint(link), &hello, &mut noise.endpoint);
+        }
         let received = fragments.receive(now, in_endpoint(link), bytes, &mut noise.endpoint);
         if matches!(received, Received::Closed) {
             noise.drop_link(now, link);
@@ -148,11 +167,26 @@ impl<K: Keys> Network<K> {
         received
     }
 
+    /// The core has the HELLO of this link's peer.
+    pub(crate) fn note_greeted(&mut self, link: LinkId) {
+        if let Some(noise) = &mut self.noise
+            && let Some(greetings) = &mut noise.greetings
+            && is_noise(link)
+        {
+            greetings.note_greeted(in_endpoint(link));
+        }
+    }
+
     pub(crate) fn tick_noise(&mut self, now: Instant) {
-        if let Some(noise) = &mut self.noise {
-            noise.endpoint.tick(now);
-            if let Some(fragments) = &mut noise.fragments {
-                fragments.tick(now, &mut noise.endpoint);
+        let Some(noise) = &mut self.noise else { return };
+        noise.endpoint.tick(now);
+        let Some(fragments) = &mut noise.fragments else {
+            return;
+        };
+        fragments.tick(now, &mut noise.endpoint);
+        if let Some(greetings) = &mut noise.greetings {
+            for (link, hello) in greetings.tick(now) {
+                let _repeated_again = fragments.send(now, link, &hello, &mut noise.endpoint);
             }
         }
     }
@@ -161,8 +195,8 @@ impl<K: Keys> Network<K> {
         self.noise.as_ref()?.deadline()
     }
 
-    pub(crate) fn next_noise_event(&mut self) -> Option<crate::LinkEvent> {
-        self.noise.as_mut()?.event()
+    pub(crate) fn next_noise_event(&mut self, now: Instant) -> Option<crate::LinkEvent> {
+        self.noise.as_mut()?.event(now)
     }
 
     pub(super) fn transmit_over_noise(
@@ -173,6 +207,9 @@ impl<K: Keys> Network<K> {
         ticket: Option<Ticket>,
     ) {
         let Some(noise) = &mut self.noise else { return };
+        if let Some(greetings) = &mut noise.greetings {
+            greetings.note_sent(in_endpoint(link), bytes);
+        }
         let sending = match &mut noise.fragments {
             Some(fragments) => {
                 fragments.send(base.now, in_endpoint(link), bytes, &mut noise.endpoint)

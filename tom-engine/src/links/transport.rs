@@ -18,6 +18,8 @@ pub enum TransportKind {
     WebTransport,
     /// Noise over a data channel of WebRTC, between two browsers.
     DataChannel,
+    /// A transport that ToM does not know. Its driver authenticates the peer.
+    Other,
 }
 
 impl TransportKind {
@@ -25,7 +27,7 @@ impl TransportKind {
         matches!(self, Self::Quic | Self::Noise)
     }
 
-    /// The transport's stable name, as `tom --json status` prints it.
+    /// The transport's stable name, as a status has it.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -36,6 +38,7 @@ impl TransportKind {
             Self::SecureWebSocket => "wss",
             Self::WebTransport => "webtransport",
             Self::DataChannel => "webrtc",
+            Self::Other => "other",
         }
     }
 }

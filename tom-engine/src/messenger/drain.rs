@@ -144,7 +144,11 @@ impl<K: Keys> Messenger<K> {
         match event {
             // The application never heard of that link.
             Core::NeighbourGone { peer } if self.network.links.is_early(&peer) => return,
-            Core::Neighbour { .. } | Core::NeighbourGone { .. } => self.news.is_due = true,
+            Core::Neighbour { link, .. } => {
+                self.network.note_greeted(link);
+                self.news.is_due = true;
+            }
+            Core::NeighbourGone { .. } => self.news.is_due = true,
             Core::AnchorRead { peer } => self.anchor_read(peer),
             Core::AnchorSet { version } => self.anchor_signed(version),
             Core::Message { .. } => {

@@ -45,7 +45,7 @@ impl<K: Keys> Messenger<K> {
     /// Returns false if there were none.
     pub(crate) fn take_noise_events(&mut self) -> bool {
         let mut has_any = false;
-        while let Some(event) = self.network.next_noise_event() {
+        while let Some(event) = self.network.next_noise_event(self.base.now) {
             has_any = true;
             if let LinkEvent::DialFailed(peer, _) = event {
                 self.network.noise_dial_failed(&mut self.base, peer);

@@ -138,6 +138,7 @@ impl<K: Keys> Messenger<K> {
         if let Some(spool) = self.spool.get_mut() {
             spool.sweep(now, &mut self.base.outputs);
         }
+        self.base.outputs.writes.tick(now);
         self.report_unkept();
         self.expire_backlog();
         if self.base.upkeep_at.is_some_and(|at| at <= now) {
@@ -176,6 +177,7 @@ impl<K: Keys> Messenger<K> {
             self.arrivals.deadline(),
             self.spool.deadline(),
             self.backlog.deadline(),
+            self.base.outputs.writes.deadline(),
             self.unchecked.map(Unchecked::deadline),
         ];
         deadlines.into_iter().flatten().min()

@@ -14,7 +14,7 @@ use super::{Messenger, accepted};
 use crate::order::delivery_id;
 use crate::output::Outputs;
 use crate::store_key::BadRecord;
-use crate::{Config, Contacts, Output, StoreKey};
+use crate::{Config, Contacts, Output, Port, StoreKey};
 
 /// The first byte of the key of a confirmed message. Kinds of the core's records begin at 1.
 const CONFIRMED: u8 = 0;
@@ -175,7 +175,10 @@ impl<K: Keys> Messenger<K> {
                 })
             }))?;
             if key.kind == RecordKind::Outbox {
-                self.records.earlier_age.insert(MessageId(id), age);
+                let id = MessageId(id);
+                self.records.earlier_age.insert(id, age);
+                let port = self.base.node.port_of(id).unwrap_or_default();
+                self.base.outputs.note_message(id, Port(port));
             }
             if let (RecordKind::Session, Some(earlier)) = (key.kind, &mut self.contacts.earlier) {
                 earlier.note_session(bytes);

@@ -117,6 +117,10 @@ impl<K: Keys> Messenger<K> {
     ) -> Result<reply::Joining, RequestError> {
         let Invite { peer, name } = request.invite.parse().map_err(RequestError::input)?;
         self.join(&peer)?;
+        // Before the reply, so that a crash after it does not lose the invite. Spec DRV-34.
+        if self.network.stores_peers {
+            self.network.remember_peers(&mut self.base);
+        }
         let address = peer.address.into();
         Ok(reply::Joining { address, name })
     }

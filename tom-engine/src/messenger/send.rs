@@ -104,6 +104,7 @@ impl<K: Keys> Messenger<K> {
         }
         match self.command(Command::Send(message)) {
             Ok(Some(id)) => {
+                self.base.outputs.note_message(id, Port(header.port));
                 self.watch_for_holders();
                 Ok(id)
             }

@@ -53,6 +53,7 @@ impl<K: Keys> Messenger<K> {
             .copied()
             .unwrap_or_else(|| self.numbering.first());
         spool.store_outgoing(clock, &mut self.base.outputs, id, header, &message);
+        self.base.outputs.note_message(id, Port(header.port));
         if self.base.node.settings().open.is_some() {
             self.base.outputs.emit(Event::NotKept { id });
         }

@@ -5,6 +5,7 @@
 
 mod endpoint;
 pub(crate) mod fragments;
+pub(crate) mod greetings;
 mod stream;
 
 pub use endpoint::{Batch, Config, Datagram, DialError, Endpoint, Event, Path, Sending};

@@ -1,8 +1,10 @@
 //! What a driver must do, and the queue in which that waits.
 
 mod job;
+mod own_messages;
 mod queue;
 mod replies;
+mod writes;
 
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -65,7 +67,8 @@ pub enum Output {
     /// Read this record once all earlier outputs are stored, and call [`Engine::loaded`](crate::Engine::loaded).
     /// Answer loads in the order of the outputs. This occurs only with [`Config::spool`](crate::Config::spool).
     Load(StoreKey),
-    /// Store this text privately. At the next start, [`Contacts::parse`](crate::Contacts::parse) reads it.
+    /// Store this text privately. At the next start, [`Contacts::parse`](crate::Contacts::parse) reads it. With
+    /// [`Config::stores_peers`](crate::Config::stores_peers), a durable node outputs a record instead.
     Contacts(String),
     /// Resolve this peer's [hosts](Peer::hosts), then call [`Engine::resolved`](crate::Engine::resolved).
     Resolve(Peer),

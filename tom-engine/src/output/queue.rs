@@ -4,11 +4,15 @@ use alloc::collections::VecDeque;
 use alloc::vec::Vec;
 
 use tom_core::error::Refusal;
+use tom_core::time::Instant;
+use tom_core::wire::MessageId;
 
 use super::Output;
+use super::own_messages::OwnMessages;
 use super::replies::Waiting;
-use crate::StoreKey;
+use super::writes::Writes;
 use crate::api::Event;
+use crate::{Port, StoreKey};
 
 /// With this many outputs waiting, whatever can be repeated is refused until the driver polls.
 const MAX_WAITING_OUTPUTS: usize = 1_024;
@@ -17,6 +21,8 @@ const MAX_WAITING_OUTPUTS: usize = 1_024;
 pub(crate) struct Outputs {
     pub(super) queue: VecDeque<Output>,
     pub(super) replies: Waiting,
+    pub(crate) writes: Writes,
+    own_messages: OwnMessages,
     /// The driver stores every record.
     pub(super) is_durable: bool,
     /// It stores at least the user's decisions.
@@ -28,6 +34,8 @@ impl Outputs {
         Self {
             queue: VecDeque::new(),
             replies: Waiting::default(),
+            writes: Writes::default(),
+            own_messages: OwnMessages::default(),
             is_durable,
             stores_decisions: is_durable || stores_decisions,
         }
@@ -37,12 +45,31 @@ impl Outputs {
         self.queue.push_back(output);
     }
 
-    pub(crate) fn pop(&mut self) -> Option<Output> {
-        self.queue.pop_front()
+    /// The next output for the driver, which has it from `now` on.
+    pub(crate) fn pop(&mut self, now: Instant) -> Option<Output> {
+        if let Some(event) = self.writes.take_event() {
+            return Some(Output::Event(event));
+        }
+        let output = self.queue.pop_front()?;
+        if let Output::Store { key, version, .. } = output {
+            self.writes.note_store(now, key, version);
+        } else if let Output::Forget(key) = output {
+            self.writes.note_forget(key);
+        }
+        Some(output)
     }
 
     pub(crate) fn emit(&mut self, event: Event) {
-        self.push(Output::Event(event));
+        if !self.own_messages.absorb(&event) {
+            self.push(Output::Event(event));
+        }
+    }
+
+    /// Call it for each message that is accepted or restored.
+    pub(crate) fn note_message(&mut self, id: MessageId, port: Port) {
+        if port.own().is_some() {
+            self.own_messages.add(id);
+        }
     }
 
     pub(crate) fn check_room(&self) -> Result<(), Refusal> {

@@ -39,6 +39,13 @@ pub(super) struct Waiting {
     unstored: BTreeSet<StoreKey>,
 }
 
+impl Waiting {
+    /// An answer for a barrier that was never output must release nothing.
+    const fn has_written(&self, version: u32) -> bool {
+        self.written.wrapping_sub(version).cast_signed() >= 0
+    }
+}
+
 impl Outputs {
     const fn stores(&self, change: Change) -> bool {
         match change {
@@ -89,24 +96,28 @@ impl Outputs {
             return false;
         }
         self.replies.written = version;
+        self.push_barrier();
+        true
+    }
+
+    pub(crate) fn push_barrier(&mut self) {
         self.push(Output::Store {
             key: StoreKey::BARRIER,
-            version,
+            version: self.replies.written,
             expires: None,
             bytes: Vec::new().into(),
         });
         self.push(Output::Forget(StoreKey::BARRIER));
-        true
     }
 
     /// Takes the driver's answer for any record that is not the core's.
     pub(crate) fn note_stored(&mut self, key: StoreKey, version: u32, ok: bool) {
-        if !ok && (key.is_above() || key.is_spooled()) {
+        if !ok && (key.is_above() || key.is_spooled() || key == StoreKey::CONTACTS) {
             // Nobody writes these again.
             for Held { id, .. } in core::mem::take(&mut self.replies.held) {
                 self.reply(id, Err(RequestError::NotStored));
             }
-        } else if key == StoreKey::BARRIER {
+        } else if key == StoreKey::BARRIER && self.replies.has_written(version) {
             self.replies.stored = version;
             self.release_replies();
         }

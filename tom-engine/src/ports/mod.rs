@@ -180,7 +180,7 @@ mod tests {
         let mut outputs = Outputs::new(true, true);
         let request = request::OpenPort::new("chat".into()).allow(vec![key(2).into()]);
         let opened = Ports::default().open(&mut outputs, &request).unwrap();
-        let Some(Output::Store { bytes, .. }) = outputs.pop() else {
+        let Some(Output::Store { bytes, .. }) = outputs.pop(tom_core::time::Instant::ZERO) else {
             panic!("nothing was stored");
         };
 

@@ -131,3 +131,21 @@ fn a_link_whose_path_has_a_short_queue_sends_shorter_bursts() {
     // Sending all that is missing in each round would take 2.8 times the bytes.
     assert!(net.bytes_sent < 20 * LONG * 3 / 2, "{}", net.bytes_sent);
 }
+
+/// In a closed network, where the core sends its HELLO only once. Spec NLK-50.
+#[test]
+fn a_link_that_has_lost_a_hello_still_carries_long_messages() {
+    let mut net = Net::new();
+    for _ in 0..20 {
+        net.loss_percent = 30;
+        for number in [1, 2] {
+            net.start(number, Settings::default(), Config::default());
+        }
+        net.keep(1, 2);
+        net.run_until(120, |net| net.is_linked(1, 2) && net.is_linked(2, 1));
+        net.loss_percent = 0;
+        let there = net.send(1, 2, &[1; 5_000]);
+        let back = net.send(2, 1, &[2; 5_000]);
+        net.run_until(60, |net| net.is_proven(1, there) && net.is_proven(2, back));
+    }
+}

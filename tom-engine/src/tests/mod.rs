@@ -9,7 +9,9 @@ mod mail;
 pub(crate) mod network;
 mod order;
 mod requests;
+mod setup;
 mod spool;
+mod store_health;
 
 use std::collections::{BTreeMap, VecDeque};
 use std::net::SocketAddr;

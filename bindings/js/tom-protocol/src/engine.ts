@@ -13,6 +13,7 @@ export type Input =
   | { clock: number }
   | { restore: [key: string, version: number] }
   | { stored: [key: string, version: number, ok: boolean] }
+  | { store_fails: boolean }
   | { request: number }
   | { cancel: number }
   | { confirm: [from: string, id: string] }

@@ -67,8 +67,7 @@ export class Node {
     this.#engine = engine;
     this.#options = options;
     this.#disk = options.disk ?? platform.openDisk("tom");
-    this.#writer =
-      options.store && new Writer(options.store, this.#feed, (event) => this.#tell(options.onEvent, event));
+    this.#writer = options.store && new Writer(options.store, this.#feed);
   }
 
   static async start(options: NodeOptions = {}): Promise<Node> {

@@ -1,6 +1,5 @@
 /** Records, and their way to a store. */
 
-import type { Event } from "./api.js";
 import type { Feed } from "./engine.js";
 
 /** A record in a {@link Store}. Its bytes hold keys and messages, so keep them secret. */
@@ -39,7 +38,6 @@ export class Writer {
   constructor(
     private readonly store: Store,
     private readonly feed: Feed,
-    private readonly report: (event: Event) => void,
   ) {}
 
   /** The records that have not expired, in the order in which the engine takes them. */
@@ -73,7 +71,7 @@ export class Writer {
         () => false,
         () => true,
       );
-      if (failed !== fails) this.report({ event: failed ? "store_fails" : "store_works" });
+      if (failed !== fails) this.feed({ store_fails: failed });
       if (failed && fails) this.#failReplies(changes);
       fails = failed;
       if (!failed) {

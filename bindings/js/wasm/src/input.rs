@@ -23,6 +23,7 @@ enum Input {
     /// The record.
     Restore(Hex, u32),
     Stored(Hex, u32, bool),
+    StoreFails(bool),
     /// Its JSON.
     Request(u64),
     Cancel(u64),
@@ -117,6 +118,7 @@ fn feed(node: &mut Node, now: Instant, input: Input, body: &mut [u8]) -> Result<
         Input::Stored(key, version, ok) => engine
             .stored(now, store_key(key)?, version, ok)
             .map_err(text)?,
+        Input::StoreFails(fails) => engine.set_store_fails(fails),
         Input::Request(number) => {
             let id = engine.request_json(now, body).map_err(text)?;
             node.requests.insert(id, number);

@@ -35,7 +35,6 @@ pub enum Kind {
 
 pub struct Node {
     pub kind: Kind,
-    pub durable: bool,
     /// The caller's number for each request that has no reply yet.
     pub requests: BTreeMap<RequestId, u64>,
 }
@@ -66,6 +65,7 @@ impl Node {
             ..noise::Config::default()
         });
         config.join.contacts = Some(Contacts::default());
+        config.stores_peers = true;
         (config.files, config.resolver, config.proof_waits_for_store) = (true, true, true);
         let keys = &*Box::leak(Box::new(SoftKeys::from_seed(secret)));
         let mut seeds = Drbg::new(&Seed::new(seed).with_source(crate::read_entropy), "wasm");
@@ -79,7 +79,6 @@ impl Node {
         };
         Ok(Self {
             kind,
-            durable: options.durable,
             requests: BTreeMap::new(),
         })
     }

@@ -174,11 +174,6 @@ fn order(carrier: u32, order: Order) -> (Head, Vec<u8>) {
 }
 
 fn output(node: &mut Node, output: Output) -> Option<(Head, Vec<u8>)> {
-    let output = if node.durable {
-        output.contacts_as_record()
-    } else {
-        output
-    };
     Some(match output {
         Output::Message(it) => message(node, it),
         Output::Event(event) => (Head::Event, event.to_json().into()),

@@ -198,6 +198,8 @@ impl Pump {
             Event::Unreachable { peer, reason, .. } if self.engine.is_kept(&peer.0) => {
                 tracing::warn!(%peer, "no link yet, and the node goes on trying; {reason}");
             }
+            Event::StoreFails => self.store_fails = true,
+            Event::StoreWorks => self.store_fails = false,
             Event::Twin { by, .. } => tracing::warn!(
                 neighbour = %by,
                 "another node runs with this one's identity, and gets part of its messages: end one of them"

@@ -3,7 +3,6 @@
 use tom_core::api::RecordKey;
 use tom_core::time::Span;
 use tom_engine::StoreKey;
-use tom_engine::api::Event;
 
 use super::Pump;
 use crate::status::StoreHealth;
@@ -79,12 +78,7 @@ impl Pump {
             } else if let Answer::PersistedAbove { key, version, ok } = answer {
                 let _never_refused = self.engine.stored(self.now, key, version, ok);
             } else {
-                self.store_fails = answer == Answer::Fails;
-                self.notify(if self.store_fails {
-                    Event::StoreFails
-                } else {
-                    Event::StoreWorks
-                });
+                self.engine.set_store_fails(answer == Answer::Fails);
             }
         }
     }

@@ -87,6 +87,8 @@ struct Batch {
     changes: BTreeMap<Key, Change>,
     /// The writes to answer, in order.
     puts: Vec<(Key, u32)>,
+    /// The writes that nothing waits for. They are answered once they are durable.
+    lazy_puts: Vec<(Key, u32)>,
     then: Vec<Callback>,
     /// The records to read afterwards.
     loads: Vec<Loaded>,
@@ -105,6 +107,7 @@ impl Batch {
     fn put_under(&mut self, mut older: Self) {
         older.changes.append(&mut self.changes);
         older.puts.append(&mut self.puts);
+        older.lazy_puts.append(&mut self.lazy_puts);
         older.then.append(&mut self.then);
         older.loads.append(&mut self.loads);
         *self = older;
@@ -124,7 +127,9 @@ impl Batch {
                 ok,
             },
         };
-        self.puts.extract_if(.., is_answered).map(answer)
+        let lazy_puts = self.lazy_puts.extract_if(.., move |_| ok);
+        let puts = self.puts.extract_if(.., is_answered);
+        puts.chain(lazy_puts).map(answer)
     }
 }
 
@@ -144,8 +149,10 @@ impl Queue {
     pub(super) fn change(&self, key: Key, change: Change) {
         let mut inner = self.lock();
         let is_awaited = RecordKey::from_bytes(key).is_some() || StoreKey(key).is_above();
-        if let Some(kept) = change.as_ref().filter(|_| is_awaited) {
-            inner.batch.puts.push((key, kept.version));
+        match &change {
+            Some(kept) if is_awaited => inner.batch.puts.push((key, kept.version)),
+            Some(kept) => inner.batch.lazy_puts.push((key, kept.version)),
+            None => {}
         }
         inner.batch.changes.insert(key, change);
     }

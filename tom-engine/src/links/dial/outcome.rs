@@ -71,7 +71,7 @@ impl<K: Keys> Network<K> {
         // Beside a transport, that one's failure ends the dial.
         if self.dialer.transport.is_none() {
             let reason = "no answer over Noise; the node is down, the address is stale, UDP is blocked on the way, \
-                          or the node accepts only QUIC, as releases before 0.3 do without `--link quic,noise`";
+                          or the node accepts only QUIC, as releases before 0.3 do by default";
             self.dial_failed(base, peer, Some(reason.into()));
         }
     }

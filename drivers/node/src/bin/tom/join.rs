@@ -7,6 +7,17 @@ use clap::Args;
 use super::addresses::{Advertised, local};
 use super::{WrongInput, not_built, restrictions, store, tcp, who};
 
+/// Reads the value of `--join`, and names the options for what is no invite.
+fn invite(text: &str) -> Result<tom::Invite, String> {
+    text.parse().map_err(|error| {
+        if error == tom::InviteError::Scheme {
+            format!("{error}; give a peer with --peer or --seed")
+        } else {
+            error.to_string()
+        }
+    })
+}
+
 /// How to join the network.
 #[derive(Clone, Debug, Default, Args)]
 pub(crate) struct Join {
@@ -20,7 +31,7 @@ pub(crate) struct Join {
     #[arg(long = "seed", value_name = "ADDRESS@HOST:PORT")]
     seeds: Vec<String>,
     /// Join with an invite from `tom invite`. Can be repeated
-    #[arg(long = "join", value_name = "tom://...")]
+    #[arg(long = "join", value_name = "tom://...", value_parser = invite)]
     pub(crate) invites: Vec<tom::Invite>,
     /// Find nodes in the local network, and be found there
     #[arg(long)]
