@@ -9,7 +9,7 @@ use super::{WrongInput, not_built, restrictions, store, tcp, who};
 
 /// Reads the value of `--join`, and names the options for what is no invite.
 fn invite(text: &str) -> Result<tom::Invite, String> {
-    text.parse().map_err(|error| {
+    text.parse::<tom::Invite>().map_err(|error| {
         if error == tom::InviteError::Scheme {
             format!("{error}; give a peer with --peer or --seed")
         } else {
