@@ -902,7 +902,7 @@ class UnsubscribeRequest(TypedDict):
 UnsubscribeAnswer: TypeAlias = Done
 
 class MessageEvent(TypedDict):
-    """An outgoing message has reached a new state."""
+    """A message that the application has submitted has reached a new state."""
     event: Literal["message"]
     id: Id  # The message's id.
     state: State  # The state that the message has reached.
@@ -1026,7 +1026,7 @@ class ProvenEvent(TypedDict):
     members: list[Address]  # The members whose proofs are new.
 
 class StoreFailsEvent(TypedDict):
-    """The driver cannot write its store, so messages wait until it can."""
+    """The driver cannot write its store, or has left a record unanswered for 30 s. Messages wait until it works."""
     event: Literal["store_fails"]
 
 class StoreWorksEvent(TypedDict):
