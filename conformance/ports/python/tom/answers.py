@@ -111,6 +111,7 @@ class Answers:
     def on_resp(self, env: Envelope, body: RespBody) -> bool:
         """False where no handshake of this node is meant."""
         node = self._node
+        node.outbox.give_up_handshakes()  # an ACK earlier in this datagram may have ended it (SES-39)
         pending = node.sessions.pending.get(body.ref)
         if pending is None:
             return False

@@ -93,7 +93,10 @@ class Node:
         self.now = max(self.now, now)
         self.entropy = entropy
         self.drops = []
-        self.outbox.give_up_handshakes()  # nothing wakes for it
+        # Nothing wakes for these, so they must end before the input meets them (SES-7, SES-25, SES-28, SES-39).
+        self.outbox.give_up_handshakes()
+        self.inbox.purge()
+        self.sessions.purge(self.now)
         self.relay.expire()
 
     def finish(self) -> list[Output]:
@@ -105,9 +108,7 @@ class Node:
 
     def _run(self) -> None:
         self.outbox.end_over()
-        self.inbox.purge()
         self.answers.purge()
-        self.sessions.purge(self.now)
         self.routes.purge()
         self.relay.purge()
         self.renewals.run()
