@@ -1,6 +1,8 @@
 // A ToM port: answers the conformance suite, one JSON object per line.
 //
-//   tom-conformance run --port "node port.ts" --profile codec        (Node 22.6 or later)
+//   tom-conformance run --port "node port.ts" --profile codec
+//
+// That needs Node 22.18 or later. For an older one, `new-port javascript` writes the same without types.
 //
 // Fill in the functions; what throws Unsupported is counted and not failed until `hello` claims its
 // profile. The book: spec/src/conformance.md and the chapters it names.

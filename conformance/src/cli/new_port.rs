@@ -18,6 +18,8 @@ pub(super) struct Args {
 #[derive(Clone, Copy, Debug, clap::ValueEnum)]
 enum Language {
     Python,
+    Javascript,
+    /// Needs Node 22.18 or later
     Typescript,
     C,
     Go,
@@ -26,6 +28,7 @@ enum Language {
 pub(super) fn run(args: &Args) -> Result<u8> {
     let (name, text) = match args.language {
         Language::Python => ("port.py", include_str!("../../skeletons/port.py")),
+        Language::Javascript => ("port.js", include_str!("../../skeletons/port.js")),
         Language::Typescript => ("port.ts", include_str!("../../skeletons/port.ts")),
         Language::C => ("port.c", include_str!("../../skeletons/port.c")),
         Language::Go => ("port.go", include_str!("../../skeletons/port.go")),
