@@ -3,6 +3,7 @@
 use data_encoding::HEXLOWER;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
+use tom_core::error::DropReason;
 use tom_port::field_at;
 
 use crate::cases::Case;
@@ -96,12 +97,11 @@ pub fn judge(case: &Case, reply: &Value) -> (Status, Option<Diff>) {
 fn first_diff(expect: &Map<String, Value>, reply: &Value) -> Option<Diff> {
     for (name, expected) in expect {
         let got = &reply[name];
-        // Drops are counted, and have no order.
-        let numbers = (name == "drops").then(|| sorted(expected).zip(sorted(got)));
-        if let Some(Some((expected, got))) = numbers
-            && expected == got
-        {
-            continue;
+        if name == "drops" {
+            match drops_diff(&sorted(expected), &sorted(got)) {
+                None => continue,
+                diff => return diff,
+            }
         }
         if got.is_null() && !expected.is_null() {
             return Some(Diff::new(name, shown(expected), shown(&without_id(reply))));
@@ -113,11 +113,39 @@ fn first_diff(expect: &Map<String, Value>, reply: &Value) -> Option<Diff> {
     None
 }
 
-/// The numbers of a list, the lowest first.
-fn sorted(list: &Value) -> Option<Vec<u64>> {
-    let mut numbers: Vec<u64> = Vec::deserialize(list).ok()?;
+/// The numbers of a list of drops, the lowest first. An absent list is empty.
+fn sorted(list: &Value) -> Vec<u8> {
+    let mut numbers: Vec<u8> = Vec::deserialize(list).unwrap_or_default();
     numbers.sort_unstable();
-    Some(numbers)
+    numbers
+}
+
+/// The difference between two sorted lists of drops.
+pub(crate) fn drops_diff(expected: &[u8], got: &[u8]) -> Option<Diff> {
+    (expected != got).then(|| Diff::new("drops", drop_names(expected), drop_names(got)))
+}
+
+/// A sorted list of drops in words: `Replay (44) 3 times, InboxFull (50)`.
+pub(crate) fn drop_names(drops: &[u8]) -> String {
+    let mut names = Vec::new();
+    for same in drops.chunk_by(u8::eq) {
+        let number = same[0];
+        let name = match DropReason::ALL
+            .iter()
+            .find(|reason| reason.code() == number)
+        {
+            Some(reason) => format!("{reason:?} ({number})"),
+            None => number.to_string(),
+        };
+        names.push(match same.len() {
+            1 => name,
+            times => format!("{name} {times} times"),
+        });
+    }
+    if names.is_empty() {
+        return "none".to_owned();
+    }
+    names.join(", ")
 }
 
 pub(crate) fn without_id(reply: &Value) -> Value {

@@ -43,6 +43,8 @@ pub struct Process {
     schema: Validator,
     patience: Duration,
     next: u64,
+    /// Whether each request so far got one line with its `id`.
+    in_step: bool,
 }
 
 /// The schema of replies.
@@ -100,14 +102,16 @@ impl Process {
             schema,
             patience,
             next: 1,
+            in_step: true,
         })
     }
 
-    /// Sends a request and waits for the reply. After a fault the process is unusable.
+    /// Sends a request and waits for the reply. After a fault the process may be unusable.
     ///
     /// # Errors
     /// No valid reply came in time.
     pub fn ask(&mut self, request: &Map<String, Value>) -> Result<Value, Fault> {
+        self.in_step = false;
         match self.lines.try_recv() {
             Ok(_) => return Err(Fault::Flood),
             Err(TryRecvError::Empty) => {}
@@ -134,17 +138,47 @@ impl Process {
         if line.len() as u64 > LONGEST {
             return Err(Fault::Flood);
         }
-        let reply: Value = serde_json::from_slice(&line).map_err(|error| {
+        let mut reply: Value = serde_json::from_slice(&line).map_err(|error| {
             let shown: String = String::from_utf8_lossy(&line).chars().take(80).collect();
             Fault::Rubbish(format!("{error}: `{}`", shown.trim_end()))
         })?;
-        if let Err(error) = self.schema.validate(&reply) {
-            return Err(Fault::Rubbish(error.to_string()));
-        }
         if reply["id"] != id {
             return Err(Fault::Rubbish(format!("`id` is {}, not {id}", reply["id"])));
         }
-        Ok(reply)
+        self.in_step = true;
+        if let Some(fields) = reply.as_object_mut() {
+            // `null` stands for an absent value.
+            fields.retain(|_, value| !value.is_null());
+        }
+        match self.malformed(&reply) {
+            Some(why) => Err(Fault::Rubbish(why)),
+            None => Ok(reply),
+        }
+    }
+
+    /// Whether it can be asked again. It can after a reply that was only malformed.
+    pub(crate) const fn is_usable(&self) -> bool {
+        self.in_step
+    }
+
+    /// Why a reply does not match the schema, with the name of the field.
+    fn malformed(&self, reply: &Value) -> Option<String> {
+        if self.schema.is_valid(reply) {
+            return None;
+        }
+        for error in self.schema.iter_errors(reply) {
+            let path = error.instance_path().to_string();
+            if let Some(field) = path.strip_prefix('/') {
+                return Some(format!("`{}`: {error}", field.replace('/', ".")));
+            }
+        }
+        let fields = reply
+            .as_object()
+            .map(|fields| Vec::from_iter(fields.keys()));
+        Some(format!(
+            "the fields {:?} do not make exactly one kind of reply; that to a step needs `verdict` and `out`",
+            fields.unwrap_or_default()
+        ))
     }
 
     fn ended(&mut self) -> Fault {

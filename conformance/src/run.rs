@@ -8,13 +8,14 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
 use crate::cases::{Case, File, Group, request, story};
+use crate::files::stem;
 use crate::judge::{Diff, Status, judge};
 use crate::process::{Fault, Process};
 use crate::profile::{Addon, Extension, Profile, Selection, Wanted};
 use crate::transcript::{self, Seat as _, Transcript};
 
-/// How often a port is restarted after a fault.
-const RESTARTS: u32 = 20;
+/// How often a port may keep the runner waiting in vain. Other faults cost no time, and have no limit.
+const HANGS: u32 = 20;
 
 /// What to run.
 #[derive(Debug)]
@@ -44,6 +45,11 @@ impl<'a> Plan<'a> {
             first: false,
             only: None,
         }
+    }
+
+    /// Whether `only` selects a case with this name or comment.
+    fn names(&self, text: &str) -> bool {
+        self.only.is_none_or(|only| text.contains(only))
     }
 
     fn includes(&self, profile: Profile, addon: Option<Addon>) -> bool {
@@ -129,11 +135,17 @@ impl Results {
     }
 }
 
+/// A case that is to be run, with its file.
+enum Selected<'a> {
+    Vector(&'a Path, &'a Group, &'a Case),
+    Transcript(&'a Path, &'a Transcript),
+}
+
 /// A port that is restarted after a fault.
 struct Seat<'a> {
     plan: &'a Plan<'a>,
     process: Option<Process>,
-    restarts: u32,
+    hangs: u32,
 }
 
 impl transcript::Seat for Seat<'_> {
@@ -145,10 +157,10 @@ impl transcript::Seat for Seat<'_> {
             None => Process::start(self.plan.port, self.plan.patience)?,
         };
         let reply = process.ask(request);
-        match &reply {
-            Ok(_) => self.process = Some(process),
-            Err(_) => self.restarts += 1,
+        if matches!(reply, Err(Fault::Hang(_))) {
+            self.hangs += 1;
         }
+        self.process = Some(process).filter(Process::is_usable);
         reply
     }
 }
@@ -175,35 +187,56 @@ pub fn run_with(
     files: &[(PathBuf, File)],
     transcripts: &[(PathBuf, Transcript)],
 ) -> Result<Results, Fault> {
+    run_observed(plan, extensions, files, transcripts, |_, _| {})
+}
+
+/// Like [`run_with`]. After each case, `observe` gets the outcomes so far and the number of all cases.
+pub(crate) fn run_observed(
+    plan: &Plan<'_>,
+    extensions: &BTreeSet<Extension>,
+    files: &[(PathBuf, File)],
+    transcripts: &[(PathBuf, Transcript)],
+    mut observe: impl FnMut(&[Outcome], usize),
+) -> Result<Results, Fault> {
     let asked = |spec_ref: &str| Extension::of(spec_ref).is_none_or(|it| extensions.contains(&it));
     let begun = now();
     let mut seat = Seat {
         plan,
         process: None,
-        restarts: 0,
+        hangs: 0,
     };
     let hello = seat.ask(&request("hello", &Value::Null))?;
     let hello: Hello =
         serde_json::from_value(hello).map_err(|error| Fault::Rubbish(error.to_string()))?;
-    let mut cases = Vec::new();
-    let ended = |cases: &[Outcome]| {
-        let last = cases.last().map(|case| case.status);
-        plan.first && last == Some(Status::Fail)
-    };
-    let groups = files.iter().flat_map(|(path, file)| {
+    let mut selected = Vec::new();
+    for (path, file) in files {
         let groups = file.test_groups.iter();
-        groups.map(move |group| (path, group))
-    });
-    for (path, group) in groups.filter(|(_, it)| plan.includes(it.profile, it.addon)) {
-        for case in &group.tests {
-            if asked(&case.spec_ref) && !ended(&cases) {
-                cases.extend(one(&mut seat, &hello, path, group, case));
+        for group in groups.filter(|group| plan.includes(group.profile, group.addon)) {
+            for case in &group.tests {
+                let named = plan.names(&name(path, case)) || plan.names(&case.comment);
+                if named && asked(&case.spec_ref) {
+                    selected.push(Selected::Vector(path, group, case));
+                }
             }
         }
     }
-    for (path, transcript) in transcripts.iter().filter(|(_, it)| asked(&it.spec_ref)) {
-        if plan.includes(transcript.profile, transcript.addon) && !ended(&cases) {
-            cases.extend(course(&mut seat, &hello, path, transcript));
+    for (path, transcript) in transcripts {
+        let included = plan.includes(transcript.profile, transcript.addon);
+        if included && plan.names(&stem(path)) && asked(&transcript.spec_ref) {
+            selected.push(Selected::Transcript(path, transcript));
+        }
+    }
+    let mut cases = Vec::new();
+    for next in &selected {
+        let outcome = match *next {
+            Selected::Vector(path, group, case) => one(&mut seat, &hello, path, group, case),
+            Selected::Transcript(path, transcript) => course(&mut seat, &hello, path, transcript),
+        };
+        let ends = plan.first && outcome.status == Status::Fail;
+        cases.push(outcome);
+        observe(&cases, selected.len());
+        if ends {
+            break;
         }
     }
     let (wanted, extensions) = (plan.profile.clone(), extensions.clone());
@@ -216,19 +249,19 @@ pub fn run_with(
     })
 }
 
-/// The wall clock, for the report alone.
+/// The wall clock, for the report and for progress alone.
 #[expect(
     clippy::disallowed_methods,
     reason = "how long a run took stands in its report and decides nothing"
 )]
-fn now() -> Instant {
+pub(crate) fn now() -> Instant {
     Instant::now()
 }
 
 /// The name of a case: `envelope:12`.
 #[must_use]
 pub fn name(path: &Path, case: &Case) -> String {
-    format!("{}:{}", crate::files::stem(path), case.tc_id)
+    format!("{}:{}", stem(path), case.tc_id)
 }
 
 /// The reply to judge. For a story it is the last one, or the first that ends the story early.
@@ -251,26 +284,14 @@ fn answer(seat: &mut Seat<'_>, group: &Group, case: &Case) -> Result<Value, Faul
     Ok(last)
 }
 
-fn one(
-    seat: &mut Seat<'_>,
-    hello: &Hello,
-    path: &Path,
-    group: &Group,
-    case: &Case,
-) -> Option<Outcome> {
+fn one(seat: &mut Seat<'_>, hello: &Hello, path: &Path, group: &Group, case: &Case) -> Outcome {
     let name = name(path, case);
-    if let Some(only) = seat.plan.only
-        && !name.contains(only)
-        && !case.comment.contains(only)
-    {
-        return None;
-    }
     let (status, diff) = put(seat, |seat| {
         answer(seat, group, case).map(|reply| judge(case, &reply))
     });
     // Such nodes belong to no profile.
     let claimed = hello.claims(group.profile, group.addon, &case.spec_ref) && !case.asks_for_more();
-    Some(Outcome {
+    Outcome {
         status: counted(seat.plan, claimed, &name, status),
         case: name,
         area: group.what.clone(),
@@ -278,7 +299,7 @@ fn one(
         spec_ref: case.spec_ref.clone(),
         rules: case.rules.clone(),
         diff,
-    })
+    }
 }
 
 /// Runs one case. A fault of the port counts as a failure.
@@ -290,8 +311,8 @@ fn put(
         let diff = Diff::new("the port", "an answer", fault);
         (Status::Fail, Some(diff))
     };
-    if seat.restarts > RESTARTS {
-        return failed(&"it fell over too often and is asked no more");
+    if seat.hangs > HANGS {
+        return failed(&"it hung too often and is asked no more");
     }
     what(seat).unwrap_or_else(|fault| failed(&fault))
 }
@@ -311,24 +332,19 @@ fn counted(plan: &Plan<'_>, claimed: bool, name: &str, status: Status) -> Status
     }
 }
 
-fn course(
-    seat: &mut Seat<'_>,
-    hello: &Hello,
-    path: &Path,
-    transcript: &Transcript,
-) -> Option<Outcome> {
-    let name = path.file_stem()?.to_string_lossy().into_owned();
-    if seat.plan.only.is_some_and(|only| !name.contains(only)) {
-        return None;
-    }
+fn course(seat: &mut Seat<'_>, hello: &Hello, path: &Path, transcript: &Transcript) -> Outcome {
+    let name = stem(path);
     let (status, diff) = put(seat, |seat| transcript::play(seat, transcript));
-    // Nodes of the open network belong to no profile.
+    // Nodes of the open network belong to no profile, nor do those with given capacities.
     let Transcript { profile, addon, .. } = *transcript;
     let open = addon.is_some_and(|it| it != Addon::Radio);
-    let claimed = hello.claims(profile, addon, &transcript.spec_ref) && !open;
+    let config = transcript.reset.get("config");
+    let limits = config.and_then(|config| config["limits"].as_object());
+    let sets_limits = limits.is_some_and(|limits| !limits.is_empty());
+    let claimed = hello.claims(profile, addon, &transcript.spec_ref) && !open && !sets_limits;
     let area = addon.map_or(profile.name(), Addon::name);
     let area = Extension::of(&transcript.spec_ref).map_or(area, Extension::name);
-    Some(Outcome {
+    Outcome {
         status: counted(seat.plan, claimed, &name, status),
         case: name,
         area: format!("courses, {area}"),
@@ -336,5 +352,5 @@ fn course(
         spec_ref: transcript.spec_ref.clone(),
         rules: transcript.rules.clone(),
         diff,
-    })
+    }
 }

@@ -2,26 +2,58 @@
 
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, ensure};
 use serde_json::json;
 
 use crate::cases;
+use crate::transcript::{self, timeline};
 
 #[derive(Debug, clap::Args)]
 pub(super) struct Args {
-    /// `file:number`, as in results
+    /// A vector as `file:number` or a transcript by its name, as in results; or the path of a transcript
     case: String,
     /// Where the vectors are
     #[arg(long, value_name = "DIR")]
     vectors: Option<PathBuf>,
+    /// Where the transcripts are
+    #[arg(long, value_name = "DIR")]
+    transcripts: Option<PathBuf>,
     /// Where the book is
     #[arg(long, value_name = "DIR")]
     book: Option<PathBuf>,
 }
 
 pub(super) fn run(args: &Args) -> Result<u8> {
+    let given = Path::new(&args.case);
+    if given.is_file() {
+        explain_transcript(args, given)?;
+    } else if let Some((stem, _)) = args.case.split_once(':') {
+        explain_vector(args, stem)?;
+    } else {
+        let directory = super::or_home(args.transcripts.as_ref(), "transcripts");
+        let path = directory.join(format!("{}.json", args.case));
+        ensure!(
+            path.is_file(),
+            "{}: there is no such transcript; write NAME.SEAT, a path, or FILE:NUMBER for a vector",
+            args.case
+        );
+        explain_transcript(args, &path)?;
+    }
+    Ok(0)
+}
+
+fn explain_transcript(args: &Args, path: &Path) -> Result<()> {
+    let course = transcript::read(path)?;
+    println!("{}: {}: {}", args.case, course.name, course.seat);
+    println!("profile  {}@{}", course.profile, crate::profile::VERSION);
+    println!("reset    {}", json!(course.reset));
+    print!("{}", timeline::whole(&course));
+    cite(args, &course.spec_ref, &course.rules);
+    Ok(())
+}
+
+fn explain_vector(args: &Args, stem: &str) -> Result<()> {
     let directory = super::or_home(args.vectors.as_ref(), "vectors");
-    let (stem, _) = args.case.split_once(':').context("write FILE:NUMBER")?;
     let path = directory.join(format!("{stem}.json"));
     let file = cases::read(&path)?;
     let groups = file.test_groups.iter();
@@ -39,12 +71,18 @@ pub(super) fn run(args: &Args) -> Result<u8> {
     for flag in &case.flags {
         println!("{flag}: {}", file.notes[flag]);
     }
-    println!("book     spec/src/{}", case.spec_ref);
+    print!("{}", timeline::of_story(case, usize::MAX));
+    cite(args, &case.spec_ref, &case.rules);
+    Ok(())
+}
+
+/// Prints the section of the book and the rules.
+fn cite(args: &Args, spec_ref: &str, rules: &[String]) {
+    println!("book     spec/src/{spec_ref}");
     let book = super::or_home(args.book.as_ref(), "../spec/src");
-    for rule in &case.rules {
+    for rule in rules {
         println!("{}", clause(&book, rule).unwrap_or_else(|| rule.clone()));
     }
-    Ok(0)
 }
 
 /// The line of the book with this rule.

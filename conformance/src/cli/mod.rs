@@ -8,6 +8,8 @@ mod generate;
 mod musts;
 mod mutants;
 mod new_port;
+mod outcome;
+mod progress;
 mod run;
 mod wander;
 mod watch;
@@ -38,7 +40,7 @@ enum What {
     Watch(watch::Args),
     /// Compare a port with the reference in random networks
     Wander(wander::Args),
-    /// Show a case: its request, the expected reply and the rules it cites
+    /// Show a vector or a transcript, and the rules it cites
     Explain(explain::Args),
     /// Compare two results
     Diff(diff::Args),

@@ -6,11 +6,12 @@ use std::time::Duration;
 
 use anyhow::{Context, Result};
 
+use super::outcome::{failures, play};
 use crate::files;
 use crate::judge::Status;
 use crate::profile::Selection;
 use crate::report;
-use crate::run::{Plan, run_with as play};
+use crate::run::Plan;
 
 #[derive(Debug, clap::Args)]
 pub(super) struct Args {
@@ -51,7 +52,7 @@ fn known(path: Option<&Path>) -> Result<BTreeSet<String>> {
 }
 
 pub(super) fn run(args: &Args) -> Result<u8> {
-    let (files, transcripts) = args.sources.load()?;
+    let loaded = args.sources.load()?;
     let plan = Plan {
         port: &args.port,
         profile: args.profile.wanted.clone(),
@@ -60,14 +61,14 @@ pub(super) fn run(args: &Args) -> Result<u8> {
         first: args.fail_fast,
         only: args.only.as_deref(),
     };
-    let results = match play(&plan, &args.profile.extensions, &files, &transcripts) {
+    let results = match play(&plan, &args.profile.extensions, &loaded) {
         Ok(results) => results,
         Err(fault) => {
             eprintln!("tom-conformance: {}: {fault}", args.port);
             return Ok(3);
         }
     };
-    print!("{}", report::failures(&results, args.show));
+    print!("{}", failures(&results, &loaded, args.show));
     println!("{}", report::markdown(&results));
     if let Some(out) = &args.out {
         std::fs::create_dir_all(out).with_context(|| out.display().to_string())?;

@@ -5,12 +5,13 @@ use std::time::Duration;
 
 use anyhow::{Context, Result};
 
+use super::progress::Progress;
 use crate::files;
 use crate::judge::{Diff, Status};
 use crate::process::Process;
 use crate::profile::Profile;
 use crate::record::{MOST, Player, wander};
-use crate::transcript::{Transcript, play, recorded, shrink, text};
+use crate::transcript::{Transcript, play, recorded, shrink, text, timeline};
 
 #[derive(Debug, clap::Args)]
 pub(super) struct Args {
@@ -65,7 +66,8 @@ fn divergence(
         course = again;
     }
     let (status, diff) = play(port, &course)?;
-    Ok((status != Status::Pass).then_some((course, diff)))
+    let follows_the_book = matches!(status, Status::Pass | Status::NonStrict);
+    Ok((!follows_the_book).then_some((course, diff)))
 }
 
 /// Totals for the summary.
@@ -105,17 +107,22 @@ fn network(
         tally.seats += 1;
         tally.steps += course.steps.len();
         if let Some((expected, diff)) = divergence(beside, course, port)? {
+            eprintln!(
+                "{place}: shrinking a divergence of {} steps",
+                course.steps.len()
+            );
             let small = shrink(beside, &expected)?;
             files::write(&args.out, &text(&small)?)?;
             let (_, shown) = play(beside, &small)?;
             return Ok(Some(format!(
-                "parts from the reference: {place}, {}, {} steps\n{}{} steps do as well: {}\n{}",
+                "parts from the reference: {place}, {}, {} steps\n{}{} steps do as well: {}\n{}{}",
                 course.seat,
                 course.steps.len(),
                 diff.as_ref().map(Diff::lines).unwrap_or_default(),
                 small.steps.len(),
                 args.out.display(),
                 shown.as_ref().map(Diff::lines).unwrap_or_default(),
+                timeline::before(&small, shown.as_ref(), &args.out.display().to_string()),
             )));
         }
     }
@@ -129,7 +136,7 @@ fn network(
     let wrong = wandered.wrong.join("\n  ");
     let courses = args.out.with_extension("node-*.json");
     Ok(Some(format!(
-        "not true: {place}\n  {wrong}\n{} is what each node was told and did",
+        "not true: {place}\n  {wrong}\n{} is what each node was told and did; `explain` shows such a file",
         courses.display()
     )))
 }
@@ -139,6 +146,8 @@ pub(super) fn run(args: &Args) -> Result<u8> {
     let start = |_| Process::start(&args.port, Duration::from_secs(10));
     let mut processes = (0..MOST).map(start).collect::<Result<Vec<_>, _>>()?;
     let mut tally = Tally::default();
+    let mut progress = Progress::start();
+    let networks = args.runs.saturating_mul(SEATINGS.len() as u64);
     for number in 0..args.runs {
         for seating in SEATINGS {
             let salt = salt.wrapping_add(number);
@@ -146,6 +155,7 @@ pub(super) fn run(args: &Args) -> Result<u8> {
                 println!("{wrong}");
                 return Ok(1);
             }
+            progress.report(|| format!("{} of {networks} networks", tally.networks));
         }
     }
     println!(

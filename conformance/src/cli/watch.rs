@@ -8,10 +8,10 @@ use anyhow::{Context, Result};
 use notify::{Event, RecursiveMode, Watcher};
 
 use super::Loaded;
+use super::outcome::{failures, play};
 use crate::judge::Status;
 use crate::profile::Selection;
-use crate::report;
-use crate::run::{Plan, run_with as play};
+use crate::run::Plan;
 
 /// How long to wait for more of the same save, which may touch several files.
 const SETTLES: Duration = Duration::from_millis(80);
@@ -64,14 +64,14 @@ fn once(args: &Args, loaded: &Loaded, before: Option<usize>) -> Option<usize> {
         only: args.only.as_deref(),
         ..Plan::new(&args.port, args.profile.wanted.clone())
     };
-    let results = match play(&plan, &args.profile.extensions, &loaded.0, &loaded.1) {
+    let results = match play(&plan, &args.profile.extensions, loaded) {
         Ok(results) => results,
         Err(fault) => {
             println!("{}: {fault}", args.port);
             return before;
         }
     };
-    print!("{}", report::failures(&results, args.show));
+    print!("{}", failures(&results, loaded, args.show));
     let failed = results.count(Status::Fail);
     let change = match before {
         Some(before) if before != failed => format!(" ({before} before)"),

@@ -109,9 +109,20 @@ impl Peer {
         seal: &Sealed,
         longest: u32,
     ) -> Result<(Vec<u8>, Session)> {
+        self.respond_with(draw, seal, json!({ "maxEnvelope": longest }))
+    }
+
+    /// Like `respond`. `changes` replace the usual fields of the RESP's payload.
+    pub(crate) fn respond_with(
+        &self,
+        draw: &mut impl Draw,
+        seal: &Sealed,
+        changes: Value,
+    ) -> Result<(Vec<u8>, Session)> {
         let mut ask = self.receiving(&seal.bytes);
-        ask["fields"] =
-            json!({ "sid": draw.hex(4), "persists": false, "window": 128, "maxEnvelope": longest });
+        let usual =
+            json!({ "sid": draw.hex(4), "persists": false, "window": 128, "maxEnvelope": 1_200 });
+        ask["fields"] = with(usual, changes);
         ask["ephemeral"] = draw.hex(32).into();
         let (keys, sid) = (inspect("answer", &ask)?, seal.fields["sid"].clone());
         Ok((unhex(&keys["bytes"])?, Session { keys, dir: 1, sid }))
@@ -182,14 +193,29 @@ impl Session {
 
     fn direction(&self, dir: usize, to: &Peer) -> Value {
         let key = &self.keys[["kI2r", "kR2i"][dir]];
-        json!({ "key": key, "ackRoot": self.keys["ackRoot"], "dir": dir, "to": to.pk })
+        let root = &self.keys["ackRoot"];
+        let bound = self.keys["bound"] == true;
+        json!({ "key": key, "ackRoot": root, "dir": dir, "to": to.pk, "bound": bound })
+    }
+
+    /// The same session, in which proofs depend on the content. Spec HRD-3.
+    pub(crate) fn bound(mut self) -> Self {
+        self.keys["bound"] = true.into();
+        self
     }
 
     /// The peer's DATA with the counter `n`.
     pub(crate) fn data(&self, to: &Peer, n: u32, content: &[u8], expiry: u32) -> Result<Vec<u8>> {
+        unhex(&inspect("data", &self.ask_data(to, n, content, expiry))?["bytes"])
+    }
+
+    /// The request for that DATA.
+    pub(crate) fn ask_data(&self, to: &Peer, n: u32, content: &[u8], expiry: u32) -> Value {
         let ask = with(self.direction(self.dir, to), usual_header(expiry));
-        let body = json!({ "n": n, "sid": self.sid, "content": hex(content) });
-        unhex(&inspect("data", &with(ask, body))?["bytes"])
+        with(
+            ask,
+            json!({ "n": n, "sid": self.sid, "content": hex(content) }),
+        )
     }
 
     /// Decrypts a DATA from the node. `top` is the highest counter that the peer has seen.

@@ -17,6 +17,7 @@ use crate::run::Results;
 
 pub use junit::junit;
 pub use page::page;
+pub(crate) use text::failures_with;
 pub use text::{failures, markdown};
 
 /// How the cases of one area came out.

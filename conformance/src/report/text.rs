@@ -4,7 +4,7 @@ use std::fmt::Write as _;
 
 use super::by_area;
 use crate::judge::{Diff, Status};
-use crate::run::Results;
+use crate::run::{Outcome, Results};
 
 /// A table: areas by statuses.
 #[must_use]
@@ -44,6 +44,15 @@ pub fn markdown(results: &Results) -> String {
 /// Lists up to `most` failures, each with its first difference.
 #[must_use]
 pub fn failures(results: &Results, most: usize) -> String {
+    failures_with(results, most, |_| String::new())
+}
+
+/// Like [`failures`], with further lines for each case that failed.
+pub(crate) fn failures_with(
+    results: &Results,
+    most: usize,
+    lines: impl Fn(&Outcome) -> String,
+) -> String {
     let mut out = String::new();
     let bad = |status| matches!(status, Status::Fail | Status::Xpass | Status::NonStrict);
     let mut all: Vec<_> = results
@@ -59,6 +68,9 @@ pub fn failures(results: &Results, most: usize) -> String {
         out.extend(case.diff.as_ref().map(Diff::lines));
         let rules = case.rules.join(", ");
         let _ = writeln!(out, "  book     spec/src/{} {rules}", case.spec_ref);
+        if case.status == Status::Fail {
+            out.push_str(&lines(case));
+        }
     }
     if all.len() > most {
         let _ = writeln!(out, "and {} more", all.len() - most);

@@ -3,15 +3,28 @@
 //! | file | subject |
 //! |---|---|
 //! | `mod.rs` | the file |
-//! | `play.rs` | replaying with a port |
+//! | `play.rs` | feeding a step to a port |
 //! | `pause.rs` | steps in which the runner plays the neighbours |
+//! | `announced.rs` | steps that compare a HELLO with what the node does |
+//! | `replay.rs` | judging a whole transcript |
 //! | `same.rs` | comparing outputs |
+//! | `conduct.rs` | rules for every datagram, which that comparison hides |
+//! | `bundling.rs` | proofs that come a little later |
+//! | `choices.rs` | options of the book in which a port differs from the reference |
+//! | `decoded.rs`, `timeline.rs` | outputs and steps as text |
 //! | `shrink.rs` | shortening a diverging transcript |
 
+mod announced;
+mod bundling;
+mod choices;
+mod conduct;
+mod decoded;
 mod pause;
 mod play;
+mod replay;
 mod same;
 mod shrink;
+pub(crate) mod timeline;
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -22,8 +35,9 @@ use serde_json::{Map, Value};
 use crate::cases::Unreadable;
 use crate::profile::{Addon, Profile};
 
-pub use play::{Seat, play};
+pub use play::Seat;
 pub(crate) use play::{Stuck, ask, disk, drawn, nothing, since, step, until};
+pub use replay::play;
 pub use same::{Outputs, difference};
 pub use shrink::{recorded, shrink, without_idle_ticks};
 

@@ -1,4 +1,4 @@
-//! Replays a transcript with a port.
+//! Feeds the steps of a transcript to a port.
 //!
 //! The runner acts as the driver. It reports transmissions as sent and records as durable at once,
 //! and ticks while a timer is due. The resulting outputs belong to the same step.
@@ -10,9 +10,9 @@ use serde::Deserialize;
 use serde_json::{Map, Value, json};
 use tom_port::Port;
 
-use super::{Disk, Outputs, Step, Transcript, difference};
+use super::{Disk, Outputs, Step, announced};
 use crate::cases::request;
-use crate::judge::{Diff, Status};
+use crate::craft::input::tick;
 
 /// Rounds of feedback that one step may cause. Spec conformance, "Transcripts".
 const ROUNDS: usize = 32;
@@ -92,12 +92,78 @@ pub(crate) fn ask<S: Seat>(
     Ok(reply)
 }
 
-/// One input with all its feedback.
+/// One input with all its feedback, and what its fields for the runner ask. Spec conformance,
+/// "Fields for the runner".
 pub(crate) fn step<S: Seat>(
     seat: &mut S,
     now: u64,
     entropy: &Value,
     input: &Value,
+) -> Result<Stepped, Stuck<S::Fault>> {
+    let mut plain = input.clone();
+    if let Some(fields) = plain.as_object_mut() {
+        fields.retain(|name, _| !["repeat", "fails", "announces"].contains(&name.as_str()));
+    }
+    if let Ok(repeat) = Repeat::deserialize(&input["repeat"]) {
+        return repeated(seat, now, &plain, &repeat);
+    }
+    let first_transmits = if input["fails"] == true {
+        Transmits::Fail
+    } else {
+        Transmits::Succeed
+    };
+    let mut done = feed(seat, now, entropy, &plain, first_transmits)?;
+    if let Ok(count) = usize::deserialize(&input["first"]) {
+        done.out.keep_first(count, &done.raw);
+    }
+    if input["announces"] == true {
+        announced::check(seat, now, &input["link"], &mut done)?;
+    }
+    Ok(done)
+}
+
+/// How often an input is fed, and the milliseconds that pass after each time.
+#[derive(Deserialize)]
+struct Repeat {
+    times: u16,
+    ms: u64,
+}
+
+/// Feeds an input many times without entropy, and keeps none of the outputs.
+fn repeated<S: Seat>(
+    seat: &mut S,
+    mut now: u64,
+    input: &Value,
+    repeat: &Repeat,
+) -> Result<Stepped, Stuck<S::Fault>> {
+    let entropy = nothing();
+    for _ in 0..repeat.times {
+        feed(seat, now, &entropy, input, Transmits::Succeed)?;
+        now = now.saturating_add(repeat.ms);
+    }
+    Ok(Stepped {
+        out: Outputs::default(),
+        drops: Vec::new(),
+        raw: Vec::new(),
+        ..feed(seat, now, &entropy, &tick(), Transmits::Succeed)?
+    })
+}
+
+/// What the driver reports for a `transmit`.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Transmits {
+    Succeed,
+    Fail,
+}
+
+/// Feeds an input, and then the feedback until the node is idle. `transmits` applies to the outputs
+/// of the input itself.
+fn feed<S: Seat>(
+    seat: &mut S,
+    now: u64,
+    entropy: &Value,
+    input: &Value,
+    mut transmits: Transmits,
 ) -> Result<Stepped, Stuck<S::Fault>> {
     let first = json!({ "now": now, "entropy": entropy, "in": input });
     let reply = ask(seat, "step", &first)?;
@@ -122,9 +188,10 @@ pub(crate) fn step<S: Seat>(
             for output in reply["out"].as_array().into_iter().flatten() {
                 all.out.add(output);
                 all.raw.push(output.clone());
-                feedback.extend(answer(output));
+                feedback.extend(answer(output, transmits));
             }
         }
+        transmits = Transmits::Succeed;
         if feedback.is_empty() {
             // What is due now runs now.
             if all.wake.is_none_or(|wake| wake > now) {
@@ -167,10 +234,11 @@ pub(crate) fn drawn(entropy: &Value, rest: &Value) -> Value {
 }
 
 /// The driver's feedback for an output.
-fn answer(output: &Value) -> Option<Value> {
+fn answer(output: &Value, transmits: Transmits) -> Option<Value> {
     match output["is"].as_str() {
         Some("transmit") => Some(json!({
-            "is": "sent", "link": output["link"], "ticket": output["ticket"], "ok": true,
+            "is": "sent", "link": output["link"], "ticket": output["ticket"],
+            "ok": transmits == Transmits::Succeed,
         })),
         Some("persist") => Some(json!({
             "is": "persisted", "kind": output["kind"], "key": output["key"],
@@ -245,9 +313,6 @@ pub(crate) fn since<S: Seat>(
     for _ in 0..IDLE_TICKS {
         let Some(due) = wake.filter(|due| *due < now) else {
             let mut done = step(seat, now, &rest, input)?;
-            if let Ok(count) = usize::deserialize(&input["first"]) {
-                done.out.keep_first(count, &done.raw);
-            }
             if let Some(pause) = input.get("pause") {
                 super::pause::run(seat, now, pause, &mut done)?;
             }
@@ -269,104 +334,4 @@ pub(crate) fn since<S: Seat>(
 pub(super) fn too_many_ticks<F>(now: u64) -> Stuck<F> {
     let what = format!("asks for more than {IDLE_TICKS} ticks before {now} ms");
     Stuck::Answer(json!({ "error": what }))
-}
-
-/// Replays a transcript. Returns the status and the first difference.
-///
-/// # Errors
-/// The port does not answer.
-pub fn play<S: Seat>(
-    seat: &mut S,
-    transcript: &Transcript,
-) -> Result<(Status, Option<Diff>), S::Fault> {
-    match course(seat, transcript) {
-        Ok(None) => Ok((Status::Pass, None)),
-        Ok(Some(diff)) => Ok((Status::Fail, Some(diff))),
-        Err(Stuck::Fault(fault)) => Err(fault),
-        Err(Stuck::Answer(reply)) => {
-            let status = reply["unsupported"]
-                .as_null()
-                .map_or(Status::Unsupported, |()| Status::Fail);
-            Ok((status, Some(no_answer("the port", &reply))))
-        }
-    }
-}
-
-fn no_answer(place: &str, reply: &Value) -> Diff {
-    Diff::new(place, "an ordinary answer", reply)
-}
-
-fn course<S: Seat>(seat: &mut S, transcript: &Transcript) -> Result<Option<Diff>, Stuck<S::Fault>> {
-    ask(seat, "reset", &Value::Object(transcript.reset.clone()))?;
-    let mut taken = BTreeSet::new();
-    let (mut wake, mut copy) = (None, Value::Null);
-    for (number, expected) in transcript.steps.iter().enumerate() {
-        let early = match transcript.watch {
-            None => until(seat, wake, expected.now)?,
-            Some(_) => Vec::new(),
-        };
-        for (due, got) in early {
-            taken.extend(got.out.taken.iter().cloned());
-            let place = format!("before step {number}, tick at {due} ms");
-            if let Some(diff) = parting(&place, (&Outputs::default(), &[]), &got) {
-                return Ok(Some(diff));
-            }
-        }
-        let Some(input) = expected.node_input() else {
-            if disk(seat, &transcript.reset, expected, &mut copy)? {
-                wake = Some(expected.now);
-            }
-            continue;
-        };
-        let place = format!("step {number}, {} at {} ms", input["is"], expected.now);
-        let asked = (expected.now, &expected.entropy, input);
-        let done = match &transcript.watch {
-            None => step(seat, asked.0, asked.1, asked.2),
-            Some(watch) => since(seat, wake, asked, watch),
-        };
-        let got = match done {
-            Err(Stuck::Answer(reply)) if reply["unsupported"].is_null() => {
-                return Ok(Some(no_answer(&place, &reply)));
-            }
-            done => done?,
-        };
-        wake = got.wake;
-        taken.extend(got.out.taken.iter().cloned());
-        if let Some(diff) = parting(&place, (&expected.out, &expected.drops), &got) {
-            return Ok(Some(diff));
-        }
-    }
-    in_the_end(seat, transcript, &taken)
-}
-
-/// The first difference between a step and its expected outputs and drops.
-fn parting(place: &str, (out, drops): (&Outputs, &[u8]), got: &Stepped) -> Option<Diff> {
-    if let Some(diff) = difference(out, &got.out) {
-        let at = format!("{place}: {}", diff.at);
-        return Some(Diff { at, ..diff });
-    }
-    (drops != got.drops).then(|| Diff {
-        at: format!("{place}: drops"),
-        expected: format!("{drops:?}"),
-        got: format!("{:?}", got.drops),
-    })
-}
-
-fn in_the_end<S: Seat>(
-    seat: &mut S,
-    transcript: &Transcript,
-    taken: &BTreeSet<String>,
-) -> Result<Option<Diff>, Stuck<S::Fault>> {
-    if *taken != transcript.taken {
-        let missing: Vec<&String> = transcript.taken.difference(taken).collect();
-        let more: Vec<&String> = taken.difference(&transcript.taken).collect();
-        let diff = Diff::new("in the end: TAKEN", json!(missing), json!(more));
-        return Ok(Some(diff));
-    }
-    let tables = ask(seat, "inspect", &json!({ "what": "node" }))?;
-    let counts = transcript.end.iter().find_map(|(name, expected)| {
-        let got = &tables["is"][name];
-        (got != expected).then(|| Diff::new(format!("in the end: {name}"), expected, got))
-    });
-    Ok(counts)
 }

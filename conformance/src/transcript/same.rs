@@ -3,10 +3,10 @@
 
 use std::collections::BTreeSet;
 
-use data_encoding::HEXLOWER;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
+use super::decoded::{Decoded, listed};
 use crate::craft::{ACK, ENVELOPE, HELLO, LINKS, ROUTE, TAKEN, hex, split_frames, unframed, unhex};
 use crate::judge::Diff;
 
@@ -240,35 +240,51 @@ fn path(output: &Value) -> Value {
 /// The first difference of a step.
 #[must_use]
 pub fn difference(expected: &Outputs, got: &Outputs) -> Option<Diff> {
-    let sets = [
-        ("frames", &expected.frames, &got.frames),
-        ("proofs", &expected.proofs, &got.proofs),
-    ];
-    for (what, expected, got) in sets {
-        if expected != got {
-            let missing: Vec<&String> = expected.difference(got).collect();
-            let more: Vec<&String> = got.difference(expected).collect();
-            let at = first_byte(what, &missing, &more);
-            return Some(Diff::new(at, json!(missing), json!(more)));
+    let frames = |own: &Outputs, other: &Outputs| {
+        Vec::from_iter(
+            own.frames
+                .difference(&other.frames)
+                .map(|frame| Decoded::sent(frame)),
+        )
+    };
+    let proofs = |own: &Outputs, other: &Outputs| {
+        Vec::from_iter(
+            own.proofs
+                .difference(&other.proofs)
+                .map(|proof| Decoded::proof(proof)),
+        )
+    };
+    let events = |own: &Outputs, other: &Outputs| {
+        let mut left = own.events.clone();
+        for event in &other.events {
+            if let Some(at) = left.iter().position(|own| own == event) {
+                left.remove(at);
+            }
         }
-    }
-    (expected.events != got.events)
-        .then(|| Diff::new("events", json!(expected.events), json!(got.events)))
+        Vec::from_iter(left.iter().map(Decoded::event))
+    };
+    mismatch("frames", &frames(expected, got), &frames(got, expected))
+        .or_else(|| mismatch("proofs", &proofs(expected, got), &proofs(got, expected)))
+        .or_else(|| mismatch("events", &events(expected, got), &events(got, expected)))
 }
 
-/// If exactly one envelope differs, names the first differing byte.
-fn first_byte(what: &str, missing: &[&String], more: &[&String]) -> String {
-    let ([missing], [more]) = (missing, more) else {
-        return what.to_owned();
+/// Describes outputs that are missing or unexpected. If two are of one kind, it names the field in
+/// which they differ.
+fn mismatch(what: &str, missing: &[Decoded], unexpected: &[Decoded]) -> Option<Diff> {
+    let Some(wanted) = missing.first() else {
+        let at = format!("{what}: an unexpected {}", unexpected.first()?.name);
+        return Some(Diff::new(at, "nothing more", listed(unexpected)));
     };
-    let envelope = |text: &str| {
-        let (_, body) = text.split_once(":02 ")?;
-        HEXLOWER.decode(body.get(4..)?.as_bytes()).ok()
+    let similar = unexpected.iter().filter(|other| other.name == wanted.name);
+    let Some(nearest) = similar.min_by_key(|other| wanted.differing(other).count()) else {
+        let at = format!("{what}: a missing {}", wanted.name);
+        return Some(Diff::new(at, listed(missing), listed(unexpected)));
     };
-    let (Some(want), Some(have)) = (envelope(missing), envelope(more)) else {
-        return what.to_owned();
-    };
-    let same = want.iter().zip(&have).take_while(|(a, b)| a == b).count();
-    let field = tom_port::field_at(&want, same).unwrap_or("its end");
-    format!("{what}: byte {same} of the envelope, in `{field}`")
+    let field = wanted.differing(nearest).next().unwrap_or("bytes");
+    let at = format!("{what}: `{field}` of {}", wanted.name);
+    Some(Diff::new(
+        at,
+        wanted.with_whole(field),
+        nearest.with_whole(field),
+    ))
 }

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use serde_json::{Map, Value, json};
 use tom_port::Port;
 
+use super::replay::without_place;
 use super::{Outputs, Seat, Step, Transcript, ask, disk, nothing, play, step, until};
 use crate::judge::Status;
 
@@ -65,12 +66,24 @@ pub fn without_idle_ticks(course: Transcript) -> Transcript {
     }
 }
 
-/// Searches for the shortest transcript that this port still fails.
+/// How a port fails a transcript, without the step at which it does.
+fn failure<S: Seat>(
+    seat: &mut S,
+    course: &Transcript,
+) -> Result<Option<(Status, String)>, S::Fault> {
+    let (status, diff) = play(seat, course)?;
+    Ok(diff.map(|diff| (status, without_place(&diff).to_owned())))
+}
+
+/// Searches for the shortest transcript that this port still fails in the same way.
 ///
 /// # Errors
 /// The port does not answer.
 pub fn shrink<S: Seat>(seat: &mut S, course: &Transcript) -> Result<Transcript, S::Fault> {
     let mut best = course.clone();
+    let Some(original) = failure(seat, course)? else {
+        return Ok(best);
+    };
     let mut size = best.steps.len() / 2;
     while size > 0 {
         let mut at = 0;
@@ -81,7 +94,7 @@ pub fn shrink<S: Seat>(seat: &mut S, course: &Transcript) -> Result<Transcript, 
             // A removed tick comes back if a timer is due.
             let less = recorded(&best, &steps).filter(|it| it.steps.len() < best.steps.len());
             match less {
-                Some(less) if play(seat, &less)?.0 == Status::Fail => best = less,
+                Some(less) if failure(seat, &less)?.as_ref() == Some(&original) => best = less,
                 Some(_) | None => at += size,
             }
         }
