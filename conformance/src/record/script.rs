@@ -10,7 +10,7 @@ use super::player::Player;
 use super::recording::{Recording, Title, answered};
 use crate::craft::*;
 use crate::profile::{Addon, Profile};
-use crate::transcript::{Outputs, Step, Transcript, nothing, since, step};
+use crate::transcript::{Outputs, Step, Transcript, drawn, nothing, since, step};
 
 /// A node among scripted peers.
 pub(crate) struct Script {
@@ -24,6 +24,8 @@ pub(crate) struct Script {
     pub(super) drops: Vec<u8>,
     /// For a node of the open network: the frame types that are compared.
     pub(super) watch: Option<BTreeSet<u8>>,
+    /// Whether the transcript is kept small: without unused entropy, and without idle ticks.
+    pub(super) lean: bool,
 }
 
 impl Draw for Script {
@@ -45,6 +47,7 @@ impl Script {
             out: Outputs::default(),
             drops: Vec::new(),
             watch: None,
+            lean: false,
         })
     }
 
@@ -113,7 +116,7 @@ impl Script {
         self.input_with(input, entropy)
     }
 
-    pub(super) fn input_with(&mut self, input: Value, entropy: Value) -> Result<()> {
+    pub(super) fn input_with(&mut self, input: Value, mut entropy: Value) -> Result<()> {
         let done = match &self.watch {
             None => step(&mut self.node.player, self.now, &entropy, &input),
             Some(watch) => {
@@ -122,6 +125,9 @@ impl Script {
             }
         };
         let done = answered(done).with_context(|| input.to_string())?;
+        if self.lean {
+            entropy = drawn(&entropy, &done.rest);
+        }
         let recorded = done.recorded(self.now, entropy, input);
         self.node.steps.push(recorded);
         (self.out, self.drops, self.node.wake) = (done.out, done.drops, done.wake);
@@ -139,7 +145,7 @@ impl Script {
             let last = self.node.steps.pop().filter(|_| !self.quiet());
             // Ticks without outputs are not recorded.
             let Some(last) = last else { continue };
-            if before + 1 < last.now {
+            if !self.lean && before + 1 < last.now {
                 // Checks that nothing happens a millisecond earlier.
                 let quiet = Step {
                     now: last.now - 1,
@@ -155,7 +161,24 @@ impl Script {
         }
         self.now = end;
         self.input(input::tick())?;
+        if self.lean && self.quiet() {
+            self.node.steps.pop();
+        }
         Ok(all)
+    }
+
+    /// Advances time so that the next input, a millisecond later, comes at `at`.
+    pub(super) fn run_until(&mut self, at: u64) -> Result<Vec<(u64, Outputs)>> {
+        self.run(at.checked_sub(self.now + 1).context("that is past")?)
+    }
+
+    /// Feeds an input many times, and lets `ms` pass after each. The outputs are not compared.
+    pub(super) fn repeat(&mut self, input: Value, times: u32, ms: u64) -> Result<()> {
+        let repeat = json!({ "repeat": { "times": times, "ms": ms } });
+        self.now += 1;
+        self.input_with(with(input, repeat), nothing())?;
+        self.now += u64::from(times) * ms;
+        Ok(())
     }
 
     pub(super) fn datagram(&mut self, link: u32, bytes: &[u8]) -> Result<()> {

@@ -2,6 +2,7 @@
 
 mod custody;
 mod delivery;
+mod edges;
 mod gossip;
 mod hardening;
 pub(super) mod last_reply;
@@ -47,8 +48,14 @@ pub(super) fn all() -> Result<Vec<(String, Transcript)>> {
         hardening::STORIES,
     ];
     let (mut all, mut failed) = (Vec::new(), Vec::new());
-    for (name, profile, play) in stories.concat() {
+    let usual = stories.concat().into_iter().map(|story| (story, false));
+    let lean = edges::STORIES
+        .concat()
+        .into_iter()
+        .map(|story| (story, true));
+    for ((name, profile, play), lean) in usual.chain(lean) {
         let mut script = Script::new(name, profile)?;
+        script.lean = lean;
         if let Err(why) = play(&mut script) {
             let Script { out, drops, .. } = script;
             failed.push(format!("{name}: {why:#}, after {out:?} {drops:?}"));
