@@ -149,6 +149,11 @@ impl Process {
         if let Some(fields) = reply.as_object_mut() {
             // `null` stands for an absent value.
             fields.retain(|_, value| !value.is_null());
+            // A port may notice only while it writes a reply that it has none.
+            let ends = ["unsupported", "error", "starved"];
+            if let Some(end) = ends.into_iter().find(|end| fields.contains_key(*end)) {
+                fields.retain(|name, _| name == end || name == "id");
+            }
         }
         match self.malformed(&reply) {
             Some(why) => Err(Fault::Rubbish(why)),

@@ -334,7 +334,12 @@ fn counted(plan: &Plan<'_>, claimed: bool, name: &str, status: Status) -> Status
 
 fn course(seat: &mut Seat<'_>, hello: &Hello, path: &Path, transcript: &Transcript) -> Outcome {
     let name = stem(path);
-    let (status, diff) = put(seat, |seat| transcript::play(seat, transcript));
+    let (status, diff) = put(seat, |seat| {
+        transcript::play_to_fault(seat, transcript).or_else(|stopped| {
+            let diff = Diff::new(stopped.place + ": the port", "an answer", stopped.fault);
+            Ok((Status::Fail, Some(diff)))
+        })
+    });
     // Nodes of the open network belong to no profile, nor do those with given capacities.
     let Transcript { profile, addon, .. } = *transcript;
     let open = addon.is_some_and(|it| it != Addon::Radio);

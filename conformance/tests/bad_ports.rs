@@ -106,7 +106,7 @@ fn a_port_that_says_too_much_is_caught_at_the_next_question() {
 }
 
 #[test]
-fn a_port_that_falls_over_each_time_is_asked_no_more_after_a_while() {
+fn a_port_that_falls_over_each_time_fails_every_case() {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("port.sh");
     let hello = r#"{"id":1,"name":"x","version":"1","language":"sh","spec":"0.1","profiles":[]}"#;

@@ -5,6 +5,7 @@ mod bad_ports;
 mod common;
 mod lying_ports;
 mod musts;
+mod other_ports;
 mod reference;
 mod vectors;
 mod watch;

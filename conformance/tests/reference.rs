@@ -92,6 +92,27 @@ fn skeletons_are_short() {
 }
 
 #[test]
+fn a_transcript_explains_itself_by_its_name_or_its_path() {
+    let path = concat!(
+        env!("CARGO_MANIFEST_DIR"),
+        "/transcripts/first-contact.sender.json"
+    );
+    for name in ["first-contact.sender", path] {
+        let told = suite(&["explain", name]);
+        let told = String::from_utf8_lossy(&told.stdout).into_owned();
+        for part in [
+            "out  SEAL link=1",
+            "in   over link 1: RESP",
+            "state=delivered",
+            "DLV-1 A message",
+        ] {
+            assert!(told.contains(part), "{part}: {told}");
+        }
+    }
+    assert_eq!(suite(&["explain", "no-such.node"]).status.code(), Some(2));
+}
+
+#[test]
 fn a_case_explains_itself() {
     let told = suite(&["explain", "envelope:70"]);
     let told = String::from_utf8_lossy(&told.stdout).into_owned();

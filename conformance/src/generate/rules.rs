@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 
 use super::sheet::Sheet;
 use super::stories::SOON;
-use crate::cases::Expected::Valid;
+use crate::cases::Expected::{Acceptable, Valid};
 use crate::craft::*;
 use crate::profile::Profile::Leaf;
 use crate::transcript::Step;
@@ -105,7 +105,9 @@ fn acks(sheet: &mut Sheet) -> Result<()> {
             "verdict": "accepted", "out": [{ "is": "transmit", "link": 1, "bytes": hex(&bytes) }],
         });
         let comment = format!("the ACK of a message, {number}");
-        sheet.end(&comment, "Exact", Valid, &[expect])?;
+        // It may wait 20 ms for others that could share its envelope.
+        let later = json!({ "verdict": "accepted", "out": [] });
+        sheet.end(&comment, "Exact", Acceptable, &[expect, later])?;
     }
     Ok(())
 }

@@ -38,6 +38,7 @@ use crate::profile::{Addon, Profile};
 pub use play::Seat;
 pub(crate) use play::{Stuck, ask, disk, drawn, nothing, since, step, until};
 pub use replay::play;
+pub(crate) use replay::play_to_fault;
 pub use same::{Outputs, difference};
 pub use shrink::{recorded, shrink, without_idle_ticks};
 

@@ -26,6 +26,21 @@ pub fn play<S: Seat>(
     seat: &mut S,
     transcript: &Transcript,
 ) -> Result<(Status, Option<Diff>), S::Fault> {
+    play_to_fault(seat, transcript).map_err(|stopped| stopped.fault)
+}
+
+/// A port did not answer during a transcript.
+pub(crate) struct Stopped<F> {
+    /// The step, as a [`Diff`] names it.
+    pub(crate) place: String,
+    pub(crate) fault: F,
+}
+
+/// Like [`play`], but says where the port did not answer.
+pub(crate) fn play_to_fault<S: Seat>(
+    seat: &mut S,
+    transcript: &Transcript,
+) -> Result<(Status, Option<Diff>), Stopped<S::Fault>> {
     let mut replay = Replay {
         seat,
         transcript,
@@ -37,25 +52,39 @@ pub fn play<S: Seat>(
         conduct: Conduct::default(),
         owed: Owed::default(),
     };
-    let (mut status, mut diff) = match replay.all() {
+    let ended = replay.all();
+    let Replay {
+        seat,
+        number,
+        place,
+        ..
+    } = replay;
+    let stopped = |fault| Stopped {
+        place: place.clone(),
+        fault,
+    };
+    let (mut status, mut diff) = match ended {
         Ok(()) => return Ok((Status::Pass, None)),
-        Err(End::Stuck(Stuck::Fault(fault))) => return Err(fault),
+        Err(End::Stuck(Stuck::Fault(fault))) => return Err(stopped(fault)),
         Err(End::Stuck(Stuck::Answer(reply))) => no_answer(&reply),
         Err(End::Differs(diff)) => (Status::Fail, diff),
         Err(End::Allowed(diff)) => (Status::NonStrict, diff),
     };
     if status == Status::Fail
-        && let Some(choice) = choices::explaining(replay.seat, transcript, replay.number)?
+        && let Some(choice) = choices::explaining(seat, transcript, number).map_err(stopped)?
     {
         status = Status::NonStrict;
         diff.at = format!("{}, since the port {choice}", diff.at);
     }
-    diff.at = format!("{}: {}", replay.place, diff.at);
+    diff.at = format!("{place}: {}", diff.at);
     Ok((status, Some(diff)))
 }
 
 /// The number of the step at or before which a transcript differs.
 pub(super) fn step_of(diff: &Diff) -> Option<usize> {
+    if diff.at.starts_with("reset") {
+        return Some(0);
+    }
     let place = diff
         .at
         .trim_start_matches("before ")
@@ -256,6 +285,7 @@ impl<S: Seat> Replay<'_, S> {
             let Some(due) = self.wake.filter(|due| lacks && *due <= last + BUNDLING_MS) else {
                 break;
             };
+            self.check_owed(due)?;
             let got = step(self.seat, due, &nothing(), &tick())?;
             self.wake = got.wake;
             self.owed.settle(due, &BTreeSet::new(), &got.out.proofs);

@@ -63,6 +63,8 @@ pub(super) fn all() -> Result<Vec<(String, Transcript)>> {
         }
         if script.watch.is_none() {
             // Records delayed outputs too, such as a proof that waits to be bundled.
+            // The last tick stays even in a lean transcript: it shows that nothing else follows.
+            script.lean = false;
             script.run(1_000)?;
         }
         all.push((format!("{name}.node"), script.transcript()?));

@@ -15,6 +15,7 @@ pub(super) const STORIES: &[Story] = &[
     ("ended-handshake-gives-way", Leaf, ended_handshake),
     ("answer-after-the-end", Leaf, answer_after_the_end),
     ("no-key-for-a-one-shot", Full, no_key_for_a_one_shot),
+    ("no-key-for-a-seal-of-a-leaf", Leaf, no_key_for_a_one_shot),
     ("a-sid-that-is-in-use", Full, sid_in_use),
     ("one-answer-a-minute", Leaf, one_answer),
     ("sending-window", Full, sending_window),

@@ -25,6 +25,8 @@ pub(super) const STORIES: &[Story] = &[
     }),
     ("session-in-use-is-not-evicted", Leaf, in_use_stays),
     ("sids-stay-distinct", Leaf, distinct_sids),
+    ("sessions-of-one-initiator", Leaf, one_initiator),
+    ("answers-take-the-in-link", Leaf, in_link),
 ];
 
 /// A peer offers a session. Returns its SEAL.
@@ -275,4 +277,39 @@ fn distinct_sids(script: &mut Script) -> Result<()> {
     let seal = script.sent_seal(1, &called)?;
     ensure!(seal.fields["sid"] == "b1b2b3b4");
     live.prove(script, &seal)
+}
+
+/// Two handshakes that the same end started are not crossed, however close they are.
+fn one_initiator(script: &mut Script) -> Result<()> {
+    script.cites("session.md#crossed-handshakes", &["SES-30", "SES-46"]);
+    script.relays([1])?;
+    for key in [Key::Lower, Key::Higher] {
+        let peer = peer_with(script, key)?;
+        Partner::meet(script, 1, &peer, Terms::RESPONDER)?;
+        script.run(MINUTE)?;
+        Partner::meet(script, 1, &peer, Terms::RESPONDER)?.exchange(script)?;
+    }
+    Ok(())
+}
+
+/// RESP, TAKEN and NACK follow the envelope back over its relay, although there is a direct link.
+/// A RESP counts over any link.
+fn in_link(script: &mut Script) -> Result<()> {
+    script.cites(
+        "session.md#answer",
+        &["SES-13", "SES-31", "SES-15", "DLV-21"],
+    );
+    let [peer, _, other] = script.peers(3)?;
+    let partner = Partner::meet(script, 2, &peer, Terms::RESPONDER)?;
+    let data = partner.is_accepted(script, 1)?;
+    ensure!(script.proves(1, &data));
+    partner.is_replay(script, &data)?;
+    ensure!(!script.proves(1, &data));
+    partner.is_refused(script, 2_000, TOO_FAR_AHEAD)?;
+
+    let seal = script.send_seal(3, &other, b"hello")?;
+    let mut partner = Partner::answer(script, 2, &other, &seal)?;
+    partner.link = 3;
+    partner.prove(script, &seal)?;
+    partner.exchange(script)
 }

@@ -125,6 +125,10 @@ fn back_off(script: &mut Script) -> Result<()> {
     script.link_is(2, "down")?;
     partner.writes(script, 2, &cat![[CANDIDATES_TYPE, 1], entry(3)])?;
     ensure!(script.has("dial"), "after the link");
+    script.then(json!({ "is": "dialFailed", "pk": partner.peer.pk }))?;
+    script.run(10 * SECOND)?;
+    partner.exchange(script)?;
+    ensure!(script.has("dial"), "the back-off starts again");
     Ok(())
 }
 

@@ -25,6 +25,7 @@ pub(super) const STORIES: &[Story] = &[
     ("many-wait-for-a-link", Leaf, many_wait),
     ("blocked-link-goes-down", Leaf, blocked_goes),
     ("first-copy-is-lost-with-its-link", Leaf, first_copy_lost),
+    ("moved-copy-is-in-flight", Leaf, moved),
 ];
 
 /// The shortest waits for a TAKEN, and then for the proof. Spec DLV-8.
@@ -319,4 +320,22 @@ fn first_copy_lost(script: &mut Script) -> Result<()> {
     script.up_as(4, &leaf, LEAF, 1_255)?;
     retried_at(script, due, 2)?;
     script.arrives(2, &seal.ack())
+}
+
+/// A copy moves from a blocked link. Its wait starts when it leaves, and the new neighbour's receipts count.
+fn moved(script: &mut Script) -> Result<()> {
+    script.cites("delivery.md#every-retry", &["DLV-29", "LNK-21"]);
+    let [peer, _] = script.peers(2)?;
+    script.link_is(1, "blocked")?;
+    script.link_is(2, "blocked")?;
+    script.send(&peer, b"is queued")?;
+    let queued = script.now;
+    script.run(SECOND)?;
+    script.link_is(2, "writable")?;
+    let seal = peer.decrypt(retried_at(script, queued + 4 * TAKEN_WAIT, 2)?)?;
+    script.link_is(1, "writable")?;
+    script.taken(2, &seal)?;
+    ensure!(script.says("relayed"));
+    ensure!(retried_after(script, PROOF_WAIT, 1)? == attempt(&seal.bytes, 1));
+    script.arrives(1, &seal.ack())
 }
