@@ -149,6 +149,9 @@ fn observed(script: &mut Script) -> Result<()> {
     for (link, first) in [(1, 5), (2, 6), (3, 5)] {
         script.datagram(link, &frame(CANDIDATES, &cat![[2], entry(first), entry(7)]))?;
     }
+    // Nor does anybody agree on 6: the ports differ.
+    let other_port = flipped(&entry(6), 7, 1);
+    script.datagram(1, &frame(CANDIDATES, &cat![[1], other_port]))?;
     script.then(own_addresses("192.0.2.1"))?;
     partner.exchange(script)?;
     let list = list_left(script, &mut partner)?;
@@ -156,6 +159,13 @@ fn observed(script: &mut Script) -> Result<()> {
         list.starts_with(&[CANDIDATES_TYPE, 2]) && list.ends_with(&entry(5)),
         "{list:?}"
     );
+
+    // Eight addresses of its own leave no room for one that was seen.
+    script.run(MINUTE)?;
+    let eight = Vec::from_iter((11..19).map(|host| format!("192.0.2.{host}")));
+    script.then(own_addresses(&eight.join(" ")))?;
+    partner.exchange(script)?;
+    ensure!(list_left(script, &mut partner)?.starts_with(&[CANDIDATES_TYPE, 8]));
     Ok(())
 }
 

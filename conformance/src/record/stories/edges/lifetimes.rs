@@ -191,6 +191,7 @@ fn median(script: &mut Script) -> Result<()> {
     );
     script.set("/unix", Value::Null)?;
     let [peer, _, _, _] = script.peers(4)?;
+    script.run(HOUR)?;
     for (link, ahead, adopted) in [
         (1, 9_000, 9_000),
         (2, 0, 9_000),
@@ -200,11 +201,12 @@ fn median(script: &mut Script) -> Result<()> {
         reports(script, link, ahead)?;
         time_is(script, 1, &peer, unix_at(script.now) + adopted)?;
     }
-    script.run(20 * MINUTE)?;
-    reports(script, 4, 1_000)?;
+    script.run(9 * MINUTE)?;
+    reports(script, 4, 1_500)?;
+    time_is(script, 1, &peer, unix_at(script.now) + 1_500)?;
     script.run(158 * SECOND)?;
     reports(script, 2, 9_000)?;
-    time_is(script, 1, &peer, unix_at(script.now) + 1_000 + 160 / 16)
+    time_is(script, 1, &peer, unix_at(script.now) + 1_500 + 160 / 16)
 }
 
 /// The monotonic clock passes 2^31 and 2^32 ms, and wall time 2^31 s, while messages are under way.

@@ -23,6 +23,7 @@ pub(super) const STORIES: &[Story] = &[
     ("peer-ends-a-renewal", Leaf, peer_renews),
     ("eight-no-keys-at-once", Leaf, no_key_budget),
     ("counter-that-is-spent-twice", Leaf, spent_twice),
+    ("old-session-ends-alone", Leaf, ends_alone),
 ];
 
 /// A session sends for 24 hours and receives for 48, however much it is used.
@@ -196,4 +197,16 @@ fn spent_twice(script: &mut Script) -> Result<()> {
     arrive_together(script, 1, &[&next.bytes, &attempt(&first.bytes, 1)])?;
     ensure!(script.drops == [REPLAY] && script.proves(1, &first));
     Ok(())
+}
+
+/// The session in use outlasts the one before it.
+fn ends_alone(script: &mut Script) -> Result<()> {
+    script.cites("session.md#renewal", &["SES-28", "SES-27"]);
+    let old = Partner::connect(script, Terms::INITIATOR)?;
+    script.run(30 * HOUR)?;
+    let mut new = Partner::meet(script, 1, &old.peer, Terms::RESPONDER)?;
+    script.run(19 * HOUR)?;
+    old.is_refused(script, 1, UNKNOWN_SESSION)?;
+    new.is_accepted(script, 1)?;
+    new.exchange(script)
 }

@@ -26,6 +26,7 @@ pub(super) const STORIES: &[Story] = &[
     ("blocked-link-goes-down", Leaf, blocked_goes),
     ("first-copy-is-lost-with-its-link", Leaf, first_copy_lost),
     ("moved-copy-is-in-flight", Leaf, moved),
+    ("recipient-is-a-leaf", Leaf, to_a_leaf),
 ];
 
 /// The shortest waits for a TAKEN, and then for the proof. Spec DLV-8.
@@ -337,5 +338,23 @@ fn moved(script: &mut Script) -> Result<()> {
     script.taken(2, &seal)?;
     ensure!(script.says("relayed"));
     ensure!(retried_after(script, PROOF_WAIT, 1)? == attempt(&seal.bytes, 1));
+    script.arrives(1, &seal.ack())
+}
+
+/// A link to the recipient needs no forwarding. Other links come and go, and the schedule stays.
+fn to_a_leaf(script: &mut Script) -> Result<()> {
+    script.cites("delivery.md#every-retry", &["DLV-42", "RTE-43", "RTE-1"]);
+    let [peer, other] = script.peers(0)?;
+    script.up_as(1, &peer, LEAF, 1_255)?;
+    let seal = script.send_seal(1, &peer, b"from leaf to leaf")?;
+    for doublings in 0..3 {
+        retried_after(script, TAKEN_WAIT << doublings, 1)?;
+    }
+    let due = script.now + (TAKEN_WAIT << 3);
+    script.up_as(2, &other, LEAF, 1_255)?;
+    script.link_is(2, "down")?;
+    retried_at(script, due, 1)?;
+    script.taken(1, &seal)?;
+    ensure!(script.quiet(), "the recipient's TAKEN is no state");
     script.arrives(1, &seal.ack())
 }

@@ -65,6 +65,13 @@ fn inbox(script: &mut Script) -> Result<()> {
         script.arrives(2, &envelope.bytes)?;
         ensure!(script.drops == [INBOX_FULL] && nacks(script, 2, NACK_FULL));
     }
+    // Unlike NO_KEY, FULL has no limit.
+    let mut datagram = Vec::new();
+    for n in 30..40 {
+        datagram.extend(framed(&partner.data(script, n, BYTES)?.bytes));
+    }
+    script.datagram(2, &datagram)?;
+    ensure!(script.sent(2, NACK).len() == 10);
     partner.is_replay(script, &old)?;
     for envelope in &waiting {
         script.confirm(&peer, &envelope.reference)?;
