@@ -18,6 +18,7 @@ pub(super) const STORIES: &[Story] = &[
     ("answer-does-not-double", Leaf, answer_keeps_wait),
     ("probe-skips-a-blocked-link", Leaf, skips_blocked),
     ("direct-link-ends-the-wait", Leaf, ends_wait),
+    ("nack-lowers-the-rank", Leaf, nack_lowers_rank),
 ];
 
 /// The distance of a neighbour that knows no route.
@@ -216,4 +217,25 @@ fn ends_wait(script: &mut Script) -> Result<()> {
     let seal = script.sent_seal(3, &peer)?;
     retried_after(script, 300, 3)?;
     script.arrives(3, &seal.ack())
+}
+
+/// After a NACK, the next message takes the other relay at once.
+fn nack_lowers_rank(script: &mut Script) -> Result<()> {
+    script.cites("routing.md#nacks", &["RTE-36", "RTE-40", "RTE-56"]);
+    script.relays([1, 2])?;
+    for code in [NACK_NO_ROUTE, NACK_FULL, NACK_TOO_BIG] {
+        let peer = script.peer()?;
+        script.send(&peer, b"first")?;
+        let asked = script.asked(1)?;
+        script.answers(1, &asked, 1)?;
+        let first = script.sent_seal(1, &peer)?;
+        script.answers(2, &asked, 2)?;
+        script.arrives(1, &first.ack())?;
+        let refused = script.send_seal(1, &peer, b"refused")?;
+        script.arrives(1, &refused.nack(code))?;
+        let next = script.send_seal(2, &peer, b"the other way")?;
+        script.arrives(2, &refused.ack())?;
+        script.arrives(2, &next.ack())?;
+    }
+    Ok(())
 }

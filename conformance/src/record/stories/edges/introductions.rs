@@ -146,7 +146,7 @@ fn observed(script: &mut Script) -> Result<()> {
         script.hello(link, super::LEAF, 1_255)?;
     }
     // Only the first entry of a list counts, so nobody agrees on 7.
-    for (link, first) in [(1, 5), (2, 6), (3, 5)] {
+    for (link, first) in [(2, 6), (1, 5), (3, 5)] {
         script.datagram(link, &frame(CANDIDATES, &cat![[2], entry(first), entry(7)]))?;
     }
     // Nor does anybody agree on 6: the ports differ.

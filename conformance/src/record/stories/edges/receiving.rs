@@ -51,13 +51,13 @@ fn in_order(script: &mut Script) -> Result<()> {
     partner.is_replay(script, &edges[2])?;
     // The last counter of the epoch comes before the last gap is filled.
     partner.fill(script, 98..127)?;
-    for n in [127, 97, 128] {
+    for n in [127, 97] {
         edges.push(partner.is_accepted(script, n)?);
     }
     for data in &edges {
         partner.is_replay(script, data)?;
     }
-    // The newest epoch is now the third, although `top` was in the second until n = 128.
+    // The second epoch is complete, so the 16 epochs ahead count from the third.
     partner.is_refused(script, (3 + AHEAD) * EPOCH, TOO_FAR_AHEAD)?;
     partner.is_accepted(script, (3 + AHEAD) * EPOCH - 1)?;
     partner.is_replay(script, &edges[0])?;
@@ -120,7 +120,7 @@ fn parks(script: &mut Script, parked: u32) -> Result<()> {
     )
 }
 
-/// After a complete epoch, the 16 epochs count from the next one.
+/// The limit moves with the newest epoch, and a refused DATA does not move it.
 fn ahead(script: &mut Script) -> Result<()> {
     script.cites("session.md#receiving-window", &["SES-23", "SES-36"]);
     let partner = Partner::connect(script, Terms::INITIATOR)?;

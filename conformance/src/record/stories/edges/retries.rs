@@ -246,6 +246,8 @@ fn full(script: &mut Script) -> Result<()> {
     script.arrives(1, &seal.nack(NACK_FULL))?;
     ensure!(retried_at(script, due, 1)? == attempt(&seal.bytes, 1));
     let mut partner = Partner::answer(script, 1, &peer, &seal)?;
+    script.arrives(1, &seal.nack(NACK_NO_ROUTE))?;
+    ensure!(script.quiet(), "a session does not help against that");
     script.arrives(1, &seal.nack(NACK_FULL))?;
     let data = partner.sent(script)?;
     retried_after(script, TAKEN_WAIT << 2, 1)?;
