@@ -80,6 +80,13 @@ impl Tables<'_> {
                 }
                 let old = (!fresh).then_some(carried.position);
                 SendQueue::enter(cx, self, &mut session.contacts, idx, old);
+                if cfg!(feature = "heap")
+                    && let Some(sid) = sealed.session
+                    && let Some(session) = session.sessions.by_key(&sid.0)
+                    && let Some(message) = self.outbox.get_mut(idx)
+                {
+                    message.position.note_window(session.peer.window);
+                }
                 Ok(idx)
             }
             Err(message) => {

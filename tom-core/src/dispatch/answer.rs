@@ -214,20 +214,16 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                 }
                 self.renew(idx, contact)
             }
-            // The recipient has to remember a 0-RTT message for a day. A session message needs no
-            // such room.
-            NackCode::Full
-                if !in_session
-                    && self
-                        .session
-                        .sending(self.cx.now, self.cx.config, contact)
-                        .is_some()
-                    && self.reseal(idx) =>
-            {
-                Ok(None)
-            }
             NackCode::TooBig | NackCode::Full | NackCode::NoRoute => {
                 self.routing.failed(dst, link, code == NackCode::NoRoute);
+                // The recipient has to remember a 0-RTT message for a day. A session message needs no
+                // such room.
+                if code == NackCode::Full && !in_session {
+                    if self.move_to_session(idx) {
+                        return Ok(None);
+                    }
+                    flow::seek_session(self, idx);
+                }
                 let queue = flow::queue(self, lane).filter(|_| code == NackCode::Full);
                 if queue.and_then(|mut queue| queue.on_full(idx)).is_some() {
                     flow::let_wait(self, idx);

@@ -1,6 +1,7 @@
 //! Messages leave their recipient's queue: `flow` says which, and `session` seals them. Spec: flow.
 
 use super::World;
+use super::launch::REQUEST_EVERY;
 use super::send::Post;
 use crate::bounded::Idx;
 use crate::config::{CARRIED_BY_ALL, MAX_LIFE};
@@ -171,6 +172,44 @@ pub(super) fn is_only_behind<K, C>(world: &World<'_, K, C>, idx: Idx) -> bool {
                 .zip(message.recover.n())
                 .is_some_and(|(session, n)| session.floor.saturating_sub(n) > 1)
         })
+}
+
+/// A 0-RTT message got NACK FULL, and no session can carry it. If a RESP was lost, the recipient answers nothing but an
+/// explicit request for a minute, and the messages that it refuses may offer no sid at all. Spec FLW-31.
+#[inline]
+pub(super) fn seek_session<K: Keys, C: Suite>(world: &mut World<'_, K, C>, idx: Idx) -> Option<()> {
+    if !world.cx.config.has_windows() {
+        return None;
+    }
+    let now = world.cx.now;
+    let message = world.delivery.outbox.get_mut(idx)?;
+    message.refused = true;
+    let (at, expiry) = (message.contact, message.expiry);
+    let contact = world.session.contacts.get(at)?;
+    let has_asked = contact
+        .requested
+        .is_some_and(|last| now.since(last) < REQUEST_EVERY);
+    if has_asked || world.session.in_use(now, at).is_some() || !has_unanswered_offer(world, at) {
+        return None;
+    }
+    let to = contact.key;
+    let lifetime = Span::from_secs(u64::from(expiry).checked_sub(world.cx.unix()?)?);
+    if !world.session.may_offer(world.cx.config, at) {
+        let offers = world.session.pending.iter();
+        let (newest, _) = offers.filter(|(_, offer)| offer.contact == at).last()?;
+        world.session.drop_pending(newest);
+    }
+    world.post(Post::session_request(to, lifetime)).ok()?;
+    world.session.contacts.note_request(now, at);
+    Some(())
+}
+
+/// Whether a SEAL that offered this contact a session is no longer in flight, and no RESP has come.
+fn has_unanswered_offer<K, C>(world: &World<'_, K, C>, at: ContactRef) -> bool {
+    let mut offers = world.session.pending.iter();
+    offers.any(|(_, offer)| {
+        offer.contact == at && world.delivery.outbox.find(&offer.reference.0).is_none()
+    })
 }
 
 /// Returns whether the session with a contact only waits for its record. The answer of the store wakes the queue. One

@@ -7,7 +7,7 @@ use super::{World, flow};
 use crate::bounded::Idx;
 use crate::context::Step;
 use crate::crypto::Suite;
-use crate::delivery::{FRAMING, OFFER_AGAIN, Purpose, RetryCause, attempts_spent, end_of};
+use crate::delivery::{FRAMING, OFFER_AGAIN, RetryCause, attempts_spent, end_of};
 use crate::egress::{LinkRef, LocalJob};
 use crate::error::DropReason;
 use crate::flow::SendQueue;
@@ -15,12 +15,12 @@ use crate::identity::{Keys, PublicKey};
 use crate::routing::{Asker, Choice, Outcome, RouteQuery};
 use crate::session::ContactRef;
 use crate::time::Span;
-use crate::wire::{Class, ContentKind, ReachAnswer};
+use crate::wire::ReachAnswer;
 
 /// The retry interval of a message that has no usable neighbour.
 const NOWHERE_WAIT: Span = Span::from_secs(30);
 /// An empty 0-RTT message asks for a session at most this often.
-const REQUEST_EVERY: Span = Span::from_secs(60);
+pub(super) const REQUEST_EVERY: Span = Span::from_secs(60);
 
 impl<K: Keys, C: Suite> World<'_, K, C> {
     pub(super) fn message_due(&mut self, idx: Idx) {
@@ -243,15 +243,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
     }
 
     fn post_request(&mut self, at: ContactRef, to: PublicKey, lifetime: Span) {
-        let post = Post {
-            to,
-            kind: ContentKind::Pad,
-            body: &[],
-            class: Class::Control,
-            trace: false,
-            lifetime,
-            purpose: Purpose::Protocol,
-        };
+        let post = Post::session_request(to, lifetime);
         let asked = match self.session_request(at) {
             Some(request) => {
                 self.delivery.hasten(&self.cx, request, RetryCause::Route);

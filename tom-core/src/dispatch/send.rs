@@ -330,3 +330,18 @@ pub(super) struct Post<'a> {
     pub(super) lifetime: Span,
     pub(super) purpose: Purpose,
 }
+
+impl Post<'_> {
+    /// The empty PAD that asks for a session. Spec DLV-35.
+    pub(super) const fn session_request(to: PublicKey, lifetime: Span) -> Self {
+        Self {
+            to,
+            kind: ContentKind::Pad,
+            body: &[],
+            class: Class::Control,
+            trace: false,
+            lifetime,
+            purpose: Purpose::Protocol,
+        }
+    }
+}

@@ -5,6 +5,7 @@ use crate::bounded::Idx;
 use crate::config::CARRIED_BY_ALL;
 use crate::delivery::Message;
 use crate::time::Span;
+use crate::wire::Window;
 
 /// A message that is missing gets so many copies in quick succession. Spec FLW-7, FLW-13.
 pub(super) const QUICK_COPIES: u32 = 10;
@@ -38,6 +39,8 @@ pub(crate) struct Position {
     pub(super) lost: bool,
     /// Its recipient holds it back for a gap, so its round trip says nothing about the path.
     pub(super) held_back: bool,
+    /// It is sealed in a session whose window is the narrow one.
+    pub(super) has_narrow_window: bool,
     /// If it is short and later ones have arrived: the time for one copy and its proof. Otherwise 0.
     repair_ms: u16,
 }
@@ -91,6 +94,13 @@ impl IfHeap<Position> {
             if position.stage == Stage::Released {
                 position.stage = Stage::Sent;
             }
+        }
+    }
+
+    #[inline]
+    pub(crate) fn note_window(&mut self, window: Window) {
+        if let Some(position) = self.get_mut() {
+            position.has_narrow_window = window == Window::Narrow;
         }
     }
 

@@ -20,6 +20,8 @@ const ZERO_RTT_IN_FLIGHT: u32 = 16;
 const FEW: u32 = 8;
 /// No message leaves so many places after one that is in flight. Spec FLW-7.
 const MAX_AHEAD: u32 = 512;
+/// The same for a recipient with the narrow window, which keeps few epochs and ids.
+const MAX_AHEAD_OF_NARROW_WINDOW: u32 = 64;
 /// After this long without a proof, what was measured is stale.
 const IDLE: Span = Span::from_secs(5);
 
@@ -203,9 +205,15 @@ impl<'b, 'a> SendQueue<'b, 'a> {
             .map_or(self.state.next_number, |(_, next)| next.number);
         self.entry(self.state.first)
             .is_some_and(|(message, first)| {
-                next.wrapping_sub(first.number) >= MAX_AHEAD
-                    && first.is_in_flight()
-                    && message.sends < QUICK_COPIES
+                let ahead = next.wrapping_sub(first.number);
+                let is_far = if first.has_narrow_window {
+                    // If it has arrived and its proof is lost, the recipient has to remember it until the next copy.
+                    ahead >= MAX_AHEAD_OF_NARROW_WINDOW
+                        && (first.is_in_flight() || first.stage == Stage::Arrived)
+                } else {
+                    ahead >= MAX_AHEAD && first.is_in_flight()
+                };
+                is_far && message.sends < QUICK_COPIES
             })
     }
 

@@ -1,6 +1,7 @@
 //! Overload slows a node and does not stop it, with tables of the size that computers have. Spec: flow.
 
 mod shares;
+mod small_recipient;
 mod window;
 
 use tom_core::api::{Input, Outgoing, Verdict};
