@@ -1,12 +1,14 @@
 //! Nobody knows the map: ways are found by asking, by walking, and by what brought proofs back.
 
-use crate::common::wire::{keep_frames, kind, lose_envelopes};
-use crate::common::{Village, Wire};
-use tom_core::api::MessageState;
+use crate::common::wire::{framed, keep_frames, kind, lose_envelopes};
+use crate::common::{Village, Wire, up};
+use tom_core::api::{LinkId, MessageState};
 use tom_core::config::{Profile, Settings};
 use tom_core::error::DropReason;
 use tom_core::time::Span;
-use tom_core::wire::{Envelope, Frame, Kind, MAX_HOPS};
+use tom_core::wire::{
+    Body, Envelope, Frame, Frames, Head, Hello, Kind, MAX_HOPS, NackCode, Profile as WireProfile,
+};
 
 /// A has four neighbours, of which one reaches B. A was told of none.
 fn four_neighbours(seed: u64) -> (Village, usize) {
@@ -227,6 +229,101 @@ fn leaf_is_never_asked_to_forward() {
     assert_eq!(village.houses[b].received.len(), 5);
     assert_eq!(village.houses[leaf].node.stats().forwarded, 0);
     assert!(village.houses[leaf].node.stats().bytes_in > 0);
+}
+
+/// DLV-28.
+#[test]
+fn neighbour_that_begins_to_forward_wakes_a_waiting_message() {
+    let mut village = Village::row(3, 13);
+    let link = village.links(0, 1)[0];
+    village.run(Span::from_millis(100));
+    village.inject(0, link, &hello(WireProfile::LEAF));
+    let id = village.send(0, 2, b"waits for a relay");
+    village.run(Span::from_secs(2));
+    assert!(village.houses[2].received.is_empty());
+    village.inject(0, link, &hello(WireProfile::FULL));
+    assert!(
+        village
+            .run_until_delivered(0, id, Span::from_millis(100))
+            .is_some()
+    );
+}
+
+fn hello(profile: WireProfile) -> Vec<u8> {
+    let mut datagram = vec![0; 32];
+    let hello = Frame::Hello(Hello::new(profile, 65_538, None, 0));
+    let len = hello.emit(&mut datagram).unwrap();
+    datagram.truncate(len);
+    datagram
+}
+
+/// RTE-36.
+#[test]
+fn message_that_is_sealed_again_after_nack_full_avoids_that_relay() {
+    let (sender, recipient, first, second) = (0, 1, 2, 3);
+    let mut village = Village::of(4, 14);
+    village.keep_sent = true;
+    for relay in [first, second] {
+        village.link(sender, relay, Wire::default());
+        village.link(relay, recipient, Wire::default());
+    }
+    village.run(Span::from_millis(100));
+    // The second 0-RTT message is lost, and stays in flight while the first makes a session.
+    village.meddler = Some(Box::new(|_, _, bytes| {
+        lose_envelopes(bytes, |envelope| envelope.len() > 500)
+    }));
+    let short = village.send(sender, recipient, b"short");
+    let long = village.send(sender, recipient, &[0; 600]);
+    village
+        .run_until_delivered(sender, short, Span::from_millis(200))
+        .unwrap();
+    village.meddler = None;
+    let last_link = |village: &Village| {
+        let mut envelopes = village.envelopes(sender);
+        envelopes.retain(|(_, envelope)| envelope.len() > 500);
+        envelopes.last().unwrap().0
+    };
+    let refusing = last_link(&village);
+    let head = Head::answer(Kind::Nack, u32::try_from(village.unix()).unwrap() + 60);
+    let body = Body::Nack {
+        reference: long.reference(),
+        code: NackCode::Full,
+        arg: 0,
+    };
+    let mut nack = [0; 64];
+    let len = Envelope { head, body }.emit(&mut nack).unwrap();
+    village.inject(sender, refusing, &framed(&nack[..len]));
+    village
+        .run_until_delivered(sender, long, Span::from_millis(100))
+        .unwrap();
+    assert_ne!(last_link(&village), refusing);
+    assert_eq!(village.houses[sender].node.stats().resealed, 1);
+}
+
+/// LNK-33.
+#[test]
+fn only_a_full_node_looks_for_twins() {
+    for profile in [Profile::Leaf, Profile::Relay, Profile::Full] {
+        let mut village = Village::new(15);
+        village.keep_sent = true;
+        let node = village.add(Settings::default().profile(profile));
+        let neighbour = village.add(Settings::default());
+        let key = village.key(neighbour);
+        for link in [LinkId(101), LinkId(102)] {
+            village.input(node, up(link, key, Wire::default(), false));
+        }
+        village.run(Span::from_secs(10));
+        let frames = village.houses[node]
+            .sent
+            .iter()
+            .flat_map(|(_, datagram)| Frames::new(datagram));
+        let pings = frames.filter(|frame| matches!(frame, Ok(Frame::Ping(_))));
+        assert_eq!(
+            pings.count(),
+            if profile == Profile::Full { 2 } else { 0 },
+            "{profile:?}"
+        );
+    }
 }
 
 /// RTE-20: an answer that lies ranks a neighbour until the first proof, no longer.

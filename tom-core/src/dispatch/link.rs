@@ -190,8 +190,11 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             self.clock_moved();
         }
         Concerns::on_clock_heard(self, at, &hello);
+        let forwards = hello.profile.forwards();
+        let changes_role = self.cx.out.link_is(at, |link| link.relays != forwards);
         let first = neighbour::on_hello(&mut self.cx, at, &hello)?;
-        if first {
+        // Any other HELLO opens no way, and would let a neighbour have the outbox searched at will. Spec DLV-28.
+        if first || changes_role {
             self.delivery.retry_stranded(&self.cx);
         }
         self.greet(at, &hello, first);

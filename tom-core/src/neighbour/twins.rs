@@ -4,6 +4,7 @@
 use super::TWIN;
 use crate::api::Event;
 use crate::concern::Inputs;
+use crate::config::Profile;
 use crate::context::Context;
 use crate::egress::{LinkJob, LinkRef, Queue};
 use crate::identity::PublicKey;
@@ -37,6 +38,9 @@ pub(crate) struct Twins;
 impl<'a, H: Node<'a>> Inputs<H> for Twins {
     fn on_second_link(host: &mut H, peer: &PublicKey) {
         let cx = host.context();
+        if cx.config.profile != Profile::Full {
+            return;
+        }
         cx.out.links.for_each_mut(|link| {
             if link.peer == *peer && link.open.twin != Twin::Told {
                 link.open.twin = Twin::Due;
