@@ -69,7 +69,7 @@ pub struct Hello {
 
 impl Hello {
     /// Whether it claims to do this.
-    fn claims(&self, profile: Profile, addon: Option<Addon>, spec_ref: &str) -> bool {
+    pub(crate) fn claims(&self, profile: Profile, addon: Option<Addon>, spec_ref: &str) -> bool {
         let mut known = self.profiles.iter().filter_map(|name| name.parse().ok());
         let named = |addon: &str| self.profiles.iter().any(|name| name == addon);
         known.any(|known: Profile| known >= profile)
@@ -221,7 +221,7 @@ pub fn run_with(
     clippy::disallowed_methods,
     reason = "how long a run took stands in its report and decides nothing"
 )]
-fn now() -> Instant {
+pub(crate) fn now() -> Instant {
     Instant::now()
 }
 
@@ -297,7 +297,7 @@ fn put(
 }
 
 /// Adjusts a status for the port's claims and its known failures.
-fn counted(plan: &Plan<'_>, claimed: bool, name: &str, status: Status) -> Status {
+pub(crate) fn counted(plan: &Plan<'_>, claimed: bool, name: &str, status: Status) -> Status {
     // A port must support what it claims.
     let broken = claimed && status == Status::Unsupported;
     let status = if broken { Status::Fail } else { status };

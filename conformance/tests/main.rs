@@ -6,5 +6,6 @@ mod common;
 mod lying_ports;
 mod musts;
 mod reference;
+mod soak;
 mod vectors;
 mod watch;

@@ -18,6 +18,7 @@ fn the_reference_is_green_and_its_results_can_be_drawn() {
         "run",
         "--profile",
         "full",
+        "--no-soak",
         "--port",
         &reference(),
         "--out",

@@ -9,6 +9,7 @@ use anyhow::{Context, Result};
 use crate::files;
 use crate::judge::Status;
 use crate::profile::Selection;
+use crate::record::soak;
 use crate::report;
 use crate::run::{Plan, run_with as play};
 
@@ -40,6 +41,12 @@ pub(super) struct Args {
     /// Show at most this many failures
     #[arg(long, default_value_t = 10)]
     show: usize,
+    /// Decides the keys, messages and losses of the soak tests
+    #[arg(long, default_value_t = 0)]
+    seed: u64,
+    /// Leave out the soak tests, which take most of the time
+    #[arg(long)]
+    no_soak: bool,
 }
 
 /// The names in a list of known failures.
@@ -60,13 +67,16 @@ pub(super) fn run(args: &Args) -> Result<u8> {
         first: args.fail_fast,
         only: args.only.as_deref(),
     };
-    let results = match play(&plan, &args.profile.extensions, &files, &transcripts) {
+    let mut results = match play(&plan, &args.profile.extensions, &files, &transcripts) {
         Ok(results) => results,
         Err(fault) => {
             eprintln!("tom-conformance: {}: {fault}", args.port);
             return Ok(3);
         }
     };
+    if !args.no_soak {
+        soak::run(&plan, &args.profile.extensions, args.seed, &mut results);
+    }
     print!("{}", report::failures(&results, args.show));
     println!("{}", report::markdown(&results));
     if let Some(out) = &args.out {

@@ -6,6 +6,7 @@
 //! | `village`, `courses` | a small network, and the scenarios recorded in it |
 //! | `script`, `peers`, `stories` | one node among scripted peers, and the stories recorded with it |
 //! | `wander`, `truth` | random networks, and the invariants that must hold in them |
+//! | `soak` | long runs of a port with the reference, judged by their outcome |
 //! | `player`, `recording` | the implementation that plays a node, and its transcript so far |
 
 mod courses;
@@ -13,6 +14,7 @@ mod peers;
 mod player;
 mod recording;
 mod script;
+pub(crate) mod soak;
 mod stories;
 mod truth;
 mod village;

@@ -8,7 +8,7 @@ use anyhow::Result;
 use super::village::{Letter, Village};
 
 /// Drops that only a node which breaks the book causes. Spec drops, "Fault".
-const LIES: [u8; 10] = [1, 2, 4, 6, 9, 10, 11, 12, 21, 64];
+pub(super) const LIES: [u8; 10] = [1, 2, 4, 6, 9, 10, 11, 12, 21, 64];
 
 /// A message that must arrive: sender, recipient and id.
 pub(super) type Last = (usize, usize, String);

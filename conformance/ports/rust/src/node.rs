@@ -58,7 +58,7 @@ impl Seat {
     /// Creates the node that a `reset` describes.
     pub(crate) fn reset(ask: Ask<'_>) -> Result<Self, Not> {
         let mut config = settings(ask)?;
-        config.windows = false;
+        config.windows = ask.object("config")?.is_set("windows")?;
         config.hardened = ask.object("config")?.is_set("hardened")?;
         let limits = limits(ask.object("config")?, Capacities::desktop())?;
         let identity = ask.array("seed")?;

@@ -96,6 +96,11 @@ impl Village {
         self.copies = 2;
     }
 
+    /// From here on every datagram arrives once.
+    pub(crate) const fn once(&mut self) {
+        self.copies = 1;
+    }
+
     /// From here on datagrams take as long as this says, or are lost.
     pub(crate) fn weather(
         &mut self,

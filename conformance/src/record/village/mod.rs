@@ -6,12 +6,14 @@
 //! | `links.rs` | links, dials, delay and loss |
 //! | `app.rs` | applications, wall clocks, what they saw |
 //! | `restart.rs` | nodes that restart |
+//! | `supply.rs` | entropy for long runs |
 
 mod app;
 mod links;
 #[path = "../../../../tom-core/tests/network.rs"]
 mod network;
 mod restart;
+mod supply;
 
 use anyhow::{Context, Result, bail, ensure};
 use rand_chacha::ChaCha8Rng;
@@ -22,9 +24,10 @@ use super::recording::{Recording, Title, answered};
 use crate::craft::*;
 use crate::profile::Profile;
 use crate::profile::Profile::Full;
-use crate::transcript::{Transcript, drawn, step};
+use crate::transcript::{Step, Transcript, drawn, step};
 use links::{Link, Weather};
 use network::Network;
+use supply::Supply;
 
 pub(super) use app::Letter;
 
@@ -62,6 +65,8 @@ pub(super) struct Village {
     cuts: bool,
     /// Whether nodes have addresses, see each other's, and reach each other when they dial.
     dials: Option<bool>,
+    /// Set in long runs.
+    supply: Option<Supply>,
 }
 
 impl Village {
@@ -80,12 +85,26 @@ impl Village {
             frame: 65_538,
             cuts: true,
             dials: None,
+            supply: None,
         }
     }
 
     /// Keeps unused entropy in the steps, so that another implementation can replay them.
     pub(super) const fn keep_entropy(&mut self) {
         self.cuts = false;
+    }
+
+    /// Gives each step the entropy for all messages under way.
+    pub(super) fn supply_entropy(&mut self) {
+        self.supply = Some(Supply::default());
+    }
+
+    fn entropy_for(&mut self, at: usize, input: &Value) -> Value {
+        let Some(supply) = &self.supply else {
+            return self.entropy();
+        };
+        let is_due = self.houses[at].node.wake.is_some_and(|due| due <= self.now);
+        supply.entropy(&mut self.rng, at, input, is_due)
     }
 
     fn entropy(&mut self) -> Value {
@@ -121,8 +140,19 @@ impl Village {
     }
 
     pub(super) fn seat(&mut self, profile: Profile, player: Player) -> Result<()> {
+        self.seat_with(profile, player, json!({}))
+    }
+
+    /// Adds a node with these fields in the `config` of its `reset`.
+    pub(super) fn seat_with(
+        &mut self,
+        profile: Profile,
+        player: Player,
+        config: Value,
+    ) -> Result<()> {
         let time = json!({ "now": self.now, "unix": unix_at(self.now) });
-        let reset = with(input::reset(profile, &self.rng.hex(32)), time);
+        let mut reset = with(input::reset(profile, &self.rng.hex(32)), time);
+        reset["config"] = with(reset["config"].take(), config);
         self.houses.push(House {
             node: Recording::start(player, reset)?,
             links: Vec::new(),
@@ -142,12 +172,15 @@ impl Village {
 
     /// One input of one node, now.
     pub(super) fn input(&mut self, at: usize, input: Value) -> Result<Value> {
-        let (now, mut entropy) = (self.now, self.entropy());
+        let (now, mut entropy) = (self.now, self.entropy_for(at, &input));
         let node = &mut self.houses[at].node;
         let done = answered(step(&mut node.player, now, &entropy, &input));
         let done = done.with_context(|| format!("node {at}, at {now} ms, {input}"))?;
         if self.cuts {
             entropy = drawn(&entropy, &done.rest);
+        }
+        if let Some(supply) = &mut self.supply {
+            supply.note(at, &done.out, &entropy);
         }
         node.wake = done.wake;
         node.steps.push(done.recorded(now, entropy, input));
@@ -202,6 +235,11 @@ impl Village {
             }
         }
         bail!("no end")
+    }
+
+    /// What a node has done so far.
+    pub(super) fn steps(&self, at: usize) -> &[Step] {
+        &self.houses[at].node.steps
     }
 
     pub(super) fn transcript(&mut self, at: usize, seat: &str) -> Result<Transcript> {
