@@ -8,6 +8,7 @@ use tom_core::identity::{PublicKey, XPublic};
 use tom_core::link::packet::INIT_LEN;
 use tom_core::link::{LinkSid, NoiseLink, rules};
 use tom_core::time::{Instant, Span};
+use tom_core::wire::{Frame, Frames};
 
 use super::outgoing::Path;
 
@@ -47,6 +48,8 @@ struct SessionUsage {
     since: Instant,
     sent: u32,
     received: u32,
+    /// It passed for a renewal, and no datagram has come in it yet.
+    may_follow_restart: bool,
 }
 
 impl SessionUsage {
@@ -233,15 +236,26 @@ impl Peer {
         if self.using.replace(name) == Some(name) {
             return false;
         }
+        let is_renewal = self.age.is_some_and(|old| old.is_renewed(now));
         let fresh = SessionUsage {
             since: now,
             sent: 0,
             received: 0,
+            may_follow_restart: is_renewal,
         };
         self.dialed = dialed;
         self.init = None;
-        let old = self.age.replace(fresh);
-        old.is_some_and(|old| !old.is_renewed(now))
+        self.age.replace(fresh).is_some() && !is_renewal
+    }
+
+    /// Notes a datagram of the session `name`. Returns true if it shows that the peer has a new link, although the
+    /// session passed for a renewal: a link begins with HELLO. Spec: link-noise, "Time".
+    pub(super) fn begins_new_link(&mut self, name: LinkSid, datagram: &[u8]) -> bool {
+        let Some(age) = self.age.as_mut().filter(|_| self.using == Some(name)) else {
+            return false;
+        };
+        core::mem::take(&mut age.may_follow_restart)
+            && matches!(Frames::new(datagram).next(), Some(Ok(Frame::Hello(_))))
     }
 
     /// The reply to a handshake that lost the tie-break against ours. Its source may be the peer's only

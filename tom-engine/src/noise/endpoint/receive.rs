@@ -78,7 +78,10 @@ impl<K: Keys> Endpoint<K> {
             self.outgoing.push(path, init);
         }
         let heard = heard?;
-        let lost = update_peer(peer, now, path, clear);
+        let mut lost = update_peer(peer, now, path, clear);
+        if let (Packet::Data { to, .. }, Heard::Datagram(bytes)) = (clear, &heard) {
+            lost |= peer.begins_new_link(to, bytes);
+        }
         self.settle(at, lost);
         let live = self.peers.get(at).and_then(|peer| peer.live);
         Ok(match (heard, live) {

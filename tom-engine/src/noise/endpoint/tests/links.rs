@@ -195,6 +195,38 @@ fn a_peer_that_restarted_has_a_new_link() {
     assert_eq!(world.got(1), [b"again"]);
 }
 
+/// The HELLO of a leaf without wall time.
+const HELLO: [u8; 9] = [1, 6, 0, 1, 1, 0xe7, 0x09, 0, 0];
+
+#[test]
+fn a_restart_when_a_renewal_is_near_makes_a_new_link_too() {
+    for restarts in 0..2 {
+        let stays = 1 - restarts;
+        let mut world = World::connected(2);
+        let old = world.ends[stays].link().unwrap();
+        world.run(Span::from_secs(17 * 3_600 + 1_800));
+        world.ends[restarts] = world.start(restarts as u8 + 1, Config::default());
+        world.keep(restarts, stays);
+        world.run(DELAY.times(4));
+        world.send(restarts, &HELLO);
+        world.run(DELAY);
+        let new = world.ends[stays].link().unwrap();
+        assert_ne!(old, new);
+        assert_eq!(world.ends[stays].datagrams, [(new, HELLO.to_vec())]);
+    }
+}
+
+#[test]
+fn a_hello_later_in_a_renewed_session_changes_no_link() {
+    let mut world = World::connected(2);
+    world.run(Span::from_secs(19 * 3_600));
+    world.send(0, b"first");
+    world.send(0, &HELLO);
+    world.run(DELAY);
+    assert_eq!(world.ends[1].events.len(), 1);
+    assert_eq!(world.ends[1].datagrams.len(), 2);
+}
+
 #[test]
 fn a_session_that_is_renewed_in_time_changes_no_link() {
     let mut world = World::connected(2);
