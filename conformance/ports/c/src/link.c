@@ -103,9 +103,7 @@ static tom_drop on_data(tom_noise_link *link, uint64_t now, tom_bytes packet, to
     } else if (session == &link->previous) {
         session->ends_at = TOM_MIN(session->began_at + TOM_LIFE, now + 30 * TOM_SECOND); // NLK-31
     } else {
-        // Nothing answers a responder's empty DATA of NLK-26 but the initiator's own, so that is not put off.
-        if (datagram->len > 0 || session->role == TOM_RESPONDER || link->unanswered_since != TOM_NEVER)
-            link->heard_at = now;
+        link->heard_at = now;
         link->unanswered_since = TOM_NEVER;
         if (!was_confirmed)
             link->empty_due_at = TOM_NEVER; // NLK-41
@@ -154,7 +152,8 @@ static void expire(tom_noise_link *link, uint64_t now) {
 }
 
 static bool poll_empty(tom_noise_link *link, uint64_t now, tom_writer *packet) {
-    if (link->unanswered_since == TOM_NEVER && tom_timer(&link->wake, now, link->heard_at + 25 * TOM_SECOND)) {
+    bool may_ask = link->current.role == TOM_INITIATOR && link->unanswered_since == TOM_NEVER;
+    if (may_ask && tom_timer(&link->wake, now, link->heard_at + 25 * TOM_SECOND)) {
         link->unanswered_since = now; // NLK-26
         link->empty_due_at = now;
     }

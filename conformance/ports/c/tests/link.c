@@ -164,9 +164,10 @@ static void either_end_may_restart(void) {
 static void silent_link_goes_down_and_returns(void) {
     start_both();
     run_for(TOM_SECOND);
+    size_t initiator = leaves[0].link.current.role == TOM_INITIATOR ? 0 : 1;
     unplugged = true;
     run_for(2 * TOM_MINUTE);
-    CHECK(leaves[0].link.number == 0 && leaves[1].link.number == 0);
+    CHECK(leaves[initiator].link.number == 0); // NLK-26
     unplugged = false;
     check_both_ways(TOM_MINUTE);
 }
