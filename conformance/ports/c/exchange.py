@@ -16,9 +16,8 @@ from collections.abc import AsyncIterator
 from pathlib import Path
 from typing import Any
 
-# The node sends no message this far ahead of its oldest unproven one. The leaf remembers 128 envelopes, and would
-# hand over a message again whose proof was lost before all of those (DLV-20).
-SPAN = 64
+# Requests that wait for their answer at one time: more than the node's outbox takes.
+OPEN_REQUESTS = 2000
 
 
 @contextlib.asynccontextmanager
@@ -122,16 +121,13 @@ async def listen(api: Api, up: Direction) -> None:
 
 async def send(api: Api, address: str, down: Direction, limit_s: float) -> None:
     sent = 0
-    for oldest in range(down.count):
-        # The first message goes alone and makes a session. A burst without one uses up the node's quota (SES-37).
-        span = SPAN if oldest > 0 else 1
-        while sent < min(oldest + span, down.count):
+    while len(down.proven) < down.count:
+        while sent < min(len(down.proven) + OPEN_REQUESTS, down.count):
             api.ask(do="send", to=address, hex=payload(sent), wait_ms=int(limit_s * 1000), tag=sent)
             sent += 1
-        while oldest not in down.proven:
-            answer = await api.answer()
-            if answer["delivered"]:
-                down.prove(answer["tag"])
+        answer = await api.answer()
+        if answer["delivered"]:
+            down.prove(answer["tag"])
 
 
 async def exchange(options: argparse.Namespace, data: Path, up: Direction, down: Direction) -> None:
