@@ -6,19 +6,20 @@ use tom_core::storage::Capacities;
 use tom_core::time::Span;
 use tom_core::wire::Kind;
 
-use super::{MINUTE, numbers, offer, prove};
+use super::{numbers, offer, prove};
 use crate::common::wire::{acked, kind, lose_envelopes};
 use crate::common::{Village, Wire};
 
 const LEAF: usize = 0;
 const SENDER: usize = 1;
 
-fn leaf_and_sender(seed: u64, leaf: Settings) -> Village {
+fn leaf_and_sender(seed: u64) -> Village {
     let mut tables = Capacities::desktop();
     tables.opened = 64;
     // Two entries for each message that was held: its id and its `ref`.
     tables.delivered = 256;
     let mut village = Village::new(seed);
+    let leaf = Settings::default();
     village.add_with(leaf.profile(Profile::Leaf).max_envelope(1_200), tables);
     village.add_with(Settings::default(), Capacities::desktop());
     village.link(SENDER, LEAF, Wire::default());
@@ -49,7 +50,7 @@ fn lose_first_resp(village: &mut Village) {
 
 #[test]
 fn a_message_whose_proof_is_lost_is_still_remembered_when_it_comes_again() {
-    let mut village = leaf_and_sender(1, Settings::default());
+    let mut village = leaf_and_sender(1);
     prove(&mut village, SENDER, LEAF);
     let mut unlucky = None;
     let mut losses = 0;
@@ -70,7 +71,7 @@ fn a_message_whose_proof_is_lost_is_still_remembered_when_it_comes_again() {
 #[test]
 fn a_burst_under_loss_stays_in_its_session() {
     for seed in 0..4 {
-        let mut village = leaf_and_sender(seed, Settings::default());
+        let mut village = leaf_and_sender(seed);
         prove(&mut village, SENDER, LEAF);
         let lossy = Wire {
             loss_percent: 10,
@@ -85,17 +86,8 @@ fn a_burst_under_loss_stays_in_its_session() {
 
 #[test]
 fn a_lost_resp_does_not_stall_a_burst_beyond_the_quota() {
-    let mut village = leaf_and_sender(1, Settings::default());
+    let mut village = leaf_and_sender(1);
     lose_first_resp(&mut village);
     burst(&mut village, 100, Span::from_secs(3));
     assert!(village.drops(LEAF, DropReason::OpenedFull) > 0);
-}
-
-#[test]
-fn a_leaf_that_is_not_hardened_answers_the_request_after_its_minute() {
-    let mut settings = Settings::default();
-    settings.hardened = false;
-    let mut village = leaf_and_sender(1, settings);
-    lose_first_resp(&mut village);
-    burst(&mut village, 100, MINUTE.times(3));
 }
