@@ -7,5 +7,6 @@ mod lying_ports;
 mod musts;
 mod other_ports;
 mod reference;
+mod soak;
 mod vectors;
 mod watch;
