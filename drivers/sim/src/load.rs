@@ -6,11 +6,12 @@ use std::sync::Arc;
 use anyhow::Context;
 
 use crate::net::latency::Table;
-use crate::run::{Outcome, QueueKind};
+use crate::run::{Outcome, Progress, QueueKind};
 use crate::scenario::error::Bad;
 use crate::scenario::model::{Latency, Pattern, SuiteKind};
+use crate::scenario::vary::{self, Setting};
 use crate::scenario::{
-    EngineOptions, Event, Files, Plan, Scenario, ScenarioError, Schedule, expand,
+    EngineOptions, Event, Files, Plan, Scenario, ScenarioError, Schedule, decode, expand,
 };
 use crate::world::{Restores, Setup};
 
@@ -24,6 +25,9 @@ pub struct Loaded {
     table: Arc<Table>,
     /// What errors call its file.
     name: String,
+    /// The file and the keys and values of `--set`, in which errors are located.
+    text: String,
+    settings: Vec<(String, String)>,
     engine: Option<EngineOptions>,
     events: Vec<Event>,
 }
@@ -35,8 +39,7 @@ impl Loaded {
     /// # Errors
     /// A file cannot be read, or is wrong.
     pub fn new(path: &Path, suite: Option<SuiteKind>) -> anyhow::Result<Self> {
-        let text = std::fs::read_to_string(path)
-            .with_context(|| format!("{}: cannot be read", path.display()))?;
+        let text = read_text(path)?;
         Ok(Self::of_text(
             &text,
             &path.display().to_string(),
@@ -56,6 +59,36 @@ impl Loaded {
         data: Option<&Path>,
         suite: Option<SuiteKind>,
     ) -> Result<Self, ScenarioError> {
+        Self::with_settings(text, name, data, suite, &[])
+    }
+
+    /// Like [`of_text`](Self::of_text), once for each combination of values in `sets`. Each of those is a key and its
+    /// values, such as `topology.loss=1%,5%`. The values become part of the scenario's name.
+    ///
+    /// # Errors
+    /// A key is unknown, or the scenario is invalid with one of the combinations.
+    pub fn variants(
+        text: &str,
+        name: &str,
+        data: Option<&Path>,
+        suite: Option<SuiteKind>,
+        sets: &[String],
+    ) -> Result<Vec<Self>, ScenarioError> {
+        let mut variants = Vec::new();
+        for settings in vary::combinations(sets).map_err(|bad| bad.at("--set", 1))? {
+            let variant = Self::with_settings(text, name, data, suite, &settings);
+            variants.push(variant.map_err(|error| naming(&settings, error))?);
+        }
+        Ok(variants)
+    }
+
+    fn with_settings(
+        text: &str,
+        name: &str,
+        data: Option<&Path>,
+        suite: Option<SuiteKind>,
+        settings: &[Setting<'_>],
+    ) -> Result<Self, ScenarioError> {
         // Data files are found beside the scenario, so treat it as if it were in the given directory.
         let place = data.map_or_else(|| PathBuf::from(name), |dir| dir.join("scenario.toml"));
         let called = place.display().to_string();
@@ -69,7 +102,7 @@ impl Loaded {
             mut scenario,
             engine,
             events,
-        } = Plan::parse(text, &called).map_err(renamed)?;
+        } = Plan::parse_with(text, &called, settings).map_err(renamed)?;
         if let (Some(suite), None) = (suite, engine) {
             scenario.scenario.suite = suite;
         }
@@ -80,6 +113,11 @@ impl Loaded {
             files,
             table: Arc::new(table),
             name: name.to_owned(),
+            text: text.to_owned(),
+            settings: settings
+                .iter()
+                .map(|setting| (setting.key.to_owned(), setting.value.to_owned()))
+                .collect(),
             engine,
             events,
         })
@@ -98,16 +136,30 @@ impl Loaded {
     /// Runs the scenario with this seed: with whole engines if it has the table `[engine]`, and otherwise with cores.
     ///
     /// # Errors
-    /// A data file cannot be read, or there are too many events.
+    /// A data file cannot be read, or there are too many events. Or the run would not do what the file says, such as
+    /// with traffic that draws no message or that its nodes refuse.
     pub fn run(&self, seed: u64, queue: QueueKind) -> Result<Outcome, ScenarioError> {
-        let setup = self.setup_of(seed, expand(&self.scenario, seed, &self.files)?);
-        Ok(match self.engine {
-            Some(options) => crate::hosts::run(&setup, options, &self.events, queue),
-            None => crate::run::run_with_events(&setup, queue, &self.events),
+        Ok(self.prepare(seed)?.play(queue, &|_| {}))
+    }
+
+    /// Draws the schedule of a seed, and checks it.
+    pub(crate) fn prepare(&self, seed: u64) -> Result<Run, ScenarioError> {
+        let schedule = expand(&self.scenario, seed, &self.files)?;
+        let settings: Vec<_> = self
+            .settings
+            .iter()
+            .map(|(key, value)| Setting { key, value })
+            .collect();
+        let plan = self.plan();
+        plan.check_run(&schedule, &self.text, &self.name, &settings)
+            .map_err(|error| naming(&settings, error))?;
+        Ok(Run {
+            setup: self.setup_of(seed, schedule),
+            plan,
         })
     }
 
-    /// Whether a [`Setup`] holds all of it. Only then can a run be saved, traced and shrunk.
+    /// Whether a [`Setup`] holds all of it. Only then can a run be traced and shrunk.
     pub(crate) const fn fits_setup(&self) -> bool {
         self.engine.is_none() && self.events.is_empty()
     }
@@ -169,11 +221,10 @@ impl Loaded {
     /// `[[event]]`, which only [`run`](Self::run) plays.
     pub fn setup(&self, seed: u64) -> Result<Setup, ScenarioError> {
         if !self.fits_setup() {
-            let problem = "a run with [engine] or [[event]] cannot be saved, traced or shrunk";
-            return Err(Bad::new(problem, "only run or sweep it").at(&self.name, 1));
+            let problem = "a run with [engine] or [[event]] cannot be traced or shrunk";
+            return Err(Bad::new(problem, "only run, sweep or replay it").at(&self.name, 1));
         }
-        let schedule = expand(&self.scenario, seed, &self.files)?;
-        Ok(self.setup_of(seed, schedule))
+        Ok(self.prepare(seed)?.setup)
     }
 
     /// Prepares a run with a given schedule.
@@ -186,6 +237,44 @@ impl Loaded {
             Arc::clone(&self.table),
         )
     }
+}
+
+/// A plan with one seed, ready to be played.
+pub(crate) struct Run {
+    pub(crate) setup: Setup,
+    /// The source of `[engine]` and `[[event]]`, which a setup cannot hold.
+    pub(crate) plan: Plan,
+}
+
+impl Run {
+    pub(crate) fn play(&self, queue: QueueKind, progress: Progress<'_>) -> Outcome {
+        let events = &self.plan.events;
+        match self.plan.engine {
+            Some(options) => crate::hosts::run(&self.setup, options, events, queue, progress),
+            None => crate::run::run_with_events(&self.setup, queue, events, progress),
+        }
+    }
+
+    pub(crate) const fn fits_setup(&self) -> bool {
+        self.plan.engine.is_none() && self.plan.events.is_empty()
+    }
+}
+
+/// Adds the values of `--set` to an error, since the file's line may show others.
+fn naming(settings: &[Setting<'_>], mut error: ScenarioError) -> ScenarioError {
+    if !settings.is_empty() {
+        error.problem = vary::label(&format!("{},", error.problem), settings);
+    }
+    error
+}
+
+/// Reads a text file as editors save it.
+pub(crate) fn read_text(path: &Path) -> anyhow::Result<String> {
+    let name = path.display().to_string();
+    let bytes = std::fs::read(path).with_context(|| format!("{name}: cannot be read"))?;
+    let not_text =
+        |line| Bad::new("this is not text in UTF-8 or UTF-16", "convert it").at(&name, line);
+    Ok(decode(&bytes).map_err(not_text)?)
 }
 
 /// The content of the latency file a scenario names.

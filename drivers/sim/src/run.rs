@@ -12,7 +12,7 @@ use crate::scenario::model::{Assert, SuiteKind};
 use crate::scenario::{Action, Event, Scenario};
 use crate::suite::{Chosen, SimSuite};
 use crate::time::Time;
-use crate::world::{Item, Restores, Setup, Stop, World};
+use crate::world::{ChosenWorld, Item, Restores, Setup, Stop, World};
 
 /// Which queue orders the events. Both give the same run.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -48,6 +48,7 @@ pub struct Outcome {
     /// Processor time, in seconds.
     pub cpu_s: f64,
     /// Every figure that could be measured, over the whole run less its warm-up and tail.
+    /// Those that begin with `messages.` account for every message of the whole run.
     pub metrics: BTreeMap<String, f64>,
     /// How often each situation came up.
     pub situations: BTreeMap<String, u64>,
@@ -156,7 +157,7 @@ pub fn run(setup: &Setup, queue: QueueKind) -> Outcome {
 /// Plays a setup to its end, with this suite.
 #[must_use]
 pub fn run_under(setup: &Setup, queue: QueueKind, suite: SuiteKind) -> Outcome {
-    guarded(setup, queue, suite, &[])
+    guarded(setup, queue, suite, &[], &|_| {})
 }
 
 /// Like [`run`], but also restores nodes from backups. The outcome gains the metric `taken_rate`
@@ -164,18 +165,58 @@ pub fn run_under(setup: &Setup, queue: QueueKind, suite: SuiteKind) -> Outcome {
 #[must_use]
 pub fn run_with_restores(setup: &Setup, queue: QueueKind, restores: &[Restores]) -> Outcome {
     let events: Vec<Event> = restores.iter().copied().map(Event::from).collect();
-    run_with_events(setup, queue, &events)
+    run_with_events(setup, queue, &events, &|_| {})
 }
 
 /// Like [`run`], with a plan's events.
-pub(crate) fn run_with_events(setup: &Setup, queue: QueueKind, events: &[Event]) -> Outcome {
-    guarded(setup, queue, setup.scenario.scenario.suite, events)
+pub(crate) fn run_with_events(
+    setup: &Setup,
+    queue: QueueKind,
+    events: &[Event],
+    progress: Progress<'_>,
+) -> Outcome {
+    guarded(
+        setup,
+        queue,
+        setup.scenario.scenario.suite,
+        events,
+        progress,
+    )
+}
+
+/// Is told how far a run has come.
+pub(crate) type Progress<'a> = &'a dyn Fn(Time);
+
+/// The moments at which a run reports its progress. The last is its end.
+pub(crate) fn milestones(scenario: &Scenario) -> impl Iterator<Item = Time> + use<> {
+    const COUNT: u64 = 500;
+    let end = scenario.scenario.duration.0;
+    let earlier = (1..COUNT).map(move |part| Time(end / COUNT * part));
+    earlier.chain([Time(end)])
+}
+
+/// Runs a world to the end of its scenario, or to the first violation.
+pub(crate) fn run_to_end(world: &mut ChosenWorld, progress: Progress<'_>) -> Stop {
+    for until in milestones(&world.scenario) {
+        if let violated @ Stop::Violated(_) = world.run(until) {
+            return violated;
+        }
+        progress(until);
+    }
+    Stop::Reached
 }
 
 /// A panic in a run is an outcome like any other: with its seed it can be played again.
-fn guarded(setup: &Setup, queue: QueueKind, suite: SuiteKind, events: &[Event]) -> Outcome {
+fn guarded(
+    setup: &Setup,
+    queue: QueueKind,
+    suite: SuiteKind,
+    events: &[Event],
+    progress: Progress<'_>,
+) -> Outcome {
     let started = crate::suite::cpu_ns();
-    let played = suite.choose(|| catch_unwind(AssertUnwindSafe(|| play(setup, queue, events))));
+    let played =
+        suite.choose(|| catch_unwind(AssertUnwindSafe(|| play(setup, queue, events, progress))));
     let mut outcome = played.unwrap_or_else(|panic| {
         let mut outcome = Outcome::blank(setup, suite);
         outcome.crashed(panic.as_ref(), None);
@@ -258,7 +299,7 @@ pub const fn suite_name(kind: SuiteKind) -> &'static str {
     }
 }
 
-fn play(setup: &Setup, queue: QueueKind, events: &[Event]) -> Outcome {
+fn play(setup: &Setup, queue: QueueKind, events: &[Event], progress: Progress<'_>) -> Outcome {
     let mut outcome = Outcome::blank(setup, Chosen::kind());
     let mut world = match setup.build_chosen(queue) {
         Ok(world) => world,
@@ -275,8 +316,7 @@ fn play(setup: &Setup, queue: QueueKind, events: &[Event]) -> Outcome {
         }
     };
     world.plan_events(events);
-    let until = Time(setup.scenario.scenario.duration.0);
-    let ran = catch_unwind(AssertUnwindSafe(|| world.run(until)));
+    let ran = catch_unwind(AssertUnwindSafe(|| run_to_end(&mut world, progress)));
     let stop = match ran {
         Ok(stop) => stop,
         Err(panic) => {
@@ -326,6 +366,8 @@ pub fn conclude<C: SimSuite, Q: Queue<Item>>(
     }
     let on_air = checks.air_figures(None, whole, &figures);
     outcome.metrics.extend(on_air);
+    let account = checks.account_figures(None, whole, &figures);
+    outcome.metrics.extend(account);
     for situation in Situation::ALL {
         let times = checks.tally.seen(*situation).map_or(0, |(times, _)| times);
         outcome
@@ -356,6 +398,10 @@ pub fn conclude<C: SimSuite, Q: Queue<Item>>(
             outcome
                 .wrong
                 .extend(failed.map(|(judged, _)| Wrong::from(judged)));
+            let unsent = checks.account(whole, &figures).nothing_sent();
+            outcome
+                .wrong
+                .extend(unsent.or_else(|| checks.unsendable_traffic()));
             if !outcome.wrong.is_empty() {
                 outcome.verdict = Verdict::Failed;
             }

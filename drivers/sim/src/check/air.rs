@@ -31,7 +31,7 @@ impl Checks {
     ) -> Vec<(String, f64)> {
         let (air, hour) = (&self.tally.air, OBSERVED.0 as f64);
         let ours = || {
-            self.told()
+            self.offered()
                 .filter(|told| class.is_none_or(|class| class == told.traffic))
         };
         let far = ours().filter(|told| {

@@ -92,7 +92,8 @@ pub fn judge(scenario: &Scenario, checks: &Checks, figures: &Figures) -> Vec<(Ju
         let measured = match Metric::from_name(metric) {
             Some(metric) => checks.figure(metric, class, window, figures),
             None => {
-                let open = checks.open_figures(class, window, figures).into_iter();
+                let account = checks.account_figures(class, window, figures).into_iter();
+                let open = account.chain(checks.open_figures(class, window, figures));
                 let mut all = open.chain(checks.air_figures(class, window, figures));
                 all.find_map(|(name, value)| (name == *metric).then_some(value))
             }
@@ -147,9 +148,17 @@ impl Checks {
         };
         let counted = || self.truth.all().filter(counts);
         let delivered = || counted().filter(|told| told.delivered.is_some());
+        // A refused message would make a rate of mishaps look better, so those count only accepted ones.
         let of = |part: fn(&Told) -> bool| {
             share(
                 counted().filter(|told| self.is_fair(told, metric, figures)),
+                part,
+            )
+        };
+        let successes = |part: fn(&Told) -> bool| {
+            let offered = self.offered().filter(counts);
+            share(
+                offered.filter(|told| self.is_fair(told, metric, figures)),
                 part,
             )
         };
@@ -159,9 +168,9 @@ impl Checks {
         let sent = self.tally.sent.max(1) as f64;
         match metric {
             Metric::DeliveryRate | Metric::HonestRate | Metric::MetRate => {
-                of(|told| told.delivered.is_some())
+                successes(|told| told.delivered.is_some())
             }
-            Metric::ProvenRate => of(|told| told.proven.is_some()),
+            Metric::ProvenRate => successes(|told| told.proven.is_some()),
             Metric::UnprovenRate => of(|told| told.delivered.is_some() && told.proven.is_none()),
             Metric::ExpiredRate => of(|told| MessageState::Expired == told.state.into()),
             Metric::LatencyP50 => rank(0.5, latency),
@@ -182,7 +191,7 @@ impl Checks {
             Metric::StretchP50 => rank(0.5, stretch),
             Metric::DetourP99 => rank(0.99, detour),
             Metric::RoundTripsP50 => rank(0.5, round_trips),
-            Metric::FirstTryRate => of(|told| told.within_tries(1)),
+            Metric::FirstTryRate => successes(|told| told.within_tries(1)),
             Metric::LookUpRate => per(self.tally.looked_up.0, self.tally.looked_up.1 as f64),
             Metric::Maintenance => figures.upkeep.rate(figures.upkeep.bytes),
             Metric::DialsPerMinute => figures.upkeep.rate(figures.upkeep.dials * 60),
@@ -212,7 +221,7 @@ impl Checks {
                 && self.is_fair(told, Metric::DeliveryRate, &Figures::default())
                 && !self.truth.erased(told)
         };
-        share(self.truth.all().filter(counts), |told| told.taken)
+        share(self.offered().filter(counts), |told| told.taken)
     }
 
     /// Whether a message had a chance to arrive, and so counts in this rate.

@@ -3,10 +3,12 @@
 //! The simulator knows who sent each message, whether it arrived and which proofs came back. So it can
 //! verify every claim that a node makes. The first violation stops the run.
 
+mod account;
 mod air;
 mod faults;
 mod io;
 mod metrics;
+mod offered;
 mod open;
 mod pace;
 mod proofs;
@@ -24,6 +26,7 @@ use tom_core::wire::{Handle, MessageId, Reference};
 use crate::time::{Span, Time};
 
 pub use crate::scenario::names::{Invariant, Metric, Situation};
+pub(crate) use account::Account;
 pub use metrics::{Figures, Judged, OnLinks, judge};
 pub(crate) use metrics::{quantile, window_of};
 pub(crate) use pace::EVERY;
@@ -78,6 +81,8 @@ pub struct Checks {
     answered: BTreeMap<(u32, u32), Time>,
     /// The messages of sessions that have just got NO_KEY, and when.
     refused: BTreeMap<u32, Time>,
+    /// The messages that their senders' nodes did not accept.
+    refusals: Vec<(Told, Refusal)>,
 }
 
 impl Checks {
@@ -96,6 +101,7 @@ impl Checks {
             sessions: BTreeSet::new(),
             answered: BTreeMap::new(),
             refused: BTreeMap::new(),
+            refusals: Vec::new(),
         }
     }
 
@@ -177,19 +183,6 @@ impl Checks {
     pub(crate) fn accepted(&mut self, told: Told) {
         self.tally.sent += 1;
         self.truth.accepted(told);
-    }
-
-    /// A node refused a message, or was not there to take it.
-    pub(crate) fn not_sent(&mut self, now: Time, refusal: Option<Refusal>) {
-        match refusal {
-            Some(refusal) => {
-                self.tally.refused += 1;
-                if matches!(refusal, Refusal::Full { .. }) {
-                    self.tally.saw(Situation::TableFull, now);
-                }
-            }
-            None => self.tally.absent += 1,
-        }
     }
 
     /// Checks a delivery and returns the message, if it is a known one.

@@ -19,7 +19,7 @@ impl Checks {
                 && (from..to).contains(&told.accepted)
                 && self.is_fair(told, Metric::FirstTryRate, figures)
         };
-        let counted = || self.told().filter(counts);
+        let counted = || self.offered().filter(counts);
         let relays: Vec<f64> = counted()
             .filter_map(|told| told.way.relays.map(f64::from))
             .collect();

@@ -56,6 +56,8 @@ pub struct Tally {
     pub late: u64,
     /// Packets that did not arrive, by reason.
     pub lost: Counts,
+    /// A node has begun to lie or to forge.
+    pub(crate) has_liar: bool,
     pub(crate) air: super::air::OnAir,
     pub(crate) cuts: Vec<(u32, Time)>,
     pub(crate) mended: Option<Time>,
@@ -100,7 +102,9 @@ impl Tally {
 
     pub(crate) fn dropped(&mut self, reason: DropReason, now: Time) {
         *self.drops.entry(reason.code()).or_default() += 1;
-        if let Some(situation) = situation(reason) {
+        // Honest nodes cause such drops too, with receipts that come late.
+        let applies = |situation: &Situation| *situation != Situation::LieRefused || self.has_liar;
+        if let Some(situation) = situation(reason).filter(applies) {
             self.saw(situation, now);
         }
     }

@@ -25,7 +25,7 @@ pub struct Told {
     pub id: MessageId,
     /// Bytes of payload.
     pub len: u32,
-    /// The index of the `traffic` entry that the message belongs to.
+    /// The index of the first `traffic` entry of the message's class.
     pub traffic: u16,
     /// When the sending node accepted the message.
     pub accepted: Time,

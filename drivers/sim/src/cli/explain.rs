@@ -2,7 +2,8 @@
 
 use std::path::PathBuf;
 
-use super::{load::Loaded, say};
+use super::overrides::{Overrides, warn};
+use super::say;
 
 #[derive(Debug, clap::Args)]
 pub(super) struct Args {
@@ -14,12 +15,18 @@ pub(super) struct Args {
     /// List every external event, one per line
     #[arg(long)]
     all: bool,
+    #[command(flatten)]
+    overrides: Overrides,
 }
 
 pub(super) fn run(args: &Args) -> anyhow::Result<u8> {
-    let loaded = Loaded::new(&args.scenario, None)?;
+    let loaded = args.overrides.only_variant(&args.scenario)?;
     let text = crate::scenario::explain(&loaded.scenario, args.seed, &loaded.files, args.all)?;
     let text = text + &loaded.plan().own_tables();
     say::line(text.trim_end());
+    match loaded.prepare(args.seed) {
+        Ok(run) => warn(&run, &loaded),
+        Err(error) => say::error(&format!("warning: it cannot be run: {error}")),
+    }
     Ok(0)
 }

@@ -7,6 +7,8 @@
 mod bench;
 mod explain;
 mod oracles;
+mod output;
+mod overrides;
 mod paper;
 #[cfg(tom_planted)]
 mod planted;
@@ -15,6 +17,7 @@ mod report;
 mod run;
 mod say;
 mod shrink;
+mod sink;
 mod sweep;
 mod trace;
 mod walk;

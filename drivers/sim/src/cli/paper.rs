@@ -2,8 +2,9 @@
 
 use std::path::PathBuf;
 
-use anyhow::{Context, bail};
+use anyhow::bail;
 
+use super::output::Output;
 use super::say;
 use super::sweep::seeds;
 use crate::oracle::data_dir;
@@ -35,6 +36,8 @@ pub(super) struct Args {
     /// Run only these experiments of the roles claim
     #[arg(long, value_delimiter = ',', value_name = "NAME,..")]
     only: Vec<roles::Experiment>,
+    #[command(flatten)]
+    output: Output,
 }
 
 /// A claim, or a group of rows that [`Claim`] does not list.
@@ -88,6 +91,7 @@ pub(super) fn run(args: &Args) -> anyhow::Result<u8> {
         bail!("--only applies to `roles` only: name it too, or leave --only out");
     }
     let mut table = Vec::new();
+    let mut plot = None;
     for claim in claims {
         say::error(&format!("{} ...", claim.name()));
         let Topic::Claim(claim) = claim else {
@@ -99,13 +103,13 @@ pub(super) fn run(args: &Args) -> anyhow::Result<u8> {
             continue;
         }
         let growth = Growth::select(&args.parts, &args.sizes, extent, &args.seeds)?;
-        if let Some(path) = &args.plot {
-            std::fs::write(path, growth.plot())
-                .with_context(|| format!("{}: cannot be written", path.display()))?;
-        }
+        plot = args.plot.as_ref().map(|path| (path, growth.plot()));
         table.extend(growth.rows());
     }
     say::line(Table(&table).to_string().trim_end());
+    if let Some((path, svg)) = plot {
+        args.output.write(path, &svg)?;
+    }
     let held = table.iter().all(|row| row.holds != Some(false));
     Ok(u8::from(!held))
 }

@@ -3,23 +3,27 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use anyhow::Context;
+use anyhow::ensure;
 
 use super::load::suite;
-use super::{code, say, walk};
+use super::output::Output;
+use super::walk::Walk;
+use super::{code, say};
+use crate::check::Account;
 use crate::engine::EitherQueue;
-use crate::load::{Loaded, table};
+use crate::hosts::Replay;
+use crate::load::{Loaded, Run, read_text, table};
 use crate::repro::{Expect, MAGIC, Repro, file_name, moment, print_of};
 use crate::run::{Outcome, QueueKind, Verdict, run as play};
-use crate::scenario::Files;
 use crate::scenario::line::seconds;
 use crate::scenario::model::SuiteKind;
 use crate::scenario::units::read_span;
+use crate::scenario::{Files, Plan};
 use crate::shrink::Predicate;
 use crate::suite::Chosen;
 use crate::time::Time;
-use crate::travel::{blame, knee};
-use crate::world::{Item, Setup};
+use crate::travel::{ChosenTraveller, blame, knee};
+use crate::world::Item;
 
 #[derive(Debug, clap::Args)]
 pub(super) struct Args {
@@ -57,7 +61,7 @@ pub(super) struct Args {
 
 pub(super) fn time(text: &str) -> Result<Time, String> {
     let text = text.trim();
-    let text = match text.ends_with(|c: char| c.is_ascii_digit()) {
+    let text = match text.parse::<f64>().is_ok() {
         true => format!("{text}s"),
         false => text.to_owned(),
     };
@@ -67,32 +71,31 @@ pub(super) fn time(text: &str) -> Result<Time, String> {
 
 /// A run and its expected result.
 pub(super) struct Again {
-    pub(super) setup: Setup,
+    pub(super) run: Run,
     pub(super) expect: Option<Expect>,
 }
 
 impl Again {
     /// From a failure's file, or from a scenario and a seed.
     pub(super) fn read(path: &Path, seed: u64, suite: Option<SuiteKind>) -> anyhow::Result<Self> {
-        let text = std::fs::read_to_string(path)
-            .with_context(|| format!("{}: cannot be read", path.display()))?;
+        let text = read_text(path)?;
         if crate::tape::is_tape(&text) {
             let setup = crate::tape::setup(path, seed)?;
+            let plan = Plan::from((*setup.scenario).clone());
             return Ok(Self {
-                setup,
+                run: Run { setup, plan },
                 expect: None,
             });
         }
         if !text.starts_with("tom-sim repro") {
-            let setup = Loaded::new(path, suite)?.setup(seed)?;
             return Ok(Self {
-                setup,
+                run: Loaded::new(path, suite)?.prepare(seed)?,
                 expect: None,
             });
         }
         debug_assert!(MAGIC.starts_with("tom-sim repro"), "one name");
-        let mut repro = Repro::read(&text, &path.display().to_string())?;
-        if let Some(suite) = suite {
+        let (mut repro, plan) = Repro::read_with_plan(&text, &path.display().to_string())?;
+        if let (Some(suite), None) = (suite, plan.engine) {
             Arc::make_mut(&mut repro.scenario).scenario.suite = suite;
         }
         let table = table(&repro.scenario, &Files::of(path))?;
@@ -104,60 +107,50 @@ impl Again {
                 path.display()
             );
         }
+        let setup = repro.setup(Arc::new(table));
         Ok(Self {
-            setup: repro.setup(Arc::new(table)),
+            run: Run { setup, plan },
             expect: Some(repro.expect),
         })
     }
 }
 
-/// Writes a failed run into this directory and returns the path.
+/// Writes a run into this directory if it has failed, and returns the path.
 pub(super) fn keep(
     dir: &Path,
-    setup: &Setup,
+    run: &Run,
     outcome: &Outcome,
+    output: Output,
 ) -> anyhow::Result<Option<PathBuf>> {
     if outcome.verdict == Verdict::Passed {
         return Ok(None);
     }
     let path = dir.join(file_name(&outcome.scenario, outcome.seed));
-    write(&path, setup, outcome)?;
+    output.write(&path, &saved(run, outcome))?;
     Ok(Some(path))
 }
 
-/// Writes a run to a file atomically.
-pub(super) fn write(path: &Path, setup: &Setup, outcome: &Outcome) -> anyhow::Result<()> {
-    let text = Repro::of(setup, outcome).to_string();
-    let mut part = path.as_os_str().to_owned();
-    part.push(".part");
-    std::fs::write(&part, text)
-        .and_then(|()| std::fs::rename(&part, path))
-        .with_context(|| format!("{}: cannot be written", path.display()))
+/// The text of a run's `.repro` file.
+pub(super) fn saved(run: &Run, outcome: &Outcome) -> String {
+    Repro::of(&run.setup, outcome).to_text_with(&run.plan)
 }
 
 pub(super) fn run(args: &Args) -> anyhow::Result<u8> {
     let again = Again::read(&args.file, args.seed, args.suite)?;
-    let suite = again.setup.scenario.scenario.suite;
     if let Some(seeds) = args.blame {
         return date(args, &again, seeds);
     }
     if args.interactive || args.at.is_some() || args.node.is_some() || args.steps.is_some() {
-        let walk = walk::Walk {
-            setup: &again.setup,
-            at: args.at,
-            node: args.node,
-            steps: args.steps,
-            interactive: args.interactive,
-        };
-        return suite.choose(|| walk.run());
+        return walk(args, &again.run);
     }
-    let mut outcome = play(&again.setup, QueueKind::Wheel);
+    let mut outcome = again.run.play(QueueKind::Wheel, &|_| {});
     let parting = again
         .expect
         .as_ref()
         .is_some_and(|expect| expect.what == "determinism");
     if parting {
-        crate::shrink::compare_queues(&again.setup, &mut outcome);
+        let with_heap = again.run.play(QueueKind::Heap, &|_| {});
+        crate::shrink::compare_with_heap(&mut outcome, &with_heap);
     }
     say::line(&told(&outcome));
     let mut same = true;
@@ -182,6 +175,24 @@ pub(super) fn run(args: &Args) -> anyhow::Result<u8> {
     Ok(u8::from(!same || !differences.is_empty()))
 }
 
+fn walk(args: &Args, Run { setup, plan }: &Run) -> anyhow::Result<u8> {
+    let walk = Walk {
+        at: args.at,
+        node: args.node,
+        steps: args.steps,
+        interactive: args.interactive,
+    };
+    if let Some(options) = plan.engine {
+        return walk.run(&mut Replay::new(setup, options, &plan.events));
+    }
+    ensure!(
+        plan.events.is_empty(),
+        "a run of cores with [[event]] can only be replayed as a whole"
+    );
+    let suite = setup.scenario.scenario.suite;
+    suite.choose(|| walk.run(&mut ChosenTraveller::new(setup)?))
+}
+
 /// Summarises an outcome in a line or two.
 pub(super) fn told(outcome: &Outcome) -> String {
     let mut text = format!(
@@ -194,6 +205,7 @@ pub(super) fn told(outcome: &Outcome) -> String {
         outcome.externals,
         outcome.hash
     );
+    text += &format!("\n  messages: {}", Account::sum([&outcome.metrics]));
     for wrong in &outcome.wrong {
         let at = moment(wrong).map(|at| format!(" at {} s", seconds(at)));
         let node = wrong.node.map(|node| format!(" at node {node}"));
@@ -210,17 +222,22 @@ pub(super) fn told(outcome: &Outcome) -> String {
 
 /// Finds the time of a failure's cause.
 fn date(args: &Args, again: &Again, seeds: u32) -> anyhow::Result<u8> {
-    let outcome = play(&again.setup, QueueKind::Wheel);
+    ensure!(
+        again.run.fits_setup(),
+        "--blame needs a run without [engine] and [[event]]"
+    );
+    let outcome = play(&again.run.setup, QueueKind::Wheel);
     let Some(predicate) = Predicate::of(&outcome) else {
         anyhow::bail!("the run passes: there is nothing to blame");
     };
     let at = outcome.wrong.first().and_then(moment);
-    let at = at.unwrap_or(Time(again.setup.scenario.scenario.duration.0));
+    let at = at.unwrap_or(Time(again.run.setup.scenario.scenario.duration.0));
     let jobs = crate::parallel::threads(args.jobs);
-    let suite = again.setup.scenario.scenario.suite;
+    let suite = again.run.setup.scenario.scenario.suite;
     say::line(&told(&outcome));
-    let rows = suite
-        .choose(|| blame::<Chosen, EitherQueue<Item>>(&again.setup, &predicate, at, seeds, jobs))?;
+    let rows = suite.choose(|| {
+        blame::<Chosen, EitherQueue<Item>>(&again.run.setup, &predicate, at, seeds, jobs)
+    })?;
     say::line("other draws from    before the failure    fail all the same");
     for row in &rows {
         let from = format!("{} s", seconds(row.from));

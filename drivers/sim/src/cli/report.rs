@@ -1,11 +1,14 @@
 //! `tom-sim report`.
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use anyhow::Context;
+use anyhow::{Context, bail, ensure};
 
+use super::output::Output;
 use super::say;
-use crate::report::{Runs, markdown, read, sheet};
+use crate::report::{Runs, families, markdown_of, read, sheet_of};
+use crate::scenario::error::did_you_mean;
 
 #[derive(Debug, clap::Args)]
 pub(super) struct Args {
@@ -24,6 +27,11 @@ pub(super) struct Args {
     /// Skip lines that are not outcomes
     #[arg(long)]
     skip_bad: bool,
+    /// Plot these metrics across the values of `sweep --set`, instead of the usual and the asserted ones
+    #[arg(long = "metric", value_delimiter = ',', value_name = "NAME,..")]
+    metrics: Vec<String>,
+    #[command(flatten)]
+    output: Output,
 }
 
 pub(super) fn run(args: &Args) -> anyhow::Result<u8> {
@@ -33,17 +41,33 @@ pub(super) fn run(args: &Args) -> anyhow::Result<u8> {
         .as_deref()
         .map(|path| load(path, args.skip_bad));
     let against = against.transpose()?;
+    check_metrics(&runs, &args.metrics)?;
     let text = if args.markdown {
-        markdown(&runs, against.as_ref())
+        markdown_of(&runs, against.as_ref(), &args.metrics)
     } else {
-        sheet(&runs, against.as_ref())
+        sheet_of(&runs, against.as_ref(), &args.metrics)
     };
     match &args.out {
-        Some(path) => std::fs::write(path, text)
-            .with_context(|| format!("{}: cannot be written", path.display()))?,
+        Some(path) => args.output.write(path, &text)?,
         None => say::line(text.trim_end()),
     }
     Ok(0)
+}
+
+fn check_metrics(runs: &Runs, metrics: &[String]) -> anyhow::Result<()> {
+    ensure!(
+        metrics.is_empty() || !families(runs, metrics).is_empty(),
+        "--metric needs the outcomes of a sweep with --set key=a,b,c"
+    );
+    let outcomes = runs.by.values().flat_map(|seeds| seeds.values());
+    let known: BTreeSet<&String> = outcomes
+        .flat_map(|outcome| outcome.metrics.keys())
+        .collect();
+    if let Some(unknown) = metrics.iter().find(|metric| !known.contains(metric)) {
+        let remedy = did_you_mean(unknown, known.into_iter().map(String::as_str));
+        bail!("no run has the metric `{unknown}`; {remedy}");
+    }
+    Ok(())
 }
 
 fn load(path: &Path, skip: bool) -> anyhow::Result<Runs> {

@@ -1,14 +1,19 @@
 //! `tom-sim run`.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use anyhow::Context;
+use indicatif::{ProgressBar, ProgressFinish, ProgressStyle};
 
-use super::load::{Loaded, suite};
-use super::{code, say, trace};
+use super::output::{Output, essence};
+use super::overrides::{Overrides, warn};
+use super::{code, replay, say, trace};
+use crate::check::Account;
+use crate::load::Run;
+use crate::report::shown;
 use crate::run::{Outcome, QueueKind, Verdict};
-use crate::scenario::model::SuiteKind;
-use crate::scenario::names::{SPENT, TABLE};
+use crate::scenario::model::Head;
+use crate::scenario::names::{MESSAGES, Measure, SPENT, TABLE, measure, unit};
 
 #[derive(Debug, clap::Args)]
 pub(super) struct Args {
@@ -17,18 +22,17 @@ pub(super) struct Args {
     /// The seed: the same seed gives the same run
     #[arg(long, default_value_t = 1)]
     seed: u64,
-    /// Override the scenario's cryptographic suite
-    #[arg(long, value_parser = suite, value_name = "real|real-memo|sim-fast")]
-    suite: Option<SuiteKind>,
-    /// Override the number of nodes
-    #[arg(long, value_name = "N")]
-    nodes: Option<u32>,
+    #[command(flatten)]
+    overrides: Overrides,
     /// Order events with the plain heap: slower, with the same result
     #[arg(long)]
     heap: bool,
     /// Write the outcome as JSON into this directory, and a failure as .repro
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
+    /// Write the run as a .repro file for `tom-sim replay`, whether it fails or not
+    #[arg(long, value_name = "FILE")]
+    repro: Option<PathBuf>,
     /// Print the outcome as JSON
     #[arg(long)]
     json: bool,
@@ -40,35 +44,39 @@ pub(super) struct Args {
     restore: Vec<crate::world::Restores>,
     #[command(flatten)]
     look: trace::Look,
+    #[command(flatten)]
+    output: Output,
 }
 
 pub(super) fn run(args: &Args) -> anyhow::Result<u8> {
-    let loaded = Loaded::new(&args.scenario, args.suite)?.of_size(args.nodes)?;
+    let loaded = args.overrides.only_variant(&args.scenario)?;
     let loaded = loaded.with_restores(&args.restore)?;
     let queue = if args.heap {
         QueueKind::Heap
     } else {
         QueueKind::Wheel
     };
-    let outcome = trace::run(&args.look, &loaded, args.seed, queue)?;
-    if let Some(dir) = &args.out {
-        let path = dir.join(format!("{}-{}.json", outcome.scenario, outcome.seed));
-        std::fs::create_dir_all(dir)
-            .and_then(|()| std::fs::write(&path, json(&outcome)))
-            .with_context(|| format!("{}: cannot be written", path.display()))?;
-        if loaded.fits_setup()
-            && let Some(path) = super::replay::keep(dir, &loaded.setup(args.seed)?, &outcome)?
-        {
-            say::error(&format!(
-                "to play it again: tom-sim replay {}",
-                path.display()
-            ));
-        }
-    }
+    let run = loaded.prepare(args.seed)?;
+    warn(&run, &loaded);
+    let bar = progress_bar(&loaded.scenario.scenario);
+    let played = args
+        .look
+        .play(&run, queue, &|now| bar.set_position(now.as_secs()));
+    drop(bar);
+    let (outcome, film) = played?;
     if args.json {
         say::line(&json(&outcome));
     } else {
         print(&outcome);
+    }
+    if let Some(dir) = &args.out {
+        save(dir, &run, &outcome, args.output)?;
+    }
+    if let Some(path) = &args.repro {
+        args.output.write(path, &replay::saved(&run, &outcome))?;
+    }
+    if let Some(film) = &film {
+        args.look.export(film, args.output)?;
     }
     let xfail = loaded.scenario.scenario.xfail.as_deref();
     let mut exit = match (outcome.verdict, xfail) {
@@ -89,6 +97,45 @@ pub(super) fn run(args: &Args) -> anyhow::Result<u8> {
         exit = code(Verdict::Failed);
     }
     Ok(exit)
+}
+
+/// Only a terminal shows it.
+fn progress_bar(head: &Head) -> ProgressBar {
+    let bar = ProgressBar::new(head.duration.as_secs()).with_finish(ProgressFinish::AndClear);
+    let template = "{wide_bar} {pos}/{len} simulated s, {eta} left";
+    if let Ok(style) = ProgressStyle::with_template(template) {
+        bar.set_style(style);
+    }
+    bar.tick();
+    bar
+}
+
+fn save(dir: &Path, run: &Run, outcome: &Outcome, output: Output) -> anyhow::Result<()> {
+    std::fs::create_dir_all(dir).with_context(|| format!("{}: cannot be made", dir.display()))?;
+    let name = outcome.scenario.replace(['/', '\\'], "_");
+    let path = dir.join(format!("{name}-{}.json", outcome.seed));
+    let text = json(outcome);
+    let earlier = std::fs::read_to_string(&path).unwrap_or_default();
+    if essence(&earlier).ok() != Some(essence(&text)?) {
+        output.write(&path, &text)?;
+    }
+    if let Some(path) = replay::keep(dir, run, outcome, output)? {
+        say::error(&format!(
+            "to play it again: tom-sim replay {}",
+            path.display()
+        ));
+    }
+    Ok(())
+}
+
+/// A value as JSON has it, and its unit.
+fn with_unit(metric: &str, value: f64) -> String {
+    let unit = match measure(metric) {
+        Measure::Ratio => format!("({})", shown(metric, value)),
+        Measure::Seconds => "s".to_owned(),
+        Measure::Number => unit(metric).to_owned(),
+    };
+    format!("{value:.6} {unit}").trim_end().to_owned()
 }
 
 /// An outcome as one JSON object.
@@ -119,13 +166,15 @@ fn print(outcome: &Outcome) {
             wrong.detail
         ));
     }
+    say::line(&format!("  messages: {}", Account::sum([&outcome.metrics])));
     let mut warm = Vec::new();
     for (name, value) in &outcome.metrics {
         match name.strip_prefix(SPENT) {
             Some(purpose) => warm.push(format!("{purpose} {:.1}", value / 1e3)),
             // Three for each table would bury the rest. `--json` has them.
             None if name.starts_with(TABLE) => {}
-            None => say::line(&format!("  {name:<24} {value:.6}")),
+            None if name.starts_with(MESSAGES) => {}
+            None => say::line(&format!("  {name:<24} {}", with_unit(name, *value))),
         }
     }
     let figures = outcome
@@ -133,8 +182,18 @@ fn print(outcome: &Outcome) {
         .iter()
         .filter(|words| words.starts_with("metric"));
     for (assert, measured) in figures.zip(&outcome.measured) {
-        let measured = measured.map_or_else(|| "nothing".to_owned(), |value| format!("{value:.4}"));
+        let metric = assert.split(' ').nth(1).unwrap_or_default();
+        let measured =
+            measured.map_or_else(|| "nothing".to_owned(), |value| with_unit(metric, value));
         say::line(&format!("  {assert}: {measured}"));
+    }
+    for assert in &outcome.asserts {
+        let situation = assert.strip_prefix("sometimes ");
+        if situation.is_some_and(|name| outcome.situations.get(name) == Some(&0)) {
+            say::line(&format!(
+                "  {assert}: not with this seed; only a sweep fails for that"
+            ));
+        }
     }
     let spent: Vec<String> = outcome
         .spent

@@ -4,10 +4,13 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
+use anyhow::{Context, ensure};
 use indicatif::{ProgressBar, ProgressStyle};
 
-use super::replay::{Again, told, write};
+use super::output::Output;
+use super::replay::{Again, told};
 use super::say;
+use crate::repro::Repro;
 use crate::run::Outcome;
 use crate::scenario::model::SuiteKind;
 use crate::shrink::{Options, Predicate, Progress, shrink};
@@ -35,6 +38,8 @@ pub(super) struct Args {
     /// Show no progress
     #[arg(long, short)]
     quiet: bool,
+    #[command(flatten)]
+    output: Output,
 }
 
 /// `a/b.repro` becomes `a/b.small.repro`.
@@ -45,12 +50,25 @@ fn beside(file: &Path, seed: u64) -> PathBuf {
     }
 }
 
+/// Writes a run to a file atomically.
+fn write(path: &Path, setup: &Setup, outcome: &Outcome) -> anyhow::Result<()> {
+    let part = path.with_added_extension("part");
+    std::fs::write(&part, Repro::of(setup, outcome).to_string())
+        .and_then(|()| std::fs::rename(&part, path))
+        .with_context(|| format!("{}: cannot be written", path.display()))
+}
+
 pub(super) fn run(args: &Args) -> anyhow::Result<u8> {
     let again = Again::read(&args.file, args.seed, args.suite)?;
+    ensure!(
+        again.run.fits_setup(),
+        "a run with [engine] or [[event]] cannot be shrunk; only run, sweep or replay it"
+    );
     let expect = again.expect.as_ref();
     let predicate = expect.and_then(|e| Predicate::new(e.verdict, &e.what, &e.detail));
     let out = args.out.clone();
     let out = out.unwrap_or_else(|| beside(&args.file, args.seed));
+    args.output.ensure_free(&out)?;
     let bar = if args.quiet {
         ProgressBar::hidden()
     } else {
@@ -87,8 +105,8 @@ pub(super) fn run(args: &Args) -> anyhow::Result<u8> {
         progress: Some(&progress),
         better: Some(&better),
     };
-    let before = again.setup.schedule.externals.len();
-    let shrunk = shrink(&again.setup, &options)?;
+    let before = again.run.setup.schedule.externals.len();
+    let shrunk = shrink(&again.run.setup, &options)?;
     bar.finish_and_clear();
     if failed.load(Ordering::Relaxed) {
         anyhow::bail!("{}: cannot be written", out.display());
@@ -101,7 +119,7 @@ pub(super) fn run(args: &Args) -> anyhow::Result<u8> {
     say::line(&format!(
         "{before} external events became {}, {} nodes {}; {} probes in {:.1} s{}",
         shrunk.externals.len(),
-        again.setup.scenario.topology.nodes as usize - again.setup.absent.len(),
+        again.run.setup.scenario.topology.nodes as usize - again.run.setup.absent.len(),
         shrunk.nodes,
         shrunk.probes,
         shrunk.seconds,

@@ -1,17 +1,21 @@
 //! `tom-sim sweep`: many seeds, on all cores.
 
 use std::collections::BTreeMap;
-use std::io::Write;
 use std::ops::RangeInclusive;
 use std::path::PathBuf;
 
-use anyhow::Context;
+use anyhow::{Context, ensure};
 use indicatif::{ProgressBar, ProgressStyle};
 
-use super::load::{Loaded, suite};
+use super::load::Loaded;
+use super::output::Output;
+use super::overrides::{Overrides, warn};
+use super::sink::Sink;
 use super::{code, say};
+use crate::check::Account;
+use crate::report::{Runs, families, shown};
 use crate::run::{Outcome, QueueKind, Verdict};
-use crate::scenario::model::{Assert, SuiteKind};
+use crate::scenario::model::Assert;
 
 #[derive(Debug, clap::Args)]
 pub(super) struct Args {
@@ -24,14 +28,10 @@ pub(super) struct Args {
     /// Parallel runs; 0: one per core
     #[arg(long, default_value_t = 0)]
     jobs: usize,
-    /// Override the scenarios' cryptographic suite
-    #[arg(long, value_parser = suite, value_name = "real|real-memo|sim-fast")]
-    suite: Option<SuiteKind>,
-    /// Override the number of nodes
-    #[arg(long, value_name = "N")]
-    nodes: Option<u32>,
-    /// Write outcomes.jsonl, outcomes.csv and a .repro for each failure into this directory, as they
-    /// come
+    #[command(flatten)]
+    overrides: Overrides,
+    /// Add to outcomes.jsonl and outcomes.csv in this directory as runs end, and write a .repro for
+    /// each failure
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
     /// Run each seed twice, once with the plain heap, and compare
@@ -44,6 +44,8 @@ pub(super) struct Args {
     /// Print only failures
     #[arg(long, short)]
     quiet: bool,
+    #[command(flatten)]
+    output: Output,
 }
 
 /// Reads `A..B`.
@@ -60,19 +62,40 @@ pub(super) fn seeds(text: &str) -> Result<RangeInclusive<u64>, String> {
 }
 
 pub(super) fn run(args: &Args) -> anyhow::Result<u8> {
-    let mut worst = 0;
-    let mut sink = args.out.as_deref().map(Sink::open).transpose()?;
+    let mut scenarios = Vec::new();
     for path in &args.scenarios {
-        let loaded = match Loaded::new(path, args.suite) {
+        match args.overrides.variants(path) {
             Err(error) if is_absent(&error) && args.scenarios.len() > 1 => {
                 say::line(&format!("skipped: {error}"));
-                continue;
             }
-            loaded => loaded?.of_size(args.nodes)?,
-        };
-        let outcomes = sweep(args, &loaded, sink.as_mut())?;
-        worst = worst.max(judge(args, &loaded, &outcomes));
+            variants => scenarios.extend(variants?),
+        }
     }
+    ensure!(!scenarios.is_empty(), "all scenarios were skipped");
+    // A mistake in the last scenario shows now, and not after hours.
+    for loaded in &scenarios {
+        warn(&loaded.prepare(*args.seeds.start())?, loaded);
+    }
+    let keys = args.overrides.keys();
+    let open = |dir: &PathBuf| Sink::open(dir, &keys, args.output);
+    let mut sink = args.out.as_ref().map(open).transpose()?;
+    let mut worst = 0;
+    let mut varied = Runs::default();
+    for loaded in &scenarios {
+        let outcomes = sweep(args, loaded, sink.as_mut())?;
+        worst = worst.max(judge(args, loaded, &outcomes));
+        if !keys.is_empty() && !args.quiet {
+            for outcome in outcomes {
+                let key = (outcome.scenario.clone(), outcome.suite.clone());
+                varied
+                    .by
+                    .entry(key)
+                    .or_default()
+                    .insert(outcome.seed, outcome);
+            }
+        }
+    }
+    across(&varied);
     Ok(worst)
 }
 
@@ -99,10 +122,12 @@ fn sweep(
         bar.set_style(style);
     }
     bar.set_message(loaded.scenario.scenario.name.clone());
+    let has_settings = !args.overrides.keys().is_empty();
     // Outcomes are written at once, so that they survive whatever happens later.
     let finished = |outcome: &Outcome| {
         bar.inc(1);
-        sink.as_mut().map_or(Ok(()), |sink| sink.put(outcome))
+        sink.as_mut()
+            .map_or(Ok(()), |sink| sink.put(outcome, has_settings))
     };
     let play = |seed| one(loaded, seed, args);
     let outcomes = crate::parallel::each_seed(&args.seeds, args.jobs, play, finished);
@@ -112,15 +137,15 @@ fn sweep(
 
 /// Runs one seed, with both queues if requested. A failure is saved.
 fn one(loaded: &Loaded, seed: u64, args: &Args) -> anyhow::Result<Outcome> {
-    let mut outcome = loaded.run(seed, QueueKind::Wheel)?;
+    let run = loaded
+        .prepare(seed)
+        .with_context(|| format!("seed {seed}"))?;
+    let mut outcome = run.play(QueueKind::Wheel, &|_| {});
     if args.twice {
-        crate::shrink::compare_with_heap(&mut outcome, &loaded.run(seed, QueueKind::Heap)?);
+        crate::shrink::compare_with_heap(&mut outcome, &run.play(QueueKind::Heap, &|_| {}));
     }
-    if let Some(dir) = &args.out
-        && loaded.fits_setup()
-        && !outcome.wrong.is_empty()
-    {
-        super::replay::keep(dir, &loaded.setup(seed)?, &outcome)?;
+    if let Some(dir) = &args.out {
+        super::replay::keep(dir, &run, &outcome, args.output)?;
     }
     Ok(outcome)
 }
@@ -140,7 +165,6 @@ fn judge(args: &Args, loaded: &Loaded, outcomes: &[Outcome]) -> u8 {
             }
         }
         if let Some(dir) = &args.out
-            && loaded.fits_setup()
             && !outcome.wrong.is_empty()
         {
             let path = dir.join(crate::repro::file_name(&head.name, outcome.seed));
@@ -200,8 +224,10 @@ fn table(name: &str, outcomes: &[Outcome], situations: &BTreeMap<&str, u64>) {
         "{name}: {passed} of {} seeds passed; {events} events in {cpu:.1} s of processor time",
         outcomes.len()
     ));
+    let account = Account::sum(outcomes.iter().map(|outcome| &outcome.metrics));
+    say::line(&format!("  messages: {account}"));
     for metric in ["proven_rate", "latency_p50", "latency_p99", "overhead"] {
-        spread(&format!("{metric:<14}"), outcomes, |outcome| {
+        spread(&format!("{metric:<14}"), metric, outcomes, |outcome| {
             outcome.metrics.get(metric).copied()
         });
     }
@@ -210,7 +236,8 @@ fn table(name: &str, outcomes: &[Outcome], situations: &BTreeMap<&str, u64>) {
         .filter(|words| words.starts_with("metric "))
         .enumerate()
     {
-        spread(&format!("{assert}:"), outcomes, |outcome| {
+        let metric = assert.split(' ').nth(1).unwrap_or_default();
+        spread(&format!("{assert}:"), metric, outcomes, |outcome| {
             *outcome.measured.get(index)?
         });
     }
@@ -227,88 +254,33 @@ fn table(name: &str, outcomes: &[Outcome], situations: &BTreeMap<&str, u64>) {
 }
 
 /// Prints the median and the range of a value over all seeds.
-fn spread(label: &str, outcomes: &[Outcome], value: impl Fn(&Outcome) -> Option<f64>) {
+fn spread(
+    label: &str,
+    metric: &str,
+    outcomes: &[Outcome],
+    value: impl Fn(&Outcome) -> Option<f64>,
+) {
     let mut values: Vec<f64> = outcomes.iter().filter_map(value).collect();
     values.sort_by(f64::total_cmp);
     if let (Some(least), Some(most)) = (values.first(), values.last()) {
-        let middle = values[values.len() / 2];
-        say::line(&format!(
-            "  {label} median {middle:.4}, {least:.4} to {most:.4}"
-        ));
+        let [middle, least, most] =
+            [values[values.len() / 2], *least, *most].map(|value| shown(metric, value));
+        say::line(&format!("  {label} median {middle}, {least} to {most}"));
     }
 }
 
-/// Keeps a spreadsheet from taking a name for a formula.
-fn as_text(name: &str) -> String {
-    match name.trim_start().starts_with(['=', '+', '-', '@']) {
-        true => format!("'{name}"),
-        false => name.to_owned(),
-    }
-}
-
-/// Where outcomes are written as they come.
-struct Sink {
-    lines: std::fs::File,
-    table: csv::Writer<std::fs::File>,
-    dir: PathBuf,
-}
-
-impl Sink {
-    fn open(dir: &std::path::Path) -> anyhow::Result<Self> {
-        std::fs::create_dir_all(dir)
-            .with_context(|| format!("{}: cannot be made", dir.display()))?;
-        let file = |name: &str| {
-            let path = dir.join(name);
-            std::fs::File::create(&path)
-                .with_context(|| format!("{}: cannot be written", path.display()))
-        };
-        let mut sink = Self {
-            lines: file("outcomes.jsonl")?,
-            table: csv::Writer::from_writer(file("outcomes.csv")?),
-            dir: dir.to_owned(),
-        };
-        let head = [
-            "scenario", "seed", "suite", "hash", "verdict", "nodes", "events", "cpu_s",
-        ];
-        let head = head
-            .into_iter()
-            .chain(crate::check::Metric::ALL.iter().map(|metric| metric.name()));
-        let head: Vec<_> = head.map(str::to_owned).collect();
-        sink.write(&head, None)?;
-        Ok(sink)
-    }
-
-    fn put(&mut self, outcome: &Outcome) -> anyhow::Result<()> {
-        let line = serde_json::to_string(outcome)?;
-        let mut row = vec![
-            as_text(&outcome.scenario),
-            outcome.seed.to_string(),
-            outcome.suite.to_string(),
-            outcome.hash.to_string(),
-            crate::repro::verdict_word(outcome.verdict).to_owned(),
-            outcome.nodes.to_string(),
-            outcome.events.to_string(),
-            format!("{:.3}", outcome.cpu_s),
-        ];
-        let values = crate::check::Metric::ALL
-            .iter()
-            .map(|metric| outcome.metrics.get(metric.name()));
-        row.extend(values.map(|value| value.map(ToString::to_string).unwrap_or_default()));
-        self.write(&row, Some(&line))
-    }
-
-    fn write(&mut self, row: &[String], line: Option<&str>) -> anyhow::Result<()> {
-        let written = self
-            .table
-            .write_record(row)
-            .map_err(std::io::Error::from)
-            .and_then(|()| self.table.flush())
-            .and_then(|()| line.map_or(Ok(()), |line| writeln!(self.lines, "{line}")));
-        written.with_context(|| {
-            format!(
-                "{}: cannot be written any further; what is there is whole: free some space and sweep the seeds that are missing",
-                self.dir.display()
-            )
-        })
+/// Prints the metrics of a scenario across the values of `--set`.
+fn across(runs: &Runs) {
+    for family in families(runs, &[]) {
+        say::line(&format!("{}, means over the seeds:", family.name));
+        let rows = family.table();
+        let width = |column: usize| rows.iter().map(|row| row[column].chars().count()).max();
+        for row in &rows {
+            let mut line = String::new();
+            for (column, cell) in row.iter().enumerate() {
+                line += &format!("  {cell:>0$}", width(column).unwrap_or(0));
+            }
+            say::line(&line);
+        }
     }
 }

@@ -1,13 +1,14 @@
 //! Exports a run for viewing: `run --html FILE` and `run --perfetto FILE`.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
-use anyhow::Context;
+use anyhow::ensure;
 
+use super::output::Output;
 use super::say;
-use crate::load::Loaded;
-use crate::report::{page, perfetto, watch};
-use crate::run::{Outcome, QueueKind};
+use crate::load::Run;
+use crate::report::{Film, page, perfetto, watch_with_progress};
+use crate::run::{Outcome, Progress, QueueKind};
 
 #[derive(Debug, clap::Args)]
 pub(super) struct Look {
@@ -22,36 +23,41 @@ pub(super) struct Look {
     trace_limit: usize,
 }
 
-/// Runs a scenario and writes the exports.
-pub(super) fn run(
-    args: &Look,
-    loaded: &Loaded,
-    seed: u64,
-    queue: QueueKind,
-) -> anyhow::Result<Outcome> {
-    if args.html.is_none() && args.perfetto.is_none() {
-        return Ok(loaded.run(seed, queue)?);
+impl Look {
+    /// Plays a run, and records it if an export is asked for.
+    pub(super) fn play(
+        &self,
+        run: &Run,
+        queue: QueueKind,
+        progress: Progress<'_>,
+    ) -> anyhow::Result<(Outcome, Option<Film>)> {
+        if self.html.is_none() && self.perfetto.is_none() {
+            return Ok((run.play(queue, progress), None));
+        }
+        ensure!(
+            run.fits_setup(),
+            "a run with [engine] or [[event]] cannot be traced; look into it with `tom-sim replay`"
+        );
+        let (outcome, film) = watch_with_progress(&run.setup, queue, self.trace_limit, progress);
+        if film.is_none() {
+            say::error("the run did not begin: there is nothing to look at");
+        }
+        Ok((outcome, film))
     }
-    let (outcome, film) = watch(&loaded.setup(seed)?, queue, args.trace_limit);
-    let Some(film) = film else {
-        say::error("the run did not begin: there is nothing to look at");
-        return Ok(outcome);
-    };
-    if film.trace.dropped > 0 {
-        say::error(&format!(
-            "{} facts made room for later ones: --trace-limit keeps more",
-            film.trace.dropped
-        ));
-    }
-    if let Some(path) = &args.html {
-        write(path, &page(&film)?)?;
-    }
-    if let Some(path) = &args.perfetto {
-        write(path, &perfetto(&film)?)?;
-    }
-    Ok(outcome)
-}
 
-fn write(path: &Path, text: &str) -> anyhow::Result<()> {
-    std::fs::write(path, text).with_context(|| format!("{}: cannot be written", path.display()))
+    pub(super) fn export(&self, film: &Film, output: Output) -> anyhow::Result<()> {
+        if film.trace.dropped > 0 {
+            say::error(&format!(
+                "{} facts made room for later ones: --trace-limit keeps more",
+                film.trace.dropped
+            ));
+        }
+        if let Some(path) = &self.html {
+            output.write(path, &page(film)?)?;
+        }
+        if let Some(path) = &self.perfetto {
+            output.write(path, &perfetto(film)?)?;
+        }
+        Ok(())
+    }
 }

@@ -6,9 +6,8 @@ use super::replay::time;
 use super::say;
 
 use crate::scenario::line::seconds;
-use crate::time::{Span, Time};
-use crate::travel::{ChosenTraveller, describe, show_message, show_node};
-use crate::world::Setup;
+use crate::time::Time;
+use crate::travel::Steps;
 
 /// The limit on upcoming events shown.
 const NEXT: usize = 8;
@@ -17,35 +16,33 @@ const NEXT: usize = 8;
 const HELP: &str = "at TIME | step [K] | back [SPAN] | node N | message N | next [K] | \
                     find violation | hash | help | quit";
 
-pub(super) struct Walk<'a> {
-    pub(super) setup: &'a Setup,
+pub(super) struct Walk {
     pub(super) at: Option<Time>,
     pub(super) node: Option<u32>,
     pub(super) steps: Option<usize>,
     pub(super) interactive: bool,
 }
 
-impl Walk<'_> {
-    pub(super) fn run(self) -> anyhow::Result<u8> {
-        let mut traveller = ChosenTraveller::new(self.setup)?;
+impl Walk {
+    pub(super) fn run(self, traveller: &mut dyn Steps) -> anyhow::Result<u8> {
         match self.at {
-            Some(at) => drop(traveller.go(at)),
+            Some(at) => traveller.go(at),
             // If no time is given, show the end.
-            None if !self.interactive => drop(traveller.find_violation().cloned()),
+            None if !self.interactive => traveller.go(traveller.end()),
             None => {}
         }
-        say::line(&place(&traveller));
+        say::line(&place(traveller));
         if let Some(node) = self.node {
-            say::line(show_node(traveller.here(), node).trim_end());
+            say::line(traveller.node(node).trim_end());
         }
         match self.steps {
-            Some(steps) => say::line(step(&mut traveller, steps).trim_end()),
-            None if !self.interactive => say::line(next(&traveller, NEXT).trim_end()),
+            Some(steps) => say::line(step(traveller, steps).trim_end()),
+            None if !self.interactive => say::line(&traveller.upcoming(NEXT).join("\n")),
             None => {}
         }
         if self.interactive {
             for line in std::io::stdin().lock().lines() {
-                match answer(&mut traveller, &line?) {
+                match answer(traveller, &line?) {
                     Some(text) => say::line(text.trim_end()),
                     None => break,
                 }
@@ -56,16 +53,15 @@ impl Walk<'_> {
 }
 
 /// Where the traveller is.
-fn place(traveller: &ChosenTraveller) -> String {
-    let here = traveller.here();
+fn place(traveller: &dyn Steps) -> String {
     let mut text = format!(
         "at {} s of {} s: {} events, hash {:016x}",
         seconds(traveller.now()),
         seconds(traveller.end()),
-        here.events(),
-        here.hash().total()
+        traveller.events(),
+        traveller.hash()
     );
-    if let Some(broken) = here.checks().broken() {
+    if let Some(broken) = traveller.violation() {
         text += &format!(
             "; here {} does not hold at node {}: {}",
             broken.invariant, broken.node, broken.what
@@ -74,31 +70,20 @@ fn place(traveller: &ChosenTraveller) -> String {
     text
 }
 
-fn next(traveller: &ChosenTraveller, count: usize) -> String {
-    let here = traveller.here();
-    let mut text = String::new();
-    for event in here.upcoming(count) {
-        text += &describe(here, &event);
-        text.push('\n');
-    }
-    text
-}
-
-fn step(traveller: &mut ChosenTraveller, count: usize) -> String {
+fn step(traveller: &mut dyn Steps, count: usize) -> String {
     let mut text = String::new();
     for _ in 0..count {
-        let Some(event) = traveller.coming() else {
+        let Some(event) = traveller.step() else {
             break;
         };
-        text += &describe(traveller.here(), &event);
+        text += &event;
         text.push('\n');
-        traveller.step();
     }
     text + &place(traveller)
 }
 
 /// Answers one command. `None` means quit.
-pub(super) fn answer(traveller: &mut ChosenTraveller, line: &str) -> Option<String> {
+fn answer(traveller: &mut dyn Steps, line: &str) -> Option<String> {
     let mut words = line.split_whitespace();
     let command = words.next().unwrap_or("help");
     let argument = words.next();
@@ -115,23 +100,25 @@ pub(super) fn answer(traveller: &mut ChosenTraveller, line: &str) -> Option<Stri
         },
         "back" => match argument.map_or(Ok(Time(1_000_000_000)), time) {
             Ok(by) => {
-                traveller.back(Span(by.0));
+                traveller.go(Time(traveller.now().0.saturating_sub(by.0)));
                 place(traveller)
             }
             Err(why) => why,
         },
         "step" => number(1).map_or_else(|_| a_number(), |count| step(traveller, count)),
-        "next" => number(NEXT).map_or_else(|_| a_number(), |count| next(traveller, count)),
+        "next" => {
+            number(NEXT).map_or_else(|_| a_number(), |count| traveller.upcoming(count).join("\n"))
+        }
         "node" | "message" => match argument.map(str::parse::<u32>) {
-            Some(Ok(node)) if command == "node" => show_node(traveller.here(), node),
-            Some(Ok(number)) => show_message(traveller.here(), number),
+            Some(Ok(node)) if command == "node" => traveller.node(node),
+            Some(Ok(number)) => traveller.message(number),
             Some(Err(_)) | None => a_number(),
         },
         "find" => {
-            traveller.find_violation();
+            traveller.go(traveller.end());
             place(traveller)
         }
-        "hash" => format!("{:016x}", traveller.here().hash().total()),
+        "hash" => format!("{:016x}", traveller.hash()),
         "quit" | "exit" => return None,
         "help" => HELP.to_owned(),
         other => format!("nothing is called `{other}`: {HELP}"),

@@ -54,8 +54,8 @@ pub(super) struct Host {
     pub(super) is_old: bool,
     /// Its engine may send messages of its own.
     pub(super) uses_ports: bool,
-    packets_sent: u64,
-    wake_at: Time,
+    pub(super) packets_sent: u64,
+    pub(super) wake_at: Time,
     clock_at: Time,
     disk: BTreeMap<StoreKey, Record>,
     backup: Option<BTreeMap<StoreKey, Record>>,
@@ -95,6 +95,14 @@ impl Host {
 
     pub(super) const fn is_up(&self) -> bool {
         self.engine.is_some()
+    }
+
+    pub(super) fn running(&self) -> Option<&Engine<SoftKeys>> {
+        self.engine.as_deref()
+    }
+
+    pub(super) fn records(&self) -> usize {
+        self.disk.len()
     }
 
     pub(super) fn has_stored(&self, payload: &[u8]) -> bool {

@@ -3,15 +3,18 @@
 use std::collections::BTreeMap;
 
 use tom_core::api::MessageState;
+use tom_core::error::Refusal;
 use tom_core::identity::PublicKey;
 use tom_core::wire::MessageId;
 
 use super::apps::Samples;
-use crate::check::{Invariant, Judged, Metric, PAYLOAD_LEAST, quantile, window_of};
+use crate::check::{Account, Invariant, Judged, Metric, PAYLOAD_LEAST, quantile, window_of};
 use crate::draw::Stream;
 use crate::run::Outcome;
 use crate::scenario::Scenario;
+use crate::scenario::line::seconds;
 use crate::scenario::model::Assert;
+use crate::scenario::names::REFUSED_RATE;
 use crate::time::Time;
 
 /// What every run of whole engines checks.
@@ -45,6 +48,7 @@ struct Message {
     recipient: u32,
     size: u32,
     accepted: Time,
+    ends: Time,
     /// Each time that the application got it, and in which of the recipient's starts.
     receipts: Vec<(Time, u32)>,
     proven: Option<Time>,
@@ -54,6 +58,10 @@ pub(super) struct Ledger {
     seed: u64,
     messages: Vec<Message>,
     numbers: BTreeMap<MessageId, usize>,
+    /// Each with its time.
+    pub(super) refusals: Vec<(Time, Refusal)>,
+    /// The messages that were due while their sender was down.
+    pub(super) sender_down: u64,
     /// The bytes of all packets, with their headers.
     pub(super) bytes_sent: u64,
 }
@@ -64,6 +72,8 @@ impl Ledger {
             seed,
             messages: Vec::new(),
             numbers: BTreeMap::new(),
+            refusals: Vec::new(),
+            sender_down: 0,
             bytes_sent: 0,
         }
     }
@@ -88,6 +98,7 @@ impl Ledger {
         sender: PublicKey,
         recipient: u32,
         size: u32,
+        ends: Time,
     ) {
         self.numbers.insert(id, self.messages.len());
         self.messages.push(Message {
@@ -95,6 +106,7 @@ impl Ledger {
             recipient,
             size: size.max(PAYLOAD_LEAST as u32),
             accepted: now,
+            ends,
             receipts: Vec::new(),
             proven: None,
         });
@@ -167,7 +179,77 @@ impl Ledger {
         }
     }
 
-    /// A metric over the messages that were accepted in the window.
+    /// How many messages were accepted in a window, and how many refused.
+    fn offered(&self, (from, until): (Time, Time)) -> (u64, u64) {
+        let window = from..until;
+        let accepted = self
+            .messages
+            .iter()
+            .filter(|sent| window.contains(&sent.accepted));
+        let refused = self.refusals.iter().filter(|(at, _)| window.contains(at));
+        (accepted.count() as u64, refused.count() as u64)
+    }
+
+    /// Covers the whole run. `window` is that of the rates.
+    fn account(&self, now: Time, window: (Time, Time)) -> Account {
+        let (accepted, refused) = self.offered(window);
+        let mut account = Account {
+            sender_down: self.sender_down,
+            in_rates: accepted + refused,
+            ..Account::default()
+        };
+        for (_, refusal) in &self.refusals {
+            account.note_refusal(*refusal);
+        }
+        for message in &self.messages {
+            if !message.receipts.is_empty() {
+                account.delivered += 1;
+            } else if message.ends <= now {
+                account.expired += 1;
+            } else {
+                account.under_way += 1;
+            }
+        }
+        account
+    }
+
+    /// The metrics of the account, and the share refused in a window.
+    fn account_figures(&self, now: Time, window: (Time, Time)) -> BTreeMap<String, f64> {
+        let mut metrics = self.account(now, window).metrics();
+        let (accepted, refused) = self.offered(window);
+        if accepted + refused > 0 {
+            let rate = refused as f64 / (accepted + refused) as f64;
+            metrics.insert(REFUSED_RATE.to_owned(), rate);
+        }
+        metrics
+    }
+
+    /// The numbers of a sender's messages that are not proven.
+    pub(super) fn unproven(&self, sender: PublicKey) -> impl Iterator<Item = usize> {
+        let numbered = self.messages.iter().enumerate();
+        numbered
+            .filter(move |(_, sent)| sent.sender == sender && sent.proven.is_none())
+            .map(|(number, _)| number)
+    }
+
+    /// One line about a message.
+    pub(super) fn describe(&self, number: usize) -> String {
+        let Some(message) = self.messages.get(number) else {
+            return format!("message {number} has not been sent");
+        };
+        let when = |at: Option<Time>| at.map_or("no".to_owned(), |at| format!("{} s", seconds(at)));
+        format!(
+            "message {number} to node {}, {} bytes, accepted {} s, ends {} s; delivered: {}, proven: {}",
+            message.recipient,
+            message.size,
+            seconds(message.accepted),
+            seconds(message.ends),
+            when(message.receipts.first().map(|(at, _)| *at)),
+            when(message.proven),
+        )
+    }
+
+    /// A metric over the messages that were offered in the window.
     #[expect(
         clippy::wildcard_enum_match_arm,
         reason = "only `METRICS` are measured"
@@ -180,10 +262,10 @@ impl Ledger {
             messages().filter_map(|sent| Some(seconds(sent, sent.receipts.first()?.0)));
         let proofs = messages().filter_map(|sent| Some(seconds(sent, sent.proven?)));
         let ratio = |part: u64, whole: u64| (whole > 0).then(|| part as f64 / whole as f64);
-        let accepted = messages().count() as u64;
+        let (accepted, refused) = self.offered((from, until));
         match metric {
-            Metric::DeliveryRate => ratio(deliveries.count() as u64, accepted),
-            Metric::ProvenRate => ratio(proofs.count() as u64, accepted),
+            Metric::DeliveryRate => ratio(deliveries.count() as u64, accepted + refused),
+            Metric::ProvenRate => ratio(proofs.count() as u64, accepted + refused),
             Metric::LatencyP50 => quantile(deliveries, 0.5),
             Metric::LatencyP99 => quantile(deliveries, 0.99),
             Metric::LatencyMax => quantile(deliveries, 1.0),
@@ -208,7 +290,13 @@ impl Ledger {
     }
 
     /// Adds the metrics to an outcome, and the assertions that fail.
-    pub(super) fn judge(&self, scenario: &Scenario, samples: &Samples, outcome: &mut Outcome) {
+    pub(super) fn judge(
+        &self,
+        now: Time,
+        scenario: &Scenario,
+        samples: &Samples,
+        outcome: &mut Outcome,
+    ) {
         let figures = samples
             .names()
             .filter_map(|name| Some((samples.figure(&name, window_of(scenario, None))?, name)));
@@ -220,6 +308,8 @@ impl Ledger {
                 outcome.metrics.insert(metric.name().to_owned(), value);
             }
         }
+        let whole = window_of(scenario, None);
+        outcome.metrics.extend(self.account_figures(now, whole));
         outcome.spent.insert("packets".to_owned(), self.bytes_sent);
         for assert in &scenario.assert {
             let Assert::Metric {
@@ -235,13 +325,17 @@ impl Ledger {
             let window = window_of(scenario, *window);
             let measured = Metric::from_name(metric)
                 .and_then(|metric| self.figure(metric, window))
-                .or_else(|| samples.figure(metric, window));
+                .or_else(|| samples.figure(metric, window))
+                .or_else(|| self.account_figures(now, window).remove(metric));
             outcome.measured.push(measured);
             if !measured.is_some_and(|measured| op.holds(measured, *value)) {
                 let assert = format!("{metric} {} {value}", op.sign());
                 outcome.wrong.push((&Judged { assert, measured }).into());
             }
         }
+        outcome
+            .wrong
+            .extend(self.account(now, whole).nothing_sent());
     }
 }
 
@@ -257,7 +351,7 @@ mod tests {
         let violated = |check: Check| check.err().map(|(invariant, _)| invariant);
         let (mut ledger, now, id) = (Ledger::new(1), Time::ZERO, MessageId([7; 16]));
         let payload = ledger.next_payload(100);
-        ledger.accepted(now, id, key(0), 1, 100);
+        ledger.accepted(now, id, key(0), 1, 100, Time::NEVER);
 
         let early = ledger.reported(now, id, MessageState::Delivered, || false);
         assert_eq!(violated(early), Some(Invariant::NoFalseDelivered));

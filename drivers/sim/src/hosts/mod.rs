@@ -8,6 +8,7 @@ mod agreement;
 mod apps;
 mod driver;
 mod ledger;
+mod replay;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
@@ -24,8 +25,9 @@ use crate::engine::payload::{Handle, Payloads};
 use crate::engine::{EitherQueue, Key, Queue};
 use crate::net::Why;
 use crate::net::path::Path;
-use crate::run::{Outcome, QueueKind, Verdict, Wrong};
+use crate::run::{Outcome, Progress, QueueKind, Verdict, Wrong, milestones};
 use crate::scenario::model::SuiteKind;
+use crate::scenario::names::SKIPPED;
 use crate::scenario::{Action, Deed, EngineOptions, Event};
 use crate::time::{Span, Time};
 use crate::world::{Setup, class};
@@ -33,6 +35,7 @@ use apps::{Apps, Asked, Task};
 use driver::Host;
 use ledger::Ledger;
 pub(crate) use ledger::{INVARIANTS, METRICS};
+pub(crate) use replay::Replay;
 
 /// A run that has this many events at one moment will never reach the next.
 const MAX_EVENTS_AT_ONCE: u32 = 1_000_000;
@@ -89,6 +92,8 @@ struct Hosts<'a> {
     violation: Option<Violation>,
     /// The plan's events that could not happen or did not hold.
     failures: Vec<Wrong>,
+    /// How many repetitions of each kind of event could not happen.
+    skipped: BTreeMap<&'static str, u64>,
 }
 
 /// Plays a setup with whole engines, to its end or to the first violation.
@@ -97,11 +102,12 @@ pub(crate) fn run(
     options: EngineOptions,
     events: &[Event],
     queue: QueueKind,
+    progress: Progress<'_>,
 ) -> Outcome {
     let started = crate::suite::cpu_ns();
     let mut outcome = Outcome::blank(setup, SuiteKind::Real);
     let played = catch_unwind(AssertUnwindSafe(|| {
-        Hosts::new(setup, options, events, queue).play(&mut outcome);
+        Hosts::new(setup, options, events, queue).play(&mut outcome, progress);
     }));
     if let Err(panic) = played {
         outcome.crashed(panic.as_ref(), None);
@@ -158,16 +164,24 @@ impl<'a> Hosts<'a> {
             hash: RunHash::new(topology.nodes as usize, HASH_WINDOW),
             violation: None,
             failures: Vec::new(),
+            skipped: BTreeMap::new(),
         }
     }
 
-    fn play(mut self, outcome: &mut Outcome) {
+    fn play(mut self, outcome: &mut Outcome, progress: Progress<'_>) {
         self.begin();
-        let end = Time(self.setup.scenario.scenario.duration.0);
-        while self.violation.is_none() && self.step_before(end).is_some() {}
+        for end in milestones(&self.setup.scenario) {
+            self.run_before(end);
+            progress(self.now);
+        }
         self.sample_group();
         self.sample_topic();
         self.conclude(outcome);
+    }
+
+    /// Handles all that is due before `end`, up to the first violation.
+    fn run_before(&mut self, end: Time) {
+        while self.violation.is_none() && self.step_before(end).is_some() {}
     }
 
     fn begin(&mut self) {
@@ -316,12 +330,17 @@ impl<'a> Hosts<'a> {
                 let message = Outgoing::new(self.hosts[to as usize].address(), &payload)
                     .lifetime(lifetime)
                     .class(class(priority));
-                let sent = self
-                    .engine(from)?
-                    .send_on(now, apps::port(port), false, message);
-                let id = sent.map_err(|refusal| format!("node {from} refuses: {refusal}"))?;
+                self.ledger.sender_down += u64::from(!self.hosts[from as usize].is_up());
+                let engine = self.engine(from)?;
+                let lifetime = lifetime.unwrap_or(engine.core().settings().max_lifetime());
+                let sent = engine.send_on(now, apps::port(port), false, message);
+                let id = sent.map_err(|refusal| {
+                    self.ledger.refusals.push((self.now, refusal));
+                    format!("node {from} refuses: {refusal}")
+                })?;
                 let sender = self.hosts[from as usize].address();
-                self.ledger.accepted(self.now, id, sender, to, size);
+                let ends = self.now.plus(Span::from_millis(lifetime.as_millis()));
+                self.ledger.accepted(self.now, id, sender, to, size, ends);
                 self.drain(from);
             }
             Action::ExpectLink { node, peer } => {
@@ -376,9 +395,14 @@ impl<'a> Hosts<'a> {
         outcome.simulated_s = self.now.0 as f64 / 1e9;
         let lost = Why::ALL.map(|why| (why.name().to_owned(), self.path.counts().of(why)));
         outcome.lost = lost.into();
+        for (kind, count) in self.skipped {
+            outcome
+                .metrics
+                .insert(format!("{SKIPPED}{kind}"), count as f64);
+        }
         outcome.wrong = self.failures;
         self.ledger
-            .judge(&self.setup.scenario, &self.apps.samples, outcome);
+            .judge(self.now, &self.setup.scenario, &self.apps.samples, outcome);
         if let Some(violation) = &self.violation {
             outcome.verdict = Verdict::of(violation);
             outcome.wrong = vec![violation.into()];

@@ -3,7 +3,7 @@
 use std::fmt::Write;
 
 use super::plot;
-use super::sheet::{Asserts, Seeds, shown};
+use super::sheet::{Asserts, Seeds, without_unit};
 use super::stats::{Interval, bootstrap, mean};
 use crate::check::Metric;
 use crate::run::{Outcome, Verdict};
@@ -125,7 +125,7 @@ pub(super) fn compared(
         let range = &pair.difference;
         let name = pair.metric.name();
         let sure = range.excludes_zero();
-        let show = |value| shown(pair.metric, value);
+        let show = |value| without_unit(name, value);
         let class = if asserts.of_metric(name).is_empty() {
             ""
         } else {

@@ -4,7 +4,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 
 use crate::check::Told;
-use crate::run::{Outcome, QueueKind, conclude, run};
+use crate::run::{Outcome, Progress, QueueKind, conclude, run, run_to_end};
 use crate::scenario::{Scenario, Schedule};
 use crate::time::Time;
 use crate::trace::Trace;
@@ -44,22 +44,30 @@ pub struct FilmNode {
 /// if the world could not be built.
 #[must_use]
 pub fn watch(setup: &Setup, queue: QueueKind, most: usize) -> (Outcome, Option<Film>) {
+    watch_with_progress(setup, queue, most, &|_| {})
+}
+
+pub(crate) fn watch_with_progress(
+    setup: &Setup,
+    queue: QueueKind,
+    most: usize,
+    progress: Progress<'_>,
+) -> (Outcome, Option<Film>) {
     let mut setup = setup.clone();
     setup.trace = Some(most);
     let suite = setup.scenario.scenario.suite;
-    suite.choose(|| play(&setup, queue))
+    suite.choose(|| play(&setup, queue, progress))
 }
 
-fn play(setup: &Setup, queue: QueueKind) -> (Outcome, Option<Film>) {
+fn play(setup: &Setup, queue: QueueKind, progress: Progress<'_>) -> (Outcome, Option<Film>) {
     let started = crate::suite::cpu_ns();
     let built = catch_unwind(AssertUnwindSafe(|| setup.build_chosen(queue)));
     let Ok(Ok(mut world)) = built else {
         return (run(setup, queue), None);
     };
     let mut outcome = Outcome::blank(setup, setup.scenario.scenario.suite);
-    let until = Time(setup.scenario.scenario.duration.0);
     let played = catch_unwind(AssertUnwindSafe(|| {
-        let stop = world.run(until);
+        let stop = run_to_end(&mut world, progress);
         conclude(&mut outcome, &setup.scenario, &mut world, &stop);
     }));
     if let Err(panic) = played {

@@ -2,11 +2,13 @@
 
 use std::fmt::Write;
 
+use super::across::families;
 use super::compare::{list, paired, same, turned};
 use super::outcomes::Runs;
-use super::sheet::{Asserts, Seeds, came_up, count, grouped, pace, shown, values};
+use super::sheet::{
+    Asserts, Seeds, account, came_up, count, grouped, metric_names, pace, shown, values,
+};
 use super::stats::bootstrap;
-use crate::check::Metric;
 use crate::repro::{VERDICTS, verdict_word as word};
 use crate::run::Verdict;
 
@@ -16,6 +18,11 @@ const MOST_FAILED: usize = 10;
 /// The report in GitHub's Markdown.
 #[must_use]
 pub fn markdown(runs: &Runs, against: Option<&Runs>) -> String {
+    markdown_of(runs, against, &[])
+}
+
+/// Like [`markdown`], and lists these metrics across the values of `--set`.
+pub(crate) fn markdown_of(runs: &Runs, against: Option<&Runs>, listed: &[String]) -> String {
     let mut out = String::from("| scenario | suite | seeds |");
     for verdict in VERDICTS {
         let _never = write!(out, " {} |", word(verdict));
@@ -34,6 +41,16 @@ pub fn markdown(runs: &Runs, against: Option<&Runs>) -> String {
         }
         let pace = pace(seeds).map_or_else(|| "-".to_owned(), grouped);
         let _never = writeln!(out, " {pace} |");
+    }
+    for family in families(runs, listed) {
+        let _never = write!(out, "\n#### {}\n\n", cell(family.name));
+        for (index, row) in family.table().iter().enumerate() {
+            let cells: Vec<String> = row.iter().map(|text| cell(text)).collect();
+            let _never = writeln!(out, "| {} |", cells.join(" | "));
+            if index == 0 {
+                let _never = writeln!(out, "|{}", "---:|".repeat(row.len()));
+            }
+        }
     }
     for (key, seeds) in &runs.by {
         let before = against.and_then(|all| all.by.get(key));
@@ -63,6 +80,9 @@ fn scenario(out: &mut String, name: &str, seeds: &Seeds, before: Option<&Seeds>)
     let asserts = Asserts::of(seeds);
     let _never = write!(out, "\n#### {}\n\n", cell(name));
     failed(out, seeds);
+    if let Some(account) = account(seeds) {
+        let _never = writeln!(out, "{}\n", cell(&account));
+    }
     let never: Vec<&str> = came_up(seeds.values())
         .into_iter()
         .filter(|(situation, count)| *count == 0 && asserts.wants(situation))
@@ -98,18 +118,18 @@ fn failed(out: &mut String, seeds: &Seeds) {
 }
 
 fn asserted(out: &mut String, name: &str, seeds: &Seeds, asserts: &Asserts) {
-    let rows: Vec<String> = Metric::ALL
-        .iter()
-        .filter(|metric| !asserts.of_metric(metric.name()).is_empty())
+    let rows: Vec<String> = metric_names(seeds.values())
+        .into_iter()
+        .filter(|metric| !asserts.of_metric(metric).is_empty())
         .filter_map(|metric| {
-            let values = values(seeds, metric.name());
-            let range = bootstrap(&values, &format!("{name} {}", metric.name()))?;
-            let show = |value| shown(*metric, value);
-            let wanted = cell(&asserts.of_metric(metric.name()).join("; "));
+            let values = values(seeds, metric);
+            let range = bootstrap(&values, &format!("{name} {metric}"))?;
+            let show = |value| shown(metric, value);
+            let wanted = cell(&asserts.of_metric(metric).join("; "));
             let (mean, low, high) = (show(range.mean), show(range.low), show(range.high));
             Some(format!(
                 "| {} | {mean} | {low} .. {high} | {wanted} |",
-                metric.name()
+                cell(metric).replace("\\_", "_")
             ))
         })
         .collect();
@@ -136,7 +156,7 @@ fn compared(out: &mut String, name: &str, now: &Seeds, before: &Seeds) {
         .iter()
         .filter(|pair| pair.difference.excludes_zero())
         .map(|pair| {
-            let show = |value| shown(pair.metric, value);
+            let show = |value| shown(pair.metric.name(), value);
             let range = &pair.difference;
             format!(
                 "| {} | {} | {} | {} | {} .. {} |",

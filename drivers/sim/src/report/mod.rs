@@ -2,6 +2,8 @@
 //!
 //! Each page is a single self-contained file.
 
+mod across;
+mod chart;
 mod compare;
 mod film;
 mod html;
@@ -15,14 +17,17 @@ mod sheet;
 mod stats;
 mod words;
 
+pub(crate) use across::families;
+pub(crate) use film::watch_with_progress;
 pub use film::{Film, FilmNode, watch};
 pub use layout::{SIDE, places};
 pub use markdown::markdown;
+pub(crate) use markdown::markdown_of;
 pub use outcomes::{Runs, Unread, Why, read};
 pub use page::page;
 pub use perfetto::perfetto;
-pub(crate) use sheet::came_up;
 pub use sheet::sheet;
+pub(crate) use sheet::{came_up, sheet_of, shown};
 pub use stats::{Interval, bootstrap, mean, quantile};
 
 #[cfg(test)]

@@ -51,7 +51,7 @@ pub enum Why {
 }
 
 /// Reads a file of outcomes, one per line, or a directory with such files (`*.jsonl`) or with one outcome per file
-/// (`*.json`).
+/// (`*.json`). A directory without any stands for the directories in it.
 ///
 /// # Errors
 /// The first invalid line. With `skip`, invalid lines are returned with the result, and only an unreadable or empty
@@ -62,9 +62,16 @@ pub fn read(path: &Path, skip: bool) -> Result<(Runs, Vec<Unread>), Unread> {
         ..Runs::default()
     };
     let mut skipped = Vec::new();
-    for file in files(path)? {
+    let files = files(path)?;
+    let has_sweep = files.iter().any(|file| is_of_kind(file, "jsonl"));
+    for file in files {
         let text = std::fs::read_to_string(&file).map_err(|error| io(&file, &error))?;
-        let whole = file.extension().is_some_and(|kind| kind == "json");
+        let whole = is_of_kind(&file, "json");
+        if whole && has_sweep {
+            // Beside a sweep there may be one of its runs again, or JSON of another kind.
+            let _adds_nothing = runs.add(&text);
+            continue;
+        }
         let parts: Vec<(Option<usize>, &str)> = if whole {
             vec![(None, text.as_str())]
         } else {
@@ -126,15 +133,33 @@ fn files(path: &Path) -> Result<Vec<PathBuf>, Unread> {
     if !path.is_dir() {
         return Ok(vec![path.to_owned()]);
     }
-    let entries = std::fs::read_dir(path).map_err(|error| io(path, &error))?;
+    let own = outcome_files(path)?;
+    if !own.is_empty() {
+        return Ok(own);
+    }
+    // The tasks of a cluster write into folders of their own.
+    let mut parts = Vec::new();
+    for folder in entries(path)?.iter().filter(|entry| entry.is_dir()) {
+        parts.extend(outcome_files(folder)?);
+    }
+    Ok(parts)
+}
+
+fn entries(dir: &Path) -> Result<Vec<PathBuf>, Unread> {
+    let entries = std::fs::read_dir(dir).map_err(|error| io(dir, &error))?;
     let mut all: Vec<PathBuf> = entries.flatten().map(|entry| entry.path()).collect();
     all.sort();
-    for kind in ["jsonl", "json"] {
-        let of_kind = |file: &&PathBuf| file.extension().is_some_and(|own| own == kind);
-        let some: Vec<PathBuf> = all.iter().filter(of_kind).cloned().collect();
-        if !some.is_empty() {
-            return Ok(some);
-        }
-    }
-    Ok(Vec::new())
+    Ok(all)
+}
+
+fn is_of_kind(file: &Path, kind: &str) -> bool {
+    file.extension().is_some_and(|own| own == kind)
+}
+
+/// Those of sweeps come first.
+fn outcome_files(dir: &Path) -> Result<Vec<PathBuf>, Unread> {
+    let mut files = entries(dir)?;
+    files.retain(|file| is_of_kind(file, "jsonl") || is_of_kind(file, "json"));
+    files.sort_by_key(|file| is_of_kind(file, "json"));
+    Ok(files)
 }

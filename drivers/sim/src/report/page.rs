@@ -52,6 +52,8 @@ pub fn page(film: &Film) -> serde_json::Result<String> {
 struct Data<'a> {
     name: &'a str,
     about: &'a str,
+    /// What became of all messages, in words.
+    account: String,
     seed: u64,
     suite: &'a str,
     hash: &'a str,
@@ -162,6 +164,7 @@ impl<'a> Data<'a> {
         Self {
             name: &outcome.scenario,
             about: &film.scenario.scenario.about,
+            account: crate::check::Account::sum([&outcome.metrics]).to_string(),
             seed: outcome.seed,
             suite: &outcome.suite,
             hash: &outcome.hash,

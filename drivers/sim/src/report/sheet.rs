@@ -1,17 +1,18 @@
 //! The report of many runs, and of two commits compared on the same seeds.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
 
+use super::across::families;
 use super::compare::compared;
 use super::html::{escape, fill};
 use super::outcomes::Runs;
 use super::plot;
 use super::stats::{bootstrap, mean, quantile};
-use crate::check::Metric;
+use crate::check::{Account, Metric};
 use crate::repro::{VERDICTS, verdict_word as word};
 use crate::run::{Outcome, Verdict};
-use crate::scenario::names::Measure;
+use crate::scenario::names::{MESSAGES, Measure, SPENT, TABLE, measure, unit};
 
 const TEMPLATE: &str = include_str!("page/report.html");
 const STYLE: &str = include_str!("page/report.css");
@@ -24,8 +25,16 @@ pub(super) type Seeds = BTreeMap<u64, Outcome>;
 /// Renders a report as a self-contained HTML page.
 #[must_use]
 pub fn sheet(runs: &Runs, against: Option<&Runs>) -> String {
+    sheet_of(runs, against, &[])
+}
+
+/// Like [`sheet`], and plots these metrics across the values of `--set`.
+pub(crate) fn sheet_of(runs: &Runs, against: Option<&Runs>, plotted: &[String]) -> String {
     let mut body = String::new();
     overview(&mut body, runs, against);
+    for family in families(runs, plotted) {
+        family.write_html(&mut body);
+    }
     for (place, ((scenario, suite), seeds)) in runs.by.iter().enumerate() {
         let _never = write!(
             body,
@@ -35,6 +44,9 @@ pub fn sheet(runs: &Runs, against: Option<&Runs>) -> String {
         );
         let asserts = Asserts::of(seeds);
         failed(&mut body, seeds);
+        if let Some(account) = account(seeds) {
+            let _never = write!(body, "<p>{}</p>", escape(&account));
+        }
         if let Some(before) = against.and_then(|all| all.by.get(&(scenario.clone(), suite.clone())))
         {
             compared(&mut body, scenario, seeds, before, &asserts);
@@ -115,13 +127,39 @@ pub(super) fn values(seeds: &Seeds, metric: &str) -> Vec<f64> {
     all.copied().collect()
 }
 
+/// The metrics of some runs: those of [`Metric`] in its order, and then others, without the details.
+pub(super) fn metric_names<'a>(runs: impl Iterator<Item = &'a Outcome>) -> Vec<&'a str> {
+    let all: BTreeSet<&String> = runs.flat_map(|outcome| outcome.metrics.keys()).collect();
+    let is_detail = |name: &str| {
+        [MESSAGES, SPENT, TABLE]
+            .iter()
+            .any(|start| name.starts_with(start))
+    };
+    let mut names: Vec<&str> = all.into_iter().map(String::as_str).collect();
+    names.retain(|name| !is_detail(name));
+    names.sort_by_key(|name| Metric::from_name(name).map_or(u8::MAX, |metric| metric as u8));
+    names
+}
+
+/// What became of the messages of all seeds. Outcomes of earlier releases do not say.
+pub(super) fn account(seeds: &Seeds) -> Option<String> {
+    let account = Account::sum(seeds.values().map(|outcome| &outcome.metrics));
+    (account.planned() > 0).then(|| format!("Messages of all seeds: {account}."))
+}
+
 /// A value of a metric as people read it.
-pub(super) fn shown(metric: Metric, value: f64) -> String {
-    match metric.measure() {
+pub(crate) fn shown(metric: &str, value: f64) -> String {
+    let text = format!("{} {}", without_unit(metric, value), unit(metric));
+    text.trim_end().to_owned()
+}
+
+/// The same, but only shares and times have their sign.
+pub(super) fn without_unit(metric: &str, value: f64) -> String {
+    match measure(metric) {
         Measure::Ratio => format!("{:.2} %", 100.0 * value),
         Measure::Seconds if value.abs() < 1.0 => format!("{:.1} ms", 1_000.0 * value),
         Measure::Seconds => format!("{value:.2} s"),
-        Measure::Number if value.abs() >= 1_000.0 => format!("{value:.0}"),
+        Measure::Number if value.abs() >= 1_000.0 || value.fract() == 0.0 => format!("{value:.0}"),
         Measure::Number => format!("{value:.3}"),
     }
 }
@@ -221,8 +259,7 @@ fn metrics(body: &mut String, scenario: &str, seeds: &Seeds, asserts: &Asserts) 
         "<h3>Metrics over seeds</h3><table><tr><th>metric<th class=n>seeds<th class=n>median\
          <th class=n>mean<th class=n>95 %<th>least to most<th>asserted</tr>",
     );
-    for metric in Metric::ALL {
-        let name = metric.name();
+    for name in metric_names(seeds.values()) {
         let values = values(seeds, name);
         let Some(average) = mean(&values) else {
             continue;
@@ -232,7 +269,7 @@ fn metrics(body: &mut String, scenario: &str, seeds: &Seeds, asserts: &Asserts) 
         let interval = bootstrap(&values, &format!("{scenario} {name}"));
         let median = quantile(&sorted, 0.5).unwrap_or(average);
         let flat = sorted.first() == sorted.last();
-        let show = |value| shown(*metric, value);
+        let show = |value| without_unit(name, value);
         let range = match interval {
             Some(range) if !flat => format!("{} .. {}", show(range.low), show(range.high)),
             _ => String::new(),
@@ -253,10 +290,11 @@ fn metrics(body: &mut String, scenario: &str, seeds: &Seeds, asserts: &Asserts) 
         };
         let _never = write!(
             body,
-            "<tr{class}><td>{name}<td class=n>{}<td class=n>{}<td class=n>{}<td class=n>{range}<td>{picture}<td>{}</tr>",
+            "<tr{class}><td>{}<td class=n>{}<td class=n>{}<td class=n>{}<td class=n>{range}<td>{picture}<td>{}</tr>",
+            escape(name),
             values.len(),
-            shown(*metric, median),
-            shown(*metric, average),
+            shown(name, median),
+            without_unit(name, average),
             own.iter()
                 .map(|text| held(text, name, seeds))
                 .collect::<Vec<_>>()

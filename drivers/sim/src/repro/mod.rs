@@ -24,7 +24,8 @@
 //! --- end
 //! ```
 //!
-//! The scenario says what the network is like. What it generates (links, profiles, external events) is in the other
+//! The scenario says what the network is like, with any `[engine]` and `[[event]]`.
+//! What it generates (links, profiles, external events) is in the other
 //! sections and is not drawn again: only a latency file is needed besides. Nodes that are not listed never start;
 //! those that are keep the numbers they had, and with the numbers everything that is drawn for them. `node`, `time`,
 //! `message` and `table` may be absent.
@@ -41,7 +42,7 @@ use crate::net::latency::Table;
 use crate::run::{Outcome, Verdict, Wrong};
 use crate::scenario::line::seconds;
 use crate::scenario::model::{Scenario, Shape};
-use crate::scenario::{External, Schedule, units};
+use crate::scenario::{External, Plan, Schedule, units};
 use crate::time::{Span, Time};
 use crate::world::Setup;
 
@@ -237,6 +238,19 @@ pub(crate) const VERDICTS: [Verdict; 5] = [
 
 impl fmt::Display for Repro {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.write(f, "")
+    }
+}
+
+impl Repro {
+    /// The file of a run with `[engine]` or `[[event]]`. Only those two are taken from the plan.
+    pub(crate) fn to_text_with(&self, plan: &Plan) -> String {
+        let mut text = String::new();
+        let _never = self.write(&mut text, &plan.own_tables());
+        text
+    }
+
+    fn write(&self, f: &mut dyn fmt::Write, own_tables: &str) -> fmt::Result {
         let expect = &self.expect;
         // JSON's strings: one line whatever is in them.
         let quoted = |text: &str| serde_json::to_string(text).unwrap_or_default();
@@ -261,7 +275,7 @@ impl fmt::Display for Repro {
         }
         writeln!(f, "detail   {}", quoted(&expect.detail))?;
         writeln!(f, "\n--- scenario")?;
-        writeln!(f, "{}", self.scenario.to_toml().trim_end())?;
+        writeln!(f, "{}", (self.scenario.to_toml() + own_tables).trim_end())?;
         writeln!(f, "--- nodes")?;
         self.nodes(f)?;
         writeln!(f, "--- externals")?;
@@ -270,10 +284,8 @@ impl fmt::Display for Repro {
         }
         writeln!(f, "--- end")
     }
-}
 
-impl Repro {
-    fn nodes(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+    fn nodes(&self, f: &mut dyn fmt::Write) -> fmt::Result {
         let nodes = self.scenario.topology.nodes;
         let dials = by_dialler(&self.schedule.links, nodes);
         for node in 0..nodes {

@@ -8,7 +8,7 @@ use crate::run::Verdict;
 use crate::scenario::error::{Bad, ScenarioError, did_you_mean};
 use crate::scenario::model::Scenario;
 use crate::scenario::parse::parse_text;
-use crate::scenario::{Deed, Schedule, read_externals, units};
+use crate::scenario::{Deed, Plan, Schedule, read_externals, units};
 use crate::time::{Span, Time};
 
 /// The header's keys.
@@ -22,6 +22,20 @@ impl Repro {
     /// # Errors
     /// The first thing that is wrong, with its line and what would be right.
     pub fn read(text: &str, name: &str) -> Result<Self, ScenarioError> {
+        let parse = |text: &str, name: &str| parse_text(text, name).map(Plan::from);
+        Ok(Self::read_by(parse, text, name)?.0)
+    }
+
+    /// Like [`Self::read`], also for a run with `[engine]` or `[[event]]`.
+    pub(crate) fn read_with_plan(text: &str, name: &str) -> Result<(Self, Plan), ScenarioError> {
+        Self::read_by(Plan::parse_text, text, name)
+    }
+
+    fn read_by(
+        parse: fn(&str, &str) -> Result<Plan, ScenarioError>,
+        text: &str,
+        name: &str,
+    ) -> Result<(Self, Plan), ScenarioError> {
         let first = text.lines().next().unwrap_or_default().trim_end();
         if first != MAGIC {
             let remedy = format!("its first line is `{MAGIC}`");
@@ -29,7 +43,8 @@ impl Repro {
         }
         let parts = Parts::cut(text, name)?;
         let head = head(parts.head, name)?;
-        let scenario = parse_text(&parts.scenario, name)?;
+        let plan = parse(&parts.scenario, name)?;
+        let scenario = plan.scenario.clone();
         let nodes = nodes(&parts.nodes, name, &scenario)?;
         let externals = read_externals(&parts.externals, name)?;
         for external in &externals {
@@ -42,7 +57,7 @@ impl Repro {
                 return Err(Bad::new(problem, remedy).at(name, at));
             }
         }
-        Ok(Self {
+        let repro = Self {
             seed: head.seed,
             expect: head.expect,
             scenario: Arc::new(scenario),
@@ -54,7 +69,8 @@ impl Repro {
             }),
             absent: nodes.absent.into(),
             table: head.table,
-        })
+        };
+        Ok((repro, plan))
     }
 }
 

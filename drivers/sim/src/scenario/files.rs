@@ -7,6 +7,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use super::error::{Bad, ScenarioError};
 use super::readers::{self, Contact, Matrix, Point, UpDown, Write};
+use super::traces::Traces;
 
 /// The environment variable that names the directory data files are in.
 pub(crate) const DATA: &str = "TOM_SIM_DATA";
@@ -28,6 +29,7 @@ pub(crate) fn find(scenario: &Path, file: &str) -> Option<PathBuf> {
 pub struct Files {
     scenario: PathBuf,
     read: Mutex<BTreeMap<String, Known>>,
+    traces: Mutex<Traces>,
 }
 
 /// Parsed files, by format.
@@ -42,7 +44,7 @@ enum Known {
 
 /// One method per kind of file.
 macro_rules! kinds {
-    ($($(#[$doc:meta])* $name:ident: $kind:ident($type:ty) by $reader:path;)+) => {
+    ($($(#[$doc:meta])* $name:ident: $kind:ident($type:ty) by $reader:expr;)+) => {
         impl Files {
             $($(#[$doc])*
             ///
@@ -54,7 +56,9 @@ macro_rules! kinds {
                 if let Some(Known::$kind(known)) = read.get(&key) {
                     return Ok(Arc::clone(known));
                 }
-                let known: Arc<$type> = $reader(&self.text(file)?, file)?.into();
+                let mut traces = self.traces.lock().unwrap_or_else(PoisonError::into_inner);
+                let reader: fn(&mut Traces, &str, &str) -> Result<_, ScenarioError> = $reader;
+                let known: Arc<$type> = reader(&mut traces, &self.text(file)?, file)?.into();
                 read.insert(key, Known::$kind(Arc::clone(&known)));
                 Ok(known)
             })+
@@ -64,15 +68,15 @@ macro_rules! kinds {
 
 kinds! {
     /// Reads a square matrix of round-trip times.
-    matrix: Matrix(Matrix) by readers::matrix;
+    matrix: Matrix(Matrix) by |_, text, file| readers::matrix(text, file);
     /// Reads coordinates whose distances are one-way delays in milliseconds.
-    points: Points([Point]) by readers::points;
+    points: Points([Point]) by |_, text, file| readers::points(text, file);
     /// Reads a trace of who meets whom, in time order.
-    contacts: Contacts([Contact]) by readers::contacts;
+    contacts: Contacts([Contact]) by Traces::contacts;
     /// Reads a trace of nodes going up and down, in time order.
-    up_downs: UpDowns([UpDown]) by readers::up_downs;
+    up_downs: UpDowns([UpDown]) by Traces::up_downs;
     /// Reads a trace of who writes to whom, in time order.
-    writes: Writes([Write]) by readers::writes;
+    writes: Writes([Write]) by Traces::writes;
 }
 
 impl Files {
@@ -82,7 +86,7 @@ impl Files {
     pub fn of(scenario: impl AsRef<Path>) -> Self {
         Self {
             scenario: scenario.as_ref().to_owned(),
-            read: Mutex::default(),
+            ..Self::default()
         }
     }
 
@@ -124,7 +128,7 @@ impl Files {
 }
 
 /// Text as editors and spreadsheets save it, or the line at which it is none.
-fn decode(bytes: &[u8]) -> Result<String, usize> {
+pub(crate) fn decode(bytes: &[u8]) -> Result<String, usize> {
     let wide = |rest: &[u8], unit: fn([u8; 2]) -> u16| {
         char::decode_utf16(rest.as_chunks().0.iter().copied().map(unit))
             .collect::<Result<_, _>>()

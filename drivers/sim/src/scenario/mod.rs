@@ -21,9 +21,13 @@ pub(crate) mod parse;
 mod plan;
 mod readers;
 mod table;
+mod times;
+mod traces;
 mod traffic;
 pub(crate) mod units;
 mod valid;
+pub(crate) mod vary;
+mod warnings;
 
 #[cfg(test)]
 pub(crate) mod tests;
@@ -36,8 +40,10 @@ pub use error::ScenarioError;
 pub use expand::{Schedule, expand};
 pub use explain::explain;
 pub use files::Files;
+pub(crate) use files::decode;
 pub use line::{LineError, read_externals};
 pub use model::Scenario;
 pub use parse::parse;
 pub use plan::{EngineOptions, Event, Plan};
 pub use readers::{Contact, Matrix, Point, UpDown, Write};
+pub(crate) use warnings::warnings;

@@ -1,5 +1,7 @@
 //! The metrics, situations and invariants that assertions can name.
 
+use crate::check::Account;
+
 /// An enum of names with the words they are written as.
 macro_rules! named {
     ($(#[$doc:meta])* $name:ident { $($(#[$vdoc:meta])* $variant:ident = $word:literal,)+ }) => {
@@ -36,7 +38,7 @@ macro_rules! named {
 named! {
     /// What is measured.
     Metric {
-        /// The share of messages delivered, among those whose recipient was up during their lifetime.
+        /// The share of messages delivered, among those whose recipient was up during their lifetime. Refused ones count.
         DeliveryRate = "delivery_rate",
         /// The share of messages proven to their sender, among those whose recipient was up during their lifetime.
         ProvenRate = "proven_rate",
@@ -224,7 +226,7 @@ named! {
         Suspended = "suspended",
         /// A damaged packet was dropped.
         DamagedDropped = "damaged_dropped",
-        /// A false claim was not believed.
+        /// A claim was not believed, in a run in which a node has begun to lie or to forge.
         LieRefused = "lie_refused",
         /// A sender learned that a message was read.
         ReadReceipt = "read_receipt",
@@ -297,6 +299,88 @@ pub(crate) const PROVEN_PER_HOUR: &str = "proven_per_hour";
 /// The share proven in ten minutes, among messages whose ends are at least three hops apart on the air.
 pub(crate) const THREE_HOPS: &str = "three_hops_rate";
 
+/// The share of the messages offered in the window that their senders' nodes refused.
+pub(crate) const REFUSED_RATE: &str = "refused_rate";
+/// Followed by one of [`Account::COUNTS`]: messages of the whole run.
+pub(crate) const MESSAGES: &str = "messages.";
+/// Followed by a kind of event: how many of its repetitions could not happen.
+pub(crate) const SKIPPED: &str = "skipped.";
+
+/// Whether this metric belongs to the account of messages, which every run has.
+pub(crate) fn is_of_account(name: &str) -> bool {
+    let count = name.strip_prefix(MESSAGES);
+    name == REFUSED_RATE || count.is_some_and(|count| Account::COUNTS.contains(&count))
+}
+
+/// What a metric is measured over.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Scope {
+    /// The messages of a class in a window.
+    ChosenMessages,
+    AllMessages,
+    /// Something other than messages, in a window.
+    Window,
+    Run,
+}
+
+pub(crate) fn scope(metric: &str, has_engines: bool) -> Scope {
+    use Metric::*;
+    match Metric::from_name(metric) {
+        Some(Duplicates) if has_engines => Scope::ChosenMessages,
+        Some(
+            DeliveryRate | ProvenRate | UnprovenRate | ExpiredRate | LatencyP50 | LatencyP99
+            | LatencyP999 | LatencyMax | ProofLatencyP50 | ProofLatencyP99 | RelayedShare
+            | DirectShare | StretchP50 | DetourP99 | RoundTripsP50 | FirstTryRate | Goodput
+            | HonestRate | MetRate,
+        ) => Scope::ChosenMessages,
+        Some(
+            Overhead | FrameOverhead | Duplicates | RetriesPerMessage | Resealed | ConvergeTime
+            | FalseDelivered | FalseExpired | PurgeCompleteness,
+        ) => Scope::AllMessages,
+        Some(Kept | KeptGrowth) => Scope::Window,
+        Some(
+            EventsPerNodeSecond | Dials | DialFailures | GiniLoad | LookUpRate | Maintenance
+            | DialsPerMinute | Neighbours | Connected,
+        ) => Scope::Run,
+        None => match metric {
+            FIVE_TRIES | RELAYS | RELAYS_DEVIATION | PROVEN_PER_HOUR | THREE_HOPS
+            | REFUSED_RATE => Scope::ChosenMessages,
+            _ if metric == PACKETS || is_of_account(metric) => Scope::AllMessages,
+            _ if sampled(metric).is_some() => Scope::Window,
+            _ => Scope::Run,
+        },
+    }
+}
+
+/// The unit of a metric whose measure is [`Measure::Number`].
+pub(crate) fn unit(metric: &str) -> &'static str {
+    let stem = metric.split('.').next().unwrap_or(metric);
+    match stem {
+        "overhead" | "frame_overhead" => "B per B delivered",
+        "duplicates" | "resealed" | "messages" => "messages",
+        "retries_per_message" => "retries per message",
+        "events_per_node_second" => "events/s per node",
+        "stretch_p50" => "times the direct delay",
+        "round_trips_p50" => "round trips",
+        "dials" | "dial_failures" => "dials",
+        "maintenance" | "bytes_per_s" => "B/s per node",
+        "dials_per_minute" => "dials/min per node",
+        "neighbours" => "per node",
+        "goodput" => "B/s",
+        "kept" => "B per node",
+        "kept_growth" => "times the start",
+        "relays_mean" | "relays_deviation" => "relays",
+        "table" => "entries",
+        "spent" | "file_repeated" => "B",
+        "packets_per_proof" => "packets",
+        "proven_per_hour" => "proofs/h",
+        "file_speed" => "bit/s",
+        "publication_copies" => "copies",
+        "skipped" => "events",
+        _ => "",
+    }
+}
+
 /// Whether assertions can name this metric beside those of [`Metric`].
 pub(crate) fn is_open_metric(name: &str) -> bool {
     let on_air = [DUTY_PEAK, PACKETS, PROVEN_PER_HOUR, THREE_HOPS];
@@ -304,6 +388,7 @@ pub(crate) fn is_open_metric(name: &str) -> bool {
         || on_air.contains(&name)
         || name.starts_with(CLASS_RATE)
         || name.starts_with(TABLE)
+        || is_of_account(name)
         || sampled(name).is_some()
 }
 
@@ -340,7 +425,7 @@ pub(crate) fn sampled(metric: &str) -> Option<(&str, &str, Measure)> {
 /// The unit of any metric.
 pub(crate) fn measure(metric: &str) -> Measure {
     match metric {
-        FIVE_TRIES | DUTY_PEAK | THREE_HOPS => Measure::Ratio,
+        FIVE_TRIES | DUTY_PEAK | THREE_HOPS | REFUSED_RATE | "taken_rate" => Measure::Ratio,
         _ => Metric::from_name(metric)
             .map(Metric::measure)
             .or(sampled(metric).map(|(.., measure)| measure))

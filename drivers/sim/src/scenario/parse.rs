@@ -9,7 +9,8 @@ use super::error::{Bad, ScenarioError};
 use super::files::find;
 use super::format::{Item, read};
 use super::model::{Churn, Latency, Pattern, Scenario, Shape, SuiteKind, Transport};
-use super::{Plan, valid};
+use super::vary::{self, Setting};
+use super::{Plan, Schedule, valid};
 
 /// Parses and validates a scenario. `name` is its path. Data files are looked for beside it, then in
 /// the directory `TOM_SIM_DATA`.
@@ -35,10 +36,35 @@ impl Plan {
     /// # Errors
     /// As for [`parse()`].
     pub fn parse(text: &str, name: &str) -> Result<Self, ScenarioError> {
-        let source = Source::new(text, name)?;
-        let plan = source.plan()?;
+        Self::parse_with(text, name, &[])
+    }
+
+    /// Like [`Self::parse`], with values that replace the file's. They become part of the scenario's name.
+    pub(crate) fn parse_with(
+        text: &str,
+        name: &str,
+        settings: &[Setting<'_>],
+    ) -> Result<Self, ScenarioError> {
+        let source = Source::with(text, name, settings)?;
+        let mut plan = source.plan()?;
         source.find_files(&plan.scenario)?;
+        let head = &mut plan.scenario.scenario;
+        head.name = vary::label(&head.name, settings);
         Ok(plan)
+    }
+
+    /// Checks that a run with this schedule does what the plan says. The other arguments are those it was parsed from.
+    pub(crate) fn check_run(
+        &self,
+        schedule: &Schedule,
+        text: &str,
+        name: &str,
+        settings: &[Setting<'_>],
+    ) -> Result<(), ScenarioError> {
+        let source = Source::with(text, name, settings)?;
+        let is_written = |path: &str| source.get(path).is_ok();
+        valid::run::check(self, schedule, &is_written)
+            .map_err(|(path, bad)| source.error(&path, bad))
     }
 
     /// Reads a plan without looking for the files it names.
@@ -63,6 +89,12 @@ impl<'a> Source<'a> {
         })?;
         let root = Item::new(0..0, DeValue::Table(table.into_inner()));
         Ok(Self { text, name, root })
+    }
+
+    fn with(text: &'a str, name: &'a str, settings: &[Setting<'a>]) -> Result<Self, ScenarioError> {
+        let mut source = Self::new(text, name)?;
+        vary::apply(&mut source.root, settings).map_err(|bad| bad.at(name, 1))?;
+        Ok(source)
     }
 
     fn plan(&self) -> Result<Plan, ScenarioError> {

@@ -14,7 +14,7 @@ use crate::time::Time;
 /// A payload begins with a tag of this many bytes.
 const LEAST: f64 = 16.0;
 /// The longest payload that is drawn: what a node with the largest tables takes.
-const MOST: f64 = 60_000.0;
+pub(super) const MAX_SIZE: f64 = 60_000.0;
 
 /// One entry of traffic.
 struct Writer<'a> {
@@ -52,7 +52,7 @@ pub(super) fn number(externals: &mut [External]) {
 impl Writer<'_> {
     fn send(&self, draft: &mut Draft<'_>, at: Time, from: u32, to: u32, stream: &mut Stream) {
         // Always draw, so that changing the window shifts no later draw.
-        let len = self.entry.size.sample(stream).clamp(LEAST, MOST) as u32;
+        let len = self.entry.size.sample(stream).clamp(LEAST, MAX_SIZE) as u32;
         if at < self.from || at >= self.until {
             return;
         }

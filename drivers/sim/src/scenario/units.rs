@@ -30,7 +30,9 @@ const TIMES: [(&str, u64); 7] = [
     ("ns", 1),
 ];
 /// Units of length and their bytes, the longest first.
-const SIZES: [(&str, u64); 5] = [
+const SIZES: [(&str, u64); 7] = [
+    ("GiB", 1 << 30),
+    ("GB", 1_000_000_000),
     ("MiB", 1 << 20),
     ("MB", 1_000_000),
     ("KiB", 1 << 10),
@@ -44,6 +46,23 @@ const SPEEDS: [(&str, u64); 4] = [
     ("kbit/s", 1_000),
     ("bit/s", 1),
 ];
+/// Other spellings of the units of time and size, in lower case.
+const SPELLINGS: [(&str, &[&str]); 14] = [
+    ("d", &["d", "day", "days"]),
+    ("h", &["h", "hr", "hrs", "hour", "hours"]),
+    ("min", &["m", "min", "mins", "minute", "minutes"]),
+    ("s", &["s", "sec", "secs", "second", "seconds"]),
+    ("ms", &["ms", "msec", "millisecond", "milliseconds"]),
+    ("us", &["us", "µs", "μs", "microsecond", "microseconds"]),
+    ("ns", &["ns", "nanosecond", "nanoseconds"]),
+    ("GiB", &["gib"]),
+    ("GB", &["gb"]),
+    ("MiB", &["mib"]),
+    ("MB", &["mb"]),
+    ("KiB", &["kib"]),
+    ("kB", &["kb"]),
+    ("B", &["b", "byte", "bytes"]),
+];
 const TIME_REMEDY: &str = "write a number and one of ns, us, ms, s, min, h, d, such as `250ms`";
 const SIZE_REMEDY: &str = "write a number and one of B, kB, KiB, MB, MiB, such as `2KiB`";
 const SPEED_REMEDY: &str =
@@ -54,15 +73,55 @@ fn split(text: &str) -> (&str, &str) {
     let text = text.trim();
     let end = text
         .char_indices()
-        .find(|(_, c)| !matches!(c, '0'..='9' | '.' | '-' | '+' | '_'))
+        .find(|(_, c)| !matches!(c, '0'..='9' | '.' | ',' | '-' | '+' | '_'))
         .map_or(text.len(), |(at, _)| at);
     let (number, unit) = text.split_at(end);
     (number, unit.trim())
 }
 
+/// The name that the tables have for a unit.
+fn usual_name(unit: &str) -> &str {
+    let lower = unit.to_lowercase();
+    let known = SPELLINGS
+        .iter()
+        .find(|(_, all)| all.contains(&lower.as_str()));
+    known.map_or(unit, |(name, _)| name)
+}
+
+/// A number as Rust reads it. A comma is a decimal one, unless it could separate thousands.
+fn plain_digits(number: &str) -> String {
+    let number = number.replace('_', "");
+    let number = match number.split_once(',') {
+        Some((whole, part)) if part.len() != 3 || whole == "0" => format!("{whole}.{part}"),
+        _ => number,
+    };
+    match number.starts_with('.') {
+        true => format!("0{number}"),
+        false => number,
+    }
+}
+
+/// Splits `1min30s` into `1min` and `30s`.
+fn terms(text: &str) -> Vec<&str> {
+    let mut terms = Vec::new();
+    let mut start = 0;
+    let mut has_unit = false;
+    for (at, c) in text.char_indices() {
+        if has_unit && c.is_ascii_digit() {
+            terms.push(&text[start..at]);
+            start = at;
+            has_unit = false;
+        }
+        has_unit |= c.is_alphabetic();
+    }
+    terms.push(&text[start..]);
+    terms
+}
+
 /// A decimal number times a unit, exactly.
 fn whole(text: &str, units: &[(&str, u64)], remedy: &str) -> Result<u64, Bad> {
     let (number, unit) = split(text);
+    let unit = usual_name(unit);
     if unit.is_empty() && !number.is_empty() {
         return Err(Bad::new(format!("`{text}` has no unit"), remedy));
     }
@@ -72,7 +131,7 @@ fn whole(text: &str, units: &[(&str, u64)], remedy: &str) -> Result<u64, Bad> {
             remedy,
         ));
     };
-    let number = number.replace('_', "");
+    let number = plain_digits(number);
     let (int, frac) = number.split_once('.').unwrap_or((&number, ""));
     let wrong = || Bad::new(format!("`{text}` is no number with a unit"), remedy);
     let digits = |s: &str| s.bytes().all(|b| b.is_ascii_digit()) && s.len() <= 30;
@@ -82,7 +141,7 @@ fn whole(text: &str, units: &[(&str, u64)], remedy: &str) -> Result<u64, Bad> {
     if int.is_empty() || !digits(int) || !digits(frac) {
         return Err(wrong());
     }
-    let much = || Bad::new(format!("`{text}` is too much"), "write less");
+    let much = || too_much(text);
     let scale = u128::from(*scale);
     let int: u128 = int.parse().map_err(|_| wrong())?;
     let mut sum = int.checked_mul(scale).ok_or_else(much)?;
@@ -106,9 +165,27 @@ fn show_whole(n: u64, units: &[(&str, u64)], zero: &str) -> String {
     format!("0{zero}")
 }
 
-/// `250ms`.
+/// `250ms`, `1min30s` or `00:01:30`.
 pub(crate) fn read_span(text: &str) -> Result<Span, Bad> {
-    whole(text, &TIMES, TIME_REMEDY).map(Span)
+    let sum = match text.split(':').collect::<Vec<_>>()[..] {
+        [hours, minutes, seconds] => format!("{hours}h{minutes}min{seconds}s"),
+        _ => text.to_owned(),
+    };
+    let mut nanos = 0_u64;
+    for term in terms(&sum) {
+        // An error quotes the text as it was written.
+        let quoting_all = |bad: Bad| Bad {
+            problem: bad.problem.replacen(term, text, 1),
+            ..bad
+        };
+        let more = whole(term, &TIMES, TIME_REMEDY).map_err(quoting_all)?;
+        nanos = nanos.checked_add(more).ok_or_else(|| too_much(text))?;
+    }
+    Ok(Span(nanos))
+}
+
+fn too_much(text: &str) -> Bad {
+    Bad::new(format!("`{text}` is too much"), "write less")
 }
 
 /// `250ms`.
@@ -130,16 +207,37 @@ pub(crate) fn show_bytes(n: u32) -> String {
 
 /// `10Mbit/s`; 0 is `unlimited`.
 pub(crate) fn read_speed(text: &str) -> Result<u64, Bad> {
-    if text == "unlimited" {
+    if text.eq_ignore_ascii_case("unlimited") {
         return Ok(0);
     }
-    match whole(text, &SPEEDS, SPEED_REMEDY)? {
+    let (_, unit) = split(text);
+    let units = speed_scale(unit).map(|scale| (usual_name(unit), scale));
+    match whole(text, units.as_slice(), SPEED_REMEDY)? {
         0 => Err(Bad::new(
             "a link of no bits per second carries nothing",
             SPEED_REMEDY,
         )),
         n => Ok(n),
     }
+}
+
+/// The bits per second of a unit such as `kbit/s`, `kbps`, `Mbit` or `MB/s`. A capital B means bytes.
+fn speed_scale(unit: &str) -> Option<u64> {
+    let amount = unit.strip_suffix("/s").or(unit.strip_suffix("ps"));
+    if let Some(bytes) = amount.filter(|amount| amount.ends_with('B')) {
+        let size = SIZES.iter().find(|(name, _)| *name == usual_name(bytes));
+        return size.map(|(_, scale)| scale * 8);
+    }
+    let bits = amount.unwrap_or(unit).to_lowercase();
+    let prefix = match amount {
+        Some(_) => bits.strip_suffix("bit").or(bits.strip_suffix('b'))?,
+        None => bits.strip_suffix("bit")?,
+    };
+    let name = format!("{prefix}bit/s");
+    let speed = SPEEDS
+        .iter()
+        .find(|(known, _)| known.eq_ignore_ascii_case(&name));
+    speed.map(|(_, scale)| *scale)
 }
 
 /// `10Mbit/s`; 0 is `unlimited`.
@@ -155,7 +253,9 @@ pub(crate) fn read_share(text: &str) -> Result<f64, Bad> {
     let remedy = "write `0%` to `100%`, or 0.0 to 1.0";
     let trimmed = text.trim();
     let value = match trimmed.strip_suffix('%') {
-        Some(percent) => percent.trim().parse::<f64>().map(|p| p / 100.0),
+        Some(percent) => plain_digits(percent.trim())
+            .parse::<f64>()
+            .map(|p| p / 100.0),
         None => trimmed.parse::<f64>(),
     };
     match value {
@@ -244,7 +344,20 @@ pub(crate) fn read_number(text: &str, unit: Unit) -> Result<f64, Bad> {
         Unit::Bytes => SIZE_REMEDY,
         Unit::Plain => "write a number such as `0.6`",
     };
+    let is_time = matches!(unit, Unit::Seconds | Unit::Millis);
+    if is_time && (text.contains(':') || terms(text).len() > 1) {
+        let length = text.trim().strip_prefix('-');
+        let nanos = read_span(length.unwrap_or(text))?.0 as f64;
+        let sign = if length.is_some() { -1.0 } else { 1.0 };
+        let per_unit = if unit == Unit::Seconds { 1e9 } else { 1e6 };
+        return Ok(sign * nanos / per_unit);
+    }
+    let bare = text.trim().parse::<f64>().ok();
+    if let Some(number) = bare.filter(|number| number.is_finite() && !is_time) {
+        return Ok(number);
+    }
     let (number, name) = split(text);
+    let name = usual_name(name);
     if name.is_empty() && unit != Unit::Plain {
         return Err(Bad::new(format!("`{}` has no unit", text.trim()), remedy));
     }
@@ -254,7 +367,7 @@ pub(crate) fn read_number(text: &str, unit: Unit) -> Result<f64, Bad> {
             remedy,
         ));
     };
-    match number.replace('_', "").parse::<f64>() {
+    match plain_digits(number).parse::<f64>() {
         Ok(n) if n.is_finite() => Ok(n * factor / divisor),
         _ => Err(Bad::new(format!("`{}` is no number", text.trim()), remedy)),
     }

@@ -2,6 +2,7 @@
 
 mod events;
 pub(super) mod plan;
+pub(super) mod run;
 
 use std::fmt::Display;
 use std::ops::RangeInclusive;

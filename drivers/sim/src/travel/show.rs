@@ -100,7 +100,7 @@ fn links<C: SimSuite>(out: &mut String, member: &Member<C>, now: Time) {
 }
 
 /// The core's drops, by reason.
-fn drops(out: &mut String, stats: &tom_core::stats::Stats) {
+pub(crate) fn drops(out: &mut String, stats: &tom_core::stats::Stats) {
     let counted = DropReason::ALL
         .iter()
         .map(|reason| (reason, stats.drops(*reason)));
@@ -113,7 +113,7 @@ fn drops(out: &mut String, stats: &tom_core::stats::Stats) {
     }
 }
 
-fn counters(out: &mut String, stats: &tom_core::stats::Stats) {
+pub(crate) fn counters(out: &mut String, stats: &tom_core::stats::Stats) {
     let counts = [
         ("sent", stats.sent),
         ("delivered", stats.delivered),

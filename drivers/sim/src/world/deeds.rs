@@ -5,7 +5,7 @@ use std::sync::Arc;
 use tom_core::api::{Command, Input, LinkEvent, LinkId, Outgoing, Verdict};
 use tom_core::error::Refusal;
 use tom_core::time as core_time;
-use tom_core::wire::Class;
+use tom_core::wire::{Class, MessageId};
 
 use super::{By, Item, What, World, served};
 use crate::adversary::Adversary;
@@ -104,7 +104,8 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
             .get(from as usize)
             .is_some_and(|member| member.runs(now))
         {
-            return self.checks.not_sent(now, None);
+            self.checks.tally.absent += 1;
+            return;
         }
         let mut payload = vec![0; (len as usize).max(PAYLOAD_LEAST)];
         self.checks.fill(number, &mut payload);
@@ -112,14 +113,15 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         let send = Outgoing::new(recipient, &payload)
             .lifetime(lifetime)
             .class(class(priority));
+        let mut told = Told::new(number, from, to, MessageId(Default::default()));
+        told.len = u32::try_from(payload.len()).unwrap_or(u32::MAX);
+        told.traffic = self.first_of_class(traffic);
+        told.accepted = now;
+        told.ends = now.plus(self.lifetime(from, lifetime));
         // Noted before its outputs are drained: they may be about it.
         match self.handle(from, Input::Command(Command::Send(send))) {
             Some(Verdict::Accepted(Some(id))) => {
-                let mut told = Told::new(number, from, to, id);
-                told.len = u32::try_from(payload.len()).unwrap_or(u32::MAX);
-                told.traffic = traffic;
-                told.accepted = now;
-                told.ends = now.plus(self.lifetime(from, lifetime));
+                told.id = id;
                 self.checks.accepted(told);
                 served::note_send(self, (from, to), len, Ok(number));
                 let reference = id.reference();
@@ -131,7 +133,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
                 self.note(from, fact);
             }
             Some(Verdict::Refused(refusal)) => {
-                self.checks.not_sent(now, Some(refusal));
+                self.checks.note_refusal(told, refusal);
                 if let Refusal::Full(full) = refusal {
                     served::note_send(self, (from, to), len, Err(full));
                 }
@@ -140,6 +142,16 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         }
         self.drain(from);
         self.set_wake(from);
+    }
+
+    /// Entries of `[[traffic]]` may share a class, and are then measured together.
+    fn first_of_class(&self, entry: u16) -> u16 {
+        let all = &self.scenario.traffic;
+        let Some(own) = all.get(usize::from(entry)) else {
+            return entry;
+        };
+        let first = all.iter().position(|other| other.class == own.class);
+        first.map_or(entry, |first| first as u16)
     }
 
     fn lifetime(&self, node: u32, asked: Option<core_time::Span>) -> Span {
@@ -275,6 +287,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         let Some(member) = self.members.get_mut(node as usize) else {
             return;
         };
+        self.checks.tally.has_liar |= matches!(into, Some(Behaviour::Lie | Behaviour::Forge));
         let spams = matches!(into, Some(Behaviour::Spam(_)));
         member.adversary =
             into.map(|behaviour| Box::new(Adversary::with_behaviour(behaviour, now)));

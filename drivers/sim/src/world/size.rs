@@ -2,9 +2,11 @@
 #![expect(deprecated, reason = "released with `Limits` and `Config`")]
 
 use tom_core::config::{CARRIED_BY_ALL, MAX_ENVELOPE, NetworkSettings, Profile};
-use tom_core::storage::Limits;
-use tom_core::time::Span;
-use tom_core::{Config, Settings};
+use tom_core::entropy::Seed;
+use tom_core::identity::SoftKeys;
+use tom_core::storage::{Heap, Limits};
+use tom_core::time::{Instant, Span};
+use tom_core::{Config, Node, Settings};
 
 use crate::scenario::model::{self, Size};
 
@@ -90,6 +92,16 @@ pub(crate) fn settings(profile: &model::Profile, open: Option<model::Open>) -> S
                 .epoch(Span::from_millis(open.epoch.as_millis()))
                 .service(small_number(profile.service))
         }))
+}
+
+/// The longest payload that a node of this profile accepts, in bytes.
+pub(crate) fn max_payload(profile: &model::Profile) -> usize {
+    let heap = Heap::on_demand(tom_core::storage::Capacities::from(limits(profile.size)));
+    let keys = SoftKeys::from_seed([1; 32]);
+    let seed = Seed::new([1; 32]);
+    let node: Result<Node<Heap, SoftKeys>, _> =
+        Node::with_settings(heap, keys, settings(profile, None), seed, Instant::ZERO);
+    node.map_or(usize::MAX, |mut node| node.max_payload())
 }
 
 /// Scenarios are checked: what is here fits.

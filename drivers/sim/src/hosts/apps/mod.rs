@@ -128,7 +128,12 @@ impl Hosts<'_> {
         };
         let runs = self.hosts[node as usize].starts == start && self.engine(node).is_ok();
         let result = match task {
-            Task::Act(action) => self.act(action).or(Ok(())),
+            Task::Act(action) => {
+                if self.act(action).is_err() {
+                    *self.skipped.entry(action.into()).or_default() += 1;
+                }
+                Ok(())
+            }
             Task::Find(name) => self.find(node, name).or(Ok(())),
             Task::ComeOrGo(up, down, is_first) => self.come_or_go(node, up, down, is_first),
             Task::Output(_) | Task::Ask(..) | Task::Subscribe if !runs => Ok(()),

@@ -95,7 +95,7 @@ function lookAtNothing() {
 
 function introduce() {
   $('name').textContent = `${D.name} · seed ${D.seed}`;
-  $('about').textContent = D.about;
+  $('about').textContent = `${D.about} Messages: ${D.account}.`;
   const verdict = $('verdict');
   verdict.textContent = D.verdict;
   verdict.classList.add(D.verdict === 'passed' ? 'passed' : 'bad');

@@ -45,7 +45,13 @@ impl TryFrom<Keys<Scalar>> for Assert {
             Some(Measure::Number) | None => units::read_number(&text, Unit::Plain),
         };
         let value = keys.value.map(read).transpose()?;
+        let compares = keys.class.is_some() || keys.window.is_some() || keys.op.is_some();
+        let has_metric_keys = compares || value.is_some();
         match (keys.always, keys.sometimes, metric) {
+            (Some(_), None, None) | (None, Some(_), None) if has_metric_keys => Err(Bad::new(
+                "only a metric has a class, a window, an op or a value",
+                "leave them out",
+            )),
             (Some(name), None, None) => known("invariant", name, Invariant::ALL).map(Self::Always),
             (None, Some(name), None) => {
                 known("situation", name, Situation::ALL).map(Self::Sometimes)

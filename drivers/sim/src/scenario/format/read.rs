@@ -79,7 +79,7 @@ struct Value<'a> {
 }
 
 /// The text of a string or of a decimal number.
-fn scalar<'a>(item: &'a Item<'a>) -> Option<&'a str> {
+pub(in crate::scenario) fn scalar<'a>(item: &'a Item<'a>) -> Option<&'a str> {
     let value = item.get_ref();
     let integer = value.as_integer().filter(|n| n.radix() == 10);
     let float = value.as_float().map(|n| n.as_str());

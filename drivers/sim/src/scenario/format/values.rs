@@ -101,7 +101,7 @@ keyed! {
 }
 
 fn read_factor(text: &str) -> Result<u32, Bad> {
-    let percent = text.strip_suffix('%').and_then(|n| n.parse().ok());
+    let percent = text.strip_suffix('%').and_then(|n| n.trim().parse().ok());
     percent.ok_or_else(|| Bad::new(format!("`{text}` is not a factor"), "write it as `150%`"))
 }
 

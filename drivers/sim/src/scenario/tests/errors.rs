@@ -41,8 +41,8 @@ const MISTAKES: &[(&str, &str)] = &[
         "a.toml:6: `130%` is outside what a share or a chance can be; write `0%` to `100%`, or 0.0 to 1.0",
     ),
     (
-        "LEAST\nlatency = \"20sec\"",
-        "a.toml:6: `20sec` has an unknown unit or is no number; write a number and one of ns, us, ms, s, min, h, d, such as `250ms`",
+        "LEAST\nlatency = \"20sek\"",
+        "a.toml:6: `20sek` has an unknown unit or is no number; write a number and one of ns, us, ms, s, min, h, d, such as `250ms`",
     ),
     (
         "LEAST\nlatency = 20",

@@ -128,7 +128,7 @@ fn what_is_wrong_with_a_file_names_its_line() {
     );
     assert_eq!(
         line(files.up_downs("u.csv").unwrap_err()),
-        "u.csv:2: `-5` is no time; write seconds, 0 or more"
+        "u.csv:2: `-5` is no time; write seconds, 0 or more, or times such as 00:01:30 or 2024-05-17 14:30:00"
     );
     assert!(line(files.points("bad.gz").unwrap_err()).contains("cannot be read"));
     assert!(files.points("none").unwrap_err().absent);

@@ -3,7 +3,7 @@
 use super::{Check, ensure, events, in_range};
 use crate::hosts::{INVARIANTS, METRICS};
 use crate::scenario::model::{Assert, ClockModel, Fault, Profile, Shape, SuiteKind, Transport};
-use crate::scenario::names::{Invariant, Metric, sampled};
+use crate::scenario::names::{Invariant, Metric, is_of_account, sampled};
 use crate::scenario::{Action, Event, Plan, Scenario};
 use crate::time::Span;
 
@@ -190,6 +190,7 @@ fn engines(scenario: &Scenario) -> Check {
             Assert::Metric { metric, class, .. } => {
                 class.is_none()
                     && (sampled(metric).is_some()
+                        || is_of_account(metric)
                         || Metric::from_name(metric).is_some_and(|named| METRICS.contains(&named)))
             }
         };

@@ -106,7 +106,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
             return BTreeSet::new();
         };
         let mut known = BTreeMap::new();
-        let far = self.checks.told().filter(|told| {
+        let far = self.checks.offered().filter(|told| {
             let far = known.entry(told.from);
             far.or_insert_with(|| waves.far_from(told.from))
                 .contains(&told.to)

@@ -1,0 +1,69 @@
+//! What a run leaves out of its scenario. That may be meant, as with the first hour of a long trace.
+
+use super::model::{Churn, Pattern, Shape, Traffic};
+use super::{Files, Plan, Schedule, Write};
+use crate::time::Span;
+
+/// The schedule has been drawn from these files, so they can be read.
+pub(crate) fn warnings(plan: &Plan, schedule: &Schedule, files: &Files) -> Vec<String> {
+    let scenario = &plan.scenario;
+    let end = scenario.scenario.duration;
+    let mut warnings = Vec::new();
+    for (index, profile) in (0..).zip(&scenario.profile) {
+        if profile.share > 0.0 && !schedule.profiles.contains(&index) {
+            let class = &profile.class;
+            warnings.push(format!("the share of `{class}` is less than one node"));
+        }
+    }
+    for traffic in &scenario.traffic {
+        if let Pattern::Trace { file, speedup } = &traffic.pattern
+            && let Ok(writes) = files.writes(file)
+        {
+            let times = writes.iter().map(|write| time_of(write, traffic, *speedup));
+            warnings.extend(late_rows(file, times, traffic.until.unwrap_or(end)));
+            let nodes = scenario.topology.nodes;
+            if writes.iter().any(|write| write.from.max(write.to) > nodes) {
+                warnings.push(format!(
+                    "`{file}` has more people than the {nodes} nodes, so some share a node"
+                ));
+            }
+        }
+    }
+    for churn in &scenario.churn {
+        if let Churn::Trace { file } = churn
+            && let Ok(changes) = files.up_downs(file)
+        {
+            let calm = scenario.scenario.faults_until.unwrap_or(end);
+            warnings.extend(late_rows(
+                file,
+                changes.iter().map(|change| change.at),
+                calm,
+            ));
+        }
+    }
+    if let Shape::Contacts { file } = &scenario.topology.shape
+        && let Ok(contacts) = files.contacts(file)
+    {
+        let meetings = contacts.iter().filter(|contact| contact.up);
+        warnings.extend(late_rows(file, meetings.map(|meeting| meeting.at), end));
+    }
+    for (index, event) in plan.events.iter().enumerate() {
+        let apart = event.apart.unwrap_or(Span::from_secs(1));
+        let repeats = u64::from(event.times.unwrap_or(1).saturating_sub(1));
+        if event.at.0.saturating_add(apart.0.saturating_mul(repeats)) >= end.0 {
+            warnings.push(format!("event[{index}] repeats beyond the end of the run"));
+        }
+    }
+    warnings
+}
+
+fn time_of(write: &Write, traffic: &Traffic, speedup: f64) -> Span {
+    let after = super::dist::span_of_seconds(write.at_s / speedup);
+    Span(traffic.from.0.saturating_add(after.0))
+}
+
+fn late_rows(file: &str, times: impl Iterator<Item = Span>, end: Span) -> Option<String> {
+    let late = times.filter(|at| *at >= end).count();
+    let end = super::units::show_span(end);
+    (late > 0).then(|| format!("{late} rows of `{file}` come after {end}, and are left out"))
+}
