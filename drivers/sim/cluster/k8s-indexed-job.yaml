@@ -40,7 +40,9 @@ spec:
             - { name: FIRST, value: "1" }
             - { name: LAST, value: "100000" }
             - { name: PARTS, value: "100" }
-          command: ["/bin/sh", "-euc"]
+            # More flags for the sweep, such as "--set topology.loss=1%,5%".
+            - { name: FLAGS, value: "" }
+          command: ["/bin/sh", "-eufc"]
           args:
             - |
               INDEX=$JOB_COMPLETION_INDEX
@@ -52,7 +54,7 @@ spec:
               TO=$((FROM + EACH - (INDEX < MORE ? 0 : 1)))
               if [ "$FROM" -gt "$TO" ]; then echo "part $INDEX of $PARTS: no seed is left for it"; exit 0; fi
               # share: end
-              exec tom-sim sweep /scenario/scenario.toml --seeds "$FROM..$TO" --out "/out/part-$INDEX" --jobs 2 --quiet
+              exec tom-sim sweep /scenario/scenario.toml --seeds "$FROM..$TO" --out "/out/part-$INDEX" --jobs 2 --quiet $FLAGS
           resources:
             requests: { cpu: "2", memory: 1Gi }
             limits: { cpu: "2", memory: 2Gi }

@@ -1,6 +1,7 @@
 """What a sweep says: how far it is, and what came of it."""
 
 import dataclasses
+import shlex
 import sys
 import time
 
@@ -66,10 +67,13 @@ class Row:
 
 def judge(scenario):
     """What the seeds of a scenario came to; says so as `tom-sim sweep` does, exit code included."""
-    rows, came_up = scenario.parts.read(scenario.first, scenario.last)
+    rows, came_up, messages = scenario.parts.read(scenario.first, scenario.last)
     head, notes = scenario.head, []
     counts = {verdict: sum(row["verdict"] == verdict for row in rows) for verdict in VERDICTS}
     worst = max((VERDICTS.index(row["verdict"]) for row in rows), default=0)
+    if messages["planned"]:
+        fates = ["planned", "sender_down", "refused", "accepted", "delivered", "expired", "under_way"]
+        notes.append(f"{head['name']}: messages: " + ", ".join(f"{messages[fate]} {fate}" for fate in fates))
     never = [name for name in head["sometimes"] if not came_up.get(name)]
     for name in never:
         notes.append(f"{head['name']}: `{name}` never came up")
@@ -79,6 +83,7 @@ def judge(scenario):
         wrong = row["wrong"][0] if row["wrong"] else {"what": row["verdict"], "detail": ""}
         notes.append(f"{head['name']} seed {row['seed']}: {wrong['what']}: {wrong['detail']}")
         replay = f"tom-sim run {scenario.path} --seed {row['seed']} --suite {row['suite']}"
+        replay += "".join(f" --set {shlex.quote(setting)}" for setting in scenario.settings)
         notes.append(f"  {replay}" + (f" --expect-hash {row['hash']}" if row["hash"] else ""))
     if len(bad) > NAMED:
         notes.append(f"{head['name']}: {len(bad) - NAMED} more, in {scenario.parts.runs}")

@@ -2,6 +2,7 @@
 # A sweep as a Slurm array job; each task plays its share of the seeds on its cores.
 #   sbatch --export=ALL,SCENARIO=scenarios/02-steady-unicast.toml,FIRST=1,LAST=100000 slurm.sbatch
 # A task that was lost is submitted again by its index: sbatch --array=17 --export=ALL,PARTS=100,... slurm.sbatch
+# Arguments after the file go to the sweep: sbatch ... slurm.sbatch --set topology.loss=1%,5%
 #SBATCH --job-name=tom-sim
 #SBATCH --array=0-99
 #SBATCH --ntasks=1
@@ -25,4 +26,4 @@ if [ "$FROM" -gt "$TO" ]; then echo "part $INDEX of $PARTS: no seed is left for 
 # share: end
 
 exec srun "${TOM_SIM:-tom-sim}" sweep "$SCENARIO" --seeds "$FROM..$TO" --out "$OUT/part-$INDEX" \
-  --jobs "${SLURM_CPUS_PER_TASK:-0}" --quiet
+  --jobs "${SLURM_CPUS_PER_TASK:-0}" --quiet "$@"

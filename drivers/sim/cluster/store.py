@@ -2,17 +2,23 @@
 
     OUT/runs/scenario=NAME/part-ID-FIRST-LAST.parquet
     OUT/metrics/scenario=NAME/part-ID-FIRST-LAST.parquet
+    OUT/outcomes-COMMIT/part-ID-FIRST-LAST.jsonl
 
-FIRST and LAST are seeds, both included. ID is a digest of the scenario's text, suite and commit: sweeps of two
+The last is what `tom-sim report` reads. FIRST and LAST are seeds, both included. ID is a digest of the scenario's text, suite and commit: sweeps of two
 commits stand side by side, and only what was measured on the same counts as done. A range is done when its
-part of `runs` is there; that of `metrics` is written before it.
+part of `runs` is there; the others are written before it.
 """
 
+import collections
 import contextlib
 import fcntl
 import hashlib
+import json
 import os
 import re
+from collections.abc import Iterator
+from pathlib import Path
+from typing import BinaryIO
 
 import pyarrow as pa
 import pyarrow.parquet as pq
@@ -108,6 +114,11 @@ def gaps(first, last, done):
     return missing
 
 
+def in_path(name: str) -> str:
+    """Escaped as readers of partitioned sets expect it."""
+    return re.sub(r"[%/=]", lambda found: f"%{ord(found[0]):02X}", name)
+
+
 class Parts:
     """The parts of one scenario, suite and commit."""
 
@@ -117,15 +128,16 @@ class Parts:
 
         self.same = {"commit": commit, "suite": suite, "digest": digest(text)}
         self.id = digest(text, suite, commit)
-        self.runs, self.metrics = (out / table / f"scenario={scenario}" for table in ("runs", "metrics"))
+        self.runs, self.metrics = (out / table / f"scenario={in_path(scenario)}" for table in ("runs", "metrics"))
+        self.outcomes = out / f"outcomes-{in_path(commit)}"
         with refused(out):
-            for directory in (self.runs, self.metrics):
+            for directory in (self.runs, self.metrics, self.outcomes):
                 directory.mkdir(parents=True, exist_ok=True)
                 # Left by a sweep that was killed: a part that was not finished, figures without their runs.
                 for left in directory.glob(f".part-{self.id}-*.tmp"):
                     left.unlink()
-            for part in self.metrics.glob(f"part-{self.id}-*.parquet"):
-                if not (self.runs / part.name).exists():
+            for part in [*self.metrics.glob(f"part-{self.id}-*.parquet"), *self.outcomes.glob(f"part-{self.id}-*.jsonl")]:
+                if not (self.runs / f"{part.stem}.parquet").exists():
                     part.unlink()
 
     def written(self):
@@ -144,12 +156,14 @@ class Parts:
             for kind, field in KINDS.items()
             for figure, value in outcome[field].items()
         ]
+        with writing(self.outcomes, f"part-{self.id}-{first}-{last}.jsonl") as file:
+            file.write("".join(json.dumps(outcome) + "\n" for outcome in outcomes).encode())
         put(self.metrics, name, figures, METRICS)
         put(self.runs, name, runs, RUNS)
 
     def read(self, first, last):
-        """The rows of `runs` of these seeds, and in how many of them each situation came up."""
-        rows, came_up = [], {}
+        """The rows of `runs` of these seeds, in how many of them each situation came up, and their messages."""
+        rows, came_up, messages = [], {}, collections.Counter()
         for low, high in self.written():
             if low > last or high < first:
                 continue
@@ -161,16 +175,24 @@ class Parts:
             for row in figures:
                 if row["kind"] == "situation" and row["value"] > 0:
                     came_up[row["name"]] = came_up.get(row["name"], 0) + 1
-        return sorted(rows, key=lambda row: row["seed"]), came_up
+                if row["name"].startswith("messages."):
+                    messages[row["name"].removeprefix("messages.")] += int(row["value"])
+        return sorted(rows, key=lambda row: row["seed"]), came_up, messages
 
 
 def put(directory, name, rows, schema):
+    table = pa.Table.from_pylist(rows, schema=schema)
+    with writing(directory, name) as file:
+        pq.write_table(table, file, compression="zstd")
+
+
+@contextlib.contextmanager
+def writing(directory: Path, name: str) -> Iterator[BinaryIO]:
     """Under another name first: what is called a part is a whole one, also after a power cut."""
     unfinished = directory / f".{name}.tmp"
-    table = pa.Table.from_pylist(rows, schema=schema)
     with refused(directory):
         with open(unfinished, "wb") as file:
-            pq.write_table(table, file, compression="zstd")
+            yield file
             file.flush()
             os.fsync(file.fileno())
         os.replace(unfinished, directory / name)

@@ -18,6 +18,7 @@ import socket
 import sys
 import tempfile
 from pathlib import Path
+from types import ModuleType
 
 # Before Ray is imported anywhere: nothing is reported to its makers.
 os.environ.setdefault("RAY_USAGE_STATS_ENABLED", "0")
@@ -65,6 +66,7 @@ def arguments(argv):
     add("--seeds", type=seeds, default=(1, 100), metavar="A..B", help="both ends included; default 1..100")
     add("--out", type=Path, default=Path("out"), metavar="DIR", help="where parts are written; default out")
     add("--suite", choices=["real", "real-memo", "sim-fast"], help="instead of the scenarios'")
+    add("--set", action="append", default=[], metavar="KEY=A,B", help="run each of these values of a key, as tom-sim sweep does")
     add("--data", type=Path, metavar="DIR", help="the directory of the files scenarios name, on every machine")
     add("--address", default="local", help="of a running cluster, HOST:PORT; default: one on this machine, for the sweep")
     add("--cpus", type=int, help="tasks at a time; default: the cluster's cores")
@@ -74,21 +76,31 @@ def arguments(argv):
     return parser.parse_args(argv)
 
 
+def variants(tom_sim: ModuleType, path: Path, args: argparse.Namespace) -> list["Scenario"]:
+    """A scenario's file with each combination of the values of --set."""
+    try:
+        texts = [path.read_text()]
+    except OSError as error:
+        raise Stop(f"{path}: cannot be read: {error.strerror}") from None
+    # The name decides where the files are that it names: the same on every machine, or --data.
+    where = {"data": args.data and str(args.data.resolve()), "name": str(path.resolve())}
+    try:
+        if args.set:
+            texts = tom_sim.vary(texts[0], *args.set, **where)
+        return [Scenario(tom_sim, path, text, where, args) for text in texts]
+    except tom_sim.ScenarioError as error:
+        raise Stop(str(error)) from None
+
+
 class Scenario:
     """A scenario, and what of it is not there yet."""
 
-    def __init__(self, tom_sim, path, args):
-        try:
-            self.text = path.read_text()
-        except OSError as error:
-            raise Stop(f"{path}: cannot be read: {error.strerror}") from None
+    def __init__(self, tom_sim, path, text, where, args):
         self.path = path
-        # The name decides where the files are that it names: the same on every machine, or --data.
-        self.asked = {"suite": args.suite, "data": args.data and str(args.data.resolve()), "name": str(path.resolve())}
-        try:
-            self.head = tom_sim.head(self.text, **self.asked)
-        except tom_sim.ScenarioError as error:
-            raise Stop(str(error)) from None
+        self.text = text
+        self.asked = {"suite": args.suite, **where}
+        self.head = tom_sim.head(self.text, **self.asked)
+        self.settings = self.head["name"].rpartition(" with ")[2].split(" and ") if args.set else []
         self.commit = args.commit or tom_sim.commit()
         self.built = tom_sim.commit()
         self.parts = store.Parts(args.out, self.head["name"], self.head["suite"], self.commit, self.text)
@@ -226,7 +238,7 @@ def run(args):
             f"there is no tom_sim; in {HERE.parent / 'python'}: maturin build --release --out dist && pip install dist/*.whl"
         ) from None
     with store.locked(args.out):
-        scenarios = [Scenario(tom_sim, path, args) for path in args.scenarios]
+        scenarios = [variant for path in args.scenarios for variant in variants(tom_sim, path, args)]
         names = [scenario.head["name"] for scenario in scenarios]
         for name in names:
             if names.count(name) > 1:

@@ -150,6 +150,18 @@ def test_it_goes_on_where_it_was_and_says_what_failed(scenario, tmp_path):
     assert re.search(r"swept +4 +0 +4 ", printed), printed
 
 
+def test_each_value_of_a_key_is_swept_and_can_be_reported(scenario: Path, tmp_path: Path) -> None:
+    scenario.write_text(SCENARIO + FAILS)
+    out = tmp_path / "out"
+    printed, _ = ended(sweep("--seeds", "1..1", "--out", out, "--set", "topology.loss=0%,5%", scenario), 1)
+    assert sorted(row["scenario"] for row in rows(out)) == ["swept with topology.loss=0%", "swept with topology.loss=5%"]
+    assert "--suite sim-fast --set topology.loss=5% --expect-hash" in printed
+    assert re.search(r"messages: \d+ planned", printed), printed
+    command = [os.environ.get("TOM_SIM", "tom-sim"), "report", str(out), "--markdown"]
+    report = subprocess.run(command, check=True, capture_output=True, text=True).stdout
+    assert "| 5% | 0 of 1 |" in report
+
+
 def test_stopped_it_leaves_whole_parts_and_nothing_else(scenario, tmp_path):
     out, scratch = tmp_path / "out", Path(os.environ.get("TMPDIR", "/tmp"))
     before = set(scratch.glob("tom-sim-*"))

@@ -6,6 +6,8 @@ use tom_sim::load::Loaded;
 use tom_sim::run::{Outcome, QueueKind, Verdict};
 use tom_sim::scenario::{Plan, parse};
 
+use crate::command::Folder;
+
 const NAMES: [&str; 5] = [
     "invites",
     "friends-restart",
@@ -113,7 +115,7 @@ fn what_cannot_be_played_is_refused_with_its_line() {
 }
 
 #[test]
-fn a_sweep_reports_a_failure_and_offers_no_replay() {
+fn a_sweep_reports_a_failure_and_offers_a_replay() {
     let dir = tempfile::tempdir().unwrap();
     let text = text("friend-moves").replace("[engine]", "[engine]\ncontact_memory = false");
     std::fs::write(dir.path().join("a.toml"), text).unwrap();
@@ -125,12 +127,36 @@ fn a_sweep_reports_a_failure_and_offers_no_replay() {
     let said = String::from_utf8_lossy(&output.stdout);
     assert_eq!(output.status.code(), Some(1), "{said}");
     assert!(
-        said.contains("no link") && !said.contains("replay"),
+        said.contains("no link") && said.contains("replay"),
         "{said}"
     );
     let saved = std::fs::read(dir.path().join("out/outcomes.jsonl")).unwrap();
     let outcome: Outcome = serde_json::from_slice(&saved).unwrap();
     assert_eq!(outcome.verdict, Verdict::Failed);
+}
+
+#[test]
+fn a_saved_run_is_replayed_and_shows_a_node_at_any_moment() {
+    let folder = Folder::with(&text("friend-moves"));
+    folder.expect(
+        1,
+        "run a.toml --set engine.contact_memory=false --repro a.repro",
+    );
+    std::fs::remove_file(folder.path("a.toml")).unwrap();
+    assert!(
+        folder
+            .expect(0, "replay a.repro")
+            .contains("the same again")
+    );
+    let early = folder.expect(0, "replay a.repro --at 20s --node 1");
+    assert!(early.contains("to node 0 at"), "{early}");
+    let late = folder.expect(0, "replay a.repro --at 1min40s --node 1 --steps 2");
+    assert!(late.contains("delivered: no"), "{late}");
+    assert!(
+        folder
+            .expect(2, "shrink a.repro")
+            .contains("cannot be shrunk")
+    );
 }
 
 #[test]

@@ -1,8 +1,12 @@
 //! All integration tests, in one binary so that they are linked once.
 
+mod accounts;
 mod bad_input;
+mod command;
 mod engines;
 mod events;
 mod restores;
+mod results;
+mod settings;
 mod suites_agree;
 mod tape_replays;

@@ -181,6 +181,24 @@ fn head(
     ))
 }
 
+/// The scenario's text once for each combination of values.
+#[pyfunction]
+#[pyo3(signature = (text, sets, data, name))]
+fn vary(
+    py: Python<'_>,
+    text: &str,
+    sets: Vec<String>,
+    data: Option<PathBuf>,
+    name: &str,
+) -> PyResult<Vec<String>> {
+    let variants = py.detach(|| Loaded::variants(text, name, data.as_deref(), None, &sets));
+    let variants = variants.map_err(raised)?;
+    Ok(variants
+        .iter()
+        .map(|loaded| loaded.plan().to_toml())
+        .collect())
+}
+
 /// The native module under `tom_sim`.
 #[pymodule]
 fn _tom_sim(module: &Bound<'_, PyModule>) -> PyResult<()> {
@@ -189,5 +207,6 @@ fn _tom_sim(module: &Bound<'_, PyModule>) -> PyResult<()> {
     module.add_function(wrap_pyfunction!(outcomes, module)?)?;
     module.add_function(wrap_pyfunction!(explain, module)?)?;
     module.add_function(wrap_pyfunction!(expand, module)?)?;
+    module.add_function(wrap_pyfunction!(vary, module)?)?;
     module.add_function(wrap_pyfunction!(head, module)?)
 }

@@ -98,6 +98,16 @@ def test_expanded_it_is_what_was_drawn(short):
     assert len(drawn["externals"]) == tom_sim.run(short, 9)["externals"] and sends
 
 
+def test_a_key_is_varied_and_every_message_is_counted(short: str) -> None:
+    outcomes = [tom_sim.run(text, 1) for text in tom_sim.vary(short, "topology.loss=0%,20%")]
+    assert [outcome["scenario"] for outcome in outcomes] == [f"short with topology.loss={loss}" for loss in ("0%", "20%")]
+    assert outcomes[0]["hash"] != outcomes[1]["hash"]
+    metrics = outcomes[0]["metrics"]
+    assert metrics["messages.planned"] == sum(metrics[f"messages.{fate}"] for fate in ("sender_down", "refused", "accepted")) > 0
+    with pytest.raises(tom_sim.ScenarioError, match="did you mean `loss`"):
+        tom_sim.vary(short, "topology.los=1%")
+
+
 def test_its_head():
     path = SIM / "scenarios" / "02-steady-unicast.toml"
     head = tom_sim.head(path.read_text(), suite="real")

@@ -139,7 +139,7 @@ impl fmt::Display for Account {
 #[expect(clippy::wildcard_enum_match_arm, reason = "the enum is non-exhaustive")]
 fn reason(refusal: Refusal) -> String {
     match refusal {
-        Refusal::Full(full) => format!("{}_full", full.table.name()),
+        Refusal::Full(full) => format!("{}_full", full.table.name().to_lowercase()),
         Refusal::Misuse(Misuse::TooLong { .. }) => "too_long".to_owned(),
         Refusal::Misuse(Misuse::Lifetime) => "lifetime".to_owned(),
         Refusal::Backpressure => "back_pressure".to_owned(),

@@ -13,7 +13,7 @@ use super::overrides::{Overrides, warn};
 use super::sink::Sink;
 use super::{code, say};
 use crate::check::Account;
-use crate::report::{Runs, families, shown};
+use crate::report::{Runs, families, shown, without_unit};
 use crate::run::{Outcome, QueueKind, Verdict};
 use crate::scenario::model::Assert;
 
@@ -263,8 +263,9 @@ fn spread(
     let mut values: Vec<f64> = outcomes.iter().filter_map(value).collect();
     values.sort_by(f64::total_cmp);
     if let (Some(least), Some(most)) = (values.first(), values.last()) {
-        let [middle, least, most] =
-            [values[values.len() / 2], *least, *most].map(|value| shown(metric, value));
+        let middle = shown(metric, values[values.len() / 2]);
+        let least = without_unit(metric, *least);
+        let most = without_unit(metric, *most);
         say::line(&format!("  {label} median {middle}, {least} to {most}"));
     }
 }

@@ -129,7 +129,7 @@ fn asserted(out: &mut String, name: &str, seeds: &Seeds, asserts: &Asserts) {
             let (mean, low, high) = (show(range.mean), show(range.low), show(range.high));
             Some(format!(
                 "| {} | {mean} | {low} .. {high} | {wanted} |",
-                cell(metric).replace("\\_", "_")
+                cell(metric)
             ))
         })
         .collect();

@@ -27,7 +27,7 @@ pub use outcomes::{Runs, Unread, Why, read};
 pub use page::page;
 pub use perfetto::perfetto;
 pub use sheet::sheet;
-pub(crate) use sheet::{came_up, sheet_of, shown};
+pub(crate) use sheet::{came_up, sheet_of, shown, without_unit};
 pub use stats::{Interval, bootstrap, mean, quantile};
 
 #[cfg(test)]

@@ -154,7 +154,7 @@ pub(crate) fn shown(metric: &str, value: f64) -> String {
 }
 
 /// The same, but only shares and times have their sign.
-pub(super) fn without_unit(metric: &str, value: f64) -> String {
+pub(crate) fn without_unit(metric: &str, value: f64) -> String {
     match measure(metric) {
         Measure::Ratio => format!("{:.2} %", 100.0 * value),
         Measure::Seconds if value.abs() < 1.0 => format!("{:.1} ms", 1_000.0 * value),

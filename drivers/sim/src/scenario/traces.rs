@@ -82,7 +82,7 @@ const CHURN: Format = Format {
 /// What the traces of one scenario have in common.
 #[derive(Debug, Default)]
 pub(super) struct Traces {
-    /// Names are numbered as they first appear.
+    /// Names, in lower case, are numbered as they first appear.
     numbers: BTreeMap<String, u32>,
     /// The first absolute time of churn or meetings, which is the start of the run.
     origin_s: Option<f64>,
@@ -195,7 +195,7 @@ impl Traces {
             return Err(Bad::new(format!("`{cell}` is no node"), remedy));
         }
         let next = self.numbers.len() as u32;
-        Ok(*self.numbers.entry(cell.to_owned()).or_insert(next))
+        Ok(*self.numbers.entry(cell.to_lowercase()).or_insert(next))
     }
 }
 

@@ -23,6 +23,13 @@ const LISTS: [&str; 7] = [
     "event",
     "assert",
 ];
+/// The variants that the tables of `[topology]` have by default: each table, its tag, and the variant.
+const DEFAULT_VARIANTS: [(&str, &str, &str); 4] = [
+    ("shape", "kind", "regular"),
+    ("latency", "model", "uniform"),
+    ("jitter", "model", "lognormal"),
+    ("loss", "model", "bernoulli"),
+];
 const WITH: &str = " with ";
 const AND: &str = " and ";
 
@@ -155,18 +162,36 @@ pub(super) fn apply<'a>(root: &mut Item<'a>, settings: &[Setting<'a>]) -> Result
         {
             fixed_shares.extend(select(profiles, which.first().unwrap_or(&"share"))?.0);
         }
-        if let ([table, _, ..], DeValue::Table(tables)) = (steps.as_slice(), root.get_mut())
-            && LISTS.contains(table)
-            && !tables.contains_key(*table)
-        {
-            let list = DeArray::from_iter([Item::new(0..0, DeValue::Table(DeTable::new()))]);
-            let key = Spanned::new(0..0, (*table).into());
-            tables.insert(key, Item::new(0..0, DeValue::Array(list)));
-        }
+        add_default_table(root, &steps)?;
         put(root, &steps, &setting.toml_value())?;
     }
     if !fixed_shares.is_empty() {
         scale_other_shares(root, &fixed_shares)?;
+    }
+    Ok(())
+}
+
+/// Writes down the default that a key belongs to, if the file leaves it out.
+fn add_default_table<'a>(root: &mut Item<'a>, steps: &[&'a str]) -> Result<(), Bad> {
+    match *steps {
+        ["topology", table, _] => {
+            let topology = root.get_ref().get("topology");
+            let is_written =
+                topology.is_some_and(|topology| topology.get_ref().get(table).is_some());
+            let default = DEFAULT_VARIANTS.iter().find(|(name, ..)| *name == table);
+            if let Some(&(_, tag, variant)) = default.filter(|_| !is_written) {
+                put(
+                    root,
+                    &["topology", table, tag],
+                    &DeValue::String(variant.into()),
+                )?;
+            }
+        }
+        [list, _, ..] if LISTS.contains(&list) && root.get_ref().get(list).is_none() => {
+            let only = Item::new(0..0, DeValue::Table(DeTable::new()));
+            put(root, &[list], &DeValue::Array(DeArray::from_iter([only])))?;
+        }
+        _ => {}
     }
     Ok(())
 }

@@ -1,6 +1,8 @@
 //! What a run leaves out of its scenario. That may be meant, as with the first hour of a long trace.
 
-use super::model::{Churn, Pattern, Shape, Traffic};
+use std::collections::BTreeSet;
+
+use super::model::{Churn, Fault, Pattern, Shape, Traffic};
 use super::{Files, Plan, Schedule, Write};
 use crate::time::Span;
 
@@ -21,12 +23,7 @@ pub(crate) fn warnings(plan: &Plan, schedule: &Schedule, files: &Files) -> Vec<S
         {
             let times = writes.iter().map(|write| time_of(write, traffic, *speedup));
             warnings.extend(late_rows(file, times, traffic.until.unwrap_or(end)));
-            let nodes = scenario.topology.nodes;
-            if writes.iter().any(|write| write.from.max(write.to) > nodes) {
-                warnings.push(format!(
-                    "`{file}` has more people than the {nodes} nodes, so some share a node"
-                ));
-            }
+            warnings.extend(changed_people(file, &writes, scenario.topology.nodes));
         }
     }
     for churn in &scenario.churn {
@@ -47,6 +44,13 @@ pub(crate) fn warnings(plan: &Plan, schedule: &Schedule, files: &Files) -> Vec<S
         let meetings = contacts.iter().filter(|contact| contact.up);
         warnings.extend(late_rows(file, meetings.map(|meeting| meeting.at), end));
     }
+    for (index, fault) in scenario.fault.iter().enumerate() {
+        if matches!(fault, Fault::Links { .. }) && schedule.links.is_empty() {
+            warnings.push(format!(
+                "fault[{index}] does nothing: the shape has no links to break"
+            ));
+        }
+    }
     for (index, event) in plan.events.iter().enumerate() {
         let apart = event.apart.unwrap_or(Span::from_secs(1));
         let repeats = u64::from(event.times.unwrap_or(1).saturating_sub(1));
@@ -55,6 +59,25 @@ pub(crate) fn warnings(plan: &Plan, schedule: &Schedule, files: &Files) -> Vec<S
         }
     }
     warnings
+}
+
+/// People are mapped onto the nodes, and a node cannot write to itself.
+fn changed_people(file: &str, writes: &[Write], nodes: u32) -> Option<String> {
+    let people: BTreeSet<u32> = writes
+        .iter()
+        .flat_map(|write| [write.from, write.to])
+        .collect();
+    let used: BTreeSet<u32> = people.iter().map(|person| person % nodes).collect();
+    if used.len() < people.len() {
+        let (people, used) = (people.len(), used.len());
+        return Some(format!(
+            "the {people} people of `{file}` share {used} nodes"
+        ));
+    }
+    let to_self = writes.iter().filter(|write| write.from == write.to).count();
+    (to_self > 0).then(|| {
+        format!("{to_self} messages of `{file}` are to their sender, and go to the next node")
+    })
 }
 
 fn time_of(write: &Write, traffic: &Traffic, speedup: f64) -> Span {

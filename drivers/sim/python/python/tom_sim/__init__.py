@@ -12,6 +12,7 @@ the text.
 import functools
 import hashlib
 import json
+from os import PathLike
 from pathlib import Path
 
 from . import _tom_sim
@@ -33,6 +34,7 @@ __all__ = [
     "head",
     "run",
     "run_many",
+    "vary",
     "version",
 ]
 
@@ -74,6 +76,16 @@ def head(scenario_toml, *, suite=None, data=None, name="scenario.toml"):
     """Check a scenario, and say what it is: name, nodes, duration_s, suite, xfail, sometimes."""
     fields = ("name", "nodes", "duration_s", "suite", "xfail", "sometimes")
     return dict(zip(fields, _tom_sim.head(scenario_toml, suite, data, name), strict=True))
+
+
+def vary(
+    scenario_toml: str, *sets: str, data: str | PathLike[str] | None = None, name: str = "scenario.toml"
+) -> list[str]:
+    """The scenario's text once for each combination of values, as with `tom-sim sweep --set`.
+
+    Each of `sets` is a key and its values, such as "topology.loss=1%,5%". The values become part of the name.
+    """
+    return _tom_sim.vary(scenario_toml, sets, data, name)
 
 
 def version():

@@ -133,6 +133,10 @@ const MISTAKES: &[(&str, &str)] = &[
         "a.toml:10: there is no node 50; write 0 to 49",
     ),
     (
+        "LEAST\n[[assert]]\nsometimes = \"retry\"\nvalue = 3",
+        "a.toml:6: only a metric has a class, a window, an op or a value; leave them out",
+    ),
+    (
         "LEAST\nnodes = 3",
         "a.toml:6: this is not TOML: duplicate key; correct this line, or the one before",
     ),

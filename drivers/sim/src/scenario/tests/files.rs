@@ -3,10 +3,10 @@ use std::io::Write as _;
 use crate::scenario::{Deed, Files, expand, parse};
 
 /// A directory with a scenario and data files.
-struct Folder(tempfile::TempDir);
+pub(super) struct Folder(tempfile::TempDir);
 
 impl Folder {
-    fn new(files: &[(&str, &[u8])]) -> Self {
+    pub(super) fn new(files: &[(&str, &[u8])]) -> Self {
         let dir = tempfile::tempdir().unwrap();
         for (name, bytes) in files {
             std::fs::write(dir.path().join(name), bytes).unwrap();
@@ -18,7 +18,7 @@ impl Folder {
         self.0.path().join("a.toml").to_str().unwrap().to_owned()
     }
 
-    fn files(&self) -> Files {
+    pub(super) fn files(&self) -> Files {
         Files::of(self.path())
     }
 }
@@ -215,6 +215,7 @@ fn a_number_that_is_broken_or_could_mean_two_things_is_refused() {
         ("x;y\n\n1,234;2\n", 3),
         ("1;2\n1.234,5;2\n", 2),
         ("x,y\nn/a,2\n1,2\n", 2),
+        ("x,y\nn/a,n/a\n1,2\n", 2),
         ("x,y\n#DIV/0!,2\n1,2\n", 2),
         ("1.5;2\n2,5;2\n", 2),
     ] {

@@ -8,3 +8,5 @@ mod expand;
 mod files;
 pub(crate) mod random;
 mod roundtrip;
+mod traces;
+mod units;

@@ -41,7 +41,7 @@ pub(in crate::scenario) fn check(
     for (index, assert) in scenario.assert.iter().enumerate() {
         measurable(plan, &format!("assert[{index}]"), assert)?;
     }
-    disturbances(scenario, schedule, is_written)
+    disturbances(scenario, is_written)
 }
 
 fn has_send_events(plan: &Plan) -> bool {
@@ -183,11 +183,7 @@ fn measurable(plan: &Plan, path: &str, assert: &Assert) -> Check {
 }
 
 /// Adversaries, faults and churn have to strike somebody, unless their fraction is written as 0.
-fn disturbances(
-    scenario: &Scenario,
-    schedule: &Schedule,
-    is_written: &dyn Fn(&str) -> bool,
-) -> Check {
+fn disturbances(scenario: &Scenario, is_written: &dyn Fn(&str) -> bool) -> Check {
     let nodes = f64::from(scenario.topology.nodes);
     let strikes = |path: &str, fraction: Chance, pick: &Pick| {
         let key = format!("{path}.fraction");
@@ -219,13 +215,10 @@ fn disturbances(
             Fault::ClockStep { fraction, .. }
             | Fault::Suspend { fraction, .. }
             | Fault::Disk { fraction, .. } => strikes(&path, *fraction, &Pick::Uniform)?,
-            Fault::Links { .. } => ensure(
-                !schedule.links.is_empty(),
-                path,
-                "this fault breaks links of the shape, which has none",
-                "use `partition` or `weather`, or a shape with fixed links",
-            )?,
-            Fault::Partition { .. } | Fault::Weather { .. } | Fault::Mtu { .. } => {}
+            Fault::Links { .. }
+            | Fault::Partition { .. }
+            | Fault::Weather { .. }
+            | Fault::Mtu { .. } => {}
         }
     }
     Ok(())
