@@ -41,8 +41,8 @@ const MISTAKES: &[(&str, &str)] = &[
         "a.toml:6: `130%` is outside what a share or a chance can be; write `0%` to `100%`, or 0.0 to 1.0",
     ),
     (
-        "LEAST\nlatency = \"20sec\"",
-        "a.toml:6: `20sec` has an unknown unit or is no number; write a number and one of ns, us, ms, s, min, h, d, such as `250ms`",
+        "LEAST\nlatency = \"20sek\"",
+        "a.toml:6: `20sek` has an unknown unit or is no number; write a number and one of ns, us, ms, s, min, h, d, such as `250ms`",
     ),
     (
         "LEAST\nlatency = 20",
@@ -131,6 +131,10 @@ const MISTAKES: &[(&str, &str)] = &[
     (
         "LEAST\n[[traffic]]\nkind = \"list\"\nmessages = [\n  [\"1s\", 0, 1],\n  [\"2s\", 0, 50],\n]",
         "a.toml:10: there is no node 50; write 0 to 49",
+    ),
+    (
+        "LEAST\n[[assert]]\nsometimes = \"retry\"\nvalue = 3",
+        "a.toml:6: only a metric has a class, a window, an op or a value; leave them out",
     ),
     (
         "LEAST\nnodes = 3",
