@@ -1,5 +1,8 @@
 //! What a driver does for each engine: its socket, its timer and its disk.
 
+#[cfg(test)]
+mod duties;
+
 use std::collections::{BTreeMap, VecDeque};
 use std::net::{Ipv4Addr, SocketAddr};
 
@@ -52,7 +55,7 @@ pub(super) struct Host {
     pub(super) starts: u32,
     /// It knows no ports.
     pub(super) is_old: bool,
-    /// Its engine may send messages of its own.
+    /// It runs an application.
     pub(super) uses_ports: bool,
     pub(super) packets_sent: u64,
     pub(super) wake_at: Time,
@@ -61,6 +64,9 @@ pub(super) struct Host {
     backup: Option<BTreeMap<StoreKey, Record>>,
     /// Writes under way, oldest first, with the time when each is durable. `None` removes the record.
     writes: VecDeque<(Time, StoreKey, Option<Record>)>,
+    /// The payloads that its application has got.
+    #[cfg(test)]
+    received: Vec<Vec<u8>>,
 }
 
 impl Host {
@@ -86,6 +92,8 @@ impl Host {
             disk: BTreeMap::new(),
             backup: None,
             writes: VecDeque::new(),
+            #[cfg(test)]
+            received: Vec::new(),
         }
     }
 
@@ -317,6 +325,8 @@ impl Hosts<'_> {
         let host = &mut self.hosts[node as usize];
         match output.contacts_as_record() {
             Output::Message(message) => {
+                #[cfg(test)]
+                host.received.push(message.payload.clone());
                 let (from, payload) = (message.from, &message.payload);
                 let result = self
                     .ledger
@@ -328,15 +338,13 @@ impl Hosts<'_> {
                 self.check(node, confirmed.map_err(bug));
             }
             Output::Event(Event::Message { id, state, .. }) => {
-                let (sent, sends_notices) = (self.ledger.sent(id), host.uses_ports);
+                let sent = self.ledger.sent(id);
                 let is_on_disk = || {
                     sent.as_ref()
                         .is_some_and(|(to, payload)| self.hosts[*to as usize].has_stored(payload))
                 };
-                if sent.is_some() || !sends_notices {
-                    let result = self.ledger.reported(self.now, id, state.0, is_on_disk);
-                    self.check(node, result);
-                }
+                let result = self.ledger.reported(self.now, id, state.0, is_on_disk);
+                self.check(node, result);
             }
             Output::Event(Event::Bug { bug, .. }) => {
                 self.check(node, Err((Invariant::NoBug, format!("{bug:?}"))));
