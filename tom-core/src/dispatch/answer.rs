@@ -147,9 +147,10 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         noise: &[u8; NOISE2_LEN],
     ) -> Step {
         if self.session.pending.find(&reference.0).is_none() {
+            let keeps_hop = self.leaps_back(head, reference);
             return self
                 .routing
-                .pass_resp(&mut self.cx, link, bytes, head, reference);
+                .pass_resp(&mut self.cx, link, bytes, head, reference, keeps_hop);
         }
         self.purge_handshakes();
         let answered = self.session.on_resp::<K, C>(

@@ -12,7 +12,7 @@ use crate::error::{DropReason, Misuse, Refusal};
 use crate::routing::{RouteHint, RouteQuery};
 use crate::session::{Contact, ContactRef, Decrypted, SealRequest, Sealed};
 use crate::time::Instant;
-use crate::wire::{Handle, Hello, MessageId, NackCode, Proof, Reference};
+use crate::wire::{Handle, Head, Hello, MessageId, NackCode, Proof, Reference};
 
 pub(super) const NOT_OPEN: Step = Err(Fault::Refused(Refusal::Misuse(Misuse::NotOpen)));
 
@@ -67,9 +67,13 @@ pub(super) trait Relaying {
     fn route_own(&mut self, idx: Idx, query: RouteQuery) -> Option<LinkRef> {
         None
     }
-    /// The next hop of a copy for another node.
-    fn route_copy(&mut self, arrival: &Arrival, query: RouteQuery, len: usize) -> RouteHint {
+    /// The next hop of a copy for another node. A copy that leaps gets its hop back. Spec RNG-36.
+    fn route_copy(&mut self, arrival: &Arrival, query: RouteQuery, bytes: &mut [u8]) -> RouteHint {
         RouteHint::None
+    }
+    /// Whether a RESP for another node keeps its hop. Spec RNG-37.
+    fn leaps_back(&mut self, head: &Head, reference: Reference) -> bool {
+        false
     }
     /// Encodes a job of routing. `None`: the accounts have no say in it. Spec ACC-12.
     fn encode_copy(

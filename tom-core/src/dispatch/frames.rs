@@ -187,7 +187,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         let copy = self
             .routing
             .admit(&mut self.cx, link, bytes, head, commit)?;
-        let hint = self.route_copy(&copy.arrival, copy.query, len);
+        let hint = self.route_copy(&copy.arrival, copy.query, bytes);
         self.routing
             .relay(&mut self.cx, copy, bytes, commit.is_some(), trace, hint)
     }

@@ -115,6 +115,7 @@ impl Tables<'_> {
         bytes: &mut [u8],
         head: &Head,
         reference: Reference,
+        keeps_hop: bool,
     ) -> Step {
         if !cx.config.forwards() {
             return Err(DropReason::RespUnknown.into());
@@ -137,7 +138,9 @@ impl Tables<'_> {
         entry.answers += 1;
         // As with proofs, a replayed copy must not divert the answer.
         let (first, from) = (entry.first, entry.from);
-        set_path(bytes, head.attempt, head.hop - 1);
+        if !keeps_hop {
+            set_path(bytes, head.attempt, head.hop - 1);
+        }
         let arrival = Arrival {
             link,
             head: *head,

@@ -9,6 +9,7 @@
 
 mod capacity;
 mod codec;
+mod leaps;
 mod links;
 mod lists;
 mod mail;
@@ -21,6 +22,7 @@ mod roles;
 mod script;
 mod stage;
 mod trust;
+mod waiting;
 
 use tom_core::api::{Command, Event, Input, LinkEvent, LinkId, Outgoing, Verdict};
 use tom_core::config::{NetworkSettings, Profile, Settings};

@@ -170,7 +170,9 @@ fn a_selective_relay_swallows_messages_and_forwards_probes() {
     let (real, probe) = (message(1, 8), message(2, 8));
     let (bytes, _) = split(&real).next().unwrap().envelope().unwrap();
     let reference = tom_core::wire::message_id(bytes).unwrap().reference();
-    let messages = &Copies::from([((reference, 0), (1, 1))]);
+    let mut messages = Copies::new();
+    messages.entry((reference, 0)).or_default();
+    let messages = &messages;
     let scene = Scene {
         messages,
         ..scene(Time::ZERO)

@@ -140,8 +140,8 @@ pub(crate) struct Truth {
     converged: Option<Time>,
 }
 
-/// The message and the try of each copy that has not arrived, by reference and attempt.
-pub(crate) type Copies = BTreeMap<(Reference, u8), (u32, u8)>;
+/// Each copy that has not arrived, by reference and attempt.
+pub(crate) type Copies = BTreeMap<(Reference, u8), way::CopyUnderWay>;
 
 type Broken = (Invariant, String);
 

@@ -15,8 +15,8 @@ use crate::open::ring::{self, dial_relays, find_shortcut};
 use crate::routing::{Choice, RouteHint, RouteQuery};
 use crate::session::SealRequest;
 use crate::wire::{
-    Class, ContentHead, ContentKind, ENVELOPE_AT, Handle, MAX_HOPS, Proof, Reference, Trailers,
-    set_path, wrap_envelope,
+    Class, ContentHead, ContentKind, ENVELOPE_AT, Handle, Head, MAX_HOPS, Proof, Reference,
+    Trailers, set_path, wrap_envelope,
 };
 
 /// From this session counter on, a conversation is worth a lasting link. Spec ACC-20.
@@ -97,7 +97,7 @@ impl<K: Keys, C: Suite> Relaying for World<'_, K, C> {
     }
 
     #[inline]
-    fn route_copy(&mut self, arrival: &Arrival, query: RouteQuery, len: usize) -> RouteHint {
+    fn route_copy(&mut self, arrival: &Arrival, query: RouteQuery, bytes: &mut [u8]) -> RouteHint {
         if self.cx.config.open.is_none() {
             return RouteHint::None;
         }
@@ -108,7 +108,12 @@ impl<K: Keys, C: Suite> Relaying for World<'_, K, C> {
             }
         });
         if let Some(RouteHint::Over(to)) = hint {
+            let head = &arrival.head;
+            if self.open.ring().is_some_and(|ring| ring.is_leap(head, to)) {
+                set_path(bytes, head.attempt, head.hop);
+            }
             // The copy needs room on a blocked link. Spec ACC-11.
+            let len = bytes.len();
             let (from, dst, cx, routing) =
                 (arrival.link, query.dst, &mut self.cx, &mut self.routing);
             let new = NewCopy { from, dst, len };
@@ -119,6 +124,14 @@ impl<K: Keys, C: Suite> Relaying for World<'_, K, C> {
             {}
         }
         hint.unwrap_or(RouteHint::None)
+    }
+
+    fn leaps_back(&mut self, head: &Head, reference: Reference) -> bool {
+        let Some(ring) = self.open.ring() else {
+            return false;
+        };
+        let entry = self.routing.returning_mut(reference);
+        entry.is_some_and(|entry| ring.is_leap_back(head, entry.dst))
     }
 
     #[inline]

@@ -97,13 +97,13 @@ pub(super) fn tidy<'a>(host: &mut impl Host<'a>) {
     let Some((_, cx, _)) = host.ring() else {
         return;
     };
-    let crowded = cx.out.links.len() > cx.out.links.capacity() / 4 * 3;
     let mut soon = Span::from_secs(10);
     let mut next = cx.out.links.oldest();
     while let Some(idx) = next {
-        let Some((_, cx, routing)) = host.ring() else {
+        let Some((ring, cx, routing)) = host.ring() else {
             return;
         };
+        let crowded = cx.out.links.len() > cx.out.links.capacity() / 4 * 3;
         next = cx.out.links.after(idx);
         let Some(link) = cx.out.links.get(idx) else {
             continue;
@@ -112,7 +112,7 @@ pub(super) fn tidy<'a>(host: &mut impl Host<'a>) {
         if !link.greeted {
             soon = GREET_AGAIN;
             cx.out.push_control(at, LinkJob::Hello);
-        } else if is_spent(cx, link, crowded) {
+        } else if is_spent(cx, link, crowded) && ring.waiting_link(cx, routing) != Some(at) {
             let keeps_standby = cx.config.punches() && !crowded;
             if !(keeps_standby && routing.is_standby(&cx.out, at.id)) {
                 host.close_link(at.id);

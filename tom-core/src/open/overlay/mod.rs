@@ -49,6 +49,9 @@ pub struct NetworkStatus {
     /// The number of subnets that this node has joined. Each is the home of other nodes, and carries this node's
     /// conversations with them.
     pub subnets: u32,
+    /// Whether this node has no home because the members near it are full. It waits at one of them, which still
+    /// carries its messages, but no broadcasts. Spec RNG-35.
+    pub no_room: bool,
 }
 
 #[derive(Debug)]
@@ -126,6 +129,7 @@ impl Tables<'_> {
             position: ring.state.position,
             homes: ring.homes().len() as u32,
             subnets: ring.subnets(),
+            no_room: ring.finds_no_room(),
             ..NetworkStatus::default()
         }
     }

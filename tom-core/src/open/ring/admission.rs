@@ -1,7 +1,7 @@
 //! Who is accepted as an active neighbour, and who has to go.
 //! Spec: overlay, "Neighbours".
 
-use super::{Host, Tables, note_change};
+use super::{Host, Tables, gap, note_change, point};
 use crate::api::LinkId;
 use crate::context::{Context, Step};
 use crate::egress::{LinkRef, OverlayJob};
@@ -9,6 +9,7 @@ use crate::error::DropReason;
 use crate::open::neighbours::{Neighbour, REFUSED, may_request, seen_at};
 use crate::open::tasks::PeriodicTask;
 use crate::time::Span;
+use crate::wire::Handle;
 use crate::wire::open::{Attachment, MAX_LISTED, address_block};
 
 /// The wait for an answer to ASK or NEED, before it is repeated.
@@ -31,7 +32,7 @@ pub(super) fn on_neighbour<'a>(host: &mut impl Host<'a>, at: LinkRef, what: Atta
             let urgent = what == Attachment::Need;
             if !active && !ring.make_room_for(cx, at, urgent) {
                 say(cx, at, Attachment::No);
-                if urgent || !routes {
+                if !routes || urgent && is_first_referral(cx, at) {
                     ring.send_peers(cx, at, false);
                 }
                 return Ok(None);
@@ -50,7 +51,12 @@ pub(super) fn on_neighbour<'a>(host: &mut impl Host<'a>, at: LinkRef, what: Atta
             }
         }
         Attachment::Yes => say(cx, at, Attachment::Bye),
-        Attachment::No if asked => ring.refused(cx, at),
+        Attachment::No if asked => {
+            if routes {
+                ring.note_no_room(cx, at);
+            }
+            ring.refused(cx, at);
+        }
         Attachment::No => {}
         Attachment::Bye => {
             ring.deactivate(cx, at);
@@ -76,6 +82,12 @@ pub(crate) fn require_active<'a>(host: &mut impl Host<'a>, at: LinkRef) -> Step 
         return Err(DropReason::WrongLink.into());
     }
     Ok(None)
+}
+
+/// A node that waits asks again and again, and needs the peer records only once. Spec OVL-10.
+fn is_first_referral(cx: &mut Context<'_>, at: LinkRef) -> bool {
+    let link = cx.out.link_mut(at);
+    link.is_some_and(|link| !core::mem::replace(&mut link.open.ring.referred, true))
 }
 
 fn say(cx: &mut Context<'_>, at: LinkRef, what: Attachment) {
@@ -127,6 +139,7 @@ impl Tables<'_> {
         let neighbour = Neighbour::new(at, link.handle, now);
         link.open.neighbours.active = self.neighbours.table.insert(neighbour).is_ok();
         (link.open.neighbours.asked, link.open.ring.asks) = (None, 0);
+        self.forget_no_room(link.handle);
         if link.routes() {
             cx.out.push_control(at, OverlayJob::Links { resend: false });
         }
@@ -189,12 +202,26 @@ impl Tables<'_> {
             })
         };
         let least = crowd(at) + 2;
+        let is_spare = |other: &Neighbour| needed || !other.urgent || crowd(other.at) >= least;
+        let asker_has_home = cx
+            .out
+            .link_is(at, |link| self.other_homes_of(link.handle).next().is_some());
+        let gives_way = |other: &Neighbour| {
+            !asker_has_home && self.has_nearer_home(other.handle) && crowd(other.at) >= crowd(at)
+        };
         let spare = self.neighbours.filter(|other| {
-            !self.needs_link(other.handle) && (needed || !other.urgent || crowd(other.at) >= least)
+            !self.needs_link(other.handle) && (is_spare(other) || gives_way(other))
         });
         let rtt = |at| cx.out.link(at).and_then(|link| link.rtt);
         let Some(last) = spare
-            .max_by_key(|other| (!other.urgent, crowd(other.at), rtt(other.at)))
+            .max_by_key(|other| {
+                (
+                    !other.urgent,
+                    is_spare(other),
+                    crowd(other.at),
+                    rtt(other.at),
+                )
+            })
             .map(|other| other.at)
         else {
             return false;
@@ -202,5 +229,22 @@ impl Tables<'_> {
         say(cx, last, Attachment::Bye);
         self.deactivate(cx, last);
         true
+    }
+
+    /// The positions in the leaf set whose lists name a node.
+    fn other_homes_of(&self, node: Handle) -> impl Iterator<Item = u64> {
+        let leaf_set = &self.state.near.leaf_set;
+        self.neighbours
+            .filter(move |leaf| leaf_set.contains(&leaf.handle) && leaf.names(node).is_some())
+            .filter_map(Neighbour::trusted_position)
+    }
+
+    /// Only the further of two homes lets a node go, so that they never both do.
+    fn has_nearer_home(&self, node: Handle) -> bool {
+        let distance = |position| gap(position, point(node));
+        self.state.position.is_some_and(|own| {
+            self.other_homes_of(node)
+                .any(|other| distance(other) < distance(own))
+        })
     }
 }

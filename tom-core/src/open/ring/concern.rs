@@ -76,6 +76,7 @@ impl<'a, H: Host<'a>> Inputs<H> for Store {
         if let Some((mut ring, cx, _)) = host.ring() {
             let handle = peer.handle();
             ring.peers.note_dial_failed(handle, cx.now);
+            ring.note_unreachable(cx, handle);
             ring.avoid(cx, handle, TRY_AGAIN);
         }
     }

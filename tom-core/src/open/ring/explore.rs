@@ -56,10 +56,11 @@ impl Tables<'_> {
     }
 
     pub(super) fn explore(&mut self, cx: &mut Context<'_>, routing: &routing::Tables<'_>) {
-        let alone = self.neighbours.is_empty();
+        let seeks = !self.waits_for_room(cx);
+        let alone = seeks && self.neighbours.is_empty();
         let near = &self.state.near;
-        let lacks = near.homes.len().max(near.leaf_set.len()) < self.homes_wanted()
-            || self.lacks_old_neighbour(cx);
+        let lacks_home = near.homes.len().max(near.leaf_set.len()) < self.homes_wanted();
+        let lacks = seeks && lacks_home || self.lacks_old_neighbour(cx);
         let state = &self.state.explore;
         let (due, rounds, shaken) = (state.due, state.rounds, state.shaken);
         let urgent = alone || lacks || shaken && (self.is_small() || self.state.position.is_some());

@@ -34,6 +34,8 @@ pub(crate) struct Member {
     pub(crate) avoid: Instant,
     /// It is not chosen for a long link before this moment.
     pub(super) full: Instant,
+    /// It has refused to be a home, and counts as full until this moment.
+    pub(super) no_home_until: Instant,
     /// How often in a row it failed its probes.
     pub(crate) failures: u8,
 }
@@ -43,6 +45,11 @@ keyed! { Member, |member| -> [u8; 8] { member.position.to_be_bytes() } }
 impl Member {
     pub(super) fn is_candidate(&self, now: Instant) -> bool {
         self.avoid <= now && now.since(self.heard) < FRESH
+    }
+
+    /// Whether it has no room to be this node's home. Spec RNG-32.
+    pub(super) fn has_no_room(&self, now: Instant) -> bool {
+        now < self.no_home_until
     }
 
     /// The trust in it as a new neighbour. One that has failed before is suspect until it passes.
@@ -107,7 +114,7 @@ impl Tables<'_> {
             let spare = self.members.iter().filter(|(_, member)| spare(member));
             let stalest = spare
                 .take(4)
-                .min_by_key(|(_, member)| member.heard.max(member.avoid));
+                .min_by_key(|(_, member)| member.heard.max(member.avoid).max(member.no_home_until));
             self.members.discard(stalest?.0);
         }
         let old = old.as_ref();
@@ -122,6 +129,7 @@ impl Tables<'_> {
             rtt: old.and_then(|old| old.rtt),
             avoid: old.map_or(Instant::ZERO, |old| old.avoid),
             full: old.map_or(Instant::ZERO, |old| old.full),
+            no_home_until: old.map_or(Instant::ZERO, |old| old.no_home_until),
             failures: old.map_or(0, |old| old.failures),
         };
         self.members.insert(member).ok().map(|_| position)

@@ -11,6 +11,7 @@ mod coordinates;
 mod exchange;
 mod explore;
 mod find;
+mod leaps;
 mod lists;
 mod long;
 mod members;
@@ -23,6 +24,7 @@ mod shortcuts;
 mod silence;
 mod subnets;
 mod trust;
+mod waiting;
 
 pub(crate) use admission::require_active;
 pub(crate) use advice::{Advice, RING_RTT};
@@ -70,6 +72,7 @@ pub(crate) struct State {
     /// Aims the long links at points that nobody else can guess. Spec RNG-11.
     secret: u64,
     near: near::NearLinks,
+    waiting: waiting::Waiting,
     long: long::LongLinks,
     explore: explore::Exploration,
     finds: find::Finds,
@@ -122,6 +125,7 @@ impl Tables<'_> {
     pub(crate) fn review_links(&mut self, cx: &mut Context<'_>, routing: &routing::Tables<'_>) {
         self.take_position(cx);
         self.fit_coordinates(cx);
+        self.review_waiting(cx, routing);
         self.choose_near(cx, routing);
         self.review_long_links(cx, routing);
         self.explore(cx, routing);

@@ -24,7 +24,7 @@ const SETTLED: Span = Span::from_secs(30);
 /// The delay before a dial that could not be started is tried again.
 const DIAL_AGAIN: Span = Span::from_secs(5);
 
-type Four<T> = heapless::Vec<T, 4>;
+pub(super) type Four<T> = heapless::Vec<T, 4>;
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct NearLinks {
@@ -61,6 +61,11 @@ impl NearLinks {
         self.all().any(|held| held == handle)
     }
 
+    /// Whether it is a home, or stays until a successor works.
+    pub(super) fn is_or_was_home(&self, handle: Handle) -> bool {
+        self.homes.contains(&handle) || self.outgoing.contains(&handle)
+    }
+
     /// Ends the back-offs.
     pub(super) fn restart(&mut self) {
         (self.searches, self.check) = Default::default();
@@ -68,7 +73,7 @@ impl NearLinks {
 }
 
 /// The two nearest positions on each side of a point.
-fn around<I: Iterator<Item = u64>>(point: u64, positions: impl Fn() -> I) -> Four<u64> {
+pub(super) fn around<I: Iterator<Item = u64>>(point: u64, positions: impl Fn() -> I) -> Four<u64> {
     let after = nearest::<2>(positions(), |position| position.wrapping_sub(point));
     let before = nearest::<2>(positions(), |position| point.wrapping_sub(position));
     let before = before.iter().filter(|position| !after.contains(position));
@@ -80,7 +85,11 @@ impl Tables<'_> {
     pub(super) fn choose_near(&mut self, cx: &mut Context<'_>, routing: &routing::Tables<'_>) {
         let old = self.state.near.clone();
         let own = self.state.position;
-        let (mut homes, homes_known) = self.candidates(cx, point(cx.me), 0);
+        let (mut homes, homes_known) = if self.backs_off() {
+            (self.homes_while_backing_off(cx, routing), true)
+        } else {
+            self.candidates(cx, point(cx.me), 0)
+        };
         let (leaf_set, leaf_set_known) = own
             .map(|own| self.candidates(cx, own, 1))
             .unwrap_or_default();
@@ -92,7 +101,9 @@ impl Tables<'_> {
             let cost = member.map(|member| self.cost(member) * weight(member.handle));
             (cost, *position)
         });
-        homes.truncate(self.homes_wanted());
+        if !self.backs_off() {
+            homes.truncate(self.homes_wanted());
+        }
         let server = self
             .extra_server(cx, &homes)
             .and_then(|server| self.link_to(cx, routing, server, Attachment::Ask, homes_known));
@@ -144,6 +155,7 @@ impl Tables<'_> {
     /// A server for the conversations of a node behind a NAT, if neither home is one. Spec RNG-7.
     fn extra_server(&self, cx: &Context<'_>, homes: &[u64]) -> Option<u64> {
         if self.is_small()
+            || self.backs_off()
             || self.peers.serves(cx.now)
             || homes.len() < HOMES
             || homes.iter().any(|home| {

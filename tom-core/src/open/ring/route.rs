@@ -98,8 +98,12 @@ impl Tables<'_> {
             anywhere: query.from.is_none() && !self.is_small(),
             ..Aim::at_node(query.dst, query.frame)
         };
+        let waiting = self.waiting_link(cx, routing).filter(|at| {
+            query.from.is_none() && cx.out.link_is(*at, |link| link.carries(query.frame))
+        });
         let along_ring = || {
             self.next_hop(cx, aim)
+                .or(waiting)
                 .filter(|at| !self.is_small() || Some(at.id) != last)
         };
         let usable = |link: &Link| Some(link.id) != query.from && link.carries(query.frame);

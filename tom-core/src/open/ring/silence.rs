@@ -19,6 +19,8 @@ pub(crate) struct LinkState {
     pub(super) silence: u8,
     /// How often this end has sent its request to be neighbours.
     pub(super) asks: u8,
+    /// Whether this end has sent PEERS with a NO.
+    pub(super) referred: bool,
 }
 
 pub(super) const fn is_silent(link: &Link) -> bool {

@@ -16,6 +16,29 @@ pub(crate) struct Way {
     pub(crate) relays: Option<u8>,
 }
 
+/// A copy between its sender and its recipient.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct CopyUnderWay {
+    /// The number of its message.
+    number: u32,
+    tried: u8,
+    /// The last node that it reached, and the `hop` that it had there.
+    last_node: Option<u32>,
+    hop: u8,
+    /// The relays that spent no hop on it. Spec RNG-36.
+    leaps: u8,
+}
+
+impl CopyUnderWay {
+    fn note_arrival(&mut self, node: u32, hop: u8) {
+        if hop == self.hop && hop < MAX_HOPS && self.last_node != Some(node) {
+            self.leaps = self.leaps.saturating_add(1);
+        }
+        self.last_node = Some(node);
+        self.hop = hop;
+    }
+}
+
 impl Way {
     pub(super) const NONE: Self = Self {
         tried: 0,
@@ -49,20 +72,33 @@ impl Truth {
         if !known {
             let tried = told.way.tried.max(own.attempt).saturating_add(1);
             told.way.tried = tried;
-            self.copies.insert(copy, (number, tried));
+            let under_way = CopyUnderWay {
+                number,
+                tried,
+                last_node: None,
+                hop: MAX_HOPS,
+                leaps: 0,
+            };
+            self.copies.insert(copy, under_way);
         }
     }
 
     /// A copy reaches a node, which may be its recipient.
     pub(crate) fn reaches(&mut self, node: u32, reference: Reference, head: &Head) {
         let copy = (reference, head.attempt);
-        let Some(&(number, tried)) = self.copies.get(&copy) else {
+        let Some(under_way) = self.copies.get_mut(&copy) else {
             return;
         };
+        under_way.note_arrival(node, head.hop);
+        let number = under_way.number;
+        let tried = under_way.tried;
+        let relays = MAX_HOPS
+            .saturating_sub(head.hop)
+            .saturating_add(under_way.leaps);
         if let Some(told) = self.get_mut(number).filter(|told| told.to == node) {
             let way = &mut told.way;
             way.arrived = Some(way.arrived.map_or(tried, |before| before.min(tried)));
-            way.relays.get_or_insert(MAX_HOPS.saturating_sub(head.hop));
+            way.relays.get_or_insert(relays);
             self.copies.remove(&copy);
         }
     }
