@@ -119,6 +119,11 @@ pub enum Event {
         /// The node's new role.
         role: Role,
     },
+    /// The node has found no home in the open network, because the members near it are full. It waits at one of them,
+    /// which still carries its messages, but no broadcasts.
+    NoHome,
+    /// The node has a home again, after `no_home`.
+    HomeFound,
     /// The node has signed a new anchor.
     #[non_exhaustive]
     AnchorSet {
@@ -254,6 +259,8 @@ impl Event {
             Self::AnchorSet { version } => Core::AnchorSet { version },
             Self::Bug { bug } => Core::Bug(bug),
             Self::Unreachable { .. }
+            | Self::NoHome
+            | Self::HomeFound
             | Self::Traced { .. }
             | Self::NotKept { .. }
             | Self::Late { .. }

@@ -177,6 +177,8 @@ replies! {
         position: Option<String>,
         /// The number of ring members through which others reach the node.
         homes: u32,
+        /// Whether the node has no home because the members near it are full.
+        no_room: bool,
         /// The number of subnets that the node has joined.
         subnets: u32,
         /// The estimated number of nodes that can be dialled.
@@ -246,6 +248,7 @@ impl From<report::NetworkStatus> for Network {
             in_ring: network.position.is_some(),
             position: network.position.map(|position| format!("{position:016x}")),
             homes: network.homes,
+            no_room: network.no_room,
             subnets: network.subnets,
             size: network.size,
             size_error_percent: network.size_error,

@@ -15,8 +15,12 @@ pub(super) struct Backoff {
 
 impl Backoff {
     pub(super) const fn up_to(longest: Span) -> Self {
+        Self::between(FIRST_WAIT, longest)
+    }
+
+    pub(super) const fn between(first: Span, longest: Span) -> Self {
         Self {
-            wait: FIRST_WAIT,
+            wait: first,
             longest,
         }
     }

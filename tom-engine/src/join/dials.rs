@@ -118,6 +118,13 @@ impl Dials {
         }
     }
 
+    /// Dials nobody who is known now before this moment.
+    pub(super) fn postpone(&mut self, until: Instant) {
+        for source in &mut self.sources {
+            source.due = source.due.map(|due| due.max(until));
+        }
+    }
+
     /// When this one may be dialled.
     fn when(&self, source: &Source, wanted: Wanted) -> Option<Instant> {
         let room = if source.tries == 0 {

@@ -14,6 +14,7 @@ mod bridge;
 mod circle;
 mod contacts;
 mod dials;
+mod room;
 mod seek;
 
 use alloc::collections::BTreeSet;
@@ -97,6 +98,13 @@ impl<K: Keys> Network<K> {
     }
 
     pub(crate) fn seek_links(&mut self, base: &mut Base<K>) {
+        if self.seeker.wants_report(base.now)
+            && let Some(event) = self
+                .seeker
+                .note_report(&base.node.network_status(), base.now)
+        {
+            base.outputs.emit(event);
+        }
         if self.seeker.wants_neighbours(base.now) {
             let met = self.peers_to_remember(base);
             if let Some(text) = self.seeker.remember(met, base.now) {

@@ -9,13 +9,16 @@ use alloc::vec::Vec;
 
 use tom_core::entropy::Drbg;
 use tom_core::identity::PublicKey;
+use tom_core::report::NetworkStatus;
 use tom_core::time::{Instant, Span};
 
 use super::bridge::Bridge;
 use super::circle::{Circle, Wanted};
 use super::dials::{Dials, LONGEST_WAIT, MAX_SOURCES};
+use super::room::NoRoom;
 use super::{Contacts, JoinConfig};
 use crate::Peer;
+use crate::api::Event;
 
 const MAX_VISITS: usize = 8;
 /// The most remembered nodes from the local network.
@@ -51,6 +54,7 @@ pub(crate) struct Seeker {
     rng: Drbg,
     circle: Circle,
     dials: Dials,
+    no_room: NoRoom,
     bridge: Option<Bridge>,
     visits: usize,
     /// Those of the settings and of invites.
@@ -90,6 +94,7 @@ impl Seeker {
             rng,
             circle: Circle::new(own, config.friends),
             dials: Dials::new(now),
+            no_room: NoRoom::default(),
             bridge: None,
             visits: 0,
             seeds: config.seeds,
@@ -140,8 +145,20 @@ impl Seeker {
             let alone = self.circle.is_alone();
             self.dials
                 .reset_backoff(now, &mut self.rng, |other| alone || other == peer);
+            if alone && let Some(until) = self.no_room.note_alone(now, &mut self.rng) {
+                self.dials.postpone(until);
+            }
         }
         self.remember_soon(now);
+    }
+
+    pub(super) fn wants_report(&self, now: Instant) -> bool {
+        self.open && self.no_room.wants_report(now)
+    }
+
+    /// Returns an event if the node has begun or ceased to lack a home.
+    pub(super) fn note_report(&mut self, network: &NetworkStatus, now: Instant) -> Option<Event> {
+        self.no_room.note_report(network, now)
     }
 
     /// Returns whether that made a new friend.
@@ -154,6 +171,7 @@ impl Seeker {
     }
 
     pub(crate) fn network_changed(&mut self, now: Instant) {
+        self.no_room.network_changed();
         self.dials.reset_backoff(now, &mut self.rng, |_| true);
     }
 

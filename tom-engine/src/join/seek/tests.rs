@@ -53,3 +53,45 @@ fn nodes_of_the_local_network_are_remembered_up_to_a_bound() {
         (MAX_NEARBY, &peer(36))
     );
 }
+
+fn report(no_room: bool, homes: u32) -> NetworkStatus {
+    let mut network = NetworkStatus::default();
+    network.no_room = no_room;
+    network.homes = homes;
+    network
+}
+
+#[test]
+fn the_lack_of_a_home_and_its_end_are_each_told_once() {
+    let mut seeker = Seeker::new(key(0), true, seeds(1..=1), rng(), Instant::ZERO);
+    let mut told = |no_room, homes| seeker.note_report(&report(no_room, homes), Instant::ZERO);
+    assert_eq!(told(false, 1), None);
+    assert_eq!(told(true, 0), Some(Event::NoHome));
+    // It asks a new member, in vain.
+    assert_eq!(told(false, 0), None);
+    assert_eq!(told(true, 0), None);
+    assert_eq!(told(false, 1), Some(Event::HomeFound));
+    assert_eq!(told(false, 2), None);
+}
+
+/// The dials in an hour to a seed that closes each link after 20 s.
+fn dials_to_a_crowded_seed(no_room: bool) -> usize {
+    let mut seeker = Seeker::new(key(0), true, seeds(1..=1), rng(), Instant::ZERO);
+    seeker.note_report(&report(no_room, 0), Instant::ZERO);
+    let mut dials = 0;
+    while let Some(now) = seeker.deadline().filter(|at| at.as_millis() < 3_600_000) {
+        let (peer, motive) = seeker.next_dial(now).unwrap();
+        dials += 1;
+        seeker.linked(peer.address, now);
+        seeker.dial_ended(&peer, motive, true, now);
+        seeker.unlinked(&peer.address, now.plus(Span::from_secs(20)));
+    }
+    dials
+}
+
+#[test]
+fn a_node_without_room_comes_back_ever_more_slowly() {
+    assert!(dials_to_a_crowded_seed(false) > 150);
+    let dials = dials_to_a_crowded_seed(true);
+    assert!((10..=18).contains(&dials), "{dials}");
+}

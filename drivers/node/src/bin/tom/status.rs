@@ -164,6 +164,12 @@ fn warnings(status: &Status) -> Vec<String> {
                 .into(),
         );
     }
+    if status.network.no_room {
+        lines.push(
+            "home       none found, since the nodes that can be dialled are full: the network needs more of them"
+                .into(),
+        );
+    }
     if let Some(queues) = &status.queues {
         lines.extend(nearly_full(&queues.outgoing, "outbox", "for"));
         lines.extend(nearly_full(&queues.incoming, "inbox", "from"));

@@ -49,6 +49,7 @@ readable! {
         serves: bool,
         position: Option<String>,
         homes: Option<u64>,
+        no_room: bool,
         subnets: u64,
         size: u64,
         size_error_percent: u64,
