@@ -31,6 +31,9 @@ impl Checks {
             all.push((RELAYS.to_owned(), centre));
             all.extend(mean(&squares).map(|it| (RELAYS_DEVIATION.to_owned(), it.sqrt())));
         }
+        for (name, share) in &self.tally.homes {
+            all.push(((*name).to_owned(), *share));
+        }
         for (name, entries) in &self.tally.tables {
             all.push((format!("{TABLE}{name}"), *entries));
         }

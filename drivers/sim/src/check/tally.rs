@@ -40,6 +40,8 @@ pub struct Tally {
     pub(crate) class_rates: Vec<(String, f64)>,
     /// By table and statistic: the most entries at a running node.
     pub(crate) tables: Vec<(String, f64)>,
+    /// By metric: the shares of running nodes that have no home, and that say so.
+    pub(crate) homes: Vec<(&'static str, f64)>,
     /// The number of successful lookups of running nodes, and the number of all such lookups.
     pub looked_up: (u64, u64),
     /// Samples of the bytes in custody per running node, with their times.

@@ -278,6 +278,10 @@ named! {
 
 /// The share delivered within five tries.
 pub(crate) const FIVE_TRIES: &str = "five_tries_rate";
+/// The share of running nodes that have no home at the end.
+pub(crate) const NO_HOME: &str = "no_home_rate";
+/// The share of running nodes that report at the end that they find no room.
+pub(crate) const NO_ROOM: &str = "no_room_rate";
 /// The mean number of relays that a delivered message crossed.
 pub(crate) const RELAYS: &str = "relays_mean";
 /// The standard deviation of that number.
@@ -300,7 +304,7 @@ pub(crate) const THREE_HOPS: &str = "three_hops_rate";
 /// Whether assertions can name this metric beside those of [`Metric`].
 pub(crate) fn is_open_metric(name: &str) -> bool {
     let on_air = [DUTY_PEAK, PACKETS, PROVEN_PER_HOUR, THREE_HOPS];
-    [FIVE_TRIES, RELAYS, RELAYS_DEVIATION].contains(&name)
+    [FIVE_TRIES, NO_HOME, NO_ROOM, RELAYS, RELAYS_DEVIATION].contains(&name)
         || on_air.contains(&name)
         || name.starts_with(CLASS_RATE)
         || name.starts_with(TABLE)
@@ -340,7 +344,7 @@ pub(crate) fn sampled(metric: &str) -> Option<(&str, &str, Measure)> {
 /// The unit of any metric.
 pub(crate) fn measure(metric: &str) -> Measure {
     match metric {
-        FIVE_TRIES | DUTY_PEAK | THREE_HOPS => Measure::Ratio,
+        FIVE_TRIES | NO_HOME | NO_ROOM | DUTY_PEAK | THREE_HOPS => Measure::Ratio,
         _ => Metric::from_name(metric)
             .map(Metric::measure)
             .or(sampled(metric).map(|(.., measure)| measure))

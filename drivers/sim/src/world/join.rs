@@ -16,6 +16,9 @@ use crate::time::{Span, Time};
 const PAUSE_FIRST: Span = Span::from_millis(200);
 /// The longest pause.
 const PAUSE_MAX: Span = Span::from_secs(30);
+/// The first and the longest pause of a node that finds no room and has lost its last link.
+const NO_ROOM_PAUSE_FIRST: Span = Span::from_secs(15);
+const NO_ROOM_PAUSE_MAX: Span = Span::from_secs(600);
 /// The size of a driver's peer cache: enough for one of them to be up.
 const NOTED: usize = 16;
 
@@ -29,6 +32,8 @@ const VISITS: u8 = 8;
 pub(crate) struct Join {
     /// Dials since there was a link.
     tries: u8,
+    /// How often in a row it has lost its last link while it found no room.
+    turned_away: u8,
     /// The next one is already due.
     waiting: bool,
     /// The peer cache, latest first. Like the node's keys, it survives a restart.
@@ -41,6 +46,21 @@ pub(crate) struct Join {
     host: Option<u32>,
     /// The links that it has dialled to join or to visit, and still has.
     links: Vec<u32>,
+}
+
+impl Join {
+    /// A node that finds no room comes back ever more slowly, as an engine does. Spec RNG-35.
+    fn pause_after_loss(&mut self, no_room: bool, bits: u64) -> Span {
+        if !no_room {
+            self.turned_away = 0;
+            return Span::ZERO;
+        }
+        let factor = 2_u64.saturating_pow(self.turned_away.into());
+        let doubled = NO_ROOM_PAUSE_FIRST.0.saturating_mul(factor);
+        let due = doubled.min(NO_ROOM_PAUSE_MAX.0);
+        self.turned_away = self.turned_away.saturating_add(1);
+        Span(due - bits % (due / 2))
+    }
 }
 
 impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
@@ -159,7 +179,11 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         };
         join.waiting = true;
         let wait = match join.tries {
-            0 => Span::ZERO,
+            0 => {
+                let core = member.core.as_mut();
+                let no_room = core.is_some_and(|core| core.network_status().no_room);
+                join.pause_after_loss(no_room, draw(seed, node, 0, now.0, Purpose::Backoff))
+            }
             tries => {
                 let due = (PAUSE_FIRST.0 << (tries - 1).min(20)).min(PAUSE_MAX.0);
                 let bits = draw(seed, node, u32::from(tries), now.0, Purpose::Backoff);

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use crate::net::latency::Table;
+use crate::run::{QueueKind, Verdict, run};
 use crate::scenario::model::{Churn, Pick, Shape};
 use crate::scenario::{Files, Scenario, expand};
 use crate::time::{Span, Time};
@@ -40,6 +41,36 @@ fn world(nodes: u32, gone: &[u32], back: bool) -> Open {
 fn until(world: &mut Open, seconds: u64) {
     let stop = world.run(Time::ZERO.plus(Span::from_secs(seconds)));
     assert_eq!(stop, Stop::Reached, "{:?}", world.checks().broken());
+}
+
+/// Two servers have 224 slots. All that they can serve get a home, and the others wait quietly and say so.
+#[test]
+fn phones_that_find_no_room_rest_and_are_still_reached() {
+    let text = r#"
+        scenario = { name = "no-room", duration = "7min", warmup = "5min" }
+        topology = { nodes = 250, shape = { kind = "open", seeds = 2 }, latency = "80ms" }
+        profile = [
+          { class = "server", share = "0.8%", size = "server", service = 4 },
+          { class = "phone", share = "99.2%", size = "phone", service = 2, nat = "cgnat" },
+        ]
+        traffic = [{ kind = "uniform", per_hour = 20, from = "3min", until = "4min", lifetime = "1min" }]
+        assert = [
+          { metric = "bytes_per_s.phone", op = "<=", value = 60 },
+          { metric = "first_try_rate", window = "3min..4min", op = ">=", value = "100%" },
+          { metric = "no_home_rate", op = "<=", value = "12%" },
+          { metric = "no_room_rate", op = ">=", value = "10%" },
+        ]
+    "#;
+    let scenario = Scenario::parse(text, "no-room").expect("a scenario");
+    let schedule = expand(&scenario, 1, &Files::of("no-room")).expect("a schedule");
+    let setup = Setup::new(
+        Arc::new(scenario),
+        Arc::new(schedule),
+        1,
+        Arc::new(Table::None),
+    );
+    let outcome = run(&setup, QueueKind::Wheel);
+    assert_eq!(outcome.verdict, Verdict::Passed, "{outcome:?}");
 }
 
 #[test]

@@ -11,6 +11,7 @@ use crate::check::{Figures, Invariant, OnLinks, Situation, Upkeep};
 use crate::draw::{Purpose, draw};
 use crate::engine::Queue;
 use crate::scenario::graph;
+use crate::scenario::names::{NO_HOME, NO_ROOM};
 use crate::suite::SimSuite;
 use crate::time::Time;
 
@@ -158,6 +159,22 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         (of_all(near), of_all(largest))
     }
 
+    /// The shares of running nodes that have no home, and that report that they find no room.
+    fn homes(&mut self) -> Vec<(&'static str, f64)> {
+        let (mut up, mut no_home, mut no_room) = (0_u32, 0_u32, 0_u32);
+        for member in &mut self.members {
+            let Some(core) = &mut member.core else {
+                continue;
+            };
+            let network = core.network_status();
+            up += 1;
+            no_home += u32::from(network.homes == 0);
+            no_room += u32::from(network.no_room);
+        }
+        let of_all = |some: u32| f64::from(some) / f64::from(up.max(1));
+        vec![(NO_HOME, of_all(no_home)), (NO_ROOM, of_all(no_room))]
+    }
+
     /// For each table: the mean and the highest of its peaks at the running nodes, and its largest capacity.
     fn table_peaks(&self) -> Vec<(String, f64)> {
         let cores = || self.members.iter().filter_map(Member::core);
@@ -216,6 +233,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
             figures.upkeep = self.upkeep().since(tally.warm);
             tally.class_rates = self.class_rates();
             tally.tables = self.table_peaks();
+            tally.homes = self.homes();
             (figures.neighbours, figures.connected) = self.company();
             figures.residue.0 += u64::from(self.kept().0);
         }
