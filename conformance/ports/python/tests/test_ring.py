@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import unittest
+from unittest.mock import patch
 
 from crowd import DELAY, Crowd, Peer
 
@@ -91,6 +92,33 @@ class Ring(unittest.TestCase):
         self.assertEqual(b.got, [b"while you were out"])
         crowd.run(750_000)
         self.assertEqual((holders(peers), len(b.got)), ([], 1))
+
+    @patch("tom.circle.SLOTS", 5)
+    def test_nodes_that_find_no_room_keep_a_link_to_the_nearest_member_and_are_reached(self) -> None:
+        crowd = Crowd()
+        seed, *_ = grow(crowd, 3)
+        phones = []
+        for _ in range(11):
+            phones.append(crowd.add(seed, dialable=False))
+            crowd.run(5_000)
+        crowd.run(240_000)
+        waiting = [it for it in phones if it.company.waiting.finds_no_room()]
+        self.assertEqual(waiting, [it for it in phones if not it.company.near()])
+        self.assertEqual(len(waiting), 5, "two of the first three are members, and have three slots each for phones")
+        links = [set(it.links) for it in waiting]
+        crowd.run(60_000)
+        for phone, before in zip(waiting, links, strict=True):
+            self.assertTrue(before & set(phone.links))
+            self.relays(phones[0], phone)
+
+    def test_only_a_far_relay_that_is_not_the_first_and_halves_the_distance_leaps(self) -> None:
+        relay, other, _ = grow(Crowd(), 3)
+        [k] = [it for it in relay.company.near() if it.pk == other.me.pk]
+        ahead, behind = ((position(it) + 1).to_bytes(8) for it in (other, relay))
+        is_leap = relay.company.hops.is_leap
+        self.assertFalse(is_leap(ahead, 7, k))
+        with patch("tom.ring.hops.FAR", 0):
+            self.assertEqual((is_leap(ahead, 7, k), is_leap(ahead, 8, k), is_leap(behind, 7, k)), (True, False, False))
 
     def test_one_link_joins_two_rings(self) -> None:
         crowd = Crowd()

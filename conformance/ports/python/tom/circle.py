@@ -10,7 +10,7 @@ from .chores import Embargo
 from .drops import Drop, Reason
 from .neighbour import FIRST, Link
 from .overlay import ASK, BYE, NEED, NO, YES, Neighbour
-from .ring.points import block
+from .ring.points import block, distance, point
 from .ring.wire import SLOTS
 
 if TYPE_CHECKING:
@@ -52,7 +52,7 @@ class Circle:
             if it is None:
                 continue
             if it.due <= now and it.tries == TRIES:
-                self.word(k, NO)
+                self._refused_by(k, it.what)
                 continue
             if it.due <= now:
                 it.due, it.tries = now + AGAIN, it.tries + 1
@@ -79,14 +79,20 @@ class Circle:
         elif what == YES and not bond.near:
             self._say(k, BYE)
         elif what == NO and bond.asked is not None:
-            self.refused.add(k.pk, REFUSED)
-            company.subnets.refused(k.pk)
-            company.standing.refused(k.pk, bond.asked.what)
-            bond.asked = None
-            company.changed()
+            if bond.routes and k.pk in company.standing.homes:
+                company.waiting.refused(k.pk)
+            self._refused_by(k, bond.asked.what)
         elif what == BYE and bond.near:
             self.refused.add(k.pk, AGAIN)
             company.part(k)
+
+    def _refused_by(self, k: Link, what: int) -> None:
+        company = self._company
+        self.refused.add(k.pk, REFUSED)
+        company.subnets.refused(k.pk)
+        company.standing.refused(k.pk, what)
+        company.bonds[k.number].asked = None
+        company.changed()
 
     def require(self, k: Link) -> None:
         """For frames that only neighbours send. From a node that was asked, they count as YES (GSP-1)."""
@@ -120,10 +126,21 @@ class Circle:
             [it for it in spare if not company.bonds[it.number].sent_need]
             or [it for it in spare if blocks[block(it.observed)] >= blocks[block(k.observed)] + 2]
             or (spare if needed else [])
+            or [it for it in spare if self._gives_way(it, k) and blocks[block(it.observed)] >= blocks[block(k.observed)]]
         )
         if victims:
             self._dismiss(max(victims, key=lambda it: (blocks[block(it.observed)], it.round_trip or 0, it.order)))
         return bool(victims)
+
+    def _gives_way(self, neighbour: Link, asker: Link) -> bool:
+        """Whether the neighbour has a nearer home in the leaf set, and the asker has none there."""
+        company, own = self._company, self._company.members.position
+        leaves = [company.view(k) for k in company.standing.linked(company.standing.leaves) if not company.trust.is_suspect(k)]
+        if own is None or any(it.names(asker.handle) for it in leaves):
+            return False
+        handle = point(neighbour.handle)
+        homes = [it.position for it in leaves if it.position is not None and it.names(neighbour.handle)]
+        return any(distance(it, handle) < distance(own, handle) for it in homes)
 
     def _dismiss(self, k: Link) -> None:
         self._say(k, BYE)

@@ -42,6 +42,7 @@ from .ring.repair import Repair
 from .ring.requests import Requests
 from .ring.standing import Standing
 from .ring.trust import Probe, Silence, Trust
+from .ring.waiting import Waiting
 from .shortcuts import Shortcuts
 from .tree import Tree
 
@@ -108,6 +109,7 @@ class Company:
         self.shortcuts = Shortcuts(node, self)
         self.members = Members(node, self)
         self.standing = Standing(node, self, secret)
+        self.waiting = Waiting(node, self)
         self.repair = Repair(node, self)
         self.lists = Lists(node, self)
         self.hops = Hops(node, self)
@@ -147,7 +149,9 @@ class Company:
 
     def review(self) -> None:
         """Works out this node's place and links anew from what it knows."""
-        for part in (self.members, self.standing, self.subnets, self.orders, self.circle, self.lists, self.repair, self.trust):
+        self.members.review()
+        self.waiting.review()
+        for part in (self.standing, self.subnets, self.orders, self.circle, self.lists, self.repair, self.trust):
             part.review()
         for duty in (self.observer, self.readings, self.validator, self.roles):
             duty.review()
@@ -191,6 +195,7 @@ class Company:
 
     def dial_failed(self, pk: bytes) -> None:
         self.dials.failed(pk)
+        self.waiting.dial_failed(pk)
         if self._node.routes.direct_link(pk) is None:
             self.members.avoided.add(pk, UNREACHABLE)
         self.changed()
@@ -246,6 +251,7 @@ class Company:
         bond, is_first = self.bonds[k.number], not self.near()
         self.chores.soon(self.hearsay.exchange, EPOCH_MS)
         bond.near, bond.asked = True, None
+        self.waiting.accepted(k.pk)
         if self.absent is not None and is_first:
             self.absent.first_neighbour()
         self.tree.add(k)

@@ -85,7 +85,7 @@ class Dials:
     def _ends(self, k: Link) -> int | None:
         """When a link of a purpose that has ended is closed (OVL-15)."""
         bond = self._company.bonds[k.number]
-        if not bond.visit or bond.near or bond.asked is not None:
+        if not bond.visit or bond.near or bond.asked is not None or k.pk == self._company.waiting.host:
             return None
         has_room = 4 * len(self._node.links) <= 3 * self._node.config.room("links")
         if self._node.punches is not None and has_room and self._node.routes.is_standby(k):

@@ -200,7 +200,9 @@ class Relay:
         self._remember(held, out)
         held.queued = out
         self.held.append(held)
-        raw = with_path(env.raw, env.attempt, env.hop - 1)
+        company = self._node.company
+        leaps = company is not None and company.hops.is_leap(env.dst, env.hop, out)
+        raw = with_path(env.raw, env.attempt, env.hop if leaps else env.hop - 1)
         item = Outgoing(b"", held, lambda: self._left(held, out))
         item.frame = link.encode(link.EnvelopeFrame(raw, self._trace(held)))
         out.put(queue_of(env.class_), item)
@@ -344,7 +346,8 @@ class Relay:
         self._has_way(entry)
         entry.resps += 1
         is_short = self._node.company is not None and 2 * len(self.held) > self._node.config.room("forwards")  # ACC-11
-        self._back(entry, with_path(env.raw, env.attempt, env.hop - 1), may_wait=not is_short)
+        leaps = self._node.company is not None and self._node.company.hops.is_leap_back(entry.dst, env.hop)
+        self._back(entry, with_path(env.raw, env.attempt, env.hop if leaps else env.hop - 1), may_wait=not is_short)
 
     def pass_nack(self, k: Link, env: Envelope, body: NackBody) -> None:
         entry = self._entry(body.ref, Reason.NACK_UNKNOWN)

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING
 
 from ..neighbour import Link
 from ..routing import Query, Verdict
+from .members import SMALL
 from .points import RING, distance, point
 
 if TYPE_CHECKING:
@@ -14,6 +15,8 @@ if TYPE_CHECKING:
     from ..node import Node
 
 LEAVES = 4
+FAR = 64  # in mean distances between members
+ALL_HOPS = 8
 
 
 def _sight(target: int, own: int | None, listed: Iterable[int | None]) -> tuple[int, int]:
@@ -58,12 +61,33 @@ class Hops:
         """RNG-21, RNG-22. None if RTE-1 applies unchanged."""
         company = self._company
         if company.members.small:
-            k = self.next(q, True)
+            k = self.next(q, True) or self._waiting_link(q)
             return None if k is None or k.number == q.last else k
         if q.in_link is None:
-            return self._same_again(q) or self.next(q, True, any_member=True)
+            return self._same_again(q) or self.next(q, True, any_member=True) or self._waiting_link(q)
         holds = len(company.standing.linked(company.standing.leaves)) == LEAVES and not self._node.routes.direct(q)
         return self.next(q, True) or (Verdict.HOLD if holds else None)
+
+    def _waiting_link(self, q: Query) -> Link | None:
+        """RNG-33."""
+        k = self._company.waiting.link()
+        return k if q.in_link is None and k in self._node.routes.candidates(q) else None
+
+    def is_leap(self, dst: bytes, hop: int, out: Link) -> bool:
+        """RNG-36."""
+        position, view = self._company.members.position, self._company.view(out)
+        if position is None or view.position is None or not self.is_leap_back(dst, hop):
+            return False
+        onward, _ = _sight(point(dst), view.position, view.positions)
+        return 2 * onward <= distance(position, point(dst))
+
+    def is_leap_back(self, dst: bytes, hop: int) -> bool:
+        """RNG-37."""
+        position = self._company.members.position
+        return hop < ALL_HOPS and position is not None and self._is_far(distance(position, point(dst)))
+
+    def _is_far(self, away: int) -> bool:
+        return away > FAR * RING // max(self._company.members.size, SMALL)
 
     def _same_again(self, q: Query) -> Link | None:
         k = next((k for k in self._company.near() if k.number == q.last and k.handle != q.handle), None)

@@ -50,7 +50,7 @@ class Repair:
         members = [k for k in near if company.view(k).position and company.routes(k)]
         if self._place.is_due(bool(position and members)):
             company.requests.near(company.members.centre, company.any_of(members))
-        alone = not near or (self._rounds > 0 and self._severe)
+        alone = (not near and not company.waiting.dials_nobody_else()) or (self._rounds > 0 and self._severe)
         lacking = not alone and (self._rounds > 0 or company.standing.lacks_home())
         if self._routine.is_due(position is not None) | self._lacking.is_due(lacking):
             self._dial(1)
@@ -62,11 +62,14 @@ class Repair:
         members, handle = self._company.members, points.point(self._node.me.handle)
         eligible = members.eligible()
         unknown = members.in_sight - {it.position for it in members.known.values()}
+        backs_off = self._company.waiting.backs_off()  # RNG-34 then searches around the handle
         for centre in (handle, members.centre):
+            if backs_off and centre == handle:
+                continue
             for it in points.around(centre, unknown | eligible.keys()):
                 if it in unknown:
                     return centre, it ^ 1  # a position that equals the target would be ignored
-        return () if eligible else (handle,)
+        return () if eligible or backs_off else (handle,)
 
     def _dial(self, count: int) -> None:
         """Dials random remembered nodes: those that serve before the others (RNG-15)."""

@@ -47,7 +47,8 @@ class Standing:
         return [near[pk] for pk in keys if pk in near]
 
     def lacks_home(self) -> bool:
-        return len(self.linked(self.homes)) < self._wanted or self._company.bridge.lacks_home()
+        lacks = len(self.linked(self.homes)) < self._wanted and not self._company.waiting.dials_nobody_else()
+        return lacks or self._company.bridge.lacks_home()
 
     def refused(self, pk: bytes, what: int) -> None:
         """RNG-13."""
@@ -77,12 +78,16 @@ class Standing:
         company, members = self._company, self._company.members
         around = [eligible[it] for it in points.around(points.point(self._node.me.handle), eligible)]
         homes = [it.pk for it in sorted(around, key=lambda it: (it.pk not in self.homes, members.cost(it)))]
+        most = self._wanted
+        if company.waiting.backs_off():
+            homes = company.waiting.choose_homes(self._wanted)
+            most = max(most, len(homes))
         willing = [k for k in self._node.links.values() if k.forwards and k.greeted and company.bonds[k.number].part]
         willing = [k for k in willing if k.pk not in company.circle.refused and k.pk not in company.trust.failed]
         willing.sort(key=lambda k: k.pk not in self.homes)
         if len(self.leaves) < 2:
             homes += [k.pk for k in willing if k.pk not in homes]
-        homes = list(dict.fromkeys(homes[: self._wanted] + company.bridge.homes(willing)))
+        homes = list(dict.fromkeys(homes[:most] + company.bridge.homes(willing)))
         if homes != self.homes:
             self.homes = homes
             company.own.changed(urgent=False)  # a review never asks for another at once
