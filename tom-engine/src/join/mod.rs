@@ -14,6 +14,7 @@ mod bridge;
 mod circle;
 mod contacts;
 mod dials;
+mod room;
 mod seek;
 
 use alloc::collections::BTreeSet;
@@ -113,6 +114,13 @@ impl<K: Keys> Network<K> {
     }
 
     pub(crate) fn seek_links(&mut self, base: &mut Base<K>) {
+        if self.seeker.wants_report(base.now)
+            && let Some(event) = self
+                .seeker
+                .note_report(&base.node.network_status(), base.now)
+        {
+            base.outputs.emit(event);
+        }
         self.remember_peers(base);
         while let Some((peer, motive)) = self.seeker.next_dial(base.now) {
             self.dial(base, peer, Purpose::Search(motive));
