@@ -63,7 +63,7 @@ pub(super) fn many_peers(trial: &mut Trial) -> Result<()> {
         peers.push(peer);
     }
     for (index, peer) in peers.iter().enumerate() {
-        if index % 3 == 0 {
+        if index.is_multiple_of(3) {
             establish(trial, *peer, PORT)?;
         } else {
             establish(trial, PORT, *peer)?;

@@ -208,6 +208,8 @@ fn a_restart_when_a_renewal_is_near_makes_a_new_link_too() {
         world.ends[restarts] = world.start(restarts as u8 + 1, Config::default());
         world.keep(restarts, stays);
         world.run(DELAY.times(4));
+        // The handshake alone passes for a renewal.
+        assert_eq!(world.ends[stays].link(), Some(old));
         world.send(restarts, &HELLO);
         world.run(DELAY);
         let new = world.ends[stays].link().unwrap();
