@@ -40,7 +40,11 @@ fn a_port_that_never_retries_fails_with_the_history_of_the_lost_message() {
 fn a_false_delivered_a_changed_payload_and_a_missing_expiry_each_name_their_rule() {
     for (edit, case, rule) in [
         (r#"s/"sent"/"delivered"/"#, "soak-steady", "DLV-15"),
-        (r#"s/"payload":"../"payload":"/"#, "soak-steady", "CNT-7"),
+        (
+            r#"s/"payload":"[0-9a-f]\{2\}/"payload":"/"#,
+            "soak-steady",
+            "CNT-7",
+        ),
         (r#"s/{"is":"deliver"[^}]*}/&,&/"#, "soak-steady", "DLV-17"),
         (r#"s/"expired"/"sent"/"#, "soak-days", "DLV-3"),
     ] {

@@ -234,6 +234,13 @@ fn leaf_is_never_asked_to_forward() {
 /// DLV-28.
 #[test]
 fn neighbour_that_begins_to_forward_wakes_a_waiting_message() {
+    let hello = |profile| {
+        let mut datagram = vec![0; 32];
+        let hello = Frame::Hello(Hello::new(profile, 65_538, None, 0));
+        let len = hello.emit(&mut datagram).unwrap();
+        datagram.truncate(len);
+        datagram
+    };
     let mut village = Village::row(3, 13);
     let link = village.links(0, 1)[0];
     village.run(Span::from_millis(100));
@@ -247,14 +254,6 @@ fn neighbour_that_begins_to_forward_wakes_a_waiting_message() {
             .run_until_delivered(0, id, Span::from_millis(100))
             .is_some()
     );
-}
-
-fn hello(profile: WireProfile) -> Vec<u8> {
-    let mut datagram = vec![0; 32];
-    let hello = Frame::Hello(Hello::new(profile, 65_538, None, 0));
-    let len = hello.emit(&mut datagram).unwrap();
-    datagram.truncate(len);
-    datagram
 }
 
 /// RTE-36.
