@@ -121,8 +121,10 @@ pub enum Event {
     },
     /// The node has found no home in the open network, because the members near it are full. It waits at one of them,
     /// which still carries its messages, but no broadcasts.
+    #[non_exhaustive]
     NoHome,
     /// The node has a home again, after `no_home`.
+    #[non_exhaustive]
     HomeFound,
     /// The node has signed a new anchor.
     #[non_exhaustive]

@@ -200,6 +200,9 @@ impl Pump {
             }
             Event::StoreFails => self.store_fails = true,
             Event::StoreWorks => self.store_fails = false,
+            Event::NoHome { .. } => tracing::warn!(
+                "no home found, since the nodes that can be dialled are full: messages still arrive, but broadcasts do not"
+            ),
             Event::Twin { by, .. } => tracing::warn!(
                 neighbour = %by,
                 "another node runs with this one's identity, and gets part of its messages: end one of them"
