@@ -31,7 +31,7 @@ fn dense_list() -> Vec<u8> {
         locator: Locator {
             service: 3,
             coordinates: [0; 3],
-            addresses: Candidates::parse(&addresses).unwrap(),
+            addresses: Candidates::parse(&addresses).expect("a list"),
         },
     };
     made(|out| RingFrame::links(out, &head, (0..).zip(listed)))
@@ -68,7 +68,7 @@ fn forwarded(stage: &mut Stage, dst: Who, hop: u8) -> Option<Vec<u8>> {
 }
 
 fn hop_of(envelope: &[u8]) -> u8 {
-    Envelope::parse(envelope).unwrap().head.hop
+    Envelope::parse(envelope).expect("an envelope").head.hop
 }
 
 fn hop_after(stage: &mut Stage, dst: Who, hop: u8) -> Option<u8> {

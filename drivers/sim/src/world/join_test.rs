@@ -5,7 +5,7 @@ use std::sync::Arc;
 use crate::net::latency::Table;
 use crate::run::{QueueKind, Verdict, run};
 use crate::scenario::model::{Churn, Pick, Shape};
-use crate::scenario::{Files, Scenario, expand};
+use crate::scenario::{Files, Scenario, expand, parse};
 use crate::time::{Span, Time};
 use crate::world::{ChosenWorld, Setup, Stop};
 
@@ -61,7 +61,7 @@ fn phones_that_find_no_room_rest_and_are_still_reached() {
           { metric = "no_room_rate", op = ">=", value = "10%" },
         ]
     "#;
-    let scenario = Scenario::parse(text, "no-room").expect("a scenario");
+    let scenario = parse(text, "no-room").expect("a scenario");
     let schedule = expand(&scenario, 1, &Files::of("no-room")).expect("a schedule");
     let setup = Setup::new(
         Arc::new(scenario),
