@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
 """Carries the figures of simulated networks on to three million nodes, and prints them as a table.
 
-A way over the ring grows by a fixed number of relays each time the network doubles, and so does its variance.
-So delay and traffic are modelled as straight lines over the logarithm of the size. Tables follow a node's neighbours,
-whose number levels off, so they keep their last value. The model of the smaller sizes has to predict the largest,
-or this exits with 1. The model of all sizes gives the last column.
+The ways of first messages are computed at full size, by `examples/ways`. A way grows by a fixed number of relays each
+time the network doubles, so delay and traffic are modelled as straight lines over the logarithm of the size. Tables
+follow a node's neighbours, whose number levels off, so they keep their last value. The model of the smaller sizes has
+to predict the largest, and nearly all first attempts have to arrive, or this exits with 1. The model of all sizes gives
+the last column.
 """
 
 import argparse
@@ -17,14 +18,19 @@ from collections.abc import Callable
 from pathlib import Path
 
 SCENARIO = Path(__file__).parent / "scenarios/size.toml"
+WAYS = Path(__file__).parent / "examples/ways/main.rs"
+MEMBER_SHARE = 0.4
+SERVER_SHARE = 0.1
 GOAL = 3_000_000
-MAX_RELAYS = 8
+MOST_LOST = 0.01
 TOLERANCE = 0.2
 
 Metrics = dict[str, float]
-GROWING = {
+COMPUTED = {
     "relays on the way, mean": "relays_mean",
-    "their variance": "relays_variance",
+    "neighbours": "neighbours",
+}
+GROWING = {
     "delay in ms, median": "latency_p50_ms",
     "delay in ms, P99": "latency_p99_ms",
     "upkeep of a node, B/s": "maintenance",
@@ -33,12 +39,11 @@ GROWING = {
     "return routes at a node": "table.returns.mean",
 }
 LEVEL = {
-    "neighbours": "neighbours",
     "known peers": "table.peers.mean",
     "contacts": "table.contacts.mean",
     "accounts": "table.accounts.mean",
 }
-FIGURES = GROWING | LEVEL
+FIGURES = COMPUTED | GROWING | LEVEL
 
 
 def simulate(simulator: str, nodes: int, folder: Path) -> Metrics:
@@ -53,7 +58,6 @@ def simulate(simulator: str, nodes: int, folder: Path) -> Metrics:
         folder.mkdir(parents=True, exist_ok=True)
         file.write_text(output)
     metrics: Metrics = json.loads(file.read_text())["metrics"]
-    metrics["relays_variance"] = metrics["relays_deviation"] ** 2
     return metrics | {f"{name}_ms": metrics[name] * 1000 for name in ["latency_p50", "latency_p99"]}
 
 
@@ -63,9 +67,18 @@ def fit(runs: dict[int, Metrics]) -> Callable[[int], Metrics]:
     return lambda nodes: runs[max(runs)] | {name: line.intercept + line.slope * math.log(nodes) for name, line in lines.items()}
 
 
-def too_far(model: Metrics) -> float:
-    """The share of first attempts that need more relays than an envelope may cross, if their number is normal."""
-    return 1 - statistics.NormalDist(model["relays_mean"], math.sqrt(model["relays_variance"])).cdf(MAX_RELAYS + 0.5)
+def build_ways(folder: Path) -> Path:
+    program = folder.resolve() / "ways"
+    subprocess.run(["rustc", "--edition", "2024", "-O", "-o", str(program), str(WAYS)], check=True)
+    return program
+
+
+def compute(ways: Path, nodes: int) -> Metrics:
+    """The figures of a settled ring with the scenario's shares of members and servers."""
+    sizes = [nodes, round(nodes * MEMBER_SHARE), round(nodes * SERVER_SHARE)]
+    output = subprocess.run([str(ways), *map(str, sizes)], stdout=subprocess.PIPE, text=True, check=True).stdout
+    metrics: Metrics = json.loads(output)
+    return metrics
 
 
 def main() -> int:
@@ -78,21 +91,28 @@ def main() -> int:
         parser.error("two sizes make the line, and a third checks it")
     runs = {nodes: simulate(args.simulator, nodes, args.folder) for nodes in sorted(args.sizes)}
     *smaller, largest = runs
-    simulated, predicted = runs[largest], fit({nodes: runs[nodes] for nodes in smaller})(largest)
-    carried = fit(runs)(GOAL)
+    ways = build_ways(args.folder)
+    simulated = runs[largest]
+    predicted = fit({nodes: runs[nodes] for nodes in smaller})(largest) | compute(ways, largest)
+    carried = fit(runs)(GOAL) | compute(ways, GOAL)
 
     print(f"| | {largest:,}, simulated | {largest:,}, model from up to {smaller[-1]:,} | {GOAL:,}, model |")
     print("|---|---:|---:|---:|")
     for what, name in FIGURES.items():
         cells = [f"{it[name]:,.{int(it[name] < 20)}f}" for it in [simulated, predicted, carried]]
         print(f"| {what} | {' | '.join(cells)} |")
-    shares = [1 - simulated["first_try_rate"], too_far(predicted), too_far(carried)]
+    shares = [1 - simulated["first_try_rate"], predicted["lost"], carried["lost"]]
     print(f"| first attempts that do not arrive | {' | '.join(f'{100 * share:.1f} %' for share in shares)} |")
+    without_leaps = [f"{100 * model['lost_without_leaps']:.1f} %" for model in [predicted, carried]]
+    print(f"| the same if no relay leaps | | {' | '.join(without_leaps)} |")
 
     missed = [what for what, name in FIGURES.items() if abs(predicted[name] / simulated[name] - 1) > TOLERANCE]
     if missed:
         print(f"the model is off by over {TOLERANCE:.0%} in: {'; '.join(missed)}", file=sys.stderr)
-    return int(bool(missed))
+    loses_too_many = carried["lost"] >= MOST_LOST
+    if loses_too_many:
+        print(f"among {GOAL:,} nodes, {MOST_LOST:.0%} or more of first attempts do not arrive", file=sys.stderr)
+    return int(bool(missed) or loses_too_many)
 
 
 if __name__ == "__main__":
