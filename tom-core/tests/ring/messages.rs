@@ -131,7 +131,13 @@ fn a_relay_outside_the_open_network_is_asked_at_the_second_attempt() {
 fn only_a_second_message_starts_an_introduction() {
     let mut tiny = Stage::new(computer());
     tiny.join(50, &[70]);
-    for (mut stage, messages) in [(Stage::ring(), 2), (tiny, 1)] {
+    let mut crowded = Stage::new(computer());
+    let clients: Vec<_> = (70..103).collect();
+    for who in &clients {
+        crowded.peer(*who).member = false;
+    }
+    crowded.join(50, &clients);
+    for (mut stage, messages) in [(Stage::ring(), 2), (tiny, 1), (crowded, 2)] {
         for n in 1..=messages {
             stage.send(70);
             stage.run(20);

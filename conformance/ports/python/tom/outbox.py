@@ -250,7 +250,7 @@ class Outbox:
             if m.visible and sealed.session is not None:
                 company.shortcuts.proven(m.handle, k, sealed.n)
                 company.subnets.proven(m.handle, k, sealed.n)
-        if over_relay and (company is None or company.members.small or sealed.session is not None):  # RNG-23
+        if over_relay and (company is None or company.waiting.is_among_few() or sealed.session is not None):  # RNG-23
             self._node.meeting.proven_over_relay(m.to)
 
     def _late(self, s: Settled, ref: bytes, secret: bytes) -> None:

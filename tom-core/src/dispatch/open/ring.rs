@@ -168,9 +168,12 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
     /// Returns whether two nodes have talked enough for an introduction. If that has brought no link, they meet
     /// at the recipient's home. Spec RNG-23, OVL-22.
     fn shorten_route(&mut self, settled: &Settled, at: LinkRef) -> bool {
-        let Some(mut ring) = self.open.ring().filter(|ring| !ring.is_small()) else {
+        let Some(mut ring) = self.open.ring() else {
             return true;
         };
+        if ring.is_small() {
+            return settled.session.is_some() || !ring.is_crowded();
+        }
         let dst = settled.contact.handle;
         // The first two session messages leave the introduction time to work.
         let counter = settled

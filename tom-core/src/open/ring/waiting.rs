@@ -21,6 +21,8 @@ const TRIAL_FIRST: Span = Span::from_secs(15);
 const TRIAL_CALM: Span = Span::from_secs(600);
 /// Time enough to dial a member and hear its answer.
 const TRIAL_LIFE: Span = Span::from_secs(20);
+/// A list with more entries shows a crowd. Spec RNG-23.
+const CROWD: usize = 32;
 /// How many of the nearest positions in the lists are looked at.
 const LISTED: usize = 12;
 /// The interval between searches for new members.
@@ -57,6 +59,12 @@ impl Tables<'_> {
     /// Spec RNG-34.
     pub(super) const fn backs_off(&self) -> bool {
         self.state.waiting.refusals >= REFUSALS
+    }
+
+    /// Whether the members serve many nodes, however few they are. Spec RNG-23.
+    pub(crate) fn is_crowded(&self) -> bool {
+        let mut neighbours = self.neighbours.values();
+        self.state.waiting.refusals > 0 || neighbours.any(|neighbour| neighbour.list.len() > CROWD)
     }
 
     /// Whether this node has no home, because the members around its handle are full. Spec RNG-35.

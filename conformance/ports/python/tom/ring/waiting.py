@@ -17,6 +17,7 @@ if TYPE_CHECKING:
 REFUSALS = 6  # RNG-34
 MINUTE, TEN_MINUTES = 60_000, 600_000
 FIRST_TRIAL = 15_000
+CROWDED_LIST = 32  # RNG-23
 
 
 class Waiting:
@@ -69,6 +70,12 @@ class Waiting:
     def finds_no_room(self) -> bool:
         """RNG-35."""
         return bool(self._around) and not self._homes() and all(it.pk in self._full for it in self._around)
+
+    def is_among_few(self) -> bool:
+        """Whether the ring is small and not crowded (RNG-23)."""
+        company = self._company
+        has_long_list = any(len(company.view(k).slots) > CROWDED_LIST for k in company.near())
+        return company.members.small and not has_long_list and not any(it.pk in self._full for it in self._around)
 
     def _homes(self) -> list[bytes]:
         standing = self._company.standing
