@@ -728,6 +728,7 @@ class Network(TypedDict):
     kept_bytes: int  # The total size of the envelopes that the node holds for others, in bytes.
     look_ups: int  # The number of lookups under way.
     neighbours: int  # The number of the node's neighbours in the open network.
+    no_room: bool  # Whether the node has no home because the members near it are full.
     peers: int  # The number of peer records that the node knows.
     position: str | None  # The node's position in the ring, as 16 hexadecimal digits.
     serves: bool  # Whether strangers can dial the node.
@@ -982,6 +983,15 @@ class RoleEvent(TypedDict):
     event: Literal["role"]
     role: Role  # The node's new role.
 
+class NoHomeEvent(TypedDict):
+    """The node has found no home in the open network, because the members near it are full. It waits at one of them,
+    which still carries its messages, but no broadcasts."""
+    event: Literal["no_home"]
+
+class HomeFoundEvent(TypedDict):
+    """The node has a home again, after `no_home`."""
+    event: Literal["home_found"]
+
 class AnchorSetEvent(TypedDict):
     """The node has signed a new anchor."""
     event: Literal["anchor_set"]
@@ -1052,6 +1062,8 @@ Event: TypeAlias = (
     | IncompatibleEvent
     | TwinEvent
     | RoleEvent
+    | NoHomeEvent
+    | HomeFoundEvent
     | AnchorSetEvent
     | BugEvent
     | TransferEvent
