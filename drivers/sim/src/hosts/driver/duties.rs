@@ -14,7 +14,6 @@ const SCENARIO: &str = r#"
 scenario = { name = "duties", duration = "1h" }
 topology = { nodes = 2 }
 profile = [{ size = "desktop", durable = true }]
-[engine]
 "#;
 
 /// The ledger knows none of the kit's messages, so its verdict does not count here.
