@@ -338,13 +338,17 @@ impl Hosts<'_> {
                 self.check(node, confirmed.map_err(bug));
             }
             Output::Event(Event::Message { id, state, .. }) => {
+                let may_lie = host.uses_ports;
                 let sent = self.ledger.sent(id);
                 let is_on_disk = || {
                     sent.as_ref()
                         .is_some_and(|(to, payload)| self.hosts[*to as usize].has_stored(payload))
                 };
-                let result = self.ledger.reported(self.now, id, state.0, is_on_disk);
-                self.check(node, result);
+                // A member that lies sends past its engine, which then takes the message for the application's.
+                if sent.is_some() || !may_lie {
+                    let result = self.ledger.reported(self.now, id, state.0, is_on_disk);
+                    self.check(node, result);
+                }
             }
             Output::Event(Event::Bug { bug, .. }) => {
                 self.check(node, Err((Invariant::NoBug, format!("{bug:?}"))));
