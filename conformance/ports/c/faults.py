@@ -30,21 +30,27 @@ class Error(Exception):
 
 
 @dataclass(frozen=True)
-class Fault:
-    name: str
-    rule: str
-    noticed: str
+class Edit:
+    """Replaces a text that occurs once in a file."""
+
     file: str
     find: str
     replace: str
 
     def planted_in(self, folder: Path) -> str:
-        """The text that the fault's file in this folder has with the fault."""
+        """The text that the file in this folder has after the edit."""
         text = (folder / self.file).read_text("utf-8")
         count = text.count(self.find)
         if count != 1:
-            raise Error(f"{self.name}: {self.find!r} occurs {count} times in {self.file}")
+            raise Error(f"{self.find!r} occurs {count} times in {self.file}")
         return text.replace(self.find, self.replace)
+
+
+@dataclass(frozen=True)
+class Fault(Edit):
+    name: str
+    rule: str
+    noticed: str
 
 
 def load_faults(only: list[str]) -> list[Fault]:
@@ -80,7 +86,7 @@ def run(command: list[str], folder: Path | None = None) -> subprocess.CompletedP
 
 
 class Build:
-    """A copy of the port's sources, in which one fault at a time is built."""
+    """A copy of the port's sources, in which one variant at a time is built."""
 
     def __init__(self, folder: Path) -> None:
         self.folder = folder
@@ -94,14 +100,15 @@ class Build:
         """Builds the port without a fault. Later builds use its objects."""
         self.make("the unchanged port", self.sources, ".o")
 
-    def with_fault(self, fault: Fault) -> None:
-        path = self.folder / fault.file
-        original = path.read_bytes()
-        planted = fault.planted_in(self.folder)
-        changed = self.sources if path.suffix == ".h" else [path]
-        path.write_text(planted, "utf-8")
-        self.make(fault.name, changed, ".fault.o")
-        path.write_bytes(original)
+    def with_edits(self, name: str, edits: list[Edit]) -> None:
+        """Each edit needs a file of its own."""
+        paths = [self.folder / edit.file for edit in edits]
+        for path, edit in zip(paths, edits, strict=True):
+            path.write_text(edit.planted_in(HERE), "utf-8")
+        changes_header = any(path.suffix == ".h" for path in paths)
+        self.make(name, self.sources if changes_header else paths, ".edited.o")
+        for path, edit in zip(paths, edits, strict=True):
+            shutil.copy(HERE / edit.file, path)
 
     def make(self, name: str, changed: list[Path], suffix: str) -> None:
         """Compiles the changed sources to objects with this suffix, and links them with the unchanged rest."""
@@ -129,7 +136,7 @@ def count_missed(faults: list[Fault], template: list[str], build: Build) -> int:
         raise Error(f"the unchanged port: the command exited with {result.returncode}\n{result.stdout}")
     missed = 0
     for fault in faults:
-        build.with_fault(fault)
+        build.with_edits(fault.name, [fault])
         result = run(command)
         if result.returncode == FAILED:
             print(f"caught {fault.name} ({fault.rule})", flush=True)

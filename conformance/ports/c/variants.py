@@ -13,18 +13,9 @@ import tempfile
 from dataclasses import dataclass
 from pathlib import Path
 
-PORT = Path(__file__).resolve().parent.parent
-CONFORMANCE = PORT.parent.parent
-FLAGS = ["-std=c99", "-w", f"-I{PORT}/src", f"-I{PORT}/host", '-DTOM_CAPACITIES="capacities.h"']
+from faults import HERE, Build, Edit
 
-
-@dataclass(frozen=True)
-class Edit:
-    """Replaces a text that occurs once in a file of src/."""
-
-    file: str
-    find: str
-    replace: str
+CONFORMANCE = HERE.parent.parent
 
 
 @dataclass(frozen=True)
@@ -37,34 +28,34 @@ class Fault:
 
 
 FAULTS = [
-    Fault(Edit("session.c", "tom_rekey(&session->send_key);", ";"), "initiator-sends-across-epochs", "`sealed` of DATA"),
-    Fault(Edit("window.c", "tom_rekey(&window->keys[0]);", ";"), "receives-across-epochs", "BadTag"),
-    Fault(Edit("session.c", "!tom_window_is_full(node, session);", "true;"), "initiator-fills-a-window", "missing SEAL"),
-    Fault(Edit("outbox.c", "message->copies > 0;", "false;"), "no-key-starts-a-renewal", "unexpected SEAL"),
-    Fault(Edit("neighbours.c", "= tom_unix_time(node);", "= 12345;"), "hello-of-a-leaf", "`unix` of hello"),
-    Fault(Edit("neighbours.c", ".version = 1,", ".version = 1, .features = 0xff,"), "hello-of-a-leaf", "`features`"),
-    Fault(Edit("neighbours.c", ".max_frame = TOM_MAX_FRAME", ".max_frame = 65538"), "hello-of-a-leaf", "`maxFrame`"),
-    Fault(Edit("output.c", "frame.len > TOM_MAX_ENVELOPE", "frame.len > TOM_MAX_FRAME"), "burst-of-proofs", "`mtu`"),
-    Fault(Edit("retry.c", "tom_due(node, at) &&", "at <= node->now &&"), "messages-wait-apart", "`wake`"),
-    Fault(Edit("retry.c", "message->undoubled + 1;", "0;"), "nack-with-two-links", "unexpected SEAL"),
+    Fault(Edit("src/session.c", "tom_rekey(&session->send_key);", ";"), "initiator-sends-across-epochs", "`sealed` of DATA"),
+    Fault(Edit("src/window.c", "tom_rekey(&window->keys[0]);", ";"), "receives-across-epochs", "BadTag"),
+    Fault(Edit("src/session.c", "!tom_window_is_full(node, session);", "true;"), "initiator-fills-a-window", "missing SEAL"),
+    Fault(Edit("src/outbox.c", "message->copies > 0;", "false;"), "no-key-starts-a-renewal", "unexpected SEAL"),
+    Fault(Edit("src/neighbours.c", "= tom_unix_time(node);", "= 12345;"), "hello-of-a-leaf", "`unix` of hello"),
+    Fault(Edit("src/neighbours.c", ".version = 1,", ".version = 1, .features = 0xff,"), "hello-of-a-leaf", "`features`"),
+    Fault(Edit("src/neighbours.c", ".max_frame = TOM_MAX_FRAME", ".max_frame = 65538"), "hello-of-a-leaf", "`maxFrame`"),
+    Fault(Edit("src/output.c", "frame.len > TOM_MAX_ENVELOPE", "frame.len > TOM_MAX_FRAME"), "burst-of-proofs", "`mtu`"),
+    Fault(Edit("src/retry.c", "tom_due(node, at) &&", "at <= node->now &&"), "messages-wait-apart", "`wake`"),
+    Fault(Edit("src/retry.c", "message->undoubled + 1;", "0;"), "nack-with-two-links", "unexpected SEAL"),
 ]
 
 CHOICES = [
     # LNK-8: it repeats its HELLO, here for every envelope that it takes.
     Edit(
-        "receive.c",
+        "src/receive.c",
         "    uint8_t bytes[TOM_REF_LEN];\n",
         "    uint8_t bytes[TOM_REF_LEN];\n"
         "    tom_transmit(node, link, &(tom_frame){TOM_HELLO, .version = 1, .profile = 1, .max_frame = 1255});\n",
     ),
     # CON-12
-    Edit("clock.c", "if (node->has_own_clock)", "if (true)"),
+    Edit("src/clock.c", "if (node->has_own_clock)", "if (true)"),
     # RTE-36
-    Edit("proofs.c", "message->undoubled < other_relays", "false"),
+    Edit("src/proofs.c", "message->undoubled < other_relays", "false"),
     # SES-35
-    Edit("session.c", "return session && ", "return session && (session->confirmed || session->role == TOM_INITIATOR) && "),
+    Edit("src/session.c", "return session && ", "return session && (session->confirmed || session->role == TOM_INITIATOR) && "),
     # RTE-59
-    Edit("routing.c", "ROUTES_PER_PEER = 4", "ROUTES_PER_PEER = 2"),
+    Edit("src/routing.c", "ROUTES_PER_PEER = 4", "ROUTES_PER_PEER = 2"),
 ]
 
 
@@ -74,26 +65,15 @@ class Bench:
     def __init__(self, suite: Path, folder: Path) -> None:
         self.suite = suite
         self.folder = folder
-        sources = [*PORT.glob("src/*.c"), *PORT.glob("host/*.c")]
-        sources.remove(PORT / "host/udp.c")
-        subprocess.run(["cc", *FLAGS, "-c", *sources], cwd=folder, check=True)
+        self.variants = Build(folder)
+        self.variants.unchanged()
         # The runner needs one file of vectors. This one has none for a leaf.
         (folder / "vectors").mkdir()
         shutil.copy(CONFORMANCE / "vectors/prekeys.json", folder / "vectors")
 
     def build(self, edits: list[Edit]) -> Path:
-        """Each edit needs a file of its own."""
-        parts = {path.stem: path for path in self.folder.glob("*.o")}
-        for edit in edits:
-            text = (PORT / "src" / edit.file).read_text()
-            if text.count(edit.find) != 1:
-                sys.exit(f"{edit.file} does not have exactly one {edit.find!r}")
-            edited = self.folder / edit.file
-            edited.write_text(text.replace(edit.find, edit.replace))
-            parts[edited.stem] = edited
-        port = self.folder / "port"
-        subprocess.run(["cc", *FLAGS, *sorted(parts.values()), "-lsodium", "-o", port], check=True)
-        return port
+        self.variants.with_edits(str(edits), edits)
+        return self.variants.port
 
     def run(self, port: Path, transcripts: Path) -> subprocess.CompletedProcess[str]:
         cases = ["--vectors", str(self.folder / "vectors"), "--transcripts", str(transcripts)]
