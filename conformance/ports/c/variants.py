@@ -75,15 +75,15 @@ class Bench:
         self.variants.with_edits(str(edits), edits)
         return self.variants.port
 
-    def run(self, port: Path, transcripts: Path) -> subprocess.CompletedProcess[str]:
+    def run(self, port: Path, transcripts: Path, *flags: str) -> subprocess.CompletedProcess[str]:
         cases = ["--vectors", str(self.folder / "vectors"), "--transcripts", str(transcripts)]
-        command = [str(self.suite), "run", "--profile", "leaf+hardening", "--port", str(port), *cases]
+        command = [str(self.suite), "run", "--profile", "leaf+hardening", "--port", str(port), *cases, *flags]
         return subprocess.run(command, capture_output=True, text=True, check=False)
 
     def check_fault(self, fault: Fault) -> None:
         with tempfile.TemporaryDirectory() as transcripts:
             shutil.copy(CONFORMANCE / f"transcripts/{fault.transcript}.node.json", transcripts)
-            ran = self.run(self.build([fault.edit]), Path(transcripts))
+            ran = self.run(self.build([fault.edit]), Path(transcripts), "--no-soak")
         if ran.returncode != 1 or fault.names not in ran.stdout:
             sys.exit(f"{fault} is not reported:\n{ran.stdout}{ran.stderr}")
 
