@@ -233,6 +233,8 @@ mod testing;
 mod timer;
 
 pub use config::Settings;
+#[doc(hidden)]
+pub use flow::{Bbr, Delivery};
 #[allow(deprecated, reason = "the path of release 0.1")]
 pub use legacy::{config::Config, input, output};
 pub use node::Node;

@@ -9,7 +9,7 @@ use crate::MAX_MESSAGE;
 ///
 /// A hostile peer can make a link buffer `datagram_receive_bytes + window_bytes + max_streams * 65600`
 /// incoming bytes. A peer that does not read can make it buffer `datagram_queue_bytes * 2 +
-/// message_queue_bytes + window_bytes` outgoing bytes. The default total is 21 MB. If memory is short, lower
+/// message_queue_bytes + window_bytes` outgoing bytes. The default total is 28 MB. If memory is short, lower
 /// these or `max_links`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Config {
@@ -80,7 +80,7 @@ impl Default for Config {
             message_queue_bytes: 512 << 10,
             datagram_receive_bytes: 8 << 20,
             window_bytes: 4 << 20,
-            max_streams: 64,
+            max_streams: 160,
             initial_mtu: 1200,
             mtu_ceiling: 1452,
             segmentation_offload: true,

@@ -17,7 +17,7 @@ use crate::config::Config;
 use crate::keys::LinkKeys;
 use crate::options::{LONGEST_REST, Options};
 use crate::sockets::Sockets;
-use crate::{MAX_MESSAGE, tls};
+use crate::{MAX_MESSAGE, congestion, tls};
 
 /// The message whose signature seeds the keys for stateless resets; it is never sent anywhere.
 const RESET_LABEL: &[u8] = b"tom-quinn stateless reset keys, version 1";
@@ -121,6 +121,7 @@ fn parameters(config: &Config, options: Options) -> io::Result<TransportConfig> 
     let mut parameters = TransportConfig::default();
     parameters
         .initial_rtt(INITIAL_RTT)
+        .congestion_controller_factory(Arc::new(congestion::Factory))
         .keep_alive_interval((!options.probe).then_some(config.keep_alive))
         .max_idle_timeout(Some(idle))
         .max_concurrent_bidi_streams(VarInt::from_u32(may_rest.into()))

@@ -35,6 +35,7 @@
 //! | `config`, `options`, `event`, `error`, `stats` | what goes in and comes out |
 //! | `keys`, `tls` | identities, and the handshake that proves them |
 //! | `endpoint` | the socket and its transport parameters |
+//! | `congestion` | how much may be in flight |
 //! | `sockets/` | hole punching and NAT64, below QUIC |
 //! | `transport`, `registry` | the handle, and the live links |
 //! | `accept`, `dial`, `keep`, `backoff` | how links come up and come back |
@@ -47,6 +48,7 @@ mod accept;
 mod backoff;
 mod browsers;
 mod config;
+mod congestion;
 mod dial;
 mod early;
 mod endpoint;

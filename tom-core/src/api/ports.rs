@@ -86,6 +86,24 @@ pub struct PortQueue {
     pub newest: Option<crate::wire::MessageId>,
 }
 
+/// What decides whether a live message should be sent now.
+#[derive(Clone, Copy, Debug)]
+#[non_exhaustive]
+pub struct LiveQueue {
+    /// A new message would have to wait in the core.
+    pub is_closed: bool,
+    /// The window is not full.
+    pub has_room: bool,
+    /// The earliest time that the pace allows.
+    pub next_send: crate::time::Instant,
+    /// In bytes.
+    pub in_flight: u32,
+    /// In bytes, and without the dips in which the round trip is measured.
+    pub window: u32,
+    /// The way holds so much that short segments would not fill it.
+    pub is_wide: bool,
+}
+
 #[cfg(feature = "open")]
 impl<S: crate::storage::Storage, K: crate::identity::Keys, C: crate::crypto::Suite>
     crate::Node<S, K, C>
@@ -123,16 +141,14 @@ impl<S: crate::storage::Storage, K: crate::identity::Keys, C: crate::crypto::Sui
         Unread::of(&self.world().delivery, port, None)
     }
 
-    /// Whether a live message to this recipient would leave at once. Spec PRT-11.
+    /// The state of the live messages to this recipient, if it is a contact. Spec PRT-11.
     #[doc(hidden)]
-    pub fn has_live_window(&mut self, to: &PublicKey) -> bool {
+    pub fn live_queue(&mut self, to: &PublicKey) -> Option<LiveQueue> {
         let mut world = self.world();
-        let Some(to) = world.session.contacts.find(to) else {
-            return true;
-        };
+        let to = world.session.contacts.find(to)?;
         let lane = crate::flow::Lane::new(to, crate::delivery::Purpose::Live);
         let queue =
             crate::flow::SendQueue::of(&mut world.delivery, &mut world.session.contacts, lane);
-        queue.is_none_or(|queue| !queue.is_closed(true))
+        queue?.report()
     }
 }

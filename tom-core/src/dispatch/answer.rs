@@ -225,8 +225,12 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                     }
                     flow::seek_session(self, idx);
                 }
+                let now = self.cx.now;
                 let queue = flow::queue(self, lane).filter(|_| code == NackCode::Full);
-                if queue.and_then(|mut queue| queue.on_full(idx)).is_some() {
+                if queue
+                    .and_then(|mut queue| queue.on_full(now, idx))
+                    .is_some()
+                {
                     flow::let_wait(self, idx);
                 }
                 self.delivery.hasten_elsewhere(&self.cx, idx, link.id);

@@ -3,7 +3,9 @@
 //!
 //! The state lives in the entries of contacts and messages. A build without a heap leaves all of it out.
 
+mod bbr;
 mod congestion;
+mod live;
 mod position;
 mod queue;
 mod shares;
@@ -11,7 +13,9 @@ mod waits;
 mod ways_back;
 mod window;
 
+use crate::bounded::BLOCK;
 use crate::session::{ContactRef, Contacts};
+pub use bbr::{Bbr, Delivery};
 pub(crate) use position::Position;
 #[cfg(feature = "open")]
 pub(crate) use queue::Outgoing;
@@ -28,6 +32,7 @@ pub(crate) use ways_back::{Waiter, spare_others};
 pub(crate) struct ContactFlow {
     outgoing: queue::Outgoing,
     live: queue::Outgoing,
+    live_window: live::LiveWindow,
     incoming: shares::Incoming,
     is_quiet: bool,
 }
@@ -61,6 +66,10 @@ struct Usage {
 }
 
 impl Usage {
+    const fn bytes(self) -> u32 {
+        self.blocks.saturating_mul(BLOCK as u32)
+    }
+
     const fn add(&mut self, blocks: u32) {
         self.messages += 1;
         self.blocks += blocks;

@@ -1,7 +1,7 @@
 //! A message's place in the queue of its recipient.
 
 use super::IfHeap;
-use crate::bounded::Idx;
+use crate::bounded::{BLOCK, Idx};
 use crate::config::CARRIED_BY_ALL;
 use crate::delivery::Message;
 use crate::time::Span;
@@ -48,6 +48,10 @@ pub(crate) struct Position {
 impl Position {
     pub(super) const fn blocks(self) -> u32 {
         self.blocks as u32
+    }
+
+    pub(super) const fn bytes(self) -> u32 {
+        self.blocks() * BLOCK as u32
     }
 
     pub(super) fn sized_for(self, message: &Message) -> Self {

@@ -1,9 +1,12 @@
 //! The unsettled messages to one recipient, in the order of writing, and which of them may be in flight.
 //! Spec: flow, "The window".
 
+use super::live::LiveWindow;
 use super::position::{Position, QUICK_COPIES, Stage};
 use super::window::Window;
 use super::{IfHeap, Usage};
+#[cfg(feature = "open")]
+use crate::api::ports::LiveQueue;
 use crate::bounded::{Idx, Table, Timers};
 use crate::context::Context;
 use crate::delivery::{self, Message, Purpose};
@@ -99,10 +102,6 @@ impl Outgoing {
                 && message.port.header().unwrap_or_default().port == port
         })
     }
-
-    const fn has_room(&self) -> bool {
-        self.in_flight.messages < ALWAYS_IN_FLIGHT || self.in_flight.blocks < self.window.blocks()
-    }
 }
 
 /// One recipient's queue, borrowed. Whenever a message waits, another is in flight or the first has its timer due.
@@ -110,7 +109,8 @@ pub(crate) struct SendQueue<'b, 'a> {
     pub(super) state: &'b mut Outgoing,
     pub(super) outbox: &'b mut Table<'a, Message>,
     pub(super) timers: &'b mut Timers<'a>,
-    pub(super) is_live: bool,
+    /// Only the queue of live messages has one.
+    pub(super) live: Option<&'b mut LiveWindow>,
 }
 
 impl<'b, 'a> SendQueue<'b, 'a> {
@@ -133,7 +133,7 @@ impl<'b, 'a> SendQueue<'b, 'a> {
             } else {
                 &mut flow.outgoing
             },
-            is_live,
+            live: is_live.then_some(&mut flow.live_window),
             outbox: &mut delivery.outbox,
             timers: &mut delivery.timers,
         })
@@ -181,21 +181,44 @@ impl<'b, 'a> SendQueue<'b, 'a> {
 
     /// Whether the queue as a whole decides when its messages are repeated.
     pub(crate) const fn is_busy(&self) -> bool {
-        self.state.all.messages > if self.is_live { 1 } else { FEW }
+        self.state.all.messages > if self.live.is_some() { 1 } else { FEW }
             || !self.state.first_waiting.is_none()
     }
 
     /// Whether the window is what holds the sender back. Live messages wait outside the core. Spec PRT-11.
-    pub(super) const fn is_limited(&self) -> bool {
-        !self.state.first_waiting.is_none()
-            || (self.is_live && 2 * self.state.in_flight.blocks >= self.state.window.blocks())
+    pub(super) fn is_limited(&self) -> bool {
+        let is_half_used = |live: &LiveWindow| 2 * self.state.in_flight.blocks >= live.blocks();
+        !self.state.first_waiting.is_none() || self.live.as_deref().is_some_and(is_half_used)
+    }
+
+    fn has_room(&self) -> bool {
+        let live = self.live.as_deref();
+        let window = live.map_or(self.state.window.blocks(), LiveWindow::blocks);
+        let in_flight = self.state.in_flight;
+        in_flight.messages < ALWAYS_IN_FLIGHT || in_flight.blocks < window
+    }
+
+    /// What the sender of live messages needs to know.
+    #[cfg(feature = "open")]
+    pub(crate) fn report(&self) -> Option<LiveQueue> {
+        let live = self.live.as_deref()?;
+        Some(LiveQueue {
+            is_closed: self.is_closed(true),
+            has_room: self.has_room(),
+            next_send: live.next_send(),
+            in_flight: self.state.in_flight.bytes(),
+            window: live.bbr.usual_window(),
+            is_wide: live.is_wide(),
+        })
     }
 
     /// Whether one more message may be in flight. `sealed`: it has an envelope, or a session can give it one.
     pub(crate) fn may_release(&self, sealed: bool) -> bool {
-        self.state.has_room()
-            && (sealed || self.state.in_flight.messages < ZERO_RTT_IN_FLIGHT)
-            && !self.is_far_ahead()
+        self.has_room() && self.recipient_takes_more(sealed)
+    }
+
+    fn recipient_takes_more(&self, sealed: bool) -> bool {
+        (sealed || self.state.in_flight.messages < ZERO_RTT_IN_FLIGHT) && !self.is_far_ahead()
     }
 
     /// Whether so much has overtaken a missing message that its recipient may have no room to hold more back.
@@ -217,9 +240,10 @@ impl<'b, 'a> SendQueue<'b, 'a> {
             })
     }
 
-    /// Whether a new message has to wait. Spec FLW-7, FLW-8.
+    /// Whether a new message has to wait. The sender of a live one has looked at the window. Spec FLW-7, FLW-8, PRT-11.
     pub(crate) fn is_closed(&self, sealed: bool) -> bool {
-        !self.state.first_waiting.is_none() || !self.may_release(sealed)
+        let fits = self.live.is_some() || self.has_room();
+        !self.state.first_waiting.is_none() || !fits || !self.recipient_takes_more(sealed)
     }
 
     pub(crate) fn ends_with_held(&self) -> bool {
@@ -235,8 +259,10 @@ impl<'b, 'a> SendQueue<'b, 'a> {
         let state = &mut *self.state;
         if state.first.is_none() && state.last_proof.is_some_and(|at| cx.now.since(at) > IDLE) {
             state.window.restart();
+            if let Some(live) = &mut self.live {
+                **live = LiveWindow::default();
+            }
         }
-        state.window.yields = self.is_live;
         let message = self.outbox.get_mut(idx)?;
         let (sealed, paced) = (
             !message.held,
@@ -249,6 +275,9 @@ impl<'b, 'a> SendQueue<'b, 'a> {
         state.next_number = state.next_number.wrapping_add(1);
         self.link(position.before, idx);
         self.count(cx, position);
+        if let Some(live) = &mut self.live {
+            live.note_sent(cx.now, position.bytes());
+        }
         if paced && self.is_closed(sealed) {
             self.set_stage(idx, Stage::Waiting);
         } else if paced {
@@ -299,7 +328,7 @@ impl<'b, 'a> SendQueue<'b, 'a> {
 
     /// Has the next tick release messages, if any can be.
     pub(crate) fn wake(&mut self, now: Instant) {
-        if let Some(idx) = self.first_waiting().filter(|_| self.state.has_room()) {
+        if let Some(idx) = self.first_waiting().filter(|_| self.has_room()) {
             self.timers.set(idx, now);
         }
     }

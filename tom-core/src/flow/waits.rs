@@ -2,6 +2,7 @@
 
 use core::iter::successors;
 
+use super::bbr::Delivery;
 use super::position::{Position, Stage};
 use super::queue::SendQueue;
 use super::window::Sample;
@@ -73,8 +74,16 @@ impl SendQueue<'_, '_> {
                     round_trip,
                     long_blocks: if old.long { old.long_blocks.into() } else { 0 },
                 });
-            let limiting = self.is_limited();
-            self.state.window.on_proof(old.blocks(), sample, limiting);
+            if self.live.is_none() {
+                let limiting = self.is_limited();
+                self.state.window.on_proof(old.blocks(), sample, limiting);
+            } else if let Some(sample) = sample {
+                // For the transfer time.
+                self.state.window.measure(sample);
+            }
+        }
+        if !slow {
+            self.note_live_delivery(cx.now, settled, old);
         }
         if let Some(round_trip) = round_trip.filter(|_| self.is_busy()) {
             self.repeat_overtaken(cx, old.before, round_trip);
@@ -82,12 +91,35 @@ impl SendQueue<'_, '_> {
         self.remove(cx, old);
     }
 
+    /// A copy that was taken for lost counts too: the path has delivered it.
+    fn note_live_delivery(&mut self, now: Instant, settled: &Settled, old: Position) {
+        let sent = settled.sent.get().copied().flatten();
+        let is_sample = settled.current && settled.round_trip.is_some();
+        let own_bytes = if old.is_in_flight() { old.bytes() } else { 0 };
+        let delivery = Delivery {
+            bytes: old.bytes(),
+            sent: sent.filter(|_| is_sample),
+            in_flight: self.state.in_flight.bytes().saturating_sub(own_bytes),
+            is_limited: self.is_limited(),
+        };
+        if let Some(live) = &mut self.live {
+            live.bbr.on_delivery(now, delivery);
+        }
+    }
+
+    /// The round trip that the queue's window aims at.
+    fn target_round_trip(&self) -> Span {
+        let live = self.live.as_deref();
+        live.and_then(|live| live.bbr.target_round_trip())
+            .unwrap_or(self.state.window.target())
+    }
+
     /// Spec FLW-13.
     fn repeat_overtaken(&mut self, cx: &Context<'_>, mut idx: Idx, round_trip: Span) {
         let left = Instant::from_millis(cx.now.as_millis().saturating_sub(round_trip.as_millis()));
         self.state.newest_proven = self.state.newest_proven.max(Some(left));
         // More than the target is the wait for the application, not for the path.
-        let wait = repair_time(round_trip.min(self.state.window.target()));
+        let wait = repair_time(round_trip.min(self.target_round_trip()));
         for _ in 0..LOOK_BACK {
             let Some((message, position)) = self.entry(idx) else {
                 return;
@@ -211,7 +243,7 @@ impl SendQueue<'_, '_> {
             return false;
         }
         // Its port may be closed, which says nothing about the path. Spec PRT-10.
-        if !self.is_live
+        if self.live.is_none()
             && message
                 .port
                 .header()
@@ -229,13 +261,18 @@ impl SendQueue<'_, '_> {
             return false;
         }
         let repaired = message.repair_wait().is_some();
+        let is_overtaken = repaired || self.is_overtaken(message);
+        let sent = message.sent.unwrap_or(cx.now);
         if position.long && !position.lost {
             self.state.window.forget_rate();
         }
-        match self.is_limited() {
-            true if repaired => self.state.window.on_overtaken(position.blocks()),
-            true => self.note_loss(position),
-            false => {}
+        let is_limited = self.is_limited();
+        match &mut self.live {
+            Some(live) if is_overtaken => live.bbr.on_loss(cx.now, sent, position.bytes()),
+            _ if !is_limited => {}
+            Some(live) => live.bbr.on_silence(),
+            None if repaired => self.state.window.on_overtaken(position.blocks()),
+            None => self.note_loss(position),
         }
         // Later messages may fill the window while they are held back for this one.
         let waits = self.is_busy() && !repaired;
@@ -252,12 +289,16 @@ impl SendQueue<'_, '_> {
 
     /// A copy found no room. It waits for the window from now on, unless it is the last in flight:
     /// that one's retries find out when there is room again. Spec FLW-10.
-    pub(crate) fn on_full(&mut self, idx: Idx) -> Option<()> {
+    pub(crate) fn on_full(&mut self, now: Instant, idx: Idx) -> Option<()> {
         let (message, position) = self.entry(idx)?;
         if position.stage != Stage::Sent || message.queued || !self.is_busy() {
             return None;
         }
-        self.note_loss(position);
+        let sent = message.sent.unwrap_or(now);
+        match &mut self.live {
+            Some(live) => live.bbr.on_overflow(now, sent),
+            None => self.note_loss(position),
+        }
         if self.state.in_flight.messages < 2 {
             return None;
         }

@@ -1,4 +1,4 @@
-//! How much may be in flight to one recipient. Spec: flow, "The window".
+//! How many messages may be in flight to one recipient. Live ones have a window of [their own](super::live). Spec: flow, "The window".
 //!
 //! Proofs are the only signal that comes from the whole path, the reader included. The window follows their delay, so
 //! that queues on the way stay short, and random loss costs little.
@@ -14,12 +14,9 @@ mod tests;
 const BLOCK_BYTES: u32 = BLOCK as u32;
 const INITIAL_BYTES: u32 = 64 * BLOCK_BYTES;
 const LEAST_BYTES: u32 = BLOCK_BYTES;
-/// The floor of a window that yields: eight segments, so that later ones show the loss of one. Spec PRT-11.
-const LEAST_YIELDING_BYTES: u32 = 40 * BLOCK_BYTES;
 const MOST_BYTES: u32 = 4_096 * BLOCK_BYTES;
 /// The delay that a sender may cause in queues, beyond half the path's own.
 const QUEUE_MS: u32 = 100;
-const YIELDING_QUEUE_MS: u64 = 25;
 /// A lost copy takes this many times its size off the window. It then shrinks from a loss of one copy in nine.
 const LOSS_FACTOR: u32 = 8;
 /// The same while the path works. 5 % loss on each of two links, in both directions, loses one copy or proof in five.
@@ -33,8 +30,6 @@ pub(super) struct Window {
     /// The round trip of the path while its queues are empty.
     base_ms: u32,
     wait_micros_per_block: Option<NonZeroU32>,
-    /// It aims at a shorter queue, and so gives way to other traffic. Spec PRT-11.
-    pub(super) yields: bool,
 }
 
 /// The round trip of a message that was sent once.
@@ -51,7 +46,6 @@ impl Default for Window {
             bytes: INITIAL_BYTES,
             base_ms: u32::MAX,
             wait_micros_per_block: None,
-            yields: false,
         }
     }
 }
@@ -59,14 +53,6 @@ impl Default for Window {
 impl Window {
     pub(super) const fn blocks(self) -> u32 {
         self.bytes / BLOCK_BYTES
-    }
-
-    const fn least(self) -> u32 {
-        if self.yields {
-            LEAST_YIELDING_BYTES
-        } else {
-            LEAST_BYTES
-        }
     }
 
     /// The round trip of the path while its queues are empty, or a guess.
@@ -77,9 +63,6 @@ impl Window {
 
     /// The round trip that it aims at.
     pub(super) const fn target(self) -> Span {
-        if self.yields {
-            return Span::from_millis(self.base_ms as u64 * 9 / 8 + YIELDING_QUEUE_MS);
-        }
         Span::from_millis(self.base_ms as u64 * 3 / 2 + QUEUE_MS as u64)
     }
 
@@ -105,13 +88,13 @@ impl Window {
         });
         if limiting || change < 0 {
             let bytes =
-                (i64::from(self.bytes) + change).clamp(self.least().into(), MOST_BYTES.into());
+                (i64::from(self.bytes) + change).clamp(LEAST_BYTES.into(), MOST_BYTES.into());
             self.bytes = u32::try_from(bytes).unwrap_or(LEAST_BYTES);
         }
     }
 
     /// Returns the round trip in milliseconds.
-    fn measure(&mut self, sample: Sample) -> u32 {
+    pub(super) fn measure(&mut self, sample: Sample) -> u32 {
         let round_trip = u32::try_from(sample.round_trip.as_millis()).unwrap_or(u32::MAX);
         self.base_ms = self.base_ms.min(round_trip);
         match round_trip
@@ -124,7 +107,7 @@ impl Window {
                     NonZeroU32::new(wait.max(old - old / 4 + wait / 4).max(1));
             }
             // So small a window fills no queue: the path itself has become longer.
-            None if self.bytes < self.least() + BLOCK_BYTES => {
+            None if self.bytes < LEAST_BYTES + BLOCK_BYTES => {
                 self.base_ms += (round_trip - self.base_ms) / 8
             }
             None => {}
@@ -137,13 +120,13 @@ impl Window {
         // Room that was not used says nothing about the path.
         self.bytes = self.bytes.min(in_flight.saturating_mul(BLOCK_BYTES));
         let less = (LOSS_FACTOR * blocks * BLOCK_BYTES).min(self.bytes / 2);
-        self.bytes = (self.bytes - less).max(self.least());
+        self.bytes = (self.bytes - less).max(LEAST_BYTES);
     }
 
     /// A copy of `blocks` was lost while later ones arrived. Spec FLW-10.
     pub(super) fn on_overtaken(&mut self, blocks: u32) {
         let less = (OVERTAKEN_FACTOR * blocks * BLOCK_BYTES).min(self.bytes / 4);
-        self.bytes = (self.bytes - less).max(self.least());
+        self.bytes = (self.bytes - less).max(LEAST_BYTES);
     }
 
     /// A long message took longer than the measured rate allows. Spec FLW-12.

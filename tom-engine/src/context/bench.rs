@@ -115,8 +115,8 @@ impl Context for Bench {
         Vec::new()
     }
 
-    fn has_wide_link(&self, _peer: &PublicKey) -> bool {
-        false
+    fn long_segment_len(&mut self, _peer: &PublicKey) -> Option<usize> {
+        None
     }
 
     fn has_live_window(&mut self, _peer: &PublicKey) -> bool {

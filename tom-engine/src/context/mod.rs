@@ -61,9 +61,9 @@ pub(crate) trait Context {
     fn reach(&self) -> Reach;
     /// The first `most` peers to which it has a link.
     fn neighbours(&self, most: usize) -> Vec<PublicKey>;
-    /// Whether it has a link to this peer that carries many long frames at a time.
-    fn has_wide_link(&self, peer: &PublicKey) -> bool;
-    /// Whether the session with this peer has room for one more live message.
+    /// How long a segment for this peer should be, if the way carries many long frames at a time.
+    fn long_segment_len(&mut self, peer: &PublicKey) -> Option<usize>;
+    /// Whether the window and the pace allow one more live message to this peer. If not, a round follows when they do.
     fn has_live_window(&mut self, peer: &PublicKey) -> bool;
     /// Whether it dials this peer for as long as it runs.
     fn is_friend(&self, peer: &PublicKey) -> bool;

@@ -5,6 +5,7 @@ use alloc::vec::Vec;
 
 use tom_core::api::DeliveryId;
 use tom_core::identity::PublicKey;
+use tom_core::time::Instant;
 
 use crate::Message;
 
@@ -31,6 +32,8 @@ pub(crate) struct Settled {
 pub(crate) struct News {
     /// Whether the rooms need a round.
     pub(crate) is_due: bool,
+    /// When they need one at the latest, since a pace has held a frame back.
+    pub(crate) due_at: Option<Instant>,
     /// Stored messages for the engine's own ports.
     pub(crate) notices: VecDeque<Message>,
     pub(crate) arrived: VecDeque<Arrived>,
@@ -42,6 +45,10 @@ pub(crate) struct News {
 }
 
 impl News {
+    pub(crate) fn note_due_at(&mut self, at: Instant) {
+        self.due_at = Some(self.due_at.map_or(at, |earlier| earlier.min(at)));
+    }
+
     pub(crate) fn note_arrived(&mut self, from: PublicKey, id: Option<DeliveryId>, payload: &[u8]) {
         let payload = payload.to_vec();
         self.arrived.push_back(Arrived { from, id, payload });

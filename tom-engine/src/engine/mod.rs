@@ -90,6 +90,7 @@ impl<K: Keys> Engine<K> {
             return false;
         }
         messenger.news.is_due = false;
+        messenger.news.due_at = None;
         self.rooms.run_round(messenger);
         true
     }
@@ -127,7 +128,11 @@ impl<K: Keys> Engine<K> {
         if !HAS_STREAMS || self.messenger.news.is_due {
             return None;
         }
-        let deadlines = [self.messenger.live.deadline(), self.rooms.deadline()];
+        let deadlines = [
+            self.messenger.news.due_at,
+            self.messenger.live.deadline(),
+            self.rooms.deadline(),
+        ];
         deadlines.into_iter().flatten().min()
     }
 

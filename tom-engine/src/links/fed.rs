@@ -6,6 +6,7 @@ use core::net::SocketAddr;
 
 use tom_core::api::{self as core_api, Input, LinkId, SendResult, Ticket};
 use tom_core::identity::{Keys, PublicKey};
+use tom_core::time::Instant;
 
 use super::Link;
 use crate::base::Base;
@@ -31,6 +32,9 @@ pub enum LinkEvent {
     Mtu(LinkId, u32),
     /// A link has room again after [`Engine::blocked`](crate::Engine::blocked).
     Writable(LinkId),
+    /// A link with a congestion controller of its own may have this many bytes in flight. Streams to its peer then follow
+    /// that controller. It is optional, and holds for three seconds: report it with each datagram that is longer than a packet.
+    Window(LinkId, u32),
     /// A link's peer has moved to this address.
     Moved(LinkId, SocketAddr),
     /// A dial has ended without a link. The text is a human-readable reason.
@@ -51,6 +55,16 @@ impl<K: Keys> Network<K> {
             }
             base.feed(Input::Link(core_api::LinkEvent::Blocked { link: id }));
         }
+    }
+
+    /// Returns whether there is more room than before.
+    pub(crate) fn note_window(&mut self, now: Instant, id: LinkId, bytes: u32) -> bool {
+        let Some(link) = self.links.live.get_mut(&id) else {
+            return false;
+        };
+        let has_grown = link.window(now).is_none_or(|before| before < bytes);
+        link.window = Some((bytes, now));
+        has_grown
     }
 
     /// Sends again what a link has refused. Returns false if there is no such live link.

@@ -38,6 +38,9 @@ pub use transport::TransportKind;
 /// The longest frame that the core makes: an envelope of 65,533 bytes with its header.
 pub(crate) const MAX_FRAME: u32 = 65_538;
 
+/// A driver reports a window only while it sends long datagrams.
+const WINDOW_HOLDS: Span = Span::from_secs(3);
+
 const NOWHERE: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::UNSPECIFIED), 0);
 
 /// A link to an authenticated peer.
@@ -62,6 +65,8 @@ pub struct Link {
     /// Datagrams that found no room. The core gives no more until there is.
     refused: Vec<Transmit>,
     keep_alive: Option<Span>,
+    /// The window of its own congestion controller, and when the driver has reported that.
+    window: Option<(u32, Instant)>,
 }
 
 impl Link {
@@ -84,6 +89,7 @@ impl Link {
             since: Instant::ZERO,
             refused: Vec::new(),
             keep_alive: None,
+            window: None,
         }
     }
 
@@ -92,6 +98,12 @@ impl Link {
     #[must_use]
     pub const fn without_address(peer: PublicKey, dialed: bool, mtu: u32) -> Self {
         Self::new(peer, NOWHERE, dialed, TransportKind::Other, mtu)
+    }
+
+    /// Spec BBR-8.
+    pub(crate) fn window(&self, now: Instant) -> Option<u32> {
+        let (bytes, reported) = self.window?;
+        (now.since(reported) < WINDOW_HOLDS).then_some(bytes)
     }
 
     pub(crate) fn has_address(&self) -> bool {

@@ -11,7 +11,6 @@ use tom_core::wire::MessageId;
 use tom_core::wire::port::PortHeader;
 
 use super::Messenger;
-use crate::TransportKind;
 use crate::contacts::ContactList;
 use crate::context::{Context, Live, News, Reach};
 use crate::output::Outputs;
@@ -60,14 +59,12 @@ impl<K: Keys> Context for Messenger<K> {
         links.map(|(_, link)| link.peer).collect()
     }
 
-    /// A Noise link over UDP carries only two long frames at a time.
-    fn has_wide_link(&self, peer: &PublicKey) -> bool {
-        let mut links = self.network.links();
-        links.any(|(_, link)| link.peer == *peer && link.transport != TransportKind::Noise)
+    fn long_segment_len(&mut self, peer: &PublicKey) -> Option<usize> {
+        self.long_segment_len_to(peer)
     }
 
     fn has_live_window(&mut self, peer: &PublicKey) -> bool {
-        self.base.node.has_live_window(peer)
+        self.has_window_to(peer)
     }
 
     fn is_friend(&self, peer: &PublicKey) -> bool {

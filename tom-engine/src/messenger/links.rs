@@ -30,6 +30,9 @@ impl<K: Keys> Messenger<K> {
                     self.link_input(core_api::LinkEvent::Writable { link });
                 }
             }
+            LinkEvent::Window(id, bytes) => {
+                self.news.is_due |= network.note_window(base.now, id, bytes);
+            }
             LinkEvent::Moved(id, remote) => self.link_moved(id, remote),
             LinkEvent::DialFailed(peer, _) if network.tcp.absorbs_failure(&peer) => {}
             LinkEvent::DialFailed(peer, reason) => self.transport_dial_failed(peer, reason),

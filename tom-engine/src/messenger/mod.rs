@@ -23,6 +23,7 @@ mod records;
 mod requests;
 mod send;
 mod spool;
+mod window;
 
 use alloc::{vec, vec::Vec};
 

@@ -20,7 +20,7 @@ use crate::wire::stream::{Frame, SEGMENT_HEAD};
 const ENVELOPE: usize = 54;
 /// What a segment's payload has before the stream's bytes.
 const HEADS: usize = PortHeader::LEN + SEGMENT_HEAD;
-/// The bytes of a segment that every relay carries, and of one on a direct link. Spec STR-15.
+/// The bytes of a segment that every relay carries, and the most of a long one. Spec STR-15.
 const SHORT: usize = CARRIED_BY_ALL as usize - ENVELOPE - HEADS;
 const LONG: usize = 32_768;
 /// After a stall, segments stay short for this long.
@@ -274,8 +274,8 @@ impl Stream {
 
     /// The most bytes in its next segments.
     pub(super) fn segment_len(&self, cx: &mut dyn Context) -> usize {
-        let is_long = cx.now() >= self.short_until && takes_long(cx, &self.peer);
-        let wanted = if is_long { LONG } else { SHORT };
+        let long = long_segment_len(cx, &self.peer).filter(|_| cx.now() >= self.short_until);
+        let wanted = long.unwrap_or(SHORT);
         // A node without long messages takes less than a short segment.
         cx.max_payload().saturating_sub(HEADS).clamp(1, wanted)
     }
@@ -397,9 +397,17 @@ impl Stream {
     }
 }
 
-/// Whether long segments reach a peer without a relay.
-pub(super) fn takes_long(cx: &dyn Context, peer: &PublicKey) -> bool {
-    *peer == cx.address() || cx.has_wide_link(peer)
+/// Spec STR-15.
+fn long_segment_len(cx: &mut dyn Context, peer: &PublicKey) -> Option<usize> {
+    if *peer == cx.address() {
+        return Some(LONG);
+    }
+    cx.long_segment_len(peer).map(|len| len.min(LONG))
+}
+
+/// Whether long segments reach a peer.
+pub(super) fn takes_long(cx: &mut dyn Context, peer: &PublicKey) -> bool {
+    long_segment_len(cx, peer).is_some()
 }
 
 #[cfg(test)]

@@ -129,6 +129,12 @@ impl Media {
         stats.map_or(Duration::ZERO, |stats| stats.rtt)
     }
 
+    /// The window of a link's own congestion controller, in bytes, where that is known.
+    pub(crate) fn window(&self, link: LinkId) -> Option<u32> {
+        let stats = self.quic.get()?.link_stats(link)?;
+        u32::try_from(stats.congestion_window).ok()
+    }
+
     /// Where a link's other end is now; `None` where that is not known to change.
     pub(crate) fn remote(&self, link: LinkId) -> Option<SocketAddr> {
         self.quic.get()?.remote(link)

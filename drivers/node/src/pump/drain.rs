@@ -14,6 +14,8 @@ use crate::flavour::ROUTER;
 use crate::sending::is_settled;
 use crate::{Message, Peer, bootstrap};
 
+const LONGEST_PACKET: usize = 1_500;
+
 impl Pump {
     /// Drains all outputs. The results of sends are fed back at once.
     pub(super) fn drain(&mut self) {
@@ -154,9 +156,19 @@ impl Pump {
             return self.media.send_early(link, &transmit.bytes);
         }
         match self.media.send(link, &transmit.bytes) {
-            SendOutcome::Queued => {}
+            SendOutcome::Queued => self.report_window(&transmit),
             SendOutcome::Blocked => self.engine.blocked(transmit),
             SendOutcome::Gone | SendOutcome::TooLong => self.engine.lost(&transmit),
+        }
+    }
+
+    /// Only long datagrams come in bulk, and asking costs a lock.
+    fn report_window(&mut self, transmit: &Transmit) {
+        if transmit.bytes.len() > LONGEST_PACKET
+            && let Some(window) = self.media.window(LinkId(transmit.link.0))
+        {
+            let event = LinkEvent::Window(transmit.link, window);
+            self.engine.link_event(self.now, event);
         }
     }
 

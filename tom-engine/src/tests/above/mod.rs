@@ -16,6 +16,7 @@ mod rosters;
 mod sent_again;
 mod streams;
 mod topics;
+mod window;
 
 use super::*;
 use crate::api::{Address, Hex, Outcome, reply, request};

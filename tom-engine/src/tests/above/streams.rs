@@ -3,7 +3,7 @@
 use super::*;
 use crate::streams::MAX_CHUNK;
 
-fn write(stream: u64, bytes: &[u8], end: bool) -> request::StreamWrite {
+pub(super) fn write(stream: u64, bytes: &[u8], end: bool) -> request::StreamWrite {
     request::StreamWrite::new(stream, Hex(bytes.into())).end(end)
 }
 
@@ -16,7 +16,7 @@ impl Net {
         )
     }
 
-    fn read(&mut self, number: u8, stream: u64) -> Result<reply::Chunk, RequestError> {
+    pub(super) fn read(&mut self, number: u8, stream: u64) -> Result<reply::Chunk, RequestError> {
         self.call(number, request::StreamRead::new(stream))
             .map(|reply| reply_of!(Chunk, Ok::<_, ()>(reply)))
     }
