@@ -72,7 +72,7 @@ impl Invitations {
         self.take(cx, &|old| {
             old.group() == group && old.inviter == new.inviter
         });
-        if let Some(place) = self.place_to_evict(new.inviter) {
+        if let Some(place) = self.place_to_evict(cx, new.inviter) {
             let evicted = self.0.remove(place);
             record::unstore_invitation(cx, &evicted);
         }
@@ -81,14 +81,21 @@ impl Invitations {
     }
 
     /// The one that has to make room for another from this inviter, if any has to.
-    fn place_to_evict(&self, inviter: PublicKey) -> Option<usize> {
+    fn place_to_evict(&self, cx: &dyn Context, inviter: PublicKey) -> Option<usize> {
         let mut inviters: Vec<PublicKey> = self.iter().map(|old| old.inviter).collect();
         inviters.push(inviter);
         let from_inviter = inviters.iter().filter(|other| **other == inviter).count();
         if from_inviter > MAX_PER_INVITER {
             inviters.iter().position(|other| *other == inviter)
         } else if inviters.len() > MAX_INVITATIONS {
-            Some(oldest_of_heaviest(&inviters))
+            // Anybody can make keys, so strangers displace each other before any contact.
+            let mut rivals = inviters.clone();
+            rivals.retain(|rival| !cx.contacts().has(rival));
+            if rivals.is_empty() || rivals == [inviter] {
+                return Some(oldest_of_heaviest(&inviters));
+            }
+            let heaviest = rivals[oldest_of_heaviest(&rivals)];
+            inviters.iter().position(|other| *other == heaviest)
         } else {
             None
         }
