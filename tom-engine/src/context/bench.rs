@@ -25,6 +25,8 @@ pub(crate) struct Sent {
 
 pub(crate) struct Bench {
     pub(crate) now: Instant,
+    /// The window of every peer closes once so many messages have not been taken.
+    pub(crate) live_window: usize,
     keys: SoftKeys,
     settings: Settings,
     contacts: ContactList,
@@ -40,6 +42,7 @@ impl Bench {
     pub(crate) fn new(number: u8) -> Self {
         Self {
             now: Instant::ZERO,
+            live_window: usize::MAX,
             keys: SoftKeys::from_seed([number; 32]),
             settings: Settings::default(),
             contacts: ContactList::new(&Config::default()),
@@ -120,7 +123,7 @@ impl Context for Bench {
     }
 
     fn has_live_window(&mut self, _peer: &PublicKey) -> bool {
-        true
+        self.sent.len() < self.live_window
     }
 
     fn is_friend(&self, _peer: &PublicKey) -> bool {

@@ -26,6 +26,10 @@ const IN_QUEUE: Span = Span::from_millis(700);
 const MAX_LOOSE_PER_PEER: usize = 16;
 /// This many frames may be under way to each peer, however many others have.
 const ALWAYS_ALLOWED: u32 = 2;
+/// A peer's frames may take so many times what all flights leave free. For one peer alone that is three quarters of the
+/// limit, and seven eighths with short frames.
+const SHARE_OF_FREE: u32 = 3;
+const SHARE_OF_FREE_WITH_SHORT: u32 = 7;
 /// The core keeps a message in blocks of this many bytes.
 const BLOCK_LEN: usize = 256;
 /// About what the envelope and the link add to a payload.
@@ -47,6 +51,7 @@ pub(crate) fn live_payload(port: Port, flags: u8, capacity: usize) -> Vec<u8> {
 struct Flight {
     peer: PublicKey,
     stream: u64,
+    sent: Instant,
     payload: Vec<u8>,
 }
 
@@ -119,14 +124,32 @@ impl Live {
         }
     }
 
-    /// Whether a peer's streams have less than their share under way. A quarter stays for other peers.
+    /// Whether a peer's streams have less than their share under way.
     pub(crate) fn has_room(&self, peer: &PublicKey) -> bool {
-        let own = self.by_peer.get(peer).copied().unwrap_or_default();
+        self.is_below_share(peer, SHARE_OF_FREE)
+    }
+
+    /// The same for a short frame that must not wait until the others are proven.
+    pub(crate) fn has_room_for_short(&self, peer: &PublicKey) -> bool {
+        self.is_below_share(peer, SHARE_OF_FREE_WITH_SHORT)
+    }
+
+    /// Whether fewer frames are under way to a peer than every peer may have.
+    pub(crate) fn has_few(&self, peer: &PublicKey) -> bool {
+        self.usage_of(peer).frames < ALWAYS_ALLOWED
+    }
+
+    fn usage_of(&self, peer: &PublicKey) -> Usage {
+        self.by_peer.get(peer).copied().unwrap_or_default()
+    }
+
+    fn is_below_share(&self, peer: &PublicKey, times_free: u32) -> bool {
         let share = Usage {
-            frames: self.limit.frames / 4 * 3,
-            blocks: self.limit.blocks / 4 * 3,
+            frames: times_free * self.limit.frames.saturating_sub(self.total.frames),
+            blocks: times_free * self.limit.blocks.saturating_sub(self.total.blocks),
         };
-        own.frames < ALWAYS_ALLOWED || self.total.is_below(self.limit) && own.is_below(share)
+        let own = self.usage_of(peer);
+        own.frames < ALWAYS_ALLOWED || own.is_below(share)
     }
 
     fn count_loose(&self, peer: &PublicKey) -> usize {
@@ -184,6 +207,7 @@ impl Live {
         }
         news.settled.push_back(Settled {
             stream: flight.stream,
+            sent: flight.sent,
             unproven: (!is_proven).then_some(flight.payload),
         });
     }
@@ -221,17 +245,20 @@ impl dyn Context + '_ {
         payload: Vec<u8>,
         class: Class,
     ) -> Result<(), (Refusal, Vec<u8>)> {
+        let sent = self.now();
         match self.send_live(peer, &payload, class) {
             Ok(Some(id)) => {
                 let flight = Flight {
                     peer,
                     stream,
+                    sent,
                     payload,
                 };
                 self.live().track(id, flight);
             }
             Ok(None) => self.news().settled.push_back(Settled {
                 stream,
+                sent,
                 unproven: None,
             }),
             Err(refusal) => return Err((refusal, payload)),

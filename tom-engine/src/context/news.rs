@@ -5,6 +5,7 @@ use alloc::vec::Vec;
 
 use tom_core::api::DeliveryId;
 use tom_core::identity::PublicKey;
+use tom_core::time::Instant;
 
 use crate::Message;
 
@@ -21,6 +22,7 @@ pub(crate) struct Arrived {
 #[derive(Debug)]
 pub(crate) struct Settled {
     pub(crate) stream: u64,
+    pub(crate) sent: Instant,
     /// Its payload, if it has to be sent again.
     pub(crate) unproven: Option<Vec<u8>>,
 }

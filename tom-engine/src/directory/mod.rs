@@ -167,13 +167,24 @@ impl Directory {
     }
 
     /// Looks for providers on behalf of another room. Returns the number by which it knows the [`Finding`].
+    /// Those who want the same providers at the same time share one lookup.
     pub(crate) fn look_for(
         &mut self,
         cx: &dyn Context,
         name: Name,
         tags: &[String],
     ) -> Result<u64, RequestError> {
-        self.begin_lookup(cx, name, tags, None)
+        let joined = join_tags(tags)?;
+        let is_same = |lookup: &&Lookup| match &lookup.purpose {
+            Purpose::List { tags, request } => {
+                lookup.name == name && *tags == joined && request.is_none()
+            }
+            Purpose::Offer => false,
+        };
+        match self.lookups.iter().find(is_same) {
+            Some(lookup) => Ok(lookup.nonce),
+            None => self.begin_lookup(cx, name, tags, None),
+        }
     }
 
     fn begin_lookup(

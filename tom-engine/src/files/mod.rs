@@ -32,18 +32,21 @@ use tom_core::entropy::Drbg;
 use tom_core::identity::PublicKey;
 use tom_core::time::Instant;
 
-use crate::api::{RequestError, reply};
+use crate::api::{RequestError, TransferState, reply};
 use crate::output::{FileAnswer, FileError};
 use crate::services::ConnectOutcome;
 use crate::sorted::{SortedMap, sort_by_key};
-use crate::streams::StreamId;
+use crate::streams::{StreamId, is_within_share};
 pub(crate) use contents::Contents;
 use transfer::{Side, Transfer};
 
 /// The service from which contents are pulled.
 pub(crate) const SERVICE: &str = "tom.files";
-/// The most transfers that this node's user has under way. Each may hold a stream and a job.
-const MAX_ACTIVE: usize = 32;
+/// The most transfers that this node's user has under way: in all, and to or from one peer. Only those that are being
+/// hashed, or have one of the few streams for files, take much memory.
+const MAX_UNDER_WAY: usize = 512;
+const MAX_WITH_PEER: usize = 32;
+const MAX_HASHING: usize = 64;
 /// A job reads or writes at most 1 MiB, which bounds the memory that it takes.
 const PIECES_PER_JOB: u64 = 16;
 
@@ -140,19 +143,35 @@ impl Transfers {
         transfers.find(|transfer| transfer.peer == *peer && transfer.number == number)
     }
 
-    /// Whether one more transfer may get under way.
-    fn check_room(&self) -> Result<(), RequestError> {
+    fn check_enabled(&self) -> Result<(), RequestError> {
         if !self.is_enabled {
             return Err(RequestError::input(
                 "this node's driver reads and writes no files",
             ));
         }
-        let is_active = |transfer: &&Transfer| {
+        Ok(())
+    }
+
+    /// Whether one more transfer to or from a peer may get under way.
+    fn check_room(&self, peer: &PublicKey, is_outgoing: bool) -> Result<(), RequestError> {
+        self.check_enabled()?;
+        let under_way = self.all.values().filter(|transfer| {
             !transfer.has_ended() && !transfer.is_unanswered() && !transfer.is_posted(&self.own)
-        };
-        if self.all.values().filter(is_active).count() >= MAX_ACTIVE {
+        });
+        let is_alike =
+            |transfer: &&Transfer| transfer.peer == *peer && transfer.is_outgoing() == is_outgoing;
+        let in_all = under_way.clone().count();
+        let with_peer = under_way.clone().filter(is_alike).count();
+        if with_peer >= MAX_WITH_PEER || !is_within_share(MAX_UNDER_WAY, in_all, with_peer) {
             return Err(RequestError::Input(format!(
-                "{MAX_ACTIVE} transfers are under way; cancel one, or send their files as one folder"
+                "{with_peer} transfers are under way with this peer, and {in_all} in all; cancel one, or send their files as one folder"
+            )));
+        }
+        let hashing = under_way.filter(|transfer| transfer.state == TransferState::Hashing);
+        let in_all = hashing.clone().count();
+        if is_outgoing && !is_within_share(MAX_HASHING, in_all, hashing.filter(is_alike).count()) {
+            return Err(RequestError::Input(format!(
+                "{in_all} transfers are still being read for their offers; wait for those, or cancel one"
             )));
         }
         Ok(())

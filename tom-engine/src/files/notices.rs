@@ -12,9 +12,10 @@ use super::{Contents, Side, Transfer, TransferNumber, Transfers};
 use crate::Port;
 use crate::api::TransferState as State;
 use crate::context::Context;
+use crate::streams::is_within_share;
 use crate::wire::notice::Notice;
 
-/// The most unanswered offers. Neither one sender nor all strangers together can take all of the room.
+/// The most unanswered offers. Neither a few senders nor all strangers together can take all of the room.
 const MAX_OFFERS: usize = 256;
 const MAX_OFFERS_OF_SENDER: usize = 16;
 const MAX_OFFERS_OF_STRANGERS: usize = 64;
@@ -132,9 +133,9 @@ impl Transfers {
                 of_sender += 1;
             }
         }
-        in_all < MAX_OFFERS
+        is_within_share(MAX_OFFERS, in_all, of_sender)
             && of_sender < MAX_OFFERS_OF_SENDER
-            && (is_contact || of_strangers < MAX_OFFERS_OF_STRANGERS)
+            && (is_contact || is_within_share(MAX_OFFERS_OF_STRANGERS, of_strangers, of_sender))
     }
 
     /// A notice that is malformed, or about a transfer that is not known, is ignored. Spec FIL-2.

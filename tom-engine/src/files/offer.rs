@@ -97,7 +97,7 @@ impl Transfers {
         peer: PublicKey,
         path: String,
     ) -> Result<&mut Transfer, RequestError> {
-        self.check_room()?;
+        self.check_room(&peer, true)?;
         let name = path.rsplit(['/', '\\']).next().unwrap_or_default();
         if !is_component(name) {
             return Err(RequestError::input(

@@ -92,7 +92,8 @@ impl Transfers {
             ));
         }
         let contents = transfer.contents.clone();
-        self.check_room()?;
+        let sender = transfer.peer;
+        self.check_room(&sender, false)?;
         let sink = Sink::resuming_at(self.pieces_left_in(&into, &contents));
 
         let transfer = self.find(&request.transfer)?;

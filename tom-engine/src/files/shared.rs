@@ -54,9 +54,9 @@ impl Transfers {
         Ok(())
     }
 
-    /// Whether a file could be fetched into this folder now. Returns its path as a transfer has it.
+    /// Whether files can be fetched into this folder. Returns its path as a transfer has it.
     pub(crate) fn check_folder(&self, path: &str) -> Result<String, RequestError> {
-        self.check_room()?;
+        self.check_enabled()?;
         checked_path(path)
     }
 

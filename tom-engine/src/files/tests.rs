@@ -7,7 +7,7 @@ use crate::api::{RequestId, TransferState as State, request};
 use crate::context::bench::Bench;
 use crate::output::{FileAnswer, FileKind, FileStep, Found, Output};
 use crate::services::Services;
-use crate::streams::Streams;
+use crate::streams::{Limits, Streams};
 use crate::testing::{key, rng};
 
 /// What every path holds.
@@ -26,7 +26,7 @@ impl End {
         let does_jobs = true;
         Self {
             bench: Bench::new(number),
-            streams: Streams::new(rng(), Instant::ZERO),
+            streams: Streams::new(Limits::PHONE, rng(), Instant::ZERO),
             services: Services::new(key(number), Span::ZERO, remembers_grants),
             transfers: Transfers::new(key(number), rng(), does_jobs),
         }

@@ -10,7 +10,7 @@ use super::Rooms;
 use crate::api::OwnPort;
 use crate::context::{Arrived, Context};
 use crate::guard::{Door, Guard};
-use crate::streams::{Caller, Reason};
+use crate::streams::{Caller, Kind, Reason};
 use crate::wire::grant::Grant;
 use crate::wire::web::signal::Signal;
 use crate::wire::{directory, name, stream};
@@ -96,7 +96,14 @@ impl Rooms {
             }
         };
         let pass = Guard::new(cx, &self.ports, &self.services).ask(&caller.key, door)?;
-        let stream = self.streams.admit(cx, caller, pass.is_stranger)?;
+        let kind = if is_for_files {
+            Kind::File
+        } else if caller.is_call {
+            Kind::Call
+        } else {
+            Kind::Plain
+        };
+        let stream = self.streams.admit(cx, caller, kind, pass.is_stranger)?;
         if is_for_files {
             self.transfers.welcome(stream);
         } else {

@@ -34,7 +34,7 @@ use crate::files::Transfers;
 use crate::groups::{self, Groups};
 use crate::ports::Ports;
 use crate::services::Services;
-use crate::streams::Streams;
+use crate::streams::{Limits, Streams};
 use crate::topics::{self, Topics};
 use crate::wire::web::signal::Signal;
 pub(crate) use admission::Doorman;
@@ -75,7 +75,11 @@ impl Rooms {
         let publication_bytes = post_bytes / 4;
         Self {
             ports: Ports::default(),
-            streams: Streams::new(Drbg::new(seed, "streams"), now),
+            streams: Streams::new(
+                Limits::for_outbox(core.outbox),
+                Drbg::new(seed, "streams"),
+                now,
+            ),
             directory: Directory::new(Drbg::new(seed, "directory")),
             services: Services::new(core.own, core.skew, config.stores_decisions),
             transfers: Transfers::new(core.own, Drbg::new(seed, "files"), config.files),
@@ -117,6 +121,7 @@ impl Rooms {
     /// Ends all that a peer has begun, once it is blocked.
     pub(crate) fn drop_peer(&mut self, cx: &mut dyn Context, peer: &PublicKey) {
         self.streams.drop_peer(peer);
+        self.services.recheck_guests();
         self.transfers.forget_offers_from(cx, peer);
         self.groups.forget_invitations_from(cx, peer);
     }

@@ -32,7 +32,10 @@ impl Rooms {
 
         // 3. Services, since they connect the streams over which files are pulled.
         if !self.services.is_idle() {
-            for connection in self.services.run_attempts(cx, &mut self.streams) {
+            let Self {
+                streams, directory, ..
+            } = self;
+            for connection in self.services.run_attempts(cx, streams, directory) {
                 self.transfers.take_connection(connection);
             }
             self.services.run_guests(cx, &self.ports, &mut self.streams);
@@ -55,10 +58,9 @@ impl Rooms {
             topics.run(cx, &mut below);
         }
 
-        // 6. Streams send what all of those have written. That makes room, for which a write may be waiting.
+        // 6. Streams send what all of those have written.
         if !self.streams.is_idle() {
             self.streams.flush(cx);
-            self.streams.answer_requests(cx);
         }
     }
 

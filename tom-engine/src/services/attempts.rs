@@ -2,21 +2,26 @@
 //!
 //! Providers are *asked* one after another, each a moment after the last, and the first that answers gets the stream.
 //! Asking runs nothing, so it is always safe. A second stream is opened only if the first cannot have run the call, or
-//! the call may be repeated.
+//! the call may be repeated. An attempt that finds no room, here or at a provider, waits until its deadline.
 
 use alloc::collections::VecDeque;
+use alloc::string::String;
 use alloc::vec::Vec;
 
+use tom_core::error::Refusal;
 use tom_core::identity::PublicKey;
 use tom_core::time::{Instant, Span};
 
 use super::Services;
 use crate::api::{Hex, Outcome, Reply, RequestError, RequestId, reply};
 use crate::context::Context;
-use crate::directory::Finding;
-use crate::streams::{Failure, MAX_CHUNK, Open, Reason, StreamId, Streams};
+use crate::directory::{Directory, Finding, Name};
+use crate::sorted::SortedSet;
+use crate::streams::{Failure, Kind, MAX_CHUNK, Open, Reason, StreamId, Streams, is_within_share};
 use crate::wire::name::ServiceId;
 
+/// The most calls and connections that the application may have under way.
+const MAX_ATTEMPTS: usize = 4_096;
 pub(super) const MAX_PROVIDERS: usize = 64;
 /// A provider has this long to answer before the next is asked too.
 const NEXT_AFTER: Span = Span::from_millis(500);
@@ -61,24 +66,62 @@ enum End {
     Failed,
 }
 
+/// Whose share of the table an attempt takes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Party {
+    /// The first that it names.
+    Provider(PublicKey),
+    /// One whose providers the directory is to name.
+    Service(ServiceId),
+}
+
+/// How far the search for an attempt's providers has come.
+#[derive(Debug)]
+pub(super) enum Search {
+    /// The directory has had no room for it yet.
+    Waiting { name: Name, tags: Vec<String> },
+    /// This lookup is to name them.
+    Running(u64),
+}
+
+impl Search {
+    pub(super) fn begin(
+        cx: &dyn Context,
+        directory: &mut Directory,
+        name: Name,
+        tags: &[String],
+    ) -> Result<Self, RequestError> {
+        match directory.look_for(cx, name, tags) {
+            Ok(lookup) => Ok(Self::Running(lookup)),
+            Err(RequestError::Refused(Refusal::Backpressure)) => Ok(Self::Waiting {
+                name,
+                tags: tags.into(),
+            }),
+            Err(error) => Err(error),
+        }
+    }
+}
+
 #[derive(Debug)]
 pub(super) struct Attempt {
     owner: Owner,
+    party: Party,
     service: ServiceId,
     pub(super) grant: Vec<u8>,
     /// `None` for a connection.
     pub(super) call: Option<Call>,
-    /// The lookup that is to name the providers.
-    pub(super) lookup: Option<u64>,
+    pub(super) search: Option<Search>,
     pub(super) untried: VecDeque<PublicKey>,
     asked: Vec<PublicKey>,
     ask_at: Instant,
     deadline: Instant,
     opened: Option<Opened>,
     reopenings: u8,
+    /// A SEGMENT has come before its OPEN. Spec STR-10.
+    was_overtaken: bool,
     /// The last provider that may have run the call.
     doubt: Option<PublicKey>,
-    /// Why the last stream has failed.
+    /// Why the last stream has failed, or could not be opened.
     reason: Option<Reason>,
 }
 
@@ -86,28 +129,55 @@ impl Attempt {
     pub(super) const fn new(
         now: Instant,
         owner: Owner,
+        party: Party,
         service: ServiceId,
         patience: Span,
     ) -> Self {
         Self {
             owner,
+            party,
             service,
             grant: Vec::new(),
             call: None,
-            lookup: None,
+            search: None,
             untried: VecDeque::new(),
             asked: Vec::new(),
             ask_at: now,
             deadline: now.plus(patience),
             opened: None,
             reopenings: 0,
+            was_overtaken: false,
             doubt: None,
             reason: None,
         }
     }
 
-    pub(super) fn deadline(&self) -> Instant {
+    fn deadline(&self) -> Instant {
         self.deadline.min(self.ask_at)
+    }
+
+    const fn kind(&self) -> Kind {
+        match (self.owner, &self.call) {
+            (Owner::Transfer(_), _) => Kind::File,
+            (Owner::Request(_), Some(_)) => Kind::Call,
+            (Owner::Request(_), None) => Kind::Plain,
+        }
+    }
+
+    fn waits_for_any(&self, providers: &SortedSet<PublicKey>) -> bool {
+        let opened = self.opened.as_ref().map(|opened| &opened.provider);
+        let mut awaited = self.asked.iter().chain(opened);
+        awaited.any(|provider| providers.contains(provider))
+    }
+
+    fn retry_search(&mut self, cx: &mut dyn Context, directory: &mut Directory) {
+        if let Some(Search::Waiting { name, tags }) = &self.search
+            && let Ok(lookup) = directory.look_for(cx, *name, tags)
+        {
+            self.search = Some(Search::Running(lookup));
+            // The directory has had its turn in this round.
+            cx.wake();
+        }
     }
 
     /// Spec SRV-4.
@@ -129,7 +199,7 @@ impl Attempt {
             return Some(end);
         }
         let has_nobody = self.opened.is_none()
-            && self.lookup.is_none()
+            && self.search.is_none()
             && self.asked.is_empty()
             && self.untried.is_empty();
         if has_nobody || self.deadline <= cx.now() {
@@ -154,6 +224,7 @@ impl Attempt {
             // A stream that has failed after the application had it may still have bytes to read.
             let is_refused = stream.failure.is_some_and(|failure| failure.is_unseen);
             if stream.is_accepted && !is_refused {
+                stream.is_awaited = false;
                 return Some(End::Connected(opened));
             }
         }
@@ -167,6 +238,7 @@ impl Attempt {
     fn note_failure(&mut self, now: Instant, provider: PublicKey, failure: Failure) {
         self.opened = None;
         self.reason = Some(failure.reason);
+        self.was_overtaken = failure.reason == Reason::Overtaken;
         self.ask_at = now;
         if !failure.is_unseen {
             self.note_doubt(provider);
@@ -176,6 +248,9 @@ impl Attempt {
         if is_mishap && self.reopenings < MAX_REOPENINGS {
             self.reopenings += 1;
             self.untried.push_front(provider);
+        } else if failure == Failure::unseen(Reason::Busy) {
+            // The streams hold the next OPEN back until it has a chance. Spec SRV-21.
+            self.untried.push_back(provider);
         }
     }
 
@@ -206,19 +281,28 @@ impl Attempt {
             let heard = streams.tokens.heard(provider);
             heard.is_some_and(|heard| is_alone || now.since(heard) < FRESH)
         };
-        if let Some(at) = self.asked.iter().position(is_there) {
-            self.open(cx, streams, at);
-        } else if is_due {
-            for provider in &self.asked {
+        let present: Vec<PublicKey> = self.asked.iter().copied().filter(is_there).collect();
+        for provider in &present {
+            match self.open(cx, streams, *provider) {
+                Ok(()) => return,
+                Err(reason) => self.reason = Some(reason),
+            }
+        }
+        if is_due {
+            for provider in self.asked.iter().filter(|asked| !present.contains(asked)) {
                 streams.ask_provider(cx, *provider);
             }
         }
     }
 
-    /// Opens a stream to the provider at this place among those asked. Without room it tries again later.
-    fn open(&mut self, cx: &mut dyn Context, streams: &mut Streams, at: usize) {
+    /// Opens a stream to one of the providers that were asked. An error says what it has to wait for.
+    fn open(
+        &mut self,
+        cx: &mut dyn Context,
+        streams: &mut Streams,
+        provider: PublicKey,
+    ) -> Result<(), Reason> {
         let now = cx.now();
-        let provider = self.asked[at];
         let patience = match self.call {
             Some(_) => u32::try_from(self.deadline.since(now).as_millis()).unwrap_or(u32::MAX),
             // A stream waits for the application for as long as its caller keeps it.
@@ -226,32 +310,28 @@ impl Attempt {
         };
         let open = Open {
             service: self.service,
-            is_call: self.call.is_some(),
+            kind: self.kind(),
             patience,
             grant: &self.grant,
-            waits_for_acceptance: self.reason == Some(Reason::Overtaken),
+            waits_for_acceptance: self.was_overtaken,
         };
-        let id = match streams.open(cx, provider, open) {
-            Ok(id) => id,
-            Err(reason) => {
-                self.reason = Some(reason);
-                return;
-            }
-        };
-        self.asked.remove(at);
+        let id = streams.open(cx, provider, open)?;
+        self.asked.retain(|asked| *asked != provider);
         self.ask_at = now.plus(NEXT_AFTER);
         self.give_up_stream(streams);
         self.opened = Some(Opened {
             stream: id,
             provider,
         });
-        if let Some(call) = &mut self.call
-            && let Some(stream) = streams.get(id)
-        {
-            call.reply.clear();
-            stream.outgoing.write(&call.request, true);
+        if let Some(stream) = streams.get(id) {
+            stream.is_awaited = true;
+            if let Some(call) = &mut self.call {
+                call.reply.clear();
+                stream.outgoing.write(&call.request, true);
+            }
         }
         cx.note_traffic(provider);
+        Ok(())
     }
 
     /// Ends its stream, if it has one. The provider may have run the call by now.
@@ -273,6 +353,9 @@ impl Attempt {
         match self.reason {
             Some(reason) => reason.text(),
             None if was_waiting => "no answer has come in time",
+            None if matches!(self.search, Some(Search::Waiting { .. })) => {
+                "this node is looking for too many services at once"
+            }
             None => "no provider was found",
         }
     }
@@ -326,9 +409,33 @@ impl Attempt {
     }
 }
 
+#[derive(Debug, Default)]
+pub(super) struct Attempts {
+    /// Oldest first, which is the order in which they get room.
+    all: Vec<Attempt>,
+    /// None of their timers runs out before this.
+    deadline: Option<Instant>,
+}
+
+impl Attempts {
+    pub(super) const fn is_empty(&self) -> bool {
+        self.all.is_empty()
+    }
+
+    pub(super) const fn deadline(&self) -> Option<Instant> {
+        if self.is_empty() { None } else { self.deadline }
+    }
+
+    pub(super) fn has_room_for(&self, party: Party) -> bool {
+        let of_party = self.all.iter().filter(|attempt| attempt.party == party);
+        is_within_share(MAX_ATTEMPTS, self.all.len(), of_party.count())
+    }
+}
+
 impl Services {
     pub(super) fn add_attempt(&mut self, cx: &mut dyn Context, attempt: Attempt) {
-        self.attempts.push(attempt);
+        self.attempts.all.push(attempt);
+        self.attempts.deadline = Some(cx.now());
         cx.wake();
     }
 
@@ -341,7 +448,8 @@ impl Services {
         peer: PublicKey,
         patience: Span,
     ) {
-        let mut attempt = Attempt::new(cx.now(), Owner::Transfer(transfer), service, patience);
+        let owner = Owner::Transfer(transfer);
+        let mut attempt = Attempt::new(cx.now(), owner, Party::Provider(peer), service, patience);
         attempt.untried.push_back(peer);
         self.add_attempt(cx, attempt);
     }
@@ -354,6 +462,7 @@ impl Services {
     ) {
         for mut attempt in self
             .attempts
+            .all
             .extract_if(.., |attempt| attempt.owner == owner)
         {
             attempt.give_up_stream(streams);
@@ -361,35 +470,56 @@ impl Services {
         }
     }
 
-    /// Gives the providers to the attempt that waits for them, if there is one.
+    /// Gives the providers to the attempts that wait for them.
     pub(crate) fn take_providers(&mut self, now: Instant, finding: &Finding) {
-        let waits = |attempt: &&mut Attempt| attempt.lookup == Some(finding.lookup);
-        if let Some(attempt) = self.attempts.iter_mut().find(waits) {
-            attempt.lookup = None;
-            attempt.ask_at = now;
-            let providers = finding.providers.iter().take(MAX_PROVIDERS);
-            attempt.untried.extend(providers);
+        for attempt in &mut self.attempts.all {
+            if matches!(attempt.search, Some(Search::Running(lookup)) if lookup == finding.lookup) {
+                attempt.search = None;
+                attempt.ask_at = now;
+                let providers = finding.providers.iter().take(MAX_PROVIDERS);
+                attempt.untried.extend(providers);
+                self.attempts.deadline = Some(now);
+            }
         }
     }
 
-    /// Takes each attempt one step further, and replies to the requests whose attempts have ended. The outcomes for
-    /// transfers are returned, since this room may not call the one above it.
+    /// Takes each attempt that has news or a timer one step further, and replies to the requests whose attempts have
+    /// ended. The outcomes for transfers are returned, since this room may not call the one above it.
     pub(crate) fn run_attempts(
         &mut self,
         cx: &mut dyn Context,
         streams: &mut Streams,
+        directory: &mut Directory,
     ) -> Vec<ConnectOutcome> {
         let mut connections = Vec::new();
-        for mut attempt in core::mem::take(&mut self.attempts) {
+        let Some(deadline) = self.attempts.deadline() else {
+            return connections;
+        };
+        let now = cx.now();
+        let providers = streams.providers_with_news();
+        if now < deadline && providers.first().is_none() {
+            return connections;
+        }
+        let mut ends = Vec::new();
+        let has_ended = |attempt: &mut Attempt| {
+            if now < attempt.deadline() && !attempt.waits_for_any(&providers) {
+                return false;
+            }
+            attempt.retry_search(cx, directory);
             let Some(end) = attempt.run(cx, streams) else {
-                self.attempts.push(attempt);
-                continue;
+                return false;
             };
+            ends.push(end);
+            true
+        };
+        let ended: Vec<Attempt> = self.attempts.all.extract_if(.., has_ended).collect();
+        for (attempt, end) in ended.into_iter().zip(ends) {
             match attempt.owner {
                 Owner::Request(request) => cx.reply(request, attempt.into_reply(streams, end)),
                 Owner::Transfer(id) => connections.push(attempt.into_outcome(streams, id, &end)),
             }
         }
+        self.attempts.deadline = self.attempts.all.iter().map(Attempt::deadline).min();
         connections
     }
 }

@@ -1,19 +1,21 @@
-//! The streams that callers have opened, from their admission until the application has let go. Spec SRV-2.
+//! The streams that callers have opened, from their admission until the application has let go. Spec SRV-2, SRV-20.
 
 use alloc::vec::Vec;
 
+use tom_core::identity::PublicKey;
 use tom_core::time::Instant;
 
 use super::Services;
 use crate::api::{Hex, Reply, reply};
 use crate::context::Context;
 use crate::ports::Ports;
+use crate::sorted::SortedMap;
 use crate::streams::{Caller, MAX_CHUNK, Reason, Stream, StreamId, Streams};
 use crate::wire::grant::{Grant, PROVIDE};
 use crate::wire::name::ServiceId;
 
 #[derive(Debug)]
-pub(super) struct Guest {
+struct Guest {
     service: ServiceId,
     /// What has let the caller in, if it needed one.
     grant: Option<Grant>,
@@ -21,11 +23,111 @@ pub(super) struct Guest {
     request: Option<Vec<u8>>,
     /// When its caller stops waiting for the application.
     until: Option<Instant>,
+    /// Its place among those that wait for the application, once it has one.
+    turn: Option<u64>,
     is_handed_over: bool,
 }
 
-impl Guest {
+/// The application gets the guest with the lowest of these.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct Place {
+    service: ServiceId,
+    turn: u64,
+    stream: StreamId,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Guests {
+    /// Those that wait, and those that the application has and a grant has let in.
+    all: SortedMap<StreamId, Guest>,
+    /// Those that the application can take, each with its caller.
+    ready: SortedMap<Place, PublicKey>,
+    /// No caller stops waiting before this.
+    deadline: Option<Instant>,
+    /// Something has changed that may end any of them.
+    needs_check: bool,
+}
+
+impl Guests {
+    pub(super) const fn is_empty(&self) -> bool {
+        self.all.is_empty()
+    }
+
     pub(super) const fn deadline(&self) -> Option<Instant> {
+        if self.is_empty() { None } else { self.deadline }
+    }
+
+    fn ready_for(
+        &self,
+        service: ServiceId,
+    ) -> impl DoubleEndedIterator<Item = (&Place, &PublicKey)> {
+        let first = Place {
+            service,
+            turn: 0,
+            stream: 0,
+        };
+        let last = Place {
+            service,
+            turn: u64::MAX,
+            stream: StreamId::MAX,
+        };
+        self.ready.range(first..=last)
+    }
+
+    /// Callers take turns: a guest comes one turn after its caller's last, or else after the current one.
+    fn line_up(&mut self, stream: StreamId, caller: PublicKey) {
+        let Some(service) = self.all.get(&stream).map(|guest| guest.service) else {
+            return;
+        };
+        let last_of_caller = self
+            .ready_for(service)
+            .rfind(|(_, other)| **other == caller);
+        let before = last_of_caller.or_else(|| self.ready_for(service).next());
+        let turn = before.map_or(0, |(place, _)| place.turn + 1);
+        self.ready.insert(
+            Place {
+                service,
+                turn,
+                stream,
+            },
+            caller,
+        );
+        if let Some(guest) = self.all.get_mut(&stream) {
+            guest.turn = Some(turn);
+        }
+    }
+
+    fn remove(&mut self, stream: StreamId) {
+        if let Some(Guest {
+            service,
+            turn: Some(turn),
+            ..
+        }) = self.all.remove(&stream)
+        {
+            self.ready.remove(&Place {
+                service,
+                turn,
+                stream,
+            });
+        }
+    }
+
+    /// Takes the next guest of a service out of the line, and describes it to the application.
+    fn hand_over(&mut self, now: Instant, service: ServiceId) -> Option<reply::Accepted> {
+        let (&place, &caller) = self.ready_for(service).next()?;
+        self.ready.remove(&place);
+        let guest = self.all.get_mut(&place.stream)?;
+        guest.is_handed_over = true;
+        let accepted = guest.describe(now, place.stream, caller);
+        if guest.grant.is_none() {
+            self.all.remove(&place.stream);
+        }
+        Some(accepted)
+    }
+}
+
+impl Guest {
+    const fn deadline(&self) -> Option<Instant> {
         if self.is_handed_over {
             None
         } else {
@@ -41,14 +143,43 @@ impl Guest {
         }
     }
 
-    fn describe(&mut self, now: Instant, id: StreamId, stream: &Stream) -> reply::Accepted {
+    /// Whether it may go on waiting for the application.
+    fn check_may_wait(
+        &self,
+        now: Instant,
+        ports: &Ports,
+        stream: &Stream,
+        is_served: bool,
+    ) -> Result<(), Reason> {
+        // A caller may write all that it has, and let go. Spec STR-14.
+        let has_left_bytes = self.request.is_none()
+            && stream.incoming.is_complete()
+            && !ports.is_blocked(&stream.peer);
+        if let Some(failure) = stream.failure
+            && !has_left_bytes
+        {
+            return Err(failure.reason);
+        }
+        if !is_served {
+            return Err(Reason::NotAllowed);
+        }
+        if self.request.as_ref().map_or(0, Vec::len) > MAX_CHUNK {
+            return Err(Reason::Violation);
+        }
+        if self.until.is_some_and(|until| until <= now) {
+            return Err(Reason::Busy);
+        }
+        Ok(())
+    }
+
+    fn describe(&mut self, now: Instant, id: StreamId, caller: PublicKey) -> reply::Accepted {
         let rights = match &self.grant {
             Some(grant) => grant.last().terms.rights,
             None => u32::MAX,
         };
         reply::Accepted {
             stream: id,
-            from: stream.peer.into(),
+            from: caller.into(),
             // That right is for the directory, and means nothing to an application.
             rights: rights & !PROVIDE,
             request: self.request.take().map(Hex),
@@ -65,9 +196,17 @@ impl Services {
             grant,
             request: caller.is_call.then(Vec::new),
             until: caller.until,
+            turn: None,
             is_handed_over: false,
         };
-        self.guests.insert(stream, guest);
+        let deadlines = [self.guests.deadline(), guest.deadline()];
+        self.guests.deadline = deadlines.into_iter().flatten().min();
+        self.guests.all.insert(stream, guest);
+    }
+
+    /// Call it after a revocation, a block or the end of a service.
+    pub(crate) const fn recheck_guests(&mut self) {
+        self.guests.needs_check = true;
     }
 
     /// Hands guests to the requests that wait for them, and ends those that may not stay.
@@ -77,79 +216,66 @@ impl Services {
         ports: &Ports,
         streams: &mut Streams,
     ) {
-        let mut guests = core::mem::take(&mut self.guests);
-        guests.retain(|id, guest| self.run_guest(cx, ports, streams, *id, guest));
-        self.guests = guests;
+        let now = cx.now();
+        // Grants expire by wall time, for which there is no timer. So they are checked with each sweep of the streams.
+        let timers = [self.guests.deadline(), streams.deadline()];
+        let has_timer = timers.into_iter().flatten().any(|at| at <= now);
+        let checks_all = core::mem::take(&mut self.guests.needs_check) || has_timer;
+        let ids: Vec<StreamId> = if checks_all {
+            self.guests.all.keys().copied().collect()
+        } else {
+            streams.changed().into()
+        };
+        for id in ids {
+            if let Err(reason) = self.check_guest(cx, ports, streams, id) {
+                self.guests.remove(id);
+                streams.abort_unseen(id, reason);
+            }
+        }
+        if checks_all {
+            self.guests.deadline = self.guests.all.values().filter_map(Guest::deadline).min();
+        }
+        for (id, service) in self.all.iter_mut() {
+            while let Some(&request) = service.accepting.front()
+                && let Some(accepted) = self.guests.hand_over(now, *id)
+            {
+                service.accepting.pop_front();
+                streams.hand_over(accepted.stream);
+                cx.reply(request, Ok(Reply::Accepted(accepted)));
+            }
+        }
     }
 
-    /// Returns whether it is still there. Spec SRV-8, STR-9.
-    fn run_guest(
+    /// Lines a guest up once it is ready. An error ends one that the application has not had. Spec SRV-8, STR-9.
+    fn check_guest(
         &mut self,
-        cx: &mut dyn Context,
+        cx: &dyn Context,
         ports: &Ports,
         streams: &mut Streams,
         id: StreamId,
-        guest: &mut Guest,
-    ) -> bool {
-        let Some(stream) = streams.get(id) else {
-            return false;
+    ) -> Result<(), Reason> {
+        let Some(guest) = self.guests.all.get(&id) else {
+            return Ok(());
         };
-        if let Some(grant) = &guest.grant
-            && let Err(reason) = self.check_still_holds(grant, ports, cx.time())
-        {
-            if guest.is_handed_over {
+        let stream = streams.get(id).ok_or(Reason::Gone)?;
+        let grant_holds = match &guest.grant {
+            Some(grant) => self.check_still_holds(grant, ports, cx.time()),
+            None => Ok(()),
+        };
+        if guest.is_handed_over {
+            if let Err(reason) = grant_holds {
                 // The application has the stream, and will let go of it.
                 stream.reset(reason);
-                return true;
             }
-            streams.abort_unseen(id, reason);
-            return false;
+            return Ok(());
         }
-        if guest.is_handed_over {
-            return true;
-        }
-        let is_ready = guest.read_request(stream);
-        if let Err(reason) = self.check_may_wait(cx.now(), ports, guest, stream) {
-            streams.abort_unseen(id, reason);
-            return false;
-        }
-        if is_ready
-            && let Some(service) = self.all.get_mut(&guest.service)
-            && let Some(request) = service.accepting.pop_front()
-        {
-            let accepted = guest.describe(cx.now(), id, stream);
-            guest.is_handed_over = true;
-            streams.hand_over(id);
-            cx.reply(request, Ok(Reply::Accepted(accepted)));
-        }
-        true
-    }
-
-    /// Whether a guest may go on waiting for the application.
-    fn check_may_wait(
-        &self,
-        now: Instant,
-        ports: &Ports,
-        guest: &Guest,
-        stream: &Stream,
-    ) -> Result<(), Reason> {
-        // A caller may write all that it has, and let go. Spec STR-14.
-        let has_left_bytes = guest.request.is_none()
-            && stream.incoming.is_complete()
-            && !ports.is_blocked(&stream.peer);
-        if let Some(failure) = stream.failure
-            && !has_left_bytes
-        {
-            return Err(failure.reason);
-        }
-        if !self.all.contains_key(&guest.service) {
-            return Err(Reason::NotAllowed);
-        }
-        if guest.request.as_ref().map_or(0, Vec::len) > MAX_CHUNK {
-            return Err(Reason::Violation);
-        }
-        if guest.until.is_some_and(|until| until <= now) {
-            return Err(Reason::Busy);
+        grant_holds?;
+        let guest = self.guests.all.get_mut(&id).ok_or(Reason::Gone)?;
+        let has_become_ready = guest.read_request(stream) && guest.turn.is_none();
+        let is_served = self.all.contains_key(&guest.service);
+        guest.check_may_wait(cx.now(), ports, stream, is_served)?;
+        if has_become_ready {
+            self.guests.line_up(id, stream.peer);
         }
         Ok(())
     }

@@ -71,6 +71,7 @@ impl Services {
             ));
         }
         self.grants.add_revoked(cx, &grant);
+        self.recheck_guests();
         // The issuer is told too: it is the provider, unless it owns the name.
         let named = request.providers.iter().map(|address| address.0);
         let providers: SortedSet<_> = named.chain([grant.issuer()]).collect();
@@ -85,6 +86,7 @@ impl Services {
     /// Takes a revocation that was [admitted](Self::takes_revocation).
     pub(crate) fn on_revocation(&mut self, cx: &mut dyn Context, grant: &Grant) {
         self.grants.add_revoked(cx, grant);
+        self.recheck_guests();
     }
 }
 

@@ -28,13 +28,13 @@ use crate::context::Context;
 use crate::directory::{Directory, Name};
 use crate::ports::Access;
 use crate::sorted::SortedMap;
-use crate::streams::{StreamId, Streams};
+use crate::streams::Streams;
 use crate::wire::name::ServiceId;
-use attempts::Attempt;
+use attempts::Attempts;
 pub(crate) use attempts::{ConnectOutcome, Owner};
 use doubt::Doubt;
 use grants::Grants;
-use guests::Guest;
+use guests::Guests;
 
 const MAX_SERVICES: usize = 64;
 /// The most requests that wait for a stream of one service.
@@ -57,8 +57,8 @@ pub(crate) struct Services {
     /// How far an issuer's clock may be ahead.
     skew: Span,
     all: SortedMap<ServiceId, Service>,
-    guests: SortedMap<StreamId, Guest>,
-    attempts: Vec<Attempt>,
+    guests: Guests,
+    attempts: Attempts,
     pub(crate) grants: Grants,
     doubt: Doubt,
     /// It would have a record of each grant that it has issued, unless its records are lost.
@@ -71,8 +71,8 @@ impl Services {
             own,
             skew,
             all: SortedMap::new(),
-            guests: SortedMap::new(),
-            attempts: Vec::new(),
+            guests: Guests::default(),
+            attempts: Attempts::default(),
             grants: Grants::default(),
             doubt: Doubt::default(),
             remembers_grants,
@@ -84,9 +84,8 @@ impl Services {
     }
 
     pub(crate) fn deadline(&self) -> Option<Instant> {
-        let guests = self.guests.values().filter_map(Guest::deadline);
-        let attempts = self.attempts.iter().map(Attempt::deadline);
-        attempts.chain(guests).min()
+        let deadlines = [self.attempts.deadline(), self.guests.deadline()];
+        deadlines.into_iter().flatten().min()
     }
 
     pub(crate) fn serve(
@@ -138,6 +137,7 @@ impl Services {
         let id = Name::parse(text)?.service;
         let service = self.all.remove(&id).ok_or_else(|| not_served(text))?;
         directory.withdraw(cx, service.name);
+        self.recheck_guests();
         for request in service.accepting {
             let ended = RequestError::Input(format!("`{text}` is not served any more"));
             cx.reply(request, Err(ended));
@@ -208,23 +208,25 @@ mod tests {
     use super::*;
     use crate::api::{Hex, Outcome, Reply};
     use crate::context::bench::Bench;
+    use crate::streams::Limits;
     use crate::testing::{key, rng};
 
     #[test]
     fn a_call_whose_provider_never_answers_is_refused_at_its_deadline() {
         let bench = &mut Bench::new(1);
-        let mut streams = Streams::new(rng(), Instant::ZERO);
+        let mut streams = Streams::new(Limits::PHONE, rng(), Instant::ZERO);
         let mut services = Services::new(key(1), Span::ZERO, false);
+        let mut directory = Directory::new(rng());
         let call = request::Call::new("echo".into(), Hex(vec![1]))
             .to(vec![key(2).into()])
             .deadline_ms(Some(3_000));
         services
-            .call(bench, &mut Directory::new(rng()), RequestId(1), call)
+            .call(bench, &mut directory, RequestId(1), call)
             .unwrap();
 
         while let Some(deadline) = services.deadline() {
             bench.now = deadline;
-            services.run_attempts(bench, &mut streams);
+            services.run_attempts(bench, &mut streams, &mut directory);
         }
         assert_eq!(bench.now, Instant::from_millis(3_000));
         let asked: Vec<_> = bench.take_sent().iter().map(|sent| sent.to).collect();

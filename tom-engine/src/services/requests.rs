@@ -7,13 +7,12 @@ use tom_core::error::Refusal;
 use tom_core::time::Span;
 
 use super::Services;
-use super::attempts::{Attempt, Call, MAX_PROVIDERS, Owner};
+use super::attempts::{Attempt, Call, MAX_PROVIDERS, Owner, Party, Search};
 use crate::api::{Address, Hex, RequestError, RequestId, request};
 use crate::context::Context;
 use crate::directory::{Directory, Name};
 use crate::streams::MAX_CHUNK;
 
-const MAX_ATTEMPTS: usize = 1_024;
 const DEFAULT_DEADLINE_MS: u32 = 10_000;
 
 /// The fields that `connect` and `call` share.
@@ -91,16 +90,20 @@ impl Services {
                 "name at most {MAX_PROVIDERS} providers"
             )));
         }
-        if self.attempts.len() >= MAX_ATTEMPTS {
+        let party = match target.to.first() {
+            Some(provider) => Party::Provider(provider.0),
+            None => Party::Service(name.service),
+        };
+        if !self.attempts.has_room_for(party) {
             return Err(Refusal::Backpressure.into());
         }
         let patience = Span::from_millis(target.deadline_ms.unwrap_or(DEFAULT_DEADLINE_MS).into());
-        let mut attempt = Attempt::new(cx.now(), Owner::Request(id), name.service, patience);
+        let mut attempt = Attempt::new(cx.now(), Owner::Request(id), party, name.service, patience);
         if let Some(grant) = grant {
             attempt.grant = grant.as_bytes().into();
         }
         if target.to.is_empty() {
-            attempt.lookup = Some(directory.look_for(cx, name, target.tags)?);
+            attempt.search = Some(Search::begin(cx, directory, name, target.tags)?);
         } else {
             attempt.untried = target.to.iter().map(|address| address.0).collect();
         }

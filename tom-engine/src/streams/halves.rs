@@ -153,9 +153,19 @@ impl Incoming {
         self.is_done
     }
 
-    /// The credit that it has been given beyond what every stream has.
-    pub(crate) const fn extra_credit(&self) -> u64 {
-        (self.limit - self.read).saturating_sub(INITIAL_CREDIT)
+    /// The bytes that it holds, with its gaps.
+    pub(super) fn buffered(&self) -> usize {
+        self.buffer.len()
+    }
+
+    /// Frees all that is unread. Its reader then gets neither that nor the end.
+    pub(super) fn discard(&mut self) {
+        *self = Self {
+            read: self.read,
+            ready: self.read,
+            limit: self.limit,
+            ..Self::default()
+        };
     }
 
     pub(super) fn shrink(&mut self) {

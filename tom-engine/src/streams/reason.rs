@@ -12,8 +12,12 @@ pub(crate) enum Reason {
     Expired = 6,
     Revoked = 7,
     Violation = 8,
-    /// The peer has been silent. This is never sent.
+    /// The peer has been silent. This and the following are never sent.
     Silent = 9,
+    /// This node has no room for another stream.
+    Crowded = 10,
+    /// This node has had to drop bytes that its application did not read.
+    Unread = 11,
 }
 
 impl Reason {
@@ -39,11 +43,13 @@ impl Reason {
                 "the other node does not know the stream; it may have restarted"
             }
             Self::NotAllowed => "there is no such service, or it is not open to this address",
-            Self::Busy => "there are too many streams",
+            Self::Busy => "the other node is busy, and has no room for more from this one",
             Self::Expired => "the grant has expired",
             Self::Revoked => "the grant was revoked",
             Self::Violation => "one end has broken the protocol",
             Self::Silent => "the other node does not answer",
+            Self::Crowded => "this node has too many streams; close some",
+            Self::Unread => "too many bytes have waited unread in this node's streams",
         }
     }
 }
@@ -64,7 +70,7 @@ impl Failure {
         }
     }
 
-    pub(super) const fn unseen(reason: Reason) -> Self {
+    pub(crate) const fn unseen(reason: Reason) -> Self {
         Self {
             reason,
             is_unseen: true,

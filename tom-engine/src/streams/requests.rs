@@ -12,6 +12,8 @@ use crate::context::Context;
 pub(crate) const MAX_CHUNK: usize = 120_000;
 /// A write is answered once no more than this waits to be sent.
 const WRITE_AHEAD: usize = 64 << 10;
+/// With many streams, each gets its part of this instead.
+const WRITE_AHEAD_OF_ALL: usize = 8 << 20;
 
 /// The requests that wait for one stream: at most one of each kind.
 #[derive(Debug, Default)]
@@ -44,11 +46,11 @@ fn answer_read(stream: &mut Stream) -> Answer {
     Some(Ok(Reply::Chunk(reply::Chunk { hex, ended })))
 }
 
-fn answer_write(stream: &mut Stream) -> Answer {
+fn answer_write(stream: &mut Stream, write_ahead: usize) -> Answer {
     if let Err(error) = check_alive(stream) {
         return Some(Err(error));
     }
-    (stream.outgoing.unsent() <= WRITE_AHEAD).then_some(Ok(Reply::OK))
+    (stream.outgoing.unsent() <= write_ahead).then_some(Ok(Reply::OK))
 }
 
 /// That the peer has read all stays true, even if the stream fails afterwards.
@@ -59,21 +61,19 @@ fn answer_done(stream: &mut Stream) -> Answer {
     check_alive(stream).err().map(Err)
 }
 
-/// Replies to the request in a slot if its answer is ready. Returns whether it was.
+/// Replies to the request in a slot if its answer is ready.
 fn try_answer(
     cx: &mut dyn Context,
     slot: &mut Option<RequestId>,
     stream: &mut Stream,
-    answer: fn(&mut Stream) -> Answer,
-) -> bool {
+    answer: &dyn Fn(&mut Stream) -> Answer,
+) {
     if let Some(request) = *slot
         && let Some(result) = answer(stream)
     {
         *slot = None;
         cx.reply(request, result);
-        return true;
     }
-    false
 }
 
 fn occupy(slot: &mut Option<RequestId>, request: RequestId) -> Result<(), RequestError> {
@@ -110,6 +110,7 @@ impl Streams {
 
     /// The application reaches only the streams that it was given.
     fn get_handed(&mut self, id: StreamId) -> Result<(&mut Stream, &mut Waiting), RequestError> {
+        self.mark_changed(id);
         match (self.all.get_mut(&id), self.handed.get_mut(&id)) {
             (Some(stream), Some(waiting)) => Ok((stream, waiting)),
             _ => Err(unknown(id)),
@@ -185,18 +186,25 @@ impl Streams {
         }
     }
 
-    /// Replies to the requests that need wait no longer.
-    pub(crate) fn answer_requests(&mut self, cx: &mut dyn Context) {
-        for (id, waiting) in self.handed.iter_mut() {
-            let Some(stream) = self.all.get_mut(id) else {
-                continue;
-            };
-            if try_answer(cx, &mut waiting.read, stream, answer_read) {
-                // What was read makes room for credit.
-                cx.wake();
-            }
-            try_answer(cx, &mut waiting.write, stream, answer_write);
-            try_answer(cx, &mut waiting.done, stream, answer_done);
+    /// Replies to the requests for a stream that need wait no longer.
+    pub(super) fn answer_requests(&mut self, cx: &mut dyn Context, id: StreamId) {
+        if let Some(waiting) = self.handed.get_mut(&id)
+            && let Some(stream) = self.all.get_mut(&id)
+        {
+            try_answer(cx, &mut waiting.read, stream, &answer_read);
+            try_answer(cx, &mut waiting.done, stream, &answer_done);
+            self.answer_write(cx, id);
+        }
+    }
+
+    /// The same for its write alone.
+    pub(super) fn answer_write(&mut self, cx: &mut dyn Context, id: StreamId) {
+        let write_ahead = WRITE_AHEAD.min(WRITE_AHEAD_OF_ALL / self.handed.len().max(1));
+        if let Some(waiting) = self.handed.get_mut(&id)
+            && let Some(stream) = self.all.get_mut(&id)
+        {
+            let answer = |stream: &mut Stream| answer_write(stream, write_ahead);
+            try_answer(cx, &mut waiting.write, stream, &answer);
         }
     }
 }

@@ -10,10 +10,13 @@ use tom_core::time::{Instant, Span};
 use tom_core::wire::Class;
 use tom_core::wire::port::PortHeader;
 
+use super::credit::{ReadRate, needs_renewal};
 use super::halves::{INITIAL_CREDIT, Incoming, Outgoing};
-use super::{Failure, Reason, StreamId};
+use super::limits::Usage;
+use super::turns::Places;
+use super::{Failure, Kind, Reason, StreamId};
 use crate::Port;
-use crate::context::{Context, live_payload};
+use crate::context::{Context, Settled, live_payload};
 use crate::wire::stream::{Frame, SEGMENT_HEAD};
 
 /// What a session's envelope adds to its content's body, with `orig`.
@@ -28,11 +31,14 @@ const SHORT_AFTER_STALL: Span = Span::from_secs(60);
 /// If the core refuses a long segment, it will refuse the next too.
 const SHORT_AFTER_REFUSAL: Span = Span::from_secs(24 * 3_600);
 
-/// The most credit that one stream gives.
-const MAX_WINDOW: u64 = 2 << 20;
+/// A stream is sparse while it has no more bytes than this to send, and fewer frames than this under way. Spec STR-18.
+const SPARSE_BYTES: usize = 2 * SHORT;
+const SPARSE_FRAMES: usize = 8;
+/// After this long without new bytes or new credit, a stream's unused credit no longer counts. Spec STR-20.
+const IDLE_AFTER: Span = Span::from_secs(3);
 
 /// After this much silence a stream asks whether its peer is there, and at last gives up. Spec STR-16.
-const PROBE_AFTER: Span = Span::from_secs(10);
+pub(super) const PROBE_AFTER: Span = Span::from_secs(10);
 const GIVE_UP_AFTER: Span = Span::from_secs(120);
 /// Two clocks may differ in their rate by one part in this many. Spec STR-7.
 const CLOCK_TOLERANCE: u64 = 64;
@@ -42,11 +48,6 @@ pub(super) fn payload(flags: u8, frame: Frame<'_>, more: usize) -> Vec<u8> {
     let mut payload = live_payload(Port::STREAMS, flags, SEGMENT_HEAD + more);
     frame.write(&mut payload);
     payload
-}
-
-/// Credit is renewed once a quarter of the window is used, so that the sender never has to stop.
-const fn needs_renewal(left: u64, window: u64) -> bool {
-    left <= window / 4 * 3
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -63,8 +64,7 @@ pub(crate) struct Stream {
     /// What frames call it. The application and the other rooms know it by its [`StreamId`].
     pub(super) wire_number: u64,
     pub(super) opener: Opener,
-    /// One request and one reply. The reply is all the acknowledgement that the request needs.
-    is_call: bool,
+    pub(super) kind: Kind,
     /// Its segments give way to other messages.
     pub(crate) is_bulk: bool,
     pub(crate) incoming: Incoming,
@@ -73,11 +73,27 @@ pub(crate) struct Stream {
     pub(crate) is_accepted: bool,
     /// No bytes leave until then.
     pub(super) waits_for_acceptance: bool,
+    /// One of its frames has been proven.
+    has_had_proof: bool,
+    /// A call or a connection waits for what becomes of it.
+    pub(crate) is_awaited: bool,
     pub(crate) failure: Option<Failure>,
     /// The peer has to be told of the failure.
     owes_reset: bool,
+    /// A round has seen the failure.
+    pub(super) is_wound_up: bool,
     /// The peer has to be told that the stream is admitted.
+    owes_admission: bool,
+    /// A CREDIT waits for its turn. It will have the limit of that moment.
     owes_credit: bool,
+    read_rate: ReadRate,
+    /// When bytes last came, or its limit was raised.
+    last_active: Instant,
+    /// What the totals hold for it.
+    pub(super) counted: Usage,
+    /// It is among the streams that the next round looks at.
+    pub(super) has_changed: bool,
+    pub(super) places: Places,
     done_is_sent: bool,
     /// Its owner has let go. It stays until its frames are proven.
     pub(super) is_released: bool,
@@ -86,7 +102,7 @@ pub(crate) struct Stream {
     /// Its frames that have no proof yet.
     pub(super) in_flight: u32,
     /// Some of those are too long for relays.
-    has_long_frames: bool,
+    pub(super) has_long_frames: bool,
     short_until: Instant,
     opened: Instant,
     /// When a frame or a proof last came.
@@ -101,22 +117,31 @@ impl Stream {
         peer: PublicKey,
         wire_number: u64,
         opener: Opener,
-        is_call: bool,
+        kind: Kind,
     ) -> Self {
         let is_accepted = opener != Opener::ThisNode;
         Self {
             peer,
             wire_number,
             opener,
-            is_call,
+            kind,
             is_bulk: false,
             incoming: Incoming::default(),
             outgoing: Outgoing::default(),
             is_accepted,
             waits_for_acceptance: false,
+            has_had_proof: false,
+            is_awaited: false,
             failure: None,
             owes_reset: false,
-            owes_credit: is_accepted,
+            is_wound_up: false,
+            owes_admission: is_accepted,
+            owes_credit: false,
+            read_rate: ReadRate::new(now),
+            last_active: now,
+            counted: Usage::default(),
+            has_changed: false,
+            places: Places::default(),
             done_is_sent: false,
             is_released: false,
             queued: VecDeque::new(),
@@ -140,6 +165,37 @@ impl Stream {
             self.failure = Some(failure);
             self.owes_reset = true;
         }
+    }
+
+    /// Frees what its application has not read, and ends it. Spec STR-20.
+    pub(super) fn drop_unread(&mut self) {
+        self.incoming.discard();
+        self.reset(Reason::Unread);
+    }
+
+    /// What it takes of the tables and budgets.
+    pub(super) fn usage(&self, now: Instant) -> Usage {
+        let mut usage = Usage::default();
+        let is_alive = self.failure.is_none();
+        usage.streams = 1;
+        if self.opener != Opener::ThisNode {
+            usage.admitted[self.kind] = 1;
+            usage.of_strangers = usize::from(self.opener == Opener::Stranger);
+        } else if is_alive {
+            usage.opened[self.kind] = 1;
+            usage.unanswered = usize::from(!self.is_accepted && !self.has_had_proof);
+        }
+        let buffered = self.incoming.buffered();
+        let expects_more = is_alive && !self.incoming.is_complete() && !self.is_idle(now);
+        let window = (self.incoming.limit - self.incoming.read) as usize;
+        let held = if expects_more { window } else { buffered };
+        usage.credit[self.kind] = held.saturating_sub(INITIAL_CREDIT as usize);
+        usage.unread = buffered.saturating_sub(INITIAL_CREDIT as usize);
+        usage
+    }
+
+    fn is_idle(&self, now: Instant) -> bool {
+        now.since(self.last_active) >= IDLE_AFTER
     }
 
     /// Whether every frame that it has made is proven.
@@ -173,6 +229,7 @@ impl Stream {
             return;
         }
         self.is_accepted = true;
+        self.last_active = now;
         if self.incoming.insert(offset, bytes, is_last).is_err() {
             self.reset(Reason::Violation);
         }
@@ -200,76 +257,117 @@ impl Stream {
     }
 
     /// A frame was proven, or has come back.
-    pub(super) fn note_settled(&mut self, now: Instant, unproven: Option<Vec<u8>>) {
+    pub(super) fn note_settled(&mut self, now: Instant, settled: Settled) {
         self.in_flight -= 1;
         if self.in_flight == 0 {
             self.has_long_frames = false;
         }
-        if let Some(payload) = unproven {
+        if let Some(payload) = settled.unproven {
             self.queued.push_back(payload);
         } else {
             self.heard = now;
             self.moved = now;
+            self.has_had_proof = true;
+            self.read_rate.note_round_trip(now.since(settled.sent));
         }
     }
 
-    fn credit(&self) -> Vec<u8> {
+    pub(super) const fn owes_credit(&self) -> bool {
+        self.owes_credit && self.failure.is_none()
+    }
+
+    /// The CREDIT that it owes its peer, once.
+    pub(super) fn take_credit(&mut self) -> Option<Vec<u8>> {
+        if !self.owes_credit() {
+            return None;
+        }
+        self.owes_credit = false;
         let frame = Frame::Credit {
             stream: self.wire_number,
             done: self.incoming.is_done,
             limit: self.incoming.limit,
         };
-        payload(PortHeader::SESSION, frame, 0)
+        Some(payload(PortHeader::SESSION, frame, 0))
     }
 
-    /// A CREDIT, if there is news. `spare` gives the credit that no stream has. Spec STR-11, STR-13.
-    pub(super) fn next_credit(&mut self, spare: &dyn Fn() -> u64) -> Option<Vec<u8>> {
-        let is_whole_call = self.is_call && self.incoming.is_complete();
-        let tells_admission = core::mem::take(&mut self.owes_credit) && !is_whole_call;
+    /// Makes it owe a CREDIT, if there is news. Spec STR-8, STR-11, STR-13.
+    pub(super) fn renew_credit(&mut self, now: Instant, widest_window: u64) {
+        if self.failure.is_some() {
+            return;
+        }
+        let is_call = self.kind == Kind::Call;
+        let is_whole_call = is_call && self.incoming.is_complete();
+        let tells_admission = core::mem::take(&mut self.owes_admission) && !is_whole_call;
         let tells_more = if self.incoming.is_done {
             let was_told = core::mem::replace(&mut self.done_is_sent, true);
-            !was_told && !self.is_call
+            !was_told && !is_call
         } else {
-            self.widen_window(spare)
+            self.widen_window(now, widest_window)
         };
-        (tells_admission || tells_more).then(|| self.credit())
+        self.owes_credit |= tells_admission || tells_more;
     }
 
     /// Returns whether the peer may now send more.
-    fn widen_window(&mut self, spare: &dyn Fn() -> u64) -> bool {
-        let incoming = &mut self.incoming;
-        if incoming.is_complete() || self.is_released {
+    fn widen_window(&mut self, now: Instant, widest: u64) -> bool {
+        if self.incoming.is_complete() || self.is_released || !self.is_accepted {
             return false;
         }
-        let left = incoming.limit - incoming.read;
-        // The window grows with what has been read, so that a stream which nobody reads holds little.
-        let wanted = MAX_WINDOW.min(INITIAL_CREDIT + 2 * incoming.read);
-        if !needs_renewal(left, wanted) {
+        let read = self.incoming.read;
+        self.read_rate.note_read(now, read);
+        // This node reads a file itself, and does not pause.
+        let is_receiving_file = self.kind == Kind::File && self.opener == Opener::ThisNode;
+        let wanted = if is_receiving_file {
+            widest
+        } else {
+            self.read_rate.wanted_window()
+        };
+        let window = wanted.min(widest).max(INITIAL_CREDIT);
+        if !needs_renewal(self.incoming.limit - read, window) {
             return false;
         }
-        // Half of what is spare stays for others.
-        let window = wanted.min(INITIAL_CREDIT + incoming.extra_credit() + spare() / 2);
-        if !needs_renewal(left, window) {
-            return false;
-        }
-        incoming.limit = incoming.read + window;
+        self.incoming.limit = read + window;
+        self.last_active = now;
         true
+    }
+
+    /// A peer that has been silent for long has given the stream up itself.
+    pub(super) fn owes_reset(&self, now: Instant) -> bool {
+        self.owes_reset && now.since(self.heard) < GIVE_UP_AFTER
     }
 
     /// The RESET that it owes its peer, once.
     pub(super) fn take_reset(&mut self) -> Option<Frame<'static>> {
         let failure = self.failure?;
+        let reason = if failure.reason == Reason::Unread {
+            Reason::Aborted
+        } else {
+            failure.reason
+        };
         core::mem::take(&mut self.owes_reset).then_some(Frame::Reset {
             stream: self.wire_number,
             unseen: failure.is_unseen,
-            reason: failure.reason as u8,
+            reason: reason as u8,
             age: 0,
         })
     }
 
+    const fn may_send_bytes(&self) -> bool {
+        self.is_accepted || !self.waits_for_acceptance
+    }
+
     pub(super) fn has_payload(&self) -> bool {
-        self.failure.is_none()
-            && (!self.queued.is_empty() || self.outgoing.next_segment(1).is_some())
+        let has_segment = self.may_send_bytes() && self.outgoing.next_segment(1).is_some();
+        self.failure.is_none() && (!self.queued.is_empty() || has_segment)
+    }
+
+    /// Whether it has so little to send that it goes before others.
+    pub(super) fn is_sparse(&self) -> bool {
+        let frames = self.in_flight as usize + self.queued.len();
+        if frames >= SPARSE_FRAMES || self.has_long_frames {
+            return false;
+        }
+        let queued: usize = self.queued.iter().map(Vec::len).sum();
+        queued + self.outgoing.unsent() <= SPARSE_BYTES
     }
 
     /// The most bytes in its next segments.
@@ -285,7 +383,7 @@ impl Stream {
         if let Some(queued) = self.queued.pop_front() {
             return self.cut_to_fit(queued, max);
         }
-        if self.waits_for_acceptance && !self.is_accepted {
+        if !self.may_send_bytes() {
             return None;
         }
         let segment = self.outgoing.next_segment(max)?;
@@ -369,31 +467,36 @@ impl Stream {
 
     /// Whether both directions have ended, so that silence is no fault.
     fn is_over(&self) -> bool {
-        let is_taken = self.outgoing.is_done || self.is_call && self.is_flushed();
+        let is_taken = self.outgoing.is_done || self.kind == Kind::Call && self.is_flushed();
         self.incoming.is_complete() && is_taken && self.in_flight == 0
     }
 
     /// Runs its timers. Returns whether to recall its frames, so that they are sent again in short segments.
     /// Spec STR-15, STR-16.
-    pub(super) fn sweep(&mut self, now: Instant, takes_long: bool) -> bool {
+    pub(super) fn sweep(&mut self, now: Instant, probe_delay: Span, has_lost_link: bool) -> bool {
+        if self.is_idle(now) {
+            self.incoming.shrink();
+        }
+        if self.outgoing.unsent() == 0 && self.is_all_proven() {
+            self.outgoing.shrink();
+        }
         if self.is_over() || self.failure.is_some() {
             return false;
         }
         let unheard = now.since(self.heard);
+        let probe_at = self.heard.plus(PROBE_AFTER).plus(probe_delay);
         if unheard >= GIVE_UP_AFTER {
             self.failure = Some(Failure::seen(Reason::Silent));
-        } else if unheard >= PROBE_AFTER && self.is_all_proven() {
+        } else if now >= probe_at && self.is_all_proven() {
             // The proof of any frame shows that the peer is there, and a CREDIT may be repeated.
-            self.queued.push_back(self.credit());
-            self.incoming.shrink();
-            self.outgoing.shrink();
+            self.owes_credit = true;
         }
         let has_stalled = self.in_flight > 0 && now.since(self.moved) >= PROBE_AFTER;
         if has_stalled {
             self.moved = now;
             self.short_until = now.plus(SHORT_AFTER_STALL);
         }
-        has_stalled || self.has_long_frames && !takes_long
+        has_stalled || has_lost_link
     }
 }
 
@@ -413,14 +516,18 @@ mod tests {
             crate::testing::key(1),
             0,
             Opener::Known,
-            false,
+            Kind::Plain,
         );
         stream.outgoing.write(&[7; 3 * SHORT + 1], true);
         let long = stream.next_payload(LONG).unwrap();
         stream.in_flight = 1;
         stream.has_long_frames = true;
         assert_eq!(
-            [true, false].map(|takes_long| stream.sweep(Instant::ZERO, takes_long)),
+            [false, true].map(|has_lost_link| stream.sweep(
+                Instant::ZERO,
+                Span::ZERO,
+                has_lost_link
+            )),
             [false, true]
         );
         stream.queued.push_back(long);

@@ -1,8 +1,10 @@
 //! Two rooms on benches, without an engine.
 
-use tom_core::time::Instant;
+use tom_core::time::{Instant, Span};
+use tom_core::wire::port::PortHeader;
 
-use super::{Failure, Open, Reason, StreamId, Streams};
+use super::stream::Opener;
+use super::{Failure, Kind, Limits, Open, Reason, Stream, StreamId, Streams};
 use crate::context::Context;
 use crate::context::bench::Bench;
 use crate::testing::{key, rng};
@@ -20,7 +22,7 @@ impl End {
     fn new(number: u8) -> Self {
         Self {
             bench: Bench::new(number),
-            streams: Streams::new(rng(), Instant::ZERO),
+            streams: Streams::new(Limits::PHONE, rng(), Instant::ZERO),
             refusal: None,
             admitted: Vec::new(),
         }
@@ -39,12 +41,69 @@ impl End {
                 other.refusal,
             ) {
                 (Some(caller), Some(reason)) => caller.refuse(cx, reason),
-                (Some(caller), None) => other
-                    .admitted
-                    .extend(other.streams.admit(cx, &caller, true)),
+                (Some(caller), None) => {
+                    other
+                        .admitted
+                        .extend(other.streams.admit(cx, &caller, Kind::Call, true))
+                }
                 (None, _) => {}
             }
         }
+    }
+
+    /// Adds a stream that a caller has opened, and whose admission has been told.
+    fn add_stream(&mut self, caller: u8, number: u64) -> StreamId {
+        let now = self.bench.now;
+        let stream = Stream::new(now, key(caller), number, Opener::Known, Kind::Plain);
+        let id = self.streams.insert(now, stream);
+        self.round();
+        id
+    }
+
+    fn write(&mut self, id: StreamId, len: usize) {
+        let stream = self.streams.get(id).unwrap();
+        stream.outgoing.write(&vec![7; len], false);
+    }
+
+    /// Runs a round, and returns the numbers of the streams whose segments have left. All frames are then proven.
+    fn round(&mut self) -> Vec<u64> {
+        self.streams.take_settled(&mut self.bench);
+        self.streams.flush(&mut self.bench);
+        let mut numbers = Vec::new();
+        for sent in self.bench.take_sent() {
+            if let Some(Frame::Segment { stream, .. }) = Frame::parse(&sent.bytes) {
+                numbers.push(stream);
+            }
+        }
+        numbers
+    }
+
+    /// Takes all that a stream's credit allows, and returns how much that is.
+    fn receive_window(&mut self, id: StreamId) -> usize {
+        let stream = self.streams.get(id).unwrap();
+        let from = stream.peer;
+        let len = (stream.incoming.limit - stream.incoming.read) as usize;
+        let frame = Frame::Segment {
+            stream: stream.wire_number,
+            end: false,
+            offset: stream.incoming.read,
+            bytes: &vec![7; len],
+        };
+        let header = PortHeader::new(crate::Port::STREAMS.0, PortHeader::SESSION);
+        self.streams.on_frame(&mut self.bench, from, header, frame);
+        len
+    }
+
+    /// Reads a stream as fast as its credit allows, for so many round trips. Returns its last window.
+    fn download(&mut self, id: StreamId, round_trips: usize) -> usize {
+        let mut window = 0;
+        for _ in 0..round_trips {
+            window = self.receive_window(id);
+            let incoming = &mut self.streams.get(id).unwrap().incoming;
+            incoming.read(usize::MAX, &mut Vec::new());
+            self.round();
+        }
+        window
     }
 
     fn call(&mut self, provider: &mut Self, request: &[u8]) -> StreamId {
@@ -53,7 +112,7 @@ impl End {
         provider.send_to(self);
         let open = Open {
             service: [0; 8],
-            is_call: true,
+            kind: Kind::Call,
             patience: 0,
             grant: &[],
             waits_for_acceptance: false,
@@ -90,4 +149,81 @@ fn a_caller_that_is_refused_learns_that_nothing_has_run() {
     let failure = caller.streams.get(id).unwrap().failure;
     assert_eq!(failure, Some(Failure::unseen(Reason::NotAllowed)));
     assert!(provider.streams.is_idle());
+}
+
+#[test]
+fn backlogged_streams_take_turns_within_the_window_and_a_sparse_one_goes_first() {
+    let mut end = End::new(1);
+    let ids = [0, 1, 2, 3].map(|number| end.add_stream(2, number));
+    end.bench.live_window = 2;
+    for id in &ids[..3] {
+        end.write(*id, 100_000);
+    }
+    assert_eq!([end.round(), end.round()], [[0, 1], [2, 0]]);
+    end.write(ids[3], 1);
+    assert_eq!(end.round(), [3, 1]);
+
+    end.bench.live_window = 0;
+    end.write(ids[3], 1);
+    assert_eq!(end.round(), [3]);
+}
+
+#[test]
+fn sparse_streams_pass_neither_the_window_nor_a_backlogged_stream_without_bound() {
+    let mut end = End::new(1);
+    let ids: Vec<StreamId> = (0..100).map(|number| end.add_stream(2, number)).collect();
+    end.bench.live_window = 0;
+    end.write(ids[0], 100_000);
+    for id in &ids[1..] {
+        end.write(*id, 1_000);
+    }
+    assert_eq!([end.round().len(), end.round().len()], [13, 0]);
+    end.bench.live_window = 1;
+    assert_eq!(end.round()[0], 0);
+}
+
+#[test]
+fn a_round_looks_only_at_the_streams_that_have_changed() {
+    let mut end = End::new(1);
+    let ids: Vec<StreamId> = (0..100).map(|number| end.add_stream(2, number)).collect();
+    end.round();
+    end.write(ids[7], 1);
+    assert_eq!(end.streams.changed(), [ids[7]]);
+    assert_eq!(end.round(), [7]);
+    assert!(end.streams.changed().is_empty() && end.streams.turns.is_empty());
+}
+
+#[test]
+fn a_reader_that_keeps_up_gets_the_widest_window_of_a_computer() {
+    let mut end = End::new(1);
+    end.streams.limits = Limits::COMPUTER;
+    let id = end.add_stream(2, 0);
+    assert_eq!(end.download(id, 7), 8 << 20);
+}
+
+#[test]
+fn idle_streams_hold_no_credit_and_memory_stays_bounded_if_they_all_wake() {
+    let mut end = End::new(1);
+    let other = end.add_stream(3, 0);
+    end.receive_window(other);
+    let mut ids = Vec::new();
+    for number in 0..10 {
+        let id = end.add_stream(2, number);
+        assert_eq!(end.download(id, 6), 2 << 20);
+        ids.push(id);
+        end.bench.now = end.bench.now.plus(Span::from_secs(3));
+        end.round();
+    }
+    for id in &ids {
+        end.receive_window(*id);
+        assert!(end.streams.usage.unread <= Limits::PHONE.max_unread());
+    }
+    let failures = ids
+        .iter()
+        .filter_map(|id| end.streams.all.get(id)?.read_failure());
+    assert_eq!(
+        failures.collect::<Vec<_>>(),
+        [Failure::seen(Reason::Unread); 2]
+    );
+    assert_eq!(end.streams.get(other).unwrap().failure, None);
 }

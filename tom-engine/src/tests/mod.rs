@@ -41,6 +41,8 @@ struct Host {
     disk: Disk,
     writes: u64,
     disk_hangs: bool,
+    /// When its uplink will have sent all, in microseconds.
+    uplink_free_us: u64,
     received: Vec<Vec<u8>>,
     /// If the application confirms only when it is told to: what it has not read.
     unread: Option<VecDeque<Message>>,
@@ -60,6 +62,8 @@ struct Net {
     loss_percent: u64,
     /// The packets of one node that a queue on their way has room for.
     queue: usize,
+    /// The rate at which each node's packets leave, if it is limited.
+    uplink_bytes_per_ms: Option<u64>,
     capacities: Capacities,
     bytes_sent: usize,
     spool: crate::SpoolLimits,
@@ -104,6 +108,7 @@ impl Net {
             packets: Network::new(),
             loss_percent: 0,
             queue: usize::MAX,
+            uplink_bytes_per_ms: None,
             capacities: Capacities::desktop(),
             bytes_sent: 0,
             spool: crate::SpoolLimits::default(),
@@ -134,6 +139,7 @@ impl Net {
                 disk,
                 writes,
                 disk_hangs: false,
+                uplink_free_us: 0,
                 received,
                 unread: None,
                 events,
@@ -264,8 +270,14 @@ impl Net {
                     .take(room)
                     .filter(|_| self.rng.below(100) >= self.loss_percent)
                 {
+                    let mut leaves = self.now;
+                    if let Some(rate) = self.uplink_bytes_per_ms {
+                        let begins_us = host.uplink_free_us.max(1_000 * self.now.as_millis());
+                        host.uplink_free_us = begins_us + 1_000 * packet.len() as u64 / rate;
+                        leaves = Instant::from_millis(host.uplink_free_us / 1_000);
+                    }
                     let packet = (host.at, batch.path.remote, packet.to_vec());
-                    self.packets.send(self.now.plus(DELAY), packet);
+                    self.packets.send(leaves.plus(DELAY), packet);
                 }
                 room = room.saturating_sub(batch.packets().count());
                 host.engine.packets_sent();

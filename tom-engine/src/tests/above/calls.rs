@@ -132,8 +132,10 @@ fn a_silent_or_refusing_provider_is_passed_over_within_a_second() {
 #[test]
 fn calls_and_searches_under_way_have_a_limit() {
     let mut net = served();
-    (0..1_024).for_each(|_| _ = net.begin(1, call(b"").to(vec![address(9)])));
-    net.refuses(1, call(b""), "busy");
+    let to_absent = || call(b"").to(vec![address(9)]);
+    (0..2_048).for_each(|_| _ = net.begin(1, to_absent()));
+    net.refuses(1, to_absent(), "busy");
+    assert_eq!(net.echo(1, call(b"x")).outcome, Outcome::Replied);
     (0..256).for_each(|_| _ = net.begin(4, request::Find::new("echo".into())));
     net.refuses(4, request::Find::new("echo".into()), "busy");
     net.run(11);

@@ -172,7 +172,7 @@ fn a_transfer_is_served_only_to_its_recipient() {
     net.run(1);
     let open = crate::streams::Open {
         service: crate::wire::name::service(crate::files::SERVICE),
-        is_call: false,
+        kind: crate::streams::Kind::File,
         patience: 0,
         grant: &[],
         waits_for_acceptance: false,
@@ -226,7 +226,7 @@ fn offers_have_a_share_for_each_sender_and_strangers_leave_room_for_contacts() {
             .filter(|offer| offer.peer == address(from))
             .count()
     };
-    assert_eq!([10, 11, 12, 13, 14, 1].map(of), [16, 16, 16, 16, 0, 16]);
+    assert_eq!([10, 11, 12, 13, 14, 1].map(of), [16, 16, 16, 1, 1, 16]);
 }
 
 #[test]

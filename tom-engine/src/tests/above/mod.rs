@@ -14,6 +14,7 @@ mod merging;
 mod ports;
 mod rosters;
 mod sent_again;
+mod shares;
 mod streams;
 mod topics;
 

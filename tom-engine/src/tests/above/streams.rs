@@ -113,49 +113,6 @@ fn an_idle_stream_lasts_and_ends_soon_after_its_peer_restarts_or_stays_away() {
 }
 
 #[test]
-fn each_caller_has_a_share_of_the_streams_and_strangers_leave_room_for_the_known() {
-    let mut net = star([1, 3, 4].into_iter().chain(10..19));
-    net.serve(&[1, 4], true);
-    let mut open_all = |from| {
-        (0..300)
-            .take_while(|_| net.call(from, connect()).is_ok())
-            .count()
-    };
-    let strangers: Vec<_> = (10..19).map(&mut open_all).collect();
-    assert_eq!(strangers, [16, 16, 16, 16, 16, 16, 16, 16, 0]);
-    assert_eq!([1, 4].map(&mut open_all), [64, 0]);
-    net.ok(4, request::Serve::new("echo".into()).public(true));
-    net.ok(3, connect().to(vec![address(4)]));
-}
-
-#[test]
-fn credit_has_a_limit_for_each_peer_and_a_further_stream_still_moves() {
-    let mut net = star([1, 3]);
-    net.serve(&[1], false);
-    let (bytes, mut credit) = (noise(1 << 20), 0);
-    for _ in 0..4 {
-        let (near, far) = net.stream(1, connect());
-        for part in bytes.chunks(60_000) {
-            net.ok(1, write(near, part, false));
-            let mut left = part.len();
-            while left > 0 {
-                left -= net.read(3, far).unwrap().hex.0.len();
-            }
-        }
-        credit += net
-            .host(3)
-            .engine
-            .rooms
-            .streams
-            .get(far)
-            .unwrap()
-            .incoming
-            .extra_credit();
-    }
-    assert!((2 << 20..=4 << 20).contains(&credit), "{credit}");
-}
-
-#[test]
 fn a_stream_that_is_ended_and_closed_before_it_is_accepted_still_arrives() {
     let mut net = star([1, 3]);
     net.serve(&[1], false);
