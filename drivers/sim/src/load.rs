@@ -5,13 +5,14 @@ use std::sync::Arc;
 
 use anyhow::Context;
 
+use crate::hosts::Lanes;
 use crate::net::latency::Table;
 use crate::run::{Outcome, Progress, QueueKind};
 use crate::scenario::error::Bad;
 use crate::scenario::model::{Latency, Pattern, SuiteKind};
 use crate::scenario::vary::{self, Setting};
 use crate::scenario::{
-    EngineOptions, Event, Files, Plan, Scenario, ScenarioError, Schedule, decode, expand,
+    EngineOptions, Event, Files, PathEntry, Plan, Scenario, ScenarioError, Schedule, decode, expand,
 };
 use crate::world::{Restores, Setup};
 
@@ -30,6 +31,7 @@ pub struct Loaded {
     settings: Vec<(String, String)>,
     engine: Option<EngineOptions>,
     events: Vec<Event>,
+    paths: Vec<PathEntry>,
 }
 
 impl Loaded {
@@ -102,6 +104,7 @@ impl Loaded {
             mut scenario,
             engine,
             events,
+            paths,
         } = Plan::parse_with(text, &called, settings).map_err(renamed)?;
         if let (Some(suite), None) = (suite, engine) {
             scenario.scenario.suite = suite;
@@ -120,6 +123,7 @@ impl Loaded {
                 .collect(),
             engine,
             events,
+            paths,
         })
     }
 
@@ -130,6 +134,7 @@ impl Loaded {
             scenario: (*self.scenario).clone(),
             engine: self.engine,
             events: self.events.clone(),
+            paths: self.paths.clone(),
         }
     }
 
@@ -153,10 +158,7 @@ impl Loaded {
         let plan = self.plan();
         plan.check_run(&schedule, &self.text, &self.name, &settings)
             .map_err(|error| naming(&settings, error))?;
-        Ok(Run {
-            setup: self.setup_of(seed, schedule),
-            plan,
-        })
+        Run::new(self.setup_of(seed, schedule), plan, &self.files)
     }
 
     /// Whether a [`Setup`] holds all of it. Only then can a run be traced and shrunk.
@@ -244,13 +246,19 @@ pub(crate) struct Run {
     pub(crate) setup: Setup,
     /// The source of `[engine]` and `[[event]]`, which a setup cannot hold.
     pub(crate) plan: Plan,
+    pub(crate) lanes: Lanes,
 }
 
 impl Run {
+    pub(crate) fn new(setup: Setup, plan: Plan, files: &Files) -> Result<Self, ScenarioError> {
+        let lanes = Lanes::new(&plan.paths, setup.seed, files)?;
+        Ok(Self { setup, plan, lanes })
+    }
+
     pub(crate) fn play(&self, queue: QueueKind, progress: Progress<'_>) -> Outcome {
         let events = &self.plan.events;
         match self.plan.engine {
-            Some(options) => crate::hosts::run(&self.setup, options, events, queue, progress),
+            Some(options) => crate::hosts::run(self, options, queue, progress),
             None => crate::run::run_with_events(&self.setup, queue, events, progress),
         }
     }

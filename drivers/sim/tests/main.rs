@@ -5,6 +5,7 @@ mod bad_input;
 mod command;
 mod engines;
 mod events;
+mod paths;
 mod restores;
 mod results;
 mod settings;

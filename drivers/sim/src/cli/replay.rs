@@ -83,7 +83,7 @@ impl Again {
             let setup = crate::tape::setup(path, seed)?;
             let plan = Plan::from((*setup.scenario).clone());
             return Ok(Self {
-                run: Run { setup, plan },
+                run: Run::new(setup, plan, &Files::of(path))?,
                 expect: None,
             });
         }
@@ -109,7 +109,7 @@ impl Again {
         }
         let setup = repro.setup(Arc::new(table));
         Ok(Self {
-            run: Run { setup, plan },
+            run: Run::new(setup, plan, &Files::of(path))?,
             expect: Some(repro.expect),
         })
     }
@@ -175,7 +175,8 @@ pub(super) fn run(args: &Args) -> anyhow::Result<u8> {
     Ok(u8::from(!same || !differences.is_empty()))
 }
 
-fn walk(args: &Args, Run { setup, plan }: &Run) -> anyhow::Result<u8> {
+fn walk(args: &Args, run: &Run) -> anyhow::Result<u8> {
+    let Run { setup, plan, .. } = run;
     let walk = Walk {
         at: args.at,
         node: args.node,
@@ -183,7 +184,7 @@ fn walk(args: &Args, Run { setup, plan }: &Run) -> anyhow::Result<u8> {
         interactive: args.interactive,
     };
     if let Some(options) = plan.engine {
-        return walk.run(&mut Replay::new(setup, options, &plan.events));
+        return walk.run(&mut Replay::new(run, options));
     }
     ensure!(
         plan.events.is_empty(),

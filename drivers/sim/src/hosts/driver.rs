@@ -16,6 +16,7 @@ use tom_engine::api::{Event, Reply, request};
 use tom_engine::{Config, Contacts, Engine, Output, StoreKey};
 
 use super::apps::{Asked, Task};
+use super::lanes::Direction;
 use super::{Due, Hosts, Packet};
 use crate::check::Invariant;
 use crate::draw::Stream;
@@ -270,10 +271,19 @@ impl Hosts<'_> {
 
     pub(super) fn arrive(&mut self, packet: Packet) {
         let len = len_on_wire(self.payloads.get(packet.bytes));
-        match self.path.land(packet.node, self.now, len) {
-            Ok(through) => self.schedule(through, Due::Receive(packet)),
-            Err(_) => self.payloads.free(packet.bytes),
+        let landed = self.path.land(packet.node, self.now, len).ok();
+        match landed.and_then(|at| self.cross_lane(packet.node, Direction::Down, at, len)) {
+            Some(through) => self.schedule(through, Due::Receive(packet)),
+            None => self.payloads.free(packet.bytes),
         }
+    }
+
+    fn cross_lane(&mut self, node: u32, direction: Direction, at: Time, len: u32) -> Option<Time> {
+        let through = self.lanes.cross(node, direction, at, len);
+        if through.is_none() {
+            self.path.count(Why::Queue);
+        }
+        through
     }
 
     pub(super) fn receive(&mut self, key: Key, packet: Packet) {
@@ -399,9 +409,13 @@ impl Hosts<'_> {
         if self.cut.contains(&(sender, node)) {
             return;
         }
-        let flight = self
-            .path
-            .fly(sender, node, host.packets_sent, self.now, len);
+        let sequence = host.packets_sent;
+        let Some(through) = self.cross_lane(sender, Direction::Up, self.now, len) else {
+            return;
+        };
+        // The network's model needs its calls in time order, so the lane's time is added afterwards.
+        let in_lane = through.since(self.now);
+        let flight = self.path.fly(sender, node, sequence, self.now, len);
         for arrival in flight.arrivals.into_iter().flatten() {
             let mut bytes = self.payloads.put(packet);
             arrival.damage.apply(self.payloads.change(&mut bytes));
@@ -411,7 +425,7 @@ impl Hosts<'_> {
                 to,
                 bytes,
             };
-            self.schedule(arrival.at, Due::Arrive(packet));
+            self.schedule(arrival.at.plus(in_lane), Due::Arrive(packet));
         }
     }
 }

@@ -7,14 +7,13 @@ use tom_core::error::Refusal;
 use tom_core::identity::PublicKey;
 use tom_core::wire::MessageId;
 
-use super::apps::Samples;
 use crate::check::{Account, Invariant, Judged, Metric, PAYLOAD_LEAST, quantile, window_of};
 use crate::draw::Stream;
 use crate::run::Outcome;
 use crate::scenario::Scenario;
 use crate::scenario::line::seconds;
 use crate::scenario::model::Assert;
-use crate::scenario::names::REFUSED_RATE;
+use crate::scenario::names::{REFUSED_RATE, sampled_metrics};
 use crate::time::Time;
 
 /// What every run of whole engines checks.
@@ -289,17 +288,16 @@ impl Ledger {
         }
     }
 
-    /// Adds the metrics to an outcome, and the assertions that fail.
+    /// Adds the metrics to an outcome, and the assertions that fail. `sampled` gives those of the applications.
     pub(super) fn judge(
         &self,
         now: Time,
         scenario: &Scenario,
-        samples: &Samples,
+        sampled: &dyn Fn(&str, (Time, Time)) -> Option<f64>,
         outcome: &mut Outcome,
     ) {
-        let figures = samples
-            .names()
-            .filter_map(|name| Some((samples.figure(&name, window_of(scenario, None))?, name)));
+        let figures = sampled_metrics()
+            .filter_map(|name| Some((sampled(&name, window_of(scenario, None))?, name)));
         outcome
             .metrics
             .extend(figures.map(|(value, name)| (name, value)));
@@ -325,7 +323,7 @@ impl Ledger {
             let window = window_of(scenario, *window);
             let measured = Metric::from_name(metric)
                 .and_then(|metric| self.figure(metric, window))
-                .or_else(|| samples.figure(metric, window))
+                .or_else(|| sampled(metric, window))
                 .or_else(|| self.account_figures(now, window).remove(metric));
             outcome.measured.push(measured);
             if !measured.is_some_and(|measured| op.holds(measured, *value)) {

@@ -7,6 +7,7 @@
 mod agreement;
 mod apps;
 mod driver;
+mod lanes;
 mod ledger;
 mod replay;
 
@@ -23,6 +24,7 @@ use crate::draw::Stream;
 use crate::engine::hash::RunHash;
 use crate::engine::payload::{Handle, Payloads};
 use crate::engine::{EitherQueue, Key, Queue};
+use crate::load::Run;
 use crate::net::Why;
 use crate::net::path::Path;
 use crate::run::{Outcome, Progress, QueueKind, Verdict, Wrong, milestones};
@@ -33,6 +35,7 @@ use crate::time::{Span, Time};
 use crate::world::{Setup, class};
 use apps::{Apps, Asked, Task};
 use driver::Host;
+pub(crate) use lanes::Lanes;
 use ledger::Ledger;
 pub(crate) use ledger::{INVARIANTS, METRICS};
 pub(crate) use replay::Replay;
@@ -79,6 +82,7 @@ struct Hosts<'a> {
     /// How many entries in a row were due at this moment.
     at_once: u32,
     path: Path,
+    lanes: Lanes,
     payloads: Payloads,
     hosts: Vec<Host>,
     /// The node that has or had each address. None is given out twice.
@@ -98,16 +102,15 @@ struct Hosts<'a> {
 
 /// Plays a setup with whole engines, to its end or to the first violation.
 pub(crate) fn run(
-    setup: &Setup,
+    run: &Run,
     options: EngineOptions,
-    events: &[Event],
     queue: QueueKind,
     progress: Progress<'_>,
 ) -> Outcome {
     let started = crate::suite::cpu_ns();
-    let mut outcome = Outcome::blank(setup, SuiteKind::Real);
+    let mut outcome = Outcome::blank(&run.setup, SuiteKind::Real);
     let played = catch_unwind(AssertUnwindSafe(|| {
-        Hosts::new(setup, options, events, queue).play(&mut outcome, progress);
+        Hosts::of_run(run, options, queue).play(&mut outcome, progress);
     }));
     if let Err(panic) = played {
         outcome.crashed(panic.as_ref(), None);
@@ -117,6 +120,13 @@ pub(crate) fn run(
 }
 
 impl<'a> Hosts<'a> {
+    fn of_run(run: &'a Run, options: EngineOptions, queue: QueueKind) -> Self {
+        Self {
+            lanes: run.lanes.clone(),
+            ..Self::new(&run.setup, options, &run.plan.events, queue)
+        }
+    }
+
     fn new(
         setup: &'a Setup,
         options: EngineOptions,
@@ -155,6 +165,7 @@ impl<'a> Hosts<'a> {
             sequence: 0,
             at_once: 0,
             path: path.expect("a loaded scenario has its latency table"),
+            lanes: Lanes::default(),
             payloads: Payloads::default(),
             hosts: (0..topology.nodes).map(host).collect(),
             owners: BTreeMap::new(),
@@ -395,14 +406,15 @@ impl<'a> Hosts<'a> {
         outcome.simulated_s = self.now.0 as f64 / 1e9;
         let lost = Why::ALL.map(|why| (why.name().to_owned(), self.path.counts().of(why)));
         outcome.lost = lost.into();
-        for (kind, count) in self.skipped {
+        for (kind, &count) in &self.skipped {
             outcome
                 .metrics
                 .insert(format!("{SKIPPED}{kind}"), count as f64);
         }
-        outcome.wrong = self.failures;
+        outcome.wrong.clone_from(&self.failures);
+        let figure = |name: &str, window| self.sampled_figure(name, window);
         self.ledger
-            .judge(self.now, &self.setup.scenario, &self.apps.samples, outcome);
+            .judge(self.now, &self.setup.scenario, &figure, outcome);
         if let Some(violation) = &self.violation {
             outcome.verdict = Verdict::of(violation);
             outcome.wrong = vec![violation.into()];

@@ -5,22 +5,23 @@ use std::fmt::Write as _;
 use super::{Due, Hosts};
 use crate::check::Violation;
 use crate::engine::Queue;
+use crate::load::Run;
 use crate::run::QueueKind;
+use crate::scenario::EngineOptions;
 use crate::scenario::line::seconds;
-use crate::scenario::{EngineOptions, Event};
 use crate::time::{Span, Time};
 use crate::travel::{Steps, counters, drops};
-use crate::world::Setup;
 
 pub(crate) struct Replay<'a> {
+    run: &'a Run,
     hosts: Hosts<'a>,
 }
 
 impl<'a> Replay<'a> {
-    pub(crate) fn new(setup: &'a Setup, options: EngineOptions, events: &'a [Event]) -> Self {
-        let mut hosts = Hosts::new(setup, options, events, QueueKind::Wheel);
+    pub(crate) fn new(run: &'a Run, options: EngineOptions) -> Self {
+        let mut hosts = Hosts::of_run(run, options, QueueKind::Wheel);
         hosts.begin();
-        Self { hosts }
+        Self { run, hosts }
     }
 
     fn describe(&self, at: Time, due: Due) -> String {
@@ -82,7 +83,7 @@ impl Steps for Replay<'_> {
     fn go(&mut self, to: Time) {
         let to = to.min(self.end());
         if to < self.now() {
-            *self = Self::new(self.hosts.setup, self.hosts.options, self.hosts.events);
+            *self = Self::new(self.run, self.hosts.options);
         }
         self.hosts.run_before(to.plus(Span(1)).min(self.end()));
         self.hosts.now = self.hosts.now.min(to);

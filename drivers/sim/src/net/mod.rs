@@ -3,13 +3,16 @@
 //! Decisions use integers. Floats appear only in sampling, and only with operations that give the same
 //! bits everywhere: basic IEEE arithmetic and `libm`.
 
+pub(crate) mod capacity;
 pub mod clock;
 pub mod cost;
 pub mod cuts;
 pub mod disorder;
 pub mod jitter;
+pub(crate) mod lane;
 pub mod latency;
 pub mod loss;
+pub(crate) mod mobile;
 pub mod nat;
 pub mod path;
 pub mod queue;

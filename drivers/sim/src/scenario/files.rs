@@ -90,6 +90,11 @@ impl Files {
         }
     }
 
+    /// Reads a capacity trace.
+    pub(crate) fn opportunities(&self, file: &str) -> Result<Vec<u32>, ScenarioError> {
+        readers::opportunities(&self.text(file)?, file)
+    }
+
     /// All of a file, unpacked when it is packed with gzip.
     fn text(&self, file: &str) -> Result<String, ScenarioError> {
         let Some(path) = find(&self.scenario, file) else {

@@ -396,10 +396,13 @@ pub(crate) fn is_open_metric(name: &str) -> bool {
         || sampled(name).is_some()
 }
 
+/// The share of its path's capacity that a file gets.
+pub(crate) const FILE_SHARE: &str = "file_share";
 /// What the applications of whole engines measure. A metric is one of these, a dot, and a statistic.
-const SERIES: [(&str, Measure); 14] = [
+const SERIES: [(&str, Measure); 15] = [
     ("file_time", Measure::Seconds),
     ("file_speed", Measure::Number),
+    (FILE_SHARE, Measure::Ratio),
     ("file_repeated", Measure::Number),
     ("call_time", Measure::Seconds),
     ("call_ran", Measure::Ratio),
@@ -413,7 +416,14 @@ const SERIES: [(&str, Measure); 14] = [
     ("publication_time_to_all", Measure::Seconds),
     ("publication_copies", Measure::Number),
 ];
-pub(crate) const STATISTICS: [&str; 6] = ["min", "mean", "p50", "p99", "p999", "max"];
+const STATISTICS: [&str; 6] = ["min", "mean", "p50", "p99", "p999", "max"];
+
+/// All such metrics.
+pub(crate) fn sampled_metrics() -> impl Iterator<Item = String> {
+    SERIES
+        .iter()
+        .flat_map(|(series, _)| STATISTICS.map(|statistic| format!("{series}.{statistic}")))
+}
 
 /// The series, the statistic and the unit of such a metric.
 pub(crate) fn sampled(metric: &str) -> Option<(&str, &str, Measure)> {

@@ -10,7 +10,7 @@ use super::files::find;
 use super::format::{Item, read};
 use super::model::{Churn, Latency, Pattern, Scenario, Shape, SuiteKind, Transport};
 use super::vary::{self, Setting};
-use super::{Plan, Schedule, valid};
+use super::{CapacityModel, Plan, Schedule, valid};
 
 /// Parses and validates a scenario. `name` is its path. Data files are looked for beside it, then in
 /// the directory `TOM_SIM_DATA`.
@@ -21,7 +21,7 @@ use super::{Plan, Schedule, valid};
 pub fn parse(text: &str, name: &str) -> Result<Scenario, ScenarioError> {
     let source = Source::new(text, name)?;
     let scenario = source.scenario()?;
-    source.find_files(&scenario)?;
+    source.find_files(named_files(&scenario))?;
     Ok(scenario)
 }
 
@@ -47,7 +47,8 @@ impl Plan {
     ) -> Result<Self, ScenarioError> {
         let source = Source::with(text, name, settings)?;
         let mut plan = source.plan()?;
-        source.find_files(&plan.scenario)?;
+        source.find_files(named_files(&plan.scenario))?;
+        source.find_files(capacity_files(&plan))?;
         let head = &mut plan.scenario.scenario;
         head.name = vary::label(&head.name, settings);
         Ok(plan)
@@ -127,8 +128,8 @@ impl<'a> Source<'a> {
         Ok(self.plan()?.scenario)
     }
 
-    fn find_files(&self, scenario: &Scenario) -> Result<(), ScenarioError> {
-        for (path, file) in named_files(scenario) {
+    fn find_files(&self, files: Vec<(String, &str)>) -> Result<(), ScenarioError> {
+        for (path, file) in files {
             if find(Path::new(self.name), file).is_none() {
                 let problem = format!("there is no file `{file}`");
                 let remedy = "put it beside the scenario or into the directory TOM_SIM_DATA names";
@@ -181,6 +182,19 @@ fn named_files(scenario: &Scenario) -> Vec<(String, &str)> {
     for (at, traffic) in scenario.traffic.iter().enumerate() {
         if let Pattern::Trace { file, .. } = &traffic.pattern {
             files.push((format!("traffic[{at}].file"), file.as_str()));
+        }
+    }
+    files
+}
+
+/// The capacity traces that a plan names, with the path of the key.
+fn capacity_files(plan: &Plan) -> Vec<(String, &str)> {
+    let mut files = Vec::new();
+    for (index, entry) in plan.paths.iter().enumerate() {
+        for (key, capacity) in entry.capacities() {
+            if let CapacityModel::Trace { file } = capacity {
+                files.push((format!("path[{index}].{key}.file"), file.as_str()));
+            }
         }
     }
     files

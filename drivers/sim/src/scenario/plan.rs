@@ -4,7 +4,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::model::{Bandwidth, Scenario};
-use super::{Action, Behaviour, Deed};
+use super::{Action, Behaviour, Deed, PathEntry};
 use crate::draw::Chance;
 use crate::time::Span;
 
@@ -18,6 +18,8 @@ pub struct Plan {
     pub engine: Option<EngineOptions>,
     /// The tables `[[event]]`. Events with the same time happen in this order.
     pub events: Vec<Event>,
+    /// The tables `[[path]]`.
+    pub(crate) paths: Vec<PathEntry>,
 }
 
 impl From<Scenario> for Plan {
@@ -26,6 +28,7 @@ impl From<Scenario> for Plan {
             scenario,
             engine: None,
             events: Vec::new(),
+            paths: Vec::new(),
         }
     }
 }

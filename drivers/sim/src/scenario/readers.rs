@@ -1,4 +1,4 @@
-//! What data files hold, and the parsers of those that give delays.
+//! What data files hold, and the parsers of those that give delays or capacity.
 
 use super::error::{Bad, ScenarioError};
 use super::table;
@@ -176,4 +176,29 @@ pub(super) fn points(text: &str, file: &str) -> Read<Vec<Point>> {
         ));
     }
     Ok(points)
+}
+
+/// A capacity trace as Mahimahi has them: each line is a millisecond at which 1,500 bytes may pass.
+pub(super) fn opportunities(text: &str, file: &str) -> Read<Vec<u32>> {
+    let mut trace = Vec::new();
+    for (line, row) in (1..).zip(text.lines().map(str::trim)) {
+        if row.is_empty() || row.starts_with('#') {
+            continue;
+        }
+        let Ok(millis) = row.parse::<u32>() else {
+            let problem = format!("`{row}` is no time in a capacity trace");
+            let remedy = "write one whole number of milliseconds on each line";
+            return Err(wrong(file, line, problem, remedy));
+        };
+        if trace.last().is_some_and(|previous| millis < *previous) {
+            let problem = format!("{millis} is earlier than the line before");
+            return Err(wrong(file, line, problem, "sort the lines"));
+        }
+        trace.push(millis);
+    }
+    if trace.last().is_none_or(|last| *last == 0) {
+        let problem = "this capacity trace has no length".to_owned();
+        return Err(wrong(file, 1, problem, "end it with a millisecond after 0"));
+    }
+    Ok(trace)
 }

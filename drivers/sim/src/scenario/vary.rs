@@ -14,13 +14,14 @@ use super::units::read_share;
 
 const MAX_VARIANTS: usize = 10_000;
 /// The tables that a file may have several of.
-const LISTS: [&str; 7] = [
+const LISTS: [&str; 8] = [
     "profile",
     "churn",
     "fault",
     "traffic",
     "adversary",
     "event",
+    "path",
     "assert",
 ];
 /// The variants that the tables of `[topology]` have by default: each table, its tag, and the variant.

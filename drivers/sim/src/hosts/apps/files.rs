@@ -8,11 +8,15 @@ use super::samples::Sample;
 use crate::check::Invariant;
 use crate::draw::mix;
 use crate::hosts::Hosts;
+use crate::time::Time;
 
 /// A file, and its recipient's copy.
 struct File {
+    sender: u32,
     recipient: u32,
     size: u64,
+    /// When the copy grew beyond all that it ever was, and to which length. The first entry is the offer.
+    progress: Vec<(Time, u64)>,
     /// The end of the last write, and the length of the copy.
     position: u64,
     written: u64,
@@ -21,6 +25,27 @@ struct File {
     is_done: bool,
     /// Its time, its speed and its greatest step back.
     samples: [Sample; 3],
+}
+
+impl File {
+    /// The greatest length that the copy has had by this time.
+    fn reached(&self, time: Time) -> u64 {
+        let count = self.progress.partition_point(|(at, _)| *at <= time);
+        self.progress[..count].last().map_or(0, |(_, len)| *len)
+    }
+
+    /// The part of a window in which the file was under way.
+    fn under_way(&self, (from, until): (Time, Time)) -> Option<(Time, Time)> {
+        let (offered, _) = *self.progress.first()?;
+        let (last_write, len) = *self.progress.last()?;
+        let from = from.max(offered);
+        let until = if len < self.size {
+            until
+        } else {
+            until.min(last_write)
+        };
+        (from < until).then_some((from, until))
+    }
 }
 
 #[derive(Default)]
@@ -53,8 +78,10 @@ impl Hosts<'_> {
             samples.map(|(series, value)| self.apps.samples.begin(series, self.now, value));
         let (path, size) = (format!("/out/{}", self.apps.files.0.len()), size.into());
         self.apps.files.0.push(File {
+            sender: from,
             recipient: to,
             size,
+            progress: vec![(self.now, 0)],
             position: 0,
             written: 0,
             durable: 0,
@@ -67,6 +94,19 @@ impl Hosts<'_> {
             request::SendFile::new(self.address(to), path),
             Asked::Surely,
         )
+    }
+
+    /// For each file that was under way on a `[[path]]`: its bytes in a window, divided by those that could have passed.
+    pub(super) fn file_shares(&self, (from, until): (Time, Time)) -> Vec<f64> {
+        let share = |file: &File| {
+            let (from, until) = file.under_way((from, until.min(self.now)))?;
+            let capacity = self
+                .lanes
+                .capacity(file.sender, file.recipient, (from, until))?;
+            let bytes = file.reached(until) - file.reached(from);
+            (capacity > 0).then(|| bytes as f64 / capacity as f64)
+        };
+        self.apps.files.0.iter().filter_map(share).collect()
     }
 
     pub(in crate::hosts) fn lose_unsynced_writes(&mut self, node: u32) {
@@ -159,6 +199,9 @@ impl Hosts<'_> {
                 *repeated = repeated.max(file.position.saturating_sub(offset) as f64);
                 file.position = offset + bytes.len() as u64;
                 file.written = file.written.max(file.position);
+                if file.written > file.reached(self.now) {
+                    file.progress.push((self.now, file.written));
+                }
                 if bytes != contents(number, offset, bytes.len()) {
                     self.check(
                         node,

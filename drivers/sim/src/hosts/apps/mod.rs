@@ -17,7 +17,7 @@ use crate::check::Invariant;
 use crate::draw::mix;
 use crate::scenario::Action;
 use crate::time::Span;
-pub(super) use samples::Samples;
+use samples::Samples;
 
 /// What an application does later. That of a node is dropped if the node restarts before.
 pub(super) enum Task {
@@ -61,7 +61,7 @@ pub(super) struct Apps {
     topic: topic::Topic,
     pub(super) answer: Option<Result<Reply, RequestError>>,
     draws: u64,
-    pub(super) samples: Samples,
+    samples: Samples,
 }
 
 fn port_name(number: u32) -> String {

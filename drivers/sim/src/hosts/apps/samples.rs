@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 
 use crate::check::quantile;
-use crate::scenario::names::{STATISTICS, sampled};
+use crate::hosts::Hosts;
+use crate::scenario::names::{FILE_SHARE, sampled};
 use crate::time::Time;
 
 /// Names a sample that may still change.
@@ -12,7 +13,7 @@ pub(in crate::hosts) struct Sample(&'static str, usize);
 
 /// Each sample with the time at which its subject began.
 #[derive(Default)]
-pub(in crate::hosts) struct Samples(BTreeMap<&'static str, Vec<(Time, f64)>>);
+pub(super) struct Samples(BTreeMap<&'static str, Vec<(Time, f64)>>);
 
 impl Samples {
     /// `value` stays if its subject never ends.
@@ -33,20 +34,25 @@ impl Samples {
         seconds
     }
 
-    pub(in crate::hosts) fn names(&self) -> impl Iterator<Item = String> {
-        self.0
-            .keys()
-            .flat_map(|series| STATISTICS.map(|statistic| format!("{series}.{statistic}")))
+    /// The samples of a series whose subjects began in a window.
+    fn values(&self, series: &str, (from, until): (Time, Time)) -> Vec<f64> {
+        let samples = self.0.get(series).into_iter().flatten();
+        samples
+            .filter(|(began, _)| (from..until).contains(began))
+            .map(|(_, value)| *value)
+            .collect()
     }
+}
 
-    pub(in crate::hosts) fn figure(&self, name: &str, (from, until): (Time, Time)) -> Option<f64> {
+impl Hosts<'_> {
+    /// A metric such as `call_time.p99`, or `None` if there is no sample for it.
+    pub(in crate::hosts) fn sampled_figure(&self, name: &str, window: (Time, Time)) -> Option<f64> {
         let (series, statistic, _) = sampled(name)?;
-        let samples = self
-            .0
-            .get(series)?
-            .iter()
-            .filter(|(began, _)| (from..until).contains(began));
-        let values = samples.map(|(_, value)| *value);
+        let values = match series {
+            FILE_SHARE => self.file_shares(window),
+            _ => self.apps.samples.values(series, window),
+        };
+        let values = values.into_iter();
         match statistic {
             "min" => quantile(values, 0.0),
             "p50" => quantile(values, 0.5),

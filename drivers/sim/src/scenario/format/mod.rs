@@ -15,7 +15,7 @@ pub(super) type Item<'a> = Spanned<DeValue<'a>>;
 fn tag(key: &str) -> Option<&'static str> {
     match key {
         "shape" | "churn" | "fault" | "traffic" | "adversary" | "event" | "into" => Some("kind"),
-        "latency" | "jitter" | "loss" => Some("model"),
+        "latency" | "jitter" | "loss" | "up" | "down" => Some("model"),
         _ => None,
     }
 }
@@ -23,7 +23,7 @@ fn tag(key: &str) -> Option<&'static str> {
 /// The variant that a bare value stands for, as in `latency = "20ms"`.
 fn shorthand(key: &str) -> Option<&'static str> {
     match key {
-        "latency" => Some("constant"),
+        "latency" | "up" | "down" => Some("constant"),
         "loss" => Some("bernoulli"),
         _ => None,
     }

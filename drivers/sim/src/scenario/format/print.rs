@@ -4,7 +4,7 @@ use serde::Serialize;
 use toml::de::DeValue;
 
 use super::{Item, entries, shorthand, tag};
-use crate::scenario::{EngineOptions, Event, Plan, Scenario};
+use crate::scenario::{EngineOptions, Event, PathEntry, Plan, Scenario};
 
 impl Scenario {
     /// The scenario as TOML, with all defaults. Reading it gives the same scenario.
@@ -27,9 +27,14 @@ impl Plan {
         struct Own<'a> {
             engine: Option<EngineOptions>,
             event: &'a [Event],
+            path: &'a [PathEntry],
         }
-        let (engine, event) = (self.engine, &self.events[..]);
-        match tables(&Own { engine, event }) {
+        let own = Own {
+            engine: self.engine,
+            event: &self.events,
+            path: &self.paths,
+        };
+        match tables(&own) {
             text if text.is_empty() => text,
             text => format!("\n{text}"),
         }

@@ -17,7 +17,7 @@ type Names = &'static [&'static str];
 type Result<T, E = Error> = std::result::Result<T, E>;
 
 /// The tables that a [`Plan`] has beside those of its scenario.
-pub(crate) const PLAN_TABLES: [&str; 2] = ["engine", "event"];
+pub(crate) const PLAN_TABLES: [&str; 3] = ["engine", "event", "path"];
 
 /// Reads a whole file. An error comes with its byte offset.
 pub(crate) fn plan<'a>(item: &'a Item<'a>) -> Result<Plan, (usize, Bad)> {
@@ -29,12 +29,14 @@ pub(crate) fn plan<'a>(item: &'a Item<'a>) -> Result<Plan, (usize, Bad)> {
     };
     let table = |key| Some(root.child(key, item.get_ref().get(key)?));
     let read = || {
-        let [engine, events] = PLAN_TABLES.map(table);
+        let [engine, events, paths] = PLAN_TABLES.map(table);
         let events = events.map(|events| events.read(PhantomData));
+        let paths = paths.map(|paths| paths.read(PhantomData));
         Ok(Plan {
             scenario: de::Deserialize::deserialize(&root)?,
             engine: engine.map(|table| table.read(PhantomData)).transpose()?,
             events: events.transpose()?.unwrap_or_default(),
+            paths: paths.transpose()?.unwrap_or_default(),
         })
     };
     read().map_err(|error| root.locate(error))

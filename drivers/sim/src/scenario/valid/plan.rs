@@ -1,15 +1,20 @@
-//! Validates `[engine]` and `[[event]]`. What a run would ignore is an error.
+//! Validates `[engine]`, `[[event]]` and `[[path]]`. What a run would ignore is an error.
+
+use std::ops::RangeInclusive;
 
 use super::{Check, ensure, events, in_range};
 use crate::hosts::{INVARIANTS, METRICS};
 use crate::scenario::model::{Assert, ClockModel, Fault, Profile, Shape, SuiteKind, Transport};
 use crate::scenario::names::{Invariant, Metric, is_of_account, sampled};
-use crate::scenario::{Action, Event, Plan, Scenario};
+use crate::scenario::{Action, CapacityModel, Event, Plan, Scenario};
 use crate::time::Span;
 
 /// Whole engines are large, and their cryptography is slow.
 const MAX_ENGINES: u32 = 10_000;
 const MAX_TIMES: u32 = 1_000_000;
+/// In bits per second. A drawn trace is held in memory, and a slower one would be mostly gaps.
+const MOBILE_SPEEDS: RangeInclusive<u64> = 10_000..=1_000_000_000;
+const MAX_QUEUE_PACKETS: u32 = 1_000_000;
 
 /// Checks a whole plan.
 pub(in crate::scenario) fn check(plan: &Plan) -> Check {
@@ -32,6 +37,43 @@ pub(in crate::scenario) fn check(plan: &Plan) -> Check {
     }
     for (index, event) in plan.events.iter().enumerate() {
         self::event(plan, &format!("event[{index}]"), event)?;
+    }
+    for index in 0..plan.paths.len() {
+        path_entry(plan, index)?;
+    }
+    Ok(())
+}
+
+fn path_entry(plan: &Plan, index: usize) -> Check {
+    let entry = &plan.paths[index];
+    let key = |key: &str| format!("path[{index}].{key}");
+    ensure(
+        plan.engine.is_some(),
+        format!("path[{index}]"),
+        "[[path]] needs whole engines",
+        "add the table [engine]",
+    )?;
+    events::node(&plan.scenario, &key("node"), entry.node)?;
+    events::within(&plan.scenario, &key("at"), entry.at)?;
+    let mut earlier = plan.paths[..index].iter();
+    ensure(
+        earlier.all(|other| other.node != entry.node || other.at < entry.at),
+        key("at"),
+        format!(
+            "this path of node {} does not begin after its previous one",
+            entry.node
+        ),
+        "give it a later `at`",
+    )?;
+    in_range(
+        key("queue_packets"),
+        entry.queue_packets,
+        1..=MAX_QUEUE_PACKETS,
+    )?;
+    for (direction, capacity) in entry.capacities() {
+        if let CapacityModel::Mobile { mean } = capacity {
+            in_range(key(&format!("{direction}.mean")), *mean, MOBILE_SPEEDS)?;
+        }
     }
     Ok(())
 }
