@@ -14,6 +14,8 @@ pub(super) enum Activity {
     Request,
     Messages,
     Events,
+    /// It carries many calls or streams.
+    Multiplexing,
 }
 
 #[derive(Debug)]
@@ -42,6 +44,7 @@ impl Table {
                 .filter(move |entry| entry.activity == activity)
         };
         let all = [
+            Activity::Multiplexing,
             Activity::Messages,
             Activity::Request,
             Activity::Events,

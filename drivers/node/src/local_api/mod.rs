@@ -6,6 +6,7 @@ mod access;
 mod clients;
 mod connection;
 pub mod json;
+mod multiplex;
 mod owned;
 mod pipeline;
 mod server;
@@ -87,6 +88,8 @@ pub enum Request {
     Events,
     /// Broadcasts from now on.
     Broadcasts,
+    /// From now on, take many requests about calls and streams at once, each with a tag.
+    Multiplex,
     /// End the node, if it is a `tom node`.
     Shutdown,
     /// Set the relay's misbehaviour. Works only on a node started as an adversary.

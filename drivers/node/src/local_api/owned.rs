@@ -10,7 +10,7 @@ use crate::Client;
 use crate::client::Farewell;
 
 /// With more streams than a node can have, some were closed over other connections.
-const MAX_STREAMS: usize = 1_024;
+const MAX_STREAMS: usize = 4_096;
 /// A connection may subscribe to one topic many times, so the node's limit of topics does not bound these.
 const MAX_SUBSCRIPTIONS: usize = 1_024;
 
@@ -38,11 +38,6 @@ impl Owned {
                 .remove(&unserve.service)
                 .into_iter()
                 .for_each(Farewell::cancel),
-            Request::StreamClose(close) => self
-                .streams
-                .remove(&close.stream)
-                .into_iter()
-                .for_each(Farewell::cancel),
             Request::Subscribe(_) => return self.subscribe(client, request).await,
             Request::Unsubscribe(unsubscribe) => self.release(&unsubscribe.topic)?,
             Request::Submit(submit) => waits = submit.wait_ms > 0,
@@ -56,20 +51,12 @@ impl Owned {
             | Request::StreamWait(_) => waits = true,
             _ => {}
         }
-        let answered = if let Request::ReplyTo(reply) = &request {
-            Some(reply.stream)
-        } else {
-            None
-        };
+        let ended = Self::stream_ended_by(&request);
         let reply = tokio::select! {
             biased;
             reply = client.call(request) => reply?,
             () = connection.abandoned(), if waits => anyhow::bail!("the client has hung up"),
         };
-        answered
-            .and_then(|stream| self.streams.remove(&stream))
-            .into_iter()
-            .for_each(Farewell::cancel);
         if let Some(name) = service {
             let earlier = self.services.insert(
                 name.clone(),
@@ -77,22 +64,37 @@ impl Owned {
             );
             earlier.into_iter().for_each(Farewell::cancel);
         }
-        let stream = match &reply {
+        self.note_streams(client, ended, &reply);
+        Ok(reply)
+    }
+
+    #[expect(clippy::wildcard_enum_match_arm, reason = "the others end no stream")]
+    pub(super) const fn stream_ended_by(request: &Request) -> Option<u64> {
+        match request {
+            Request::StreamClose(close) => Some(close.stream),
+            Request::ReplyTo(reply) => Some(reply.stream),
+            _ => None,
+        }
+    }
+
+    /// Lets go of the stream that a request has ended, and takes the one that its reply brings.
+    #[expect(clippy::wildcard_enum_match_arm, reason = "the others bring no stream")]
+    pub(super) fn note_streams(&mut self, client: &Client, ended: Option<u64>, reply: &Reply) {
+        if let Some(close) = ended.and_then(|stream| self.streams.remove(&stream)) {
+            close.cancel();
+        }
+        let stream = match reply {
             Reply::Accepted(accepted) => accepted.stream,
             Reply::Connected(connected) => connected.stream,
-            _ => return Ok(reply),
+            _ => return,
         };
-        self.streams.insert(
-            stream,
-            Farewell::new(client, request::StreamClose::new(stream)),
-        );
-        if self.streams.len() > MAX_STREAMS {
-            self.streams
-                .pop_first()
-                .into_iter()
-                .for_each(|(_, close)| close.cancel());
+        let close = Farewell::new(client, request::StreamClose::new(stream));
+        self.streams.insert(stream, close);
+        if self.streams.len() > MAX_STREAMS
+            && let Some((_, oldest)) = self.streams.pop_first()
+        {
+            oldest.cancel();
         }
-        Ok(reply)
     }
 
     async fn subscribe(&mut self, client: &Client, subscribe: Request) -> anyhow::Result<Reply> {

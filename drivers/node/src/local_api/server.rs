@@ -19,7 +19,7 @@ use super::connection::Connection;
 use super::json::status;
 use super::owned::Owned;
 use super::streams::{broadcasts, events, follow, listen, send};
-use super::{Access, Listener, Request, WrongInput, pipeline, socket, tcp};
+use super::{Access, Listener, Request, WrongInput, multiplex, pipeline, socket, tcp};
 use crate::adversary::{Adversary, Mischief};
 use crate::flavour::ROUTER;
 use crate::{Address, Client, Outgoing, Port};
@@ -158,6 +158,7 @@ impl Server {
             begin(match request {
                 Ok(Either::Left(Request::Listen { .. })) => Activity::Messages,
                 Ok(Either::Left(Request::Events | Request::Broadcasts)) => Activity::Events,
+                Ok(Either::Left(Request::Multiplex)) => Activity::Multiplexing,
                 _ => Activity::Request,
             });
             if let Err(error) = answer(&self, request, &mut owned, &mut connection).await {
@@ -233,6 +234,8 @@ async fn answer(
         Request::Taken { .. } | Request::Stop => return Ok(()),
         Request::Events => return events(client, out).await,
         Request::Broadcasts => return broadcasts(client, out).await,
+        Request::Multiplex if ROUTER => bail!("this build has no streams"),
+        Request::Multiplex => return multiplex::run(client, owned, out).await,
         Request::Shutdown => {
             ensure!(
                 server.shutdown.receiver_count() > 0,

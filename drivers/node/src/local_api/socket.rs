@@ -13,8 +13,8 @@ use super::connection::{Connection, MAX_REQUEST};
 use super::server::{Server, accepted, already_runs};
 use super::{Stream, socket};
 
-/// Connections that wait to be accepted.
-const BACKLOG: u32 = 128;
+/// Connections that wait to be accepted. A client that does not block is turned away beyond that.
+const BACKLOG: u32 = 1_024;
 const MAX_CLIENTS: usize = 1_024;
 
 /// The place in a data directory where a node is reached.

@@ -4,6 +4,7 @@ mod clients;
 mod compatibility;
 mod generated;
 mod in_flight;
+mod multiplex;
 mod queues;
 mod receiving;
 mod schema;

@@ -288,6 +288,8 @@ fn every_request_and_its_answers_match_the_schema() {
         events.until("event", event);
     }
     use_a_topic(&mut api);
+    let mut multiplexed = Api::tcp(&dir);
+    multiplexed.ask(json!({ "do": "multiplex" }));
     owner.ask(json!({ "do": "shutdown" }));
 
     let clients = [
@@ -298,6 +300,7 @@ fn every_request_and_its_answers_match_the_schema() {
         follower,
         reader,
         broadcasts,
+        multiplexed,
     ];
     assert_all_requests_match_the_schema(&clients, &dir);
 }

@@ -2,11 +2,13 @@
 
 use std::io::{self, ErrorKind, Read, Write};
 use std::net::{Shutdown, TcpListener, TcpStream};
+use std::process::Command;
 use std::thread;
 
+use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use serde_json::Value;
 
-use super::{PATIENCE, Person, pair};
+use super::{PATIENCE, Person, Running, pair};
 use crate::chat::terminal::Terminal;
 
 /// The port of a server that sends back what it gets.
@@ -59,6 +61,44 @@ fn connections_at_once_carry_their_own_bytes_to_the_end() {
     drop(piped.process.stdin.take());
     assert_eq!((piped.next(), piped.next()), (Some(7.into()), None));
     assert_eq!(piped.exit_code(), Some(0));
+}
+
+/// Starts a command that may open 1,024 files, and cannot raise that limit.
+fn start_with_usual_limit(person: &Person, args: &[&str]) -> (Running, Value) {
+    let mut shell = Command::new("sh");
+    shell.args([
+        "-c",
+        r#"ulimit -n 1024 && exec "$0" "$@""#,
+        env!("CARGO_BIN_EXE_tom"),
+    ]);
+    let command = Running::spawn(shell, &person.dir, args);
+    let first = command.next().unwrap();
+    (command, first)
+}
+
+#[test]
+fn a_burst_of_a_thousand_connections_is_carried_and_leaves_room_for_another_caller() {
+    let limit = getrlimit(Resource::Nofile);
+    let current = limit.maximum.map(|most| most.min(8_192)).max(limit.current);
+    setrlimit(Resource::Nofile, Rlimit { current, ..limit }).unwrap();
+    let (ann, ben) = pair();
+    let expose = ["expose", &echo_server(), "--as", "echo", "--allow", "ben"];
+    let _exposed = start_with_usual_limit(&ann, &expose);
+    let (_connected, ready) =
+        start_with_usual_limit(&ben, &["connect", "ann/echo", "--listen", "0"]);
+
+    let mut sockets: Vec<TcpStream> = (0..1_000).map(|_| dial(&ready)).collect();
+    for (number, socket) in sockets.iter_mut().enumerate() {
+        socket.write_all(&number.to_le_bytes()).unwrap();
+    }
+    for (number, socket) in sockets.iter_mut().enumerate() {
+        let mut echo = [0; size_of::<usize>()];
+        socket.read_exact(&mut echo).unwrap();
+        assert_eq!(usize::from_le_bytes(echo), number);
+    }
+    let another = ann.start(&["connect", &format!("{}/echo", ann.node.address())]);
+    another.put(7);
+    assert_eq!(another.next(), Some(7.into()));
 }
 
 #[test]

@@ -128,6 +128,12 @@ impl Connection {
         })
     }
 
+    /// Gives up reading line by line. No answer may be outstanding.
+    #[cfg(feature = "cli")]
+    pub(crate) fn into_socket(self) -> Stream {
+        self.lines.into_inner().into_inner()
+    }
+
     /// Sends a request.
     pub(crate) async fn put(&mut self, request: &impl Serialize) -> anyhow::Result<()> {
         self.put_all(std::slice::from_ref(request)).await

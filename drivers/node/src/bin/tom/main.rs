@@ -39,6 +39,7 @@ mod metrics;
 mod names;
 mod narrator;
 mod node;
+mod open_files;
 mod outbox;
 mod peers;
 #[cfg(feature = "cli")]

@@ -146,6 +146,8 @@ pub(crate) async fn run(
     if args.with_parent {
         ending::die_with_parent();
     }
+    // Each client of the local API takes an open file.
+    crate::open_files::raise_limit();
     let mut ended = ending::requested(args.with_parent);
     args.check()?;
     say::never_wait();

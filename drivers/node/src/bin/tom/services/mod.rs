@@ -3,15 +3,19 @@
 //! | file | subject |
 //! |---|---|
 //! | `target.rs` | how a service is named |
+//! | `channel.rs` | one connection to the node for many streams |
 //! | `stream.rs` | a stream over the local API |
 //! | `offer.rs` | offering a service, and accepting its callers |
 //! | `tunnel.rs` | `tom expose` and `tom connect` |
+//! | `places.rs` | each caller's share of an exposed port |
 //! | `call.rs` | `tom call` and `tom find` |
 //! | `grants.rs` | `tom grant`, `tom grants` and `tom revoke` |
 
 pub(crate) mod call;
+mod channel;
 mod grants;
 pub(crate) mod offer;
+mod places;
 pub(crate) mod stream;
 pub(crate) mod target;
 pub(crate) mod tunnel;

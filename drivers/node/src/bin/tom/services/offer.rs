@@ -5,6 +5,7 @@ use futures_util::{TryStreamExt, stream};
 use serde_json::json;
 use tom::api::{Address, Hex, request};
 
+use super::channel::Channels;
 use super::own_address;
 use super::stream::Stream;
 use crate::control::Connection;
@@ -38,6 +39,7 @@ pub(crate) struct Caller {
 pub(crate) struct Offer<'a> {
     common: &'a Common,
     service: String,
+    channels: Channels<'a>,
     _holds_the_service: Connection,
 }
 
@@ -64,6 +66,7 @@ impl OfferArgs {
             .tags(self.tags.clone())
             .grant(self.grant.clone());
         node.call(serve).await?;
+        let channels = Channels::shared(common).await?;
         let target = format!("{}/{service}", own_address(common).await?);
         let whom = if self.anybody {
             "everybody"
@@ -81,12 +84,18 @@ impl OfferArgs {
         Ok(Offer {
             common,
             service,
+            channels,
             _holds_the_service: node,
         })
     }
 }
 
 impl Offer<'_> {
+    /// Whether its streams share one connection to the node.
+    pub(super) const fn shares_connection(&self) -> bool {
+        self.channels.are_shared()
+    }
+
     /// Handles up to `limit` streams at a time until the command is asked to end. Further ones wait in the node.
     pub(crate) async fn run(
         &self,
@@ -113,25 +122,24 @@ impl Offer<'_> {
 
     async fn accept(&self) -> anyhow::Result<(Caller, Stream)> {
         loop {
-            let mut node = Connection::running(self.common).await?;
+            let mut node = self.channels.open().await?;
             let accepted = node
                 .call(request::Accept::new(self.service.clone()))
                 .await?;
-            // These services take no calls. Hanging up resets one.
+            let stream = Stream::new(&self.channels, node, accepted.stream).await?;
             if accepted.request.is_none() {
                 let caller = Caller {
                     address: accepted.from.to_string(),
                     rights: accepted.rights,
                 };
-                return Ok((
-                    caller,
-                    Stream::new(self.common, node, accepted.stream).await?,
-                ));
+                return Ok((caller, stream));
             }
+            // These services take no calls.
+            stream.close(self.common).await;
         }
     }
 
-    fn note(&self, caller: &Caller, what: &str) {
+    pub(super) fn note(&self, caller: &Caller, what: &str) {
         let people = self
             .common
             .dir()

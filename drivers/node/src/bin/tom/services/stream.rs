@@ -1,4 +1,4 @@
-//! A stream over the local API. A connection handles one request at a time, so each direction has its own.
+//! A stream over the local API. Each direction has a channel of its own, since both may wait.
 
 use std::io::{self, IsTerminal};
 
@@ -7,44 +7,51 @@ use futures_util::{StreamExt, stream};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tom::api::{Hex, request};
 
+use super::channel::{Channel, Channels};
 use super::target::Target;
-use crate::control::Connection;
 use crate::{Common, say};
 
 /// The most bytes in one write.
 const CHUNK: usize = 64 << 10;
 
+/// Close it when it is done. Otherwise it lasts as long as its reader's connection to the node.
 #[derive(Debug)]
 pub(crate) struct Stream {
     pub(crate) reader: Reader,
     pub(crate) writer: Writer,
 }
 
-/// Its connection has opened the stream, so dropping it closes that.
 #[derive(Debug)]
 pub(crate) struct Reader {
-    node: Connection,
+    node: Channel,
     stream: u64,
     ended: bool,
 }
 
 #[derive(Debug)]
 pub(crate) struct Writer {
-    node: Connection,
+    node: Channel,
     stream: u64,
 }
 
 impl Stream {
     pub(crate) async fn connect(common: &Common, target: &Target) -> anyhow::Result<Self> {
-        let mut node = Connection::running(common).await?;
-        let opened = node.call(target.connect()).await?;
-        Self::new(common, node, opened.stream).await
+        Self::connect_over(&Channels::separate(common), target.connect()).await
     }
 
-    /// Takes the stream that `connect` or `accept` has opened on this connection.
+    pub(super) async fn connect_over(
+        channels: &Channels<'_>,
+        connect: request::Connect,
+    ) -> anyhow::Result<Self> {
+        let mut node = channels.open().await?;
+        let opened = node.call(connect).await?;
+        Self::new(channels, node, opened.stream).await
+    }
+
+    /// Takes the stream that `connect` or `accept` has opened on this channel.
     pub(super) async fn new(
-        common: &Common,
-        node: Connection,
+        channels: &Channels<'_>,
+        node: Channel,
         stream: u64,
     ) -> anyhow::Result<Self> {
         let reader = Reader {
@@ -52,7 +59,7 @@ impl Stream {
             stream,
             ended: false,
         };
-        let node = Connection::running(common).await?;
+        let node = channels.open().await?;
         Ok(Self {
             reader,
             writer: Writer { node, stream },
@@ -60,9 +67,13 @@ impl Stream {
     }
 
     /// Resets the stream unless this direction has ended. The node would take seconds to miss a waiting reader.
-    pub(crate) async fn close(self, common: &Common) {
+    pub(crate) async fn close(mut self, common: &Common) {
         let close = request::StreamClose::new(self.reader.stream);
-        let _or_gone_already = super::ask(common, close).await;
+        let _or_gone_already = match self.reader.node {
+            Channel::Shared(_) => self.reader.node.call(close).await.map(drop),
+            // It may still be in a request.
+            Channel::Own(_) => super::ask(common, close).await.map(drop),
+        };
     }
 }
 
@@ -156,13 +167,13 @@ impl Writer {
         &mut self,
         mut input: impl AsyncRead + Unpin,
     ) -> anyhow::Result<()> {
-        let mut buffer = vec![0; CHUNK];
-        loop {
-            match input.read(&mut buffer).await? {
-                0 => return self.end().await,
-                count => self.write(&buffer[..count]).await?,
-            }
+        // It is not zeroed, so that an idle connection takes little memory.
+        let mut buffer = Vec::with_capacity(CHUNK);
+        while input.read_buf(&mut buffer).await? > 0 {
+            self.write(&buffer).await?;
+            buffer.clear();
         }
+        self.end().await
     }
 
     /// Waits until the other application has read everything.

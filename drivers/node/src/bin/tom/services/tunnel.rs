@@ -1,5 +1,6 @@
 //! `tom expose` and `tom connect`: each TCP connection is one stream.
 
+use std::cell::Cell;
 use std::io::{self, IsTerminal};
 use std::net::{Ipv4Addr, SocketAddr};
 use std::time::Duration;
@@ -8,16 +9,30 @@ use anyhow::{Context, ensure};
 use clap::Args;
 use futures_util::{StreamExt, stream};
 use serde_json::json;
-use tokio::net::{TcpListener, TcpStream};
+use tokio::net::{TcpListener, TcpSocket, TcpStream};
+use tokio::sync::Semaphore;
+use tokio::time::Instant;
 
+use super::channel::Channels;
 use super::offer::OfferArgs;
+use super::places::Places;
 use super::stream::Stream;
 use super::target::{Target, TargetArgs};
 use super::{ALL_RIGHTS, RIGHT_TO_PUBLISH};
-use crate::{Common, DONE, WrongInput, say, who};
+use crate::{Common, DONE, WrongInput, open_files, say, who};
 
-/// Each takes two connections to the node, which allows 128 over TCP.
-const MAX_CONNECTIONS: usize = 48;
+/// As many as a node has streams.
+const MAX_CONNECTIONS: usize = 4_096;
+/// With a node of release 0.3 each takes two connections to it, and it allows 128 over TCP.
+const MAX_CONNECTIONS_WITH_OLD_NODE: usize = 48;
+/// The open files that the command needs besides its TCP connections.
+const OTHER_FILES: usize = 16;
+/// So many connections to the server are being made at a time, so that a burst does not overflow its backlog.
+const MAX_DIALS: usize = 4;
+/// The connections that wait to be accepted.
+const BACKLOG: u32 = 4_096;
+/// For so long the node tries to open a stream.
+const CONNECT_PATIENCE_MS: u32 = 10_000;
 /// The pause after a failed accept.
 const ACCEPT_AGAIN: Duration = Duration::from_millis(100);
 
@@ -65,6 +80,16 @@ pub(crate) fn local(text: &str) -> Result<SocketAddr, &'static str> {
         .or(Err("write a port, or IP:PORT"))
 }
 
+/// How many TCP connections this process can carry at a time.
+fn capacity(shares_connection: bool) -> usize {
+    let files = open_files::raise_limit().saturating_sub(OTHER_FILES);
+    if shares_connection {
+        files.clamp(1, MAX_CONNECTIONS)
+    } else {
+        MAX_CONNECTIONS_WITH_OLD_NODE
+    }
+}
+
 pub(super) async fn expose(common: &Common, args: ExposeArgs) -> anyhow::Result<u8> {
     let mut allow = Vec::new();
     for text in &args.allow {
@@ -73,13 +98,32 @@ pub(super) async fn expose(common: &Common, args: ExposeArgs) -> anyhow::Result<
     }
     let (host, port) = &args.server;
     let offer = args.offer.open(common, &args.name, &allow).await?;
-    let serving = offer.run(MAX_CONNECTIONS, async |caller, stream| {
+    let capacity = capacity(offer.shares_connection());
+    let places = Places::new(capacity);
+    let dials = Semaphore::new(MAX_DIALS);
+    // A stream that waits for a place takes no file, unless it has connections of its own.
+    let max_streams = if offer.shares_connection() {
+        MAX_CONNECTIONS
+    } else {
+        capacity
+    };
+    let serving = offer.run(max_streams, async |caller, stream| {
         // A port gives no right a meaning, so these were given for something else.
         ensure!(
             args.offer.anybody || caller.rights & ALL_RIGHTS & !RIGHT_TO_PUBLISH != 0,
             "the grant is only for publishing in a topic, or for listing a provider"
         );
+        let _place = match places.try_take(&caller.address) {
+            Some(place) => place,
+            None => {
+                let why = format!("waits, having used its share of {capacity} connections; `ulimit -n` may allow more");
+                offer.note(caller, &why);
+                places.take(&caller.address).await
+            }
+        };
+        let dial = dials.acquire().await?;
         let socket = TcpStream::connect((&**host, *port)).await;
+        drop(dial);
         let mut socket = socket.with_context(|| format!("cannot reach {host}:{port}"))?;
         carry(stream, &mut socket)
             .await
@@ -132,10 +176,8 @@ fn close_stdout() -> anyhow::Result<()> {
 
 async fn listen(common: &Common, target: &Target, at: SocketAddr) -> anyhow::Result<u8> {
     // Without a node, every connection would fail later.
-    super::own_address(common).await?;
-    let listener = TcpListener::bind(at)
-        .await
-        .with_context(|| format!("cannot listen on {at}"))?;
+    let channels = Channels::shared(common).await?;
+    let listener = bind(at).with_context(|| format!("cannot listen on {at}"))?;
     let at = listener.local_addr()?;
     say::never_wait();
     if common.json {
@@ -143,18 +185,32 @@ async fn listen(common: &Common, target: &Target, at: SocketAddr) -> anyhow::Res
     } else {
         say::line(format_args!("listening on {at}; end with Ctrl-C"));
     }
+    let tunnel = Tunnel {
+        common,
+        target,
+        capacity: capacity(channels.are_shared()),
+        channels,
+        accepted: Cell::new(0),
+        connected: Cell::new(0),
+    };
     let serving =
-        connections(listener).for_each_concurrent(MAX_CONNECTIONS, |mut socket| async move {
-            if let Err(error) = forward(common, target, &mut socket).await {
-                reset(&socket);
-                say::error(common.json, &error);
-            }
-        });
+        connections(listener).for_each_concurrent(tunnel.capacity, |socket| tunnel.serve(socket));
     tokio::select! {
         () = serving => {}
         () = crate::ending::requested(false) => {}
     }
     Ok(DONE)
+}
+
+fn bind(at: SocketAddr) -> io::Result<TcpListener> {
+    let socket = match at {
+        SocketAddr::V4(_) => TcpSocket::new_v4()?,
+        SocketAddr::V6(_) => TcpSocket::new_v6()?,
+    };
+    // On Windows this option would let another program take the port.
+    socket.set_reuseaddr(cfg!(unix))?;
+    socket.bind(at)?;
+    socket.listen(BACKLOG)
 }
 
 pub(crate) fn connections(listener: TcpListener) -> impl futures_util::Stream<Item = TcpStream> {
@@ -169,11 +225,65 @@ pub(crate) fn connections(listener: TcpListener) -> impl futures_util::Stream<It
     })
 }
 
-async fn forward(common: &Common, target: &Target, socket: &mut TcpStream) -> anyhow::Result<()> {
-    let mut stream = Stream::connect(common, target).await?;
-    let result = carry(&mut stream, socket).await;
-    stream.close(common).await;
-    result
+/// The caller's end of a tunnel.
+struct Tunnel<'a> {
+    common: &'a Common,
+    target: &'a Target,
+    channels: Channels<'a>,
+    capacity: usize,
+    /// The TCP connections that it has, and those among them that have their stream.
+    accepted: Cell<usize>,
+    connected: Cell<usize>,
+}
+
+impl Tunnel<'_> {
+    async fn serve(&self, mut socket: TcpStream) {
+        self.accepted.update(|count| count + 1);
+        if self.accepted.get() == self.capacity {
+            self.note_wait(&format!("{} are open, and no more fit", self.capacity));
+        }
+        if let Err(error) = self.forward(&mut socket).await {
+            reset(&socket);
+            say::error(self.common.json, &error);
+        }
+        self.accepted.update(|count| count - 1);
+    }
+
+    async fn forward(&self, socket: &mut TcpStream) -> anyhow::Result<()> {
+        let mut stream = self.connect().await?;
+        self.connected.update(|count| count + 1);
+        let result = carry(&mut stream, socket).await;
+        self.connected.update(|count| count - 1);
+        stream.close(self.common).await;
+        result
+    }
+
+    /// While other connections show that the provider is there, one that has run out of time goes on waiting for room.
+    async fn connect(&self) -> anyhow::Result<Stream> {
+        let mut has_told = false;
+        loop {
+            let began = Instant::now();
+            let connect = self.target.connect().deadline_ms(Some(CONNECT_PATIENCE_MS));
+            let error = match Stream::connect_over(&self.channels, connect).await {
+                Ok(stream) => return Ok(stream),
+                Err(error) => error,
+            };
+            // A refusal comes at once.
+            let has_waited = began.elapsed().as_millis() > u128::from(CONNECT_PATIENCE_MS / 2);
+            if !has_waited || self.connected.get() == 0 {
+                return Err(error);
+            }
+            if !std::mem::replace(&mut has_told, true) {
+                self.note_wait(&format!("{error:#}"));
+            }
+        }
+    }
+
+    fn note_wait(&self, why: &str) {
+        let text = format!("new connections wait: {why}");
+        let fields = json!({ "connections": self.connected.get() });
+        say::note(self.common.json, fields, &text);
+    }
 }
 
 async fn carry(

@@ -1,0 +1,113 @@
+//! After `multiplex`, one connection carries many calls and streams at once. Each request has a tag, which its answer
+//! repeats.
+
+use futures_util::StreamExt;
+use futures_util::stream::FuturesUnordered;
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+use tom_engine::api::{Reply, Request};
+
+use super::WrongInput;
+use super::connection::{Connection, error_answer};
+use super::owned::Owned;
+use crate::Client;
+
+/// A read, a write and a wait for each stream that a node can have, and as many calls.
+const MAX_WAITING: usize = 16_384;
+
+#[derive(Deserialize)]
+struct Tagged {
+    tag: u64,
+}
+
+#[derive(Serialize)]
+struct Answer {
+    tag: u64,
+    reply: Reply,
+}
+
+/// Serves the connection until its input ends. The requests that still wait are then cancelled.
+pub(super) async fn run(
+    client: &Client,
+    owned: &mut Owned,
+    connection: &mut Connection,
+) -> anyhow::Result<()> {
+    connection.put(&json!({ "ok": true })).await?;
+    let mut waiting = FuturesUnordered::new();
+    loop {
+        tokio::select! {
+            biased;
+            Some((tag, ended, result)) = waiting.next() => match result {
+                Ok(reply) => {
+                    owned.note_streams(client, ended, &reply);
+                    connection.queue(&Answer { tag, reply })?;
+                }
+                Err(error) => refuse(connection, Some(tag), anyhow::Error::from(error))?,
+            },
+            line = connection.next_line() => {
+                let Some(line) = line? else { return Ok(()) };
+                let Ok(Tagged { tag }) = serde_json::from_str(&line) else {
+                    let wrong = WrongInput("after `multiplex`, each request needs a `tag`".into());
+                    refuse(connection, None, wrong.into())?;
+                    continue;
+                };
+                match parse(&line, waiting.len()) {
+                    Ok(request) => waiting.push(carry_out(client, tag, request)),
+                    Err(error) => refuse(connection, Some(tag), error)?,
+                }
+            }
+        }
+        if connection.has_batch() {
+            connection.flush().await?;
+        }
+    }
+}
+
+/// Returns the tag, the stream that the request closes if it succeeds, and its result.
+async fn carry_out(
+    client: &Client,
+    tag: u64,
+    request: Request,
+) -> (u64, Option<u64>, Result<Reply, crate::Error>) {
+    let ended = Owned::stream_ended_by(&request);
+    (tag, ended, client.call(request).await)
+}
+
+fn parse(line: &str, waiting: usize) -> anyhow::Result<Request> {
+    let request: Request =
+        serde_json::from_str(line).map_err(|why| WrongInput(format!("not a request: {why}")))?;
+    let is_about_streams = matches!(
+        request,
+        Request::Accept(_)
+            | Request::Call(_)
+            | Request::Connect(_)
+            | Request::ReplyTo(_)
+            | Request::StreamClose(_)
+            | Request::StreamRead(_)
+            | Request::StreamWait(_)
+            | Request::StreamWrite(_)
+    );
+    anyhow::ensure!(
+        is_about_streams,
+        WrongInput(
+            "after `multiplex`, a connection takes only calls and streams; open another".into()
+        )
+    );
+    anyhow::ensure!(
+        waiting < MAX_WAITING,
+        "{MAX_WAITING} requests of this connection are waiting already"
+    );
+    Ok(request)
+}
+
+fn refuse(
+    connection: &mut Connection,
+    tag: Option<u64>,
+    error: anyhow::Error,
+) -> std::io::Result<()> {
+    let mut answer = error_answer(&error);
+    if let Some(tag) = tag {
+        answer["tag"] = tag.into();
+    }
+    connection.queue(&answer)
+}
