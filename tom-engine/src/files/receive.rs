@@ -35,12 +35,16 @@ enum PullEnd {
     Refused,
     /// It was answered or has broken off. Another can bring what is missing.
     Repeatable,
+    /// It has waited for room at one of the ends, which is no reason for a pause.
+    NoRoom,
 }
 
 impl PullEnd {
     fn with(reason: Option<Reason>) -> Self {
         if reason == Some(Reason::NotAllowed) {
             Self::Refused
+        } else if matches!(reason, Some(Reason::Busy | Reason::Crowded)) {
+            Self::NoRoom
         } else {
             Self::Repeatable
         }
@@ -155,7 +159,7 @@ impl Transfer {
                 sink.connect_at = now.plus(pause_after(sink.failures));
                 sink.failures += 1;
             }
-            None => {}
+            Some(PullEnd::NoRoom) | None => {}
         }
         if self.stream.is_some() || sink.is_connecting {
             return Ok(());

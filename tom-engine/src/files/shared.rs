@@ -118,6 +118,11 @@ impl Transfers {
         latest.local_path()
     }
 
+    pub(crate) fn is_being_pulled(&self, id: &Hex) -> bool {
+        self.named(id)
+            .is_some_and(|transfer| transfer.stream.is_some())
+    }
+
     /// Whether this node's disk is at fault, so that another sender would not help.
     pub(crate) fn has_failed_here(&self, id: &Hex) -> bool {
         self.named(id)

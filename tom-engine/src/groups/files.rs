@@ -210,6 +210,10 @@ impl Files {
         let is_for_member = |served: &Served| served.member == *member;
         let is_unanswered =
             |served: &Served| state_of(transfers, &served.transfer) == Some(Offered);
+        let is_broken_off = |served: &Served| {
+            state_of(transfers, &served.transfer) == Some(Moving)
+                && !transfers.is_being_pulled(&served.transfer)
+        };
         let for_member = self
             .served
             .iter()
@@ -218,7 +222,8 @@ impl Files {
         let oldest = if for_member >= MAX_SERVED_PER_MEMBER {
             self.served.iter().position(is_for_member)
         } else if self.served.len() >= MAX_SERVED {
-            self.served.iter().position(is_unanswered)
+            let unanswered = self.served.iter().position(is_unanswered);
+            unanswered.or_else(|| self.served.iter().position(is_broken_off))
         } else {
             return Ok(());
         };

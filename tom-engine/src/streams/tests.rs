@@ -10,6 +10,24 @@ use crate::context::bench::Bench;
 use crate::testing::{key, rng};
 use crate::wire::stream::Frame;
 
+impl Streams {
+    /// Takes all that a stream's credit allows, as if its peer had sent that. Returns how much it is.
+    pub(crate) fn receive_window(&mut self, cx: &mut dyn Context, id: StreamId) -> usize {
+        let stream = self.get(id).unwrap();
+        let from = stream.peer;
+        let len = (stream.incoming.limit - stream.incoming.read) as usize;
+        let frame = Frame::Segment {
+            stream: stream.wire_number,
+            end: false,
+            offset: stream.incoming.read,
+            bytes: &vec![7; len],
+        };
+        let header = PortHeader::new(crate::Port::STREAMS.0, PortHeader::SESSION);
+        self.on_frame(cx, from, header, frame);
+        len
+    }
+}
+
 struct End {
     bench: Bench,
     streams: Streams,
@@ -78,20 +96,8 @@ impl End {
         numbers
     }
 
-    /// Takes all that a stream's credit allows, and returns how much that is.
     fn receive_window(&mut self, id: StreamId) -> usize {
-        let stream = self.streams.get(id).unwrap();
-        let from = stream.peer;
-        let len = (stream.incoming.limit - stream.incoming.read) as usize;
-        let frame = Frame::Segment {
-            stream: stream.wire_number,
-            end: false,
-            offset: stream.incoming.read,
-            bytes: &vec![7; len],
-        };
-        let header = PortHeader::new(crate::Port::STREAMS.0, PortHeader::SESSION);
-        self.streams.on_frame(&mut self.bench, from, header, frame);
-        len
+        self.streams.receive_window(&mut self.bench, id)
     }
 
     /// Reads a stream as fast as its credit allows, for so many round trips. Returns its last window.

@@ -2,6 +2,7 @@
 
 use super::groups::Party;
 use super::*;
+use crate::api::TransferState;
 use crate::wire::group::{DIRECT, FILE, Frame, Post};
 
 #[test]
@@ -115,4 +116,35 @@ fn an_offer_is_taken_only_if_it_agrees_with_the_post_in_name_size_and_files() {
         assert_eq!(fetched.is_ok(), altered.is_none(), "{altered:?}");
         assert_eq!(net.files.below("/in").is_empty(), altered.is_some());
     }
+}
+
+#[test]
+fn members_that_go_away_while_they_fetch_stop_no_other() {
+    let Party { mut net, id } = Party::new(10..16, &[]);
+    let posts = ["/out/one", "/out/two"].map(|path| {
+        net.files.all.insert(path.into(), Some(noise(100_000)));
+        let post = request::PostFile::new(id.clone(), path.into());
+        reply_of!(Post, net.call(10, post)).id
+    });
+    net.run(1);
+    let fetch = |member: u8, post: &Hex| {
+        request::FetchFile::new(id.clone(), post.clone(), std::format!("/in-{member}"))
+    };
+    let count_moving = |net: &Net| {
+        let transfers = net.hosts[&10].engine.rooms.transfers.list();
+        let states = transfers.iter().map(|transfer| transfer.state);
+        states
+            .filter(|state| *state == TransferState::Moving)
+            .count()
+    };
+    for member in 11..15 {
+        let moving = count_moving(&net) + posts.len();
+        for post in &posts {
+            net.begin(member, fetch(member, post));
+        }
+        net.run_until(30, |net| count_moving(net) == moving);
+        net.stop(member);
+    }
+    net.run(130);
+    net.ok(15, fetch(15, &posts[0]));
 }

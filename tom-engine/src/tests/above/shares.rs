@@ -61,6 +61,24 @@ impl Net {
         self.now.since(began)
     }
 
+    /// Leaves a stream from node 1 at node 3 with a wide window that is full. Its bytes skip the network, to save time.
+    fn pause_download(&mut self) {
+        let (_, far) = self.stream(1, connect());
+        let now = self.now;
+        let host = self.host(3);
+        for is_read in [true, true, true, true, false] {
+            let engine = &mut host.engine;
+            let streams = &mut engine.rooms.streams;
+            streams.receive_window(&mut engine.messenger, far);
+            if is_read {
+                let incoming = &mut streams.get(far).unwrap().incoming;
+                incoming.read(usize::MAX, &mut Vec::new());
+            }
+            engine.messenger.news.is_due = true;
+            host.drain(now);
+        }
+    }
+
     fn offer_small_file(&mut self, from: u8, to: u8, name: &str) -> Result<Reply, RequestError> {
         let path = format!("/out/{name}");
         self.files.all.insert(path.clone(), Some(vec![1]));
@@ -267,18 +285,31 @@ fn a_flood_of_strangers_displaces_no_invitation_of_a_contact() {
 }
 
 #[test]
-fn paused_streams_do_not_slow_the_next() {
-    const LEN: usize = 400_000;
-    let mut net = star([1, 3]);
-    net.serve(&[1], false);
-    let mut times = Vec::new();
-    for _ in 0..10 {
+fn paused_streams_slow_neither_a_file_nor_the_next_stream() {
+    const LEN: usize = 200_000;
+    let [alone, beside] = [0, 10].map(|paused| {
+        let mut net = star([1, 3]);
+        net.serve(&[1], false);
+        for _ in 0..paused {
+            net.pause_download();
+        }
         let (near, far) = net.stream(1, connect());
-        net.fill(near, 4 * LEN);
-        times.push(net.read_bytes(far, LEN));
-        net.run(1);
+        net.fill(near, LEN);
+        let stream_time = net.read_bytes(far, LEN);
+
+        net.files.all.insert("/out/file".into(), Some(noise(LEN)));
+        net.ok(1, request::SendFile::new(address(3), "/out/file".into()));
+        net.get(TransferState::Offered);
+        let began = net.now;
+        net.run_until(60, |net| net.files.all.contains_key("/in/file"));
+        [stream_time, net.now.since(began)]
+    });
+    for (alone, beside) in alone.into_iter().zip(beside) {
+        assert!(
+            2 * beside.as_millis() <= 3 * alone.as_millis(),
+            "{alone:?} {beside:?}"
+        );
     }
-    assert!(times[9] <= times[0].times(2), "{times:?}");
 }
 
 #[test]
