@@ -3,29 +3,24 @@
 use super::streams::write;
 use super::*;
 use crate::LinkEvent;
-use crate::streams::MAX_CHUNK;
 
-/// Node 1's end of a stream to its neighbour 3. Enough has passed to open its window and its credit.
-fn warm_stream() -> (Net, u64) {
-    let mut net = Net::new();
-    for number in [1, 3] {
-        net.start(number, Settings::default(), Config::default());
-    }
-    net.keep(1, 3);
-    net.run(1);
+const WRITE: usize = 60_000;
+
+/// Node 1's end of a stream to node 3. Enough has passed to open its window and its credit.
+fn warm_stream(net: &mut Net) -> u64 {
     net.serve(&[1], false);
     let (near, far) = net.stream(1, connect());
     let mut unread = 0;
     for _ in 0..8 {
-        net.begin(1, write(near, &[0; MAX_CHUNK], false));
-        unread += MAX_CHUNK;
+        net.begin(1, write(near, &[0; WRITE], false));
+        unread += WRITE;
         while unread > 0 {
             unread -= net.read(3, far).unwrap().hex.0.len();
         }
     }
-    net.run_while(Span::from_millis(100), |_| true);
+    net.run_while(Span::from_millis(50), |_| true);
     net.bytes_sent = 0;
-    (net, near)
+    near
 }
 
 fn report_window(net: &mut Net, bytes: u32) {
@@ -38,21 +33,28 @@ fn report_window(net: &mut Net, bytes: u32) {
 
 #[test]
 fn a_stream_spreads_its_window_over_a_round_trip() {
-    let (mut net, stream) = warm_stream();
-    net.begin(1, write(stream, &[0; MAX_CHUNK], false));
+    let mut net = star([1, 3]);
+    let stream = warm_stream(&mut net);
+    net.begin(1, write(stream, &[0; WRITE], false));
     net.drain();
     let at_once = net.bytes_sent;
-    // No proof can have come by then, so only the pace has held the rest back.
+    // Nothing has arrived by then, so only the pace has held the rest back.
     net.run_while(Span::from_millis(9), |_| true);
-    assert!(at_once < MAX_CHUNK * 2 / 3, "{at_once}");
+    assert!(at_once < WRITE * 2 / 3, "{at_once}");
     assert!(net.bytes_sent > at_once * 3 / 2, "{}", net.bytes_sent);
 }
 
 #[test]
 fn a_stream_follows_the_window_that_its_link_reports() {
-    let (mut net, stream) = warm_stream();
+    let mut net = Net::new();
+    for number in [1, 3] {
+        net.start(number, Settings::default(), Config::default());
+    }
+    net.keep(1, 3);
+    net.run(1);
+    let stream = warm_stream(&mut net);
     report_window(&mut net, 10_000);
-    net.begin(1, write(stream, &[0; MAX_CHUNK], false));
+    net.begin(1, write(stream, &[0; WRITE], false));
     net.drain();
     assert!(
         (10_000..18_000).contains(&net.bytes_sent),
@@ -61,5 +63,5 @@ fn a_stream_follows_the_window_that_its_link_reports() {
     );
 
     report_window(&mut net, 200_000);
-    assert!(net.bytes_sent > MAX_CHUNK, "{}", net.bytes_sent);
+    assert!(net.bytes_sent > WRITE, "{}", net.bytes_sent);
 }
