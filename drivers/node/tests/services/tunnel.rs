@@ -63,12 +63,12 @@ fn connections_at_once_carry_their_own_bytes_to_the_end() {
     assert_eq!(piped.exit_code(), Some(0));
 }
 
-/// Starts a command that may open 1,024 files, and cannot raise that limit.
+/// Starts a command that may open 1,024 files, and cannot raise that limit. Its note for each connection is dropped.
 fn start_with_usual_limit(person: &Person, args: &[&str]) -> (Running, Value) {
     let mut shell = Command::new("sh");
     shell.args([
         "-c",
-        r#"ulimit -n 1024 && exec "$0" "$@""#,
+        r#"ulimit -n 1024 && exec "$0" "$@" 2>/dev/null"#,
         env!("CARGO_BIN_EXE_tom"),
     ]);
     let command = Running::spawn(shell, &person.dir, args);

@@ -81,13 +81,9 @@ pub(crate) fn local(text: &str) -> Result<SocketAddr, &'static str> {
 }
 
 /// How many TCP connections this process can carry at a time.
-fn capacity(shares_connection: bool) -> usize {
+fn capacity() -> usize {
     let files = open_files::raise_limit().saturating_sub(OTHER_FILES);
-    if shares_connection {
-        files.clamp(1, MAX_CONNECTIONS)
-    } else {
-        MAX_CONNECTIONS_WITH_OLD_NODE
-    }
+    files.clamp(1, MAX_CONNECTIONS)
 }
 
 pub(super) async fn expose(common: &Common, args: ExposeArgs) -> anyhow::Result<u8> {
@@ -98,14 +94,14 @@ pub(super) async fn expose(common: &Common, args: ExposeArgs) -> anyhow::Result<
     }
     let (host, port) = &args.server;
     let offer = args.offer.open(common, &args.name, &allow).await?;
-    let capacity = capacity(offer.shares_connection());
+    let capacity = capacity();
     let places = Places::new(capacity);
     let dials = Semaphore::new(MAX_DIALS);
-    // A stream that waits for a place takes no file, unless it has connections of its own.
+    // A stream that waits for a place takes no file.
     let max_streams = if offer.shares_connection() {
         MAX_CONNECTIONS
     } else {
-        capacity
+        MAX_CONNECTIONS_WITH_OLD_NODE
     };
     let serving = offer.run(max_streams, async |caller, stream| {
         // A port gives no right a meaning, so these were given for something else.
@@ -185,11 +181,16 @@ async fn listen(common: &Common, target: &Target, at: SocketAddr) -> anyhow::Res
     } else {
         say::line(format_args!("listening on {at}; end with Ctrl-C"));
     }
+    let capacity = if channels.are_shared() {
+        capacity()
+    } else {
+        MAX_CONNECTIONS_WITH_OLD_NODE
+    };
     let tunnel = Tunnel {
         common,
         target,
-        capacity: capacity(channels.are_shared()),
         channels,
+        capacity,
         accepted: Cell::new(0),
         connected: Cell::new(0),
     };
