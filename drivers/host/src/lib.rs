@@ -6,6 +6,7 @@
 //! | `clock` | the only place that reads a clock |
 //! | `identity` | who a node is, and the file that says so |
 //! | `files` | files that only their owner can read |
+//! | `transfer`, `syncs` | the jobs of the engine's transfers |
 //! | `error` | what can go wrong, and what to do about it |
 
 mod address;
@@ -13,6 +14,7 @@ pub mod clock;
 mod error;
 mod files;
 mod identity;
+mod syncs;
 #[cfg(test)]
 mod tests;
 mod transfer;

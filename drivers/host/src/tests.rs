@@ -1,8 +1,10 @@
 use std::fs;
 use std::time::Duration;
 
+use tom_engine::{FileError, FileStep};
+
 use crate::files::make_in_place;
-use crate::{Error, Identity, is_private, may_be_dialled, replace};
+use crate::{Error, Identity, is_private, may_be_dialled, replace, take_file_steps};
 
 #[test]
 fn nobody_makes_a_node_dial_a_group_or_itself() {
@@ -93,4 +95,21 @@ fn an_identity_that_others_can_read_is_refused() {
     fs::set_permissions(&path, fs::Permissions::from_mode(0o640)).unwrap();
     let error = Identity::load_or_create(&path).unwrap_err().to_string();
     assert!(error.contains("chmod 600"), "{error}");
+}
+
+#[test]
+fn one_sync_that_fails_among_many_fails_the_job() {
+    let dir = tempfile::tempdir().unwrap();
+    let path_of = |number: usize| format!("{}/{number}", dir.path().display());
+    let sync_all = || take_file_steps((0..70).map(path_of).map(FileStep::Sync).collect());
+    for number in 0..70 {
+        fs::write(path_of(number), "text").unwrap();
+    }
+    assert!(sync_all().is_ok());
+    // The first falls to the job's own thread, and the others to its helpers.
+    for missing in [0, 35, 69] {
+        fs::remove_file(path_of(missing)).unwrap();
+        assert_eq!(sync_all().err(), Some(FileError::Changed), "{missing}");
+        fs::write(path_of(missing), "text").unwrap();
+    }
 }

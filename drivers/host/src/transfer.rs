@@ -1,12 +1,20 @@
 //! Reads and writes for the engine's transfers.
 
 use std::fs::{self, File, Metadata, OpenOptions};
-use std::io::{self, ErrorKind, Read, Seek, SeekFrom, Write};
+use std::io::{self, ErrorKind, IoSlice, Read, Seek, SeekFrom, Write};
+use std::iter::Peekable;
 #[cfg(unix)]
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Component, Path, PathBuf};
 
 use tom_engine::{FileAnswer, FileError, FileKind, FileStep, Found};
+
+use crate::syncs::{FileSystem, sync_each};
+
+/// From this many syncs on, it is faster to sync their whole file system.
+const MANY_SYNCS: usize = 128;
+
+type Steps = Peekable<std::vec::IntoIter<FileStep>>;
 
 /// Runs the steps of a [`FileJob`](tom_engine::FileJob). This blocks.
 ///
@@ -14,7 +22,9 @@ use tom_engine::{FileAnswer, FileError, FileKind, FileStep, Found};
 /// The error of the first step that fails.
 pub fn take_file_steps(steps: Vec<FileStep>) -> Result<FileAnswer, FileError> {
     let mut answer = FileAnswer::default();
-    for step in steps {
+    let mut file_system = file_system_to_sync(&steps);
+    let mut steps = steps.into_iter().peekable();
+    while let Some(step) = steps.next() {
         match step {
             FileStep::Scan(path) => scan(&path, &mut answer.found)?,
             FileStep::Read {
@@ -26,9 +36,12 @@ pub fn take_file_steps(steps: Vec<FileStep>) -> Result<FileAnswer, FileError> {
                 offset,
                 bytes,
                 ..
-            } => write(&path, executable, offset, &bytes).map_err(failed("write", &path))?,
+            } => {
+                let parts = join_writes(&path, offset, bytes, &mut steps);
+                write(&path, executable, offset, &parts).map_err(failed("write", &path))?;
+            }
             FileStep::MakeFolder(path) => make_folder(&path).map_err(refused("make", &path))?,
-            FileStep::Sync(path) => sync(&path).map_err(failed("write", &path))?,
+            FileStep::Sync(path) => sync(&join_syncs(path, &mut steps), file_system.take())?,
             FileStep::ExpectFree(path) => expect_free(&path).map_err(refused("write", &path))?,
             FileStep::Rename(from, to) => rename(&from, &to).map_err(refused("write", &to))?,
             FileStep::RemoveFolder(path) => _ = fs::remove_dir(path),
@@ -40,6 +53,41 @@ pub fn take_file_steps(steps: Vec<FileStep>) -> Result<FileAnswer, FileError> {
         }
     }
     Ok(answer)
+}
+
+/// The file system of a job that writes and then syncs many files, if one sync can stand for all.
+fn file_system_to_sync(steps: &[FileStep]) -> Option<FileSystem> {
+    let (FileStep::Write { path, .. } | FileStep::MakeFolder(path)) = steps.first()? else {
+        return None;
+    };
+    let is_sync = |step: &&FileStep| matches!(step, FileStep::Sync(_));
+    if steps.iter().filter(is_sync).count() < MANY_SYNCS {
+        return None;
+    }
+    let (folder, _name) = path.rsplit_once('/')?;
+    FileSystem::watch(folder)
+}
+
+/// The bytes of a write, and of the next steps that continue it.
+fn join_writes(file: &str, start: u64, first: Vec<u8>, steps: &mut Steps) -> Vec<Vec<u8>> {
+    let mut end = start + first.len() as u64;
+    let mut parts = vec![first];
+    while let Some(FileStep::Write { bytes, .. }) = steps.next_if(
+        |step| matches!(step, FileStep::Write { path, offset, .. } if path == file && *offset == end),
+    ) {
+        end += bytes.len() as u64;
+        parts.push(bytes);
+    }
+    parts
+}
+
+/// The path of a sync, and those of the syncs that follow it.
+fn join_syncs(first: String, steps: &mut Steps) -> Vec<String> {
+    let mut paths = vec![first];
+    while let Some(FileStep::Sync(path)) = steps.next_if(|step| matches!(step, FileStep::Sync(_))) {
+        paths.push(path);
+    }
+    paths
 }
 
 fn refused(verb: &str, path: &str) -> impl FnOnce(io::Error) -> FileError {
@@ -130,7 +178,9 @@ fn scan(root: &str, found: &mut Vec<Found>) -> Result<(), FileError> {
 
 fn read(expected: &Found, offset: u64, len: usize, into: &mut Vec<u8>) -> io::Result<()> {
     let mut file = File::open(&expected.path)?;
-    file.seek(SeekFrom::Start(offset))?;
+    if offset > 0 {
+        file.seek(SeekFrom::Start(offset))?;
+    }
     into.reserve(len);
     let read = (&file).take(len as u64).read_to_end(into)?;
     // Afterwards, so that a change during the read shows too.
@@ -165,7 +215,7 @@ fn plain(path: &str) -> io::Result<PathBuf> {
     Ok(path.into())
 }
 
-fn write(path: &str, executable: bool, offset: u64, bytes: &[u8]) -> io::Result<()> {
+fn write(path: &str, executable: bool, offset: u64, parts: &[Vec<u8>]) -> io::Result<()> {
     let mut options = OpenOptions::new();
     #[cfg(unix)]
     options
@@ -174,11 +224,29 @@ fn write(path: &str, executable: bool, offset: u64, bytes: &[u8]) -> io::Result<
     #[cfg(not(unix))]
     let _no_such_right = executable;
     let mut file = options.write(true).create(offset == 0).open(plain(path)?)?;
-    if file.seek(SeekFrom::End(0))? < offset {
-        return Err(changed());
+    if offset > 0 {
+        if file.seek(SeekFrom::End(0))? < offset {
+            return Err(changed());
+        }
+        file.seek(SeekFrom::Start(offset))?;
     }
-    file.seek(SeekFrom::Start(offset))?;
-    file.write_all(bytes)
+    write_all(&mut file, parts)
+}
+
+/// Writes the parts with as few calls as the system allows.
+fn write_all(file: &mut File, parts: &[Vec<u8>]) -> io::Result<()> {
+    let filled = parts.iter().filter(|part| !part.is_empty());
+    let mut slices: Vec<IoSlice<'_>> = filled.map(|part| IoSlice::new(part)).collect();
+    let mut left = &mut slices[..];
+    while !left.is_empty() {
+        match file.write_vectored(left) {
+            Ok(0) => return Err(ErrorKind::WriteZero.into()),
+            Ok(written) => IoSlice::advance_slices(&mut left, written),
+            Err(error) if error.kind() == ErrorKind::Interrupted => {}
+            Err(error) => return Err(error),
+        }
+    }
+    Ok(())
 }
 
 fn make_folder(path: &str) -> io::Result<()> {
@@ -199,15 +267,12 @@ fn is_own_folder(about: &Metadata) -> bool {
     about.is_dir() && is_own
 }
 
-fn sync(path: &str) -> io::Result<()> {
-    if cfg!(windows) && Path::new(path).is_dir() {
-        return Ok(());
-    }
-    OpenOptions::new()
-        .read(true)
-        .write(cfg!(windows))
-        .open(path)?
-        .sync_all()
+fn sync(paths: &[String], file_system: Option<FileSystem>) -> Result<(), FileError> {
+    let synced = match file_system {
+        Some(file_system) => file_system.sync(),
+        None => sync_each(paths),
+    };
+    synced.map_err(|failure| failed("write", &failure.path)(failure.error))
 }
 
 fn expect_free(path: &str) -> io::Result<()> {
