@@ -1,8 +1,8 @@
 //! Files and folders that are offered, and pulled over a stream. Spec: files.
 //!
 //! This room holds every [`Transfer`] that the node sends, receives or still lists. It never touches a disk: it gives
-//! the driver [jobs](crate::FileJob), one at a time for each transfer. Requests, notices and answers to jobs only change
-//! a transfer's state; the next [round] does what follows from that.
+//! the driver [jobs](crate::FileJob), one at a time for each transfer, and besides that a recipient's sync. Requests,
+//! notices and answers to jobs only change a transfer's state; the next [round] does what follows from that.
 //!
 //! What must stay true:
 //! - An offer names the bytes that were at the path when the user sent it. If they change, the transfer fails.
@@ -10,6 +10,7 @@
 //! - DONE leaves only once all contents are durable under their name.
 
 mod contents;
+mod job;
 mod listing;
 mod notices;
 mod offer;
@@ -25,6 +26,7 @@ mod source;
 #[cfg(test)]
 mod tests;
 mod transfer;
+mod unwritten;
 
 use alloc::{format, vec::Vec};
 
@@ -38,13 +40,14 @@ use crate::services::ConnectOutcome;
 use crate::sorted::{SortedMap, sort_by_key};
 use crate::streams::StreamId;
 pub(crate) use contents::Contents;
+use job::Job;
 use transfer::{Side, Transfer};
 
 /// The service from which contents are pulled.
 pub(crate) const SERVICE: &str = "tom.files";
 /// The most transfers that this node's user has under way. Each may hold a stream and a job.
 const MAX_ACTIVE: usize = 32;
-/// A job reads or writes at most 1 MiB, which bounds the memory that it takes.
+/// With 1 MiB, a job's own cost is small beside that of its bytes. None reads more, and no write waits for more.
 const PIECES_PER_JOB: u64 = 16;
 
 /// What this node and its application call a transfer.
@@ -123,15 +126,17 @@ impl Transfers {
 
     /// Takes the driver's answer to a job. Returns whether a transfer has waited for it, and so needs a round.
     pub(crate) fn job_done(&mut self, ticket: u64, answer: Result<FileAnswer, FileError>) -> bool {
-        let mut transfers = self.all.values_mut();
-        let Some(transfer) = transfers.find(|transfer| transfer.ticket == Some(ticket)) else {
-            // It was stopped while the job ran.
-            return false;
-        };
-        transfer.has_failed_on_disk = answer.is_err();
-        transfer.ticket = None;
-        transfer.answer = Some(answer);
-        true
+        for transfer in self.all.values_mut() {
+            for job in [&mut transfer.job, &mut transfer.sync_job] {
+                if job.has_ticket(ticket) {
+                    transfer.has_failed_on_disk |= answer.is_err();
+                    *job = Job::Answered(answer);
+                    return true;
+                }
+            }
+        }
+        // It was stopped while the job ran.
+        false
     }
 
     /// The transfer that a peer means in a notice or a pull.

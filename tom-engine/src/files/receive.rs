@@ -3,8 +3,9 @@
 use alloc::format;
 use alloc::string::String;
 
-use tom_core::time::Span;
+use tom_core::time::{Instant, Span};
 
+use super::job::Job;
 use super::notices::WRONG_PIECE;
 use super::pull::{Pull, PullRequest};
 use super::round::Round;
@@ -20,12 +21,22 @@ use crate::wire::name;
 const CONNECT_PATIENCE: Span = Span::from_secs(10);
 /// A sender that comes back is found within about this time, however long it was away.
 const LONGEST_PAUSE: Span = Span::from_secs(300);
-/// A sync that is overdue is asked for so far ahead, because a timer that has run out already would spin.
-const SHORTEST_WAIT: Span = Span::from_millis(1);
 
 /// The pause before the next attempt: none after the first two failures, and then 1, 2, 4, 6, 9, 12 seconds and so on.
 fn pause_after(earlier_failures: u64) -> Span {
     Span::from_secs(earlier_failures * earlier_failures / 4).min(LONGEST_PAUSE)
+}
+
+/// Whether this time has come. If it is still to come, a round is asked for.
+fn has_come(round: &mut Round<'_>, time: Option<Instant>) -> bool {
+    let Some(time) = time else {
+        return false;
+    };
+    let has_come = time <= round.cx.now();
+    if !has_come {
+        round.wake_at(time);
+    }
+    has_come
 }
 
 /// How a pull, or the attempt to begin one, has ended.
@@ -54,40 +65,50 @@ impl Transfer {
             // The user has not accepted it. Spec FIL-3.
             return Ok(());
         }
-        if let Some(answer) = self.answer.take() {
-            let result = answer.and_then(|answer| self.take_sink_answer(round.cx, &answer));
-            if let Err(error) = result {
-                return Err(self.give_up_sink(error));
-            }
+        if let Err(error) = self.take_sink_answers(round.cx) {
+            return Err(self.give_up_sink(error));
         }
-        if self.has_ended() || self.ticket.is_some() {
+        if self.has_ended() {
             return Ok(());
         }
-        self.start_sink_job(round)?;
-        if self.ticket.is_none() {
-            // All that has come is written, so a stream that has ended holds nothing more.
+        self.start_sync(round);
+        self.receive_pieces(round)?;
+        if self.start_sink_job(round) {
+            // The job has made room.
+            self.receive_pieces(round)?;
+        }
+        if self.wants_pieces(round.buffered_pieces) {
+            // All that has come is taken, so a stream that has ended holds nothing more.
             self.keep_pulling(round)?;
         }
         Ok(())
     }
 
     /// Spec FIL-4, FIL-7.
-    fn take_sink_answer(
-        &mut self,
-        cx: &mut dyn Context,
-        answer: &FileAnswer,
-    ) -> Result<(), FileError> {
+    fn take_sink_answers(&mut self, cx: &mut dyn Context) -> Result<(), FileError> {
+        if let Some(answer) = self.sync_job.take_answer() {
+            answer?;
+            self.note_synced(cx);
+        }
+        if let Some(answer) = self.job.take_answer() {
+            self.note_task_done(&answer?)?;
+        }
+        Ok(())
+    }
+
+    fn note_synced(&mut self, cx: &mut dyn Context) {
+        if let Side::Receiving(sink) = &mut self.side {
+            sink.end_sync(cx.now());
+            self.store(cx);
+        }
+    }
+
+    fn note_task_done(&mut self, answer: &FileAnswer) -> Result<(), FileError> {
         let Side::Receiving(sink) = &mut self.side else {
             return Ok(());
         };
         match sink.task {
-            Some(Task::Write { end, syncs }) => {
-                sink.written = end;
-                if syncs {
-                    sink.durable = end;
-                    self.store(cx);
-                }
-            }
+            Some(Task::Write { end }) => sink.end_write(end),
             Some(Task::Check) if !sink.is_whole(&answer.found) => return Err(FileError::Changed),
             Some(Task::Rename) => {
                 self.queue_done();
@@ -115,28 +136,65 @@ impl Transfer {
         }
     }
 
-    /// Starts the next job, if there is anything to do.
-    fn start_sink_job(&mut self, round: &mut Round<'_>) -> Result<(), String> {
-        let now = round.cx.now();
-        let stream = self.stream_in(round.streams);
-        let Side::Receiving(sink) = &mut self.side else {
+    fn receive_pieces(&mut self, round: &mut Round<'_>) -> Result<(), String> {
+        let Some(stream) = self.stream_in(round.streams) else {
             return Ok(());
         };
-        let Ok(job) = sink.next_job(now, &self.contents, &self.path, stream) else {
+        if let Side::Receiving(sink) = &mut self.side
+            && let Err(_mismatch) = sink.receive(&self.contents, stream, round.buffered_pieces)
+        {
             self.queue_cancel(WRONG_PIECE);
             return Err(
                 "a piece does not match the offer, and was not written; ask for the file again"
                     .into(),
             );
-        };
-        if sink.written > sink.durable {
-            // What is written has to be synced even if no more comes.
-            round.wake_at(sink.sync_at.max(now.plus(SHORTEST_WAIT)));
-        }
-        if let Some(steps) = job {
-            self.ticket = Some(round.start_job(steps));
         }
         Ok(())
+    }
+
+    /// Syncs what is written, if that is due.
+    fn start_sync(&mut self, round: &mut Round<'_>) {
+        let Side::Receiving(sink) = &mut self.side else {
+            return;
+        };
+        if !self.sync_job.is_idle() || !has_come(round, sink.sync_due(&self.contents)) {
+            return;
+        }
+        let steps = sink.begin_sync();
+        if steps.is_empty() {
+            self.note_synced(round.cx);
+        } else {
+            self.sync_job = Job::start(round, steps);
+        }
+    }
+
+    /// Starts the next job, if there is anything to do. Returns whether it has.
+    fn start_sink_job(&mut self, round: &mut Round<'_>) -> bool {
+        let Side::Receiving(sink) = &mut self.side else {
+            return false;
+        };
+        if !self.job.is_idle() {
+            return false;
+        }
+        let write_due = sink.write_due(&self.contents, round.buffered_pieces);
+        let steps = if let Some(steps) = sink.next_task(&self.contents, &self.path) {
+            steps
+        } else if has_come(round, write_due) {
+            sink.begin_write(round.cx.now(), &self.contents, &self.path)
+        } else {
+            return false;
+        };
+        self.job = Job::start(round, steps);
+        true
+    }
+
+    /// Whether it has a folder for more pieces, lacks some, and has room for them.
+    fn wants_pieces(&self, buffered_pieces: u64) -> bool {
+        let Side::Receiving(sink) = &self.side else {
+            return false;
+        };
+        let is_preparing = sink.task == Some(Task::Prepare) && !self.job.is_idle();
+        !is_preparing && !sink.has_received_all(&self.contents) && !sink.is_full(buffered_pieces)
     }
 
     /// Sees to it that a pull is under way, or will be after a pause.

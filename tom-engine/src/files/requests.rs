@@ -98,6 +98,7 @@ impl Transfers {
         let transfer = self.find(&request.transfer)?;
         transfer.path = into;
         transfer.side = Side::Receiving(sink);
+        transfer.has_failed_on_disk = false;
         transfer.enter(State::Moving);
         Ok(transfer.describe())
     }

@@ -17,12 +17,18 @@ const KEPT_FOR: Span = Span::from_secs(24 * 3_600);
 const SWEEP_EVERY: Span = Span::from_secs(600);
 /// The most transfers that have ended and are still listed.
 const MAX_ENDED: usize = 256;
+/// The pieces that wait between the disk and the stream: 8 MiB for all transfers, and 256 KiB to 4 MiB for one.
+const BUFFERED_PIECES: u64 = 128;
+const MIN_BUFFERED_PIECES_EACH: u64 = 4;
+const MAX_BUFFERED_PIECES_EACH: u64 = 64;
 
 /// What a transfer may use while it runs.
 pub(super) struct Round<'a> {
     pub(super) cx: &'a mut dyn Context,
     pub(super) streams: &'a mut Streams,
     pub(super) services: &'a mut Services,
+    /// How many pieces each transfer may hold between its disk and its stream.
+    pub(super) buffered_pieces: u64,
     last_ticket: u64,
     /// The earliest time for which a transfer has asked.
     wake_at: Option<Instant>,
@@ -104,6 +110,7 @@ impl Transfers {
             cx,
             streams,
             services,
+            buffered_pieces: self.buffered_pieces_each(),
             last_ticket: self.last_ticket,
             wake_at: None,
         };
@@ -117,6 +124,13 @@ impl Transfers {
         }
         self.last_ticket = round.last_ticket;
         self.wake_at = round.wake_at;
+    }
+
+    fn buffered_pieces_each(&self) -> u64 {
+        let transfers = self.all.values();
+        let streaming = transfers.filter(|transfer| transfer.stream.is_some());
+        let share = BUFFERED_PIECES / streaming.count().max(1) as u64;
+        share.clamp(MIN_BUFFERED_PIECES_EACH, MAX_BUFFERED_PIECES_EACH)
     }
 
     fn run_or_forget_each(&mut self, round: &mut Round<'_>) {

@@ -5,6 +5,7 @@ use alloc::{format, vec, vec::Vec};
 
 use tom_core::time::Span;
 
+use super::job::Job;
 use super::notices::SOURCE_CHANGED;
 use super::pull::PullRequest;
 use super::round::Round;
@@ -86,17 +87,22 @@ impl Transfers {
 impl Transfer {
     /// An error ends the transfer, and is for people.
     pub(super) fn run_sender(&mut self, round: &mut Round<'_>) -> Result<(), String> {
-        if let Some(answer) = self.answer.take() {
+        if let Some(answer) = self.job.take_answer() {
             let result = answer.and_then(|answer| self.take_source_answer(round, answer));
             if let Err(error) = result {
                 return Err(self.give_up_source(error));
             }
         }
-        self.release_finished_stream(round.streams);
-        if self.ticket.is_none()
-            && let Some(steps) = self.next_source_steps(round.streams)
+        if let Some(stream) = self.stream_in(round.streams)
+            && let Side::Sending(source) = &mut self.side
         {
-            self.ticket = Some(round.start_job(steps));
+            source.note_sending_progress(stream);
+        }
+        self.release_finished_stream(round.streams);
+        if self.job.is_idle()
+            && let Some(steps) = self.next_source_steps(round)
+        {
+            self.job = Job::start(round, steps);
         }
         Ok(())
     }
@@ -178,14 +184,15 @@ impl Transfer {
         }
     }
 
-    /// Lets go of a stream that has failed, or to which all has been written.
+    /// Lets go of a stream that has failed, or has sent all.
     fn release_finished_stream(&mut self, streams: &mut Streams) {
         let Some(id) = self.stream else {
             return;
         };
-        let is_finished = streams
-            .get(id)
-            .is_none_or(|stream| stream.failure.is_some() || stream.outgoing.has_ended);
+        let is_finished = streams.get(id).is_none_or(|stream| {
+            let has_sent_all = stream.outgoing.has_ended && stream.outgoing.unsent() == 0;
+            stream.failure.is_some() || has_sent_all
+        });
         if is_finished {
             self.stream = None;
             streams.release(id);
@@ -193,13 +200,14 @@ impl Transfer {
     }
 
     /// The next scan or read, if one is needed now.
-    fn next_source_steps(&mut self, streams: &mut Streams) -> Option<Vec<FileStep>> {
-        let stream = self.stream_in(streams);
+    fn next_source_steps(&mut self, round: &mut Round<'_>) -> Option<Vec<FileStep>> {
+        let stream = self.stream_in(round.streams);
         let Side::Sending(source) = &mut self.side else {
             return None;
         };
         if source.listing.is_some() {
-            source.next_reads(&self.path, self.contents.shape(), stream)
+            let shape = self.contents.shape();
+            source.next_reads(&self.path, shape, stream, round.buffered_pieces)
         } else if self.state == State::Hashing || stream.is_some() {
             Some(vec![FileStep::Scan(self.path.clone())])
         } else {

@@ -10,15 +10,22 @@ use core::ops::Range;
 use tom_core::time::{Instant, Span};
 
 use super::pull::{Mismatch, Piece, Pull};
+use super::unwritten::Unwritten;
 use super::{Contents, PIECES_PER_JOB};
 use crate::api::Hex;
-use crate::output::{FileKind, FileStep, Found};
+use crate::output::{FileStep, Found};
 use crate::streams::{Reason, Stream, StreamId};
 use crate::wire::manifest::Manifest;
 use crate::wire::tree::PIECE;
 
-/// What is written becomes durable so often. A restart repeats no more.
-const SYNC_EVERY: Span = Span::from_millis(250);
+/// Pieces that do not fill a job are written so often.
+const WRITE_EVERY: Span = Span::from_millis(50);
+/// The pause between two syncs. A restart repeats only what was written since the last one began.
+const SYNC_PAUSE: Span = Span::from_millis(250);
+/// A job that changes this many files syncs them itself, since its driver can then do so at once for all.
+const MANY_FILES: usize = 128;
+/// So does every job while this many wait for the next sync.
+const MAX_DIRTY: usize = 1_024;
 /// This many bytes of the root are in the name of the hidden folder.
 const ROOT_BYTES_IN_NAME: usize = 8;
 
@@ -28,7 +35,7 @@ pub(super) enum Task {
     /// Sees that the name is free, and makes the hidden folder.
     Prepare,
     /// Writes all pieces before `end`. There are many of these.
-    Write { end: u64, syncs: bool },
+    Write { end: u64 },
     /// Scans what was written.
     Check,
     /// Gives it its name.
@@ -41,13 +48,21 @@ pub(super) struct Sink {
     pub(super) durable: u64,
     /// The pieces that have been written, durable or not.
     pub(super) written: u64,
+    /// The pieces that have been checked, written or not.
+    received: u64,
+    unwritten: Unwritten,
     /// It is not stored, so a restart has to pull it again.
     manifest: Option<Manifest>,
-    /// That of the last job that was started.
+    /// That of the last job that was started, apart from syncs.
     pub(super) task: Option<Task>,
-    /// The files and folders that have changed since the last sync.
+    write_at: Instant,
+    /// The files and folders that the running job changes, and leaves to a later sync.
+    changing: BTreeSet<String>,
+    /// Those that have changed since the last sync began.
     dirty: BTreeSet<String>,
-    pub(super) sync_at: Instant,
+    /// The pieces that were written by then.
+    syncing: u64,
+    sync_at: Instant,
     pub(super) pull: Pull,
     pub(super) is_connecting: bool,
     /// The outcome of the attempt to reach the sender, until the transfer takes it.
@@ -68,6 +83,7 @@ impl Sink {
         Self {
             durable: pieces,
             written: pieces,
+            received: pieces,
             ..Self::default()
         }
     }
@@ -77,8 +93,8 @@ impl Sink {
         let all_pieces = contents.shape().pieces();
         let manifest_pieces = u64::from(contents.manifest_len).div_ceil(PIECE);
         if self.manifest.is_some() {
-            self.written..all_pieces
-        } else if self.written > manifest_pieces {
+            self.received..all_pieces
+        } else if self.received > manifest_pieces {
             // A second pull then skips what is written.
             0..manifest_pieces
         } else {
@@ -86,17 +102,76 @@ impl Sink {
         }
     }
 
-    /// The steps of the next job, whose task it notes. There is none while it waits for pieces.
-    pub(super) fn next_job(
+    /// Whether nothing is left to pull.
+    pub(super) fn has_received_all(&self, contents: &Contents) -> bool {
+        self.manifest.is_some() && self.received == contents.shape().pieces()
+    }
+
+    /// Whether it holds as many pieces as it may.
+    pub(super) fn is_full(&self, buffered_pieces: u64) -> bool {
+        self.unwritten.count() >= buffered_pieces
+    }
+
+    /// Checks and keeps the pieces that have come, as far as it has room.
+    pub(super) fn receive(
         &mut self,
-        now: Instant,
         contents: &Contents,
-        into: &str,
-        stream: Option<&mut Stream>,
-    ) -> Result<Option<Vec<FileStep>>, Mismatch> {
+        stream: &mut Stream,
+        buffered_pieces: u64,
+    ) -> Result<(), Mismatch> {
+        while !self.is_full(buffered_pieces)
+            && let Some(piece) = self.pull.next_piece(contents, stream)?
+        {
+            self.failures = 0;
+            self.gather_manifest(contents, &piece)?;
+            if piece.index < self.received {
+                // It has come again only for the manifest in it.
+                continue;
+            }
+            self.received = piece.index + 1;
+            if self.manifest.is_some() {
+                self.unwritten.push(piece);
+            } else {
+                // It holds nothing but a part of the manifest, so there is nothing to write.
+                self.written = self.received;
+            }
+        }
+        Ok(())
+    }
+
+    /// When the pieces that wait have to be written, if there are any.
+    pub(super) fn write_due(&self, contents: &Contents, buffered_pieces: u64) -> Option<Instant> {
+        let count = self.unwritten.count();
+        if count == 0 {
+            return None;
+        }
+        let fills_job = count >= PIECES_PER_JOB.min(buffered_pieces / 2);
+        if fills_job || self.has_received_all(contents) {
+            Some(Instant::ZERO)
+        } else {
+            Some(self.write_at)
+        }
+    }
+
+    /// When what is written has to be synced, if there is any.
+    pub(super) fn sync_due(&self, contents: &Contents) -> Option<Instant> {
+        if self.written == self.durable {
+            None
+        } else if self.written == contents.shape().pieces() {
+            Some(Instant::ZERO)
+        } else {
+            Some(self.sync_at)
+        }
+    }
+
+    /// The steps of the next job that is no write and no sync, if its time has come. It notes the job's task.
+    pub(super) fn next_task(&mut self, contents: &Contents, into: &str) -> Option<Vec<FileStep>> {
+        let has_all = self.manifest.is_some() && self.durable == contents.shape().pieces();
+        if self.task.is_some() && !has_all {
+            return None;
+        }
         let folder = hidden_folder(into, contents);
         let name = &contents.name;
-        let has_all = self.manifest.is_some() && self.durable == contents.shape().pieces();
         let steps = if self.task.is_none() {
             self.task = Some(Task::Prepare);
             vec![
@@ -111,50 +186,54 @@ impl Sink {
                 FileStep::Sync(into.into()),
                 FileStep::RemoveFolder(folder),
             ]
-        } else if has_all {
+        } else {
             self.task = Some(Task::Check);
             vec![FileStep::Scan(format!("{folder}/{name}"))]
-        } else {
-            return self.next_writes(now, contents, &folder, stream);
         };
-        Ok(Some(steps))
+        Some(steps)
     }
 
-    /// The steps that write what has come, and sync it when that is due.
-    fn next_writes(
+    /// The steps of the job that writes the pieces that wait. It notes the job's task.
+    pub(super) fn begin_write(
         &mut self,
         now: Instant,
         contents: &Contents,
-        folder: &str,
-        stream: Option<&mut Stream>,
-    ) -> Result<Option<Vec<FileStep>>, Mismatch> {
-        let mut steps = Vec::new();
-        let mut end = self.written;
-        if let Some(stream) = stream {
-            while end < self.written + PIECES_PER_JOB
-                && let Some(piece) = self.pull.next_piece(contents, stream)?
-            {
-                self.failures = 0;
-                self.gather_manifest(contents, &piece)?;
-                // An earlier piece has come again only for the manifest in it.
-                if piece.index >= self.written {
-                    end = end.max(piece.index + 1);
-                    self.add_writes(contents, folder, piece, &mut steps);
-                }
-            }
+        into: &str,
+    ) -> Vec<FileStep> {
+        let Some(manifest) = &self.manifest else {
+            return Vec::new();
+        };
+        let folder = hidden_folder(into, contents);
+        let writes = self
+            .unwritten
+            .take_writes(manifest, contents.shape(), &folder);
+        let mut steps = writes.steps;
+        if writes.changed.len() >= MANY_FILES || self.dirty.len() >= MAX_DIRTY {
+            steps.extend(writes.changed.into_iter().map(FileStep::Sync));
+        } else {
+            self.changing = writes.changed;
         }
-        let is_last = end == contents.shape().pieces();
-        let syncs = end > self.durable && (is_last || now >= self.sync_at);
-        if syncs {
-            self.sync_at = now.plus(SYNC_EVERY);
-            for path in core::mem::take(&mut self.dirty) {
-                steps.push(FileStep::Sync(path));
-            }
-        } else if end == self.written {
-            return Ok(None);
-        }
-        self.task = Some(Task::Write { end, syncs });
-        Ok(Some(steps))
+        let end = self.written + writes.pieces;
+        self.task = Some(Task::Write { end });
+        self.write_at = now.plus(WRITE_EVERY);
+        steps
+    }
+
+    pub(super) fn end_write(&mut self, end: u64) {
+        self.written = end;
+        self.dirty.extend(core::mem::take(&mut self.changing));
+    }
+
+    /// The steps that make all that is written durable. There are none if its jobs have seen to that themselves.
+    pub(super) fn begin_sync(&mut self) -> Vec<FileStep> {
+        self.syncing = self.written;
+        let dirty = core::mem::take(&mut self.dirty);
+        dirty.into_iter().map(FileStep::Sync).collect()
+    }
+
+    pub(super) const fn end_sync(&mut self, now: Instant) {
+        self.durable = self.syncing;
+        self.sync_at = now.plus(SYNC_PAUSE);
     }
 
     /// Takes the manifest's bytes from the first pieces, and checks it once it is whole. Spec FIL-1, FIL-6.
@@ -178,44 +257,6 @@ impl Sink {
         Ok(())
     }
 
-    /// Adds a step for each file and folder that has a part in this piece.
-    fn add_writes(
-        &mut self,
-        contents: &Contents,
-        folder: &str,
-        mut piece: Piece,
-        steps: &mut Vec<FileStep>,
-    ) {
-        let Some(manifest) = &self.manifest else {
-            // The piece holds nothing but a part of the manifest.
-            return;
-        };
-        let range = contents.shape().bytes_of(piece.index..piece.index + 1);
-        for (index, part) in manifest.within(range.clone()) {
-            let entry = &manifest.entries[index];
-            let path = format!("{folder}/{}", entry.path);
-            // A new name is durable only once its folder is synced.
-            if part.start == 0
-                && let Some((parent, _)) = path.rsplit_once('/')
-            {
-                self.dirty.insert(parent.into());
-            }
-            self.dirty.insert(path.clone());
-            if entry.kind == FileKind::Folder {
-                steps.push(FileStep::MakeFolder(path));
-                continue;
-            }
-            let start = (manifest.start_of(index) + part.start - range.start) as usize;
-            let len = (part.end - part.start) as usize;
-            steps.push(FileStep::Write {
-                path,
-                executable: entry.kind == FileKind::Executable,
-                offset: part.start,
-                bytes: take_part(&mut piece.bytes, start, len),
-            });
-        }
-    }
-
     /// Whether a scan has found as many files and bytes as the manifest has. A file system may take two names for one.
     pub(super) fn is_whole(&self, found: &[Found]) -> bool {
         let Some(Manifest { entries, .. }) = &self.manifest else {
@@ -224,17 +265,5 @@ impl Sink {
         let found_bytes: u64 = found.iter().map(|file| file.size).sum();
         let listed_bytes: u64 = entries.iter().map(|entry| entry.size).sum();
         found.len() == entries.len() && found_bytes == listed_bytes
-    }
-}
-
-/// One file's part of a piece. Most pieces lie within one file, and those are moved and not copied.
-fn take_part(piece: &mut Vec<u8>, start: usize, len: usize) -> Vec<u8> {
-    if len == 0 {
-        // An empty file may follow the one that has taken the whole piece.
-        Vec::new()
-    } else if len == piece.len() {
-        core::mem::take(piece)
-    } else {
-        piece[start..start + len].to_vec()
     }
 }

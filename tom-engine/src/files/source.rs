@@ -16,8 +16,8 @@ use crate::wire::tree::{self, PIECE, Shape};
 
 /// The leaves that one transfer keeps, for 8 GiB. Other groups are hashed again when they are wanted.
 const MAX_LEAVES: usize = 1 << 17;
-/// While its stream has more than one job's bytes to send, a sender reads no more.
-const MAX_UNSENT: u64 = PIECES_PER_JOB * PIECE;
+/// The stream sends one job's bytes while the next job reads. What is in flight does not count.
+const MAX_UNSENT_PIECES: u64 = 2 * PIECES_PER_JOB;
 
 /// The pieces that one job reads.
 #[derive(Clone, Debug, Default)]
@@ -64,6 +64,10 @@ pub(super) struct Source {
 fn send_hashes(stream: &mut Stream, hashes: &[Hash]) {
     let is_last = false;
     stream.outgoing.write(hashes.as_flattened(), is_last);
+}
+
+fn unsent_pieces(stream: &Stream) -> u64 {
+    (stream.outgoing.unsent() as u64).div_ceil(PIECE)
 }
 
 impl Source {
@@ -116,18 +120,20 @@ impl Source {
     }
 
     /// The steps that read the next pieces, if any are needed now. `path` is the one that was scanned.
+    /// The stream is not to hold more than `buffered_pieces`.
     pub(super) fn next_reads(
         &mut self,
         path: &str,
         shape: Shape,
         stream: Option<&mut Stream>,
+        buffered_pieces: u64,
     ) -> Option<Vec<FileStep>> {
         let hashed_groups = self.roots.len() as u64;
         self.reading = if hashed_groups < shape.groups() {
             let group = shape.group_around(hashed_groups * shape.group_len());
             self.next_to_hash(group)
         } else {
-            self.next_for_pull(shape, stream?)?
+            self.next_for_pull(shape, stream?, buffered_pieces)?
         };
         let range = shape.bytes_of(self.reading.pieces.clone());
         self.listing
@@ -149,26 +155,38 @@ impl Source {
         }
     }
 
-    /// What the pull needs next, unless it is served or its stream is full. A group's leaves go first. Spec FIL-5.
-    fn next_for_pull(&mut self, shape: Shape, stream: &mut Stream) -> Option<Batch> {
+    /// What the pull needs next, unless it is served. A group's leaves go first. Spec FIL-5.
+    fn next_for_pull(
+        &mut self,
+        shape: Shape,
+        stream: &mut Stream,
+        buffered_pieces: u64,
+    ) -> Option<Batch> {
         let wanted = self.serving.pieces.clone();
-        if wanted.is_empty() || stream.outgoing.unsent() as u64 > MAX_UNSENT {
+        if wanted.is_empty() {
             return None;
         }
         let group = shape.group_around(wanted.start);
-        let Some(leaves) = self.leaves.get(&group.start) else {
-            // They were not kept.
-            return Some(self.next_to_hash(group));
-        };
         if self.serving.told_group != Some(group.start) {
+            let Some(leaves) = self.leaves.get(&group.start) else {
+                // They were not kept.
+                return Some(self.next_to_hash(group));
+            };
             self.serving.told_group = Some(group.start);
             send_hashes(stream, leaves);
         }
-        let end = wanted.end.min(group.end).min(wanted.start + PIECES_PER_JOB);
-        Some(Batch {
-            pieces: wanted.start..end,
-            is_for_hashing: false,
-        })
+
+        let max_unsent = buffered_pieces.min(MAX_UNSENT_PIECES);
+        let count = max_unsent / 2;
+        if unsent_pieces(stream) + count <= max_unsent {
+            return Some(Batch {
+                pieces: wanted.start..wanted.end.min(group.end).min(wanted.start + count),
+                is_for_hashing: false,
+            });
+        }
+        // While the stream is full there is time to hash the next group, for which it would run dry later.
+        let lacks_next_leaves = group.end < wanted.end && !self.leaves.contains_key(&group.end);
+        lacks_next_leaves.then(|| self.next_to_hash(shape.group_around(group.end)))
     }
 
     /// Hashes or sends what the steps of [`next_reads`](Self::next_reads) have read.
@@ -192,11 +210,16 @@ impl Source {
             self.serving.told_group.is_some() && self.serving.pieces.start == pieces.start;
         if is_awaited && let Some(stream) = stream {
             self.serving.pieces.start = pieces.end;
-            self.progress = pieces.end;
             let is_last = self.serving.pieces.is_empty();
             stream.outgoing.write(&bytes, is_last);
         }
         Ok(())
+    }
+
+    /// Counts what has left the stream, and not what was read ahead.
+    pub(super) fn note_sending_progress(&mut self, stream: &Stream) {
+        let read = self.serving.pieces.start;
+        self.progress = read.saturating_sub(unsent_pieces(stream));
     }
 
     /// Counts the last read as progress towards the offer. With the last piece that starts again from 0, for sending.

@@ -6,6 +6,7 @@ use alloc::{format, vec::Vec};
 use tom_core::identity::PublicKey;
 use tom_core::time::UnixTime;
 
+use super::job::Job;
 use super::offer::Repeat;
 use super::round::Round;
 use super::sink::Sink;
@@ -13,7 +14,6 @@ use super::source::Source;
 use super::{Contents, TransferId, TransferNumber};
 use crate::api::{Event, Hex, TransferState as State, reply};
 use crate::context::Context;
-use crate::output::{FileAnswer, FileError};
 use crate::services::Owner;
 use crate::store_key::Kind;
 use crate::streams::{Reason, Stream, StreamId, Streams};
@@ -41,14 +41,13 @@ pub(super) struct Transfer {
     pub(super) moved: UnixTime,
     /// The bytes of a notice that is still to be sent.
     pub(super) notice: Vec<u8>,
-    /// That of the job that the driver is doing for it.
-    pub(super) ticket: Option<u64>,
-    /// The driver's answer to that job, until the next round.
-    pub(super) answer: Option<Result<FileAnswer, FileError>>,
+    pub(super) job: Job,
+    /// A recipient's sync runs beside its writes, so that those need not wait for the disk.
+    pub(super) sync_job: Job,
     pub(super) stream: Option<StreamId>,
     /// The store and the application have not been told of its state yet.
     pub(super) is_changed: bool,
-    /// Its last job has failed.
+    /// A job has failed since it was last begun or resumed.
     pub(super) has_failed_on_disk: bool,
     pub(super) repeat: Option<Repeat>,
 }
@@ -75,8 +74,8 @@ impl Transfer {
             is_from_contact: false,
             moved: time,
             notice: Vec::new(),
-            ticket: None,
-            answer: None,
+            job: Job::Idle,
+            sync_job: Job::Idle,
             stream: None,
             is_changed: true,
             has_failed_on_disk: false,
@@ -233,8 +232,8 @@ impl Transfer {
         round
             .services
             .cancel_attempt(round.cx, round.streams, owner);
-        self.ticket = None;
-        self.answer = None;
+        self.job = Job::Idle;
+        self.sync_job = Job::Idle;
         match &mut self.side {
             Side::Sending(source) => *source = Source::stopped_at(source.progress),
             Side::Receiving(sink) => {

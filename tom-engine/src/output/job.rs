@@ -11,6 +11,9 @@ const SHORTEST_ENTRY: usize = 14;
 
 /// File operations for the driver to run in order, until one fails. Answer with
 /// [`Engine::file_job_done`](crate::Engine::file_job_done). Jobs may run concurrently.
+///
+/// [Syncs](FileStep::Sync) that follow each other may run at once. Those at the end of a job that writes are only for
+/// what that job has changed, all on one file system.
 #[non_exhaustive]
 pub struct FileJob {
     /// Identifies the job in its answer.

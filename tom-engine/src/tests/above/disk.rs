@@ -1,5 +1,7 @@
 //! The files of all nodes, in memory.
 
+use alloc::collections::BTreeSet;
+
 use super::*;
 use crate::{FileAnswer, FileError, FileKind, FileStep, Found};
 
@@ -14,15 +16,25 @@ pub(in crate::tests) struct Files {
     pub(super) room: Option<usize>,
     /// No job that reads is answered.
     pub(super) reads_hang: bool,
+    /// Jobs that only sync wait until this is false again.
+    pub(super) syncs_wait: bool,
+    pub(super) syncs_fail: bool,
+    pub(super) jobs: usize,
+    /// A driver waits for its disk about once in each of these.
+    pub(super) jobs_with_syncs: usize,
+    /// For each file, the first byte that a power cut would take.
+    unsynced_bytes: BTreeMap<String, usize>,
+    /// For each folder, the paths in it that a power cut would take.
+    unsynced_names: BTreeMap<String, BTreeSet<String>>,
+}
+
+fn is_sync(step: &FileStep) -> bool {
+    matches!(step, FileStep::Sync(_))
 }
 
 impl Files {
     pub(in crate::tests) fn serve(&mut self, now: Instant, host: &mut Host) {
-        while let Some(at) = host
-            .others
-            .iter()
-            .position(|output| matches!(output, Output::File(_)))
-        {
+        while let Some(at) = host.others.iter().position(|output| self.may_run(output)) {
             let (Output::File(job), mut answer) = (host.others.remove(at), FileAnswer::default())
             else {
                 continue;
@@ -30,6 +42,8 @@ impl Files {
             if self.reads_hang && matches!(job.steps.first(), Some(FileStep::Read { .. })) {
                 continue;
             }
+            self.jobs += 1;
+            self.jobs_with_syncs += usize::from(job.steps.iter().any(is_sync));
             let done = job
                 .steps
                 .into_iter()
@@ -37,6 +51,38 @@ impl Files {
             host.engine
                 .file_job_done(now, job.ticket, done.map(|()| answer));
             host.drain(now);
+        }
+    }
+
+    fn may_run(&self, output: &Output) -> bool {
+        let Output::File(job) = output else {
+            return false;
+        };
+        !(self.syncs_wait && job.steps.iter().all(is_sync))
+    }
+
+    /// Loses all that is not synced.
+    pub(super) fn cut_power(&mut self) {
+        for (path, durable_len) in core::mem::take(&mut self.unsynced_bytes) {
+            if let Some(Some(bytes)) = self.all.get_mut(&path) {
+                bytes.truncate(durable_len);
+            }
+        }
+        let names = core::mem::take(&mut self.unsynced_names);
+        for lost in names.into_values().flatten() {
+            if self.all.remove(&lost) == Some(None) {
+                let inside = format!("{lost}/");
+                self.all.retain(|path, _| !path.starts_with(&inside));
+            }
+        }
+    }
+
+    /// Call it before the path is made.
+    fn note_name(&mut self, path: &str) {
+        if !self.all.contains_key(path) {
+            let (folder, _name) = path.rsplit_once('/').unwrap();
+            let names = self.unsynced_names.entry(folder.into()).or_default();
+            names.insert(path.into());
         }
     }
 
@@ -80,6 +126,10 @@ impl Files {
                 bytes,
                 ..
             } => {
+                self.note_name(&path);
+                let unsynced = self.unsynced_bytes.entry(path.clone());
+                let unsynced = unsynced.or_insert(usize::MAX);
+                *unsynced = (offset as usize).min(*unsynced);
                 let file = self.all.entry(path).or_default().get_or_insert_default();
                 (offset as usize <= file.len())
                     .then_some(())
@@ -90,20 +140,33 @@ impl Files {
                 );
                 self.written += bytes.len();
             }
-            FileStep::MakeFolder(path) => _ = self.all.insert(path, None),
+            FileStep::MakeFolder(path) => {
+                self.note_name(&path);
+                self.all.insert(path, None);
+            }
             FileStep::ExpectFree(path) | FileStep::Rename(_, path)
                 if self.all.contains_key(&path) =>
             {
                 return Err(FileError::Other(format!("{path} exists")));
             }
             FileStep::Rename(from, to) => {
+                let mut unsynced = self.unsynced_bytes.keys().chain(self.unsynced_names.keys());
+                assert_eq!(unsynced.find(|path| path.starts_with(&from)), None);
+                self.note_name(&to);
                 for (rest, bytes) in self.below(&from) {
                     self.all.remove(&format!("{from}{rest}"));
                     self.all.insert(format!("{to}{rest}"), bytes);
                 }
             }
             FileStep::RemoveFolder(path) => _ = self.all.remove(&path),
-            FileStep::ExpectFree(_) | FileStep::Sync(_) => {}
+            FileStep::Sync(_) if self.syncs_fail => {
+                return Err(FileError::Other("the disk is broken".into()));
+            }
+            FileStep::Sync(path) => {
+                self.unsynced_bytes.remove(&path);
+                self.unsynced_names.remove(&path);
+            }
+            FileStep::ExpectFree(_) => {}
         }
         Ok(())
     }

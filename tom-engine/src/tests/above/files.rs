@@ -12,7 +12,7 @@ impl Net {
 
     /// Runs until a node's newest transfer is in this state.
     #[track_caller]
-    fn reach(&mut self, number: u8, state: State) -> reply::Transfer {
+    pub(super) fn reach(&mut self, number: u8, state: State) -> reply::Transfer {
         let newest = |net: &Self| net.hosts[&number].engine.rooms.transfers.list().pop();
         self.run_while(Span::from_secs(600), |net| {
             newest(net).is_none_or(|transfer| transfer.state != state)
@@ -22,7 +22,7 @@ impl Net {
         transfer
     }
 
-    fn offer_file(&mut self, from: u8, path: &str) {
+    pub(super) fn offer_file(&mut self, from: u8, path: &str) {
         self.files.all.entry(path.into()).or_insert(Some(vec![1]));
         self.ok(from, request::SendFile::new(address(3), path.into()));
     }
@@ -33,7 +33,7 @@ impl Net {
     }
 
     #[track_caller]
-    fn assert_delivered(&mut self) {
+    pub(super) fn assert_delivered(&mut self) {
         self.reach(1, State::Done);
         assert!(self.files.below("/in/box") == self.files.below("/out/box"));
         assert!(
