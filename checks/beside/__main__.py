@@ -9,9 +9,10 @@ import subprocess
 import sys
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
+from pathlib import Path
 
 from . import programs
-from .files import MEGABYTES
+from .files import FILE_COUNTS, MEGABYTES, SMALL_FILE_BYTES, Outcome
 from .nodes import HOMES, Network, Turn
 
 ROUNDS = 5
@@ -120,26 +121,42 @@ def stores() -> Iterator[Row]:
         yield Row(what, name.replace("log", "ToM's log"), 1e6 / float(micros), f"{int(disk):,} B on disk each")
 
 
+def transfers(part: str, *contenders: str | Path) -> list[list[Outcome]]:
+    # With loopback alone, none of them can reach its public servers.
+    alone = ["unshare", "--map-root-user", "--net"]
+    report = programs.output(*alone, sys.executable, "-m", "checks.beside.files", part, *contenders)
+    return list(json.loads(report))
+
+
+def transfer_row(what: str, who: str, amount: int, turns: list[Outcome]) -> Row:
+    if faults := [turn["fault"] for turn in turns if "fault" in turn]:
+        return Row(what, who, fault=str(faults[0]))
+    cpu = statistics.median(float(turn["cpu"]) for turn in turns)
+    wall = statistics.median(float(turn["wall"]) for turn in turns)
+    return Row(what, who, amount / cpu, f"{cpu:.1f} CPU-seconds in {wall:.1f} s")
+
+
 def files() -> Iterator[Row]:
     contenders = {
         f"`sendme` {programs.SENDME}": programs.sendme(),
         "`tom send --file`": programs.own("tom", "bin", "tom"),
         f"magic-wormhole {programs.WORMHOLE}": programs.wormhole(),
     }
-    # With loopback alone, none of them can reach its public servers.
-    alone = ["unshare", "--map-root-user", "--net"]
-    report = programs.output(*alone, sys.executable, "-m", "checks.beside.files", *contenders.values())
     what = f"MB of a file of {MEGABYTES:,} MB, on a direct link"
-    for name, turns in zip(contenders, json.loads(report), strict=True):
-        if faults := [turn["fault"] for turn in turns if "fault" in turn]:
-            yield Row(what, name, fault=faults[0])
-            continue
-        cpu, wall = (statistics.median(turn[key] for turn in turns) for key in ("cpu", "wall"))
-        yield Row(what, name, MEGABYTES / cpu, f"{cpu:.1f} CPU-seconds in {wall:.1f} s")
+    for name, turns in zip(contenders, transfers("files", *contenders.values()), strict=True):
+        yield transfer_row(what, name, MEGABYTES, turns)
+
+
+def folders() -> Iterator[Row]:
+    results = iter(transfers("folders", programs.rsync(), programs.own("tom", "bin", "tom")))
+    for count in FILE_COUNTS:
+        what = f"files of a folder of {count:,}, {SMALL_FILE_BYTES} B each"
+        for name in ("`rsync -r` and one sync", "`tom send --file`"):
+            yield transfer_row(what, name, count, next(results))
 
 
 def main() -> bool:
-    parts = {part.__name__: part for part in (sockets, core, stores, files)}
+    parts = {part.__name__: part for part in (sockets, core, stores, files, folders)}
     parser = argparse.ArgumentParser("python3 -m checks.beside", description=__doc__)
     parser.add_argument("--only", choices=parts, help="measure one part (default: sockets and core)")
     only = parser.parse_args().only

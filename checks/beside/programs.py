@@ -87,3 +87,7 @@ def nats_server() -> str:
     """The one on the PATH, or else Debian's."""
     unpack = ". .ci/build.sh; . .ci/bare.sh; . .ci/tools.sh; unpack_packages nats-server nats-server >&2"
     return shutil.which("nats-server") or output("bash", "-ec", f"{unpack}; command -v nats-server").strip()
+
+
+def rsync() -> str:
+    return shutil.which("rsync") or sys.exit("error: rsync is missing; install this system's package of that name")
