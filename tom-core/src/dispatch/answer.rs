@@ -91,6 +91,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             }
             self.session.contacts.unpin(settled.contact);
         }
+        self.check_handshake(&settled);
         let dst = settled.contact.handle;
         if let Some(link) = link {
             let same = settled.link.is_some_and(|last| last.id == link.id);

@@ -19,7 +19,7 @@ use crate::wire::ReachAnswer;
 
 /// The retry interval of a message that has no usable neighbour.
 const NOWHERE_WAIT: Span = Span::from_secs(30);
-/// An empty 0-RTT message asks for a session at most this often.
+/// An empty 0-RTT message asks for a session at most this often, unless the last got no RESP.
 pub(super) const REQUEST_EVERY: Span = Span::from_secs(60);
 
 impl<K: Keys, C: Suite> World<'_, K, C> {
@@ -202,13 +202,12 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
     /// may leave. Spec DLV-35.
     pub(super) fn request_if_due(&mut self, at: ContactRef, expiry: u32) -> Span {
         let now = self.cx.now;
+        let interval = self.request_interval(at);
         let Some(contact) = self.session.contacts.get(at) else {
             return REQUEST_EVERY;
         };
         let to = contact.key;
-        let next = contact
-            .requested
-            .map_or(now, |last| last.plus(REQUEST_EVERY));
+        let next = contact.requested.map_or(now, |last| last.plus(interval));
         let due = next <= now;
         let wait = if due { REQUEST_EVERY } else { next.since(now) };
         let left = self
@@ -221,6 +220,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         if !due || left == 0 || stands {
             return wait;
         }
+        self.make_room_for_offer(at);
         self.post_request(
             at,
             to,
@@ -260,7 +260,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
     }
 
     /// The unsettled message that already offers this contact a session, if any.
-    fn session_request(&self, at: ContactRef) -> Option<Idx> {
+    pub(super) fn session_request(&self, at: ContactRef) -> Option<Idx> {
         let mut asked = self.session.pending.iter().filter(|(_, p)| p.contact == at);
         asked.find_map(|(_, p)| self.delivery.outbox.find(&p.reference.0))
     }

@@ -8,6 +8,7 @@ mod door;
 mod flow;
 mod frames;
 mod introduce;
+mod late_resp;
 mod launch;
 mod link;
 #[cfg(feature = "open")]

@@ -190,7 +190,9 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                 // It may come from another session with this id. Spec HRD-4.
                 let lost = lost || reason == DropReason::BadTag && self.cx.config.is_hardened();
                 if lost || reason == DropReason::UnknownSession {
-                    self.cx.nack(arrival, NackCode::NoKey, 0);
+                    if !self.awaits_resp_for(sid) {
+                        self.cx.nack(arrival, NackCode::NoKey, 0);
+                    }
                 } else {
                     ports::refuse(self, arrival, reason);
                 }
@@ -198,6 +200,9 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             }
         };
         self.session.on_confirmed(&mut self.cx, &decrypted);
+        if decrypted.confirmed {
+            self.end_renewal_of(decrypted.contact, decrypted.sid);
+        }
         let parsed = self.content(bytes, &decrypted.content)?;
         let mut receipt = Receipt {
             arrival,

@@ -30,6 +30,17 @@ pub(crate) struct ContactFlow {
     live: queue::Outgoing,
     incoming: shares::Incoming,
     is_quiet: bool,
+    unanswered_requests: u8,
+}
+
+/// The requests for a session that a contact has proven without a RESP, since there last was one. Spec FLW-34.
+#[inline(always)]
+pub(crate) fn unanswered_requests<'a>(
+    contacts: &'a mut Contacts<'_>,
+    at: ContactRef,
+) -> Option<&'a mut u8> {
+    let flow = contacts.get_mut(at)?.flow.get_mut()?;
+    Some(&mut flow.unanswered_requests)
 }
 
 /// Whether this node must not try for a direct link to a contact. Spec PRT-4.

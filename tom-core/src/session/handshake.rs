@@ -274,6 +274,11 @@ impl Tables<'_> {
         if !crossed {
             contact.send = Some(sid);
         }
+        if cfg!(feature = "heap")
+            && let Some(count) = crate::flow::unanswered_requests(&mut self.contacts, at)
+        {
+            *count = 0;
+        }
         Some(())
     }
 

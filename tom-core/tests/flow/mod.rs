@@ -1,5 +1,6 @@
 //! Overload slows a node and does not stop it, with tables of the size that computers have. Spec: flow.
 
+mod late_resp;
 mod shares;
 mod small_recipient;
 mod window;
