@@ -9,6 +9,7 @@
 //! - Nothing is written before the user has accepted the offer, and no piece before it has matched the offer's root.
 //! - DONE leaves only once all contents are durable under their name.
 
+mod comeback;
 mod contents;
 mod listing;
 mod notices;
@@ -37,6 +38,7 @@ use crate::output::{FileAnswer, FileError};
 use crate::services::ConnectOutcome;
 use crate::sorted::{SortedMap, sort_by_key};
 use crate::streams::StreamId;
+use comeback::Comeback;
 pub(crate) use contents::Contents;
 use transfer::{Side, Transfer};
 
@@ -57,6 +59,7 @@ pub(crate) struct Transfers {
     all: SortedMap<TransferId, Transfer>,
     /// Streams that recipients have opened, and whose request is not whole yet.
     pulls: Vec<StreamId>,
+    comeback: Comeback,
     last_ticket: u64,
     wake_at: Option<Instant>,
     /// Whether the driver does jobs.
@@ -71,6 +74,7 @@ impl Transfers {
         Self {
             all: SortedMap::new(),
             pulls: Vec::new(),
+            comeback: Comeback::new(),
             last_ticket: 0,
             wake_at: None,
             is_enabled,

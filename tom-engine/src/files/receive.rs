@@ -18,7 +18,7 @@ use crate::wire::name;
 
 /// An attempt to reach the sender is given up after this long. Another follows.
 const CONNECT_PATIENCE: Span = Span::from_secs(10);
-/// A sender that comes back is found within about this time, however long it was away.
+/// A sender that comes back in silence is found within about this time, however long it was away.
 const LONGEST_PAUSE: Span = Span::from_secs(300);
 /// A sync that is overdue is asked for so far ahead, because a timer that has run out already would spin.
 const SHORTEST_WAIT: Span = Span::from_millis(1);
@@ -160,10 +160,13 @@ impl Transfer {
         if self.stream.is_some() || sink.is_connecting {
             return Ok(());
         }
-        if now < sink.connect_at {
+        let last_heard = round.streams.tokens.last_heard(&self.peer);
+        let is_sender_back = sink.unanswered_since.is_some() && last_heard > sink.unanswered_since;
+        if now < sink.connect_at && !is_sender_back {
             round.wake_at(sink.connect_at);
         } else {
             sink.is_connecting = true;
+            sink.unanswered_since = Some(now);
             let service = name::service(SERVICE);
             round.services.connect_transfer(
                 round.cx,
@@ -183,6 +186,9 @@ impl Transfer {
         };
         let outcome = sink.connected.take()?;
         sink.is_connecting = false;
+        if !matches!(outcome, Err(None)) {
+            sink.unanswered_since = None;
+        }
         match outcome {
             Ok(stream) => {
                 self.stream = Some(stream);

@@ -109,6 +109,7 @@ impl Transfers {
         };
         self.run_or_forget_each(&mut round);
         self.make_offers(&mut round);
+        self.comeback.run(&mut round, self.all.values());
         for transfer in self.all.values_mut() {
             transfer.report(&mut round);
         }

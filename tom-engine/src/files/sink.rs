@@ -53,6 +53,8 @@ pub(super) struct Sink {
     /// The outcome of the attempt to reach the sender, until the transfer takes it.
     pub(super) connected: Option<Result<StreamId, Option<Reason>>>,
     pub(super) connect_at: Instant,
+    /// When the last attempt began, unless the sender has answered it.
+    pub(super) unanswered_since: Option<Instant>,
     /// The pulls and attempts that have ended since a piece last came.
     pub(super) failures: u64,
 }

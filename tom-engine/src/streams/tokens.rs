@@ -208,6 +208,11 @@ impl Tokens {
         }
     }
 
+    /// When a provider was last heard, or else first asked.
+    pub(crate) fn last_heard(&self, provider: &PublicKey) -> Option<Instant> {
+        self.held.get(provider).map(|held| held.heard)
+    }
+
     /// When a provider whose token this node holds was last heard.
     pub(crate) fn heard(&self, provider: &PublicKey) -> Option<Instant> {
         let held = self.held.get(provider)?;

@@ -87,6 +87,20 @@ fn a_transfer_resumes_after_a_restart_of_either_end() {
 }
 
 #[test]
+fn a_transfer_resumes_within_seconds_however_long_its_sender_was_away() {
+    for away in [500, 3_000] {
+        let mut net = offered();
+        net.get(State::Offered);
+        net.run_until(60, |net| net.files.written > 0);
+        net.stop(1);
+        net.run(away);
+        let written = net.files.written;
+        net.start_end(1);
+        net.run_until(5, |net| net.files.written > written);
+    }
+}
+
+#[test]
 fn an_existing_name_and_a_full_disk_are_errors_that_lose_nothing() {
     let mut net = offered();
     net.files.all.insert("/in/box".into(), Some(vec![9]));
