@@ -53,7 +53,13 @@ impl Bench {
 
     /// The messages since the last call. The live ones count as proven from now on.
     pub(crate) fn take_sent(&mut self) -> Vec<Sent> {
-        let sent = core::mem::take(&mut self.sent);
+        self.take_sent_but_to(None)
+    }
+
+    /// The same, except that those to an absent node are lost and get no proof.
+    pub(crate) fn take_sent_but_to(&mut self, absent: Option<PublicKey>) -> Vec<Sent> {
+        let mut sent = core::mem::take(&mut self.sent);
+        sent.retain(|message| Some(message.to) != absent);
         for message in &sent {
             if message.header.has(PortHeader::LIVE) {
                 self.live.note_settled(message.id, true, &mut self.news);

@@ -6,6 +6,7 @@ use tom_core::identity::PublicKey;
 use tom_core::time::Span;
 
 use super::addressees::Addressees;
+use super::agenda::Order;
 use super::bits::Bits;
 use super::frames::tell_live;
 use super::group::Group;
@@ -15,7 +16,6 @@ use super::posts::Posts;
 use super::receipts::RECEIPTS_IN_FRAME;
 use crate::api::GroupState;
 use crate::context::Context;
-use crate::sorted::sort_by;
 use crate::wire::group::{DIRECT, Frame, HUB, READER, SHADOW};
 use crate::wire::roster::ShortId;
 
@@ -97,31 +97,17 @@ impl Held {
     }
 }
 
-impl Posts {
-    /// The posts that this node may offer a member by now, oldest first.
-    fn owed_to(&self, member: &PublicKey) -> Vec<ShortId> {
-        let mut owed = Vec::new();
-        for held in self.all.values() {
-            if held.plan == Plan::Nothing && held.is_owed_to(member) {
-                owed.push((held.place, held.id()));
-            }
-        }
-        sort_by(&mut owed, Ord::cmp);
-        owed.into_iter().map(|(_, id)| id).collect()
-    }
-}
-
 impl Group {
     /// Gives an own post to the first member in rank that is present, after `tries` others. Spec GRP-13.
     pub(super) fn hand_to_hub(&mut self, cx: &mut dyn Context, id: &ShortId, tries: u8) {
         let Some(held) = self.posts.all.get_mut(id) else {
             return;
         };
+        self.posts.agenda.note_change(held);
         let first = self.peers.present(&held.to).next();
         let Some(hub) = first.filter(|hub| tries < MAX_HUBS && held.owed.has(*hub)) else {
             // The author is first itself, or has tried enough, or the first has the post already.
             held.become_hub(&self.peers);
-            self.posts.active.insert((held.place, *id));
             return;
         };
         held.send_copy(cx, &self.id, held.key_of(hub), HUB);
@@ -138,17 +124,26 @@ impl Group {
         };
     }
 
-    /// Goes on with each active post, and then makes the offers that are due.
+    /// Follows the plans that are due, sends the copies for which there is room, and then makes the offers that are due.
     pub(super) fn carry(&mut self, cx: &mut dyn Context) {
+        let now = cx.now();
+        self.posts.agenda.update(&mut self.posts.all);
+        while let Some(id) = self.posts.agenda.take_due_plan(now, &mut self.alarm) {
+            self.follow_plan(cx, &id);
+            self.posts.agenda.update(&mut self.posts.all);
+        }
+
         // The members that have no room for another copy in this run.
         let mut busy = Vec::new();
-        for (place, id) in self.posts.active.clone() {
-            let has_plan = self.follow_plan(cx, &id);
-            let has_queue = self.send_copies(cx, &id, &mut busy);
-            if !has_plan && !has_queue {
-                self.posts.active.remove(&(place, id));
-            }
+        while cx.live().has_bulk_room(now)
+            && let Some(id) = self.posts.agenda.next_to_copy(&self.posts.all, &busy)
+        {
+            self.send_copies(cx, &id, &mut busy);
         }
+        if self.posts.agenda.has_copies() {
+            self.alarm.ring_by(now.plus(LOOK_AGAIN));
+        }
+
         for (member, at) in self.peers.planned_offers() {
             if self.alarm.check(cx.now(), at) {
                 self.offer_posts(cx, member);
@@ -156,25 +151,22 @@ impl Group {
         }
     }
 
-    /// Takes the next step of a post's plan if it is due. Returns whether the post has to be looked at again.
-    fn follow_plan(&mut self, cx: &mut dyn Context, id: &ShortId) -> bool {
+    /// Takes the next step of a post's plan if it is due.
+    fn follow_plan(&mut self, cx: &mut dyn Context, id: &ShortId) {
         let now = cx.now();
         let Some(held) = self.posts.all.get_mut(id) else {
-            return false;
+            return;
         };
+        self.posts.agenda.note_change(held);
         match held.plan {
-            Plan::Nothing => false,
-            Plan::HandOver { until, .. } | Plan::StandBy(until) if until > now => {
-                self.alarm.ring_by(until);
-                true
-            }
+            Plan::Nothing => {}
+            // A receipt has put it off.
+            Plan::HandOver { until, .. } | Plan::StandBy(until) if until > now => {}
             Plan::HandOver { hub, tries, .. } => {
                 if let Some(peer) = self.peers.get_mut(&held.key_of(hub)) {
                     peer.is_silent = true;
                 }
                 self.hand_to_hub(cx, id, tries);
-                self.alarm.ring_by(now.plus(KEEPER_TURN));
-                true
             }
             Plan::StandBy(_) => {
                 held.plan = Plan::Nothing;
@@ -183,25 +175,16 @@ impl Group {
                         peer.offer_now_unless_away(now);
                     }
                 }
-                false
             }
         }
     }
 
-    /// Sends a post to those in its queue, as far as there is room. Returns whether any are left.
-    fn send_copies(
-        &mut self,
-        cx: &mut dyn Context,
-        id: &ShortId,
-        busy: &mut Vec<PublicKey>,
-    ) -> bool {
+    /// Sends a post to those in its queue, as far as there is room.
+    fn send_copies(&mut self, cx: &mut dyn Context, id: &ShortId, busy: &mut Vec<PublicKey>) {
         let now = cx.now();
         let Some(held) = self.posts.all.get_mut(id) else {
-            return false;
+            return;
         };
-        if held.queue.is_empty() {
-            return false;
-        }
         while cx.live().has_bulk_room(now)
             && let Some(recipient) = held.next_recipient(busy)
         {
@@ -211,6 +194,7 @@ impl Group {
                 continue;
             }
             held.queue.remove(recipient.number);
+            self.posts.agenda.note_copy_sent(held, &key);
             if planted!(trusts_the_ack) {
                 held.owed.remove(recipient.number);
             }
@@ -223,10 +207,7 @@ impl Group {
         if held.queue.is_empty() {
             // This frees its memory.
             held.queue = Bits::default();
-            return false;
         }
-        self.alarm.ring_by(now.plus(LOOK_AGAIN));
-        true
     }
 
     /// Names the posts whose receipts this node lacks from a member. It answers with them, or asks. Spec GRP-15.
@@ -239,7 +220,9 @@ impl Group {
             self.alarm.ring_by(now.plus(LOOK_AGAIN));
             return;
         }
-        let mut ids = self.posts.owed_to(&member);
+        let Posts { agenda, all, .. } = &mut self.posts;
+        // One more than fits shows that there are more.
+        let mut ids = agenda.offers_for(all, &member, Order::OldestFirst, MAX_OFFERED + 1);
         if ids.is_empty() || self.state == GroupState::Joining {
             peer.offer_at = None;
             return;
@@ -248,7 +231,9 @@ impl Group {
         if peer.is_owed_more {
             // Half are the oldest and half the newest, so that posts which it refuses hold up no others.
             let half = MAX_OFFERED / 2;
-            ids.drain(half..ids.len() - half);
+            let newest = agenda.offers_for(all, &member, Order::NewestFirst, half);
+            ids.truncate(half);
+            ids.extend(newest.iter().rev());
         }
         let next_offer = peer.note_offer_sent(now);
         self.alarm.ring_by(next_offer);

@@ -9,6 +9,7 @@ use tom_core::time::Instant;
 use super::addressees::Addressees;
 use super::bits::Bits;
 use super::frames::Route;
+use super::serials::Serial;
 use crate::wire::group::{ENTRIES, Post};
 use crate::wire::roster::ShortId;
 use crate::wire::{Hash, prefix};
@@ -47,6 +48,8 @@ pub(super) struct Held {
     pub(super) own: usize,
     /// Rises with each post that arrives.
     pub(super) place: u64,
+    /// The agenda gives it one.
+    pub(super) serial: Option<Serial>,
     pub(super) is_durable: bool,
     /// Who gets the receipt once the post is durable.
     pub(super) receipt_for: Option<Route>,
@@ -99,6 +102,7 @@ impl Held {
             author,
             own,
             place: 0,
+            serial: None,
             is_durable: false,
             receipt_for: None,
             owed,
@@ -136,6 +140,11 @@ impl Held {
 
     pub(super) fn is_addressed_to(&self, member: &PublicKey) -> bool {
         self.to.number_of(member).is_some()
+    }
+
+    pub(super) fn is_queued_for(&self, member: &PublicKey) -> bool {
+        let number = self.to.number_of(member);
+        number.is_some_and(|number| self.queue.has(number))
     }
 
     pub(super) fn is_owed_to(&self, member: &PublicKey) -> bool {

@@ -264,7 +264,7 @@ impl Group {
     ) {
         let now = cx.now();
         self.wanted
-            .keep_only(now, |id| !self.posts.all.contains_key(id));
+            .keep_only(now, |id| !self.posts.all.contains(id));
         let route = Route {
             peer: from,
             is_live: true,

@@ -7,6 +7,7 @@
 //! - A post goes only to those who were members at its view, and still are.
 //! - A receipt leaves only once its post is durable, and an author believes nothing but receipts.
 //! - The posts of all groups together stay within one budget.
+//! - The work for a post does not grow with the number of posts held.
 //!
 //! | files | what they do |
 //! |---|---|
@@ -15,11 +16,13 @@
 //! | `invitations`, `inviting`, `membership`, `admins`, `duties`, `addressees` | say who is in a group |
 //! | `sync`, `here`, `wanted` | catch up with other members |
 //! | `writing`, `taking`, `carry`, `receipts`, `peers` | bring a post to each member, and its receipts back |
-//! | `posts`, `held`, `bits` | hold the posts |
+//! | `posts`, `held_posts`, `held`, `bits` | hold the posts |
+//! | `agenda`, `serials` | find the posts that need work |
 //! | `files`, `fetch` | post a file, and get one |
 
 mod addressees;
 mod admins;
+mod agenda;
 mod bits;
 mod carry;
 mod duties;
@@ -28,6 +31,7 @@ mod files;
 mod frames;
 mod group;
 mod held;
+mod held_posts;
 mod here;
 mod invitations;
 mod inviting;
@@ -38,6 +42,7 @@ mod receipts;
 mod record;
 mod replies;
 mod requests;
+mod serials;
 mod sync;
 mod table;
 mod taking;
@@ -147,7 +152,7 @@ impl Groups {
     fn due_groups(&self, now: Instant) -> Vec<ShortId> {
         let mut due = Vec::new();
         for group in self.table.all.values() {
-            let can_send_more = self.has_more_room && group.posts.has_active();
+            let can_send_more = self.has_more_room && group.posts.agenda.has_copies();
             if self.is_back || group.alarm.at <= now || can_send_more {
                 due.push(group.id);
             }

@@ -8,7 +8,9 @@ use tom_core::identity::PublicKey;
 use tom_core::time::Span;
 
 use super::addressees::Addressees;
+use super::agenda::Agenda;
 use super::held::Held;
+use super::held_posts::HeldPosts;
 use super::taking::Arrival;
 use super::{DAY, record};
 use crate::context::{Alarm, Context};
@@ -33,13 +35,11 @@ pub(super) struct HeldBack {
 
 #[derive(Debug, Default)]
 pub(super) struct Posts {
-    pub(super) all: BTreeMap<ShortId, Held>,
-    /// Those with a queue or a plan, by their places: oldest first.
-    pub(super) active: BTreeSet<(u64, ShortId)>,
+    pub(super) all: HeldPosts,
+    pub(super) agenda: Agenda,
     /// Those whose `owed` has changed since it was stored.
     pub(super) unsaved: BTreeSet<ShortId>,
     pub(super) held_back: VecDeque<HeldBack>,
-    first_expiry: Option<u32>,
     /// The highest clock and the highest place that any post has had.
     pub(super) last_clock: u64,
     pub(super) last_place: u64,
@@ -48,16 +48,14 @@ pub(super) struct Posts {
     /// What these posts take of the budget: together, and for each author.
     pub(super) used: usize,
     used_by: SortedMap<PublicKey, usize>,
+    /// How many posts share each list of members, by its [address](list_address).
+    list_users: BTreeMap<u64, u64>,
 }
 
 impl Posts {
     /// The first post at a view also pays for its list of members.
     fn cost_of(&self, new: &Held) -> usize {
-        let shares_list = self
-            .all
-            .values()
-            .any(|other| Arc::ptr_eq(&other.to, &new.to));
-        if shares_list {
+        if self.list_users.contains_key(&list_address(new)) {
             new.cost
         } else {
             new.cost + new.to.members.len() * ADDRESSEE_COST
@@ -81,11 +79,9 @@ impl Posts {
             self.last_clock = self.last_clock.max(post.clock);
         }
         self.last_place = self.last_place.max(held.place);
-        if self.first_expiry.is_none_or(|first| held.expiry < first) {
-            self.first_expiry = Some(held.expiry);
-        }
-        self.active.insert((held.place, held.id()));
-        self.all.entry(held.id()).or_insert(held)
+        *self.list_users.entry(list_address(&held)).or_default() += 1;
+        self.agenda.note_change(&held);
+        self.all.insert(held)
     }
 
     pub(super) fn remove(&mut self, id: &ShortId) {
@@ -98,31 +94,31 @@ impl Posts {
         }
         self.used_by.retain(|_, used| *used > 0);
         self.unsaved.remove(id);
-        self.active.remove(&(held.place, *id));
+        self.agenda.forget(&held);
+        let list = list_address(&held);
+        if let Some(users) = self.list_users.get_mut(&list) {
+            *users -= 1;
+            if *users == 0 {
+                self.list_users.remove(&list);
+            }
+        }
     }
 
     /// Erases those that have expired, and sets the alarm for the next. Spec GRP-18.
     pub(super) fn purge(&mut self, cx: &mut dyn Context, group: &ShortId, alarm: &mut Alarm) {
         let time = cx.steady_time(DAY).as_secs();
-        let has_passed = |expiry: u32| u64::from(expiry) <= time;
-        if self.first_expiry.is_some_and(has_passed) {
-            let expired = self.all.values().filter(|held| has_passed(held.expiry));
-            let ids: Vec<ShortId> = expired.map(Held::id).collect();
-            for id in &ids {
-                self.remove(id);
-                record::unstore_post(cx, group, id);
-            }
-            self.first_expiry = self.all.values().map(|held| held.expiry).min();
+        while let Some(held) = self.all.first_to_expire()
+            && u64::from(held.expiry) <= time
+        {
+            let id = held.id();
+            self.remove(&id);
+            record::unstore_post(cx, group, &id);
         }
-        if let Some(expiry) = self.first_expiry {
+        if let Some(held) = self.all.first_to_expire() {
             let time_ms = 1_000 * time + cx.unix_ms() % 1_000;
-            let left_ms = (1_000 * u64::from(expiry)).saturating_sub(time_ms);
+            let left_ms = (1_000 * u64::from(held.expiry)).saturating_sub(time_ms);
             alarm.ring_by(cx.now().plus(Span::from_millis(left_ms.max(1))));
         }
-    }
-
-    pub(super) fn has_active(&self) -> bool {
-        !self.active.is_empty()
     }
 
     /// How many of the application's own posts lack the receipt of somebody who is still a member.
@@ -131,7 +127,7 @@ impl Posts {
             let is_member = |number| current.number_of(&held.key_of(number)).is_some();
             held.is_own() && held.is_for_application() && held.owed.iter().any(is_member)
         };
-        self.all.values().filter(is_unproven).count()
+        self.all.iter().filter(is_unproven).count()
     }
 
     pub(super) fn hold_back(&mut self, arrival: Arrival, post: &Post<'_>) {
@@ -154,7 +150,7 @@ impl Posts {
     /// The posts that any member may pass on to this one.
     fn signed_for<'a>(&'a self, member: &'a PublicKey) -> impl Iterator<Item = &'a Held> {
         self.all
-            .values()
+            .iter()
             .filter(|held| held.signature.is_some() && held.is_addressed_to(member))
     }
 
@@ -212,9 +208,14 @@ impl Posts {
                 // So that its receipt is passed on to the author.
                 held.owed.insert(number);
             }
-            self.active.insert((held.place, *id));
+            self.agenda.note_change(held);
         }
     }
+}
+
+/// Tells one list of members from another. It differs from run to run, so nothing may depend on its order.
+fn list_address(held: &Held) -> u64 {
+    Arc::as_ptr(&held.to).addr() as u64
 }
 
 /// Where in the sums a post counts.

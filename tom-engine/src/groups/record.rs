@@ -110,8 +110,8 @@ fn read_group(reader: &mut Reader<'_>) -> Option<Group> {
 
 /// Removes all records of a group, each before those that it depends on, since a crash may come in between.
 pub(super) fn unstore_group(cx: &mut dyn Context, group: &Group) {
-    for post in group.posts.all.keys() {
-        unstore_post(cx, &group.id, post);
+    for held in group.posts.all.iter() {
+        unstore_post(cx, &group.id, &held.id());
     }
     for invited in group.invited.keys() {
         unstore_invited(cx, &group.id, invited);

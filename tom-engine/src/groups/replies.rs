@@ -13,7 +13,6 @@ use super::posts::Posts;
 use super::short_id;
 use crate::api::{GroupState, Hex, MemberRole, Reply, RequestError, RequestId, reply};
 use crate::context::Context;
-use crate::sorted::sort_by_key;
 use crate::wire::group::FILE;
 use crate::wire::notice::Notice;
 use crate::wire::roster::ShortId;
@@ -169,15 +168,9 @@ impl Posts {
 
     /// The posts after this place, as far as they fit one reply.
     pub(super) fn page(&self, after: u64) -> Vec<reply::Post> {
-        let mut later: Vec<&Held> = self
-            .all
-            .values()
-            .filter(|held| held.place > after)
-            .collect();
-        sort_by_key(&mut later, |held| held.place);
         let mut page = Vec::new();
         let mut len = 0;
-        for held in later {
+        for held in self.all.after(after) {
             if !held.is_durable {
                 // A reader goes on after the last place in the page, so it would skip this post for good.
                 break;
@@ -222,13 +215,7 @@ impl Readers {
     /// Answers each for which there are new posts.
     pub(super) fn answer(&mut self, cx: &mut dyn Context, posts: &Posts) {
         for reader in core::mem::take(&mut self.0) {
-            // This spares most runs a walk through all posts.
-            let may_have_news = reader.after < posts.last_place;
-            let page = if may_have_news {
-                posts.page(reader.after)
-            } else {
-                Vec::new()
-            };
+            let page = posts.page(reader.after);
             if page.is_empty() {
                 self.0.push(reader);
             } else {

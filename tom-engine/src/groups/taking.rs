@@ -70,7 +70,7 @@ fn is_timely(cx: &dyn Context, post: &Post<'_>) -> bool {
 
 /// Whether a post has the author, the number and the view of one that is held. Only a planted bug asks.
 fn has_twin(posts: &Posts, post: &Post<'_>) -> bool {
-    let mut others = posts.all.values().filter_map(Held::post);
+    let mut others = posts.all.iter().filter_map(Held::post);
     others.any(|other| {
         other.author == post.author && other.number == post.number && other.view == post.view
     })
@@ -89,7 +89,7 @@ impl Group {
             return;
         }
         let id: ShortId = prefix(&post.hash(&self.roster.hash));
-        if !self.posts.all.contains_key(&id) {
+        if !self.posts.all.contains(&id) {
             if planted!(dedups_by_number) && has_twin(&self.posts, post) {
                 return;
             }
@@ -186,7 +186,7 @@ impl Group {
             // It is only a reader, or has its role already.
             _ => return,
         }
-        self.posts.active.insert((held.place, *id));
+        self.posts.agenda.note_change(held);
         record::store_owed(cx, &self.id, held);
     }
 

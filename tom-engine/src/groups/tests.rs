@@ -1,21 +1,27 @@
 //! Two rooms on benches, without an engine.
 
+mod bursts;
+
+use tom_core::identity::PublicKey;
 use tom_core::time::Span;
 use tom_core::wire::port::PortHeader;
 
+use super::posts::Posts;
 use super::{Below, Groups};
 use crate::Output;
 use crate::api::{GroupState, Hex, request};
-use crate::context::bench::Bench;
+use crate::context::Context;
+use crate::context::bench::{Bench, Sent};
 use crate::files::Transfers;
 use crate::ports::Ports;
 use crate::services::Services;
 use crate::testing::{key, rng};
 
-const BUDGET: usize = 1 << 20;
+const BUDGET: usize = 1 << 24;
 
 struct Node {
     number: u8,
+    key: PublicKey,
     bench: Bench,
     groups: Groups,
     ports: Ports,
@@ -29,6 +35,7 @@ impl Node {
         let has_files = true;
         Self {
             number,
+            key: key(number),
             bench: Bench::new(number),
             groups: Groups::new(rng(), BUDGET),
             ports: Ports::default(),
@@ -37,27 +44,53 @@ impl Node {
         }
     }
 
-    /// Takes what the other node has sent, and runs a round a second later. Its store keeps every record.
+    /// Takes what the other node has sent, and runs a round a second later.
     fn hear(&mut self, other: &mut Self) {
-        let cx = &mut self.bench;
+        for sent in other.bench.take_sent() {
+            self.take(other.number, &sent);
+        }
+        self.bench.now = self.bench.now.plus(Span::from_secs(1));
+        self.run();
+    }
+
+    fn take(&mut self, sender: u8, sent: &Sent) {
         let mut below = Below {
             ports: &self.ports,
             services: &self.services,
             transfers: &mut self.transfers,
         };
-        for sent in other.bench.take_sent() {
-            let is_live = sent.header.has(PortHeader::LIVE);
-            self.groups
-                .on_frame(cx, &mut below, key(other.number), &sent.bytes, is_live);
-        }
-        for output in cx.take_outputs() {
+        let is_live = sent.header.has(PortHeader::LIVE);
+        self.groups.on_frame(
+            &mut self.bench,
+            &mut below,
+            key(sender),
+            &sent.bytes,
+            is_live,
+        );
+    }
+
+    /// Runs a round. Its store keeps every record.
+    fn run(&mut self) {
+        let cx: &mut dyn Context = &mut self.bench;
+        cx.expire_loose();
+        for output in self.bench.take_outputs() {
             if let Output::Store { key, .. } = output {
-                self.groups.on_stored(cx, key, true);
+                self.groups.on_stored(&mut self.bench, key, true);
             }
         }
-        cx.now = cx.now.plus(Span::from_secs(1));
-        self.groups.note_links_and_room(cx);
-        self.groups.run(cx, &mut below);
+        let mut below = Below {
+            ports: &self.ports,
+            services: &self.services,
+            transfers: &mut self.transfers,
+        };
+        self.groups.note_links_and_room(&mut self.bench);
+        self.groups.run(&mut self.bench, &mut below);
+    }
+
+    /// Those of its only group.
+    fn posts(&self) -> Option<&Posts> {
+        let group = self.groups.table.all.values().next()?;
+        Some(&group.posts)
     }
 
     fn state(&mut self) -> GroupState {

@@ -150,7 +150,7 @@ impl Group {
     /// Keeps a new post, and has it stored.
     pub(super) fn hold(&mut self, cx: &mut dyn Context, mut held: Held) -> Result<(), NotHeld> {
         let id = held.id();
-        if self.posts.all.contains_key(&id) || !self.posts.has_room(&held) {
+        if self.posts.all.contains(&id) || !self.posts.has_room(&held) {
             return Err(NotHeld);
         }
         // Places follow the clock, so that they also rise across a restart after which no post is left.
