@@ -54,6 +54,7 @@ pub(super) struct Host {
     /// The invite that it made when it last started.
     pub(super) invite: String,
     pub(super) starts: u32,
+    pub(super) started_at: Time,
     /// It knows no ports.
     pub(super) is_old: bool,
     /// It runs an application.
@@ -85,6 +86,7 @@ impl Host {
             addr: None,
             invite: String::new(),
             starts: 0,
+            started_at: Time::ZERO,
             is_old: false,
             uses_ports,
             packets_sent: 0,
@@ -163,6 +165,7 @@ impl Hosts<'_> {
         self.owners.insert(addr, node);
 
         host.starts += 1;
+        host.started_at = self.now;
         let name = format!("node {node} start {}", host.starts);
         let mut entropy = Stream::new(self.setup.seed, &name);
         let mut seed = || Seed::new(random_bytes(&mut entropy));

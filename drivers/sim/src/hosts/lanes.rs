@@ -58,6 +58,10 @@ impl Lanes {
         })
     }
 
+    pub(super) fn has_any(&self, node: u32) -> bool {
+        self.lanes.contains_key(&(node, Direction::Up))
+    }
+
     /// When a packet is through a node's lane, or `None` if it is dropped.
     pub(super) fn cross(
         &mut self,

@@ -17,13 +17,14 @@ use crate::scenario::names::{REFUSED_RATE, sampled_metrics};
 use crate::time::Time;
 
 /// What every run of whole engines checks.
-pub(crate) const INVARIANTS: [Invariant; 6] = [
+pub(crate) const INVARIANTS: [Invariant; 7] = [
     Invariant::NoFalseDelivered,
     Invariant::NoFalseExpired,
     Invariant::NoDuplicateDelivery,
     Invariant::NothingForged,
     Invariant::NoBug,
     Invariant::NoLivelock,
+    Invariant::Converges,
 ];
 
 /// What such a run measures.
@@ -223,6 +224,18 @@ impl Ledger {
         metrics
     }
 
+    /// Whether a message between the two that was accepted since then has been proven.
+    pub(super) fn has_proven(&self, sender: PublicKey, recipient: u32, since: Time) -> bool {
+        let mut later = self
+            .messages
+            .iter()
+            .rev()
+            .take_while(|sent| sent.accepted >= since);
+        later.any(|sent| {
+            sent.recipient == recipient && sent.sender == sender && sent.proven.is_some()
+        })
+    }
+
     /// The numbers of a sender's messages that are not proven.
     pub(super) fn unproven(&self, sender: PublicKey) -> impl Iterator<Item = usize> {
         let numbered = self.messages.iter().enumerate();
@@ -293,7 +306,7 @@ impl Ledger {
         &self,
         now: Time,
         scenario: &Scenario,
-        sampled: &dyn Fn(&str, (Time, Time)) -> Option<f64>,
+        sampled: impl Fn(&str, (Time, Time)) -> Option<f64>,
         outcome: &mut Outcome,
     ) {
         let figures = sampled_metrics()

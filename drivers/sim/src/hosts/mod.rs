@@ -414,7 +414,7 @@ impl<'a> Hosts<'a> {
         outcome.wrong.clone_from(&self.failures);
         let figure = |name: &str, window| self.sampled_figure(name, window);
         self.ledger
-            .judge(self.now, &self.setup.scenario, &figure, outcome);
+            .judge(self.now, &self.setup.scenario, figure, outcome);
         if let Some(violation) = &self.violation {
             outcome.verdict = Verdict::of(violation);
             outcome.wrong = vec![violation.into()];

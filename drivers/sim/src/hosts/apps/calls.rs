@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use tom_engine::api::{Hex, Outcome, reply, request};
 
 use super::samples::Sample;
+use super::served::{QUICK_REPLY, Subject};
 use super::{Asked, Task};
 use crate::check::Invariant;
 use crate::hosts::Hosts;
@@ -23,9 +24,11 @@ struct Service {
 
 struct Call {
     caller: u32,
+    /// `None` if the directory names it.
+    provider: Option<u32>,
     is_idempotent: bool,
     runs: u32,
-    is_refused: bool,
+    outcome: Option<Outcome>,
     /// Its time, and whether it has run, was replied to, and was refused.
     samples: [Sample; 4],
 }
@@ -60,6 +63,23 @@ fn payload(number: usize) -> Hex {
 impl Calls {
     pub(super) fn note_signed(&mut self, number: usize, bytes: Hex) {
         self.grants[number].bytes = Some(bytes);
+    }
+
+    pub(super) fn was_replied(&self, number: usize) -> bool {
+        self.all[number].outcome == Some(Outcome::Replied)
+    }
+
+    pub(super) fn has_open_between(&self, one: u32, other: u32) -> bool {
+        let mut open = self.all.iter().filter(|call| call.outcome.is_none());
+        let goes = |call: &Call, from, to| {
+            call.caller == from && call.provider.is_none_or(|provider| provider == to)
+        };
+        open.any(|call| goes(call, one, other) || goes(call, other, one))
+    }
+
+    fn is_open_to_all(&self, provider: u32, service: u32) -> bool {
+        let service = self.services.get(&(provider, service));
+        service.is_some_and(|service| service.is_public && service.takes <= QUICK_REPLY)
     }
 
     fn last_grant(&self, holder: u32, service: u32) -> Option<usize> {
@@ -101,7 +121,8 @@ impl Calls {
                 format!("call {number} runs with rights that it lacks"),
             )),
             Call {
-                is_refused: true, ..
+                outcome: Some(Outcome::Refused),
+                ..
             } => Err((
                 Invariant::NoFalseExpired,
                 format!("call {number} runs after its refusal"),
@@ -121,8 +142,8 @@ impl Calls {
     /// Spec SRV-3.
     fn end(&mut self, number: usize, outcome: Outcome, reply: &Hex) -> Check {
         let call = &mut self.all[number];
-        call.is_refused = outcome == Outcome::Refused;
-        if call.is_refused && call.runs > 0 {
+        call.outcome = Some(outcome);
+        if outcome == Outcome::Refused && call.runs > 0 {
             Err((
                 Invariant::NoFalseExpired,
                 format!("call {number} has run, and is called refused"),
@@ -188,11 +209,19 @@ impl Hosts<'_> {
                 grant_of,
             } => {
                 let grant = calls.bytes_of(calls.last_grant(grant_of.unwrap_or(from), service));
-                let to = to.map(|node| self.address(node)).into_iter().collect();
+                self.engine(from)?;
+                if let Some(to) = to
+                    && grant.is_none()
+                    && self.apps.calls.is_open_to_all(to, service)
+                {
+                    self.promise(Subject::Call(self.apps.calls.all.len()), from, to);
+                }
+                let providers = to.map(|node| self.address(node)).into_iter().collect();
                 self.call(
                     from,
+                    to,
                     request::Call::new(name(service), Hex(Vec::new()))
-                        .to(to)
+                        .to(providers)
                         .grant(grant)
                         .idempotent(idempotent),
                 )
@@ -236,8 +265,12 @@ impl Hosts<'_> {
         }
     }
 
-    fn call(&mut self, caller: u32, mut call: request::Call) -> Result<(), String> {
-        self.engine(caller)?;
+    fn call(
+        &mut self,
+        caller: u32,
+        provider: Option<u32>,
+        mut call: request::Call,
+    ) -> Result<(), String> {
         let samples = [
             ("call_time", self.for_ever()),
             ("call_ran", 0.0),
@@ -249,9 +282,10 @@ impl Hosts<'_> {
         let number = self.apps.calls.all.len();
         self.apps.calls.all.push(Call {
             caller,
+            provider,
             is_idempotent: call.idempotent,
             runs: 0,
-            is_refused: false,
+            outcome: None,
             samples,
         });
         call.hex = payload(number);
@@ -337,7 +371,8 @@ mod tests {
             caller,
             is_idempotent: false,
             runs: 0,
-            is_refused: false,
+            provider: None,
+            outcome: None,
             samples: [sample; 4],
         };
         let grant = |holder, parent, rights, until| Grant {

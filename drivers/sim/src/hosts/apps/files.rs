@@ -5,6 +5,7 @@ use tom_engine::{FileAnswer, FileError, FileJob, FileKind, FileStep, Found};
 
 use super::Asked;
 use super::samples::Sample;
+use super::served::{SMALL_FILE, Subject};
 use crate::check::Invariant;
 use crate::draw::mix;
 use crate::hosts::Hosts;
@@ -60,6 +61,15 @@ fn contents(number: usize, offset: u64, len: usize) -> Vec<u8> {
 }
 
 impl Files {
+    pub(super) fn is_done(&self, number: usize) -> bool {
+        self.0[number].is_done
+    }
+
+    pub(super) fn has_open_between(&self, one: u32, other: u32) -> bool {
+        let mut open = self.0.iter().filter(|file| !file.is_done);
+        open.any(|file| [(one, other), (other, one)].contains(&(file.sender, file.recipient)))
+    }
+
     /// Each file is named by its number, in any folder.
     fn named(&mut self, path: &str) -> Option<(usize, &mut File)> {
         let number = path.rsplit('/').next()?.parse().ok()?;
@@ -69,6 +79,9 @@ impl Files {
 
 impl Hosts<'_> {
     pub(super) fn send_file(&mut self, from: u32, to: u32, size: u32) -> Result<(), String> {
+        if size <= SMALL_FILE {
+            self.promise(Subject::File(self.apps.files.0.len()), from, to);
+        }
         let samples = [
             ("file_time", self.for_ever()),
             ("file_speed", 0.0),

@@ -5,6 +5,7 @@ mod files;
 mod group;
 mod names;
 mod samples;
+mod served;
 mod topic;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -27,6 +28,7 @@ pub(super) enum Task {
     Act(Action),
     Find(u32),
     Subscribe,
+    Check(served::Promise),
     /// The mean times up and down, and whether this is the first turn.
     ComeOrGo(Span, Span, bool),
 }
@@ -132,6 +134,10 @@ impl Hosts<'_> {
                 if self.act(action).is_err() {
                     *self.skipped.entry(action.into()).or_default() += 1;
                 }
+                Ok(())
+            }
+            Task::Check(promise) => {
+                self.check_promise(&promise);
                 Ok(())
             }
             Task::Find(name) => self.find(node, name).or(Ok(())),
