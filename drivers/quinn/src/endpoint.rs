@@ -8,7 +8,7 @@ use std::time::Duration;
 use quinn::crypto::rustls::QuicClientConfig;
 use quinn::{
     ClientConfig, Endpoint, EndpointConfig, IdleTimeout, MtuDiscoveryConfig, ServerConfig,
-    TokioRuntime, TransportConfig, VarInt,
+    TransportConfig, VarInt,
 };
 use quinn_proto::HashedConnectionIdGenerator;
 use ring::{digest, hmac};
@@ -16,6 +16,7 @@ use ring::{digest, hmac};
 use crate::config::Config;
 use crate::keys::LinkKeys;
 use crate::options::{LONGEST_REST, Options};
+use crate::runtime::LazyTimerRuntime;
 use crate::sockets::Sockets;
 use crate::{MAX_MESSAGE, tls};
 
@@ -57,7 +58,7 @@ pub(crate) fn open(
         endpoint_config(keys, config)?,
         Some(server),
         sockets.merged()?,
-        Arc::new(TokioRuntime),
+        Arc::new(LazyTimerRuntime),
     )?;
     Ok((endpoint, sockets, parameters))
 }

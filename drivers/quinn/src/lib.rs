@@ -34,7 +34,7 @@
 //! |---|---|
 //! | `config`, `options`, `event`, `error`, `stats` | what goes in and comes out |
 //! | `keys`, `tls` | identities, and the handshake that proves them |
-//! | `endpoint` | the socket and its transport parameters |
+//! | `endpoint`, `runtime` | the socket, its transport parameters and its timers |
 //! | `sockets/` | hole punching and NAT64, below QUIC |
 //! | `transport`, `registry` | the handle, and the live links |
 //! | `accept`, `dial`, `keep`, `backoff` | how links come up and come back |
@@ -60,6 +60,7 @@ mod link;
 mod moved;
 mod options;
 mod registry;
+mod runtime;
 mod sockets;
 mod stats;
 mod tls;

@@ -1,14 +1,14 @@
 //! Shows the listener and the extra sockets to QUIC as one socket.
 
 use std::io::{self, IoSliceMut};
-use std::net::SocketAddr;
+use std::net::{SocketAddr, UdpSocket};
 use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::task::{Context, Poll, ready};
 
 use quinn::udp::{RecvMeta, Transmit};
-use quinn::{AsyncUdpSocket, Runtime, TokioRuntime, UdpPoller};
+use quinn::{AsyncUdpSocket, UdpPoller};
 use tom_udp::LISTENER;
 
 use super::{Sockets, canonical};
@@ -21,11 +21,21 @@ struct Merged {
     extras_first: AtomicBool,
 }
 
+#[cfg(target_os = "linux")]
+fn wrap(listener: UdpSocket) -> io::Result<Arc<dyn AsyncUdpSocket>> {
+    Ok(Arc::new(super::listener::Listener::new(listener)?))
+}
+
+#[cfg(not(target_os = "linux"))]
+fn wrap(listener: UdpSocket) -> io::Result<Arc<dyn AsyncUdpSocket>> {
+    quinn::Runtime::wrap_udp_socket(&quinn::TokioRuntime, listener)
+}
+
 impl Sockets {
     /// A socket for the endpoint, with a new handle to the listener. Extra sockets and routes outlive it.
     pub(crate) fn merged(self: &Arc<Self>) -> io::Result<Arc<dyn AsyncUdpSocket>> {
         Ok(Arc::new(Merged {
-            listener: TokioRuntime.wrap_udp_socket(self.listener.try_clone()?)?,
+            listener: wrap(self.listener.try_clone()?)?,
             sockets: self.clone(),
             extras_first: AtomicBool::new(false),
         }))

@@ -7,10 +7,12 @@
 //! | `merged.rs` | the socket that QUIC sees |
 //! | `bare.rs` | datagrams that are not QUIC |
 //! | `translate.rs` | address translation |
-//! | `udp.rs` | system calls |
+//! | `listener.rs`, `udp.rs` | system calls |
 
 mod api;
 mod bare;
+#[cfg(target_os = "linux")]
+mod listener;
 mod merged;
 mod translate;
 mod udp;
