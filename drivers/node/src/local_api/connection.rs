@@ -13,7 +13,12 @@ use serde_json::{Value, json};
 use tokio::io::{AsyncWrite, AsyncWriteExt, Interest};
 use tokio_util::codec::{FramedRead, LinesCodec, LinesCodecError};
 
-use super::Stream;
+/// The node's end of a connection to the Unix socket, or over TCP.
+#[cfg(unix)]
+pub(super) type Stream =
+    tokio_util::either::Either<super::unix_stream::UnixStream, tokio::net::TcpStream>;
+#[cfg(not(unix))]
+pub(super) use super::Stream;
 
 /// A longer request closes the connection.
 pub(super) const MAX_REQUEST: usize = 256 << 10;
@@ -66,7 +71,10 @@ impl Connection {
         let has_more = matches!(Pin::new(&mut self.lines).peek().await, Some(Ok(_)));
         loop {
             let ready = match &*self.stream() {
-                Stream::Left(unix) => unix.ready(Interest::WRITABLE).await,
+                #[cfg(unix)]
+                Stream::Left(unix) => unix.write_readiness().await,
+                #[cfg(not(unix))]
+                Stream::Left(tcp) => tcp.ready(Interest::WRITABLE).await,
                 Stream::Right(tcp) if has_more => tcp.ready(Interest::WRITABLE).await,
                 Stream::Right(_) => return,
             };

@@ -13,6 +13,8 @@ mod server;
 mod socket;
 mod streams;
 mod tcp;
+#[cfg(unix)]
+mod unix_stream;
 
 use std::path::{Path, PathBuf};
 

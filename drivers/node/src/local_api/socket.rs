@@ -9,9 +9,10 @@ use anyhow::{Context, anyhow};
 use tokio::net::{UnixListener, UnixSocket};
 
 use super::clients::Clients;
-use super::connection::{Connection, MAX_REQUEST};
+use super::connection::{Connection, MAX_REQUEST, Stream};
 use super::server::{Server, accepted, already_runs};
-use super::{Stream, socket};
+use super::socket;
+use super::unix_stream::UnixStream;
 
 /// Connections that wait to be accepted.
 const BACKLOG: u32 = 128;
@@ -50,10 +51,15 @@ impl Listener {
         listener.with_context(|| format!("cannot make the control socket {}", path.display()))
     }
 
+    async fn accept(&self) -> io::Result<UnixStream> {
+        let (stream, _) = self.0.accept().await?;
+        UnixStream::new(stream)
+    }
+
     pub(super) async fn run(self, server: Server) {
         let clients = Clients::new(max_clients());
         loop {
-            let (stream, _) = accepted(|| self.0.accept()).await;
+            let stream = accepted(|| self.accept()).await;
             let connection = Connection::new(Stream::Left(stream), MAX_REQUEST);
             clients
                 .spawn(|seat| server.clone().converse(connection, Some(seat)))

@@ -10,9 +10,9 @@ use serde_json::json;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::Semaphore;
 
-use super::connection::{Connection, MAX_REQUEST};
+use super::connection::{Connection, MAX_REQUEST, Stream};
 use super::server::{Server, accepted};
-use super::{Access, Clients, Request, Seat, Stream, WrongInput};
+use super::{Access, Clients, Request, Seat, WrongInput};
 
 /// The limits for the first line.
 const AUTH_TIME: Duration = Duration::from_secs(10);
