@@ -108,12 +108,21 @@ impl Pump {
         }
     }
 
-    /// The application confirmed a message: its sender waits for the proof.
-    pub(super) fn confirm(&mut self, Confirmed { id, gone }: Confirmed) {
-        let _may_have_expired = self.engine.confirm(self.now, id);
-        if let Some(gone) = gone {
-            self.on_durable.push(Box::new(move || _ = gone.send(())));
+    /// The application has confirmed messages: their senders wait for the proofs.
+    pub(super) fn confirm_all(&mut self, confirmed: &mut Vec<Confirmed>) {
+        if confirmed.is_empty() {
+            return;
         }
+        self.drain();
+        for Confirmed { id, gone } in confirmed.drain(..) {
+            let _may_have_expired = self.engine.confirm(self.now, id);
+            if let Some(gone) = gone {
+                self.on_durable.push(Box::new(move || _ = gone.send(())));
+            }
+        }
+        self.is_confirming = true;
+        self.drain();
+        self.is_confirming = false;
     }
 
     pub(super) fn command(&mut self, command: Command, end: &mut Option<oneshot::Sender<()>>) {

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use tom_core::time::Instant;
 use tom_engine::api::reply::{Accepted, Connected};
 use tom_engine::api::request::StreamClose;
 use tom_engine::api::{Event, Reply, RequestError, RequestId};
@@ -60,13 +61,7 @@ impl Pump {
                 expires,
                 bytes,
                 ..
-            } => {
-                // First, so that a wrong clock does not expire the record.
-                self.sync_store_time();
-                if let Some(store) = &mut self.store {
-                    store.write(key.0, version, expires, &bytes[..]);
-                }
-            }
+            } => self.write_record(key, version, expires, &bytes),
             Output::Forget(key) => self.store.iter().for_each(|store| store.remove(key)),
             Output::Load(key) => self.store.iter().for_each(|store| store.load(key)),
             Output::Contacts(text) => self.bootstrap.save_contacts(Some(text)),
@@ -97,7 +92,10 @@ impl Pump {
                 tracing::debug!(%peer, socket = socket.0, %remote, "a check got through");
                 self.media.connect(&peer, socket, remote);
             }
-            Output::Close(link) => self.media.close(LinkId(link.0)),
+            Output::Close(link) => {
+                self.send_receipts(link);
+                self.media.close(LinkId(link.0));
+            }
             Output::Dial {
                 peer,
                 addrs,
@@ -149,11 +147,32 @@ impl Pump {
     }
 
     fn transmit(&mut self, transmit: Transmit) {
-        let link = LinkId(transmit.link.0);
+        let link = transmit.link;
         if transmit.early {
-            return self.media.send_early(link, &transmit.bytes);
+            return self.media.send_early(LinkId(link.0), &transmit.bytes);
         }
-        match self.media.send(link, &transmit.bytes) {
+        if self.receipts.should_wait(self.now, link, &transmit.bytes) {
+            return self.receipts.hold(self.now, link, transmit);
+        }
+        self.send_receipts(link);
+        self.hand_to_link(transmit);
+    }
+
+    fn send_receipts(&mut self, link: tom_core::api::LinkId) {
+        while let Some(transmit) = self.receipts.take_for(link) {
+            self.hand_to_link(transmit);
+        }
+    }
+
+    pub(super) fn send_due_receipts(&mut self, now: Instant) {
+        while let Some(link) = self.receipts.due_link(now) {
+            self.send_receipts(link);
+            self.drain();
+        }
+    }
+
+    fn hand_to_link(&mut self, transmit: Transmit) {
+        match self.media.send(LinkId(transmit.link.0), &transmit.bytes) {
             SendOutcome::Queued => {}
             SendOutcome::Blocked => self.engine.blocked(transmit),
             SendOutcome::Gone | SendOutcome::TooLong => self.engine.lost(&transmit),

@@ -10,6 +10,7 @@
 //! | `feed.rs` | the transports' events become inputs |
 //! | `command.rs` | the application's commands become inputs |
 //! | `drain.rs` | outputs become sends, dials and deliveries |
+//! | `receipts.rs` | receipts share the packet that follows them |
 //! | `records.rs` | records go to the store and come back |
 //! | `addresses.rs`, `network.rs` | this machine's addresses, and when they change |
 //! | `air/` | the radio |
@@ -21,6 +22,7 @@ mod command;
 mod drain;
 mod feed;
 mod network;
+mod receipts;
 mod records;
 #[cfg(test)]
 mod tests;
@@ -34,6 +36,7 @@ use tokio::sync::{broadcast, mpsc, oneshot, watch};
 use tokio::time::{Instant as Moment, MissedTickBehavior, Sleep};
 use tom_core::time::Instant;
 use tom_core::wire::MessageId;
+use tom_engine::Transmit;
 use tom_engine::api::{Event, RequestId};
 use tom_host::clock;
 
@@ -47,6 +50,8 @@ use crate::sending::Progress;
 use crate::store::Store;
 use command::Caller;
 use network::Network;
+use receipts::Receipts;
+use records::{Callback, DueCallbacks};
 
 pub(crate) use addresses::Advertise;
 pub(crate) use command::{Command, SendRequest};
@@ -83,7 +88,11 @@ pub(crate) struct Pump {
     /// Whether the log has said that the outbox, or the inbox, is nearly full.
     warned_full: [bool; 2],
     /// Callbacks to run once this round's records are durable.
-    on_durable: Vec<Box<dyn FnOnce() + Send>>,
+    on_durable: Vec<Callback>,
+    now_durable: DueCallbacks,
+    /// The outputs being drained follow from the application's confirmations.
+    is_confirming: bool,
+    receipts: Receipts<Transmit>,
     now: Instant,
     /// The last logged offset ahead of the neighbours' clocks, in seconds.
     clock_ahead: i64,
@@ -132,6 +141,9 @@ impl Pump {
             store_fails: false,
             warned_full: [false; 2],
             on_durable: Vec::new(),
+            now_durable: DueCallbacks::default(),
+            is_confirming: false,
+            receipts: Receipts::new(receipts::DELAY),
             now,
             clock_ahead: 0,
             senders: BTreeMap::new(),
@@ -153,8 +165,8 @@ impl Pump {
         network.set_missed_tick_behavior(MissedTickBehavior::Delay);
         let mut alarm = Box::pin(tokio::time::sleep(MINUTE));
         let mut end = None;
+        let inbox = self.inbox.clone();
         while end.is_none() {
-            let inbox = self.inbox.clone();
             let free = !self.is_behind();
             tokio::select! {
                 biased;
@@ -188,9 +200,7 @@ impl Pump {
             // Messages that waited for a new link leave before newer ones.
             self.tick_if_due();
             self.store_answers();
-            for confirmed in confirmed.drain(..) {
-                self.confirm(confirmed);
-            }
+            self.confirm_all(&mut confirmed);
             for command in commands.drain(..) {
                 self.command(command, &mut end);
             }
@@ -199,6 +209,7 @@ impl Pump {
             }
             self.tick_if_due();
             self.drain();
+            self.send_due_receipts(self.now);
             self.work_air();
             self.log_clock_error();
             self.flush(&mut events);
@@ -209,6 +220,8 @@ impl Pump {
     }
 
     async fn stop(mut self, end: Option<oneshot::Sender<()>>) {
+        self.send_due_receipts(self.now.plus(receipts::DELAY));
+        self.now_durable.run();
         self.air = None;
         self.inbox.close();
         self.callers.clear();
@@ -219,6 +232,7 @@ impl Pump {
         if let Some(store) = self.store.take() {
             // The caller of shutdown may reopen the file at once.
             let _ended = tokio::task::spawn_blocking(move || drop(store)).await;
+            self.now_durable.run();
         }
         self.identity_lock = None;
         if let Some(reply) = end {
@@ -258,7 +272,8 @@ impl Pump {
     /// more than waking for nothing now and then.
     fn arm(&self, alarm: &mut Pin<Box<Sleep>>) {
         let air = self.air.as_ref().and_then(air::Air::deadline);
-        let wait = match [self.engine.deadline(), air].into_iter().flatten().min() {
+        let deadlines = [self.engine.deadline(), air, self.receipts.deadline()];
+        let wait = match deadlines.into_iter().flatten().min() {
             // At least a millisecond, so that a deadline that does not move cannot spin.
             Some(at) => at.since(self.now).as_millis().max(1),
             None => u64::MAX,
@@ -277,6 +292,7 @@ impl Pump {
             self.feed_wall_clock();
         }
         self.media.sweep_routes(&self.engine);
+        self.receipts.sweep(|link| self.engine.link(link).is_some());
         self.follow_network();
         self.log_full_queues();
         self.cancel_abandoned_requests();

@@ -1,12 +1,32 @@
 //! Restores the store's records, and tells the engine what has become durable. Spec: driver, "Records".
 
-use tom_core::api::RecordKey;
-use tom_core::time::Span;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use tom_core::api::{RecordKey, RecordKind};
+use tom_core::time::{Span, UnixTime};
 use tom_engine::StoreKey;
 
 use super::Pump;
 use crate::status::StoreHealth;
 use crate::store::{Answer, Kept, Store};
+
+pub(super) type Callback = Box<dyn FnOnce() + Send>;
+
+/// The callbacks whose records are durable. The pump runs them, so that the store's thread has only one task to wake.
+#[derive(Clone, Default)]
+pub(super) struct DueCallbacks(Arc<Mutex<Vec<Callback>>>);
+
+impl DueCallbacks {
+    fn lock(&self) -> MutexGuard<'_, Vec<Callback>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(super) fn run(&self) {
+        for callback in self.lock().drain(..) {
+            callback();
+        }
+    }
+}
 
 impl Pump {
     /// Feeds the wall clock and the stored records, before any other input. Records use the clock that they were
@@ -58,12 +78,33 @@ impl Pump {
         }
     }
 
+    pub(super) fn write_record(
+        &mut self,
+        key: StoreKey,
+        version: u32,
+        expires: Option<UnixTime>,
+        bytes: &[u8],
+    ) {
+        // First, so that a wrong clock does not expire the record.
+        self.sync_store_time();
+        let Some(store) = &mut self.store else { return };
+        let is_session =
+            RecordKey::from_bytes(key.0).is_some_and(|key| key.kind == RecordKind::Session);
+        if self.is_confirming && is_session {
+            // It only has to precede the removal of the message's record, so it can share the next message's sync.
+            store.write_lazily(key.0, version, expires, bytes);
+        } else {
+            store.write(key.0, version, expires, bytes);
+        }
+    }
+
     pub(super) fn is_behind(&self) -> bool {
         self.store.as_ref().is_some_and(Store::is_behind)
     }
 
     /// Spec DRV-28.
     pub(super) fn store_answers(&mut self) {
+        self.now_durable.run();
         let mut answers = Vec::new();
         if let Some(store) = &self.store {
             store.answers(&mut answers);
@@ -95,10 +136,12 @@ impl Pump {
     pub(super) fn run_on_durable(&mut self) {
         if !self.on_durable.is_empty() {
             let callbacks = std::mem::take(&mut self.on_durable);
-            let run = move || callbacks.into_iter().for_each(|callback| callback());
-            match self.store.as_ref().filter(|_| self.stores_messages()) {
-                Some(store) => return store.then(run),
-                None => run(),
+            if let Some(store) = self.store.as_ref().filter(|_| self.stores_messages()) {
+                let now_durable = self.now_durable.clone();
+                return store.then(move || now_durable.lock().extend(callbacks));
+            }
+            for callback in callbacks {
+                callback();
             }
         }
         self.store.iter().for_each(Store::flush);

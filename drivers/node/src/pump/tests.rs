@@ -91,7 +91,7 @@ impl Stage {
         let (keys, seed) = (Identity::from_seed(story.identity), Seed::new([0; 32]));
         let node = Engine::new(engine(story), keys, config, &seed, story.started);
         let here = quic.local_addr();
-        let pump = Pump::new(
+        let mut pump = Pump::new(
             node,
             Media::new(quic, None, crate::media::Streams::unused()),
             inbox.clone(),
@@ -99,6 +99,8 @@ impl Stage {
             Advertise::These(Vec::new()),
             story.started,
         );
+        // The clock stands still during a step, so a receipt that waits would leave in a later one.
+        pump.receipts = Receipts::new(tom_core::time::Span::ZERO);
         tokio::spawn(pump.run(Intake {
             events: crate::media::QuicEvents(Some(events)),
             sends: take_sends,

@@ -1,7 +1,7 @@
 //! What the store asks of the file system. The tests cut the power at each sync.
 
 use std::fs;
-use std::io::{self, Seek, SeekFrom, Write};
+use std::io;
 use std::path::Path;
 
 #[cfg(all(test, unix))]
@@ -11,7 +11,14 @@ pub(super) fn open(path: &Path) -> io::Result<fs::File> {
     fs::OpenOptions::new().read(true).write(true).open(path)
 }
 
+#[cfg(unix)]
+pub(super) fn write_at(file: &fs::File, at: u64, bytes: &[u8]) -> io::Result<()> {
+    std::os::unix::fs::FileExt::write_all_at(file, bytes, at)
+}
+
+#[cfg(not(unix))]
 pub(super) fn write_at(mut file: &fs::File, at: u64, bytes: &[u8]) -> io::Result<()> {
+    use std::io::{Seek, SeekFrom, Write};
     file.seek(SeekFrom::Start(at))?;
     file.write_all(bytes)
 }

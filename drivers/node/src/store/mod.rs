@@ -242,15 +242,33 @@ impl Store {
         end: Option<UnixTime>,
         bytes: impl Into<Vec<u8>>,
     ) {
-        let kept = Kept {
+        let kept = self.next_record(version, end, bytes.into());
+        self.queue.change(key, Some(kept));
+    }
+
+    /// Like [`write`](Self::write), for a record that nothing waits for. As a removal does, it waits briefly for
+    /// another change's sync.
+    pub(crate) fn write_lazily(
+        &mut self,
+        key: Key,
+        version: u32,
+        end: Option<UnixTime>,
+        bytes: &[u8],
+    ) {
+        let kept = self.next_record(version, end, bytes.into());
+        self.queue.put_lazily(key, kept);
+    }
+
+    fn next_record(&mut self, version: u32, end: Option<UnixTime>, bytes: Vec<u8>) -> Kept {
+        let place = self.next;
+        self.next = place.saturating_add(1);
+        Kept {
             version,
             end,
-            place: self.next,
+            place,
             since: self.time(),
-            bytes: bytes.into(),
-        };
-        self.next = self.next.saturating_add(1);
-        self.queue.change(key, Some(kept));
+            bytes,
+        }
     }
 
     /// Removes a record.

@@ -42,6 +42,24 @@ fn answers(store: &Store, woken: &mpsc::Receiver<()>, count: usize) -> Vec<Answe
 }
 
 #[test]
+fn a_lazy_record_is_answered_in_its_turn_and_also_if_nothing_follows_it() {
+    let place = Place::new("lazy");
+    let (mut store, _, woken) = open(&place);
+    let session = key(RecordKind::Session, 1);
+    let persisted = |version| Answer::Persisted {
+        key: session,
+        version,
+        ok: true,
+    };
+    store.write_lazily(session.to_bytes(), 1, None, b"bytes");
+    put(&mut store, session, 2);
+    assert_eq!(answers(&store, &woken, 2), [persisted(1), persisted(2)]);
+    store.write_lazily(session.to_bytes(), 3, None, b"bytes");
+    store.flush();
+    assert_eq!(answers(&store, &woken, 1), [persisted(3)]);
+}
+
+#[test]
 fn accounts_and_the_own_anchor_outlast_a_year() {
     let place = Place::new("year");
     let (mut store, ..) = open(&place);

@@ -11,7 +11,7 @@ use tom_engine::StoreKey;
 use tom_host::clock;
 
 use super::files::{Files, Location};
-use super::record::{Change, Key};
+use super::record::{Change, Kept, Key};
 
 /// The number of queued changes at which the node pauses its input.
 const MOST: usize = 65_536;
@@ -87,6 +87,8 @@ struct Batch {
     changes: BTreeMap<Key, Change>,
     /// The writes to answer, in order.
     puts: Vec<(Key, u32)>,
+    /// Whether something waits for one of them.
+    has_awaited_put: bool,
     /// The writes that nothing waits for. They are answered once they are durable.
     lazy_puts: Vec<(Key, u32)>,
     then: Vec<Callback>,
@@ -100,13 +102,14 @@ impl Batch {
     }
 
     fn is_awaited(&self) -> bool {
-        !(self.puts.is_empty() && self.then.is_empty() && self.loads.is_empty())
+        self.has_awaited_put || !self.then.is_empty() || !self.loads.is_empty()
     }
 
     /// Requeues a failed batch. Newer changes take precedence.
     fn put_under(&mut self, mut older: Self) {
         older.changes.append(&mut self.changes);
         older.puts.append(&mut self.puts);
+        older.has_awaited_put |= self.has_awaited_put;
         older.lazy_puts.append(&mut self.lazy_puts);
         older.then.append(&mut self.then);
         older.loads.append(&mut self.loads);
@@ -150,11 +153,21 @@ impl Queue {
         let mut inner = self.lock();
         let is_awaited = RecordKey::from_bytes(key).is_some() || StoreKey(key).is_above();
         match &change {
-            Some(kept) if is_awaited => inner.batch.puts.push((key, kept.version)),
+            Some(kept) if is_awaited => {
+                inner.batch.puts.push((key, kept.version));
+                inner.batch.has_awaited_put = true;
+            }
             Some(kept) => inner.batch.lazy_puts.push((key, kept.version)),
             None => {}
         }
         inner.batch.changes.insert(key, change);
+    }
+
+    /// Queues a record of the core that may linger. It is answered like the others, and in their order.
+    pub(super) fn put_lazily(&self, key: Key, kept: Kept) {
+        let batch = &mut self.lock().batch;
+        batch.puts.push((key, kept.version));
+        batch.changes.insert(key, Some(kept));
     }
 
     pub(super) fn flush(&self) {
@@ -248,10 +261,17 @@ impl Queue {
     fn next(&self, rest: Option<Duration>) -> Option<Batch> {
         let mut inner = match rest {
             Some(rest) => {
-                let inner = self.wait(self.lock(), rest, |batch| !batch.is_empty());
-                self.wait(inner, LINGER, |batch| {
-                    batch.is_awaited() || batch.is_empty()
-                })
+                // Changes that may linger often follow a commit. They need not wake the thread to start their wait.
+                let mut inner = self.wait(self.lock(), LINGER.min(rest), Batch::is_awaited);
+                if inner.batch.is_empty() {
+                    inner = self.wait(inner, rest.saturating_sub(LINGER), |batch| {
+                        !batch.is_empty()
+                    });
+                    inner = self.wait(inner, LINGER, |batch| {
+                        batch.is_awaited() || batch.is_empty()
+                    });
+                }
+                inner
             }
             None => self.wait(self.lock(), TRY_AGAIN, |_| false),
         };

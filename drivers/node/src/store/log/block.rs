@@ -17,6 +17,7 @@ pub(super) const FULL: usize = 8 << 10;
 /// The offsets that one read covers in a search for a block.
 const SEARCHED: u64 = 16 << 10;
 
+#[derive(Clone)]
 pub(super) struct Block {
     pub(super) at: u64,
     pub(super) commit: u64,

@@ -79,7 +79,7 @@ pub(super) struct Log {
     pub(super) head: Head,
     cipher: Cipher,
     index: BTreeMap<IndexKey, Position>,
-    /// The block that was read last.
+    /// The block that was read or written last. A session's record is replaced with each message.
     cached: Option<Block>,
     len: u64,
     /// Where the zeros that follow the log end.
@@ -261,11 +261,13 @@ impl Log {
             return Ok(());
         }
         block.is_last = true;
+        let last = block.clone();
         block.seal(&self.cipher, &mut unwritten)?;
         disk::write_at(&self.file, block.at - unwritten.len() as u64, &unwritten)?;
         self.zero_ahead(block.at)?;
         disk::sync(&self.file)?;
         self.len = block.at;
+        self.cached = Some(last);
         Ok(())
     }
 
