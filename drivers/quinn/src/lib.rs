@@ -34,7 +34,7 @@
 //! |---|---|
 //! | `config`, `options`, `event`, `error`, `stats` | what goes in and comes out |
 //! | `keys`, `tls` | identities, and the handshake that proves them |
-//! | `endpoint` | the socket and its transport parameters |
+//! | `endpoint`, `runtime` | the socket, its transport parameters and its timers |
 //! | `congestion` | how much may be in flight |
 //! | `sockets/` | hole punching and NAT64, below QUIC |
 //! | `transport`, `registry` | the handle, and the live links |
@@ -62,6 +62,7 @@ mod link;
 mod moved;
 mod options;
 mod registry;
+mod runtime;
 mod sockets;
 mod stats;
 mod tls;
