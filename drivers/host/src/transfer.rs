@@ -1,7 +1,7 @@
 //! Reads and writes for the engine's transfers.
 
 use std::fs::{self, File, Metadata, OpenOptions};
-use std::io::{self, ErrorKind, IoSlice, Read, Seek, SeekFrom, Write};
+use std::io::{self, ErrorKind, Read, Seek, SeekFrom, Write};
 use std::iter::Peekable;
 #[cfg(unix)]
 use std::os::unix::fs::OpenOptionsExt;
@@ -68,7 +68,7 @@ fn file_system_to_sync(steps: &[FileStep]) -> Option<FileSystem> {
     FileSystem::watch(folder)
 }
 
-/// The bytes of a write, and of the next steps that continue it.
+/// The bytes of a write, and of the next steps that continue it. Their file is opened once.
 fn join_writes(file: &str, start: u64, first: Vec<u8>, steps: &mut Steps) -> Vec<Vec<u8>> {
     let mut end = start + first.len() as u64;
     let mut parts = vec![first];
@@ -230,21 +230,9 @@ fn write(path: &str, executable: bool, offset: u64, parts: &[Vec<u8>]) -> io::Re
         }
         file.seek(SeekFrom::Start(offset))?;
     }
-    write_all(&mut file, parts)
-}
-
-/// Writes the parts with as few calls as the system allows.
-fn write_all(file: &mut File, parts: &[Vec<u8>]) -> io::Result<()> {
-    let filled = parts.iter().filter(|part| !part.is_empty());
-    let mut slices: Vec<IoSlice<'_>> = filled.map(|part| IoSlice::new(part)).collect();
-    let mut left = &mut slices[..];
-    while !left.is_empty() {
-        match file.write_vectored(left) {
-            Ok(0) => return Err(ErrorKind::WriteZero.into()),
-            Ok(written) => IoSlice::advance_slices(&mut left, written),
-            Err(error) if error.kind() == ErrorKind::Interrupted => {}
-            Err(error) => return Err(error),
-        }
+    // One long write is not faster. Linux gives it large pages, which a virtual machine first has to get from its host.
+    for part in parts {
+        file.write_all(part)?;
     }
     Ok(())
 }
