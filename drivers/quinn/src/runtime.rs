@@ -73,13 +73,13 @@ mod tests {
     async fn a_timer_rings_at_its_last_deadline_whichever_way_that_has_moved() {
         let soon = Duration::from_millis(20);
         for first in [Duration::ZERO, Duration::from_secs(3_600)] {
-            let start = Instant::now();
+            let start = LazyTimerRuntime.now();
             let mut timer = LazyTimerRuntime.new_timer(start + first);
             timer.as_mut().reset(start + soon);
             let rings = poll_fn(|cx| timer.as_mut().poll(cx));
             let limit = Duration::from_secs(30);
             tokio::time::timeout(limit, rings).await.unwrap();
-            assert!(start.elapsed() >= soon);
+            assert!(LazyTimerRuntime.now() >= start + soon);
         }
     }
 }
