@@ -24,6 +24,8 @@ pub(super) struct LiveWindow {
     pub(super) bbr: Bbr,
     next_send_micros: u64,
     width: Width,
+    /// The last proof was that of a message which had been sent again.
+    pub(super) has_proven_retry: bool,
 }
 
 impl Default for LiveWindow {
@@ -31,6 +33,7 @@ impl Default for LiveWindow {
         Self {
             bbr: Bbr::new(LEAST_WINDOW),
             next_send_micros: 0,
+            has_proven_retry: false,
             width: Width::Narrow {
                 until: Instant::ZERO,
             },

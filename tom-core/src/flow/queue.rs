@@ -20,7 +20,7 @@ const ALWAYS_IN_FLIGHT: u32 = 2;
 /// The most messages in flight without a session. Each costs both ends a handshake, and the recipient an entry for a day.
 const ZERO_RTT_IN_FLIGHT: u32 = 16;
 /// Up to this many messages that all fit the window follow their own schedules.
-const FEW: u32 = 8;
+pub(super) const FEW: u32 = 8;
 /// No message leaves so many places after one that is in flight. Spec FLW-7.
 const MAX_AHEAD: u32 = 512;
 /// The same for a recipient with the narrow window, which keeps few epochs and ids.

@@ -4,7 +4,7 @@ use core::iter::successors;
 
 use super::bbr::Delivery;
 use super::position::{Position, Stage};
-use super::queue::SendQueue;
+use super::queue::{FEW, SendQueue};
 use super::window::Sample;
 use crate::api::MessageState;
 use crate::bounded::Idx;
@@ -104,6 +104,7 @@ impl SendQueue<'_, '_> {
         };
         if let Some(live) = &mut self.live {
             live.bbr.on_delivery(now, delivery);
+            live.has_proven_retry = !is_sample;
         }
     }
 
@@ -192,6 +193,16 @@ impl SendQueue<'_, '_> {
         Some(())
     }
 
+    /// The one message that is retried while many live ones have no proof. The path may only have paused, and hold them
+    /// all. Spec BBR-10.
+    fn scout(&self) -> Option<Idx> {
+        let live = self.live.as_deref()?;
+        let (_, oldest) = self.entry(self.state.first)?;
+        let is_under_way = oldest.is_in_flight() || oldest.stage == Stage::Arrived;
+        let is_in_doubt = self.state.in_flight.messages > FEW && !live.has_proven_retry;
+        (is_under_way && is_in_doubt).then_some(self.state.first)
+    }
+
     /// Until when a message's last copy may well be in a queue, if that is later than now. Spec FLW-11, FLW-12.
     pub(crate) fn on_its_way_until(&self, cx: &Context<'_>, idx: Idx) -> Option<Instant> {
         let (message, position) = self.entry(idx)?;
@@ -203,6 +214,9 @@ impl SendQueue<'_, '_> {
             return None;
         }
         let overtaken = self.is_overtaken(message);
+        if !overtaken && self.scout().is_some_and(|scout| scout != idx) {
+            return Some(cx.now.plus(cx.config.retry_first));
+        }
         let progress = self
             .state
             .last_proof
@@ -262,6 +276,7 @@ impl SendQueue<'_, '_> {
         }
         let repaired = message.repair_wait().is_some();
         let is_overtaken = repaired || self.is_overtaken(message);
+        let is_scout = !position.lost && self.scout() == Some(idx);
         let sent = message.sent.unwrap_or(cx.now);
         if position.long && !position.lost {
             self.state.window.forget_rate();
@@ -275,7 +290,7 @@ impl SendQueue<'_, '_> {
             None => self.note_loss(position),
         }
         // Later messages may fill the window while they are held back for this one.
-        let waits = self.is_busy() && !repaired;
+        let waits = self.is_busy() && !repaired && !is_scout;
         self.set_stage(
             idx,
             if waits {

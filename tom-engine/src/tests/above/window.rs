@@ -1,4 +1,4 @@
-//! Spec: congestion, "Who decides".
+//! Spec: congestion.
 
 use super::streams::write;
 use super::*;
@@ -6,8 +6,8 @@ use crate::LinkEvent;
 
 const WRITE: usize = 60_000;
 
-/// Node 1's end of a stream to node 3. Enough has passed to open its window and its credit.
-fn warm_stream(net: &mut Net) -> u64 {
+/// The ends of a stream from node 1 to node 3. Enough has passed to open its window and its credit.
+fn warm_stream(net: &mut Net) -> (u64, u64) {
     net.serve(&[1], false);
     let (near, far) = net.stream(1, connect());
     let mut unread = 0;
@@ -20,7 +20,7 @@ fn warm_stream(net: &mut Net) -> u64 {
     }
     net.run_while(Span::from_millis(50), |_| true);
     net.bytes_sent = 0;
-    near
+    (near, far)
 }
 
 fn report_window(net: &mut Net, bytes: u32) {
@@ -34,7 +34,7 @@ fn report_window(net: &mut Net, bytes: u32) {
 #[test]
 fn a_stream_spreads_its_window_over_a_round_trip() {
     let mut net = star([1, 3]);
-    let stream = warm_stream(&mut net);
+    let (stream, _) = warm_stream(&mut net);
     net.begin(1, write(stream, &[0; WRITE], false));
     net.drain();
     let at_once = net.bytes_sent;
@@ -52,7 +52,7 @@ fn a_stream_follows_the_window_that_its_link_reports() {
     }
     net.keep(1, 3);
     net.run(1);
-    let stream = warm_stream(&mut net);
+    let (stream, _) = warm_stream(&mut net);
     report_window(&mut net, 10_000);
     net.begin(1, write(stream, &[0; WRITE], false));
     net.drain();
@@ -64,4 +64,19 @@ fn a_stream_follows_the_window_that_its_link_reports() {
 
     report_window(&mut net, 200_000);
     assert!(net.bytes_sent > WRITE, "{}", net.bytes_sent);
+}
+
+#[test]
+fn only_the_oldest_segment_is_repeated_during_a_silence_and_all_arrive_after_it() {
+    let mut net = star([1, 3]);
+    let (near, far) = warm_stream(&mut net);
+    net.loss_percent = 100;
+    net.begin(1, write(near, &[0; WRITE], true));
+    net.run(2);
+    assert!(net.bytes_sent < WRITE * 5 / 4, "{}", net.bytes_sent);
+
+    net.loss_percent = 0;
+    let resumed = net.now;
+    while !net.read(3, far).unwrap().ended {}
+    assert!(net.now.since(resumed) < Span::from_secs(4));
 }
