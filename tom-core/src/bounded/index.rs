@@ -55,7 +55,7 @@ impl Idx {
     }
 
     /// The index into a slice. NONE wraps out of bounds, so it needs no branch of its own.
-    pub(super) const fn at(self) -> usize {
+    pub(crate) const fn at(self) -> usize {
         (self.0 as usize).wrapping_sub(1)
     }
 }

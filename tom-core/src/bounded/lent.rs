@@ -51,7 +51,7 @@ impl<C: Default> Lent<'_, C> {
     /// Grows to include cell `idx`, if the capacity allows. Returns the cells and whether they
     /// grew.
     #[inline]
-    pub(super) fn reach(&mut self, idx: Idx) -> (&mut [C], bool) {
+    pub(crate) fn reach(&mut self, idx: Idx) -> (&mut [C], bool) {
         match self {
             Self::Slice(cells) => {
                 let _all_there = idx;

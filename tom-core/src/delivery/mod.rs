@@ -62,6 +62,9 @@ pub(crate) struct Tables<'a> {
     pub(crate) inbox: Table<'a, InboxEntry>,
     pub(crate) decrypted: Table<'a, DecryptedEntry>,
     pub(crate) delivered: Table<'a, DeliveredEntry>,
+    /// By the slot of their contact.
+    #[cfg(feature = "heap")]
+    pub(crate) live_windows: crate::bounded::Lent<'a, crate::flow::LiveWindow>,
 }
 
 #[cfg(test)]

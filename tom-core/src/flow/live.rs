@@ -20,7 +20,7 @@ enum Width {
 }
 
 #[derive(Clone, Copy, Debug)]
-pub(super) struct LiveWindow {
+pub(crate) struct LiveWindow {
     pub(super) bbr: Bbr,
     next_send_micros: u64,
     width: Width,

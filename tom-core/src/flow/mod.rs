@@ -16,6 +16,8 @@ mod window;
 use crate::bounded::BLOCK;
 use crate::session::{ContactRef, Contacts};
 pub use bbr::{Bbr, Delivery};
+#[cfg(feature = "heap")]
+pub(crate) use live::LiveWindow;
 pub(crate) use position::Position;
 #[cfg(feature = "open")]
 pub(crate) use queue::Outgoing;
@@ -32,7 +34,6 @@ pub(crate) use ways_back::{Waiter, spare_others};
 pub(crate) struct ContactFlow {
     outgoing: queue::Outgoing,
     live: queue::Outgoing,
-    live_window: live::LiveWindow,
     incoming: shares::Incoming,
     is_quiet: bool,
     unanswered_requests: u8,

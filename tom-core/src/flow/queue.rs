@@ -127,13 +127,26 @@ impl<'b, 'a> SendQueue<'b, 'a> {
             contacts.get_mut(lane.to)?.flow.get_mut()?,
             *lane.is_live.get()?,
         );
+        #[cfg(not(feature = "heap"))]
+        let live = None;
+        #[cfg(feature = "heap")]
+        let live = if is_live {
+            let window = delivery.live_windows.get_mut(lane.to.idx.at())?;
+            // It may be that of an earlier contact in this slot.
+            if flow.live.next_number == 0 {
+                *window = LiveWindow::default();
+            }
+            Some(window)
+        } else {
+            None
+        };
         Some(Self {
             state: if is_live {
                 &mut flow.live
             } else {
                 &mut flow.outgoing
             },
-            live: is_live.then_some(&mut flow.live_window),
+            live,
             outbox: &mut delivery.outbox,
             timers: &mut delivery.timers,
         })
@@ -149,6 +162,10 @@ impl<'b, 'a> SendQueue<'b, 'a> {
         old: Option<IfHeap<Position>>,
     ) -> Option<()> {
         let to = delivery.outbox.get(idx)?.lane();
+        #[cfg(feature = "heap")]
+        if to.is_live.get() == Some(&true) {
+            delivery.live_windows.reach(to.to.idx);
+        }
         let mut queue = Self::of(delivery, contacts, to)?;
         match old {
             Some(old) => queue.replace(cx, idx, *old.get()?),

@@ -52,6 +52,8 @@ pub struct Fixed<
     pool: FixedPool<BLOCKS>,
     scratch: [u8; SCRATCH],
     open: (),
+    #[cfg(feature = "heap")]
+    live_windows: (),
 }
 
 /// The tables of a device that sends and receives, but never forwards.
@@ -137,6 +139,8 @@ macro_rules! implement {
                     pool: FixedPool::new(),
                     scratch: [0; SCRATCH],
                     open: (),
+                    #[cfg(feature = "heap")]
+                    live_windows: (),
                 }
             }
         }
@@ -154,7 +158,7 @@ macro_rules! implement {
                 Self::CAPACITIES
             }
 
-            super::storage_methods!(Lent::whole, super::no_network);
+            super::storage_methods!(Lent::whole, super::no_network, super::no_live_windows);
         }
     };
 }

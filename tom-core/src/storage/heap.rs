@@ -8,6 +8,7 @@ use crate::delivery::{DecryptedEntry, DeliveredEntry, InboxEntry, Message, Proof
 use crate::egress::{Egress, Job, Link};
 use crate::entropy::{Drbg, Seed};
 use crate::error::TableName;
+use crate::flow::LiveWindow;
 use crate::open::Network;
 use crate::routing::{Forward, Probe, Return, Route};
 use crate::session::{Contact, Contacts, Pending, Session};
@@ -29,6 +30,8 @@ pub struct Heap {
     states: States,
     links: HeapTable<Link>,
     contacts: HeapTable<Contact>,
+    /// One for each contact. They lie apart, since few contacts ever need theirs.
+    live_windows: Grown<LiveWindow>,
     sessions: HeapTable<Session>,
     pending: HeapTable<Pending>,
     outbox: HeapTable<Message>,
@@ -79,6 +82,7 @@ impl Heap {
             states: States::unseeded(),
             links: HeapTable::new(limits.links),
             contacts: HeapTable::new(limits.contacts),
+            live_windows: Grown::whole(limits.contacts),
             sessions: HeapTable::new(limits.sessions),
             pending: HeapTable::new(limits.pending),
             outbox: HeapTable::new(limits.outbox),
@@ -117,6 +121,7 @@ impl Heap {
             states: States::unseeded(),
             links: HeapTable::lazy(limits.links),
             contacts: HeapTable::lazy(limits.contacts),
+            live_windows: Grown::lazy(limits.contacts),
             sessions: HeapTable::lazy(limits.sessions),
             pending: HeapTable::lazy(limits.pending),
             outbox: HeapTable::lazy(limits.outbox),
@@ -197,5 +202,5 @@ impl Storage for Heap {
         }
     }
 
-    super::storage_methods!(Scratch::lend, lend_open);
+    super::storage_methods!(Scratch::lend, lend_open, Grown::lend);
 }

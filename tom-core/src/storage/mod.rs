@@ -4,9 +4,9 @@
 //! capacities from [`Capacities`]. Both lend the same type-erased views, so the protocol is compiled once.
 
 /// The methods that both kinds of storage share. They differ only in who owns the slots, and in how
-/// they lend the scratch buffer and the open network.
+/// they lend the scratch buffer, the open network and the windows of live messages.
 macro_rules! storage_methods {
-    ($lend_scratch:path, $lend_open:path) => {
+    ($lend_scratch:path, $lend_open:path, $lend_live_windows:path) => {
         // Inlined, the views are built in place instead of copied, and unused ones cost nothing.
         #[cfg_attr(feature = "heap", inline(always))]
         fn parts(&mut self) -> Parts<'_> {
@@ -24,6 +24,8 @@ macro_rules! storage_methods {
                     inbox: self.inbox.view(),
                     decrypted: self.decrypted.view(),
                     delivered: self.delivered.view(),
+                    #[cfg(feature = "heap")]
+                    live_windows: $lend_live_windows(&mut self.live_windows),
                 },
                 routing: routing::Tables {
                     routes: self.routes.view(),
@@ -134,6 +136,12 @@ fn table_seed(rng: &mut Drbg) -> Seed2 {
 /// Lends the open network of a storage that has none.
 fn no_network(_: &mut ()) -> crate::open::Network<'_> {
     crate::open::Network::default()
+}
+
+/// Lends the windows of a storage that has none. Its live messages are not queued.
+#[cfg(feature = "heap")]
+fn no_live_windows(_: &mut ()) -> crate::bounded::Lent<'_, crate::flow::LiveWindow> {
+    crate::bounded::Lent::whole(&mut [])
 }
 
 /// The views of one node's tables, lent for one input.

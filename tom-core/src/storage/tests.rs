@@ -22,7 +22,11 @@ fn tables(limits: &Capacities) -> [(&'static str, usize, u32); 15] {
     const TIMER: usize = size_of::<TimerCell>();
     [
         ("Links", entry::<Link>(), limits.links),
-        ("Contacts", entry::<Contact>(), limits.contacts),
+        (
+            "Contacts",
+            entry::<Contact>() + size_of::<crate::flow::LiveWindow>(),
+            limits.contacts,
+        ),
         ("Sessions", entry::<Session>(), limits.sessions),
         ("Pending", entry::<Pending>(), limits.pending),
         ("Outbox", entry::<Message>() + TIMER, limits.outbox),

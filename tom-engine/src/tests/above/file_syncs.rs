@@ -88,8 +88,7 @@ fn what_a_failed_sync_has_lost_is_written_again() {
 #[test]
 fn progress_moves_in_small_steps_at_both_ends() {
     let mut net = offered();
-    // A slow link.
-    net.queue = 16;
+    net.uplink_bytes_per_ms = Some(1_000);
     net.get(State::Offered);
     let mut shown = [0, 0];
     while net.transfers(1)[0].state != State::Done {

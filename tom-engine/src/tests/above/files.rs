@@ -128,6 +128,8 @@ fn an_existing_name_and_a_full_disk_are_errors_that_lose_nothing() {
 fn a_changed_source_or_a_wrong_piece_stops_both_ends_and_what_was_right_is_kept() {
     for (version, why) in [(1, "changed"), (0, "does not match")] {
         let mut net = offered();
+        // Otherwise it would fail before the first sync.
+        net.uplink_bytes_per_ms = Some(1_000);
         let flip = |net: &mut Net| {
             net.files
                 .all
