@@ -1,4 +1,4 @@
-//! How much of a recipient's live messages may be in flight, and when the next may leave. Spec PRT-11, BBR-7.
+//! How much of a recipient's live messages may be in flight, and when the next may leave. Spec PRT-11, BBR-9.
 
 use super::bbr::Bbr;
 use crate::bounded::BLOCK;
@@ -50,7 +50,7 @@ impl LiveWindow {
         Instant::from_millis(self.next_send_micros / 1_000)
     }
 
-    /// Spec BBR-9.
+    /// Spec BBR-11.
     pub(super) fn is_wide(&self) -> bool {
         matches!(self.width, Width::Wide) && self.bbr.usual_window() >= WIDE_WINDOW / 2
     }

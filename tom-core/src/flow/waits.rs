@@ -194,7 +194,7 @@ impl SendQueue<'_, '_> {
     }
 
     /// The one message that is retried while many live ones have no proof. The path may only have paused, and hold them
-    /// all. Spec BBR-10.
+    /// all. Spec BBR-8.
     fn scout(&self) -> Option<Idx> {
         let live = self.live.as_deref()?;
         let (_, oldest) = self.entry(self.state.first)?;

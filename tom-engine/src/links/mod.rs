@@ -100,7 +100,7 @@ impl Link {
         Self::new(peer, NOWHERE, dialed, TransportKind::Other, mtu)
     }
 
-    /// Spec BBR-8.
+    /// Spec BBR-10.
     pub(crate) fn window(&self, now: Instant) -> Option<u32> {
         let (bytes, reported) = self.window?;
         (now.since(reported) < WINDOW_HOLDS).then_some(bytes)

@@ -22,7 +22,7 @@ impl<K: Keys> Messenger<K> {
         to_peer.find_map(|link| link.window(self.base.now))
     }
 
-    /// Spec BBR-9.
+    /// Spec BBR-11.
     pub(super) fn long_segment_len_to(&mut self, peer: &PublicKey) -> Option<usize> {
         let queue = self.base.node.live_queue(peer);
         let mut links = self.network.links().map(|(_, link)| link);

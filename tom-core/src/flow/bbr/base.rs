@@ -1,4 +1,4 @@
-//! The round trip of a path whose queues are empty. Spec BBR-2, BBR-4.
+//! The round trip of a path whose queues are empty. Spec BBR-2, BBR-5.
 //!
 //! A sender that fills its path never sees that again, and cannot tell a longer path from its own queue. So now and then
 //! it *probes*: it lets its queue drain, and measures anew.

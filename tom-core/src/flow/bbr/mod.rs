@@ -5,6 +5,7 @@
 //! by that, and it backs off as CUBIC does when a queue overflows.
 
 mod base;
+mod outages;
 mod round;
 #[cfg(test)]
 mod tests;
@@ -13,6 +14,7 @@ use core::ops::RangeInclusive;
 
 use crate::time::{Instant, Span};
 use base::BaseDelay;
+use outages::Outages;
 use round::{Round, Summary};
 
 const INITIAL_WINDOW: u32 = 16_384;
@@ -52,6 +54,7 @@ pub struct Bbr {
     /// The round before it.
     last: Summary,
     base: BaseDelay,
+    outages: Outages,
     /// The highest rates of this period and of the one before, in bytes per second.
     rates: [u32; 2],
     rounds_in_period: u8,
@@ -77,6 +80,7 @@ impl Bbr {
             round: Round::NONE,
             last: Summary::NONE,
             base: BaseDelay::UNKNOWN,
+            outages: Outages::NONE,
             rates: [0; 2],
             rounds_in_period: 0,
             is_growing: true,
@@ -102,7 +106,7 @@ impl Bbr {
         Some(Span::from_millis(millis.into()))
     }
 
-    /// The time that these bytes take at five quarters of a window for each round trip. Spec BBR-7.
+    /// The time that these bytes take at five quarters of a window for each round trip. Spec BBR-9.
     pub(super) fn pause_micros(&self, bytes: u32) -> u64 {
         let last = self.last.round_trip_ms.map(u64::from);
         // The delay of an outage must not slow down what follows it.
@@ -115,6 +119,9 @@ impl Bbr {
         if let Some(summary) = self.round.count(now, delivery) {
             self.end_round(now, summary);
         }
+        if let Some(base_ms) = self.base.millis() {
+            self.outages.on_delivery(now, delivery, base_ms);
+        }
         let is_drained = delivery.in_flight <= self.window();
         self.base.on_delivery(now, delivery, is_drained);
         if delivery.is_limited && !self.base.is_probing() {
@@ -122,7 +129,7 @@ impl Bbr {
         }
     }
 
-    /// Bytes that left at `sent` were lost. Spec BBR-5.
+    /// Bytes that left at `sent` were lost. Spec BBR-6.
     pub fn on_loss(&mut self, now: Instant, sent: Instant, bytes: u32) {
         self.round.count_loss(bytes);
         if self.has_queue() || self.last.has_heavy_loss {
@@ -130,7 +137,7 @@ impl Bbr {
         }
     }
 
-    /// A queue on the way had no room for bytes that left at `sent`, or has marked them. Spec BBR-5.
+    /// A queue on the way had no room for bytes that left at `sent`, or has marked them. Spec BBR-6.
     pub fn on_overflow(&mut self, now: Instant, sent: Instant) {
         // The last cut has answered for all that left before it.
         if self.cut_at.is_some_and(|cut_at| sent <= cut_at) {
@@ -149,7 +156,7 @@ impl Bbr {
         percent.clamp(*PERCENT_LEFT.start(), *PERCENT_LEFT.end())
     }
 
-    /// Nothing at all has arrived for several round trips. Spec BBR-6.
+    /// Nothing at all has arrived for several round trips. Spec BBR-7.
     pub const fn on_silence(&mut self) {
         self.window = self.least_window;
     }
@@ -175,7 +182,7 @@ impl Bbr {
         } else {
             usual_queue_ms
         };
-        base_ms + queue_ms
+        base_ms + queue_ms + self.outages.queue_ms()
     }
 
     /// The window that the model asks for, if a round trip is known.
@@ -198,7 +205,7 @@ impl Bbr {
         self.window = self.window.saturating_add(step).min(target);
     }
 
-    /// About as fast as CUBIC grows, so that each keeps its part of a full queue. Spec BBR-5.
+    /// About as fast as CUBIC grows, so that each keeps its part of a full queue. Spec BBR-6.
     fn careful_step(&self, since_cut: Span, delivered: u32) -> u32 {
         let millis = since_cut.as_millis().min(LONGEST_CARE_MS);
         let round_ms = u64::from(self.last.round_trip_ms.unwrap_or(0));
@@ -212,11 +219,12 @@ impl Bbr {
         u32::try_from(step).unwrap_or(u32::MAX)
     }
 
-    /// Spec BBR-2, BBR-3, BBR-4.
+    /// Spec BBR-2, BBR-3, BBR-5.
     fn end_round(&mut self, now: Instant, summary: Summary) {
         self.last = summary;
         if let Some(round_trip_ms) = summary.round_trip_ms {
             self.base.on_round(now, round_trip_ms);
+            self.outages.on_round(round_trip_ms);
         }
         let highest = self.rates[0].max(self.rates[1]);
         // A sender with little to send learns nothing about what the path cannot do.

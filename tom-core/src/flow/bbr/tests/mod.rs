@@ -65,6 +65,20 @@ fn it_follows_a_round_trip_that_rises_jitters_or_comes_in_bursts() {
 }
 
 #[test]
+fn it_keeps_more_in_flight_on_a_path_whose_acks_pause() {
+    let run = |pause_ms: u64| {
+        let path = Path {
+            capacity: &steady(4),
+            delay: &|now| 60 + pause_ms.saturating_sub(now % 4_000),
+            queue: 300,
+            loss: 0,
+        };
+        path.run(&[BBR], 5, 35).round_trip
+    };
+    assert!((100..300).contains(&(run(1_000) - run(0))));
+}
+
+#[test]
 fn loss_without_a_queue_costs_little() {
     let path = Path {
         capacity: &steady(20),
