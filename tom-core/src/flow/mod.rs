@@ -1,5 +1,5 @@
-//! What keeps overload from stopping a node: a share of the room for each party, and a window for each recipient.
-//! Spec: flow.
+//! What keeps overload from stopping a node: a share of the room for each party, and windows for each recipient.
+//! Spec: flow, congestion.
 //!
 //! The state lives in the entries of contacts and messages. A build without a heap leaves all of it out.
 

@@ -70,6 +70,10 @@ fn bytes_at(rate: u32, millis: u32) -> u32 {
     u32::try_from(bytes).unwrap_or(u32::MAX)
 }
 
+const fn usual_queue_ms(base_ms: u32) -> u32 {
+    base_ms / 4 + QUEUE_MS
+}
+
 impl Bbr {
     /// A controller that knows nothing of its path.
     #[must_use]
@@ -173,14 +177,13 @@ impl Bbr {
 
     /// The round trip that the window aims at. Spec BBR-3.
     fn target_ms(&self, base_ms: u32) -> u32 {
-        let usual_queue_ms = base_ms / 4 + QUEUE_MS;
         let queue_ms = if self.is_growing {
-            base_ms + 2 * QUEUE_MS
+            base_ms - base_ms / 4 + 2 * QUEUE_MS
         } else if self.cut_at.is_some() {
             // Whoever has filled the queue would take what this sender leaves.
-            2 * usual_queue_ms
+            2 * usual_queue_ms(base_ms)
         } else {
-            usual_queue_ms
+            usual_queue_ms(base_ms)
         };
         base_ms + queue_ms + self.outages.queue_ms()
     }
@@ -246,8 +249,20 @@ impl Bbr {
             .probe_if_due(now, summary, self.target_ms(base_ms));
     }
 
-    const fn age_rates(&mut self) {
-        self.rounds_in_period += 1;
+    /// A slow round counts as several. Otherwise a rate that has fallen would be kept the longer, the more it queues.
+    fn weight_of_last_round(&self) -> u8 {
+        // After an overflow the queue is likely that of other senders.
+        if self.cut_at.is_some() {
+            return 1;
+        }
+        let base_ms = self.base.millis().unwrap_or(0);
+        let usual_ms = base_ms + usual_queue_ms(base_ms);
+        let rounds = self.last.round_trip_ms.unwrap_or(0) / usual_ms;
+        rounds.clamp(1, ROUNDS_PER_PERIOD.into()) as u8
+    }
+
+    fn age_rates(&mut self) {
+        self.rounds_in_period += self.weight_of_last_round();
         if self.rounds_in_period > ROUNDS_PER_PERIOD {
             self.rounds_in_period = 1;
             self.rates = [0, self.rates[0]];

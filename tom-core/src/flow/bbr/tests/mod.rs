@@ -49,6 +49,19 @@ fn it_follows_a_fading_path_with_a_third_of_the_delay_of_cubic() {
 }
 
 #[test]
+fn it_forgets_a_fallen_rate_within_seconds_however_long_the_queue_has_become() {
+    let falls = |now: u64| steady(if now < 5_000 { 12 } else { 1 })(now);
+    let path = Path {
+        capacity: &falls,
+        delay: &|_| 60,
+        queue: 300,
+        loss: 0,
+    };
+    let own = path.run(&[BBR], 10, 13);
+    assert!(own.round_trip < 300, "{own:?}");
+}
+
+#[test]
 fn it_follows_a_round_trip_that_rises_jitters_or_comes_in_bursts() {
     let rises = |now: u64| if now < 3_000 { 10 } else { 200 };
     let jitters = |now: u64| 20 + scramble(now / 20) % 80;
@@ -66,16 +79,16 @@ fn it_follows_a_round_trip_that_rises_jitters_or_comes_in_bursts() {
 
 #[test]
 fn it_keeps_more_in_flight_on_a_path_whose_acks_pause() {
-    let run = |pause_ms: u64| {
-        let path = Path {
-            capacity: &steady(4),
-            delay: &|now| 60 + pause_ms.saturating_sub(now % 4_000),
-            queue: 300,
-            loss: 0,
-        };
-        path.run(&[BBR], 5, 35).round_trip
-    };
-    assert!((100..300).contains(&(run(1_000) - run(0))));
+    let (own, cubic) = keeps_up_with_cubic(&Path {
+        capacity: &steady(4),
+        delay: &|now| 60 + 1_000_u64.saturating_sub(now % 4_000),
+        queue: 300,
+        loss: 0,
+    });
+    assert!(
+        own.round_trip < cubic.round_trip * 2 / 3,
+        "{own:?} {cubic:?}"
+    );
 }
 
 #[test]
