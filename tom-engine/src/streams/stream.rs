@@ -496,6 +496,10 @@ impl Stream {
             self.moved = now;
             self.short_until = now.plus(SHORT_AFTER_STALL);
         }
+        if has_lost_link {
+            // Short frames follow at once, so `in_flight` may never fall to 0.
+            self.has_long_frames = false;
+        }
         has_stalled || has_lost_link
     }
 }
@@ -537,6 +541,10 @@ mod tests {
                 has_lost_link
             )),
             [false, true]
+        );
+        assert!(
+            !stream.has_long_frames,
+            "they would be recalled each second"
         );
         stream.queued.push_back(long);
         while let Some(payload) = stream.next_payload(SHORT) {
