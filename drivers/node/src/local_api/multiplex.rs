@@ -111,3 +111,16 @@ fn refuse(
     }
     connection.queue(&answer)
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_connection_with_too_many_waiting_requests_is_told_so() {
+        let line = r#"{"do":"stream_read","stream":1,"tag":1}"#;
+        assert!(parse(line, MAX_WAITING - 1).is_ok());
+        let refusal = parse(line, MAX_WAITING).unwrap_err().to_string();
+        assert!(refusal.contains("waiting already"), "{refusal}");
+    }
+}

@@ -250,6 +250,19 @@ fn unanswered_offers_of_many_contacts_leave_room_for_another() {
 }
 
 #[test]
+fn paths_that_are_slow_to_read_leave_room_for_the_next_peer_and_then_say_so() {
+    let mut net = star([1]);
+    net.files.reads_hang = true;
+    let taken = [10, 11, 12, 13].map(|to| {
+        let results = (0..32).map(|number| net.offer_small_file(1, to, &number.to_string()));
+        results.filter(Result::is_ok).count()
+    });
+    assert_eq!(taken, [32, 16, 1, 1]);
+    let refusal = net.offer_small_file(1, 13, "more").unwrap_err().to_string();
+    assert!(refusal.contains("still being read"), "{refusal}");
+}
+
+#[test]
 fn more_files_than_may_move_at_once_all_arrive() {
     let senders = 10..14;
     let mut net = star([3].into_iter().chain(senders.clone()));
