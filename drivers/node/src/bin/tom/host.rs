@@ -1,6 +1,8 @@
 //! The node that a long-running command uses: the running one, or its own.
 
 use anyhow::{Context, anyhow};
+#[cfg(feature = "cli")]
+use serde_json::json;
 
 use tom::Client;
 
@@ -12,6 +14,10 @@ use super::control::status::Status;
 use super::control::{Answer, Call};
 use super::who::Who;
 use super::{Common, Join, invited, say, send};
+
+/// How often a command looks whether its node is back.
+#[cfg(feature = "cli")]
+const LOOK_AGAIN: std::time::Duration = std::time::Duration::from_millis(250);
 
 /// A node with a control socket.
 #[derive(Debug)]
@@ -87,6 +93,25 @@ impl Host {
         Connection::find(&self.common)
             .await?
             .ok_or_else(|| anyhow!("the node has ended; start it again with `tom node`"))
+    }
+
+    /// Connects to the node, and waits for it if it has stopped. Starting one here would keep a service from coming back.
+    #[cfg(feature = "cli")]
+    #[allow(dead_code)]
+    pub(crate) async fn wait_for_node(&self) -> Connection {
+        if let Ok(Some(node)) = Connection::find(&self.common).await {
+            return node;
+        }
+        let json = self.common.json;
+        let stopped = "the node has stopped; waiting for `tom node` to run again";
+        say::note(json, json!({ "node": "stopped" }), stopped);
+        loop {
+            tokio::time::sleep(LOOK_AGAIN).await;
+            if let Ok(Some(node)) = Connection::find(&self.common).await {
+                say::note(json, json!({ "node": "back" }), "the node is back");
+                return node;
+            }
+        }
     }
 
     /// Makes one request on a connection of its own, so that it can be given up.
