@@ -19,10 +19,15 @@ use crate::transport::{Shared, Transport};
 use preface::Preface;
 
 const ALPN: &[u8] = b"h3";
-/// The type of a control stream, and SETTINGS that every draft of WebTransport accepts.
-const CONTROL: &[u8] = b"\x00\x04\x17\x08\x01\x33\x01\xab\x60\x37\x42\x01\
-    \xc0\x00\x00\x00\xc6\x71\x70\x6a\x01\x94\xe9\xcd\x29\x01";
+/// The type of a control stream, and SETTINGS for drafts 2 to 12 of WebTransport. Safari refuses those of later drafts.
+const CONTROL: &[u8] = b"\x00\x04\x12\x08\x01\x33\x01\xab\x60\x37\x42\x01\
+    \xc0\x00\x00\x00\xc6\x71\x70\x6a\x01";
 const STATUS_200: &[u8] = b"\x01\x03\x00\x00\xd9";
+/// Safari opens no stream without these capsules, each in a DATA frame of its own: one bidirectional stream, no
+/// unidirectional one, and any number of bytes.
+const LIMITS: &[u8] = b"\x00\x06\x99\x0b\x4d\x3f\x01\x01\
+    \x00\x06\x99\x0b\x4d\x40\x01\x00\
+    \x00\x0d\x99\x0b\x4d\x3d\x08\xff\xff\xff\xff\xff\xff\xff\xff";
 /// A browser opens three: its control stream, and two for QPACK.
 const MAX_UNREAD_STREAMS: usize = 8;
 const H3_NO_ERROR: VarInt = VarInt::from_u32(0x100);
@@ -116,6 +121,7 @@ impl Browser {
         control.write_all(CONTROL).await?;
         let mut request = self.accept_stream(preface::request).await?;
         request.0.write_all(STATUS_200).await?;
+        request.0.write_all(LIMITS).await?;
         let (send, receive) = self.accept_stream(preface::stream).await?;
         Ok(BrowserStream {
             _browser: self,
