@@ -4,15 +4,18 @@
 //! Nodes that strangers can dial also take turns in a few slots whose key everybody knows. Whatever is found is only a
 //! hint, since a dialled node must prove its identity.
 
-use std::net::{Ipv4Addr, SocketAddr, ToSocketAddrs};
+use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4, ToSocketAddrs};
 use std::time::Duration;
 
 use futures_util::future::join_all;
 use mainline::async_dht::AsyncDht;
-use mainline::{DEFAULT_BOOTSTRAP_NODES, Dht, MutableItem, SigningKey};
+use mainline::{
+    DEFAULT_BOOTSTRAP_NODES, Dht, MutableItem, RequestFilter, RequestSpecific, ServerSettings,
+    SigningKey,
+};
 use tokio::sync::mpsc::WeakSender;
 use tokio::time::{Instant, sleep};
-use tom_core::identity::Keys;
+use tom_core::identity::{Keys, PublicKey};
 use tom_host::{AddressKind, Identity, clock, may_be_dialled};
 
 use super::{Bootstrap, Sources};
@@ -38,6 +41,8 @@ const PAUSES: [Duration; 3] = [
 const SETTLING: Duration = Duration::from_secs(40);
 /// The most friends that one search looks for. They take turns.
 const FRIENDS: usize = 16;
+/// The time between two lookups. libtorrent bans an address that sends it 50 packets in 10 s.
+const SPACING: Duration = Duration::from_millis(400);
 /// The most places that are taken from a record.
 const MAX_PLACES: usize = 8;
 
@@ -68,6 +73,23 @@ struct Directory {
     turn: usize,
 }
 
+/// Once its port has been reachable for a while, the library would store and serve BitTorrent's records for anybody.
+#[derive(Clone, Debug)]
+struct ServesNobody;
+
+impl RequestFilter for ServesNobody {
+    fn allow_request(&self, _request: &RequestSpecific, _from: SocketAddrV4) -> bool {
+        false
+    }
+}
+
+/// What a search asks the DHT for.
+enum Lookup {
+    Friend(PublicKey),
+    /// By its salt.
+    Slot(String),
+}
+
 /// Blocks while names are resolved.
 fn open(routers: &[String]) -> std::io::Result<(AsyncDht, bool)> {
     let found = routers
@@ -76,6 +98,10 @@ fn open(routers: &[String]) -> std::io::Result<(AsyncDht, bool)> {
     let addrs: Vec<SocketAddr> = found.flatten().filter(SocketAddr::is_ipv4).collect();
     let mut builder = Dht::builder();
     builder.port(0).bootstrap(&addrs);
+    builder.server_settings(ServerSettings {
+        filter: Box::new(ServesNobody),
+        ..ServerSettings::default()
+    });
     if addrs.iter().all(|addr| addr.ip().is_loopback()) {
         builder.bind_address(Ipv4Addr::LOCALHOST);
     }
@@ -227,29 +253,37 @@ impl Directory {
             .checked_rem(missing.len())
             .unwrap_or(0);
         missing.rotate_left(self.turn);
-        let this = &*self;
-        let friends = missing.into_iter().take(FRIENDS).map(|address| async move {
-            let places = this.read(*address.as_bytes(), SALT.into()).await?;
-            // The record may name relays alone, and a peer begins with a place of its own.
-            let peer = Peer::parse(&format!("{address}@0.0.0.0:1,{places}")).ok()?;
-            this.usable(&peer, true)
-        });
-        let key = SigningKey::from_bytes(SLOT_KEY).verifying_key().to_bytes();
+        let friends = missing.into_iter().take(FRIENDS).map(Lookup::Friend);
         let period = clock::unix().as_secs() / SLOT_PERIOD;
         let periods = [period, period.saturating_sub(1)]
             .into_iter()
             .filter(|_| strangers);
         let salts = periods.flat_map(|period| (0..SLOTS).map(move |slot| slot_salt(period, slot)));
-        let slots = salts.map(|salt| async move {
-            let peer = Peer::parse(&this.read(key, salt).await?).ok()?;
-            this.usable(&peer.direct(), false)
+        let this = &*self;
+        let lookups = friends.chain(salts.map(Lookup::Slot));
+        let turns = lookups.zip(0..).map(|(lookup, turn)| async move {
+            sleep(SPACING * turn).await;
+            let peer = this.look_up(lookup).await?;
+            this.in_pump(move |pump| pump.engine.found_in_directory(clock::now(), &peer))
+                .await
         });
-        let (friends, slots) = tokio::join!(join_all(friends), join_all(slots));
-        self.in_pump(|pump| {
-            for peer in friends.into_iter().chain(slots).flatten() {
-                pump.engine.found_in_directory(clock::now(), &peer);
+        join_all(turns).await;
+        Some(())
+    }
+
+    async fn look_up(&self, lookup: Lookup) -> Option<Peer> {
+        match lookup {
+            Lookup::Friend(address) => {
+                let places = self.read(*address.as_bytes(), SALT.into()).await?;
+                // The record may name relays alone, and a peer begins with a place of its own.
+                let peer = Peer::parse(&format!("{address}@0.0.0.0:1,{places}")).ok()?;
+                self.usable(&peer, true)
             }
-        })
-        .await
+            Lookup::Slot(salt) => {
+                let key = SigningKey::from_bytes(SLOT_KEY).verifying_key().to_bytes();
+                let peer = Peer::parse(&self.read(key, salt).await?).ok()?;
+                self.usable(&peer.direct(), false)
+            }
+        }
     }
 }

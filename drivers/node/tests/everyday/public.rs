@@ -1,9 +1,13 @@
 //! `--public`, against a DHT on loopback.
 
-use std::net::Ipv4Addr;
-use std::time::Instant;
+use std::net::{Ipv4Addr, SocketAddrV4};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::{Duration, Instant};
 
-use mainline::{MutableItem, SigningKey, Testnet};
+use mainline::{
+    Dht, MutableItem, RequestFilter, RequestSpecific, ServerSettings, SigningKey, Testnet,
+};
 
 use super::*;
 
@@ -34,6 +38,48 @@ fn ten_nodes_without_an_invite_form_one_network() {
         ok(dir, &["send", nodes[0].address(), "hi", "--wait", "90"]);
     }
     println!("one network after {:?}", begin.elapsed());
+}
+
+#[derive(Clone, Debug, Default)]
+struct Counter(Arc<AtomicUsize>);
+
+impl RequestFilter for Counter {
+    fn allow_request(&self, _request: &RequestSpecific, _from: SocketAddrV4) -> bool {
+        self.0.fetch_add(1, Ordering::Relaxed);
+        true
+    }
+}
+
+/// libtorrent bans an address after 50 packets in 10 s.
+#[test]
+fn a_node_that_finds_nobody_asks_too_seldom_to_be_banned() {
+    let requests = Counter::default();
+    let settings = ServerSettings {
+        filter: Box::new(requests.clone()),
+        ..ServerSettings::default()
+    };
+    let mut server = Dht::builder();
+    server
+        .no_bootstrap()
+        .server_mode()
+        .server_settings(settings);
+    let server = server
+        .bind_address(Ipv4Addr::LOCALHOST)
+        .port(0)
+        .build()
+        .unwrap();
+    let runtime = tokio::runtime::Builder::new_current_thread()
+        .build()
+        .unwrap();
+    let server = server.as_async();
+    let router = runtime.block_on(server.info()).local_addr().to_string();
+
+    let dir = Dir::new("public");
+    let flags = ["--no-lan", "--public", "--dht-router", &router];
+    let _node = Node::start(&dir, &[&LOCAL[..], &flags].concat());
+    std::thread::sleep(Duration::from_secs(10));
+    let count = requests.0.load(Ordering::Relaxed);
+    assert!((2..50).contains(&count), "{count}");
 }
 
 #[test]
