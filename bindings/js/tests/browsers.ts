@@ -58,7 +58,8 @@ export async function serve(t: TestContext, files: string, host = "127.0.0.1", s
   const answer: RequestListener = async ({ url = "" }, response) => {
     const path = join(files, new URL(url, "http://x").pathname.replace(/\/$/, "/index.html"));
     const body = await readFile(path).catch(() => null);
-    response.writeHead(body ? 200 : 404, { "content-type": TYPES[extname(path)] ?? "text/plain" }).end(body);
+    const headers = { "content-type": TYPES[extname(path)] ?? "text/plain", "access-control-allow-origin": "*" };
+    response.writeHead(body ? 200 : 404, headers).end(body);
   };
   const server = (scheme === "https" ? createServer(TLS, answer) : createHttp(answer)).listen(0, host);
   t.after(() => server.close().closeAllConnections());

@@ -6,6 +6,7 @@ import { once } from "node:events";
 import { appendFile, mkdir, readFile, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
+import { Worker } from "node:worker_threads";
 import { type Change, Node, openStore } from "tom-protocol";
 import {
   connect,
@@ -215,6 +216,20 @@ test("of the processes that start together after a crash, one gets the folder", 
     const unrefused = rivals.map(({ lines }) => lines[at]).filter((line) => !line?.includes("uses this folder"));
     assert.deepEqual(unrefused, ["open"]);
   }
+});
+
+test("a worker thread does not take the folder that another thread has", async (t) => {
+  const data = folder();
+  const store = await openStore(data);
+  t.after(() => store.close());
+  const program = `
+    const { parentPort, workerData } = require("node:worker_threads");
+    import("${import.meta.resolve("tom-protocol")}")
+      .then(({ openStore }) => openStore(workerData))
+      .then(() => "open", (error) => error.message)
+      .then((outcome) => parentPort.postMessage(outcome));`;
+  const [outcome] = await once(new Worker(program, { eval: true, workerData: data }), "message");
+  assert.match(outcome, /uses this folder/);
 });
 
 test("a file that lies where the lock goes is kept", async () => {

@@ -35,6 +35,25 @@ test("from an https page, a tab starts, joins by an ordinary invite and has its 
   await home.hears("first");
 });
 
+test("a tab starts with its code on another origin, and asks the browser to keep its storage", async (t) => {
+  const [home, browser] = [await native(t), await launch(t)];
+  const [site, elsewhere] = [await serve(t, TEST_PAGE), await serve(t, TEST_PAGE)];
+  const page = await browser.newPage();
+  await page.route(site, (route) =>
+    route.fulfill({ contentType: "text/html", body: `<script type="module" src="${elsewhere}page.js"></script>` }),
+  );
+  await page.goto(site);
+  const greet = async (invite: string) => {
+    let hasAsked = false;
+    navigator.storage.persist = async () => (hasAsked = true);
+    const tom = await connect(invite, { data: "kept" });
+    await tom.send(invite, "from afar");
+    return hasAsked;
+  };
+  assert.ok(await page.evaluate(greet, home.invite));
+  await home.hears("from afar");
+});
+
 test("they exchange messages of 60 kB and a file of 100 MB", async (t) => {
   const home = await native(t);
   const tab = await openTab(await launchProfile(t), await serve(t, TEST_PAGE), [home.invite]);

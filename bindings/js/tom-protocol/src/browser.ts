@@ -3,6 +3,41 @@ import { openDisk } from "./browser/disk.js";
 import { openStore } from "./browser/store.js";
 import type { Platform } from "./platform.js";
 
+const PULSE_MS = 1_000;
+
+function openWorker(): Worker {
+  try {
+    return new Worker(new URL("./pulse.js", import.meta.url), { type: "module" });
+  } catch {
+    // A worker's script must have the page's origin, which this code need not have.
+    const script = new Blob([`setInterval(() => postMessage(0), ${PULSE_MS})`], { type: "text/javascript" });
+    return new Worker(URL.createObjectURL(script));
+  }
+}
+
+/**
+ * A hidden tab's timers may run only once a minute, which no link survives. A worker's are not slowed, so a timer only
+ * stands in where the page may have none. Returns a function that stops it.
+ */
+function startPulse(beat: () => void): () => void {
+  let worker: Worker | undefined;
+  let timer: ReturnType<typeof setInterval> | undefined;
+  const useTimer = () => {
+    timer ??= setInterval(beat, PULSE_MS);
+  };
+  try {
+    worker = openWorker();
+    worker.onmessage = beat;
+    worker.onerror = useTimer;
+  } catch {
+    useTimer();
+  }
+  return () => {
+    worker?.terminate();
+    clearInterval(timer);
+  };
+}
+
 export const platform: Platform = {
   isTab: true,
   async compile(wasm = new URL("./tom.wasm", import.meta.url)) {
@@ -13,16 +48,14 @@ export const platform: Platform = {
   },
   async openNetwork(feed) {
     const carriers = openCarriers(feed);
-    // A hidden tab's timers may run only once a minute, which no link survives. A worker's are not slowed.
-    const pulse = new Worker(new URL("./pulse.js", import.meta.url), { type: "module" });
-    pulse.onmessage = () => feed({ tick: Date.now() });
+    const stopPulse = startPulse(() => feed({ tick: Date.now() }));
     // Otherwise other tabs would learn of the end only from silence.
     addEventListener("pagehide", carriers.close);
     return {
       carryOut: carriers.carryOut,
       close() {
         removeEventListener("pagehide", carriers.close);
-        pulse.terminate();
+        stopPulse();
         carriers.close();
       },
     };

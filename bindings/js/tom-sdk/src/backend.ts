@@ -60,6 +60,11 @@ async function restore(store: Store | undefined, given: Uint8Array | undefined) 
   return { secret, invites };
 }
 
+/** Otherwise a browser may erase the identity when its disk runs low. Some ask their user, so nothing waits for it. */
+function askToKeepStorage(): void {
+  globalThis.navigator?.storage?.persist?.().catch(() => {});
+}
+
 /** Runs the node here. */
 export async function startNode(options: Options, notify: (notice: Notice) => void): Promise<Backend> {
   const store = options.data ? await openStore(options.data) : undefined;
@@ -85,6 +90,7 @@ export async function startNode(options: Options, notify: (notice: Notice) => vo
         if (request.do === "join" && !invites.includes(request.invite)) {
           invites = [...invites, request.invite].slice(-MAX_INVITES);
           await store?.write([record("invites", toBytes(JSON.stringify(invites)))]);
+          if (store) askToKeepStorage();
         }
         return answer;
       },

@@ -1,8 +1,9 @@
 /** Records in one file, `records`. Each line is a batch of changes in JSON, after the start of its SHA-256. */
 
 import { createHash } from "node:crypto";
-import { type FileHandle, mkdir, open, readdir, readFile, realpath, rename, rmdir, writeFile } from "node:fs/promises";
+import { type FileHandle, mkdir, open, readdir, readFile, realpath, rename, rmdir, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { isMainThread, threadId } from "node:worker_threads";
 import type { Change, Store, StoredRecord } from "../store.js";
 import { codeOf, sync } from "./disk.js";
 
@@ -45,14 +46,25 @@ function isRunning(pid: number): boolean {
   }
 }
 
-/** The locks of this process. Its own id in another is left over from an earlier one, as in a container. */
+/** The locks of this thread. */
 const held = new Set<string>();
-const OWN = String(process.pid);
+const OWN = isMainThread ? String(process.pid) : `${process.pid}.${threadId}`;
+
+/** This process's id may be left over from an earlier one, as in a container. */
+async function hasEnded(path: string, owner: string): Promise<boolean> {
+  const pid = Number.parseInt(owner, 10);
+  if (pid !== process.pid) return !isRunning(pid);
+  if (owner === OWN) return true;
+  const startedAt = Date.now() - 1_000 * process.uptime();
+  const entry = await stat(join(path, owner)).catch(() => undefined);
+  return entry !== undefined && entry.mtimeMs < startedAt;
+}
+
 /** Only an empty folder, so that nobody loses files that happen to lie there. */
 const remove = (path: string) => rmdir(path).catch(() => {});
 
 /**
- * Node.js has no file locks. A lock is a folder whose one entry is named after its process: a stale entry can be
+ * Node.js has no file locks. A lock is a folder whose one entry is named after its thread: a stale entry can be
  * removed without touching a newer one, and a rename replaces no folder that has an entry.
  */
 async function lock(path: string): Promise<void> {
@@ -63,7 +75,7 @@ async function lock(path: string): Promise<void> {
   held.add(path);
   const draft = `${path}.${OWN}`;
   try {
-    for (const owner of await owners()) if (owner === OWN || !isRunning(Number(owner))) await remove(join(path, owner));
+    for (const owner of await owners()) if (await hasEnded(path, owner)) await remove(join(path, owner));
     await mkdir(join(draft, OWN), { recursive: true });
     // Windows does not replace even an empty one.
     await remove(path);
