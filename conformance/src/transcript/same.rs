@@ -180,7 +180,8 @@ impl Outputs {
         }
         // The expiry depends on what was gathered (ENV-16).
         let head = [[*vt, *flags, *path].as_slice(), dst].concat();
-        self.proofs.extend(pairs.chunks_exact(24).map(|pair| {
+        let (pairs, _) = pairs.as_chunks::<24>();
+        self.proofs.extend(pairs.iter().map(|pair| {
             let (reference, secret) = pair.split_at(8);
             let [head, reference, secret] = [&head, reference, secret].map(hex);
             format!("{link}:{head}:{reference}:{secret}")

@@ -137,8 +137,7 @@ fn pair(nodes: u32, degree: u32, stream: &mut Stream) -> Option<Vec<Link>> {
         .collect();
     shuffle(&mut ends, stream);
     let (mut there, mut links, mut bad) = (BTreeSet::new(), Vec::new(), Vec::new());
-    for two in ends.chunks_exact(2) {
-        let [a, b] = two else { continue };
+    for [a, b] in ends.as_chunks::<2>().0 {
         let link = ordered(*a, *b);
         if a != b && there.insert(link) {
             links.push(link);
