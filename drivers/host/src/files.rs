@@ -5,6 +5,9 @@ use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
 use crate::random;
+use crate::syncs::sync_all;
+#[cfg(unix)]
+use crate::syncs::sync_folder;
 
 /// Opens a new file that only its owner can read.
 ///
@@ -114,7 +117,7 @@ fn write_aside(path: &Path, text: &str) -> io::Result<PathBuf> {
 
 fn fill(mut file: fs::File, text: &str) -> io::Result<()> {
     file.write_all(text.as_bytes())?;
-    file.sync_all()
+    sync_all(&file)
 }
 
 /// Replaces a file's contents atomically. Creates the directory if necessary.
@@ -162,10 +165,7 @@ pub fn sync_dir(path: &Path) -> io::Result<()> {
     #[cfg(unix)]
     {
         let dir = path.parent().filter(|dir| !dir.as_os_str().is_empty());
-        match fs::File::open(dir.unwrap_or(Path::new(".")))?.sync_all() {
-            Err(error) if error.kind() != io::ErrorKind::InvalidInput => return Err(error),
-            _ => {}
-        }
+        sync_folder(&fs::File::open(dir.unwrap_or(Path::new(".")))?)?;
     }
     #[cfg(not(unix))]
     let _ = path;

@@ -132,7 +132,7 @@ impl Identity {
         }
         text.push('\n');
         match make(path, &text) {
-            Ok(()) => Ok(Some(Self::from_seed(*seed))),
+            Ok(()) => keep_if_private(path).map(|()| Some(Self::from_seed(*seed))),
             Err(error) if error.kind() == io::ErrorKind::AlreadyExists && path.exists() => Ok(None),
             Err(error) => Err(Error::Identity {
                 path: path.into(),
@@ -141,6 +141,20 @@ impl Identity {
             }),
         }
     }
+}
+
+/// A new file that others can read lies on a file system without modes. Its secret has not been used yet.
+fn keep_if_private(path: &Path) -> Result<(), Error> {
+    let about = fs::metadata(path).map_err(|error| unreadable(path, &error))?;
+    if is_private(&about) {
+        return Ok(());
+    }
+    let _refused_next_time_too = fs::remove_file(path);
+    Err(Error::Identity {
+        path: path.into(),
+        what: "its file system, like FAT and exFAT, cannot keep others from reading it".into(),
+        remedy: "choose a folder on another disk, such as one with ext4".into(),
+    })
 }
 
 fn unreadable(path: &Path, error: &io::Error) -> Error {
@@ -170,7 +184,7 @@ fn private(path: &Path, about: &fs::Metadata) -> Result<(), Error> {
         path: path.into(),
         what: "others on this machine can read it, so the secret may be known".into(),
         remedy: format!(
-            "run `chmod 600 {}`, or remove it to get a new identity",
+            "run `chmod 600 {}`, or remove it to get a new identity; on FAT or exFAT, move the folder to another disk first",
             path.display()
         ),
     })
@@ -187,7 +201,9 @@ pub fn data_dir() -> Result<PathBuf, Error> {
             .map(PathBuf::from)
     };
     let base = if cfg!(windows) {
-        from("APPDATA")
+        // A domain copies the roaming folder to other computers. Releases up to 0.3 used it.
+        let roaming = from("APPDATA").filter(|dir| dir.join("tom").exists());
+        roaming.or_else(|| from("LOCALAPPDATA"))
     } else if cfg!(target_os = "macos") {
         from("HOME").map(|home| home.join("Library/Application Support"))
     } else {

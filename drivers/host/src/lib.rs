@@ -6,7 +6,8 @@
 //! | `clock` | the only place that reads a clock |
 //! | `identity` | who a node is, and the file that says so |
 //! | `files` | files that only their owner can read |
-//! | `transfer`, `syncs` | the jobs of the engine's transfers |
+//! | `syncs` | making files durable |
+//! | `transfer` | the jobs of the engine's transfers |
 //! | `error` | what can go wrong, and what to do about it |
 
 mod address;
@@ -28,6 +29,7 @@ pub use files::{
     replace, sync_dir,
 };
 pub use identity::{Identity, data_dir};
+pub use syncs::{sync_all, sync_data};
 pub use transfer::take_file_steps;
 
 /// A node's seed. Its streams mix in more of the system's entropy before each key that they draw. Spec ENT-1, ENT-5.

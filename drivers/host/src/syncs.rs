@@ -1,4 +1,4 @@
-//! Makes many files durable, with few waits for the disk.
+//! Makes files durable: on any file system, and many with few waits for the disk.
 
 use std::fs::{File, OpenOptions};
 use std::io;
@@ -19,6 +19,48 @@ fn failure_of(path: &str) -> impl FnOnce(io::Error) -> SyncFailure {
     move |error| SyncFailure {
         path: path.into(),
         error,
+    }
+}
+
+/// [`File::sync_all`], also where the file system knows only `fsync`.
+///
+/// # Errors
+/// Any I/O error.
+#[doc(hidden)]
+pub fn sync_all(file: &File) -> io::Result<()> {
+    file.sync_all().or_else(|error| fall_back(file, error))
+}
+
+/// The same for [`File::sync_data`].
+///
+/// # Errors
+/// Any I/O error.
+#[doc(hidden)]
+pub fn sync_data(file: &File) -> io::Result<()> {
+    file.sync_data().or_else(|error| fall_back(file, error))
+}
+
+/// On macOS the standard library asks only for `F_FULLFSYNC`, which network shares and some exFAT disks lack.
+#[cfg(unix)]
+fn fall_back(file: &File, error: io::Error) -> io::Result<()> {
+    use rustix::io::Errno;
+    let errno = Errno::from_io_error(&error);
+    if errno != Some(Errno::NOTSUP) && errno != Some(Errno::NOTTY) {
+        return Err(error);
+    }
+    Ok(rustix::fs::fsync(file)?)
+}
+
+#[cfg(not(unix))]
+fn fall_back(_file: &File, error: io::Error) -> io::Result<()> {
+    Err(error)
+}
+
+/// Some file systems cannot sync a folder, and say so with `EINVAL`.
+pub(crate) fn sync_folder(folder: &File) -> io::Result<()> {
+    match sync_all(folder) {
+        Err(error) if error.kind() == io::ErrorKind::InvalidInput => Ok(()),
+        synced => synced,
     }
 }
 
@@ -56,11 +98,15 @@ fn sync_one(path: &str) -> io::Result<()> {
     if cfg!(windows) && Path::new(path).is_dir() {
         return Ok(());
     }
-    OpenOptions::new()
+    let file = OpenOptions::new()
         .read(true)
         .write(cfg!(windows))
-        .open(path)?
-        .sync_all()
+        .open(path)?;
+    if file.metadata()?.is_dir() {
+        sync_folder(&file)
+    } else {
+        sync_all(&file)
+    }
 }
 
 /// A file system that is synced as a whole.
@@ -147,5 +193,28 @@ mod system {
 
     pub(super) fn syncfs(_folder: &File) -> io::Result<()> {
         Err(io::ErrorKind::Unsupported.into())
+    }
+}
+
+#[cfg(all(test, target_os = "linux"))]
+#[allow(clippy::unwrap_used, reason = "a test may fail loudly")]
+mod tests {
+    use rustix::io::Errno;
+
+    use super::*;
+
+    #[test]
+    fn only_a_sync_that_the_file_system_does_not_know_is_repeated() {
+        let file = tempfile::tempfile().unwrap();
+        fall_back(&file, Errno::NOTSUP.into()).unwrap();
+        fall_back(&file, Errno::NOTTY.into()).unwrap();
+        fall_back(&file, Errno::IO.into()).unwrap_err();
+    }
+
+    /// Everything in `/proc` answers a sync with `EINVAL`.
+    #[test]
+    fn a_folder_that_cannot_be_synced_is_no_failure_but_such_a_file_is() {
+        sync_one("/proc/self").unwrap();
+        sync_one("/proc/self/status").unwrap_err();
     }
 }

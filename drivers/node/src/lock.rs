@@ -1,4 +1,4 @@
-//! An exclusive lock on a file.
+//! A lock on a file.
 
 use std::fs::{File, TryLockError};
 
@@ -10,10 +10,19 @@ pub(crate) struct Locked {
 }
 
 impl Locked {
-    /// `None`: somebody else has the lock.
+    /// An exclusive lock. On NFS the file has to be open for writing. `None`: somebody else has a lock.
     pub(crate) fn new(file: File) -> Option<Self> {
+        Self::with(file, File::try_lock)
+    }
+
+    /// A shared lock. `None`: somebody else has an exclusive one.
+    pub(crate) fn shared(file: File) -> Option<Self> {
+        Self::with(file, File::try_lock_shared)
+    }
+
+    fn with(file: File, lock: fn(&File) -> Result<(), TryLockError>) -> Option<Self> {
         let process = std::process::id();
-        let is_taken = matches!(file.try_lock(), Err(TryLockError::WouldBlock));
+        let is_taken = matches!(lock(&file), Err(TryLockError::WouldBlock));
         (!is_taken).then(|| Self { file, process })
     }
 }

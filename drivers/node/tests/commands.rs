@@ -110,6 +110,23 @@ fn a_killed_node_leaves_nothing_that_stops_the_next() {
     assert_eq!(dir.run(&["status"]).0, 0);
 }
 
+/// On a shared disk, the lock of a node on another machine holds, but its socket does not answer.
+#[cfg(unix)]
+#[test]
+fn a_node_on_another_machine_keeps_its_socket() {
+    let dir = Dir::new("shared-disk");
+    drop(Node::start(&dir, &["--listen", "127.0.0.1:0"]));
+    // Release 0.3 locks the first.
+    for name in ["identity", "identity.lock"] {
+        let lock = std::fs::File::open(dir.path().join(name)).unwrap();
+        lock.lock().unwrap();
+        let (code, _, err) = dir.run(&["node", "--no-store", "--listen", "127.0.0.1:0"]);
+        assert!(code == 1 && err.contains("another machine"), "{err}");
+        assert!(dir.path().join("control").exists());
+        lock.unlock().unwrap();
+    }
+}
+
 #[test]
 fn a_message_nobody_proves_exits_with_3_and_is_never_called_failed() {
     let dir = Dir::new("nobody");

@@ -1,6 +1,7 @@
-//! Finds a node's identity, and sees to it that no second node on this machine runs with the same.
+//! Finds a node's identity, and sees to it that no second node runs with the same.
 
 use std::fs::File;
+use std::io;
 use std::net::Ipv4Addr;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -19,16 +20,34 @@ const LOCK_PAUSE: Duration = Duration::from_millis(20);
 /// The most copies of one program that run beside each other without naming their data directories.
 const MAX_COPIES: u32 = 64;
 
-/// `None` if the file cannot be opened.
-fn try_lock(path: &Path) -> Result<Option<Locked>, Error> {
-    // On Windows a lock would keep others from reading the identity.
-    let file = if cfg!(windows) {
-        File::create(tom_host::beside(path, ".lock"))
-    } else {
-        File::open(path)
+/// An identity is in use until this is dropped.
+#[derive(Debug, Default)]
+pub(crate) struct IdentityLock {
+    _locks: Vec<Locked>,
+}
+
+/// An exclusive lock needs a file that is open for writing on NFS, and keeps others from reading on SMB and Windows. So it
+/// has a file of its own.
+fn open_lock_file(identity: &Path) -> io::Result<File> {
+    let path = tom_host::beside(identity, ".lock");
+    tom_host::new_private(&path).or_else(|_| File::options().write(true).open(&path))
+}
+
+/// An identity that cannot be opened is not locked.
+fn try_lock(path: &Path) -> Result<IdentityLock, Error> {
+    let Ok(identity) = File::open(path) else {
+        return Ok(IdentityLock::default());
     };
-    let lock = |file| Locked::new(file).ok_or_else(|| Error::IdentityInUse(path.to_owned()));
-    file.ok().map(lock).transpose()
+    // Release 0.3 locks the identity itself, as does a node whose directory is read-only.
+    let attempts = match open_lock_file(path) {
+        Ok(file) => vec![Locked::new(file), Locked::shared(identity)],
+        Err(_) if cfg!(windows) => vec![Locked::shared(identity)],
+        Err(_) => vec![Locked::new(identity)],
+    };
+    match attempts.into_iter().collect() {
+        Some(locks) => Ok(IdentityLock { _locks: locks }),
+        None => Err(Error::IdentityInUse(path.to_owned())),
+    }
 }
 
 /// Whether a node runs with the identity in this data directory.
@@ -38,7 +57,7 @@ pub(crate) fn is_in_use(dir: &Path) -> bool {
 }
 
 /// Locks an identity's file until the result is dropped.
-pub(super) async fn lock(path: &Path) -> Result<Option<Locked>, Error> {
+pub(super) async fn lock(path: &Path) -> Result<IdentityLock, Error> {
     for _ in 0..LOCK_TRIES {
         if let Ok(lock) = try_lock(path) {
             return Ok(lock);
@@ -74,14 +93,14 @@ impl Builder {
     }
 
     /// If the program has named no identity and the user's is in use, chooses another for it and returns its lock.
-    pub(super) async fn step_aside(&mut self) -> Result<Option<Locked>, Error> {
+    pub(super) async fn step_aside(&mut self) -> Result<IdentityLock, Error> {
         if self.identity.is_some() || self.identity_file.is_some() || self.sources.data.is_some() {
-            return Ok(None);
+            return Ok(IdentityLock::default());
         }
         let dir = data_dir()?;
         let users = dir.join(FILE);
         if !serves_local_api(&dir) && lock(&users).await.is_ok() {
-            return Ok(None);
+            return Ok(IdentityLock::default());
         }
         // A store belongs to one identity.
         if self.store.is_some() {

@@ -105,7 +105,8 @@ impl crate::Client {
     /// # Errors
     /// Another node serves there, or the socket cannot be made.
     pub fn serve_local_api(&self, dir: &Path) -> std::io::Result<impl Send + use<>> {
-        let listener = claim(dir).map_err(|error| std::io::Error::other(error.to_string()))?;
+        let listener = server::claim_for_running_node(dir);
+        let listener = listener.map_err(|error| std::io::Error::other(error.to_string()))?;
         Ok(serve(listener, dir, self.clone(), None))
     }
 }

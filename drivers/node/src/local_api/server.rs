@@ -80,6 +80,19 @@ impl Drop for Control {
 
 /// Locks the data directory. Fails if another node uses it.
 pub fn claim(dir: &Path) -> anyhow::Result<Listener> {
+    // A socket answers only on the machine that has made it.
+    if socket(dir).exists() && !super::is_served(dir) && super::is_in_use(dir) {
+        bail!(
+            "a node that does not answer here has the files in {}, perhaps on another machine; end it there, or give \
+             --data another directory",
+            dir.display()
+        );
+    }
+    claim_for_running_node(dir)
+}
+
+/// The same for the node that has the directory's identity already.
+pub(super) fn claim_for_running_node(dir: &Path) -> anyhow::Result<Listener> {
     crate::private_dir(dir).map_err(|error| {
         anyhow!(
             "cannot make {}: {error}; {}",

@@ -6,6 +6,7 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 
 use anyhow::{Context, anyhow};
+use rustix::io::Errno;
 use tokio::net::{UnixListener, UnixSocket};
 
 use super::clients::Clients;
@@ -43,11 +44,7 @@ impl Listener {
             }
             other => other,
         };
-        let listener =
-            listener.map_err(|error| match error.kind() == io::ErrorKind::InvalidInput {
-                true => anyhow!("its path is too long for a socket; give a shorter --data"),
-                false => anyhow!("{error}; {}", tom_host::remedy(&error)),
-            });
+        let listener = listener.map_err(|error| explain(&error));
         listener.with_context(|| format!("cannot make the control socket {}", path.display()))
     }
 
@@ -65,6 +62,20 @@ impl Listener {
                 .spawn(|seat| server.clone().converse(connection, Some(seat)))
                 .await;
         }
+    }
+}
+
+fn explain(error: &io::Error) -> anyhow::Error {
+    // The system's own FAT and exFAT answer with the first, and those in FUSE with one of the others.
+    let no_sockets = [Errno::PERM, Errno::IO, Errno::NOSYS, Errno::NOTSUP];
+    if error.kind() == io::ErrorKind::InvalidInput {
+        anyhow!("its path is too long for a socket; give a shorter --data")
+    } else if Errno::from_io_error(error).is_some_and(|errno| no_sockets.contains(&errno)) {
+        anyhow!(
+            "{error}; some file systems, like FAT and exFAT, have no sockets: give --data a folder on another disk"
+        )
+    } else {
+        anyhow!("{error}; {}", tom_host::remedy(error))
     }
 }
 

@@ -42,8 +42,8 @@ use tom_host::clock;
 
 use crate::address::Addresses;
 use crate::bootstrap::Bootstrap;
+use crate::builder::identity::IdentityLock;
 use crate::event::Broadcast;
-use crate::lock::Locked;
 use crate::media::{Engine, Media, QuicEvents};
 use crate::message::Inbox;
 use crate::sending::Progress;
@@ -74,8 +74,7 @@ pub(crate) struct Pump {
     pub(crate) store: Option<Store>,
     pub(crate) bootstrap: Bootstrap,
     pub(crate) addresses: Addresses,
-    /// The identity's file, locked while the node runs.
-    pub(crate) identity_lock: Option<Locked>,
+    pub(crate) identity_lock: IdentityLock,
     pub(crate) inbox: Arc<Inbox>,
     pub(crate) events: broadcast::Sender<Event>,
     pub(crate) broadcasts: broadcast::Sender<Broadcast>,
@@ -130,7 +129,7 @@ impl Pump {
             store: None,
             bootstrap: Bootstrap::default(),
             addresses: Addresses::default(),
-            identity_lock: None,
+            identity_lock: IdentityLock::default(),
             inbox,
             events: broadcast::channel(EVENTS).0,
             broadcasts: broadcast::channel(EVENTS).0,
@@ -234,7 +233,7 @@ impl Pump {
             let _ended = tokio::task::spawn_blocking(move || drop(store)).await;
             self.now_durable.run();
         }
-        self.identity_lock = None;
+        self.identity_lock = IdentityLock::default();
         if let Some(reply) = end {
             let _ = reply.send(());
         }

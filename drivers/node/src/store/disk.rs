@@ -27,7 +27,7 @@ pub(super) fn write_at(mut file: &fs::File, at: u64, bytes: &[u8]) -> io::Result
 pub(super) fn sync(file: &fs::File) -> io::Result<()> {
     #[cfg(all(test, unix))]
     power_cuts::at_sync(Some(file));
-    file.sync_data()
+    tom_host::sync_data(file)
 }
 
 /// Makes the names in a file's directory durable.
@@ -53,16 +53,4 @@ pub(super) fn free(file: &fs::File) -> Option<u64> {
 #[cfg(not(unix))]
 pub(super) fn free(_file: &fs::File) -> Option<u64> {
     None
-}
-
-/// Tells a file from its copies: its creation time, or its inode where the file system does not know that. Neither
-/// changes when it is renamed.
-pub(super) fn identity(about: &fs::Metadata) -> [u8; 16] {
-    let made = about.created().ok();
-    let made = made.and_then(|at| Some(at.duration_since(std::time::UNIX_EPOCH).ok()?.as_nanos()));
-    #[cfg(unix)]
-    let number = std::os::unix::fs::MetadataExt::ino(about);
-    #[cfg(not(unix))]
-    let number = 0_u64;
-    made.unwrap_or(number.into()).to_le_bytes()
 }

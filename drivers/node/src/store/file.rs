@@ -15,12 +15,14 @@ use tom_core::time::UnixTime;
 use tom_engine::StoreKey;
 use tom_host::{beside, is_private, private_dir};
 
+use super::cipher::Cipher;
 use super::clock::{self, Reading};
-use super::disk::{self, identity};
+use super::disk;
 use super::earlier::{self, first};
 use super::keys::Keys;
-use super::log::Log;
 use super::log::head::{self, Head, VERSION};
+use super::log::{self, Log};
+use super::original::{is_same_file, mark_of};
 use super::record::{Change, Kept, Key};
 use super::refusal::{begin_anew, damage, open_to_others, refused, unreadable};
 use crate::error::Error;
@@ -93,9 +95,10 @@ impl File {
         }
         let mut keys = Keys::open(path)?;
         let failed = |error: io::Error| unreadable(path, &error);
+        repeat_lost_rename(path, &mut keys).map_err(failed)?;
         let (found, head) = open_as_found(path, owner)?;
-        let copied =
-            head.version > 1 && head.file != identity(&fs::metadata(path).map_err(failed)?);
+        let mark = mark_of(&fs::metadata(path).map_err(failed)?);
+        let copied = head.version > 1 && !is_same_file(head.file, mark);
         let mut cipher = || keys.find(&head.key).ok_or_else(no_key);
         let (log, in_the_clear) = match found {
             Found::Log(file) => (Log::open(file, head, cipher()?), None),
@@ -142,17 +145,13 @@ impl File {
     /// file. After an error the file is unchanged.
     pub(super) fn renew(&mut self, now: UnixTime) -> io::Result<()> {
         self.settle()?;
-        if identity(&fs::metadata(&self.path)?) != self.log.head.file {
+        if !is_same_file(self.log.head.file, mark_of(&fs::metadata(&self.path)?)) {
             return Err(io::Error::other("another file has taken its place"));
         }
-        let is_alive = |record: &io::Result<(Key, Kept)>| !matches!(record, Ok((_, kept)) if kept.end_secs() < now.as_secs());
-        let log = replace(
-            &self.path,
-            &self.owner,
-            &mut self.keys,
-            &mut self.log.records().filter(is_alive),
-        )?;
-        (self.log, self.settled) = (log, false);
+        let cipher = add_key(&self.path, &mut self.keys)?;
+        let is_alive = |kept: &Kept| kept.end_secs() >= now.as_secs();
+        self.log.renew(&self.path, &self.owner, cipher, is_alive)?;
+        self.settled = false;
         self.settle()
     }
 
@@ -164,9 +163,12 @@ impl File {
         }
         disk::sync_dir(&self.path)?;
         self.keys.find(&self.log.head.key);
-        self.keys.forget_other()?;
+        if self.keys.has_other() {
+            self.log.sync()?;
+            self.keys.forget_other()?;
+        }
         // Some file systems give a renamed file another inode, or the time of the one it replaced.
-        self.log.update_head(identity(&fs::metadata(&self.path)?))?;
+        self.log.update_head(mark_of(&fs::metadata(&self.path)?))?;
         self.settled = true;
         Ok(())
     }
@@ -226,10 +228,27 @@ pub(super) fn replace(
     keys: &mut Keys,
     all: &mut dyn Iterator<Item = io::Result<(Key, Kept)>>,
 ) -> io::Result<Log> {
+    Log::replace(path, owner, add_key(path, keys)?, all)
+}
+
+fn add_key(path: &Path, keys: &mut Keys) -> io::Result<Cipher> {
     let cipher = keys.add()?;
     // The key file may be new, and has to be there before a store that needs it.
     disk::sync_dir(path)?;
-    Log::replace(path, owner, cipher, all)
+    Ok(cipher)
+}
+
+/// Where a directory cannot be synced, a power cut may undo a rename although the old key is erased.
+fn repeat_lost_rename(path: &Path, keys: &mut Keys) -> io::Result<()> {
+    let mut has_key = |path: &Path| {
+        let head = Head::read(&fs::File::open(path).ok()?).ok()?;
+        (head.version == VERSION).then(|| keys.find(&head.key).is_some())
+    };
+    let new = log::aside(path);
+    if has_key(&new) == Some(true) && has_key(path) == Some(false) {
+        fs::rename(new, path)?;
+    }
+    Ok(())
 }
 
 /// Waits briefly for another process to release the lock.

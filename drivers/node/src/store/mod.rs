@@ -32,6 +32,7 @@ mod files;
 mod keys;
 mod log;
 mod offline;
+mod original;
 mod record;
 mod refusal;
 mod repair;

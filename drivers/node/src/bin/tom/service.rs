@@ -67,7 +67,10 @@ fn install(common: &Common, print: bool) -> anyhow::Result<u8> {
         return Ok(DONE);
     }
     if cfg!(windows) {
-        bail!("Windows has no systemd; let the Task Scheduler run `tom node` when you log on");
+        bail!(
+            "Windows has no systemd; put a shortcut to `tom node` into your Startup folder (run `shell:startup`). \
+             The Task Scheduler would end it after three days, and not start it on battery, unless you turn both off"
+        );
     }
     booted(&format!(
         "have what starts programs here run `tom node`: cron does with this line in `crontab -e`\n@reboot {}",

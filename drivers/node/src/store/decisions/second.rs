@@ -117,11 +117,12 @@ impl SecondCopy {
 
     /// Writes the records anew, without what was removed.
     pub(in crate::store) fn renew(&mut self) -> io::Result<()> {
+        let cipher = self.cipher();
         let Some(log) = self.log.as_mut().filter(|log| log.holds_removed()) else {
             return Ok(());
         };
-        let all: Vec<_> = log.records().collect();
-        self.replace(&mut all.into_iter())
+        log.renew(&self.path, &self.owner, cipher, |_| true)?;
+        disk::sync_dir(&self.path)
     }
 
     fn replace(

@@ -34,5 +34,5 @@ pub(in crate::store) fn wipe(mut file: fs::File) -> io::Result<()> {
     file.rewind()?;
     io::copy(&mut io::repeat(0).take(len), &mut file)?;
     file.flush()?;
-    file.sync_data()
+    tom_host::sync_data(&file)
 }

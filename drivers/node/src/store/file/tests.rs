@@ -106,6 +106,24 @@ fn a_renewed_file_is_as_short_as_what_it_holds() {
     assert_eq!(place.about().len(), empty);
 }
 
+#[test]
+fn a_renewal_whose_rename_was_lost_after_the_old_key_was_erased_is_completed() {
+    let place = Place::new("lost-rename");
+    let mut file = File::open_or_make(place.path(), &owner()).unwrap();
+    let changes = BTreeMap::from([([1; 17], Some(kept(0, b"one")))]);
+    file.write(&changes).unwrap();
+    let old = place.path().with_file_name("old");
+    fs::hard_link(place.path(), &old).unwrap();
+    file.renew(NOW).unwrap();
+    drop(file);
+    fs::rename(place.path(), log::aside(place.path())).unwrap();
+    fs::rename(old, place.path()).unwrap();
+
+    let mut file = File::open_or_make(place.path(), &owner()).unwrap();
+    assert_eq!(file.read().unwrap()[&[1; 17]], kept(0, b"one"));
+    assert!(!file.copied);
+}
+
 /// Somebody has emptied the directory under a running node, and begun anew.
 #[test]
 fn a_file_that_took_the_place_of_the_store_stays() {

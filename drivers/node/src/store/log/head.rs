@@ -1,4 +1,4 @@
-//! The first bytes of the log. They lie in one sector, which a disk writes whole or not at all.
+//! The first bytes of the log. They lie in one sector. If a power cut tears even that, `repair` does without them.
 
 use std::fs;
 use std::io::{self, Read, Seek};
@@ -7,6 +7,7 @@ use tom_core::crypto::{Suite, Tom1};
 use tom_core::identity::PublicKey;
 
 use super::super::disk;
+use super::super::original::Mark;
 use super::super::record::take;
 use super::damaged;
 
@@ -24,8 +25,7 @@ pub(in crate::store) struct Head {
     pub(in crate::store) owner: [u8; 32],
     /// The id of its key.
     pub(in crate::store) key: [u8; 32],
-    /// See [`disk::identity`].
-    pub(in crate::store) file: [u8; 16],
+    pub(in crate::store) file: Mark,
     /// The log was once whole up to here, so nothing before this is a torn write.
     pub(in crate::store) whole: u64,
 }

@@ -10,7 +10,7 @@ mod salvage;
 use std::collections::BTreeMap;
 use std::fs;
 use std::io;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use tom_core::identity::PublicKey;
 use tom_core::time::UnixTime;
@@ -19,6 +19,7 @@ use tom_host::{beside, new_private};
 
 use super::cipher::Cipher;
 use super::disk;
+use super::original::{Mark, mark_of};
 use super::record::{Change, Kept, Key, read_change, write_change};
 use super::refusal::damage;
 use block::Block;
@@ -100,6 +101,17 @@ struct Commit {
     unwritten: Vec<u8>,
 }
 
+/// Where the file is written that is to replace the one at `path`.
+pub(super) fn aside(path: &Path) -> PathBuf {
+    beside(path, ".new")
+}
+
+fn put_in_place(path: &Path) -> io::Result<()> {
+    fs::rename(aside(path), path).inspect_err(|_| {
+        let _ = fs::remove_file(aside(path));
+    })
+}
+
 fn damaged(what: &str) -> io::Error {
     damage(&format!("{what} cannot be read"))
 }
@@ -143,15 +155,47 @@ impl Log {
         cipher: Cipher,
         all: &mut dyn Iterator<Item = io::Result<(Key, Kept)>>,
     ) -> io::Result<Self> {
-        let aside = beside(path, ".new");
+        let new = Self::make_aside(path, owner, cipher, all)?;
+        put_in_place(path)?;
+        Ok(new)
+    }
+
+    /// The same with those of its own records that are kept. After an error the file is unchanged.
+    pub(super) fn renew(
+        &mut self,
+        path: &Path,
+        owner: &PublicKey,
+        cipher: Cipher,
+        is_kept: impl Fn(&Kept) -> bool,
+    ) -> io::Result<()> {
+        let mut all = self.records().filter(|record| match record {
+            Ok((_, kept)) => is_kept(kept),
+            Err(_) => true,
+        });
+        let new = Self::make_aside(path, owner, cipher, &mut all)?;
+        drop(all);
+        // On Windows, some file systems cannot replace an open file. The stand-in takes no writes.
+        self.file = fs::File::open(aside(path))?;
+        if let Err(error) = put_in_place(path) {
+            self.file = disk::open(path)?;
+            return Err(error);
+        }
+        *self = new;
+        Ok(())
+    }
+
+    fn make_aside(
+        path: &Path,
+        owner: &PublicKey,
+        cipher: Cipher,
+        all: &mut dyn Iterator<Item = io::Result<(Key, Kept)>>,
+    ) -> io::Result<Self> {
+        let aside = aside(path);
         // Left behind by a process that was killed. Nobody else makes one: the keys are locked.
         let _ = fs::remove_file(&aside);
-        let made = Self::make(&aside, owner, cipher, all)
-            .and_then(|made| fs::rename(&aside, path).map(|()| made));
-        if made.is_err() {
+        Self::make(&aside, owner, cipher, all).inspect_err(|_| {
             let _ = fs::remove_file(&aside);
-        }
-        made
+        })
     }
 
     fn make(
@@ -164,7 +208,7 @@ impl Log {
             version: VERSION,
             owner: *owner.as_bytes(),
             key: cipher.id,
-            file: disk::identity(&new_private(path)?.metadata()?),
+            file: mark_of(&new_private(path)?.metadata()?),
             whole: 0,
         };
         let mut log = Self::empty(disk::open(path)?, head, cipher);
@@ -376,8 +420,13 @@ impl Log {
         positions.into_iter().map(|at| self.read(at))
     }
 
-    /// Stores the file's identity, and that the log is whole up to its present end.
-    pub(super) fn update_head(&mut self, file: [u8; 16]) -> io::Result<()> {
+    /// Also makes its name durable on systems that cannot sync a directory.
+    pub(super) fn sync(&self) -> io::Result<()> {
+        disk::sync(&self.file)
+    }
+
+    /// Stores the file's mark, and that the log is whole up to its present end.
+    pub(super) fn update_head(&mut self, file: Mark) -> io::Result<()> {
         if (self.head.file, self.head.whole) == (file, self.len) {
             return Ok(());
         }

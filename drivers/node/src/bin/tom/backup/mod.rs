@@ -170,7 +170,9 @@ pub(crate) fn save(common: &Common, args: &BackupArgs) -> anyhow::Result<u8> {
 
 fn write_new(path: &Path, bytes: &[u8]) -> anyhow::Result<()> {
     let mut file = tom_host::new_private(path).map_err(failed("write", path))?;
-    let written = file.write_all(bytes).and_then(|()| file.sync_all());
+    let written = file
+        .write_all(bytes)
+        .and_then(|()| tom_host::sync_all(&file));
     let written = written.and_then(|()| tom_host::sync_dir(path));
     if written.is_err() {
         // Half a file would be taken for a whole one.

@@ -132,7 +132,9 @@ impl History {
             Some(_) if self.needs_rewrite || self.appended > MAX_BYTES => self.rewrite(),
             Some(file) if !unsaved.is_empty() => {
                 let written = file.write_all(unsaved.as_bytes());
-                written.and_then(|()| file.sync_data()).map_err(Into::into)
+                written
+                    .and_then(|()| tom_host::sync_data(file))
+                    .map_err(Into::into)
             }
             _ => Ok(()),
         };

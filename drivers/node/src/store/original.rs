@@ -1,0 +1,68 @@
+//! Tells a file from its copies. Neither its creation time nor its inode changes when it is renamed.
+
+use std::fs::Metadata;
+use std::time::UNIX_EPOCH;
+
+/// The creation time in nanoseconds, and then the inode. Either is 0 if it is not known. That depends on the file
+/// system, and on the build: one with musl knows no creation time.
+pub(super) type Mark = [u8; 16];
+
+fn mark(created: u64, inode: u64) -> Mark {
+    (u128::from(inode) << 64 | u128::from(created)).to_le_bytes()
+}
+
+fn parts(mark: Mark) -> (u64, u64) {
+    let both = u128::from_le_bytes(mark);
+    (both as u64, (both >> 64) as u64)
+}
+
+pub(super) fn mark_of(about: &Metadata) -> Mark {
+    let created = about.created().ok();
+    let since_epoch = created.and_then(|at| at.duration_since(UNIX_EPOCH).ok());
+    #[cfg(unix)]
+    let inode = std::os::unix::fs::MetadataExt::ino(about);
+    #[cfg(not(unix))]
+    let inode = 0;
+    mark(since_epoch.map_or(0, |span| span.as_nanos() as u64), inode)
+}
+
+/// The time counts where both know it, since inodes are reused, and change on some file systems.
+pub(super) fn is_same_file(stored: Mark, found: Mark) -> bool {
+    let (stored_time, stored_inode) = parts(stored);
+    let (time, inode) = parts(found);
+    if stored_inode == 0 && stored_time != 0 {
+        // Releases up to 0.3 stored one of the two, in the place of the time.
+        stored_time == time || stored_time == inode
+    } else if stored_time != 0 && time != 0 {
+        stored_time == time
+    } else {
+        stored_inode == inode
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const TIME: u64 = 1_800_000_000_000_000_000;
+
+    #[test]
+    fn a_file_stays_the_same_for_a_build_that_knows_more_or_less_about_it() {
+        let views = [mark(TIME, 7), mark(0, 7)];
+        for found in views {
+            assert!(views.iter().all(|stored| is_same_file(*stored, found)));
+            assert!(is_same_file(mark(7, 0), found));
+        }
+        assert!(is_same_file(mark(TIME, 0), mark(TIME, 7)));
+        assert!(is_same_file(mark(TIME, 8), mark(TIME, 7)));
+    }
+
+    #[test]
+    fn a_copy_is_another_file_even_with_the_same_inode() {
+        for stored in [mark(TIME, 7), mark(TIME, 0)] {
+            assert!(!is_same_file(stored, mark(TIME + 1, 7)));
+            assert!(!is_same_file(stored, mark(0, 8)));
+        }
+        assert!(!is_same_file(mark(0, 7), mark(TIME, 8)));
+    }
+}
