@@ -37,15 +37,16 @@ test("from an https page, a tab starts, joins by an ordinary invite and has its 
 
 test("a tab starts with its code on another origin, and asks the browser to keep its storage", async (t) => {
   const [home, browser] = [await native(t), await launch(t)];
-  const [site, elsewhere] = [await serve(t, TEST_PAGE), await serve(t, TEST_PAGE)];
+  const [site, elsewhere] = [folder(), await serve(t, TEST_PAGE)];
+  await writeFile(join(site, "index.html"), `<script type="module" src="${elsewhere}page.js"></script>`);
   const page = await browser.newPage();
-  await page.route(site, (route) =>
-    route.fulfill({ contentType: "text/html", body: `<script type="module" src="${elsewhere}page.js"></script>` }),
-  );
-  await page.goto(site);
+  await page.goto(await serve(t, site));
   const greet = async (invite: string) => {
     let hasAsked = false;
-    navigator.storage.persist = async () => (hasAsked = true);
+    navigator.storage.persist = async () => {
+      hasAsked = true;
+      return true;
+    };
     const tom = await connect(invite, { data: "kept" });
     await tom.send(invite, "from afar");
     return hasAsked;

@@ -1,7 +1,18 @@
 /** Records in one file, `records`. Each line is a batch of changes in JSON, after the start of its SHA-256. */
 
 import { createHash } from "node:crypto";
-import { type FileHandle, mkdir, open, readdir, readFile, realpath, rename, rmdir, stat, writeFile } from "node:fs/promises";
+import {
+  type FileHandle,
+  mkdir,
+  open,
+  readdir,
+  readFile,
+  realpath,
+  rename,
+  rmdir,
+  stat,
+  writeFile,
+} from "node:fs/promises";
 import { join } from "node:path";
 import { isMainThread, threadId } from "node:worker_threads";
 import type { Change, Store, StoredRecord } from "../store.js";
