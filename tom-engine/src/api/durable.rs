@@ -52,6 +52,7 @@ impl Request {
             | Self::Anchor(_)
             | Self::Ports(_)
             | Self::Blocked(_)
+            | Self::Contacts(_)
             | Self::Serve(_)
             | Self::Unserve(_)
             | Self::Services(_)

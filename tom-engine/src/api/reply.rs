@@ -72,6 +72,8 @@ any_reply! {
     Ports(Vec<OpenedPort>),
     /// The reply to `blocked`.
     Blocked(Vec<Address>),
+    /// The reply to `contacts`.
+    [skip] Contacts(Vec<Contact>),
     /// The reply to `services`.
     [skip] Services(Vec<Served>),
     /// The reply to `accept`.
@@ -213,6 +215,11 @@ replies! {
         time: u32,
         /// Each `HOST:PORT` at which the peer says it can be dialled.
         at: Vec<String>,
+    }
+    /// Somebody whom the user has turned to.
+    Contact {
+        /// The contact's address.
+        address: Address,
     }
     /// An invite with which others can reach this node.
     Invite {

@@ -112,6 +112,8 @@ requests! {
     }
     /// Lists the blocked addresses.
     "blocked" Blocked -> Vec<Address> {}
+    /// Lists the contacts: those whom the user has written to, offered a file, invited to a group or joined.
+    [skip] "contacts" Contacts -> Vec<reply::Contact> {}
     /// Offers a service, which takes streams and calls. It admits only this node, allowed addresses and holders of grants.
     [skip] "serve" Serve -> reply::Done {
         /// The service's name: `NAME`, or `NAME@ADDRESS` to honour that address's grants too.

@@ -8,6 +8,7 @@ use alloc::vec::Vec;
 use tom_core::identity::PublicKey;
 
 use crate::Config;
+use crate::api::reply::Contact;
 use crate::output::Outputs;
 use crate::sorted::SortedMap;
 use crate::store_key::{BadRecord, Kind};
@@ -53,6 +54,15 @@ impl ContactList {
     pub(crate) fn has(&self, peer: &PublicKey) -> bool {
         let is_named = |named: &BTreeSet<PublicKey>| named.contains(peer);
         self.made.contains_key(peer) || self.named.as_ref().is_some_and(is_named)
+    }
+
+    /// Leaves out the node itself, which [`Self::begin`] may have added.
+    pub(crate) fn list(&self, own: &PublicKey) -> Vec<Contact> {
+        let others = self.made.keys().filter(|peer| *peer != own);
+        let contact = |peer: &PublicKey| Contact {
+            address: (*peer).into(),
+        };
+        others.map(contact).collect()
     }
 
     /// Whether the node takes only contacts.

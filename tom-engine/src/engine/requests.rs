@@ -207,6 +207,12 @@ impl<K: Keys> Engine<K> {
                 Handled::OK
             }
 
+            // Contacts.
+            Request::Contacts(_) => {
+                let own = messenger.base.address();
+                Now(Reply::Contacts(messenger.contacts.list(&own)))
+            }
+
             // The directory and services.
             Request::Find(request) => {
                 rooms.directory.find(messenger, id, &request)?;

@@ -88,6 +88,7 @@ fn ask_about_ports_and_grants(api: &mut Api) {
         api,
         json!({ "do": "grant", "holder": SOMEBODY, "service": "echo" }),
     );
+    done(api, json!({ "do": "submit", "to": SOMEBODY, "hex": "01" }));
     for request in [
         json!({ "do": "grants" }),
         json!({ "do": "confirm_grants" }),
@@ -97,6 +98,7 @@ fn ask_about_ports_and_grants(api: &mut Api) {
         json!({ "do": "close_port", "port": "org.example" }),
         json!({ "do": "block", "address": SOMEBODY }),
         json!({ "do": "blocked" }),
+        json!({ "do": "contacts" }),
         json!({ "do": "unblock", "address": SOMEBODY }),
     ] {
         assert_ne!(done(api, request), json!([]));
