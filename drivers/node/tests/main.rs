@@ -52,3 +52,5 @@ mod tape;
 mod tcp;
 #[cfg(unix)]
 mod ui;
+#[cfg(unix)]
+mod waiting;

@@ -146,10 +146,10 @@ fn a_relative_data_home_is_ignored() {
 }
 
 /// A disk of 32 MB; `None`, and a word about the reason, where a process may not mount one.
-struct Disk(Dir);
+pub(crate) struct Disk(pub(crate) Dir);
 
 impl Disk {
-    fn new(name: &str) -> Option<Self> {
+    pub(crate) fn new(name: &str) -> Option<Self> {
         let dir = Dir::new(name);
         fs::create_dir_all(dir.path()).unwrap();
         let mount = [
@@ -168,14 +168,14 @@ impl Disk {
         None
     }
 
-    fn fill(&self) {
+    pub(crate) fn fill(&self) {
         let mut file = fs::File::create(self.0.path().join("full")).unwrap();
         for len in [64 << 10, 512, 1] {
             while file.write_all(&vec![1; len]).is_ok() {}
         }
     }
 
-    fn make_room(&self) {
+    pub(crate) fn make_room(&self) {
         fs::remove_file(self.0.path().join("full")).unwrap();
     }
 }

@@ -79,10 +79,14 @@ pub enum Request {
         #[serde(skip_serializing_if = "Option::is_none")]
         port: Option<String>,
     },
-    /// The oldest unconfirmed message has been read, or `count` of them.
+    /// The oldest unconfirmed message has been read, or `count` of them, or the one with `from` and `id`.
     Taken {
         #[serde(skip_serializing_if = "Option::is_none")]
         count: Option<usize>,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        from: Option<String>,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        id: Option<String>,
     },
     /// Stop the stream. Answered once all confirmations are durable.
     Stop,

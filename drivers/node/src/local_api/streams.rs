@@ -1,15 +1,17 @@
 //! Requests that are answered with a stream: a message's progress, incoming messages, events, broadcasts.
 
 use std::collections::VecDeque;
+use std::ops::Range;
 use std::time::Duration;
 
 use futures_util::FutureExt;
 use serde_json::json;
 use tokio::sync::watch;
-use tom_engine::api::{Address, Hex};
+use tom_engine::api::{Address, Hex, ReceivedId};
 
 use super::connection::Connection;
 use super::json::{DeliveryAnswer, MessageAnswers};
+use super::server::address;
 use super::{Request, WrongInput};
 use crate::{Client, Held, Messages, Outgoing, Port};
 
@@ -88,10 +90,11 @@ pub(super) async fn listen(
             _ = ends.wait_for(|ends| *ends), if unconfirmed.is_empty() => None,
             line = connection.next_line() => {
                 let line = serde_json::from_str(&line?.unwrap_or_default());
-                let (Ok(Request::Taken { count }), 1..) = (line, unconfirmed.len()) else { break };
-                let count = count.unwrap_or(1);
-                anyhow::ensure!(count <= unconfirmed.len(), WrongInput(format!("`taken` confirms {count} messages of {}", unconfirmed.len())));
-                unconfirmed.drain(..count).for_each(|held| _ = held.take());
+                let (Ok(Request::Taken { count, from, id }), 1..) = (line, unconfirmed.len()) else { break };
+                let places = taken_places(&unconfirmed, count, from, id)?;
+                for held in unconfirmed.drain(places) {
+                    let _taken = held.take();
+                }
                 continue;
             }
             held = messages.next_held(), if has_room => held,
@@ -123,6 +126,38 @@ pub(super) async fn listen(
         connection.put(&json!({ "listening": false })).await?;
     }
     Ok(())
+}
+
+/// The places of the messages that a `taken` with these fields confirms.
+fn taken_places(
+    unconfirmed: &VecDeque<Held>,
+    count: Option<usize>,
+    from: Option<String>,
+    id: Option<String>,
+) -> Result<Range<usize>, WrongInput> {
+    if from.is_none() && id.is_none() {
+        let count = count.unwrap_or(1);
+        let held = unconfirmed.len();
+        if count > held {
+            return Err(WrongInput(format!(
+                "`taken` confirms {count} messages of {held}"
+            )));
+        }
+        return Ok(0..count);
+    }
+    let (Some(from), Some(id), None) = (from, id, count) else {
+        let what = "`taken` has either `count`, or both `from` and `id`";
+        return Err(WrongInput(what.into()));
+    };
+    let from = address(&from)?;
+    let id: ReceivedId = id.parse().map_err(WrongInput)?;
+    let is_meant = |held: &Held| held.from == from && ReceivedId::from(held.id.reference) == id;
+    match unconfirmed.iter().position(is_meant) {
+        Some(place) => Ok(place..place + 1),
+        None => Err(WrongInput(
+            "`taken` names no unconfirmed message of this connection".into(),
+        )),
+    }
 }
 
 pub(super) async fn events(client: &Client, connection: &mut Connection) -> anyhow::Result<()> {

@@ -55,3 +55,31 @@ fn after_a_crash_of_the_node_only_the_unconfirmed_message_comes_again() {
     assert_eq!(Api::tcp(&dir).receive()["id"], unconfirmed["id"]);
     assert_eq!(status(&dir)["waiting"], 1);
 }
+
+#[test]
+fn a_single_message_is_confirmed_ahead_of_older_ones() {
+    let [dir, from] = ["choosing", "sender"].map(Dir::new);
+    let node = start(&dir, &[]);
+    let sender = start(&from, &["--peer", &node.peer]);
+    let ids = ["01", "02", "03"].map(|hex| Api::unix(&from).deliver(&node, hex)["id"].take());
+    let listen = |count: usize| {
+        let mut client = Api::unix(&dir);
+        client.ask(json!({ "do": "listen", "confirm": true, "window": 8 }));
+        let next_id = |_| client.next().unwrap()["message"]["id"].take();
+        let ids: Vec<_> = (0..count).map(next_id).collect();
+        (client, ids)
+    };
+    for wrong in [
+        json!({ "do": "taken", "id": ids[1] }),
+        json!({ "do": "taken", "from": node.address(), "id": ids[1] }),
+        json!({ "do": "taken", "from": sender.address(), "id": ids[1], "count": 1 }),
+    ] {
+        let (mut client, got) = listen(3);
+        assert_eq!(got, ids);
+        assert_eq!(client.ask(wrong)["input"], true);
+    }
+    let (mut client, _) = listen(3);
+    client.put(json!({ "do": "taken", "from": sender.address(), "id": ids[1] }));
+    assert_eq!(client.ask(json!({ "do": "stop" }))["listening"], false);
+    assert_eq!(listen(2).1, [ids[0].clone(), ids[2].clone()]);
+}

@@ -20,6 +20,8 @@ mod screen;
 pub(super) mod text;
 mod typed;
 
+use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
 use anyhow::anyhow;
@@ -87,7 +89,7 @@ pub(crate) async fn run(common: &Common, args: ChatArgs) -> anyhow::Result<u8> {
     };
     let mut post = Post::open(host.talk().await?, who.address.to_string()).await;
     let ended = tokio::select! {
-        ended = chat.talk(typed, &mut post, Duration::from_secs(args.wait)) => ended,
+        ended = chat.talk(common, typed, &mut post, Duration::from_secs(args.wait)) => ended,
         () = ending::requested(false) => Ok(()),
     };
     let mut lines = chat.lines;
@@ -113,6 +115,7 @@ impl Chat<'_> {
     /// Runs until the input ends, then until all lines are proven or `wait` has passed.
     async fn talk(
         &mut self,
+        common: &Common,
         mut typed: Typed,
         post: &mut Post,
         wait: Duration,
@@ -122,7 +125,14 @@ impl Chat<'_> {
         // A connection for occasional queries.
         let mut node = self.host.talk().await?;
         self.screen.greet(self.json, &self.who.shown);
-        let hear = heard::listen(self.host, self.who, self.screen, self.json);
+        let has_heard = Arc::new(AtomicBool::new(false));
+        #[cfg(feature = "cli")]
+        {
+            let has_heard = has_heard.clone();
+            let is_reading = move || has_heard.swap(false, std::sync::atomic::Ordering::Relaxed);
+            super::waiting::announce(common, is_reading).await;
+        }
+        let hear = heard::listen(self.host, self.who, self.screen, common.json, &has_heard);
         tokio::pin!(hear);
         let mut new = Vec::new();
         let mut is_typing = true;

@@ -7,10 +7,12 @@
 //! | file | subject |
 //! |---|---|
 //! | `answer` | an answer both as a type and as JSON |
+//! | `patience` | what a command waits on |
 //! | `replies` | the answers that only the local API has |
 //! | `status` | the answer to `status` |
 
 mod answer;
+pub(crate) mod patience;
 pub(crate) mod replies;
 pub(crate) mod status;
 #[cfg(test)]
@@ -26,6 +28,7 @@ use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader, Lines};
 use tokio::net::TcpStream;
 use tom::api::from_json::{self, FromJson};
 use tom::api::{self, Event, TypedRequest, request};
+use tom::flavour::ROUTER;
 use tom::local_api::{Stream, Token};
 
 use super::{Common, WrongInput};
@@ -52,6 +55,8 @@ pub(crate) struct Connection {
     lines: Lines<BufReader<Stream>>,
     /// Messages have to be confirmed: a node of an earlier release does not wait for that.
     confirms: bool,
+    /// Notes are printed as JSON.
+    pub(crate) json: bool,
     /// The port to listen on.
     pub(crate) port: Option<String>,
 }
@@ -61,6 +66,7 @@ impl Connection {
         Self {
             lines: BufReader::with_capacity(BUFFER, stream).lines(),
             confirms: false,
+            json: false,
             port: None,
         }
     }
@@ -108,6 +114,17 @@ impl Connection {
     /// Reaches the node that the options name; `None` when none runs in the data directory. With `--api-file` a
     /// missing node is an error, so that no command starts its own under another identity.
     pub(crate) async fn find(common: &Common) -> anyhow::Result<Option<Self>> {
+        let Some(mut node) = Self::reach(common).await? else {
+            return Ok(None);
+        };
+        node.json = common.json;
+        if !ROUTER {
+            patience::watch_node(common);
+        }
+        Ok(Some(node))
+    }
+
+    async fn reach(common: &Common) -> anyhow::Result<Option<Self>> {
         let Some(file) = &common.api_file else {
             return Self::open(&common.dir()?).await;
         };
@@ -150,7 +167,7 @@ impl Connection {
             .get_mut()
             .write_all(&lines)
             .await
-            .context("the running node does not take the request")
+            .context("the running node does not take the request, and may have stopped")
     }
 
     /// The next answer; `None` when there are no more. Safe to cancel.
@@ -168,7 +185,7 @@ impl Connection {
             .lines
             .next_line()
             .await
-            .context("the running node hung up")?;
+            .context("the running node hung up, and may have stopped")?;
         let Some(line) = line else { return Ok(None) };
         serde_json::from_str(&line)
             .map(Some)
@@ -177,7 +194,7 @@ impl Connection {
 
     async fn expect_json(&mut self) -> anyhow::Result<Value> {
         let json = self.next_json().await?;
-        json.context("the running node hung up without an answer")
+        json.context("the running node hung up without an answer, and may have stopped")
     }
 
     /// Makes a request that only the local API has, and returns its first answer.
@@ -200,7 +217,12 @@ impl Connection {
     /// The typed calls below all go through this one. It is not generic, so a router's binary has it once.
     pub(crate) async fn call_for_json(&mut self, request: api::Request) -> anyhow::Result<Value> {
         self.put(&request).await?;
-        self.expect_json().await
+        match patience::reason_for(&request) {
+            Some(reason) if !ROUTER => {
+                patience::explain(self.json, reason, self.expect_json()).await
+            }
+            Some(_) | None => self.expect_json().await,
+        }
     }
 
     /// Makes a request of the engine's vocabulary, and returns the reply that it names.
@@ -270,9 +292,27 @@ impl Connection {
     /// Confirms the oldest messages, so that the node sends more.
     pub(crate) async fn confirm(&mut self, count: usize) -> anyhow::Result<()> {
         if self.confirms {
-            self.put(&Request::Taken { count: Some(count) }).await?;
+            let taken = Request::Taken {
+                count: Some(count),
+                from: None,
+                id: None,
+            };
+            self.put(&taken).await?;
         }
         Ok(())
+    }
+
+    /// The addresses of the node's contacts. A node of an earlier release lists none.
+    #[cfg(feature = "cli")]
+    pub(crate) async fn contacts(&mut self) -> anyhow::Result<Vec<String>> {
+        let Ok(json) = self.call_for_json(request::Contacts::new().into()).await else {
+            return Ok(Vec::new());
+        };
+        let contacts: Vec<replies::Contact> = read(&json)?;
+        Ok(contacts
+            .into_iter()
+            .map(|contact| contact.address)
+            .collect())
     }
 
     /// Stops listening. On return all confirmations are durable, unless the disk is failing.

@@ -97,7 +97,6 @@ impl Host {
 
     /// Connects to the node, and waits for it if it has stopped. Starting one here would keep a service from coming back.
     #[cfg(feature = "cli")]
-    #[allow(dead_code)]
     pub(crate) async fn wait_for_node(&self) -> Connection {
         if let Ok(Some(node)) = Connection::find(&self.common).await {
             return node;

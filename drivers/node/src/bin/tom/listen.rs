@@ -10,13 +10,14 @@ use tom::api::request;
 
 use super::chat::text;
 use super::control::replies::Message;
-use super::control::{Answer, Connection, add_fields};
+use super::control::{Answer, Connection, add_fields, patience};
 use super::host::Host;
 use super::reader::Reader;
 use super::{Common, DONE, Join, ending, say, who};
 
 /// How often the node is asked what people call themselves.
 const NAMES_AGAIN: Duration = Duration::from_secs(1);
+const NO_MESSAGE: &str = "waiting for messages; end with Ctrl-C";
 
 #[derive(Debug, Args)]
 #[command(
@@ -63,6 +64,8 @@ pub(crate) async fn run(common: &Common, args: ListenArgs) -> anyhow::Result<u8>
     if node.listen(None, window).await? {
         say::aside(say::OTHER_LISTENER);
     }
+    #[cfg(feature = "cli")]
+    super::waiting::announce(common, || true).await;
     // Only a command that runs its own node needs to clean up on a signal.
     let ended = async {
         match host.own() {
@@ -92,10 +95,18 @@ async fn print(
     let mut people = who::Directory::open(&dir, Vec::new())?;
     // The node confirms the oldest, so none that it has handed over may be skipped.
     let mut unprinted = Vec::new();
+    let mut is_first = true;
     while left > 0 {
         if unprinted.is_empty() {
+            let next = async {
+                if std::mem::take(&mut is_first) {
+                    patience::explain(common.json, NO_MESSAGE, node.next_messages()).await
+                } else {
+                    node.next_messages().await
+                }
+            };
             unprinted = tokio::select! {
-                messages = node.next_messages() => messages?,
+                messages = next => messages?,
                 () = reader.gone() => return Ok(()),
             };
         }

@@ -64,6 +64,8 @@ mod transfer;
 #[cfg(feature = "cli")]
 mod ui;
 #[cfg(feature = "cli")]
+mod waiting;
+#[cfg(feature = "cli")]
 mod web;
 mod who;
 

@@ -48,14 +48,12 @@ pub(super) async fn run(client: Client, dir: PathBuf, joins: bool) {
         );
     }
     let mut linked = BTreeSet::new();
-    let mut waiting = 0;
-    let mut told_waiting = 0;
     let mut allowance = Allowance {
         since: Instant::now(),
         used: 0,
     };
     loop {
-        // This also gives a new neighbour the time to tell its name, and a listener to take a message.
+        // This also gives a new neighbour the time to tell its name.
         tokio::time::sleep(LOOK).await;
         let Ok(report) = client.report().await else {
             return;
@@ -71,20 +69,6 @@ pub(super) async fn run(client: Client, dir: PathBuf, joins: bool) {
             }
             linked = now;
         }
-        // Only a message that has waited through two looks has no listener.
-        let stayed = waiting.min(report.waiting);
-        waiting = report.waiting;
-        // Ever more seldom, so that nobody can fill the log.
-        if stayed > 0 && stayed >= 2 * told_waiting {
-            let what = if stayed == 1 {
-                "message waits"
-            } else {
-                "messages wait"
-            };
-            say::line(format_args!("{stayed} {what}; read with `tom listen`"));
-            told_waiting = stayed;
-        }
-        told_waiting = told_waiting.min(stayed);
     }
 }
 

@@ -190,6 +190,15 @@ pub(crate) async fn run(
             args.join.names_anybody(),
         ));
     }
+    #[cfg(feature = "cli")]
+    if !common.json {
+        // The environment may name another node's file.
+        let own = Common {
+            api_file: None,
+            ..common.clone()
+        };
+        super::waiting::announce(&own, || false).await;
+    }
     tom::spawn(invited::watch(
         common.json,
         client.clone(),

@@ -137,11 +137,20 @@ pub(crate) fn error(json: bool, error: &anyhow::Error) {
     }
 }
 
+static NOTE_PRINTER: OnceLock<Box<dyn Fn(String) + Send + Sync>> = OnceLock::new();
+
+/// From now on, notes go to a line editor. On stderr they would land in the line being typed.
+pub(crate) fn print_notes_with(print: impl Fn(String) + Send + Sync + 'static) {
+    let _once = NOTE_PRINTER.set(Box::new(print));
+}
+
 /// Prints a note to stderr. In JSON mode it prints the fields together with the text.
 pub(crate) fn note(json: bool, mut fields: Value, text: &str) {
     if json {
         add_fields(&mut fields, json!({ "note": text }));
         aside(format_args!("{fields}"));
+    } else if let Some(print) = NOTE_PRINTER.get() {
+        print(format!("tom: {text}"));
     } else {
         aside(format_args!("tom: {text}"));
     }

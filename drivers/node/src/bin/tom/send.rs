@@ -12,7 +12,7 @@ use tom::api::{Id, request};
 use tom::local_api;
 
 use super::control::replies::Delivery;
-use super::control::{self, Answer, Connection, Request, add_fields};
+use super::control::{self, Answer, Connection, Request, add_fields, patience};
 use super::{Common, DONE, Join, NOT_PROVEN, WrongInput, invited, say, status, who};
 
 /// More than any message may have, but small enough to reach the node and get its error.
@@ -22,6 +22,8 @@ const TOO_LONG: u64 = 80 << 10;
 pub(super) const ACCEPTED: Duration = Duration::from_secs(10);
 pub(super) const NOT_ACCEPTED: &str = "the node has not accepted the message in 10 s: its disk or its outbox is full; \
     make room, see `tom outbox`, and then look there before you send it again";
+const NO_ROOM: &str =
+    "waiting for the node to accept the message; its disk or its outbox may be full";
 
 #[derive(Debug, Args)]
 #[command(
@@ -110,8 +112,9 @@ pub(crate) async fn run(common: &Common, mut args: SendArgs) -> anyhow::Result<u
         args.join.invites,
     ));
     let message = Outgoing::new(to, bytes).port(port.unwrap_or_default());
-    let mut sending = accepted(client.submit(message)).await??;
-    let delivery = sending.wait(wait).await;
+    let submitted = patience::explain(common.json, NO_ROOM, client.submit(message));
+    let mut sending = accepted(submitted).await??;
+    let delivery = patience::explain(common.json, patience::PROOF, sending.wait(wait)).await;
     let afterwards = if args.join.no_store {
         say::NOBODY_TRIES
     } else {
@@ -133,11 +136,13 @@ pub(crate) async fn run(common: &Common, mut args: SendArgs) -> anyhow::Result<u
 
 /// Reads the running node's two answers: one when it has accepted the message, and one when the wait is over.
 async fn follow(common: &Common, node: &mut Connection, no_wait: bool) -> anyhow::Result<Outcome> {
-    let first = accepted(node.answer::<Delivery>()).await??;
+    let first = patience::explain(common.json, NO_ROOM, node.answer::<Delivery>());
+    let first = accepted(first).await??;
     let first = first.context("the running node hung up and has not taken the message")?;
     super::radio::note_wait(common.json, &first);
     let was_held = first.radio_wait_ms.is_some();
-    let last = node.answer().await?.unwrap_or(first);
+    let last = patience::explain(common.json, patience::PROOF, node.answer()).await?;
+    let last = last.unwrap_or(first);
     if !was_held {
         super::radio::note_wait(common.json, &last);
     }

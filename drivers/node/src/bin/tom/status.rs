@@ -29,6 +29,13 @@ pub(crate) async fn run(common: &Common) -> anyhow::Result<u8> {
     for line in lines(&control::read(&json)?, &names) {
         say::line(line);
     }
+    #[cfg(feature = "cli")]
+    {
+        let mut announcer = super::waiting::Announcer::new(tokio::time::Instant::now());
+        for line in super::waiting::news(common, &mut node, &mut announcer).await? {
+            say::line(format_args!("for you    {line}"));
+        }
+    }
     Ok(DONE)
 }
 
@@ -144,7 +151,7 @@ pub(crate) fn warn(json: bool, status: &Status) {
 /// Problems that the user has to fix.
 fn warnings(status: &Status) -> Vec<String> {
     let mut lines = Vec::new();
-    if status.store == "fails" {
+    if status.store_fails() {
         lines.push("store      takes nothing, so messages wait: is its disk full?".into());
     }
     if status.twin.is_some() {

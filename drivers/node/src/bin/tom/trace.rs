@@ -9,7 +9,7 @@ use tom::api::request;
 use tom::names::{Names, claimed};
 
 use super::control::replies::Delivery;
-use super::control::{Answer, Connection, Request};
+use super::control::{Answer, Connection, Request, patience};
 use super::host::Host;
 use super::who::Who;
 use super::{Common, DONE, Join, NOT_PROVEN, say, who};
@@ -84,7 +84,7 @@ pub(crate) async fn furthest(
     last: &mut Answer<Delivery>,
 ) -> anyhow::Result<()> {
     while !last.delivered
-        && let Some(answer) = node.answer().await?
+        && let Some(answer) = patience::explain(node.json, patience::PROOF, node.answer()).await?
     {
         *last = answer;
     }

@@ -13,7 +13,10 @@ use crate::control::{Connection, Request};
 use crate::conversation::{Entry, Update};
 use crate::groups::named::{self, Group};
 use crate::groups::read::{Cursor, ReadPost};
-use crate::{Common, DONE, NOT_PROVEN, ending, groups, say, who};
+use crate::{Common, DONE, NOT_PROVEN, ending, groups, say, waiting, who};
+
+/// The user is told of lines that lack a proof after this long.
+const SLOW: Duration = Duration::from_secs(3);
 
 struct Chat<'a> {
     json: bool,
@@ -89,7 +92,9 @@ impl Chat<'_> {
         for post in cursor.catch_up(&mut self.group).await? {
             self.show(post).await?;
         }
+        waiting::announce(common, || false).await;
         let mut end = None;
+        let mut slow_at = None;
         while end.is_none() || !self.open.is_empty() {
             tokio::select! {
                 event = events.next_event() => {
@@ -98,10 +103,20 @@ impl Chat<'_> {
                     }
                 }
                 line = typed.recv(), if end.is_none() => match line {
-                    Some(line) => self.post(line?.1).await?,
+                    Some(line) => {
+                        self.post(line?.1).await?;
+                        slow_at.get_or_insert_with(|| Instant::now() + SLOW);
+                    }
                     None => end = Some(Instant::now() + wait),
                 },
+                () = sleep_until(slow_at.unwrap_or_else(Instant::now)), if slow_at.is_some() => {
+                    slow_at = None;
+                    self.report_slow_lines();
+                }
                 () = sleep_until(end.unwrap_or_else(Instant::now)), if end.is_some() => break,
+            }
+            if self.open.is_empty() {
+                slow_at = None;
             }
             let mark = if self.typed == 0 {
                 " "
@@ -113,6 +128,14 @@ impl Chat<'_> {
             self.screen.mark(mark, self.typed);
         }
         Ok(())
+    }
+
+    fn report_slow_lines(&self) {
+        let text = format!(
+            "waiting for the proofs of members who may be offline; lines without all: {}",
+            self.open.len()
+        );
+        say::note(self.json, json!({ "waiting": true }), &text);
     }
 
     async fn update(&mut self, update: Update, cursor: &mut Cursor) -> anyhow::Result<()> {

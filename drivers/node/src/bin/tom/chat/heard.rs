@@ -1,17 +1,20 @@
 //! A chat's incoming messages.
 
+use std::sync::atomic::{AtomicBool, Ordering};
+
 use anyhow::anyhow;
 
 use super::screen::Screen;
 use super::{Host, Who, gone, say, text};
 use crate::conversation::Entry;
 
-/// Shows messages until the node stops. Each is then confirmed and marked as read.
+/// Shows messages until the node stops. Each is then confirmed and marked as read. It sets `has_heard` at each.
 pub(super) async fn listen(
     host: &Host,
     who: &Who,
     screen: &Screen,
     json: bool,
+    has_heard: &AtomicBool,
 ) -> anyhow::Result<()> {
     let mut ears = host.talk().await?;
     let mut node = host.talk().await?;
@@ -27,6 +30,7 @@ pub(super) async fn listen(
         if messages.is_empty() {
             return Err(gone());
         }
+        has_heard.store(true, Ordering::Relaxed);
         let with_text = messages.iter().filter(|message| !message.is_trace());
         let entries: Vec<Entry> = with_text.map(|message| Entry::received(message)).collect();
         let lines: Vec<String> = if json {

@@ -45,6 +45,8 @@ impl Screen {
             return Ok((Self::Plain(Reader::open()?), typed::lines()));
         }
         let (editor, typed) = Editor::start();
+        let desk = editor.desk.clone();
+        say::print_notes_with(move |note| lock(&desk).print(note, None));
         Ok((Self::Edited(editor), typed))
     }
 

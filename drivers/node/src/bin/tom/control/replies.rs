@@ -49,6 +49,10 @@ readable! {
         us: u64,
         radio_wait_ms: Option<u64>,
     }
+    /// An item of the reply to `contacts`, which may have thousands.
+    Contact {
+        address: String,
+    }
     /// An incoming message.
     Message {
         from: String,

@@ -102,6 +102,10 @@ readable! {
 }
 
 impl Status {
+    pub(crate) fn store_fails(&self) -> bool {
+        self.store == "fails"
+    }
+
     /// Whether the node has a direct link to this address.
     pub(crate) fn has_link(&self, address: &str) -> bool {
         self.links.iter().any(|link| link.peer == address)

@@ -1,7 +1,7 @@
 use serde_json::json;
 use tom::api::reply::{KnownPeer, Path, Unsettled};
 
-use super::replies::{Admitted, Delivery, Failure, Listening, Message, Version};
+use super::replies::{Admitted, Contact, Delivery, Failure, Listening, Message, Version};
 use super::status::{DropCount, Link, Mapping, Nat, Network, Radio, Reachability, Source, Status};
 use super::*;
 
@@ -35,6 +35,7 @@ fn every_key_that_the_command_reads_is_in_the_schema() {
         Version::KEYS,
         Listening::KEYS,
         Delivery::KEYS,
+        Contact::KEYS,
         Message::KEYS,
         Status::KEYS,
         Link::KEYS,

@@ -139,7 +139,9 @@ pub(super) async fn publish(common: &Common, args: PubArgs) -> anyhow::Result<u8
     let hex = super::given_body(args.text)?;
     let mut topic = args.topic.join(common).await?;
     let wait = Duration::from_secs(args.wait.into());
-    let peers = topic.publish(hex, args.grant, wait).await?;
+    let published = topic.publish(hex, args.grant, wait);
+    let reason = "waiting for another node that subscribes";
+    let peers = crate::control::patience::explain(common.json, reason, published).await?;
     if common.json {
         say::line(json!({ "topic": topic.id, "peers": peers }));
     } else if peers == 0 {
