@@ -1,5 +1,7 @@
 //! `tom ui` in a real terminal of 80 x 24.
 
+mod everyday;
+
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
 
@@ -305,7 +307,7 @@ fn an_invitation_is_a_request_and_a_post_shows_who_has_proven_it() {
 }
 
 #[test]
-fn it_needs_a_terminal_and_ends_with_its_node() {
+fn it_needs_a_terminal_and_can_be_quit_without_its_node() {
     let (ann, ben) = pair();
     ann.fails(&["ui"], 2, "needs a terminal");
     let Some(ui) = window(&ann, &["--no-history"]) else {
@@ -317,6 +319,10 @@ fn it_needs_a_terminal_and_ends_with_its_node() {
     ui.enters("anybody there?");
     ui.sees(&["you", "no proof yet"]);
     ann.ok(&["stop"]);
-    assert_eq!(ui.code(), "exit code 1");
-    assert!(ui.rows().contains(&"not proven delivered yet: 1".into()));
+    ui.sees(&["the node has stopped"]);
+    let screen = ui.quits();
+    assert!(
+        screen.contains("ben: unread\nnot proven delivered yet: 1\n"),
+        "{screen}"
+    );
 }

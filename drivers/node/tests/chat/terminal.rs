@@ -76,6 +76,17 @@ impl Terminal {
             .unwrap();
     }
 
+    /// The value of one of tmux's formats, such as `#{pane_title}`.
+    pub(crate) fn property(&self, format: &str) -> String {
+        let value = self.tmux(&["display-message", "-p", format]).unwrap();
+        value.trim_end().to_owned()
+    }
+
+    /// The screen as a selection would copy it: what the terminal has wrapped is one line.
+    pub(crate) fn copied(&self) -> String {
+        self.tmux(&["capture-pane", "-p", "-J"]).unwrap()
+    }
+
     /// The rows that are not empty.
     pub(crate) fn rows(&self) -> Vec<String> {
         let screen = self.tmux(&["capture-pane", "-p", "-S", "-"]).unwrap();

@@ -14,6 +14,8 @@ use crate::{WrongInput, say};
 
 /// The digits of a message's id that every answer and event has.
 const SHORT_ID: usize = 16;
+/// A post expires this long after it was written.
+pub(crate) const POST_LIFE_SECS: i64 = 86_100;
 
 /// A message, a post or a file. Its JSON is a line of the history of `tom ui`, so its fields have to stay.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -36,6 +38,8 @@ pub(crate) struct Entry {
     /// Only in the history's file, where such a line removes the entry.
     pub(crate) trimmed: bool,
     pub(crate) state: DeliveryState,
+    /// Of an own message: the user has taken it back.
+    pub(crate) recalled: bool,
     /// Of an own message: how many other nodes hold it.
     pub(crate) holders: u64,
     /// Of an own post: each member, and whether they have proven it.
@@ -122,6 +126,7 @@ impl Entry {
             None => String::from_utf8_lossy(&post.hex.0).into_owned(),
         };
         Self {
+            time: i64::from(post.expires) - POST_LIFE_SECS,
             order: post.order.to_string(),
             text,
             file: json!(post.file),

@@ -3,11 +3,13 @@
 use std::path::Path;
 
 use anyhow::{Context, bail, ensure};
+use tom::MessageState;
 use tom::api::{GroupState, Hex, TransferState, request};
 
-use super::model::Model;
+use super::model::{Model, ShownInvite};
+use super::paths;
 use crate::control::Call;
-use crate::conversation::{Attachment, Entry, is_person};
+use crate::conversation::{Attachment, Entry, Progress, is_person};
 use crate::{say, transfer, who};
 
 /// The files of groups that are being hashed or fetched.
@@ -47,7 +49,15 @@ impl Model<'_> {
                 self.open(String::new());
                 return Ok("blocked; `tom unblock` undoes that".into());
             }
-            ("file", path) if !path.is_empty() => self.offer(path).await?,
+            ("invite", "") => self.make_invite().await?,
+            ("invite", who) => return self.invite_member(who).await,
+            ("group", name) if !name.is_empty() => return self.create_group(name).await,
+            ("recall", "") => return self.recall().await,
+            ("file", text) if !text.is_empty() => {
+                for path in paths::meant(text) {
+                    self.offer(&path).await?;
+                }
+            }
             ("accept", folder) => self.accept(folder).await?,
             ("decline", "") => self.decline().await?,
             ("history", "on") => self.history.switch_on()?,
@@ -55,6 +65,58 @@ impl Model<'_> {
             _ => bail!("no such command; F1 lists them, and // sends a line that begins with /"),
         }
         Ok(String::new())
+    }
+
+    async fn make_invite(&mut self) -> anyhow::Result<()> {
+        let made = self.ask(request::Invite::new()).await?.typed;
+        self.view.invite = Some(ShownInvite {
+            link: made.invite,
+            warnings: made.warnings,
+            joined_at: None,
+        });
+        Ok(())
+    }
+
+    async fn create_group(&mut self, name: &str) -> anyhow::Result<String> {
+        let group = self
+            .ask(request::CreateGroup::new(name.into()))
+            .await?
+            .typed;
+        self.open(group.group.to_string());
+        self.groups.push(group);
+        Ok("/invite WHO brings somebody in".into())
+    }
+
+    async fn invite_member(&mut self, who: &str) -> anyhow::Result<String> {
+        let group = self.open_group();
+        let group =
+            group.context("first choose a group, with Tab, or make one with /group NAME")?;
+        let who = who::entitled(self.common, who, "to join the group")?;
+        if let Some(invite) = &who.invite {
+            self.ask(request::Join::new(invite.to_string())).await?;
+        }
+        self.ask(request::InviteMember::new(group, who.address.into()))
+            .await?;
+        Ok(format!(
+            "invited {}; they have a day to answer",
+            who.in_full()
+        ))
+    }
+
+    /// Takes back the selected message, or else the last one that has no proof.
+    async fn recall(&mut self) -> anyhow::Result<String> {
+        let is_meant = |entry: &&Entry| {
+            let is_chosen = self.view.selected.as_ref().is_none_or(|key| entry.is(key));
+            is_chosen && entry.state.is_under_way()
+        };
+        let key = self.shown().into_iter().rfind(is_meant).map(Entry::key);
+        let key = key.context("only a message of yours that has no proof yet can be recalled")?;
+        self.ask(request::Recall::new(say::parse(&key.id)?)).await?;
+        self.history.change(&key, |entry| {
+            entry.recalled = true;
+            entry.advance(Progress::reached(MessageState::Expired));
+        });
+        Ok("recalled; it may have arrived all the same".into())
     }
 
     /// A stranger may suggest the name of a friend.
@@ -83,6 +145,11 @@ impl Model<'_> {
 
     async fn send(&mut self, line: &str) -> anyhow::Result<String> {
         ensure!(self.view.search.is_none(), "first end the search, with Esc");
+        // The node would keep the line, and a second try would send it twice.
+        ensure!(
+            !self.status.store_fails(),
+            "not sent: the node cannot write to its disk, which may be full"
+        );
         let hex = Hex(line.into());
         if let Some(group) = self.open_group() {
             self.ask(request::Post::new(group, hex)).await?;
@@ -97,8 +164,8 @@ impl Model<'_> {
         Ok(String::new())
     }
 
-    async fn offer(&mut self, path: &str) -> anyhow::Result<()> {
-        let path = whole(path)?;
+    async fn offer(&mut self, path: &Path) -> anyhow::Result<()> {
+        let path = transfer::whole(path)?;
         if let Some(group) = self.open_group() {
             let post = request::PostFile::new(group, path);
             return self.begin(post, |_| String::new()).await;
@@ -163,10 +230,14 @@ impl Model<'_> {
             self.view.selected.is_some() || !transfer::is_hidden(&file.name),
             "that file is hidden, and programs may run it unasked; if you expect it, select it with ↑"
         );
-        let into = whole(match folder {
+        let folder = match folder {
             "" => transfer::begun_in(file.path.as_deref(), file.done).unwrap_or("."),
             folder => folder,
-        })?;
+        };
+        let [into] = &paths::meant(folder)[..] else {
+            bail!("name only one folder");
+        };
+        let into = transfer::whole(into)?;
         let Some(group) = self.open_group() else {
             return self.ask(request::GetFile::new(id, into)).await.map(drop);
         };
@@ -187,14 +258,5 @@ impl Model<'_> {
         }
         let (id, _) = self.file(|entry| is_person(&entry.chat))?;
         self.ask(request::CancelTransfer::new(id)).await.map(drop)
-    }
-}
-
-/// No shell has seen the path, so `~` is still there.
-fn whole(path: &str) -> anyhow::Result<String> {
-    let in_home = Path::new(path).strip_prefix("~").ok();
-    match in_home.zip(std::env::home_dir()) {
-        Some((rest, home)) => transfer::whole(&home.join(rest)),
-        None => transfer::whole(Path::new(path)),
     }
 }

@@ -10,7 +10,7 @@ use textwrap::core::display_width;
 use tom::api::from_json::Named;
 use tom::api::{GroupState, TransferState};
 
-use super::model::{Chat, Model};
+use super::model::{Chat, Model, ShownInvite};
 use super::rows;
 use crate::chat::text::harmless;
 use crate::conversation::{Key, is_person};
@@ -26,41 +26,34 @@ const PROMPT: &str = "> ";
 const HINT: &str = "Tab conversation · ↑↓ select · Ctrl-P path · Ctrl-F search · F1 help";
 const HELP: &str = "\
 Tab, Shift-Tab   next and previous conversation
-↑ ↓, PgUp PgDn   select a message, scroll
+↑ ↓, PgUp PgDn   select a message, scroll; Esc ends that
 Ctrl-P           its path, or who has proven it
-Esc              end a selection or a search
+Alt-Enter        a line break, and so is Ctrl-J
 Ctrl-C, /quit    end
-
 /open WHO        a name, an address or an invite
-/search WORDS    in all conversations; Enter goes
-                 to the selected message
+/invite          make an invite that brings somebody in
+/group NAME      make a group
+/invite WHO      invite somebody to the open group
+/file PATH       offer a file or a folder, or drop it in
+/accept [FOLDER] take a file, or join a group
+/decline         refuse either, or end a transfer
+/recall          take back a message that has no proof
+/search WORDS    in all conversations; Enter goes there
 /read            mark the rest as read, without receipts
 /name NAME       give this person a name
 /block           shut them out, delete their messages
-/file PATH       offer a file or a folder
-/accept [FOLDER] take a file, or join a group
-/decline         refuse either, or end a transfer
-/history off|on  delete the history, or keep one
-
-`tom invite` and `tom group` work beside this window.";
+/history off|on  delete the history, or keep one";
+/// The row in which an invite begins.
+pub(super) const INVITE_ROW: u16 = 2;
 
 /// Returns the entries that are on the screen.
 pub(super) fn window(frame: &mut Frame<'_>, model: &mut Model<'_>) -> Vec<Key> {
     let area = frame.area();
-    let foot = match &model.notice {
-        Some((notice, is_problem)) => {
-            let style = if *is_problem {
-                Style::new().red()
-            } else {
-                Style::new()
-            };
-            let rows = rows::wrap("", notice, area.width)
-                .into_iter()
-                .take(MAX_NOTICE_ROWS);
-            rows.map(|row| row.style(style)).collect()
-        }
-        None => vec![Line::from(HINT).dim()],
-    };
+    if let Some(shown) = &model.view.invite {
+        invite(frame, shown);
+        return Vec::new();
+    }
+    let foot = foot(model, area.width);
     let heights = [Length(1), Fill(1), Length(foot.len() as u16)];
     let [top, middle, bottom] = area.layout(&Layout::vertical(heights));
     let side = if area.width < NARROW { 0 } else { SIDE };
@@ -83,6 +76,44 @@ pub(super) fn window(frame: &mut Frame<'_>, model: &mut Model<'_>) -> Vec<Key> {
     entries(frame, model, pane)
 }
 
+/// What holds up the node, and the notice; or else the hint.
+fn foot(model: &Model<'_>, width: u16) -> Vec<Line<'static>> {
+    let obstacle = rows::wrap("", model.obstacle().unwrap_or_default(), width);
+    let mut foot: Vec<_> = obstacle.into_iter().map(Stylize::red).collect();
+    if let Some((notice, is_problem)) = &model.notice {
+        let style = if *is_problem {
+            Style::new().red()
+        } else {
+            Style::new()
+        };
+        let rows = rows::wrap("", notice, width).into_iter();
+        foot.extend(rows.take(MAX_NOTICE_ROWS).map(|row| row.style(style)));
+    }
+    if foot.is_empty() {
+        foot.push(Line::from(HINT).dim());
+    }
+    foot
+}
+
+/// Nothing stands beside the link, so that it can be selected and copied.
+fn invite(frame: &mut Frame<'_>, invite: &ShownInvite) {
+    let area = frame.area();
+    let mut rows = vec![Line::default(); INVITE_ROW.into()];
+    rows[0] = Line::from("Your invite. Copy it, and press Esc.").bold();
+    let link: Vec<char> = invite.link.chars().collect();
+    for row in link.chunks(area.width.max(1).into()) {
+        rows.push(Line::from(String::from_iter(row)));
+    }
+    rows.push(Line::default());
+    let advice = "They join with /open LINK, or with `tom node --join LINK`. `tom invite` shows a QR code too.";
+    rows.extend(rows::wrap("", advice, area.width));
+    for warning in &invite.warnings {
+        let warning = rows::wrap("", warning, area.width).into_iter();
+        rows.extend(warning.map(Stylize::yellow));
+    }
+    frame.render_widget(Paragraph::new(rows), area);
+}
+
 fn status(model: &Model<'_>) -> String {
     let status = &model.status;
     let name = status
@@ -90,6 +121,7 @@ fn status(model: &Model<'_>) -> String {
         .clone()
         .unwrap_or_else(|| model.name(&status.address));
     let links = match status.links.len() {
+        _ if model.node_problem.is_some() => "no node".into(),
         0 => "no link".into(),
         1 => "1 link".into(),
         count => format!("{count} links"),
@@ -99,12 +131,17 @@ fn status(model: &Model<'_>) -> String {
     } else {
         " · history off"
     };
+    let disk = if status.store_fails() {
+        " · disk full"
+    } else {
+        ""
+    };
     let dropped = match model.dropped {
         0 => String::new(),
         count => format!(" · {count} unread dropped"),
     };
     format!(
-        " {name} · role: {} · {links}{history}{dropped}",
+        " {name} · role: {} · {links}{disk}{history}{dropped}",
         status.role.as_deref().unwrap_or_default()
     )
 }

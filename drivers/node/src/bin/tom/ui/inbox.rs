@@ -5,29 +5,38 @@ use std::collections::VecDeque;
 use anyhow::ensure;
 
 use super::model::Model;
-use crate::control::replies::Message;
-use crate::control::{Answer, Connection};
+use crate::control::replies::{Message, Version};
+use crate::control::{Answer, Connection, Request};
 use crate::conversation::Key;
 use crate::say;
 
 const MAX_UNCONFIRMED: usize = 256;
-/// When that many are held, strangers' messages among this many of the oldest give way.
+/// When that many are held, this many of the oldest of strangers give way.
 const MAY_GIVE_WAY: usize = MAX_UNCONFIRMED / 4;
+/// The version of the local API from which `taken` can name a message.
+const API_WITH_SINGLE_CONFIRMATION: u32 = 3;
 
 pub(super) struct Inbox {
     node: Connection,
-    /// Oldest first, which is the only order in which they can be confirmed.
+    /// A node of an earlier release confirms only the oldest.
+    confirms_any: bool,
+    /// Oldest first.
     unconfirmed: VecDeque<Key>,
 }
 
 impl Inbox {
     pub(super) async fn open(model: &mut Model<'_>) -> anyhow::Result<Self> {
         let mut node = model.host.talk().await?;
+        let version = node.ask::<Version>(&Request::Version).await;
+        let confirms_any = version.is_ok_and(|version| version.api >= API_WITH_SINGLE_CONFIRMATION);
         if node.listen(None, MAX_UNCONFIRMED).await? {
             model.complain(say::OTHER_LISTENER);
         }
-        let unconfirmed = VecDeque::new();
-        Ok(Self { node, unconfirmed })
+        Ok(Self {
+            node,
+            confirms_any,
+            unconfirmed: VecDeque::new(),
+        })
     }
 
     /// Safe to cancel.
@@ -53,21 +62,30 @@ impl Inbox {
             !model.history.is_kept() && model.history.get(key).is_some_and(|entry| entry.unread)
         };
         let strangers = model.strangers();
-        let may_give_way = if self.is_full() { MAY_GIVE_WAY } else { 0 };
-        let is_done = |(place, key): &(usize, &Key)| {
-            !is_only_in_memory(key) || (*place < may_give_way && strangers.contains(&key.chat))
-        };
-        let count = self
-            .unconfirmed
-            .iter()
-            .enumerate()
-            .take_while(is_done)
-            .count();
-        if count > 0 {
-            self.unconfirmed.drain(..count);
-            self.node.confirm(count).await?;
+        let mut may_give_way = if self.is_full() { MAY_GIVE_WAY } else { 0 };
+        let mut oldest = 0;
+        let mut later = Vec::new();
+        for key in std::mem::take(&mut self.unconfirmed) {
+            let must_stay = is_only_in_memory(&key);
+            let gives_way = must_stay && may_give_way > 0 && strangers.contains(&key.chat);
+            may_give_way -= usize::from(gives_way);
+            let is_oldest = self.unconfirmed.is_empty();
+            if (must_stay && !gives_way) || !(is_oldest || self.confirms_any) {
+                self.unconfirmed.push_back(key);
+            } else if is_oldest {
+                oldest += 1;
+            } else {
+                later.push(Request::Taken {
+                    count: None,
+                    from: Some(key.author),
+                    id: Some(key.id),
+                });
+            }
         }
-        Ok(())
+        if oldest > 0 {
+            self.node.confirm(oldest).await?;
+        }
+        self.node.put_all(&later).await
     }
 
     /// Leaves the unconfirmed messages with the node, unless the user has seen them all.

@@ -5,6 +5,7 @@ use tui_input::Input;
 use tui_input::backend::crossterm::EventHandler;
 
 use super::model::Model;
+use super::paths;
 
 /// The rows that PgUp and PgDn move, which is less than the pane of a small window has.
 const PAGE: usize = 12;
@@ -12,12 +13,17 @@ const PAGE: usize = 12;
 impl Model<'_> {
     pub(super) async fn take(&mut self, event: &Event) {
         if let Event::Paste(text) = event {
-            self.paste(text);
+            self.view.invite = None;
+            self.paste_or_drop(text);
         }
         let Some(key) = event.as_key_event().filter(|key| !key.is_release()) else {
             return;
         };
         self.notice = None;
+        let closes_invite = self.view.invite.take().is_some();
+        if closes_invite && matches!(key.code, KeyCode::Enter | KeyCode::Esc) {
+            return;
+        }
         match (key.code, key.modifiers.contains(KeyModifiers::CONTROL)) {
             (KeyCode::Char('c'), true) => self.has_ended = true,
             (KeyCode::Char('f'), true) if self.draft().value().is_empty() => self.paste("/search "),
@@ -36,8 +42,24 @@ impl Model<'_> {
             (KeyCode::Down, _) => self.select(1),
             (KeyCode::PageUp, _) => self.view.scroll += PAGE,
             (KeyCode::PageDown, _) => self.view.scroll = self.view.scroll.saturating_sub(PAGE),
+            // Most terminals report Shift-Enter as Enter, but all have Ctrl-J.
+            (KeyCode::Char('j'), true) => self.paste("\n"),
+            (KeyCode::Enter, _) if !key.modifiers.is_empty() => self.paste("\n"),
             (KeyCode::Enter, _) => self.enter().await,
             _ => drop(self.draft().handle_event(event)),
+        }
+    }
+
+    /// A file that is dropped on an empty line gets the command that offers it.
+    fn paste_or_drop(&mut self, text: &str) {
+        let typed = self.draft().value().trim().to_owned();
+        // Several files may come on a line each.
+        let dropped = text.replace(['\r', '\n'], " ");
+        if matches!(typed.as_str(), "" | "/file" | "/accept") && paths::is_dropped(&dropped) {
+            let command = if typed.is_empty() { "/file" } else { &typed };
+            *self.draft() = Input::new(format!("{command} {dropped}"));
+        } else {
+            self.paste(text);
         }
     }
 
@@ -79,7 +101,12 @@ impl Model<'_> {
     async fn enter(&mut self) {
         let chat = self.view.open.clone();
         let line = self.draft().value().to_owned();
-        if !line.trim().is_empty() {
+        if paths::is_dropped(&line) {
+            // Some terminals type a dropped path. It may also be meant as text, so nothing leaves yet.
+            *self.draft() = Input::new(format!("/file {}", line.replace('\n', " ")));
+            let notice = "Enter offers this file; to send its path as text, put a word before it";
+            self.report(Ok(notice.into()));
+        } else if !line.trim().is_empty() {
             let outcome = self.carry_out(&line).await;
             // A line that has failed stays, so that it can be corrected.
             if outcome.is_ok() {

@@ -5,20 +5,28 @@
 //! |---|---|
 //! | `history` | the entries of all conversations, and their file |
 //! | `model` | what is known and chosen, and the list at the side |
+//! | `feed` | the connections to the node, and its restart |
 //! | `inbox` | incoming messages, and when the node may forget them |
 //! | `news` | what the node tells |
 //! | `keys` | what a key does |
 //! | `commands` | what a typed line does |
+//! | `paths` | typed and dropped paths |
 //! | `draw` | the layout |
 //! | `rows` | how an entry looks |
+//! | `attention` | the bell and the title |
+//! | `farewell` | what is printed at the end |
 
+mod attention;
 mod commands;
 mod draw;
+mod farewell;
+mod feed;
 mod history;
 mod inbox;
 mod keys;
 mod model;
 mod news;
+mod paths;
 mod rows;
 
 use std::io::{self, IsTerminal};
@@ -28,18 +36,18 @@ use anyhow::{Context, ensure};
 use clap::Args;
 use futures_util::StreamExt;
 use ratatui::DefaultTerminal;
+use ratatui::crossterm::cursor::{MoveTo, RestorePosition, SavePosition};
+use ratatui::crossterm::style::Print;
 use ratatui::crossterm::terminal::{DisableLineWrap, EnableLineWrap};
 use ratatui::crossterm::{event, execute};
 use tokio::sync::mpsc;
 use tokio::time::MissedTickBehavior;
 
-use crate::chat::text;
-use crate::control::Request;
-use crate::conversation::Update;
 use crate::host::Host;
 use crate::{Common, DONE, Join, WrongInput, ending, say};
+use attention::Attention;
+use feed::{Arrival, Feed};
 use history::History;
-use inbox::Inbox;
 use model::Model;
 
 const REFRESH: Duration = Duration::from_millis(400);
@@ -70,29 +78,21 @@ pub(crate) async fn run(common: &Common, args: UiArgs) -> anyhow::Result<u8> {
     let history = History::open(&common.dir()?, !args.no_history)?;
     let host = Host::alone(common, &args.join).await?;
     let mut model = Model::new(common, &host, history)?;
-    let mut inbox = Inbox::open(&mut model).await?;
+    let mut feed = Feed::open(&mut model, host.talk().await?).await?;
     let result = match Screen::open() {
-        Ok(mut screen) => show(&mut model, &mut inbox, &mut screen.0).await,
+        Ok(mut screen) => show(&mut model, &mut feed, &mut screen.0).await,
         Err(error) => Err(error).context("cannot use the terminal"),
     };
+    if feed.is_open() {
+        // A file may have been offered since the last refresh.
+        let _or_what_is_known = model.refresh_transfers().await;
+    }
     let saved = model.history.save();
-    // Without a history on disk, this is the last chance to see these.
-    let unseen = model.history.entries().iter().filter(|entry| entry.unread);
-    for entry in unseen.filter(|_| !model.history.is_kept() || saved.is_err()) {
-        let head = format!("{}: ", model.people.full_name(&entry.author));
-        say::line(text::message(&head, &entry.text, text::columns()));
+    if !model.history.is_kept() || saved.is_err() {
+        farewell::print_unread(&model);
     }
-    inbox.close(model.has_ended && result.is_ok()).await;
-    let unproven = model.history.entries().iter();
-    match unproven.filter(|entry| entry.state.is_under_way()).count() {
-        0 => {}
-        // The node may be gone.
-        count if result.is_err() => say::line(format_args!("not proven delivered yet: {count}")),
-        count => say::line(format_args!(
-            "not proven delivered yet: {count}; {}",
-            host.afterwards()
-        )),
-    }
+    feed.close(model.has_ended && result.is_ok()).await;
+    farewell::print_unfinished(&model);
     drop(model);
     host.end().await;
     result.and(saved).map(|()| DONE)
@@ -134,15 +134,12 @@ fn keyboard() -> mpsc::Receiver<event::Event> {
     keys
 }
 
-async fn show(
-    model: &mut Model<'_>,
-    inbox: &mut Inbox,
+async fn show<'a>(
+    model: &mut Model<'a>,
+    feed: &mut Feed<'a>,
     terminal: &mut DefaultTerminal,
 ) -> anyhow::Result<()> {
-    let mut events = model.host.talk().await?;
-    events.tell(&Request::Events).await?;
-    model.refresh().await?;
-    model.catch_up().await?;
+    let mut attention = Attention::open(model.unread())?;
     let mut keys = keyboard();
     let mut ended = ending::requested(false);
     let mut ticks = tokio::time::interval(REFRESH);
@@ -150,15 +147,16 @@ async fn show(
     let mut is_crowded = model.history.is_crowded(&model.strangers());
     while !model.has_ended {
         let mut typed = Vec::new();
+        let mut of_node = Ok(());
         tokio::select! {
-            event = events.next_event() => {
-                if let Some(update) = Update::of(event?.context(say::NODE_STOPPED)?) {
-                    model.update(update).await?;
+            arrival = feed.next(!is_crowded) => {
+                let is_event = matches!(arrival, Ok(Arrival::Event(_)));
+                of_node = async { feed.take(model, arrival?).await }.await;
+                if is_event && of_node.is_ok() {
+                    // The next tick draws it, so that a flood of events costs no drawing.
+                    continue;
                 }
-                // The next tick draws it, so that a flood of events costs no drawing.
-                continue;
             }
-            messages = inbox.next(), if !is_crowded => inbox.receive(model, &messages?),
             count = keys.recv_many(&mut typed, BATCH) => {
                 if count == 0 {
                     break;
@@ -168,21 +166,53 @@ async fn show(
                 }
             }
             Some(outcome) = model.jobs.next() => model.report(outcome),
-            _ = ticks.tick() => model.refresh().await?,
+            _ = ticks.tick() => if feed.is_open() {
+                of_node = model.refresh().await;
+            } else {
+                Feed::check_for_stop(model).await;
+            },
             () = &mut ended => break,
         }
         // A message is on disk before it is drawn, and so before its read receipt leaves.
         model.history.save()?;
-        inbox.confirm(model).await?;
+        if of_node.is_ok() {
+            of_node = feed.confirm(model).await;
+        }
+        if let Err(error) = of_node {
+            feed.lose(model, &error).await;
+        }
         is_crowded = model.history.is_crowded(&model.strangers());
-        if (is_crowded || inbox.is_full()) && model.notice.is_none() {
+        if (is_crowded || feed.is_full()) && model.notice.is_none() {
             model
                 .complain("so much is unread that new messages wait in the node; /read makes room");
         }
+        attention.ring_if_more(model.unread())?;
         let mut shown = Vec::new();
         terminal.draw(|frame| shown = draw::window(frame, model))?;
+        if let Some(invite) = &mut model.view.invite {
+            join_rows(invite, terminal)?;
+        }
         model.mark_read(&shown).await?;
         model.history.save()?;
+        attention.show(model.unread())?;
     }
     Ok(())
+}
+
+/// Prints an invite over itself and lets the terminal wrap it, so that a selection copies it as one line.
+fn join_rows(invite: &mut model::ShownInvite, terminal: &DefaultTerminal) -> io::Result<()> {
+    let size = terminal.size()?;
+    let room = usize::from(size.width) * usize::from(size.height.saturating_sub(draw::INVITE_ROW));
+    if invite.joined_at.replace(size) == Some(size) || invite.link.len() >= room {
+        return Ok(());
+    }
+    execute!(
+        io::stdout(),
+        SavePosition,
+        MoveTo(0, draw::INVITE_ROW),
+        EnableLineWrap,
+        Print(&invite.link),
+        DisableLineWrap,
+        RestorePosition
+    )
 }

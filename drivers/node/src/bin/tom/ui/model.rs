@@ -1,24 +1,33 @@
 //! What the window knows, and what its user has chosen.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use futures_util::future::LocalBoxFuture;
 use futures_util::stream::FuturesUnordered;
+use ratatui::layout::Size;
+use tokio::time::Instant;
 use tom::api::GroupState;
 use tom::api::reply::{Group, KnownPeer, Transfer};
 use tui_input::Input;
 
+use super::attention::Unread;
 use super::history::History;
 use crate::chat::text::harmless;
 use crate::control::status::Status;
-use crate::control::{Answer, Call};
+use crate::control::{Answer, Call, patience};
 use crate::conversation::{Entry, Key, is_person};
 use crate::groups::read::Cursor;
 use crate::host::Host;
+use crate::waiting::Announcer;
 use crate::{Common, who};
 
 /// The most rows for the newest requests, and for others who are present.
 const MAX_STRANGERS: usize = 100;
+/// The most rows for contacts who have neither a name nor a conversation.
+const MAX_SILENT_CONTACTS: usize = 200;
+/// How often a request that takes long looks whether the disk is the cause.
+const LOOK_AT_DISK: Duration = Duration::from_secs(2);
 /// The last characters of an address stand for somebody without a name.
 const ADDRESS_END: usize = 12;
 
@@ -39,6 +48,14 @@ pub(super) struct Chat {
     pub(super) unread: usize,
 }
 
+/// An invite to this node, which fills the window until the next key.
+pub(super) struct ShownInvite {
+    pub(super) link: String,
+    pub(super) warnings: Vec<String>,
+    /// The terminal's size when its rows were last joined.
+    pub(super) joined_at: Option<Size>,
+}
+
 /// What the large pane shows.
 #[derive(Default)]
 pub(super) struct View {
@@ -52,6 +69,7 @@ pub(super) struct View {
     pub(super) scroll: usize,
     /// The next drawing scrolls to the selected entry.
     pub(super) reveal: bool,
+    pub(super) invite: Option<ShownInvite>,
 }
 
 pub(super) struct Model<'a> {
@@ -60,7 +78,12 @@ pub(super) struct Model<'a> {
     pub(super) history: History,
     pub(super) people: who::Directory,
     pub(super) status: Status,
+    /// Why the window has no connection to its node.
+    pub(super) node_problem: Option<String>,
     pub(super) peers: Vec<KnownPeer>,
+    /// The addresses of the node's contacts, without those that are blocked.
+    pub(super) contacts: BTreeSet<String>,
+    pub(super) announcer: Announcer,
     pub(super) groups: Vec<Group>,
     pub(super) transfers: Vec<Answer<Transfer>>,
     pub(super) cursors: BTreeMap<String, Cursor>,
@@ -88,7 +111,10 @@ impl<'a> Model<'a> {
             history,
             people: who::Directory::open(&common.dir()?, Vec::new())?,
             status: Answer::empty()?.typed,
+            node_problem: None,
             peers: Vec::new(),
+            contacts: BTreeSet::new(),
+            announcer: Announcer::new(Instant::now()),
             groups: Vec::new(),
             transfers: Vec::new(),
             cursors: BTreeMap::new(),
@@ -101,8 +127,68 @@ impl<'a> Model<'a> {
         })
     }
 
+    /// The window stands still meanwhile, so this waits neither for a lost node nor for a full disk.
     pub(super) async fn ask<R: Call>(&self, request: R) -> anyhow::Result<Answer<R::Reply>> {
-        self.host.ask(request).await
+        if let Some(problem) = &self.node_problem {
+            anyhow::bail!("{problem}");
+        }
+        tokio::select! {
+            biased;
+            answer = self.host.ask(request) => answer,
+            () = self.until_disk_is_full() => {
+                anyhow::bail!("the node cannot write to its disk, and may still do this once there is room")
+            }
+        }
+    }
+
+    async fn until_disk_is_full(&self) {
+        loop {
+            tokio::time::sleep(LOOK_AT_DISK).await;
+            if self
+                .host
+                .status()
+                .await
+                .is_ok_and(|status| status.store_fails())
+            {
+                return;
+            }
+        }
+    }
+
+    /// What holds up everything now, if anything does.
+    pub(super) fn obstacle(&self) -> Option<&str> {
+        let disk = self.status.store_fails().then_some(patience::DISK_FULL);
+        self.node_problem.as_deref().or(disk)
+    }
+
+    pub(super) fn transfers(&self) -> impl Iterator<Item = &Transfer> {
+        self.transfers.iter().map(|transfer| &transfer.typed)
+    }
+
+    pub(super) fn is_contact(&self, address: &str) -> bool {
+        self.contacts.contains(address) || self.people.petname(address).is_some()
+    }
+
+    pub(super) fn unread(&self) -> Unread {
+        let strangers = self.strangers();
+        let mut unread = Unread::default();
+        let mut count = |is_of_stranger: bool| {
+            if is_of_stranger {
+                unread.of_strangers += 1;
+            } else {
+                unread.of_contacts += 1;
+            }
+        };
+        for entry in self.history.entries().iter().filter(|entry| entry.unread) {
+            count(strangers.contains(&entry.chat));
+        }
+        for group in &self.groups {
+            if group.state == GroupState::Invited {
+                let inviter = group.inviter.unwrap_or(group.owner);
+                count(!self.is_contact(&inviter.to_string()));
+            }
+        }
+        unread
     }
 
     pub(super) fn complain(&mut self, problem: impl ToString) {
@@ -144,11 +230,11 @@ impl<'a> Model<'a> {
         }
     }
 
-    /// Those who have written, but have neither a name nor an answer.
+    /// Those who have written, but are no contacts and have no answer.
     pub(super) fn strangers(&self) -> BTreeSet<String> {
         let unanswered = self.history.unanswered();
         unanswered
-            .filter(|chat| is_person(chat) && self.people.petname(chat).is_none())
+            .filter(|chat| is_person(chat) && !self.is_contact(chat))
             .map(str::to_owned)
             .collect()
     }
@@ -159,6 +245,9 @@ impl<'a> Model<'a> {
         let named = self.peers.iter().filter(|peer| !peer.name.is_empty());
         for peer in named.take(MAX_STRANGERS) {
             rows.insert(peer.address.to_string(), (Section::Present, 0));
+        }
+        for address in self.contacts.iter().take(MAX_SILENT_CONTACTS) {
+            rows.insert(address.clone(), (Section::People, 0));
         }
         for address in self.people.named() {
             rows.insert(address.to_string(), (Section::People, 0));

@@ -1,13 +1,18 @@
 //! What the node tells the window.
 
+use std::collections::BTreeSet;
+
+use anyhow::Context;
+use tokio::time::Instant;
 use tom::MessageState;
 use tom::api::{GroupState, Hex, Id, TransferState, request};
 
 use super::model::Model;
-use crate::control::Answer;
+use crate::control::patience;
 use crate::control::replies::Message;
 use crate::conversation::{DeliveryState, Entry, Key, Progress, Update, is_person, short_id};
 use crate::groups::named::Group;
+use crate::waiting::{Announcement, Item};
 use crate::{say, who};
 
 /// How many settled messages are checked for a late proof or a read receipt.
@@ -26,15 +31,21 @@ impl Model<'_> {
 
     /// Asks for what no event reports, or what is cheaper to ask for than to follow.
     pub(super) async fn refresh(&mut self) -> anyhow::Result<()> {
-        self.status = self.host.status().await?;
+        let status = patience::unless_silent(self.host.status()).await;
+        self.status = status.context(patience::NO_ANSWER)??;
         self.peers = self.ask(request::Peers::new()).await?.typed;
         self.people = who::Directory::open(&self.common.dir()?, who::present(&self.peers))?;
-        // A node of an earlier release has neither.
-        let groups = self.ask(request::Groups::new()).await;
-        self.groups = groups.map(|groups| groups.typed).unwrap_or_default();
-        let transfers = self.ask(request::Transfers::new()).await;
-        self.transfers = transfers.map(Answer::into_items).unwrap_or_default();
-        self.note_transfers();
+        // A node of an earlier release has none of the following.
+        self.contacts = BTreeSet::from_iter(self.host.talk().await?.contacts().await?);
+        let blocked = self.ask(request::Blocked::new()).await;
+        for address in blocked.map(|blocked| blocked.typed).unwrap_or_default() {
+            self.contacts.remove(&address.to_string());
+        }
+        if let Ok(groups) = self.ask(request::Groups::new()).await {
+            self.groups = groups.typed;
+        }
+        let _or_what_is_known = self.refresh_transfers().await;
+        self.announce();
         for group in self.groups.clone() {
             if group.state == GroupState::Member {
                 let _it_may_have_just_left = self.read_posts(group.group).await;
@@ -48,6 +59,36 @@ impl Model<'_> {
         }
         self.dropped += self.history.trim(&self.strangers());
         Ok(())
+    }
+
+    pub(super) async fn refresh_transfers(&mut self) -> anyhow::Result<()> {
+        self.transfers = self.ask(request::Transfers::new()).await?.into_items();
+        self.note_transfers();
+        Ok(())
+    }
+
+    /// Mentions new offers and invitations, once no other notice is in the way.
+    fn announce(&mut self) {
+        if self.notice.is_some() {
+            return;
+        }
+        let items = Item::all(self.transfers(), &self.groups);
+        let items = self.announcer.unmentioned(items, Instant::now());
+        let is_contact =
+            |from: &str| self.contacts.contains(from) || self.people.petname(from).is_some();
+        let mut lines = Vec::new();
+        for announcement in self.announcer.choose(items, is_contact) {
+            lines.push(match announcement {
+                Announcement::Item(item) => {
+                    format!(
+                        "{}; Tab leads there, then /accept",
+                        item.describe(&self.people)
+                    )
+                }
+                Announcement::More(senders) => senders.describe(&self.people),
+            });
+        }
+        self.report(Ok(lines.join("\n")));
     }
 
     fn note_transfers(&mut self) {
@@ -183,12 +224,9 @@ impl Model<'_> {
                 }
             }
             Update::Proven(post) => self.read_proofs(&post).await?,
-            // The next refresh reads groups and their posts.
-            Update::Group { .. } => {}
+            // The next refresh reads the status, and the groups with their posts.
+            Update::Group { .. } | Update::StoreFails => {}
             Update::Missed => self.catch_up().await?,
-            Update::StoreFails => {
-                self.complain("the node cannot write to its disk, so messages wait")
-            }
         }
         Ok(())
     }

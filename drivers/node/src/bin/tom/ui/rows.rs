@@ -89,6 +89,7 @@ fn state(entry: &Entry) -> Span<'static> {
         DeliveryState::Unknown => "? the node no longer knows".yellow(),
         DeliveryState::Known(MessageState::Delivered) => "✓ delivered".green(),
         DeliveryState::Known(MessageState::Read) => "✓✓ read".green(),
+        DeliveryState::Known(MessageState::Expired) if entry.recalled => "✗ recalled".red(),
         DeliveryState::Known(MessageState::Expired) => "✗ expired without a proof".red(),
         DeliveryState::Known(_) if entry.holders > 0 => {
             format!("… no proof yet{}", say::kept(entry.holders)).yellow()
