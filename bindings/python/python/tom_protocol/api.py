@@ -203,6 +203,16 @@ class Connected(TypedDict):
 
 ConnectAnswer: TypeAlias = Connected
 
+class ContactsRequest(TypedDict):
+    """Lists the contacts: those whom the user has written to, offered a file, invited to a group or joined."""
+    do: Literal["contacts"]
+
+class Contact(TypedDict):
+    """Somebody whom the user has turned to."""
+    address: Address  # The contact's address.
+
+ContactsAnswer: TypeAlias = list[Contact]
+
 class CreateGroupRequest(TypedDict):
     """Creates a group that this node owns."""
     do: Literal["create_group"]
@@ -1088,6 +1098,7 @@ Request: TypeAlias = (
     | ClosePortRequest
     | ConfirmGrantsRequest
     | ConnectRequest
+    | ContactsRequest
     | CreateGroupRequest
     | DeclineInvitationRequest
     | DialRequest
