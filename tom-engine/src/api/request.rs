@@ -125,6 +125,7 @@ requests! {
         [/** A grant from the name's owner with right 31. It is needed to list a name that another address owns. */ grant: Option<Hex>],
         [/** What the service does. With a description, `tom mcp` offers the service as a tool. */ description: Option<String>],
         [/** The JSON Schema of the MCP tool's arguments, as text. */ input_schema: Option<String>],
+        [/** Whether a stream's caller waits until its first read or write. Closing the stream before that refuses it, and the caller tries its next provider. */ deferred: bool],
     }
     /// Stops offering a service. Streams that were already accepted stay open.
     [skip] "unserve" Unserve -> reply::Done {

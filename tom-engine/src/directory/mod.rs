@@ -36,6 +36,8 @@ const LAST_REFRESH: Span = Span::from_secs(600);
 const OWN_GRANT_LIFE: Span = Span::from_secs(86_400);
 /// An answer begins at a random one of its entries, of which there are far fewer than this.
 const TURNS: u64 = 1 << 16;
+/// A listing remembers this many of its latest keepers.
+const MAX_KEEPERS: usize = 12;
 
 /// One of this node's services that is listed.
 #[derive(Debug)]
@@ -45,6 +47,34 @@ struct Listing {
     grant: Option<Grant>,
     refresh_at: Instant,
     interval: Span,
+    /// Those that have answered its offers, the latest last.
+    keepers: Vec<PublicKey>,
+}
+
+impl Listing {
+    fn note_keeper(&mut self, keeper: PublicKey) {
+        self.keepers.retain(|other| *other != keeper);
+        if self.keepers.len() >= MAX_KEEPERS {
+            self.keepers.remove(0);
+        }
+        self.keepers.push(keeper);
+    }
+
+    /// The OFFER that asks a keeper to keep its entry for this many minutes.
+    fn offer(&self, cx: &dyn Context, nonce: u64, minutes: u8) -> Vec<u8> {
+        let grant = match &self.grant {
+            Some(grant) => Some(grant.clone()),
+            None if self.name.owner.is_some() => grant_to_provide(cx, self.name),
+            None => None,
+        };
+        payload(&Frame::Offer {
+            nonce,
+            service: self.name.service,
+            minutes,
+            tags: &self.tags,
+            grant: grant.as_ref().map_or(&[], Grant::as_bytes),
+        })
+    }
 }
 
 /// The result of a lookup that another room has started.
@@ -111,6 +141,7 @@ impl Directory {
             grant,
             refresh_at: cx.now(),
             interval: FIRST_REFRESH,
+            keepers: Vec::new(),
         });
         Ok(())
     }
@@ -131,22 +162,26 @@ impl Directory {
         }
     }
 
+    /// Ends all listings, without a search for their keepers, for which a node that stops has no time. Returns whether
+    /// there were any. Spec SRV-23.
+    pub(crate) fn leave(&mut self, cx: &mut dyn Context) -> bool {
+        self.lookups
+            .retain(|lookup| !matches!(lookup.purpose, Purpose::Offer));
+        let listings = core::mem::take(&mut self.listings);
+        for listing in &listings {
+            let withdrawal = listing.offer(cx, self.rng.next_u64(), 0);
+            for keeper in &listing.keepers {
+                cx.send_loose(*keeper, &withdrawal);
+            }
+        }
+        !listings.is_empty()
+    }
+
     /// Asks the keepers to keep an entry for this many minutes.
     fn offer(&mut self, cx: &dyn Context, listing: &Listing, minutes: u8) {
         let name = listing.name;
         let nonce = self.rng.next_u64();
-        let grant = match &listing.grant {
-            Some(grant) => Some(grant.clone()),
-            None if name.owner.is_some() => grant_to_provide(cx, name),
-            None => None,
-        };
-        let payload = payload(&Frame::Offer {
-            nonce,
-            service: name.service,
-            minutes,
-            tags: &listing.tags,
-            grant: grant.as_ref().map_or(&[], Grant::as_bytes),
-        });
+        let payload = listing.offer(cx, nonce, minutes);
         // An earlier offer must not undo this one.
         let is_earlier = |old: &Lookup| old.name == name && matches!(old.purpose, Purpose::Offer);
         self.lookups.retain(|old| !is_earlier(old));
@@ -252,10 +287,21 @@ impl Directory {
                 cx.send_loose(from, &payload(&Frame::Entries { nonce, entries }));
             }
             Frame::Entries { nonce, entries } => {
-                if let Some(lookup) = self.lookups.iter_mut().find(|lookup| lookup.nonce == nonce) {
-                    lookup.on_entries(cx, from, &entries);
-                }
+                self.on_entries(cx, from, nonce, &entries);
             }
+        }
+    }
+
+    fn on_entries(&mut self, cx: &dyn Context, from: PublicKey, nonce: u64, entries: &[Entry<'_>]) {
+        let Some(lookup) = self.lookups.iter_mut().find(|lookup| lookup.nonce == nonce) else {
+            return;
+        };
+        lookup.on_entries(cx, from, entries);
+        let is_offered = |listing: &&mut Listing| listing.name == lookup.name;
+        if matches!(lookup.purpose, Purpose::Offer)
+            && let Some(listing) = self.listings.iter_mut().find(is_offered)
+        {
+            listing.note_keeper(from);
         }
     }
 

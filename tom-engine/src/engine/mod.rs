@@ -226,11 +226,13 @@ impl<K: Keys> Engine<K> {
         self.messenger.network.is_paused = paused;
     }
 
-    /// Resets the streams that are open, so that their peers need not wait for a node that is about to stop. Returns
-    /// whether any stream has frames to send.
+    /// Resets the streams that are open, and leaves the directory, so that nobody waits for a node that is about to
+    /// stop. Returns whether there are frames to send.
     pub fn reset_streams(&mut self) -> bool {
         self.messenger.news.is_due = true;
-        self.rooms.streams.reset_all()
+        let was_listed = self.rooms.directory.leave(&mut self.messenger);
+        let has_streams = self.rooms.streams.reset_all();
+        was_listed || has_streams
     }
 
     /// Whether earlier grants are refused because a revocation may have been lost, and the user has not

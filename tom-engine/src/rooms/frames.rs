@@ -107,6 +107,9 @@ impl Rooms {
         if is_for_files {
             self.transfers.welcome(stream);
         } else {
+            if !caller.is_call && self.services.is_deferred(caller.service) {
+                self.streams.defer(stream);
+            }
             self.services.welcome(stream, caller, pass.grant);
         }
         Ok(())

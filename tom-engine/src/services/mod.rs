@@ -47,6 +47,8 @@ struct Service {
     name: Name,
     access: Access,
     about: reply::Served,
+    /// Its application may still refuse a stream that it has been handed. Spec SRV-22.
+    is_deferred: bool,
     /// The requests `accept` that wait, oldest first.
     accepting: VecDeque<RequestId>,
 }
@@ -121,6 +123,7 @@ impl Services {
             name,
             access,
             about,
+            is_deferred: request.deferred,
             accepting: VecDeque::new(),
         };
         self.all.insert(name.service, service);
@@ -154,6 +157,10 @@ impl Services {
     pub(crate) fn access(&self, id: ServiceId) -> Option<(Name, &Access)> {
         let service = self.all.get(&id)?;
         Some((service.name, &service.access))
+    }
+
+    pub(crate) fn is_deferred(&self, id: ServiceId) -> bool {
+        self.all.get(&id).is_some_and(|service| service.is_deferred)
     }
 
     /// The reply comes with the service's next stream or call.

@@ -5,7 +5,7 @@
 //!
 //! What must stay true:
 //! - An OPEN is admitted at most once, however often it arrives. The [tokens] see to that.
-//! - A failure is *unseen* only if the provider's application has not had the stream, and never will. A caller relies
+//! - A failure is *unseen* only if the provider's application has not used the stream, and never will. A caller relies
 //!   on that to say that a call has not run.
 //! - Unread bytes never exceed the credit that this node has given, and all of them together are bounded.
 //! - Whoever changes a stream gets it from [`Streams::get`] or marks it, since a [round] skips all others.

@@ -18,6 +18,8 @@ pub(crate) enum Reason {
     Crowded = 10,
     /// This node has had to drop bytes that its application did not read.
     Unread = 11,
+    /// The provider's application has refused the stream. On the wire that is ABORTED with `unseen`.
+    Refused = 12,
 }
 
 impl Reason {
@@ -50,6 +52,7 @@ impl Reason {
             Self::Silent => "the other node does not answer",
             Self::Crowded => "this node has too many streams; close some",
             Self::Unread => "too many bytes have waited unread in this node's streams",
+            Self::Refused => "the provider has refused; its server is down or full",
         }
     }
 }

@@ -4,7 +4,7 @@ use alloc::{format, vec::Vec};
 
 use tom_core::error::Refusal;
 
-use super::{Stream, StreamId, Streams};
+use super::{Reason, Stream, StreamId, Streams};
 use crate::api::{Hex, Reply, RequestError, RequestId, reply, request};
 use crate::context::Context;
 
@@ -108,11 +108,21 @@ impl Streams {
         self.handed.insert(id, Waiting::default());
     }
 
-    /// The application reaches only the streams that it was given.
+    /// Keeps the caller of a stream waiting until the application uses it. Spec SRV-22.
+    pub(crate) fn defer(&mut self, id: StreamId) {
+        if let Some(stream) = self.get(id) {
+            stream.is_deferred = true;
+        }
+    }
+
+    /// The application reaches only the streams that it was given. Once it has used one, it cannot refuse it.
     fn get_handed(&mut self, id: StreamId) -> Result<(&mut Stream, &mut Waiting), RequestError> {
         self.mark_changed(id);
         match (self.all.get_mut(&id), self.handed.get_mut(&id)) {
-            (Some(stream), Some(waiting)) => Ok((stream, waiting)),
+            (Some(stream), Some(waiting)) => {
+                stream.is_deferred = false;
+                Ok((stream, waiting))
+            }
             _ => Err(unknown(id)),
         }
     }
@@ -157,7 +167,11 @@ impl Streams {
             let closed = RequestError::Reset("the stream has been closed".into());
             cx.reply(request, Err(closed));
         }
-        self.release(id);
+        if self.get(id).is_some_and(|stream| stream.is_deferred) {
+            self.abort_unseen(id, Reason::Aborted);
+        } else {
+            self.release(id);
+        }
         Ok(())
     }
 

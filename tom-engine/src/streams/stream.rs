@@ -84,6 +84,8 @@ pub(crate) struct Stream {
     pub(super) is_wound_up: bool,
     /// The peer has to be told that the stream is admitted.
     owes_admission: bool,
+    /// That waits until the application has read or written. Spec SRV-22.
+    pub(super) is_deferred: bool,
     /// A CREDIT waits for its turn. It will have the limit of that moment.
     owes_credit: bool,
     read_rate: ReadRate,
@@ -136,6 +138,7 @@ impl Stream {
             owes_reset: false,
             is_wound_up: false,
             owes_admission: is_accepted,
+            is_deferred: false,
             owes_credit: false,
             read_rate: ReadRate::new(now),
             last_active: now,
@@ -253,6 +256,9 @@ impl Stream {
             let was_gone = u64::from(age_ms) > waited + waited / CLOCK_TOLERANCE;
             failure.is_unseen = was_gone && !self.is_accepted;
         }
+        if failure == Failure::unseen(Reason::Aborted) {
+            failure.reason = Reason::Refused;
+        }
         self.failure.get_or_insert(failure);
     }
 
@@ -292,7 +298,7 @@ impl Stream {
 
     /// Makes it owe a CREDIT, if there is news. Spec STR-8, STR-11, STR-13.
     pub(super) fn renew_credit(&mut self, now: Instant, widest_window: u64) {
-        if self.failure.is_some() {
+        if self.failure.is_some() || self.is_deferred {
             return;
         }
         let is_call = self.kind == Kind::Call;

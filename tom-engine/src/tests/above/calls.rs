@@ -209,3 +209,50 @@ fn an_owned_name_lists_only_those_whom_its_owner_has_allowed() {
     assert_eq!(find(&mut net, &name, &[]), [1, 3].map(address));
     assert_eq!(find(&mut net, "echo", &[]), [address(4)]);
 }
+
+#[test]
+fn a_stream_that_a_provider_refuses_goes_to_the_next() {
+    let mut net = served();
+    let serve = request::Serve::new("echo".into()).public(true);
+    net.ok(4, serve.deferred(true));
+    let begin = |net: &mut Net, providers: &[u8]| {
+        let to = providers.iter().copied().map(address).collect();
+        let id = net.begin(1, connect().to(to));
+        let accepted = reply_of!(Accepted, net.call(4, request::Accept::new("echo".into())));
+        net.run(2);
+        assert!(!net.has_reply(1, id));
+        (id, accepted.stream)
+    };
+
+    let (id, stream) = begin(&mut net, &[4, 3]);
+    net.ok(4, request::StreamClose::new(stream));
+    assert_eq!(reply_of!(Connected, net.finish(1, id)).provider, address(3));
+
+    let (id, stream) = begin(&mut net, &[4]);
+    net.ok(4, request::StreamClose::new(stream));
+    let error = net.finish(1, id).unwrap_err().to_string();
+    assert!(error.contains("its server is down"), "{error}");
+
+    let (id, stream) = begin(&mut net, &[4, 3]);
+    net.ok(4, request::StreamWrite::new(stream, Hex(Vec::new())));
+    let connected = reply_of!(Connected, net.finish(1, id));
+    assert_eq!(connected.provider, address(4));
+    net.ok(4, request::StreamClose::new(stream));
+    net.refuses(1, request::StreamRead::new(connected.stream), "given up");
+}
+
+#[test]
+fn a_node_that_is_about_to_stop_leaves_the_directory() {
+    let mut net = ring();
+    let owned = format!("owned@{}", address(3));
+    net.ok(1, request::Serve::new("echo".into()).list(true));
+    net.ok(3, request::Serve::new("echo".into()).list(true));
+    net.ok(3, request::Serve::new(owned.clone()).list(true));
+    assert_eq!(find(&mut net, "echo", &[]), [1, 3].map(address));
+    assert_eq!(find(&mut net, &owned, &[]), [address(3)]);
+    assert!(net.host(3).engine.reset_streams());
+    net.drain();
+    net.stop(3);
+    assert_eq!(find(&mut net, "echo", &[]), [address(1)]);
+    assert_eq!(find(&mut net, &owned, &[]), []);
+}
