@@ -213,7 +213,13 @@ async fn answer(
     };
     let value = match request {
         Request::Auth { .. } => bail!(WrongInput("this connection needs no token".into())),
-        Request::Version => json!({ "api": api::VERSION, "release": env!("CARGO_PKG_VERSION") }),
+        Request::Version => {
+            let mut version = json!({ "api": api::VERSION, "release": env!("CARGO_PKG_VERSION") });
+            if server.shutdown.receiver_count() == 0 {
+                version["embedded"] = true.into();
+            }
+            version
+        }
         Request::Send {
             to,
             hex,

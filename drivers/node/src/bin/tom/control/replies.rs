@@ -28,6 +28,8 @@ readable! {
     /// The answer to `version`.
     Version {
         api: u32,
+        /// The node is part of another program, and no `tom node`.
+        embedded: bool,
     }
     /// The first and the last answer to `listen`.
     Listening {
