@@ -645,6 +645,7 @@ class ServeRequest(_ServeRequest, total=False):
     """Offers a service, which takes streams and calls. It admits only this node, allowed addresses and holders of
     grants."""
     allow: list[Address]  # The addresses that may use the service without a grant.
+    deferred: bool  # Whether a stream's caller waits until its first read or write. Closing the stream before that refuses it, and the caller tries its next provider.
     description: str | None  # What the service does. With a description, `tom mcp` offers the service as a tool.
     grant: Hex | None  # A grant from the name's owner with right 31. It is needed to list a name that another address owns.
     input_schema: str | None  # The JSON Schema of the MCP tool's arguments, as text.
