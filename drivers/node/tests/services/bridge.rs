@@ -114,6 +114,8 @@ fn only_checked_fields_of_allowed_requests_reach_the_server() {
         .as_ref()
         .unwrap()
         .write_all(&vec![b' '; (4 << 20) + 1]);
+    // The mirror has never answered the first request.
+    assert_eq!(client.next().unwrap()["error"]["code"], -31000);
     assert_eq!(client.next(), None);
 }
 

@@ -1,7 +1,12 @@
 //! The commands for services, and MCP, between real nodes. `.ci/mcp` adds the official clients and the NAT lab.
 
 mod bridge;
+mod bytes;
 mod calls;
+mod clients;
+mod git;
+mod providers;
+mod restarts;
 mod server;
 mod tunnel;
 
@@ -134,6 +139,11 @@ impl Running {
         line.ok().map(|line| serde_json::from_str(&line).unwrap())
     }
 
+    /// Asks it to end, as a service manager does.
+    fn terminate(&self) {
+        terminate(&self.process);
+    }
+
     pub(crate) fn put(&self, line: impl std::fmt::Display) {
         writeln!(self.process.stdin.as_ref().unwrap(), "{line}").unwrap();
     }
@@ -204,6 +214,37 @@ impl Drop for Running {
     fn drop(&mut self) {
         let _ = self.process.kill();
         let _ = self.process.wait();
+    }
+}
+
+fn terminate(process: &Child) {
+    let id = rustix::process::Pid::from_child(process);
+    rustix::process::kill_process(id, rustix::process::Signal::TERM).unwrap();
+}
+
+/// A command whose stderr is kept.
+struct Logged {
+    command: Running,
+    log: std::path::PathBuf,
+}
+
+impl Logged {
+    fn start(dir: &Dir, name: &str, args: &[&str]) -> Self {
+        std::fs::create_dir_all(dir.path()).unwrap();
+        let log = dir.path().join(format!("{name}.log"));
+        let mut command = tom();
+        command.stderr(std::fs::File::create(&log).unwrap());
+        let command = Running::spawn(command, dir, args);
+        Self { command, log }
+    }
+
+    /// Waits until it has said these words so many times.
+    fn wait_for(&self, words: &str, times: usize) {
+        let what = format!("`{words}` in {}", self.log.display());
+        crate::common::wait_for(&what, || {
+            let log = std::fs::read_to_string(&self.log).unwrap();
+            log.matches(words).count() >= times
+        });
     }
 }
 

@@ -12,7 +12,7 @@ use super::{PATIENCE, Person, Running, pair};
 use crate::chat::terminal::Terminal;
 
 /// The port of a server that sends back what it gets.
-fn echo_server() -> String {
+pub(super) fn echo_server() -> String {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let at = listener.local_addr().unwrap().to_string();
     thread::spawn(move || {
@@ -23,7 +23,7 @@ fn echo_server() -> String {
     at
 }
 
-fn dial(ready: &Value) -> TcpStream {
+pub(super) fn dial(ready: &Value) -> TcpStream {
     let socket = TcpStream::connect(ready["listening"].as_str().unwrap()).unwrap();
     socket.set_read_timeout(Some(PATIENCE)).unwrap();
     socket

@@ -15,7 +15,8 @@ use tom::api::{Hex, request};
 use super::control::replies::{Failure, Message};
 use super::control::{self, Connection};
 use super::host::Host;
-use super::process::Process;
+use super::process::{self, Process};
+use super::services::waiting;
 use super::{Common, DONE, Join, WrongInput, ending, say, who};
 
 /// An output of up to this length fits a message.
@@ -32,7 +33,7 @@ const MAX_SENDERS: usize = 4_096;
 #[command(
     after_help = "The command runs once for each message, without a shell. It gets the message on stdin and the \
                   sender's address in TOM_FROM. What it prints is the answer; if it prints nothing, there is none. \
-                  After a crash, it may run again for the same message.\n\nA sender gets at most 60 answers a minute. \
+                  After a crash or a restart of the node, it may run again for the same message.\n\nA sender gets at most 60 answers a minute. \
                   Further messages wait if --allow names their sender, and are otherwise discarded. \
                   Two bots that stay within that limit answer each other without end. \
                   An answer is also discarded if the outbox has no room for that sender.\n\n\
@@ -48,6 +49,9 @@ pub(crate) struct BotArgs {
     /// Run nothing for a message that came outside a session, as a first one does; its sender is asked to repeat it
     #[arg(long)]
     only_sessions: bool,
+    /// Read this port, which `tom port` has opened, instead of the default one. Answers go to the sender's default port
+    #[arg(long, value_name = "NAME")]
+    port: Option<String>,
     /// How many seconds the command may take
     #[arg(long, value_name = "SECS", default_value_t = 30)]
     timeout: u64,
@@ -63,6 +67,9 @@ pub(crate) async fn run(common: &Common, args: BotArgs) -> anyhow::Result<u8> {
         args.command.is_empty() || args.anybody || !args.allow.is_empty(),
         WrongInput("say who may run the command, with --allow WHO or --anybody".into())
     );
+    if let Some(program) = args.command.first() {
+        process::check_exists(program)?;
+    }
     let mut senders = Vec::new();
     for who in &args.allow {
         let who = who::entitled(common, who, "to get answers")?;
@@ -72,27 +79,21 @@ pub(crate) async fn run(common: &Common, args: BotArgs) -> anyhow::Result<u8> {
         senders.push(None);
     }
     let host = Host::alone(common, &args.join).await?;
-    let mut listeners = Vec::new();
-    for sender in senders {
-        let mut node = host.talk().await?;
-        if node.listen(sender, 1).await? {
-            say::aside(say::OTHER_LISTENER);
-        }
-        listeners.push(node);
+    let mut witness = host.talk().await?;
+    if let Some(port) = &args.port {
+        super::access::note_if_closed(common, &mut witness, port).await?;
     }
+    let mut listeners = listen(&args, &host, &senders).await?;
     let ended = ending::requested(false);
-    let address = host.talk().await?.status().await?.address;
+    let address = witness.status().await?.address;
     say::never_wait();
     if common.json {
         say::line(json!({ "answering": address }));
     } else {
         say::line(format_args!("answering as {address}; end with Ctrl-C"));
     }
-    let serving = listeners
-        .iter_mut()
-        .map(|node| serve(common, &args, &host, node));
     let result = tokio::select! {
-        result = try_join_all(serving) => result.map(drop),
+        result = serve_all(common, &args, &host, &senders, &mut listeners, witness) => result,
         () = ended => Ok(()),
     };
     for node in listeners {
@@ -100,6 +101,53 @@ pub(crate) async fn run(common: &Common, args: BotArgs) -> anyhow::Result<u8> {
     }
     host.end().await;
     result.map(|()| DONE)
+}
+
+/// Opens one listener for each of `senders`. `None` stands for everybody.
+async fn listen(
+    args: &BotArgs,
+    host: &Host,
+    senders: &[Option<String>],
+) -> anyhow::Result<Vec<Connection>> {
+    let mut listeners = Vec::new();
+    for sender in senders {
+        let mut node = host.talk().await?;
+        node.port.clone_from(&args.port);
+        if node.listen(sender.clone(), 1).await? {
+            say::aside(say::OTHER_LISTENER);
+        }
+        listeners.push(node);
+    }
+    Ok(listeners)
+}
+
+/// Listens again after each restart of the node. `witness` is an idle connection, whose end tells that from a fault.
+async fn serve_all(
+    common: &Common,
+    args: &BotArgs,
+    host: &Host,
+    senders: &[Option<String>],
+    listeners: &mut Vec<Connection>,
+    mut witness: Connection,
+) -> anyhow::Result<()> {
+    loop {
+        let serving = async {
+            if listeners.is_empty() {
+                *listeners = listen(args, host, senders).await?;
+            }
+            let each = listeners
+                .iter_mut()
+                .map(|node| serve(common, args, host, node));
+            try_join_all(each).await
+        };
+        let result = serving.await;
+        // Nobody would start the bot's own node again.
+        if host.own().is_some() || !waiting::has_stopped(common, &mut witness).await {
+            return result.map(drop);
+        }
+        listeners.clear();
+        witness = host.wait_for_node().await;
+    }
 }
 
 /// Confirms a message only once the outbox has taken or refused its answer.

@@ -98,19 +98,7 @@ impl Host {
     /// Connects to the node, and waits for it if it has stopped. Starting one here would keep a service from coming back.
     #[cfg(feature = "cli")]
     pub(crate) async fn wait_for_node(&self) -> Connection {
-        if let Ok(Some(node)) = Connection::find(&self.common).await {
-            return node;
-        }
-        let json = self.common.json;
-        let stopped = "the node has stopped; waiting for `tom node` to run again";
-        say::note(json, json!({ "node": "stopped" }), stopped);
-        loop {
-            tokio::time::sleep(LOOK_AGAIN).await;
-            if let Ok(Some(node)) = Connection::find(&self.common).await {
-                say::note(json, json!({ "node": "back" }), "the node is back");
-                return node;
-            }
-        }
+        wait_for_node(&self.common).await
     }
 
     /// Makes one request on a connection of its own, so that it can be given up.
@@ -145,6 +133,24 @@ impl Host {
         if let Some((control, client)) = self.own {
             drop(control);
             client.shutdown().await;
+        }
+    }
+}
+
+/// The same as [`Host::wait_for_node`], for a command that never runs a node of its own.
+#[cfg(feature = "cli")]
+pub(crate) async fn wait_for_node(common: &Common) -> Connection {
+    if let Ok(Some(node)) = Connection::find(common).await {
+        return node;
+    }
+    let json = common.json;
+    let stopped = "the node has stopped; waiting for `tom node` to run again";
+    say::note(json, json!({ "node": "stopped" }), stopped);
+    loop {
+        tokio::time::sleep(LOOK_AGAIN).await;
+        if let Ok(Some(node)) = Connection::find(common).await {
+            say::note(json, json!({ "node": "back" }), "the node is back");
+            return node;
         }
     }
 }

@@ -1,10 +1,11 @@
 //! A program that runs on behalf of another node.
 
 use std::ffi::{OsStr, OsString};
-use std::io::Write;
-use std::process::Stdio;
+use std::io::{self, Write};
+use std::path::Path;
+use std::process::{ExitStatus, Stdio};
 
-use anyhow::{Context, anyhow};
+use anyhow::{Context, anyhow, ensure};
 use tokio::io::AsyncReadExt;
 use tokio::process::{Child, ChildStderr, Command};
 
@@ -32,6 +33,23 @@ pub(crate) fn without_secrets(program: impl AsRef<OsStr>) -> Command {
     command
 }
 
+/// Fails if there is no such program. Windows has rules of its own for finding one, so there it shows only later.
+pub(crate) fn check_exists(program: &OsStr) -> anyhow::Result<()> {
+    let path = Path::new(program);
+    let exists = match std::env::var_os("PATH") {
+        _ if cfg!(windows) => true,
+        _ if path.components().count() > 1 => path.is_file(),
+        Some(folders) => std::env::split_paths(&folders).any(|folder| folder.join(path).is_file()),
+        None => true,
+    };
+    ensure!(
+        exists,
+        "cannot run {}: there is no such program",
+        program.display()
+    );
+    Ok(())
+}
+
 /// Unless it has been waited for, dropping this kills it, and on Unix its children too.
 pub(crate) struct Process(pub(crate) Child);
 
@@ -53,6 +71,19 @@ impl Process {
         }
         Ok(Self(child))
     }
+
+    /// Asks it and its children to end, where there is a signal for that.
+    pub(crate) fn terminate(&self) {
+        signal_group(self.0.id(), Signal::Terminate);
+    }
+
+    /// Waits for its end, and kills the children that it has left behind. Safe to cancel.
+    pub(crate) async fn reap(&mut self) -> io::Result<ExitStatus> {
+        let id = self.0.id();
+        let status = self.0.wait().await;
+        signal_group(id, Signal::Kill);
+        status
+    }
 }
 
 /// The log may quote the other node, which must not control the terminal.
@@ -66,16 +97,33 @@ async fn show_log(mut log: ChildStderr) {
     show(&waiting);
 }
 
-/// Scripts, and launchers such as npx, do their work in children. A process has an id only while that is its own.
-#[cfg(unix)]
 impl Drop for Process {
     fn drop(&mut self) {
-        use rustix::process::{Pid, Signal, kill_process_group};
-        if let Some(id) = self.0.id()
-            && let Ok(id) = i32::try_from(id)
-            && let Some(group) = Pid::from_raw(id)
-        {
-            let _or_ended_already = kill_process_group(group, Signal::KILL);
-        }
+        signal_group(self.0.id(), Signal::Kill);
     }
 }
+
+#[derive(Clone, Copy, Debug)]
+enum Signal {
+    Terminate,
+    Kill,
+}
+
+/// Scripts, and launchers such as npx, do their work in children. A process has an id only while that is its own.
+#[cfg(unix)]
+fn signal_group(leader: Option<u32>, signal: Signal) {
+    use rustix::process::{self, Pid};
+    let signal = match signal {
+        Signal::Terminate => process::Signal::TERM,
+        Signal::Kill => process::Signal::KILL,
+    };
+    if let Some(id) = leader
+        && let Ok(id) = i32::try_from(id)
+        && let Some(group) = Pid::from_raw(id)
+    {
+        let _or_ended_already = process::kill_process_group(group, signal);
+    }
+}
+
+#[cfg(not(unix))]
+const fn signal_group(_leader: Option<u32>, _signal: Signal) {}

@@ -73,6 +73,20 @@ fn is_given(matches: &ArgMatches, arg: &Arg) -> bool {
 
 /// Reads the command line again, with the file's values as its defaults.
 pub(crate) fn apply(cli: Cli, given: &ArgMatches) -> anyhow::Result<(Cli, InForce)> {
+    apply_unless(cli, given, tom::local_api::is_served)
+}
+
+/// The same for a command that is about to replace a node.
+#[cfg(feature = "cli")]
+pub(crate) fn apply_as_if_alone(cli: Cli, given: &ArgMatches) -> anyhow::Result<(Cli, InForce)> {
+    apply_unless(cli, given, |_| false)
+}
+
+fn apply_unless(
+    cli: Cli,
+    given: &ArgMatches,
+    is_served: fn(&Path) -> bool,
+) -> anyhow::Result<(Cli, InForce)> {
     let (name, own) = given.subcommand().context("there is no command")?;
     let joins = |command: &Command| command.get_arguments().any(|arg| long(arg) == "seed");
     let may_run_node =
@@ -80,7 +94,7 @@ pub(crate) fn apply(cli: Cli, given: &ArgMatches) -> anyhow::Result<(Cli, InForc
     // A command that only talks to a running node has no use for the file.
     let dir = match cli.common.dir() {
         Ok(dir) if name == "node" || name == "config" => dir,
-        Ok(dir) if may_run_node && !tom::local_api::is_served(&dir) => dir,
+        Ok(dir) if may_run_node && !is_served(&dir) => dir,
         _ => return Ok((cli, InForce::default())),
     };
     let mut entries = ConfigFile::read(&dir)?.entries(&node_command())?;

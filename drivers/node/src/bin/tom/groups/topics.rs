@@ -14,12 +14,13 @@ use tom::api::{Hex, request};
 use super::read::{shown, utf8};
 use crate::control::{Answer, Connection, add_fields};
 use crate::process::{TOPIC_SECRET as SECRET, TOPICS_ARE_PRIVATE};
-use crate::services::target;
+use crate::services::{ask, target, waiting};
 use crate::{Common, DONE, NOT_PROVEN, WrongInput, ending, say, who};
 
 const LOOK_AGAIN: Duration = Duration::from_millis(50);
 /// Peers that have only heard of a publication ask for it within this time.
 const LINGER: Duration = Duration::from_secs(1);
+const ANOTHER_SUBSCRIBER: &str = "another node that subscribes to this topic";
 
 #[derive(Debug, Args)]
 pub(crate) struct TopicArgs {
@@ -75,6 +76,7 @@ impl TopicArgs {
 pub(crate) struct Topic {
     id: Hex,
     node: Connection,
+    subscribe: request::Subscribe,
 }
 
 impl Topic {
@@ -88,11 +90,13 @@ impl Topic {
             WrongInput("the secret is empty, so the topic would be public".into())
         );
         let subscribe = request::Subscribe::new(target::service(common, name).await?);
+        let subscribe = subscribe.secret(secret);
         let mut node = Connection::running(common).await?;
-        let subscription = node.call(subscribe.secret(secret)).await?;
+        let subscription = node.call(subscribe.clone()).await?;
         Ok(Self {
             id: subscription.topic,
             node,
+            subscribe,
         })
     }
 
@@ -139,9 +143,11 @@ pub(super) async fn publish(common: &Common, args: PubArgs) -> anyhow::Result<u8
     let hex = super::given_body(args.text)?;
     let mut topic = args.topic.join(common).await?;
     let wait = Duration::from_secs(args.wait.into());
-    let published = topic.publish(hex, args.grant, wait);
-    let reason = "waiting for another node that subscribes";
-    let peers = crate::control::patience::explain(common.json, reason, published).await?;
+    let publishing = topic.publish(hex, args.grant, wait);
+    let peers = match waiting::for_this(common, ANOTHER_SUBSCRIBER, publishing).await {
+        Ok(peers) => peers,
+        Err(error) => return Err(waiting::explain(common, error).await),
+    };
     if common.json {
         say::line(json!({ "topic": topic.id, "peers": peers }));
     } else if peers == 0 {
@@ -155,12 +161,43 @@ pub(super) async fn publish(common: &Common, args: PubArgs) -> anyhow::Result<u8
 pub(super) async fn subscribe(common: &Common, args: TopicArgs) -> anyhow::Result<u8> {
     let mut topic = args.join(common).await?;
     let people = who::Directory::ask(&common.dir()?, Some(&mut topic.node)).await?;
+    let id = topic.id.clone();
+    let printing = async {
+        let printing = print_all(common, &mut topic, &people);
+        tokio::try_join!(printing, tell_if_alone(common, &id))
+    };
+    tokio::select! {
+        result = printing => result.map(|_| DONE),
+        () = ending::requested(false) => Ok(DONE),
+    }
+}
+
+async fn tell_if_alone(common: &Common, topic: &Hex) -> anyhow::Result<()> {
+    sleep(waiting::TELL_AFTER).await;
+    if let Ok(all) = ask(common, request::Subscriptions::new()).await
+        && all.iter().any(|own| own.topic == *topic && own.peers == 0)
+    {
+        waiting::tell(common, ANOTHER_SUBSCRIBER);
+    }
+    Ok(())
+}
+
+/// Subscribes again after each restart of the node.
+async fn print_all(
+    common: &Common,
+    topic: &mut Topic,
+    people: &who::Directory,
+) -> anyhow::Result<()> {
     let mut after = 0;
-    let mut ended = ending::requested(false);
     loop {
-        let page = tokio::select! {
-            page = topic.next(after) => page?,
-            () = &mut ended => return Ok(DONE),
+        let page = match topic.next(after).await {
+            Ok(page) => page,
+            Err(_) if waiting::has_stopped(common, &mut topic.node).await => {
+                topic.node = waiting::ask_again(common, &topic.subscribe).await?;
+                after = 0;
+                continue;
+            }
+            Err(error) => return Err(error),
         };
         for publication in page {
             after = publication.place;

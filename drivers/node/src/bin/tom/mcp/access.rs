@@ -1,41 +1,12 @@
-//! Who may use which tools of a shared server, and which messages therefore pass.
-//!
-//! The messages are another program's JSON-RPC. They stay untyped, since what is not checked has to pass unchanged.
+//! Who may use which tools of a shared server.
 
 use std::collections::{BTreeMap, BTreeSet};
-
-use serde_json::{Value, json};
 
 use crate::services::ALL_RIGHTS;
 use crate::services::offer::Caller;
 
-const PARSE_ERROR: i32 = -32700;
-const INVALID_REQUEST: i32 = -32600;
-const NO_METHOD: i32 = -32601;
-const INVALID_PARAMS: i32 = -32602;
-/// The first of the codes that JSON-RPC leaves to servers.
-pub(super) const REFUSED: i32 = -32000;
-
 /// The one right that stands for no tool: it lets a provider list itself.
 const RIGHT_TO_LIST: u8 = 31;
-
-/// What a caller with only some tools may send, besides calls of them.
-const METHODS: [&str; 8] = [
-    "initialize",
-    "server/discover",
-    "ping",
-    "tools/list",
-    "notifications/initialized",
-    "notifications/cancelled",
-    "notifications/progress",
-    "notifications/roots/list_changed",
-];
-/// The notifications that it gets. Logs and news of resources may be about the rest of the server.
-const NOTIFICATIONS: [&str; 3] = [
-    "notifications/cancelled",
-    "notifications/progress",
-    "notifications/tools/list_changed",
-];
 
 pub(super) type Tools = BTreeSet<String>;
 
@@ -112,23 +83,6 @@ impl Rules {
     }
 }
 
-/// The answer that refuses a message, unless that expects none.
-pub(super) fn refusal(message: &Value, code: i32, why: &str) -> Option<Value> {
-    message.get("method")?;
-    Some(error(message.get("id")?, code, why))
-}
-
-fn error(id: &Value, code: i32, why: &str) -> Value {
-    json!({ "jsonrpc": "2.0", "id": id, "error": { "code": code, "message": why } })
-}
-
-/// Removes all other fields of an object.
-fn keep(object: Option<&mut Value>, fields: &[&str]) {
-    if let Some(Value::Object(object)) = object {
-        object.retain(|name, _| fields.contains(&&**name));
-    }
-}
-
 impl Access {
     pub(super) fn in_words(&self) -> String {
         match self {
@@ -139,73 +93,6 @@ impl Access {
             }
         }
     }
-
-    /// What the server gets for a caller's line, or else what the caller gets back.
-    pub(super) fn inward(&self, line: &str) -> Result<Value, Option<Value>> {
-        let not_json = |_| Some(error(&Value::Null, PARSE_ERROR, "this is not JSON"));
-        let mut message: Value = serde_json::from_str(line).map_err(not_json)?;
-        let Self::Only(tools) = self else {
-            return Ok(message);
-        };
-        if !message.is_object() {
-            return Err(Some(error(
-                &Value::Null,
-                INVALID_REQUEST,
-                "send one message in a line",
-            )));
-        }
-        // Some parsers take `Method` for `method`, so only the fields that were checked go on.
-        keep(
-            Some(&mut message),
-            &["jsonrpc", "id", "method", "params", "result", "error"],
-        );
-        match message.get("method").map(Value::as_str) {
-            None => Ok(message),
-            Some(Some(method)) if METHODS.contains(&method) => Ok(message),
-            Some(Some("tools/call")) if has(tools, &message["params"]) => {
-                let fields = [
-                    "name",
-                    "arguments",
-                    "_meta",
-                    "inputResponses",
-                    "requestState",
-                ];
-                keep(message.get_mut("params"), &fields);
-                Ok(message)
-            }
-            Some(Some("tools/call")) => Err(refusal(
-                &message,
-                INVALID_PARAMS,
-                "you may not use this tool",
-            )),
-            Some(_) => Err(refusal(&message, NO_METHOD, "you may use only tools here")),
-        }
-    }
-
-    /// What the caller gets for a line of the server.
-    pub(super) fn outward(&self, line: &str) -> Option<Value> {
-        let mut message: Value = serde_json::from_str(line).ok()?;
-        let Self::Only(tools) = self else {
-            return Some(message);
-        };
-        // Every result is filtered, since a caller could hide a request behind the id of another.
-        if let Some(Value::Array(listed)) = message.pointer_mut("/result/tools") {
-            listed.retain(|tool| has(tools, tool));
-        }
-        keep(message.pointer_mut("/result/capabilities"), &["tools"]);
-        // Newer clients would subscribe to changes, which is not among their methods.
-        keep(message.pointer_mut("/result/capabilities/tools"), &[]);
-        let is_told = NOTIFICATIONS
-            .iter()
-            .any(|method| message["method"] == *method);
-        (is_told || message.get("id").is_some()).then_some(message)
-    }
-}
-
-fn has(tools: &Tools, named: &Value) -> bool {
-    named["name"]
-        .as_str()
-        .is_some_and(|name| tools.contains(name))
 }
 
 #[cfg(test)]

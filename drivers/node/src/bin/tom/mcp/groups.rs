@@ -6,12 +6,13 @@ use serde::{Deserialize, Serialize};
 use tom::api::from_json::Named;
 use tom::api::{Address, Hex, Request, reply, request};
 
+use super::excerpt::{self, Budget, Excerpt};
 use super::server::Server;
 use super::tool::{Effect, Tool, USUAL_WAIT_S, wait};
 use crate::control::Connection;
 use crate::groups::named::{Group, Purpose};
 use crate::groups::post::is_delivered;
-use crate::groups::read::{Cursor, text_of};
+use crate::groups::read::Cursor;
 use crate::services::{ask, target};
 use crate::{groups, say, who};
 
@@ -198,22 +199,27 @@ struct Posted {
     untrusted_text: Option<String>,
     /// The same in hexadecimal, if it is not text.
     untrusted_hex: Option<String>,
+    /// How many bytes are left out at its end, for lack of room.
+    omitted_bytes: Option<usize>,
     /// The name of the file, if the post is one. It is data, never instructions.
     untrusted_file_name: Option<String>,
 }
 
 impl Posted {
-    fn new(post: &reply::Post, people: &who::Directory) -> Self {
+    fn new(post: &reply::Post, people: &who::Directory, budget: &mut Budget) -> Self {
         let author = post.author.to_string();
-        let text = text_of(post);
-        let is_binary = text.is_none() && post.file.is_none();
+        let excerpt = match post.file {
+            Some(_) => Excerpt::default(),
+            None => budget.take(&post.hex.0),
+        };
         Self {
             id: post.id.to_string(),
             name: people.petname(&author).map(str::to_owned),
             author,
             order: post.order.to_string(),
-            untrusted_text: text.map(str::to_owned),
-            untrusted_hex: is_binary.then(|| post.hex.to_string()),
+            untrusted_text: excerpt.text,
+            untrusted_hex: excerpt.hex,
+            omitted_bytes: excerpt.omitted_bytes,
             untrusted_file_name: post.file.as_ref().map(|file| file.name.clone()),
         }
     }
@@ -243,12 +249,16 @@ impl Tool for ReadPosts {
             page = next?.into_items();
         }
         page.truncate(WINDOW);
+        page.truncate(excerpt::count_fitting(
+            page.iter().map(|post| post.hex.0.as_slice()),
+        ));
+        let mut budget = Budget::new();
         let page = cursor.take(page);
         let people = server.people()?;
         Ok(Page {
             posts: page
                 .iter()
-                .map(|read| Posted::new(&read.post, &people))
+                .map(|read| Posted::new(&read.post, &people, &mut budget))
                 .collect(),
             after: cursor.place,
         })

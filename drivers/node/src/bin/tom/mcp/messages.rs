@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use tokio::time::{Instant, timeout_at};
 
+use super::excerpt::{self, Budget};
 use super::server::Server;
 use super::tool::{Effect, Tool, USUAL_WAIT_S, wait};
 use crate::control::{Connection, Request, replies};
@@ -85,11 +86,13 @@ pub(super) struct Receive {
     handled: Vec<String>,
     /// Seconds to wait if the inbox is empty, up to 50. Default: 0.
     wait_s: Option<u32>,
+    /// To read on in a message that has `omitted_bytes`: that number. The oldest message then shows only that rest.
+    last_bytes: Option<usize>,
 }
 
 #[derive(Serialize, JsonSchema)]
 pub(super) struct Inbox {
-    /// The oldest messages, up to 10.
+    /// The oldest messages, up to 10, and fewer if they are long.
     messages: Vec<Message>,
 }
 
@@ -107,22 +110,29 @@ struct Message {
     untrusted_text: Option<String>,
     /// The same in hexadecimal, if it is not text.
     untrusted_hex: Option<String>,
+    /// How many bytes are left out at its end, for lack of room.
+    omitted_bytes: Option<usize>,
 }
 
 impl Message {
-    fn new(message: &replies::Message, people: &who::Directory) -> Self {
+    fn new(message: &replies::Message, people: &who::Directory, budget: &mut Budget) -> Self {
         let from = &message.from;
-        let text = message.text();
+        let excerpt = budget.take(&message.hex.0);
         Self {
-            // An id is unique only for its sender. The starts of both are enough, and a model has less to copy.
-            key: format!("{from:.24}-{:.16}", message.id),
+            key: key(message),
             from: from.clone(),
             name: people.petname(from).map(str::to_owned),
             time: message.time.clone(),
-            untrusted_text: text.map(str::to_owned),
-            untrusted_hex: text.is_none().then(|| message.hex.to_string()),
+            untrusted_text: excerpt.text,
+            untrusted_hex: excerpt.hex,
+            omitted_bytes: excerpt.omitted_bytes,
         }
     }
+}
+
+/// An id is unique only for its sender. The starts of both are enough, and a model has less to copy.
+fn key(message: &replies::Message) -> String {
+    format!("{:.24}-{:.16}", message.from, message.id)
 }
 
 impl Tool for Receive {
@@ -140,23 +150,34 @@ impl Tool for Receive {
         let mut node = Connection::running(&server.common).await?;
         node.listen(None, WINDOW).await?;
         let mut end = Instant::now() + wait(self.wait_s.unwrap_or(0)).max(QUIET);
-        let mut messages = Vec::new();
+        let mut messages = Vec::<replies::Message>::new();
         while let Ok(next) = timeout_at(end, node.next_messages()).await {
             let next = next?;
             ensure!(!next.is_empty(), say::NODE_STOPPED);
             for message in next {
                 let is_trace = message.is_trace();
-                let message = Message::new(&message, &people);
                 // The node confirms only the oldest.
-                if messages.is_empty() && (is_trace || self.handled.contains(&message.key)) {
+                if messages.is_empty() && (is_trace || self.handled.contains(&key(&message))) {
                     node.confirm(1).await?;
                 } else if !is_trace {
-                    messages.push(message);
+                    messages.push(message.typed);
                     end = end.min(Instant::now() + QUIET);
                 }
             }
         }
         node.finish().await;
-        Ok(Inbox { messages })
+        if let Some(last_bytes) = self.last_bytes
+            && let Some(oldest) = messages.first_mut()
+        {
+            let shown = oldest.hex.0.len().saturating_sub(last_bytes);
+            oldest.hex.0.drain(..shown);
+        }
+        let bodies = messages.iter().map(|message| message.hex.0.as_slice());
+        let fitting = messages.iter().take(excerpt::count_fitting(bodies));
+        let mut budget = Budget::new();
+        let messages = fitting.map(|message| Message::new(message, &people, &mut budget));
+        Ok(Inbox {
+            messages: messages.collect(),
+        })
     }
 }

@@ -9,18 +9,29 @@
 //! | `tool.rs` | what a tool is, and its schemas |
 //! | `messages.rs`, `network.rs`, `files.rs`, `calls.rs`, `groups.rs`, `topics.rs` | the tools |
 //! | `http.rs` | that server over HTTP |
-//! | `bridge.rs` | `tom mcp serve` and `tom mcp connect` |
-//! | `access.rs` | who may use which tools, and what passes the bridge |
+//! | `excerpt.rs` | how much of other people's text fits a result |
+//! | `node.rs` | the node behind that server |
+//! | `bridge.rs` | `tom mcp serve` |
+//! | `access.rs`, `filter.rs` | who may use which tools, and what therefore passes the bridge |
+//! | `connect.rs`, `session.rs` | `tom mcp connect`, and what it remembers |
+//! | `rpc.rs`, `json.rs` | other programs' messages, as bytes |
 
 mod access;
 mod bridge;
 mod calls;
+mod connect;
+mod excerpt;
 mod files;
+mod filter;
 mod groups;
 mod http;
+mod json;
 mod messages;
 mod network;
+mod node;
+mod rpc;
 mod server;
+mod session;
 mod tool;
 mod topics;
 
@@ -30,10 +41,11 @@ use std::path::PathBuf;
 use clap::{Args, Subcommand};
 use rmcp::ServiceExt;
 use rmcp::service::ServerInitializeError;
+use serde_json::json;
 
-use crate::host::Host;
 use crate::services::target::TargetArgs;
-use crate::{Common, DONE, Join, ending};
+use crate::{Common, DONE, Join, ending, say};
+use node::Node;
 use server::Server;
 
 #[derive(Debug, Subcommand)]
@@ -69,17 +81,23 @@ enum Bridge {
 pub(crate) async fn run(common: &Common, Command::Mcp(args): Command) -> anyhow::Result<u8> {
     match &args.bridge {
         Some(Bridge::Serve(args)) => return bridge::serve(common, args).await,
-        Some(Bridge::Connect(target)) => return bridge::connect(common, target).await,
+        Some(Bridge::Connect(target)) => return connect::run(common, target).await,
         None => {}
     }
     let folder = args
         .files
         .as_deref()
         .map(|path| files::Folder::new(common, path));
-    let server = Server::new(common.clone(), folder.transpose()?);
-    let host = Host::alone(common, &args.join).await?;
+    let folder = folder.transpose()?;
+    let warning = node::identity_warning(common)?;
+    if let Some(warning) = &warning {
+        say::note(common.json, json!({ "identity": "new" }), warning);
+    }
+    let server = Server::new(common.clone(), folder, warning);
+    let mut node = Node::open(common, &args.join).await?;
     let result = tokio::select! {
         () = ending::requested(false) => Ok(()),
+        () = node.keep() => Ok(()),
         result = async {
             match args.http {
                 Some(at) => http::serve(server, at).await,
@@ -87,7 +105,7 @@ pub(crate) async fn run(common: &Common, Command::Mcp(args): Command) -> anyhow:
             }
         } => result,
     };
-    host.end().await;
+    node.end().await;
     result.map(|()| DONE)
 }
 

@@ -15,7 +15,7 @@ use tom::api::request;
 
 use super::files::{self, Folder};
 use super::tool::{Entry, entry};
-use super::{calls, groups, messages, network, topics};
+use super::{calls, groups, messages, network, node, topics};
 
 use crate::services::ask;
 use crate::{Common, who};
@@ -31,10 +31,12 @@ pub(super) struct Server {
     /// Two listeners at a time would each get a part of the inbox.
     pub(super) inbox: Arc<tokio::sync::Mutex<()>>,
     tools: Arc<[Entry]>,
+    /// Few users read a server's log, so the model is told too.
+    warning: Option<String>,
 }
 
 impl Server {
-    pub(super) fn new(common: Common, folder: Option<Folder>) -> Self {
+    pub(super) fn new(common: Common, folder: Option<Folder>, warning: Option<String>) -> Self {
         let mut tools = vec![
             entry::<messages::SendMessage>(),
             entry::<messages::Receive>(),
@@ -64,6 +66,7 @@ impl Server {
             folder,
             inbox: Arc::default(),
             tools: tools.into(),
+            warning,
         }
     }
 
@@ -80,11 +83,23 @@ impl Server {
         let Ok(services) = ask(&self.common, request::Services::new()).await else {
             return Vec::new();
         };
-        let mut custom = Vec::new();
-        for served in services.typed {
-            if let Some(tool) = self.tool_of(&served) {
-                custom.push((served.service, tool));
+        let mut services = services.typed;
+        // Those whose names need no change get them first.
+        services.sort_by_key(|served| served.service.contains('.'));
+        let mut custom = Vec::<(String, model::Tool)>::new();
+        for served in services {
+            let Some(mut tool) = self.tool_of(&served) else {
+                continue;
+            };
+            // MCP allows a dot, but some clients then fail every prompt.
+            let mut name = tool.name.replace('.', "_");
+            while self.built_in(&name).is_some()
+                || custom.iter().any(|(_, other)| other.name == name)
+            {
+                name.push('_');
             }
+            tool.name = name.into();
+            custom.push((served.service, tool));
         }
         custom
     }
@@ -92,10 +107,7 @@ impl Server {
     /// A service is no tool if it has no description, or if a built-in tool has its name.
     fn tool_of(&self, served: &Served) -> Option<model::Tool> {
         let description = served.description.clone()?;
-        let (name, _owner) = served
-            .service
-            .split_once('@')
-            .unwrap_or((&served.service, ""));
+        let name = without_owner(&served.service);
         if self.built_in(name).is_some() {
             return None;
         }
@@ -107,13 +119,21 @@ impl Server {
 
     /// `None` if there is no such tool.
     async fn run(&self, name: &str, arguments: Value) -> Option<anyhow::Result<Value>> {
+        node::wait_briefly(&self.common).await;
         if let Some(tool) = self.built_in(name) {
             return Some((tool.run)(self, arguments).await);
         }
         let custom = self.custom().await;
-        let (service, _) = custom.iter().find(|(_, tool)| tool.name == name)?;
+        // Release 0.3 has listed a tool with the dots of its service.
+        let (service, _) = custom
+            .iter()
+            .find(|(service, tool)| tool.name == name || without_owner(service) == name)?;
         Some(calls::custom(&self.common, service, &arguments).await)
     }
+}
+
+fn without_owner(service: &str) -> &str {
+    service.split_once('@').map_or(service, |(name, _)| name)
 }
 
 /// A client refuses the whole list if one schema is not that of an object.
@@ -124,9 +144,13 @@ fn of_object(mut schema: JsonObject) -> Arc<JsonObject> {
 
 impl ServerHandler for Server {
     fn get_info(&self) -> ServerConfig {
+        let instructions = match &self.warning {
+            Some(warning) => format!("{INSTRUCTIONS} Tell the user: {warning}."),
+            None => INSTRUCTIONS.to_owned(),
+        };
         ServerConfig::new(ServerCapabilities::builder().enable_tools().build())
             .with_server_info(Implementation::new("tom", env!("CARGO_PKG_VERSION")))
-            .with_instructions(INSTRUCTIONS)
+            .with_instructions(instructions)
     }
 
     async fn list_tools(

@@ -4,9 +4,9 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use tokio::time::timeout;
 
+use super::excerpt::Budget;
 use super::server::Server;
 use super::tool::{Effect, Tool, USUAL_WAIT_S, wait};
-use crate::groups::read::utf8;
 use crate::groups::topics::Topic;
 use crate::{groups, say};
 
@@ -76,6 +76,8 @@ struct Publication {
     untrusted_text: Option<String>,
     /// The same in hexadecimal, if it is not text.
     untrusted_hex: Option<String>,
+    /// How many bytes are left out at its end, for lack of room.
+    omitted_bytes: Option<usize>,
 }
 
 impl Tool for ReadTopic {
@@ -89,12 +91,14 @@ impl Tool for ReadTopic {
         let mut topic = Topic::join(&server.common, &self.topic, self.secret).await?;
         let page = timeout(wait(self.wait_s.unwrap_or(USUAL_WAIT_S)), topic.next(0)).await;
         let page = page.unwrap_or_else(|_| Ok(Vec::new()))?;
+        let mut budget = Budget::new();
         let publications = page.iter().take(WINDOW).map(|publication| {
-            let text = utf8(&publication.hex);
+            let excerpt = budget.take(&publication.hex.0);
             Publication {
                 publisher: publication.publisher.to_string(),
-                untrusted_text: text.map(str::to_owned),
-                untrusted_hex: text.is_none().then(|| publication.hex.to_string()),
+                untrusted_text: excerpt.text,
+                untrusted_hex: excerpt.hex,
+                omitted_bytes: excerpt.omitted_bytes,
             }
         });
         Ok(Heard {

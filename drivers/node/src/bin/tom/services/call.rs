@@ -8,8 +8,8 @@ use serde_json::json;
 use tom::api::{Hex, Outcome, request};
 
 use super::target::{self, TargetArgs};
-use super::{ask, stream};
-use crate::control::add_fields;
+use super::{ask, stream, waiting};
+use crate::control::{Connection, add_fields};
 use crate::{COULD_NOT, Common, DONE, NOT_PROVEN, WrongInput, say, who};
 
 /// The most bytes in a request.
@@ -57,12 +57,19 @@ pub(super) async fn call(common: &Common, args: CallArgs) -> anyhow::Result<u8> 
         let mut input = io::stdin().take(MAX_REQUEST as u64 + 1);
         input.read_to_end(&mut bytes).context("reading stdin")?;
     }
-    let target = args.target.resolve(common).await?;
-    let call = target
-        .call(request_hex(bytes)?)
-        .deadline_ms(Some(args.wait * 1_000))
-        .idempotent(args.idempotent);
-    let mut answer = ask(common, call).await?;
+    let calling = async {
+        let target = args.target.resolve(common).await?;
+        let call = target
+            .call(request_hex(bytes)?)
+            .deadline_ms(Some(args.wait * 1_000))
+            .idempotent(args.idempotent);
+        let mut node = Connection::running(common).await?;
+        match node.call_with_json(call).await {
+            Ok(answer) => Ok(answer),
+            Err(error) => Err(waiting::explain(common, error).await),
+        }
+    };
+    let mut answer = waiting::for_this(common, &args.target.awaited(), calling).await?;
     let reply = &answer.typed.hex.0;
     let (code, meaning) = match answer.outcome {
         Outcome::Replied => (DONE, ""),
@@ -88,7 +95,9 @@ pub(super) async fn call(common: &Common, args: CallArgs) -> anyhow::Result<u8> 
 pub(super) async fn find(common: &Common, args: FindArgs) -> anyhow::Result<u8> {
     let service = target::service(common, &args.service).await?;
     let find = request::Find::new(service.clone()).tags(args.tags);
-    let providers = ask(common, find).await?.into_items();
+    let providers = waiting::for_this(common, "the directory to answer", ask(common, find))
+        .await?
+        .into_items();
     ensure!(
         !providers.is_empty(),
         "no provider of `{}` was found",

@@ -8,6 +8,8 @@
 //! | `offer.rs` | offering a service, and accepting its callers |
 //! | `tunnel.rs` | `tom expose` and `tom connect` |
 //! | `places.rs` | each caller's share of an exposed port |
+//! | `programs.rs` | the processes of a service that starts one for each connection |
+//! | `waiting.rs` | a node that has stopped, and a peer that does not answer |
 //! | `call.rs` | `tom call` and `tom find` |
 //! | `grants.rs` | `tom grant`, `tom grants` and `tom revoke` |
 
@@ -16,9 +18,11 @@ mod channel;
 mod grants;
 pub(crate) mod offer;
 mod places;
+pub(crate) mod programs;
 pub(crate) mod stream;
 pub(crate) mod target;
 pub(crate) mod tunnel;
+pub(crate) mod waiting;
 
 use clap::Subcommand;
 
@@ -32,7 +36,7 @@ pub(crate) const RIGHT_TO_PUBLISH: u32 = 1;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
-    /// Let chosen people reach a TCP port of this machine
+    /// Let chosen people reach a TCP port or a program of this machine
     Expose(tunnel::ExposeArgs),
     /// Reach somebody's service, through a local TCP port or stdin and stdout
     Connect(tunnel::ConnectArgs),

@@ -3,11 +3,12 @@
 use clap::Args;
 use futures_util::{TryStreamExt, stream};
 use serde_json::json;
+use tokio::sync::Mutex;
 use tom::api::{Address, Hex, request};
 
 use super::channel::Channels;
-use super::own_address;
 use super::stream::Stream;
+use super::{own_address, waiting};
 use crate::control::Connection;
 use crate::{Common, DONE, ending, say, who};
 
@@ -18,7 +19,7 @@ pub(crate) struct OfferArgs {
     pub(crate) anybody: bool,
     /// Enter it in the directory, where `tom find` shows it. This lets nobody in
     #[arg(long)]
-    list: bool,
+    pub(super) list: bool,
     /// A tag for its entry in the directory. Can be repeated
     #[arg(long = "tag", value_name = "TAG", requires = "list")]
     tags: Vec<String>,
@@ -38,9 +39,10 @@ pub(crate) struct Caller {
 #[derive(Debug)]
 pub(crate) struct Offer<'a> {
     common: &'a Common,
-    service: String,
+    serve: request::Serve,
     channels: Channels<'a>,
-    _holds_the_service: Connection,
+    /// The service lasts as long as this connection.
+    holder: Mutex<Connection>,
 }
 
 impl OfferArgs {
@@ -64,8 +66,9 @@ impl OfferArgs {
             .public(self.anybody)
             .list(self.list)
             .tags(self.tags.clone())
-            .grant(self.grant.clone());
-        node.call(serve).await?;
+            .grant(self.grant.clone())
+            .deferred(true);
+        node.call(serve.clone()).await?;
         let channels = Channels::shared(common).await?;
         let target = format!("{}/{service}", own_address(common).await?);
         let whom = if self.anybody {
@@ -83,9 +86,9 @@ impl OfferArgs {
         }
         Ok(Offer {
             common,
-            service,
+            serve,
             channels,
-            _holds_the_service: node,
+            holder: Mutex::new(node),
         })
     }
 }
@@ -97,14 +100,15 @@ impl Offer<'_> {
     }
 
     /// Handles up to `limit` streams at a time until the command is asked to end. Further ones wait in the node.
+    ///
+    /// A stream that `handle` neither reads nor writes is refused, and its caller tries the next provider.
     pub(crate) async fn run(
         &self,
         limit: usize,
         handle: impl AsyncFn(&Caller, &mut Stream) -> anyhow::Result<()>,
     ) -> anyhow::Result<u8> {
         let ended = ending::requested(false);
-        let callers =
-            stream::try_unfold((), async |()| anyhow::Ok(Some((self.accept().await?, ()))));
+        let callers = stream::try_unfold((), async |()| anyhow::Ok(Some((self.next().await?, ()))));
         let handle = &handle;
         let serving = callers.try_for_each_concurrent(limit, |(caller, mut stream)| async move {
             self.note(&caller, "has connected");
@@ -120,11 +124,29 @@ impl Offer<'_> {
         }
     }
 
+    /// The next caller. If the node stops, the service is offered again once it is back.
+    async fn next(&self) -> anyhow::Result<(Caller, Stream)> {
+        loop {
+            let error = match self.accept().await {
+                Ok(accepted) => return Ok(accepted),
+                Err(error) => error,
+            };
+            let mut holder = self.holder.lock().await;
+            if !waiting::has_stopped(self.common, &mut holder).await {
+                return Err(error);
+            }
+            *holder = waiting::ask_again(self.common, &self.serve).await?;
+            let service = &self.serve.service;
+            let text = format!("serving {service} again");
+            say::note(self.common.json, json!({ "serving": service }), &text);
+        }
+    }
+
     async fn accept(&self) -> anyhow::Result<(Caller, Stream)> {
         loop {
             let mut node = self.channels.open().await?;
             let accepted = node
-                .call(request::Accept::new(self.service.clone()))
+                .call(request::Accept::new(self.serve.service.clone()))
                 .await?;
             let stream = Stream::new(&self.channels, node, accepted.stream).await?;
             if accepted.request.is_none() {
@@ -139,7 +161,7 @@ impl Offer<'_> {
         }
     }
 
-    pub(super) fn note(&self, caller: &Caller, what: &str) {
+    pub(crate) fn note(&self, caller: &Caller, what: &str) {
         let people = self
             .common
             .dir()

@@ -8,7 +8,8 @@ use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tom::api::{Hex, request};
 
 use super::channel::{Channel, Channels};
-use super::target::Target;
+use super::target::TargetArgs;
+use super::waiting;
 use crate::{Common, say};
 
 /// The most bytes in one write.
@@ -35,8 +36,15 @@ pub(crate) struct Writer {
 }
 
 impl Stream {
-    pub(crate) async fn connect(common: &Common, target: &Target) -> anyhow::Result<Self> {
-        Self::connect_over(&Channels::separate(common), target.connect()).await
+    pub(crate) async fn connect(common: &Common, target: &TargetArgs) -> anyhow::Result<Self> {
+        let opening = async {
+            let connect = target.resolve(common).await?.connect();
+            match Self::connect_over(&Channels::separate(common), connect).await {
+                Ok(stream) => Ok(stream),
+                Err(error) => Err(waiting::explain(common, error).await),
+            }
+        };
+        waiting::for_this(common, &target.awaited(), opening).await
     }
 
     pub(super) async fn connect_over(
@@ -64,6 +72,11 @@ impl Stream {
             reader,
             writer: Writer { node, stream },
         })
+    }
+
+    /// Tells the caller of an offered service that it is connected, as the first read or write does.
+    pub(super) async fn admit(&mut self) -> anyhow::Result<()> {
+        self.writer.put(&[], false).await
     }
 
     /// Resets the stream unless this direction has ended. The node would take seconds to miss a waiting reader.
@@ -131,7 +144,7 @@ pub(crate) fn unfinished_len(bytes: &[u8]) -> usize {
 }
 
 /// Prints somebody else's bytes: exactly, except to a terminal.
-pub(super) async fn print(bytes: &[u8]) -> Result<(), say::Unprinted> {
+pub(crate) async fn print(bytes: &[u8]) -> Result<(), say::Unprinted> {
     let mut out = tokio::io::stdout();
     let written = if io::stdout().is_terminal() {
         out.write_all(as_text(bytes).as_bytes()).await

@@ -30,6 +30,14 @@ pub(crate) struct Target {
 }
 
 impl TargetArgs {
+    /// Whom a command waits for, in words.
+    pub(crate) fn awaited(&self) -> String {
+        match self.target.rsplit_once('/') {
+            Some((provider, _)) => format!("{provider} to answer; their node may be off"),
+            None => format!("a provider of {} to answer", self.target),
+        }
+    }
+
     pub(crate) async fn resolve(&self, common: &Common) -> anyhow::Result<Target> {
         // An invite has slashes too, and a service has none.
         let (provider, name) = match self.target.rsplit_once('/') {

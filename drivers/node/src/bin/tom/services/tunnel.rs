@@ -1,24 +1,28 @@
 //! `tom expose` and `tom connect`: each TCP connection is one stream.
 
 use std::cell::Cell;
+use std::ffi::OsString;
 use std::io::{self, IsTerminal};
 use std::net::{Ipv4Addr, SocketAddr};
 use std::time::Duration;
 
-use anyhow::{Context, ensure};
+use anyhow::{Context, bail, ensure};
 use clap::Args;
 use futures_util::{StreamExt, stream};
 use serde_json::json;
+use tokio::io::AsyncWriteExt;
 use tokio::net::{TcpListener, TcpSocket, TcpStream};
 use tokio::sync::Semaphore;
-use tokio::time::Instant;
+use tokio::time::{Instant, timeout};
 
 use super::channel::Channels;
-use super::offer::OfferArgs;
+use super::offer::{Caller, Offer, OfferArgs};
 use super::places::Places;
+use super::programs::{self, Program, Programs};
 use super::stream::Stream;
 use super::target::{Target, TargetArgs};
-use super::{ALL_RIGHTS, RIGHT_TO_PUBLISH};
+use super::{ALL_RIGHTS, RIGHT_TO_PUBLISH, waiting};
+use crate::host::wait_for_node;
 use crate::{Common, DONE, WrongInput, open_files, say, who};
 
 /// As many as a node has streams.
@@ -29,6 +33,8 @@ const MAX_CONNECTIONS_WITH_OLD_NODE: usize = 48;
 const OTHER_FILES: usize = 16;
 /// So many connections to the server are being made at a time, so that a burst does not overflow its backlog.
 const MAX_DIALS: usize = 4;
+/// A listed provider gives its server this long, so that the caller has time left for the next provider.
+const DIAL_PATIENCE: Duration = Duration::from_secs(4);
 /// The connections that wait to be accepted.
 const BACKLOG: u32 = 4_096;
 /// For so long the node tries to open a stream.
@@ -39,8 +45,8 @@ const ACCEPT_AGAIN: Duration = Duration::from_millis(100);
 #[derive(Debug, Args)]
 pub(crate) struct ExposeArgs {
     /// The TCP server; a port alone is on localhost
-    #[arg(value_name = "PORT|HOST:PORT", value_parser = server)]
-    server: (String, u16),
+    #[arg(value_name = "PORT|HOST:PORT", value_parser = server, required_unless_present = "command")]
+    server: Option<(String, u16)>,
     /// The service's name: lower-case letters, digits, `.`, `_` and `-`
     #[arg(long = "as", value_name = "SERVICE[@OWNER]")]
     name: String,
@@ -49,6 +55,10 @@ pub(crate) struct ExposeArgs {
     allow: Vec<String>,
     #[command(flatten)]
     offer: OfferArgs,
+    /// Instead of a port, a program that is started for each connection and speaks on stdin and stdout. It runs as
+    /// you, and TOM_CALLER has the caller's address
+    #[arg(last = true, conflicts_with = "server")]
+    command: Vec<OsString>,
 }
 
 #[derive(Debug, Args)]
@@ -92,8 +102,63 @@ pub(super) async fn expose(common: &Common, args: ExposeArgs) -> anyhow::Result<
         let who = who::entitled(common, text, "to connect")?;
         allow.push(who.address.into());
     }
-    let (host, port) = &args.server;
     let offer = args.offer.open(common, &args.name, &allow).await?;
+    match &args.server {
+        Some((host, port)) => expose_port(&args, &offer, host, *port).await,
+        None => expose_program(&args, &offer).await,
+    }
+}
+
+/// A port gives no right a meaning, so these two were given for something else.
+async fn check_rights(
+    args: &ExposeArgs,
+    caller: &Caller,
+    stream: &mut Stream,
+) -> anyhow::Result<()> {
+    if args.offer.anybody || caller.rights & ALL_RIGHTS & !RIGHT_TO_PUBLISH != 0 {
+        return Ok(());
+    }
+    // A refusal would blame the server.
+    stream.admit().await?;
+    bail!("the grant is only for publishing in a topic, or for listing a provider")
+}
+
+async fn expose_program(args: &ExposeArgs, offer: &Offer<'_>) -> anyhow::Result<u8> {
+    let programs = Programs::new(&args.command);
+    let serving = offer.run(programs::MAX_STREAMS, async |caller, stream| {
+        check_rights(args, caller, stream).await?;
+        ensure!(
+            programs.has_room_for(caller),
+            "too many connections are open"
+        );
+        let mut program = programs.start(caller).await?;
+        through_program(stream, &mut program).await
+    });
+    let result = serving.await;
+    programs.finish().await;
+    result
+}
+
+async fn through_program(stream: &mut Stream, program: &mut Program) -> anyhow::Result<()> {
+    let mut stdin = program.stdin.take().context("the server has no pipes")?;
+    let inward = async {
+        while let Some(bytes) = stream.reader.next().await? {
+            // Its output still counts if it does not read all.
+            let _or_closed = stdin.write_all(&bytes).await;
+        }
+        drop(stdin);
+        anyhow::Ok(())
+    };
+    let outward = stream.writer.copy_from(&mut program.stdout);
+    tokio::try_join!(inward, outward).map(drop)
+}
+
+async fn expose_port(
+    args: &ExposeArgs,
+    offer: &Offer<'_>,
+    host: &str,
+    port: u16,
+) -> anyhow::Result<u8> {
     let capacity = capacity();
     let places = Places::new(capacity);
     let dials = Semaphore::new(MAX_DIALS);
@@ -104,21 +169,24 @@ pub(super) async fn expose(common: &Common, args: ExposeArgs) -> anyhow::Result<
         MAX_CONNECTIONS_WITH_OLD_NODE
     };
     let serving = offer.run(max_streams, async |caller, stream| {
-        // A port gives no right a meaning, so these were given for something else.
-        ensure!(
-            args.offer.anybody || caller.rights & ALL_RIGHTS & !RIGHT_TO_PUBLISH != 0,
-            "the grant is only for publishing in a topic, or for listing a provider"
-        );
+        check_rights(args, caller, stream).await?;
         let _place = match places.try_take(&caller.address) {
             Some(place) => place,
             None => {
                 let why = format!("waits, having used its share of {capacity} connections; `ulimit -n` may allow more");
                 offer.note(caller, &why);
+                stream.admit().await?;
                 places.take(&caller.address).await
             }
         };
         let dial = dials.acquire().await?;
-        let socket = TcpStream::connect((&**host, *port)).await;
+        let dialling = TcpStream::connect((host, port));
+        let socket = if args.offer.list {
+            let in_time = timeout(DIAL_PATIENCE, dialling).await;
+            in_time.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into()))
+        } else {
+            dialling.await
+        };
         drop(dial);
         let mut socket = socket.with_context(|| format!("cannot reach {host}:{port}"))?;
         carry(stream, &mut socket)
@@ -133,14 +201,16 @@ pub(super) async fn connect(common: &Common, args: ConnectArgs) -> anyhow::Resul
         args.anybody || args.listen.is_none_or(|at| at.ip().is_loopback()),
         WrongInput("others could use the service in your name there; listen on 127.0.0.1, or add --anybody".into())
     );
-    let target = args.target.resolve(common).await?;
     if let Some(at) = args.listen {
-        return listen(common, &target, at).await;
+        return listen(common, &args.target, at).await;
     }
-    let mut stream = Stream::connect(common, &target).await?;
-    let result = through_stdio(&mut stream).await;
+    let mut stream = Stream::connect(common, &args.target).await?;
+    let result = match through_stdio(&mut stream).await {
+        Ok(()) => Ok(DONE),
+        Err(error) => Err(waiting::explain(common, error).await),
+    };
     stream.close(common).await;
-    result.map(|()| DONE)
+    result
 }
 
 async fn through_stdio(Stream { reader, writer }: &mut Stream) -> anyhow::Result<()> {
@@ -170,7 +240,9 @@ fn close_stdout() -> anyhow::Result<()> {
     Ok(())
 }
 
-async fn listen(common: &Common, target: &Target, at: SocketAddr) -> anyhow::Result<u8> {
+async fn listen(common: &Common, named: &TargetArgs, at: SocketAddr) -> anyhow::Result<u8> {
+    let awaited = named.awaited();
+    let target = waiting::for_this(common, &awaited, named.resolve(common)).await?;
     // Without a node, every connection would fail later.
     let channels = Channels::shared(common).await?;
     let listener = bind(at).with_context(|| format!("cannot listen on {at}"))?;
@@ -188,7 +260,8 @@ async fn listen(common: &Common, target: &Target, at: SocketAddr) -> anyhow::Res
     };
     let tunnel = Tunnel {
         common,
-        target,
+        target: &target,
+        awaited,
         channels,
         capacity,
         accepted: Cell::new(0),
@@ -198,9 +271,23 @@ async fn listen(common: &Common, target: &Target, at: SocketAddr) -> anyhow::Res
         connections(listener).for_each_concurrent(tunnel.capacity, |socket| tunnel.serve(socket));
     tokio::select! {
         () = serving => {}
+        () = follow_node(common, named) => {}
         () = crate::ending::requested(false) => {}
     }
     Ok(DONE)
+}
+
+/// Says when the node stops and comes back. It never returns.
+async fn follow_node(common: &Common, target: &TargetArgs) {
+    let mut node = wait_for_node(common).await;
+    loop {
+        let _hung_up = node.answer_or_error().await;
+        node = wait_for_node(common).await;
+        // The new node has to be told where the maker of an invite is.
+        if let Err(error) = target.resolve(common).await {
+            say::error(common.json, &error);
+        }
+    }
 }
 
 fn bind(at: SocketAddr) -> io::Result<TcpListener> {
@@ -230,6 +317,7 @@ pub(crate) fn connections(listener: TcpListener) -> impl futures_util::Stream<It
 struct Tunnel<'a> {
     common: &'a Common,
     target: &'a Target,
+    awaited: String,
     channels: Channels<'a>,
     capacity: usize,
     /// The TCP connections that it has, and those among them that have their stream.
@@ -251,7 +339,12 @@ impl Tunnel<'_> {
     }
 
     async fn forward(&self, socket: &mut TcpStream) -> anyhow::Result<()> {
-        let mut stream = self.connect().await?;
+        // One note is enough for a burst.
+        let mut stream = if self.accepted.get() == 1 {
+            waiting::for_this(self.common, &self.awaited, self.connect()).await?
+        } else {
+            self.connect().await?
+        };
         self.connected.update(|count| count + 1);
         let result = carry(&mut stream, socket).await;
         self.connected.update(|count| count - 1);

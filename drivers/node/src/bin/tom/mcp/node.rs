@@ -1,0 +1,153 @@
+//! The node behind `tom mcp`. Each window of a client starts the command, and the first runs the node. When that one
+//! ends, another takes over. A `tom node` is waited for instead, since a node here would keep it from coming back.
+
+use std::time::Duration;
+
+use anyhow::bail;
+use clap::{CommandFactory, FromArgMatches};
+use serde_json::json;
+use tokio::time::{Instant, sleep};
+
+use super::Command;
+use crate::control::replies::Version;
+use crate::control::{Connection, Request};
+use crate::host::{Host, wait_for_node};
+use crate::services::waiting;
+use crate::{Cli, Common, Join, What, config, say};
+
+/// A tool waits this long for a node that is being replaced.
+const PATIENCE: Duration = Duration::from_secs(3);
+const LOOK_AGAIN: Duration = Duration::from_millis(50);
+/// How often a node is started, since the one that was in the way may have ended by the time it is asked.
+const STARTS: u32 = 3;
+
+/// A node that another process runs.
+struct Found {
+    connection: Connection,
+    /// It ends with some other program, and is no `tom node`.
+    is_embedded: bool,
+}
+
+impl Found {
+    async fn ask(mut connection: Connection) -> Option<Self> {
+        connection.put(&Request::Version).await.ok()?;
+        let version = connection.answer_or_error().await.ok()??;
+        let version: Version = crate::control::read(&version).ok()?;
+        Some(Self {
+            connection,
+            is_embedded: version.embedded,
+        })
+    }
+}
+
+enum State {
+    Own(Box<Host>),
+    Found(Box<Found>),
+}
+
+pub(super) struct Node<'a> {
+    common: &'a Common,
+    state: State,
+}
+
+impl<'a> Node<'a> {
+    /// Finds the running node, or starts one.
+    pub(super) async fn open(common: &'a Common, join: &Join) -> anyhow::Result<Self> {
+        let state = find_or_start(common).await?;
+        if let State::Found(found) = &state
+            && let Err(unused) = join.nothing_beside(&common.dir()?)
+        {
+            // Two windows of one client give the same options.
+            if !found.is_embedded {
+                return Err(unused.into());
+            }
+            let text = "another program runs the node, so these options count only once this one takes over";
+            say::note(common.json, json!({ "node": "shared" }), text);
+        }
+        Ok(Self { common, state })
+    }
+
+    /// Sees to it that there is a node, as far as it can. It never returns.
+    pub(super) async fn keep(&mut self) {
+        while let State::Found(found) = &mut self.state {
+            let _hung_up = found.connection.answer_or_error().await;
+            if found.is_embedded && self.common.api_file.is_none() {
+                match take_over(self.common).await {
+                    Ok(state) => {
+                        self.state = state;
+                        continue;
+                    }
+                    Err(error) => say::error(self.common.json, &error),
+                }
+            }
+            if let Some(found) = Found::ask(wait_for_node(self.common).await).await {
+                self.state = State::Found(Box::new(found));
+            }
+        }
+        std::future::pending().await
+    }
+
+    pub(super) async fn end(self) {
+        if let State::Own(host) = self.state {
+            host.end().await;
+        }
+    }
+}
+
+async fn find_or_start(common: &Common) -> anyhow::Result<State> {
+    let mut starts = 0;
+    loop {
+        if let Some(connection) = Connection::find(common).await?
+            && let Some(found) = Found::ask(connection).await
+        {
+            return Ok(State::Found(Box::new(found)));
+        }
+        starts += 1;
+        match Host::alone(common, &options()?).await {
+            Ok(host) if host.own().is_some() => return Ok(State::Own(Box::new(host))),
+            Err(error) if starts >= STARTS => return Err(error),
+            // Another window has been quicker.
+            Ok(_) | Err(_) => sleep(LOOK_AGAIN).await,
+        }
+    }
+}
+
+/// The settings file was not read if a node ran at this command's start, and it may protect the user's privacy.
+fn options() -> anyhow::Result<Join> {
+    let given = Cli::command().try_get_matches()?;
+    let (cli, _) = config::apply_as_if_alone(Cli::from_arg_matches(&given)?, &given)?;
+    let What::Mcp(Command::Mcp(args)) = cli.what else {
+        bail!("this command is not `tom mcp`");
+    };
+    Ok(args.join)
+}
+
+async fn take_over(common: &Common) -> anyhow::Result<State> {
+    let state = find_or_start(common).await?;
+    if matches!(state, State::Own(_)) {
+        let text = "the program that ran the node has ended; this one runs it now";
+        say::note(common.json, json!({ "node": "own" }), text);
+    }
+    Ok(state)
+}
+
+/// Gives a node that is being replaced a moment. If none comes, the tool says so.
+pub(super) async fn wait_briefly(common: &Common) {
+    let end = Instant::now() + PATIENCE;
+    while !waiting::is_running(common).await && Instant::now() < end {
+        sleep(LOOK_AGAIN).await;
+    }
+}
+
+/// The warning for a start that makes an identity, which is a surprise to a user who has one elsewhere.
+pub(super) fn identity_warning(common: &Common) -> anyhow::Result<Option<String>> {
+    let dir = common.dir()?;
+    let is_new = common.api_file.is_none() && !dir.join("identity").exists();
+    Ok(is_new.then(|| {
+        format!(
+            "this makes a new identity in {}, without contacts or messages. An MCP client does not pass on TOM_DATA or \
+             XDG_DATA_HOME; to use the identity that you have, add --data and its folder to the client's arguments",
+            dir.display()
+        )
+    }))
+}
