@@ -50,6 +50,8 @@ const ROWS: &[(&str, Words)] = &[
     ("block STRANGER", &["is blocked"]),
     ("call ben/echo hello --wait 60", AWAITS_PEER),
     ("connect ben/web", AWAITS_PEER),
+    ("mcp connect ben/web", AWAITS_PEER),
+    ("mcp serve notes --allow ben -- cat", &["notes"]),
     ("expose PORT --as web --allow ben", &["web"]),
     ("sub news", &["waiting", "subscribed", "listening"]),
     ("pub weather hello --wait 60", AWAITS_PEER),

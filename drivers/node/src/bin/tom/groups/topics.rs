@@ -12,7 +12,7 @@ use tom::api::reply::Publication;
 use tom::api::{Hex, request};
 
 use super::read::{shown, utf8};
-use crate::control::{Answer, Connection, add_fields};
+use crate::control::{Answer, Connection, add_fields, patience};
 use crate::process::{TOPIC_SECRET as SECRET, TOPICS_ARE_PRIVATE};
 use crate::services::{ask, target, waiting};
 use crate::{Common, DONE, NOT_PROVEN, WrongInput, ending, say, who};
@@ -20,7 +20,10 @@ use crate::{Common, DONE, NOT_PROVEN, WrongInput, ending, say, who};
 const LOOK_AGAIN: Duration = Duration::from_millis(50);
 /// Peers that have only heard of a publication ask for it within this time.
 const LINGER: Duration = Duration::from_secs(1);
-const ANOTHER_SUBSCRIBER: &str = "another node that subscribes to this topic";
+const ANOTHER_SUBSCRIBER: &str = "waiting for another node that subscribes";
+/// How often, and at what intervals, `tom sub` looks whether it is alone.
+const LOOKS_FOR_PEER: u32 = 8;
+const LOOK_FOR_PEER_AGAIN: Duration = Duration::from_millis(500);
 
 #[derive(Debug, Args)]
 pub(crate) struct TopicArgs {
@@ -144,9 +147,9 @@ pub(super) async fn publish(common: &Common, args: PubArgs) -> anyhow::Result<u8
     let mut topic = args.topic.join(common).await?;
     let wait = Duration::from_secs(args.wait.into());
     let publishing = topic.publish(hex, args.grant, wait);
-    let peers = match waiting::for_this(common, ANOTHER_SUBSCRIBER, publishing).await {
+    let peers = match patience::explain(common.json, ANOTHER_SUBSCRIBER, publishing).await {
         Ok(peers) => peers,
-        Err(error) => return Err(waiting::explain(common, error).await),
+        Err(error) => return Err(waiting::with_cause(common, error).await),
     };
     if common.json {
         say::line(json!({ "topic": topic.id, "peers": peers }));
@@ -173,12 +176,18 @@ pub(super) async fn subscribe(common: &Common, args: TopicArgs) -> anyhow::Resul
 }
 
 async fn tell_if_alone(common: &Common, topic: &Hex) -> anyhow::Result<()> {
-    sleep(waiting::TELL_AFTER).await;
-    if let Ok(all) = ask(common, request::Subscriptions::new()).await
-        && all.iter().any(|own| own.topic == *topic && own.peers == 0)
-    {
-        waiting::tell(common, ANOTHER_SUBSCRIBER);
-    }
+    let while_alone = async {
+        for _ in 0..LOOKS_FOR_PEER {
+            let Ok(all) = ask(common, request::Subscriptions::new()).await else {
+                return;
+            };
+            if all.iter().any(|own| own.topic == *topic && own.peers > 0) {
+                return;
+            }
+            sleep(LOOK_FOR_PEER_AGAIN).await;
+        }
+    };
+    patience::explain(common.json, ANOTHER_SUBSCRIBER, while_alone).await;
     Ok(())
 }
 

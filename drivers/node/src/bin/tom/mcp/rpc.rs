@@ -13,7 +13,7 @@ pub(super) const MAX_REQUEST: usize = 4 << 20;
 /// The same for a line of the server, which may hold pictures.
 pub(super) const MAX_ANSWER: usize = 16 << 20;
 /// How long a refusal waits for a request.
-const REFUSAL_PATIENCE: Duration = Duration::from_secs(5);
+const REFUSAL_PATIENCE: Duration = Duration::from_secs(3);
 
 pub(super) const PARSE_ERROR: i32 = -32700;
 pub(super) const INVALID_REQUEST: i32 = -32600;

@@ -9,7 +9,7 @@ use tom::api::{Hex, Outcome, request};
 
 use super::target::{self, TargetArgs};
 use super::{ask, stream, waiting};
-use crate::control::{Connection, add_fields};
+use crate::control::{Connection, add_fields, patience};
 use crate::{COULD_NOT, Common, DONE, NOT_PROVEN, WrongInput, say, who};
 
 /// The most bytes in a request.
@@ -66,10 +66,10 @@ pub(super) async fn call(common: &Common, args: CallArgs) -> anyhow::Result<u8> 
         let mut node = Connection::running(common).await?;
         match node.call_with_json(call).await {
             Ok(answer) => Ok(answer),
-            Err(error) => Err(waiting::explain(common, error).await),
+            Err(error) => Err(waiting::with_cause(common, error).await),
         }
     };
-    let mut answer = waiting::for_this(common, &args.target.awaited(), calling).await?;
+    let mut answer = patience::explain(common.json, target::PROVIDER_IS_SILENT, calling).await?;
     let reply = &answer.typed.hex.0;
     let (code, meaning) = match answer.outcome {
         Outcome::Replied => (DONE, ""),
@@ -95,9 +95,7 @@ pub(super) async fn call(common: &Common, args: CallArgs) -> anyhow::Result<u8> 
 pub(super) async fn find(common: &Common, args: FindArgs) -> anyhow::Result<u8> {
     let service = target::service(common, &args.service).await?;
     let find = request::Find::new(service.clone()).tags(args.tags);
-    let providers = waiting::for_this(common, "the directory to answer", ask(common, find))
-        .await?
-        .into_items();
+    let providers = ask(common, find).await?.into_items();
     ensure!(
         !providers.is_empty(),
         "no provider of `{}` was found",

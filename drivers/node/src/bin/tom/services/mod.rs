@@ -9,7 +9,7 @@
 //! | `tunnel.rs` | `tom expose` and `tom connect` |
 //! | `places.rs` | each caller's share of an exposed port |
 //! | `programs.rs` | the processes of a service that starts one for each connection |
-//! | `waiting.rs` | a node that has stopped, and a peer that does not answer |
+//! | `waiting.rs` | a node that has stopped |
 //! | `call.rs` | `tom call` and `tom find` |
 //! | `grants.rs` | `tom grant`, `tom grants` and `tom revoke` |
 

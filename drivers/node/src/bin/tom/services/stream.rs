@@ -8,8 +8,9 @@ use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tom::api::{Hex, request};
 
 use super::channel::{Channel, Channels};
-use super::target::TargetArgs;
+use super::target::{PROVIDER_IS_SILENT, TargetArgs};
 use super::waiting;
+use crate::control::patience;
 use crate::{Common, say};
 
 /// The most bytes in one write.
@@ -41,10 +42,10 @@ impl Stream {
             let connect = target.resolve(common).await?.connect();
             match Self::connect_over(&Channels::separate(common), connect).await {
                 Ok(stream) => Ok(stream),
-                Err(error) => Err(waiting::explain(common, error).await),
+                Err(error) => Err(waiting::with_cause(common, error).await),
             }
         };
-        waiting::for_this(common, &target.awaited(), opening).await
+        patience::explain(common.json, PROVIDER_IS_SILENT, opening).await
     }
 
     pub(super) async fn connect_over(

@@ -7,6 +7,9 @@ use tom::api::{Address, Hex, request};
 use crate::control::Connection;
 use crate::{Common, say, who};
 
+pub(super) const PROVIDER_IS_SILENT: &str =
+    "waiting for a provider of the service to answer; they may be offline";
+
 #[derive(Debug, Args)]
 pub(crate) struct TargetArgs {
     /// WHO/SERVICE, or SERVICE@OWNER for a provider that OWNER has approved, or SERVICE, which anybody can offer
@@ -30,14 +33,6 @@ pub(crate) struct Target {
 }
 
 impl TargetArgs {
-    /// Whom a command waits for, in words.
-    pub(crate) fn awaited(&self) -> String {
-        match self.target.rsplit_once('/') {
-            Some((provider, _)) => format!("{provider} to answer; their node may be off"),
-            None => format!("a provider of {} to answer", self.target),
-        }
-    }
-
     pub(crate) async fn resolve(&self, common: &Common) -> anyhow::Result<Target> {
         // An invite has slashes too, and a service has none.
         let (provider, name) = match self.target.rsplit_once('/') {

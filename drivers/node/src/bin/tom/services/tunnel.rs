@@ -20,8 +20,9 @@ use super::offer::{Caller, Offer, OfferArgs};
 use super::places::Places;
 use super::programs::{self, Program, Programs};
 use super::stream::Stream;
-use super::target::{Target, TargetArgs};
+use super::target::{PROVIDER_IS_SILENT, Target, TargetArgs};
 use super::{ALL_RIGHTS, RIGHT_TO_PUBLISH, waiting};
+use crate::control::patience;
 use crate::host::wait_for_node;
 use crate::{Common, DONE, WrongInput, open_files, say, who};
 
@@ -207,7 +208,7 @@ pub(super) async fn connect(common: &Common, args: ConnectArgs) -> anyhow::Resul
     let mut stream = Stream::connect(common, &args.target).await?;
     let result = match through_stdio(&mut stream).await {
         Ok(()) => Ok(DONE),
-        Err(error) => Err(waiting::explain(common, error).await),
+        Err(error) => Err(waiting::with_cause(common, error).await),
     };
     stream.close(common).await;
     result
@@ -241,8 +242,7 @@ fn close_stdout() -> anyhow::Result<()> {
 }
 
 async fn listen(common: &Common, named: &TargetArgs, at: SocketAddr) -> anyhow::Result<u8> {
-    let awaited = named.awaited();
-    let target = waiting::for_this(common, &awaited, named.resolve(common)).await?;
+    let target = named.resolve(common).await?;
     // Without a node, every connection would fail later.
     let channels = Channels::shared(common).await?;
     let listener = bind(at).with_context(|| format!("cannot listen on {at}"))?;
@@ -261,7 +261,6 @@ async fn listen(common: &Common, named: &TargetArgs, at: SocketAddr) -> anyhow::
     let tunnel = Tunnel {
         common,
         target: &target,
-        awaited,
         channels,
         capacity,
         accepted: Cell::new(0),
@@ -317,7 +316,6 @@ pub(crate) fn connections(listener: TcpListener) -> impl futures_util::Stream<It
 struct Tunnel<'a> {
     common: &'a Common,
     target: &'a Target,
-    awaited: String,
     channels: Channels<'a>,
     capacity: usize,
     /// The TCP connections that it has, and those among them that have their stream.
@@ -339,9 +337,9 @@ impl Tunnel<'_> {
     }
 
     async fn forward(&self, socket: &mut TcpStream) -> anyhow::Result<()> {
-        // One note is enough for a burst.
-        let mut stream = if self.accepted.get() == 1 {
-            waiting::for_this(self.common, &self.awaited, self.connect()).await?
+        // Other connections show that the provider is there.
+        let mut stream = if self.connected.get() == 0 {
+            patience::explain(self.common.json, PROVIDER_IS_SILENT, self.connect()).await?
         } else {
             self.connect().await?
         };

@@ -1,30 +1,8 @@
-//! What a command does when its node has stopped, or when another node keeps it waiting.
-
-use std::time::Duration;
-
-use serde_json::json;
+//! What a command does when its node has stopped.
 
 use crate::control::{Call, Connection, Request};
 use crate::host::wait_for_node;
 use crate::{Common, say};
-
-/// After this long, a command says what it waits for.
-pub(crate) const TELL_AFTER: Duration = Duration::from_secs(3);
-
-pub(crate) fn tell(common: &Common, what: &str) {
-    let text = say::printable(&format!("waiting for {what}"));
-    say::note(common.json, json!({ "waiting": what }), &text);
-}
-
-/// Waits for `work`, and says what for if that takes long.
-pub(crate) async fn for_this<T>(common: &Common, what: &str, work: impl Future<Output = T>) -> T {
-    tokio::pin!(work);
-    if let Ok(done) = tokio::time::timeout(TELL_AFTER, &mut work).await {
-        return done;
-    }
-    tell(common, what);
-    work.await
-}
 
 async fn answers(node: &mut Connection) -> bool {
     node.put(&Request::Version).await.is_ok() && matches!(node.answer_or_error().await, Ok(Some(_)))
@@ -44,7 +22,7 @@ pub(crate) async fn has_stopped(common: &Common, node: &mut Connection) -> bool 
 }
 
 /// Names the cause if that is the node's end, which otherwise looks like a fault of the other side.
-pub(crate) async fn explain(common: &Common, error: anyhow::Error) -> anyhow::Error {
+pub(crate) async fn with_cause(common: &Common, error: anyhow::Error) -> anyhow::Error {
     if is_running(common).await {
         error
     } else {
