@@ -12,14 +12,18 @@ use tom::api::reply::Publication;
 use tom::api::{Hex, request};
 
 use super::read::{shown, utf8};
-use crate::control::{Answer, Connection, add_fields};
+use crate::control::{Answer, Connection, add_fields, patience};
 use crate::process::{TOPIC_SECRET as SECRET, TOPICS_ARE_PRIVATE};
-use crate::services::target;
+use crate::services::{ask, target, waiting};
 use crate::{Common, DONE, NOT_PROVEN, WrongInput, ending, say, who};
 
 const LOOK_AGAIN: Duration = Duration::from_millis(50);
 /// Peers that have only heard of a publication ask for it within this time.
 const LINGER: Duration = Duration::from_secs(1);
+const ANOTHER_SUBSCRIBER: &str = "waiting for another node that subscribes";
+/// How often, and at what intervals, `tom sub` looks whether it is alone.
+const LOOKS_FOR_PEER: u32 = 8;
+const LOOK_FOR_PEER_AGAIN: Duration = Duration::from_millis(500);
 
 #[derive(Debug, Args)]
 pub(crate) struct TopicArgs {
@@ -75,6 +79,7 @@ impl TopicArgs {
 pub(crate) struct Topic {
     id: Hex,
     node: Connection,
+    subscribe: request::Subscribe,
 }
 
 impl Topic {
@@ -88,11 +93,13 @@ impl Topic {
             WrongInput("the secret is empty, so the topic would be public".into())
         );
         let subscribe = request::Subscribe::new(target::service(common, name).await?);
+        let subscribe = subscribe.secret(secret);
         let mut node = Connection::running(common).await?;
-        let subscription = node.call(subscribe.secret(secret)).await?;
+        let subscription = node.call(subscribe.clone()).await?;
         Ok(Self {
             id: subscription.topic,
             node,
+            subscribe,
         })
     }
 
@@ -139,9 +146,11 @@ pub(super) async fn publish(common: &Common, args: PubArgs) -> anyhow::Result<u8
     let hex = super::given_body(args.text)?;
     let mut topic = args.topic.join(common).await?;
     let wait = Duration::from_secs(args.wait.into());
-    let published = topic.publish(hex, args.grant, wait);
-    let reason = "waiting for another node that subscribes";
-    let peers = crate::control::patience::explain(common.json, reason, published).await?;
+    let publishing = topic.publish(hex, args.grant, wait);
+    let peers = match patience::explain(common.json, ANOTHER_SUBSCRIBER, publishing).await {
+        Ok(peers) => peers,
+        Err(error) => return Err(waiting::with_cause(common, error).await),
+    };
     if common.json {
         say::line(json!({ "topic": topic.id, "peers": peers }));
     } else if peers == 0 {
@@ -155,12 +164,49 @@ pub(super) async fn publish(common: &Common, args: PubArgs) -> anyhow::Result<u8
 pub(super) async fn subscribe(common: &Common, args: TopicArgs) -> anyhow::Result<u8> {
     let mut topic = args.join(common).await?;
     let people = who::Directory::ask(&common.dir()?, Some(&mut topic.node)).await?;
+    let id = topic.id.clone();
+    let printing = async {
+        let printing = print_all(common, &mut topic, &people);
+        tokio::try_join!(printing, tell_if_alone(common, &id))
+    };
+    tokio::select! {
+        result = printing => result.map(|_| DONE),
+        () = ending::requested(false) => Ok(DONE),
+    }
+}
+
+async fn tell_if_alone(common: &Common, topic: &Hex) -> anyhow::Result<()> {
+    let while_alone = async {
+        for _ in 0..LOOKS_FOR_PEER {
+            let Ok(all) = ask(common, request::Subscriptions::new()).await else {
+                return;
+            };
+            if all.iter().any(|own| own.topic == *topic && own.peers > 0) {
+                return;
+            }
+            sleep(LOOK_FOR_PEER_AGAIN).await;
+        }
+    };
+    patience::explain(common.json, ANOTHER_SUBSCRIBER, while_alone).await;
+    Ok(())
+}
+
+/// Subscribes again after each restart of the node.
+async fn print_all(
+    common: &Common,
+    topic: &mut Topic,
+    people: &who::Directory,
+) -> anyhow::Result<()> {
     let mut after = 0;
-    let mut ended = ending::requested(false);
     loop {
-        let page = tokio::select! {
-            page = topic.next(after) => page?,
-            () = &mut ended => return Ok(DONE),
+        let page = match topic.next(after).await {
+            Ok(page) => page,
+            Err(_) if waiting::has_stopped(common, &mut topic.node).await => {
+                topic.node = waiting::ask_again(common, &topic.subscribe).await?;
+                after = 0;
+                continue;
+            }
+            Err(error) => return Err(error),
         };
         for publication in page {
             after = publication.place;

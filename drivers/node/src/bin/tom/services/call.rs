@@ -8,8 +8,8 @@ use serde_json::json;
 use tom::api::{Hex, Outcome, request};
 
 use super::target::{self, TargetArgs};
-use super::{ask, stream};
-use crate::control::add_fields;
+use super::{ask, stream, waiting};
+use crate::control::{Connection, add_fields, patience};
 use crate::{COULD_NOT, Common, DONE, NOT_PROVEN, WrongInput, say, who};
 
 /// The most bytes in a request.
@@ -57,12 +57,19 @@ pub(super) async fn call(common: &Common, args: CallArgs) -> anyhow::Result<u8> 
         let mut input = io::stdin().take(MAX_REQUEST as u64 + 1);
         input.read_to_end(&mut bytes).context("reading stdin")?;
     }
-    let target = args.target.resolve(common).await?;
-    let call = target
-        .call(request_hex(bytes)?)
-        .deadline_ms(Some(args.wait * 1_000))
-        .idempotent(args.idempotent);
-    let mut answer = ask(common, call).await?;
+    let calling = async {
+        let target = args.target.resolve(common).await?;
+        let call = target
+            .call(request_hex(bytes)?)
+            .deadline_ms(Some(args.wait * 1_000))
+            .idempotent(args.idempotent);
+        let mut node = Connection::running(common).await?;
+        match node.call_with_json(call).await {
+            Ok(answer) => Ok(answer),
+            Err(error) => Err(waiting::with_cause(common, error).await),
+        }
+    };
+    let mut answer = patience::explain(common.json, target::PROVIDER_IS_SILENT, calling).await?;
     let reply = &answer.typed.hex.0;
     let (code, meaning) = match answer.outcome {
         Outcome::Replied => (DONE, ""),

@@ -7,6 +7,9 @@ use tom::api::{Address, Hex, request};
 use crate::control::Connection;
 use crate::{Common, say, who};
 
+pub(super) const PROVIDER_IS_SILENT: &str =
+    "waiting for a provider of the service to answer; they may be offline";
+
 #[derive(Debug, Args)]
 pub(crate) struct TargetArgs {
     /// WHO/SERVICE, or SERVICE@OWNER for a provider that OWNER has approved, or SERVICE, which anybody can offer
