@@ -205,11 +205,11 @@ pub fn data_dir() -> Result<PathBuf, Error> {
         let roaming = from("APPDATA").filter(|dir| dir.join("tom").exists());
         roaming.or_else(|| from("LOCALAPPDATA"))
     } else if cfg!(target_os = "macos") {
-        from("HOME").map(|home| home.join("Library/Application Support"))
+        std::env::home_dir().map(|home| home.join("Library/Application Support"))
     } else {
         // The XDG Base Directory Specification has relative paths ignored.
         let xdg = from("XDG_DATA_HOME").filter(|dir| dir.is_absolute());
-        xdg.or_else(|| from("HOME").map(|home| home.join(".local/share")))
+        xdg.or_else(|| std::env::home_dir().map(|home| home.join(".local/share")))
     };
     Ok(base.ok_or(Error::NoDataDir)?.join("tom"))
 }

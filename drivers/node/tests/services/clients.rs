@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use super::{Logged, Person, Running, pair};
-use crate::common::{Dir, LOCAL, fixed_address, status, wait_for};
+use crate::common::{Dir, LOCAL, fixed_address, status, tom, wait_for};
 
 #[test]
 fn clients_that_start_at_once_share_a_node_and_the_last_one_still_has_it() {
@@ -35,6 +35,29 @@ fn a_client_that_takes_over_the_node_obeys_the_settings_file() {
     drop(first);
     second.wait_for("runs it now", 1);
     assert_eq!(status(&dir)["listen"], listen);
+}
+
+#[test]
+fn a_client_without_the_shells_variables_gets_the_shells_identity() {
+    for variable in ["TOM_DATA", "XDG_DATA_HOME"] {
+        let home = Dir::new("home");
+        let bare = || {
+            let mut command = tom();
+            command.env_clear().env("HOME", home.path());
+            command
+        };
+        let id_in = |folder: &str| {
+            let mut id = bare();
+            id.env(variable, home.path().join(folder)).arg("id");
+            String::from_utf8(id.output().unwrap().stdout).unwrap()
+        };
+        let own = id_in("own");
+        assert_ne!(id_in("of-a-game"), own);
+        let mut mcp = bare();
+        mcp.args(["mcp", "--closed"]).args(LOCAL);
+        let status = Running::of(mcp).initialized().result("status", json!({}));
+        assert_eq!(status["address"], own.trim(), "{variable}");
+    }
 }
 
 #[test]

@@ -14,6 +14,7 @@ fn git(person: &Person, folder: &Path, args: &[&str]) -> String {
     let output = Command::new("git")
         .env_clear()
         .env("PATH", path)
+        .env("HOME", person.dir.path())
         .env("TOM_DATA", person.dir.path())
         .current_dir(folder)
         .args(["-c", "user.name=Ann", "-c", "user.email=ann@example.org"])

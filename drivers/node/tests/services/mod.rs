@@ -117,6 +117,10 @@ impl Running {
             .env_remove("TOM_MCP_TOKEN")
             .args(["--json", "--data", dir.text()])
             .args(args);
+        Self::of(command)
+    }
+
+    fn of(mut command: Command) -> Self {
         let mut process = command
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())

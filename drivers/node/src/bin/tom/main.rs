@@ -22,6 +22,8 @@ mod chat;
 mod config;
 mod control;
 mod conversation;
+#[cfg(feature = "cli")]
+mod data_note;
 mod decode;
 mod demo;
 mod ending;
@@ -264,6 +266,8 @@ fn main() -> ExitCode {
 /// Completes the command line from the settings file, and starts the log.
 fn configure(given: &clap::ArgMatches) -> anyhow::Result<(Cli, config::InForce)> {
     let mut cli = Cli::from_arg_matches(given)?;
+    #[cfg(feature = "cli")]
+    data_note::apply(&mut cli.common, given);
     let mut options = config::InForce::default();
     if !ROUTER {
         (cli, options) = config::apply(cli, given)?;

@@ -132,7 +132,9 @@ fn apply_unless(
     if is_shown {
         return Ok((cli, in_force));
     }
-    Ok((Cli::from_arg_matches(&matches)?, in_force))
+    let mut completed = Cli::from_arg_matches(&matches)?;
+    completed.common.data = cli.common.data;
+    Ok((completed, in_force))
 }
 
 /// Whether an entry applies to a command. A flag that contradicts it wins, and that is said.

@@ -115,7 +115,9 @@ async fn find_or_start(common: &Common) -> anyhow::Result<State> {
 /// The settings file was not read if a node ran at this command's start, and it may protect the user's privacy.
 fn options() -> anyhow::Result<Join> {
     let given = Cli::command().try_get_matches()?;
-    let (cli, _) = config::apply_as_if_alone(Cli::from_arg_matches(&given)?, &given)?;
+    let mut cli = Cli::from_arg_matches(&given)?;
+    crate::data_note::apply(&mut cli.common, &given);
+    let (cli, _) = config::apply_as_if_alone(cli, &given)?;
     let What::Mcp(Command::Mcp(args)) = cli.what else {
         bail!("this command is not `tom mcp`");
     };
@@ -145,8 +147,8 @@ pub(super) fn identity_warning(common: &Common) -> anyhow::Result<Option<String>
     let is_new = common.api_file.is_none() && !dir.join("identity").exists();
     Ok(is_new.then(|| {
         format!(
-            "this makes a new identity in {}, without contacts or messages. An MCP client does not pass on TOM_DATA or \
-             XDG_DATA_HOME; to use the identity that you have, add --data and its folder to the client's arguments",
+            "this makes a new identity in {}, without contacts or messages; \
+             to use the identity that you have, add --data and its folder to the client's arguments",
             dir.display()
         )
     }))
