@@ -61,6 +61,7 @@ pub(super) fn cases(sheet: &mut Sheet) -> Result<()> {
     fields(sheet, &before)?;
     places(sheet, &before)?;
     forged(sheet, &before)?;
+    handed_over(sheet, &before)?;
     early(sheet)
 }
 
@@ -152,6 +153,30 @@ fn places(sheet: &mut Sheet, before: &Before) -> Result<()> {
         }
     }
     Ok(())
+}
+
+/// Only an OPEN that repeats its parent begins an owner's log.
+fn handed_over(sheet: &mut Sheet, before: &Before) -> Result<()> {
+    let members = [OWNER.plain(), ANN.admin(), BOB.admin()];
+
+    let mut script = before.script.clone();
+    let handover = script.open(before.opened, ANN);
+    let appointed = script.open(handover.root(ANN), BOB);
+    let heads = [before.added, appointed];
+    script.gives(sheet, "an heir makes an admin", &heads, &members)?;
+
+    let closed = script.close(appointed, appointed.root(BOB));
+    let demoted = [OWNER.plain(), ANN.admin(), BOB.plain()];
+    let heads = [before.added, closed];
+    script.gives(sheet, "an heir closes a log", &heads, &demoted)?;
+
+    let mut script = before.script.clone();
+    let second = script.open(before.opened, BOB);
+    script.refused.push(script.entries.len());
+    script.open(second.root(BOB), ANN);
+    let comment = "OPEN by an admin whose OPEN follows that of another";
+    let heads = [before.added, second];
+    script.case(sheet, comment, "WrongLog", &heads, &members)
 }
 
 fn forged(sheet: &mut Sheet, before: &Before) -> Result<()> {

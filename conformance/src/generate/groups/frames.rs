@@ -114,6 +114,8 @@ fn layouts(sheet: &mut Sheet) -> Result<()> {
         ("HAVE", have(sheet, 0, 3)),
         ("WANT", want(sheet, 2)),
         ("FETCH", framed(sheet, 13, id.clone())),
+        ("GONE", framed(sheet, 14, id.clone())),
+        ("DROPPED", framed(sheet, 15, number("stay", 4, 1))),
     ];
     all_exact(sheet, exact)?;
     let others = [
@@ -124,7 +126,7 @@ fn layouts(sheet: &mut Sheet) -> Result<()> {
     bad(sheet, "no bytes", "Cut", &[])?;
     let types = [
         ("type 0", framed(sheet, 0, id.clone())),
-        ("type 14", framed(sheet, 14, id)),
+        ("type 16", framed(sheet, 16, id)),
     ];
     all_bad(sheet, "UnknownType", types)?;
     let flags = [
@@ -152,6 +154,10 @@ fn joining(sheet: &mut Sheet) -> Result<()> {
             framed(sheet, 3, number("stay", 4, 0)),
         ),
         ("LEAVE with stay 0", framed(sheet, 4, number("stay", 4, 0))),
+        (
+            "DROPPED with stay 0",
+            framed(sheet, 15, number("stay", 4, 0)),
+        ),
         ("ACCEPT with class 4", accept(sheet, 1, 4)),
         ("a charter with class 4", invite(1, charter(owner, 4, b"a"))),
         (

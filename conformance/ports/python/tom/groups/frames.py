@@ -11,7 +11,7 @@ from . import charter, posts
 from .ids import SHORT, read_id, read_ids, read_view, until_end
 from .roster import ENTRY
 
-INVITE, ACCEPT, DECLINE, LEAVE, SYNC, ENTRIES, POST, RECEIPTS, OWED, HERE, HAVE, WANT, FETCH = range(1, 14)
+INVITE, ACCEPT, DECLINE, LEAVE, SYNC, ENTRIES, POST, RECEIPTS, OWED, HERE, HAVE, WANT, FETCH, GONE, DROPPED = range(1, 16)
 ROLES = range(5)
 
 Fields = dict[str, object]
@@ -57,6 +57,8 @@ _LAYOUTS: dict[int, Callable[[Reader], Fields]] = {
     HAVE: lambda it: {"prove": bool(it.one_of((0, 1))), "ids": read_ids(it)},
     WANT: lambda it: {"ids": read_ids(it)},
     FETCH: lambda it: {"id": read_id(it)},
+    GONE: lambda it: {"id": read_id(it)},
+    DROPPED: lambda it: {"stay": _stay(it)},
 }
 
 

@@ -61,22 +61,27 @@ class Roster:
         self._hashes: dict[bytes, bytes] = {}  # by short id
         self._opens: dict[bytes, Entry] = {}  # by log
         self._logs = {charter.hash: charter.hash}  # by the hash of an entry, or a root
+        self._owners_logs = {charter.hash}
 
     def take(self, data: bytes) -> None:
         """GRP-1. An entry that is known already changes nothing."""
-        entry, owners_log = parse_entry(data), self.charter.hash
+        entry = parse_entry(data)
         require(entry.parent in self._logs, "an unknown parent")
         log = self._logs[entry.parent]
-        require(entry.kind in (ADD, REMOVE) or log == owners_log, "a kind that is the owner's")
+        require(entry.kind in (ADD, REMOVE) or log in self._owners_logs, "a kind that is an owner's")
         if entry.kind in (CLOSE, SEAL):
             require(self._logs.get(entry.subject) in self._opens, "a subject outside the admins' logs")
-        signer = self.charter.owner if log == owners_log else self._opens[log].subject
+        signer = self.charter.owner if log == self.charter.hash else self._opens[log].subject
         require(verify(signer, LABEL + entry.hash, entry.signature), "a wrong signature")
         require(self._hashes.setdefault(entry.hash[:SHORT], entry.hash) == entry.hash, "the short id of another entry")
         self._entries[entry.hash], self._logs[entry.hash] = entry, log
         if entry.kind == OPEN:
             root = root_of(entry.hash)
             self._opens[root], self._logs[root] = entry, root
+            parent = self._entries.get(entry.parent)
+            is_handover = parent is not None and parent.kind == OPEN and parent.subject == entry.subject
+            if is_handover:
+                self._owners_logs.add(root)
 
     def heads(self) -> Ids:
         needed = {it for entry in self._entries.values() for it in self._depends_on(entry)}

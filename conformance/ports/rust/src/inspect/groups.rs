@@ -126,6 +126,8 @@ fn group_frame(bytes: &[u8]) -> Option<Value> {
         Frame::Have { prove, ids } => json!({ "type": 11, "prove": prove, "ids": listed(ids) }),
         Frame::Want(ids) => json!({ "type": 12, "ids": listed(ids) }),
         Frame::Fetch(post) => json!({ "type": 13, "id": hex(&post) }),
+        Frame::Gone(post) => json!({ "type": 14, "id": hex(&post) }),
+        Frame::Dropped(stay) => json!({ "type": 15, "stay": stay }),
     };
     fields["group"] = hex(&id).into();
     Some(fields)
