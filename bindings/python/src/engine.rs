@@ -256,7 +256,7 @@ fn packet(py: Python<'_>, to: SocketAddr, data: &[u8]) -> Object {
 }
 
 fn claimed_name(text: &str) -> PyResult<Name> {
-    Name::new(text).ok_or_else(|| invalid("a name has 1 to 32 bytes and no control characters"))
+    Name::new(text).ok_or_else(|| invalid("a name has no control characters and 1 to 32 bytes: 16 Cyrillic letters, or 10 Chinese"))
 }
 
 /// Rounds to the nearest millisecond, so that a deadline is still due after its way through a float.

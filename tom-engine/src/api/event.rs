@@ -160,7 +160,7 @@ pub enum Event {
         /// The state of this node's membership.
         state: GroupState,
     },
-    /// Somebody has declined this node's invitation to a group.
+    /// Somebody has declined this node's invitation to a group, or their node has dropped it.
     #[non_exhaustive]
     #[cfg_attr(tom_router, serde(skip))]
     Declined {
@@ -168,6 +168,8 @@ pub enum Event {
         group: Hex,
         /// The address that has declined.
         by: Address,
+        /// Whether their node has dropped the invitation unanswered, because it holds too many.
+        dropped: bool,
     },
     /// A new post in a group is stored. The request `posts` returns it.
     #[non_exhaustive]

@@ -47,7 +47,7 @@ replies! {
         group: Hex,
         /// The name that the owner gave the group.
         name: String,
-        /// The address that created the group.
+        /// The address that owns the group. An invitation names the one that created it.
         owner: Address,
         /// The state of this node's membership.
         state: GroupState,
@@ -64,6 +64,8 @@ replies! {
         address: Address,
         /// The member's role in the group.
         role: MemberRole,
+        /// Whether their node has dropped this node's invitation, because it holds too many. Invite them again later.
+        dropped: bool,
     }
     /// A post in a group. Each member keeps it for a day.
     Post {
@@ -77,6 +79,8 @@ replies! {
         place: u64,
         /// A sort key that gives every member the same order of posts.
         order: Hex,
+        /// When the post was written, in Unix seconds by its author's clock.
+        written: u32,
         /// When the post expires, in Unix seconds.
         expires: u32,
         /// The post's bytes. They are empty if the post offers a file.
@@ -85,6 +89,8 @@ replies! {
         file: Option<PostedFile>,
         /// How many members have not proven the post yet. Only this node's own posts have this count.
         unproven: Option<u32>,
+        /// Whether every other member has proven one of this node's own posts. A post for nobody is never delivered.
+        delivered: Option<bool>,
     }
     /// The file or the folder that a post offers.
     PostedFile {

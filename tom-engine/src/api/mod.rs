@@ -23,6 +23,7 @@ mod services;
 mod status;
 mod typed;
 mod values;
+mod wrong_name;
 
 pub(crate) use date::date;
 pub use error::RequestError;
@@ -36,6 +37,8 @@ pub use schema::schema;
 pub use services::{Outcome, TransferState};
 pub use typed::TypedRequest;
 pub use values::{Address, Hex, Id, ReceivedId, Role, State};
+#[doc(hidden)]
+pub use wrong_name::wrong_name;
 
 /// The version of the vocabulary. A release that adds a request, a field or a value raises it.
 pub const VERSION: u32 = 3;

@@ -278,7 +278,7 @@ requests! {
         /// The address to remove.
         address: Address,
     }
-    /// Promotes a member to admin, or demotes an admin. Only the group's owner may do this.
+    /// Promotes a member to admin or to owner, or demotes an admin. Only the group's owner may do this.
     [skip] "set_admin" SetAdmin -> reply::Done {
         /// The group's id.
         group: Hex,
@@ -287,12 +287,14 @@ requests! {
         /// Whether the member is to be an admin.
         admin: bool,
         [/** Whether demoting also reverts all that the admin did, from their first removal of a member on. */ undo: bool],
+        [/** Whether promoting hands the group over, so that the member is its owner and this node an admin. */ owner: bool],
+        [/** Whether an owner who has not founded the group acts even though members that run release 0.3 then get no more posts. */ force: bool],
     }
-    /// Leaves a group. If the owner leaves, the group keeps the admins that it has.
+    /// Leaves a group. An owner first hands it over to the earliest admin, or else to the earliest member.
     [skip] "leave_group" LeaveGroup -> reply::Done {
         /// The group's id.
         group: Hex,
-        [/** Whether to leave even if some of this node's posts are not proven by every member. */ force: bool],
+        [/** Whether to leave even if some of this node's posts are not proven by every member, or nobody who stays can invite. */ force: bool],
     }
     /// Posts to a group. The post is delivered to a member only once the request `proofs` says so.
     [skip] "post" Post -> reply::Post {

@@ -29,6 +29,8 @@ pub(super) struct Addressees {
     pub(super) members: Vec<Member>,
     /// Their numbers, in the order of rank.
     pub(super) ranking: Vec<usize>,
+    /// Tells this list from every other that its group has worked out, even for the same view.
+    pub(super) serial: u64,
 }
 
 impl Addressees {
@@ -105,19 +107,27 @@ struct KnownView {
 
 /// The views that were last worked out, newest first. The posts at one view share its list of members.
 #[derive(Debug, Default)]
-pub(super) struct Views(VecDeque<KnownView>);
+pub(super) struct Views {
+    known: VecDeque<KnownView>,
+    last_serial: u64,
+}
 
 impl Views {
     /// The members at a view, unless the roster lacks one of its heads.
     pub(super) fn at(&mut self, roster: &Roster, view: &[ShortId]) -> Option<Arc<Addressees>> {
-        if let Some(known) = self.0.iter().find(|known| known.heads == view) {
+        if let Some(known) = self.known.iter().find(|known| known.heads == view) {
             return Some(known.addressees.clone());
         }
         let members = roster.members(view)?;
         let ranking = roster.ranking(&members);
-        let addressees = Arc::new(Addressees { members, ranking });
-        self.0.truncate(MAX_VIEWS - 1);
-        self.0.push_front(KnownView {
+        self.last_serial += 1;
+        let addressees = Arc::new(Addressees {
+            members,
+            ranking,
+            serial: self.last_serial,
+        });
+        self.known.truncate(MAX_VIEWS - 1);
+        self.known.push_front(KnownView {
             heads: view.into(),
             addressees: addressees.clone(),
         });
@@ -126,6 +136,6 @@ impl Views {
 
     /// The one before the newest. Only a planted bug asks for it.
     pub(super) fn previous(&self) -> Option<&Addressees> {
-        self.0.get(1).map(|known| &*known.addressees)
+        self.known.get(1).map(|known| &*known.addressees)
     }
 }

@@ -18,7 +18,7 @@ const SEAL_AFTER: Span = DAY.times(7);
 const MAX_ENTRIES_FOR_REPEATS: usize = 10_240;
 /// The owner's is one of them. Spec: groups, "Limits".
 const MAX_OPEN_LOGS: usize = 16;
-/// The owner's log comes before those of the admins.
+/// The founder's log comes before those of the admins.
 const FIRST_ADMIN_LOG: usize = 1;
 
 /// The ways to end a log.
@@ -145,13 +145,18 @@ impl Group {
     ) -> Result<(), RequestError> {
         let key = request.address.0;
         let own = cx.address();
-        if own != self.roster.charter.owner || key == own {
-            return Err(RequestError::input(
-                "only the owner names admins, and is none itself",
-            ));
+        self.check_owner(&own, request.force)?;
+        if key == own {
+            return Err(RequestError::input("that address is the owner's own"));
         }
-        if request.admin {
+        if request.admin && request.owner {
+            self.hand_over(cx, key)
+        } else if request.admin {
             self.make_admin(cx, key)
+        } else if key == self.founder() {
+            Err(RequestError::input(
+                "the group's founder is an admin until it leaves",
+            ))
         } else if request.undo {
             let logs = unsealed_logs_of(&self.roster, &key);
             self.end_logs(cx, &logs, Ending::Undo)
@@ -165,7 +170,7 @@ impl Group {
         if !self.is_member(&key) {
             return Err(RequestError::input("only a member can be an admin"));
         }
-        if !open_logs_of(&self.roster, &key).is_empty() {
+        if self.log_of(&key).is_some() {
             // It is one already.
             return Ok(());
         }
@@ -217,6 +222,8 @@ impl Group {
                 continue;
             }
             let ending = match closed_at(&self.roster, log) {
+                // An heir adds itself when it repeats what an admin's log has said.
+                None if self.roster.logs[log].signer == cx.address() => continue,
                 None if has_lost_its_admin(self, log) => Ending::Close,
                 None => continue,
                 Some(closed) if cx.steady_time(SEAL_AFTER) < closed.plus(SEAL_AFTER) => continue,

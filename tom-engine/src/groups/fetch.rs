@@ -21,6 +21,8 @@ use crate::wire::roster::ShortId;
 const ASK_NEXT_AFTER: Span = Span::from_secs(3);
 /// After it has asked the last member, it waits this long for one that is still hashing.
 const LAST_WAIT: Span = Span::from_secs(60);
+/// It waits only this long once the author has lost the file, since then the user is most likely waiting in vain.
+const LAST_WAIT_WITHOUT_AUTHOR: Span = Span::from_secs(20);
 /// A transfer that has not moved for this long is given up.
 const STALLED_AFTER: Span = Span::from_secs(30);
 
@@ -43,6 +45,9 @@ pub(super) struct Fetch {
     members: Vec<PublicKey>,
     /// How many of them have been asked.
     asked: usize,
+    author: PublicKey,
+    /// Those that have answered that they do not have the file.
+    lacking: Vec<PublicKey>,
     accepted: Option<Accepted>,
     /// When the next member is asked, or the accepted transfer has stalled.
     pub(super) until: Instant,
@@ -75,6 +80,8 @@ impl Fetch {
             folder,
             members: members_to_ask(group, held),
             asked: 0,
+            author: held.author_key(),
+            lacking: Vec::new(),
             accepted: None,
             until: now,
         }
@@ -82,6 +89,26 @@ impl Fetch {
 
     fn has_asked(&self, member: &PublicKey) -> bool {
         self.members[..self.asked].contains(member)
+    }
+
+    pub(super) fn is_for(&self, group: &ShortId, post: &ShortId) -> bool {
+        self.group == *group && self.post == *post
+    }
+
+    /// Waits no longer for a member that does not have the file. Spec GRP-26.
+    pub(super) fn note_gone(&mut self, now: Instant, member: &PublicKey) {
+        if self.accepted.is_some() || !self.has_asked(member) || self.lacking.contains(member) {
+            return;
+        }
+        self.lacking.push(*member);
+        let has_more_to_ask = self.asked < self.members.len();
+        let is_last_asked = self.members[self.asked - 1] == *member;
+        let do_all_lack_it = self.lacking.len() == self.members.len();
+        if do_all_lack_it || (has_more_to_ask && is_last_asked) {
+            self.until = now;
+        } else if *member == self.author {
+            self.until = self.until.min(now.plus(LAST_WAIT_WITHOUT_AUTHOR));
+        }
     }
 
     pub(super) fn expects_offer(&self, member: &PublicKey, notice: &[u8]) -> bool {
@@ -153,6 +180,7 @@ impl Fetch {
     fn start_over(&mut self, now: Instant, failed: &PublicKey) {
         sort_by_key(&mut self.members, |member| member == failed);
         self.asked = 0;
+        self.lacking.clear();
         self.until = now;
     }
 
@@ -172,14 +200,25 @@ impl Fetch {
     }
 
     fn ask_next(&mut self, cx: &mut dyn Context) -> Result<(), RequestError> {
+        let has_author_lost_it = self.lacking.contains(&self.author);
         let Some(&member) = self.members.get(self.asked) else {
-            return Err(RequestError::NotFetched(
-                "no member that has it unchanged is online; try again later".into(),
-            ));
+            let why = if has_author_lost_it {
+                "its author has moved or changed it, and no member that has it unchanged is online; ask the author \
+                 to post it again"
+            } else {
+                "no member that has it unchanged is online; try again later"
+            };
+            return Err(RequestError::NotFetched(why.into()));
         };
         self.asked += 1;
         let is_last = self.asked == self.members.len();
-        let wait = if is_last { LAST_WAIT } else { ASK_NEXT_AFTER };
+        let wait = if !is_last {
+            ASK_NEXT_AFTER
+        } else if has_author_lost_it {
+            LAST_WAIT_WITHOUT_AUTHOR
+        } else {
+            LAST_WAIT
+        };
         self.until = cx.now().plus(wait);
         tell_live(cx, &self.group, member, &Frame::Fetch(self.post));
         Ok(())

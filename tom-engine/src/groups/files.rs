@@ -8,6 +8,7 @@ use tom_core::identity::PublicKey;
 use tom_core::time::Instant;
 
 use super::fetch::Fetch;
+use super::frames::tell_live;
 use super::group::Group;
 use super::held::Held;
 use super::table::Table;
@@ -15,7 +16,7 @@ use super::writing::no_member;
 use crate::api::{GroupState, Hex, Reply, RequestError, RequestId, TransferState, request};
 use crate::context::Context;
 use crate::files::{Contents, Transfers};
-use crate::wire::group::FILE;
+use crate::wire::group::{FILE, Frame};
 use crate::wire::roster::ShortId;
 
 /// The most files that the application may be posting, and the most that it may be fetching.
@@ -75,7 +76,25 @@ impl Posting {
 #[derive(Debug)]
 struct Served {
     member: PublicKey,
+    group: ShortId,
+    post: ShortId,
     transfer: Hex,
+    /// The copy is being compared with the post, and the member has had no offer yet.
+    is_hashing: bool,
+}
+
+impl Served {
+    /// Tells the member if the hashing has found the copy moved or changed. Spec GRP-26.
+    fn watch_hashing(&mut self, cx: &mut dyn Context, transfers: &Transfers) {
+        if !self.is_hashing {
+            return;
+        }
+        let state = state_of(transfers, &self.transfer);
+        self.is_hashing = state == Some(TransferState::Hashing);
+        if state == Some(TransferState::Failed) {
+            tell_live(cx, &self.group, self.member, &Frame::Gone(self.post));
+        }
+    }
 }
 
 /// A member's FETCH finds every place taken by a transfer that is being hashed or is moving.
@@ -91,7 +110,7 @@ pub(super) struct Files {
 }
 
 impl Files {
-    /// What it serves needs no attention: those are ordinary transfers.
+    /// What it serves does not count: that belongs to a group, which keeps the room running.
     pub(super) const fn is_idle(&self) -> bool {
         self.postings.is_empty() && self.fetches.is_empty()
     }
@@ -156,10 +175,10 @@ impl Files {
         Ok(())
     }
 
-    /// Offers a member the file of a post. Without an offer, it asks somebody else. Spec GRP-20.
+    /// Offers a member the file of a post. Without an offer, it asks somebody else. Spec GRP-20, GRP-26.
     pub(super) fn on_fetch(
         &mut self,
-        cx: &dyn Context,
+        cx: &mut dyn Context,
         transfers: &mut Transfers,
         group: &Group,
         member: PublicKey,
@@ -175,12 +194,11 @@ impl Files {
             return;
         };
         let Some(path) = transfers.path_of(&contents) else {
-            // This node has not fetched the file.
+            // This node has not fetched the file, or its user has withdrawn it.
+            tell_live(cx, &group.id, member, &Frame::Gone(*post));
             return;
         };
-        if let Err(AllBusy) = self.make_room_to_serve(transfers, &member) {
-            return;
-        }
+        self.forget_ended(cx, transfers);
         let is_same = |served: &Served| {
             served.member == member && transfers.has_contents(&served.transfer, &contents)
         };
@@ -188,9 +206,48 @@ impl Files {
             // It has asked again, which shows that it still waits.
             let served = self.served.remove(place);
             self.served.push(served);
-        } else if let Ok(transfer) = transfers.offer_posted(cx, member, path, contents) {
-            self.served.push(Served { member, transfer });
+            return;
         }
+        if let Err(AllBusy) = self.make_room_to_serve(transfers, &member) {
+            return;
+        }
+        if let Ok(transfer) = transfers.offer_posted(cx, member, path, contents) {
+            self.served.push(Served {
+                member,
+                group: group.id,
+                post: *post,
+                transfer,
+                is_hashing: true,
+            });
+        }
+    }
+
+    /// Spec GRP-26.
+    pub(super) fn on_gone(
+        &mut self,
+        now: Instant,
+        group: &ShortId,
+        member: &PublicKey,
+        post: &ShortId,
+    ) {
+        for fetch in &mut self.fetches {
+            if fetch.is_for(group, post) {
+                fetch.note_gone(now, member);
+            }
+        }
+    }
+
+    fn forget_ended(&mut self, cx: &mut dyn Context, transfers: &Transfers) {
+        use TransferState::{Hashing, Moving, Offered};
+        for served in &mut self.served {
+            served.watch_hashing(cx, transfers);
+        }
+        self.served.retain(|served| {
+            matches!(
+                state_of(transfers, &served.transfer),
+                Some(Hashing | Offered | Moving)
+            )
+        });
     }
 
     /// Cancels a transfer if there are too many. Its member may have gone, and will ask again if not.
@@ -199,14 +256,7 @@ impl Files {
         transfers: &mut Transfers,
         member: &PublicKey,
     ) -> Result<(), AllBusy> {
-        use TransferState::{Hashing, Moving, Offered};
-        self.served.retain(|served| {
-            matches!(
-                state_of(transfers, &served.transfer),
-                Some(Hashing | Offered | Moving)
-            )
-        });
-
+        use TransferState::{Moving, Offered};
         let is_for_member = |served: &Served| served.member == *member;
         let is_unanswered =
             |served: &Served| state_of(transfers, &served.transfer) == Some(Offered);
@@ -246,6 +296,9 @@ impl Files {
                 let result = posting.finish(cx, table, transfers);
                 cx.reply(posting.request, result);
             }
+        }
+        for served in &mut self.served {
+            served.watch_hashing(cx, transfers);
         }
         for mut fetch in core::mem::take(&mut self.fetches) {
             match fetch.run(cx, transfers) {

@@ -93,6 +93,7 @@ impl Groups {
             // These may come from a newcomer, a former member, or a member of whom this node has yet to hear.
             Frame::Accept { stay, class } => group.on_accept(cx, from, stay, class),
             Frame::Decline(stay) => group.on_decline(cx, from, stay),
+            Frame::Dropped(stay) => group.on_dropped(cx, from, stay),
             Frame::Leave(stay) => group.on_leave(cx, from, stay),
             Frame::Sync {
                 from: first,
@@ -128,6 +129,7 @@ impl Groups {
             Frame::Have { prove, ids } => group.on_have(cx, from, prove, ids),
             Frame::Want(ids) => group.posts.on_want(&from, ids),
             Frame::Fetch(post) => self.files.on_fetch(cx, below.transfers, group, from, &post),
+            Frame::Gone(post) => self.files.on_gone(cx.now(), &id, &from, &post),
             // It was taken above, since it needs no group.
             Frame::Invite { .. } => {}
         }

@@ -5,7 +5,7 @@ use alloc::vec::Vec;
 use tom_core::identity::PublicKey;
 use tom_core::time::UnixTime;
 
-use super::frames::tell_stored;
+use super::frames::{tell_live, tell_stored};
 use super::group::Group;
 use super::posts::oldest_of_heaviest;
 use super::{DAY, Groups, record, short_id};
@@ -18,8 +18,8 @@ use crate::wire::roster::{Charter, ShortId};
 
 /// Spec: groups, "Limits".
 const MAX_INVITATIONS: usize = 32;
-/// So that one inviter cannot fill the list.
-const MAX_PER_INVITER: usize = 4;
+/// So that one stranger cannot fill the list.
+const MAX_PER_STRANGER: usize = 4;
 
 #[derive(Clone, Debug)]
 pub(super) struct Invitation {
@@ -32,6 +32,16 @@ pub(super) struct Invitation {
 impl Invitation {
     pub(super) fn group(&self) -> ShortId {
         prefix(&self.charter.hash())
+    }
+
+    /// A stranger is told only live, or anybody could fill the outbox by making keys. Spec GRP-25.
+    fn tell_dropped(&self, cx: &mut dyn Context) {
+        let frame = Frame::Dropped(self.stay);
+        if cx.contacts().has(&self.inviter) {
+            let _the_outbox_may_be_full = tell_stored(cx, &self.group(), self.inviter, &frame);
+        } else {
+            tell_live(cx, &self.group(), self.inviter, &frame);
+        }
     }
 
     /// Whether it is of no use to a node that knows a group with its short id.
@@ -75,6 +85,7 @@ impl Invitations {
         if let Some(place) = self.place_to_evict(cx, new.inviter) {
             let evicted = self.0.remove(place);
             record::unstore_invitation(cx, &evicted);
+            evicted.tell_dropped(cx);
         }
         record::store_invitation(cx, &new);
         self.0.push(new);
@@ -85,7 +96,7 @@ impl Invitations {
         let mut inviters: Vec<PublicKey> = self.iter().map(|old| old.inviter).collect();
         inviters.push(inviter);
         let from_inviter = inviters.iter().filter(|other| **other == inviter).count();
-        if from_inviter > MAX_PER_INVITER {
+        if from_inviter > MAX_PER_STRANGER && !cx.contacts().has(&inviter) {
             inviters.iter().position(|other| *other == inviter)
         } else if inviters.len() > MAX_INVITATIONS {
             // Anybody can make keys, so strangers displace each other before any contact.

@@ -19,6 +19,8 @@ pub(super) const INVITED_FOR: Span = DAY.times(3);
 pub(super) struct Invited {
     pub(super) stay: u32,
     pub(super) until: UnixTime,
+    /// Their node has had no room for the invitation.
+    pub(super) is_dropped: bool,
 }
 
 impl Group {
@@ -47,7 +49,11 @@ impl Group {
         let charter = self.roster.charter.clone();
         tell_stored(cx, &self.id, key, &Frame::Invite { stay, charter })?;
 
-        let invited = Invited { stay, until };
+        let invited = Invited {
+            stay,
+            until,
+            is_dropped: false,
+        };
         record::store_invited(cx, &self.id, &key, invited);
         self.invited.insert(key, invited);
         cx.make_contact(key);
@@ -106,7 +112,25 @@ impl Group {
             cx.emit(Event::Declined {
                 group: Hex(self.id.into()),
                 by: key.into(),
+                dropped: false,
             });
         }
+    }
+
+    /// The invitation stays listed, so that a user who does not watch the events learns of it too. Spec GRP-25.
+    pub(super) fn on_dropped(&mut self, cx: &mut dyn Context, key: PublicKey, stay: u32) {
+        let Some(invited) = self.invited.get_mut(&key) else {
+            return;
+        };
+        if invited.stay != stay || invited.is_dropped {
+            return;
+        }
+        invited.is_dropped = true;
+        record::store_invited(cx, &self.id, &key, *invited);
+        cx.emit(Event::Declined {
+            group: Hex(self.id.into()),
+            by: key.into(),
+            dropped: true,
+        });
     }
 }

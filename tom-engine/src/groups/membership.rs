@@ -12,7 +12,7 @@ use super::record;
 use crate::api::{Event, GroupState, Hex, RequestError};
 use crate::context::Context;
 use crate::wire::group::Frame;
-use crate::wire::roster::{Change, Entry, Log, Member, Roster};
+use crate::wire::roster::{Change, Entry, FOUNDERS_LOG, Log, Member, Roster};
 
 /// In a fuller roster this node adds nobody. It takes more entries from others. Spec: groups, "Limits".
 const MAX_ENTRIES_FOR_ADDITIONS: usize = 4_096;
@@ -49,7 +49,7 @@ fn state_of(group: &Group, own: &PublicKey) -> GroupState {
 fn removers_of(group: &Group, own: &PublicKey) -> Vec<PublicKey> {
     let mut removers = Vec::new();
     for member in &group.current.members {
-        if member.is_admin || member.key == group.roster.charter.owner {
+        if member.is_admin || member.key == group.founder() {
             removers.push(member.key);
         }
     }
@@ -66,10 +66,20 @@ impl Group {
         if self.state != GroupState::Member {
             return None;
         }
-        self.roster
-            .logs
-            .iter()
-            .find(|log| log.signer == *own && !log.is_closed)
+        Some(&self.roster.logs[self.log_of(own)?])
+    }
+
+    /// The place of the open log in which a key signs: its latest as an owner, or else its first as an admin.
+    pub(super) fn log_of(&self, signer: &PublicKey) -> Option<usize> {
+        let logs = &self.roster.logs;
+        let mut best: Option<usize> = None;
+        for (place, log) in logs.iter().enumerate() {
+            let is_better = best.is_none_or(|best| log.generation > logs[best].generation);
+            if log.signer == *signer && !log.is_closed && is_better {
+                best = Some(place);
+            }
+        }
+        best
     }
 
     /// Works out what new entries, or the user's decision, have changed. Spec GRP-6.
@@ -127,11 +137,15 @@ impl Group {
         change: Change,
     ) -> Result<(), RequestError> {
         let own = cx.address();
-        let Some(log) = self.own_log(&own) else {
+        let Some(mut log) = self.own_log(&own) else {
             return Err(RequestError::input(
                 "only the group's owner and its admins can do that",
             ));
         };
+        if matches!(change, Change::Remove { key, .. } if key == self.founder()) {
+            // It counts only there, even if the founder has another log as an heir. Spec GRP-2.
+            log = &self.roster.logs[FOUNDERS_LOG];
+        }
         // This limit never holds up what takes rights away.
         let gives_rights = matches!(change, Change::Add { .. } | Change::Open(_));
         if gives_rights && self.roster.entries.len() >= MAX_ENTRIES_FOR_ADDITIONS {
@@ -170,13 +184,14 @@ impl Group {
             ));
         };
         let own = cx.address();
-        let owner = self.roster.charter.owner;
-        let its_logs = open_logs_of(&self.roster, &key);
-        let is_admin = !its_logs.is_empty();
-        if key == own || key == owner || (is_admin && own != owner) {
+        if key == own || key == self.owner() || key == self.founder() {
             return Err(RequestError::input(
-                "nobody removes the owner or themselves, and only the owner an admin",
+                "nobody removes the owner, the founder or themselves",
             ));
+        }
+        let its_logs = open_logs_of(&self.roster, &key);
+        if !its_logs.is_empty() {
+            self.check_owner(&own, false)?;
         }
 
         self.end_logs(cx, &its_logs, Ending::Close)?;
@@ -225,8 +240,8 @@ impl Group {
             return;
         };
         let has_joined_again = stay > left_stay;
-        // The owner signs its own REMOVE.
-        if has_joined_again || key == self.roster.charter.owner {
+        // The founder signs its own REMOVE.
+        if has_joined_again || key == self.founder() {
             return;
         }
         let _this_node_may_be_no_admin = self.sign(cx, Change::Remove { key, stay });

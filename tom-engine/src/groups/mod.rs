@@ -13,7 +13,7 @@
 //! |---|---|
 //! | `requests`, `replies`, `frames` | take what the application and other nodes ask, and answer them |
 //! | `table`, `group`, `record` | keep the groups, in memory and in the store |
-//! | `invitations`, `inviting`, `membership`, `admins`, `duties`, `addressees` | say who is in a group |
+//! | `invitations`, `inviting`, `membership`, `admins`, `owners`, `duties`, `addressees` | say who is in a group |
 //! | `sync`, `here`, `wanted` | catch up with other members |
 //! | `writing`, `taking`, `carry`, `receipts`, `peers` | bring a post to each member, and its receipts back |
 //! | `posts`, `held_posts`, `held`, `bits` | hold the posts |
@@ -36,6 +36,7 @@ mod here;
 mod invitations;
 mod inviting;
 mod membership;
+mod owners;
 mod peers;
 mod posts;
 mod receipts;

@@ -1,7 +1,6 @@
 //! The posts that a member holds in one group, and the room for them. Spec: groups, "Limits".
 
 use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
-use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use tom_core::identity::PublicKey;
@@ -48,14 +47,14 @@ pub(super) struct Posts {
     /// What these posts take of the budget: together, and for each author.
     pub(super) used: usize,
     used_by: SortedMap<PublicKey, usize>,
-    /// How many posts share each list of members, by its [address](list_address).
+    /// How many posts share each list of members, by its serial.
     list_users: BTreeMap<u64, u64>,
 }
 
 impl Posts {
     /// The first post at a view also pays for its list of members.
     fn cost_of(&self, new: &Held) -> usize {
-        if self.list_users.contains_key(&list_address(new)) {
+        if self.list_users.contains_key(&new.to.serial) {
             new.cost
         } else {
             new.cost + new.to.members.len() * ADDRESSEE_COST
@@ -79,7 +78,7 @@ impl Posts {
             self.last_clock = self.last_clock.max(post.clock);
         }
         self.last_place = self.last_place.max(held.place);
-        *self.list_users.entry(list_address(&held)).or_default() += 1;
+        *self.list_users.entry(held.to.serial).or_default() += 1;
         self.agenda.note_change(&held);
         self.all.insert(held)
     }
@@ -95,7 +94,7 @@ impl Posts {
         self.used_by.retain(|_, used| *used > 0);
         self.unsaved.remove(id);
         self.agenda.forget(&held);
-        let list = list_address(&held);
+        let list = held.to.serial;
         if let Some(users) = self.list_users.get_mut(&list) {
             *users -= 1;
             if *users == 0 {
@@ -211,11 +210,6 @@ impl Posts {
             self.agenda.note_change(held);
         }
     }
-}
-
-/// Tells one list of members from another. It differs from run to run, so nothing may depend on its order.
-fn list_address(held: &Held) -> u64 {
-    Arc::as_ptr(&held.to).addr() as u64
 }
 
 /// Where in the sums a post counts.

@@ -139,10 +139,11 @@ pub(super) fn store_invited(
     key: &PublicKey,
     invited: Invited,
 ) {
-    let fields: [&[u8]; 3] = [
+    let fields: [&[u8]; 4] = [
         key.as_bytes(),
         &invited.stay.to_le_bytes(),
         &invited.until.as_secs().to_le_bytes(),
+        &[invited.is_dropped.into()],
     ];
     store_fields(cx, invited_key(group, key), &fields);
 }
@@ -151,6 +152,8 @@ fn read_invited(reader: &mut Reader<'_>) -> Option<Invited> {
     Some(Invited {
         stay: reader.u32()?,
         until: read_time(reader)?,
+        // A record of release 0.3 ends before this.
+        is_dropped: reader.flag().unwrap_or(false),
     })
 }
 

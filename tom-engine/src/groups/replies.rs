@@ -2,6 +2,7 @@
 
 use alloc::vec::Vec;
 
+use tom_core::config::Settings;
 use tom_core::error::Refusal;
 use tom_core::identity::PublicKey;
 
@@ -13,7 +14,7 @@ use super::posts::Posts;
 use super::short_id;
 use crate::api::{GroupState, Hex, MemberRole, Reply, RequestError, RequestId, reply};
 use crate::context::Context;
-use crate::wire::group::FILE;
+use crate::wire::group::{FILE, Post};
 use crate::wire::notice::Notice;
 use crate::wire::roster::ShortId;
 
@@ -55,7 +56,7 @@ impl Group {
         reply::Group {
             group: Hex(self.id.into()),
             name: self.roster.charter.name.clone(),
-            owner: self.roster.charter.owner.into(),
+            owner: self.owner().into(),
             state: self.state,
             inviter: was_invited.then(|| self.part.inviter.into()),
             members: self.current.members.len() as u32,
@@ -65,23 +66,28 @@ impl Group {
 
     /// The members, and then those whom this node has invited.
     pub(super) fn list_members(&self) -> Vec<reply::Member> {
+        let owner = self.owner();
         let mut list = Vec::new();
         for member in &self.current.members {
-            let role = if member.key == self.roster.charter.owner {
+            let role = if member.key == owner {
                 MemberRole::Owner
-            } else if member.is_admin {
+            } else if member.is_admin || member.key == self.founder() {
                 MemberRole::Admin
             } else {
                 MemberRole::Member
             };
-            let address = member.key.into();
-            list.push(reply::Member { address, role });
+            list.push(reply::Member {
+                address: member.key.into(),
+                role,
+                dropped: false,
+            });
         }
-        for &key in self.invited.keys() {
+        for (&key, invited) in self.invited.iter() {
             if !self.is_member(&key) {
                 list.push(reply::Member {
                     address: key.into(),
                     role: MemberRole::Invited,
+                    dropped: invited.is_dropped,
                 });
             }
         }
@@ -108,6 +114,12 @@ fn describe_file(body: &[u8]) -> Option<reply::PostedFile> {
     })
 }
 
+/// A post's clock follows that of any member who is ahead, while its expiry depends on its author's alone.
+fn time_of_writing(post: &Post<'_>) -> u32 {
+    let life = Settings::default().max_lifetime().as_secs();
+    post.expiry.saturating_sub(life as u32)
+}
+
 impl Held {
     /// Returns `None` for a post that the application does not see: one with entries, or with a malformed offer.
     fn describe(&self) -> Option<reply::Post> {
@@ -122,6 +134,8 @@ impl Held {
         };
         let body = if file.is_some() { &[] } else { post.body };
         let id = self.id();
+        let has_readers = self.to.members.len() > 1;
+        let is_delivered = has_readers && self.owed.is_empty();
         Some(reply::Post {
             id: Hex(id.into()),
             author: self.author_key().into(),
@@ -129,10 +143,12 @@ impl Held {
             place: self.place,
             // Members sort posts by their clocks, and then by their ids.
             order: Hex([post.clock.to_be_bytes(), id].concat()),
+            written: time_of_writing(&post),
             expires: post.expiry,
             hex: Hex(body.into()),
             file,
             unproven: self.is_own().then(|| self.owed.iter().count() as u32),
+            delivered: self.is_own().then_some(is_delivered),
         })
     }
 

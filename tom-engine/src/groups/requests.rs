@@ -4,11 +4,11 @@ use alloc::vec::Vec;
 
 use super::Groups;
 use super::replies::no_such_post;
-use crate::api::{GroupState, RequestError, RequestId, reply, request};
+use crate::api::{GroupState, RequestError, RequestId, reply, request, wrong_name};
 use crate::context::Context;
 use crate::files::Transfers;
 use crate::wire::group::BYTES;
-use crate::wire::roster::{Charter, ShortId};
+use crate::wire::roster::{Charter, MAX_NAME_LEN, ShortId};
 
 /// A charter is an ADD of its owner with this stay. Spec GRP-3.
 const OWNER_STAY: u32 = 1;
@@ -27,11 +27,10 @@ impl Groups {
             name: request.name,
         };
         // Reading it back applies the very rules by which other nodes judge it.
-        let Some(charter) = Charter::parse(&charter.to_bytes()) else {
-            return Err(RequestError::input(
-                "a group's name has 1 to 64 bytes, without control characters",
-            ));
-        };
+        if Charter::parse(&charter.to_bytes()).is_none() {
+            let why = wrong_name(&charter.name, MAX_NAME_LEN);
+            return Err(RequestError::Input(why));
+        }
         self.table.enter(cx, charter, OWNER_STAY, owner)
     }
 
@@ -102,6 +101,7 @@ impl Groups {
         if unproven > 0 && !request.force {
             return Err(RequestError::UnprovenPosts(unproven as u32));
         }
+        group.provide_successor(cx, request.force)?;
         group.leave(cx)
     }
 

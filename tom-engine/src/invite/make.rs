@@ -6,8 +6,9 @@ use core::net::{IpAddr, SocketAddr};
 
 use tom_core::identity::Keys;
 
+use super::MAX_NAME;
 use crate::address::AddressKind;
-use crate::api::{RequestError, reply, request};
+use crate::api::{RequestError, reply, request, wrong_name};
 use crate::base::Base;
 use crate::links::Network;
 use crate::{Invite, Peer};
@@ -109,10 +110,10 @@ impl<K: Keys> Network<K> {
         };
         let name = request.name.clone().or_else(|| base.name());
         let invite = Invite::new(peer, name.as_deref());
-        if request.name.is_some() && invite.name.is_none() {
-            return Err(RequestError::input(
-                "the name must have 1 to 64 bytes and no control characters",
-            ));
+        if let Some(name) = &request.name
+            && invite.name.is_none()
+        {
+            return Err(RequestError::Input(wrong_name(name, MAX_NAME)));
         }
         Ok(reply::Invite {
             invite: invite.to_string(),

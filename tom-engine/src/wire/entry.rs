@@ -10,7 +10,7 @@ use super::roster::{EntryBytes, LABEL, SERVER};
 use super::{Hash, Reader, hash};
 
 /// The most bytes in a group's name.
-const MAX_NAME_LEN: usize = 64;
+pub(crate) const MAX_NAME_LEN: usize = 64;
 
 /// The values of an entry's `kind`.
 mod kind {

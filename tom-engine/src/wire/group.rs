@@ -40,6 +40,8 @@ mod frame_type {
     pub(super) const HAVE: u8 = 11;
     pub(super) const WANT: u8 = 12;
     pub(super) const FETCH: u8 = 13;
+    pub(super) const GONE: u8 = 14;
+    pub(super) const DROPPED: u8 = 15;
 }
 
 /// A post's short id, a member's number and its receipt.
@@ -180,6 +182,8 @@ pub enum Frame<'a> {
     },
     Want(&'a [ShortId]),
     Fetch(ShortId),
+    Gone(ShortId),
+    Dropped(u32),
 }
 
 impl<'a> Frame<'a> {
@@ -242,6 +246,8 @@ impl<'a> Frame<'a> {
             },
             frame_type::WANT => Self::Want(read_items(reader)?),
             frame_type::FETCH => Self::Fetch(reader.array()?),
+            frame_type::GONE => Self::Gone(reader.array()?),
+            frame_type::DROPPED => Self::Dropped(read_stay(reader)?),
             _ => return None,
         };
         reader.is_empty().then_some((group, frame))
@@ -294,6 +300,8 @@ impl<'a> Frame<'a> {
             }
             Self::Want(ids) => put(frame_type::WANT, &[ids.as_flattened()]),
             Self::Fetch(post) => put(frame_type::FETCH, &[post]),
+            Self::Gone(post) => put(frame_type::GONE, &[post]),
+            Self::Dropped(stay) => put(frame_type::DROPPED, &[&stay.to_le_bytes()]),
         }
     }
 }

@@ -6,7 +6,7 @@ use alloc::{vec, vec::Vec};
 use tom_core::identity::PublicKey;
 
 use super::hash;
-use super::roster::{Change, Member, OWNERS_LOG, Roster, SERVER, ShortId};
+use super::roster::{Change, FOUNDERS_LOG, Member, Roster, SERVER, ShortId};
 use crate::sorted::sort_by_cached_key;
 
 /// A count of the entries that end a log.
@@ -81,7 +81,7 @@ impl Roster {
             let counts = match entry.change {
                 Change::Add { .. } => around.closes_and_seals == all.closes_and_seals,
                 Change::Remove { key, .. } => {
-                    let may_remove = entry.log == OWNERS_LOG || key != self.charter.owner;
+                    let may_remove = entry.log == FOUNDERS_LOG || key != self.charter.owner;
                     may_remove && around.seals == all.seals
                 }
                 Change::Open(_) | Change::Close { .. } | Change::Seal(_) => false,

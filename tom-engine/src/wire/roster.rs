@@ -6,6 +6,7 @@ use alloc::{vec, vec::Vec};
 
 use tom_core::identity::{PublicKey, Signature};
 
+pub(crate) use super::entry::MAX_NAME_LEN;
 pub use super::entry::{Change, Charter};
 use super::{Hash, Reader, SIGNATURE_LEN, hash, prefix};
 use crate::sorted::{SortedMap, SortedSet};
@@ -16,8 +17,8 @@ const SIGNED_LEN: usize = ENTRY_LEN - SIGNATURE_LEN;
 /// The most heads in a view.
 pub const MAX_HEADS: usize = 64;
 const MAX_LOGS: usize = 64;
-/// The place of the owner's log among the logs.
-pub(super) const OWNERS_LOG: usize = 0;
+/// The place of the founder's log among the logs.
+pub(crate) const FOUNDERS_LOG: usize = 0;
 
 /// How far the entries of one signer may fill a roster.
 struct Limits {
@@ -49,7 +50,7 @@ pub struct Entry {
     pub bytes: EntryBytes,
     pub hash: Hash,
     pub change: Change,
-    /// Its place among the logs. The owner's is 0.
+    /// Its place among the logs. The founder's is 0.
     pub log: usize,
     /// The place of its parent, unless that is the root.
     pub before: Option<usize>,
@@ -61,8 +62,10 @@ pub struct Entry {
 pub struct Log {
     pub root: Hash,
     pub signer: PublicKey,
-    /// The place of its OPEN. The owner's log has none.
+    /// The place of its OPEN. The founder's log has none.
     pub(super) opened: Option<usize>,
+    /// Of an owner's log, how many handovers have led to it. An admin's log has none. Spec GRP-22.
+    pub(crate) generation: Option<u8>,
     /// The entry that came last.
     pub newest: Option<usize>,
     /// Whether any known entry closes or seals it.
@@ -103,7 +106,7 @@ impl Roster {
     #[must_use]
     pub fn new(charter: Charter) -> Self {
         let hash = charter.hash();
-        let logs = vec![Log::new(hash, charter.owner, None)];
+        let logs = vec![Log::new(hash, charter.owner, None, Some(0))];
         Self {
             charter,
             hash,
@@ -169,12 +172,12 @@ impl Roster {
         let change = Change::parse(&mut reader)?;
         let ends = match change {
             Change::Add { .. } | Change::Remove { .. } => None,
-            // Only the owner begins and ends logs.
-            _ if parent.log != OWNERS_LOG => return None,
+            // Only an owner begins and ends logs.
+            _ if self.logs[parent.log].generation.is_none() => return None,
             Change::Open(_) => None,
             Change::Close { last, .. } | Change::Seal(last) => {
                 let last = self.locate(&last)?;
-                if last.log == OWNERS_LOG {
+                if last.log == FOUNDERS_LOG {
                     // That one never ends.
                     return None;
                 }
@@ -206,7 +209,7 @@ impl Roster {
         if matches!(entry.change, Change::Open(_)) && self.logs.len() >= MAX_LOGS {
             return false;
         }
-        let limits = if entry.log == OWNERS_LOG {
+        let limits = if self.logs[entry.log].generation.is_some() {
             OWNERS_LIMITS
         } else {
             ADMINS_LIMITS
@@ -224,13 +227,24 @@ impl Roster {
             .is_ok()
     }
 
+    /// An OPEN that repeats its parent is a handover, and begins an owner's log. Spec GRP-22.
+    fn generation_opened_by(&self, open: &Entry) -> Option<u8> {
+        let parent = &self.entries[open.before?];
+        if parent.change != open.change {
+            return None;
+        }
+        Some(self.logs[open.log].generation? + 1)
+    }
+
     /// Keeps an entry that has passed all checks, and begins or ends the log that it names.
     fn append(&mut self, entry: Entry) {
         let place = self.entries.len();
         self.logs[entry.log].newest = Some(place);
         if let Change::Open(admin) = entry.change {
             let root = hash(&[b"ToM1-log", &entry.hash]);
-            self.logs.push(Log::new(root, admin, Some(place)));
+            let generation = self.generation_opened_by(&entry);
+            self.logs
+                .push(Log::new(root, admin, Some(place), generation));
         }
         if let Some((ended, _)) = entry.ends {
             self.logs[ended].is_closed = true;
@@ -279,11 +293,17 @@ impl Roster {
 }
 
 impl Log {
-    const fn new(root: Hash, signer: PublicKey, opened: Option<usize>) -> Self {
+    const fn new(
+        root: Hash,
+        signer: PublicKey,
+        opened: Option<usize>,
+        generation: Option<u8>,
+    ) -> Self {
         Self {
             root,
             signer,
             opened,
+            generation,
             newest: None,
             is_closed: false,
             is_sealed: false,

@@ -47,7 +47,7 @@ impl Node {
         now: Instant,
     ) -> Result<Self, String> {
         let name = options.name.map(|text| {
-            Name::new(&text).ok_or("a name has 1 to 32 bytes and no control characters")
+            Name::new(&text).ok_or("a name has no control characters and 1 to 32 bytes: 16 Cyrillic letters, or 10 Chinese")
         });
         let open = NetworkSettings::default().name(name.transpose()?);
         let settings = Settings::default().durable(options.durable);

@@ -264,7 +264,10 @@ fn open(builder: &Builder) -> Result<Option<NetworkSettings>, Error> {
     }
     let name = match &builder.name {
         Some(text) => Some(Name::new(text).ok_or_else(|| {
-            Error::Settings("a name has 1 to 32 bytes and no control characters".into())
+            Error::Settings(tom_engine::api::wrong_name(
+                text,
+                tom_core::wire::open::MAX_NAME,
+            ))
         })?),
         None => None,
     };

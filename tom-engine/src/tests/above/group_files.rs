@@ -148,3 +148,45 @@ fn members_that_go_away_while_they_fetch_stop_no_other() {
     net.run(130);
     net.ok(15, fetch(15, &posts[0]));
 }
+
+#[test]
+fn a_member_is_told_at_once_that_the_author_has_moved_or_changed_a_file() {
+    for replacement in [None, Some(vec![2])] {
+        let Party { mut net, id } = Party::new(10..14, &[]);
+        net.files.all.insert("/out/plan".into(), Some(vec![1]));
+        let post = request::PostFile::new(id.clone(), "/out/plan".into());
+        let post = reply_of!(Post, net.call(10, post)).id;
+        net.run(1);
+        net.files.all.remove("/out/plan");
+        if replacement.is_some() {
+            net.files.all.insert("/out/plan".into(), replacement);
+        }
+        let fetch = request::FetchFile::new(id, post, "/in".into());
+        let began = net.now;
+        net.refuses(11, fetch.clone(), "its author has moved or changed it");
+        assert!(net.now.since(began) < Span::from_secs(3));
+
+        net.stop(13);
+        let began = net.now;
+        net.refuses(11, fetch, "its author has moved or changed it");
+        assert!(net.now.since(began) < Span::from_secs(30));
+    }
+}
+
+#[test]
+fn a_repeated_fetch_cancels_no_transfer() {
+    let mut party = Party::new(10..12, &[]);
+    let posts = ["/out/one", "/out/two"].map(|path| {
+        party.net.files.all.insert(path.into(), Some(noise(99)));
+        let post = request::PostFile::new(party.id.clone(), path.into());
+        let id = reply_of!(Post, party.net.call(10, post)).id;
+        *id.0.first_chunk().unwrap()
+    });
+    party.net.run(1);
+    for post in [posts[0], posts[1], posts[1]] {
+        party.forge(11, 10, &Frame::Fetch(post));
+    }
+    let offers = party.net.transfers(11);
+    let states: Vec<_> = offers.iter().map(|offer| offer.state).collect();
+    assert_eq!(states, [TransferState::Offered; 2]);
+}

@@ -348,3 +348,23 @@ fn an_author_has_a_share_of_the_room_and_a_member_without_room_proves_nothing() 
         "as a file",
     );
 }
+
+#[test]
+fn a_post_has_its_time_of_writing_and_is_not_delivered_if_it_is_for_nobody() {
+    let mut party = Party::new(10..11, &[11]);
+    party.post(10, "alone");
+    party.add(10, 11);
+    party.net.stop(11);
+    party.post(10, "together");
+    let written = party.net.host(10).engine.time().as_secs();
+    party.net.run(600);
+    party.net.start_end(11);
+    party.net.run(900);
+
+    let request = request::Posts::new(party.id.clone());
+    let own = reply_of!(Posts, party.net.call(10, request.clone()));
+    let delivered: Vec<_> = own.iter().map(|post| post.delivered).collect();
+    assert_eq!(delivered, [Some(false), Some(true)]);
+    let read = reply_of!(Posts, party.net.call(11, request));
+    assert_eq!(u64::from(read[0].written), written);
+}

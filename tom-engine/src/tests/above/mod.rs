@@ -11,6 +11,7 @@ mod group_cost;
 mod group_files;
 mod groups;
 mod guard;
+mod handover;
 mod merging;
 mod ports;
 mod rosters;

@@ -261,3 +261,33 @@ fn an_admin_that_fills_the_roster_leaves_its_owner_room_to_seal_the_log() {
         .unwrap();
     assert_eq!(roster.members(&roster.view()).unwrap().len(), 1);
 }
+
+#[test]
+fn an_inviter_is_told_that_its_invitation_was_dropped_and_a_contact_gets_more_room() {
+    for (is_contact, room) in [(false, 4), (true, 32)] {
+        let mut net = star([1, 3]);
+        if is_contact {
+            let own = reply_of!(Group, net.call(3, request::CreateGroup::new("g".into()))).group;
+            net.ok(3, request::InviteMember::new(own, address(1)));
+        }
+        let mut groups = Vec::new();
+        for _ in 0..=room {
+            let id = reply_of!(Group, net.call(1, request::CreateGroup::new("g".into()))).group;
+            net.ok(1, request::InviteMember::new(id.clone(), address(3)));
+            net.run(1);
+            groups.push(id);
+        }
+        let is_drop = |event: &Event| matches!(event, Event::Declined { dropped: true, .. });
+        assert_eq!(net.host(1).count_events(is_drop), 1);
+
+        net.start_end(1);
+        let is_dropped = |net: &mut Net, group: &Hex| {
+            let members = reply_of!(Members, net.call(1, request::Members::new(group.clone())));
+            members.iter().any(|member| member.dropped)
+        };
+        assert!(is_dropped(&mut net, &groups[0]));
+        assert!(!is_dropped(&mut net, &groups[1]));
+        net.ok(1, request::InviteMember::new(groups[0].clone(), address(3)));
+        assert!(!is_dropped(&mut net, &groups[0]));
+    }
+}

@@ -1,0 +1,134 @@
+//! Who owns a group, and how it passes to another member. Spec: groups, "Handing over".
+
+use tom_core::identity::PublicKey;
+
+use super::group::Group;
+use crate::api::RequestError;
+use crate::context::Context;
+use crate::wire::roster::{Change, Entry, FOUNDERS_LOG, Roster};
+
+/// Whether an heir has begun or ended a log. Release 0.3 refuses such an entry, and so every later view.
+fn has_heir_acted(roster: &Roster) -> bool {
+    let is_heirs_act = |entry: &Entry| {
+        let is_for_any_log = matches!(entry.change, Change::Add { .. } | Change::Remove { .. });
+        entry.log != FOUNDERS_LOG && !is_for_any_log
+    };
+    roster.entries.iter().any(is_heirs_act)
+}
+
+impl Group {
+    pub(super) const fn founder(&self) -> PublicKey {
+        self.roster.charter.owner
+    }
+
+    /// The place of the log that says who the owner is. Spec GRP-22.
+    fn owners_log(&self) -> usize {
+        let logs = &self.roster.logs;
+        let precedence = |place: usize| (logs[place].generation, logs[place].root);
+        let mut latest = FOUNDERS_LOG;
+        for (place, log) in logs.iter().enumerate() {
+            let is_in_force = !log.is_closed && self.is_member(&log.signer);
+            if is_in_force && precedence(place) > precedence(latest) {
+                latest = place;
+            }
+        }
+        latest
+    }
+
+    pub(super) fn owner(&self) -> PublicKey {
+        self.roster.logs[self.owners_log()].signer
+    }
+
+    /// Who closes and seals logs unasked. Spec GRP-23.
+    pub(super) fn ender_of_logs(&self) -> Option<PublicKey> {
+        if has_heir_acted(&self.roster) {
+            return Some(self.owner());
+        }
+        // A founder that has got the group back signs as an heir.
+        let founder = self.founder();
+        let signs_as_founder = self.log_of(&founder) == Some(FOUNDERS_LOG);
+        signs_as_founder.then_some(founder)
+    }
+
+    /// Whether this node may begin and end logs. An heir's first time needs its user's consent. Spec GRP-23.
+    pub(super) fn check_owner(&self, own: &PublicKey, is_forced: bool) -> Result<(), RequestError> {
+        if *own != self.owner() {
+            return Err(RequestError::input(
+                "only the owner names admins, removes them and hands the group over",
+            ));
+        }
+        let is_heir = self.log_of(own) != Some(FOUNDERS_LOG);
+        if is_heir && !is_forced && !has_heir_acted(&self.roster) {
+            return Err(RequestError::input(
+                "this group was handed over, so a change of its admins or its owner cuts off members that run \
+                 release 0.3; if none does, change the admin by force",
+            ));
+        }
+        Ok(())
+    }
+
+    /// Spec GRP-22.
+    pub(super) fn hand_over(
+        &mut self,
+        cx: &mut dyn Context,
+        heir: PublicKey,
+    ) -> Result<(), RequestError> {
+        if !self.is_member(&heir) {
+            return Err(RequestError::input("only a member can be the owner"));
+        }
+        self.sign(cx, Change::Open(heir))?;
+        // One is enough if the last entry has made it an admin.
+        if self.owner() != heir {
+            self.sign(cx, Change::Open(heir))?;
+        }
+        // It gets the entries as stored messages, since this node may be gone before it is online.
+        self.duties.concerned.push(heir);
+        Ok(())
+    }
+
+    /// The earliest other admin, or else the earliest other member.
+    fn next_in_line(&self, own: &PublicKey) -> Option<PublicKey> {
+        let mut earliest_member = None;
+        for entry in &self.roster.entries {
+            let (Change::Add { key, .. } | Change::Open(key)) = entry.change else {
+                continue;
+            };
+            let Some(member) = self.current.get(&key).filter(|_| key != *own) else {
+                continue;
+            };
+            if member.is_admin && entry.change == Change::Open(key) {
+                return Some(key);
+            }
+            earliest_member = earliest_member.or(Some(key));
+        }
+        earliest_member
+    }
+
+    /// Sees to it that somebody can invite and remove once this node has left. Spec GRP-24.
+    pub(super) fn provide_successor(
+        &mut self,
+        cx: &mut dyn Context,
+        is_forced: bool,
+    ) -> Result<(), RequestError> {
+        let own = cx.address();
+        if self.own_log(&own).is_none() {
+            return Ok(());
+        }
+        let Some(heir) = self.next_in_line(&own) else {
+            // Nobody stays, or only the founder.
+            return Ok(());
+        };
+        // Leaving by force is no consent to cutting off members.
+        let may_hand_over = self.check_owner(&own, false).is_ok();
+        if may_hand_over && self.hand_over(cx, heir).is_ok() {
+            return Ok(());
+        }
+        let mut others = self.current.keys_by_rank().filter(|key| *key != own);
+        if is_forced || others.any(|key| self.log_of(&key).is_some()) {
+            return Ok(());
+        }
+        Err(RequestError::input(
+            "nobody who stays could invite or remove; hand the group over if you own it, or leave by force",
+        ))
+    }
+}
