@@ -23,6 +23,8 @@ mod early_data;
 mod engine;
 mod everyday;
 #[cfg(unix)]
+mod family;
+#[cfg(unix)]
 mod files;
 mod friends;
 #[cfg(unix)]

@@ -12,6 +12,7 @@ use tom::Invite;
 use tom::api::request;
 
 use super::control::Connection;
+use super::guests::Guests;
 use super::{Common, DONE, say};
 
 /// The margin that a camera needs, in modules of the code.
@@ -38,6 +39,7 @@ pub(crate) async fn run(common: &Common, args: InviteArgs) -> anyhow::Result<u8>
     let made = node
         .call_with_json(request::Invite::new().at(args.at).name(args.name))
         .await?;
+    Guests::expect(&common.dir()?);
     if common.json {
         say::line(made);
         return Ok(DONE);

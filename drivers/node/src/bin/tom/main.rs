@@ -27,6 +27,7 @@ mod demo;
 mod ending;
 #[cfg(feature = "cli")]
 mod groups;
+mod guests;
 mod host;
 mod id;
 mod invite;

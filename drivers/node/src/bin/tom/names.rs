@@ -9,8 +9,9 @@ use super::{Common, DONE, WrongInput, say, who};
 pub(crate) struct NameArgs {
     /// What you call them: letters, digits, `-`, `_` and `.`
     name: String,
-    /// The person: their address, an invite, what `tom peers` shows, or another name of yours
-    #[arg(required_unless_present = "remove", conflicts_with = "remove")]
+    /// The person: their address, an invite, what `tom peers` shows, or another name of yours. Without it, whoever
+    /// has joined by your invite and calls themselves NAME
+    #[arg(conflicts_with = "remove")]
     address: Option<String>,
     /// Forget this name
     #[arg(long)]
@@ -20,14 +21,19 @@ pub(crate) struct NameArgs {
 pub(crate) async fn name(common: &Common, args: &NameArgs) -> anyhow::Result<u8> {
     let dir = common.dir()?;
     let mut names = who::names(&dir)?;
-    let Some(address) = &args.address else {
+    if args.remove {
         let Some(address) = names.remove(&args.name)? else {
             return Err(WrongInput(format!("`{}` is nobody's name here", args.name)).into());
         };
         tell(common, &args.name, &address, "was");
         return Ok(DONE);
+    }
+    let person = args.address.as_ref().unwrap_or(&args.name);
+    let address = if *person == args.name {
+        who::find_to_name(common, person).await?.address
+    } else {
+        who::find(common, person).await?.address
     };
-    let address = who::find(common, address).await?.address;
     let before = names.set(&args.name, address)?;
     if let Some(before) = before.filter(|before| *before != address) {
         say::aside(format_args!(

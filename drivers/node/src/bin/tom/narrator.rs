@@ -67,6 +67,8 @@ pub(super) async fn run(client: Client, dir: PathBuf, joins: bool) {
                     say::line(line);
                 }
             }
+            let callers = report.links.iter().filter(|link| !link.dialed);
+            super::guests::Guests::admit(&dir, callers.map(|link| link.peer));
             linked = now;
         }
     }
@@ -102,7 +104,7 @@ fn changes(before: &BTreeSet<Address>, now: &BTreeSet<Address>, people: &Directo
             && name
                 .chars()
                 .all(|c| c.is_alphanumeric() || "-_.·".contains(c));
-        let word = if is_word { &name } else { &address };
+        let word = super::who::typable(if is_word { &name } else { &address });
         if now.contains(peer) {
             lines.push(format!("{name} is here; talk with `tom chat {word}`"));
         } else {

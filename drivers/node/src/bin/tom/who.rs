@@ -10,6 +10,7 @@ use tom::names::{Names, claimed, is_claimed};
 use tom::{Address, Invite, InviteError, ParsePeerError, Peer};
 
 use super::control::Connection;
+use super::guests::Guests;
 use super::{Common, Join, WrongInput, invited, say};
 
 /// The file of peers that `tom peers` has shown: one `ADDRESS NAME` per line, the latest first.
@@ -18,6 +19,8 @@ const SHOWN: &str = "shown";
 const MAX_SHOWN: usize = 1_000;
 /// The most lines of one address, which may have renamed itself.
 const MAX_SHOWN_EACH: usize = 4;
+/// The most people that an error suggests.
+const MAX_SUGGESTED: usize = 3;
 
 /// A resolved person.
 #[derive(Clone, Debug)]
@@ -55,6 +58,11 @@ fn with_address(name: &str, address: &str) -> String {
     }
 }
 
+/// A claimed name with its mark, in a form that every keyboard has and every command takes.
+pub(crate) fn typable(shown: &str) -> String {
+    shown.replace('·', ".")
+}
+
 /// Your names for people.
 pub(crate) fn names(dir: &Path) -> anyhow::Result<Names> {
     Ok(Names::open(dir.join("names"))?)
@@ -68,6 +76,15 @@ pub(crate) struct Directory {
     present: Vec<Other>,
     /// Read when it is first needed.
     claims: std::sync::OnceLock<Vec<Other>>,
+    /// Only a running node says who the user is.
+    user: Option<User>,
+}
+
+#[derive(Debug)]
+struct User {
+    address: String,
+    /// No petname and no claimed name has brackets.
+    shown: String,
 }
 
 impl Directory {
@@ -89,14 +106,31 @@ impl Directory {
             dir: dir.into(),
             present,
             claims: Default::default(),
+            user: None,
         })
     }
 
     pub(crate) async fn ask(dir: &Path, node: Option<&mut Connection>) -> anyhow::Result<Self> {
-        match node {
-            Some(node) => Self::open(dir, present(&node.call(request::Peers::new()).await?)),
-            None => Self::open(dir, Vec::new()),
-        }
+        let Some(node) = node else {
+            return Self::open(dir, Vec::new());
+        };
+        let mut people = Self::open(dir, present(&node.call(request::Peers::new()).await?))?;
+        let status = node.status().await?;
+        let shown = match &status.name {
+            Some(name) => format!("{} (you)", say::printable(name)),
+            None => "(you)".to_owned(),
+        };
+        people.user = Some(User {
+            address: status.address,
+            shown,
+        });
+        Ok(people)
+    }
+
+    /// How the user appears, if this is their address.
+    fn own_name(&self, address: &str) -> Option<&str> {
+        let user = self.user.as_ref().filter(|user| user.address == address)?;
+        Some(&user.shown)
     }
 
     pub(crate) fn reread_petnames(&mut self) -> anyhow::Result<()> {
@@ -114,8 +148,11 @@ impl Directory {
         self.names.of(&address.parse().ok()?)
     }
 
-    /// The petname, or else the claimed name with its mark, or else the address.
+    /// The user's own name or a petname, or else the claimed name with its mark, or else the address.
     pub(crate) fn name(&self, address: &str) -> String {
+        if let Some(name) = self.own_name(address) {
+            return name.to_owned();
+        }
         let Ok(key) = address.parse() else {
             return address.to_owned();
         };
@@ -143,7 +180,7 @@ impl Directory {
 
     /// The same with the address after a claimed name, whose mark anybody can copy.
     pub(crate) fn full_name(&self, address: &str) -> String {
-        match self.petname(address) {
+        match self.own_name(address).or_else(|| self.petname(address)) {
             Some(name) => name.to_owned(),
             None => self.name_and_address(address),
         }
@@ -163,6 +200,11 @@ pub(crate) async fn find(common: &Common, text: &str) -> anyhow::Result<Who> {
     find_among(common, text, Bare::Refused).await
 }
 
+/// Resolves somebody who is to be named as they call themselves.
+pub(crate) async fn find_to_name(common: &Common, text: &str) -> anyhow::Result<Who> {
+    find_among(common, text, Bare::ToName).await
+}
+
 /// Resolves somebody by what the user alone controls: an address, or a name that the user has given or joined by.
 /// Returns `None` for a claimed name, with or without its mark.
 pub(crate) fn certain(dir: &Path, text: &str) -> anyhow::Result<Option<Who>> {
@@ -179,7 +221,10 @@ pub(crate) fn entitled(common: &Common, text: &str, right: &str) -> anyhow::Resu
     let dir = common.dir()?;
     let Some(who) = certain(&dir, text)? else {
         let near = names(&dir)?.near(text).join(" or ");
-        let advice = if near.is_empty() {
+        let claimant = find_offline(&dir, text, Bare::Refused);
+        let advice = if let Ok(Who { address, .. }) = claimant {
+            format!("if {address} is their address, name it with `tom name NAME {address}`")
+        } else if near.is_empty() {
             "ask them for their address, and write that or name it with `tom name`".to_owned()
         } else {
             format!("did you mean {near}?")
@@ -213,7 +258,10 @@ pub(crate) async fn recipient(
 /// How to treat a claimed name given without its mark. Anybody can claim any name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Bare {
+    /// Accepted with a note only for a [guest](super::guests) who alone claims it.
     Refused,
+    /// The same, but a similar petname does not make it a typing error.
+    ToName,
     /// Accepted with a note if only one person claims it: for a chat, which shows the full name.
     Told,
 }
@@ -227,11 +275,31 @@ async fn find_among(common: &Common, text: &str, bare: Bare) -> anyhow::Result<W
         }
         return Ok(who);
     }
-    let present = match Connection::find(common).await? {
-        Some(mut node) => present(&node.call(request::Peers::new()).await?),
-        None => Vec::new(),
-    };
-    claiming(&names, text, &shown(dir, present), bare)
+    let mut known_now = Vec::new();
+    if let Some(mut node) = Connection::find(common).await? {
+        known_now = present(&node.call(request::Peers::new()).await?);
+        let links = node.status().await?.links;
+        let callers = links.iter().filter(|link| !link.dialed);
+        Guests::admit(dir, callers.filter_map(|link| link.peer.parse().ok()));
+    }
+    let others = shown(dir, known_now);
+    let who = claiming(dir, &names, text, &others, bare)?;
+    let is_bare = others.contains(&(who.address, text.trim().to_owned()));
+    let is_answered = names.answered().any(|(_, other)| *other == who.address);
+    if is_bare && !is_answered && bare != Bare::ToName {
+        let fields = json!({ "address": who.address.to_string(), "claimed": true });
+        let note = format!(
+            "{} is who calls themselves so; `tom name` makes the name yours",
+            who.shown
+        );
+        say::note(common.json, fields, &note);
+    }
+    Ok(who)
+}
+
+/// Resolves a claimed name among those that were shown earlier.
+fn find_offline(dir: &Path, text: &str, bare: Bare) -> anyhow::Result<Who> {
+    claiming(dir, &names(dir)?, text, &shown(dir, Vec::new()), bare)
 }
 
 /// Resolves a peer for a node that is about to start: an invite, or `ADDRESS@HOST:PORT`, where a name may stand for
@@ -243,7 +311,7 @@ pub(crate) fn peer(dir: &Path, text: &str) -> anyhow::Result<Peer> {
             let names = names(dir)?;
             let who = match known(dir, &names, who)? {
                 Some(who) => who,
-                None => claiming(&names, who, &shown(dir, Vec::new()), Bare::Refused)?,
+                None => find_offline(dir, who, Bare::Refused)?,
             };
             let peer = format!("{}@{place}", who.address).parse();
             peer.map_err(wrong)
@@ -326,7 +394,13 @@ fn known(dir: &Path, names: &Names, text: &str) -> anyhow::Result<Option<Who>> {
 }
 
 /// Resolves a claimed name.
-fn claiming(names: &Names, text: &str, others: &[Other], bare: Bare) -> anyhow::Result<Who> {
+fn claiming(
+    dir: &Path,
+    names: &Names,
+    text: &str,
+    others: &[Other],
+    bare: Bare,
+) -> anyhow::Result<Who> {
     let text = text.trim();
     // A name with its mark comes first, then a likely typing error in a petname, and a bare claim last.
     let among = |is_meant: &dyn Fn(&Other) -> bool| -> Vec<&Other> {
@@ -342,24 +416,24 @@ fn claiming(names: &Names, text: &str, others: &[Other], bare: Bare) -> anyhow::
     found.extend(answered.iter().filter(is_answered));
     found.dedup_by_key(|(address, _)| *address);
     if found.is_empty() {
-        let near = names.near(text);
-        if !near.is_empty() {
+        found = among(&|(_, name)| name == text);
+        let mut near: Vec<String> = names.near(text).into_iter().map(str::to_owned).collect();
+        if !near.is_empty() && bare != Bare::ToName {
+            if let [(address, name)] = found[..] {
+                near.push(typable(&claimed(name, address)));
+            }
             let near = near.join(" or ");
             return Err(wrong(format!(
                 "`{text}` is no name in `tom names`; did you mean {near}?"
             )));
         }
-        found = among(&|(_, name)| name == text);
         if let [(address, name)] = found[..] {
-            let shown = claimed(name, address);
-            if bare == Bare::Refused {
+            let marked = typable(&claimed(name, address));
+            if bare != Bare::Told && !Guests::load(dir).has(address) {
                 return Err(wrong(format!(
-                    "`{text}` is no name in `tom names`; if you mean who calls themselves so, write `{shown}`"
+                    "`{text}` is no name in `tom names`; if you mean who calls themselves so, write `{marked}`"
                 )));
             }
-            say::aside(format_args!(
-                "tom: {shown} is who calls themselves so; `tom name` makes the name yours"
-            ));
         }
     }
     match found[..] {
@@ -372,9 +446,17 @@ fn claiming(names: &Names, text: &str, others: &[Other], bare: Bare) -> anyhow::
             shown: claimed(name, address),
             invite: None,
         }),
-        _ => Err(wrong(format!(
-            "several call themselves `{text}`; take one with its mark, as `tom peers` prints it, or their address"
-        ))),
+        _ => {
+            let marked: Vec<String> = found
+                .iter()
+                .take(MAX_SUGGESTED)
+                .map(|(address, name)| typable(&claimed(name, address)))
+                .collect();
+            Err(wrong(format!(
+                "several call themselves `{text}`; take one with its mark, such as {}, or their address",
+                marked.join(" or ")
+            )))
+        }
     }
 }
 

@@ -13,7 +13,7 @@ use super::status::Status;
 use crate::{Common, say};
 
 /// What takes longer than this is explained.
-const USUAL_WAIT: Duration = Duration::from_secs(3);
+pub(crate) const USUAL_WAIT: Duration = Duration::from_secs(3);
 /// A command that ends sooner never looks at its node's health.
 const FIRST_LOOK: Duration = Duration::from_secs(1);
 const LOOK_AGAIN: Duration = Duration::from_secs(2);
@@ -26,11 +26,7 @@ pub(crate) const NO_ANSWER: &str =
     "waiting for the node, which does not answer; is it suspended, or overloaded?";
 
 /// Waits for `work`, and prints `reason` if that takes long. A command gives each reason once.
-pub(crate) async fn explain<T>(
-    json: bool,
-    reason: &'static str,
-    work: impl Future<Output = T>,
-) -> T {
+pub(crate) async fn explain<T>(json: bool, reason: &str, work: impl Future<Output = T>) -> T {
     let mut work = pin!(work);
     if let Ok(done) = timeout(USUAL_WAIT, &mut work).await {
         return done;
@@ -39,11 +35,12 @@ pub(crate) async fn explain<T>(
     work.await
 }
 
-fn say_once(json: bool, reason: &'static str) {
-    static GIVEN: Mutex<Vec<&str>> = Mutex::new(Vec::new());
+/// Prints `reason`, unless this command has given it before.
+pub(crate) fn say_once(json: bool, reason: &str) {
+    static GIVEN: Mutex<Vec<String>> = Mutex::new(Vec::new());
     let mut given = GIVEN.lock().unwrap_or_else(PoisonError::into_inner);
-    if !given.contains(&reason) {
-        given.push(reason);
+    if !given.iter().any(|earlier| earlier == reason) {
+        given.push(reason.to_owned());
         say::note(json, json!({ "waiting": true }), reason);
     }
 }

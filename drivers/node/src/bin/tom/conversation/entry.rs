@@ -17,6 +17,14 @@ const SHORT_ID: usize = 16;
 /// A post expires this long after it was written.
 pub(crate) const POST_LIFE_SECS: i64 = 86_100;
 
+/// In Unix seconds. A node of release 0.3 tells only when the post expires.
+pub(crate) fn time_of_writing(post: &Post) -> i64 {
+    match post.written {
+        0 => i64::from(post.expires) - POST_LIFE_SECS,
+        written => written.into(),
+    }
+}
+
 /// A message, a post or a file. Its JSON is a line of the history of `tom ui`, so its fields have to stay.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
@@ -126,7 +134,7 @@ impl Entry {
             None => String::from_utf8_lossy(&post.hex.0).into_owned(),
         };
         Self {
-            time: i64::from(post.expires) - POST_LIFE_SECS,
+            time: time_of_writing(post),
             order: post.order.to_string(),
             text,
             file: json!(post.file),

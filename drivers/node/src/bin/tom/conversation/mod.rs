@@ -23,5 +23,7 @@ mod entry;
 mod update;
 
 pub(crate) use delivery::{DeliveryState, Progress, is_proven_by_all};
-pub(crate) use entry::{Attachment, Entry, Key, POST_LIFE_SECS, Route, is_person, short_id};
+pub(crate) use entry::{
+    Attachment, Entry, Key, POST_LIFE_SECS, Route, is_person, short_id, time_of_writing,
+};
 pub(crate) use update::Update;

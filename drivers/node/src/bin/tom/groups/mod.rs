@@ -40,24 +40,24 @@ pub(crate) enum Command {
 pub(crate) enum GroupCommand {
     /// Make a group that you own
     Create {
-        /// Up to 64 bytes
+        /// Up to 64 bytes: 64 Latin letters, 32 Cyrillic or 21 Chinese
         name: String,
     },
     /// List your groups and invitations
     List,
     /// List a group's members, and whom you have invited
     Members(named::GroupArg),
-    /// Invite somebody, who has a day to answer
-    Invite(roster::MemberArgs),
+    /// Invite people, who have a day to answer
+    Invite(roster::InviteArgs),
     /// Accept an invitation
     Accept(roster::AcceptArgs),
     /// Decline an invitation
     Decline(named::GroupArg),
     /// Remove a member, or withdraw an invitation
     Remove(roster::MemberArgs),
-    /// Let a member invite and remove, or end that
+    /// Let a member invite and remove, end that, or hand the group over
     Admin(roster::AdminArgs),
-    /// Leave a group
+    /// Leave a group. If you own it, the earliest admin takes over, or else the earliest member
     Leave(roster::LeaveArgs),
     /// Post a text or a file, and wait for each member's proof
     Post(post::PostArgs),
@@ -65,7 +65,7 @@ pub(crate) enum GroupCommand {
     Read(read::ReadArgs),
     /// Show who has proven one of your posts
     Proofs(post::ProofsArgs),
-    /// Fetch the file of a post
+    /// Fetch a file that was posted
     Get(read::GetArgs),
 }
 

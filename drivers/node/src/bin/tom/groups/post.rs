@@ -10,6 +10,7 @@ use tom::api::reply::Proof;
 use tom::api::{Hex, request};
 
 use super::named::{Group, GroupArg};
+use crate::control::patience;
 use crate::conversation::is_proven_by_all;
 use crate::{Common, DONE, NOT_PROVEN, say, transfer, who};
 
@@ -80,7 +81,13 @@ pub(super) async fn post(common: &Common, args: PostArgs) -> anyhow::Result<u8> 
     let mut group = args.group.open(common).await?;
     let post = if let Some(path) = &args.file {
         let path = transfer::whole(path)?;
-        group.ask(|id| request::PostFile::new(id, path)).await?
+        let posted = group.ask(|id| request::PostFile::new(id, path));
+        patience::explain(
+            common.json,
+            "waiting for the node, which reads all of the file",
+            posted,
+        )
+        .await?
     } else {
         let hex = super::given_body(args.text.unwrap_or_default())?;
         group.ask(|id| request::Post::new(id, hex)).await?
@@ -93,12 +100,43 @@ pub(super) async fn proofs(common: &Common, args: ProofsArgs) -> anyhow::Result<
     report(common, group, &args.post, args.wait).await
 }
 
+/// The names of the first few, and how many more there are.
+fn some_of(people: &who::Directory, members: &[&Proof]) -> String {
+    const NAMED: usize = 3;
+    let names: Vec<String> = members
+        .iter()
+        .take(NAMED)
+        .map(|member| people.name(&member.address.to_string()))
+        .collect();
+    match members.len() - names.len() {
+        0 => names.join(", "),
+        more => format!("{} and {more} more", names.join(", ")),
+    }
+}
+
 async fn report(common: &Common, mut group: Group, post: &Hex, wait_s: u32) -> anyhow::Result<u8> {
     let people = who::Directory::ask(&common.dir()?, Some(&mut group.node)).await?;
     let wait = Duration::from_secs(wait_s.into());
-    let proofs = group.proofs(post, wait).await?;
+    let end = Instant::now() + wait;
+    let mut proofs = group.proofs(post, wait.min(patience::USUAL_WAIT)).await?;
+    let missing: Vec<&Proof> = proofs.iter().filter(|proof| !proof.proven).collect();
+    if !missing.is_empty() && wait > patience::USUAL_WAIT {
+        let reason = format!(
+            "waiting for a proof from {}, who may be offline",
+            some_of(&people, &missing)
+        );
+        patience::say_once(common.json, &reason);
+        // The node has the post. An error would invite posting it again.
+        if let Ok(later) = group.proofs(post, end - Instant::now()).await {
+            proofs = later;
+        }
+    }
     let delivered = is_delivered(&proofs);
     let code = if delivered { DONE } else { NOT_PROVEN };
+    let has_stopped = !delivered && group.node.call(request::Groups::new()).await.is_err();
+    if has_stopped {
+        say::note(common.json, json!({ "node": "stopped" }), say::NODE_STOPPED);
+    }
     if common.json {
         say::line(
             json!({ "group": group.id, "id": post, "delivered": delivered, "proofs": proofs }),
@@ -111,12 +149,18 @@ async fn report(common: &Common, mut group: Group, post: &Hex, wait_s: u32) -> a
         say::line(format_args!("{state}  {name}"));
     }
     let proven = proven_count(&proofs);
+    let afterwards = if has_stopped {
+        say::NEXT_NODE_TRIES
+    } else {
+        "the node goes on trying while it runs"
+    };
     say::line(match proofs.len() {
         0 => format!("post {post} is for nobody: the group had no other member"),
         all if delivered => format!("post {post} is delivered: proven by {all} of {all}"),
-        all => format!(
-            "post {post} is proven by {proven} of {all}; the node goes on trying while it runs"
-        ),
+        all if proven == 0 => {
+            format!("post {post} has reached nobody yet (0 of {all}); {afterwards}")
+        }
+        all => format!("post {post} is proven by {proven} of {all}; {afterwards}"),
     });
     Ok(code)
 }

@@ -2,16 +2,21 @@
 
 use std::path::PathBuf;
 
+use anyhow::{Context, bail};
 use clap::Args;
 use indicatif::DecimalBytes;
+use jiff::Timestamp;
+use jiff::tz::TimeZone;
 use serde_json::json;
 use tom::api::reply::Post;
 use tom::api::{Hex, request};
 
 use super::named::{Group, GroupArg};
-use crate::chat::text::{columns, message};
+use crate::chat::text::{clock, columns, message};
+use crate::control::patience;
 use crate::control::{Answer, add_fields};
-use crate::{Common, DONE, NOT_PROVEN, ending, say, transfer, who};
+use crate::conversation::time_of_writing;
+use crate::{Common, DONE, NOT_PROVEN, WrongInput, ending, say, transfer, who};
 
 #[derive(Debug, Args)]
 pub(crate) struct ReadArgs {
@@ -30,9 +35,9 @@ pub(crate) struct ReadArgs {
 pub(crate) struct GetArgs {
     #[command(flatten)]
     group: GroupArg,
-    /// The post's id, from `tom group read`
-    post: Hex,
-    /// The folder to write into
+    /// The file's name, which means its latest version, or the post's id. `tom group read` shows both
+    post: String,
+    /// The folder to write into, which is made if it is missing
     #[arg(long, value_name = "DIR", default_value = ".")]
     into: PathBuf,
 }
@@ -46,7 +51,7 @@ pub(crate) struct Cursor {
     order: Vec<u8>,
 }
 
-/// A post as a reader gets it. Its JSON also has the fields `text` and `late`.
+/// A post as a reader gets it. Its JSON also has the fields `text`, `time` and `late`.
 #[derive(Debug)]
 pub(crate) struct ReadPost {
     pub(crate) post: Answer<Post>,
@@ -56,7 +61,8 @@ pub(crate) struct ReadPost {
 
 impl ReadPost {
     fn new(mut post: Answer<Post>, is_late: bool) -> Self {
-        let added = json!({ "late": is_late, "text": text_of(&post) });
+        let time = with_local_offset(written(&post));
+        let added = json!({ "late": is_late, "text": text_of(&post), "time": time });
         add_fields(&mut post.json, added);
         Self { post, is_late }
     }
@@ -68,12 +74,19 @@ impl ReadPost {
             return shown(&head, &self.post.hex);
         };
         let size = DecimalBytes(file.size);
-        let name = file.name.escape_debug();
-        format!(
-            "{head} offers a file, post {} ({size}): {name}",
-            self.post.id
-        )
+        let head = format!("{head} offers a file, post {} ({size}): ", self.post.id);
+        message(&head, &file.name, columns())
     }
+}
+
+fn written(post: &Post) -> Timestamp {
+    Timestamp::from_second(time_of_writing(post)).unwrap_or_default()
+}
+
+/// The time in the user's zone, as in RFC 3339.
+fn with_local_offset(time: Timestamp) -> String {
+    let local = time.to_zoned_datetime(TimeZone::system());
+    local.strftime("%Y-%m-%dT%H:%M:%S%:z").to_string()
 }
 
 impl Cursor {
@@ -143,7 +156,8 @@ pub(super) async fn read(common: &Common, args: ReadArgs) -> anyhow::Result<u8> 
                 say::line(&read.post);
             } else {
                 let author = people.name(&read.post.author.to_string());
-                say::line(read.shown(&format!("{} {author}", read.post.id)));
+                let time = clock(written(&read.post));
+                say::line(read.shown(&format!("{} {time} {author}", read.post.id)));
             }
         }
         if !args.follow {
@@ -157,11 +171,57 @@ pub(super) async fn read(common: &Common, args: ReadArgs) -> anyhow::Result<u8> 
     }
 }
 
+/// The post with this id, or else the latest that offers a file of this name. `posts` are in the common order.
+fn meant<'a>(
+    posts: &'a [ReadPost],
+    given: &str,
+    people: &who::Directory,
+) -> anyhow::Result<&'a Post> {
+    let all = || posts.iter().map(|read| &read.post.typed);
+    // An id comes first, since anybody can name a file after another post's id.
+    let id = given.parse::<Hex>().ok();
+    if let Some(post) = all().find(|post| Some(&post.id) == id.as_ref()) {
+        return Ok(post);
+    }
+    let has_name = |post: &&Post| post.file.as_ref().is_some_and(|file| file.name == given);
+    let mut latest_of_each: Vec<&Post> = Vec::new();
+    for post in all().filter(has_name) {
+        latest_of_each.retain(|earlier| earlier.author != post.author);
+        latest_of_each.push(post);
+    }
+    match latest_of_each[..] {
+        [post] => Ok(post),
+        [] => bail!(WrongInput(format!(
+            "`{given}` is no file or post in `tom group read`; posts are kept for a day"
+        ))),
+        // One member must not be able to replace another's file.
+        _ => {
+            let choice =
+                |post: &&Post| format!("{} of {}", post.id, people.name(&post.author.to_string()));
+            let choices: Vec<String> = latest_of_each.iter().map(choice).collect();
+            bail!(WrongInput(format!(
+                "several members have posted `{given}`; give the id of one post: {}",
+                choices.join(", ")
+            )))
+        }
+    }
+}
+
 pub(super) async fn get(common: &Common, args: GetArgs) -> anyhow::Result<u8> {
     let mut group = args.group.open(common).await?;
+    let people = who::Directory::ask(&common.dir()?, Some(&mut group.node)).await?;
+    let posts = Cursor::default().catch_up(&mut group).await?;
+    let post = meant(&posts, &args.post, &people)?;
+    std::fs::create_dir_all(&args.into)
+        .with_context(|| format!("cannot make the folder {}", args.into.display()))?;
     let into = transfer::whole(&args.into)?;
+    let reason = format!(
+        "waiting for the file from {} or another member that has it, who has to be online; `tom get` shows a transfer that has begun",
+        people.name(&post.author.to_string())
+    );
+    let fetched = group.ask(|id| request::FetchFile::new(id, post.id.clone(), into));
     let fetched = tokio::select! {
-        fetched = group.ask(|id| request::FetchFile::new(id, args.post, into)) => fetched?,
+        fetched = patience::explain(common.json, &reason, fetched) => fetched?,
         () = ending::requested(false) => return Ok(NOT_PROVEN),
     };
     if common.json {

@@ -3,11 +3,13 @@
 use std::time::Duration;
 
 use clap::Args;
+use serde_json::json;
 use tokio::time::{Instant, sleep};
 use tom::api::from_json::Named;
-use tom::api::{GroupState, request};
+use tom::api::{GroupState, MemberRole, reply, request};
 
-use super::named::{GroupArg, Purpose};
+use super::named::{Group, GroupArg, Purpose};
+use crate::control::patience;
 use crate::control::{Answer, Connection};
 use crate::{Common, DONE, NOT_PROVEN, say, who};
 
@@ -19,6 +21,15 @@ pub(crate) struct MemberArgs {
     group: GroupArg,
     /// An address, a name from `tom names` or `tom peers`, or an invite
     who: String,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct InviteArgs {
+    #[command(flatten)]
+    group: GroupArg,
+    /// One or more people: each an address, a name from `tom names`, or an invite
+    #[arg(required = true)]
+    who: Vec<String>,
 }
 
 #[derive(Debug, Args)]
@@ -41,13 +52,19 @@ pub(crate) struct AdminArgs {
     /// Also take back all that they did from their first removal of a member on
     #[arg(long, requires = "remove")]
     undo: bool,
+    /// Hand the group over: they become its owner, and you an admin
+    #[arg(long, conflicts_with = "remove")]
+    owner: bool,
+    /// In a group that was handed over to you: even if members that run release 0.3 then get no more posts
+    #[arg(long)]
+    force: bool,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct LeaveArgs {
     #[command(flatten)]
     group: GroupArg,
-    /// Even if some of your posts are not proven by every member
+    /// Even if some of your posts are not proven by every member, or nobody who stays can invite
     #[arg(long)]
     force: bool,
 }
@@ -110,42 +127,97 @@ pub(super) async fn members(common: &Common, group: GroupArg) -> anyhow::Result<
     let people = who::Directory::ask(&common.dir()?, Some(&mut group.node)).await?;
     let members = group.ask(request::Members::new).await?.into_items();
     for member in &members {
-        let role = member.role.name();
+        let role = if member.dropped {
+            "dropped"
+        } else {
+            member.role.name()
+        };
         let name = people.full_name(&member.address.to_string());
         tell(common, member, format_args!("{role:<7}  {name}"));
+        if member.dropped && !common.json {
+            say::aside(format_args!(
+                "tom: the node of {name} holds too many invitations and has dropped yours; invite them again once \
+                 they have answered some"
+            ));
+        }
     }
     Ok(DONE)
 }
 
-pub(super) async fn invite(common: &Common, args: MemberArgs) -> anyhow::Result<u8> {
+/// A name that is wrong stops all invitations, and one that the node refuses stops no other.
+pub(super) async fn invite(common: &Common, args: InviteArgs) -> anyhow::Result<u8> {
     let mut group = args.group.open(common).await?;
-    let who = who::entitled(common, &args.who, "to join the group")?;
+    let mut people = Vec::new();
+    for given in &args.who {
+        people.push(who::entitled(common, given, "to join the group")?);
+    }
+    if let [who] = &people[..] {
+        return invite_one(common, &mut group, who, "invited").await;
+    }
+    let mut code = DONE;
+    for who in &people {
+        let invited = format!("invited {}", who.shown);
+        if let Err(error) = invite_one(common, &mut group, who, &invited).await {
+            let error = error.context(format!("{} is not invited", who.shown));
+            code = crate::failed(common.json, &error);
+        }
+    }
+    Ok(code)
+}
+
+async fn invite_one(
+    common: &Common,
+    group: &mut Group,
+    who: &who::Who,
+    invited: &str,
+) -> anyhow::Result<u8> {
     who.introduce(common.json, &mut group.node).await?;
     let answer = group
         .ask(|id| request::InviteMember::new(id, who.address.into()))
         .await?;
     let words = format!(
-        "invited; they have a day for `tom group accept {}`",
+        "{invited}; they have a day for `tom group accept {}`",
         group.id
     );
     Ok(tell(common, &answer, words))
 }
 
-pub(super) async fn accept(common: &Common, args: AcceptArgs) -> anyhow::Result<u8> {
-    let mut group = args.group.open_to(Purpose::Accept, common).await?;
-    let mut now = group.ask(request::AcceptInvitation::new).await?;
-    let end = Instant::now() + Duration::from_secs(args.wait.into());
+/// What the node says of a group now.
+async fn look_up(group: &mut Group) -> anyhow::Result<Option<Answer<reply::Group>>> {
+    let all = group.node.call_with_json(request::Groups::new()).await?;
+    Ok(all
+        .into_items()
+        .into_iter()
+        .find(|other| other.group == group.id))
+}
+
+/// Follows a group until this node has been added, or `wait` has passed.
+async fn until_added(
+    group: &mut Group,
+    mut now: Answer<reply::Group>,
+    wait: Duration,
+) -> anyhow::Result<Answer<reply::Group>> {
+    let end = Instant::now() + wait;
     while now.state == GroupState::Joining && Instant::now() < end {
         sleep(LOOK_AGAIN).await;
-        let all = group
-            .node
-            .call_with_json(request::Groups::new())
-            .await?
-            .into_items();
-        if let Some(later) = all.into_iter().find(|other| other.group == now.group) {
+        if let Some(later) = look_up(group).await? {
             now = later;
         }
     }
+    Ok(now)
+}
+
+pub(super) async fn accept(common: &Common, args: AcceptArgs) -> anyhow::Result<u8> {
+    let mut group = args.group.open_to(Purpose::Accept, common).await?;
+    let people = who::Directory::ask(&common.dir()?, Some(&mut group.node)).await?;
+    let accepted = group.ask(request::AcceptInvitation::new).await?;
+    let inviter = accepted.inviter.unwrap_or(accepted.owner).to_string();
+    let reason = format!(
+        "waiting for the node of {}, which has to be online to add you",
+        people.name(&inviter)
+    );
+    let added = until_added(&mut group, accepted, Duration::from_secs(args.wait.into()));
+    let now = patience::explain(common.json, &reason, added).await?;
     if now.state == GroupState::Member {
         return Ok(tell(common, &now, format_args!("joined {}", group.name)));
     }
@@ -177,21 +249,58 @@ pub(super) async fn admin(common: &Common, args: AdminArgs) -> anyhow::Result<u8
     let mut group = args.member.group.open(common).await?;
     let who = if args.remove {
         who::find(common, &args.member.who).await?
+    } else if args.owner {
+        who::entitled(common, &args.member.who, "to own the group")?
     } else {
         who::entitled(common, &args.member.who, "to invite and remove")?
     };
-    let answer = group
-        .ask(|id| request::SetAdmin::new(id, who.address.into(), !args.remove).undo(args.undo))
-        .await?;
-    let role = if args.remove { "no admin" } else { "an admin" };
+    let request = request::SetAdmin::new(group.id.clone(), who.address.into(), !args.remove)
+        .undo(args.undo)
+        .owner(args.owner)
+        .force(args.force);
+    let answer = group.node.call_with_json(request).await?;
+    let role = if args.remove {
+        "no admin"
+    } else if args.owner {
+        // A node of release 0.3 ignores the field.
+        let owner = look_up(&mut group).await?.map(|now| now.owner.0);
+        anyhow::ensure!(
+            owner == Some(who.address),
+            "the running node is too old to hand a group over, and has made {} an admin; restart it",
+            who.shown
+        );
+        "the owner"
+    } else {
+        "an admin"
+    };
     let words = format!("{} is {role}", who.shown);
     Ok(tell(common, &answer, words))
 }
 
+/// A group without an heir names its founder as the owner, even if that has left.
+async fn is_owned(group: &mut Group) -> bool {
+    let members = group.ask(request::Members::new).await;
+    members.is_ok_and(|members| {
+        members
+            .iter()
+            .any(|member| member.role == MemberRole::Owner)
+    })
+}
+
 pub(super) async fn leave(common: &Common, args: LeaveArgs) -> anyhow::Result<u8> {
     let mut group = args.group.open(common).await?;
+    let people = who::Directory::ask(&common.dir()?, Some(&mut group.node)).await?;
+    let former_owner = look_up(&mut group).await?.map(|before| before.owner);
     let answer = group
         .ask(|id| request::LeaveGroup::new(id).force(args.force))
         .await?;
+    if let Ok(Some(after)) = look_up(&mut group).await
+        && Some(after.owner) != former_owner
+        && is_owned(&mut group).await
+    {
+        let owner = people.full_name(&after.owner.to_string());
+        let text = format!("{owner} is the owner now, and can name admins");
+        say::note(common.json, json!({ "owner": after.owner }), &text);
+    }
     Ok(tell(common, &answer, format_args!("left {}", group.name)))
 }
