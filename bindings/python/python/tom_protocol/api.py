@@ -44,7 +44,7 @@ class Group(TypedDict):
     keepers: list[Address]  # The members that will distribute this node's next post: the hub, its shadow and the candidate. A small group has none.
     members: int  # The number of members, as far as this node knows.
     name: str  # The name that the owner gave the group.
-    owner: Address  # The address that created the group.
+    owner: Address  # The address that owns the group. An invitation names the one that created it.
     state: GroupState  # The state of this node's membership.
 
 AcceptInvitationAnswer: TypeAlias = Group
@@ -363,8 +363,8 @@ _LeaveGroupRequest = TypedDict("_LeaveGroupRequest", {
 })
 
 class LeaveGroupRequest(_LeaveGroupRequest, total=False):
-    """Leaves a group. If the owner leaves, the group keeps the admins that it has."""
-    force: bool  # Whether to leave even if some of this node's posts are not proven by every member.
+    """Leaves a group. An owner first hands it over to the earliest admin, or else to the earliest member."""
+    force: bool  # Whether to leave even if some of this node's posts are not proven by every member, or nobody who stays can invite.
 
 LeaveGroupAnswer: TypeAlias = Done
 
@@ -385,6 +385,7 @@ MemberRole: TypeAlias = Literal["owner"] | Literal["admin"] | Literal["member"] 
 class Member(TypedDict):
     """Somebody in a group."""
     address: Address  # The member's address.
+    dropped: bool  # Whether their node has dropped this node's invitation, because it holds too many. Invite them again later.
     role: MemberRole  # The member's role in the group.
 
 MembersAnswer: TypeAlias = list[Member]
@@ -497,6 +498,7 @@ class PostedFile(TypedDict):
 class Post(TypedDict):
     """A post in a group. Each member keeps it for a day."""
     author: Address  # The author's address.
+    delivered: bool | None  # Whether every other member has proven one of this node's own posts. A post for nobody is never delivered.
     expires: int  # When the post expires, in Unix seconds.
     file: PostedFile | None  # The file that the post offers, which the request `fetch_file` fetches.
     hex: Hex  # The post's bytes. They are empty if the post offers a file.
@@ -505,6 +507,7 @@ class Post(TypedDict):
     order: Hex  # A sort key that gives every member the same order of posts.
     place: int  # The post's position in the order of arrival at this node. Give it as `after` to get the later posts.
     unproven: int | None  # How many members have not proven the post yet. Only this node's own posts have this count.
+    written: int  # When the post was written, in Unix seconds by its author's clock.
 
 PostAnswer: TypeAlias = Post
 
@@ -678,7 +681,9 @@ _SetAdminRequest = TypedDict("_SetAdminRequest", {
 })
 
 class SetAdminRequest(_SetAdminRequest, total=False):
-    """Promotes a member to admin, or demotes an admin. Only the group's owner may do this."""
+    """Promotes a member to admin or to owner, or demotes an admin. Only the group's owner may do this."""
+    force: bool  # Whether an owner who has not founded the group acts even though members that run release 0.3 then get no more posts.
+    owner: bool  # Whether promoting hands the group over, so that the member is its owner and this node an admin.
     undo: bool  # Whether demoting also reverts all that the admin did, from their first removal of a member on.
 
 SetAdminAnswer: TypeAlias = Done
@@ -1026,8 +1031,9 @@ class GroupEvent(TypedDict):
     state: GroupState  # The state of this node's membership.
 
 class DeclinedEvent(TypedDict):
-    """Somebody has declined this node's invitation to a group."""
+    """Somebody has declined this node's invitation to a group, or their node has dropped it."""
     by: Address  # The address that has declined.
+    dropped: bool  # Whether their node has dropped the invitation unanswered, because it holds too many.
     event: Literal["declined"]
     group: Hex  # The group's id.
 
