@@ -199,3 +199,25 @@ fn each_command_says_whom_it_waits_for() {
         }
     });
 }
+
+#[test]
+fn an_inviter_sees_which_invitation_was_dropped() {
+    let ben = Person::new("ben", &[]);
+    let stranger = Person::new("stranger", &["--seed", &ben.node.peer]);
+    for group in ["first", "second", "third", "fourth", "fifth"] {
+        stranger.ok(&["group", "create", group]);
+        stranger.ok(&["group", "invite", group, ben.node.address()]);
+        wait_for("the invitation", || {
+            ben.ok(&["group", "list"]).contains(group)
+        });
+    }
+    wait_for("the news", || {
+        let (_, _, err) = stranger.dir.run(&["group", "list"]);
+        err.contains("has dropped yours")
+    });
+    assert!(
+        stranger
+            .ok(&["group", "members", "first"])
+            .contains("dropped  ")
+    );
+}

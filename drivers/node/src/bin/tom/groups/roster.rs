@@ -6,7 +6,7 @@ use clap::Args;
 use serde_json::json;
 use tokio::time::{Instant, sleep};
 use tom::api::from_json::Named;
-use tom::api::{GroupState, MemberRole, reply, request};
+use tom::api::{GroupState, Hex, MemberRole, reply, request};
 
 use super::named::{Group, GroupArg, Purpose};
 use crate::control::patience;
@@ -116,10 +116,40 @@ pub(super) async fn list(common: &Common) -> anyhow::Result<u8> {
             format_args!("{}  {part}  {name}", group.group),
         );
     }
+    if !common.json {
+        say_dropped(&mut node, &all, &people).await?;
+    }
     if all.is_empty() && !common.json {
         say::aside("tom: no groups yet; make one with `tom group create NAME`");
     }
     Ok(DONE)
+}
+
+/// Says which of the user's invitations have found no room.
+async fn say_dropped(
+    node: &mut Connection,
+    groups: &[Answer<reply::Group>],
+    people: &who::Directory,
+) -> anyhow::Result<()> {
+    for group in groups
+        .iter()
+        .filter(|group| group.state == GroupState::Member)
+    {
+        let members = node
+            .call(request::Members::new(group.group.clone()))
+            .await?;
+        for member in members.iter().filter(|member| member.dropped) {
+            say_one_dropped(&group.group, &people.full_name(&member.address.to_string()));
+        }
+    }
+    Ok(())
+}
+
+fn say_one_dropped(group: &Hex, name: &str) {
+    say::aside(format_args!(
+        "tom: the node of {name} holds too many invitations and has dropped yours to {group}; invite them again once \
+         they have answered some"
+    ));
 }
 
 pub(super) async fn members(common: &Common, group: GroupArg) -> anyhow::Result<u8> {
@@ -135,10 +165,7 @@ pub(super) async fn members(common: &Common, group: GroupArg) -> anyhow::Result<
         let name = people.full_name(&member.address.to_string());
         tell(common, member, format_args!("{role:<7}  {name}"));
         if member.dropped && !common.json {
-            say::aside(format_args!(
-                "tom: the node of {name} holds too many invitations and has dropped yours; invite them again once \
-                 they have answered some"
-            ));
+            say_one_dropped(&group.id, &name);
         }
     }
     Ok(DONE)

@@ -69,6 +69,7 @@ impl Model<'_> {
 
     async fn make_invite(&mut self) -> anyhow::Result<()> {
         let made = self.ask(request::Invite::new()).await?.typed;
+        crate::guests::Guests::expect(&self.common.dir()?);
         self.view.invite = Some(ShownInvite {
             link: made.invite,
             warnings: made.warnings,
