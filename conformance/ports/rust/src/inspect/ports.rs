@@ -195,6 +195,9 @@ fn file_notice(bytes: &[u8]) -> Option<Value> {
         Notice::Cancel { transfer, why } => {
             json!({ "type": 3, "transfer": hex(&transfer), "why": why })
         }
+        Notice::Stopped { transfer, cause } => {
+            json!({ "type": 5, "transfer": hex(&transfer), "cause": cause })
+        }
     })
 }
 
