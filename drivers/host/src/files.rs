@@ -66,7 +66,10 @@ pub fn remedy(error: &io::Error) -> &'static str {
     use io::ErrorKind as Kind;
     match error.kind() {
         Kind::PermissionDenied => "check the owner and rights of it and of its directory",
-        Kind::StorageFull | Kind::QuotaExceeded | Kind::FileTooLarge => "make room on its disk",
+        Kind::StorageFull | Kind::QuotaExceeded => "make room on its disk",
+        Kind::FileTooLarge => {
+            "its disk takes no file that large, as FAT32 ends at 4 GiB; choose another place, or raise `ulimit -f`"
+        }
         Kind::ReadOnlyFilesystem => "mount its disk writable, or choose another place",
         Kind::NotADirectory | Kind::AlreadyExists => {
             "a file stands where a directory should; choose another path"

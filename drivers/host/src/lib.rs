@@ -7,10 +7,11 @@
 //! | `identity` | who a node is, and the file that says so |
 //! | `files` | files that only their owner can read |
 //! | `syncs` | making files durable |
-//! | `transfer` | the jobs of the engine's transfers |
+//! | `transfer`, `attributes` | the jobs of the engine's transfers |
 //! | `error` | what can go wrong, and what to do about it |
 
 mod address;
+mod attributes;
 pub mod clock;
 mod error;
 mod files;

@@ -9,6 +9,7 @@ use std::path::{Component, Path, PathBuf};
 
 use tom_engine::{FileAnswer, FileError, FileKind, FileStep, Found};
 
+use crate::attributes;
 use crate::syncs::{FileSystem, sync_each};
 
 /// From this many syncs on, it is faster to sync their whole file system.
@@ -26,7 +27,7 @@ pub fn take_file_steps(steps: Vec<FileStep>) -> Result<FileAnswer, FileError> {
     let mut steps = steps.into_iter().peekable();
     while let Some(step) = steps.next() {
         match step {
-            FileStep::Scan(path) => scan(&path, &mut answer.found)?,
+            FileStep::Scan(path) => scan(&path, &mut answer)?,
             FileStep::Read {
                 file, offset, len, ..
             } => read(&file, offset, len, &mut answer.bytes).map_err(failed("read", &file.path))?,
@@ -45,6 +46,13 @@ pub fn take_file_steps(steps: Vec<FileStep>) -> Result<FileAnswer, FileError> {
             FileStep::ExpectFree(path) => expect_free(&path).map_err(refused("write", &path))?,
             FileStep::Rename(from, to) => rename(&from, &to).map_err(refused("write", &to))?,
             FileStep::RemoveFolder(path) => _ = fs::remove_dir(path),
+            FileStep::MarkReceived(path) => mark_received(&path),
+            FileStep::SetAttributes {
+                path,
+                mode,
+                modified_ns,
+                ..
+            } => attributes::set(&path, mode, modified_ns),
             _ => {
                 return Err(FileError::Other(
                     "this program cannot do that to a file".into(),
@@ -90,9 +98,23 @@ fn join_syncs(first: String, steps: &mut Steps) -> Vec<String> {
     paths
 }
 
+/// The path with an escape for each character that controls a terminal, or the direction of text.
+fn escaped(path: &str) -> String {
+    let mut shown = String::new();
+    for character in path.chars() {
+        let turns_text = matches!(character, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
+        if character.is_control() || turns_text {
+            shown.extend(character.escape_default());
+        } else {
+            shown.push(character);
+        }
+    }
+    shown
+}
+
 fn refused(verb: &str, path: &str) -> impl FnOnce(io::Error) -> FileError {
     move |error| {
-        let path = path.escape_debug();
+        let path = escaped(path);
         FileError::Other(match error.kind() == ErrorKind::AlreadyExists {
             true => format!("{path} exists already; move it away, or choose another folder"),
             false => format!("cannot {verb} {path}: {error}; {}", crate::remedy(&error)),
@@ -123,57 +145,90 @@ fn describe(path: String, about: &Metadata) -> Option<Found> {
         (_, true, false) => (FileKind::File, about.len()),
         _ => return None,
     };
-    let modified = about
-        .modified()
-        .ok()
-        .and_then(|time| time.duration_since(std::time::UNIX_EPOCH).ok());
-    Some(Found::new(
-        path,
-        kind,
-        size,
-        modified.map_or(0, |since| since.as_nanos() as u64),
-    ))
+    let modified_ns = attributes::modified_ns(about);
+    let version = modified_ns.unwrap_or_default().max(0).cast_unsigned();
+    let mut found = Found::new(path, kind, size, version);
+    found.modified_ns = modified_ns;
+    #[cfg(unix)]
+    {
+        found.mode &= std::os::unix::fs::MetadataExt::mode(about) as u16;
+    }
+    Some(found)
 }
 
 /// Only the path itself may be a link. One inside could lead to what the user does not mean to send.
-fn scan(root: &str, found: &mut Vec<Found>) -> Result<(), FileError> {
-    let wrong = |path: &Path, what: &str| {
-        FileError::Other(format!("{} {what}", path.to_string_lossy().escape_debug()))
-    };
+fn scan(root: &str, answer: &mut FileAnswer) -> Result<(), FileError> {
     let mut waiting = vec![String::new()];
     while let Some(inner) = waiting.pop() {
         let path = format!("{root}{inner}");
-        let about = if inner.is_empty() {
+        let is_root = inner.is_empty();
+        let about = if is_root {
             fs::metadata(&path)
         } else {
             fs::symlink_metadata(&path)
         };
-        let entry = describe(inner, &about.map_err(refused("read", &path))?);
-        let entry = entry.ok_or_else(|| {
-            wrong(
-                path.as_ref(),
-                "is a link or a special file; move it away, or send an archive",
-            )
-        })?;
+        let about = about.map_err(refused("read", &path))?;
+        let entry = match describe(inner, &about) {
+            Some(entry) if is_root || may_read(&path) => entry,
+            Some(_) => {
+                answer
+                    .skipped
+                    .push(format!("{} may not be read", escaped(&path)));
+                continue;
+            }
+            None if is_root => {
+                let why = "is neither a file nor a folder; send a copy of its contents";
+                return Err(FileError::Other(format!("{} {why}", escaped(&path))));
+            }
+            None => {
+                answer
+                    .skipped
+                    .push(format!("{} is a link or a special file", escaped(&path)));
+                continue;
+            }
+        };
         if entry.kind == FileKind::Folder {
             for child in fs::read_dir(&path).map_err(refused("read", &path))? {
                 let child = child.map_err(refused("read", &path))?;
-                let name = child
-                    .file_name()
-                    .into_string()
-                    .map_err(|_| wrong(&child.path(), "has a name that is not UTF-8; rename it"))?;
-                waiting.push(format!("{}/{name}", entry.path));
-                if found.len() + waiting.len() > Found::MAX {
-                    return Err(wrong(
-                        root.as_ref(),
-                        "has too many files; send it in parts, or as an archive",
-                    ));
+                if let Some(name) = child.file_name().to_str() {
+                    waiting.push(format!("{}/{name}", entry.path));
+                } else {
+                    let shown = escaped(&child.path().to_string_lossy());
+                    answer
+                        .skipped
+                        .push(format!("{shown} has a name that is not UTF-8"));
+                }
+                if answer.found.len() + answer.skipped.len() + waiting.len() > Found::MAX {
+                    let why = "has too many files; send it in parts, or as an archive";
+                    return Err(FileError::Other(format!("{} {why}", escaped(root))));
                 }
             }
         }
-        found.push(entry);
+        answer.found.push(entry);
     }
     Ok(())
+}
+
+#[cfg(unix)]
+fn may_read(path: &str) -> bool {
+    use rustix::fs::{Access, AtFlags, CWD, accessat};
+    accessat(CWD, path, Access::READ_OK, AtFlags::empty()) != Err(rustix::io::Errno::ACCESS)
+}
+
+/// Only reading tells.
+#[cfg(not(unix))]
+const fn may_read(_path: &str) -> bool {
+    true
+}
+
+/// Marks all that it can. A disk without such marks is no reason to refuse a file.
+fn mark_received(root: &str) {
+    let mut answer = FileAnswer::default();
+    if attributes::HAS_MARK && scan(root, &mut answer).is_ok() {
+        for entry in answer.found {
+            let _unsupported = attributes::mark_received(&format!("{root}{}", entry.path));
+        }
+    }
 }
 
 fn read(expected: &Found, offset: u64, len: usize, into: &mut Vec<u8>) -> io::Result<()> {
@@ -185,9 +240,12 @@ fn read(expected: &Found, offset: u64, len: usize, into: &mut Vec<u8>) -> io::Re
     let read = (&file).take(len as u64).read_to_end(into)?;
     // Afterwards, so that a change during the read shows too.
     let found = describe(expected.path.clone(), &file.metadata()?);
-    (read == len && found.as_ref() == Some(expected))
-        .then_some(())
-        .ok_or_else(changed)
+    let is_same = found.is_some_and(|found| {
+        found.kind == expected.kind
+            && found.size == expected.size
+            && found.version == expected.version
+    });
+    (read == len && is_same).then_some(()).ok_or_else(changed)
 }
 
 /// Windows takes some names for streams of another file, for devices, or for other names.
@@ -238,21 +296,35 @@ fn write(path: &str, executable: bool, offset: u64, parts: &[Vec<u8>]) -> io::Re
 }
 
 fn make_folder(path: &str) -> io::Result<()> {
-    fs::create_dir(plain(path)?).or_else(|error| {
-        fs::symlink_metadata(path)
-            .is_ok_and(|about| is_own_folder(&about))
-            .then_some(())
-            .ok_or(error)
-    })
+    match fs::create_dir(plain(path)?) {
+        Err(_) if is_own_folder(path) => Ok(()),
+        made => made,
+    }
 }
 
 /// In a shared folder, somebody else may have made it first.
-fn is_own_folder(about: &Metadata) -> bool {
+fn is_own_folder(path: &str) -> bool {
+    let Ok(about) = fs::symlink_metadata(path) else {
+        return false;
+    };
     #[cfg(unix)]
-    let is_own = std::os::unix::fs::MetadataExt::uid(about) == rustix::process::geteuid().as_raw();
+    let is_own = |about: &Metadata| {
+        let owner = std::os::unix::fs::MetadataExt::uid(about);
+        owner == rustix::process::geteuid().as_raw() || owner_of_new_file(path) == Some(owner)
+    };
     #[cfg(not(unix))]
-    let is_own = true;
-    about.is_dir() && is_own
+    let is_own = |_: &Metadata| true;
+    about.is_dir() && is_own(&about)
+}
+
+/// FAT and network shares show the owner that they were mounted with, whoever makes a file.
+#[cfg(unix)]
+fn owner_of_new_file(beside: &str) -> Option<u32> {
+    let number = u64::from_le_bytes(crate::random().ok()?);
+    let path = Path::new(beside).with_file_name(format!(".tom-{number:016x}"));
+    let about = File::create_new(&path).ok()?.metadata();
+    let _stays_empty = fs::remove_file(&path);
+    Some(std::os::unix::fs::MetadataExt::uid(&about.ok()?))
 }
 
 fn sync(paths: &[String], file_system: Option<FileSystem>) -> Result<(), FileError> {

@@ -227,6 +227,7 @@ requests! {
         to: Address,
         /// The absolute path of the file or folder.
         path: String,
+        [/** Leave out what cannot be sent, such as links inside the folder, instead of failing. */ skip_unsendable: bool],
     }
     /// Accepts an offered file or folder, or resumes a failed transfer. It never overwrites anything.
     [skip] "get_file" GetFile -> reply::Transfer {
@@ -234,6 +235,7 @@ requests! {
         transfer: Hex,
         /// The absolute path of the existing folder to write into.
         into: String,
+        [/** Choose another name where one is taken or the disk cannot hold it, instead of failing. */ rename: bool],
     }
     /// Declines an offered file, or cancels a transfer.
     [skip] "cancel_transfer" CancelTransfer -> reply::Transfer {

@@ -150,9 +150,11 @@ replies! {
         done: u64,
         /// The transfer's state.
         state: TransferState,
-        /// Why the transfer has stopped, in words for people. The wording may change.
+        /// Why the transfer has stopped, here or at its recipient, in words for people. The wording may change.
         error: Option<String>,
         /// Where the file or folder is, or will be, on this machine.
         path: Option<String>,
+        /// What the sender has left out and why, in words for people. A restart forgets it.
+        skipped: Vec<String>,
     }
 }

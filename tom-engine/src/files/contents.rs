@@ -39,7 +39,7 @@ impl Contents {
                 files,
                 name: name.into(),
             }),
-            Notice::Done { .. } | Notice::Cancel { .. } => None,
+            Notice::Done { .. } | Notice::Cancel { .. } | Notice::Stopped { .. } => None,
         }
     }
 

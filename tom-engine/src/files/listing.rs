@@ -4,26 +4,53 @@ use alloc::string::String;
 use alloc::{format, vec::Vec};
 use core::ops::Range;
 
+use super::attributes::Attributes;
 use crate::output::{FileError, FileKind, FileStep, Found};
 use crate::sorted::sort_by;
-use crate::wire::manifest::{Entry, MAX_SIZE, Manifest, is_path};
+use crate::wire::manifest::{Entry, MAX_SIZE, Manifest, is_hidden, is_path};
 use crate::wire::{Hash, hash};
+
+/// macOS keeps a folder's icon in a hidden file of this name, which has no bytes of its own. It is never sent.
+const FOLDER_ICON: &str = "Icon\r";
+
+/// The text with an escape for each character that controls a terminal.
+pub(super) fn escaped(text: &str) -> String {
+    let mut shown = String::new();
+    for character in text.chars() {
+        if is_hidden(character) {
+            shown.extend(character.escape_default());
+        } else {
+            shown.push(character);
+        }
+    }
+    shown
+}
 
 #[derive(Debug)]
 pub(super) struct Listing {
     /// The first bytes of the contents.
     pub(super) manifest_bytes: Vec<u8>,
     pub(super) manifest: Manifest,
+    /// Those of all entries, as they follow the last piece.
+    pub(super) attributes: Vec<u8>,
+    /// What it has left out, for people.
+    pub(super) unsendable: Vec<String>,
     /// The [version](Found::version) of each entry.
     versions: Vec<u64>,
 }
 
 impl Listing {
-    /// Lists what was found below the name that is offered. The error is for people.
-    pub(super) fn new(name: &str, mut found: Vec<Found>) -> Result<Self, String> {
+    /// Lists what was found below the name that is offered. The driver has left out `unsendable` already. The error is
+    /// for people.
+    pub(super) fn new(
+        name: &str,
+        mut found: Vec<Found>,
+        mut unsendable: Vec<String>,
+    ) -> Result<Self, String> {
         // A manifest's paths ascend. Spec FIL-1.
         sort_by(&mut found, |one, other| one.path.cmp(&other.path));
         let mut manifest_bytes = Vec::new();
+        let mut attributes = Vec::new();
         let mut versions = Vec::with_capacity(found.len());
         for file in &found {
             let entry = Entry {
@@ -32,11 +59,17 @@ impl Listing {
                 path: format!("{name}{}", file.path),
             };
             if !is_path(&entry.path) {
-                return Err(format!(
-                    "`{}` is too long or has a character that cannot be sent; rename it",
-                    entry.path.escape_debug()
-                ));
+                let (parent, last) = entry.path.rsplit_once('/').unwrap_or_default();
+                // What is in a folder that cannot be sent needs no line of its own.
+                if is_path(parent) && last != FOLDER_ICON {
+                    unsendable.push(format!(
+                        "`{}` is too long or has a character that cannot be sent",
+                        escaped(&entry.path)
+                    ));
+                }
+                continue;
             }
+            Attributes::of(file).write(&mut attributes);
             entry.write(&mut manifest_bytes);
             // The manifest itself shows what is in a folder, so the folder's time does not count.
             let is_folder = file.kind == FileKind::Folder;
@@ -46,6 +79,8 @@ impl Listing {
             Some(manifest) if manifest.size() <= MAX_SIZE => Ok(Self {
                 manifest_bytes,
                 manifest,
+                attributes,
+                unsendable,
                 versions,
             }),
             Some(_) | None => Err(

@@ -9,10 +9,13 @@
 //! - Nothing is written before the user has accepted the offer, and no piece before it has matched the offer's root.
 //! - DONE leaves only once all contents are durable under their name.
 
+mod attributes;
 mod comeback;
+mod comparison;
 mod contents;
 mod job;
 mod listing;
+mod names;
 mod notices;
 mod offer;
 mod pull;
@@ -24,6 +27,7 @@ mod send;
 mod shared;
 mod sink;
 mod source;
+mod stage;
 #[cfg(test)]
 mod tests;
 mod transfer;
@@ -136,7 +140,6 @@ impl Transfers {
         for transfer in self.all.values_mut() {
             for job in [&mut transfer.job, &mut transfer.sync_job] {
                 if job.has_ticket(ticket) {
-                    transfer.has_failed_on_disk |= answer.is_err();
                     *job = Job::Answered(answer);
                     return true;
                 }

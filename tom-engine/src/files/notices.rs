@@ -1,11 +1,12 @@
 //! What the two ends tell each other about a transfer. Spec: files, "Notices".
 
-use alloc::vec::Vec;
+use alloc::{format, vec::Vec};
 
 use tom_core::api::ports::{Admit, Arriving};
 use tom_core::identity::PublicKey;
 use tom_core::time::Span;
 
+use super::listing::escaped;
 use super::round::Round;
 use super::sink::Sink;
 use super::{Contents, Side, Transfer, TransferNumber, Transfers};
@@ -13,7 +14,7 @@ use crate::Port;
 use crate::api::TransferState as State;
 use crate::context::Context;
 use crate::streams::is_within_share;
-use crate::wire::notice::Notice;
+use crate::wire::notice::{MAX_CAUSE, Notice};
 
 /// The most unanswered offers. Neither a few senders nor all strangers together can take all of the room.
 const MAX_OFFERS: usize = 256;
@@ -47,6 +48,17 @@ impl Transfer {
         Notice::Cancel { transfer, why }.write(&mut self.notice);
     }
 
+    /// The sender does not learn which folder the user has chosen. Spec FIL-10.
+    pub(super) fn queue_stopped(&mut self, why: &str) {
+        let folder = format!("{}/", escaped(&self.path));
+        let cause = escaped(why).replace(&folder, "");
+        let cause = cause.replace(&escaped(&self.path), "its folder");
+        let cause = &cause[..cause.floor_char_boundary(MAX_CAUSE)];
+        let transfer = self.number;
+        self.notice.clear();
+        Notice::Stopped { transfer, cause }.write(&mut self.notice);
+    }
+
     /// Sends the notice that is queued, if there is one.
     pub(super) fn send_notice(&mut self, round: &mut Round<'_>) {
         if self.notice.is_empty() {
@@ -69,6 +81,27 @@ impl Transfer {
         }
     }
 
+    fn on_stopped(&mut self, cause: &str) {
+        if self.is_outgoing() && !self.has_ended() {
+            self.error = Some(format!("it has stopped at the recipient: {cause}"));
+            self.is_changed = true;
+        }
+    }
+
+    /// The sender's user has sent it again, and waits. Spec FIL-10.
+    fn on_repeated_offer(&mut self) {
+        if self.is_outgoing() {
+            return;
+        }
+        let was_accepted = !self.path.is_empty();
+        match self.state {
+            State::Done => self.queue_done(),
+            State::Cancelled => self.queue_cancel(BY_USER),
+            State::Failed if was_accepted => self.enter(State::Offered),
+            State::Failed | State::Hashing | State::Offered | State::Moving => {}
+        }
+    }
+
     fn on_cancel(&mut self, why: u8) {
         if self.state == State::Done {
             // What has arrived cannot be taken back.
@@ -76,7 +109,7 @@ impl Transfer {
         }
         match why {
             SOURCE_CHANGED => self.fail(
-                "the sender's file has changed since it was offered; it has to be sent again".into(),
+                "the sender's file has changed since it was offered, or cannot be read; it has to be sent again".into(),
             ),
             WRONG_PIECE => self.fail(
                 "the recipient got a piece that does not match the offer; see whether the file has changed, and send it again".into(),
@@ -96,8 +129,16 @@ impl Transfers {
         if !self.is_enabled {
             return Admit::Closed;
         }
-        let is_offer = matches!(Notice::parse(message.bytes), Some(Notice::Offer { .. }));
-        if !is_offer {
+        let is_new_offer = match Notice::parse(message.bytes) {
+            Some(Notice::Offer {
+                transfer: number, ..
+            }) => {
+                let mut transfers = self.all.values();
+                !transfers.any(|known| known.peer == *message.from && known.number == number)
+            }
+            Some(_) | None => false,
+        };
+        if !is_new_offer {
             let mut transfers = self.all.values();
             let is_known = transfers.any(|transfer| transfer.peer == *message.from);
             return if may_offer || is_known {
@@ -161,6 +202,14 @@ impl Transfers {
                     transfer.on_cancel(why);
                 }
             }
+            Some(Notice::Stopped {
+                transfer: number,
+                cause,
+            }) => {
+                if let Some(transfer) = self.by_number(&from, number) {
+                    transfer.on_stopped(cause);
+                }
+            }
             None => {}
         }
     }
@@ -172,8 +221,8 @@ impl Transfers {
         number: TransferNumber,
         contents: Contents,
     ) {
-        if self.by_number(&from, number).is_some() {
-            // It has come before.
+        if let Some(known) = self.by_number(&from, number) {
+            known.on_repeated_offer();
             return;
         }
         let id = self.rng.array();

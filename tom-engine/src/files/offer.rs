@@ -66,6 +66,24 @@ impl Transfer {
         }
     }
 
+    /// Takes the place of a repeat with the same contents, and reminds the recipient. Spec FIL-10.
+    fn stand_for(&mut self, cx: &mut dyn Context, needless: Self) {
+        if let Side::Sending(source) = &mut self.side
+            && let Some(listing) = &mut source.listing
+            && let Side::Sending(later) = needless.side
+            && let Some(later) = later.listing
+        {
+            // A file may have been made private since.
+            listing.attributes = later.attributes;
+        }
+        self.skipped = needless.skipped;
+        self.queue_offer();
+        self.enter(self.state);
+        if let Some(repeat) = needless.repeat {
+            repeat.answer(cx, self.describe());
+        }
+    }
+
     /// Gives way to a later transfer of its path.
     fn withdraw(&mut self, round: &mut Round<'_>) {
         self.queue_cancel(SOURCE_CHANGED);
@@ -142,11 +160,11 @@ impl Transfers {
 
         if let Some(same) = rivals.iter().find(|rival| rival.has_same_source(transfer)) {
             // Nothing has changed, so the earlier transfer stands for this one.
-            let answer = same.describe();
+            let same = same.id;
             if let Some(needless) = self.all.remove(&id)
-                && let Some(repeat) = needless.repeat
+                && let Some(same) = self.all.get_mut(&same)
             {
-                repeat.answer(round.cx, answer);
+                same.stand_for(round.cx, needless);
             }
             return;
         }

@@ -3,6 +3,7 @@
 use alloc::vec::Vec;
 use core::ops::Range;
 
+use super::attributes::Attributes;
 use super::{Contents, TransferNumber};
 use crate::streams::Stream;
 use crate::wire::{Hash, Reader, tree};
@@ -64,6 +65,8 @@ pub(super) struct Piece {
 pub(super) struct Pull {
     /// Those that are still to come.
     pub(super) pieces: Range<u64>,
+    /// It reaches to the last piece, and what follows that has not come yet.
+    awaits_attributes: bool,
     /// Those of all groups. Empty until they have come.
     roots: Vec<Hash>,
     /// The first piece of the group to which `leaves` belong.
@@ -76,11 +79,31 @@ pub(super) struct Pull {
 }
 
 impl Pull {
-    pub(super) fn of(pieces: Range<u64>) -> Self {
+    pub(super) fn of(pieces: Range<u64>, contents: &Contents) -> Self {
         Self {
+            awaits_attributes: pieces.end == contents.shape().pieces(),
             pieces,
             ..Self::default()
         }
+    }
+
+    pub(super) fn is_answered(&self) -> bool {
+        self.pieces.is_empty() && !self.awaits_attributes
+    }
+
+    /// The attributes of all entries, once they have come. They are empty if the answer ends without. Spec FIL-11.
+    pub(super) fn attributes(&mut self, entries: usize, stream: &mut Stream) -> Option<Vec<u8>> {
+        if !self.pieces.is_empty() || !self.awaits_attributes {
+            return None;
+        }
+        let bytes = self.read_exactly(stream, entries * Attributes::LEN);
+        // A stream that has failed may have lost them.
+        let has_ended = stream.incoming.is_complete() && stream.failure.is_none();
+        if bytes.is_none() && !has_ended {
+            return None;
+        }
+        self.awaits_attributes = false;
+        Some(bytes.unwrap_or_default())
     }
 
     /// The next piece, once it has come together with the hashes that prove it. Spec FIL-6.

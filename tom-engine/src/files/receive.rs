@@ -9,11 +9,11 @@ use super::job::Job;
 use super::notices::WRONG_PIECE;
 use super::pull::{Pull, PullRequest};
 use super::round::Round;
-use super::sink::{Task, hidden_folder};
+use super::stage::{Stage, hidden_folder};
 use super::{SERVICE, Side, Transfer};
 use crate::api::TransferState as State;
 use crate::context::Context;
-use crate::output::{FileAnswer, FileError};
+use crate::output::FileError;
 use crate::streams::{Reason, Streams};
 use crate::wire::name;
 
@@ -94,8 +94,14 @@ impl Transfer {
             answer?;
             self.note_synced(cx);
         }
-        if let Some(answer) = self.job.take_answer() {
-            self.note_task_done(&answer?)?;
+        if let Some(answer) = self.job.take_answer()
+            && let Side::Receiving(sink) = &mut self.side
+        {
+            sink.take_answer(answer, &self.contents)?;
+            if matches!(sink.stage, Stage::Done) {
+                self.queue_done();
+                self.enter(State::Done);
+            }
         }
         Ok(())
     }
@@ -107,25 +113,10 @@ impl Transfer {
         }
     }
 
-    fn note_task_done(&mut self, answer: &FileAnswer) -> Result<(), FileError> {
-        let Side::Receiving(sink) = &mut self.side else {
-            return Ok(());
-        };
-        match sink.task {
-            Some(Task::Write { end }) => sink.end_write(end),
-            Some(Task::Check) if !sink.is_whole(&answer.found) => return Err(FileError::Changed),
-            Some(Task::Rename) => {
-                self.queue_done();
-                self.enter(State::Done);
-            }
-            Some(Task::Prepare | Task::Check) | None => {}
-        }
-        Ok(())
-    }
-
-    /// Returns what to tell the user. The sender is not told, so that the user can resume.
+    /// Tells the sender, whose offer stands so that the user can resume. Returns what to tell the user. Spec FIL-10.
     fn give_up_sink(&mut self, error: FileError) -> String {
-        match error {
+        self.has_failed_on_disk = true;
+        let why = match error {
             FileError::Other(why) => why,
             FileError::Changed => {
                 if let Side::Receiving(sink) = &mut self.side {
@@ -137,7 +128,9 @@ impl Transfer {
                     "{folder} is not as it was written, or this file system takes two of its names for one; remove it, and get the file again"
                 )
             }
-        }
+        };
+        self.queue_stopped(&why);
+        why
     }
 
     fn receive_pieces(&mut self, round: &mut Round<'_>) -> Result<(), String> {
@@ -180,10 +173,9 @@ impl Transfer {
         if !self.job.is_idle() {
             return false;
         }
-        let write_due = sink.write_due(&self.contents, round.buffered_pieces);
-        let steps = if let Some(steps) = sink.next_task(&self.contents, &self.path) {
+        let steps = if let Some(steps) = sink.next_steps(&self.contents, &self.path) {
             steps
-        } else if has_come(round, write_due) {
+        } else if has_come(round, sink.write_due(&self.contents, round.buffered_pieces)) {
             sink.begin_write(round.cx.now(), &self.contents, &self.path)
         } else {
             return false;
@@ -197,8 +189,7 @@ impl Transfer {
         let Side::Receiving(sink) = &self.side else {
             return false;
         };
-        let is_preparing = sink.task == Some(Task::Prepare) && !self.job.is_idle();
-        !is_preparing && !sink.has_received_all(&self.contents) && !sink.is_full(buffered_pieces)
+        sink.has_folder() && !sink.has_received_all() && !sink.is_full(buffered_pieces)
     }
 
     /// Sees to it that a pull is under way, or will be after a pause.
@@ -274,11 +265,11 @@ impl Transfer {
                 pieces: sink.wanted(&self.contents),
             };
             request.write_to(stream);
-            sink.pull = Pull::of(request.pieces);
+            sink.pull = Pull::of(request.pieces, &self.contents);
         }
         let reason = stream.failure.map(|failure| failure.reason);
         let has_ended =
-            reason.is_some() || stream.incoming.is_complete() || sink.pull.pieces.is_empty();
+            reason.is_some() || stream.incoming.is_complete() || sink.pull.is_answered();
         if !has_ended {
             return None;
         }

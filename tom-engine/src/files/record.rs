@@ -7,6 +7,7 @@ use tom_core::time::UnixTime;
 
 use super::sink::Sink;
 use super::source::Source;
+use super::stage::Naming;
 use super::{Contents, Side, Transfer, Transfers};
 use crate::api::TransferState as State;
 use crate::store_key::BadRecord;
@@ -58,7 +59,11 @@ impl Transfer {
                 record.extend_from_slice(&source.fingerprint);
                 record.extend_from_slice(source.roots.as_flattened());
             }
-            Side::Receiving(sink) => record.extend_from_slice(&sink.durable.to_le_bytes()),
+            Side::Receiving(sink) => {
+                record.extend_from_slice(&sink.durable.to_le_bytes());
+                record.push(sink.naming.may_rename.into());
+                record.extend_from_slice(&sink.naming.given_up.to_le_bytes());
+            }
         }
         record
     }
@@ -123,7 +128,14 @@ fn read_source(reader: &mut Reader<'_>, state: State, shape: Shape) -> Option<So
 
 fn read_sink(reader: &mut Reader<'_>, shape: Shape) -> Option<Sink> {
     let durable = reader.u64()?;
-    (durable <= shape.pieces()).then(|| Sink::resuming_at(durable))
+    // The records of release 0.3 end here.
+    let naming = Naming {
+        may_rename: reader.flag().unwrap_or_default(),
+        given_up: reader.u32().unwrap_or_default(),
+    };
+    let mut sink = Sink::resuming_at(durable, naming);
+    sink.is_restored = true;
+    (durable <= shape.pieces()).then_some(sink)
 }
 
 impl Transfers {

@@ -8,6 +8,7 @@ use tom_core::error::{Misuse, Refusal};
 use super::notices::BY_USER;
 use super::offer::Repeat;
 use super::sink::Sink;
+use super::stage::Naming;
 use super::{Contents, Side, Transfer, TransferId, Transfers};
 use crate::api::{Hex, RequestError, RequestId, TransferState as State, reply, request};
 use crate::context::Context;
@@ -46,6 +47,7 @@ impl Transfers {
         let path = checked_path(&request.path)?;
         let earlier = self.under_way(&peer, &path);
         let transfer = self.begin_hashing(cx, peer, path)?;
+        transfer.skips_unsendable = request.skip_unsendable;
         let answer = if earlier.is_empty() {
             Some(transfer.describe())
         } else {
@@ -94,9 +96,16 @@ impl Transfers {
         let contents = transfer.contents.clone();
         let sender = transfer.peer;
         self.check_room(&sender, false)?;
-        let sink = Sink::resuming_at(self.pieces_left_in(&into, &contents));
+        let naming = Naming {
+            may_rename: request.rename,
+            given_up: 0,
+        };
+        let mut sink = Sink::resuming_at(self.pieces_left_in(&into, &contents), naming);
 
         let transfer = self.find(&request.transfer)?;
+        if let Side::Receiving(earlier) = &transfer.side {
+            sink.is_restored = earlier.is_restored;
+        }
         transfer.path = into;
         transfer.side = Side::Receiving(sink);
         transfer.has_failed_on_disk = false;

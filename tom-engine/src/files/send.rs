@@ -13,7 +13,7 @@ use super::source::Source;
 use super::{Contents, Side, Transfer, Transfers};
 use crate::api::TransferState as State;
 use crate::context::Context;
-use crate::output::{FileAnswer, FileError, FileStep, Found};
+use crate::output::{FileAnswer, FileError, FileStep};
 use crate::streams::{Reason, StreamId, Streams};
 use crate::wire::tree;
 
@@ -21,6 +21,25 @@ use crate::wire::tree;
 const RENEW_ON_PULL_AFTER: Span = Span::from_secs(60);
 /// So does a read, since one pull may take longer than a transfer is kept.
 const RENEW_ON_READ_AFTER: Span = Span::from_secs(3_600);
+
+/// The bytes that a transfer keeps of the list of what it has skipped.
+const MAX_SKIPPED_BYTES: usize = 32 << 10;
+
+/// The first lines of that list, and the number of the others.
+fn shortened(skipped: Vec<String>) -> Vec<String> {
+    let count = skipped.len();
+    let mut kept = Vec::new();
+    let mut bytes = 0;
+    for line in skipped {
+        bytes += line.len();
+        if bytes > MAX_SKIPPED_BYTES {
+            kept.push(format!("and {} more", count - kept.len()));
+            break;
+        }
+        kept.push(line);
+    }
+    kept
+}
 
 /// Why a pull is not served. Its caller is told only that it is not allowed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -74,7 +93,8 @@ impl Transfers {
 
         source.begin_serving(stream, request.pieces);
         let needs_renewal = cx.time() > transfer.moved.plus(RENEW_ON_PULL_AFTER);
-        if transfer.state == State::Offered || needs_renewal {
+        let had_stopped = transfer.error.is_some();
+        if transfer.state == State::Offered || had_stopped || needs_renewal {
             transfer.enter(State::Moving);
         }
         if let Some(earlier) = transfer.stream.replace(id) {
@@ -117,7 +137,7 @@ impl Transfer {
         if has_listing {
             self.take_read(round.streams, answer.bytes)?;
         } else {
-            self.take_scan(answer.found)?;
+            self.take_scan(answer)?;
         }
         if !was_scanned && self.is_listed() {
             // With the fingerprint, a restart can tell whether the path still holds what was sent. Spec FIL-8.
@@ -129,11 +149,22 @@ impl Transfer {
         Ok(())
     }
 
-    fn take_scan(&mut self, found: Vec<Found>) -> Result<(), FileError> {
+    fn take_scan(&mut self, scan: FileAnswer) -> Result<(), FileError> {
         let Side::Sending(source) = &mut self.side else {
             return Ok(());
         };
-        let listing = source.check_scan(&self.contents.name, found)?;
+        let mut listing = source.check_scan(&self.contents.name, scan)?;
+        let unsendable = core::mem::take(&mut listing.unsendable);
+        // A later scan has found the same files as the first, so what it leaves out was never offered.
+        if !source.is_scanned() {
+            if !self.skips_unsendable
+                && let Some(first) = unsendable.first()
+            {
+                let why = format!("{first}; move it away, or send an archive");
+                return Err(FileError::Other(why));
+            }
+            self.skipped = shortened(unsendable);
+        }
         if self.state == State::Hashing {
             let scanned = Contents {
                 size: listing.manifest.size(),

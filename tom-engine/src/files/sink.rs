@@ -1,19 +1,18 @@
-//! What a recipient has on its disk, and which job comes next. Spec: files, "Pulling".
-//!
-//! Files grow in a hidden folder inside the chosen one, and get their name when all is there.
+//! What a recipient has on its disk, and what it writes and syncs next. Spec: files, "Pulling".
 
 use alloc::collections::BTreeSet;
 use alloc::string::String;
-use alloc::{format, vec, vec::Vec};
+use alloc::vec::Vec;
 use core::ops::Range;
 
 use tom_core::time::{Instant, Span};
 
+use super::names::{self, Doubt};
 use super::pull::{Mismatch, Piece, Pull};
+use super::stage::{Naming, Stage, hidden_folder};
 use super::unwritten::Unwritten;
 use super::{Contents, PIECES_PER_JOB};
-use crate::api::Hex;
-use crate::output::{FileStep, Found};
+use crate::output::FileStep;
 use crate::streams::{Reason, Stream, StreamId};
 use crate::wire::manifest::Manifest;
 use crate::wire::tree::PIECE;
@@ -26,21 +25,6 @@ const SYNC_PAUSE: Span = Span::from_millis(250);
 const MANY_FILES: usize = 128;
 /// So does every job while this many wait for the next sync.
 const MAX_DIRTY: usize = 1_024;
-/// This many bytes of the root are in the name of the hidden folder.
-const ROOT_BYTES_IN_NAME: usize = 8;
-
-/// What a recipient's jobs do, in their order.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Task {
-    /// Sees that the name is free, and makes the hidden folder.
-    Prepare,
-    /// Writes all pieces before `end`. There are many of these.
-    Write { end: u64 },
-    /// Scans what was written.
-    Check,
-    /// Gives it its name.
-    Rename,
-}
 
 #[derive(Debug, Default)]
 pub(super) struct Sink {
@@ -52,9 +36,17 @@ pub(super) struct Sink {
     received: u64,
     unwritten: Unwritten,
     /// It is not stored, so a restart has to pull it again.
-    manifest: Option<Manifest>,
-    /// That of the last job that was started, apart from syncs.
-    pub(super) task: Option<Task>,
+    pub(super) manifest: Option<Manifest>,
+    /// The names in it that are still to be tried on the disk.
+    pub(super) doubts: Vec<Doubt>,
+    /// Those of all entries as they came, or empty if the sender has none. They are not stored either.
+    pub(super) attributes: Option<Vec<u8>>,
+    pub(super) naming: Naming,
+    /// It comes from the store, and so may have got further than it knows.
+    pub(super) is_restored: bool,
+    pub(super) stage: Stage,
+    /// The pieces that the running job completes.
+    writing: u64,
     write_at: Instant,
     /// The files and folders that the running job changes, and leaves to a later sync.
     changing: BTreeSet<String>,
@@ -74,15 +66,10 @@ pub(super) struct Sink {
     pub(super) failures: u64,
 }
 
-/// It is named after the contents, so that a later transfer of them finds what an earlier one has left.
-pub(super) fn hidden_folder(into: &str, contents: &Contents) -> String {
-    let root = Hex(contents.root[..ROOT_BYTES_IN_NAME].into());
-    format!("{into}/.tom-{root}.part")
-}
-
 impl Sink {
-    pub(super) fn resuming_at(pieces: u64) -> Self {
+    pub(super) fn resuming_at(pieces: u64, naming: Naming) -> Self {
         Self {
+            naming,
             durable: pieces,
             written: pieces,
             received: pieces,
@@ -95,7 +82,8 @@ impl Sink {
         let all_pieces = contents.shape().pieces();
         let manifest_pieces = u64::from(contents.manifest_len).div_ceil(PIECE);
         if self.manifest.is_some() {
-            self.received..all_pieces
+            // The attributes follow the last piece, so that may have to come again.
+            self.received.min(all_pieces - 1)..all_pieces
         } else if self.received > manifest_pieces {
             // A second pull then skips what is written.
             0..manifest_pieces
@@ -105,7 +93,11 @@ impl Sink {
     }
 
     /// Whether nothing is left to pull.
-    pub(super) fn has_received_all(&self, contents: &Contents) -> bool {
+    pub(super) const fn has_received_all(&self) -> bool {
+        self.attributes.is_some()
+    }
+
+    fn has_all_pieces(&self, contents: &Contents) -> bool {
         self.manifest.is_some() && self.received == contents.shape().pieces()
     }
 
@@ -138,17 +130,22 @@ impl Sink {
                 self.written = self.received;
             }
         }
+        if let Some(manifest) = &self.manifest
+            && let Some(attributes) = self.pull.attributes(manifest.entries.len(), stream)
+        {
+            self.attributes = Some(attributes);
+        }
         Ok(())
     }
 
     /// When the pieces that wait have to be written, if there are any.
     pub(super) fn write_due(&self, contents: &Contents, buffered_pieces: u64) -> Option<Instant> {
         let count = self.unwritten.count();
-        if count == 0 {
+        if count == 0 || !matches!(self.stage, Stage::Write) {
             return None;
         }
         let fills_job = count >= PIECES_PER_JOB.min(buffered_pieces / 2);
-        if fills_job || self.has_received_all(contents) {
+        if fills_job || self.has_all_pieces(contents) {
             Some(Instant::ZERO)
         } else {
             Some(self.write_at)
@@ -166,36 +163,7 @@ impl Sink {
         }
     }
 
-    /// The steps of the next job that is no write and no sync, if its time has come. It notes the job's task.
-    pub(super) fn next_task(&mut self, contents: &Contents, into: &str) -> Option<Vec<FileStep>> {
-        let has_all = self.manifest.is_some() && self.durable == contents.shape().pieces();
-        if self.task.is_some() && !has_all {
-            return None;
-        }
-        let folder = hidden_folder(into, contents);
-        let name = &contents.name;
-        let steps = if self.task.is_none() {
-            self.task = Some(Task::Prepare);
-            vec![
-                FileStep::ExpectFree(format!("{into}/{name}")),
-                FileStep::MakeFolder(folder),
-                FileStep::Sync(into.into()),
-            ]
-        } else if self.task == Some(Task::Check) {
-            self.task = Some(Task::Rename);
-            vec![
-                FileStep::Rename(format!("{folder}/{name}"), format!("{into}/{name}")),
-                FileStep::Sync(into.into()),
-                FileStep::RemoveFolder(folder),
-            ]
-        } else {
-            self.task = Some(Task::Check);
-            vec![FileStep::Scan(format!("{folder}/{name}"))]
-        };
-        Some(steps)
-    }
-
-    /// The steps of the job that writes the pieces that wait. It notes the job's task.
+    /// The steps of the job that writes the pieces that wait.
     pub(super) fn begin_write(
         &mut self,
         now: Instant,
@@ -215,14 +183,13 @@ impl Sink {
         } else {
             self.changing = writes.changed;
         }
-        let end = self.written + writes.pieces;
-        self.task = Some(Task::Write { end });
+        self.writing = writes.pieces;
         self.write_at = now.plus(WRITE_EVERY);
         steps
     }
 
-    pub(super) fn end_write(&mut self, end: u64) {
-        self.written = end;
+    pub(super) fn end_write(&mut self) {
+        self.written += self.writing;
         self.dirty.extend(core::mem::take(&mut self.changing));
     }
 
@@ -255,17 +222,8 @@ impl Sink {
         if !contents.agrees_with(&manifest) {
             return Err(Mismatch::Manifest);
         }
+        self.doubts = names::doubts(&manifest.entries);
         self.manifest = Some(manifest);
         Ok(())
-    }
-
-    /// Whether a scan has found as many files and bytes as the manifest has. A file system may take two names for one.
-    pub(super) fn is_whole(&self, found: &[Found]) -> bool {
-        let Some(Manifest { entries, .. }) = &self.manifest else {
-            return false;
-        };
-        let found_bytes: u64 = found.iter().map(|file| file.size).sum();
-        let listed_bytes: u64 = entries.iter().map(|entry| entry.size).sum();
-        found.len() == entries.len() && found_bytes == listed_bytes
     }
 }

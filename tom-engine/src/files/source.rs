@@ -8,7 +8,7 @@ use core::ops::Range;
 
 use super::PIECES_PER_JOB;
 use super::listing::Listing;
-use crate::output::{FileError, FileStep, Found};
+use crate::output::{FileAnswer, FileError, FileStep};
 use crate::sorted::SortedMap;
 use crate::streams::Stream;
 use crate::wire::Hash;
@@ -101,8 +101,8 @@ impl Source {
     }
 
     /// Lists what a scan has found. What the first has found holds for good, also across a restart. Spec FIL-8.
-    pub(super) fn check_scan(&self, name: &str, found: Vec<Found>) -> Result<Listing, FileError> {
-        let listing = Listing::new(name, found).map_err(FileError::Other)?;
+    pub(super) fn check_scan(&self, name: &str, scan: FileAnswer) -> Result<Listing, FileError> {
+        let listing = Listing::new(name, scan.found, scan.skipped).map_err(FileError::Other)?;
         if self.is_scanned() && listing.fingerprint() != self.fingerprint {
             return Err(FileError::Changed);
         }
@@ -201,7 +201,7 @@ impl Source {
             return Ok(());
         };
         let pieces = self.reading.pieces.clone();
-        let bytes = listing.complete(shape.bytes_of(pieces.clone()), read)?;
+        let mut bytes = listing.complete(shape.bytes_of(pieces.clone()), read)?;
         if self.reading.is_for_hashing {
             return self.hash_pieces(shape, &bytes);
         }
@@ -211,6 +211,10 @@ impl Source {
         if is_awaited && let Some(stream) = stream {
             self.serving.pieces.start = pieces.end;
             let is_last = self.serving.pieces.is_empty();
+            if pieces.end == shape.pieces() {
+                // Spec FIL-11.
+                bytes.extend_from_slice(&listing.attributes);
+            }
             stream.outgoing.write(&bytes, is_last);
         }
         Ok(())

@@ -1,7 +1,7 @@
 //! One transfer, as far as its sender and its recipient have it in common.
 
 use alloc::string::String;
-use alloc::{format, vec::Vec};
+use alloc::vec::Vec;
 
 use tom_core::identity::PublicKey;
 use tom_core::time::UnixTime;
@@ -31,7 +31,7 @@ pub(super) struct Transfer {
     pub(super) number: TransferNumber,
     pub(super) contents: Contents,
     pub(super) state: State,
-    /// Why it has ended early, for people.
+    /// Why it has ended early, or why its recipient has stopped, for people.
     pub(super) error: Option<String>,
     /// What is sent, or the folder that the user has chosen. Empty for an offer that was never accepted.
     pub(super) path: String,
@@ -47,9 +47,13 @@ pub(super) struct Transfer {
     pub(super) stream: Option<StreamId>,
     /// The store and the application have not been told of its state yet.
     pub(super) is_changed: bool,
-    /// A job has failed since it was last begun or resumed.
+    /// This node's disk has stopped it since it was last begun or resumed.
     pub(super) has_failed_on_disk: bool,
     pub(super) repeat: Option<Repeat>,
+    /// Its first scan may leave out what cannot be sent.
+    pub(super) skips_unsendable: bool,
+    /// What that scan has left out, for people.
+    pub(super) skipped: Vec<String>,
 }
 
 impl Transfer {
@@ -80,6 +84,8 @@ impl Transfer {
             is_changed: true,
             has_failed_on_disk: false,
             repeat: None,
+            skips_unsendable: false,
+            skipped: Vec::new(),
         }
     }
 
@@ -138,12 +144,10 @@ impl Transfer {
 
     /// Where its file or folder is, or will be once it is whole.
     pub(super) fn local_path(&self) -> Option<String> {
-        if self.is_outgoing() {
-            Some(self.path.clone())
-        } else if self.path.is_empty() {
-            None
-        } else {
-            Some(format!("{}/{}", self.path, self.contents.name))
+        match &self.side {
+            Side::Sending(_) => Some(self.path.clone()),
+            Side::Receiving(_) if self.path.is_empty() => None,
+            Side::Receiving(sink) => Some(sink.naming.path(&self.path, &self.contents)),
         }
     }
 
@@ -173,6 +177,7 @@ impl Transfer {
             state: self.state,
             error: self.error.clone(),
             path: self.local_path(),
+            skipped: self.skipped.clone(),
         }
     }
 
@@ -240,7 +245,7 @@ impl Transfer {
                 if let Some(Ok(unused)) = sink.connected {
                     round.streams.release(unused);
                 }
-                *sink = Sink::resuming_at(sink.durable);
+                *sink = Sink::resuming_at(sink.durable, sink.naming);
             }
         }
     }

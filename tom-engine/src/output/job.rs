@@ -8,6 +8,8 @@ pub use crate::wire::manifest::FileKind;
 
 /// The least that an entry inside a folder takes in a manifest: 11 bytes, and a path such as `a/b`.
 const SHORTEST_ENTRY: usize = 14;
+/// The mode that takes no right away.
+const ALL_RIGHTS: u16 = 0o777;
 
 /// File operations for the driver to run in order, until one fails. Answer with
 /// [`Engine::file_job_done`](crate::Engine::file_job_done). Jobs may run concurrently.
@@ -32,11 +34,13 @@ impl fmt::Debug for FileJob {
 }
 
 /// One step of a [`FileJob`]. Each path is one that the application gave, with any further components appended after
-/// `/`. A driver must fail a step that it does not know.
+/// `/`. A driver must fail a step that it does not know. A transfer goes on if that is
+/// [`MarkReceived`](Self::MarkReceived) or [`SetAttributes`](Self::SetAttributes).
 #[derive(Debug)]
 #[non_exhaustive]
 pub enum FileStep {
-    /// List a file, or a folder with everything in it. An entry that is neither a file nor a folder is an error.
+    /// List a file, or a folder with everything in it. An entry that cannot be sent, such as a link, goes into
+    /// [`FileAnswer::skipped`] or is an error.
     Scan(String),
     /// Append `len` bytes of a file to the answer. Fails with [`FileError::Changed`] if the file has changed since the
     /// scan.
@@ -72,6 +76,18 @@ pub enum FileStep {
     Rename(String, String),
     /// Remove a folder, if it is empty.
     RemoveFolder(String),
+    /// Mark a file, or a folder with everything in it, as coming from another computer, if the system has such a mark.
+    MarkReceived(String),
+    /// Set what the file system can keep of these attributes. It is no error if that is nothing.
+    #[non_exhaustive]
+    SetAttributes {
+        /// The file or folder.
+        path: String,
+        /// Unix permission bits. The group and others lose the rights that are missing here, and nobody gains any.
+        mode: u16,
+        /// The modification time, in nanoseconds since 1970.
+        modified_ns: Option<i64>,
+    },
 }
 
 /// A file or a folder that a scan has found.
@@ -86,6 +102,10 @@ pub struct Found {
     pub size: u64,
     /// Any value that changes when the file does, such as its modification time.
     pub version: u64,
+    /// Its Unix permission bits. The default is `0o777`.
+    pub mode: u16,
+    /// Its modification time, in nanoseconds since 1970. The default is none.
+    pub modified_ns: Option<i64>,
 }
 
 impl Found {
@@ -100,6 +120,8 @@ impl Found {
             kind,
             size,
             version,
+            mode: ALL_RIGHTS,
+            modified_ns: None,
         }
     }
 }
@@ -112,6 +134,8 @@ pub struct FileAnswer {
     pub bytes: Vec<u8>,
     /// The entries that all scans found, in any order.
     pub found: Vec<Found>,
+    /// What the scans have left out, each as a text for people such as `/a/b is a link or a special file`.
+    pub skipped: Vec<String>,
 }
 
 /// Why a step has failed.

@@ -10,7 +10,7 @@ use super::{Reader, put_counted};
 pub const MAX_LEN: usize = 4 << 20;
 pub const MAX_SIZE: u64 = 1 << 44;
 const MAX_PATH: usize = 1_024;
-const MAX_COMPONENT: usize = 255;
+pub(crate) const MAX_COMPONENT: usize = 255;
 
 /// The kind of an entry in a file transfer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -87,7 +87,7 @@ pub fn is_component(text: &str) -> bool {
 }
 
 /// Whether a character controls a terminal, or the direction of text.
-pub(super) fn is_hidden(character: char) -> bool {
+pub(crate) fn is_hidden(character: char) -> bool {
     let embeds_or_overrides = matches!(character, '\u{202a}'..='\u{202e}');
     let isolates = matches!(character, '\u{2066}'..='\u{2069}');
     character.is_control() || embeds_or_overrides || isolates

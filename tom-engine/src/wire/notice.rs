@@ -2,7 +2,7 @@
 
 use alloc::vec::Vec;
 
-use super::manifest::{MAX_LEN, MAX_SIZE, is_component};
+use super::manifest::{MAX_LEN, MAX_SIZE, is_component, is_hidden};
 use super::{Hash, Reader, put_fields};
 
 /// The first byte of a notice.
@@ -10,7 +10,11 @@ mod notice_type {
     pub(super) const OFFER: u8 = 1;
     pub(super) const DONE: u8 = 2;
     pub(super) const CANCEL: u8 = 3;
+    pub(super) const STOPPED: u8 = 5;
 }
+
+/// The most bytes in the cause of STOPPED.
+pub(crate) const MAX_CAUSE: usize = 1_024;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Notice<'a> {
@@ -29,6 +33,10 @@ pub enum Notice<'a> {
         transfer: [u8; 8],
         why: u8,
     },
+    Stopped {
+        transfer: [u8; 8],
+        cause: &'a str,
+    },
 }
 
 impl<'a> Notice<'a> {
@@ -45,6 +53,7 @@ impl<'a> Notice<'a> {
                 transfer,
                 why: reader.u8()?,
             },
+            notice_type::STOPPED => Self::read_stopped(&mut reader, transfer)?,
             _ => return None,
         };
         reader.is_empty().then_some(notice)
@@ -68,6 +77,12 @@ impl<'a> Notice<'a> {
             files,
             name,
         })
+    }
+
+    fn read_stopped(reader: &mut Reader<'a>, transfer: [u8; 8]) -> Option<Self> {
+        let cause = str::from_utf8(reader.rest()).ok()?;
+        let is_valid = cause.len() <= MAX_CAUSE && !cause.contains(is_hidden);
+        is_valid.then_some(Self::Stopped { transfer, cause })
     }
 
     /// Appends its bytes.
@@ -95,6 +110,9 @@ impl<'a> Notice<'a> {
             Self::Done { transfer } => put_fields(out, &[&[notice_type::DONE], transfer]),
             Self::Cancel { transfer, why } => {
                 put_fields(out, &[&[notice_type::CANCEL], transfer, &[*why]])
+            }
+            Self::Stopped { transfer, cause } => {
+                put_fields(out, &[&[notice_type::STOPPED], transfer, cause.as_bytes()])
             }
         }
     }

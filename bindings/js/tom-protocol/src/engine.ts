@@ -21,7 +21,7 @@ export type Input =
   | { packet: string }
   | { advertise: string[] }
   | { resolved: [peer: string, addresses: string[]] }
-  | { file_done: [ticket: number, found: Found[]] }
+  | { file_done: [ticket: number, found: Found[], skipped: string[]] }
   | { file_failed: [ticket: number, why: string | null] };
 
 export type NetworkOutput =

@@ -34,8 +34,8 @@ enum Input {
     Packet(String),
     Advertise(Vec<String>),
     Resolved(String, Vec<String>),
-    /// What was read. Each thing found has its path, kind, size and version.
-    FileDone(u64, Vec<(String, u8, u64, u64)>),
+    /// What the scans have found, and what they have left out. The body is what was read.
+    FileDone(u64, Vec<Entry>, Vec<String>),
     /// Without a text, a file has changed.
     FileFailed(u64, Option<String>),
 }
@@ -71,13 +71,19 @@ fn addresses(texts: &[String]) -> Vec<SocketAddr> {
     texts.iter().filter_map(|text| address(text)).collect()
 }
 
-fn found((path, kind, size, version): (String, u8, u64, u64)) -> Found {
+/// The path, kind, size, version and mode of what a scan has found, and its time in microseconds.
+type Entry = (String, u8, u64, u64, u16, Option<i64>);
+
+fn found((path, kind, size, version, mode, modified): Entry) -> Found {
     let kind = match kind {
         0 => FileKind::Folder,
         1 => FileKind::File,
         _ => FileKind::Executable,
     };
-    Found::new(path, kind, size, version)
+    let mut found = Found::new(path, kind, size, version);
+    found.mode = mode;
+    found.modified_ns = modified.and_then(|micros| micros.checked_mul(crate::output::NANOS_PER_MICRO));
+    found
 }
 
 pub fn take(node: &mut Option<Node>, now: u64, head: &[u8], body: &mut [u8]) -> Result<(), String> {
@@ -151,9 +157,10 @@ fn feed(node: &mut Node, now: Instant, input: Input, body: &mut [u8]) -> Result<
         Input::Resolved(peer, addrs) => {
             engine.resolved(now, &Peer::parse(&peer).map_err(text)?, &addresses(&addrs))
         }
-        Input::FileDone(ticket, all) => {
+        Input::FileDone(ticket, all, skipped) => {
             let mut answer = FileAnswer::default();
             (answer.bytes, answer.found) = (body.into(), all.into_iter().map(found).collect());
+            answer.skipped = skipped;
             engine.file_job_done(now, ticket, Ok(answer));
         }
         Input::FileFailed(ticket, why) => {

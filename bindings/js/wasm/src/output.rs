@@ -83,6 +83,8 @@ enum Head {
     },
 }
 
+pub const NANOS_PER_MICRO: i64 = 1_000;
+
 #[derive(Serialize)]
 #[serde(tag = "do", rename_all = "snake_case")]
 enum Step {
@@ -117,6 +119,15 @@ enum Step {
     },
     RemoveFolder {
         path: String,
+    },
+    MarkReceived {
+        path: String,
+    },
+    SetAttributes {
+        path: String,
+        mode: u16,
+        /// In microseconds, which a JavaScript number holds exactly.
+        modified: Option<i64>,
     },
     Unknown,
 }
@@ -275,6 +286,12 @@ fn step(step: FileStep, body: &mut Vec<u8>) -> Step {
         FileStep::ExpectFree(path) => Step::ExpectFree { path },
         FileStep::Rename(path, to) => Step::Rename { path, to },
         FileStep::RemoveFolder(path) => Step::RemoveFolder { path },
+        FileStep::MarkReceived(path) => Step::MarkReceived { path },
+        FileStep::SetAttributes { path, mode, modified_ns, .. } => Step::SetAttributes {
+            path,
+            mode,
+            modified: modified_ns.map(|nanos| nanos / NANOS_PER_MICRO),
+        },
         _ => Step::Unknown,
     }
 }

@@ -19,6 +19,13 @@ pub(in crate::tests) struct Files {
     /// Jobs that only sync wait until this is false again.
     pub(super) syncs_wait: bool,
     pub(super) syncs_fail: bool,
+    /// It makes no name with a `?`, and tells no case apart.
+    pub(super) is_fat: bool,
+    /// It knows only the steps of release 0.3.
+    pub(super) is_old: bool,
+    /// The mode and the time of a path, where they are not the default.
+    pub(super) attributes: BTreeMap<String, (u16, Option<i64>)>,
+    pub(super) marked: Vec<String>,
     pub(super) jobs: usize,
     /// A driver waits for its disk about once in each of these.
     pub(super) jobs_with_syncs: usize,
@@ -99,14 +106,48 @@ impl Files {
 
     fn take(&mut self, step: FileStep, answer: &mut FileAnswer) -> Result<(), FileError> {
         match step {
-            FileStep::Scan(root) => answer.found.extend(self.below(&root).into_iter().map(
-                |(path, bytes)| match bytes {
-                    Some(bytes) => {
-                        Found::new(path, FileKind::File, bytes.len() as u64, self.version)
+            FileStep::Scan(root) => {
+                for (path, bytes) in self.below(&root) {
+                    let attributes = self.attributes.get(&format!("{root}{path}"));
+                    let mut found = match bytes {
+                        Some(bytes) => {
+                            Found::new(path, FileKind::File, bytes.len() as u64, self.version)
+                        }
+                        None => Found::new(path, FileKind::Folder, 0, 0),
+                    };
+                    if let Some(attributes) = attributes {
+                        (found.mode, found.modified_ns) = *attributes;
                     }
-                    None => Found::new(path, FileKind::Folder, 0, 0),
-                },
-            )),
+                    answer.found.push(found);
+                }
+            }
+            FileStep::Write { path, .. }
+            | FileStep::MakeFolder(path)
+            | FileStep::Rename(_, path)
+                if self.is_fat && path.contains('?') =>
+            {
+                return Err(FileError::Other("invalid argument".into()));
+            }
+            FileStep::ExpectFree(path)
+                if self.is_fat
+                    && self
+                        .all
+                        .keys()
+                        .any(|other| other.eq_ignore_ascii_case(&path)) =>
+            {
+                return Err(FileError::Other(format!("{path} exists")));
+            }
+            FileStep::MarkReceived(_) | FileStep::SetAttributes { .. } if self.is_old => {
+                return Err(FileError::Other("an unknown step".into()));
+            }
+            FileStep::MarkReceived(path) => self.marked.push(path),
+            FileStep::SetAttributes {
+                path,
+                mode,
+                modified_ns,
+            } => {
+                self.attributes.insert(path, (mode, modified_ns));
+            }
             FileStep::Read { file, offset, len } => {
                 let bytes = self
                     .all
@@ -156,9 +197,16 @@ impl Files {
                 for (rest, bytes) in self.below(&from) {
                     self.all.remove(&format!("{from}{rest}"));
                     self.all.insert(format!("{to}{rest}"), bytes);
+                    if let Some(attributes) = self.attributes.remove(&format!("{from}{rest}")) {
+                        self.attributes.insert(format!("{to}{rest}"), attributes);
+                    }
                 }
             }
-            FileStep::RemoveFolder(path) => _ = self.all.remove(&path),
+            FileStep::RemoveFolder(path) => {
+                if self.below(&path).len() == 1 {
+                    self.all.remove(&path);
+                }
+            }
             FileStep::Sync(_) if self.syncs_fail => {
                 return Err(FileError::Other("the disk is broken".into()));
             }

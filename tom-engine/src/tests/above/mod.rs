@@ -3,6 +3,7 @@
 mod calls;
 mod decisions;
 mod disk;
+mod file_faults;
 mod file_syncs;
 mod files;
 mod former_admins;
