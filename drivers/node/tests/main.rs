@@ -23,7 +23,11 @@ mod early_data;
 mod engine;
 mod everyday;
 #[cfg(unix)]
+mod file_trees;
+#[cfg(unix)]
 mod files;
+#[cfg(unix)]
+mod files_in_use;
 mod friends;
 #[cfg(unix)]
 mod groups;

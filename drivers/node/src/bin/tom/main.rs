@@ -184,9 +184,9 @@ enum What {
     Access(access::What),
     /// Show the running node's status
     Status,
-    /// List the messages under way, with recipient, age and state
+    /// List the messages and files under way, with recipient, age and state
     Outbox,
-    /// Recall a message that has not arrived; its holders delete it
+    /// Recall a message or a file that has not arrived; its holders delete it
     Recall {
         /// Its id, as `tom outbox` prints it
         id: String,

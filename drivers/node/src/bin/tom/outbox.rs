@@ -1,4 +1,4 @@
-//! `tom outbox`: the messages under way, with recipient and age.
+//! `tom outbox`: the messages and files under way, with recipient and age.
 
 use serde_json::{Value, json};
 use tom::Waiting;
@@ -27,8 +27,15 @@ pub(crate) async fn run(common: &Common) -> anyhow::Result<u8> {
             say::line(describe(message, &people));
         }
     }
+    #[cfg(feature = "cli")]
+    let files = match &mut node {
+        Some(node) => super::transfer::outgoing::list(common, node, &people).await?,
+        None => 0,
+    };
+    #[cfg(not(feature = "cli"))]
+    let files = 0;
     if !common.json {
-        let count = messages.len();
+        let count = messages.len() + files;
         let idle = if node.is_none() && count > 0 {
             "; no node runs here: `tom node` sends them"
         } else {
@@ -58,6 +65,10 @@ pub(crate) async fn recall(common: &Common, id: String) -> anyhow::Result<u8> {
         let what = "no node runs here that could tell others; start `tom node`";
         return Err(WrongInput(what.into()).into());
     };
+    #[cfg(feature = "cli")]
+    if super::transfer::outgoing::recall(common, &mut node, &id).await? {
+        return Ok(DONE);
+    }
     let recall = request::Recall::new(say::parse(&id)?);
     let answer = node.call_for_json(recall.into()).await?;
     if common.json {

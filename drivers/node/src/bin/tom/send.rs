@@ -46,10 +46,14 @@ pub(crate) struct SendArgs {
     /// Send to this port of the recipient instead of the default one
     #[arg(long, value_name = "NAME")]
     port: Option<String>,
-    /// Offer this file or folder, and wait until the recipient has fetched it with `tom get`
+    /// Offer this file or folder, and wait until the recipient has fetched it with `tom get`. Further paths may follow, and `-` is stdin
     #[cfg(feature = "cli")]
-    #[arg(long, value_name = "PATH", conflicts_with_all = ["text", "port", "wait"])]
-    file: Option<std::path::PathBuf>,
+    #[arg(long, value_name = "PATH", conflicts_with_all = ["port", "wait"])]
+    file: Vec<std::path::PathBuf>,
+    /// Leave out and list what cannot be sent of a folder: links, special or unreadable files, and names that cannot travel
+    #[cfg(feature = "cli")]
+    #[arg(long, requires = "file")]
+    skip_unsendable: bool,
     #[command(flatten)]
     join: Join,
 }
@@ -67,8 +71,16 @@ pub(crate) async fn run(common: &Common, mut args: SendArgs) -> anyhow::Result<u
     let dir = common.dir()?;
     let who = who::recipient(common, &args.join, &args.address, who::Bare::Refused).await?;
     #[cfg(feature = "cli")]
-    if let Some(path) = &args.file {
-        return super::transfer::send(common, &args.join, &who, path, args.no_wait).await;
+    if !args.file.is_empty() {
+        // The flag itself takes one path, so that the recipient may follow it.
+        let mut paths = args.file;
+        paths.extend(args.text.into_iter().map(Into::into));
+        let files = super::transfer::Files {
+            paths,
+            skip_unsendable: args.skip_unsendable,
+            no_wait: args.no_wait,
+        };
+        return super::transfer::send(common, &args.join, &who, files).await;
     }
     let port = args
         .port

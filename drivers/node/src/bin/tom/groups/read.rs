@@ -159,7 +159,7 @@ pub(super) async fn read(common: &Common, args: ReadArgs) -> anyhow::Result<u8> 
 
 pub(super) async fn get(common: &Common, args: GetArgs) -> anyhow::Result<u8> {
     let mut group = args.group.open(common).await?;
-    let into = transfer::whole(&args.into)?;
+    let into = transfer::whole_folder(&args.into)?;
     let fetched = tokio::select! {
         fetched = group.ask(|id| request::FetchFile::new(id, args.post, into)) => fetched?,
         () = ending::requested(false) => return Ok(NOT_PROVEN),

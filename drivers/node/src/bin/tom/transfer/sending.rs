@@ -1,0 +1,150 @@
+//! `tom send --file`.
+
+use std::path::{Path, PathBuf};
+
+use anyhow::bail;
+use serde_json::json;
+use tom::api::reply::Transfer;
+use tom::api::{TransferState, request};
+
+use super::session::Session;
+use super::watch::Watch;
+use super::{check, describe, finish, is_under_way, piped, whole};
+use crate::host::Host;
+use crate::who::Who;
+use crate::{Common, DONE, Join, failed, say};
+
+/// A node lists this many offers of one sender. Further paths are offered as earlier ones end.
+const MAX_OFFERS: usize = 16;
+const LATE_OFFER: &str = "waiting for the node, which reads all of it to see whether an earlier send has the same bytes, \
+    or has a full disk";
+/// How the node ends the error for an entry that cannot be sent.
+const UNSENDABLE: &str = "move it away, or send an archive";
+
+/// What to send, and how.
+pub(crate) struct Files {
+    pub(crate) paths: Vec<PathBuf>,
+    pub(crate) skip_unsendable: bool,
+    pub(crate) no_wait: bool,
+}
+
+/// A path that fails stops no other. The exit code is that of the last failure.
+pub(crate) async fn send(
+    common: &Common,
+    join: &Join,
+    who: &Who,
+    files: Files,
+) -> anyhow::Result<u8> {
+    let mut code = DONE;
+    let mut offers = Vec::new();
+    for path in &files.paths {
+        match source(common, path) {
+            Ok(path) => {
+                let offer = request::SendFile::new(who.address.into(), path);
+                offers.push(offer.skip_unsendable(files.skip_unsendable));
+            }
+            Err(error) => code = failed(common.json, &error),
+        }
+    }
+    if offers.is_empty() {
+        return Ok(code);
+    }
+    finish(Host::open(common, join, who).await?, async |host| {
+        let mut session = Session::open(common, host).await?;
+        piped::sweep(&mut session).await?;
+        let failure = offer_all(&mut session, who, offers, files.no_wait).await?;
+        if files.no_wait {
+            note_surplus(&mut session, who).await?;
+        }
+        Ok(failure.unwrap_or(code))
+    })
+    .await
+}
+
+fn source(common: &Common, path: &Path) -> anyhow::Result<String> {
+    if path == Path::new("-") {
+        piped::copy_stdin(common)
+    } else {
+        whole(path)
+    }
+}
+
+/// Returns the exit code of the last failure.
+async fn offer_all(
+    session: &mut Session<'_>,
+    who: &Who,
+    offers: Vec<request::SendFile>,
+    no_wait: bool,
+) -> anyhow::Result<Option<u8>> {
+    let json = session.common.json;
+    let is_enough = |transfer: &Transfer| no_wait && transfer.state != TransferState::Hashing;
+    let mut watch = Watch::new(json, who.shown.clone())?;
+    let mut offers = offers.into_iter();
+    let mut failure = None;
+    loop {
+        let step = if watch.count() < MAX_OFFERS
+            && let Some(offer) = offers.next()
+        {
+            let path = say::printable(&offer.path);
+            let transfer = session.ask_or_say(offer, LATE_OFFER).await;
+            let transfer = transfer.map_err(|error| error.context(path));
+            transfer.map(|transfer| watch.add(transfer))
+        } else if watch.count() > 0 {
+            let transfer = watch.next(session, is_enough).await;
+            transfer.and_then(|transfer| watch.suspend(|| report(session, who, &transfer)))
+        } else {
+            return Ok(failure);
+        };
+        if let Err(error) = step {
+            failure = Some(watch.suspend(|| failed(json, &error)));
+        }
+    }
+}
+
+fn report(session: &Session<'_>, who: &Who, transfer: &Transfer) -> anyhow::Result<()> {
+    if !is_under_way(transfer)
+        && let Some(path) = &transfer.path
+    {
+        piped::remove(session.common, path);
+    }
+    if let Err(error) = check(transfer) {
+        if error.to_string().ends_with(UNSENDABLE) {
+            bail!("{error}. With --skip-unsendable the rest is sent");
+        }
+        return Err(error);
+    }
+    if session.common.json {
+        return Ok(());
+    }
+    if transfer.state == TransferState::Done {
+        say::line(format_args!(
+            "delivered {} to {}",
+            describe(transfer),
+            who.shown
+        ));
+    } else {
+        let afterwards = session.host.afterwards();
+        say::line(format_args!(
+            "offered, transfer {}; {afterwards}",
+            transfer.id
+        ));
+    }
+    Ok(())
+}
+
+/// Tells of offers that the recipient has no room to list yet.
+async fn note_surplus(session: &mut Session<'_>, who: &Who) -> anyhow::Result<()> {
+    let mut offers = session.transfers().await?;
+    offers.retain(|offer| {
+        offer.outgoing && offer.peer.0 == who.address && offer.state == TransferState::Offered
+    });
+    if offers.len() > MAX_OFFERS {
+        let surplus = offers.len() - MAX_OFFERS;
+        let text = format!(
+            "{} sees only {MAX_OFFERS} of your offers at a time; {surplus} more wait here until those are taken, for up to a day",
+            who.shown
+        );
+        say::note(session.common.json, json!({ "transfer": "waiting" }), &text);
+    }
+    Ok(())
+}
