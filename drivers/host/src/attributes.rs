@@ -1,6 +1,6 @@
 //! The times, modes and marks of files that are sent and received.
 
-use std::fs::{File, Metadata, OpenOptions};
+use std::fs::{File, FileTimes, Metadata, OpenOptions};
 use std::io;
 use std::time::{Duration, UNIX_EPOCH};
 
@@ -32,7 +32,9 @@ pub(crate) fn set(path: &str, mode: u16, modified_ns: Option<i64>) {
         UNIX_EPOCH.checked_add(distance)
     };
     if let Some(time) = time {
-        let _no_such_time = file.set_modified(time);
+        // Some FUSE drivers, such as exFAT's, ignore one time without the other.
+        let times = FileTimes::new().set_accessed(time).set_modified(time);
+        let _no_such_time = file.set_times(times);
     }
 }
 

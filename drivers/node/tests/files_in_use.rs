@@ -130,6 +130,9 @@ fn what_cannot_be_sent_is_skipped_by_the_flag_that_the_error_names() {
     for name in ["in/link", "in/socket", "in/two\\nlines"] {
         assert!(err.contains(name), "{err}");
     }
+    let socket = ["send", "ben", "--file", &desk.path("in/socket")];
+    ann.fails(&socket, 1, "--skip-unsendable");
+    ann.ok(&[&socket[..], &["--skip-unsendable"]].concat());
     ben.ok(&["get", "ann", "--into", &desk.path("got")]);
     assert_eq!(fs::read_dir(desk.path("got/in")).unwrap().count(), 1);
 }

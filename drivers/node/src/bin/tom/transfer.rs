@@ -4,7 +4,7 @@
 //! |---|---|
 //! | `sending`, `getting` | the two commands |
 //! | `outgoing` | transfers in `tom outbox` and `tom recall` |
-//! | `session` | requests to a node that may stall or restart |
+//! | `session` | requests to a node that may restart |
 //! | `watch` | progress, and what a transfer waits on |
 //! | `piped` | the copies of stdin, and of what goes to stdout |
 

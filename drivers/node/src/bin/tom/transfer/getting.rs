@@ -199,12 +199,9 @@ impl Getter<'_> {
         if self.args.cancel {
             return Err(no_such_offer());
         }
-        let json = self.session.common.json;
-        if !json {
+        if !self.session.common.json {
             say::aside(format_args!("waiting for an offer from {}", who.shown));
         }
-        // A node with a full disk takes no offer.
-        self.session.host.warn(json).await;
         while offers.is_empty() {
             tokio::time::sleep(LOOK_AGAIN).await;
             offers = self.untried_offers(who).await?;

@@ -2,22 +2,22 @@
 
 use std::path::{Path, PathBuf};
 
-use anyhow::bail;
+use anyhow::{anyhow, bail};
 use serde_json::json;
 use tom::api::reply::Transfer;
 use tom::api::{TransferState, request};
 
 use super::session::Session;
 use super::watch::Watch;
-use super::{check, describe, finish, is_under_way, piped, whole};
+use super::{check, describe, finish, is_under_way, piped, shown_path, whole};
+use crate::control::patience;
 use crate::host::Host;
 use crate::who::Who;
-use crate::{Common, DONE, Join, failed, say};
+use crate::{Common, DONE, Join, WrongInput, failed, say};
 
 /// A node lists this many offers of one sender. Further paths are offered as earlier ones end.
 const MAX_OFFERS: usize = 16;
-const LATE_OFFER: &str = "waiting for the node, which reads all of it to see whether an earlier send has the same bytes, \
-    or has a full disk";
+const LATE_OFFER: &str = "waiting for the node, which has to store the offer, or to compare the path with an earlier send";
 /// How the node ends the error for an entry that cannot be sent.
 const UNSENDABLE: &str = "move it away, or send an archive";
 
@@ -38,6 +38,16 @@ pub(crate) async fn send(
     let mut code = DONE;
     let mut offers = Vec::new();
     for path in &files.paths {
+        if let Some(obstacle) = obstacle(path) {
+            if files.skip_unsendable {
+                let text = format!("skipped: {obstacle}");
+                say::note(common.json, json!({ "transfer": "skipped" }), &text);
+            } else {
+                let error = obstacle.context("not sent; --skip-unsendable leaves out such paths");
+                code = failed(common.json, &error);
+            }
+            continue;
+        }
         match source(common, path) {
             Ok(path) => {
                 let offer = request::SendFile::new(who.address.into(), path);
@@ -59,6 +69,24 @@ pub(crate) async fn send(
         Ok(failure.unwrap_or(code))
     })
     .await
+}
+
+/// Why a path that exists cannot be sent, such as one that a shell's `*` has found. The node judges what is inside.
+fn obstacle(path: &Path) -> Option<anyhow::Error> {
+    path.symlink_metadata().ok()?;
+    let shown = shown_path(path).replace('\n', "\\n");
+    let Ok(about) = path.metadata() else {
+        return Some(WrongInput(format!("{shown} is a link that leads nowhere")).into());
+    };
+    if !about.is_file() && !about.is_dir() {
+        return Some(anyhow!(
+            "{shown} is a special file; `--file -` sends what comes from a pipe"
+        ));
+    }
+    let is_barred = |letter| say::steers_terminal(letter) || matches!(letter, '\t' | '\\');
+    let name = path.file_name()?.to_str();
+    name.is_none_or(|name| name.contains(is_barred))
+        .then(|| WrongInput(format!("{shown} has a name that cannot be sent")).into())
 }
 
 fn source(common: &Common, path: &Path) -> anyhow::Result<String> {
@@ -86,7 +114,7 @@ async fn offer_all(
             && let Some(offer) = offers.next()
         {
             let path = say::printable(&offer.path);
-            let transfer = session.ask_or_say(offer, LATE_OFFER).await;
+            let transfer = patience::explain(json, LATE_OFFER, session.ask(offer)).await;
             let transfer = transfer.map_err(|error| error.context(path));
             transfer.map(|transfer| watch.add(transfer))
         } else if watch.count() > 0 {

@@ -20,8 +20,6 @@ const BAR: &str = "{msg} {wide_bar} {decimal_bytes} of {decimal_total_bytes}, {d
 const STALLED_AFTER: Duration = Duration::from_secs(3);
 /// On a slow path every piece looks like a stall, so explanations are this far apart.
 const EXPLAIN_EVERY: Duration = Duration::from_secs(60);
-/// A node that runs has proven an offer by then.
-const USUAL_PROOF_SECS: u64 = 2;
 
 pub(super) struct Watch {
     /// What the user calls the other end.
@@ -177,7 +175,6 @@ impl Watch {
         };
         self.note("waiting", &why);
         self.quiet_until = Instant::now() + EXPLAIN_EVERY;
-        session.host.warn(self.is_json).await;
     }
 
     /// One whose recipient has stopped has had its explanation.
@@ -186,6 +183,7 @@ impl Watch {
         transfers.any(|transfer| transfer.state == state && transfer.error.is_none())
     }
 
+    /// A node that runs and has room has proven an offer by now.
     async fn has_unproven_notice(&self, session: &mut Session<'_>) -> bool {
         let Some(transfer) = self.transfers.first() else {
             return false;
@@ -195,7 +193,7 @@ impl Watch {
             return false;
         };
         let mut messages = outbox.iter();
-        messages.any(|message| message.to == transfer.peer && message.age_s >= USUAL_PROOF_SECS)
+        messages.any(|message| message.to == transfer.peer)
     }
 }
 
