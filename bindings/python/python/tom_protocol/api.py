@@ -153,7 +153,7 @@ TransferState: TypeAlias = (
 class Transfer(TypedDict):
     """A transfer of a file or a folder, in either direction."""
     done: int  # The number of bytes that were hashed, sent or written so far.
-    error: str | None  # Why the transfer has stopped, in words for people. The wording may change.
+    error: str | None  # Why the transfer has stopped, here or at its recipient, in words for people. The wording may change.
     files: int  # The number of files in the transfer.
     id: Hex  # The transfer's id at this node.
     name: str  # The name that the sender gave the file or folder.
@@ -161,6 +161,7 @@ class Transfer(TypedDict):
     path: str | None  # Where the file or folder is, or will be, on this machine.
     peer: Address  # The address of the other end.
     size: int  # The total size of all its files, in bytes.
+    skipped: list[str]  # What the sender has left out and why, in words for people. A restart forgets it.
     state: TransferState  # The transfer's state.
 
 CancelTransferAnswer: TypeAlias = Transfer
@@ -263,11 +264,15 @@ class Provider(TypedDict):
 
 FindAnswer: TypeAlias = list[Provider]
 
-class GetFileRequest(TypedDict):
+_GetFileRequest = TypedDict("_GetFileRequest", {
+    "do": Literal["get_file"],
+    "into": str,  # The absolute path of the existing folder to write into.
+    "transfer": Hex,  # The transfer's id.
+})
+
+class GetFileRequest(_GetFileRequest, total=False):
     """Accepts an offered file or folder, or resumes a failed transfer. It never overwrites anything."""
-    do: Literal["get_file"]
-    into: str  # The absolute path of the existing folder to write into.
-    transfer: Hex  # The transfer's id.
+    rename: bool  # Choose another name where one is taken or the disk cannot hold it, instead of failing.
 
 GetFileAnswer: TypeAlias = Transfer
 
@@ -627,12 +632,16 @@ class RevokeRequest(_RevokeRequest, total=False):
 
 RevokeAnswer: TypeAlias = Done
 
-class SendFileRequest(TypedDict):
+_SendFileRequest = TypedDict("_SendFileRequest", {
+    "do": Literal["send_file"],
+    "path": str,  # The absolute path of the file or folder.
+    "to": Address,  # The recipient's address.
+})
+
+class SendFileRequest(_SendFileRequest, total=False):
     """Offers a file or a folder. The node serves it, across restarts, until it has arrived or has been idle for a
     day."""
-    do: Literal["send_file"]
-    path: str  # The absolute path of the file or folder.
-    to: Address  # The recipient's address.
+    skip_unsendable: bool  # Leave out what cannot be sent, such as links inside the folder, instead of failing.
 
 SendFileAnswer: TypeAlias = Transfer
 
