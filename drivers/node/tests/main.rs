@@ -25,7 +25,11 @@ mod everyday;
 #[cfg(unix)]
 mod family;
 #[cfg(unix)]
+mod file_trees;
+#[cfg(unix)]
 mod files;
+#[cfg(unix)]
+mod files_in_use;
 mod friends;
 #[cfg(unix)]
 mod groups;

@@ -212,9 +212,7 @@ pub(super) async fn get(common: &Common, args: GetArgs) -> anyhow::Result<u8> {
     let people = who::Directory::ask(&common.dir()?, Some(&mut group.node)).await?;
     let posts = Cursor::default().catch_up(&mut group).await?;
     let post = meant(&posts, &args.post, &people)?;
-    std::fs::create_dir_all(&args.into)
-        .with_context(|| format!("cannot make the folder {}", args.into.display()))?;
-    let into = transfer::whole(&args.into)?;
+    let into = transfer::whole_folder(&args.into)?;
     let reason = format!(
         "waiting for the file from {} or another member that has it, who has to be online; `tom get` shows a transfer that has begun",
         people.name(&post.author.to_string())

@@ -1,0 +1,45 @@
+//! A command's requests to its node, which may restart while a transfer lasts.
+
+use tom::api::reply::Transfer;
+use tom::api::request;
+
+use super::LOOK_AGAIN;
+use crate::control::{Answer, Call, Connection};
+use crate::host::Host;
+use crate::{Common, WrongInput};
+
+/// A node that is stopping may take a few more connections, and drop them.
+const MAX_RECONNECTS: u32 = 50;
+
+pub(super) struct Session<'a> {
+    pub(super) common: &'a Common,
+    pub(super) host: &'a Host,
+    node: Connection,
+}
+
+impl<'a> Session<'a> {
+    pub(super) async fn open(common: &'a Common, host: &'a Host) -> anyhow::Result<Self> {
+        let node = host.talk().await?;
+        Ok(Self { common, host, node })
+    }
+
+    pub(super) async fn ask<R: Call>(&mut self, request: R) -> anyhow::Result<Answer<R::Reply>> {
+        self.node.call_with_json(request).await
+    }
+
+    /// All transfers. If the node has stopped, it waits until that is back.
+    pub(super) async fn transfers(&mut self) -> anyhow::Result<Vec<Answer<Transfer>>> {
+        let mut reconnects = 0;
+        loop {
+            match self.ask(request::Transfers::new()).await {
+                Ok(all) => return Ok(all.into_items()),
+                Err(error) if error.is::<WrongInput>() || reconnects == MAX_RECONNECTS => {
+                    return Err(error);
+                }
+                Err(_hung_up) => reconnects += 1,
+            }
+            tokio::time::sleep(LOOK_AGAIN).await;
+            self.node = self.host.wait_for_node().await;
+        }
+    }
+}
