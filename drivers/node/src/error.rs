@@ -39,7 +39,7 @@ pub enum Error {
         source: io::Error,
     },
     /// A setting of the node cannot work.
-    #[error("a setting cannot work: {0}; see the documentation of `Builder`")]
+    #[error("a setting cannot work: {0}")]
     Settings(String),
     /// The node refused a command; nothing changed.
     #[error("{}", RequestError::Refused(*.0))]

@@ -108,6 +108,12 @@ fn posts_show_their_time_and_a_file_is_fetched_by_its_name() {
     let fetched = ben.ok(&["group", "get", "family", name, "--into", &into]);
     assert_eq!(std::fs::read_to_string(fetched).unwrap(), "corrected");
 
+    let again = ["group", "get", "family", name, "--into", &into];
+    std::fs::write(format!("{into}/{name}"), "with notes").unwrap();
+    ben.fails(&again, 1, "--rename");
+    let beside = ben.ok(&[&again[..], &["--rename"]].concat());
+    assert!(beside.ends_with(" (1).txt"), "{beside}");
+
     let read_in_india = |flags: &[&str]| {
         let mut command = tom();
         command

@@ -105,7 +105,7 @@ fn a_bad_path_or_offer_stops_no_other_and_both_files_can_be_kept() {
     wait_for("the cause", || {
         ann.dir
             .run(&["outbox"])
-            .2
+            .1
             .contains("scan.pdf exists already")
     });
 
@@ -151,7 +151,7 @@ fn a_sender_says_that_the_peer_is_off_outlives_its_node_and_ends_on_a_recall() {
     let _node = Node::start(&dir, &[&LOCAL[..], &["--no-lan"]].concat());
     desk.wait_until_said("the node is back");
 
-    let (_, _, listed) = dir.run(&["outbox"]);
+    let (_, listed, _) = dir.run(&["outbox"]);
     let line = listed.lines().find(|line| line.contains("note (")).unwrap();
     let (id, _) = line.split_once(' ').unwrap();
     assert_eq!(dir.run(&["recall", id]).0, 0);

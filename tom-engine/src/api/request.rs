@@ -335,6 +335,7 @@ requests! {
         post: Hex,
         /// The absolute path of the existing folder to write into.
         into: String,
+        [/** As for `get_file`. */ rename: bool],
     }
     /// Subscribes to a topic, until each `subscribe` has had its `unsubscribe` or the node stops.
     [skip] "subscribe" Subscribe -> reply::Subscription {

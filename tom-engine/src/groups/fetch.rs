@@ -41,6 +41,7 @@ pub(super) struct Fetch {
     post: ShortId,
     contents: Contents,
     folder: String,
+    may_rename: bool,
     /// Who may have the file, in the order in which they are asked.
     members: Vec<PublicKey>,
     /// How many of them have been asked.
@@ -71,6 +72,7 @@ impl Fetch {
         held: &Held,
         contents: Contents,
         folder: String,
+        may_rename: bool,
     ) -> Self {
         Self {
             request,
@@ -78,6 +80,7 @@ impl Fetch {
             post: held.id(),
             contents,
             folder,
+            may_rename,
             members: members_to_ask(group, held),
             asked: 0,
             author: held.author_key(),
@@ -195,7 +198,7 @@ impl Fetch {
         self.until = cx.now().plus(STALLED_AFTER);
         // Files have had their turn in this round.
         cx.wake();
-        transfers.accept_offer(&request)?;
+        transfers.accept_offer(&request.rename(self.may_rename))?;
         Ok(())
     }
 

@@ -170,8 +170,8 @@ impl Files {
         if self.fetches.len() >= MAX_UNDER_WAY {
             return Err(Refusal::Backpressure.into());
         }
-        self.fetches
-            .push(Fetch::new(now, id, group, held, contents, folder));
+        let fetch = Fetch::new(now, id, group, held, contents, folder, request.rename);
+        self.fetches.push(fetch);
         Ok(())
     }
 

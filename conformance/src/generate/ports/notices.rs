@@ -46,6 +46,11 @@ fn cancel(sheet: &mut Sheet, why: u8) -> Layout {
     notice(sheet, 3, &[why], json!({ "why": why }))
 }
 
+fn stopped(sheet: &mut Sheet, cause: &[u8]) -> Layout {
+    let fields = json!({ "cause": String::from_utf8_lossy(cause) });
+    notice(sheet, 5, cause, fields)
+}
+
 pub(super) fn cases(sheet: &mut Sheet) -> Result<()> {
     sheet.group("fileNotice");
     sheet.at("files.md#notices", &["FIL-2"]);
@@ -72,7 +77,33 @@ pub(super) fn cases(sheet: &mut Sheet) -> Result<()> {
     let answers = [fields.clone(), with(fields, json!({ "why": 0 }))].map(|is| json!({ "is": is }));
     let comment = "CANCEL for an unknown reason";
     sheet.add(comment, &["Edge"], Acceptable, of(&bytes), &answers)?;
-    ignored(sheet)
+    ignored(sheet)?;
+    causes(sheet)
+}
+
+fn causes(sheet: &mut Sheet) -> Result<()> {
+    for (comment, flag, cause) in [
+        (
+            "STOPPED",
+            "WellFormed",
+            "\u{e9}t\u{e9}/a\\b: no room".as_bytes(),
+        ),
+        ("STOPPED without a cause", "Edge", b""),
+        ("a cause of 1,024 bytes", "Edge", &[b'x'; 1_024]),
+    ] {
+        let notice = stopped(sheet, cause);
+        good(sheet, comment, flag, notice)?;
+    }
+    for (comment, cause) in [
+        ("a cause of 1,025 bytes", &[b'x'; 1_025][..]),
+        ("a cause with a line break", b"a\nb"),
+        ("a cause with U+202E", "a\u{202e}b".as_bytes()),
+        ("a cause that is not UTF-8", b"a\xff"),
+    ] {
+        let (bytes, _) = stopped(sheet, cause);
+        bad(sheet, comment, "OutOfRange", &bytes)?;
+    }
+    Ok(())
 }
 
 fn ignored(sheet: &mut Sheet) -> Result<()> {

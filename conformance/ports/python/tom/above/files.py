@@ -9,10 +9,12 @@ from ..reader import Reader
 from .strict import exactly, left, require, rest, text
 
 FILE, EXECUTABLE, FOLDER = KINDS = range(3)
-OFFER, DONE, CANCEL = TYPES = range(1, 4)
+OFFER, DONE, CANCEL, STOPPED = TYPES = (1, 2, 3, 5)
+LONGEST_CAUSE = 1_024
 LONGEST_MANIFEST, LONGEST_PATH, LONGEST_COMPONENT, MOST_BYTES = 4_194_304, 1_024, 255, 2**44
 
-_FORBIDDEN = re.compile("[/\\\\\x00-\x1f\x7f-\x9f\u202a-\u202e\u2066-\u2069]")
+_CONTROL = "\x00-\x1f\x7f-\x9f\u202a-\u202e\u2066-\u2069"
+_FORBIDDEN = re.compile(f"[/\\\\{_CONTROL}]")
 
 
 @dataclass(frozen=True)
@@ -43,7 +45,13 @@ class Cancel:
     why: int
 
 
-Notice = Offer | Done | Cancel
+@dataclass(frozen=True)
+class Stopped:
+    transfer: bytes
+    cause: str
+
+
+Notice = Offer | Done | Cancel | Stopped
 
 
 def _check_component(name: str) -> None:
@@ -87,6 +95,11 @@ def parse_notice(data: bytes) -> Notice:
             return Done(transfer)
         if ntype == CANCEL:
             return Cancel(transfer, reader.number(1))
+        if ntype == STOPPED:
+            require(left(reader) <= LONGEST_CAUSE, "the length of a cause")
+            cause = text(rest(reader))
+            require(not re.search(f"[{_CONTROL}]", cause), "a control character in a cause")
+            return Stopped(transfer, cause)
         offer = Offer(transfer, reader.take(32), reader.number(8), reader.number(4), reader.number(4), text(rest(reader)))
         _check_component(offer.name)
         require(1 <= offer.manifest <= LONGEST_MANIFEST and offer.manifest <= offer.size <= MOST_BYTES, "the sizes of an offer")

@@ -140,3 +140,9 @@ async fn finish(
     host.end().await;
     result
 }
+
+/// Whether `--rename` would mend this error of the node.
+pub(crate) fn needs_other_name(error: &anyhow::Error) -> bool {
+    let text = error.to_string();
+    text.ends_with("choose another folder") || text.ends_with("choose another disk")
+}

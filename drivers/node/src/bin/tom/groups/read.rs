@@ -40,6 +40,9 @@ pub(crate) struct GetArgs {
     /// The folder to write into, which is made if it is missing
     #[arg(long, value_name = "DIR", default_value = ".")]
     into: PathBuf,
+    /// Choose another name if the file's is taken, or the disk cannot hold it
+    #[arg(long)]
+    rename: bool,
 }
 
 /// How far a reader has come.
@@ -217,10 +220,16 @@ pub(super) async fn get(common: &Common, args: GetArgs) -> anyhow::Result<u8> {
         "waiting for the file from {} or another member that has it, who has to be online; `tom get` shows a transfer that has begun",
         people.name(&post.author.to_string())
     );
-    let fetched = group.ask(|id| request::FetchFile::new(id, post.id.clone(), into));
+    let fetch = |id| request::FetchFile::new(id, post.id.clone(), into).rename(args.rename);
     let fetched = tokio::select! {
-        fetched = patience::explain(common.json, &reason, fetched) => fetched?,
+        fetched = patience::explain(common.json, &reason, group.ask(fetch)) => fetched,
         () = ending::requested(false) => return Ok(NOT_PROVEN),
+    };
+    let fetched = match fetched {
+        Err(error) if transfer::needs_other_name(&error) => {
+            bail!("{error}. With --rename it gets another name instead")
+        }
+        fetched => fetched?,
     };
     if common.json {
         say::line(fetched);

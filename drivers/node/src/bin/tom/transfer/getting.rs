@@ -22,8 +22,6 @@ use crate::{Common, DONE, Join, WrongInput, failed, say};
 const ID_DIGITS: usize = 16;
 /// A sender of many paths offers the next within this time, once it hears that one has arrived.
 const NEXT_OFFER: Duration = Duration::from_secs(1);
-/// How the node ends the errors that another name would mend.
-const BAD_NAME: [&str; 2] = ["choose another folder", "choose another disk"];
 
 #[derive(Debug, Args)]
 #[command(
@@ -287,7 +285,7 @@ impl Getter<'_> {
             return Ok(transfer);
         };
         let id = &transfer.id;
-        if BAD_NAME.iter().any(|end| error.to_string().ends_with(end)) {
+        if super::needs_other_name(&error) {
             bail!(
                 "{error}. Then `tom get {id}` goes on. With --rename it gets another name instead, and --cancel declines it"
             );

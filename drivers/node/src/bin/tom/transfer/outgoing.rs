@@ -18,7 +18,7 @@ async fn under_way(node: &mut Connection) -> Vec<Answer<Transfer>> {
     all
 }
 
-/// Lists them on stderr, since programs take each line of stdout for a message. Returns their number.
+/// Lists them, and returns their number. JSON goes to stderr, since programs take each line of stdout for a message.
 pub(crate) async fn list(
     common: &Common,
     node: &mut Connection,
@@ -41,7 +41,7 @@ pub(crate) async fn list(
             .error
             .as_deref()
             .map(|why| format!(": {}", say::printable(why)));
-        say::aside(format_args!(
+        say::line(format_args!(
             "{}  for {to}: {}, {}{}",
             transfer.id,
             describe(transfer),
