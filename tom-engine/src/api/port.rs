@@ -99,6 +99,6 @@ pub(crate) fn checked_name(text: &str) -> Result<&str, RequestError> {
     }
     Err(RequestError::input(format!(
         "`{}` is no name for a port or a service: use 1 to 64 of a-z, 0-9, `.`, `_` and `-`, and do not begin with `tom.`",
-        text.escape_debug()
+        text.escape_default()
     )))
 }

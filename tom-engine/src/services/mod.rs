@@ -199,13 +199,19 @@ fn check_description(request: &request::Serve) -> Result<(), RequestError> {
         )));
     }
     if let Some(schema) = &request.input_schema
-        && serde_json::from_str::<serde_json::Map<_, _>>(schema).is_err()
+        && !is_json_object(schema)
     {
         return Err(RequestError::input(
             "`input_schema` is not the text of a JSON object",
         ));
     }
     Ok(())
+}
+
+/// It builds no value, since the code for that would make the WebAssembly module larger.
+fn is_json_object(text: &str) -> bool {
+    let parsed = serde_json::from_slice::<serde::de::IgnoredAny>(text.as_bytes());
+    parsed.is_ok() && text.trim_ascii_start().starts_with('{')
 }
 
 #[cfg(test)]
