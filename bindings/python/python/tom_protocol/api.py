@@ -239,12 +239,16 @@ class DialRequest(_DialRequest, total=False):
 
 DialAnswer: TypeAlias = Done
 
-class FetchFileRequest(TypedDict):
+_FetchFileRequest = TypedDict("_FetchFileRequest", {
+    "do": Literal["fetch_file"],
+    "group": Hex,  # The group's id.
+    "into": str,  # The absolute path of the existing folder to write into.
+    "post": Hex,  # The post's id.
+})
+
+class FetchFileRequest(_FetchFileRequest, total=False):
     """Fetches the file of a post, and replies once it is complete. The request `transfers` shows its progress."""
-    do: Literal["fetch_file"]
-    group: Hex  # The group's id.
-    into: str  # The absolute path of the existing folder to write into.
-    post: Hex  # The post's id.
+    rename: bool  # As for `get_file`.
 
 FetchFileAnswer: TypeAlias = Transfer
 
