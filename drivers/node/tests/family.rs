@@ -5,7 +5,7 @@ use std::process::Stdio;
 
 use serde_json::Value;
 
-use crate::common::{Dir, LOCAL, tom, wait_for};
+use crate::common::{Dir, LOCAL, SOMEBODY, tom, wait_for};
 use crate::services::Person;
 
 /// Somebody who joins by the invite of `host`, once that shows their claimed name.
@@ -67,6 +67,13 @@ fn a_guests_name_needs_no_mark_but_gives_no_right_and_is_not_taken_over() {
     ann.fails(&["send", "Eve", "hi"], 2, "write `Eve.");
     ann.fails(&["name", "Eve"], 2, "write `Eve.");
 
+    let eve = uninvited.node.address();
+    let marked = tom::names::claimed("Eve", &eve.parse().unwrap()).replace('·', ".");
+    ann.ok(&["name", "Eve", SOMEBODY]);
+    ann.fails(&["name", &marked], 2, "somebody else already");
+    ann.ok(&["name", "Eve", "--remove"]);
+    assert_eq!(ann.ok(&["name", &marked]), format!("Eve is {eve}"));
+
     let ben = guest(&ann, "Ben");
     ann.ok(&["send", "Ben", "hi", "--wait", "60"]);
     assert!(ben.ok(&["listen", "--count", "1"]).ends_with("Ann: hi"));
@@ -108,11 +115,13 @@ fn posts_show_their_time_and_a_file_is_fetched_by_its_name() {
     let fetched = ben.ok(&["group", "get", "family", name, "--into", &into]);
     assert_eq!(std::fs::read_to_string(fetched).unwrap(), "corrected");
 
+    std::fs::write(&path, "final").unwrap();
+    ann.ok(&post);
     let again = ["group", "get", "family", name, "--into", &into];
-    std::fs::write(format!("{into}/{name}"), "with notes").unwrap();
     ben.fails(&again, 1, "--rename");
     let beside = ben.ok(&[&again[..], &["--rename"]].concat());
     assert!(beside.ends_with(" (1).txt"), "{beside}");
+    assert_eq!(std::fs::read_to_string(beside).unwrap(), "final");
 
     let read_in_india = |flags: &[&str]| {
         let mut command = tom();

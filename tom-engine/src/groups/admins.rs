@@ -155,7 +155,7 @@ impl Group {
             self.make_admin(cx, key)
         } else if key == self.founder() {
             Err(RequestError::input(
-                "the group's founder is an admin until it leaves",
+                "the group's founder is an admin whenever it is a member",
             ))
         } else if request.undo {
             let logs = unsealed_logs_of(&self.roster, &key);

@@ -151,7 +151,9 @@ impl Fetch {
             if transfer.state == TransferState::Failed
                 && transfers.has_failed_here(&accepted.transfer)
             {
-                // Another sender would not help.
+                // Another sender would not help. This one must not go on waiting, or it would ignore the next FETCH.
+                let _has_not_ended = transfers.cancel(&accepted.transfer);
+                cx.wake();
                 return Err(RequestError::NotFetched(transfer.error.unwrap_or_default()));
             }
             if transfer.state == TransferState::Moving {

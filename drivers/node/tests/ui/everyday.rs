@@ -38,6 +38,10 @@ fn it_makes_an_invite_that_can_be_copied_and_a_group_with_a_member() {
     });
     ben.ok(&["group", "accept", "our club", "--wait", "60"]);
     ui.sees(&["#our club · members: 2"]);
+    ui.enters("/group other");
+    ui.sees(&["#other · members: 1"]);
+    ui.enters("/open our club");
+    ui.sees(&["#our club · members: 2"]);
 }
 
 #[test]

@@ -1,7 +1,9 @@
 //! `tom name` and `tom names`: the user's own names for people.
 
+use anyhow::ensure;
 use clap::Args;
 use serde_json::json;
+use tom::names::Names;
 
 use super::{Common, DONE, WrongInput, say, who};
 
@@ -10,7 +12,7 @@ pub(crate) struct NameArgs {
     /// What you call them: letters, digits, `-`, `_` and `.`
     name: String,
     /// The person: their address, an invite, what `tom peers` shows, or another name of yours. Without it, whoever
-    /// has joined by your invite and calls themselves NAME
+    /// calls themselves NAME, which needs its mark unless they have joined by your invite
     #[arg(conflicts_with = "remove")]
     address: Option<String>,
     /// Forget this name
@@ -29,26 +31,43 @@ pub(crate) async fn name(common: &Common, args: &NameArgs) -> anyhow::Result<u8>
         return Ok(DONE);
     }
     let person = args.address.as_ref().unwrap_or(&args.name);
-    let address = if *person == args.name {
-        who::find_to_name(common, person).await?.address
+    let (name, address) = if *person == args.name {
+        as_they_call_themselves(common, &names, person).await?
     } else {
-        who::find(common, person).await?.address
+        (args.name.clone(), who::find(common, person).await?.address)
     };
-    let before = names.set(&args.name, address)?;
+    let before = names.set(&name, address)?;
     if let Some(before) = before.filter(|before| *before != address) {
+        say::aside(format_args!("tom: `{name}` meant {before} until now"));
+    }
+    if let Some(other) = names.mistaken_for(&name, &address) {
         say::aside(format_args!(
-            "tom: `{}` meant {before} until now",
-            args.name
+            "tom: `{name}` is easily mistaken for `{other}`, who is somebody else"
         ));
     }
-    if let Some(other) = names.mistaken_for(&args.name, &address) {
-        say::aside(format_args!(
-            "tom: `{}` is easily mistaken for `{other}`, who is somebody else",
-            args.name
-        ));
-    }
-    tell(common, &args.name, &address, "is");
+    tell(common, &name, &address, "is");
     Ok(DONE)
+}
+
+/// The person that `text` means, with their claimed name less its mark. That never takes the name of another.
+async fn as_they_call_themselves(
+    common: &Common,
+    names: &Names,
+    text: &str,
+) -> anyhow::Result<(String, tom::Address)> {
+    let who = who::find_to_name(common, text).await?;
+    let name = who
+        .shown
+        .rsplit_once('·')
+        .map_or(text, |(name, _mark)| name);
+    ensure!(
+        names.get(name).is_none_or(|address| address == who.address),
+        WrongInput(format!(
+            "`{name}` is somebody else already; choose a name with `tom name NAME {}`",
+            who.address
+        ))
+    );
+    Ok((name.into(), who.address))
 }
 
 fn tell(common: &Common, name: &str, address: &tom::Address, is: &str) {

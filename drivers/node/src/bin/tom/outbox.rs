@@ -35,13 +35,17 @@ pub(crate) async fn run(common: &Common) -> anyhow::Result<u8> {
     #[cfg(not(feature = "cli"))]
     let files = 0;
     if !common.json {
-        let count = messages.len() + files;
+        let count = messages.len();
         let idle = if node.is_none() && count > 0 {
             "; no node runs here: `tom node` sends them"
         } else {
             ""
         };
-        say::aside(format_args!("{count} wait{idle}"));
+        let transfers = match files {
+            0 => String::new(),
+            _ => format!(", counting offers that have not arrived; transfers under way: {files}"),
+        };
+        say::aside(format_args!("{count} wait{transfers}{idle}"));
     }
     Ok(DONE)
 }

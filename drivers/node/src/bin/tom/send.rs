@@ -89,6 +89,13 @@ pub(crate) async fn run(common: &Common, mut args: SendArgs) -> anyhow::Result<u
         .transpose()
         .map_err(|error| WrongInput(error.to_string()))?;
     let to = who.address;
+    if let [word] = &args.text[..]
+        && cfg!(feature = "cli")
+        && std::io::stderr().is_terminal()
+        && std::path::Path::new(word).is_file()
+    {
+        say::aside("tom: this sends the name as text; --file sends the file");
+    }
     let bytes = message(args.text)?;
     let wait = Duration::from_secs(if args.no_wait { 0 } else { args.wait });
 

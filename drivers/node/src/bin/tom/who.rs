@@ -439,7 +439,7 @@ fn claiming(
     match found[..] {
         [] => Err(wrong(format!(
             "`{text}` is no name in `tom names` or `tom peers`; if it is an address, copy all of it, as `tom id` \
-             prints it"
+             prints it. For a group, see `tom group --help`"
         ))),
         [(address, name)] => Ok(Who {
             address: *address,

@@ -85,8 +85,12 @@ impl Group {
             .extract_if(.., |group| Some(purpose.fit(group, &names)) != best)
             .collect();
         let Some(first) = found.first() else {
+            let is_near = |group: &&reply::Group| group.name.to_lowercase() == given.to_lowercase();
+            let near = all.iter().find(is_near);
+            let hint = near.map(|group| format!("; did you mean {}?", say::printable(&group.name)));
             bail!(WrongInput(format!(
-                "`{given}` is no name or id in `tom group list`"
+                "`{given}` is no name or id in `tom group list`{}",
+                hint.unwrap_or_default()
             )));
         };
         if found.iter().any(|other| other.group != first.group) {
@@ -95,6 +99,13 @@ impl Group {
                 "several groups are called `{given}`; give the id of one: {}",
                 ids.join(", ")
             )));
+        }
+        if purpose == Purpose::Use && first.state == GroupState::Invited {
+            let text = format!(
+                "you are only invited; join with `tom group accept {}`",
+                first.group
+            );
+            say::note(common.json, json!({ "group": first.group }), &text);
         }
         let is_passed_over = |other: &&reply::Group| {
             other.state == GroupState::Invited && other.group != first.group

@@ -6,10 +6,11 @@ use std::time::Duration;
 use clap::Args;
 use serde_json::json;
 use tokio::time::{Instant, sleep};
-use tom::api::reply::Proof;
+use tom::api::reply::{Post, Proof};
 use tom::api::{Hex, request};
 
 use super::named::{Group, GroupArg};
+use super::read::Cursor;
 use crate::control::patience;
 use crate::conversation::is_proven_by_all;
 use crate::{Common, DONE, NOT_PROVEN, say, transfer, who};
@@ -23,9 +24,9 @@ const EXIT_CODES: &str = "Exit code 3: not every member has proven the post, or 
 pub(crate) struct PostArgs {
     #[command(flatten)]
     group: GroupArg,
-    /// The text; `-` reads it from stdin, byte for byte
+    /// The text, as many words as you like; `-` reads it from stdin, byte for byte
     #[arg(required_unless_present = "file", conflicts_with = "file")]
-    text: Option<String>,
+    text: Vec<String>,
     /// Post this file or folder. A proof then covers its name and hash; members fetch it with `tom group get`
     #[arg(long, value_name = "PATH")]
     file: Option<PathBuf>,
@@ -89,7 +90,7 @@ pub(super) async fn post(common: &Common, args: PostArgs) -> anyhow::Result<u8> 
         )
         .await?
     } else {
-        let hex = super::given_body(args.text.unwrap_or_default())?;
+        let hex = super::given_body(args.text.join(" "))?;
         group.ask(|id| request::Post::new(id, hex)).await?
     };
     report(common, group, &post.id, args.wait).await
@@ -112,6 +113,14 @@ fn some_of(people: &who::Directory, members: &[&Proof]) -> String {
         0 => names.join(", "),
         more => format!("{} and {more} more", names.join(", ")),
     }
+}
+
+/// A node keeps its posts for longer if its clock has jumped, or it was off. The others then refuse them.
+async fn has_expired(group: &mut Group, id: &Hex) -> bool {
+    let posts = Cursor::default().catch_up(group).await.unwrap_or_default();
+    let now = tom_host::clock::unix().as_secs();
+    let is_expired = |post: &Post| post.id == *id && u64::from(post.expires) <= now;
+    posts.iter().any(|read| is_expired(&read.post))
 }
 
 async fn report(common: &Common, mut group: Group, post: &Hex, wait_s: u32) -> anyhow::Result<u8> {
@@ -151,6 +160,8 @@ async fn report(common: &Common, mut group: Group, post: &Hex, wait_s: u32) -> a
     let proven = proven_count(&proofs);
     let afterwards = if has_stopped {
         say::NEXT_NODE_TRIES
+    } else if !delivered && has_expired(&mut group, post).await {
+        "by this machine's clock its day is over, so the others will not get it: post it again"
     } else {
         "the node goes on trying while it runs"
     };

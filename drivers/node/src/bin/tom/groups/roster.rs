@@ -11,7 +11,7 @@ use tom::api::{GroupState, Hex, MemberRole, reply, request};
 use super::named::{Group, GroupArg, Purpose};
 use crate::control::patience;
 use crate::control::{Answer, Connection};
-use crate::{Common, DONE, NOT_PROVEN, say, who};
+use crate::{Common, DONE, NOT_PROVEN, WrongInput, say, who};
 
 const LOOK_AGAIN: Duration = Duration::from_millis(50);
 
@@ -272,6 +272,15 @@ pub(super) async fn remove(common: &Common, args: MemberArgs) -> anyhow::Result<
     Ok(tell(common, &answer, words))
 }
 
+/// The node's errors know no flags.
+fn name_flag(error: anyhow::Error) -> anyhow::Error {
+    let text = error.to_string();
+    if !text.ends_with("by force") {
+        return error;
+    }
+    WrongInput(format!("{text}, with --force")).into()
+}
+
 pub(super) async fn admin(common: &Common, args: AdminArgs) -> anyhow::Result<u8> {
     let mut group = args.member.group.open(common).await?;
     let who = if args.remove {
@@ -285,7 +294,11 @@ pub(super) async fn admin(common: &Common, args: AdminArgs) -> anyhow::Result<u8
         .undo(args.undo)
         .owner(args.owner)
         .force(args.force);
-    let answer = group.node.call_with_json(request).await?;
+    let answer = group
+        .node
+        .call_with_json(request)
+        .await
+        .map_err(name_flag)?;
     let role = if args.remove {
         "no admin"
     } else if args.owner {

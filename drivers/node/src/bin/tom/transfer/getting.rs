@@ -109,7 +109,11 @@ pub(crate) async fn get(common: &Common, args: GetArgs) -> anyhow::Result<u8> {
     let who = if is_id {
         None
     } else {
-        Some(who::recipient(common, &args.join, which, who::Bare::Refused).await?)
+        let who = who::recipient(common, &args.join, which, who::Bare::Refused).await;
+        if who.is_err() && !common.json {
+            say::aside("tom: name a sender, or an offer's whole id from the list of `tom get`");
+        }
+        Some(who?)
     };
     let into = whole_folder(args.into.as_deref().unwrap_or(".".as_ref()))?;
     let host = match &who {
@@ -232,6 +236,11 @@ impl Getter<'_> {
         let transfer = self.fetch(transfer, sender).await?;
         let path = transfer.path.clone().unwrap_or_default();
         if self.args.stdout {
+            ensure!(
+                std::path::Path::new(&path).exists(),
+                "{} has been fetched already, and no copy is left; ask for it again",
+                describe(&transfer)
+            );
             piped::print(common, path).await?;
             say::aside(format_args!("got {}", describe(&transfer)));
         } else if !common.json {

@@ -10,6 +10,7 @@ use super::model::{Model, ShownInvite};
 use super::paths;
 use crate::control::Call;
 use crate::conversation::{Attachment, Entry, Progress, is_person};
+use crate::groups::named;
 use crate::{say, transfer, who};
 
 /// The files of groups that are being hashed or fetched.
@@ -29,13 +30,7 @@ impl Model<'_> {
         match (name, rest.trim()) {
             ("quit", "") => self.has_ended = true,
             ("help", "") => self.open(String::new()),
-            ("open", who) if !who.is_empty() => {
-                let who = who::find(self.common, who).await?;
-                if let Some(invite) = who.invite {
-                    self.ask(request::Join::new(invite.to_string())).await?;
-                }
-                self.open(who.address.to_string());
-            }
+            ("open", name) if !name.is_empty() => self.open_named(name).await?,
             ("search", words) if !words.is_empty() => {
                 self.open(self.view.open.clone());
                 self.view.search = Some(words.to_lowercase());
@@ -65,6 +60,26 @@ impl Model<'_> {
             _ => bail!("no such command; F1 lists them, and // sends a line that begins with /"),
         }
         Ok(String::new())
+    }
+
+    /// A person comes first, since anybody can invite to a group of any name. `#NAME` means only a group.
+    async fn open_named(&mut self, name: &str) -> anyhow::Result<()> {
+        let who = match who::find(self.common, name).await {
+            Ok(who) => who,
+            Err(error) => {
+                let name = name.strip_prefix('#').unwrap_or(name);
+                let mut groups = named::meant(&self.groups, name);
+                groups.sort_by_key(|group| group.state != GroupState::Member);
+                let group = groups.first().ok_or(error)?.group.to_string();
+                self.open(group);
+                return Ok(());
+            }
+        };
+        if let Some(invite) = who.invite {
+            self.ask(request::Join::new(invite.to_string())).await?;
+        }
+        self.open(who.address.to_string());
+        Ok(())
     }
 
     async fn make_invite(&mut self) -> anyhow::Result<()> {
@@ -240,9 +255,11 @@ impl Model<'_> {
         };
         let into = transfer::whole(into)?;
         let Some(group) = self.open_group() else {
-            return self.ask(request::GetFile::new(id, into)).await.map(drop);
+            let get = request::GetFile::new(id, into).rename(true);
+            return self.ask(get).await.map(drop);
         };
-        self.begin(request::FetchFile::new(group, id, into), |fetched| {
+        let fetch = request::FetchFile::new(group, id, into).rename(true);
+        self.begin(fetch, |fetched| {
             fetched
                 .path
                 .map(|path| format!("saved as {path}"))

@@ -30,7 +30,7 @@ Tab, Shift-Tab   next and previous conversation
 Ctrl-P           its path, or who has proven it
 Alt-Enter        a line break, and so is Ctrl-J
 Ctrl-C, /quit    end
-/open WHO        a name, an address or an invite
+/open WHO        a name, a group, an address or an invite
 /invite          make an invite that brings somebody in
 /group NAME      make a group
 /invite WHO      invite somebody to the open group

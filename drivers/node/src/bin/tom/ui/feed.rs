@@ -41,7 +41,10 @@ impl<'a> Feed<'a> {
         model: &mut Model<'_>,
         mut events: Connection,
     ) -> anyhow::Result<Self> {
-        model.node_problem = None;
+        if model.node_problem.take().is_some() {
+            // It may repeat that problem.
+            model.notice = None;
+        }
         // First, since it alone gives up on a node that does not answer.
         model.refresh().await?;
         events.tell(&Request::Events).await?;
