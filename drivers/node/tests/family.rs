@@ -120,8 +120,9 @@ fn posts_show_their_time_and_a_file_is_fetched_by_its_name() {
     let again = ["group", "get", "family", name, "--into", &into];
     ben.fails(&again, 1, "--rename");
     let beside = ben.ok(&[&again[..], &["--rename"]].concat());
-    assert!(beside.ends_with(" (1).txt"), "{beside}");
     assert_eq!(std::fs::read_to_string(beside).unwrap(), "final");
+    let earlier = std::fs::read_to_string(format!("{into}/{name}"));
+    assert_eq!(earlier.unwrap(), "corrected");
 
     let read_in_india = |flags: &[&str]| {
         let mut command = tom();
