@@ -44,6 +44,7 @@ class Reader:
     def _start(self, person: str, command: str, output: Path) -> subprocess.Popen[bytes]:
         environment = {**os.environ, **self._copied, "TOM_DATA": str(self._home / person), "TOM_PASSPHRASE": "a long passphrase"}
         environment["PYTHONUNBUFFERED"] = "1"
+        environment["HOME"] = str(self._home)
         shell = ["bash", "-c", re.sub(rf"\b({'|'.join(COPIED)})\b", r'"$\1"', command)]
         with output.open("wb") as file:
             process = subprocess.Popen(shell, cwd=self._home, env=environment, stdin=subprocess.DEVNULL, stdout=file, stderr=file)
