@@ -82,7 +82,8 @@ fn found((path, kind, size, version, mode, modified): Entry) -> Found {
     };
     let mut found = Found::new(path, kind, size, version);
     found.mode = mode;
-    found.modified_ns = modified.and_then(|micros| micros.checked_mul(crate::output::NANOS_PER_MICRO));
+    found.modified_ns =
+        modified.and_then(|micros| micros.checked_mul(crate::output::NANOS_PER_MICRO));
     found
 }
 

@@ -287,7 +287,12 @@ fn step(step: FileStep, body: &mut Vec<u8>) -> Step {
         FileStep::Rename(path, to) => Step::Rename { path, to },
         FileStep::RemoveFolder(path) => Step::RemoveFolder { path },
         FileStep::MarkReceived(path) => Step::MarkReceived { path },
-        FileStep::SetAttributes { path, mode, modified_ns, .. } => Step::SetAttributes {
+        FileStep::SetAttributes {
+            path,
+            mode,
+            modified_ns,
+            ..
+        } => Step::SetAttributes {
             path,
             mode,
             modified: modified_ns.map(|nanos| nanos / NANOS_PER_MICRO),
