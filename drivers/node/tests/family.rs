@@ -157,6 +157,22 @@ fn posts_show_their_time_and_a_file_is_fetched_by_its_name() {
 }
 
 #[test]
+fn a_posted_folder_with_a_link_names_the_flag_that_leaves_it_out() {
+    let [ann, ben, _cat] = family();
+    let folder = format!("{}/trip", ann.dir.text());
+    std::fs::create_dir(&folder).unwrap();
+    std::fs::write(format!("{folder}/photo"), "sea").unwrap();
+    std::os::unix::fs::symlink("photo", format!("{folder}/best")).unwrap();
+    let post = ["group", "post", "family", "--file", &folder, "--wait", "60"];
+    ann.fails(&post, 2, "--skip-unsendable");
+    let (code, _, err) = ann.dir.run(&[&post[..], &["--skip-unsendable"]].concat());
+    assert!(code == 0 && err.contains("best is a link"), "{err}");
+    let fetched = ben.ok(&["group", "get", "family", "trip", "--into", ben.dir.text()]);
+    assert_eq!(std::fs::read_dir(&fetched).unwrap().count(), 1);
+    assert_eq!(std::fs::read(format!("{fetched}/photo")).unwrap(), b"sea");
+}
+
+#[test]
 fn a_group_is_handed_over_on_request_and_when_its_owner_leaves() {
     let [ann, ben, cat] = family();
     ann.ok(&["group", "admin", "family", "Ben", "--owner"]);

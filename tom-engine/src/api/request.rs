@@ -326,6 +326,7 @@ requests! {
         group: Hex,
         /// The absolute path of the file or folder.
         path: String,
+        [/** As for `send_file`. The request `transfers` lists what was left out. */ skip_unsendable: bool],
     }
     /// Fetches the file of a post, and replies once it is complete. The request `transfers` shows its progress.
     [skip] "fetch_file" FetchFile -> reply::Transfer {

@@ -10,7 +10,7 @@ use tom_core::identity::PublicKey;
 
 use super::requests::checked_path;
 use super::{Contents, Transfer, TransferNumber, Transfers};
-use crate::api::{Hex, RequestError, TransferState as State, reply};
+use crate::api::{Hex, RequestError, TransferState as State, reply, request};
 use crate::context::Context;
 
 /// The most files that this node's user has posted within a day. They do not count as transfers under way.
@@ -64,10 +64,11 @@ impl Transfers {
     pub(crate) fn hash_for_post(
         &mut self,
         cx: &dyn Context,
-        path: &str,
+        request: &request::PostFile,
     ) -> Result<Hex, RequestError> {
-        let path = checked_path(path)?;
+        let path = checked_path(&request.path)?;
         let transfer = self.begin_hashing(cx, cx.address(), path)?;
+        transfer.skips_unsendable = request.skip_unsendable;
         Ok(transfer.hex_id())
     }
 
@@ -81,6 +82,8 @@ impl Transfers {
     ) -> Result<Hex, RequestError> {
         let transfer = self.begin_hashing(cx, peer, path)?;
         transfer.contents = contents;
+        // The post may have left those out, and the rest has to match it.
+        transfer.skips_unsendable = true;
         Ok(transfer.hex_id())
     }
 

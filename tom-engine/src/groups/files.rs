@@ -135,8 +135,8 @@ impl Files {
         cx: &dyn Context,
         transfers: &mut Transfers,
         group: &Group,
-        request: RequestId,
-        path: &str,
+        id: RequestId,
+        request: &request::PostFile,
     ) -> Result<(), RequestError> {
         if group.state != GroupState::Member {
             return Err(no_member());
@@ -145,9 +145,9 @@ impl Files {
             return Err(Refusal::Backpressure.into());
         }
         transfers.check_room_for_post()?;
-        let transfer = transfers.hash_for_post(cx, path)?;
+        let transfer = transfers.hash_for_post(cx, request)?;
         self.postings.push(Posting {
-            request,
+            request: id,
             group: group.id,
             transfer,
         });

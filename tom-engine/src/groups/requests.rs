@@ -149,8 +149,7 @@ impl Groups {
         request: &request::PostFile,
     ) -> Result<(), RequestError> {
         let group = self.table.open_named(cx, &request.group)?;
-        self.files
-            .begin_posting(cx, transfers, group, id, &request.path)
+        self.files.begin_posting(cx, transfers, group, id, request)
     }
 
     /// The reply comes once the file is here, or no member has offered it.

@@ -520,11 +520,15 @@ class Post(TypedDict):
 
 PostAnswer: TypeAlias = Post
 
-class PostFileRequest(TypedDict):
+_PostFileRequest = TypedDict("_PostFileRequest", {
+    "do": Literal["post_file"],
+    "group": Hex,  # The group's id.
+    "path": str,  # The absolute path of the file or folder.
+})
+
+class PostFileRequest(_PostFileRequest, total=False):
     """Hashes a file or a folder, and then posts it to a group. Members fetch it from any member that has it."""
-    do: Literal["post_file"]
-    group: Hex  # The group's id.
-    path: str  # The absolute path of the file or folder.
+    skip_unsendable: bool  # As for `send_file`. The request `transfers` lists what was left out.
 
 PostFileAnswer: TypeAlias = Post
 

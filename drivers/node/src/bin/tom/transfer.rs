@@ -26,7 +26,7 @@ use tom::api::reply::Transfer;
 use super::host::Host;
 use super::{NOT_PROVEN, WrongInput, ending, say};
 pub(crate) use getting::{GetArgs, get};
-pub(crate) use sending::{Files, send};
+pub(crate) use sending::{Files, name_skip_flag, send};
 
 const LOOK_AGAIN: Duration = Duration::from_millis(100);
 /// How often a command that runs its own node looks whether the other end has heard of the outcome.

@@ -1,6 +1,7 @@
 //! `tom group post` and `tom group proofs`: a post, and each member's proof that it has it.
 
-use std::path::PathBuf;
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use clap::Args;
@@ -11,7 +12,7 @@ use tom::api::{Hex, request};
 
 use super::named::{Group, GroupArg};
 use super::read::Cursor;
-use crate::control::patience;
+use crate::control::{Answer, patience};
 use crate::conversation::is_proven_by_all;
 use crate::{Common, DONE, NOT_PROVEN, say, transfer, who};
 
@@ -30,6 +31,9 @@ pub(crate) struct PostArgs {
     /// Post this file or folder. A proof then covers its name and hash; members fetch it with `tom group get`
     #[arg(long, value_name = "PATH")]
     file: Option<PathBuf>,
+    /// Leave out and list what cannot be sent of a folder: links, special or unreadable files, and names that cannot travel
+    #[arg(long, requires = "file")]
+    skip_unsendable: bool,
     /// How many seconds to wait for the proofs
     #[arg(long, value_name = "SECS", default_value_t = 10)]
     wait: u32,
@@ -81,19 +85,40 @@ impl Group {
 pub(super) async fn post(common: &Common, args: PostArgs) -> anyhow::Result<u8> {
     let mut group = args.group.open(common).await?;
     let post = if let Some(path) = &args.file {
-        let path = transfer::whole(path)?;
-        let posted = group.ask(|id| request::PostFile::new(id, path));
-        patience::explain(
-            common.json,
-            "waiting for the node, which reads all of the file",
-            posted,
-        )
-        .await?
+        post_file(common, &mut group, path, args.skip_unsendable).await?
     } else {
         let hex = super::given_body(args.text.join(" "))?;
         group.ask(|id| request::Post::new(id, hex)).await?
     };
     report(common, group, &post.id, args.wait).await
+}
+
+async fn post_file(
+    common: &Common,
+    group: &mut Group,
+    path: &Path,
+    skips_unsendable: bool,
+) -> anyhow::Result<Answer<Post>> {
+    let path = transfer::whole(path)?;
+    let request = |id| request::PostFile::new(id, path.clone()).skip_unsendable(skips_unsendable);
+    let reason = "waiting for the node, which reads all of the file";
+    let posted = patience::explain(common.json, reason, group.ask(request)).await;
+    let post = posted.map_err(transfer::name_skip_flag)?;
+    if skips_unsendable {
+        // The node has the post. An error would invite posting it again.
+        let transfers = group.node.call(request::Transfers::new()).await;
+        let mut skipped = BTreeSet::new();
+        for transfer in transfers.unwrap_or_default() {
+            if transfer.path.as_ref() == Some(&path) {
+                skipped.extend(transfer.skipped);
+            }
+        }
+        for line in skipped {
+            let text = format!("skipped: {}", say::printable(&line));
+            say::note(common.json, json!({ "transfer": "skipped" }), &text);
+        }
+    }
+    Ok(post)
 }
 
 pub(super) async fn proofs(common: &Common, args: ProofsArgs) -> anyhow::Result<u8> {

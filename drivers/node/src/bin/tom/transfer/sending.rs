@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use anyhow::{anyhow, bail};
+use anyhow::anyhow;
 use serde_json::json;
 use tom::api::reply::Transfer;
 use tom::api::{TransferState, request};
@@ -129,18 +129,26 @@ async fn offer_all(
     }
 }
 
+/// Adds the flag to an error of the node that it would mend.
+pub(crate) fn name_skip_flag(error: anyhow::Error) -> anyhow::Error {
+    if !error.to_string().ends_with(UNSENDABLE) {
+        return error;
+    }
+    let text = format!("{error}. With --skip-unsendable the rest is sent");
+    if tom::local_api::is_input(&error) {
+        crate::WrongInput(text).into()
+    } else {
+        anyhow::Error::msg(text)
+    }
+}
+
 fn report(session: &Session<'_>, who: &Who, transfer: &Transfer) -> anyhow::Result<()> {
     if !is_under_way(transfer)
         && let Some(path) = &transfer.path
     {
         piped::remove(session.common, path);
     }
-    if let Err(error) = check(transfer) {
-        if error.to_string().ends_with(UNSENDABLE) {
-            bail!("{error}. With --skip-unsendable the rest is sent");
-        }
-        return Err(error);
-    }
+    check(transfer).map_err(name_skip_flag)?;
     if session.common.json {
         return Ok(());
     }
