@@ -19,6 +19,10 @@ use super::{Common, Join, invited, say, send};
 #[cfg(feature = "cli")]
 const LOOK_AGAIN: std::time::Duration = std::time::Duration::from_millis(250);
 
+#[cfg(feature = "cli")]
+pub(crate) const WAITING_FOR_NODE: &str =
+    "the node has stopped; waiting for `tom node` to run again";
+
 /// A node with a control socket.
 #[derive(Debug)]
 pub(crate) struct Host {
@@ -144,8 +148,7 @@ pub(crate) async fn wait_for_node(common: &Common) -> Connection {
         return node;
     }
     let json = common.json;
-    let stopped = "the node has stopped; waiting for `tom node` to run again";
-    say::note(json, json!({ "node": "stopped" }), stopped);
+    say::note(json, json!({ "node": "stopped" }), WAITING_FOR_NODE);
     loop {
         tokio::time::sleep(LOOK_AGAIN).await;
         if let Ok(Some(node)) = Connection::find(common).await {

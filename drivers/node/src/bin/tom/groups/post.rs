@@ -14,6 +14,7 @@ use super::named::{Group, GroupArg};
 use super::read::Cursor;
 use crate::control::{Answer, patience};
 use crate::conversation::is_proven_by_all;
+use crate::services::waiting;
 use crate::{Common, DONE, NOT_PROVEN, say, transfer, who};
 
 const LOOK_AGAIN: Duration = Duration::from_millis(50);
@@ -90,7 +91,8 @@ pub(super) async fn post(common: &Common, args: PostArgs) -> anyhow::Result<u8> 
         let hex = super::given_body(args.text.join(" "))?;
         group.ask(|id| request::Post::new(id, hex)).await?
     };
-    report(common, group, &post.id, args.wait).await
+    let is_expired = false;
+    report(common, group, &post.id, args.wait, is_expired).await
 }
 
 async fn post_file(
@@ -122,8 +124,9 @@ async fn post_file(
 }
 
 pub(super) async fn proofs(common: &Common, args: ProofsArgs) -> anyhow::Result<u8> {
-    let group = args.group.open(common).await?;
-    report(common, group, &args.post, args.wait).await
+    let mut group = args.group.open(common).await?;
+    let is_expired = !common.json && has_expired(&mut group, &args.post).await;
+    report(common, group, &args.post, args.wait, is_expired).await
 }
 
 /// The names of the first few, and how many more there are.
@@ -148,7 +151,13 @@ async fn has_expired(group: &mut Group, id: &Hex) -> bool {
     posts.iter().any(|read| is_expired(&read.post))
 }
 
-async fn report(common: &Common, mut group: Group, post: &Hex, wait_s: u32) -> anyhow::Result<u8> {
+async fn report(
+    common: &Common,
+    mut group: Group,
+    post: &Hex,
+    wait_s: u32,
+    is_expired: bool,
+) -> anyhow::Result<u8> {
     let people = who::Directory::ask(&common.dir()?, Some(&mut group.node)).await?;
     let wait = Duration::from_secs(wait_s.into());
     let end = Instant::now() + wait;
@@ -167,7 +176,7 @@ async fn report(common: &Common, mut group: Group, post: &Hex, wait_s: u32) -> a
     }
     let delivered = is_delivered(&proofs);
     let code = if delivered { DONE } else { NOT_PROVEN };
-    let has_stopped = !delivered && group.node.call(request::Groups::new()).await.is_err();
+    let has_stopped = !delivered && waiting::has_stopped(common, &mut group.node).await;
     if has_stopped {
         say::note(common.json, json!({ "node": "stopped" }), say::NODE_STOPPED);
     }
@@ -185,7 +194,7 @@ async fn report(common: &Common, mut group: Group, post: &Hex, wait_s: u32) -> a
     let proven = proven_count(&proofs);
     let afterwards = if has_stopped {
         say::NEXT_NODE_TRIES
-    } else if !delivered && has_expired(&mut group, post).await {
+    } else if is_expired {
         "by this machine's clock its day is over, so the others will not get it: post it again"
     } else {
         "the node goes on trying while it runs"

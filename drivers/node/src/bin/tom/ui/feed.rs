@@ -12,11 +12,11 @@ use super::model::Model;
 use crate::control::replies::Message;
 use crate::control::{Answer, Connection, Request};
 use crate::conversation::Update;
+use crate::host::WAITING_FOR_NODE;
 use crate::say;
 
 /// A node that is ending still takes connections for a moment.
 const PAUSE: Duration = Duration::from_millis(400);
-const STOPPED: &str = "the node has stopped; waiting for `tom node` to run again";
 
 pub(super) enum Feed<'a> {
     Open(Box<Connections>),
@@ -118,7 +118,7 @@ impl<'a> Feed<'a> {
     /// A node's connections end before its socket does, so the first error may not tell that it has stopped.
     pub(super) async fn check_for_stop(model: &mut Model<'_>) {
         if model.host.talk().await.is_err() {
-            model.node_problem = Some(STOPPED.into());
+            model.node_problem = Some(WAITING_FOR_NODE.into());
         }
     }
 
