@@ -28,6 +28,8 @@ const TYPES: Record<string, string> = {
   ".css": "text/css",
   ".wasm": "application/wasm",
   ".svg": "image/svg+xml",
+  ".png": "image/png",
+  ".json": "application/json",
 };
 
 const pem = join(folder(), "tls.pem");
@@ -53,6 +55,11 @@ export const FLAGS = [
   "--host-resolver-rules=MAP node.test 198.51.100.2",
 ];
 
+const servers = new Map<string, () => void>();
+
+/** Ends the server that has this URL. */
+export const stopServing = (url: string) => servers.get(url)?.();
+
 /** Serves a folder, and gives its URL. */
 export async function serve(t: TestContext, files: string, host = "127.0.0.1", scheme = "https"): Promise<string> {
   const answer: RequestListener = async ({ url = "" }, response) => {
@@ -62,9 +69,12 @@ export async function serve(t: TestContext, files: string, host = "127.0.0.1", s
     response.writeHead(body ? 200 : 404, headers).end(body);
   };
   const server = (scheme === "https" ? createServer(TLS, answer) : createHttp(answer)).listen(0, host);
-  t.after(() => server.close().closeAllConnections());
+  const stop = () => server.close().closeAllConnections();
+  t.after(stop);
   await once(server, "listening");
-  return `${scheme}://${host}:${(server.address() as AddressInfo).port}/`;
+  const url = `${scheme}://${host}:${(server.address() as AddressInfo).port}/`;
+  servers.set(url, stop);
+  return url;
 }
 
 /** Starts it here, or in one of the lab's homes. */

@@ -1,86 +1,128 @@
 /** The open conversation. */
 
-import { byId, card, el, update } from "./dom.js";
-import { fileBody } from "./files.js";
-import { groupEntries, showMembers } from "./groups.js";
-import { keyOf } from "./history.js";
-import { messageBody } from "./messages.js";
+import { show } from "./app/navigation.js";
+import { cardOf, presence } from "./card.js";
+import { wireComposer } from "./composer.js";
+import { setBlocked, showPerson } from "./dialogs/details.js";
+import { showMembers } from "./dialogs/groups.js";
+import { button, byId, type Child, el, paragraph, row, update } from "./dom.js";
+import { fileBody } from "./entries/files.js";
+import { messageBody } from "./entries/messages.js";
+import { paintPreviews } from "./entries/pictures.js";
+import { postBody } from "./entries/posts.js";
+import { type Entry, isGroup, keyOf } from "./history/entry.js";
+import type { Transcript } from "./history/transcript.js";
 import type { Model } from "./model.js";
-import { groupLine, presence, show } from "./side.js";
-import { challenge } from "./snake.js";
 
-const SHOWN = 200;
+/** In pixels. Somebody who is this near to the newest entry sees the next one come. */
+const NEAR_END = 40;
+const MAX_NAMED = 3;
 
-const openGroup = (model: Model) => model.groups.find(({ group }) => group === model.open);
+function bodyOf(model: Model, entry: Entry): Child[] {
+  if (entry.post) return postBody(model, entry, entry.post);
+  return entry.file ? fileBody(model.tom, entry, entry.file) : messageBody(model.names, entry);
+}
 
-function personEntries(model: Model): [string, HTMLElement][] {
-  const entries = [...model.history.entries.values()].filter(({ peer }) => peer === model.open);
-  for (const entry of entries.filter(({ unread }) => unread && !document.hidden)) {
-    void model.history.change(keyOf(entry), { unread: false });
-    // The node may have forgotten an old one.
-    if (entry.text) model.tom.markRead({ from: entry.peer, id: entry.id }).catch(() => {});
+function invitation(model: Model, group: string, inviter: string): Child[] {
+  async function answer(request: "accept_invitation" | "decline_invitation"): Promise<void> {
+    await model.tom.request({ do: request, group });
+    if (request === "decline_invitation") show(model, "");
+    await model.refresh();
   }
-  return entries.slice(-SHOWN).map((entry) => {
-    const body = entry.file ? fileBody(model, entry.file) : messageBody(model, entry);
-    return [keyOf(entry), el("li", { className: entry.mine ? "mine" : "" }, ...body)];
+  const accept = button("Accept", () => answer("accept_invitation"), "primary");
+  const decline = button("Decline", () => answer("decline_invitation"));
+  return [paragraph(model.names.tagOf(inviter), " invites you to this group."), row(accept, decline)];
+}
+
+/** What the user has to know or decide before writing. */
+function hintOf(model: Model): Child[] {
+  const { open, openGroup, names } = model;
+  if (model.blocked.includes(open)) {
+    const unblock = button("Unblock", () => setBlocked(model, open, false));
+    return [paragraph("You have blocked ", names.tagOf(open), "."), unblock];
+  }
+  if (!isGroup(open)) {
+    const { hasInvited, last } = model.history.conversations.get(open) ?? {};
+    return hasInvited && !last ? [paragraph(names.tagOf(open), " has invited you. Say hello!")] : [];
+  }
+  if (openGroup?.state === "invited") return invitation(model, open, openGroup.inviter ?? openGroup.owner);
+  if (openGroup?.state === "joining") return [paragraph("You can write once your inviter has your answer.")];
+  const invited = model.members.filter(({ role }) => role === "invited");
+  if (invited.length === 0) return [];
+  const named = invited.slice(0, MAX_NAMED).flatMap(({ address }) => [", ", names.tagOf(address)]);
+  const rest = invited.length > MAX_NAMED && ` and ${invited.length - MAX_NAMED} more`;
+  const warning = ". They will not get what you write before they join.";
+  return [paragraph("Not in the group yet: ", ...named.slice(1), rest, warning)];
+}
+
+/** Keeps what the user is reading in its place. Not every browser does so by itself. */
+function keepingPlace(wasAtNewest: boolean, change: () => void): void {
+  const scroller = byId("scroller");
+  if (wasAtNewest && scroller.scrollTop > -NEAR_END) {
+    change();
+    return;
+  }
+  const { top } = scroller.getBoundingClientRect();
+  const visible = [...byId("entries").children].filter((entry) => entry.getBoundingClientRect().bottom > top);
+  const places = visible.slice(0, 3).map((entry) => ({ entry, top: entry.getBoundingClientRect().top }));
+  change();
+  const kept = places.find(({ entry }) => entry.isConnected);
+  if (kept) scroller.scrollTop += kept.entry.getBoundingClientRect().top - kept.top;
+}
+
+function drawEntries(model: Model, { entries, hasEarlier, hasLater }: Transcript): void {
+  const items = entries.map((entry): [string, HTMLElement] => [
+    keyOf(entry),
+    el("li", { className: entry.mine ? "mine" : "" }, ...bodyOf(model, entry)),
+  ]);
+  keepingPlace(!!byId("later").hidden, () => {
+    update(byId("entries"), items);
+    byId("earlier").hidden = !hasEarlier;
+    byId("later").hidden = !hasLater;
+    byId("jumps").hidden = !hasEarlier && !hasLater;
   });
+  paintPreviews(model.tom, byId("entries"));
 }
 
 export function drawChat(model: Model): void {
-  const { open } = model;
-  if (!open) return;
-  const group = openGroup(model);
-  const heading = group
-    ? card(open, group.name, groupLine(group))
-    : card(open, model.nameOf(open), presence(model, open));
-  update(byId("heading"), [[open, heading]]);
-  update(byId("entries"), group ? groupEntries(model, group) : personEntries(model));
-  byId("play").hidden = !!group;
-  byId("members").hidden = group?.state !== "member";
-  byId("composer").hidden = !!group && group.state !== "member";
+  const { open, transcript } = model;
+  if (!transcript) return;
+  update(byId("heading"), [[open, cardOf(model, open, presence(model, open))]]);
+  byId("about").textContent = isGroup(open) ? "Members" : "Details";
+  const hint = hintOf(model);
+  update(byId("hint"), hint.length > 0 ? [[open, el("div", {}, ...hint)]] : []);
+  byId("composer").hidden = isGroup(open) ? model.openGroup?.state !== "member" : model.blocked.includes(open);
+  drawEntries(model, transcript);
 }
 
-async function sendFiles(model: Model, files: File[]): Promise<void> {
-  const [peer, group] = [model.open, openGroup(model)];
-  for (const source of files) {
-    if (group) await model.tom.group(peer).postFile(source);
-    else {
-      const file = await model.tom.files.offer(peer, source);
-      await model.history.add({ id: file.id, peer, mine: true, time: Date.now(), file });
-    }
+function wirePaging(model: Model): { toNewest(): Promise<void> } {
+  const scroller = byId("scroller");
+  async function move(step: (transcript: Transcript) => unknown): Promise<void> {
+    if (model.transcript) await step(model.transcript);
+    await model.reload();
   }
+  async function toNewest(): Promise<void> {
+    await move((transcript) => transcript.goToNewest());
+    scroller.scrollTop = 0;
+  }
+  byId("earlier").onclick = () => move((transcript) => transcript.goEarlier());
+  byId("later").onclick = () => move((transcript) => transcript.goLater());
+  byId("newest").onclick = toNewest;
+  byId("first").onclick = async () => {
+    await move((transcript) => transcript.goToFirst());
+    scroller.scrollTop = -scroller.scrollHeight;
+  };
+  const ends = new IntersectionObserver((seen) => {
+    for (const { isIntersecting, target } of seen) if (isIntersecting) (target as HTMLElement).click();
+  });
+  ends.observe(byId("earlier"));
+  ends.observe(byId("later"));
+  return { toNewest };
 }
 
 export function wireChat(model: Model): void {
-  const [chat, text, picker] = [byId("chat"), byId<HTMLInputElement>("text"), byId<HTMLInputElement>("picker")];
-  byId("composer").onsubmit = (event) => {
-    event.preventDefault();
-    const written = text.value.trim();
-    if (!written) return;
-    text.value = "";
-    const sent = openGroup(model) ? model.tom.group(model.open).post(written) : model.send(model.open, written);
-    sent.catch((error) => {
-      text.value ||= written;
-      throw error;
-    });
-  };
+  wireComposer(model, wirePaging(model).toNewest);
   byId("back").onclick = () => show(model, "");
-  chat.onkeydown = ({ key }) => void (key === "Escape" && show(model, ""));
-  byId("play").onclick = () => challenge(model, model.open);
-  byId("members").onclick = () => showMembers(model);
-  byId("attach").onclick = () => picker.click();
-  picker.onchange = () => {
-    void sendFiles(model, [...(picker.files ?? [])]);
-    picker.value = "";
-  };
-  chat.ondragleave = () => chat.classList.remove("dropping");
-  chat.ondragover = (event) => {
-    event.preventDefault();
-    chat.classList.add("dropping");
-  };
-  chat.ondrop = (event) => {
-    event.preventDefault();
-    chat.classList.remove("dropping");
-    void sendFiles(model, [...(event.dataTransfer?.files ?? [])]);
-  };
+  byId("chat").onkeydown = ({ key }) => void (key === "Escape" && show(model, ""));
+  byId("about").onclick = () => (isGroup(model.open) ? showMembers(model) : showPerson(model, model.open));
 }

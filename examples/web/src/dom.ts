@@ -18,19 +18,7 @@ export const button = (label: string, onclick: () => unknown, className = "") =>
   el("button", { type: "button", className, onclick }, label);
 export const row = (...children: Child[]) => el("div", { className: "row" }, ...children);
 export const small = (...children: Child[]) => el("small", {}, ...children);
-
-/** An avatar, a title, a line below it, and something at the side. */
-export function card(id: string, title: string, subtitle: string, side?: Child): HTMLElement {
-  const avatar = el("span", { className: "avatar", ariaHidden: "true" }, ([...title][0] ?? "?").toUpperCase());
-  avatar.style.setProperty("--hue", String((37 * Number.parseInt(id.slice(-4), 36)) % 360));
-  return el(
-    "div",
-    { className: "card" },
-    avatar,
-    el("div", {}, el("strong", {}, el("bdi", {}, title)), small(subtitle)),
-    side,
-  );
-}
+export const paragraph = (...children: Child[]) => el("p", {}, ...children);
 
 const drawn = new WeakMap<Element, { key: string; html: string }>();
 
@@ -54,26 +42,9 @@ export function update(parent: HTMLElement, wanted: [key: string, element: HTMLE
   });
 }
 
-/** A modal dialog, which is removed when it closes. */
-export function dialog(title: string, contents: Child[], ...buttons: Child[]): HTMLDialogElement {
-  const close = button("Close", () => made.close());
-  const made = el("dialog", { ariaLabel: title }, el("h2", {}, title), ...contents, row(close, ...buttons));
-  made.addEventListener("close", () => made.remove());
-  document.body.append(made);
-  made.showModal();
-  return made;
-}
-
 export function save(file: File): void {
   // Without a type, so that no browser opens another's page under this origin.
   const href = URL.createObjectURL(new Blob([file], { type: "application/octet-stream" }));
   el("a", { href, download: file.name }).click();
   setTimeout(() => URL.revokeObjectURL(href), 60_000);
-}
-
-export const count = (number: number, thing: string) => `${number} ${thing}${number === 1 ? "" : "s"}`;
-
-export function size(bytes: number): string {
-  const power = Math.min(Math.floor(Math.log10(bytes || 1) / 3), 3);
-  return `${+(bytes / 1_000 ** power).toFixed(1)} ${["B", "kB", "MB", "GB"][power]}`;
 }

@@ -1,84 +1,87 @@
-import { connect, fromHex } from "tom-sdk";
+import { connect } from "tom-sdk";
+import { announce, drawUnread, wireNotifications } from "./app/alerts.js";
+import { follow, inviteInLink, invitesOfHost } from "./app/invites.js";
+import { wireNavigation } from "./app/navigation.js";
+import { conditions, drawNotices } from "./app/notices.js";
+import { complain, OTHER_TAB, showFailure, showObstacle, showScreen } from "./app/problems.js";
+import { loadProfile, type Profile, saveProfile } from "./app/profile.js";
+import { keepUpToDate, startsNewVersion } from "./app/updates.js";
+import { type Arrival, welcome } from "./app/welcome.js";
 import { drawChat, wireChat } from "./chat.js";
-import { showInvite, showSettings } from "./dialogs.js";
+import { newGroup } from "./dialogs/groups.js";
+import { showInvite } from "./dialogs/invite.js";
+import { showNetwork } from "./dialogs/network.js";
+import { showSettings } from "./dialogs/settings.js";
 import { byId } from "./dom.js";
-import { newGroup } from "./groups.js";
+import { History } from "./history/history.js";
 import { Model } from "./model.js";
 import { drawSide } from "./side.js";
 import { takeChallenges } from "./snake.js";
 
-const PROBLEM_MS = 8_000;
+const OLDER_TAB = "A tab with an older version of this page is open. Close it, and this one goes on.";
 
-const field = (id: string) => byId<HTMLInputElement>(id);
-const inLink = () => location.hash.slice(1);
-const ofHost = document.querySelector<HTMLMetaElement>("meta[name=tom-invites]")?.content.split(" ") ?? [];
-const invites = (...more: string[]) => [...ofHost, inLink(), ...more].filter((invite) => invite !== "");
-
-let hiding: ReturnType<typeof setTimeout> | undefined;
-
-function complain(error: unknown): void {
-  const problem = byId("problem");
-  const text = error instanceof Error ? error.message : String(error);
-  problem.textContent = text.startsWith("in the invite")
-    ? "That invite is not whole. Paste all of the link, or of what “tom invite” prints."
-    : text.replace(/^./, (first) => first.toUpperCase());
-  problem.togglePopover(false);
-  problem.togglePopover(true);
-  clearTimeout(hiding);
-  hiding = setTimeout(() => problem.togglePopover(false), PROBLEM_MS);
-}
+let running: Model | undefined;
 
 function draw(model: Model): void {
+  drawUnread(model);
+  drawNotices(model);
   drawChat(model);
   drawSide(model);
 }
 
-async function start(name: string, direct: boolean, invites: string[], secret?: Uint8Array): Promise<void> {
-  const tom = await connect(invites, { name, direct, secret });
-  const model = new Model(tom, draw);
-  await model.start();
-  localStorage.setItem("self", JSON.stringify({ name, direct }));
-  byId("welcome").hidden = true;
-  byId("app").hidden = false;
+function onStall(isStalled: boolean): void {
+  conditions.isStalled = isStalled;
+  if (running) running.draw();
+  else if (isStalled) showObstacle("Waiting for another tab", OTHER_TAB);
+}
+
+function wire(model: Model): void {
+  byId("me").onclick = () => model.refresh().then(() => showNetwork(model));
   byId("invite").onclick = () => showInvite(model);
   byId("new-group").onclick = () => newGroup(model);
   byId("settings").onclick = () => showSettings(model);
   wireChat(model);
-  addEventListener("hashchange", () => inLink() && tom.join(inLink()));
-  tom.onEvent((event) => {
-    if (event.event === "store_fails") complain("The browser cannot store anything for this page, so messages wait.");
-    if (event.event === "unreachable" && model.status.links.length === 0 && !event.reason.includes("no address")) {
-      complain(`${model.nameOf(event.peer)} cannot be reached: ${event.reason}.`);
-    }
-  });
-  await takeChallenges(model);
+  wireNavigation(model);
+  wireNotifications(model);
+  addEventListener("hashchange", () => inviteInLink() && follow(model, inviteInLink()));
 }
 
-function welcome(): void {
-  byId("welcome").hidden = false;
-  byId("ask-invite").hidden = invites().length > 0;
-  field("first-invite").required = invites().length === 0;
-  field("name").focus();
-  byId("welcome").onsubmit = async (event) => {
-    event.preventDefault();
-    const saved = await field("identity").files?.[0]?.text();
-    if (saved !== undefined && !/^[0-9a-f]{64}$/.test(saved.trim())) throw new Error("That file is no saved identity.");
-    const secret = saved === undefined ? undefined : fromHex(saved.trim());
-    const typed = field("first-invite").value.replace(/^http[^#]*#/, "");
-    byId("welcome").inert = true;
-    await start(field("name").value.trim(), !field("hide-address").checked, invites(typed), secret).finally(() => {
-      byId("welcome").inert = false;
-    });
-  };
+async function start(history: History, profile: Profile, invites: string[], secret?: Uint8Array): Promise<Model> {
+  const tom = await connect(invites, { ...profile, secret, onStall });
+  saveProfile(profile);
+  const model = new Model(tom, history, { draw, announce });
+  tom.onEvent(({ event }) => event === "bug" && tom.status().catch(showFailure));
+  await model.start();
+  running = model;
+  showScreen("app");
+  wire(model);
+  for (const invite of invitesOfHost()) tom.join(invite).catch(complain);
+  void takeChallenges(model);
+  // Some browsers agree only once the page is installed, so it asks at every start.
+  navigator.storage?.persist?.().catch(() => {});
+  return model;
+}
+
+async function arrive(history: History, { profile, invite, secret }: Arrival): Promise<void> {
+  const model = await start(history, profile, invite ? [invite] : [], secret);
+  if (invite) void follow(model, invite);
+}
+
+async function main(): Promise<void> {
+  if (!isSecureContext) throw new Error("This is no secure context.");
+  const profile = loadProfile();
+  if (await startsNewVersion()) return;
+  void keepUpToDate(() => {
+    conditions.hasUpdate = true;
+    running?.draw();
+  });
+  const history = await History.open(() => showObstacle("Waiting for another tab", OLDER_TAB));
+  if (!profile) return welcome((arrival) => arrive(history, arrival));
+  const model = await start(history, profile, []);
+  // Only now, since a wrong invite must not lock out somebody who has joined before.
+  if (inviteInLink()) void follow(model, inviteInLink());
 }
 
 addEventListener("unhandledrejection", ({ reason }) => complain(reason));
-const self = JSON.parse(localStorage.getItem("self") ?? "null");
-if (!self) welcome();
-else {
-  // A wrong invite in the link must not lock out somebody who has joined before.
-  start(self.name, self.direct, invites()).catch((error) => {
-    complain(error);
-    return start(self.name, self.direct, []);
-  });
-}
+byId("reload").onclick = () => location.reload();
+main().catch(showFailure);

@@ -1,163 +1,210 @@
-/** All that the page shows, kept up to date from the node. */
+/** All that the page shows, kept up to date from the node and the history. */
 
-import type { api, Message, Post, Tom } from "tom-sdk";
-import { History, keyOf } from "./history.js";
+import type { api, Tom } from "tom-sdk";
+import { coalesced } from "./coalesced.js";
+import { type Conversation, type Entry, orderOf } from "./history/entry.js";
+import { type History, StrangersFullError } from "./history/history.js";
+import { Recorder } from "./history/recorder.js";
+import { Transcript } from "./history/transcript.js";
+import { Names } from "./names.js";
 
-/** Only a message's recipient sees its relays, so this page tells them to the sender's page here. */
-const PATHS = "org.tom.page.paths";
-const REFRESH_MS = 500;
-const MAX_EARLY = 64;
+const REFRESH_MS = 1_000;
+const REFRESH_HIDDEN_MS = 10_000;
+const CATCH_UP_MS = 60_000;
+const GRACE_MS = 4_000;
+/** Between two readings of the history, so that a flood of messages has time to be written. */
+const REST_MS = 40;
+
+export interface View {
+  draw(model: Model): void;
+  announce(model: Model, entry: Entry): void;
+}
 
 export class Model {
-  readonly history = new History(() => this.changed());
-  readonly posts = new Map<string, Map<string, Post>>();
-  /** For each of this node's posts. */
-  readonly proofs = new Map<string, api.Proof[]>();
+  readonly names: Names;
+  readonly recorder: Recorder;
   status!: api.Status;
   peers: api.KnownPeer[] = [];
   groups: api.Group[] = [];
   transfers: api.Transfer[] = [];
-  /** An address, or a group's id. */
-  open = "";
-  /** The events that came before their message was in the history. */
-  #early: api.Event[] = [];
-  #isDrawing = false;
+  blocked: string[] = [];
+  /** Those of the open group. */
+  members: api.Member[] = [];
+  /** The open conversation. */
+  transcript: Transcript | undefined;
+  /** When the last link ended, on the clock of `performance.now`. */
+  aloneSince: number | undefined = performance.now();
+  /** Why the last dial failed. */
+  unreachable = "";
+  /** Why messages wait in the node instead of entering the history. */
+  obstacle: "strangers" | "storage" | undefined;
+  readonly refresh = coalesced(() => this.#refresh());
+  readonly reload = coalesced(() => this.#reload());
+  #snapshot = "";
 
   constructor(
     readonly tom: Tom,
-    private readonly draw: (model: Model) => void,
-  ) {}
-
-  async start(): Promise<void> {
-    await Promise.all([this.history.open(), this.tom.request({ do: "open_port", port: PATHS, public: true })]);
-    await this.refresh();
-    this.tom.onEvent((event) => this.#hear(event));
-    this.tom.onMessage((message) => this.#receive(message));
-    this.tom.onMessage((message) => this.#learnPath(message), { port: PATHS });
-    const again = () => setTimeout(() => this.refresh().finally(again), REFRESH_MS);
-    again();
-  }
-
-  /** What somebody calls themselves, or else the end of their address. A handle's first digits will do. */
-  nameOf(who: string): string {
-    if (who === this.tom.address) return "You";
-    const known = this.#known(who);
-    const address = known?.address ?? who;
-    if (known?.name) return known.name;
-    return localStorage.getItem(`name of ${who}`) ?? `Node ${address.slice(-6)}`;
-  }
-
-  postsOfOthers(group: string): number {
-    return [...(this.posts.get(group)?.values() ?? [])].filter(({ author }) => author !== this.tom.address).length;
-  }
-
-  changed(): void {
-    if (this.#isDrawing) return;
-    this.#isDrawing = true;
-    requestAnimationFrame(() => {
-      this.#isDrawing = false;
-      if (this.status) this.draw(this);
+    readonly history: History,
+    private readonly view: View,
+  ) {
+    this.names = new Names(tom.address);
+    this.recorder = new Recorder(tom, history, {
+      onNews: (entry) => view.announce(this, entry),
+      onFailure: (error) => this.#noteFailure(error),
     });
   }
 
-  async refresh(): Promise<void> {
+  async start(): Promise<void> {
+    this.history.onChange = this.reload;
+    this.tom.onEvent((event) => this.#hear(event));
+    await this.recorder.start();
+    await this.recorder.catchUp();
+    await this.refresh();
+    this.#keepRefreshing();
+    setInterval(this.recorder.catchUp, CATCH_UP_MS);
+    addEventListener("storage", () => this.draw());
+    document.addEventListener("visibilitychange", () => {
+      void this.recorder.catchUp();
+      void this.reload();
+    });
+  }
+
+  /** An address or a group's id, or nothing if the list is shown. */
+  get open(): string {
+    return this.transcript?.id ?? "";
+  }
+
+  get openGroup(): api.Group | undefined {
+    return this.groups.find(({ group }) => group === this.open);
+  }
+
+  /** A few seconds without a link are no news. */
+  get isOffline(): boolean {
+    return this.aloneSince !== undefined && (!navigator.onLine || performance.now() - this.aloneSince > GRACE_MS);
+  }
+
+  /** Invitations first, and then the latest. */
+  get conversations(): Pick<Conversation, "id" | "time" | "unread" | "last">[] {
+    const known = this.history.conversations;
+    const invitations = this.groups
+      .filter(({ state }) => state === "invited" || state === "joining")
+      .map(({ group, state }) => ({ ...known.get(group), id: group, time: 0, unread: Number(state === "invited") }));
+    const others = [...known.values()].filter(({ id }) => !invitations.some((invitation) => invitation.id === id));
+    return [...invitations, ...others.sort((a, b) => b.time - a.time)];
+  }
+
+  async show(id: string): Promise<void> {
+    this.transcript = id ? new Transcript(this.history, id) : undefined;
+    this.members = [];
+    this.draw();
+    await Promise.all([this.reload(), this.refresh()]);
+  }
+
+  draw(): void {
+    if (!this.status) return;
+    this.#updateNames();
+    this.view.draw(this);
+  }
+
+  takeWaitingMessages(): void {
+    if (!this.obstacle) return;
+    this.obstacle = undefined;
+    void this.reload().then(() => this.recorder.retry());
+  }
+
+  #noteFailure(error: unknown): void {
+    if (error instanceof StrangersFullError) this.obstacle ??= "strangers";
+    else if (error instanceof DOMException) this.obstacle = "storage";
+    else console.warn("the history has missed some news, and catches up later:", error);
+    this.draw();
+  }
+
+  #hear(event: api.Event): void {
+    if (event.event === "unreachable") this.unreachable = `${this.names.labelOf(event.peer)}: ${event.reason}.`;
+    if (event.event === "store_fails") this.obstacle = "storage";
+    if (event.event === "store_works") this.takeWaitingMessages();
+    if (event.event !== "message" && event.event !== "traced") void this.#refreshQuietly();
+  }
+
+  /** It fails while the node moves to another tab. */
+  #refreshQuietly(): Promise<void> {
+    return this.refresh().catch((error) => this.#noteFailure(error));
+  }
+
+  #keepRefreshing(): void {
+    const again = () => this.#refreshQuietly().then(() => this.#keepRefreshing());
+    setTimeout(again, document.hidden ? REFRESH_HIDDEN_MS : REFRESH_MS);
+  }
+
+  async #refresh(): Promise<void> {
     const { tom } = this;
-    [this.status, this.peers, this.groups, this.transfers] = await Promise.all([
+    [this.status, this.peers, this.groups, this.transfers, this.blocked] = await Promise.all([
       tom.status(),
       tom.peers(),
       tom.groups(),
       tom.files.list(),
+      tom.request({ do: "blocked" }),
     ]);
-    for (const { group, state } of this.groups)
-      if (state === "member" && !this.posts.has(group)) void this.#follow(group);
-    this.#keepNames();
-    for (const file of this.transfers) {
-      const entry = { id: file.id, peer: file.peer, mine: file.outgoing, time: Date.now(), file };
-      if (this.history.entries.has(keyOf(entry))) void this.history.change(keyOf(entry), { file });
-      else if (!file.outgoing && file.state === "offered") void this.history.add({ ...entry, unread: true });
+    const group = this.openGroup;
+    const members = group?.state === "member" ? await tom.group(group.group).members() : [];
+    if (group?.group === this.open) this.members = members;
+    if (this.status.links.length === 0) this.aloneSince ??= performance.now();
+    else this.aloneSince = undefined;
+    this.#drawIfChanged();
+    await this.recorder.noteGroups(this.groups);
+    await this.recorder.noteTransfers(this.transfers);
+  }
+
+  /** Drawing every second would cost a phone's battery. */
+  #drawIfChanged(): void {
+    const { status, peers, groups, transfers, blocked, members, obstacle } = this;
+    const links = status.links.map(({ peer, transport }) => [peer, transport]);
+    const minute = Math.floor(Date.now() / 60_000);
+    const state = [links, status.twin, this.isOffline, navigator.onLine, obstacle, minute];
+    const snapshot = JSON.stringify([state, peers, groups, transfers, blocked, members]);
+    if (snapshot !== this.#snapshot) this.draw();
+    this.#snapshot = snapshot;
+  }
+
+  async #reload(): Promise<void> {
+    await Promise.all([this.history.loadConversations(), this.transcript?.load()]);
+    this.draw();
+    await this.#markRead();
+    // A hidden tab's timers are slow, and its title has to be right.
+    if (!document.hidden) await new Promise((resolve) => setTimeout(resolve, REST_MS));
+  }
+
+  /** Only a message that is on the page gets a read receipt. */
+  async #markRead(): Promise<void> {
+    const { transcript } = this;
+    const { unread = 0, readUpTo } = this.history.conversations.get(this.open) ?? {};
+    const last = transcript?.entries.at(-1);
+    if (!transcript || !last || transcript.hasLater || unread === 0 || document.hidden) return;
+    for (const { id, peer, mine, time, post, file } of transcript.entries) {
+      if (mine || post || file || time <= Number(readUpTo ?? 0)) continue;
+      // The node may have forgotten an old one.
+      this.tom.markRead({ from: peer, id }).catch(() => {});
     }
-    this.changed();
+    await this.history.markRead(transcript.id, orderOf(last), unread);
   }
 
-  /** The history outlives the peer records that name its people and relays. */
-  #keepNames(): void {
-    const named = [...this.history.entries.values()].flatMap(({ peer, relays = [], path }) => [
-      peer,
-      ...relays.map(({ relay }) => relay),
-      ...(path?.attempts ?? []).map(({ neighbour }) => neighbour),
-    ]);
-    for (const who of new Set(named)) {
-      const name = this.#known(who)?.name;
-      if (name) localStorage.setItem(`name of ${who}`, name);
-    }
+  #updateNames(): void {
+    const conversations = [...this.history.conversations.values()];
+    const titles = new Map(conversations.map(({ id, title = "" }) => [id, title]));
+    for (const { group, name } of this.groups) titles.set(group, name);
+    const entries = this.transcript?.entries ?? [];
+    const named = new Set([...conversations.map(({ id }) => id), ...entries.flatMap(namedIn)]);
+    const others = [...this.peers, ...this.members].map(({ address }) => address);
+    this.names.update(this.peers, titles, new Set([...named, ...others, ...titles.keys()]));
+    for (const who of named) this.names.keep(who);
   }
+}
 
-  #known(who: string): api.KnownPeer | undefined {
-    return this.peers.find(({ address, handle }) => address === who || handle.startsWith(who));
-  }
-
-  async send(peer: string, text: string): Promise<void> {
-    const id = await this.tom.submit(peer, text, { trace: true });
-    const added = this.history.add({ id, peer, mine: true, time: Date.now(), text, state: "pending" });
-    for (const event of this.#early.splice(0)) void this.#hear(event);
-    await added;
-  }
-
-  async #receive({ id, from, text, neighbour, relays }: Message): Promise<void> {
-    // `tom trace` sends empty ones.
-    if (!text) return;
-    await this.history.add({ id, peer: from, mine: false, time: Date.now(), text, neighbour, relays, unread: true });
-    if (relays.length === 0) return;
-    this.tom.submit(from, JSON.stringify({ id, relays }), { port: PATHS, life_s: 60, quiet: true }).catch(() => {});
-  }
-
-  async #learnPath({ from, text }: Message): Promise<void> {
-    try {
-      const { id, relays } = JSON.parse(text);
-      const plain = (it: api.Relay) => ({ relay: String(it.relay).slice(0, 8), held_ms: Number(it.held_ms) });
-      if (this.history.entries.get(id)?.peer === from)
-        await this.history.change(id, { relays: relays.slice(0, 8).map(plain) });
-    } catch {
-      // Anybody can write to the port.
-    }
-  }
-
-  async #hear(event: api.Event): Promise<void> {
-    if (event.event === "proven") await this.#readProofs(event.group, event.id);
-    if (event.event !== "message" && event.event !== "kept") return;
-    if (!this.history.entries.has(event.id)) this.#early = [...this.#early.slice(-MAX_EARLY), event];
-    else if (event.event === "kept") await this.history.change(event.id, { holders: event.holders });
-    else {
-      void this.history.change(event.id, { state: event.state });
-      const path = event.state !== "read" && (await this.tom.request({ do: "path", id: event.id }));
-      if (path) await this.history.change(event.id, { path });
-    }
-  }
-
-  async #readProofs(group: string, post: string): Promise<void> {
-    // A change of the members is proven like a post, but is not shown.
-    this.proofs.set(
-      post,
-      await this.tom
-        .group(group)
-        .proofs(post)
-        .catch(() => []),
-    );
-    this.changed();
-  }
-
-  async #follow(group: string): Promise<void> {
-    const posts = new Map<string, Post>();
-    this.posts.set(group, posts);
-    try {
-      for await (const post of this.tom.group(group).posts()) {
-        posts.set(post.id, post);
-        if (post.author === this.tom.address) await this.#readProofs(group, post.id);
-        this.changed();
-      }
-    } catch {
-      // This node has left it.
-      this.posts.delete(group);
-    }
-  }
+function namedIn({ post, proofs = [], relays = [], path }: Entry): string[] {
+  return [
+    ...(post ? [post.author] : []),
+    ...proofs.map(({ address }) => address),
+    ...relays.map(({ relay }) => relay),
+    ...(path?.attempts ?? []).map(({ neighbour }) => neighbour),
+  ];
 }

@@ -1,7 +1,8 @@
 /** Snake for two, over a stream. The challenger runs the game, and the other tab only steers. */
 
 import type { Stream } from "tom-sdk";
-import { button, dialog, el } from "./dom.js";
+import { dialog } from "./dialogs/dialog.js";
+import { button, el } from "./dom.js";
 import type { Model } from "./model.js";
 
 const SERVICE = "org.tom.page.snake";
@@ -92,7 +93,9 @@ function board(title: string, player: number, steer: (direction: number) => void
 
 export async function challenge(model: Model, peer: string): Promise<void> {
   const game = new Game();
-  const { made, note, show } = board(`Snake with ${model.nameOf(peer)}`, 0, (direction) => game.steer(0, direction));
+  const { made, note, show } = board(`Snake with ${model.names.labelOf(peer)}`, 0, (direction) =>
+    game.steer(0, direction),
+  );
   try {
     const { readable, writable } = await model.tom.openStream(SERVICE, { to: [peer] });
     const [reader, writer] = [readable.getReader(), writable.getWriter()];
@@ -133,7 +136,7 @@ export async function takeChallenges(model: Model): Promise<void> {
   let quietUntil = 0;
   function ask(stream: Stream): void {
     if (document.querySelector("dialog") || performance.now() < quietUntil) return void stream.readable.cancel();
-    const name = model.nameOf(stream.peer);
+    const name = model.names.labelOf(stream.peer);
     const asked = dialog(
       `${name} wants to play Snake`,
       [],

@@ -1,0 +1,28 @@
+/** Invites, as they come in the page's link or from its host. */
+
+import type { Model } from "../model.js";
+import { show } from "./navigation.js";
+
+export const inviteInLink = () => location.hash.slice(1);
+
+export function invitesOfHost(): string[] {
+  const named = document.querySelector<HTMLMetaElement>("meta[name=tom-invites]")?.content ?? "";
+  return named.split(/\s+/).filter((invite) => invite !== "");
+}
+
+/** Takes a whole link too. */
+export const bare = (pasted: string) => pasted.trim().replace(/^http[^#]*#/, "");
+
+/** For a greeting before there is a node. */
+export const claimedName = (invite: string) => new URLSearchParams(invite.split("?")[1]).get("name");
+
+/** Joins, and opens the conversation with whoever made the invite. */
+export async function follow(model: Model, pasted: string): Promise<void> {
+  const { address, name } = await model.tom.request({ do: "join", invite: bare(pasted) });
+  // Otherwise every reload would open that conversation.
+  history.replaceState(history.state, "", location.pathname + location.search);
+  await model.history.choose(address, { hasInvited: true });
+  await model.reload();
+  model.names.keep(address, name ?? undefined);
+  show(model, address);
+}

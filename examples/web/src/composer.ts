@@ -1,0 +1,103 @@
+/** Where the user writes. Each conversation has its own draft, in all tabs. */
+
+import { byId } from "./dom.js";
+import { isGroup } from "./history/entry.js";
+import type { Model } from "./model.js";
+
+const box = () => byId<HTMLTextAreaElement>("text");
+
+export const draftFor = (id: string) => localStorage.getItem(`draft for ${id}`) ?? "";
+
+function saveDraft(id: string, text: string): void {
+  if (text) localStorage.setItem(`draft for ${id}`, text);
+  else localStorage.removeItem(`draft for ${id}`);
+}
+
+function fill(text: string): void {
+  if (box().value !== text) box().value = text;
+  box().style.height = "";
+  if (text) box().style.height = `${box().scrollHeight + 2}px`;
+}
+
+export const showDraft = ({ open }: Model) => fill(draftFor(open));
+
+/** The text stays the stored draft until the node has it. */
+async function send(model: Model, to: string, text: string): Promise<void> {
+  try {
+    if (!text.isWellFormed()) throw new Error("it has half of a character");
+    await (isGroup(to) ? model.tom.group(to).post(text) : model.recorder.send(to, text));
+  } catch (error) {
+    const later = draftFor(to);
+    saveDraft(to, later === text || !later ? text : `${text}\n${later}`);
+    showDraft(model);
+    throw new Error(`Not sent: ${(error as Error).message}.`);
+  }
+  const isTypedAgain = model.open === to && box().value === text;
+  if (draftFor(to) === text && !isTypedAgain) saveDraft(to, "");
+  model.takeWaitingMessages();
+}
+
+async function sendFiles(model: Model, files: File[]): Promise<void> {
+  const to = model.open;
+  if (byId("composer").hidden) throw new Error("Nothing can be sent in this conversation.");
+  for (const file of files) await (isGroup(to) ? model.recorder.postFile(to, file) : model.recorder.offer(to, file));
+}
+
+function wireFiles(model: Model, onSend: () => void): void {
+  const chat = byId("chat");
+  const picker = byId<HTMLInputElement>("picker");
+  const take = (files: FileList | null | undefined) => {
+    void sendFiles(model, [...(files ?? [])]);
+    onSend();
+  };
+  byId("attach").onclick = () => picker.click();
+  picker.onchange = () => {
+    take(picker.files);
+    picker.value = "";
+  };
+  box().onpaste = (event) => {
+    const { files, types = [] } = event.clipboardData ?? {};
+    // An office program adds a picture of the text that was copied.
+    if (!files?.length || (types.includes("text/plain") && types.includes("text/html"))) return;
+    event.preventDefault();
+    take(files);
+  };
+  chat.ondragleave = () => chat.classList.remove("dropping");
+  chat.ondragover = (event) => {
+    if (!event.dataTransfer?.types.includes("Files")) return;
+    event.preventDefault();
+    chat.classList.add("dropping");
+  };
+  chat.ondrop = (event) => {
+    chat.classList.remove("dropping");
+    if (!event.dataTransfer?.files.length) return;
+    event.preventDefault();
+    take(event.dataTransfer.files);
+  };
+}
+
+export function wireComposer(model: Model, onSend: () => void): void {
+  const form = byId<HTMLFormElement>("composer");
+  form.onsubmit = (event) => {
+    event.preventDefault();
+    const text = box().value;
+    if (text.trim() === "") return;
+    fill("");
+    void send(model, model.open, text);
+    onSend();
+  };
+  box().oninput = () => {
+    fill(box().value);
+    saveDraft(model.open, box().value);
+  };
+  box().onkeydown = (event) => {
+    // The Enter of Android's keyboard has no code. It makes a new line, since there is no Shift to hold.
+    if (event.key !== "Enter" || !event.code || event.shiftKey || event.isComposing) return;
+    event.preventDefault();
+    form.requestSubmit();
+  };
+  addEventListener("storage", ({ key }) => {
+    if (key === null || key === `draft for ${model.open}`) showDraft(model);
+  });
+  wireFiles(model, onSend);
+}

@@ -1,0 +1,43 @@
+/** What the user can do about a person or a conversation. */
+
+import { button, type Child, el, row, small } from "../dom.js";
+import { clearConversation } from "../history/clear.js";
+import type { Model } from "../model.js";
+import { challenge } from "../snake.js";
+import { dialog, fieldWithButton } from "./dialog.js";
+
+export function renameField(model: Model, id: string, done: () => void): Child {
+  const name = el("input", { value: model.names.petnameOf(id), placeholder: model.names.claimOf(id) });
+  return fieldWithButton("A private name", name, "Rename", () => {
+    model.names.setPetname(id, name.value.trim());
+    model.draw();
+    done();
+  });
+}
+
+export const clearButton = (model: Model, id: string, done: () => void) =>
+  button("Clear conversation", async () => (await clearConversation(model, id)) && done());
+
+export async function setBlocked(model: Model, address: string, isBlocked: boolean): Promise<void> {
+  await model.tom.request({ do: isBlocked ? "block" : "unblock", address });
+  await model.refresh();
+}
+
+export function showPerson(model: Model, address: string): void {
+  const close = () => made.close();
+  const isBlocked = model.blocked.includes(address);
+  function play(): Promise<void> {
+    close();
+    return challenge(model, address);
+  }
+  const made = dialog(model.names.labelOf(address), [
+    renameField(model, address, close),
+    el("label", {}, "Their address", el("input", { value: address, readOnly: true })),
+    small("Somebody who is blocked reaches you no more, gets no proofs, and is not told."),
+    row(
+      button(isBlocked ? "Unblock" : "Block", () => setBlocked(model, address, !isBlocked).then(close)),
+      clearButton(model, address, close),
+      !isBlocked && button("Play Snake", play),
+    ),
+  ]);
+}

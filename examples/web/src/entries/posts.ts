@@ -1,0 +1,54 @@
+/** A post in a group. */
+
+import type { api } from "tom-sdk";
+import { button, type Child, el, row, small } from "../dom.js";
+import { type Entry, type PostDetails, timeOfWriting } from "../history/entry.js";
+import type { Model } from "../model.js";
+import type { Names } from "../names.js";
+import { stamp } from "../words.js";
+import { fileTitle, progress, saveButton } from "./files.js";
+import { preview } from "./pictures.js";
+import { linkedText } from "./text.js";
+
+function stateOf({ proofs, state }: Entry): HTMLElement {
+  const isOver = state === "expired";
+  if (!proofs)
+    return el("span", { className: isOver ? "wrong" : "" }, isOver ? "No proof was recorded" : "No proof yet");
+  if (proofs.length === 0) return el("span", { className: "wrong" }, "Reaches nobody: you were the only member");
+  const proven = proofs.filter((proof) => proof.proven).length;
+  const share = `${proven} of ${proofs.length}`;
+  if (proven === proofs.length) return el("span", { className: "proven" }, `✓ Proven by ${share}`);
+  return isOver
+    ? el("span", { className: "wrong" }, `Expired, proven by ${share}`)
+    : el("span", {}, `Proven by ${share}`);
+}
+
+function proofsOf(names: Names, entry: Entry): HTMLElement {
+  const line = ({ address, proven }: api.Proof) =>
+    el("li", {}, names.tagOf(address), proven ? ": proven" : ": no proof");
+  const summary = el("summary", {}, stamp(timeOfWriting(entry)), " · ", stateOf(entry));
+  return el("details", {}, summary, el("ul", {}, ...(entry.proofs ?? []).map(line)));
+}
+
+function fileOf(model: Model, entry: Entry, { expires }: PostDetails, file: api.PostedFile): Child[] {
+  // By its folder, since a sender chooses the name.
+  const folder = `${model.tom.files.folderFor(entry.id, undefined)}/`;
+  const transfer = model.transfers.findLast(({ outgoing, path }) => !outgoing && path?.startsWith(folder));
+  const path = entry.saved ?? (transfer?.state === "done" ? transfer.path : undefined);
+  const head = [preview(path, file), fileTitle(file)];
+  if (entry.mine) return head;
+  if (path) return [...head, row(saveButton(model.tom, path))];
+  if (transfer?.state === "moving") return [...head, progress(transfer)];
+  if (1_000 * expires <= Date.now()) return [...head, el("p", { className: "wrong" }, "It can no longer be fetched.")];
+  return [...head, row(button("Fetch", () => model.recorder.fetchFile(entry), "primary"))];
+}
+
+export function postBody(model: Model, entry: Entry, post: PostDetails): Child[] {
+  const body = post.file ? fileOf(model, entry, post, post.file) : [linkedText(entry.text ?? "")];
+  if (entry.mine) return [...body, proofsOf(model.names, entry)];
+  return [
+    el("strong", { className: "author" }, model.names.tagOf(post.author)),
+    ...body,
+    small(stamp(timeOfWriting(entry))),
+  ];
+}

@@ -1,0 +1,18 @@
+/** Other people's text, with its web addresses as links. */
+
+import { type Child, el } from "../dom.js";
+
+/** Without what could reverse or hide a part of it, and without the punctuation behind it. */
+const WEB_ADDRESS = /(\bhttps?:\/\/[^\s<>"\p{C}]*[^\s<>"\p{C}.,:;!?'([\]])/iu;
+
+function link(text: string): Child[] {
+  // The bracket may close one that was opened before the address.
+  const address = text.includes("(") ? text : text.replace(/\)$/, "");
+  const anchor = el("a", { href: address, target: "_blank", rel: "noopener noreferrer", dir: "ltr" }, address);
+  return [anchor, text.slice(address.length)];
+}
+
+export function linkedText(text: string): HTMLElement {
+  const parts = text.split(WEB_ADDRESS).flatMap((part, at) => (at % 2 === 1 ? link(part) : [part]));
+  return el("p", { dir: "auto" }, ...parts);
+}

@@ -1,0 +1,43 @@
+/** Clears conversations with all that belongs to them, after a question. */
+
+import { ask } from "../dialogs/dialog.js";
+import type { Model } from "../model.js";
+
+/** The keys in localStorage that say whom the user has talked to, or what they were about to write. */
+const TRACES = /^(draft for|name of|seen in) /;
+const STAYS =
+  "What is under way is still sent, and the node keeps a group's posts until they are a day old. Blocks, groups and " +
+  "your names for people stay.";
+
+async function removeTraces({ tom, transfers }: Model, isCleared: (id: string) => boolean): Promise<void> {
+  for (const key of Object.keys(localStorage)) {
+    if (TRACES.test(key) && isCleared(key.replace(TRACES, ""))) localStorage.removeItem(key);
+  }
+  // Other tabs get this event from the browser.
+  dispatchEvent(new StorageEvent("storage"));
+  const running = transfers.filter(({ peer, state }) => isCleared(peer) && state !== "done" && state !== "cancelled");
+  await Promise.allSettled(running.map(({ id }) => tom.files.cancel(id)));
+}
+
+export async function clearConversation(model: Model, id: string): Promise<boolean> {
+  const text = `Its messages and files are deleted from this browser, in every tab. ${STAYS}`;
+  if (!(await ask("Clear this conversation?", text, "Clear"))) return false;
+  await removeTraces(model, (other) => other === id);
+  for (const { file, saved } of await model.history.clear(id)) {
+    const path = saved ?? file?.path;
+    if (path) await model.tom.files.remove(path);
+  }
+  model.takeWaitingMessages();
+  return true;
+}
+
+export async function clearAll(model: Model): Promise<boolean> {
+  const text = `All messages, posts, drafts and files are deleted from this browser, in every tab. ${STAYS}`;
+  if (!(await ask("Clear all history?", text, "Clear"))) return false;
+  await removeTraces(model, () => true);
+  await model.history.clearAll();
+  await model.tom.files.remove("/received");
+  await model.tom.files.remove("/added");
+  model.takeWaitingMessages();
+  return true;
+}

@@ -1,0 +1,114 @@
+/** What the history consists of. */
+
+import type { api } from "tom-sdk";
+
+/** An entry's place in its conversation: its `time`, or a post's `order`. */
+export type Order = number | string;
+
+/** `unknown`: the node has finished with the message, and the page was not there to learn how. */
+export type State = api.State | "unknown";
+
+export interface PostDetails {
+  author: string;
+  order: string;
+  /** In Unix seconds. */
+  expires: number;
+  file: api.PostedFile | null;
+}
+
+/** A message, an offer of a file, or a post. */
+export interface Entry {
+  /** That of the message, the transfer or the post. */
+  id: string;
+  /** The conversation: an address, or a group's id. */
+  peer: string;
+  mine: boolean;
+  /** When it entered the history, or just behind the entry before it. */
+  time: number;
+  /** When it was written, if that was elsewhere. */
+  written?: number;
+  /** Set while its state can change. An index takes no booleans. */
+  unsettled?: 1;
+  text?: string;
+  file?: api.Transfer;
+  state?: State;
+  holders?: number;
+  path?: api.Path | null;
+  /** The last node on the way of a message that has come. */
+  neighbour?: string;
+  relays?: api.Relay[];
+  post?: PostDetails;
+  proofs?: api.Proof[];
+  /** Where this browser has the file of a post. */
+  saved?: string;
+}
+
+export interface Conversation {
+  /** An address, or a group's id. */
+  id: string;
+  /** When something last happened in it. */
+  time: number;
+  last?: { order: Order; mine: boolean; text: string };
+  unread: number;
+  readUpTo?: Order;
+  /** Whether the user has written in it, joined it, or followed its invite. */
+  isChosen: boolean;
+  /** Roughly what it takes on the disk. */
+  bytes: number;
+  /** A group's name. */
+  title?: string;
+  hasInvited?: boolean;
+}
+
+const PREVIEW_LENGTH = 120;
+const BYTES_OF_ENTRY = 300;
+/** Far more than it takes, so that strangers' bytes also limit their number. */
+const BYTES_OF_CONVERSATION = 64_000;
+/** In milliseconds. */
+const LEAST_STEP = 1 / 64;
+
+/** A sender chooses its ids, so they must not meet those of this tab's messages. */
+export const keyOf = ({ id, peer, mine, post }: Pick<Entry, "id" | "peer" | "mine" | "post">) =>
+  mine && !post ? id : `${peer}/${id}`;
+
+export const isGroup = (conversation: string) => !conversation.startsWith("tom1");
+
+export const orderOf = ({ post, time }: Entry): Order => post?.order ?? time;
+
+export const timeOfWriting = ({ written, time }: Entry) => written ?? time;
+
+export const isProven = ({ state }: Pick<Entry, "state">) => state === "delivered" || state === "read";
+
+export const textOf = ({ text, file, post }: Entry) => (file ?? post?.file)?.name ?? text ?? "";
+
+export function isSettled(entry: Entry): boolean {
+  const { file, mine, post, proofs, state } = entry;
+  if (file) return file.state === "done" || file.state === "cancelled" || state === "expired";
+  if (!mine || state === "expired") return true;
+  return post ? !!proofs?.every(({ proven }) => proven) : isProven(entry);
+}
+
+export const marked = (entry: Entry): Entry => ({ ...entry, unsettled: isSettled(entry) ? undefined : 1 });
+
+export const newConversation = (id: string, time: number): Conversation => ({
+  id,
+  time,
+  unread: 0,
+  isChosen: false,
+  bytes: BYTES_OF_CONVERSATION,
+});
+
+/** Now, but behind the last entry even if the clock was set back. */
+export const nextTime = ({ time }: Conversation): number => Math.max(Date.now(), time + LEAST_STEP);
+
+/** Counts a new entry. */
+export function include(conversation: Conversation, entry: Entry, isUnread: boolean): void {
+  const { mine } = entry;
+  const order = orderOf(entry);
+  conversation.time = Math.max(conversation.time, entry.time);
+  conversation.bytes += BYTES_OF_ENTRY + 2 * textOf(entry).length;
+  conversation.isChosen ||= mine || !!entry.post;
+  if (isUnread) conversation.unread++;
+  if (conversation.last && conversation.last.order > order) return;
+  conversation.last = { order, mine, text: textOf(entry).slice(0, PREVIEW_LENGTH) };
+}

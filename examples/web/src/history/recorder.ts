@@ -1,0 +1,205 @@
+/** Writes what the node reports into the history, and catches up on what it has reported to nobody. */
+
+import type { api, Message, Post, Tom } from "tom-sdk";
+import { coalesced } from "../coalesced.js";
+import { type Entry, isProven, keyOf, type State } from "./entry.js";
+import type { History, NewEntry } from "./history.js";
+
+/** Only a message's recipient sees its relays, so this page tells them to the sender's page here. */
+const PATHS = "org.tom.page.paths";
+const MAX_RELAYS = 8;
+/** How long a node tries to deliver a message. */
+const LIFE_MS = 86_100_000;
+/** A message's state only moves on. A proof may come after the expiry. */
+const STATES: State[] = ["unknown", "pending", "sent", "relayed", "passed", "expired", "delivered", "read"];
+
+export interface Listener {
+  onNews(entry: Entry): void;
+  /** Something could not be written. A message then waits in the node, until {@link Recorder.retry}. */
+  onFailure(error: unknown): void;
+}
+
+const advance =
+  (state: State) =>
+  ({ state: known = "pending" }: Entry) => ({ state: STATES.indexOf(state) > STATES.indexOf(known) ? state : known });
+
+export class Recorder {
+  /** Compares each entry that is still under way with what the node knows of it. */
+  readonly catchUp = coalesced(() => this.#catchUp().catch(this.listener.onFailure));
+  readonly #followed = new Set<string>();
+  /** How each transfer looked when it was last recorded. */
+  #transfers = new Map<string, string>();
+  #stopReading = () => {};
+
+  constructor(
+    private readonly tom: Tom,
+    private readonly history: History,
+    private readonly listener: Listener,
+  ) {}
+
+  async start(): Promise<void> {
+    this.tom.onEvent((event) => this.#hear(event).catch(this.listener.onFailure));
+    this.tom.onMessage((message) => this.#learnPath(message), { port: PATHS });
+    this.retry();
+    await this.tom.request({ do: "open_port", port: PATHS, public: true });
+  }
+
+  /** Takes the messages that wait in the node. */
+  retry(): void {
+    this.#stopReading();
+    this.#stopReading = this.tom.onMessage((message) => this.#receive(message));
+  }
+
+  /** Throws only if the message is not under way. */
+  async send(peer: string, text: string): Promise<void> {
+    const id = await this.tom.submit(peer, text, { trace: true });
+    await this.#addOwn({ id, peer, mine: true, text, state: "pending" });
+  }
+
+  async offer(peer: string, source: File): Promise<void> {
+    const file = await this.tom.files.offer(peer, source);
+    await this.#addOwn({ id: file.id, peer, mine: true, file });
+  }
+
+  async postFile(group: string, source: File): Promise<void> {
+    const saved = await this.tom.files.pathOf(source);
+    const entry = this.#entryOf(group, { ...(await this.tom.group(group).postFile(saved)), text: "" });
+    await this.history.add(entry);
+    await this.history.change(keyOf(entry), () => ({ saved }));
+  }
+
+  async fetchFile(entry: Entry): Promise<void> {
+    const { path } = await this.tom.group(entry.peer).fetchFile(entry.id);
+    await this.history.change(keyOf(entry), () => ({ saved: path ?? undefined }));
+  }
+
+  async noteTransfers(transfers: api.Transfer[]): Promise<void> {
+    const before = this.#transfers;
+    this.#transfers = new Map(transfers.map((file) => [file.id, JSON.stringify(file)]));
+    for (const file of transfers.filter(({ id }) => before.get(id) !== this.#transfers.get(id))) {
+      const entry = { id: file.id, peer: file.peer, mine: file.outgoing, file };
+      if (!file.outgoing && file.state === "offered") await this.#add(entry).catch(this.listener.onFailure);
+      await this.history.change(keyOf(entry), () => ({ file }));
+    }
+  }
+
+  async noteGroups(groups: api.Group[]): Promise<void> {
+    for (const { group, name } of groups.filter(({ state }) => state === "member")) {
+      if (!this.#followed.has(group)) void this.#follow(group);
+      if (this.history.conversations.get(group)?.title !== name) await this.history.choose(group, { title: name });
+    }
+  }
+
+  async #add(fresh: NewEntry, isUnread = !fresh.mine): Promise<void> {
+    const entry = await this.history.add(fresh, isUnread);
+    if (entry && isUnread) this.listener.onNews(entry);
+  }
+
+  /** Its first events have come before there was an entry for them. */
+  async #addOwn(entry: NewEntry): Promise<void> {
+    await this.history.add(entry).catch(this.listener.onFailure);
+    void this.catchUp();
+  }
+
+  async #receive({ id, from, text, written, neighbour, relays }: Message): Promise<void> {
+    // `tom trace` sends empty ones.
+    if (!text) return;
+    try {
+      await this.#add({ id, peer: from, mine: false, written: 1_000 * written, text, neighbour, relays });
+    } catch (error) {
+      this.listener.onFailure(error);
+      throw error;
+    }
+    if (relays.length === 0) return;
+    const options = { port: PATHS, life_s: 60, quiet: true };
+    this.tom.submit(from, JSON.stringify({ id, relays }), options).catch(() => {});
+  }
+
+  async #learnPath({ from, text }: Message): Promise<void> {
+    try {
+      const told = JSON.parse(text);
+      const plain = ({ relay, held_ms }: api.Relay) => ({ relay: String(relay).slice(0, 8), held_ms: Number(held_ms) });
+      const relays = told.relays.slice(0, MAX_RELAYS).map(plain);
+      await this.history.change(String(told.id), ({ peer, mine }) => (mine && peer === from ? { relays } : {}));
+    } catch {
+      // Anybody can write to the port.
+    }
+  }
+
+  async #hear(event: api.Event): Promise<void> {
+    if (event.event === "proven" || event.event === "missed") await this.catchUp();
+    if (event.event === "kept") await this.history.change(event.id, () => ({ holders: event.holders }));
+    if (event.event !== "message") return;
+    await this.history.change(event.id, advance(event.state));
+    if (event.state !== "read") await this.#readPath(event.id);
+  }
+
+  /** Returns whether the node still knows the message. */
+  async #readPath(id: string): Promise<boolean> {
+    const path = await this.tom.request({ do: "path", id });
+    if (path) await this.history.change(id, (entry) => ({ ...advance(path.state)(entry), path }));
+    return !!path;
+  }
+
+  async #catchUp(): Promise<void> {
+    // The entries first: each of them is then in the node's lists, or has ended.
+    const entries = await this.history.unsettled();
+    if (entries.length === 0) return;
+    const [outbox, transfers] = await Promise.all([this.tom.request({ do: "outbox" }), this.tom.files.list()]);
+    for (const entry of entries) {
+      const isSame = ({ id }: { id: string }) => id === entry.id;
+      if (entry.post) await this.#catchUpOnPost(entry, entry.post.expires);
+      else if (entry.file) await this.#catchUpOnFile(entry, transfers.find(isSame));
+      else await this.#catchUpOnMessage(entry, outbox.find(isSame));
+    }
+  }
+
+  async #catchUpOnMessage({ id, time, state, holders = 0 }: Entry, waiting: api.Unsettled | undefined): Promise<void> {
+    if (waiting) {
+      if (waiting.state === state && waiting.holders === holders) return;
+      await this.history.change(id, (entry) => ({ ...advance(waiting.state)(entry), holders: waiting.holders }));
+      await this.#readPath(id);
+    } else if (!(await this.#readPath(id))) {
+      const end = Date.now() - time >= LIFE_MS ? "expired" : "unknown";
+      await this.history.change(id, (entry) => (isProven(entry) || entry.state === "expired" ? {} : { state: end }));
+    }
+  }
+
+  async #catchUpOnFile(entry: Entry, file: api.Transfer | undefined): Promise<void> {
+    await this.history.change(keyOf(entry), () => (file ? { file } : { state: "expired" }));
+  }
+
+  async #catchUpOnPost(entry: Entry, expires: number): Promise<void> {
+    const group = this.tom.group(entry.peer);
+    // The node refuses if it has no such post any more.
+    const proofs = await group.proofs(entry.id).catch((error) => (error.input ? undefined : Promise.reject(error)));
+    const isOver = !proofs || 1_000 * expires <= Date.now();
+    await this.history.change(keyOf(entry), (known) => ({
+      proofs: proofs ?? known.proofs,
+      state: isOver ? "expired" : undefined,
+    }));
+  }
+
+  #entryOf(peer: string, { id, author, written, order, expires, file, text }: Omit<Post, "data">): NewEntry {
+    const mine = author === this.tom.address;
+    return { id, peer, mine, written: 1_000 * written, text, post: { author, order, expires, file } };
+  }
+
+  async #follow(group: string): Promise<void> {
+    this.#followed.add(group);
+    // The page of release 0.3 kept no posts, and counted those that were read.
+    let seen = Number(localStorage.getItem(`seen in ${group}`));
+    localStorage.removeItem(`seen in ${group}`);
+    try {
+      for await (const post of this.tom.group(group).posts()) {
+        const entry = this.#entryOf(group, post);
+        if (entry.mine) await this.#addOwn(entry);
+        else await this.#add(entry, --seen < 0);
+      }
+    } catch (error) {
+      // Any other error says that this node has left the group.
+      if (error instanceof DOMException) this.listener.onFailure(error);
+    }
+    this.#followed.delete(group);
+  }
+}

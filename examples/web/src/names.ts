@@ -1,0 +1,71 @@
+/** What the page calls people. Anybody may claim any name, so a mark stands beside it: the end of the address. */
+
+import type { api } from "tom-sdk";
+import { el } from "./dom.js";
+
+const MARK = 6;
+/** Somebody can try keys until a short mark is the same as another's, but not a long one. */
+const LONG_MARK = 16;
+
+export class Names {
+  #peers: api.KnownPeer[] = [];
+  #groups = new Map<string, string>();
+  #sharedMarks = new Set<string>();
+
+  constructor(private readonly own: string) {}
+
+  /** `shown` has all addresses and ids that the page may show. */
+  update(peers: api.KnownPeer[], groups: Map<string, string>, shown: Set<string>): void {
+    this.#peers = peers;
+    this.#groups = groups;
+    const marks = [...shown].map((id) => id.slice(-MARK)).sort();
+    this.#sharedMarks = new Set(marks.filter((mark, at) => mark === marks[at + 1]));
+  }
+
+  /** `who` is an address, a group's id, or the first digits of a handle. */
+  nameOf(who: string): string {
+    if (who === this.own) return "You";
+    return this.petnameOf(this.#known(who)?.address ?? who) || this.claimOf(who);
+  }
+
+  claimOf(who: string): string {
+    return this.#groups.get(who) || this.#known(who)?.name || localStorage.getItem(`name of ${who}`) || "Node";
+  }
+
+  petnameOf(id: string): string {
+    return localStorage.getItem(`petname of ${id}`) ?? "";
+  }
+
+  setPetname(id: string, name: string): void {
+    if (name) localStorage.setItem(`petname of ${id}`, name);
+    else localStorage.removeItem(`petname of ${id}`);
+  }
+
+  /** A group has one only while another has its name. */
+  markOf(who: string): string {
+    const isNamesake = ([id, title]: [string, string]) => id !== who && !!title && this.nameOf(id) === this.nameOf(who);
+    if (this.#groups.get(who) && ![...this.#groups].some(isNamesake)) return "";
+    const id = this.#known(who)?.address ?? who;
+    return `…${id.slice(this.#sharedMarks.has(id.slice(-MARK)) ? -LONG_MARK : -MARK)}`;
+  }
+
+  /** The name and the mark, as text. The isolate keeps a name's direction from reaching its mark. */
+  labelOf(who: string): string {
+    return `\u2068${this.nameOf(who)}\u2069 ${this.markOf(who)}`.trim();
+  }
+
+  /** The name and the mark, for the page. */
+  tagOf(who: string): HTMLElement {
+    const mark = who !== this.own && el("small", {}, this.markOf(who));
+    return el("span", { className: "tag" }, el("bdi", {}, this.nameOf(who)), " ", mark);
+  }
+
+  /** The history outlives the peer records that name its people and relays. */
+  keep(who: string, name = this.#known(who)?.name): void {
+    if (name && localStorage.getItem(`name of ${who}`) !== name) localStorage.setItem(`name of ${who}`, name);
+  }
+
+  #known(who: string): api.KnownPeer | undefined {
+    return this.#peers.find(({ address, handle }) => address === who || handle.startsWith(who));
+  }
+}
