@@ -89,6 +89,7 @@ need_node() {
   local root=$TOOLS/nodejs-22.22.3
   has_node() { printf 'v%s\n%s\n' "$1" "$(node --version 2>/dev/null)" | sort --version-sort --check=quiet; }
   if has_node "$1" && command -v npm >/dev/null; then return; fi
+  [ -x "$root/bin/node" ] || echo "installing Node.js 22 into $root" >&2
   # Debian 12 has only 18, but its npm can fetch a newer one.
   if ! fetch_conda nodejs 22.22.3 node && need_packages npm npm; then
     npm install --global --prefix "$root" --loglevel error node@22.22.3 >&2 || true

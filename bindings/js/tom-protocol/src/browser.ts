@@ -41,7 +41,8 @@ function startPulse(beat: () => void): () => void {
 export const platform: Platform = {
   isTab: true,
   async compile(wasm = new URL("./tom.wasm", import.meta.url)) {
-    const response = await fetch(wasm);
+    // The dev server of Vite 7 moves a package's code into its cache, and leaves the module behind.
+    const response = await fetch(String(wasm).replace("/node_modules/.vite/deps/", "/node_modules/tom-protocol/dist/"));
     if (!response.ok) throw new Error(`cannot load ${wasm}: status ${response.status}; name it with the option wasm`);
     const streams = response.headers.get("content-type") === "application/wasm";
     return streams ? WebAssembly.compileStreaming(response) : WebAssembly.compile(await response.arrayBuffer());

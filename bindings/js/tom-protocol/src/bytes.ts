@@ -9,7 +9,7 @@ const decoder = new TextDecoder();
 export function toBytes(data: string | Uint8Array): Uint8Array {
   if (typeof data === "string") return encoder.encode(data);
   if (data instanceof Uint8Array) return data;
-  throw new TypeError("give a string or a Uint8Array");
+  throw new TypeError("`data` must be a string or a Uint8Array");
 }
 
 /** Invalid UTF-8 becomes U+FFFD. */

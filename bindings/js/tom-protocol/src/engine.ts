@@ -78,8 +78,9 @@ interface Exports {
 export class Engine {
   readonly #exports: Exports;
 
-  constructor(instance: WebAssembly.Instance) {
-    this.#exports = instance.exports as unknown as Exports;
+  /** It takes no `WebAssembly.Instance`, since only TypeScript's library "dom" declares that. */
+  constructor(instanceExports: object) {
+    this.#exports = instanceExports as Exports;
   }
 
   feed(input: Input, body: Uint8Array = new Uint8Array()): void {

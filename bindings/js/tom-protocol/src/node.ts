@@ -1,5 +1,6 @@
 import { platform } from "#platform";
 import type * as api from "./api.js";
+import { blameField, checkKinds } from "./arguments.js";
 import { type Bytes, concat, toBytes, toHex, toText } from "./bytes.js";
 import { type Disk, runJob } from "./disk.js";
 import { Engine, type Feed, type Heading, type Output } from "./engine.js";
@@ -73,7 +74,9 @@ export class Node {
   static async start(options: NodeOptions = {}): Promise<Node> {
     // Copied as bytes, each letter would become 0, and anybody could guess the identity.
     if (typeof options.secret === "string") throw new RequestError("a secret has 32 bytes, in a Uint8Array", true);
-    const node = new Node(new Engine(await WebAssembly.instantiate(await platform.compile(options.wasm))), options);
+    checkKinds(options, { name: "string", direct: "boolean", listen: "string" });
+    const { exports } = await WebAssembly.instantiate(await platform.compile(options.wasm));
+    const node = new Node(new Engine(exports), options);
     try {
       const random = () => crypto.getRandomValues(new Uint8Array(32));
       const { name, store, direct = true, secret = random() } = options;
@@ -113,11 +116,13 @@ export class Node {
       if (this.#closed) throw this.#closed;
       this.#callers.set(number, { resolve, reject });
       signal?.addEventListener("abort", abort);
-      this.#feed({ request: number }, toBytes(JSON.stringify(request)));
-    }).finally(() => {
-      this.#callers.delete(number);
-      signal?.removeEventListener("abort", abort);
-    });
+      this.#feed({ request: number }, toBytes(JSON.stringify(request ?? null)));
+    })
+      .catch((error) => blameField(request, error))
+      .finally(() => {
+        this.#callers.delete(number);
+        signal?.removeEventListener("abort", abort);
+      });
   }
 
   /** Starts dialling the node that made an invite, and returns its address. */

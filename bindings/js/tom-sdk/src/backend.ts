@@ -14,6 +14,7 @@ import {
   toBytes,
   toHex,
 } from "tom-protocol";
+import { wrongArgument } from "./arguments.js";
 
 export interface Options extends Pick<NodeOptions, "name" | "direct" | "listen" | "wasm"> {
   /**
@@ -23,6 +24,11 @@ export interface Options extends Pick<NodeOptions, "name" | "direct" | "listen" 
   data?: string | null;
   /** The identity's 32 secret bytes. Default: those in `data`, or else new ones. */
   secret?: Uint8Array;
+  /**
+   * Called with true when `connect` or a request has waited about 3 s for another tab that holds the node and does not
+   * answer, and with false once it answers or the node has moved. The waits go on. Default: a warning on the console.
+   */
+  onStall?(isStalled: boolean): void;
 }
 
 export type Name = Pick<Message, "from" | "id">;
@@ -52,8 +58,7 @@ export function expectIdentity(given: Uint8Array | undefined, secret: Uint8Array
 async function restore(store: Store | undefined, given: Uint8Array | undefined) {
   const records = new Map((await store?.load())?.map(({ key, bytes }) => [key, bytes]));
   const secret = records.get("secret") ?? given ?? crypto.getRandomValues(new Uint8Array(32));
-  if (typeof secret === "string" || secret.length !== 32)
-    throw new RequestError("a secret has 32 bytes, in a Uint8Array", true);
+  if (typeof secret === "string" || secret.length !== 32) throw wrongArgument("secret", "32 bytes, in a Uint8Array");
   expectIdentity(given, secret);
   if (!records.has("secret")) await store?.write([record("secret", secret)]);
   const invites: string[] = JSON.parse(new TextDecoder().decode(records.get("invites")) || "[]");

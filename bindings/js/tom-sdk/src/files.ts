@@ -1,4 +1,5 @@
 import { type api, type Disk, RequestError } from "tom-protocol";
+import { expectFunction, wrongArgument } from "./arguments.js";
 import { type Link, patiently, pause } from "./link.js";
 
 const LOOK_EVERY_MS = 200;
@@ -16,14 +17,15 @@ export class Files {
   /** The path by which requests refer to `source`: a `File` in a browser, or else the full path of a file or folder. */
   async pathOf(source: File | string): Promise<string> {
     if (typeof source === "string") return source;
-    if (!this.#disk.add) throw new RequestError("outside a browser, give the whole path of a file", true);
+    if (!this.#disk.add) throw new RequestError("outside a browser, `source` must be the whole path of a file", true);
+    if (typeof source?.name !== "string") throw wrongArgument("source", "a File, or a path");
     return this.#disk.add(source);
   }
 
   /** The folder in which to put a received transfer. `into` is optional only in a browser. */
   folderFor(id: string, into: string | undefined): string {
     if (into === undefined && !this.#disk.open)
-      throw new RequestError("give the whole path of a folder to put it in", true);
+      throw new RequestError("`into` must be the whole path of a folder to put it in", true);
     return into ?? `/received/${id}`;
   }
 
@@ -49,6 +51,8 @@ export class Files {
 
   /** Waits until the recipient has the whole transfer, verified and durable. Throws if it fails or is cancelled. */
   async done(id: string, onProgress?: (transfer: api.Transfer) => void): Promise<api.Transfer> {
+    if (typeof id !== "string") throw wrongArgument("id", "the id of a transfer");
+    if (onProgress) expectFunction("onProgress", onProgress);
     for (; ; await pause(LOOK_EVERY_MS)) {
       const transfer = (await this.list()).find((it) => it.id === id);
       if (!transfer) throw new RequestError("that transfer is not known here any more", true);
@@ -63,10 +67,14 @@ export class Files {
   /** In a browser: the file at a finished transfer's `path`, or all files of that folder. */
   async open(path: string): Promise<File[]> {
     if (!this.#disk.open) throw new RequestError("outside a browser, read the file at its path", true);
+    if (typeof path !== "string") throw wrongArgument("path", "a string");
     return this.#disk.open(path);
   }
 
-  /** In a browser: deletes what has arrived at a path, or all of it. */
+  /**
+   * In a browser: deletes what has arrived at a path, or all of it. The path `/added` holds the copies of what was
+   * offered or posted, which nobody can fetch afterwards.
+   */
   async remove(path = "/received"): Promise<void> {
     await this.#disk.remove?.(path);
   }

@@ -1,6 +1,9 @@
-import { type api, type Bytes, fromHex, toHex } from "tom-protocol";
+import { type api, type Bytes, fromHex, RequestError, toHex } from "tom-protocol";
+import { expectOptions, timeLimit } from "./arguments.js";
 import type { Files } from "./files.js";
-import { type Link, patiently, unlessEnded } from "./link.js";
+import { type Link, patiently, pause, unlessEnded } from "./link.js";
+
+const LOOK_EVERY_MS = 50;
 
 /** A post in a group. Sorting posts by `order` gives every member the same order. */
 export interface Post extends api.Post {
@@ -27,9 +30,26 @@ export class Group {
     await this.#link.request({ do: "invite_member", group: this.id, address });
   }
 
-  /** Accepts the invitation. This node is a member once its inviter learns of that, which the event `group` reports. */
-  async accept(): Promise<void> {
-    await this.#link.request({ do: "accept_invitation", group: this.id });
+  /**
+   * Accepts the invitation, and resolves once this node is a member and can post. That takes the inviter's answer.
+   * Without one in `timeout_ms` (default: 10,000) it throws, but the acceptance stands.
+   */
+  async accept(options: { timeout_ms?: number } = {}): Promise<void> {
+    expectOptions(options);
+    const until = performance.now() + timeLimit(options.timeout_ms);
+    const accepted = await this.#link.request({ do: "accept_invitation", group: this.id });
+    let state: api.GroupState | undefined = accepted.state;
+    while (state === "joining" && performance.now() < until) {
+      await pause(LOOK_EVERY_MS);
+      const groups = await patiently(this.#link, { do: "groups" });
+      state = groups.find(({ group }) => group === accepted.group)?.state;
+    }
+    if (state === "member") return;
+    if (state !== "joining") throw new RequestError("the invitation has been withdrawn, or has expired", false);
+    throw new RequestError(
+      "the inviter has not answered yet; the acceptance stands, and the event `group` tells when you can post",
+      false,
+    );
   }
 
   async decline(): Promise<void> {

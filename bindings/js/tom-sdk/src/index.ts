@@ -13,12 +13,14 @@ export {
 export type { Options } from "./backend.js";
 export type { Files } from "./files.js";
 export type { Group, Post } from "./groups.js";
+export type { Room, RoomMessage, RoomOptions } from "./room/room.js";
 export {
   type Call,
   type CallOptions,
   RefusedError,
   type ServeOptions,
   type Service,
+  ServiceError,
   type Stream,
   UnknownOutcomeError,
 } from "./services.js";

@@ -1,8 +1,11 @@
-import { type api, type Bytes, fromHex, toHex } from "tom-protocol";
+import { type api, type Bytes, fromHex, RequestError, toBytes, toHex } from "tom-protocol";
+import { expectOptions, timeLimit } from "./arguments.js";
 import { afterRestart, type Link, unlessEnded, untilRestart } from "./link.js";
 
 /** The most bytes of one request to the node. */
 const MAX_CHUNK = 120_000;
+/** How the node words the reset of a stream that the other application has dropped: ABORTED, in the specification. */
+const ABORTED = "the other end has given up";
 
 /** A service call has not run, and never will. */
 export class RefusedError extends Error {
@@ -14,10 +17,21 @@ export class UnknownOutcomeError extends Error {
   override name = "UnknownOutcomeError";
 }
 
+/**
+ * A service has taken a call and ended it without a reply, as when its handler throws. The exception's text stays with
+ * the provider. The handler may have done part of its work, so this is an {@link UnknownOutcomeError}, also by `name`.
+ */
+export class ServiceError extends UnknownOutcomeError {}
+
 /** A service's options. Only this node, those in `allow` and holders of a grant may use it, unless it is `public`. */
 export type ServeOptions = Omit<api.ServeRequest, "do" | "service">;
 /** The options of a service call. Without `to`, the providers come from the directory. */
-export type CallOptions = Omit<api.CallRequest, "do" | "service" | "hex">;
+export type CallOptions = Omit<api.CallRequest, "do" | "service" | "hex" | "deadline_ms"> & {
+  /** How long to wait for the reply, or for a stream to open. Default: 10,000. */
+  timeout_ms?: number;
+  /** The earlier name of `timeout_ms`. */
+  deadline_ms?: number | null;
+};
 
 /**
  * A two-way byte stream. Closing `writable` resolves once the other application has read up to the end. Nothing else
@@ -39,7 +53,7 @@ export interface Call {
   text: string;
 }
 
-/** A service's handlers. A call or stream is reset if it has no handler, or if its handler fails. */
+/** A service's handlers. If one is missing or throws, the caller is told at once that the service has failed. */
 export interface Handlers {
   /** Handles a call, and returns the reply: up to 120,000 bytes. */
   onCall?(call: Call): string | Uint8Array | Promise<string | Uint8Array>;
@@ -92,13 +106,32 @@ function wrap(link: Link, stream: number, peer: string): Stream {
   return { peer, readable, writable };
 }
 
+/** The options as fields of a request. */
+function fieldsOf(options: CallOptions): Omit<CallOptions, "timeout_ms"> {
+  expectOptions(options);
+  const { timeout_ms, ...fields } = options;
+  return timeout_ms === undefined ? fields : { ...fields, deadline_ms: timeLimit(timeout_ms) };
+}
+
+/** A link for a caller's stream, whose other end is a service. */
+function blamingService(link: Link): Link {
+  return {
+    ...link,
+    request: (request, signal) =>
+      link.request(request, signal).catch((error) => {
+        if (!(error instanceof RequestError) || !error.message.includes(ABORTED)) throw error;
+        throw new RequestError(`the service has failed, or has cancelled the stream: ${ABORTED}`, false);
+      }),
+  };
+}
+
 export async function openStream(
   link: Link,
   service: string,
   options: Omit<CallOptions, "idempotent">,
 ): Promise<Stream> {
-  const { stream, provider } = await link.request({ ...options, do: "connect", service });
-  return wrap(untilRestart(link), stream, provider);
+  const { stream, provider } = await link.request({ ...fieldsOf(options), do: "connect", service });
+  return wrap(blamingService(untilRestart(link)), stream, provider);
 }
 
 export async function call(
@@ -107,10 +140,20 @@ export async function call(
   data: string | Uint8Array,
   options: CallOptions,
 ): Promise<Bytes> {
-  const { outcome, hex, reason } = await link.request({ ...options, do: "call", service, hex: toHex(data) });
+  const { outcome, hex, reason } = await link.request({ ...fieldsOf(options), do: "call", service, hex: toHex(data) });
   if (outcome === "refused") throw new RefusedError(`the call has not run: ${reason}`);
+  if (reason === ABORTED) throw new ServiceError(`the service ${service} has failed; the call may have run in part`);
   if (outcome !== "replied") throw new UnknownOutcomeError(`the call may have run: ${reason}`);
   return fromHex(hex);
+}
+
+function replyToHex(reply: string | Uint8Array): string {
+  if (typeof reply !== "string" && !(reply instanceof Uint8Array)) {
+    throw new TypeError("`onCall` must return a string or a Uint8Array");
+  }
+  const bytes = toBytes(reply);
+  if (bytes.length > MAX_CHUNK) throw new RangeError(`\`onCall\` must return at most ${MAX_CHUNK} bytes`);
+  return toHex(bytes);
 }
 
 async function handle(
@@ -121,7 +164,7 @@ async function handle(
   try {
     if (typeof request === "string" && onCall) {
       const data = fromHex(request);
-      const hex = toHex(await onCall({ from, rights, data, text: new TextDecoder().decode(data) }));
+      const hex = replyToHex(await onCall({ from, rights, data, text: new TextDecoder().decode(data) }));
       // A caller may leave at any time, and must not be able to fill the log that way.
       return await link.request({ do: "reply", stream, hex }).then(
         () => {},
@@ -136,6 +179,7 @@ async function handle(
 }
 
 export async function serve(link: Link, service: string, options: ServeOptions & Handlers): Promise<Service> {
+  expectOptions(options, "onCall", "onStream");
   const { onCall, onStream, ...settings } = options;
   const renew = () => link.request({ ...settings, do: "serve", service });
   await renew();

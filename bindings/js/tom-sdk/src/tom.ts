@@ -1,15 +1,15 @@
 import { type Answer, type api, type Broadcast, type Bytes, IS_TAB, type Message, openDisk, toHex } from "tom-protocol";
+import { expectFunction, expectOptions, timeLimit, wrongArgument } from "./arguments.js";
 import { type Backend, type Notice, type Options, startNode } from "./backend.js";
 import { Files } from "./files.js";
 import { Group } from "./groups.js";
 import { type Handler, Inbox } from "./inbox.js";
+import { invitesToDial, withAddresses } from "./invites.js";
 import { type Link, patiently, pauseUntil } from "./link.js";
+import { enterRoom, type Room, type RoomOptions } from "./room/room.js";
 import * as services from "./services.js";
 import { shareNode } from "./tabs/shared.js";
 import { subscribe, type Topic } from "./topics.js";
-
-/** The most that the node can be asked to wait. */
-const MAX_WAIT_MS = 2 ** 32 - 1;
 
 /** A message's options. `port` has to be open at the recipient. With `trace`, relays name themselves to it. */
 export interface SendOptions extends Pick<api.SubmitRequest, "port" | "trace" | "quiet" | "life_s"> {
@@ -44,7 +44,7 @@ export class Tom {
   readonly #states = new Map<string, api.State>();
   readonly #senders = new Map<string, () => void>();
   readonly #link: Link = {
-    request: (request, signal) => this.#backend.request(request, signal),
+    request: (request, signal) => this.#request(request, signal),
     listen: (listener) => {
       this.#listeners.add(listener);
       return () => void this.#listeners.delete(listener);
@@ -77,9 +77,9 @@ export class Tom {
     return Uint8Array.from(this.#backend.secret);
   }
 
-  /** Carries out any request that a node knows. */
+  /** Carries out any request that a node knows. Here too, an invite may stand for an address. */
   request<R extends api.Request>(request: R, signal?: AbortSignal): Promise<Answer<R>> {
-    return this.#backend.request(request, signal);
+    return this.#request(request, signal);
   }
 
   /** Dials the node that made an invite, now and after every restart, and returns its address. */
@@ -99,7 +99,7 @@ export class Tom {
    * Sends a message, and resolves to its id only once the recipient's proof arrives. `to` is an address or an invite.
    */
   async send(to: string, data: string | Uint8Array, options: SendOptions = {}): Promise<string> {
-    const until = performance.now() + (options.timeout_ms ?? 10_000);
+    const until = performance.now() + timeLimit(options?.timeout_ms);
     const id = await this.submit(to, data, options);
     const state = () => this.#states.get(id) ?? "pending";
     if (!isSettled(state())) {
@@ -113,18 +113,10 @@ export class Tom {
   }
 
   /** Puts a message into the outbox, waiting up to `timeout_ms` for room. Events report its progress. */
-  async submit(
-    to: string,
-    data: string | Uint8Array,
-    { timeout_ms = 10_000, ...options }: SendOptions = {},
-  ): Promise<string> {
-    const request = {
-      ...options,
-      do: "submit",
-      to: to.includes("@") ? await this.join(to) : to,
-      hex: toHex(data),
-      wait_ms: Math.min(Math.max(Math.ceil(timeout_ms), 0), MAX_WAIT_MS),
-    } as const;
+  async submit(to: string, data: string | Uint8Array, options: SendOptions = {}): Promise<string> {
+    expectOptions(options);
+    const { timeout_ms, ...fields } = options;
+    const request = { ...fields, do: "submit", to, hex: toHex(data), wait_ms: timeLimit(timeout_ms) } as const;
     return (await this.#link.request(request)).id;
   }
 
@@ -134,16 +126,20 @@ export class Tom {
    * that removes the handler.
    */
   onMessage(handler: Handler, { port = null }: { port?: string | null } = {}): () => void {
+    expectFunction("handler", handler);
+    if (port !== null && typeof port !== "string") throw wrongArgument("port", "a string");
     return this.#inbox.read(port, handler);
   }
 
   /** Calls `listener` for each event. Returns a function that unsubscribes it. */
   onEvent(listener: (event: api.Event) => void): () => void {
+    expectFunction("listener", listener);
     return this.#link.listen((notice) => "event" in notice && listener(notice.event));
   }
 
   /** Calls `listener` for each broadcast. Returns a function that unsubscribes it. */
   onBroadcast(listener: (broadcast: Broadcast) => void): () => void {
+    expectFunction("listener", listener);
     return this.#link.listen((notice) => "broadcast" in notice && listener(notice.broadcast));
   }
 
@@ -185,8 +181,15 @@ export class Tom {
   }
 
   /** Subscribes to `NAME`, or to `NAME@ADDRESS` if only that address may publish. A `secret` makes it private. */
-  subscribe(name: string, { secret }: { secret?: string } = {}): Promise<Topic> {
-    return subscribe(this.#link, name, secret);
+  async subscribe(name: string, options: { secret?: string } = {}): Promise<Topic> {
+    // A secret in the place of the options would make the topic public.
+    expectOptions(options);
+    return subscribe(this.#link, name, options.secret);
+  }
+
+  /** Enters the room of a name and a secret, and reports who joins and who leaves. */
+  room(name: string, options: RoomOptions): Promise<Room> {
+    return enterRoom(this.#link, this.address, name, options);
   }
 
   /** Offers a service that accepts calls and streams under a name. */
@@ -195,8 +198,8 @@ export class Tom {
   }
 
   /**
-   * Calls a service and returns the reply. Throws `RefusedError` if the call has not run. After any other failure it
-   * may have run.
+   * Calls a service and returns the reply. Throws `RefusedError` if the call has not run, and `ServiceError` if its
+   * handler has failed. After any other failure it may have run.
    */
   call(service: string, data: string | Uint8Array, options: services.CallOptions = {}): Promise<Bytes> {
     return services.call(this.#link, service, data, options);
@@ -211,6 +214,12 @@ export class Tom {
     this.#ending.abort();
     await this.#backend.close();
     for (const wake of this.#senders.values()) wake();
+  }
+
+  async #request<R extends api.Request>(request: R, signal?: AbortSignal): Promise<Answer<R>> {
+    for (const invite of invitesToDial(request, this.address))
+      await patiently(this.#link, { do: "join", invite }, signal);
+    return this.#backend.request(withAddresses(request), signal);
   }
 
   #hear(notice: Notice): void {
@@ -234,9 +243,15 @@ const isSettled = (state: api.State) => state === "delivered" || state === "read
 /** Starts a node, or finds the one in another tab, and joins by these invites. It does not wait for a link. */
 export async function connect(invites: string | string[] = [], options: Options = {}): Promise<Tom> {
   if (IS_TAB && !isSecureContext) throw new Error("a browser runs a node only on https or on localhost");
+  const inviteList = [invites].flat();
+  if (inviteList.some((invite) => typeof invite !== "string")) {
+    throw wrongArgument("invites", "an invite or an array of them; the options come second");
+  }
+  expectOptions(options, "onStall");
+  if (options.data && typeof options.data !== "string") throw wrongArgument("data", "a string or null");
   const tom = await Tom.start(options);
   try {
-    for (const invite of [invites].flat()) await tom.join(invite);
+    for (const invite of inviteList) await tom.join(invite);
   } catch (error) {
     await tom.close();
     throw error;

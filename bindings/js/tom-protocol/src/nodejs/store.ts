@@ -15,6 +15,7 @@ import {
 } from "node:fs/promises";
 import { join } from "node:path";
 import { isMainThread, threadId } from "node:worker_threads";
+import { RequestError } from "../errors.js";
 import type { Change, Store, StoredRecord } from "../store.js";
 import { codeOf, sync } from "./disk.js";
 
@@ -163,7 +164,21 @@ class FileStore implements Store {
   }
 }
 
+/** The command `tom` keeps its identity in another form, so a store beside that would get a second one. */
+async function refuseNativeFolder(folder: string): Promise<void> {
+  const names: string[] = await readdir(folder).catch(() => []);
+  // Release 0.3 did not refuse, and what it has stored must still open.
+  if (names.includes("records")) return;
+  const identity = await readFile(join(folder, "identity"), "utf8").catch(() => "");
+  if (!identity.startsWith("tom-identity-") && !names.includes("store.decisions")) return;
+  throw new RequestError(
+    `${folder} is the folder of a native node; give \`data\` a folder of its own, or use that node's local API`,
+    true,
+  );
+}
+
 export async function openStore(name: string): Promise<Store> {
+  await refuseNativeFolder(name);
   await mkdir(name, { recursive: true, mode: 0o700 });
   const folder = await realpath(name);
   await lock(join(folder, "owner"));

@@ -5,11 +5,15 @@ import { type Backend, keyOf, type Name, type Notice, type Options, startNode } 
 
 /** `term` names one run of the node, and `tab` is also the name of a lock that the tab holds while it lives. */
 export type ToLeader =
-  { hello: true } | { confirm: Name } | { term: string; tab: string; number: number; request?: api.Request };
+  | { hello: true }
+  | { ping: true }
+  | { confirm: Name }
+  | { term: string; tab: string; number: number; request?: api.Request };
 
 export type FromLeader =
   | { leader: string; address: string; secret: Uint8Array; unconfirmed: Message[] }
   | { notice: Notice }
+  | { pong: true }
   | { to: string; number: number; answer?: unknown; error?: string; input?: boolean };
 
 /** What another tab has begun, and how to end it if the tab goes. */
@@ -37,6 +41,12 @@ export async function lead(
 ): Promise<Backend> {
   const [term, guests, unconfirmed] = [crypto.randomUUID(), new Map<string, Guest>(), new Map<string, Message>()];
   const post = (message: FromLeader) => channel.postMessage(message);
+  // A leader answers while it starts too, since downloading the module may take long.
+  channel.addEventListener("message", ({ data }: MessageEvent<ToLeader | FromLeader>) => {
+    if ("ping" in data) post({ pong: true });
+  });
+  // The previous leader may have left a ping unanswered.
+  post({ pong: true });
   const node = await startNode(options, (notice) => {
     if ("message" in notice) unconfirmed.set(keyOf(notice.message), notice.message);
     if ("confirmed" in notice) unconfirmed.delete(keyOf(notice.confirmed));

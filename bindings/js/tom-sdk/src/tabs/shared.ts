@@ -3,6 +3,10 @@
 import { type api, ClosedError, RequestError } from "tom-protocol";
 import { type Backend, expectIdentity, type Notice, type Options } from "../backend.js";
 import { type FromLeader, lead, type ToLeader } from "./leader.js";
+import { Watchdog } from "./watchdog.js";
+
+/** Each message of a leader has one of these keys. Other tabs use the same channel. */
+const FROM_LEADER = ["leader", "notice", "pong", "to"];
 
 interface Caller {
   resolve(answer: never): void;
@@ -16,6 +20,7 @@ class Shared implements Backend {
   readonly #callers = new Map<number, Caller>();
   readonly #ending = new AbortController();
   readonly #channel: BroadcastChannel;
+  readonly #watchdog: Watchdog;
   /** The node, from the moment at which this tab has the lock. */
   #own: Promise<Backend> | undefined;
   #term = "";
@@ -26,6 +31,11 @@ class Shared implements Backend {
     private readonly notify: (notice: Notice) => void,
   ) {
     this.#channel = new BroadcastChannel(`tom node ${options.data}`);
+    this.#watchdog = new Watchdog({
+      isWaiting: () => this.#term === "" || this.#callers.size > 0,
+      post: (message) => this.#post(message),
+      onStall: options.onStall,
+    });
   }
 
   /** Resolves once some tab runs the node. */
@@ -38,6 +48,8 @@ class Shared implements Backend {
       this.#post({ hello: true });
       const running = navigator.locks.request(this.#channel.name, { signal }, async () => {
         this.#leaderHasGone();
+        this.#watchdog.noteLife();
+        this.#watchdog.stop();
         this.#own = lead(this.options, this.#channel, this.notify);
         ({ address: this.address, secret: this.secret } = await this.#own);
         if (this.#term) this.notify({ restarted: true });
@@ -57,6 +69,7 @@ class Shared implements Backend {
   }
 
   #hear(message: FromLeader | ToLeader, ready: () => void): void {
+    if (FROM_LEADER.some((key) => key in message)) this.#watchdog.noteLife();
     if ("notice" in message) this.notify(message.notice);
     else if ("leader" in message && message.leader !== this.#term) {
       this.#leaderHasGone();
@@ -95,6 +108,7 @@ class Shared implements Backend {
   }
 
   async close(): Promise<void> {
+    this.#watchdog.stop();
     const node = await this.#own?.catch(() => undefined);
     await node?.close();
     this.#ending.abort(new ClosedError("the node has been closed"));

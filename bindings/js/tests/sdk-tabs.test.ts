@@ -1,0 +1,93 @@
+/** What the SDK does only in a browser. */
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { Page } from "playwright-core";
+import { launch, openTab, serve, TEST_PAGE } from "./browsers.js";
+import { until } from "./helpers.js";
+
+declare global {
+  var stalls: boolean[];
+}
+
+/** Stops a page's scripts. Returns a function that lets them go on. */
+async function freeze(page: Page): Promise<() => Promise<unknown>> {
+  const session = await page.context().newCDPSession(page);
+  await session.send("Debugger.enable");
+  const paused = new Promise((resolve) => session.once("Debugger.paused", resolve));
+  await session.send("Debugger.pause");
+  await paused;
+  return () => session.send("Debugger.resume");
+}
+
+function connectAndWatch(page: Page): Promise<string> {
+  return page.evaluate(async () => {
+    globalThis.stalls = [];
+    globalThis.tom = await connect([], { onStall: (isStalled) => stalls.push(isStalled) });
+    return tom.address;
+  });
+}
+
+const stallsOf = (page: Page) => page.evaluate(() => globalThis.stalls ?? []);
+
+test("a frozen tab that holds the node is reported until it answers or closes, and the waits go on", async (t) => {
+  const context = await (await launch(t)).newContext();
+  const url = await serve(t, TEST_PAGE);
+  const first = await openTab(context, url, []);
+  const second = await context.newPage();
+  await second.goto(url);
+  const thaw = await freeze(first.page);
+  const connecting = connectAndWatch(second);
+  await until(async () => (await stallsOf(second)).length === 1);
+  await thaw();
+  assert.equal(await connecting, first.address);
+  assert.deepEqual(await stallsOf(second), [true, false]);
+
+  await freeze(first.page);
+  const asking = second.evaluate(async () => (await tom.status()).address);
+  const warned = second.waitForEvent("console", (line) => line.text().includes("does not answer"));
+  await second.evaluate(() => void connect());
+  await warned;
+  await until(async () => (await stallsOf(second)).length === 3);
+  await first.page.close();
+  assert.equal(await asking, first.address);
+  assert.deepEqual(await stallsOf(second), [true, false, true, false]);
+});
+
+test("a slow download of the module is no stall, nor is a long request", async (t) => {
+  const longerThanAStallMs = 3_500;
+  const context = await (await launch(t)).newContext();
+  const url = await serve(t, TEST_PAGE);
+  const first = await context.newPage();
+  const second = await context.newPage();
+  await first.route("**/tom.wasm", (route) => setTimeout(() => route.continue(), longerThanAStallMs));
+  await first.goto(url);
+  await second.goto(url);
+  const downloading = first.waitForRequest("**/tom.wasm");
+  const leading = connectAndWatch(first);
+  await downloading;
+  await Promise.all([leading, connectAndWatch(second)]);
+  const ending = await second.evaluate(async (ms) => {
+    await tom.request({ do: "serve", service: "idle" });
+    return tom.request({ do: "accept", service: "idle" }, AbortSignal.timeout(ms)).catch((error) => error.name);
+  }, longerThanAStallMs);
+  assert.equal(ending, "TimeoutError");
+  assert.deepEqual(await stallsOf(first), []);
+  assert.deepEqual(await stallsOf(second), []);
+});
+
+test("the copies of offered files can be deleted, one or all", async (t) => {
+  const { page } = await openTab(await launch(t), await serve(t, TEST_PAGE), []);
+  const counts = await page.evaluate(async () => {
+    const count = async () => (await tom.files.open("/added")).length;
+    const path = await tom.files.pathOf(new File(["one"], "one"));
+    await tom.files.pathOf(new File(["two"], "two"));
+    await tom.files.remove();
+    const afterReceived = await count();
+    await tom.files.remove(path);
+    const afterOne = await count();
+    await tom.files.remove("/added");
+    return [afterReceived, afterOne, await count()];
+  });
+  assert.deepEqual(counts, [2, 1, 0]);
+});

@@ -1,0 +1,59 @@
+/** Notices that the tab that holds the node does not answer, as when the browser has frozen it. */
+
+import type { ToLeader } from "./leader.js";
+
+const LOOK_EVERY_MS = 500;
+/** Silence is counted in looks and not in time, so that a tab that has been frozen itself blames nobody. */
+const LOOKS_UNTIL_HELLO = 2;
+const LOOKS_UNTIL_STALL = 4;
+
+export interface Watched {
+  /** Whether anything here waits for the leader. */
+  isWaiting(): boolean;
+  post(message: ToLeader): void;
+  onStall: ((isStalled: boolean) => void) | undefined;
+}
+
+function warn(isStalled: boolean): void {
+  if (isStalled) console.warn("another tab holds the ToM node and does not answer; show that tab, or close it");
+}
+
+export class Watchdog {
+  readonly #timer = setInterval(() => this.#look(), LOOK_EVERY_MS);
+  /** How long the ping has been without an answer. There is only one, since a frozen tab queues them. */
+  #silentLooks: number | undefined;
+  #isStalled = false;
+
+  constructor(private readonly watched: Watched) {}
+
+  /** The leader has said something, or this tab has become the leader. */
+  noteLife(): void {
+    this.#silentLooks = undefined;
+    this.#report(false);
+  }
+
+  stop(): void {
+    clearInterval(this.#timer);
+  }
+
+  #look(): void {
+    if (this.#silentLooks === undefined) {
+      if (!this.watched.isWaiting()) return;
+      this.#silentLooks = 0;
+      this.watched.post({ ping: true });
+      return;
+    }
+    this.#silentLooks++;
+    // A leader of release 0.3 answers only this, and at length.
+    if (this.#silentLooks === LOOKS_UNTIL_HELLO) this.watched.post({ hello: true });
+    if (this.#silentLooks === LOOKS_UNTIL_STALL) this.#report(true);
+  }
+
+  #report(isStalled: boolean): void {
+    if (isStalled === this.#isStalled) return;
+    this.#isStalled = isStalled;
+    const onStall = this.watched.onStall ?? warn;
+    // Later, so that the application's exception cannot stop a takeover.
+    queueMicrotask(() => onStall(isStalled));
+  }
+}
