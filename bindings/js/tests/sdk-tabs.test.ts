@@ -3,8 +3,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Page } from "playwright-core";
+import { Arrivals } from "../tom-sdk/src/tabs/arrivals.js";
 import { launch, openTab, serve, TEST_PAGE } from "./browsers.js";
-import { until } from "./helpers.js";
+import { assertWithin, until } from "./helpers.js";
 
 declare global {
   var stalls: boolean[];
@@ -30,28 +31,48 @@ function connectAndWatch(page: Page): Promise<string> {
 
 const stallsOf = (page: Page) => page.evaluate(() => globalThis.stalls ?? []);
 
-test("a frozen tab that holds the node is reported until it answers or closes, and the waits go on", async (t) => {
+test("a frozen tab that holds the node is reported until it answers or closes, and the waits go on", {
+  timeout: 120_000,
+}, async (t) => {
   const context = await (await launch(t)).newContext();
   const url = await serve(t, TEST_PAGE);
   const first = await openTab(context, url, []);
   const second = await context.newPage();
   await second.goto(url);
   const thaw = await freeze(first.page);
+  const begin = performance.now();
   const connecting = connectAndWatch(second);
   await until(async () => (await stallsOf(second)).length === 1);
+  assertWithin(t, "a stall is reported", performance.now() - begin, 3_500);
   await thaw();
   assert.equal(await connecting, first.address);
   assert.deepEqual(await stallsOf(second), [true, false]);
+
+  const thawAgain = await freeze(first.page);
+  const creating = second.evaluate(async () => (await tom.createGroup("once")).id);
+  await until(async () => (await stallsOf(second)).length === 3);
+  await thawAgain();
+  await creating;
+  assert.equal((await second.evaluate(() => tom.groups())).length, 1);
 
   await freeze(first.page);
   const asking = second.evaluate(async () => (await tom.status()).address);
   const warned = second.waitForEvent("console", (line) => line.text().includes("does not answer"));
   await second.evaluate(() => void connect());
   await warned;
-  await until(async () => (await stallsOf(second)).length === 3);
+  await until(async () => (await stallsOf(second)).length === 5);
   await first.page.close();
   assert.equal(await asking, first.address);
-  assert.deepEqual(await stallsOf(second), [true, false, true, false]);
+  assert.deepEqual(await stallsOf(second), [true, false, true, false, true, false]);
+});
+
+test("a request that a tab repeats is carried out only if it was lost", () => {
+  const arrivals = new Arrivals();
+  const verdicts = [1, 3, 1, 2, 3, 2].map((number) => arrivals.add(number));
+  assert.deepEqual(verdicts, [true, true, false, true, false, false]);
+  assert.equal(arrivals.add(1_000_000), true);
+  assert.equal(arrivals.add(3), false);
+  assert.equal(arrivals.add(4), false, "the table of missed requests is bounded");
 });
 
 test("a slow download of the module is no stall, nor is a long request", async (t) => {

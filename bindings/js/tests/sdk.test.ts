@@ -158,6 +158,7 @@ test("a wrong argument is named", async (t) => {
     ["group", () => tom.group("club").post("hi")],
     ["options", () => tom.subscribe("news", text)],
     ["secret", () => tom.room("lobby", {} as never)],
+    ["name", () => tom.room(`lobby@${to}`, { secret: "hush" })],
     ["source", () => tom.files.offer(to, number)],
     ["do", () => tom.request(text)],
   ];

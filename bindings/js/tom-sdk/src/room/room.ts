@@ -145,6 +145,8 @@ class OpenRoom implements Room {
 export async function enterRoom(link: Link, ownAddress: string, name: string, options: RoomOptions): Promise<Room> {
   expectOptions(options, "onJoin", "onLeave", "onMessage");
   if (typeof options.secret !== "string" || !options.secret) throw wrongArgument("secret", "a string, and not empty");
+  // In a topic with an owner, nobody else's heartbeat would be heard.
+  if (String(name).includes("@")) throw wrongArgument("name", "a name without an owner");
   const room = new OpenRoom(await subscribe(link, name, SECRET_PREFIX + options.secret), ownAddress, options);
   room.start(link.closed);
   return room;

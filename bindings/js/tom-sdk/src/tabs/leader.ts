@@ -2,13 +2,18 @@
 
 import { type api, ClosedError, type Message, RequestError } from "tom-protocol";
 import { type Backend, keyOf, type Name, type Notice, type Options, startNode } from "../backend.js";
+import { Arrivals } from "./arrivals.js";
 
 /** `term` names one run of the node, and `tab` is also the name of a lock that the tab holds while it lives. */
-export type ToLeader =
-  | { hello: true }
-  | { ping: true }
-  | { confirm: Name }
-  | { term: string; tab: string; number: number; request?: api.Request };
+export interface Asked {
+  term: string;
+  tab: string;
+  number: number;
+  request?: api.Request;
+}
+
+/** A leader of release 0.3 ignores `again`, and would carry out a plain repetition twice. */
+export type ToLeader = { hello: true } | { ping: true } | { confirm: Name } | Asked | { again: Asked };
 
 export type FromLeader =
   | { leader: string; address: string; secret: Uint8Array; unconfirmed: Message[] }
@@ -18,6 +23,7 @@ export type FromLeader =
 
 /** What another tab has begun, and how to end it if the tab goes. */
 interface Guest {
+  arrivals: Arrivals;
   waiting: Map<number, AbortController>;
   undo: api.Request[];
 }
@@ -57,7 +63,7 @@ export async function lead(
     post({ leader: term, address: node.address, secret: node.secret, unconfirmed: [...unconfirmed.values()] });
 
   function admit(tab: string): Guest {
-    const guest: Guest = { waiting: new Map(), undo: [] };
+    const guest: Guest = { arrivals: new Arrivals(), waiting: new Map(), undo: [] };
     guests.set(tab, guest);
     void navigator.locks.request(tab, () => {
       guests.delete(tab);
@@ -70,6 +76,7 @@ export async function lead(
   async function serve(to: string, number: number, request: api.Request | undefined): Promise<void> {
     const [guest, waiting] = [guests.get(to) ?? admit(to), new AbortController()];
     if (!request) return guest.waiting.get(number)?.abort();
+    if (!guest.arrivals.add(number)) return;
     guest.waiting.set(number, waiting);
     try {
       const answer = await node.request(request, waiting.signal);
@@ -84,9 +91,10 @@ export async function lead(
   }
 
   channel.onmessage = ({ data }: MessageEvent<ToLeader | FromLeader>) => {
+    const asked = "again" in data ? data.again : data;
     if ("hello" in data) announce();
     else if ("confirm" in data) node.confirm(data.confirm);
-    else if ("term" in data && data.term === term) void serve(data.tab, data.number, data.request);
+    else if ("term" in asked && asked.term === term) void serve(asked.tab, asked.number, asked.request);
   };
   announce();
   return node;

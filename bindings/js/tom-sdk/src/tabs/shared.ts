@@ -2,13 +2,14 @@
 
 import { type api, ClosedError, RequestError } from "tom-protocol";
 import { type Backend, expectIdentity, type Notice, type Options } from "../backend.js";
-import { type FromLeader, lead, type ToLeader } from "./leader.js";
+import { type Asked, type FromLeader, lead, type ToLeader } from "./leader.js";
 import { Watchdog } from "./watchdog.js";
 
 /** Each message of a leader has one of these keys. Other tabs use the same channel. */
 const FROM_LEADER = ["leader", "notice", "pong", "to"];
 
 interface Caller {
+  asked: Asked;
   resolve(answer: never): void;
   reject(error: unknown): void;
 }
@@ -34,6 +35,7 @@ class Shared implements Backend {
     this.#watchdog = new Watchdog({
       isWaiting: () => this.#term === "" || this.#callers.size > 0,
       post: (message) => this.#post(message),
+      onReturn: () => this.#repeat(),
       onStall: options.onStall,
     });
   }
@@ -62,6 +64,12 @@ class Shared implements Backend {
 
   #post(message: ToLeader): void {
     if (!this.#ending.signal.aborted) this.#channel.postMessage(message);
+  }
+
+  /** A tab that is paused may lose what is posted to it. */
+  #repeat(): void {
+    if (this.#term === "") this.#post({ hello: true });
+    for (const { asked } of this.#callers.values()) this.#post({ again: asked });
   }
 
   #leaderHasGone(): void {
@@ -95,11 +103,14 @@ class Shared implements Backend {
       this.#post(name);
     };
     signal?.addEventListener("abort", abort);
-    this.#post({ ...name, request });
-    return new Promise<never>((resolve, reject) => this.#callers.set(name.number, { resolve, reject })).finally(() => {
-      this.#callers.delete(name.number);
-      signal?.removeEventListener("abort", abort);
-    });
+    const asked = { ...name, request };
+    this.#post(asked);
+    return new Promise<never>((resolve, reject) => this.#callers.set(name.number, { asked, resolve, reject })).finally(
+      () => {
+        this.#callers.delete(name.number);
+        signal?.removeEventListener("abort", abort);
+      },
+    );
   }
 
   confirm({ from, id }: { from: string; id: string }): void {

@@ -11,6 +11,8 @@ export interface Watched {
   /** Whether anything here waits for the leader. */
   isWaiting(): boolean;
   post(message: ToLeader): void;
+  /** The leader answers again after a silence, however short. */
+  onReturn(): void;
   onStall: ((isStalled: boolean) => void) | undefined;
 }
 
@@ -20,7 +22,7 @@ function warn(isStalled: boolean): void {
 
 export class Watchdog {
   readonly #timer = setInterval(() => this.#look(), LOOK_EVERY_MS);
-  /** How long the ping has been without an answer. There is only one, since a frozen tab queues them. */
+  /** How long the first ping has been without an answer, if it has none. */
   #silentLooks: number | undefined;
   #isStalled = false;
 
@@ -28,6 +30,7 @@ export class Watchdog {
 
   /** The leader has said something, or this tab has become the leader. */
   noteLife(): void {
+    if (this.#silentLooks) this.watched.onReturn();
     this.#silentLooks = undefined;
     this.#report(false);
   }
@@ -44,6 +47,7 @@ export class Watchdog {
       return;
     }
     this.#silentLooks++;
+    this.watched.post({ ping: true });
     // A leader of release 0.3 answers only this, and at length.
     if (this.#silentLooks === LOOKS_UNTIL_HELLO) this.watched.post({ hello: true });
     if (this.#silentLooks === LOOKS_UNTIL_STALL) this.#report(true);
