@@ -59,6 +59,8 @@ pub(crate) struct Topics {
     /// The bytes that all publications may take.
     budget: usize,
     rng: Drbg,
+    /// A tab counts as a phone, but takes peers: the other subscribers of a page's topic are tabs too.
+    pub(crate) is_tab: bool,
 }
 
 impl Topics {
@@ -67,6 +69,7 @@ impl Topics {
             subscriptions: SortedMap::new(),
             budget,
             rng,
+            is_tab: false,
         }
     }
 
@@ -108,7 +111,7 @@ impl Topics {
             )));
         }
         // A phone or a node on a radio only has the peers that it has asked itself, so it is not listed. Spec TOP-4.
-        let takes_peers = cx.device_class() > PHONE;
+        let takes_peers = self.is_tab || cx.device_class() > PHONE;
         if takes_peers {
             directory.list(cx, topic.listed_as(), &[], None)?;
         }

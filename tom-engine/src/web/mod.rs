@@ -128,6 +128,7 @@ impl<K: Keys + Clone> Tab<K> {
         config.join.hosts = [NO_HOST.into()].into();
         let mut engine = Engine::new(node, keys.clone(), config, seed, now);
         engine.rooms.signals = direct.then(VecDeque::new);
+        engine.rooms.topics.is_tab = true;
         Self {
             gate: Gate::new(&keys.public().to_x(), GateConfig::COMPUTER, seed, now),
             engine,

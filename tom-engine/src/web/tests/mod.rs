@@ -132,6 +132,20 @@ fn a_tab_that_hides_its_address_makes_no_channel_and_still_talks() {
 }
 
 #[test]
+fn tabs_meet_in_a_topic_that_no_computer_has_subscribed_to() {
+    for direct in [true, false] {
+        let mut web = Web::with_tabs(2..4, direct);
+        for number in 2..4 {
+            web.call(number, request::Subscribe::new("news".into()));
+        }
+        web.run_until(30, |web| {
+            let reply = web.call(2, request::Subscriptions::new());
+            matches!(reply, Some(Reply::Subscriptions(topics)) if topics[0].peers == 1)
+        });
+    }
+}
+
+#[test]
 fn a_tab_joins_by_the_invite_of_a_tab() {
     let mut web = Web::with_tabs(2..3, true);
     let Some(Reply::Invite(made)) = web.call(2, request::Invite::new()) else {
