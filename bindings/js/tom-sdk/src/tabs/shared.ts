@@ -2,9 +2,14 @@
 
 import { type api, ClosedError, RequestError } from "tom-protocol";
 import { type Backend, expectIdentity, type Notice, type Options } from "../backend.js";
-import { type FromLeader, lead, type ToLeader } from "./leader.js";
+import { type Asked, type FromLeader, lead, type ToLeader } from "./leader.js";
+import { Watchdog } from "./watchdog.js";
+
+/** Each message of a leader has one of these keys. Other tabs use the same channel. */
+const FROM_LEADER = ["leader", "notice", "pong", "to"];
 
 interface Caller {
+  asked: Asked;
   resolve(answer: never): void;
   reject(error: unknown): void;
 }
@@ -16,6 +21,7 @@ class Shared implements Backend {
   readonly #callers = new Map<number, Caller>();
   readonly #ending = new AbortController();
   readonly #channel: BroadcastChannel;
+  readonly #watchdog: Watchdog;
   /** The node, from the moment at which this tab has the lock. */
   #own: Promise<Backend> | undefined;
   #term = "";
@@ -26,6 +32,12 @@ class Shared implements Backend {
     private readonly notify: (notice: Notice) => void,
   ) {
     this.#channel = new BroadcastChannel(`tom node ${options.data}`);
+    this.#watchdog = new Watchdog({
+      isWaiting: () => this.#term === "" || this.#callers.size > 0,
+      post: (message) => this.#post(message),
+      onReturn: () => this.#repeat(),
+      onStall: options.onStall,
+    });
   }
 
   /** Resolves once some tab runs the node. */
@@ -38,6 +50,8 @@ class Shared implements Backend {
       this.#post({ hello: true });
       const running = navigator.locks.request(this.#channel.name, { signal }, async () => {
         this.#leaderHasGone();
+        this.#watchdog.noteLife();
+        this.#watchdog.stop();
         this.#own = lead(this.options, this.#channel, this.notify);
         ({ address: this.address, secret: this.secret } = await this.#own);
         if (this.#term) this.notify({ restarted: true });
@@ -52,11 +66,18 @@ class Shared implements Backend {
     if (!this.#ending.signal.aborted) this.#channel.postMessage(message);
   }
 
+  /** A tab that is paused may lose what is posted to it. */
+  #repeat(): void {
+    if (this.#term === "") this.#post({ hello: true });
+    for (const { asked } of this.#callers.values()) this.#post({ again: asked });
+  }
+
   #leaderHasGone(): void {
     for (const caller of this.#callers.values()) caller.reject(new ClosedError("the tab that ran the node has closed"));
   }
 
   #hear(message: FromLeader | ToLeader, ready: () => void): void {
+    if (FROM_LEADER.some((key) => key in message)) this.#watchdog.noteLife();
     if ("notice" in message) this.notify(message.notice);
     else if ("leader" in message && message.leader !== this.#term) {
       this.#leaderHasGone();
@@ -82,11 +103,14 @@ class Shared implements Backend {
       this.#post(name);
     };
     signal?.addEventListener("abort", abort);
-    this.#post({ ...name, request });
-    return new Promise<never>((resolve, reject) => this.#callers.set(name.number, { resolve, reject })).finally(() => {
-      this.#callers.delete(name.number);
-      signal?.removeEventListener("abort", abort);
-    });
+    const asked = { ...name, request };
+    this.#post(asked);
+    return new Promise<never>((resolve, reject) => this.#callers.set(name.number, { asked, resolve, reject })).finally(
+      () => {
+        this.#callers.delete(name.number);
+        signal?.removeEventListener("abort", abort);
+      },
+    );
   }
 
   confirm({ from, id }: { from: string; id: string }): void {
@@ -95,6 +119,7 @@ class Shared implements Backend {
   }
 
   async close(): Promise<void> {
+    this.#watchdog.stop();
     const node = await this.#own?.catch(() => undefined);
     await node?.close();
     this.#ending.abort(new ClosedError("the node has been closed"));
