@@ -5,10 +5,10 @@ import { createHash, randomBytes } from "node:crypto";
 import { readFile, writeFile } from "node:fs/promises";
 import { connect as dial } from "node:net";
 import { join } from "node:path";
-import { test } from "node:test";
+import { type TestContext, test } from "node:test";
 import { setTimeout as pause } from "node:timers/promises";
 import { createServer } from "node:tls";
-import { CHROMIUM, FLAGS, launch, launchProfile, openTab, serve, TEST_PAGE, TLS } from "./browsers.js";
+import { CHROMIUM, FLAGS, launch, launchProfile, openTab, serve, type Tab, TEST_PAGE, TLS } from "./browsers.js";
 import { assertWithin, FULL, folder, native, PUBLIC, run, start, until } from "./helpers.js";
 
 const sha256 = (bytes: Uint8Array) => createHash("sha256").update(bytes).digest("hex");
@@ -172,6 +172,68 @@ test("a hidden tab stays reachable, with no debugger attached", async (t) => {
   await home.sends(from, "still there");
   await home.hears("still there, hidden");
   assert.ok((await home.tom("status")).links[0].age_s >= seconds);
+});
+
+const ABSENCE_MS = FULL ? 600_000 : 5_000;
+
+/** Takes a tab away, with a message to send. Gives a function that brings it back. */
+type Leave = (tab: Tab, recipient: string) => Promise<() => Promise<void>>;
+
+/** Lets mail wait at a tab, at its native node and at a friend of that node, and times it from the tab's return. */
+async function timeReturn(t: TestContext, home: string, leave: Leave): Promise<void> {
+  const node = await native(t, PUBLIC);
+  const friend = await native(t, PUBLIC, "--join", node.invite);
+  const tab = await openTab(await launch(t, home), await serve(t, TEST_PAGE, PUBLIC), [node.invite]);
+  await tab.send(node.address, "before");
+  await friend.sends(tab.address, "before");
+  const comeBack = await leave(tab, node.address);
+  const sendAway = (from: typeof node, text: string) =>
+    assert.rejects(from.tom("send", "--wait", "1", tab.address, text), { code: 3 });
+  await Promise.all([sendAway(node, "from the node"), sendAway(friend, "from the friend"), pause(ABSENCE_MS)]);
+  assert.ok(!node.heard().some(({ text }) => text === "from the tab"));
+  await comeBack();
+  const back = performance.now();
+  const time = async (what: string, arrival: Promise<unknown>) => {
+    await arrival;
+    assertWithin(t, what, performance.now() - back, 3_000);
+  };
+  const tabHears = (text: string) => until(async () => (await tab.heard()).includes(text));
+  await Promise.all([
+    time("from the tab", node.hears("from the tab")),
+    time("from the node", tabHears("from the node")),
+    time("from the friend", tabHears("from the friend")),
+  ]);
+}
+
+test("waiting mail moves both ways as soon as a tab is back", { concurrency: true }, async (t) => {
+  const offline = t.test("from a time offline", (t) =>
+    timeReturn(t, "a", async (tab, to) => {
+      const ip = (...words: string[]) => run("ip", ["-n", "a", ...words]);
+      const [route] = JSON.parse((await ip("-json", "route", "show", "default")).stdout);
+      await ip("link", "set", route.dev, "down");
+      await until(() => tab.page.evaluate(() => !navigator.onLine));
+      await tab.page.evaluate((to) => tom.submit(to, "from the tab"), to);
+      return async () => {
+        await ip("link", "set", route.dev, "up");
+        await ip("route", "replace", "default", "via", route.gateway);
+      };
+    }),
+  );
+  const frozen = t.test("from a time frozen", (t) =>
+    timeReturn(t, "b", async (tab, to) => {
+      const session = await tab.page.context().browser()?.newBrowserCDPSession();
+      assert.ok(session);
+      const { processInfo } = await session.send("SystemInfo.getProcessInfo");
+      const signal = (name: NodeJS.Signals) => {
+        for (const { id } of processInfo) process.kill(id, name);
+      };
+      // The timer falls due while the browser is frozen.
+      await tab.page.evaluate((to) => void setTimeout(() => tom.submit(to, "from the tab"), 3_000), to);
+      signal("SIGSTOP");
+      return async () => signal("SIGCONT");
+    }),
+  );
+  await Promise.all([offline, frozen]);
 });
 
 test("Firefox proves a message each way, and gets a direct link with Chromium", async (t) => {

@@ -28,6 +28,12 @@ impl<K: Keys> Base<K> {
         self.wall_offset.is_some_and(has_jumped)
     }
 
+    /// What the driver's wall clock shows, within a second, whatever the neighbours say.
+    pub(crate) fn wall_clock_ms(&self) -> u64 {
+        let offset_ms = self.wall_offset.unwrap_or(0).saturating_mul(1_000);
+        self.now.as_millis().saturating_add_signed(offset_ms)
+    }
+
     /// The time that the node uses less monotonic time, in seconds.
     fn offset_in_use(&self) -> i64 {
         self.wall_offset.unwrap_or(0) - self.node.clock_ahead()

@@ -9,4 +9,5 @@ pub(crate) mod greetings;
 mod stream;
 
 pub use endpoint::{Batch, Config, Datagram, DialError, Endpoint, Event, Path, Sending};
+pub(crate) use stream::IDLE_TIMEOUT;
 pub use stream::{StreamError, StreamLink};

@@ -12,7 +12,7 @@ use tom_core::time::{Instant, Span};
 /// The initiator sends a keep-alive after this much silence. Spec NLK-26.
 const KEEP_ALIVE_AFTER: Span = Span::from_secs(25);
 /// The link ends after this much.
-const IDLE_TIMEOUT: Span = Span::from_secs(40);
+pub(crate) const IDLE_TIMEOUT: Span = Span::from_secs(40);
 /// After a change of network the peer has this long to answer.
 const LIVENESS_TIMEOUT: Span = Span::from_secs(3);
 /// The link's own packets are dropped while this many wait, for the peer may never read.
@@ -163,7 +163,7 @@ impl<K: Keys> StreamLink<K> {
         self.settle()
     }
 
-    fn is_initiator(&self) -> bool {
+    pub(crate) fn is_initiator(&self) -> bool {
         self.noise.in_use().is_some_and(|(_, initiator)| initiator)
     }
 

@@ -26,6 +26,8 @@ pub(super) struct Carrier<K> {
     pub(super) stage: Option<Stage>,
     pub(super) since: Instant,
     pub(super) is_up: bool,
+    /// It ends then, unless a packet has come.
+    pub(super) answer_due: Option<Instant>,
     is_full: bool,
     /// `None` until the browser has opened it.
     noise: Option<StreamLink<K>>,
@@ -38,6 +40,12 @@ impl<K> Carrier<K> {
 
     pub(super) const fn is_channel(&self) -> bool {
         self.stage.is_some()
+    }
+}
+
+impl<K: Keys> Carrier<K> {
+    pub(super) fn is_initiator(&self) -> bool {
+        self.noise.as_ref().is_some_and(StreamLink::is_initiator)
     }
 }
 
@@ -67,6 +75,7 @@ impl<K: Keys + Clone> Tab<K> {
             stage,
             since: self.now(),
             is_up: false,
+            answer_due: None,
             is_full: false,
             noise: None,
         };
@@ -76,7 +85,7 @@ impl<K: Keys + Clone> Tab<K> {
 
     /// Takes what the browser reports. A carrier that is not known any more is ignored.
     pub fn report(&mut self, now: Instant, id: LinkId, report: Report<'_>) {
-        self.engine.advance(now);
+        self.advance(now);
         let now = self.now();
         let unix_ms = self.context().unix_ms();
         let Some(carrier) = self.carriers.get_mut(&id) else {
@@ -98,6 +107,7 @@ impl<K: Keys + Clone> Tab<K> {
                 let Some(noise) = &mut carrier.noise else {
                     return;
                 };
+                carrier.answer_due = None;
                 let admit = self.gate.admit(now, &id.0.to_le_bytes(), packet);
                 let datagram = noise.receive(now, admit);
                 self.settle(id, datagram.as_ref().map(drop).map_err(|error| *error));
@@ -186,7 +196,28 @@ impl<K: Keys + Clone> Tab<K> {
         if carrier.is_up {
             self.engine.link_event(self.now(), LinkEvent::Closed(id));
         } else if carrier.kind == TransportKind::WebTransport && !carrier.is_open() {
-            self.dials.note_failure(self.now());
+            self.dials.failures.note(self.now());
+        }
+    }
+
+    pub(super) fn close_where(&mut self, holds: impl Fn(&Carrier<K>) -> bool) {
+        for id in self.carriers_where(holds) {
+            self.close(id);
+        }
+    }
+
+    /// Sends a keep-alive on each link whose peer has to answer one.
+    pub(super) fn check_links(&mut self, patience: Span) {
+        let now = self.now();
+        for id in self.carriers_where(|carrier| carrier.is_up && carrier.is_initiator()) {
+            if let Some(carrier) = self.carriers.get_mut(&id)
+                && let Some(noise) = &mut carrier.noise
+            {
+                let due = now.plus(patience);
+                carrier.answer_due = Some(carrier.answer_due.map_or(due, |old| old.min(due)));
+                noise.send(now, &[]);
+            }
+            self.settle(id, Ok(()));
         }
     }
 

@@ -54,6 +54,13 @@ pub(super) struct Channels {
     begun: VecDeque<(Instant, PublicKey)>,
 }
 
+impl Channels {
+    /// Those who did not answer may be asked again at once.
+    pub(super) fn forget_asks(&mut self) {
+        self.asked = SortedMap::new();
+    }
+}
+
 impl<K: Keys + Clone> Tab<K> {
     /// Spec WEB-10.
     fn has_room_for(&self, peer: &PublicKey) -> bool {
@@ -153,11 +160,7 @@ impl<K: Keys + Clone> Tab<K> {
                     return;
                 }
                 // The peer has lost its end, so the OFFER must take another way.
-                for id in
-                    self.carriers_where(|carrier| carrier.peer == from && carrier.is_channel())
-                {
-                    self.close(id);
-                }
+                self.close_where(|carrier| carrier.peer == from && carrier.is_channel());
                 self.begin(from, Stage::Offered(nonce), None);
             }
             Signal::Offer(nonce, offer) => {

@@ -6,8 +6,9 @@ use alloc::{format, vec::Vec};
 use core::net::SocketAddr;
 
 use tom_core::identity::{Keys, PublicKey};
-use tom_core::time::{Instant, Span};
+use tom_core::time::Instant;
 
+use super::failures::Failures;
 use super::{INTERVAL, NO_HOST, Order, Tab, UNKNOWN};
 use crate::address::AddressKind;
 use crate::sorted::SortedMap;
@@ -17,12 +18,7 @@ use crate::{LinkEvent, TransportKind};
 /// The nodes being dialled, and how many of them may be such as nobody waits for.
 const MAX_DIALS: usize = 32;
 const MAX_CASUAL: usize = 8;
-const MAX_PLACES: usize = 4;
-const FAILURE_COUNTS_FOR: Span = Span::from_secs(300);
-/// After this many failures only urgent dials begin, and after this many more only one in each pause.
-const FEW_FAILURES: usize = 3;
-const MANY_FAILURES: usize = 5;
-const PAUSE: Span = Span::from_secs(30);
+pub(super) const MAX_PLACES: usize = 4;
 
 #[derive(Debug)]
 struct Dial {
@@ -39,28 +35,12 @@ struct Dial {
 #[derive(Debug, Default)]
 pub(super) struct Dials {
     all: SortedMap<PublicKey, Dial>,
-    failures: VecDeque<Instant>,
+    pub(super) failures: Failures,
 }
 
 impl Dials {
     pub(super) fn end(&mut self, peer: &PublicKey) {
         self.all.remove(peer);
-    }
-
-    pub(super) fn note_failure(&mut self, now: Instant) {
-        self.failures.push_front(now);
-        self.failures.truncate(MANY_FAILURES);
-    }
-
-    fn may_risk_failure(&self, now: Instant, is_urgent: bool) -> bool {
-        let within = |span| {
-            self.failures
-                .iter()
-                .filter(move |at| now.since(**at) < span)
-        };
-        let failures = within(FAILURE_COUNTS_FOR).count();
-        failures < FEW_FAILURES
-            || is_urgent && (failures < MANY_FAILURES || within(PAUSE).count() == 0)
     }
 }
 
@@ -72,6 +52,11 @@ fn is_real(place: &str) -> bool {
 fn is_private(place: &str) -> bool {
     let addr = place.parse::<SocketAddr>();
     addr.is_ok_and(|addr| !AddressKind::of(addr.ip()).is_public())
+}
+
+fn is_loopback(place: &str) -> bool {
+    let addr = place.parse::<SocketAddr>();
+    addr.is_ok_and(|addr| addr.ip().is_loopback()) || place.starts_with("localhost:")
 }
 
 impl<K: Keys + Clone> Tab<K> {
@@ -122,6 +107,22 @@ impl<K: Keys + Clone> Tab<K> {
         self.continue_dials();
     }
 
+    /// Takes back the dials that have had no answer for a while, since they began on a network that is gone.
+    pub(super) fn restart_dials(&mut self) {
+        let now = self.now();
+        let hangs = |carrier: &super::Carrier<K>| {
+            carrier.kind == TransportKind::WebTransport
+                && !carrier.is_open()
+                && now.since(carrier.since) >= INTERVAL
+        };
+        for carrier in self.carriers.values().filter(|carrier| hangs(carrier)) {
+            if let Some(dial) = self.dials.all.get_mut(&carrier.peer) {
+                dial.places.push_front(carrier.place.clone());
+            }
+        }
+        self.close_where(hangs);
+    }
+
     pub(super) fn continue_dials(&mut self) {
         for peer in self.dials.all.keys().copied().collect::<Vec<_>>() {
             self.continue_dial(peer);
@@ -136,7 +137,7 @@ impl<K: Keys + Clone> Tab<K> {
         let running =
             self.count(|carrier| carrier.kind == TransportKind::WebTransport && !carrier.is_open());
         let is_urgent = self.dials.all.get(&peer).is_some_and(|dial| dial.is_urgent);
-        let may_risk = self.dials.may_risk_failure(now, is_urgent);
+        let is_alone = self.count(|carrier| carrier.is_up) == 0;
         let Some(dial) = self.dials.all.get_mut(&peer) else {
             return;
         };
@@ -144,7 +145,11 @@ impl<K: Keys + Clone> Tab<K> {
             return;
         }
         dial.next = now.plus(INTERVAL);
-        dial.places.retain(|_| may_risk);
+        let failures = &self.dials.failures;
+        dial.places.retain(|place| {
+            let needs_network = is_alone && !is_loopback(place);
+            failures.may_risk_one(now, is_urgent, needs_network)
+        });
         // The second place stays free for an urgent dial.
         let has_room = running < 1 + usize::from(is_urgent);
         if let Some(place) = dial.places.pop_front_if(|_| has_room) {

@@ -2,9 +2,11 @@
 //!
 //! It is public only for the drivers in this repository, and may change.
 
+mod absence;
 mod carriers;
 mod channels;
 mod dials;
+mod failures;
 mod named;
 mod stun;
 #[cfg(test)]
@@ -27,6 +29,7 @@ use crate::context::Context;
 use crate::guard::Guard;
 use crate::sorted::SortedMap;
 use crate::{Config, Engine, Output, TransportConfig};
+pub use absence::PageEvent;
 use carriers::Carrier;
 pub use stun::StunServer;
 
@@ -93,6 +96,7 @@ pub struct Tab<K: Keys> {
     dials: dials::Dials,
     channels: channels::Channels,
     named: named::Named,
+    absence: absence::Absence,
     orders: VecDeque<(LinkId, Order)>,
     look_at: Instant,
 }
@@ -138,6 +142,7 @@ impl<K: Keys + Clone> Tab<K> {
             dials: dials::Dials::default(),
             channels: channels::Channels::default(),
             named: named::Named::default(),
+            absence: absence::Absence::default(),
             orders: VecDeque::new(),
             look_at: now,
         }
@@ -169,7 +174,10 @@ impl<K: Keys + Clone> Tab<K> {
 
     /// Runs due timers.
     pub fn tick(&mut self, now: Instant) {
+        self.advance(now);
         self.engine.tick(now);
+        let now = self.now();
+        self.close_where(|carrier| carrier.answer_due.is_some_and(|due| due <= now));
         if self.look_at <= self.now() {
             self.look_at = self.now().plus(INTERVAL);
             self.tick_carriers();
@@ -182,7 +190,9 @@ impl<K: Keys + Clone> Tab<K> {
     /// When the next [`tick`](Self::tick) is due.
     #[must_use]
     pub fn deadline(&self) -> Instant {
-        let engine = self.engine.deadline();
-        engine.map_or(self.look_at, |due| due.min(self.look_at))
+        let carriers = self.carriers.values();
+        let answers = carriers.filter_map(|carrier| carrier.answer_due);
+        let deadlines = answers.chain(self.engine.deadline());
+        deadlines.fold(self.look_at, Instant::min)
     }
 }

@@ -1,5 +1,6 @@
 import { openCarriers } from "./browser/carriers.js";
 import { openDisk } from "./browser/disk.js";
+import { watchPage } from "./browser/page.js";
 import { openStore } from "./browser/store.js";
 import type { Platform } from "./platform.js";
 
@@ -49,6 +50,7 @@ export const platform: Platform = {
   async openNetwork(feed) {
     const carriers = openCarriers(feed);
     const stopPulse = startPulse(() => feed({ tick: Date.now() }));
+    const stopWatching = watchPage(feed);
     // Otherwise other tabs would learn of the end only from silence.
     addEventListener("pagehide", carriers.close);
     return {
@@ -56,6 +58,7 @@ export const platform: Platform = {
       close() {
         removeEventListener("pagehide", carriers.close);
         stopPulse();
+        stopWatching();
         carriers.close();
       },
     };

@@ -6,7 +6,7 @@ use serde::Deserialize;
 use tom_core::api::{DeliveryId, LinkId, SocketId};
 use tom_core::time::{Instant, Span};
 use tom_engine::api::{Address, Hex, Id};
-use tom_engine::web::Report;
+use tom_engine::web::{PageEvent, Report};
 use tom_engine::{FileAnswer, FileError, FileKind, Found, Peer, StoreKey};
 
 use crate::node::{Kind, Node, Options};
@@ -30,6 +30,7 @@ enum Input {
     Confirm(Address, Id),
     /// A packet, or an SDP.
     Carrier(u32, Happened),
+    Page(Page),
     /// The packet.
     Packet(String),
     Advertise(Vec<String>),
@@ -49,6 +50,14 @@ enum Happened {
     Full,
     Writable,
     Closed,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "snake_case")]
+enum Page {
+    Online,
+    Offline,
+    Shown,
 }
 
 fn text(error: impl ToString) -> String {
@@ -147,6 +156,16 @@ fn feed(node: &mut Node, now: Instant, input: Input, body: &mut [u8]) -> Result<
         Input::Carrier(id, happened) => {
             if let Kind::Tab(tab) = &mut node.kind {
                 tab.report(now, LinkId(id), report(happened, body));
+            }
+        }
+        Input::Page(page) => {
+            let event = match page {
+                Page::Online => PageEvent::Online,
+                Page::Offline => PageEvent::Offline,
+                Page::Shown => PageEvent::Shown,
+            };
+            if let Kind::Tab(tab) = &mut node.kind {
+                tab.page_event(now, event);
             }
         }
         Input::Packet(from) => {

@@ -36,6 +36,8 @@ pub(super) struct Web {
     pub(super) native: TestEngine,
     /// The tabs that cannot reach it.
     pub(super) cut_off: Vec<u8>,
+    /// No dial gets an answer, not even a failure.
+    pub(super) dials_hang: bool,
     /// What each tab was ordered to open, and when.
     pub(super) opened: Vec<(u8, Instant, String)>,
     pub(super) events: Vec<(u8, Event)>,
@@ -65,6 +67,7 @@ impl Web {
             tabs: BTreeMap::new(),
             native,
             cut_off: Vec::new(),
+            dials_hang: false,
             opened: Vec::new(),
             events: Vec::new(),
             wires: BTreeMap::new(),
@@ -136,6 +139,10 @@ impl Web {
             self.wires.remove(&end);
             self.later(end, Happens::Closed);
         }
+    }
+
+    pub(super) fn time_out_at_native(&mut self, id: LinkId) {
+        self.later((NATIVE, id), Happens::Closed);
     }
 
     pub(super) fn run(&mut self, secs: u64) {
@@ -251,6 +258,9 @@ impl Web {
                 let answers = url == format!("https://{}/tom", addr(NATIVE))
                     || url == "wss://node.example/tom";
                 self.opened.push((end.0, self.now, url));
+                if self.dials_hang {
+                    return;
+                }
                 if answers && !self.cut_off.contains(&end.0) {
                     let id = LinkId(self.opened.len() as u32);
                     let (keys, seed) = (

@@ -1,3 +1,4 @@
+mod absence;
 mod browser;
 
 use core::ops::Range;
