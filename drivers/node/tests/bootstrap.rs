@@ -215,6 +215,29 @@ fn an_invite_names_who_made_it_and_says_when_nobody_answers() {
 }
 
 #[test]
+fn an_invite_is_printed_as_a_link_to_a_page() {
+    let dir = Dir::new("boot-page");
+    let _node = Node::start(&dir, &LOCAL);
+    let page = "https://example.org/chat/";
+    let (_, invite, _) = dir.run(&["invite"]);
+    let (_, link, _) = dir.run(&["invite", "--page", page]);
+    assert_eq!(link, format!("{page}#{invite}"));
+    let (_, out, _) = dir.run(&["--json", "invite", "--page", page]);
+    let json: Value = serde_json::from_str(&out).unwrap();
+    assert_eq!(json["invite"], invite.trim());
+    assert_eq!(json["url"], link.trim());
+    for wrong in [
+        "example.org",
+        "https://",
+        "https://example.org/#top",
+        "https://a b",
+    ] {
+        let (code, _, err) = dir.run(&["invite", "--page", wrong]);
+        assert!(code == 2 && err.contains("--page"), "{wrong}: {err}");
+    }
+}
+
+#[test]
 fn an_invite_is_printed_as_a_code_and_as_json_and_says_where_it_is_told_to() {
     let dir = Dir::new("boot-invite");
     let node = Node::start(&dir, &LOCAL);

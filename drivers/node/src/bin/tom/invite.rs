@@ -32,30 +32,54 @@ pub(crate) struct InviteArgs {
     /// Print the QR code even if this is not a terminal
     #[arg(long)]
     qr: bool,
+    /// Print a link that opens the invite in the web page at this URL, for a phone's camera
+    #[arg(long, value_name = "URL", value_parser = page_url)]
+    page: Option<String>,
+}
+
+fn page_url(text: &str) -> Result<String, &'static str> {
+    let rest = text
+        .strip_prefix("https://")
+        .or(text.strip_prefix("http://"));
+    if rest.is_none_or(|rest| rest.is_empty() || rest.starts_with('/')) {
+        return Err("give the page's whole address, such as https://example.org/chat/");
+    }
+    if text.contains(|c: char| c == '#' || c.is_whitespace() || c.is_control()) {
+        return Err("a page's address has no `#` and no spaces");
+    }
+    Ok(text.into())
 }
 
 pub(crate) async fn run(common: &Common, args: InviteArgs) -> anyhow::Result<u8> {
     let mut node = Connection::running(common).await?;
-    let made = node
+    let mut made = node
         .call_with_json(request::Invite::new().at(args.at).name(args.name))
         .await?;
     Guests::expect(&common.dir()?);
+    let invite: Invite = made.invite.parse()?;
+    let page = args.page.as_deref();
+    let link = link(&invite, page);
     if common.json {
+        if page.is_some() {
+            made.json["url"] = link.into();
+        }
         say::line(made);
         return Ok(DONE);
     }
-    let invite: Invite = made.invite.parse()?;
     for warning in &made.warnings {
         say::aside(format_args!("tom: {warning}"));
     }
     let stdout = std::io::stdout();
     if !args.qr && !stdout.is_terminal() {
-        say::line(&invite);
+        say::line(&link);
         return Ok(DONE);
     }
-    say::aside("join with `tom node --join LINK`");
-    say::line(&invite);
-    let code = code(&invite)
+    say::aside(match page {
+        Some(_) => "open this link, or point a phone's camera at the code",
+        None => "join with `tom node --join LINK`",
+    });
+    say::line(&link);
+    let code = code(&invite, page)
         .map_err(|_| anyhow!("the invite is too long for a QR code; give fewer --at"))?;
     let window = terminal_size::terminal_size_of(&stdout);
     match window.and_then(|(Width(columns), Height(rows))| too_large(&code, columns, rows)) {
@@ -66,10 +90,22 @@ pub(crate) async fn run(common: &Common, args: InviteArgs) -> anyhow::Result<u8>
     Ok(DONE)
 }
 
+/// The invite, behind the address of a page if there is one. A browser sends no server what follows the `#`.
+fn link(invite: &Invite, page: Option<&str>) -> String {
+    match page {
+        Some(page) => format!("{page}#{invite}"),
+        None => invite.to_string(),
+    }
+}
+
 /// The QR code of an invite. Capital letters take less room in it, and an address may have them.
-fn code(invite: &Invite) -> Result<QrCode, QrError> {
+fn code(invite: &Invite, page: Option<&str>) -> Result<QrCode, QrError> {
+    let link = link(invite, page);
+    if page.is_some() {
+        // A page may compare the link's text with what it has stored.
+        return QrCode::with_error_correction_level(link, EcLevel::L);
+    }
     let address = invite.peer.address.to_string();
-    let link = invite.to_string();
     let link = link.replacen(&address, &address.to_uppercase(), 1);
     QrCode::with_error_correction_level(link, EcLevel::L)
 }
@@ -109,10 +145,9 @@ mod tests {
         Invite::new(peer, Some("Zoë"))
     }
 
-    #[test]
-    fn a_camera_reads_the_picture() {
-        let invite = invite("192.0.2.7:4433,[2001:db8::1]:4433");
-        let picture = picture(&code(&invite).unwrap());
+    /// What a camera reads in the picture of a code.
+    fn scan(code: &QrCode) -> String {
+        let picture = picture(code);
         let mut rows: Vec<Vec<bool>> = Vec::new();
         for line in picture.lines() {
             let cells = line.strip_prefix(COLOURS).unwrap();
@@ -132,12 +167,25 @@ mod tests {
         };
         let mut seen = rqrr::PreparedImage::prepare_from_greyscale(width, height, shade);
         let (_, link) = seen.detect_grids()[0].decode().unwrap();
-        assert_eq!(link.parse(), Ok(invite));
+        link
+    }
+
+    #[test]
+    fn a_camera_reads_the_picture() {
+        let invite = invite("192.0.2.7:4433,[2001:db8::1]:4433");
+        assert_eq!(scan(&code(&invite, None).unwrap()).parse(), Ok(invite));
+    }
+
+    #[test]
+    fn a_camera_reads_the_link_to_a_page() {
+        let invite = invite("192.0.2.7:4433,[2001:db8::1]:4433");
+        let code = code(&invite, Some("https://example.org/Chat/")).unwrap();
+        assert_eq!(scan(&code), format!("https://example.org/Chat/#{invite}"));
     }
 
     #[test]
     fn a_code_fits_an_ordinary_window_or_says_what_to_do() {
-        let one = code(&invite("192.168.178.20:43210")).unwrap();
+        let one = code(&invite("192.168.178.20:43210"), None).unwrap();
         assert_eq!(too_large(&one, 80, 24), None);
         for (columns, rows) in [(80, 20), (40, 24)] {
             let why = too_large(&one, columns, rows).unwrap();

@@ -26,12 +26,14 @@ use super::{Common, DONE, Join, WrongInput, ending, say};
 const MAX_CONNECTIONS: usize = 64;
 /// A connection without a request gives up its place after this time.
 const IDLE: Duration = Duration::from_secs(10);
-const TYPES: [(&str, &str); 5] = [
+const TYPES: [(&str, &str); 7] = [
     ("html", "text/html; charset=utf-8"),
     ("js", "text/javascript"),
     ("css", "text/css"),
     ("wasm", "application/wasm"),
     ("svg", "image/svg+xml"),
+    ("png", "image/png"),
+    ("json", "application/json"),
 ];
 
 #[derive(Debug, Args)]
@@ -141,4 +143,29 @@ async fn answer(folder: &Path, path: &str) -> Response<Full<Bytes>> {
             .insert(hyper::header::CONTENT_TYPE, kind);
     }
     response
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn the_files_of_an_installable_page_are_served_and_no_others() {
+        let folder = std::env::temp_dir().join(format!("tom-page-{}", std::process::id()));
+        std::fs::create_dir_all(&folder).unwrap();
+        for (name, expected) in [
+            ("manifest.json", Some("application/json")),
+            ("icon-192.png", Some("image/png")),
+            ("icon-unread.svg", Some("image/svg+xml")),
+            ("sw.js", Some("text/javascript")),
+            ("notes.txt", None),
+            (".hidden.json.json", None),
+        ] {
+            std::fs::write(folder.join(name), "").unwrap();
+            let response = answer(&folder, &format!("/{name}")).await;
+            let kind = response.headers().get(hyper::header::CONTENT_TYPE);
+            assert_eq!(kind.map(|kind| kind.to_str().unwrap()), expected, "{name}");
+        }
+        std::fs::remove_dir_all(folder).unwrap();
+    }
 }
