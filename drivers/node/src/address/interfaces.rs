@@ -77,6 +77,12 @@ impl Interfaces {
     }
 }
 
+/// The source addresses of the default routes, which are known even where the interfaces cannot be listed.
+pub(crate) fn default_sources() -> Vec<IpAddr> {
+    let Interfaces { ipv4, ipv6, .. } = Interfaces::read(&[]);
+    ipv4.into_iter().chain(ipv6).collect()
+}
+
 /// A second address in one /64 adds no path, and would tie a temporary address to the permanent one (RFC 8981).
 pub(super) fn is_same_path(a: IpAddr, b: IpAddr) -> bool {
     match (a, b) {

@@ -23,6 +23,7 @@ use tom_core::report::{NatKind, NatStatus};
 use tom_host::Translator;
 
 use interfaces::Interfaces;
+pub(crate) use interfaces::default_sources;
 use nat64::Discovery;
 
 pub(crate) use order::dial_order;

@@ -1,7 +1,7 @@
 //! Notices that this machine has moved to another network, lost it, or slept.
 //!
-//! The list of own addresses is read every second: that takes some microseconds, works on every system, and needs no
-//! permission that a phone denies.
+//! The list of own addresses is read every second: that takes some microseconds, and works on every system.
+//! Android denies it, so there the default routes stand in.
 
 use std::net::IpAddr;
 
@@ -75,7 +75,9 @@ impl Network {
 
 /// The addresses of all running interfaces, except loopback and link-local ones.
 fn own_addresses() -> Vec<IpAddr> {
-    let all = if_addrs::get_if_addrs().unwrap_or_default();
+    let Ok(all) = if_addrs::get_if_addrs() else {
+        return crate::address::default_sources();
+    };
     let mut addrs: Vec<IpAddr> = all
         .iter()
         .filter(|card| card.is_oper_up() && !card.is_loopback() && !card.is_link_local())

@@ -5,6 +5,7 @@ mod dual_stack;
 #[cfg(feature = "port-mapping")]
 mod mapping;
 mod restrictions;
+mod termux;
 
 use std::process::Command;
 
