@@ -10,15 +10,12 @@ export function invitesOfHost(): string[] {
   return named.split(/\s+/).filter((invite) => invite !== "");
 }
 
-/** Takes a whole link too. */
-export const bare = (pasted: string) => pasted.trim().replace(/^http[^#]*#/, "");
-
 /** For a greeting before there is a node. */
 export const claimedName = (invite: string) => new URLSearchParams(invite.split("?")[1]).get("name");
 
 /** Joins, and opens the conversation with whoever made the invite. */
-export async function follow(model: Model, pasted: string): Promise<void> {
-  const { address, name } = await model.tom.request({ do: "join", invite: bare(pasted) });
+export async function follow(model: Model, invite: string): Promise<void> {
+  const { address, name } = await model.tom.request({ do: "join", invite });
   // Otherwise every reload would open that conversation.
   history.replaceState(history.state, "", location.pathname + location.search);
   await model.history.choose(address, { hasInvited: true });

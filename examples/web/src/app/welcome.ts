@@ -2,7 +2,7 @@
 
 import { fromHex } from "tom-sdk";
 import { byId, el } from "../dom.js";
-import { bare, claimedName, inviteInLink, invitesOfHost } from "./invites.js";
+import { claimedName, inviteInLink, invitesOfHost } from "./invites.js";
 import { showScreen } from "./problems.js";
 import type { Profile } from "./profile.js";
 
@@ -40,7 +40,7 @@ export function welcome(join: (arrival: Arrival) => Promise<void>): void {
   form.onsubmit = async (event) => {
     event.preventDefault();
     const profile = { name: field("name").value.trim(), direct: !field("hide-address").checked };
-    const invite = bare(field("first-invite").value) || inviteInLink();
+    const invite = field("first-invite").value.trim() || inviteInLink();
     const secret = await savedSecret();
     form.inert = true;
     byId("join").textContent = "Joining…";
