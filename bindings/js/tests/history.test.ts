@@ -152,7 +152,8 @@ test("history is cleared whole, in every tab, after a question, and does not com
   await click(first, "Clear history");
   await click(first, "Cancel");
   const stored = await first.evaluate(storedText);
-  for (const text of ["secret post", "secret message", "secret draft", "/secret.txt"]) assert.ok(stored.includes(text), text);
+  for (const text of ["secret post", "secret message", "secret draft", "/secret.txt"])
+    assert.ok(stored.includes(text), text);
   await click(first, "Clear history");
   await click(first, /^Clear$/);
   for (const page of [first, second]) {

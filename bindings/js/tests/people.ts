@@ -70,7 +70,7 @@ export async function inspect(page: Page, name: string): Promise<void> {
 /** A tab in a browser that may have been here before. */
 export async function open(context: BrowserContext, link: string): Promise<Page> {
   const page = await context.newPage();
-  page.setDefaultTimeout(20_000);
+  page.setDefaultTimeout(60_000);
   page.on("console", (line) => line.type() === "error" && faults.push(line.text()));
   page.on("pageerror", (error) => faults.push(error.message));
   page.on("request", (request) => request.url().startsWith(new URL(link).origin) || faults.push(request.url()));

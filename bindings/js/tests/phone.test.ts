@@ -150,7 +150,10 @@ test("behind a frozen first tab, the page says what to do, and goes on once that
   const [home, browser, url] = [await native(t), await phone(t), await serve(t, PAGE)];
   const first = await visit(browser, `${url}#${home.invite}`, "Ann");
   await sees(first, "has invited you");
-  await (await browser.newCDPSession(first)).send("Page.setWebLifecycleState", { state: "frozen" });
+  // Chromium does not freeze a page that a debugger shows, but it can pause one.
+  const debug = await browser.newCDPSession(first);
+  await debug.send("Debugger.enable");
+  await debug.send("Debugger.pause");
   const second = await open(browser, url);
   await sees(second, "Switch to that tab or close it");
   await inspect(second, "frozen");

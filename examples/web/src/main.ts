@@ -1,10 +1,10 @@
 import { connect } from "tom-sdk";
 import { announce, drawUnread, wireNotifications } from "./app/alerts.js";
-import { follow, inviteInLink, invitesOfHost } from "./app/invites.js";
-import { wireNavigation } from "./app/navigation.js";
+import { follow, inviteInLink, invitesOfHost, meet } from "./app/invites.js";
+import { show, wireNavigation } from "./app/navigation.js";
 import { conditions, drawNotices } from "./app/notices.js";
 import { complain, OTHER_TAB, showFailure, showObstacle, showScreen } from "./app/problems.js";
-import { loadProfile, type Profile, saveProfile } from "./app/profile.js";
+import { loadProfile, saveProfile } from "./app/profile.js";
 import { keepUpToDate, startsNewVersion } from "./app/updates.js";
 import { type Arrival, welcome } from "./app/welcome.js";
 import { drawChat, wireChat } from "./chat.js";
@@ -46,25 +46,23 @@ function wire(model: Model): void {
   addEventListener("hashchange", () => inviteInLink() && follow(model, inviteInLink()));
 }
 
-async function start(history: History, profile: Profile, invites: string[], secret?: Uint8Array): Promise<Model> {
-  const tom = await connect(invites, { ...profile, secret, onStall });
+async function start(history: History, { profile, invite, secret }: Arrival): Promise<void> {
+  // A wrong invite stops a newcomer, but must not lock out somebody who has joined before.
+  const required = invite && !loadProfile() ? [invite] : [];
+  const tom = await connect(required, { ...profile, secret, onStall });
   saveProfile(profile);
   const model = new Model(tom, history, { draw, announce });
   tom.onEvent(({ event }) => event === "bug" && tom.status().catch(showFailure));
   await model.start();
+  const inviter = invite && (await meet(model, invite).catch(complain));
   running = model;
   showScreen("app");
   wire(model);
-  for (const invite of invitesOfHost()) tom.join(invite).catch(complain);
+  if (inviter) show(model, inviter);
+  for (const named of invitesOfHost()) tom.join(named).catch(complain);
   void takeChallenges(model);
   // Some browsers agree only once the page is installed, so it asks at every start.
   navigator.storage?.persist?.().catch(() => {});
-  return model;
-}
-
-async function arrive(history: History, { profile, invite, secret }: Arrival): Promise<void> {
-  const model = await start(history, profile, invite ? [invite] : [], secret);
-  if (invite) void follow(model, invite);
 }
 
 async function main(): Promise<void> {
@@ -76,10 +74,8 @@ async function main(): Promise<void> {
     running?.draw();
   });
   const history = await History.open(() => showObstacle("Waiting for another tab", OLDER_TAB));
-  if (!profile) return welcome((arrival) => arrive(history, arrival));
-  const model = await start(history, profile, []);
-  // Only now, since a wrong invite must not lock out somebody who has joined before.
-  if (inviteInLink()) void follow(model, inviteInLink());
+  if (profile) await start(history, { profile, invite: inviteInLink() });
+  else welcome((arrival) => start(history, arrival));
 }
 
 addEventListener("unhandledrejection", ({ reason }) => complain(reason));

@@ -1,4 +1,4 @@
-/** This tab's own card, and the lists of conversations, people and groups. */
+/** This tab's own card, and the lists of conversations and of other people. */
 
 import { show } from "./app/navigation.js";
 import { card, cardOf, presence } from "./card.js";
@@ -27,11 +27,6 @@ function previewOf(model: Model, { id, last, time }: Pick<Conversation, "id" | "
   return el("span", {}, last.mine && "You: ", el("bdi", {}, last.text));
 }
 
-function drawList(id: string, items: [string, HTMLElement][]): void {
-  update(byId(id), items);
-  (byId(id).parentElement as HTMLElement).hidden = items.length === 0;
-}
-
 export function drawSide(model: Model): void {
   const { status, tom, names, conversations } = model;
   const alone = model.isOffline ? "offline" : "connecting…";
@@ -45,11 +40,9 @@ export function drawSide(model: Model): void {
   update(byId("conversations"), latest);
 
   const byName = (a: string, b: string) => names.nameOf(a).localeCompare(names.nameOf(b)) || a.localeCompare(b);
-  const unread = new Map(conversations.map(({ id, unread }) => [id, unread]));
-  const line = (id: string) => item(model, id, presence(model, id), chip(unread.get(id) ?? 0));
-  const known = new Set([...model.peers.map(({ address }) => address), ...model.blocked]);
-  const others = [...known].filter((address) => !unread.has(address));
-  drawList("others", others.sort(byName).map(line));
-  const groups = model.groups.filter(({ state }) => state === "member").map(({ group }) => group);
-  drawList("groups", groups.sort(byName).map(line));
+  const others = new Set([...model.peers.map(({ address }) => address), ...model.blocked]);
+  for (const { id } of conversations) others.delete(id);
+  const people = [...others].sort(byName).map((id) => item(model, id, presence(model, id)));
+  update(byId("others"), people);
+  byId("here").hidden = people.length === 0;
 }

@@ -13,13 +13,15 @@ export function invitesOfHost(): string[] {
 /** For a greeting before there is a node. */
 export const claimedName = (invite: string) => new URLSearchParams(invite.split("?")[1]).get("name");
 
-/** Joins, and opens the conversation with whoever made the invite. */
-export async function follow(model: Model, invite: string): Promise<void> {
+/** Joins, and returns the address of whoever made the invite. */
+export async function meet(model: Model, invite: string): Promise<string> {
   const { address, name } = await model.tom.request({ do: "join", invite });
   // Otherwise every reload would open that conversation.
   history.replaceState(history.state, "", location.pathname + location.search);
   await model.history.choose(address, { hasInvited: true });
   await model.reload();
   model.names.keep(address, name ?? undefined);
-  show(model, address);
+  return address;
 }
+
+export const follow = async (model: Model, invite: string) => show(model, await meet(model, invite));
