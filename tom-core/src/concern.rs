@@ -22,6 +22,7 @@
 //! | `open::custody` | envelopes held for offline recipients | `routing`, `ring`, `accounts`; reads a message of `delivery` |
 //! | `open::encounters` | whom the node meets, and which copies they carry | `ring`, `custody` |
 //! | `open::prekeys` | short-lived keys for 0-RTT messages | |
+//! | `open::hybrid` | pair keys from ML-KEM, and their exchange | |
 //! | `open::traversal` | hole punching | |
 //!
 //! Anything else goes through `dispatch`: as a return value, or through a `Host` trait that the concern

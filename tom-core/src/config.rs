@@ -1,5 +1,6 @@
 //! A node's settings. Spec: memory, "Profiles".
 
+use crate::api::Policy;
 use crate::error::{ConfigError, TableName};
 #[allow(deprecated, reason = "the path of release 0.1")]
 pub use crate::legacy::config::Config;
@@ -218,6 +219,10 @@ pub struct Settings {
     /// The settings for hole punching. The driver must carry [`Check`](crate::api::Check)s, so it is off by default.
     #[cfg(feature = "open")]
     pub traversal: Option<TraversalSettings>,
+    /// The policy of hybrid encryption for messages that name none. With `None` the node is classical. With
+    /// [`Policy::Require`] it also refuses classical messages. Spec: hybrid.
+    #[cfg(feature = "hybrid")]
+    pub hybrid: Option<Policy>,
     /// Whether the stored records are known to be a copy, or to have been restored from one. If so, the node does not
     /// send in any session that it reads from them. Spec HRD-6.
     pub copied: bool,
@@ -250,6 +255,8 @@ impl Default for Settings {
             tell_seen: true,
             #[cfg(feature = "open")]
             traversal: None,
+            #[cfg(feature = "hybrid")]
+            hybrid: None,
             copied: false,
             #[cfg(feature = "named-draws")]
             windows: true,
@@ -275,6 +282,7 @@ impl Settings {
         #[cfg(feature = "open")] open: Option<NetworkSettings>,
         #[cfg(feature = "open")] tell_seen: bool,
         #[cfg(feature = "open")] traversal: Option<TraversalSettings>,
+        #[cfg(feature = "hybrid")] hybrid: Option<Policy>,
     }
 
     /// Settings for a microcontroller that only sends and receives.
@@ -338,6 +346,15 @@ impl Settings {
     /// Spec HRD-8, HRD-9.
     pub(crate) fn refuses_downgrades(&self) -> bool {
         self.is_hardened() && !planted!(NackDowngrades)
+    }
+
+    /// `None`: the node is classical.
+    #[inline(always)]
+    pub(crate) const fn policy(&self) -> Option<Policy> {
+        #[cfg(feature = "hybrid")]
+        return self.hybrid;
+        #[cfg(not(feature = "hybrid"))]
+        None
     }
 
     pub(crate) const fn has_accounts(&self) -> bool {

@@ -299,6 +299,13 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
         self.world().unsettled()
     }
 
+    /// What this node knows about hybrid encryption with a peer, if anything.
+    #[cfg(feature = "hybrid")]
+    #[must_use]
+    pub fn pair_status(&mut self, peer: &PublicKey) -> Option<crate::api::PairStatus> {
+        self.world().pair_status(peer)
+    }
+
     /// The id of the application's newest unsettled message to a recipient's port 0. Spec ORD-1.
     #[cfg(feature = "open")]
     #[doc(hidden)]

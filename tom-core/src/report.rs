@@ -60,6 +60,8 @@ pub struct MessagePath {
     pub next_attempt: Option<Instant>,
     /// Whether the message is sent in a session, rather than as a 0-RTT message.
     pub in_session: bool,
+    /// The weakest protection that any of its envelopes has had. Spec HYB-21.
+    pub protection: crate::api::Protection,
     /// How many holders have recently shown that they store the message. Spec CUS-3.
     #[cfg(feature = "open")]
     pub holders: u8,
@@ -110,6 +112,8 @@ pub struct UnsettledMessage {
     /// How many copies of the message were given to roaming nodes since this node started. Nothing proves that those
     /// nodes have them. Spec ENC-7.
     pub carriers: u8,
+    /// Whether the message waits for a pair key. `Node::pair_status` says why there is none.
+    pub awaits_key: bool,
 }
 
 impl UnsettledMessage {
@@ -126,6 +130,7 @@ impl UnsettledMessage {
             len,
             holders: 0,
             carriers: 0,
+            awaits_key: false,
         }
     }
 }

@@ -7,8 +7,8 @@
 use alloc::vec::Vec;
 
 use crate::api::{
-    Check, Command, DeliveryId, Input, LinkEvent, LinkId, Outgoing, Record, RecordKey, SendResult,
-    SocketId, Ticket, Verdict,
+    Check, Command, DeliveryId, Input, LinkEvent, LinkId, Outgoing, Policy, Record, RecordKey,
+    SendResult, SocketId, Ticket, Verdict,
 };
 use crate::crypto::Suite;
 use crate::entropy::Seed;
@@ -109,6 +109,11 @@ pub enum OwnedInput {
     /// [`Command::Near`].
     #[doc(hidden)]
     Near(Handle, u32),
+    /// [`Self::Send`] with a policy of its own.
+    #[doc(hidden)]
+    SendWith(Policy, alloc::boxed::Box<Self>),
+    /// [`Command::Unpin`].
+    Unpin(PublicKey),
 }
 
 impl OwnedInput {
@@ -129,6 +134,7 @@ impl OwnedInput {
             Input::Command(Command::Candidates(list)) => Self::Candidates(list.to_vec()),
             Input::Command(Command::LookUp(handle)) => Self::LookUp(*handle),
             Input::Command(Command::Near(point, tag)) => Self::Near(*point, *tag),
+            Input::Command(Command::Unpin(peer)) => Self::Unpin(*peer),
             Input::Command(Command::Gossip(payload)) => Self::Gossip(payload.to_vec()),
             Input::Command(Command::Recall(id)) => Self::Recall(*id),
             Input::Command(Command::SetAnchor(state)) => Self::SetAnchor(*state),
@@ -163,6 +169,10 @@ impl OwnedInput {
             Self::SendOnPort(plain.into())
         } else {
             plain
+        };
+        let plain = match send.policy {
+            Some(policy) => Self::SendWith(policy, plain.into()),
+            None => plain,
         };
         match send.id {
             Some(id) => Self::SendAs(*id, plain.into()),
@@ -249,6 +259,10 @@ impl OwnedInput {
             )),
             Self::SendAs(ref id, ref send) => change(send.as_input(copy), |to| to.id = Some(id)),
             Self::SendOnPort(ref send) => change(send.as_input(copy), |to| to.on_port = true),
+            Self::SendWith(policy, ref send) => {
+                change(send.as_input(copy), |to| to.policy = Some(policy))
+            }
+            Self::Unpin(peer) => Input::Command(Command::Unpin(peer)),
             Self::ReportGap(from, at, n) => Input::Command(Command::report_gap(from, at, n)),
             Self::Near(point, tag) => Input::Command(Command::Near(point, tag)),
             Self::Read(from, id) => Input::Command(Command::Read { from, id }),

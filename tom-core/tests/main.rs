@@ -27,6 +27,7 @@ mod flow;
 mod full_tables;
 mod gossip;
 mod hardening;
+mod hybrid;
 mod idle_nodes;
 mod introduction;
 mod legacy;

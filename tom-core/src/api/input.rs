@@ -1,6 +1,6 @@
 //! Everything that can happen to a node. Spec: driver, "Inputs".
 
-use crate::api::{Check, DeliveryId, RecordKey, Ticket};
+use crate::api::{Check, DeliveryId, Policy, RecordKey, Ticket};
 use crate::entropy::Seed;
 use crate::identity::PublicKey;
 use crate::time::{Span, UnixTime};
@@ -177,6 +177,8 @@ pub enum Command<'a> {
     /// same tag, nearest first, unless the request is lost. Spec SRV-12.
     #[doc(hidden)]
     Near(Handle, u32),
+    /// Forget the pair keys with a peer, and its pin. Only the user may decide this. Spec HYB-12.
+    Unpin(PublicKey),
 }
 
 impl Command<'_> {
@@ -194,7 +196,7 @@ impl Command<'_> {
 variant_codes! {
     Command<'_>:
     Send = 1, Read = 2, Candidates = 3, LookUp = 4, Gossip = 5, Recall = 6, SetAnchor = 7,
-    ReadAnchor = 8, ReportGap = 9, Near = 10,
+    ReadAnchor = 8, ReportGap = 9, Near = 10, Unpin = 11,
 }
 
 /// One message to send.
@@ -211,6 +213,9 @@ pub struct Outgoing<'a> {
     pub class: Class,
     /// Whether to ask relays to add themselves to the message's declared path.
     pub trace: bool,
+    /// What the message does while there is no pair key. `None` selects the node's policy, and a node that requires a
+    /// key makes no exception.
+    pub policy: Option<Policy>,
     /// The id that both ends use in place of the envelope's. The recipient takes a message whose id it knows for a
     /// copy and acknowledges it, so **the first eight bytes must never be used twice**. Spec ORD-1.
     #[doc(hidden)]
@@ -225,6 +230,7 @@ impl<'a> Outgoing<'a> {
         lifetime: Option<Span>,
         class: Class,
         trace: bool,
+        policy: Option<Policy>,
     }
 
     /// A message with normal priority and the maximum lifetime.
@@ -236,6 +242,7 @@ impl<'a> Outgoing<'a> {
             lifetime: None,
             class: Class::Normal,
             trace: false,
+            policy: None,
             id: None,
             on_port: false,
         }

@@ -12,6 +12,7 @@ mod input;
 mod output;
 #[doc(hidden)]
 pub mod ports;
+mod protection;
 mod record;
 #[cfg(feature = "open")]
 mod roles;
@@ -23,5 +24,6 @@ pub use crate::timer::{Deadline, WakeReason};
 pub use event::{Event, MessageState, Role};
 pub use input::{Command, Input, LinkEvent, LinkId, Outgoing, SendResult};
 pub use output::{DeliveryId, Incoming, Output, ShortBuffer, Ticket, Transmit, Verdict};
+pub use protection::{PairStatus, Policy, Protection};
 pub use record::{Record, RecordKey, RecordKind};
 pub use socket::{Check, SocketId};

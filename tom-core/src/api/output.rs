@@ -1,6 +1,6 @@
 //! Everything a driver must do. Spec: driver, "Outputs".
 
-use super::{Check, Event, LinkId, Record, RecordKey, SocketId};
+use super::{Check, Event, LinkId, Protection, Record, RecordKey, SocketId};
 use crate::error::{DropReason, Refusal};
 use crate::identity::PublicKey;
 use crate::wire::{Class, Handle, MessageId, Reference};
@@ -111,6 +111,8 @@ pub struct Incoming<'b> {
     /// Whether the message arrived in a session. If not, it is a 0-RTT message, which has weaker guarantees (spec:
     /// security).
     pub in_session: bool,
+    /// Whether the envelope in which the message arrived was hybrid.
+    pub protection: Protection,
     /// The message's priority.
     pub class: Class,
     /// The neighbour from which the message arrived.

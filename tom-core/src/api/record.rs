@@ -21,6 +21,8 @@ numbered! {
         Presence = 8,
         /// This node's own anchor.
         Anchor = 9,
+        /// The pair keys with one peer, and its pin.
+        Pair = 10,
     }
 }
 

@@ -8,6 +8,9 @@ use zeroize::{Zeroize, ZeroizeOnDrop};
 use crate::identity::{PublicKey, Signature};
 
 mod aad;
+#[cfg(feature = "hybrid")]
+#[doc(hidden)]
+pub mod kem;
 pub mod noise;
 mod portable;
 mod proof;
@@ -26,7 +29,7 @@ core::cfg_select! {
 
 pub use aad::{DataAad, SEAL_PROLOGUE_LEN, data_aad, seal_prologue};
 #[doc(hidden)]
-pub use proof::{ack_secret_bound, binding_sids, hedged_ephemeral};
+pub use proof::{ack_secret_bound, binding_sids, hedged_ephemeral, hybrid_agreement};
 pub use proof::{ack_secret_data, ack_secret_seal, commit, verify_proof};
 pub(crate) use scrub::scrub;
 pub use tom1::Tom1;

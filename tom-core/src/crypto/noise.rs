@@ -218,6 +218,16 @@ impl Read1 {
         &self.s_public
     }
 
+    /// A copy, to try one of several agreements.
+    #[cfg(feature = "hybrid")]
+    pub(crate) fn fork(&self) -> Self {
+        Self {
+            state: self.state.clone(),
+            e_public: self.e_public,
+            s_public: self.s_public,
+        }
+    }
+
     /// Authenticates the sender and decrypts the payload in place to `buf[80..buf.len() - 16]`.
     /// `ss` is the agreement of our key with [`sender_x`](Self::sender_x).
     ///

@@ -73,3 +73,9 @@ fn first<const N: usize>(hash: &[u8; 32]) -> [u8; N] {
     const { assert!(N <= 32) };
     hash.first_chunk().copied().unwrap_or([0; N])
 }
+
+/// What a hybrid SEAL mixes into its handshake in place of the static-static agreement `ss`. Spec HYB-1.
+#[must_use]
+pub fn hybrid_agreement<C: Suite>(pair_key: &[u8; 32], ss: &[u8; 32]) -> [u8; 32] {
+    C::hmac(pair_key, &[b"ToM1-pair", ss])
+}

@@ -48,7 +48,7 @@ impl Tables<'_> {
                 state: MessageState::Expired,
             });
         }
-        if cx.config.keeps_records() {
+        if cx.config.keeps_records() && !message.purpose.is_exchange() {
             cx.out.push_local(LocalJob::Forget(outbox_key(message.id)));
         }
     }
@@ -140,7 +140,7 @@ impl Tables<'_> {
         if message.held {
             // It has no envelope yet, so only its record changes.
             message.version = message.version.wrapping_add(1);
-            message.durable = !keeps || message.purpose.is_live();
+            message.durable = !keeps || message.purpose.is_live() || message.purpose.is_exchange();
         } else {
             message.attempt = MAX_ATTEMPT + 1;
         }

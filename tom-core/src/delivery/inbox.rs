@@ -4,6 +4,7 @@ use super::{Checksum, Tables};
 use crate::api::DeliveryId;
 use crate::bounded::{Chain, Entry, Idx};
 use crate::egress::LinkRef;
+use crate::flow::IfHeap;
 use crate::session::ContactRef;
 use crate::session::record::Known;
 use crate::time::Past;
@@ -25,6 +26,7 @@ pub(crate) struct InboxEntry {
     pub(crate) path: heapless::Vec<u8, 48>,
     pub(crate) link: LinkRef,
     pub(crate) in_session: bool,
+    pub(crate) is_hybrid: IfHeap<bool>,
     pub(crate) class: Class,
     pub(crate) expiry: u32,
     /// Set if it was acknowledged on becoming durable. The application still has to confirm it.

@@ -1,12 +1,12 @@
 //! Messages of this node, from acceptance to proof. Spec: delivery, "States".
 
 use super::{OnPort, Tables};
-use crate::api::MessageState;
+use crate::api::{MessageState, Policy};
 use crate::bounded::{Chain, Idx};
 use crate::egress::LinkRef;
 use crate::flow::{IfHeap, Lane, Position};
 use crate::report::Transmissions;
-use crate::session::{ContactRef, Recover};
+use crate::session::{ContactRef, Cover, Recover};
 use crate::time::{Instant, Span};
 use crate::wire::{Class, MessageId, Reference, Secret, Sid};
 
@@ -19,12 +19,34 @@ pub(crate) enum Purpose {
     Protocol,
     /// A live message of a port. Only its end is reported. Spec PRT-3.
     Live,
+    /// A PAD of the exchange of a pair key. It is like the protocol's other messages, but has no record. Spec HYB-3.
+    #[cfg_attr(not(feature = "hybrid"), allow(dead_code))]
+    Exchange,
 }
 
 impl Purpose {
     #[inline(always)]
     pub(crate) const fn is_live(self) -> bool {
         cfg!(feature = "heap") && matches!(self, Self::Live)
+    }
+
+    #[inline(always)]
+    pub(crate) const fn is_exchange(self) -> bool {
+        cfg!(feature = "hybrid") && matches!(self, Self::Exchange)
+    }
+
+    /// The policy of a message that has asked for `wanted`, at a node whose policy is `own`. Spec HYB-9.
+    pub(crate) fn policy(self, own: Policy, wanted: Option<Policy>) -> Policy {
+        match own {
+            _ if self.is_protocol() => Policy::Any,
+            Policy::Require => own,
+            Policy::Any | Policy::Prefer => wanted.unwrap_or(own),
+        }
+    }
+
+    #[inline(always)]
+    pub(crate) const fn is_protocol(self) -> bool {
+        matches!(self, Self::Protocol) || self.is_exchange()
     }
 }
 
@@ -81,6 +103,7 @@ pub(crate) struct Message {
     pub(crate) attempts: Transmissions,
     pub(crate) position: IfHeap<Position>,
     pub(crate) port: OnPort,
+    pub(crate) cover: IfHeap<Cover>,
 }
 
 impl Message {
@@ -92,7 +115,7 @@ impl Message {
     /// Whether it leaves only once its record is stored.
     #[inline(always)]
     pub(crate) const fn is_stored(purpose: Purpose, config: &crate::Settings) -> bool {
-        config.keeps_records() && !purpose.is_live()
+        config.keeps_records() && !purpose.is_live() && !purpose.is_exchange()
     }
 
     /// Counts a transmission.
@@ -127,6 +150,7 @@ pub(crate) struct Proof {
     pub(crate) until: u64,
     pub(crate) took: Span,
     pub(crate) in_session: bool,
+    pub(crate) cover: IfHeap<Cover>,
     pub(crate) sends: u32,
     pub(crate) accepted: Instant,
     pub(crate) attempts: Transmissions,
@@ -145,6 +169,7 @@ impl Proof {
             until: keep_until(message.expiry),
             took: Span::ZERO,
             in_session: false,
+            cover: message.cover,
             sends: 0,
             accepted: message.accepted,
             attempts: Transmissions::default(),
@@ -240,6 +265,7 @@ impl Tables<'_> {
             until: keep_until(message.expiry),
             took: now.since(message.accepted),
             in_session: message.session.is_some(),
+            cover: message.cover,
             sends: message.sends,
             accepted: message.accepted,
             attempts: core::mem::take(&mut message.attempts),

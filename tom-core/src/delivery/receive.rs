@@ -21,6 +21,7 @@ pub(crate) struct Receipt {
     /// `None` if no ACK was requested.
     pub(crate) secret: Option<Secret>,
     pub(crate) in_session: bool,
+    pub(crate) is_hybrid: flow::IfHeap<bool>,
     pub(crate) port: super::OnPort,
     pub(crate) checksum: Checksum,
 }
@@ -75,6 +76,7 @@ impl Tables<'_> {
             path: trace.clone(),
             link: arrival.link,
             in_session: receipt.in_session,
+            is_hybrid: receipt.is_hybrid,
             class: arrival.head.flags.class(),
             expiry: arrival.head.expiry,
             acknowledged: false,
@@ -146,6 +148,7 @@ impl Tables<'_> {
             len,
             path: entry.path.len(),
             in_session: entry.in_session,
+            is_hybrid: entry.is_hybrid,
             class: entry.class,
             has_orig: entry.id != entry.reference,
             on_port: entry.port.header().is_some(),

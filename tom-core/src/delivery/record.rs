@@ -1,12 +1,14 @@
 //! Messages on durable storage. Spec: driver, "Records".
 
 use super::{DecryptedEntry, InboxEntry, Message, OnPort, Purpose};
+use crate::api::Policy;
 use crate::bounded::Pool;
 use crate::crypto::Key;
 use crate::crypto::noise::Reopen;
+use crate::flow::IfHeap;
 use crate::identity::PublicKey;
 use crate::record::{RecordReader, RecordWriter};
-use crate::session::Recover;
+use crate::session::{Cover, Recover};
 use crate::time::{Instant, Past};
 use crate::wire::port::PortHeader;
 use crate::wire::{Class, Handle, MessageId, Reference, Secret, Sid, TooShort};
@@ -18,6 +20,34 @@ pub(crate) const RECORD_OVERHEAD: usize = 240;
 const FOR_PORT: u8 = 2;
 /// The bit of a received message whose payload begins with such a header.
 const ON_PORT: u8 = 4;
+/// The bit of a received message whose envelope was hybrid.
+const HYBRID: u8 = 8;
+/// Above the class of an outgoing message stand two bits for its policy, which are 0 if it has none, and then this one.
+const POLICY_SHIFT: u8 = 2;
+const WAS_CLASSICAL: u8 = 1 << 4;
+
+fn cover_bits(cover: IfHeap<Cover>) -> u8 {
+    let Some(&Cover {
+        policy: Some(policy),
+        was_classical,
+        ..
+    }) = cover.get()
+    else {
+        return 0;
+    };
+    (policy.code() + 1) << POLICY_SHIFT | if was_classical { WAS_CLASSICAL } else { 0 }
+}
+
+fn cover_of(bits: u8) -> Cover {
+    let policy = (bits >> POLICY_SHIFT & 3)
+        .checked_sub(1)
+        .and_then(Policy::from_code);
+    Cover {
+        policy,
+        was_classical: policy.is_none() || bits & WAS_CLASSICAL != 0,
+        ..Cover::default()
+    }
+}
 
 /// Writes an outgoing message with all that is needed to resume it after a restart.
 pub(crate) fn write_message(
@@ -33,7 +63,8 @@ pub(crate) fn write_message(
     let header = message.port.header();
     let purpose = header.map_or(u8::from(message.purpose == Purpose::Protocol), |_| FOR_PORT);
     let sid = message.session.unwrap_or(Sid([0; 4]));
-    w.put(&[purpose, message.class as u8, u8::from(message.trace)])?;
+    let class = message.class as u8 | cover_bits(message.cover);
+    w.put(&[purpose, class, u8::from(message.trace)])?;
     w.put(&message.expiry.to_le_bytes())?
         .put(&message.secret.0)?
         .put(&sid.0)?;
@@ -79,6 +110,7 @@ pub(crate) struct RestoredMessage<'a> {
     pub(crate) session: Option<Sid>,
     pub(crate) recover: Recover,
     pub(crate) envelope: &'a [u8],
+    pub(crate) cover: IfHeap<Cover>,
     pub(crate) port: OnPort,
 }
 
@@ -94,7 +126,7 @@ pub(crate) fn read_message(bytes: &[u8]) -> Option<RestoredMessage<'_>> {
     } else {
         Purpose::Protocol
     };
-    let (class, trace) = (Class::from_bits(r.u8()?), r.u8()? != 0);
+    let (class_bits, trace) = (r.u8()?, r.u8()? != 0);
     let (expiry, secret, sid) = (r.u32()?, Secret(r.array()?), Sid(r.array()?));
     let header = if on_port {
         Some(PortHeader::split(&r.array::<{ PortHeader::LEN }>()?)?.0)
@@ -118,7 +150,8 @@ pub(crate) fn read_message(bytes: &[u8]) -> Option<RestoredMessage<'_>> {
         reference,
         to,
         purpose,
-        class,
+        class: Class::from_bits(class_bits),
+        cover: IfHeap::new(cover_of(class_bits)),
         trace,
         expiry,
         secret,
@@ -150,6 +183,7 @@ pub(crate) fn write_inbox(
         .put(from.as_bytes())?;
     let bits = u8::from(entry.in_session) | u8::from(entry.secret.is_some()) << 1;
     let bits = bits | entry.port.header().map_or(0, |_| ON_PORT);
+    let bits = bits | if entry.is_hybrid.is_set() { HYBRID } else { 0 };
     w.put(&[bits, entry.class as u8])?
         .put(&entry.expiry.to_le_bytes())?;
     w.put(&entry.secret.unwrap_or(Secret([0; 16])).0)?;
@@ -166,6 +200,7 @@ pub(crate) struct RestoredInbox<'a> {
     pub(crate) reference: Reference,
     pub(crate) from: PublicKey,
     pub(crate) in_session: bool,
+    pub(crate) is_hybrid: IfHeap<bool>,
     pub(crate) class: Class,
     pub(crate) expiry: u32,
     pub(crate) secret: Option<Secret>,
@@ -191,6 +226,7 @@ pub(crate) fn read_inbox(bytes: &[u8]) -> Option<RestoredInbox<'_>> {
         reference,
         from,
         in_session: bits & 1 != 0,
+        is_hybrid: IfHeap::new(bits & HYBRID != 0),
         class,
         expiry,
         secret: (bits & 2 != 0).then_some(secret),

@@ -8,7 +8,7 @@ use crate::egress::{LinkRef, LocalJob};
 use crate::flow::{IfHeap, SendQueue};
 use crate::report::Transmissions;
 use crate::session;
-use crate::session::Recover;
+use crate::session::{Recover, Sealing};
 use crate::time::Span;
 use crate::wire::{MAX_ATTEMPT, message_id};
 
@@ -35,6 +35,18 @@ impl Tables<'_> {
         }
         let contact = session.obtain_contact(cx, &restored.to, true)?;
         let envelope = cx.out.pool.store(&[restored.envelope]).ok_or(BAD)?;
+        let mut cover = restored.cover;
+        if let Some(cover) = cover.get_mut() {
+            // The node's policy may have become stricter.
+            let own = cx
+                .config
+                .policy()
+                .map(|own| restored.purpose.policy(own, cover.policy));
+            cover.policy = own.or(cover.policy);
+            if held && cover.policy.is_some() {
+                cover.sealing = Sealing::AwaitsKey;
+            }
+        }
         let message = Message {
             id: restored.id,
             reference: restored.reference,
@@ -69,6 +81,7 @@ impl Tables<'_> {
             attempts: Transmissions::default(),
             position: IfHeap::default(),
             port: restored.port,
+            cover,
         };
         let idx = match self.outbox.insert(message) {
             Ok(idx) => idx,
@@ -104,6 +117,7 @@ impl Tables<'_> {
             path: heapless::Vec::new(),
             link: NOWHERE,
             in_session: restored.in_session,
+            is_hybrid: restored.is_hybrid,
             class: restored.class,
             expiry: restored.expiry,
             acknowledged: true,

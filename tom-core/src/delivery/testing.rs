@@ -46,6 +46,7 @@ pub(super) const fn secret(n: u8) -> Secret {
 /// A message that waits, under its first envelope.
 pub(super) fn message(n: u8) -> Message {
     Message {
+        cover: crate::flow::IfHeap::default(),
         id: id(n),
         reference: Reference([n; 8]),
         contact: contact(200),
@@ -84,6 +85,7 @@ pub(super) fn message(n: u8) -> Message {
 /// A message that waits for the application and is to be acknowledged.
 pub(super) fn waiting(sender: u8, n: u8) -> InboxEntry {
     InboxEntry {
+        is_hybrid: crate::flow::IfHeap::default(),
         id: Reference([n; 8]),
         reference: Reference([n; 8]),
         secret: Some(secret(n)),

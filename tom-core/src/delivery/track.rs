@@ -72,6 +72,7 @@ impl Tables<'_> {
             attempts: carried.attempts,
             position: IfHeap::default(),
             port: carried.port,
+            cover: sealed.cover,
         };
         match self.outbox.insert(message) {
             Ok(idx) => {
@@ -93,6 +94,23 @@ impl Tables<'_> {
                 cx.out.pool.free(message.envelope);
                 Err(full(TableName::Outbox, self.outbox.capacity()))
             }
+        }
+    }
+
+    /// A further envelope of a message is classical. Its record says so before that of the envelope. Spec HYB-21.
+    #[cfg(feature = "open")]
+    pub(crate) fn note_classical(&mut self, cx: &mut Context<'_>, idx: Idx) {
+        let Some(message) = self.outbox.get_mut(idx) else {
+            return;
+        };
+        let Some(cover) = message.cover.get_mut() else {
+            return;
+        };
+        let is_news = cover.policy.is_some() && !cover.was_classical;
+        cover.was_classical = true;
+        if is_news && Message::is_stored(message.purpose, cx.config) {
+            let id = message.reference;
+            cx.out.push_local(LocalJob::PersistOutbox { idx, id });
         }
     }
 
@@ -122,6 +140,8 @@ impl Tables<'_> {
             wants_ack: true,
             #[cfg(feature = "open")]
             prekey: None,
+            cover: message.cover,
+            pair_key: IfHeap::default(),
         })
     }
 

@@ -161,7 +161,7 @@ impl Message {
 
     /// Whether it may use only a link to its recipient. Spec NAT-29.
     pub(crate) fn direct_only(&self, cx: &Context<'_>) -> bool {
-        cx.config.direct_only() && self.purpose != super::Purpose::Protocol
+        cx.config.direct_only() && !self.purpose.is_protocol()
     }
 }
 

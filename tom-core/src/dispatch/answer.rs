@@ -1,7 +1,7 @@
 //! ACK, RESP, NACK and PASSED: for a message of this node, or on their return route. Spec:
 //! delivery, "States"; routing, "Return routes"; session, "Answer".
 
-use super::door::{Door, Prekeys, Relaying, Traversal};
+use super::door::{Door, Hybrid, Prekeys, Relaying, Traversal};
 use super::{World, flow};
 use crate::api::{Event, MessageState};
 use crate::bounded::Idx;
@@ -99,7 +99,9 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             if !to_recipient {
                 let rtt = settled.round_trip.filter(|_| same);
                 self.routing.proven(dst, link, rtt, self.cx.now);
+                // Otherwise every stranger who asks would learn this node's addresses. Spec HYB-3.
                 if !is_quiet(&self.session.contacts, settled.contact)
+                    && !settled.purpose.is_exchange()
                     && self.proven_over_relay(&settled, link)
                 {
                     self.introduce(settled.contact);
@@ -126,6 +128,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                 id: settled.id,
                 proven: true,
             });
+        } else if settled.purpose.is_exchange() {
+            self.on_exchange_proven(&settled);
         } else if self.cx.config.keeps_records() {
             self.cx
                 .out
@@ -208,6 +212,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         let (contact, dst) = (message.contact, message.contact.handle);
         let (in_session, lane) = (message.session.is_some(), message.lane());
         match code {
+            NackCode::NoKey if !self.heeds_no_key(idx) => Ok(None),
             NackCode::NoKey if flow::is_only_behind(self, idx) && self.reseal(idx) => Ok(None),
             NackCode::NoKey if self.cx.config.refuses_downgrades() => self.on_no_key(idx, contact),
             NackCode::NoKey => {

@@ -6,9 +6,10 @@
 use crate::api::{Check, LinkId};
 use crate::bounded::Idx;
 use crate::context::{Arrival, Fault, Step};
-use crate::delivery::{Message, Settled};
+use crate::delivery::{Message, Receipt, Settled};
 use crate::egress::{Encoded, EncounterJob, LinkRef, Queue, RoutingJob};
 use crate::error::{DropReason, Misuse, Refusal};
+use crate::identity::PublicKey;
 use crate::routing::{RouteHint, RouteQuery};
 use crate::session::{Contact, ContactRef, Decrypted, SealRequest, Sealed};
 use crate::time::Instant;
@@ -23,6 +24,9 @@ const _: () = {
     impl<K, C> Prekeys for super::World<'_, K, C> {}
     impl<K, C> Traversal for super::World<'_, K, C> {}
 };
+
+#[cfg(not(feature = "hybrid"))]
+impl<K, C> Hybrid for super::World<'_, K, C> {}
 
 #[expect(unused_variables, reason = "the stand-in does nothing")]
 pub(super) trait Door {
@@ -119,6 +123,36 @@ pub(super) trait Prekeys {
         evicted: &mut Option<Contact>,
     ) -> Option<Result<Decrypted, DropReason>> {
         None
+    }
+}
+
+/// The part of the door that leads to pair keys. Its stand-in serves builds without the feature `hybrid`.
+#[expect(unused_variables, reason = "the stand-in does nothing")]
+pub(super) trait Hybrid {
+    /// Adds the pair key, or says that the message waits for one. `is_mail`: the envelope is for custody. Spec HYB-9.
+    fn with_pair_key(&mut self, request: SealRequest, is_mail: bool) -> SealRequest {
+        request
+    }
+    /// Asks a message's recipient for a new key, if that is due. It uses the scratch buffer.
+    fn ask_if_due(&mut self, idx: Idx) {}
+    /// True: the message waits for a key, or its envelope was outdated. Its timer is set. Spec HYB-12.
+    fn holds_back(&mut self, idx: Idx) -> bool {
+        false
+    }
+    /// How long a message cannot go into custody yet. Spec HYB-16.
+    #[cfg(feature = "open")]
+    fn mail_waits_for(&mut self, idx: Idx) -> Option<crate::time::Span> {
+        None
+    }
+    /// A message got NO_KEY. False: nothing more follows from that. Spec HYB-15.
+    fn heeds_no_key(&mut self, idx: Idx) -> bool {
+        true
+    }
+    /// Handles a 0-RTT message that is a PAD of the exchange, and takes its ACK away if it gets none. Spec HYB-4.
+    fn on_exchange(&mut self, receipt: &mut Receipt, content: &[u8]) {}
+    fn on_exchange_proven(&mut self, settled: &Settled) {}
+    fn unpin(&mut self, peer: &PublicKey) -> Step {
+        Ok(None)
     }
 }
 

@@ -1,7 +1,7 @@
 //! A message's next transmission: it needs a route, and perhaps a session. Spec: delivery, "Sending";
 //! routing, "Choice".
 
-use super::door::{Relaying, Traversal};
+use super::door::{Hybrid, Relaying, Traversal};
 use super::send::Post;
 use super::{World, flow};
 use crate::bounded::Idx;
@@ -101,6 +101,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
 
     /// Like `launch`. If `asked`, a search for a route has just ended and is not repeated.
     fn launch_as(&mut self, idx: Idx, asked: bool) {
+        self.ask_if_due(idx);
         let Some(message) = self.delivery.outbox.get(idx) else {
             return;
         };
@@ -120,6 +121,12 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             self.release_held(idx);
             return;
         }
+        if self.holds_back(idx) {
+            return;
+        }
+        let Some(message) = self.delivery.outbox.get(idx) else {
+            return;
+        };
         if message.direct_only(&self.cx) {
             self.launch_direct(idx, message.contact);
             return;
@@ -169,6 +176,10 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
 
     /// Seals a message that waited for a session, if a session can now carry it.
     fn release_held(&mut self, idx: Idx) {
+        self.ask_if_due(idx);
+        if self.holds_back(idx) {
+            return;
+        }
         let Some(message) = self.delivery.outbox.get(idx) else {
             return;
         };

@@ -37,7 +37,7 @@ use crate::identity::Keys;
 use crate::open::{Concerns, Network};
 use crate::session::{self, Me, session_key};
 use crate::{delivery, routing};
-use door::{Door, NOT_OPEN, Traversal};
+use door::{Door, Hybrid, NOT_OPEN, Traversal};
 
 /// Calls a method of [`Concern`] on every concern.
 macro_rules! each_concern {
@@ -49,6 +49,17 @@ macro_rules! each_concern {
     };
 }
 use each_concern;
+
+/// The pair keys of a `World`, for decrypting a SEAL. A macro, since the other fields have to stay free.
+macro_rules! pair_keys {
+    ($world:ident) => {
+        core::cfg_select! {
+            feature = "hybrid" => $world.open.hybrid(),
+            _ => (),
+        }
+    };
+}
+use pair_keys;
 
 /// Everything that one input may touch, borrowed from the node.
 pub(crate) struct World<'a, K, C> {
@@ -133,6 +144,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             Command::Candidates(list) => self.set_candidates(list),
 
             Command::Recall(id) => self.recall(id),
+            Command::Unpin(peer) => self.unpin(&peer),
             Command::LookUp(_)
             | Command::Near(..)
             | Command::Gossip(_)

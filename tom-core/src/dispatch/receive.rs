@@ -2,10 +2,11 @@
 
 use core::ops::Range;
 
-use super::World;
-use super::door::Prekeys;
-use super::ports;
+use super::door::{Hybrid, Prekeys};
+use super::{World, pair_keys, ports};
+use crate::api::Policy;
 use crate::concern::Inputs;
+use crate::config::Settings;
 use crate::context::{Arrival, Fault, Step, Trace};
 use crate::crypto::{self, Suite};
 use crate::delivery::{Checksum, DecryptedEntry, Receipt, Seen, acknowledge};
@@ -14,7 +15,7 @@ use crate::error::DropReason;
 use crate::flow::{self, IfHeap};
 use crate::identity::Keys;
 use crate::open::Concerns;
-use crate::session::{DataRefused, Decrypted};
+use crate::session::{DataRefused, Decrypted, is_for_application};
 use crate::time::Past;
 use crate::wire::port::{PortContent, PortHeader};
 use crate::wire::{Commit, Content, ContentBody, ContentKind, NackCode, Reference, Sid};
@@ -53,6 +54,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                 &arrival.head,
                 arrival.reference,
                 admission,
+                pair_keys!(self),
                 &mut evicted,
             ),
         };
@@ -62,8 +64,10 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             Ok(decrypted) => decrypted,
             Err(reason) => {
                 // Two prekeys may have had the same number. Spec PRE-8.
-                let other_key = reason == DropReason::BadSeal
-                    && bytes.get(crate::wire::KID_AT).is_some_and(|kid| *kid != 0);
+                let names_prekey = bytes.get(crate::wire::KID_AT).is_some_and(|kid| *kid != 0);
+                // Or it is under a pair key that this node has lost. Spec HYB-2.
+                let has_pair_keys = self.cx.config.policy().is_some();
+                let other_key = reason == DropReason::BadSeal && (names_prekey || has_pair_keys);
                 if reason == DropReason::UnknownKid || other_key {
                     self.cx.nack(arrival, NackCode::NoKey, 0);
                 } else if admission.is_some() {
@@ -103,6 +107,11 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             self.cx.nack(arrival, NackCode::Full, 0);
             return Err(DropReason::OpenedFull.into());
         }
+        let plaintext = bytes.get(decrypted.content.clone()).unwrap_or_default();
+        if is_too_weak(self.cx.config, decrypted.is_hybrid, plaintext) {
+            ports::refuse(self, arrival, DropReason::UnknownContent);
+            return Err(DropReason::UnknownContent.into());
+        }
         ports::admit_zero_rtt(self, arrival, &decrypted, bytes)?;
         let content = self.content(bytes, &decrypted.content);
         let parsed = content.as_ref().ok().copied();
@@ -116,9 +125,11 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                 .is_some_and(|parsed| parsed.asks_ack)
                 .then_some(decrypted.secret),
             in_session: false,
+            is_hybrid: decrypted.is_hybrid,
             port: IfHeap::new(parsed.and_then(|parsed| parsed.port)),
             checksum: parsed.map(|parsed| parsed.checksum).unwrap_or_default(),
         };
+        self.on_exchange(&mut receipt, plaintext);
         let seen = self.delivery.identify(&mut receipt);
         let step = match content {
             Ok(_) => self.deduplicate(&receipt, seen, bytes, decrypted.content, trace),
@@ -172,6 +183,9 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             commit,
             room,
             |contacts, session, content| {
+                if is_too_weak(self.cx.config, session.is_hybrid, content) {
+                    return Err(DropReason::UnknownContent);
+                }
                 let tables = (&self.cx.out, &self.delivery, contacts);
                 ports::admit_in_session(admission, tables, (session, n16), content)
             },
@@ -210,6 +224,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             contact: decrypted.contact,
             secret: decrypted.secret.filter(|_| parsed.asks_ack),
             in_session: true,
+            is_hybrid: decrypted.is_hybrid,
             port: IfHeap::new(parsed.port),
             checksum: parsed.checksum,
         };
@@ -353,6 +368,12 @@ fn is_within_share<K, C>(world: &mut World<'_, K, C>, sid: Sid, n16: u16, len: u
         flow::admits_incoming(out, delivery, contacts, session.contact, len)
             || session.rx.is_overtaken(n16) && flow::admits_overtaken(out, delivery, len)
     })
+}
+
+/// Spec HYB-20.
+#[inline(always)]
+fn is_too_weak(config: &Settings, is_hybrid: IfHeap<bool>, content: &[u8]) -> bool {
+    config.policy() == Some(Policy::Require) && !is_hybrid.is_set() && is_for_application(content)
 }
 
 /// The head of an authenticated content.

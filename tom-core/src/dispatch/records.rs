@@ -97,7 +97,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             | RecordKind::Prekey
             | RecordKind::Accounts
             | RecordKind::Presence
-            | RecordKind::Anchor => {
+            | RecordKind::Anchor
+            | RecordKind::Pair => {
                 if ok {
                     Concerns::persisted(self, key, version);
                 }
@@ -135,7 +136,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             | RecordKind::Prekey
             | RecordKind::Accounts
             | RecordKind::Presence
-            | RecordKind::Anchor => Concerns::restored(self, record).ok_or(BAD)?,
+            | RecordKind::Anchor
+            | RecordKind::Pair => Concerns::restored(self, record).ok_or(BAD)?,
         }
     }
 }

@@ -6,9 +6,10 @@ use super::door::Prekeys;
 use crate::bounded::Idx;
 use crate::context::Step;
 use crate::crypto::{self, Suite};
-use crate::delivery::{FRAMING, SEAL_OVERHEAD};
+use crate::delivery::{FRAMING, Purpose, SEAL_OVERHEAD};
 use crate::egress::{Encoded, LinkJob};
 use crate::error::DropReason;
+use crate::flow::IfHeap;
 use crate::identity::Keys;
 use crate::routing::{Choice, RouteQuery};
 use crate::session::{ContactRef, SealRequest};
@@ -59,7 +60,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             return false;
         };
         let session = (self.session).sending(self.cx.now, self.cx.config, message.contact);
-        session.is_some() && self.reseal(idx)
+        session.is_some() && !message.purpose.is_exchange() && self.reseal(idx)
     }
 
     /// Queues a request for a session that needs no room in the outbox, which the messages that wait for it may
@@ -110,6 +111,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             wants_ack: false,
             #[cfg(feature = "open")]
             prekey: None,
+            cover: self.cover_for(Purpose::Protocol, None),
+            pair_key: IfHeap::default(),
         };
         let sealed = self.seal(request);
         crypto::scrub();

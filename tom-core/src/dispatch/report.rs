@@ -23,6 +23,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                     backups: self.routing.backups(&self.cx.out, message.contact.handle),
                     next_attempt: self.delivery.timers.get(idx),
                     in_session: message.session.is_some(),
+                    protection: message.cover.protection(),
                     #[cfg(feature = "open")]
                     holders: self
                         .open
@@ -44,6 +45,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                     backups: heapless::Vec::new(),
                     next_attempt: None,
                     in_session: proof.in_session,
+                    protection: proof.cover.protection(),
                     #[cfg(feature = "open")]
                     holders: 0,
                     #[cfg(feature = "open")]
@@ -71,6 +73,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                     len: message.envelope.len(),
                     holders: copies.holders,
                     carriers: copies.carriers,
+                    awaits_key: message.cover.is(crate::session::Sealing::AwaitsKey),
                 })
             })
             .collect()

@@ -1,9 +1,9 @@
 //! From the application's bytes to a sealed message in the outbox. Spec: delivery, "Sending".
 
 use super::World;
-use super::door::Prekeys;
+use super::door::{Hybrid, Prekeys};
 use super::flow::{must_hold, reserve_counters};
-use crate::api::Outgoing;
+use crate::api::{Outgoing, Policy};
 use crate::bounded::{BLOCK, Idx};
 use crate::concern::Inputs;
 use crate::config::CARRIED_BY_ALL;
@@ -12,10 +12,10 @@ use crate::crypto::{self, Suite};
 use crate::delivery::{FRAMING, Message, OnPort, Purpose, SEAL_OVERHEAD};
 use crate::egress::LocalJob;
 use crate::error::{Misuse, Refusal, TableName};
-use crate::flow;
+use crate::flow::{self, IfHeap};
 use crate::identity::{Keys, PublicKey};
 use crate::open::Concerns;
-use crate::session::{Recover, SealRequest, Sealed};
+use crate::session::{Cover, Recover, SealRequest, Sealed, Sealing};
 use crate::time::Span;
 use crate::wire::port::{Port, PortHeader, swap_with_bytes};
 use crate::wire::{Class, ContentHead, ContentKind, MessageId, Reference};
@@ -37,6 +37,9 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             return Err(Refusal::Misuse(Misuse::TooLong { max }).into());
         }
         self.check_links(send.payload.len())?;
+        if send.policy == Some(Policy::Require) && self.cx.config.policy().is_none() {
+            return Err(Refusal::Misuse(Misuse::NotOpen).into());
+        }
         let header = PortHeader::split(send.payload).filter(|_| send.on_port);
         let port = OnPort::new(header.map(|(header, _)| header));
         let post = Post {
@@ -52,7 +55,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                 Purpose::Application
             },
         };
-        let id = self.post_as(post, send.id.filter(|_| cfg!(feature = "heap")), port)?;
+        let id = send.id.filter(|_| cfg!(feature = "heap"));
+        let id = self.post_as(post, id, port, IfHeap::new(send.policy))?;
         self.cx.stats.sent += u64::from(!port.has(PortHeader::LIVE));
         Ok(id)
     }
@@ -123,7 +127,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
 
     #[inline(always)]
     pub(super) fn post(&mut self, post: Post<'_>) -> Result<MessageId, Fault> {
-        self.post_as(post, None, OnPort::default())
+        self.post_as(post, None, OnPort::default(), IfHeap::default())
     }
 
     /// Accepts a message. All room is checked first, so that a refusal changes nothing.
@@ -132,6 +136,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         post: Post<'_>,
         id: Option<&MessageId>,
         port: OnPort,
+        wanted: IfHeap<Option<Policy>>,
     ) -> Result<MessageId, Fault> {
         let expiry = self.check_post(&post, port)?;
         let chosen = post.purpose == Purpose::Application;
@@ -148,7 +153,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         if port.header().is_some() {
             swap_with_bytes(&mut self.cx.scratch);
         }
-        if post.purpose != Purpose::Protocol {
+        if !post.purpose.is_protocol() {
             let is_quiet = port.has(PortHeader::QUIET);
             flow::set_quiet(&mut self.session.contacts, contact, is_quiet);
         }
@@ -161,6 +166,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             wants_ack: true,
             #[cfg(feature = "open")]
             prekey: None,
+            cover: self.cover_for(post.purpose, wanted.get().copied().flatten()),
+            pair_key: IfHeap::default(),
         };
         let sealed = if must_hold(self, &request, post.purpose) {
             self.session.hold(request)
@@ -196,6 +203,21 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         Ok(id.copied().unwrap_or(envelope_id))
     }
 
+    #[inline(always)]
+    pub(super) fn cover_for(&self, purpose: Purpose, wanted: Option<Policy>) -> IfHeap<Cover> {
+        let own = self.cx.config.policy();
+        let sealing = if purpose.is_exchange() {
+            Sealing::Exchange
+        } else {
+            Sealing::Unsealed
+        };
+        IfHeap::new(Cover {
+            policy: own.map(|own| purpose.policy(own, wanted)),
+            sealing,
+            was_classical: false,
+        })
+    }
+
     /// Writes content to the start of the scratch buffer.
     pub(super) fn put_content(&mut self, head: ContentHead, body: &[u8]) -> Result<usize, Fault> {
         let too_long = Refusal::Misuse(Misuse::TooLong { max: 0 });
@@ -214,11 +236,19 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
     /// if they would block an offer. Spec SES-11.
     pub(super) fn seal(&mut self, request: SealRequest) -> Result<Sealed, Refusal> {
         let _may = self.ready_to_offer(request.contact);
+        let is_exchange = request.cover.is(Sealing::Exchange);
+        let request = if is_exchange {
+            request
+        } else {
+            self.with_pair_key(request, false)
+        };
         // The prekey may be what the recipient has lost, and an empty PAD needs none. Spec HRD-10.
         let skips_prekey = cfg!(feature = "open")
             && self.cx.config.refuses_downgrades()
             && self.session.is_renewing(request.contact)
             && request.asks_for_session(&self.cx.scratch);
+        // Nor does a PAD of the exchange, which has no secret.
+        let skips_prekey = skips_prekey || is_exchange;
         let request = if skips_prekey {
             request
         } else {
@@ -234,7 +264,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         if !skips_prekey {
             self.note_sealed(&request, &sealed);
         }
-        if sealed.session.is_none() {
+        if sealed.session.is_none() && !is_exchange {
             reserve_counters(self, request.contact);
         }
         Ok(sealed)

@@ -188,7 +188,8 @@ impl History {
                 | Command::SetAnchor(_)
                 | Command::ReadAnchor(_)
                 | Command::ReportGap { .. }
-                | Command::Near(..),
+                | Command::Near(..)
+                | Command::Unpin(_),
             )
             | Input::Tick
             | Input::Check(_)
@@ -310,7 +311,8 @@ fn offer(input: &Input<'_>) -> Offer {
             | Command::SetAnchor(_)
             | Command::ReadAnchor(_)
             | Command::ReportGap { .. }
-            | Command::Near(..),
+            | Command::Near(..)
+            | Command::Unpin(_),
         )
         | Input::Sent { .. }
         | Input::Clock { .. }

@@ -76,7 +76,7 @@ impl Outgoing {
     /// How many of its messages are the node's own notices and requests.
     pub(crate) fn own_messages(&self, outbox: &Table<'_, Message>) -> usize {
         self.newest_first(outbox)
-            .filter(|message| message.purpose == Purpose::Protocol)
+            .filter(|message| message.purpose.is_protocol())
             .filter_map(|message| message.position.get())
             .filter(|position| position.stage == Stage::Exempt)
             .count()
@@ -189,7 +189,7 @@ impl<'b, 'a> SendQueue<'b, 'a> {
 
     /// Session requests and candidates do not wait behind the messages that need them. Spec FLW-7.
     pub(crate) fn applies_to(cx: &Context<'_>, purpose: Purpose, class: Class) -> bool {
-        cx.config.has_windows() && (purpose != Purpose::Protocol || class != Class::Control)
+        cx.config.has_windows() && (!purpose.is_protocol() || class != Class::Control)
     }
 
     pub(super) fn position(&mut self, idx: Idx) -> Option<&mut Position> {

@@ -71,6 +71,7 @@ impl<'a> From<Delivery<'a>> for Incoming<'a> {
             class: old.class,
             neighbour: old.neighbour,
             declared_path: old.declared_path,
+            protection: api::Protection::Classical,
             has_orig: false,
             on_port: false,
         }

@@ -12,6 +12,8 @@ pub(crate) mod compat_0_1;
 pub(crate) mod custody;
 pub(crate) mod encounters;
 pub(crate) mod gossip;
+#[cfg(feature = "hybrid")]
+pub(crate) mod hybrid;
 pub(crate) mod neighbours;
 mod network;
 pub(crate) mod notices;
@@ -30,10 +32,10 @@ use crate::neighbour::{clocks, twins};
 /// Gives `$make` the concerns in the order of their ticks, each with its variant of `OpenJob` if it has one.
 /// Those after the semicolon have inputs too, but keep their state in the overlay's store or in the links.
 macro_rules! concerns {
-    ($make:ident) => {
+    ($make:ident $(, $optional:ident)*) => {
         $make! {
             overlay: Overlay, gossip: Gossip, notices, custody: Custody, prekeys, traversal,
-            accounts: Accounts, presence, encounters;
+            accounts: Accounts, presence, encounters $(, $optional)*;
             super::ring::Store, super::audits::Store, super::compat_0_1::Store,
             super::clocks::Clocks, super::twins::Twins
         }

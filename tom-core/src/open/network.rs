@@ -137,6 +137,9 @@ macro_rules! network {
         }
     };
 }
+#[cfg(feature = "hybrid")]
+super::concerns!(network, hybrid);
+#[cfg(not(feature = "hybrid"))]
 super::concerns!(network);
 
 /// Whether no type is declared twice, or is one of the frames that every node knows.

@@ -1,6 +1,6 @@
 //! The identities a node has dealt with.
 
-use super::SESSIONS_PER_CONTACT;
+use super::{Pairing, SESSIONS_PER_CONTACT};
 use crate::bounded::{Chain, Idx, Table};
 use crate::error::{DropReason, Full, Refusal, TableName};
 use crate::flow::{ContactFlow, IfHeap, SHARED_ENTRIES};
@@ -40,6 +40,7 @@ pub(crate) struct Contact {
     pub(crate) requested: Option<Instant>,
     pub(crate) intro: Introduction,
     pub(crate) flow: IfHeap<ContactFlow>,
+    pub(crate) pairing: IfHeap<Pairing>,
 }
 
 /// The progress towards a direct link.
@@ -145,6 +146,7 @@ impl Contacts<'_> {
             requested: None,
             intro: Introduction::default(),
             flow: IfHeap::default(),
+            pairing: IfHeap::default(),
         };
         let handle = contact.handle;
         let capacity = self.0.capacity();

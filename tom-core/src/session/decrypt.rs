@@ -7,12 +7,13 @@ use core::ops::Range;
 
 use super::handshake::Offer;
 use super::keys::{Located, Unusable};
-use super::{Contact, ContactRef, Me, Recover, Session, Tables};
+use super::{Contact, ContactRef, Me, PairKeys, Recover, Session, Tables};
 use crate::api::ports::Admission;
 use crate::config::Settings;
 use crate::crypto::noise::{NoiseError, PAYLOAD1_AT, Read1};
 use crate::crypto::{self, Suite, TAG_LEN};
 use crate::error::DropReason;
+use crate::flow::IfHeap;
 use crate::identity::{Keys, PublicKey, SharedSecret, XPublic};
 use crate::time::Instant;
 use crate::wire::{
@@ -29,6 +30,7 @@ pub(crate) struct Decrypted {
     pub(crate) secret: Secret,
     /// The session created for it, whose RESP is due.
     pub(crate) answer: Option<Sid>,
+    pub(crate) is_hybrid: IfHeap<bool>,
 }
 
 /// A decrypted session message.
@@ -40,6 +42,7 @@ pub(crate) struct DecryptedData {
     pub(crate) sid: Sid,
     /// Whether this message was the first to show that the peer has our RESP.
     pub(crate) confirmed: bool,
+    pub(crate) is_hybrid: IfHeap<bool>,
 }
 
 /// Why a session message gave no plaintext.
@@ -77,6 +80,7 @@ impl Tables<'_> {
         head: &Head,
         reference: Reference,
         admission: Option<&dyn Admission>,
+        mut pair_keys: impl PairKeys,
         evicted: &mut Option<Contact>,
     ) -> Result<Decrypted, DropReason> {
         let noise_at = seal_noise_at(head.flags);
@@ -101,7 +105,8 @@ impl Tables<'_> {
         // tag check, which decides the drop reason.
         let claimed = PublicKey::from_x(&sender_x, false).ok();
         let ss = self.agreement(me.keys, claimed.filter(|_| kid == 0), &sender_x)?;
-        let responder = first.finish::<C>(&ss, buf).map_err(noise_drop)?;
+        let finished = pair_keys.finish::<C>(first, claimed, &ss, buf);
+        let (responder, is_hybrid) = finished.map_err(noise_drop)?;
         let secret = crypto::ack_secret_seal::<C>(responder.ck());
         if let Some(Commit(commit)) = commit
             && !crypto::verify_proof::<C>(&commit, head.expiry, &me.handle, &secret)
@@ -133,6 +138,7 @@ impl Tables<'_> {
                 reference,
                 expiry: head.expiry,
                 explicit: bytes.get(content.clone()).is_some_and(is_empty_pad),
+                is_hybrid,
             };
             self.answer::<C>(me.public, now, config, contact, &responder, offer)
         });
@@ -141,6 +147,7 @@ impl Tables<'_> {
             content,
             secret: Secret(secret),
             answer,
+            is_hybrid,
         })
     }
 
@@ -242,6 +249,7 @@ impl Tables<'_> {
             content: at..front.len(),
             secret: proven.then_some(secret),
             sid,
+            is_hybrid: session.is_hybrid,
             confirmed: !core::mem::replace(&mut session.confirmed, true),
         })
     }

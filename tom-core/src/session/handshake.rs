@@ -7,6 +7,7 @@ use crate::crypto::noise::{PAYLOAD2_AT, Responder, Split};
 use crate::crypto::{Suite, binding_sids};
 use crate::entropy::Draw;
 use crate::error::DropReason;
+use crate::flow::IfHeap;
 use crate::identity::{Keys, PublicKey};
 use crate::time::{Instant, Span};
 use crate::wire::{NOISE2_LEN, Reference, RespPayload, Sid, Terms};
@@ -22,6 +23,7 @@ pub(super) struct Offer {
     pub(super) expiry: u32,
     /// The message does nothing but request a session.
     pub(super) explicit: bool,
+    pub(super) is_hybrid: IfHeap<bool>,
 }
 
 /// A handshake of ours that was answered.
@@ -77,7 +79,10 @@ impl Tables<'_> {
         let evicted = current.is_none() && evicts_sessions_in_use(config, self.sessions.capacity());
         // Its sender's messages wait for this session. Spec HRD-11.
         let requested = config.refuses_downgrades() && offer.explicit;
-        if recent && !worn && !lost && !evicted && !requested {
+        // Spec HYB-11.
+        let is_stronger =
+            offer.is_hybrid.is_set() && current.is_some_and(|session| !session.is_hybrid.is_set());
+        if recent && !worn && !lost && !evicted && !requested && !is_stronger {
             return None;
         }
         self.make_room(config, at)?;
@@ -112,7 +117,18 @@ impl Tables<'_> {
             noise,
         };
         self.establish(
-            own, now, config, at, false, bound, sid, offer.sid, offer.peer, &split, resp,
+            own,
+            now,
+            config,
+            at,
+            false,
+            bound,
+            offer.is_hybrid,
+            sid,
+            offer.sid,
+            offer.peer,
+            &split,
+            resp,
         )?;
         if let Some(contact) = self.contacts.get_mut(at) {
             contact.answered = Some(now);
@@ -158,7 +174,7 @@ impl Tables<'_> {
             sid: peer_sid,
             terms: peer,
         } = RespPayload::parse(inner)?;
-        let at = pending.contact;
+        let (at, is_hybrid) = (pending.contact, pending.is_hybrid);
         let bound = is_bound::<C>(config, pending.initiator.ck(), 1, peer_sid);
         self.make_room(config, at).ok_or(DropReason::ContactsFull)?;
         self.pending.discard(idx);
@@ -172,6 +188,7 @@ impl Tables<'_> {
             at,
             true,
             bound,
+            is_hybrid,
             sid,
             peer_sid,
             peer,
@@ -231,6 +248,7 @@ impl Tables<'_> {
         at: ContactRef,
         initiator: bool,
         bound: bool,
+        is_hybrid: IfHeap<bool>,
         sid: Sid,
         peer_sid: Sid,
         peer: Terms,
@@ -249,6 +267,7 @@ impl Tables<'_> {
             initiator,
             confirmed: initiator,
             bound,
+            is_hybrid,
             created: now,
             aged: Span::ZERO,
             tx: TxChain::new(k_tx.clone()),
@@ -294,6 +313,10 @@ impl Tables<'_> {
             return false;
         };
         let renewing = self.contacts.get(at).is_some_and(|contact| contact.renew);
+        // Spec HYB-11.
+        if old.is_hybrid.is_set() != new.is_hybrid.is_set() {
+            return old.is_hybrid.is_set() && !renewing;
+        }
         let is_out_of_reach = cfg!(feature = "heap")
             && old.unacked == 0
             && old.tx.peek().saturating_sub(old.floor) >= old.peer.window.messages();

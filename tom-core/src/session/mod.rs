@@ -9,6 +9,7 @@
 
 mod concern;
 mod contact;
+mod cover;
 mod decrypt;
 mod handshake;
 mod introduction;
@@ -18,17 +19,19 @@ pub(crate) mod record;
 mod seal;
 
 pub(crate) use contact::{Contact, ContactRef, Contacts};
+pub(crate) use cover::{Cover, LentKey, PairKeys, Pairing, Sealing};
 pub(crate) use decrypt::Decrypted;
 pub(crate) use decrypt::{DataRefused, DecryptedData};
 pub(crate) use introduction::TELL_EVERY;
 pub(crate) use persist::session_key;
-pub(crate) use seal::{Recover, SealRequest, Sealed};
+pub(crate) use seal::{Recover, SealRequest, Sealed, is_for_application};
 
 use crate::bounded::{Entry, Idx, Table};
 use crate::config::{MAX_ENVELOPE, Profile, Settings};
 use crate::crypto::noise::Initiator;
 use crate::crypto::{self, Key, Suite};
 use crate::entropy::{Draw, Drbg};
+use crate::flow::IfHeap;
 use crate::identity::{PublicKey, XPublic};
 use crate::policy::Bucket;
 use crate::time::{Instant, Span};
@@ -70,6 +73,8 @@ pub(crate) struct Session {
     pub(crate) confirmed: bool,
     /// Its proofs depend on their envelopes' content. Spec HRD-2.
     pub(crate) bound: bool,
+    /// Its handshake had a pair key. Spec HYB-1.
+    pub(crate) is_hybrid: IfHeap<bool>,
     /// When this process created or restored it, and its age at that time.
     pub(crate) created: Instant,
     pub(crate) aged: Span,
@@ -199,6 +204,7 @@ pub(crate) struct Pending {
     pub(crate) sid: Sid,
     pub(crate) contact: ContactRef,
     pub(crate) initiator: Initiator,
+    pub(crate) is_hybrid: IfHeap<bool>,
     pub(crate) expiry: u32,
     pub(crate) created: Instant,
 }
@@ -286,7 +292,10 @@ impl Tables<'_> {
         let contact = self.contacts.get(at).filter(|contact| !contact.renew)?;
         let session = self.sessions.get(self.sessions.find(&contact.send?.0)?)?;
         let is_young = session.age(now) < SESSION_LIFE && !session.tx.is_worn();
-        is_young.then_some(session)
+        let has_key = contact.pairing.get().is_some_and(|pairing| pairing.has_key);
+        // Spec HYB-11.
+        let is_too_weak = has_key && !session.is_hybrid.is_set();
+        (is_young && !is_too_weak).then_some(session)
     }
 
     /// The session that can carry another message to this contact, ignoring its length.

@@ -3,6 +3,7 @@
 use super::keys::{RxChain, TxChain};
 use super::{Contact, ContactRef, PARKED, SESSION_GRACE, SESSION_LIFE, Session, Tables};
 use crate::crypto::{Key, Suite};
+use crate::flow::IfHeap;
 use crate::identity::PublicKey;
 use crate::record::{RecordReader, RecordWriter};
 use crate::time::{Instant, Span, UnixTime};
@@ -26,6 +27,9 @@ const WITH_STRANGER: u8 = 1 << 3;
 
 /// Set if the session is bound. Spec HRD-2.
 const BOUND: u8 = 1 << 4;
+
+/// Set if the session is hybrid. Spec HYB-1.
+const HYBRID: u8 = 1 << 5;
 
 /// A session read back, before it has a contact.
 pub(crate) struct Restored {
@@ -120,6 +124,12 @@ fn write(
     let bits = u8::from(session.initiator) | u8::from(session.confirmed) << 1 | HAS_KNOWN;
     let bits = bits | if peer.chosen { 0 } else { WITH_STRANGER };
     let bits = bits | if session.bound { BOUND } else { 0 };
+    let bits = bits
+        | if session.is_hybrid.is_set() {
+            HYBRID
+        } else {
+            0
+        };
     let terms = RespPayload {
         sid: session.peer_sid,
         terms: session.peer,
@@ -189,6 +199,7 @@ pub(crate) fn read<C: Suite>(bytes: &[u8], now: Instant, unix: u64) -> Option<Re
         initiator: bits & 1 != 0,
         confirmed: bits & 2 != 0,
         bound: bits & BOUND != 0,
+        is_hybrid: IfHeap::new(bits & HYBRID != 0),
         created: now,
         aged: age,
         tx,

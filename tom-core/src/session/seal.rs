@@ -1,11 +1,12 @@
 //! Seals plaintext into envelopes. Spec: session, "0-RTT" and "Transport".
 
-use super::{ContactRef, Me, Pending, Tables, own_terms};
+use super::{ContactRef, Cover, LentKey, Me, Pending, Sealing, Tables, own_terms};
 use crate::config::{CARRIED_BY_ALL, Settings};
 use crate::crypto::noise::{self, Reopen};
 use crate::crypto::{self, Key, Suite, TAG_LEN};
 use crate::entropy::Draw;
 use crate::error::{Misuse, Refusal};
+use crate::flow::IfHeap;
 use crate::identity::{Keys, SharedSecret, WeakKey, XPublic};
 use crate::time::Instant;
 use crate::wire::port::{PortContent, PortHeader};
@@ -28,6 +29,9 @@ pub(crate) struct SealRequest {
     /// The prekey for a 0-RTT message. Without one, the identity key is used. Spec PRE-5.
     #[cfg(feature = "open")]
     pub(crate) prekey: Option<crate::wire::open::Prekey>,
+    pub(crate) cover: IfHeap<Cover>,
+    /// The pair key for a 0-RTT message. Without one, that is classical. Spec HYB-1.
+    pub(crate) pair_key: IfHeap<Option<LentKey>>,
 }
 
 impl SealRequest {
@@ -71,6 +75,7 @@ pub(crate) struct Sealed {
     /// The session it was sealed in, and whether that session now needs a new record.
     pub(crate) session: Option<Sid>,
     pub(crate) persist: bool,
+    pub(crate) cover: IfHeap<Cover>,
 }
 
 /// The key to decrypt our own envelope again, so that no copy of the plaintext is stored.
@@ -110,6 +115,12 @@ impl Tables<'_> {
         scratch: &mut [u8],
         request: SealRequest,
     ) -> Result<Sealed, Refusal> {
+        if request.cover.is(Sealing::AwaitsKey) {
+            return Ok(self.hold(request));
+        }
+        if request.cover.is(Sealing::Exchange) {
+            return self.seal_one_shot::<K, C>(now, config, me, scratch, request, None);
+        }
         match self.sendable(now, config, &request) {
             Some(sid) => self.seal_data::<C>(scratch, request, sid, config),
             None if request.content_len + ONE_SHOT > CARRIED_BY_ALL as usize => {
@@ -187,6 +198,11 @@ impl Tables<'_> {
     pub(crate) fn hold(&mut self, request: SealRequest) -> Sealed {
         let mut id = [0; 16];
         self.state.rng.draw(Draw::Id, &mut id);
+        let cover = if request.cover.is(Sealing::AwaitsKey) {
+            request.cover
+        } else {
+            request.cover.with(Sealing::Unsealed)
+        };
         Sealed {
             len: request.content_len,
             id: MessageId(id),
@@ -194,6 +210,7 @@ impl Tables<'_> {
             recover: Recover::Plain,
             session: None,
             persist: false,
+            cover,
         }
     }
 
@@ -253,6 +270,11 @@ impl Tables<'_> {
         let persist =
             config.keeps_records() && n.saturating_add(session.block() / 2) >= session.reserved;
         let id = message_id(scratch.get(..len).ok_or(too_long)?).ok_or(too_long)?;
+        let sealing = if session.is_hybrid.is_set() {
+            Sealing::InHybridSession
+        } else {
+            Sealing::Classical
+        };
         Ok(Sealed {
             len,
             id,
@@ -260,6 +282,7 @@ impl Tables<'_> {
             recover: Recover::Data { key, n },
             session: Some(sid),
             persist,
+            cover: request.cover.with(sealing),
         })
     }
 
@@ -275,7 +298,12 @@ impl Tables<'_> {
     ) -> Result<Sealed, Refusal> {
         let gone = Refusal::Misuse(Misuse::UnknownId);
         let contact = self.contacts.get_mut(request.contact).ok_or(gone)?;
-        let to = sealed_to(me.keys, contact, &request).map_err(|_| gone)?;
+        let mut to = sealed_to(me.keys, contact, &request).map_err(|_| gone)?;
+        let pair_key = request.pair_key.get().and_then(Option::as_ref);
+        if let Some(pair_key) = pair_key {
+            to.ss = pair_key.mix::<C>(&to.ss).map_err(|_| gone)?;
+        }
+        let sealing = pair_key.map_or(Sealing::Classical, |key| Sealing::UnderKey(key.serial));
         let (recipient, handle) = (contact.key, contact.handle);
         let head = request.head(Kind::Seal, handle);
         let noise_at = seal_noise_at(head.flags);
@@ -333,6 +361,7 @@ impl Tables<'_> {
                 sid,
                 contact: request.contact,
                 initiator: written.initiator,
+                is_hybrid: IfHeap::new(pair_key.is_some()),
                 expiry: request.expiry,
                 created: now,
             };
@@ -349,6 +378,7 @@ impl Tables<'_> {
             recover: Recover::Seal(written.reopen),
             session: None,
             persist: false,
+            cover: request.cover.with(sealing),
         })
     }
 
@@ -372,7 +402,7 @@ impl Tables<'_> {
     }
 }
 
-fn is_for_application(content: &[u8]) -> bool {
+pub(crate) fn is_for_application(content: &[u8]) -> bool {
     ContentHead::parse(content).is_ok_and(|(head, _)| head.kind == ContentKind::Bytes)
         || port_header(content).is_some()
 }

@@ -40,8 +40,10 @@ struct Sent {
 }
 
 /// A request for content of this length, as an application makes it.
-const fn request(contact: ContactRef, content_len: usize) -> SealRequest {
+fn request(contact: ContactRef, content_len: usize) -> SealRequest {
     SealRequest {
+        cover: IfHeap::default(),
+        pair_key: IfHeap::default(),
         contact,
         content_len,
         class: Class::Normal,
@@ -55,6 +57,7 @@ const fn request(contact: ContactRef, content_len: usize) -> SealRequest {
 /// A session as it is right after its handshake.
 fn session(sid: u8, contact: ContactRef) -> Session {
     Session {
+        is_hybrid: IfHeap::default(),
         sid: Sid([sid; 4]),
         peer_sid: Sid([sid, 0, 0, sid]),
         contact,
@@ -195,7 +198,17 @@ impl End {
         let head = Envelope::parse(bytes)?.head;
         let reference = crate::wire::message_id(bytes).unwrap().reference();
         let (mut tables, config, me) = self.parts();
-        tables.decrypt_seal::<_, Tom1>(now, config, &me, bytes, &head, reference, None, &mut None)
+        tables.decrypt_seal::<_, Tom1>(
+            now,
+            config,
+            &me,
+            bytes,
+            &head,
+            reference,
+            None,
+            (),
+            &mut None,
+        )
     }
 
     /// Decrypts a session message in place. `room` says whether the inbox has room.

@@ -24,8 +24,8 @@ pub use links::up;
 use node::{Builder, Inhabitant, Size, build};
 pub use run::SentCheck;
 use tom_core::api::{
-    Command, DeliveryId, Event, Input, LinkEvent, LinkId, MessageState, Outgoing, Output, Record,
-    RecordKey, SocketId, Verdict,
+    Command, DeliveryId, Event, Input, LinkEvent, LinkId, MessageState, Outgoing, Output,
+    Protection, Record, RecordKey, SocketId, Verdict,
 };
 use tom_core::config::Settings;
 use tom_core::entropy::{Drbg, Seed};
@@ -78,6 +78,7 @@ pub struct Received {
     pub from: PublicKey,
     pub payload: Vec<u8>,
     pub in_session: bool,
+    pub protection: Protection,
     pub path: Vec<u8>,
 }
 

@@ -1,12 +1,14 @@
 //! What a village needs of a node, whatever its tables are made of.
 
 use tom_core::Node;
-use tom_core::api::{Deadline, Input, Output, ShortBuffer, Verdict};
+use tom_core::api::{Deadline, Input, Output, PairStatus, ShortBuffer, Verdict};
 use tom_core::config::Settings;
 use tom_core::crypto::Suite;
 use tom_core::entropy::Seed;
 use tom_core::identity::{Keys, PublicKey, SoftKeys};
-use tom_core::report::{AnchorReport, MessagePath, NatStatus, NetworkStatus, PeerInfo};
+use tom_core::report::{
+    AnchorReport, MessagePath, NatStatus, NetworkStatus, PeerInfo, UnsettledMessage,
+};
 use tom_core::stats::Stats;
 use tom_core::storage::{Capacities, Heap, Leaf, RelayMcu, Storage, TableUsage};
 use tom_core::time::Instant;
@@ -32,6 +34,12 @@ pub trait Inhabitant {
     }
     fn anchor(&mut self, _: &PublicKey) -> Option<AnchorReport> {
         None
+    }
+    fn pair_status(&mut self, _: &PublicKey) -> Option<PairStatus> {
+        None
+    }
+    fn unsettled(&mut self) -> Vec<UnsettledMessage> {
+        Vec::new()
     }
     /// Where its storage lies in memory, and how many bytes it has.
     fn place(&self) -> (usize, usize);
@@ -80,6 +88,14 @@ impl<S: Storage, K: Keys, C: Suite> Inhabitant for Node<S, K, C> {
 
     fn anchor(&mut self, of: &PublicKey) -> Option<AnchorReport> {
         Self::anchor(self, of)
+    }
+
+    fn pair_status(&mut self, peer: &PublicKey) -> Option<PairStatus> {
+        Self::pair_status(self, peer)
+    }
+
+    fn unsettled(&mut self) -> Vec<UnsettledMessage> {
+        Self::unsettled(self)
     }
 
     fn place(&self) -> (usize, usize) {

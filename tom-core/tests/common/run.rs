@@ -51,6 +51,7 @@ impl Village {
                         from: delivery.from,
                         payload: delivery.payload.to_vec(),
                         in_session: delivery.in_session,
+                        protection: delivery.protection,
                         path: delivery.declared_path.to_vec(),
                     };
                     self.houses[house].received.push(received);

@@ -18,6 +18,7 @@ fn insert(tables: &mut Tables<'_>, message: Message) -> Idx {
 /// A proof entry for an envelope of this message.
 fn proof(reference: u8, message: u8, end: Option<MessageState>) -> Proof {
     Proof {
+        cover: crate::flow::IfHeap::default(),
         reference: Reference([reference; 8]),
         secret: secret(reference),
         id: id(message),

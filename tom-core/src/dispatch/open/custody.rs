@@ -6,7 +6,7 @@ use crate::context::Step;
 use crate::crypto::{self, Suite};
 use crate::delivery::{self, Found, Settled};
 use crate::dispatch::World;
-use crate::dispatch::door::Prekeys;
+use crate::dispatch::door::{Hybrid, Prekeys};
 use crate::egress::LinkRef;
 use crate::error::DropReason;
 use crate::flow::SendQueue;
@@ -14,6 +14,7 @@ use crate::identity::Keys;
 use crate::open::custody::{self, Deposit, Due, Host as _, LATER, Proven};
 use crate::open::encounters::Host as _;
 use crate::open::ring::Via;
+use crate::session::Sealing;
 use crate::time::{Instant, Span};
 use crate::wire::open::{CustodyFrame, CustodyFrameType};
 use crate::wire::{MessageId, Proof};
@@ -76,6 +77,7 @@ impl<'a, K: Keys, C: Suite> custody::Host<'a> for World<'a, K, C> {
                 Due::Done => None,
                 Due::At(at) => Some(at),
                 Due::Now if is_moving(self, idx) => Some(now.plus(LOOK_AGAIN)),
+                Due::Now if let Some(wait) = self.mail_waits_for(idx) => Some(now.plus(wait)),
                 // Continue in the next tick, unless this one made no progress.
                 Due::Now if left == 0 && made == 0 => Some(now.plus(LATER)),
                 Due::Now if left == 0 => Some(now),
@@ -138,6 +140,11 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         else {
             return Deposit::Impossible;
         };
+        let request = self.with_pair_key(request, true);
+        if request.cover.is(Sealing::AwaitsKey) {
+            crypto::scrub();
+            return Deposit::NoRoom;
+        }
         let request = self.with_prekey(request);
         let sealed = self.session.seal_for_custody::<K, C>(
             now,
@@ -151,6 +158,9 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             return Deposit::Impossible;
         };
         self.note_sealed(&request, &sealed);
+        if sealed.cover.is(Sealing::Classical) {
+            self.delivery.note_classical(&mut self.cx, idx);
+        }
         let Some((mut custody, message)) = self.open.custody().zip(self.delivery.outbox.get(idx))
         else {
             return Deposit::Impossible;

@@ -4,6 +4,8 @@ mod accounts;
 mod clock;
 mod custody;
 mod encounters;
+#[cfg(feature = "hybrid")]
+mod hybrid;
 mod notices;
 mod overlay;
 mod prekeys;

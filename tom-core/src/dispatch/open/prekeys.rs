@@ -5,7 +5,7 @@ use crate::bounded::Idx;
 use crate::context::Arrival;
 use crate::crypto::Suite;
 use crate::dispatch::door::Prekeys;
-use crate::dispatch::{World, ports};
+use crate::dispatch::{World, pair_keys, ports};
 use crate::error::DropReason;
 use crate::identity::Keys;
 use crate::open::ring::note_change;
@@ -129,11 +129,9 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
     ) -> Result<Decrypted, DropReason> {
         let (head, reference) = (&arrival.head, arrival.reference);
         let admission = ports::admission(self);
-        let prekeys = self.open.prekeys();
-        let own = prekeys.as_ref().and_then(|prekeys| prekeys.own(kid));
-        let (keys, x) = own
-            .ok_or(DropReason::UnknownKid)?
-            .opener::<K, C>(self.me.keys);
+        let own = self.open.prekeys().and_then(|all| all.own(kid).cloned());
+        let own = own.ok_or(DropReason::UnknownKid)?;
+        let (keys, x) = own.opener::<K, C>(self.me.keys);
         let me = Me {
             keys: &keys,
             public: self.me.public,
@@ -148,6 +146,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             head,
             reference,
             admission,
+            pair_keys!(self),
             evicted,
         )
     }

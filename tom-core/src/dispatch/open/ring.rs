@@ -9,6 +9,7 @@ use crate::delivery::{Purpose, RetryCause, Settled};
 use crate::dispatch::door::Relaying;
 use crate::dispatch::{World, each_concern};
 use crate::egress::{Encoded, LinkRef, Queue, RoutingJob};
+use crate::flow::IfHeap;
 use crate::identity::{Keys, PublicKey};
 use crate::open::neighbours::head;
 use crate::open::ring::{self, dial_relays, find_shortcut};
@@ -214,6 +215,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             expiry,
             wants_ack: head.asks_ack,
             prekey: None,
+            cover: IfHeap::default(),
+            pair_key: IfHeap::default(),
         };
         let cx = &mut self.cx;
         let sealed = self.session.seal_for_custody::<K, C>(

@@ -4,7 +4,7 @@ use super::burst::ROUND_STEP;
 use super::persist::{forgets, persist};
 use super::{NewItem, Tables};
 use crate::context::Context;
-use crate::delivery::{Message, Purpose, SEAL_OVERHEAD};
+use crate::delivery::{Message, SEAL_OVERHEAD};
 use crate::open::accounts::FULL_WEIGHT;
 use crate::open::ring;
 use crate::session::Sealed;
@@ -46,7 +46,7 @@ impl Tables<'_> {
     /// Whether it is time to give a message to holders. Spec CUS-3.
     pub(crate) fn deposit_due(&self, cx: &Context<'_>, message: &Message) -> Due {
         // Session requests and candidates are useless to an offline node, unlike read receipts.
-        let fleeting = message.purpose == Purpose::Protocol && message.class == Class::Control;
+        let fleeting = message.purpose.is_protocol() && message.class == Class::Control;
         let over = (cx.unix()).is_some_and(|unix| u64::from(message.expiry) <= unix);
         if message.purpose.is_live() {
             return Due::Done;

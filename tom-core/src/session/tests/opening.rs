@@ -121,7 +121,15 @@ fn a_changed_one_shot_leaves_no_state() {
         let (mut tables, config, me) = b.parts();
         let reference = Reference([1; 8]);
         let decrypted = tables.decrypt_seal::<_, Tom1>(
-            NOW, config, &me, &mut cut, &head, reference, None, &mut None,
+            NOW,
+            config,
+            &me,
+            &mut cut,
+            &head,
+            reference,
+            None,
+            (),
+            &mut None,
         );
         assert_eq!(decrypted.unwrap_err(), DropReason::Truncated, "{len}");
     }
@@ -179,7 +187,15 @@ fn a_known_sender_costs_one_agreement_less() {
             keys.agreements.set(0);
             let reference = Reference([1; 8]);
             let decrypted = tables.decrypt_seal::<_, Tom1>(
-                NOW, &b.config, &me, &mut bytes, &head, reference, None, &mut None,
+                NOW,
+                &b.config,
+                &me,
+                &mut bytes,
+                &head,
+                reference,
+                None,
+                (),
+                &mut None,
             );
             assert!(decrypted.is_ok());
             keys.agreements.get()

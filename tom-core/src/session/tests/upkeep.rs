@@ -4,6 +4,7 @@ use crate::crypto::noise::Initiator;
 
 fn pending(reference: u8, contact: ContactRef) -> Pending {
     Pending {
+        is_hybrid: IfHeap::default(),
         reference: Reference([reference; 8]),
         sid: Sid([reference; 4]),
         contact,

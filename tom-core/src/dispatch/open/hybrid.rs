@@ -1,0 +1,321 @@
+//! Messages wait for a pair key, `session` seals them under it, and `delivery` carries the exchange. Spec: hybrid.
+
+use crate::api::{PairStatus, Policy};
+use crate::bounded::Idx;
+use crate::concern::Inputs;
+use crate::config::CARRIED_BY_ALL;
+use crate::context::Step;
+use crate::crypto::{self, Suite};
+use crate::delivery::{Found, OFFER_AGAIN, Purpose, Receipt, RetryCause, Settled};
+use crate::dispatch::door::Hybrid;
+use crate::dispatch::send::Post;
+use crate::dispatch::{World, flow};
+use crate::error::Refusal;
+use crate::flow::IfHeap;
+use crate::identity::{Keys, PublicKey};
+use crate::open::Concerns;
+use crate::open::hybrid::{Answer, Choice, LIFE, Pad, Pair, QUESTION, Reply, Wish};
+use crate::session::{ContactRef, Cover, Pairing, SealRequest, Sealing};
+use crate::time::Span;
+use crate::wire::{Class, ContentHead, ContentKind, MessageId};
+
+/// A hybrid SEAL that has no proof after this time may have reached a node that cannot read it. Spec HYB-15.
+const SILENCE: Span = Span::from_secs(5);
+
+impl<K: Keys, C: Suite> Hybrid for World<'_, K, C> {
+    fn with_pair_key(&mut self, request: SealRequest, is_mail: bool) -> SealRequest {
+        let Some(cover) = request.cover.get().copied() else {
+            return request;
+        };
+        if cover.policy.is_none() || !is_mail && self.has_hybrid_session(request.contact) {
+            return request;
+        }
+        match self.choose(request.contact, cover, is_mail) {
+            Choice::Hybrid(key) => SealRequest {
+                cover: request.cover.with(Sealing::Unsealed),
+                pair_key: IfHeap::new(Some(key)),
+                ..request
+            },
+            Choice::Classical => SealRequest {
+                cover: request.cover.with(Sealing::Unsealed),
+                ..request
+            },
+            Choice::Wait(_) => SealRequest {
+                cover: request.cover.with(Sealing::AwaitsKey),
+                ..request
+            },
+        }
+    }
+
+    fn ask_if_due(&mut self, idx: Idx) {
+        let Some((at, cover)) = self.outside_hybrid_session(idx) else {
+            return;
+        };
+        let (now, wish) = (self.cx.now, self.wish(cover, false));
+        let message = self.delivery.outbox.get(idx);
+        let is_unproven = message
+            .is_some_and(|message| message.sends > 0 && now.since(message.accepted) >= SILENCE);
+        let unix = self.cx.unix().unwrap_or_default();
+        let has_link = !self.cx.out.links.is_empty();
+        let is_wanted = wish.policy == Policy::Require || !self.has_only_slow_links();
+        let must_ask = |pair: &mut Pair| pair.must_ask(wish, is_unproven, now, unix);
+        if has_link && is_wanted && self.with_pair(at, wish.policy, must_ask) == Some(true) {
+            self.ask(at);
+        }
+    }
+
+    fn holds_back(&mut self, idx: Idx) -> bool {
+        let Some((at, cover)) = self.outside_hybrid_session(idx) else {
+            return false;
+        };
+        let choice = self.choose(at, cover, false);
+        let Some(message) = self.delivery.outbox.get_mut(idx) else {
+            return false;
+        };
+        let is_outdated = match choice {
+            Choice::Wait(wait) if message.held => {
+                message.cover = message.cover.with(Sealing::AwaitsKey);
+                self.delivery.wake_at(&self.cx, idx, wait);
+                return true;
+            }
+            _ if message.held => cover.sealing == Sealing::AwaitsKey,
+            Choice::Hybrid(key) => cover.sealing != Sealing::UnderKey(key.serial),
+            Choice::Classical => cover.sealing != Sealing::Classical,
+            Choice::Wait(_) => true,
+        };
+        if !is_outdated {
+            return false;
+        }
+        // No RESP will come, and at the limit of pending handshakes the new SEAL would offer none.
+        if let Some(offer) = self.session.pending.find(&message.reference.0) {
+            self.session.drop_pending(offer);
+        }
+        if !self.reseal(idx) {
+            self.delivery.wake_at(&self.cx, idx, OFFER_AGAIN);
+        }
+        true
+    }
+
+    fn mail_waits_for(&mut self, idx: Idx) -> Option<Span> {
+        let message = self.delivery.outbox.get(idx)?;
+        let cover = message.cover.get().filter(|cover| cover.policy.is_some())?;
+        match self.choose(message.contact, *cover, true) {
+            Choice::Wait(wait) => Some(wait),
+            Choice::Hybrid(_) | Choice::Classical => None,
+        }
+    }
+
+    fn heeds_no_key(&mut self, idx: Idx) -> bool {
+        let Some((at, cover)) = self.outside_hybrid_session(idx) else {
+            let message = self.delivery.outbox.get(idx);
+            return message.is_none_or(|message| message.purpose != Purpose::Exchange);
+        };
+        let Sealing::UnderKey(serial) = cover.sealing else {
+            return true;
+        };
+        let now = self.cx.now;
+        let is_doubted = self.with_pair(at, Policy::Any, |pair| pair.doubt(serial, now));
+        self.ask_if_due(idx);
+        is_doubted == Some(true)
+    }
+
+    fn on_exchange(&mut self, receipt: &mut Receipt, content: &[u8]) {
+        let pad = ContentHead::parse(content).ok();
+        let pad = pad.filter(|(head, _)| head.kind == ContentKind::Pad);
+        let Some(pad) = pad.and_then(|(_, body)| Pad::parse(body)) else {
+            return;
+        };
+        let at = receipt.contact;
+        let Some(contact) = self.session.contacts.get(at) else {
+            return;
+        };
+        let (peer, is_chosen) = (contact.key, contact.chosen);
+        let before = self.serial(&peer);
+        let link = self.cx.out.link(receipt.arrival.link);
+        // The exchange would take minutes of airtime, so it answers as a classical node does. Spec HYB-19.
+        let declines = matches!(pad, Pad::Question)
+            && before.is_none()
+            && self.cx.config.hybrid != Some(Policy::Require)
+            && link.is_some_and(|link| link.speed.is_some());
+        let Some(mut hybrid) = self.open.hybrid().filter(|_| !declines) else {
+            return;
+        };
+        let answer = hybrid.on_pad::<C>(&mut self.cx, [self.me.public, &peer], is_chosen, pad);
+        crypto::scrub();
+        let Answer {
+            is_acknowledged,
+            reply,
+            answered,
+        } = answer;
+        receipt.secret = receipt.secret.filter(|_| is_acknowledged);
+        self.withdraw(answered);
+        if let Some(reply) = reply {
+            self.post_reply(peer, &reply);
+        }
+        if self.serial(&peer) != before {
+            self.key_changed(at);
+        }
+    }
+
+    fn on_exchange_proven(&mut self, settled: &Settled) {
+        let at = settled.contact;
+        let Some(peer) = self.session.contacts.get(at).map(|contact| contact.key) else {
+            return;
+        };
+        let before = self.serial(&peer);
+        if let Some(mut hybrid) = self.open.hybrid() {
+            hybrid.on_proof(&mut self.cx, &peer, settled.id);
+        }
+        // Without a key, the peer may have turned out classical.
+        if self.serial(&peer) != before || before.is_none() {
+            self.key_changed(at);
+        }
+    }
+
+    fn unpin(&mut self, peer: &PublicKey) -> Step {
+        if !self.cx.out.has_room() {
+            return Err(Refusal::Backpressure.into());
+        }
+        if let Some(mut hybrid) = self.open.hybrid() {
+            hybrid.forget(&mut self.cx, peer);
+        }
+        if let Some(at) = self.session.contacts.find(peer) {
+            self.key_changed(at);
+        }
+        Ok(None)
+    }
+}
+
+impl<K: Keys, C: Suite> World<'_, K, C> {
+    pub(crate) fn pair_status(&mut self, peer: &PublicKey) -> Option<PairStatus> {
+        let now = self.cx.now;
+        Some(self.open.hybrid()?.pair(peer)?.status(now))
+    }
+
+    fn serial(&mut self, peer: &PublicKey) -> Option<u8> {
+        let now = self.cx.now;
+        self.open.hybrid()?.pair(peer)?.serial(now)
+    }
+
+    /// Whether a hybrid session carries the next message, and the pair's entry needs no news.
+    fn has_hybrid_session(&self, at: ContactRef) -> bool {
+        let is_current = self.session.contacts.get(at).is_some_and(|contact| {
+            let pairing = contact.pairing.get();
+            pairing.is_some_and(|pairing| pairing.has_key && pairing.is_chosen == contact.chosen)
+        });
+        let session = self.session.sending(self.cx.now, self.cx.config, at);
+        is_current && session.is_some_and(|session| session.is_hybrid.is_set())
+    }
+
+    /// The recipient and the cover of a message that depends on the pair's entry.
+    fn outside_hybrid_session(&self, idx: Idx) -> Option<(ContactRef, Cover)> {
+        let message = self.delivery.outbox.get(idx)?;
+        let cover = message.cover.get().filter(|cover| cover.policy.is_some())?;
+        let is_exempt = matches!(cover.sealing, Sealing::InHybridSession | Sealing::Exchange);
+        (!is_exempt).then_some((message.contact, *cover))
+    }
+
+    fn has_only_slow_links(&self) -> bool {
+        let mut links = self.cx.out.links.iter();
+        let is_any_link = !self.cx.out.links.is_empty();
+        is_any_link
+            && links.all(|(_, link)| link.speed.is_some() || link.max_frame < CARRIED_BY_ALL)
+    }
+
+    fn wish(&self, cover: Cover, is_mail: bool) -> Wish {
+        // A node that roams may meet a carrier for only a moment.
+        let roams = self.cx.config.open.is_some_and(|open| open.roaming);
+        let is_hopeless = self.has_only_slow_links() || roams && self.cx.out.links.is_empty();
+        Wish {
+            policy: cover.policy.unwrap_or(Policy::Any),
+            may_wait: !cover.was_classical && !is_hopeless,
+            is_mail,
+        }
+    }
+
+    /// Runs `work` on the pair of a contact. A message that wants no key makes no entry.
+    fn with_pair<T>(
+        &mut self,
+        at: ContactRef,
+        policy: Policy,
+        work: impl FnOnce(&mut Pair) -> T,
+    ) -> Option<T> {
+        let contact = self.session.contacts.get(at)?;
+        let mut hybrid = self.open.hybrid()?;
+        if policy == Policy::Any && hybrid.pair(&contact.key).is_none() {
+            return None;
+        }
+        hybrid
+            .obtain(&mut self.cx, &contact.key, contact.chosen)
+            .map(work)
+    }
+
+    /// Spec HYB-9, HYB-11.
+    fn choose(&mut self, at: ContactRef, cover: Cover, is_mail: bool) -> Choice {
+        let (now, wish) = (self.cx.now, self.wish(cover, is_mail));
+        let look = |pair: &mut Pair| (pair.choose(wish, now), pair.serial(now).is_some());
+        let (choice, has_key) = match self.with_pair(at, wish.policy, look) {
+            Some(found) => found,
+            None if wish.policy == Policy::Require => (Choice::Wait(LIFE), false),
+            None => (Choice::Classical, false),
+        };
+        if let Some(contact) = self.session.contacts.get_mut(at) {
+            let is_chosen = contact.chosen;
+            contact.pairing = IfHeap::new(Pairing { has_key, is_chosen });
+        }
+        match choice {
+            // No question can leave, and a new link wakes the message.
+            Choice::Wait(_) if self.cx.out.links.is_empty() => Choice::Wait(LIFE),
+            choice @ (Choice::Hybrid(_) | Choice::Classical | Choice::Wait(_)) => choice,
+        }
+    }
+
+    fn ask(&mut self, at: ContactRef) {
+        let Some(peer) = self.session.contacts.get(at).map(|contact| contact.key) else {
+            return;
+        };
+        let (now, id) = (self.cx.now, self.post_pad(peer, QUESTION));
+        let earlier = self.with_pair(at, Policy::Any, |pair| pair.note_question(id, now));
+        self.withdraw(earlier.flatten());
+    }
+
+    fn post_pad(&mut self, to: PublicKey, body: &[u8]) -> Option<MessageId> {
+        let post = Post {
+            to,
+            kind: ContentKind::Pad,
+            body,
+            class: Class::Control,
+            trace: false,
+            lifetime: LIFE,
+            purpose: Purpose::Exchange,
+        };
+        self.post(post).ok()
+    }
+
+    fn post_reply(&mut self, peer: PublicKey, reply: &Reply) {
+        let [first, second] = reply.pads.each_ref().map(|pad| self.post_pad(peer, pad));
+        if let (Some(serial), Some(first), Some(second)) = (reply.serial, first, second)
+            && let Some(mut hybrid) = self.open.hybrid()
+        {
+            hybrid.note_ciphertext(&peer, serial, [first, second]);
+        }
+    }
+
+    /// Stops repeating a question.
+    fn withdraw(&mut self, question: Option<MessageId>) {
+        if let Some(Found::Live(idx)) = question.and_then(|id| self.delivery.find_id(id)) {
+            self.delivery.expire(&mut self.cx, &mut self.session, idx);
+        }
+    }
+
+    /// Lets the messages to a contact choose again.
+    fn key_changed(&mut self, at: ContactRef) {
+        if let Some(contact) = self.session.contacts.get_mut(at) {
+            contact.pairing = IfHeap::default();
+        }
+        flow::session_ready(self, at);
+        self.delivery
+            .retry_for(&self.cx, at.handle, RetryCause::Route);
+        Concerns::on_message_accepted(self);
+    }
+}

@@ -1,0 +1,107 @@
+//! The PADs of the exchange. Spec: hybrid, "The exchange".
+
+use crate::crypto::kem::{CIPHERTEXT_LEN, KEY_LEN};
+use crate::time::Span;
+
+pub(crate) const QUESTION: &[u8] = b"kem?";
+const KEY: &[u8; 4] = b"kem>";
+const CIPHERTEXT: &[u8; 4] = b"kem<";
+/// The lifetime of each PAD, and of a key for the exchange.
+pub(crate) const LIFE: Span = Span::from_secs(60);
+
+const SECOND: u8 = 1;
+const KEEPS: u8 = 2;
+
+pub(super) const HALF_KEY: usize = KEY_LEN / 2;
+pub(super) const HALF_CIPHERTEXT: usize = CIPHERTEXT_LEN / 2;
+const HEAD: usize = 4 + 8 + 1;
+
+/// The start of the hash of an encapsulation key.
+pub(super) type Id = [u8; 8];
+pub(super) type Body = heapless::Vec<u8, { HEAD + HALF_KEY }>;
+
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Half<'a> {
+    pub(super) id: Id,
+    pub(super) is_second: bool,
+    /// Its sender promises to store the pair key.
+    pub(super) keeps: bool,
+    pub(super) bytes: &'a [u8],
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Pad<'a> {
+    Question,
+    Key(Half<'a>),
+    Ciphertext(Half<'a>),
+}
+
+impl<'a> Pad<'a> {
+    /// `None`: it is an ordinary PAD. Spec HYB-3.
+    pub(crate) fn parse(body: &'a [u8]) -> Option<Self> {
+        if body == QUESTION {
+            return Some(Self::Question);
+        }
+        let (label, rest) = body.split_first_chunk::<4>()?;
+        let (id, rest) = rest.split_first_chunk()?;
+        let (flags, bytes) = rest.split_first()?;
+        let half = Half {
+            id: *id,
+            is_second: flags & SECOND != 0,
+            keeps: flags & KEEPS != 0,
+            bytes,
+        };
+        match (label, bytes.len()) {
+            (KEY, HALF_KEY) => Some(Self::Key(half)),
+            (CIPHERTEXT, HALF_CIPHERTEXT) => Some(Self::Ciphertext(half)),
+            _ => None,
+        }
+    }
+}
+
+pub(super) fn key_pads(id: Id, keeps: bool, key: &[u8; KEY_LEN]) -> [Body; 2] {
+    pads(*KEY, id, keeps, key)
+}
+
+pub(super) fn ciphertext_pads(id: Id, keeps: bool, ciphertext: &[u8; CIPHERTEXT_LEN]) -> [Body; 2] {
+    pads(*CIPHERTEXT, id, keeps, ciphertext)
+}
+
+fn pads(label: [u8; 4], id: Id, keeps: bool, whole: &[u8]) -> [Body; 2] {
+    let flags = if keeps { KEEPS } else { 0 };
+    let (first, second) = whole.split_at(whole.len() / 2);
+    [(flags, first), (flags | SECOND, second)].map(|(flags, half)| {
+        let mut body = Body::new();
+        for part in [&label[..], &id, &[flags], half] {
+            let _always_fits = body.extend_from_slice(part);
+        }
+        body
+    })
+}
+
+/// Joins two halves, which come in any order.
+#[derive(Clone, Debug)]
+pub(super) struct Halves<const WHOLE: usize> {
+    /// The id of the half that is here, and whether that is the second.
+    waiting: Option<(Id, bool)>,
+    bytes: [u8; WHOLE],
+}
+
+impl<const WHOLE: usize> Halves<WHOLE> {
+    pub(super) const fn new() -> Self {
+        Self {
+            waiting: None,
+            bytes: [0; WHOLE],
+        }
+    }
+
+    /// Returns the whole once both are here. A half with another id replaces the one that waits.
+    pub(super) fn add(&mut self, half: Half<'_>) -> Option<[u8; WHOLE]> {
+        let at = usize::from(half.is_second) * WHOLE / 2;
+        let place = self.bytes.get_mut(at..at + half.bytes.len())?;
+        place.copy_from_slice(half.bytes);
+        let is_whole = self.waiting == Some((half.id, !half.is_second));
+        self.waiting = (!is_whole).then_some((half.id, half.is_second));
+        is_whole.then_some(self.bytes)
+    }
+}

@@ -1,0 +1,267 @@
+//! What a node keeps about one peer: the pair keys, the pin, and when it has asked. Spec: hybrid, "Sending".
+
+use super::{LIFE, PROMISED_FOR, unsigned};
+use crate::api::{PairStatus, Policy, Protection};
+use crate::crypto::Key;
+use crate::identity::PublicKey;
+use crate::session::LentKey;
+use crate::time::{Instant, Span};
+use crate::wire::MessageId;
+
+pub(super) const MAX_KEYS: usize = 4;
+/// How long a message that prefers a pair key waits for one. Spec HYB-9.
+const PATIENCE: Span = Span::from_secs(5);
+/// A key is replaced after so many seconds, which is before the session that it began. Spec HYB-13.
+const RENEW_AFTER: u64 = 23 * 3_600;
+/// The pauses between two questions that nobody waits for.
+const RENEWAL_PAUSE: Span = Span::from_secs(3_600);
+const SILENCE_PAUSE: Span = Span::from_secs(600);
+/// The first pause between two questions that NO_KEY has caused. It doubles, up to a PAD's lifetime.
+const DOUBT_PAUSE: Span = Span::from_millis(500);
+const MAX_DOUBLINGS: u8 = 7;
+
+#[derive(Clone, Debug)]
+pub(super) struct PairKey {
+    pub(super) secret: Key,
+    /// In Unix seconds.
+    pub(super) created: u32,
+    /// Tells this pair's keys apart while the node runs.
+    pub(super) serial: u8,
+    /// Whether the peer has promised to store it.
+    pub(super) is_promised: bool,
+    /// Whether the peer is known to have it.
+    pub(super) is_confirmed: bool,
+    /// Until then it is used although it is not confirmed.
+    pub(super) fresh_until: Instant,
+}
+
+impl PairKey {
+    const fn lend(&self) -> LentKey {
+        LentKey {
+            serial: self.serial,
+            secret: *self.secret.as_bytes(),
+        }
+    }
+}
+
+/// What a message wants.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Wish {
+    pub(crate) policy: Policy,
+    /// False if waiting would gain it nothing.
+    pub(crate) may_wait: bool,
+    /// Whether the envelope is for a holder, and so is read at some later time.
+    pub(crate) is_mail: bool,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Choice {
+    Hybrid(LentKey),
+    Classical,
+    /// Ask again after this time.
+    Wait(Span),
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct Pair {
+    pub(super) peer: PublicKey,
+    /// The newest last.
+    pub(super) keys: heapless::Vec<PairKey, MAX_KEYS>,
+    /// Whether this node's application has written to the peer.
+    pub(super) is_chosen: bool,
+    /// Whether this node stores the keys.
+    pub(super) is_kept: bool,
+    pub(super) is_pinned: bool,
+    /// Whether the peer has acknowledged the last question that it answered.
+    is_classical: bool,
+    /// Whether NO_KEY has come since the last question.
+    is_doubted: bool,
+    /// How many questions in a row NO_KEY has caused.
+    doubts: u8,
+    asked: Option<Instant>,
+    /// The question that has no answer yet.
+    pub(super) question: Option<MessageId>,
+    /// That of the last record, or 0 if there is none.
+    pub(super) version: u32,
+    pub(super) is_unstored: bool,
+}
+
+keyed! { Pair, |pair| -> [u8; 32] { unsigned(&pair.peer) } }
+
+impl Pair {
+    pub(super) const fn new(peer: PublicKey) -> Self {
+        Self {
+            peer,
+            keys: heapless::Vec::new(),
+            is_chosen: false,
+            is_kept: false,
+            is_pinned: false,
+            is_classical: false,
+            is_doubted: false,
+            doubts: 0,
+            asked: None,
+            question: None,
+            version: 0,
+            is_unstored: false,
+        }
+    }
+
+    pub(super) fn has_keys(&self) -> bool {
+        !self.keys.is_empty()
+    }
+
+    /// The newest first.
+    pub(super) fn keys(&self) -> impl Iterator<Item = LentKey> {
+        self.keys.iter().rev().map(PairKey::lend)
+    }
+
+    /// Whether it may make room: it holds neither a pin that the user relies on, nor a promise.
+    pub(super) fn is_spare(&self, unix: u64) -> bool {
+        let is_owed = self.is_kept && self.age(unix).is_some_and(|age| age < PROMISED_FOR);
+        !(is_owed || self.is_chosen && self.is_pinned)
+    }
+
+    /// That of the newest key, in seconds.
+    fn age(&self, unix: u64) -> Option<u64> {
+        let created = self.keys.last()?.created;
+        Some(unix.saturating_sub(created.into()))
+    }
+
+    /// Whether an encapsulation key may still come in answer to this node's last question.
+    pub(super) fn awaits_answer(&self, now: Instant) -> bool {
+        self.question.is_some() && self.asked.is_some_and(|asked| now.since(asked) < LIFE)
+    }
+
+    /// The key to send under. Spec HYB-10.
+    fn current(&self, now: Instant) -> Option<&PairKey> {
+        let confirmed = self.keys.iter().rfind(|key| key.is_confirmed);
+        confirmed.or_else(|| self.keys.last().filter(|key| now < key.fresh_until))
+    }
+
+    pub(crate) fn serial(&self, now: Instant) -> Option<u8> {
+        self.current(now).map(|key| key.serial)
+    }
+
+    /// Adds a key that is not confirmed yet, and returns its serial number. Spec HYB-14.
+    pub(super) fn add(&mut self, secret: Key, is_promised: bool, unix: u64, now: Instant) -> u8 {
+        let serial = self.keys.last().map_or(0, |key| key.serial.wrapping_add(1));
+        if self.keys.is_full() {
+            let current = self.serial(now);
+            let oldest = self.keys.iter().position(|key| Some(key.serial) != current);
+            self.keys.remove(oldest.unwrap_or_default());
+        }
+        let _has_room = self.keys.push(PairKey {
+            secret,
+            created: u32::try_from(unix).unwrap_or(u32::MAX),
+            serial,
+            is_promised,
+            is_confirmed: false,
+            fresh_until: now.plus(LIFE),
+        });
+        self.is_classical = false;
+        serial
+    }
+
+    /// Returns whether that is news. Spec HYB-12.
+    pub(super) fn confirm(&mut self, serial: u8) -> bool {
+        let key = self.keys.iter_mut().find(|key| key.serial == serial);
+        let Some(key) = key.filter(|key| !key.is_confirmed) else {
+            return false;
+        };
+        key.is_confirmed = true;
+        self.is_pinned |= key.is_promised;
+        self.is_doubted = false;
+        true
+    }
+
+    /// The peer has acknowledged a question. Spec HYB-4.
+    pub(super) fn note_classical(&mut self) {
+        self.question = None;
+        self.is_classical = true;
+        self.is_doubted = false;
+        if !self.is_pinned {
+            self.keys.clear();
+        }
+    }
+
+    /// A SEAL under this key got NO_KEY. Returns false if it may only have overtaken the ciphertext. Spec HYB-15.
+    pub(crate) fn doubt(&mut self, serial: u8, now: Instant) -> bool {
+        let key = self.current(now).filter(|key| key.serial == serial);
+        let is_confirmed = key.is_some_and(|key| key.is_confirmed);
+        self.is_doubted |= is_confirmed;
+        is_confirmed
+    }
+
+    /// What a message is sealed under now. Spec HYB-9, HYB-12, HYB-16.
+    pub(crate) fn choose(&self, wish: Wish, now: Instant) -> Choice {
+        let must_be_hybrid = self.is_pinned || wish.policy == Policy::Require;
+        match self.current(now) {
+            Some(key) if !wish.is_mail => return Choice::Hybrid(key.lend()),
+            Some(key) if !key.is_confirmed => return Choice::Wait(PATIENCE),
+            Some(key) if must_be_hybrid => return Choice::Hybrid(key.lend()),
+            // The peer will have lost the key when it gets its mail.
+            Some(_) => return Choice::Classical,
+            None => {}
+        }
+        let asked_for = self.asked.map(|asked| now.since(asked));
+        let until = |end: Span| {
+            let waited = asked_for
+                .filter(|waited| *waited < LIFE)
+                .unwrap_or_default();
+            Span::from_millis(end.as_millis().saturating_sub(waited.as_millis()))
+        };
+        if must_be_hybrid {
+            return Choice::Wait(until(LIFE));
+        }
+        let is_patient = wish.policy == Policy::Prefer && wish.may_wait && !self.is_classical;
+        if is_patient && until(PATIENCE) > Span::ZERO {
+            Choice::Wait(until(PATIENCE))
+        } else {
+            Choice::Classical
+        }
+    }
+
+    /// Whether a question is due for a message. `is_unproven`: its SEAL has long had no proof. Spec HYB-13, HYB-15.
+    pub(crate) fn must_ask(&self, wish: Wish, is_unproven: bool, now: Instant, unix: u64) -> bool {
+        let has_paused = |pause| self.asked.is_none_or(|asked| now.since(asked) >= pause);
+        let Some(key) = self.current(now) else {
+            return match wish.policy {
+                Policy::Require => has_paused(LIFE),
+                Policy::Prefer if self.is_classical => has_paused(RENEWAL_PAUSE),
+                Policy::Prefer => wish.may_wait && has_paused(LIFE),
+                Policy::Any => false,
+            };
+        };
+        let doubt_pause = DOUBT_PAUSE.times(1 << self.doubts).min(LIFE);
+        let is_old = unix.abs_diff(key.created.into()) >= RENEW_AFTER;
+        self.is_doubted && has_paused(doubt_pause)
+            || is_unproven && has_paused(SILENCE_PAUSE)
+            || is_old && has_paused(RENEWAL_PAUSE)
+    }
+
+    /// Notes a question, or a failed attempt at one. Returns the one before it.
+    pub(crate) fn note_question(
+        &mut self,
+        id: Option<MessageId>,
+        now: Instant,
+    ) -> Option<MessageId> {
+        let is_in_a_row = self.asked.is_some_and(|at| now.since(at) < SILENCE_PAUSE);
+        let doubts = if is_in_a_row { self.doubts } else { 0 };
+        self.doubts = (doubts + u8::from(self.is_doubted)).min(MAX_DOUBLINGS);
+        self.is_doubted = false;
+        self.asked = Some(now);
+        core::mem::replace(&mut self.question, id)
+    }
+
+    pub(crate) fn status(&self, now: Instant) -> PairStatus {
+        let protection = match self.current(now) {
+            Some(_) => Protection::Hybrid,
+            None => Protection::Classical,
+        };
+        PairStatus {
+            protection,
+            is_pinned: self.is_pinned,
+            is_classical: self.is_classical,
+        }
+    }
+}

@@ -1,0 +1,245 @@
+//! How two nodes come by a pair key, and what a message does meanwhile.
+
+use tom_core::api::{MessageState, Verdict};
+
+use super::*;
+use crate::common::{Disk, small};
+
+/// Two nodes with one link, whose round trip takes 100 ms.
+fn neighbours(ann: Option<Policy>, ben: Option<Policy>) -> Village {
+    let mut village = Village::new(1);
+    village.keep_sent = true;
+    for hybrid in [None, ann, ben] {
+        village.add(settings(hybrid));
+    }
+    let wire = Wire {
+        delay: Span::from_millis(50),
+        ..Wire::default()
+    };
+    village.link(ANN, BEN, wire);
+    village.run(MINUTE);
+    village
+}
+
+fn carried_bytes(village: &Village) -> usize {
+    let envelopes = [ANN, BEN].into_iter().flat_map(|at| village.envelopes(at));
+    envelopes.map(|(_, envelope)| envelope.len()).sum()
+}
+
+/// HYB-5, HYB-6, HYB-7, HYB-10.
+#[test]
+fn first_contact_takes_one_more_round_trip_and_under_4_kb() {
+    let [classical, hybrid] = [None, PREFER].map(|policy| {
+        let mut village = neighbours(policy, policy);
+        let (took, protection) = deliver(&mut village, ANN, BEN, b"hello");
+        village.run(MINUTE);
+        village.assert_sound();
+        (took.as_millis(), carried_bytes(&village), protection)
+    });
+    assert_eq!(hybrid.2, Protection::Hybrid);
+    assert!(hybrid.0 <= classical.0 + 110, "{hybrid:?} {classical:?}");
+    assert!(hybrid.1 < classical.1 + 4_000, "{hybrid:?} {classical:?}");
+}
+
+#[test]
+fn a_message_in_a_session_has_no_more_bytes() {
+    let [classical, hybrid] = [None, PREFER].map(|policy| {
+        let mut village = neighbours(policy, policy);
+        deliver(&mut village, ANN, BEN, b"hello");
+        village.run(MINUTE);
+        let before = carried_bytes(&village);
+        deliver(&mut village, ANN, BEN, b"again");
+        carried_bytes(&village) - before
+    });
+    assert_eq!(hybrid, classical);
+}
+
+/// HYB-4.
+#[test]
+fn a_classical_peer_costs_one_round_trip_and_no_timeout() {
+    let mut village = neighbours(PREFER, None);
+    let (took, protection) = deliver(&mut village, ANN, BEN, b"hello");
+    assert!(took < Span::from_millis(300), "{took:?}");
+    assert_eq!(protection, Protection::Classical);
+    assert!(status(&mut village, ANN, BEN).is_classical);
+    let (took, _) = deliver(&mut village, ANN, BEN, b"again");
+    assert!(took < Span::from_millis(150), "{took:?}");
+    deliver(&mut village, BEN, ANN, b"yes");
+    assert_eq!(village.houses[BEN].received.len(), 2);
+    village.assert_sound();
+}
+
+/// HYB-11, HYB-13.
+#[test]
+fn a_peer_that_is_upgraded_becomes_hybrid_within_an_hour() {
+    let mut village = town(2, PREFER, None);
+    deliver(&mut village, ANN, BEN, b"hello");
+    village.houses[BEN].config = settings(PREFER);
+    come_back(&mut village, BEN, true);
+    village.run(HOUR);
+    deliver(&mut village, ANN, BEN, b"this one asks");
+    village.run(SECOND);
+    let (_, protection) = deliver(&mut village, ANN, BEN, b"and now?");
+    assert_eq!(protection, Protection::Hybrid);
+    village.assert_sound();
+}
+
+/// HYB-9, HYB-21.
+#[test]
+fn mail_for_an_absent_stranger_leaves_classically_and_says_so() {
+    let mut village = town(3, PREFER, PREFER);
+    village.stop(BEN);
+    village.run(MINUTE);
+    let id = village.send(ANN, BEN, b"hello");
+    assert!(village.houses[ANN].node.unsettled()[0].awaits_key);
+    village.run(MINUTE);
+    assert!(village.houses[ANN].node.unsettled()[0].holders > 0);
+    come_back(&mut village, ANN, true);
+    come_back(&mut village, BEN, true);
+    assert!(village.run_until_delivered(ANN, id, HOUR).is_some());
+    let report = village.houses[ANN].node.message_path(id).expect("a report");
+    assert_eq!(report.protection, Protection::Classical);
+    village.assert_sound();
+}
+
+/// HYB-9.
+#[test]
+fn a_message_that_requires_a_key_waits_across_a_restart_until_its_recipient_is_back() {
+    let mut village = town(4, PREFER, PREFER);
+    village.stop(BEN);
+    let id = send_with(&mut village, Policy::Require, b"secret");
+    village.run(HOUR);
+    come_back(&mut village, ANN, true);
+    village.run(HOUR);
+    assert!(village.houses[ANN].node.unsettled()[0].awaits_key);
+    come_back(&mut village, BEN, true);
+    assert!(
+        village
+            .run_until_delivered(ANN, id, MINUTE.times(3))
+            .is_some()
+    );
+    let opened = recorder::opened(&village);
+    assert!(
+        !opened
+            .iter()
+            .any(|plain| recorder::contains(plain, b"secret"))
+    );
+    village.assert_sound();
+}
+
+/// HYB-9.
+#[test]
+fn a_message_that_requires_a_key_expires_for_a_classical_peer() {
+    let mut village = neighbours(PREFER, None);
+    deliver(&mut village, ANN, BEN, b"hello");
+    let id = send_with(&mut village, Policy::Require, b"secret");
+    village.run(HOUR.times(25));
+    assert_eq!(village.state(ANN, id), Some(MessageState::Expired));
+    assert_eq!(village.times(BEN, b"secret"), 0);
+    village.assert_sound();
+}
+
+#[test]
+fn a_classical_node_refuses_a_message_that_requires_a_key() {
+    let mut village = neighbours(None, PREFER);
+    let message = Outgoing::new(village.key(BEN), b"secret").policy(Some(Policy::Require));
+    assert!(matches!(
+        village.try_send(ANN, message),
+        Verdict::Refused(_)
+    ));
+}
+
+/// HYB-9.
+#[test]
+fn a_message_that_takes_any_protection_causes_no_exchange() {
+    let mut village = neighbours(PREFER, PREFER);
+    let id = send_with(&mut village, Policy::Any, b"public");
+    village.run(MINUTE);
+    assert!(village.is_delivered(ANN, id));
+    assert!(carried_bytes(&village) < 1_000);
+}
+
+/// HYB-20.
+#[test]
+fn a_node_that_requires_a_key_neither_takes_nor_proves_classical_content() {
+    let mut village = neighbours(None, Some(Policy::Require));
+    let id = village.send(ANN, BEN, b"hello");
+    village.run(HOUR);
+    assert!(!village.is_delivered(ANN, id));
+    assert!(village.houses[BEN].received.is_empty());
+    village.assert_sound();
+}
+
+/// HYB-14.
+#[test]
+fn two_nodes_that_ask_each_other_at_once_agree() {
+    let mut village = neighbours(PREFER, PREFER);
+    let there = village.send(ANN, BEN, b"there");
+    let back = village.send(BEN, ANN, b"back");
+    village.run(SECOND);
+    assert!(village.is_delivered(ANN, there) && village.is_delivered(BEN, back));
+    for (from, to, text) in [(ANN, BEN, b"one"), (BEN, ANN, b"two")] {
+        assert_eq!(deliver(&mut village, from, to, text).1, Protection::Hybrid);
+    }
+    village.assert_sound();
+}
+
+#[test]
+fn a_burst_of_long_and_short_first_messages_is_hybrid() {
+    let mut village = neighbours(PREFER, PREFER);
+    let text = |n: u8| vec![n; if n % 3 == 0 { 5_000 } else { 10 }];
+    let ids: Vec<_> = (0..30).map(|n| village.send(ANN, BEN, &text(n))).collect();
+    village.run(SECOND.times(2));
+    assert!(ids.iter().all(|id| village.is_delivered(ANN, *id)));
+    for n in 0..30 {
+        assert_eq!(arrived_as(&village, BEN, &text(n)), Protection::Hybrid);
+    }
+    village.assert_sound();
+}
+
+/// HYB-8.
+#[test]
+fn nothing_leaves_under_a_key_that_is_not_stored() {
+    let mut village = neighbours(PREFER, PREFER);
+    village.houses[ANN].disk = Disk::Slow;
+    let id = village.send(ANN, BEN, b"hello");
+    village.run(SECOND);
+    assert!(village.houses[BEN].received.is_empty());
+    village.houses[ANN].disk = Disk::Works;
+    village.flush(ANN);
+    assert!(village.run_until_delivered(ANN, id, MINUTE).is_some());
+    village.restart(ANN, true);
+    assert!(status(&mut village, ANN, BEN).is_pinned);
+}
+
+/// HYB-18.
+#[test]
+fn strangers_who_never_finish_their_exchanges_keep_no_contact_out() {
+    let mut village = Village::new(5);
+    for _ in 0..=BEN {
+        village.add_with(
+            settings(PREFER),
+            small().contacts(512).links(256).outbox(1_024),
+        );
+    }
+    village.link(ANN, BEN, Wire::default());
+    send_with(&mut village, Policy::Any, b"Ann knows Ben");
+    village.run(SECOND);
+    let mut answered = 0;
+    for _ in 0..140 {
+        let stranger = village.add(Settings::leaf().open(settings(None).open).hybrid(PREFER));
+        village.link(stranger, ANN, Wire::default());
+        village.run(Span::from_millis(100));
+        village.send(stranger, ANN, b"hello");
+        village.run(Span::from_millis(6));
+        village.stop(stranger);
+        let key = village.key(stranger);
+        answered += usize::from(village.houses[ANN].node.pair_status(&key).is_some());
+    }
+    assert_eq!(answered, 128);
+    assert_eq!(
+        deliver(&mut village, BEN, ANN, b"still there?").1,
+        Protection::Hybrid
+    );
+    village.assert_sound();
+}
