@@ -348,6 +348,11 @@ impl Settings {
         self.is_hardened() && !planted!(NackDowngrades)
     }
 
+    #[cfg(feature = "open")]
+    pub(crate) const fn has_open_concerns(&self) -> bool {
+        self.open.is_some() || self.punches() || self.policy().is_some()
+    }
+
     /// `None`: the node is classical.
     #[inline(always)]
     pub(crate) const fn policy(&self) -> Option<Policy> {

@@ -84,7 +84,7 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
         storage.capacities().check(&config)?;
         storage.seed(&seed, config.seal_opens_per_second);
         #[cfg(feature = "open")]
-        if (config.open.is_some() || config.punches()) && !storage.join(&config, &seed, now) {
+        if config.has_open_concerns() && !storage.join(&config, &seed, now) {
             return Err(ConfigError::NotBuilt);
         }
         let public = *keys.public();

@@ -60,8 +60,8 @@ pub struct MessagePath {
     pub next_attempt: Option<Instant>,
     /// Whether the message is sent in a session, rather than as a 0-RTT message.
     pub in_session: bool,
-    /// The weakest protection that any of its envelopes has had. Spec HYB-21.
-    pub protection: crate::api::Protection,
+    /// The weakest protection that any of its envelopes has had, or `None` while it has none. Spec HYB-21.
+    pub protection: Option<crate::api::Protection>,
     /// How many holders have recently shown that they store the message. Spec CUS-3.
     #[cfg(feature = "open")]
     pub holders: u8,

@@ -301,7 +301,8 @@ impl Builder {
         self
     }
 
-    /// The engine's settings. `durable` is ignored: it follows from [`Builder::store`].
+    /// The engine's settings. `durable` is ignored: it follows from [`Builder::store`]. Without a policy in `hybrid`,
+    /// the node prefers hybrid encryption.
     #[must_use]
     pub fn settings(mut self, settings: Settings) -> Self {
         self.settings = settings;

@@ -12,6 +12,7 @@ use std::time::Duration;
 use tokio::sync::{broadcast, mpsc, oneshot};
 use tokio::time::Instant;
 use tom_core::api::DeliveryId;
+use tom_core::api::Policy;
 use tom_core::identity::PublicKey;
 use tom_core::report::{MessagePath, PeerInfo};
 use tom_core::wire::{Class, Handle, MessageId};
@@ -72,6 +73,7 @@ pub struct Outgoing {
     pub(crate) class: Class,
     pub(crate) trace: bool,
     pub(crate) port: Port,
+    pub(crate) policy: Option<Policy>,
 }
 
 impl Outgoing {
@@ -84,6 +86,7 @@ impl Outgoing {
             class: Class::Normal,
             trace: false,
             port: Port::default(),
+            policy: None,
         }
     }
 
@@ -105,6 +108,13 @@ impl Outgoing {
     #[must_use]
     pub fn port(mut self, port: Port) -> Self {
         self.port = port;
+        self
+    }
+
+    /// Lets the message wait, and perhaps expire, rather than leave without hybrid encryption.
+    #[must_use]
+    pub fn require_hybrid(mut self, is_required: bool) -> Self {
+        self.policy = is_required.then_some(Policy::Require);
         self
     }
 

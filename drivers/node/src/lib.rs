@@ -308,6 +308,7 @@ pub use status::{LinkStatus, ModemHealth, RadioStatus, Report, StoreHealth, Wait
 pub use task::spawn;
 pub use tom_core::Settings;
 pub use tom_core::api::{DeliveryId, MessageState, Role};
+pub use tom_core::api::{Policy, Protection};
 pub use tom_core::error::{DropReason, Refusal};
 pub use tom_core::identity::{AddressError, Handle, PublicKey as Address};
 pub use tom_core::report::{

@@ -40,6 +40,8 @@ pub struct Message {
     /// Whether the message came in a session. It is false for a 0-RTT message. An attacker who later steals this node's
     /// identity could decrypt such a message, and it may be delivered again after a restart.
     pub in_session: bool,
+    /// Whether the message would stay secret against a quantum computer.
+    pub protection: crate::Protection,
     /// The message's priority.
     pub class: Class,
     /// The neighbour that handed the message over: the sender itself, or a relay.
@@ -80,6 +82,7 @@ impl Message {
             written: time(message.written),
             ends: time(message.ends),
             in_session: message.in_session,
+            protection: message.protection,
             class: message.class,
             neighbour: message.neighbour,
             declared: message.relays.iter().map(hop).collect(),

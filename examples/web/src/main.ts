@@ -43,6 +43,8 @@ function wire(model: Model): void {
   wireChat(model);
   wireNavigation(model);
   wireNotifications(model);
+  // The node reads its name when it starts, and may run in this tab.
+  addEventListener("storage", ({ key, oldValue }) => key === "self" && oldValue && location.reload());
   addEventListener("hashchange", () => inviteInLink() && follow(model, inviteInLink()));
 }
 

@@ -144,6 +144,17 @@ impl Tables<'_> {
         } else {
             message.attempt = MAX_ATTEMPT + 1;
         }
+        let id = message.id;
+        self.unqueue(cx, idx);
+        Some(id)
+    }
+
+    /// Takes a message out of its link's queue, and makes it due.
+    #[inline(always)]
+    pub(crate) fn unqueue(&mut self, cx: &mut Context<'_>, idx: Idx) {
+        let Some(message) = self.outbox.get_mut(idx) else {
+            return;
+        };
         // Do not count the copies already sent as failures.
         message.sent = None;
         message.taken = true;
@@ -153,9 +164,7 @@ impl Tables<'_> {
         {
             cx.out.withdraw(link, message.reference);
         }
-        let id = message.id;
         self.timers.set(idx, cx.now);
-        Some(id)
     }
 }
 

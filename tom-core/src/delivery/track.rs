@@ -97,21 +97,23 @@ impl Tables<'_> {
         }
     }
 
-    /// A further envelope of a message is classical. Its record says so before that of the envelope. Spec HYB-21.
-    #[cfg(feature = "open")]
-    pub(crate) fn note_classical(&mut self, cx: &mut Context<'_>, idx: Idx) {
+    /// A further envelope of a message will be classical. True: its record has to say so first. Spec HYB-21.
+    #[cfg(feature = "hybrid")]
+    pub(crate) fn note_classical(&mut self, cx: &mut Context<'_>, idx: Idx) -> bool {
         let Some(message) = self.outbox.get_mut(idx) else {
-            return;
+            return false;
         };
-        let Some(cover) = message.cover.get_mut() else {
-            return;
-        };
-        let is_news = cover.policy.is_some() && !cover.was_classical;
-        cover.was_classical = true;
-        if is_news && Message::is_stored(message.purpose, cx.config) {
-            let id = message.reference;
-            cx.out.push_local(LocalJob::PersistOutbox { idx, id });
+        let cover = message.cover.get_mut();
+        let is_news =
+            cover.is_some_and(|cover| !core::mem::replace(&mut cover.was_classical, true));
+        if !is_news || !Message::is_stored(message.purpose, cx.config) {
+            return false;
         }
+        message.version = message.version.wrapping_add(1);
+        message.durable = false;
+        let id = message.reference;
+        cx.out.push_local(LocalJob::PersistOutbox { idx, id });
+        true
     }
 
     /// Recovers a message's plaintext into the scratch buffer, to seal it again.

@@ -149,7 +149,11 @@ pub(super) trait Hybrid {
         true
     }
     /// Handles a 0-RTT message that is a PAD of the exchange, and takes its ACK away if it gets none. Spec HYB-4.
-    fn on_exchange(&mut self, receipt: &mut Receipt, content: &[u8]) {}
+    fn on_exchange(&mut self, receipt: &mut Receipt, content: &[u8]) -> Result<(), DropReason> {
+        Ok(())
+    }
+    /// Asks for a key, since the peer has sent classical content that this node refuses. Spec HYB-20.
+    fn ask_sender(&mut self, at: ContactRef) {}
     fn on_exchange_proven(&mut self, settled: &Settled) {}
     fn unpin(&mut self, peer: &PublicKey) -> Step {
         Ok(None)

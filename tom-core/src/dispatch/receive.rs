@@ -110,6 +110,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         let plaintext = bytes.get(decrypted.content.clone()).unwrap_or_default();
         if is_too_weak(self.cx.config, decrypted.is_hybrid, plaintext) {
             ports::refuse(self, arrival, DropReason::UnknownContent);
+            self.ask_sender(decrypted.contact);
             return Err(DropReason::UnknownContent.into());
         }
         ports::admit_zero_rtt(self, arrival, &decrypted, bytes)?;
@@ -129,7 +130,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             port: IfHeap::new(parsed.and_then(|parsed| parsed.port)),
             checksum: parsed.map(|parsed| parsed.checksum).unwrap_or_default(),
         };
-        self.on_exchange(&mut receipt, plaintext);
+        self.on_exchange(&mut receipt, plaintext)?;
         let seen = self.delivery.identify(&mut receipt);
         let step = match content {
             Ok(_) => self.deduplicate(&receipt, seen, bytes, decrypted.content, trace),

@@ -23,7 +23,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                     backups: self.routing.backups(&self.cx.out, message.contact.handle),
                     next_attempt: self.delivery.timers.get(idx),
                     in_session: message.session.is_some(),
-                    protection: message.cover.protection(),
+                    protection: message.cover.protection(message.state),
                     #[cfg(feature = "open")]
                     holders: self
                         .open
@@ -45,7 +45,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                     backups: heapless::Vec::new(),
                     next_attempt: None,
                     in_session: proof.in_session,
-                    protection: proof.cover.protection(),
+                    protection: proof.cover.protection(proof.end?),
                     #[cfg(feature = "open")]
                     holders: 0,
                     #[cfg(feature = "open")]

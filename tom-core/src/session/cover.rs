@@ -3,7 +3,7 @@
 
 use core::fmt;
 
-use crate::api::{Policy, Protection};
+use crate::api::{MessageState, Policy, Protection};
 use crate::crypto::noise::{NoiseError, Read1, Responder};
 use crate::crypto::{self, Suite};
 use crate::flow::IfHeap;
@@ -33,25 +33,22 @@ pub(crate) struct Cover {
     pub(crate) was_classical: bool,
 }
 
-impl Cover {
-    pub(crate) const fn protection(self) -> Protection {
-        if self.was_classical || self.policy.is_none() {
-            Protection::Classical
-        } else {
-            Protection::Hybrid
-        }
-    }
-}
-
 impl IfHeap<Cover> {
     #[inline(always)]
     pub(crate) fn is(&self, sealing: Sealing) -> bool {
         self.get().is_some_and(|cover| cover.sealing == sealing)
     }
 
+    /// That of the message's weakest envelope. `None`: it has none. Spec HYB-21.
     #[inline(always)]
-    pub(crate) fn protection(&self) -> Protection {
-        self.get().copied().unwrap_or_default().protection()
+    pub(crate) fn protection(&self, state: MessageState) -> Option<Protection> {
+        let cover = self.get().filter(|cover| cover.policy.is_some());
+        if cover.is_none_or(|cover| cover.was_classical) {
+            return Some(Protection::Classical);
+        }
+        let is_delivered = matches!(state, MessageState::Delivered | MessageState::Read);
+        let is_sealed = !self.is(Sealing::Unsealed) && !self.is(Sealing::AwaitsKey);
+        (is_sealed || is_delivered).then_some(Protection::Hybrid)
     }
 
     /// The cover of the message once it has such an envelope.

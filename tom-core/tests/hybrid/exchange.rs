@@ -1,6 +1,7 @@
 //! How two nodes come by a pair key, and what a message does meanwhile.
 
-use tom_core::api::{MessageState, Verdict};
+use tom_core::api::{Input, MessageState, Verdict};
+use tom_core::error::TableName;
 
 use super::*;
 use crate::common::{Disk, small};
@@ -98,7 +99,7 @@ fn mail_for_an_absent_stranger_leaves_classically_and_says_so() {
     come_back(&mut village, BEN, true);
     assert!(village.run_until_delivered(ANN, id, HOUR).is_some());
     let report = village.houses[ANN].node.message_path(id).expect("a report");
-    assert_eq!(report.protection, Protection::Classical);
+    assert_eq!(report.protection, Some(Protection::Classical));
     village.assert_sound();
 }
 
@@ -212,34 +213,69 @@ fn nothing_leaves_under_a_key_that_is_not_stored() {
     assert!(status(&mut village, ANN, BEN).is_pinned);
 }
 
+/// HYB-20.
+#[test]
+fn a_node_that_requires_a_key_asks_a_sender_that_does_not() {
+    let mut village = neighbours(Some(Policy::Any), Some(Policy::Require));
+    let id = village.send(ANN, BEN, b"hello");
+    assert!(
+        village
+            .run_until_delivered(ANN, id, SECOND.times(5))
+            .is_some()
+    );
+    assert_eq!(arrived_as(&village, BEN, b"hello"), Protection::Hybrid);
+}
+
+/// HYB-19.
+#[test]
+fn a_slow_link_is_spent_on_an_exchange_only_if_a_message_requires_it() {
+    for slow_end in [ANN, BEN] {
+        let mut village = neighbours(PREFER, PREFER);
+        let speed = Input::Speed {
+            link: village.links(slow_end, ANN + BEN - slow_end)[0],
+            bytes_per_second: 600,
+            round_trip: SECOND,
+        };
+        village.input(slow_end, speed);
+        assert_eq!(
+            deliver(&mut village, ANN, BEN, b"hello").1,
+            Protection::Classical
+        );
+        assert!(carried_bytes(&village) < 1_000);
+        let id = send_with(&mut village, Policy::Require, b"secret");
+        assert!(
+            village
+                .run_until_delivered(ANN, id, MINUTE.times(5))
+                .is_some()
+        );
+        assert_eq!(arrived_as(&village, BEN, b"secret"), Protection::Hybrid);
+    }
+}
+
 /// HYB-18.
 #[test]
-fn strangers_who_never_finish_their_exchanges_keep_no_contact_out() {
+fn strangers_who_never_finish_their_exchanges_get_a_share_and_keep_nobody_out() {
     let mut village = Village::new(5);
     for _ in 0..=BEN {
-        village.add_with(
-            settings(PREFER),
-            small().contacts(512).links(256).outbox(1_024),
-        );
+        village.add_with(settings(PREFER), small().outbox(64));
     }
     village.link(ANN, BEN, Wire::default());
+    village.link(ANN, HUB, Wire::default());
     send_with(&mut village, Policy::Any, b"Ann knows Ben");
     village.run(SECOND);
-    let mut answered = 0;
-    for _ in 0..140 {
-        let stranger = village.add(Settings::leaf().open(settings(None).open).hybrid(PREFER));
+    for _ in 0..12 {
+        let stranger = village.add(settings(PREFER));
         village.link(stranger, ANN, Wire::default());
-        village.run(Span::from_millis(100));
+        village.run(Span::from_millis(50));
         village.send(stranger, ANN, b"hello");
         village.run(Span::from_millis(6));
         village.stop(stranger);
-        let key = village.key(stranger);
-        answered += usize::from(village.houses[ANN].node.pair_status(&key).is_some());
     }
-    assert_eq!(answered, 128);
-    assert_eq!(
-        deliver(&mut village, BEN, ANN, b"still there?").1,
-        Protection::Hybrid
-    );
+    assert_eq!(village.used(ANN, TableName::Outbox), 64 / 4);
+    let (took, protection) = deliver(&mut village, BEN, ANN, b"from a contact");
+    assert!(took < Span::from_millis(100), "{took:?}");
+    assert_eq!(protection, Protection::Hybrid);
+    let (_, protection) = deliver(&mut village, HUB, ANN, b"from one more stranger");
+    assert_eq!(protection, Protection::Hybrid);
     village.assert_sound();
 }

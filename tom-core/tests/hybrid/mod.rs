@@ -76,8 +76,9 @@ fn deliver(village: &mut Village, from: usize, to: usize, text: &[u8]) -> (Span,
         .node
         .message_path(id)
         .expect("a report");
-    assert_eq!(report.protection, arrived_as(village, to, text));
-    (took, report.protection)
+    let protection = arrived_as(village, to, text);
+    assert_eq!(report.protection, Some(protection));
+    (took, protection)
 }
 
 fn arrived_as(village: &Village, at: usize, text: &[u8]) -> Protection {

@@ -104,7 +104,7 @@ fn a_peer_without_storage_is_not_pinned_and_gets_its_mail() {
     let id = village.send(ANN, BEN, b"mail");
     village.run(HOUR);
     let report = village.houses[ANN].node.message_path(id).expect("a report");
-    assert_eq!(report.protection, Protection::Classical);
+    assert_eq!(report.protection, Some(Protection::Classical));
 }
 
 /// HYB-12. Ann keeps her pin, though she may go back to an older copy of her records. Ben may lose all of his.

@@ -38,9 +38,9 @@ fn open(keys: &impl Keys, x: &XPublic, envelope: &[u8], to: &PublicKey) -> Optio
     Some(plain)
 }
 
-/// Every SEAL to Ann or Ben that opens. The keys of a session follow from its SEAL.
+/// Every SEAL between Ann and Ben that opens. The keys of a session follow from its SEAL.
 pub(super) fn opened(village: &Village) -> Vec<Vec<u8>> {
-    let carried = (0..village.houses.len()).flat_map(|at| village.carried(at));
+    let carried = [ANN, BEN].into_iter().flat_map(|at| village.carried(at));
     let carried: Vec<_> = carried.collect();
     let mut opened = Vec::new();
     for house in &village.houses[ANN..=BEN] {
@@ -87,9 +87,9 @@ fn a_recorder_reads_only_the_exchange() {
     let village = conversation(PREFER);
     let opened = opened(&village);
     assert!(opened.len() >= 5, "{}", opened.len());
-    let labels = [b"kem?", b"kem>", b"kem<"];
+    let labels = [b"kem?", b"kem!", b"kem>", b"kem<"];
     let is_exchange = |plain: &Vec<u8>| labels.iter().any(|label| contains(plain, *label));
-    assert!(opened.iter().all(is_exchange));
+    assert_eq!(opened.iter().find(|plain| !is_exchange(plain)), None);
     assert_eq!(
         arrived_as(&village, BEN, b"secret mail"),
         Protection::Hybrid

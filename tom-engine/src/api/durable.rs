@@ -28,6 +28,7 @@ impl Request {
             | Self::SetAdmin(_)
             | Self::LeaveGroup(_) => Some(Change::Decision),
             Self::Recall(_)
+            | Self::Unpin(_)
             | Self::SendFile(_)
             | Self::GetFile(_)
             | Self::CancelTransfer(_)
@@ -42,6 +43,7 @@ impl Request {
             Self::Read(_)
             | Self::Outbox(_)
             | Self::Path(_)
+            | Self::Encryption(_)
             | Self::Broadcast(_)
             | Self::Status(_)
             | Self::Peers(_)

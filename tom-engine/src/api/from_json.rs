@@ -13,7 +13,7 @@ use alloc::string::String;
 use alloc::vec::Vec;
 
 use serde_json::Value;
-use tom_core::api::{LinkId, MessageState};
+use tom_core::api::{LinkId, MessageState, Protection};
 use tom_core::report::AnchorReport;
 use tom_core::wire::MessageId;
 
@@ -140,6 +140,14 @@ impl FromJson for State {
     fn from_json(json: &Value) -> Result<Self, Malformed> {
         let known = MessageState::from_name(text(json)?);
         Ok(Self(known.unwrap_or(MessageState::Pending)))
+    }
+}
+
+impl FromJson for super::Protection {
+    #[inline]
+    fn from_json(json: &Value) -> Result<Self, Malformed> {
+        let known = Protection::from_name(text(json)?);
+        Ok(Self(known.unwrap_or(Protection::Classical)))
     }
 }
 

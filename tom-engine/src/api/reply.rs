@@ -18,7 +18,7 @@ pub use super::services::{
 pub use super::status::{
     Counters, DropCount, LinkStatus, Network, Queue, Queues, Score, Status, Table, VitalSigns,
 };
-use super::{Address, Hex, Id, RequestError, State};
+use super::{Address, Hex, Id, Protection, RequestError, State};
 
 /// Declares structs that are written as JSON and read back from it, have a schema, and can grow.
 macro_rules! replies {
@@ -56,6 +56,8 @@ any_reply! {
     Outbox(Vec<Unsettled>),
     /// The reply to `path`.
     Path(Option<Path>),
+    /// The reply to `encryption`.
+    Encryption(Encryption),
     /// The reply to `status`.
     Status(Status, in Box),
     /// The reply to `peers`.
@@ -158,6 +160,17 @@ replies! {
         holders: u8,
         /// How many copies were given to roaming nodes since this node started. Nothing shows that they have kept them.
         carriers: u8,
+        /// Whether the message waits for a pair key with its recipient. The request `encryption` says more.
+        awaits_key: bool,
+    }
+    /// How messages to a peer are encrypted.
+    Encryption {
+        /// `hybrid` if there is a pair key. Otherwise the next message asks for one.
+        protection: Protection,
+        /// Whether nothing classical is sent to the peer, which has promised to store a pair key.
+        pinned: bool,
+        /// Whether the peer last answered as a node without hybrid encryption does. If it is pinned, it gets nothing until `unpin`.
+        peer_is_classical: bool,
     }
     /// The attempts to deliver an outgoing message.
     Path {
@@ -171,6 +184,8 @@ replies! {
         sends: u32,
         /// Whether the message was sent in a session. It is false for a 0-RTT message.
         in_session: bool,
+        /// The weakest protection of any of the message's envelopes, or null while it has none.
+        protection: Option<Protection>,
         /// The first attempt and the latest ones.
         attempts: Vec<Attempt>,
         /// The relays that named themselves. Their claims are not verified.
@@ -215,6 +230,8 @@ replies! {
         time: u32,
         /// Each `HOST:PORT` at which the peer says it can be dialled.
         at: Vec<String>,
+        /// How messages to the peer are encrypted, or null if this node has not found out yet.
+        protection: Option<Protection>,
     }
     /// Somebody whom the user has turned to.
     Contact {
@@ -322,6 +339,7 @@ impl From<MessagePath> for Path {
             age_ms: path.age.as_millis(),
             sends: path.sends,
             in_session: path.in_session,
+            protection: path.protection.map(Into::into),
             attempts: attempts.collect(),
             declared: path.relays().map(Relay::from).collect(),
             backups: path.backups().iter().map(ToString::to_string).collect(),
@@ -343,6 +361,7 @@ impl From<PeerInfo> for KnownPeer {
                 .map(|addr| SocketAddr::from(*addr).to_string())
                 .collect(),
             name: peer.name.unwrap_or_default(),
+            protection: None,
         }
     }
 }

@@ -20,6 +20,7 @@ requests! {
         [/** The name of the recipient's port, which has to be open. A node of release 0.2 has no named ports. */ port: Option<String>],
         [/** Whether both ends keep their IP addresses from each other. A node of release 0.2 drops such a message. */ quiet: bool],
         [/** Whether a program sends this unasked, as a bot does. The recipient then does not become a contact. */ automatic: bool],
+        [/** Whether the message waits, and may expire, rather than leave without hybrid encryption. A node of release 0.3 ignores this, and refuses the request `encryption`. */ require_hybrid: bool],
         [/** For how many milliseconds to wait for room in the outbox. Messages that wait for the same port of one recipient are accepted in order. Default: 0. */ wait_ms: u32],
     }
     /// Tells the sender of a received message that it was read.
@@ -40,6 +41,16 @@ requests! {
     "path" Path -> Option<reply::Path> {
         /// The id of an outgoing message.
         id: Id,
+    }
+    /// Returns how messages to a peer are encrypted.
+    "encryption" Encryption -> reply::Encryption {
+        /// The peer's address.
+        address: Address,
+    }
+    /// Forgets the pair keys with a peer, so that messages to it may be classical again. Only the user should decide this.
+    "unpin" Unpin -> reply::Done {
+        /// The peer's address.
+        address: Address,
     }
     /// Sends up to 1,000 bytes to everybody in the open network, without proof of delivery.
     "broadcast" Broadcast -> reply::Done {

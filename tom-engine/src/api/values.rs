@@ -78,6 +78,12 @@ text_value! {
     Role(tom_core::api::Role) { "examples": tom_core::api::Role::ALL.iter().map(|role| role.name()).collect::<Vec<_>>() }
 }
 
+text_value! {
+    /// What a message's secrecy rests on: `hybrid` is X25519 and ML-KEM-768, and `classical` is X25519 alone.
+    #[derive(Copy)]
+    Protection(tom_core::api::Protection) { "examples": ["classical", "hybrid"] }
+}
+
 macro_rules! deserialize_from_text {
     ($($name:ident),*) => {$(
         impl<'de> Deserialize<'de> for $name {
@@ -243,6 +249,12 @@ impl FromStr for ReceivedId {
 }
 
 impl fmt::Display for State {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.0.name())
+    }
+}
+
+impl fmt::Display for Protection {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(self.0.name())
     }

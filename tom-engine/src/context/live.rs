@@ -6,7 +6,7 @@
 use alloc::collections::{BTreeMap, VecDeque};
 use alloc::vec::Vec;
 
-use tom_core::api::{Command, Outgoing};
+use tom_core::api::{Command, Outgoing, Policy};
 use tom_core::error::Refusal;
 use tom_core::identity::PublicKey;
 use tom_core::time::{Instant, Span};
@@ -217,6 +217,13 @@ impl Live {
     }
 }
 
+/// The directory and the offers of channels talk with many strangers once, and hold nothing that stays secret for long.
+/// Spec HYB-9.
+fn policy_for(payload: &[u8]) -> Option<Policy> {
+    let (header, _) = PortHeader::split(payload)?;
+    matches!(Port(header.port), Port::DIRECTORY | Port::CHANNELS).then_some(Policy::Any)
+}
+
 impl dyn Context + '_ {
     /// Returns no id for a message to this node itself, which has arrived already.
     fn send_live(
@@ -231,7 +238,8 @@ impl dyn Context + '_ {
         }
         let mut message = Outgoing::new(to, payload)
             .class(class)
-            .lifetime(Some(LIFETIME));
+            .lifetime(Some(LIFETIME))
+            .policy(policy_for(payload));
         message.on_port = true;
         let id = self.command(Command::Send(message))?;
         id.map(Some).ok_or(Refusal::Backpressure)

@@ -112,6 +112,13 @@ impl<K: Keys> Engine<K> {
                 let path = messenger.base.node.message_path(request.id.message_id());
                 Now(Reply::Path(path.map(Into::into)))
             }
+            Request::Encryption(request) => {
+                Now(Reply::Encryption(messenger.encryption(&request.address.0)))
+            }
+            Request::Unpin(request) => {
+                messenger.command(Command::Unpin(request.address.0))?;
+                Handled::OK
+            }
             Request::Broadcast(request) => {
                 messenger.command(Command::Gossip(&request.hex.0))?;
                 Handled::OK
@@ -119,10 +126,7 @@ impl<K: Keys> Engine<K> {
 
             // The node and its peers.
             Request::Status(_) => Now(Reply::Status(Box::new(self.status()))),
-            Request::Peers(_) => {
-                let peers = messenger.base.node.known_peers().into_iter();
-                Now(Reply::Peers(peers.map(Into::into).collect()))
-            }
+            Request::Peers(_) => Now(Reply::Peers(messenger.list_peers())),
             Request::LookUp(request) => {
                 messenger.look_up(&request)?;
                 Handled::OK

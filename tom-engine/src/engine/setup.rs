@@ -1,5 +1,6 @@
 //! Starts a whole node in one step, with the settings that most programs want.
 
+use tom_core::api::Policy;
 use tom_core::config::{NetworkSettings, TraversalSettings};
 use tom_core::entropy::{Drbg, Seed};
 use tom_core::error::ConfigError;
@@ -43,7 +44,8 @@ impl Setup {
         let traversal = TraversalSettings::default().search(false);
         let settings = Settings::default()
             .open(Some(NetworkSettings::default().ample_custody()))
-            .traversal(Some(traversal));
+            .traversal(Some(traversal))
+            .hybrid(Some(Policy::Prefer));
         let mut config = Config {
             noise: Some(noise::Config {
                 segments: 1,

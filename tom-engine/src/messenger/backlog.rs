@@ -5,7 +5,7 @@
 use alloc::collections::VecDeque;
 use alloc::vec::Vec;
 
-use tom_core::api::Outgoing;
+use tom_core::api::{Outgoing, Policy};
 use tom_core::error::{Full, Refusal, TableName};
 use tom_core::identity::{Keys, PublicKey};
 use tom_core::time::{Instant, Span};
@@ -47,6 +47,7 @@ struct Waiting {
     lifetime: Option<Span>,
     class: Class,
     trace: bool,
+    policy: Option<Policy>,
 }
 
 #[derive(Debug)]
@@ -97,6 +98,7 @@ impl Backlog {
             lifetime: message.lifetime,
             class: message.class,
             trace: message.trace,
+            policy: message.policy,
         });
         self.note_deadline(submission.caller);
         Ok(())
@@ -226,7 +228,8 @@ impl<K: Keys> Messenger<K> {
                 let message = Outgoing::new(queue.to, &first.payload)
                     .lifetime(first.lifetime)
                     .class(first.class)
-                    .trace(first.trace);
+                    .trace(first.trace)
+                    .policy(first.policy);
                 let Some(result) = self.offer(first.submission, message) else {
                     break;
                 };

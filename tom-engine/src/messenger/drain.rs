@@ -95,6 +95,7 @@ impl<K: Keys> Messenger<K> {
             port: Port(header.port),
             payload: payload.to_vec(),
             in_session: message.in_session,
+            protection: message.protection,
             class: message.class,
             neighbour: message.neighbour,
             relays: trace.map_or(Vec::new(), |trace| trace.entries().collect()),

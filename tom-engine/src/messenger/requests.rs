@@ -2,10 +2,10 @@
 
 use alloc::vec::Vec;
 
-use tom_core::api::{Command, Outgoing};
+use tom_core::api::{Command, Outgoing, Policy, Protection};
 use tom_core::error::Refusal;
-use tom_core::identity::Keys;
-use tom_core::report::UnsettledMessage;
+use tom_core::identity::{Keys, PublicKey};
+use tom_core::report::{PeerInfo, UnsettledMessage};
 use tom_core::time::{Instant, Span};
 use tom_core::wire::{Handle, MessageId};
 
@@ -36,7 +36,8 @@ impl<K: Keys> Messenger<K> {
     ) -> Result<Option<MessageId>, RequestError> {
         let message = Outgoing::new(request.to.0, &request.hex.0)
             .lifetime(request.life_s.map(Span::from_secs))
-            .trace(request.trace);
+            .trace(request.trace)
+            .policy(request.require_hybrid.then_some(Policy::Require));
         let port = match &request.port {
             Some(name) => Port::named(name)?,
             None => Port::default(),
@@ -89,8 +90,32 @@ impl<K: Keys> Messenger<K> {
             bytes: message.len,
             holders: message.holders,
             carriers: message.carriers,
+            awaits_key: message.awaits_key,
         };
         self.outbox().into_iter().map(describe).collect()
+    }
+
+    pub(crate) fn encryption(&mut self, peer: &PublicKey) -> reply::Encryption {
+        let pair = self.base.node.pair_status(peer);
+        let protection = pair.map_or(Protection::Classical, |pair| pair.protection);
+        reply::Encryption {
+            protection: protection.into(),
+            pinned: pair.is_some_and(|pair| pair.is_pinned),
+            peer_is_classical: pair.is_some_and(|pair| pair.is_classical),
+        }
+    }
+
+    pub(crate) fn list_peers(&mut self) -> Vec<reply::KnownPeer> {
+        let peers = self.base.node.known_peers().into_iter();
+        let describe = |peer: PeerInfo| reply::KnownPeer {
+            protection: self
+                .base
+                .node
+                .pair_status(&peer.key)
+                .map(|pair| pair.protection.into()),
+            ..peer.into()
+        };
+        peers.map(describe).collect()
     }
 
     pub(crate) fn look_up(&mut self, request: &request::LookUp) -> Result<(), RequestError> {

@@ -19,6 +19,7 @@ fn message(sender: u8, id: MessageId, payload: usize) -> Message {
         port: crate::Port::default(),
         payload: payload.to_be_bytes().into(),
         in_session: true,
+        protection: tom_core::api::Protection::Classical,
         class: Class::Normal,
         neighbour: from,
         relays: Vec::new(),

@@ -199,6 +199,8 @@ pub struct Message {
     pub payload: Vec<u8>,
     /// False for a 0-RTT message, which has weaker guarantees.
     pub in_session: bool,
+    /// Whether the message would stay secret against a quantum computer.
+    pub protection: tom_core::api::Protection,
     /// The message's priority.
     pub class: Class,
     /// The neighbour that the message came from: the sender itself, or a relay.

@@ -3,12 +3,13 @@
 use alloc::vec::Vec;
 
 use tom_core::api::DeliveryId;
+use tom_core::api::Protection;
 use tom_core::identity::PublicKey;
 use tom_core::time::{Instant, Span};
 use tom_core::wire::TraceEntry;
 
 use super::queues::{Entry, Queue};
-use super::record::{Head, IN_SESSION, LATE, read_key};
+use super::record::{HYBRID, Head, IN_SESSION, LATE, read_key};
 use super::{Clock, Spool};
 use crate::order::{Number, delivery_id};
 use crate::output::Outputs;
@@ -81,13 +82,15 @@ impl Spool {
         let len = message.payload.len() as u32;
         let in_session = if message.in_session { IN_SESSION } else { 0 };
         let late = if message.late { LATE } else { 0 };
+        let is_hybrid = message.protection == Protection::Hybrid;
+        let hybrid = if is_hybrid { HYBRID } else { 0 };
         let head = Head {
             party: message.from,
             port: message.port,
             expiry: message.ends,
             len,
             class: message.class,
-            flags: in_session | late,
+            flags: in_session | late | hybrid,
         };
         let mut extra = message.neighbour.as_bytes().to_vec();
         for relay in &message.relays {
@@ -195,6 +198,11 @@ fn read_message(clock: Clock, id: DeliveryId, from: PublicKey, record: &[u8]) ->
         port: head.port,
         payload: payload.to_vec(),
         in_session: head.flags & IN_SESSION != 0,
+        protection: if head.flags & HYBRID == 0 {
+            Protection::Classical
+        } else {
+            Protection::Hybrid
+        },
         class: head.class,
         neighbour: read_key(neighbour, Some(from))?,
         relays,

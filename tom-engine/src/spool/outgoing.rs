@@ -2,7 +2,7 @@
 
 use alloc::vec::Vec;
 
-use tom_core::api::{MessageState, Outgoing};
+use tom_core::api::{MessageState, Outgoing, Policy};
 use tom_core::error::{Full, Refusal, TableName};
 use tom_core::identity::PublicKey;
 use tom_core::report::UnsettledMessage;
@@ -12,7 +12,7 @@ use tom_core::wire::{MessageId, Reference};
 use zeroize::Zeroizing;
 
 use super::queues::{ALL_AHEAD_BYTES, Entry};
-use super::record::{Head, QUIET, TRACE};
+use super::record::{ANY_PROTECTION, HYBRID, Head, QUIET, TRACE};
 use super::{Clock, Spool};
 use crate::api::{Event, RequestError};
 use crate::output::Outputs;
@@ -29,6 +29,22 @@ pub(crate) fn expired(id: [u8; 16]) -> Event {
         id: MessageId(id),
         state: MessageState::Expired.into(),
     }
+}
+
+/// `Prefer` is stored as no policy at all, and so becomes the node's.
+fn policy_flag(policy: Option<Policy>) -> u8 {
+    match policy {
+        Some(Policy::Require) => HYBRID,
+        Some(Policy::Any) => ANY_PROTECTION,
+        _ => 0,
+    }
+}
+
+fn policy_of(flags: u8) -> Option<Policy> {
+    if flags & HYBRID != 0 {
+        return Some(Policy::Require);
+    }
+    (flags & ANY_PROTECTION != 0).then_some(Policy::Any)
 }
 
 fn age_of(entry: &Entry, now: Instant) -> Span {
@@ -63,7 +79,8 @@ impl First {
         let mut message = Outgoing::new(head.party, payload)
             .class(head.class)
             .lifetime(Some(self.left))
-            .trace(head.flags & TRACE != 0);
+            .trace(head.flags & TRACE != 0)
+            .policy(policy_of(head.flags));
         message.id = Some(&self.id);
         let flags = if head.flags & QUIET == 0 {
             0
@@ -115,7 +132,7 @@ impl Spool {
             expiry: clock.time.plus(message.lifetime.unwrap_or(clock.longest)),
             len: message.payload.len() as u32,
             class: message.class,
-            flags: trace | quiet,
+            flags: trace | quiet | policy_flag(message.policy),
         };
         outputs.push(Output::Store {
             key: self.outgoing.key(id.0),

@@ -32,6 +32,10 @@ pub(super) const IN_SESSION: u8 = 2;
 pub(super) const LATE: u8 = 4;
 pub(super) const QUIET: u8 = 8;
 const HAS_PORT: u8 = 16;
+/// An incoming message was hybrid, or an outgoing one has to be.
+pub(super) const HYBRID: u8 = 32;
+/// An outgoing message does not wait for a pair key.
+pub(super) const ANY_PROTECTION: u8 = 64;
 
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Head {

@@ -45,6 +45,8 @@ export interface Heading {
   port: string | null;
   /** Whether a later message from the same sender has already been delivered. */
   late: boolean;
+  /** `hybrid` if the message would stay secret against a quantum computer. */
+  protection: "classical" | "hybrid";
   /** When the message was written, by the sender's clock, in Unix seconds. */
   written: number;
   /** The neighbour that the message came from: the sender itself, or a relay. */

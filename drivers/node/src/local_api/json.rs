@@ -51,6 +51,7 @@ struct MessageFields<'a> {
     in_session: bool,
     late: bool,
     neighbour: &'a str,
+    protection: &'static str,
     text: Option<&'a str>,
     time: Option<String>,
 }
@@ -79,6 +80,7 @@ impl MessageAnswers {
             in_session: message.in_session,
             late: message.late,
             neighbour: text(neighbour, message.neighbour),
+            protection: message.protection.name(),
             text: std::str::from_utf8(&message.bytes).ok(),
             time: written.map(|time| time.to_string()),
         };

@@ -55,6 +55,8 @@ pub enum Request {
         tag: Option<u64>,
         #[serde(skip_serializing_if = "Option::is_none")]
         port: Option<String>,
+        #[serde(default, skip_serializing_if = "core::ops::Not::not")]
+        require_hybrid: bool,
     },
     /// Send these bytes; answers with the id, then with each state the message reaches.
     Follow {

@@ -85,8 +85,10 @@ impl Pipeline<'_> {
                 wait_ms,
                 tag: Some(tag),
                 port,
+                require_hybrid,
             })) => match self.recipient(to).and_then(|to| outgoing(to, &hex, port)) {
                 Ok(message) => {
+                    let message = message.require_hybrid(require_hybrid);
                     let (size, wait) = (
                         message.bytes.len() + OVERHEAD,
                         Duration::from_millis(wait_ms),

@@ -225,10 +225,12 @@ async fn answer(
             hex,
             wait_ms,
             port,
+            require_hybrid,
             ..
         } => {
             let wait = Duration::from_millis(wait_ms);
-            return send(client, outgoing(address(&to)?, &hex, port)?, wait, out).await;
+            let message = outgoing(address(&to)?, &hex, port)?.require_hybrid(require_hybrid);
+            return send(client, message, wait, out).await;
         }
         Request::Follow {
             to,

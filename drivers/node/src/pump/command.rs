@@ -71,7 +71,8 @@ impl Pump {
         let outgoing = Outgoing::new(message.to, &message.bytes)
             .lifetime(message.lifetime.map(span))
             .class(message.class)
-            .trace(message.trace);
+            .trace(message.trace)
+            .policy(message.policy);
         match self.engine.send_or_wait(self.now, message.port, outgoing) {
             Ok(Acceptance::Now(id)) => self.answer_sender(reply, Ok(id)),
             Ok(Acceptance::Later(id)) => _ = self.senders.insert(id, reply),

@@ -279,6 +279,8 @@ fn every_request_and_its_answers_match_the_schema() {
             .is_null()
     );
     api.ask(json!({ "do": "recall", "id": id }));
+    api.ask(json!({ "do": "encryption", "address": SOMEBODY }));
+    api.ask(json!({ "do": "unpin", "address": SOMEBODY }));
 
     let mut owner = Api::tcp(&home_dir);
     ask_about_ports_and_grants(&mut api);

@@ -23,7 +23,10 @@ export function newGroup(model: Model): void {
   const { list, chosen } = chooser(model, []);
   async function create(): Promise<void> {
     if (!name.reportValidity()) return;
-    const group = await model.tom.createGroup(name.value);
+    made.inert = true;
+    const group = await model.tom.createGroup(name.value).finally(() => {
+      made.inert = false;
+    });
     made.close();
     await model.refresh();
     show(model, group.id);

@@ -19,6 +19,11 @@ const STATES: Record<State, string> = {
   unknown: "No proof was recorded",
 };
 
+const PROTECTIONS: Record<string, string> = {
+  hybrid: "Encrypted end to end, also against a quantum computer.",
+  classical: "Encrypted end to end, with classical encryption.",
+};
+
 const stop = (name: Child, note: string) => el("li", {}, name, small(note));
 const you = () => el("span", {}, "You");
 const relayStops = (names: Names, relays: api.Relay[]) =>
@@ -60,5 +65,6 @@ function stateOf(entry: Entry): HTMLElement {
 export function messageBody(names: Names, entry: Entry): Child[] {
   const path = el("ol", { className: "path" }, ...(entry.mine ? wayOut : wayIn)(names, entry));
   const summary = el("summary", {}, stamp(timeOfWriting(entry)), entry.mine && " · ", entry.mine && stateOf(entry));
-  return [linkedText(entry.text ?? ""), el("details", {}, summary, path)];
+  const protection = PROTECTIONS[entry.protection ?? entry.path?.protection ?? ""];
+  return [linkedText(entry.text ?? ""), el("details", {}, summary, path, protection && small(protection))];
 }

@@ -5,6 +5,9 @@ import { type Child, el } from "../dom.js";
 /** Without what could reverse or hide a part of it, and without the punctuation behind it. */
 const WEB_ADDRESS = /(\bhttps?:\/\/[^\s<>"\p{C}]*[^\s<>"\p{C}.,:;!?'([\]])/iu;
 
+/** Thousands of links would stall the page. */
+const MAX_LINKS = 20;
+
 function link(text: string): Child[] {
   // The bracket may close one that was opened before the address.
   const address = text.includes("(") ? text : text.replace(/\)$/, "");
@@ -13,6 +16,8 @@ function link(text: string): Child[] {
 }
 
 export function linkedText(text: string): HTMLElement {
-  const parts = text.split(WEB_ADDRESS).flatMap((part, at) => (at % 2 === 1 ? link(part) : [part]));
-  return el("p", { dir: "auto" }, ...parts);
+  const parts = text.split(WEB_ADDRESS);
+  const rest = parts.splice(2 * MAX_LINKS).join("");
+  const linked = parts.flatMap((part, at) => (at % 2 === 1 ? link(part) : [part]));
+  return el("p", { dir: "auto" }, ...linked, rest);
 }

@@ -1,5 +1,6 @@
 /** Clears conversations with all that belongs to them, after a question. */
 
+import type { api } from "tom-sdk";
 import { ask } from "../dialogs/dialog.js";
 import type { Model } from "../model.js";
 
@@ -9,21 +10,33 @@ const STAYS =
   "What is under way is still sent, and the node keeps a group's posts until they are a day old. Blocks, groups and " +
   "your names for people stay.";
 
-async function removeTraces({ tom, transfers }: Model, isCleared: (id: string) => boolean): Promise<void> {
+async function cancelTransfers({ tom, transfers }: Model, isCleared: (transfer: api.Transfer) => boolean): Promise<void> {
+  const running = transfers.filter(({ state }) => state !== "done" && state !== "cancelled");
+  await Promise.allSettled(running.filter(isCleared).map(({ id }) => tom.files.cancel(id)));
+}
+
+/** It comes after the history, from which a drawing of the page would store the names again. */
+async function removeTraces({ history }: Model, isCleared: (id: string) => boolean): Promise<void> {
+  await history.loadConversations();
   for (const key of Object.keys(localStorage)) {
     if (TRACES.test(key) && isCleared(key.replace(TRACES, ""))) localStorage.removeItem(key);
   }
   // Other tabs get this event from the browser.
   dispatchEvent(new StorageEvent("storage"));
-  const running = transfers.filter(({ peer, state }) => isCleared(peer) && state !== "done" && state !== "cancelled");
-  await Promise.allSettled(running.map(({ id }) => tom.files.cancel(id)));
+  const registration = await navigator.serviceWorker?.getRegistration();
+  for (const shown of (await registration?.getNotifications?.()) ?? []) {
+    if (isCleared(shown.tag)) shown.close();
+  }
 }
 
 export async function clearConversation(model: Model, id: string): Promise<boolean> {
   const text = `Its messages and files are deleted from this browser, in every tab. ${STAYS}`;
   if (!(await ask("Clear this conversation?", text, "Clear"))) return false;
+  await cancelTransfers(model, ({ peer }) => peer === id);
+  const entries = await model.history.clear(id);
   await removeTraces(model, (other) => other === id);
-  for (const { file, saved } of await model.history.clear(id)) {
+  await cancelTransfers(model, ({ path }) => entries.some(({ saved }) => saved === path));
+  for (const { file, saved } of entries) {
     const path = saved ?? file?.path;
     if (path) await model.tom.files.remove(path);
   }
@@ -34,8 +47,9 @@ export async function clearConversation(model: Model, id: string): Promise<boole
 export async function clearAll(model: Model): Promise<boolean> {
   const text = `All messages, posts, drafts and files are deleted from this browser, in every tab. ${STAYS}`;
   if (!(await ask("Clear all history?", text, "Clear"))) return false;
-  await removeTraces(model, () => true);
+  await cancelTransfers(model, () => true);
   await model.history.clearAll();
+  await removeTraces(model, () => true);
   await model.tom.files.remove("/received");
   await model.tom.files.remove("/added");
   model.takeWaitingMessages();

@@ -37,6 +37,8 @@ export interface Entry {
   /** The last node on the way of a message that has come. */
   neighbour?: string;
   relays?: api.Relay[];
+  /** How a message that has come was encrypted. That of an own one is in its path. */
+  protection?: api.Protection;
   post?: PostDetails;
   proofs?: api.Proof[];
   /** Where this browser has the file of a post. */
@@ -60,6 +62,8 @@ export interface Conversation {
   hasInvited?: boolean;
 }
 
+/** How long a node tries to deliver a message. */
+export const LIFE_MS = 86_100_000;
 const PREVIEW_LENGTH = 120;
 const BYTES_OF_ENTRY = 300;
 /** Far more than it takes, so that strangers' bytes also limit their number. */
@@ -85,6 +89,7 @@ export function isSettled(entry: Entry): boolean {
   const { file, mine, post, proofs, state } = entry;
   if (file) return file.state === "done" || file.state === "cancelled" || state === "expired";
   if (!mine || state === "expired") return true;
+  if (state === "unknown") return Date.now() - entry.time >= LIFE_MS;
   return post ? !!proofs?.every(({ proven }) => proven) : isProven(entry);
 }
 

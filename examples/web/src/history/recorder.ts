@@ -2,14 +2,12 @@
 
 import type { api, Message, Post, Tom } from "tom-sdk";
 import { coalesced } from "../coalesced.js";
-import { type Entry, isProven, keyOf, type State } from "./entry.js";
+import { type Entry, isProven, keyOf, LIFE_MS, type State } from "./entry.js";
 import type { History, NewEntry } from "./history.js";
 
 /** Only a message's recipient sees its relays, so this page tells them to the sender's page here. */
 const PATHS = "org.tom.page.paths";
 const MAX_RELAYS = 8;
-/** How long a node tries to deliver a message. */
-const LIFE_MS = 86_100_000;
 /** A message's state only moves on. A proof may come after the expiry. */
 const STATES: State[] = ["unknown", "pending", "sent", "relayed", "passed", "expired", "delivered", "read"];
 
@@ -46,6 +44,7 @@ export class Recorder {
 
   /** Takes the messages that wait in the node. */
   retry(): void {
+    this.#transfers.clear();
     this.#stopReading();
     this.#stopReading = this.tom.onMessage((message) => this.#receive(message));
   }
@@ -101,17 +100,17 @@ export class Recorder {
     void this.catchUp();
   }
 
-  async #receive({ id, from, text, written, neighbour, relays }: Message): Promise<void> {
+  async #receive({ id, from, text, written, neighbour, relays, protection }: Message): Promise<void> {
     // `tom trace` sends empty ones.
     if (!text) return;
     try {
-      await this.#add({ id, peer: from, mine: false, written: 1_000 * written, text, neighbour, relays });
+      await this.#add({ id, peer: from, mine: false, written: 1_000 * written, text, neighbour, relays, protection });
     } catch (error) {
       this.listener.onFailure(error);
       throw error;
     }
     if (relays.length === 0) return;
-    const options = { port: PATHS, life_s: 60, quiet: true };
+    const options = { port: PATHS, life_s: 60, quiet: true, automatic: true };
     this.tom.submit(from, JSON.stringify({ id, relays }), options).catch(() => {});
   }
 
@@ -160,7 +159,8 @@ export class Recorder {
       await this.history.change(id, (entry) => ({ ...advance(waiting.state)(entry), holders: waiting.holders }));
       await this.#readPath(id);
     } else if (!(await this.#readPath(id))) {
-      const end = Date.now() - time >= LIFE_MS ? "expired" : "unknown";
+      // A message that has left the outbox early may have been delivered, however long ago that is.
+      const end = state !== "unknown" && Date.now() - time >= LIFE_MS ? "expired" : "unknown";
       await this.history.change(id, (entry) => (isProven(entry) || entry.state === "expired" ? {} : { state: end }));
     }
   }

@@ -158,9 +158,6 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             return Deposit::Impossible;
         };
         self.note_sealed(&request, &sealed);
-        if sealed.cover.is(Sealing::Classical) {
-            self.delivery.note_classical(&mut self.cx, idx);
-        }
         let Some((mut custody, message)) = self.open.custody().zip(self.delivery.outbox.get(idx))
         else {
             return Deposit::Impossible;

@@ -10,58 +10,63 @@ use crate::delivery::{Found, OFFER_AGAIN, Purpose, Receipt, RetryCause, Settled}
 use crate::dispatch::door::Hybrid;
 use crate::dispatch::send::Post;
 use crate::dispatch::{World, flow};
-use crate::error::Refusal;
+use crate::error::{DropReason, Refusal};
 use crate::flow::IfHeap;
 use crate::identity::{Keys, PublicKey};
 use crate::open::Concerns;
-use crate::open::hybrid::{Answer, Choice, LIFE, Pad, Pair, QUESTION, Reply, Wish};
+use crate::open::hybrid::{Answer, Choice, Ends, LIFE, Pad, Pair, Reply, Wish, question};
 use crate::session::{ContactRef, Cover, Pairing, SealRequest, Sealing};
 use crate::time::Span;
 use crate::wire::{Class, ContentHead, ContentKind, MessageId};
 
-/// A hybrid SEAL that has no proof after this time may have reached a node that cannot read it. Spec HYB-15.
+/// A hybrid message that has no proof after this time may have reached a node that cannot read it. Spec HYB-15.
 const SILENCE: Span = Span::from_secs(5);
+/// About how long storage takes for a record.
+const STORING: Span = Span::from_millis(250);
+/// Strangers' exchanges, of two PADs each, get one entry in so many of the outbox. Spec HYB-18.
+const OUTBOX_PER_STRANGER: usize = 8;
 
 impl<K: Keys, C: Suite> Hybrid for World<'_, K, C> {
     fn with_pair_key(&mut self, request: SealRequest, is_mail: bool) -> SealRequest {
-        let Some(cover) = request.cover.get().copied() else {
+        let cover = request.cover.get().filter(|cover| cover.policy.is_some());
+        let Some(&cover) = cover else {
             return request;
         };
-        if cover.policy.is_none() || !is_mail && self.has_hybrid_session(request.contact) {
+        let mut request = SealRequest {
+            cover: request.cover.with(Sealing::Unsealed),
+            ..request
+        };
+        if !is_mail && self.has_hybrid_session(request.contact) {
             return request;
         }
         match self.choose(request.contact, cover, is_mail) {
-            Choice::Hybrid(key) => SealRequest {
-                cover: request.cover.with(Sealing::Unsealed),
-                pair_key: IfHeap::new(Some(key)),
-                ..request
-            },
-            Choice::Classical => SealRequest {
-                cover: request.cover.with(Sealing::Unsealed),
-                ..request
-            },
-            Choice::Wait(_) => SealRequest {
-                cover: request.cover.with(Sealing::AwaitsKey),
-                ..request
-            },
+            Choice::Hybrid(key) => request.pair_key = IfHeap::new(Some(key)),
+            Choice::Classical => {}
+            Choice::Wait(_) => request.cover = request.cover.with(Sealing::AwaitsKey),
         }
+        request
     }
 
     fn ask_if_due(&mut self, idx: Idx) {
-        let Some((at, cover)) = self.outside_hybrid_session(idx) else {
+        let Some(message) = self.delivery.outbox.get(idx) else {
             return;
         };
-        let (now, wish) = (self.cx.now, self.wish(cover, false));
-        let message = self.delivery.outbox.get(idx);
-        let is_unproven = message
-            .is_some_and(|message| message.sends > 0 && now.since(message.accepted) >= SILENCE);
-        let unix = self.cx.unix().unwrap_or_default();
-        let has_link = !self.cx.out.links.is_empty();
-        let is_wanted = wish.policy == Policy::Require || !self.has_only_slow_links();
-        let must_ask = |pair: &mut Pair| pair.must_ask(wish, is_unproven, now, unix);
-        if has_link && is_wanted && self.with_pair(at, wish.policy, must_ask) == Some(true) {
-            self.ask(at);
+        let cover = message.cover.get().filter(|cover| cover.policy.is_some());
+        let Some(&cover) = cover.filter(|cover| cover.sealing != Sealing::Exchange) else {
+            return;
+        };
+        let is_unproven = message.sends > 1 && self.cx.now.since(message.accepted) >= SILENCE;
+        if is_unproven || cover.sealing != Sealing::InHybridSession {
+            self.ask_for(message.contact, self.wish(cover, false), is_unproven);
         }
+    }
+
+    fn ask_sender(&mut self, at: ContactRef) {
+        let cover = Cover {
+            policy: Some(Policy::Require),
+            ..Cover::default()
+        };
+        self.ask_for(at, self.wish(cover, false), true);
     }
 
     fn holds_back(&mut self, idx: Idx) -> bool {
@@ -101,6 +106,7 @@ impl<K: Keys, C: Suite> Hybrid for World<'_, K, C> {
         let cover = message.cover.get().filter(|cover| cover.policy.is_some())?;
         match self.choose(message.contact, *cover, true) {
             Choice::Wait(wait) => Some(wait),
+            Choice::Classical if self.delivery.note_classical(&mut self.cx, idx) => Some(STORING),
             Choice::Hybrid(_) | Choice::Classical => None,
         }
     }
@@ -119,42 +125,45 @@ impl<K: Keys, C: Suite> Hybrid for World<'_, K, C> {
         is_doubted == Some(true)
     }
 
-    fn on_exchange(&mut self, receipt: &mut Receipt, content: &[u8]) {
+    fn on_exchange(&mut self, receipt: &mut Receipt, content: &[u8]) -> Result<(), DropReason> {
         let pad = ContentHead::parse(content).ok();
         let pad = pad.filter(|(head, _)| head.kind == ContentKind::Pad);
-        let Some(pad) = pad.and_then(|(_, body)| Pad::parse(body)) else {
-            return;
-        };
+        let pad = pad.and_then(|(_, body)| Pad::parse(body));
         let at = receipt.contact;
-        let Some(contact) = self.session.contacts.get(at) else {
-            return;
+        let Some((pad, contact)) = pad.zip(self.session.contacts.get(at)) else {
+            return Ok(());
         };
-        let (peer, is_chosen) = (contact.key, contact.chosen);
-        let before = self.serial(&peer);
+        let peer = contact.key;
+        let ends = Ends {
+            own: self.me.public,
+            peer: &peer,
+            is_chosen: contact.chosen,
+            max_strangers: self.delivery.outbox.capacity() as usize / OUTBOX_PER_STRANGER,
+        };
+        let before = self.current_key(&peer);
         let link = self.cx.out.link(receipt.arrival.link);
         // The exchange would take minutes of airtime, so it answers as a classical node does. Spec HYB-19.
-        let declines = matches!(pad, Pad::Question)
+        let declines = matches!(pad, Pad::Question { insists: false })
             && before.is_none()
             && self.cx.config.hybrid != Some(Policy::Require)
             && link.is_some_and(|link| link.speed.is_some());
         let Some(mut hybrid) = self.open.hybrid().filter(|_| !declines) else {
-            return;
+            return Ok(());
         };
-        let answer = hybrid.on_pad::<C>(&mut self.cx, [self.me.public, &peer], is_chosen, pad);
+        let mut answer = Answer::default();
+        let outcome = hybrid.on_pad::<C>(&mut self.cx, ends, pad, &mut answer);
         crypto::scrub();
-        let Answer {
-            is_acknowledged,
-            reply,
-            answered,
-        } = answer;
-        receipt.secret = receipt.secret.filter(|_| is_acknowledged);
-        self.withdraw(answered);
-        if let Some(reply) = reply {
+        receipt.secret = receipt.secret.filter(|_| answer.is_acknowledged);
+        for id in answer.outdated {
+            self.withdraw(id);
+        }
+        if let Some(reply) = answer.reply {
             self.post_reply(peer, &reply);
         }
-        if self.serial(&peer) != before {
+        if self.current_key(&peer) != before {
             self.key_changed(at);
         }
+        outcome
     }
 
     fn on_exchange_proven(&mut self, settled: &Settled) {
@@ -162,12 +171,8 @@ impl<K: Keys, C: Suite> Hybrid for World<'_, K, C> {
         let Some(peer) = self.session.contacts.get(at).map(|contact| contact.key) else {
             return;
         };
-        let before = self.serial(&peer);
-        if let Some(mut hybrid) = self.open.hybrid() {
-            hybrid.on_proof(&mut self.cx, &peer, settled.id);
-        }
-        // Without a key, the peer may have turned out classical.
-        if self.serial(&peer) != before || before.is_none() {
+        let hybrid = self.open.hybrid();
+        if hybrid.is_some_and(|mut hybrid| hybrid.on_proof(&mut self.cx, &peer, settled.id)) {
             self.key_changed(at);
         }
     }
@@ -192,7 +197,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         Some(self.open.hybrid()?.pair(peer)?.status(now))
     }
 
-    fn serial(&mut self, peer: &PublicKey) -> Option<u8> {
+    fn current_key(&mut self, peer: &PublicKey) -> Option<u8> {
         let now = self.cx.now;
         self.open.hybrid()?.pair(peer)?.serial(now)
     }
@@ -215,21 +220,20 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         (!is_exempt).then_some((message.contact, *cover))
     }
 
-    fn has_only_slow_links(&self) -> bool {
-        let mut links = self.cx.out.links.iter();
-        let is_any_link = !self.cx.out.links.is_empty();
-        is_any_link
-            && links.all(|(_, link)| link.speed.is_some() || link.max_frame < CARRIED_BY_ALL)
-    }
-
     fn wish(&self, cover: Cover, is_mail: bool) -> Wish {
+        let has_link = !self.cx.out.links.is_empty();
+        let mut links = self.cx.out.links.iter();
+        let is_slow = has_link
+            && links.all(|(_, link)| link.speed.is_some() || link.max_frame < CARRIED_BY_ALL);
         // A node that roams may meet a carrier for only a moment.
         let roams = self.cx.config.open.is_some_and(|open| open.roaming);
-        let is_hopeless = self.has_only_slow_links() || roams && self.cx.out.links.is_empty();
+        let is_hopeless = is_slow || roams && !has_link;
         Wish {
             policy: cover.policy.unwrap_or(Policy::Any),
             may_wait: !cover.was_classical && !is_hopeless,
             is_mail,
+            has_link,
+            is_slow,
         }
     }
 
@@ -265,18 +269,28 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         }
         match choice {
             // No question can leave, and a new link wakes the message.
-            Choice::Wait(_) if self.cx.out.links.is_empty() => Choice::Wait(LIFE),
-            choice @ (Choice::Hybrid(_) | Choice::Classical | Choice::Wait(_)) => choice,
+            Choice::Wait(_) if !wish.has_link => Choice::Wait(LIFE),
+            Choice::Hybrid(_) | Choice::Classical | Choice::Wait(_) => choice,
         }
     }
 
-    fn ask(&mut self, at: ContactRef) {
-        let Some(peer) = self.session.contacts.get(at).map(|contact| contact.key) else {
+    /// Sends a question, if one is due.
+    fn ask_for(&mut self, at: ContactRef, wish: Wish, is_unproven: bool) {
+        let (now, unix) = (self.cx.now, self.cx.unix().unwrap_or_default());
+        let due = |pair: &mut Pair| {
+            let is_due = wish.has_link && pair.must_ask(wish, is_unproven, now, unix);
+            is_due.then(|| question(pair.must_be_hybrid(wish)))
+        };
+        let body = self.with_pair(at, wish.policy, due).flatten();
+        let peer = self.session.contacts.get(at).map(|contact| contact.key);
+        let Some((body, peer)) = body.zip(peer) else {
             return;
         };
-        let (now, id) = (self.cx.now, self.post_pad(peer, QUESTION));
+        let id = self.post_pad(peer, body);
         let earlier = self.with_pair(at, Policy::Any, |pair| pair.note_question(id, now));
-        self.withdraw(earlier.flatten());
+        if let Some(earlier) = earlier.flatten() {
+            self.withdraw(earlier);
+        }
     }
 
     fn post_pad(&mut self, to: PublicKey, body: &[u8]) -> Option<MessageId> {
@@ -293,17 +307,15 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
     }
 
     fn post_reply(&mut self, peer: PublicKey, reply: &Reply) {
-        let [first, second] = reply.pads.each_ref().map(|pad| self.post_pad(peer, pad));
-        if let (Some(serial), Some(first), Some(second)) = (reply.serial, first, second)
-            && let Some(mut hybrid) = self.open.hybrid()
-        {
-            hybrid.note_ciphertext(&peer, serial, [first, second]);
+        let pads = reply.pads.each_ref().map(|pad| self.post_pad(peer, pad));
+        if let Some(mut hybrid) = self.open.hybrid() {
+            hybrid.note_reply(&peer, reply, pads);
         }
     }
 
-    /// Stops repeating a question.
-    fn withdraw(&mut self, question: Option<MessageId>) {
-        if let Some(Found::Live(idx)) = question.and_then(|id| self.delivery.find_id(id)) {
+    /// Stops repeating a PAD.
+    fn withdraw(&mut self, id: MessageId) {
+        if let Some(Found::Live(idx)) = self.delivery.find_id(id) {
             self.delivery.expire(&mut self.cx, &mut self.session, idx);
         }
     }
@@ -312,10 +324,37 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
     fn key_changed(&mut self, at: ContactRef) {
         if let Some(contact) = self.session.contacts.get_mut(at) {
             contact.pairing = IfHeap::default();
+            let peer = contact.key;
+            self.take_back_envelopes(at, &peer);
         }
         flow::session_ready(self, at);
         self.delivery
             .retry_for(&self.cx, at.handle, RetryCause::Route);
         Concerns::on_message_accepted(self);
+    }
+
+    /// Takes what was sealed before the current key out of the links' queues and out of custody. Spec HYB-12.
+    fn take_back_envelopes(&mut self, at: ContactRef, peer: &PublicKey) {
+        let Some(serial) = self.current_key(peer) else {
+            return;
+        };
+        let is_pinned = self.pair_status(peer).is_some_and(|pair| pair.is_pinned);
+        let mut next = self.delivery.outbox.oldest();
+        while let Some(idx) = next {
+            next = self.delivery.outbox.after(idx);
+            let message = self.delivery.outbox.get(idx);
+            let Some(message) = message.filter(|message| message.contact == at) else {
+                continue;
+            };
+            if is_pinned && let Some(mut custody) = self.open.custody() {
+                custody.withdraw(&mut self.cx, message.id);
+            }
+            let sealing = self
+                .outside_hybrid_session(idx)
+                .map(|(_, cover)| cover.sealing);
+            if message.queued && sealing.is_some_and(|old| old != Sealing::UnderKey(serial)) {
+                self.delivery.unqueue(&mut self.cx, idx);
+            }
+        }
     }
 }

@@ -3,7 +3,6 @@
 
 use super::{Pair, Store, Tables, record};
 use crate::api::{Record, RecordKey, RecordKind};
-use crate::bounded::Idx;
 use crate::concern::{Concern, Inputs, Lend};
 use crate::context::{BAD, Context, Step};
 use crate::egress::LocalJob;
@@ -11,12 +10,12 @@ use crate::entropy::Drbg;
 use crate::timer::Deadlines;
 
 impl Tables<'_> {
-    fn of_record(&self, key: RecordKey) -> Option<(Idx, &Pair)> {
+    fn of_record(&mut self, key: RecordKey) -> Option<&mut Pair> {
         if key.kind != RecordKind::Pair {
             return None;
         }
-        let mut pairs = self.pairs.iter();
-        pairs.find(|(_, pair)| pair.version > 0 && record::key_of(&pair.peer) == key)
+        let pair = self.pairs.by_key_mut(&key.id);
+        pair.filter(|pair| pair.version > 0)
     }
 }
 
@@ -47,7 +46,7 @@ impl Concern for Tables<'_> {
     }
 
     fn write_record(&mut self, key: RecordKey, buf: &mut [u8]) -> Option<(u32, usize)> {
-        let (_, pair) = self.of_record(key)?;
+        let pair = self.of_record(key)?;
         Some((pair.version, record::write(pair, buf).ok()?))
     }
 }
@@ -68,8 +67,7 @@ impl<'a, H: Lend<'a, Self>> Inputs<H> for Store {
         let Some(mut tables) = host.lend().0.map(Self::view) else {
             return;
         };
-        let idx = tables.of_record(key).map(|(idx, _)| idx);
-        if let Some(pair) = idx.and_then(|idx| tables.pairs.get_mut(idx)) {
+        if let Some(pair) = tables.of_record(key) {
             pair.is_unstored &= pair.version != version;
         }
     }

@@ -4,16 +4,22 @@
 use zeroize::Zeroizing;
 
 use super::pad::{self, Body, Half, Halves, Id};
-use super::{EXCHANGES, LIFE, Pad, Tables};
+use super::{EXCHANGES, LIFE, Pad, Tables, record};
 use crate::context::Context;
 use crate::crypto::Suite;
 use crate::crypto::kem::{self, CIPHERTEXT_LEN, KEY_LEN};
+use crate::egress::LocalJob;
+use crate::error::DropReason;
 use crate::identity::PublicKey;
 use crate::time::{Instant, Span};
 use crate::wire::MessageId;
 
 /// A peer gets one new encapsulation key in this time. Spec HYB-18.
 const ANSWER_EVERY: Span = Span::from_millis(250);
+/// A stranger's exchange that has stood still for so long makes room for another's.
+const STALLED: Span = Span::from_secs(2);
+/// The PAD is not remembered, so that a later copy can find room.
+const NO_ROOM: DropReason = DropReason::RateLimited;
 
 /// An encapsulation key that this node has sent.
 #[derive(Clone)]
@@ -29,32 +35,41 @@ impl core::fmt::Debug for Offer {
     }
 }
 
-/// A ciphertext that this node has sent.
-#[derive(Clone, Copy, Debug)]
-struct Unconfirmed {
-    serial: u8,
-    /// Its PADs that are not proven. `None` once one is.
-    pads: [Option<MessageId>; 2],
-}
+/// The two PADs of a reply. Each is `None` once it is proven.
+type Sent = [Option<MessageId>; 2];
 
 #[derive(Clone, Debug)]
 pub(crate) struct Exchange {
     peer: PublicKey,
     is_chosen: bool,
-    until: Instant,
+    /// When its last question or half of a key came.
+    moved: Instant,
     their_key: Halves<KEY_LEN>,
-    unconfirmed: Option<Unconfirmed>,
+    /// The serial number of the pair key whose ciphertext is on its way.
+    unconfirmed: Option<u8>,
+    ciphertext_pads: Sent,
     offer: Option<Offer>,
+    key_pads: Sent,
     their_ciphertext: Halves<CIPHERTEXT_LEN>,
 }
 
 keyed! { Exchange, |exchange| -> [u8; 32] { *exchange.peer.as_bytes() } }
 
+/// Between whom a PAD has passed.
+#[derive(Clone, Copy)]
+pub(crate) struct Ends<'a> {
+    pub(crate) own: &'a PublicKey,
+    pub(crate) peer: &'a PublicKey,
+    pub(crate) is_chosen: bool,
+    /// For how many strangers' exchanges the outbox has room.
+    pub(crate) max_strangers: usize,
+}
+
 /// Two PADs to send.
 pub(crate) struct Reply {
     pub(crate) pads: [Body; 2],
     /// The serial number of the pair key, if they carry its ciphertext.
-    pub(crate) serial: Option<u8>,
+    serial: Option<u8>,
 }
 
 /// What to do about a PAD of the exchange.
@@ -62,15 +77,14 @@ pub(crate) struct Reply {
 pub(crate) struct Answer {
     pub(crate) is_acknowledged: bool,
     pub(crate) reply: Option<Reply>,
-    /// This node's question, which has had its answer.
-    pub(crate) answered: Option<MessageId>,
+    /// This node's PADs that need not be repeated: those of an exchange that made room, and those that are replaced.
+    pub(crate) outdated: heapless::Vec<MessageId, 8>,
 }
 
 impl Answer {
-    fn acknowledged() -> Self {
-        Self {
-            is_acknowledged: true,
-            ..Self::default()
+    fn outdate(&mut self, pads: &mut [Option<MessageId>]) {
+        for id in pads.iter_mut().filter_map(Option::take) {
+            let _always_fits = self.outdated.push(id);
         }
     }
 }
@@ -80,66 +94,78 @@ fn id_of(hash: &[u8; 32]) -> Id {
 }
 
 impl Tables<'_> {
-    /// Handles a PAD. Whatever finds no room or is not expected gets neither an answer nor an ACK.
+    /// Handles a PAD. One that is not expected gets neither a reply nor an ACK.
     pub(crate) fn on_pad<C: Suite>(
         &mut self,
         cx: &mut Context<'_>,
-        [own, peer]: [&PublicKey; 2],
-        is_chosen: bool,
+        ends: Ends<'_>,
         pad: Pad<'_>,
-    ) -> Answer {
-        let answer = match pad {
-            Pad::Question => self.on_question::<C>(cx, peer, is_chosen),
-            Pad::Key(half) => self.on_key::<C>(cx, [own, peer], half),
-            Pad::Ciphertext(half) => self.on_ciphertext::<C>(cx, [peer, own], half),
-        };
-        answer.unwrap_or_default()
+        answer: &mut Answer,
+    ) -> Result<(), DropReason> {
+        let now = cx.now;
+        match pad {
+            Pad::Question { .. } => {
+                self.begin_exchange(now, ends, answer)?;
+                self.on_question::<C>(cx, ends, answer).ok_or(NO_ROOM)?;
+            }
+            Pad::Key(half) if self.awaits_answer(now, ends.peer) => {
+                self.begin_exchange(now, ends, answer)?;
+                answer.is_acknowledged = self.on_key::<C>(cx, ends, half, answer).is_some();
+            }
+            Pad::Key(_) => {}
+            Pad::Ciphertext(half) => {
+                answer.is_acknowledged = self.on_ciphertext::<C>(cx, ends, half).is_some();
+            }
+        }
+        Ok(())
+    }
+
+    fn awaits_answer(&self, now: Instant, peer: &PublicKey) -> bool {
+        self.pair(peer).is_some_and(|pair| pair.awaits_answer(now))
     }
 
     /// Spec HYB-4, HYB-5.
     fn on_question<C: Suite>(
         &mut self,
         cx: &mut Context<'_>,
-        peer: &PublicKey,
-        is_chosen: bool,
-    ) -> Option<Answer> {
-        let now = cx.now;
-        let earlier = &self.begin_exchange(now, peer, is_chosen)?.offer;
-        if earlier
-            .as_ref()
-            .is_some_and(|offer| now.since(offer.made) < ANSWER_EVERY)
-        {
+        ends: Ends<'_>,
+        answer: &mut Answer,
+    ) -> Option<()> {
+        let (now, peer) = (cx.now, ends.peer);
+        self.obtain(cx, peer, ends.is_chosen)?;
+        let keeps = self.promises(cx, peer);
+        let exchange = self.exchanges.by_key_mut(peer.as_bytes())?;
+        let earlier = exchange.offer.as_ref();
+        if earlier.is_some_and(|offer| now.since(offer.made) < ANSWER_EVERY) {
             return None;
         }
-        self.obtain(cx, peer, is_chosen)?;
         let seed = Zeroizing::new(self.state.rng.array());
         let key = kem::encapsulation_key(&seed);
         let hash = C::sha256(&[&key]);
-        self.exchanges.by_key_mut(peer.as_bytes())?.offer = Some(Offer {
+        exchange.offer = Some(Offer {
             seed,
             hash,
             made: now,
         });
-        let pads = pad::key_pads(id_of(&hash), self.promises(cx, peer), &key);
-        Some(Answer {
-            reply: Some(Reply { pads, serial: None }),
-            ..Answer::default()
-        })
+        answer.outdate(&mut exchange.key_pads);
+        answer.reply = Some(Reply {
+            pads: pad::key_pads(id_of(&hash), keeps, &key),
+            serial: None,
+        });
+        Some(())
     }
 
-    /// Spec HYB-6, HYB-7.
+    /// `None`: the key is refused. Spec HYB-6, HYB-7.
     fn on_key<C: Suite>(
         &mut self,
         cx: &mut Context<'_>,
-        [own, peer]: [&PublicKey; 2],
+        Ends { own, peer, .. }: Ends<'_>,
         half: Half<'_>,
-    ) -> Option<Answer> {
-        let now = cx.now;
-        let pair = self.pair(peer).filter(|pair| pair.awaits_answer(now))?;
-        let is_chosen = pair.is_chosen;
-        let exchange = self.begin_exchange(now, peer, is_chosen)?;
+        answer: &mut Answer,
+    ) -> Option<()> {
+        let exchange = self.exchanges.by_key_mut(peer.as_bytes())?;
         let Some(key) = exchange.their_key.add(half) else {
-            return Some(Answer::acknowledged());
+            return Some(());
         };
         let hash = C::sha256(&[&key]);
         if id_of(&hash) != half.id {
@@ -147,37 +173,34 @@ impl Tables<'_> {
         }
         let random = Zeroizing::new(self.state.rng.array());
         let (ciphertext, shared) = kem::encapsulate(&key, &random)?;
+        answer.outdate(&mut exchange.ciphertext_pads);
         let secret = kem::pair_key::<C>(&shared, [own, peer], &hash, &ciphertext);
         let keeps = self.promises(cx, peer);
         let pair = self.pair_mut(peer)?;
-        let serial = pair.add(secret, half.keeps, cx.unix()?, now);
-        let answered = pair.question.take();
+        let serial = pair.add(secret, half.keeps, cx.unix()?, cx.now);
+        answer.outdate(core::slice::from_mut(&mut pair.question));
         self.store(cx, peer);
-        let reply = Reply {
+        answer.reply = Some(Reply {
             pads: pad::ciphertext_pads(half.id, keeps, &ciphertext),
             serial: Some(serial),
-        };
-        Some(Answer {
-            is_acknowledged: true,
-            reply: Some(reply),
-            answered,
-        })
+        });
+        Some(())
     }
 
-    /// Spec HYB-6, HYB-7.
+    /// `None`: the half is not expected. Spec HYB-6, HYB-7.
     fn on_ciphertext<C: Suite>(
         &mut self,
         cx: &mut Context<'_>,
-        [peer, own]: [&PublicKey; 2],
+        Ends { own, peer, .. }: Ends<'_>,
         half: Half<'_>,
-    ) -> Option<Answer> {
+    ) -> Option<()> {
         let exchange = self.exchanges.by_key_mut(peer.as_bytes())?;
         let offer = exchange.offer.as_ref()?;
         if id_of(&offer.hash) != half.id || cx.now.since(offer.made) >= LIFE {
             return None;
         }
         let Some(ciphertext) = exchange.their_ciphertext.add(half) else {
-            return Some(Answer::acknowledged());
+            return Some(());
         };
         let shared = kem::decapsulate(&offer.seed, &ciphertext);
         let secret = kem::pair_key::<C>(&shared, [peer, own], &offer.hash, &ciphertext);
@@ -187,73 +210,107 @@ impl Tables<'_> {
         // Whoever has made the ciphertext has the key.
         self.confirm(cx, peer, serial);
         self.end_exchange_if_done(cx.now, peer);
-        Some(Answer::acknowledged())
+        Some(())
     }
 
-    /// Notes the PADs that carry the ciphertext of a pair key.
-    pub(crate) fn note_ciphertext(&mut self, peer: &PublicKey, serial: u8, pads: [MessageId; 2]) {
-        if let Some(exchange) = self.exchanges.by_key_mut(peer.as_bytes()) {
-            let pads = pads.map(Some);
-            exchange.unconfirmed = Some(Unconfirmed { serial, pads });
-        }
-    }
-
-    /// The peer has proven one of this node's PADs. Spec HYB-4, HYB-10.
-    pub(crate) fn on_proof(&mut self, cx: &mut Context<'_>, peer: &PublicKey, id: MessageId) {
-        if let Some(pair) = self.pair_mut(peer).filter(|pair| pair.question == Some(id)) {
-            return pair.note_classical();
-        }
-        let exchange = self.exchanges.by_key_mut(peer.as_bytes());
-        let Some(exchange) = exchange else { return };
-        let Some(unconfirmed) = &mut exchange.unconfirmed else {
+    /// Notes the messages that carry a reply. One that found no room is `None`.
+    pub(crate) fn note_reply(&mut self, peer: &PublicKey, reply: &Reply, pads: Sent) {
+        let Some(exchange) = self.exchanges.by_key_mut(peer.as_bytes()) else {
             return;
         };
-        for pad in &mut unconfirmed.pads {
+        if reply.serial.is_some() {
+            exchange.unconfirmed = reply.serial.filter(|_| !pads.contains(&None));
+            exchange.ciphertext_pads = pads;
+        } else {
+            exchange.key_pads = pads;
+        }
+    }
+
+    /// The peer has proven one of this node's PADs. Returns whether that changes how messages are sealed.
+    /// Spec HYB-4, HYB-10.
+    pub(crate) fn on_proof(
+        &mut self,
+        cx: &mut Context<'_>,
+        peer: &PublicKey,
+        id: MessageId,
+    ) -> bool {
+        if let Some(pair) = self.pair_mut(peer).filter(|pair| pair.question == Some(id)) {
+            pair.note_classical();
+            if !pair.has_keys() && core::mem::take(&mut pair.version) > 0 {
+                pair.is_unstored = false;
+                cx.out.push_local(LocalJob::Forget(record::key_of(peer)));
+            }
+            return true;
+        }
+        let Some(exchange) = self.exchanges.by_key_mut(peer.as_bytes()) else {
+            return false;
+        };
+        for pad in &mut exchange.ciphertext_pads {
             pad.take_if(|pad| *pad == id);
         }
-        if unconfirmed.pads == [None; 2] {
-            let serial = unconfirmed.serial;
-            exchange.unconfirmed = None;
-            self.confirm(cx, peer, serial);
-            self.end_exchange_if_done(cx.now, peer);
-        }
+        let is_proven = exchange.ciphertext_pads == [None; 2];
+        let Some(serial) = exchange.unconfirmed.take_if(|_| is_proven) else {
+            return false;
+        };
+        self.confirm(cx, peer, serial);
+        self.end_exchange_if_done(cx.now, peer);
+        true
     }
 
     /// Finds or creates an exchange, and lets it last. Spec HYB-18.
     fn begin_exchange(
         &mut self,
         now: Instant,
-        peer: &PublicKey,
-        is_chosen: bool,
-    ) -> Option<&mut Exchange> {
-        if self.exchanges.find(peer.as_bytes()).is_none() {
-            self.end_old_exchanges(now);
-            let strangers = self.exchanges.iter().filter(|(_, other)| !other.is_chosen);
-            if !is_chosen && strangers.count() >= EXCHANGES as usize / 2 {
-                return None;
-            }
-            let exchange = Exchange {
-                peer: *peer,
-                is_chosen,
-                until: now,
-                their_key: Halves::new(),
-                unconfirmed: None,
-                offer: None,
-                their_ciphertext: Halves::new(),
-            };
-            self.exchanges.insert(exchange).ok()?;
+        ends: Ends<'_>,
+        answer: &mut Answer,
+    ) -> Result<(), DropReason> {
+        if let Some(exchange) = self.exchanges.by_key_mut(ends.peer.as_bytes()) {
+            exchange.moved = now;
+            return Ok(());
         }
-        let exchange = self.exchanges.by_key_mut(peer.as_bytes())?;
-        exchange.until = now.plus(LIFE);
-        Some(exchange)
+        self.end_old_exchanges(now);
+        if !ends.is_chosen {
+            self.make_room_for_stranger(now, ends.max_strangers, answer)?;
+        }
+        let exchange = Exchange {
+            peer: *ends.peer,
+            is_chosen: ends.is_chosen,
+            moved: now,
+            their_key: Halves::new(),
+            unconfirmed: None,
+            ciphertext_pads: Sent::default(),
+            offer: None,
+            key_pads: Sent::default(),
+            their_ciphertext: Halves::new(),
+        };
+        self.exchanges.insert(exchange).map_err(|_| NO_ROOM)?;
+        Ok(())
+    }
+
+    fn make_room_for_stranger(
+        &mut self,
+        now: Instant,
+        max_strangers: usize,
+        answer: &mut Answer,
+    ) -> Result<(), DropReason> {
+        let strangers = || self.exchanges.iter().filter(|(_, other)| !other.is_chosen);
+        if strangers().count() < max_strangers.clamp(1, EXCHANGES as usize / 2) {
+            return Ok(());
+        }
+        let stalled = strangers().find(|(_, other)| now.since(other.moved) >= STALLED);
+        let (idx, stalled) = stalled.ok_or(NO_ROOM)?;
+        for mut pads in [stalled.key_pads, stalled.ciphertext_pads] {
+            answer.outdate(&mut pads);
+        }
+        self.exchanges.discard(idx);
+        Ok(())
     }
 
     fn end_exchange_if_done(&mut self, now: Instant, peer: &PublicKey) {
-        let pair = self.pair(peer);
-        let is_waiting = pair.is_some_and(|pair| pair.awaits_answer(now));
-        let is_done =
-            |exchange: &Exchange| exchange.offer.is_none() && exchange.unconfirmed.is_none();
-        if !is_waiting && self.exchanges.by_key(peer.as_bytes()).is_some_and(is_done) {
+        let exchange = self.exchanges.by_key(peer.as_bytes());
+        let is_done = exchange
+            .is_some_and(|exchange| exchange.offer.is_none() && exchange.unconfirmed.is_none());
+        if is_done && !self.awaits_answer(now, peer) {
             self.end_exchange(peer);
         }
     }
@@ -268,7 +325,13 @@ impl Tables<'_> {
         let mut next = self.exchanges.oldest();
         while let Some(idx) = next {
             next = self.exchanges.after(idx);
-            if self.exchanges.get(idx).is_some_and(|old| old.until <= now) {
+            let Some(exchange) = self.exchanges.get_mut(idx) else {
+                continue;
+            };
+            if (exchange.offer.as_ref()).is_some_and(|offer| now.since(offer.made) >= LIFE) {
+                exchange.offer = None;
+            }
+            if now.since(exchange.moved) >= LIFE {
                 self.exchanges.discard(idx);
             }
         }

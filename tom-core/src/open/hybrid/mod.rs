@@ -9,8 +9,8 @@ mod pad;
 mod pair;
 mod record;
 
-pub(crate) use exchange::{Answer, Reply};
-pub(crate) use pad::{LIFE, Pad, QUESTION};
+pub(crate) use exchange::{Answer, Ends, Reply};
+pub(crate) use pad::{LIFE, Pad, question};
 pub(crate) use pair::{Choice, Pair, Wish};
 
 use super::maker::Maker;
@@ -68,18 +68,23 @@ impl Store {
     }
 }
 
-/// A SEAL names its sender's key without the sign, so a pair is found by that.
-fn unsigned(peer: &PublicKey) -> [u8; 32] {
-    *peer.with_sign(false).as_bytes()
+/// What a pair and its record are found by. A SEAL names its sender's key without the sign.
+fn pair_id(peer: &PublicKey) -> [u8; 16] {
+    let unsigned = peer.with_sign(false);
+    unsigned
+        .as_bytes()
+        .first_chunk()
+        .copied()
+        .unwrap_or_default()
 }
 
 impl Tables<'_> {
     pub(crate) fn pair(&self, peer: &PublicKey) -> Option<&Pair> {
-        self.pairs.by_key(&unsigned(peer))
+        self.pairs.by_key(&pair_id(peer))
     }
 
     pub(crate) fn pair_mut(&mut self, peer: &PublicKey) -> Option<&mut Pair> {
-        self.pairs.by_key_mut(&unsigned(peer))
+        self.pairs.by_key_mut(&pair_id(peer))
     }
 
     /// Finds or creates a pair. `None`: all others have to stay. Spec HYB-17.
@@ -107,15 +112,20 @@ impl Tables<'_> {
             return;
         }
         let unix = cx.unix().unwrap_or_default();
-        let spare = self.pairs.iter().find(|(_, pair)| pair.is_spare(unix));
-        if let Some(peer) = spare.map(|(_, pair)| pair.peer) {
+        let pairs = self.pairs.iter().map(|(_, pair)| pair);
+        let spare = pairs.filter(|pair| pair.is_spare(unix));
+        let idle = spare.filter(|pair| self.exchanges.find(pair.peer.as_bytes()).is_none());
+        if let Some(peer) = idle
+            .min_by_key(|pair| pair.has_keys())
+            .map(|pair| pair.peer)
+        {
             self.forget(cx, &peer);
         }
     }
 
     /// Wipes the keys of a pair, and its pin.
     pub(crate) fn forget(&mut self, cx: &mut Context<'_>, peer: &PublicKey) {
-        let Some(idx) = self.pairs.find(&unsigned(peer)) else {
+        let Some(idx) = self.pairs.find(&pair_id(peer)) else {
             return;
         };
         if self.pairs.get(idx).is_some_and(|pair| pair.version > 0) {
@@ -129,6 +139,9 @@ impl Tables<'_> {
     fn promises(&mut self, cx: &Context<'_>, peer: &PublicKey) -> bool {
         if !cx.config.keeps_records() {
             return false;
+        }
+        if self.pair(peer).is_some_and(|pair| pair.is_kept) {
+            return true;
         }
         let unix = cx.unix().unwrap_or_default();
         let is_owed = |pair: &Pair| !pair.is_chosen && !pair.is_spare(unix);

@@ -3,7 +3,8 @@
 use crate::crypto::kem::{CIPHERTEXT_LEN, KEY_LEN};
 use crate::time::Span;
 
-pub(crate) const QUESTION: &[u8] = b"kem?";
+const QUESTION: &[u8] = b"kem?";
+const INSISTENT_QUESTION: &[u8] = b"kem!";
 const KEY: &[u8; 4] = b"kem>";
 const CIPHERTEXT: &[u8; 4] = b"kem<";
 /// The lifetime of each PAD, and of a key for the exchange.
@@ -31,7 +32,10 @@ pub(crate) struct Half<'a> {
 
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Pad<'a> {
-    Question,
+    Question {
+        /// Its sender will send nothing classical. Spec HYB-19.
+        insists: bool,
+    },
     Key(Half<'a>),
     Ciphertext(Half<'a>),
 }
@@ -39,8 +43,9 @@ pub(crate) enum Pad<'a> {
 impl<'a> Pad<'a> {
     /// `None`: it is an ordinary PAD. Spec HYB-3.
     pub(crate) fn parse(body: &'a [u8]) -> Option<Self> {
-        if body == QUESTION {
-            return Some(Self::Question);
+        let insists = body == INSISTENT_QUESTION;
+        if insists || body == QUESTION {
+            return Some(Self::Question { insists });
         }
         let (label, rest) = body.split_first_chunk::<4>()?;
         let (id, rest) = rest.split_first_chunk()?;
@@ -56,6 +61,14 @@ impl<'a> Pad<'a> {
             (CIPHERTEXT, HALF_CIPHERTEXT) => Some(Self::Ciphertext(half)),
             _ => None,
         }
+    }
+}
+
+pub(crate) const fn question(insists: bool) -> &'static [u8] {
+    if insists {
+        INSISTENT_QUESTION
+    } else {
+        QUESTION
     }
 }
 

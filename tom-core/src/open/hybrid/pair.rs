@@ -1,6 +1,6 @@
 //! What a node keeps about one peer: the pair keys, the pin, and when it has asked. Spec: hybrid, "Sending".
 
-use super::{LIFE, PROMISED_FOR, unsigned};
+use super::{LIFE, PROMISED_FOR, pair_id};
 use crate::api::{PairStatus, Policy, Protection};
 use crate::crypto::Key;
 use crate::identity::PublicKey;
@@ -52,6 +52,9 @@ pub(crate) struct Wish {
     pub(crate) may_wait: bool,
     /// Whether the envelope is for a holder, and so is read at some later time.
     pub(crate) is_mail: bool,
+    pub(crate) has_link: bool,
+    /// Whether all links are slow. Spec HYB-19.
+    pub(crate) is_slow: bool,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -67,6 +70,7 @@ pub(crate) struct Pair {
     pub(super) peer: PublicKey,
     /// The newest last.
     pub(super) keys: heapless::Vec<PairKey, MAX_KEYS>,
+    next_serial: u8,
     /// Whether this node's application has written to the peer.
     pub(super) is_chosen: bool,
     /// Whether this node stores the keys.
@@ -86,13 +90,14 @@ pub(crate) struct Pair {
     pub(super) is_unstored: bool,
 }
 
-keyed! { Pair, |pair| -> [u8; 32] { unsigned(&pair.peer) } }
+keyed! { Pair, |pair| -> [u8; 16] { pair_id(&pair.peer) } }
 
 impl Pair {
     pub(super) const fn new(peer: PublicKey) -> Self {
         Self {
             peer,
             keys: heapless::Vec::new(),
+            next_serial: 0,
             is_chosen: false,
             is_kept: false,
             is_pinned: false,
@@ -142,9 +147,14 @@ impl Pair {
         self.current(now).map(|key| key.serial)
     }
 
+    pub(super) const fn take_serial(&mut self) -> u8 {
+        self.next_serial = self.next_serial.wrapping_add(1);
+        self.next_serial
+    }
+
     /// Adds a key that is not confirmed yet, and returns its serial number. Spec HYB-14.
     pub(super) fn add(&mut self, secret: Key, is_promised: bool, unix: u64, now: Instant) -> u8 {
-        let serial = self.keys.last().map_or(0, |key| key.serial.wrapping_add(1));
+        let serial = self.take_serial();
         if self.keys.is_full() {
             let current = self.serial(now);
             let oldest = self.keys.iter().position(|key| Some(key.serial) != current);
@@ -192,9 +202,13 @@ impl Pair {
         is_confirmed
     }
 
+    pub(crate) fn must_be_hybrid(&self, wish: Wish) -> bool {
+        self.is_pinned || wish.policy == Policy::Require
+    }
+
     /// What a message is sealed under now. Spec HYB-9, HYB-12, HYB-16.
     pub(crate) fn choose(&self, wish: Wish, now: Instant) -> Choice {
-        let must_be_hybrid = self.is_pinned || wish.policy == Policy::Require;
+        let must_be_hybrid = self.must_be_hybrid(wish);
         match self.current(now) {
             Some(key) if !wish.is_mail => return Choice::Hybrid(key.lend()),
             Some(key) if !key.is_confirmed => return Choice::Wait(PATIENCE),
@@ -204,16 +218,16 @@ impl Pair {
             None => {}
         }
         let asked_for = self.asked.map(|asked| now.since(asked));
-        let until = |end: Span| {
-            let waited = asked_for
-                .filter(|waited| *waited < LIFE)
-                .unwrap_or_default();
-            Span::from_millis(end.as_millis().saturating_sub(waited.as_millis()))
-        };
+        let asked_for = asked_for.filter(|waited| *waited < LIFE);
+        let waited = asked_for.unwrap_or_default().as_millis();
+        let until = |end: Span| Span::from_millis(end.as_millis().saturating_sub(waited));
         if must_be_hybrid {
             return Choice::Wait(until(LIFE));
         }
-        let is_patient = wish.policy == Policy::Prefer && wish.may_wait && !self.is_classical;
+        // Mail causes no question of its own.
+        let expects_answer = !wish.is_mail || !wish.has_link || asked_for.is_some();
+        let is_patient =
+            wish.policy == Policy::Prefer && wish.may_wait && !self.is_classical && expects_answer;
         if is_patient && until(PATIENCE) > Span::ZERO {
             Choice::Wait(until(PATIENCE))
         } else {
@@ -227,11 +241,16 @@ impl Pair {
         let Some(key) = self.current(now) else {
             return match wish.policy {
                 Policy::Require => has_paused(LIFE),
+                Policy::Prefer if wish.is_slow => false,
                 Policy::Prefer if self.is_classical => has_paused(RENEWAL_PAUSE),
-                Policy::Prefer => wish.may_wait && has_paused(LIFE),
+                Policy::Prefer if wish.may_wait => has_paused(LIFE),
+                Policy::Prefer => is_unproven && has_paused(SILENCE_PAUSE),
                 Policy::Any => false,
             };
         };
+        if wish.is_slow {
+            return self.is_doubted && has_paused(SILENCE_PAUSE);
+        }
         let doubt_pause = DOUBT_PAUSE.times(1 << self.doubts).min(LIFE);
         let is_old = unix.abs_diff(key.created.into()) >= RENEW_AFTER;
         self.is_doubted && has_paused(doubt_pause)

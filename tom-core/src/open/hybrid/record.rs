@@ -1,7 +1,7 @@
 //! Pairs on durable storage. Spec: driver, "Records".
 
 use super::pair::PairKey;
-use super::{Pair, unsigned};
+use super::{Pair, pair_id};
 use crate::api::{RecordKey, RecordKind};
 use crate::crypto::Key;
 use crate::identity::PublicKey;
@@ -23,7 +23,7 @@ const fn bit(is_set: bool, value: u8) -> u8 {
 pub(super) fn key_of(peer: &PublicKey) -> RecordKey {
     RecordKey {
         kind: RecordKind::Pair,
-        id: unsigned(peer).first_chunk().copied().unwrap_or_default(),
+        id: pair_id(peer),
     }
 }
 
@@ -53,7 +53,7 @@ pub(super) fn read(bytes: &[u8], version: u32) -> Option<Pair> {
         let key = PairKey {
             created: r.u32()?,
             secret: Key::new(r.array()?),
-            serial: u8::try_from(pair.keys.len()).ok()?,
+            serial: pair.take_serial(),
             is_promised: bits & PROMISED != 0,
             is_confirmed: bits & CONFIRMED != 0,
             fresh_until: Instant::ZERO,

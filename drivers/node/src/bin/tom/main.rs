@@ -26,6 +26,7 @@ mod conversation;
 mod data_note;
 mod decode;
 mod demo;
+mod encryption;
 mod ending;
 #[cfg(feature = "cli")]
 mod groups;
@@ -189,6 +190,11 @@ enum What {
     Status,
     /// List the messages and files under way, with recipient, age and state
     Outbox,
+    /// Let messages go classically again to a peer that has lost its post-quantum encryption
+    Unpin {
+        /// An address, or a name from `tom names`
+        peer: String,
+    },
     /// Recall a message or a file that has not arrived; its holders delete it
     Recall {
         /// Its id, as `tom outbox` prints it
@@ -362,6 +368,7 @@ fn run((cli, options): (Cli, config::InForce)) -> anyhow::Result<u8> {
         What::Trace(args) => block_on(trace::run(&common, args)),
         What::Status => block_on(status::run(&common)),
         What::Outbox => block_on(outbox::run(&common)),
+        What::Unpin { peer } => block_on(encryption::unpin(&common, &peer)),
         What::Recall { id } => block_on(outbox::recall(&common, id)),
         What::Peers(args) => block_on(peers::run(&common, &args)),
         What::Anchor(args) => block_on(anchor::run(&common, args)),

@@ -6,7 +6,7 @@ use tom::api::reply::Unsettled;
 use tom::api::request;
 
 use super::control::{Answer, Connection};
-use super::{Common, DONE, WrongInput, say, who};
+use super::{Common, DONE, WrongInput, encryption, say, who};
 
 pub(crate) async fn run(common: &Common) -> anyhow::Result<u8> {
     let dir = common.dir()?;
@@ -23,9 +23,14 @@ pub(crate) async fn run(common: &Common) -> anyhow::Result<u8> {
     for message in &messages {
         if common.json {
             say::line(message);
-        } else {
-            say::line(describe(message, &people));
+            continue;
         }
+        let obstacle = match &mut node {
+            Some(node) => encryption::obstacle(node, message).await,
+            None => None,
+        };
+        let why = obstacle.map(|why| format!("; {why}")).unwrap_or_default();
+        say::line(describe(message, &people) + &why);
     }
     #[cfg(feature = "cli")]
     let files = match &mut node {
@@ -95,6 +100,7 @@ fn to_json(messages: &[Waiting]) -> Value {
             "bytes": message.len,
             "holders": message.holders,
             "carriers": 0,
+            "awaits_key": false,
         })
     });
     messages.collect()

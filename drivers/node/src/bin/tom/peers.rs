@@ -59,9 +59,11 @@ pub(crate) async fn run(common: &Common, args: &PeersArgs) -> anyhow::Result<u8>
             Some(petname) => petname.to_owned(),
             None => claimed(&peer.name, &address),
         };
+        let protection = peer.protection.map(|protection| format!("  {protection}"));
         say::line(format_args!(
-            "{called:24} {:16} {address}",
-            presence(&peer, &status)
+            "{called:24} {:16} {address}{}",
+            presence(&peer, &status),
+            protection.unwrap_or_default()
         ));
     }
     if !common.json {

@@ -13,7 +13,7 @@ use tom::local_api;
 
 use super::control::replies::Delivery;
 use super::control::{self, Answer, Connection, Request, add_fields, patience};
-use super::{Common, DONE, Join, NOT_PROVEN, WrongInput, invited, say, status, who};
+use super::{Common, DONE, Join, NOT_PROVEN, WrongInput, encryption, invited, say, status, who};
 
 /// More than any message may have, but small enough to reach the node and get its error.
 const TOO_LONG: u64 = 80 << 10;
@@ -46,9 +46,12 @@ pub(crate) struct SendArgs {
     /// Send to this port of the recipient instead of the default one
     #[arg(long, value_name = "NAME")]
     port: Option<String>,
+    /// Let the message wait, and perhaps expire, rather than leave without post-quantum encryption
+    #[arg(long)]
+    require_hybrid: bool,
     /// Offer this file or folder, and wait until the recipient has fetched it with `tom get`. Further paths may follow, and `-` is stdin
     #[cfg(feature = "cli")]
-    #[arg(long, value_name = "PATH", conflicts_with_all = ["port", "wait"])]
+    #[arg(long, value_name = "PATH", conflicts_with_all = ["port", "wait", "require_hybrid"])]
     file: Vec<std::path::PathBuf>,
     /// Leave out and list what cannot be sent of a folder: links, special or unreadable files, and names that cannot travel
     #[cfg(feature = "cli")]
@@ -106,6 +109,10 @@ pub(crate) async fn run(common: &Common, mut args: SendArgs) -> anyhow::Result<u
             // An older node would ignore the port.
             node.call(request::Ports::new()).await?;
         }
+        if args.require_hybrid {
+            // An older node would ignore that too.
+            node.call(request::Encryption::new(to.into())).await?;
+        }
         let wait_ms = u64::try_from(wait.as_millis()).unwrap_or(u64::MAX);
         node.put(&Request::Send {
             tag: None,
@@ -113,6 +120,7 @@ pub(crate) async fn run(common: &Common, mut args: SendArgs) -> anyhow::Result<u
             hex: say::hex(&bytes),
             wait_ms,
             port: args.port,
+            require_hybrid: args.require_hybrid,
         })
         .await?;
         let outcome = follow(common, &mut node, args.no_wait).await?;
@@ -130,7 +138,9 @@ pub(crate) async fn run(common: &Common, mut args: SendArgs) -> anyhow::Result<u
         client.clone(),
         args.join.invites,
     ));
-    let message = Outgoing::new(to, bytes).port(port.unwrap_or_default());
+    let message = Outgoing::new(to, bytes)
+        .port(port.unwrap_or_default())
+        .require_hybrid(args.require_hybrid);
     let submitted = patience::explain(common.json, NO_ROOM, client.submit(message));
     let mut sending = accepted(submitted).await??;
     let delivery = patience::explain(common.json, patience::PROOF, sending.wait(wait)).await;
@@ -187,6 +197,11 @@ async fn follow(common: &Common, node: &mut Connection, no_wait: bool) -> anyhow
         // As the node has said it, so null if it is of a release without roaming.
         let carriers = json!({ "carriers": message.json["carriers"] });
         add_fields(&mut outcome.delivery.json, carriers);
+        if let Some(why) = encryption::obstacle(node, message).await
+            && !common.json
+        {
+            say::aside(format_args!("tom: {why}"));
+        }
     }
     Ok(outcome)
 }

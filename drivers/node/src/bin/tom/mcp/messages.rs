@@ -60,6 +60,7 @@ impl Tool for SendMessage {
         let request = Request::Send {
             tag: None,
             port: None,
+            require_hybrid: false,
             to: target::reach(&server.common, &self.to).await?.to_string(),
             hex: say::hex(self.text.as_bytes()),
             wait_ms: wait(self.wait_s.unwrap_or(USUAL_WAIT_S)).as_secs() * 1_000,

@@ -1,0 +1,45 @@
+//! Hybrid encryption: why it keeps a message waiting, and `tom unpin`.
+
+use tom::api::reply::Unsettled;
+use tom::api::request;
+
+use super::control::Connection;
+use super::{Common, DONE, say, who};
+
+/// What hybrid encryption has to do with a message's delay, if anything.
+pub(crate) async fn obstacle(node: &mut Connection, message: &Unsettled) -> Option<&'static str> {
+    // A node of an earlier release refuses the request.
+    let pair = node.call(request::Encryption::new(message.to)).await.ok()?;
+    if pair.pinned && pair.peer_is_classical {
+        return Some(
+            "its recipient had post-quantum encryption and now answers without; if you know why, \
+             `tom unpin` lets it go",
+        );
+    }
+    if !message.awaits_key {
+        return None;
+    }
+    Some(if pair.peer_is_classical {
+        "it requires post-quantum encryption, which its recipient lacks"
+    } else {
+        "it waits for a post-quantum key, which needs its recipient online once"
+    })
+}
+
+/// `tom unpin`.
+pub(crate) async fn unpin(common: &Common, peer: &str) -> anyhow::Result<u8> {
+    // A claimed name will not do, since anybody can claim one.
+    let address = who::entitled(common, peer, "unpinning")?.address;
+    let mut node = Connection::running(common).await?;
+    let answer = node
+        .call_for_json(request::Unpin::new(address.into()).into())
+        .await?;
+    if common.json {
+        say::line(answer);
+    } else {
+        say::line(
+            "unpinned: the next message asks for a new key, and is classical if it gets none",
+        );
+    }
+    Ok(DONE)
+}
