@@ -15,6 +15,8 @@ use crate::random;
 
 /// The first word of the file, which identifies its format and version.
 const MAGIC: &str = "tom-identity-1";
+/// How the file of a locked folder begins.
+const LOCKED: &str = "tom-identity-locked-";
 /// The length of the file, in bytes.
 const LEN: u64 = 80;
 /// Longer files are rejected.
@@ -99,6 +101,13 @@ impl Identity {
         file.take(MAX_LEN)
             .read_to_string(&mut text)
             .map_err(|error| unreadable(path, &error))?;
+        if text.starts_with(LOCKED) {
+            return Err(Error::Identity {
+                path: path.into(),
+                what: "its folder is locked with a passphrase".into(),
+                remedy: "use the local API of a `tom node` that runs there, name another folder, or run `tom lock --undo`".into(),
+            });
+        }
         let malformed = || Error::Identity {
             path: path.into(),
             what: format!("it is not of the form `{MAGIC} <64 hex digits>`"),
@@ -118,8 +127,12 @@ impl Identity {
         }
     }
 
-    /// Returns `None` if the file already exists.
-    fn create(path: &Path) -> Result<Option<Self>, Error> {
+    /// The text of a new identity's file.
+    ///
+    /// # Errors
+    /// The system provides no random bytes.
+    #[doc(hidden)]
+    pub fn generate_text() -> Result<Zeroizing<String>, Error> {
         let seed: Zeroizing<[u8; 32]> = Zeroizing::new(random()?);
         // Room for all of it: a string that grows leaves copies behind.
         let mut text = Zeroizing::new(String::with_capacity(128));
@@ -131,8 +144,14 @@ impl Identity {
             }
         }
         text.push('\n');
+        Ok(text)
+    }
+
+    /// Returns `None` if the file already exists.
+    fn create(path: &Path) -> Result<Option<Self>, Error> {
+        let text = Self::generate_text()?;
         match make(path, &text) {
-            Ok(()) => keep_if_private(path).map(|()| Some(Self::from_seed(*seed))),
+            Ok(()) => keep_if_private(path).map(|()| Self::parse(&text)),
             Err(error) if error.kind() == io::ErrorKind::AlreadyExists && path.exists() => Ok(None),
             Err(error) => Err(Error::Identity {
                 path: path.into(),

@@ -257,6 +257,7 @@
 // | `address` | its candidates, port mappings and NAT64 |
 // | `names` | names for people: yours, and those they claim |
 // | `store` | what survives the process |
+// | `folder` | the files of a data folder, and its lock |
 // | `pump` | the one task that drives the engine |
 // | `media` | what links run over: QUIC, Noise, or both |
 // | `flavour` | what a build for routers leaves out |
@@ -275,6 +276,8 @@ mod error;
 mod event;
 #[doc(hidden)]
 pub mod flavour;
+#[doc(hidden)]
+pub mod folder;
 mod legacy;
 #[cfg(feature = "local-api")]
 #[doc(hidden)]

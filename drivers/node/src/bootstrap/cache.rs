@@ -5,9 +5,8 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 
 use tom_engine::Contacts;
-use tom_host::replace;
 
-use crate::{Address, Peer};
+use crate::{Address, Peer, folder};
 
 /// A longer file is not a peer cache.
 const MAX_LEN: u64 = 64 << 10;
@@ -27,7 +26,7 @@ impl Cache {
     pub fn open(path: impl Into<PathBuf>) -> Self {
         let path = path.into();
         let short = std::fs::metadata(&path).is_ok_and(|about| about.len() <= MAX_LEN);
-        let bytes = short.then(|| std::fs::read(&path).ok()).flatten();
+        let bytes = short.then(|| folder::read(&path).ok()).flatten();
         Self {
             path,
             contacts: Contacts::parse(&String::from_utf8_lossy(&bytes.unwrap_or_default())),
@@ -54,7 +53,7 @@ impl Cache {
     pub fn save(&mut self) -> io::Result<()> {
         self.unsaved = self.contacts.take_changed().or(self.unsaved.take());
         if let Some(text) = &self.unsaved {
-            replace(&self.path, text)?;
+            folder::replace(&self.path, text)?;
         }
         self.unsaved = None;
         Ok(())

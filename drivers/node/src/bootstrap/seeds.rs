@@ -28,7 +28,7 @@ impl SeedFile {
     /// The peers in the file, if it has changed. A missing file has none. An invalid line is reported once and skipped,
     /// so that one typo cannot isolate a node.
     pub(crate) fn read_changed(&mut self) -> Option<Vec<Peer>> {
-        let read = std::fs::read_to_string(&self.path);
+        let read = crate::folder::read_to_string(&self.path);
         let failed_before = std::mem::replace(&mut self.fails, read.is_err());
         let text = match read {
             Ok(text) => text,

@@ -34,7 +34,7 @@ fn open_lock_file(identity: &Path) -> io::Result<File> {
 }
 
 /// An identity that cannot be opened is not locked.
-fn try_lock(path: &Path) -> Result<IdentityLock, Error> {
+pub(crate) fn try_lock(path: &Path) -> Result<IdentityLock, Error> {
     let Ok(identity) = File::open(path) else {
         return Ok(IdentityLock::default());
     };
@@ -89,7 +89,11 @@ impl Builder {
             (None, Some(dir)) => dir.join(FILE),
             (None, None) => self.sources.data.insert(data_dir()?).join(FILE),
         };
-        Ok((Identity::load_or_create(&path)?, Some(path)))
+        let identity = match crate::folder::opened_identity(&path) {
+            Some(identity) => identity,
+            None => Identity::load_or_create(&path)?,
+        };
+        Ok((identity, Some(path)))
     }
 
     /// If the program has named no identity and the user's is in use, chooses another for it and returns its lock.

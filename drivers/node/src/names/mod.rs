@@ -20,10 +20,9 @@ use std::collections::BTreeMap;
 use std::io;
 use std::path::PathBuf;
 
-use tom_host::replace;
 use unicode::{is_allowed, nfc};
 
-use crate::Address;
+use crate::{Address, folder};
 
 /// The longest petname in characters.
 const MAX_LEN: usize = 32;
@@ -71,7 +70,7 @@ impl Names {
     /// It cannot be read, or a line of it is wrong.
     pub fn open(path: impl Into<PathBuf>) -> Result<Self, NameError> {
         let path = path.into();
-        let text = match std::fs::read_to_string(&path) {
+        let text = match folder::read_to_string(&path) {
             Ok(text) => text,
             Err(error) if error.kind() == io::ErrorKind::NotFound => String::new(),
             Err(source) => return Err(NameError::File { path, source }),
@@ -154,7 +153,7 @@ impl Names {
         let text: String = people
             .chain(changed.answered.iter().map(answered::line))
             .collect();
-        replace(&self.path, &text).map_err(|source| NameError::File {
+        folder::replace(&self.path, &text).map_err(|source| NameError::File {
             path: self.path.clone(),
             source,
         })?;

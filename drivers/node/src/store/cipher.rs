@@ -13,21 +13,21 @@ const TAG: usize = 16;
 pub(super) const OVERHEAD: usize = NONCE + TAG;
 
 /// What is derived from one key of a store.
-pub(super) struct Cipher {
+pub(crate) struct Cipher {
     /// Identifies the key without revealing it.
     pub(super) id: [u8; 32],
     key: Key,
 }
 
 impl Cipher {
-    pub(super) fn new(key: &[u8; 32]) -> Self {
+    pub(crate) fn new(key: &[u8; 32]) -> Self {
         Self {
             id: Self::id_of(key),
             key: Key::new(Tom1::hmac(key, &[b"records"])),
         }
     }
 
-    pub(super) fn id_of(key: &[u8; 32]) -> [u8; 32] {
+    pub(crate) fn id_of(key: &[u8; 32]) -> [u8; 32] {
         Tom1::hmac(key, &[b"id"])
     }
 
@@ -42,7 +42,7 @@ impl Cipher {
     }
 
     /// Appends the nonce, the ciphertext and the tag.
-    pub(super) fn seal(&self, associated: &[u8], text: &[u8], out: &mut Vec<u8>) -> io::Result<()> {
+    pub(crate) fn seal(&self, associated: &[u8], text: &[u8], out: &mut Vec<u8>) -> io::Result<()> {
         let nonce: [u8; NONCE] = random().map_err(io::Error::other)?;
         out.extend_from_slice(&nonce);
         let start = out.len();
@@ -54,7 +54,7 @@ impl Cipher {
     }
 
     /// `None`: this was not sealed under this key.
-    pub(super) fn open(&self, associated: &[u8], sealed: &[u8]) -> Option<Vec<u8>> {
+    pub(crate) fn open(&self, associated: &[u8], sealed: &[u8]) -> Option<Vec<u8>> {
         let (nonce, text) = sealed.split_first_chunk::<NONCE>()?;
         let (text, tag) = text.split_last_chunk::<TAG>()?;
         let mut text = text.to_vec();

@@ -7,7 +7,7 @@ use std::path::Path;
 #[cfg(all(test, unix))]
 mod power_cuts;
 
-pub(super) fn open(path: &Path) -> io::Result<fs::File> {
+pub(crate) fn open(path: &Path) -> io::Result<fs::File> {
     fs::OpenOptions::new().read(true).write(true).open(path)
 }
 
@@ -24,14 +24,14 @@ pub(super) fn write_at(mut file: &fs::File, at: u64, bytes: &[u8]) -> io::Result
 }
 
 /// Makes a file's contents and length durable.
-pub(super) fn sync(file: &fs::File) -> io::Result<()> {
+pub(crate) fn sync(file: &fs::File) -> io::Result<()> {
     #[cfg(all(test, unix))]
     power_cuts::at_sync(Some(file));
     tom_host::sync_data(file)
 }
 
 /// Makes the names in a file's directory durable.
-pub(super) fn sync_dir(path: &Path) -> io::Result<()> {
+pub(crate) fn sync_dir(path: &Path) -> io::Result<()> {
     #[cfg(all(test, unix))]
     power_cuts::at_sync(None);
     tom_host::sync_dir(path)

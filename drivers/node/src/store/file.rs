@@ -15,6 +15,7 @@ use tom_core::time::UnixTime;
 use tom_engine::StoreKey;
 use tom_host::{beside, is_private, private_dir};
 
+use super::binding::Form;
 use super::cipher::Cipher;
 use super::clock::{self, Reading};
 use super::disk;
@@ -153,6 +154,11 @@ impl File {
         self.log.renew(&self.path, &self.owner, cipher, is_alive)?;
         self.settled = false;
         self.settle()
+    }
+
+    /// The form that the next renewal gives it.
+    pub(super) const fn set_form(&mut self, form: Form) {
+        self.keys.form = form;
     }
 
     /// Completes [`replace`]. Nothing is written before that is done: the directory may still name the old file after

@@ -9,6 +9,7 @@ use tom_core::identity::PublicKey;
 use tom_core::time::UnixTime;
 use tom_host::private_dir;
 
+use super::binding::Form;
 use super::damage::Damage;
 use super::decisions::{
     Decisions, GENERATION, Records, SecondCopy, generation_record, is_decision,
@@ -223,6 +224,14 @@ impl Files {
 
     pub(super) fn is_bloated(&self) -> bool {
         self.logs().any(Log::is_bloated)
+    }
+
+    /// The form that the next renewal gives them.
+    pub(super) fn set_form(&mut self, form: Form) {
+        if let Some(file) = self.file_mut() {
+            file.set_form(form);
+        }
+        self.second.form = form;
     }
 
     /// Erases that data.

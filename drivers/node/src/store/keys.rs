@@ -8,6 +8,7 @@ use std::path::Path;
 use tom_host::{beside, is_private, random};
 use zeroize::Zeroizing;
 
+use super::binding::{Binding, Form};
 use super::cipher::Cipher;
 use super::disk;
 use super::refusal::{self, refused};
@@ -24,6 +25,9 @@ const LEN: usize = MAGIC.len() + 2 * KEY;
 pub(super) struct Keys {
     lock: Locked,
     bytes: Zeroizing<[u8; LEN]>,
+    binding: Binding,
+    /// The form of the file that the next key is for.
+    pub(super) form: Form,
     /// Which of the two keys is in use.
     used: usize,
     /// The file began as a key file does, as far as it went.
@@ -31,11 +35,11 @@ pub(super) struct Keys {
 }
 
 /// Returns false, and leaves the key as it is, if no change to one byte gives it this id.
-fn correct_one_byte(key: &mut [u8; KEY], id: &[u8]) -> bool {
+fn correct_one_byte(key: &mut [u8; KEY], id: &[u8], binding: &Binding) -> bool {
     for change in 1..=u8::MAX {
         for at in 0..KEY {
             key[at] ^= change;
-            if Cipher::id_of(key) == id {
+            if binding.find(key, id).is_some() {
                 return true;
             }
             key[at] ^= change;
@@ -60,6 +64,7 @@ impl Keys {
     pub(super) fn open_unchecked(store: &Path) -> Result<Self, Error> {
         let path = beside(store, ".key");
         let failed = |error: io::Error| refusal::failed(&path, &error);
+        let binding = Binding::of(store).map_err(|error| refusal::failed(store, &error))?;
         let mut options = fs::OpenOptions::new();
         options.read(true).write(true).create(true).truncate(false);
         #[cfg(unix)]
@@ -92,30 +97,47 @@ impl Keys {
         Ok(Self {
             lock,
             bytes,
+            binding,
+            form: Form::Locked,
             used: 0,
             is_labelled,
         })
     }
 
-    /// Reads the key with this id without taking the lock.
-    pub(super) fn peek(store: &Path, id: &[u8]) -> io::Result<Option<Cipher>> {
+    /// Reads the keys without taking the lock.
+    pub(super) fn stored(store: &Path) -> io::Result<Zeroizing<Vec<[u8; KEY]>>> {
         let bytes = Zeroizing::new(fs::read(beside(store, ".key"))?);
         let (keys, _) = bytes.get(MAGIC.len()..).unwrap_or_default().as_chunks();
-        Ok(keys.iter().map(Cipher::new).find(|cipher| cipher.id == id))
+        Ok(Zeroizing::new(keys.to_vec()))
+    }
+
+    /// The same for the key with this id.
+    pub(super) fn peek(store: &Path, id: &[u8]) -> io::Result<Option<Cipher>> {
+        let binding = Binding::of(store)?;
+        let keys = Self::stored(store)?;
+        Ok(keys.iter().find_map(|key| binding.find(key, id)))
+    }
+
+    fn both(&self) -> &[[u8; KEY]] {
+        self.bytes[MAGIC.len()..].as_chunks().0
     }
 
     fn key(&mut self, at: usize) -> &mut [u8; KEY] {
         &mut self.bytes[MAGIC.len()..].as_chunks_mut().0[at]
     }
 
-    pub(super) fn ciphers(&mut self) -> [Cipher; 2] {
-        [0, 1].map(|at| Cipher::new(self.key(at)))
+    /// Every cipher that the store may have been written with.
+    pub(super) fn ciphers(&self) -> impl Iterator<Item = Cipher> {
+        self.both().iter().flat_map(|key| {
+            let forms = self.binding.forms().iter();
+            forms.map(|form| self.binding.cipher(key, *form))
+        })
     }
 
     /// The key with this id, which is in use from now on.
     pub(super) fn find(&mut self, id: &[u8]) -> Option<Cipher> {
-        let mut ciphers = self.ciphers().into_iter().enumerate();
-        let (at, cipher) = ciphers.find(|(_, cipher)| cipher.id == id)?;
+        let mut keys = self.both().iter().enumerate();
+        let (at, cipher) = keys.find_map(|(at, key)| Some((at, self.binding.find(key, id)?)))?;
         self.used = at;
         Some(cipher)
     }
@@ -126,8 +148,8 @@ impl Keys {
             return Some(cipher);
         }
         for at in [0, 1] {
-            let key = self.key(at);
-            if *key != [0; KEY] && correct_one_byte(key, id) {
+            let key = &mut self.bytes[MAGIC.len()..].as_chunks_mut().0[at];
+            if *key != [0; KEY] && correct_one_byte(key, id, &self.binding) {
                 return self.find(id);
             }
         }
@@ -140,7 +162,7 @@ impl Keys {
         let free = 1 - self.used;
         self.key(free).copy_from_slice(&*new);
         self.write()?;
-        Ok(Cipher::new(&new))
+        Ok(self.binding.cipher(&new, self.form))
     }
 
     /// Whether there is a key besides the one in use.

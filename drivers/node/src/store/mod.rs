@@ -18,14 +18,16 @@
 //! | `record.rs`, `cipher.rs` | a record's bytes, and how they are encrypted |
 //! | `disk.rs` | the file system |
 //! | `keys.rs` | the key file beside it |
+//! | `binding.rs` | the ciphers of a locked folder's store |
 //! | `earlier/` | the formats of releases 0.1 and 0.2 |
 //! | `refusal.rs` | why a store is refused, and what to do about it |
 
-mod cipher;
+pub(crate) mod binding;
+pub(crate) mod cipher;
 mod clock;
 mod damage;
 mod decisions;
-mod disk;
+pub(crate) mod disk;
 mod earlier;
 mod file;
 mod files;

@@ -70,14 +70,17 @@ fn behind_damaged_head(file: fs::File, keys: &mut Keys) -> Found {
         std::cmp::Ordering::Equal => Damage::Wrapping,
         std::cmp::Ordering::Greater => return by_any_key(&file, keys),
     };
-    let [cipher, _] = keys.ciphers();
+    let Some(cipher) = keys.ciphers().next() else {
+        return Ok(None);
+    };
     let empty = Salvage::read(file, Head::default(), cipher)?;
     Ok(Some((empty, damage)))
 }
 
 /// Only the head names the key. Without it, a block that opens shows the key, and that the file is a store.
 fn by_any_key(file: &fs::File, keys: &mut Keys) -> Found {
-    for cipher in keys.ciphers() {
+    let ciphers: Vec<_> = keys.ciphers().collect();
+    for cipher in ciphers {
         let id = cipher.id;
         let salvage = Salvage::read(file.try_clone()?, Head::default(), cipher)?;
         if salvage.has_a_block() {

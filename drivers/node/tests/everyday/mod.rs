@@ -3,6 +3,8 @@
 mod backup;
 mod config;
 mod ending;
+#[cfg(unix)]
+mod lock;
 mod public;
 
 use std::fs::File;

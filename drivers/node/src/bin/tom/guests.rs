@@ -23,7 +23,7 @@ pub(crate) struct Guests {
 impl Guests {
     /// A file that is missing or damaged names fewer guests, whose names then need their marks.
     pub(crate) fn load(dir: &Path) -> Self {
-        let text = std::fs::read_to_string(dir.join(FILE)).unwrap_or_default();
+        let text = tom::folder::read_to_string(&dir.join(FILE)).unwrap_or_default();
         let mut lines = text.lines();
         let expected_until = lines.next().and_then(|line| line.parse().ok());
         Self {
@@ -67,7 +67,7 @@ impl Guests {
         for address in &self.addresses {
             text += &format!("{address}\n");
         }
-        if let Err(error) = tom_host::replace(&dir.join(FILE), &text) {
+        if let Err(error) = tom::folder::replace(&dir.join(FILE), &text) {
             tracing::debug!("the names of those who join will need their marks: {error}");
         }
     }

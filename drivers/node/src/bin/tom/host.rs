@@ -12,6 +12,7 @@ use super::control::Connection;
 use super::control::status::Status;
 #[cfg(feature = "cli")]
 use super::control::{Answer, Call};
+use super::lock::{self, KeySocket};
 use super::who::Who;
 use super::{Common, Join, invited, say, send};
 
@@ -27,6 +28,7 @@ pub(crate) const WAITING_FOR_NODE: &str =
 #[derive(Debug)]
 pub(crate) struct Host {
     common: Common,
+    key_socket: Option<KeySocket>,
     own: Option<(Control, Client)>,
     /// Undelivered messages stay on disk when this command ends.
     keeps: bool,
@@ -65,11 +67,14 @@ impl Host {
             }
             return Ok(Self {
                 common: common.clone(),
+                key_socket: None,
                 own: None,
                 keeps: true,
             });
         }
+        lock::open_for_node(common)?;
         let listener = local_api::claim(&dir)?;
+        let key_socket = KeySocket::serve(&dir)?;
         let mut join = join.clone();
         join.invites.extend(who.and_then(|who| who.invite.clone()));
         let client = super::start(join.builder(&dir)?).await?;
@@ -82,6 +87,7 @@ impl Host {
         let own = Some((control, client));
         Ok(Self {
             common: common.clone(),
+            key_socket,
             own,
             keeps: !join.no_store,
         })
@@ -134,6 +140,7 @@ impl Host {
 
     /// Ends the node if it is this command's own.
     pub(crate) async fn end(self) {
+        drop(self.key_socket);
         if let Some((control, client)) = self.own {
             drop(control);
             client.shutdown().await;

@@ -3,11 +3,15 @@
 use serde_json::json;
 
 use super::control::Connection;
-use super::{Common, DONE, say};
+use super::{Common, DONE, lock, say};
 
 pub(crate) fn run(common: &Common) -> anyhow::Result<u8> {
-    let file = common.dir()?.join("identity");
-    let address = tom::Identity::load_or_create(&file)?.address();
+    let dir = common.dir()?;
+    let file = dir.join("identity");
+    let address = match lock::locked_identity(&dir)? {
+        Some(locked) => locked.address(),
+        None => tom::Identity::load_or_create(&file)?.address(),
+    };
     if common.json {
         say::line(json!({
             "address": address.to_string(),

@@ -36,6 +36,7 @@ mod invite;
 mod invited;
 mod join;
 mod listen;
+mod lock;
 #[cfg(feature = "cli")]
 mod mcp;
 mod metrics;
@@ -44,6 +45,7 @@ mod narrator;
 mod node;
 mod open_files;
 mod outbox;
+mod passphrase;
 mod peers;
 #[cfg(feature = "cli")]
 mod process;
@@ -119,6 +121,9 @@ pub(crate) struct Common {
     /// Reach the node over TCP, with the api.json that `tom node --api` wrote to its data directory
     #[arg(long, global = true, value_name = "FILE", env = "TOM_API_FILE")]
     api_file: Option<PathBuf>,
+    /// A shell command that prints the passphrase of a locked data directory
+    #[arg(long, global = true, value_name = "COMMAND", env = "TOM_UNLOCK_COMMAND", hide_env_values = true, hide = ROUTER)]
+    unlock_command: Option<String>,
 }
 
 impl Common {
@@ -221,6 +226,9 @@ enum What {
     /// Read them back, usually on another machine
     #[command(hide = ROUTER)]
     Restore(backup::BackupArgs),
+    /// Encrypt the data directory with a passphrase, change that, or undo it
+    #[command(hide = ROUTER)]
+    Lock(lock::LockArgs),
     /// Decode a frame or an envelope field by field
     Decode(decode::DecodeArgs),
     /// Demonstrate the protocol with separate processes on this machine
@@ -264,13 +272,14 @@ fn main() -> ExitCode {
     ExitCode::from(code)
 }
 
-/// Completes the command line from the settings file, and starts the log.
+/// Opens a locked folder, completes the command line from the settings file, and starts the log.
 fn configure(given: &clap::ArgMatches) -> anyhow::Result<(Cli, config::InForce)> {
     let mut cli = Cli::from_arg_matches(given)?;
     #[cfg(feature = "cli")]
     data_note::apply(&mut cli.common, given);
     let mut options = config::InForce::default();
     if !ROUTER {
+        lock::open_for(&cli, given)?;
         (cli, options) = config::apply(cli, given)?;
     }
     let log = cli.common.log;
@@ -291,6 +300,9 @@ fn configure(given: &clap::ArgMatches) -> anyhow::Result<(Cli, config::InForce)>
         )
         .with(layer)
         .init();
+    if !ROUTER {
+        lock::finish(&cli.common);
+    }
     Ok((cli, options))
 }
 
@@ -331,6 +343,8 @@ fn run((cli, options): (Cli, config::InForce)) -> anyhow::Result<u8> {
         What::Completions { .. } if ROUTER => Err(not_built("completions").into()),
         What::Config if ROUTER => Err(not_built("config").into()),
         What::Backup(_) | What::Restore(_) if ROUTER => Err(not_built("backup").into()),
+        What::Lock(_) if ROUTER => Err(not_built("lock").into()),
+        What::Lock(args) => lock::run(&common, &args),
         What::Config => config::show(&common, options),
         What::Backup(args) => backup::save(&common, &args),
         What::Restore(args) => backup::restore(&common, &args),

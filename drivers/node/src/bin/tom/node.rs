@@ -153,6 +153,8 @@ pub(crate) async fn run(
     say::never_wait();
     let dir = common.dir()?;
     let listener = local_api::claim(&dir)?;
+    super::lock::open_for_node(common)?;
+    let key_socket = super::lock::KeySocket::serve(&dir)?;
     let adversary = args.adversary.then(Adversary::default);
     let mut builder = builder(&args, &dir)?;
     if let Some(adversary) = &adversary {
@@ -208,6 +210,7 @@ pub(crate) async fn run(
         () = ended => {}
         () = stopped => {}
     }
+    drop(key_socket);
     control.end().await;
     client.shutdown().await;
     Ok(DONE)

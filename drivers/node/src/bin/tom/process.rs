@@ -15,7 +15,12 @@ use crate::services::stream::{as_text, unfinished_len};
 /// These are no options, since every user of a machine can read command lines.
 pub(crate) const MCP_TOKEN: &str = "TOM_MCP_TOKEN";
 pub(crate) const TOPIC_SECRET: &str = "TOM_TOPIC_SECRET";
-const SECRETS: [&str; 3] = ["TOM_PASSPHRASE", MCP_TOKEN, TOPIC_SECRET];
+const SECRETS: [&str; 4] = [
+    crate::passphrase::VARIABLE,
+    "TOM_UNLOCK_COMMAND",
+    MCP_TOKEN,
+    TOPIC_SECRET,
+];
 /// Stands for a topic's secret that was withheld, so that a child's `tom pub` does not publish to everybody instead.
 pub(crate) const TOPICS_ARE_PRIVATE: &str = "TOM_TOPICS_ARE_PRIVATE";
 /// The most bytes of a program's log that are read at once.

@@ -124,6 +124,7 @@ pub(crate) async fn run(common: &Common, mut args: SendArgs) -> anyhow::Result<u
         return Err(WrongInput(what.into()).into());
     }
     args.join.invites.extend(who.invite);
+    super::lock::open_for_node(common)?;
     let client = super::start(args.join.builder(&dir)?).await?;
     tom::spawn(invited::watch(
         common.json,

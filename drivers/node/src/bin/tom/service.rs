@@ -10,9 +10,10 @@ use anyhow::{Context, anyhow, bail};
 use clap::parser::ValueSource;
 use clap::{ArgMatches, Args, CommandFactory, FromArgMatches, Subcommand};
 use serde_json::json;
+use tom::flavour::ROUTER;
 
 use super::node::NodeArgs;
-use super::{Cli, Common, DONE, Join, WrongInput, say};
+use super::{Cli, Common, DONE, Join, WrongInput, lock, say};
 
 const UNIT: &str = "tom.service";
 
@@ -60,7 +61,13 @@ fn install(common: &Common, print: bool) -> anyhow::Result<u8> {
     let dir = common.dir()?;
     // A service's errors are easily missed, so its options are checked here.
     Join::from_arg_matches(given)?.builder(&dir)?;
-    let words = command(&dir, given)?;
+    let mut words = command(&dir, given)?;
+    if let Some(command) = common.unlock_command.as_ref().filter(|_| !ROUTER) {
+        words.push(format!("--unlock-command={command}"));
+    } else if lock::locked_identity(&dir)?.is_some() {
+        let what = "the folder is locked, and a service cannot ask for its passphrase; give --unlock-command";
+        return Err(WrongInput(what.into()).into());
+    }
     let unit = unit(&words);
     if print {
         say::line(unit.trim_end());

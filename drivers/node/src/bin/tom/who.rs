@@ -329,7 +329,7 @@ pub(crate) fn present(peers: &[KnownPeer]) -> Vec<Other> {
 /// The known peers, then those that `tom peers` showed earlier, so that offline people can be addressed too. An earlier
 /// name stays, or it would come to mean another key that has copied it and its mark.
 fn shown(dir: &Path, mut present: Vec<Other>) -> Vec<Other> {
-    let text = std::fs::read_to_string(dir.join(SHOWN)).unwrap_or_default();
+    let text = tom::folder::read_to_string(&dir.join(SHOWN)).unwrap_or_default();
     for line in text.lines() {
         let Some((address, name)) = line.split_once(' ') else {
             continue;
@@ -352,7 +352,7 @@ pub(crate) fn remember(dir: &Path, present: Vec<Other>) -> anyhow::Result<()> {
     let lines = shown(dir, present)
         .into_iter()
         .map(|(address, name)| format!("{address} {name}\n"));
-    Ok(tom_host::replace(
+    Ok(tom::folder::replace(
         &dir.join(SHOWN),
         &lines.collect::<String>(),
     )?)

@@ -1,7 +1,8 @@
 //! The file with the second copy of the decisions: a log like the store's.
 //!
 //! It holds no secret key and no message. Its cipher comes from the owner's address, and so only detects damage. In
-//! return it needs no key file and no lock, and a backup can read it while the node runs.
+//! return it needs no key file and no lock, and a backup can read it while the node runs. In a locked folder the
+//! cipher is bound to that folder's secret.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -11,6 +12,7 @@ use std::path::{Path, PathBuf};
 use tom_core::identity::PublicKey;
 use tom_host::beside;
 
+use super::super::binding::{Binding, Form};
 use super::super::cipher::Cipher;
 use super::super::disk;
 use super::super::log::head::{Condition, Head};
@@ -23,6 +25,8 @@ use crate::error::Error;
 pub(in crate::store) struct SecondCopy {
     path: PathBuf,
     owner: PublicKey,
+    /// The form in which it is written anew.
+    pub(in crate::store) form: Form,
     /// `None` while the file is missing or damaged, or has not been opened.
     log: Option<Log>,
 }
@@ -32,16 +36,26 @@ impl SecondCopy {
         Self {
             path: beside(store, ".decisions"),
             owner: *owner,
+            form: Form::Locked,
             log: None,
         }
     }
 
-    pub(super) fn path(&self) -> &Path {
+    pub(in crate::store) fn path(&self) -> &Path {
         &self.path
     }
 
-    fn cipher(&self) -> Cipher {
-        Cipher::new(self.owner.as_bytes())
+    /// The cipher for a new file.
+    fn cipher(&self) -> io::Result<Cipher> {
+        Ok(Binding::of(&self.path)?.cipher(self.owner.as_bytes(), self.form))
+    }
+
+    /// The cipher that a head names, or else the usual one.
+    fn cipher_of(&self, head: &Head) -> io::Result<Cipher> {
+        match Binding::of(&self.path)?.find(self.owner.as_bytes(), &head.key) {
+            Some(cipher) => Ok(cipher),
+            None => self.cipher(),
+        }
     }
 
     /// Opens the file for writing, unless it is missing or damaged.
@@ -60,7 +74,7 @@ impl SecondCopy {
         let Condition::Whole(head) = Head::examine(&file, &self.owner)? else {
             return Ok(None);
         };
-        let mut log = Log::open(file, head, self.cipher())?;
+        let mut log = Log::open(file, head, self.cipher_of(&head)?)?;
         let decisions = Decisions::read(&mut log)?;
         self.log = Some(log);
         Ok(Some(decisions))
@@ -88,7 +102,8 @@ impl SecondCopy {
                 ));
             }
         };
-        let salvage = Salvage::read(file, head.unwrap_or_default(), self.cipher());
+        let cipher = self.cipher_of(&head.unwrap_or_default()).map_err(failed)?;
+        let salvage = Salvage::read(file, head.unwrap_or_default(), cipher);
         let mut salvage = salvage.map_err(failed)?;
         let mut decisions = Decisions::read(&mut salvage.log).map_err(failed)?;
         decisions.is_damaged = head.is_none() || salvage.lost_bytes > 0;
@@ -117,8 +132,9 @@ impl SecondCopy {
 
     /// Writes the records anew, without what was removed.
     pub(in crate::store) fn renew(&mut self) -> io::Result<()> {
-        let cipher = self.cipher();
-        let Some(log) = self.log.as_mut().filter(|log| log.holds_removed()) else {
+        let cipher = self.cipher()?;
+        let is_due = |log: &&mut Log| log.holds_removed() || log.head.key != cipher.id;
+        let Some(log) = self.log.as_mut().filter(is_due) else {
             return Ok(());
         };
         log.renew(&self.path, &self.owner, cipher, |_| true)?;
@@ -129,7 +145,7 @@ impl SecondCopy {
         &mut self,
         all: &mut dyn Iterator<Item = io::Result<(Key, Kept)>>,
     ) -> io::Result<()> {
-        self.log = Some(Log::replace(&self.path, &self.owner, self.cipher(), all)?);
+        self.log = Some(Log::replace(&self.path, &self.owner, self.cipher()?, all)?);
         disk::sync_dir(&self.path)
     }
 

@@ -4,6 +4,8 @@
 //! Each name has its meaning of the directory's last sync, or its present one.
 #![allow(clippy::unwrap_used, reason = "a test may fail loudly")]
 
+mod locking;
+
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;

@@ -1,7 +1,6 @@
 //! `tom backup` and `tom restore`: the identity, names, settings and decisions in one file, under a passphrase.
 //!
-//! The key of a backup is Argon2id of the passphrase in NFC, with 64 MiB, three passes and four lanes (RFC 9106,
-//! section 4). Of the store it has only the decisions: an old copy of the rest would use keys twice.
+//! Of the store it has only the decisions: an old copy of the rest would use keys twice.
 
 mod sealed;
 
@@ -9,21 +8,18 @@ use std::io::{self, Read, Write};
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, anyhow, bail, ensure};
-use argon2::{Algorithm, Argon2, Params, Version};
 use clap::Args;
 use serde_json::json;
-use unicode_normalization::UnicodeNormalization;
 use zeroize::Zeroizing;
 
-use super::{Common, DONE, WrongInput, config, say, store};
+use super::passphrase::Passphrase;
+use super::{Common, DONE, WrongInput, config, lock, say, store};
 use sealed::{Files, Key, Salt, Sealed};
 
 /// There is room for as many full rosters as a node can have.
 const MAX_LEN: u64 = 512 << 20;
-/// A backup does not name these, so they can never change.
-const ARGON2_KIB: u32 = 64 << 10;
-const ARGON2_PASSES: u32 = 3;
-const ARGON2_LANES: u32 = 4;
+/// Its presence says that the folder was locked.
+const LOCKED: &str = "locked";
 /// The name of the store's decisions. A backup of release 0.3 has none.
 const DECISIONS: &str = "decisions";
 const IDENTITY: &str = "identity";
@@ -65,52 +61,20 @@ fn failed(what: &str, path: &Path) -> impl Fn(io::Error) -> anyhow::Error {
 }
 
 impl BackupArgs {
-    fn passphrase(&self, twice: bool) -> anyhow::Result<Zeroizing<String>> {
-        let ask = |prompt| {
-            let typed = rpassword::prompt_password(prompt).map(Zeroizing::new);
-            typed.context("cannot ask for the passphrase; give --passphrase-file or TOM_PASSPHRASE")
-        };
-        let text = match (&self.passphrase_file, std::env::var("TOM_PASSPHRASE")) {
-            (Some(file), _) if file == Path::new("-") => io::read_to_string(io::stdin())?.into(),
-            (Some(file), _) => std::fs::read_to_string(file)
-                .map_err(failed("read", file))?
-                .into(),
-            (None, Ok(text)) => text.into(),
-            (None, Err(_)) => {
-                let text = ask("passphrase: ")?;
-                ensure!(
-                    !twice || text == ask("once more: ")?,
-                    WrongInput("the two passphrases differ".into())
-                );
-                text
-            }
-        };
-        let line = text
-            .trim_start_matches('\u{feff}')
-            .lines()
-            .next()
-            .unwrap_or_default();
-        ensure!(
-            !line.is_empty(),
-            WrongInput("the passphrase is empty".into())
-        );
-        Ok(Zeroizing::new(line.nfc().collect()))
+    fn passphrase(&self, twice: bool) -> anyhow::Result<Passphrase> {
+        let instead = "--passphrase-file or TOM_PASSPHRASE";
+        match &self.passphrase_file {
+            Some(file) => Passphrase::from_file(file),
+            None => Passphrase::from_environment()
+                .unwrap_or_else(|| Passphrase::ask("the backup's passphrase: ", twice, instead)),
+        }
     }
 }
 
-fn derive_key(passphrase: &str, salt: &Salt) -> anyhow::Result<Zeroizing<Key>> {
-    let mut key = Zeroizing::new([0; 32]);
-    Params::new(ARGON2_KIB, ARGON2_PASSES, ARGON2_LANES, None)
-        .map(|params| Argon2::new(Algorithm::Argon2id, Version::V0x13, params))
-        .and_then(|argon| argon.hash_password_into(passphrase.as_bytes(), salt, &mut *key))
-        .map_err(|error| anyhow!("cannot derive the key: {error}"))?;
-    Ok(key)
-}
-
-fn seal(files: &Files, passphrase: &str) -> anyhow::Result<Vec<u8>> {
+fn seal(files: &Files, passphrase: &Passphrase) -> anyhow::Result<Vec<u8>> {
     let salt = tom_host::random()?;
     let nonce = tom_host::random()?;
-    let key = derive_key(passphrase, &salt)?;
+    let key = passphrase.derive_key(&salt)?;
     let backup = sealed::seal(files, &key, &salt, &nonce);
     backup
         .filter(|backup| backup.len() as u64 <= MAX_LEN)
@@ -131,7 +95,11 @@ fn unseal(
 pub(crate) fn save(common: &Common, args: &BackupArgs) -> anyhow::Result<u8> {
     let dir = common.dir()?;
     let mut files = Files::new();
-    let identity = tom::Identity::load(&dir.join(IDENTITY))?;
+    let unlocked = lock::identity_text(common)?;
+    let identity = match &unlocked {
+        Some(text) => tom::Identity::parse(text),
+        None => tom::Identity::load(&dir.join(IDENTITY))?,
+    };
     let identity =
         identity.with_context(|| format!("there is no identity in {}", dir.display()))?;
     let exists = WrongInput(format!(
@@ -143,13 +111,18 @@ pub(crate) fn save(common: &Common, args: &BackupArgs) -> anyhow::Result<u8> {
     let passphrase = args.passphrase(true)?;
     // A running node replaces each of them at once, so every one is whole.
     for name in FILES {
-        match std::fs::read(dir.join(name)) {
+        match tom::folder::read(&dir.join(name)) {
             Ok(bytes) => {
                 files.insert(name.into(), say::hex(&bytes));
             }
             Err(error) if error.kind() == io::ErrorKind::NotFound => {}
             Err(error) => return Err(failed("read", &dir.join(name))(error)),
         }
+    }
+    if let Some(text) = &unlocked {
+        // A backup needs no passphrase but its own.
+        files.insert(IDENTITY.into(), say::hex(text.as_bytes()));
+        files.insert(LOCKED.into(), String::new());
     }
     let decisions = tom::store::export_decisions(&store(&dir), &identity.address())?;
     files.insert(DECISIONS.into(), say::hex(&decisions));
@@ -201,7 +174,10 @@ pub(crate) fn restore(common: &Common, args: &BackupArgs) -> anyhow::Result<u8> 
             dir.display()
         );
     }
-    let files = unseal(&backup, |salt| derive_key(&args.passphrase(false)?, salt))?;
+    let mut passphrase = None;
+    let files = unseal(&backup, |salt| {
+        passphrase.insert(args.passphrase(false)?).derive_key(salt)
+    })?;
     tom::private_dir(&dir).map_err(failed("make", &dir))?;
     let address = address_in(&files)?;
     let decisions = files.get(DECISIONS).map_or("", String::as_str);
@@ -216,6 +192,12 @@ pub(crate) fn restore(common: &Common, args: &BackupArgs) -> anyhow::Result<u8> 
             let bytes = Zeroizing::new(say::unhex(hex).map_err(WrongInput)?);
             write_new(&path, &bytes)?;
         }
+    }
+    if let Some(passphrase) = passphrase.filter(|_| files.contains_key(LOCKED)) {
+        lock::lock(common, &passphrase)
+            .context("the folder is restored, but still needs `tom lock`")?;
+        let text = "the folder is locked again, now with the backup's passphrase";
+        say::note(common.json, json!({ "locked": true }), text);
     }
     let missing = if files.contains_key(DECISIONS) {
         "what you blocked, revoked or closed after this backup is not in it"

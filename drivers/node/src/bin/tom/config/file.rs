@@ -91,7 +91,7 @@ impl ConfigFile {
             text: None,
             changed: false,
         };
-        match std::fs::read(&file.path) {
+        match tom::folder::read(&file.path) {
             Ok(bytes) => {
                 file.text =
                     Some(decode(&bytes).map_err(|line| file.wrong(line, "save it as UTF-8"))?)
@@ -224,9 +224,9 @@ impl ConfigFile {
         // Replace a symlink's target, not the symlink.
         let path = std::fs::canonicalize(&self.path).unwrap_or_else(|_| self.path.clone());
         match &self.text {
-            Some(text) if self.changed => tom_host::replace(&path, text),
+            Some(text) if self.changed => tom::folder::replace(&path, text),
             Some(_) => Ok(()),
-            None => tom_host::replace(&path, &template(command)),
+            None => tom::folder::replace(&path, &template(command)),
         }
     }
 }

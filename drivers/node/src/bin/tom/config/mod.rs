@@ -187,7 +187,7 @@ fn in_force(matches: &ArgMatches, entries: &[Entry]) -> InForce {
 pub(crate) fn record(common: &Common, InForce(settings): &InForce) -> anyhow::Result<()> {
     let dir = common.dir()?;
     let _only_for_tom_config =
-        tom_host::replace(&dir.join(RUNNING), &serde_json::to_string(settings)?);
+        tom::folder::replace(&dir.join(RUNNING), &serde_json::to_string(settings)?);
     let is_lasting = |setting: &&Setting| {
         LASTING.contains(&&*setting.option)
             && (setting.option != "advertise" || setting.value == ["none"])
@@ -235,7 +235,7 @@ fn of_running_node(dir: &Path) -> Option<Vec<Setting>> {
     if !tom::local_api::is_served(dir) {
         return None;
     }
-    let text = std::fs::read(dir.join(RUNNING)).ok()?;
+    let text = tom::folder::read(&dir.join(RUNNING)).ok()?;
     serde_json::from_slice(&text).ok()
 }
 

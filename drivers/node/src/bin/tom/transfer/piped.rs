@@ -22,6 +22,10 @@ fn root(common: &Common) -> anyhow::Result<PathBuf> {
 
 /// Makes a private folder for one copy, and returns its whole path.
 pub(super) fn folder(common: &Common, name: &str) -> anyhow::Result<String> {
+    ensure!(
+        crate::lock::locked_identity(&common.dir()?)?.is_none(),
+        WrongInput("a pipe would leave a readable copy in the locked data folder; name a file or a folder instead".into())
+    );
     let folder = root(common)?.join(name);
     tom_host::private_dir(&folder).map_err(|error| unusable(&folder, &error))?;
     whole(&folder)

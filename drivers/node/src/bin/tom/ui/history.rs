@@ -84,7 +84,7 @@ impl History {
     }
 
     fn read(&mut self) -> anyhow::Result<()> {
-        let bytes = match fs::read(&self.path) {
+        let bytes = match tom::folder::read(&self.path) {
             Err(error) if error.kind() == ErrorKind::NotFound => return Ok(()),
             other => other?,
         };
@@ -116,7 +116,7 @@ impl History {
             .chain(&self.entries)
             .map(line)
             .collect();
-        tom_host::replace(&self.path, &text)?;
+        tom::folder::replace(&self.path, &text)?;
         tom_host::sync_dir(&self.path)?;
         self.file = Some(File::options().append(true).open(&self.path)?);
         self.needs_rewrite = false;
@@ -130,12 +130,10 @@ impl History {
         self.appended += unsaved.len();
         let result = match &mut self.file {
             Some(_) if self.needs_rewrite || self.appended > MAX_BYTES => self.rewrite(),
-            Some(file) if !unsaved.is_empty() => {
-                let written = file.write_all(unsaved.as_bytes());
-                written
-                    .and_then(|()| tom_host::sync_data(file))
-                    .map_err(Into::into)
-            }
+            Some(file) if !unsaved.is_empty() => tom::folder::encode(&self.path, &unsaved)
+                .and_then(|lines| file.write_all(lines.as_bytes()))
+                .and_then(|()| tom_host::sync_data(file))
+                .map_err(Into::into),
             _ => Ok(()),
         };
         if result.is_err() {

@@ -57,7 +57,7 @@ const BATCH: usize = 64;
 #[derive(Debug, Args)]
 #[command(
     after_help = "F1 lists the keys and commands. Conversations are kept in the file `history` of the data directory, \
-                  not encrypted. It holds 8 MB, of which strangers get 1 MB; then the longest conversation loses its \
+                  encrypted only after `tom lock`. It holds 8 MB, of which strangers get 1 MB; then the longest conversation loses its \
                   oldest messages, but never a contact's unread ones. `/history off` deletes it and keeps none from then on.\n\n\
                   Without a history, messages that were never on the screen are printed when you quit. If the terminal \
                   is closed instead, they stay with the node, except the oldest of strangers once 256 are held."

@@ -149,3 +149,26 @@ fn somebody_stays_answered_when_the_answer_is_trimmed() {
     assert_eq!(Vec::from_iter(history.unanswered()), ["eve"]);
     fs::remove_dir_all(dir).unwrap();
 }
+
+#[test]
+fn in_a_locked_folder_it_is_rewritten_and_appended_to_without_showing_a_word() {
+    let dir = folder("locked");
+    let passphrase = tom::folder::PassphraseKey::new([1; 16], &[1; 32]);
+    let mut history = History::open(&dir, true).unwrap();
+    history.add(entry("annabelle", 0, 20));
+    history.save().unwrap();
+    let refusal = tom::folder::lock(&dir, &passphrase).unwrap_err();
+    assert!(refusal.to_string().contains("`tom ui`"), "{refusal}");
+    drop(history);
+
+    tom::folder::lock(&dir, &passphrase).unwrap();
+    for id in 1..3 {
+        let mut history = History::open(&dir, true).unwrap();
+        assert_eq!(history.entries().len(), id);
+        history.add(entry("annabelle", id, 20));
+        history.save().unwrap();
+        let file = fs::read_to_string(&history.path).unwrap();
+        assert!(!file.contains("annabelle") && !file.contains("xxx"));
+    }
+    fs::remove_dir_all(dir).unwrap();
+}

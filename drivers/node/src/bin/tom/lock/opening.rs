@@ -1,0 +1,179 @@
+//! How a command gets into a locked folder: with the running node's help, or else with the passphrase.
+//!
+//! That happens before the command does anything else, so that no prompt lands in a window or holds up a node.
+
+use std::io::{self, IsTerminal};
+use std::path::Path;
+
+use anyhow::{anyhow, ensure};
+use serde_json::json;
+use tom::flavour::ROUTER;
+use tom::folder::{self, LockError, LockedIdentity, PassphraseKey};
+use zeroize::Zeroizing;
+
+use super::key_socket;
+use crate::passphrase::Passphrase;
+use crate::{Cli, Common, WrongInput, say};
+
+const OTHER_WAYS: &str = "--unlock-command, TOM_UNLOCK_COMMAND or TOM_PASSPHRASE";
+/// These need nothing that is locked, or open the folder themselves.
+const NEED_NO_KEY: [&str; 10] = [
+    "backup",
+    "completions",
+    "decode",
+    "demo",
+    "demo-cable",
+    "id",
+    "lock",
+    "man-pages",
+    "restore",
+    "stop",
+];
+
+/// Where a folder's passphrase may come from.
+pub(super) struct Source<'a> {
+    pub(super) common: &'a Common,
+    pub(super) file: Option<&'a Path>,
+    pub(super) may_ask: bool,
+}
+
+/// What the right passphrase gives.
+pub(super) struct Opened {
+    pub(super) key: PassphraseKey,
+    identity_text: Zeroizing<String>,
+}
+
+/// Without a terminal on stderr, a prompt would wait where nobody looks.
+pub(super) fn ensure_terminal(why: &str, instead: &str) -> anyhow::Result<()> {
+    ensure!(
+        io::stderr().is_terminal(),
+        WrongInput(format!(
+            "{why}, and there is no terminal to ask at; give {instead}"
+        ))
+    );
+    Ok(())
+}
+
+impl<'a> Source<'a> {
+    const fn new(common: &'a Common, may_ask: bool) -> Self {
+        Self {
+            common,
+            file: None,
+            may_ask,
+        }
+    }
+
+    fn given(&self) -> Option<anyhow::Result<Passphrase>> {
+        match (self.file, &self.common.unlock_command) {
+            (Some(file), _) => Some(Passphrase::from_file(file)),
+            (None, Some(command)) => Some(Passphrase::from_command(command, self.common.json)),
+            (None, None) => Passphrase::from_environment(),
+        }
+    }
+
+    /// The passphrase for a folder that has none yet.
+    pub(super) fn choose(&self) -> anyhow::Result<Passphrase> {
+        self.given().unwrap_or_else(|| {
+            ensure_terminal("this needs a passphrase", OTHER_WAYS)?;
+            Passphrase::ask("new passphrase: ", true, OTHER_WAYS)
+        })
+    }
+
+    /// Lets this process use the whole folder.
+    pub(super) fn open(&self, dir: &Path, locked: &LockedIdentity) -> anyhow::Result<Opened> {
+        let passphrase = self.given().unwrap_or_else(|| {
+            let why = format!("{} is locked", dir.display());
+            ensure!(
+                self.may_ask,
+                WrongInput(format!(
+                    "{why}; start `tom node` first, or give {OTHER_WAYS}"
+                ))
+            );
+            ensure_terminal(&why, OTHER_WAYS)?;
+            let prompt = format!("passphrase of {}: ", dir.display());
+            Passphrase::ask(&prompt, false, OTHER_WAYS)
+        })?;
+        let salt = locked.salt();
+        let key = PassphraseKey::new(salt, &*passphrase.derive_key(&salt)?);
+        let wrong = || WrongInput(LockError::WrongPassphrase.to_string());
+        let identity_text = locked.open(&key).ok_or_else(wrong)?;
+        Ok(Opened { key, identity_text })
+    }
+
+    /// Lets this process use at least the files besides identity and store.
+    pub(super) fn open_files(&self, dir: &Path, locked: &LockedIdentity) -> anyhow::Result<()> {
+        if !key_socket::fetch(dir).is_some_and(|key| locked.open_files(&key)) {
+            self.open(dir, locked)?;
+        }
+        Ok(())
+    }
+}
+
+/// `None`: the folder is not locked.
+pub(crate) fn locked_identity(dir: &Path) -> anyhow::Result<Option<LockedIdentity>> {
+    match LockedIdentity::of(dir) {
+        Err(error) if error.kind() == io::ErrorKind::InvalidData => Err(anyhow!(
+            "cannot use {}: {error}; restore it from a backup",
+            dir.display()
+        )),
+        // Whatever needs an unreadable identity says so itself.
+        found => Ok(found.unwrap_or_default()),
+    }
+}
+
+/// Opens the data folder for a command, if it is locked and the command needs it.
+pub(crate) fn open_for(cli: &Cli, given: &clap::ArgMatches) -> anyhow::Result<()> {
+    let (Some((name, own)), Ok(dir)) = (given.subcommand(), cli.common.dir()) else {
+        return Ok(());
+    };
+    let needs_key = match name {
+        "service" => own.subcommand_name() == Some("install"),
+        "status" => cli.common.api_file.is_some() || tom::local_api::is_served(&dir),
+        _ => !NEED_NO_KEY.contains(&name),
+    };
+    if needs_key && let Some(locked) = locked_identity(&dir)? {
+        // An assistant's window may hide the terminal that it has left to its servers.
+        let may_ask = name != "mcp";
+        Source::new(&cli.common, may_ask).open_files(&dir, &locked)?;
+    }
+    Ok(())
+}
+
+/// Opens the whole folder for a command that was about to use a node which has ended since. It is too late to ask.
+pub(crate) fn open_for_node(common: &Common) -> anyhow::Result<()> {
+    let dir = common.dir()?;
+    if !ROUTER
+        && let Some(locked) = locked_identity(&dir)?
+        && locked.identity().is_none()
+    {
+        Source::new(common, false).open(&dir, &locked)?;
+    }
+    Ok(())
+}
+
+/// Opens the whole folder, and returns its identity file as it is without a lock. `None`: it is not locked.
+pub(crate) fn identity_text(common: &Common) -> anyhow::Result<Option<Zeroizing<String>>> {
+    let dir = common.dir()?;
+    let Some(locked) = locked_identity(&dir)? else {
+        return Ok(None);
+    };
+    let opened = Source::new(common, true).open(&dir, &locked)?;
+    Ok(Some(opened.identity_text))
+}
+
+/// Encrypts what is left in the clear, if this command has been given the passphrase.
+pub(crate) fn finish(common: &Common) {
+    let Ok(dir) = common.dir() else { return };
+    let locked = LockedIdentity::of(&dir).unwrap_or_default();
+    if locked.and_then(|locked| locked.identity()).is_none() {
+        return;
+    }
+    match folder::finish(&dir) {
+        // A running node has files that only look left over.
+        Ok(()) | Err(LockError::InUse(_)) => {}
+        Err(error) => {
+            let text = format!("a part of the folder is not locked: {error}");
+            say::note(common.json, json!({ "locked": "partly" }), &text);
+        }
+    }
+}

@@ -1,0 +1,120 @@
+//! The store of a locked folder. Its files keep their formats, but each cipher also depends on a secret of the folder.
+//!
+//! So locking is a renewal: it is as safe against a power cut, and no key that was ever on the disk opens later
+//! records.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::{fs, io};
+
+use tom_core::crypto::{Key, Suite, Tom1};
+use tom_core::identity::PublicKey;
+
+use super::cipher::Cipher;
+use super::decisions::SecondCopy;
+use super::files::{Files, Location, PUT_BACK};
+use super::keys::Keys;
+use super::log::aside;
+use super::log::head::{Condition, Head};
+use super::record::Kept;
+use super::refusal::failed;
+use crate::error::Error;
+use crate::flavour::ROUTER;
+
+/// Whether a file needs its folder's key.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Form {
+    Plain,
+    Locked,
+}
+
+/// How the keys of one store become ciphers.
+pub(super) struct Binding {
+    /// `None`: the folder is not locked.
+    secret: Option<Key>,
+}
+
+impl Binding {
+    /// Fails if the store's folder is locked, and this process has not opened it.
+    pub(super) fn of(store: &Path) -> io::Result<Self> {
+        let secret = crate::folder::store_secret(store)?;
+        Ok(Self { secret })
+    }
+
+    /// The cipher of a file in this form. A folder that is not locked has only one.
+    pub(super) fn cipher(&self, key: &[u8; 32], form: Form) -> Cipher {
+        match &self.secret {
+            Some(secret) if form == Form::Locked && !ROUTER => {
+                let bound = Key::new(Tom1::hmac(secret.as_bytes(), &[key]));
+                Cipher::new(bound.as_bytes())
+            }
+            Some(_) | None => Cipher::new(key),
+        }
+    }
+
+    /// The forms that a file can have. A power cut may leave a plain one in a locked folder.
+    pub(super) const fn forms(&self) -> &'static [Form] {
+        if self.secret.is_some() && !ROUTER {
+            &[Form::Locked, Form::Plain]
+        } else {
+            &[Form::Plain]
+        }
+    }
+
+    /// The cipher of this key that has this id.
+    pub(super) fn find(&self, key: &[u8; 32], id: &[u8]) -> Option<Cipher> {
+        let mut ciphers = self.forms().iter().map(|form| self.cipher(key, *form));
+        ciphers.find(|cipher| cipher.id == id)
+    }
+}
+
+/// Whether both files are missing or have this form, and no renewal has left a file behind. A node may be running.
+pub(crate) fn has_form(store: &Path, owner: &PublicKey, form: Form) -> bool {
+    let Ok(binding) = Binding::of(store) else {
+        return false;
+    };
+    let is_under = |path: &Path, keys: &[[u8; 32]]| {
+        let condition = fs::File::open(path).and_then(|file| Head::examine(&file, owner));
+        let fits = match condition {
+            Ok(Condition::Whole(head)) => {
+                let mut ciphers = keys.iter().map(|key| binding.cipher(key, form));
+                ciphers.any(|cipher| cipher.id == head.key)
+            }
+            Ok(Condition::Damaged | Condition::Foreign | Condition::Unknown) => false,
+            Err(error) => error.kind() == io::ErrorKind::NotFound,
+        };
+        fits && !aside(path).exists()
+    };
+    let second = SecondCopy::beside(store, owner);
+    is_under(store, &Keys::stored(store).unwrap_or_default())
+        && is_under(second.path(), &[*owner.as_bytes()])
+}
+
+/// Writes the store of a locked folder anew in this form.
+pub(crate) fn convert(store: &Path, owner: &PublicKey, form: Form) -> Result<(), Error> {
+    if has_form(store, owner, form) {
+        return Ok(());
+    }
+    let location = Location {
+        path: store.into(),
+        owner: *owner,
+        has_file: store.exists(),
+    };
+    let mut files = Files::open(&location)?;
+    for damage in &files.damage {
+        tracing::warn!("the store {} {damage}", store.display());
+    }
+    let mut changes = BTreeMap::new();
+    if files.is_a_copy() {
+        // Opening has made it the original, but the next node must still know.
+        changes.insert(PUT_BACK, Some(Kept::lasting(Vec::new())));
+    }
+    files.set_form(form);
+    let renewed = files.write(&mut changes).and_then(|()| files.renew());
+    renewed.map_err(|error| failed(store, &error))?;
+    for path in [store, SecondCopy::beside(store, owner).path()] {
+        let _usually_absent = fs::remove_file(aside(path));
+    }
+    files.close();
+    Ok(())
+}
