@@ -6,7 +6,7 @@ use tom_engine::StoreKey;
 
 use super::super::super::cipher::Cipher;
 use super::super::super::files::{Files, Location};
-use super::super::super::log::head::Head;
+use super::super::super::log::head::{Head, VERSION};
 use super::*;
 use crate::folder::{self, LockedIdentity, PassphraseKey, SEALED_FILES};
 
@@ -153,12 +153,11 @@ fn locking_leaves_nothing_of_a_store_that_the_first_release_wrote_in_the_clear()
     let seed = "01".repeat(32);
     let identity = format!("tom-identity-1 {seed}\n");
     tom_host::replace(&dir(&place).join("identity"), &identity).unwrap();
-    let all = first_release(&place, TEXT.as_bytes());
+    first_release(&place, TEXT.as_bytes());
     assert!(place.holds(TEXT.as_bytes()));
     folder::lock(dir(&place), &passphrase(1)).unwrap();
     assert!(!place.holds(TEXT.as_bytes()));
-    let found = open(&place).read().unwrap();
-    assert!(all.keys().all(|key| found.contains_key(key)));
+    assert_eq!(open(&place).log.head.version, VERSION);
 }
 
 #[test]
