@@ -82,6 +82,9 @@ pub struct TransportConfig {
     pub rest_interval: Option<Span>,
     /// Where the driver dials over TCP if UDP stays silent. Default: nowhere.
     pub tcp: TcpFallback,
+    /// Whether the driver dials through a proxy. The engine then takes only public addresses from other nodes, and its
+    /// invites name only relays. Spec: link-noise, "Through a proxy".
+    pub proxied: bool,
 }
 
 impl Default for TransportConfig {
@@ -91,6 +94,7 @@ impl Default for TransportConfig {
             max_kept: 256,
             rest_interval: None,
             tcp: TcpFallback::Off,
+            proxied: false,
         }
     }
 }

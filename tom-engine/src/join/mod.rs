@@ -148,6 +148,12 @@ impl<K: Keys> Network<K> {
             .iter()
             .chain(others.map(|peer| &peer.key))
             .map(|key| {
+                // Behind a proxy the name may be the only way there, so no address may push it out.
+                if self.is_proxied
+                    && let Some(named) = self.seeker.host_of(key)
+                {
+                    return named;
+                }
                 let seen_at = |dialed: bool| {
                     let links = self.links().map(|(_, link)| link);
                     let links =
@@ -158,6 +164,7 @@ impl<K: Keys> Network<K> {
                 let advertised = records.flat_map(|peer| peer.addresses.as_slice());
                 let advertised = advertised.map(|at| SocketAddr::from(*at));
                 let advertised = advertised.filter(|at| may_be_dialled(*at, loopback));
+                let advertised = advertised.filter(|at| !self.is_proxied || self.may_dial(*at));
                 let addrs: Vec<_> = seen_at(true)
                     .chain(advertised)
                     .chain(seen_at(false))

@@ -15,7 +15,7 @@ use super::packets::NoiseLinks;
 use super::rest::Rest;
 use super::tcp::Schedule;
 use crate::Config;
-use crate::address::may_be_dialled;
+use crate::address::{AddressKind, may_be_dialled};
 use crate::base::Base;
 use crate::invite::OwnPlaces;
 use crate::join::Seeker;
@@ -45,6 +45,7 @@ pub(crate) struct Network<K> {
     /// What contacts are told, once the driver has said it.
     pub(crate) candidates: Option<Vec<SocketAddr>>,
     loopback_when_local: bool,
+    pub(crate) is_proxied: bool,
     /// The peers that it remembers are a record like any other.
     pub(crate) stores_peers: bool,
     /// Datagrams are dropped, and so are sent again.
@@ -59,6 +60,13 @@ impl<K: Keys> Network<K> {
         let noise = config
             .noise
             .map(|links| NoiseLinks::new(keys, links, config.fragments, is_open, seed, now));
+        let is_proxied = config.transport.is_some_and(|transport| transport.proxied);
+        // Like a tab, such a node is reached only through its relays.
+        let hosts = if is_proxied {
+            [crate::web::NO_HOST.into()].into()
+        } else {
+            config.join.hosts.clone()
+        };
         Self {
             links: Links::default(),
             noise,
@@ -69,7 +77,7 @@ impl<K: Keys> Network<K> {
                     .transport
                     .and_then(|transport| transport.rest_interval),
             ),
-            own_places: OwnPlaces::new(config.join.hosts.clone()),
+            own_places: OwnPlaces::new(hosts),
             seeker: Seeker::new(
                 base.address(),
                 is_open,
@@ -79,6 +87,7 @@ impl<K: Keys> Network<K> {
             ),
             candidates: None,
             loopback_when_local: config.loopback_when_local && is_open,
+            is_proxied,
             stores_peers: config.stores_peers && base.node.settings().durable,
             is_paused: false,
             tamperer: None,
@@ -91,6 +100,10 @@ impl<K: Keys> Network<K> {
 
     /// Whether an address that another node has named is safe to dial.
     pub(crate) fn may_dial(&self, addr: SocketAddr) -> bool {
+        if self.is_proxied {
+            // Any other address would be in the proxy's own network. Spec NLK-52.
+            return may_be_dialled(addr, false) && AddressKind::of(addr.ip()).is_public();
+        }
         let advertises_loopback = self.candidates().iter().any(|own| own.ip().is_loopback());
         // A node that tells nobody its addresses still has to find others on this machine.
         let is_local = self.loopback_when_local && self.links.all_on_loopback();

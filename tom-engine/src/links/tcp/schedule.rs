@@ -59,6 +59,14 @@ struct Wanted {
 }
 
 impl Wanted {
+    /// An invite's host name and its IP addresses are dialled separately, and the later must not displace the earlier.
+    fn add_candidates(&mut self, newer: &[SocketAddr]) {
+        let mut all = newer.to_vec();
+        let earlier = self.candidates.iter().filter(|at| !newer.contains(at));
+        all.extend(earlier.take(tom_core::wire::MAX_CANDIDATES));
+        self.candidates = all;
+    }
+
     fn wait(&mut self, now: Instant) {
         self.state = State::Waiting(now.plus(self.pause));
         self.pause = self.pause.times(2).min(TCP_LONGEST);
@@ -103,7 +111,9 @@ impl Schedule {
         kept: bool,
     ) {
         if let Some(known) = self.wanted.get_mut(&peer) {
-            if kept || !known.kept {
+            if !kept && !known.kept && matches!(known.state, State::Waiting(_)) {
+                known.add_candidates(candidates);
+            } else if kept || !known.kept {
                 known.candidates = candidates.to_vec();
                 known.kept = kept;
             }

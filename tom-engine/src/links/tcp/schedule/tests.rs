@@ -68,6 +68,16 @@ fn while_udp_works_only_kept_peers_get_tcp() {
 }
 
 #[test]
+fn two_dials_that_wait_together_try_the_addresses_of_both() {
+    let mut schedule = Schedule::new(TcpFallback::Public);
+    let other = SocketAddr::new(public().ip(), 4_500);
+    schedule.want(ms(0), peer(0), &[public()], false);
+    schedule.want(ms(1), peer(0), &[other], false);
+    let both = Dial::Tcp(peer(0), [other, public()].into());
+    assert_eq!(schedule.next(ms(500)), Some(both));
+}
+
+#[test]
 fn a_stream_that_comes_after_udp_is_not_used() {
     for kept in [false, true] {
         let mut schedule = dialling(kept);
