@@ -4,6 +4,7 @@ mod connectivity;
 mod discovery;
 pub(crate) mod identity;
 mod links;
+mod proxy;
 mod start;
 mod tcp;
 
@@ -66,6 +67,7 @@ pub struct Builder {
     noise: Option<SocketAddr>,
     noise_beside_quic: bool,
     tcp: tcp::TcpSettings,
+    proxy: proxy::Choice,
     adversary: Option<Adversary>,
     #[cfg(feature = "tape")]
     tape: Option<(PathBuf, usize)>,
@@ -122,6 +124,7 @@ impl Default for Builder {
             noise: None,
             noise_beside_quic: true,
             tcp: tcp::TcpSettings::default(),
+            proxy: proxy::Choice::AsSaved,
             adversary: None,
             #[cfg(feature = "tape")]
             tape: None,

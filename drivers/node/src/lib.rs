@@ -259,6 +259,7 @@
 // | `store` | what survives the process |
 // | `pump` | the one task that drives the engine |
 // | `media` | what links run over: QUIC, Noise, or both |
+// | `proxy` | the address of a SOCKS proxy |
 // | `flavour` | what a build for routers leaves out |
 // | `legacy` | the first release's closed types, as a layer over their successors |
 // | `tape` | the flight recorder |
@@ -284,6 +285,7 @@ mod media;
 mod message;
 #[cfg(feature = "names")]
 pub mod names;
+mod proxy;
 mod pump;
 mod sending;
 mod status;
@@ -302,6 +304,7 @@ pub use event::{ApiEvents, Broadcast, Broadcasts, Event, Events};
 pub use legacy::*;
 pub use media::{LinkTransport, TcpFallback, TransportKind};
 pub use message::{Held, Message, Messages, Relay};
+pub use proxy::Proxy;
 pub use sending::{Delivery, Sending};
 pub use status::{LinkStatus, ModemHealth, RadioStatus, Report, StoreHealth, Waiting};
 

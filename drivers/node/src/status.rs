@@ -33,6 +33,11 @@ pub struct Report {
     pub transports: Vec<crate::LinkTransport>,
     /// The addresses at which the node [accepts links over TCP and WebSocket](crate::Builder::offer_tcp).
     pub tcp: Vec<SocketAddr>,
+    /// The [proxy](crate::Builder::proxy) through which all links go. With one, `listen` is `0.0.0.0:0`, and so is the
+    /// address of a neighbour that was dialled by name.
+    pub proxy: Option<crate::Proxy>,
+    /// Whether the proxy itself failed when it was last tried.
+    pub proxy_fails: bool,
     /// The addresses at which the node tells others to dial it.
     pub candidates: Vec<SocketAddr>,
     /// The node's NAT, port mapping and IPv6 connectivity.

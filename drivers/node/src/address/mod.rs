@@ -65,6 +65,10 @@ impl Addresses {
 
     /// Reads the routes again: they can change while the addresses stay. `moved`: the network may be another one.
     pub(crate) fn update(&mut self, own: &[IpAddr], moved: bool) {
+        // A node behind a proxy has no socket, and must not ask the resolver about NAT64.
+        if self.sockets.is_empty() {
+            return;
+        }
         self.interfaces = Interfaces::read(own);
         if !self.needs_nat64() {
             self.nat64 = None;

@@ -2,15 +2,41 @@
 
 use std::io;
 use std::net::SocketAddr;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use tom_engine::Contacts;
 use tom_host::replace;
 
-use crate::{Address, Peer};
+use crate::{Address, AddressKind, Peer};
 
 /// A longer file is not a peer cache.
 const MAX_LEN: u64 = 64 << 10;
+/// Begins each line that a node behind a proxy writes. Earlier releases skip such a line, and so do not dial directly.
+const PROXIED: &str = "proxied ";
+
+fn read(path: &Path) -> String {
+    let short = std::fs::metadata(path).is_ok_and(|about| about.len() <= MAX_LEN);
+    let bytes = short.then(|| std::fs::read(path).ok()).flatten();
+    String::from_utf8_lossy(&bytes.unwrap_or_default()).into_owned()
+}
+
+/// A line without the addresses that a proxy would look for in its own network. `None` if no place is left.
+fn without_private_addresses(line: &str) -> Option<String> {
+    let Ok(mut peer) = Peer::parse(line) else {
+        return Some(line.into());
+    };
+    let is_private = |place: &str| {
+        let addr = place.parse::<SocketAddr>();
+        addr.is_ok_and(|addr| !AddressKind::of(addr.ip()).is_public())
+    };
+    let places: Vec<&str> = peer
+        .place
+        .split(',')
+        .filter(|place| !is_private(place))
+        .collect();
+    peer.place = places.join(",");
+    (!peer.place.is_empty()).then(|| peer.to_string())
+}
 
 /// Peers of earlier runs, and the file they are kept in.
 #[derive(Debug)]
@@ -19,6 +45,7 @@ pub struct Cache {
     pub(crate) contacts: Contacts,
     /// What the file should hold, and does not yet.
     pub(crate) unsaved: Option<String>,
+    is_proxied: bool,
 }
 
 impl Cache {
@@ -26,12 +53,29 @@ impl Cache {
     #[must_use]
     pub fn open(path: impl Into<PathBuf>) -> Self {
         let path = path.into();
-        let short = std::fs::metadata(&path).is_ok_and(|about| about.len() <= MAX_LEN);
-        let bytes = short.then(|| std::fs::read(&path).ok()).flatten();
+        Self {
+            contacts: Contacts::parse(&read(&path).replace(PROXIED, "")),
+            path,
+            unsaved: None,
+            is_proxied: false,
+        }
+    }
+
+    /// A private address from a run without the proxy may be another node's claim, so it is dropped. Spec NLK-52.
+    pub(crate) fn open_behind_proxy(path: PathBuf) -> Self {
+        let stored = read(&path);
+        let usable = |line: &str| match line.strip_prefix(PROXIED) {
+            Some(checked) => Some(checked.to_owned()),
+            None => without_private_addresses(line),
+        };
+        let lines: Vec<String> = stored.lines().filter_map(usable).collect();
+        let text = lines.join("\n");
+        let is_marked = stored.lines().all(|line| line.starts_with(PROXIED));
         Self {
             path,
-            contacts: Contacts::parse(&String::from_utf8_lossy(&bytes.unwrap_or_default())),
-            unsaved: None,
+            contacts: Contacts::parse(&text),
+            unsaved: (!is_marked).then_some(text),
+            is_proxied: true,
         }
     }
 
@@ -53,8 +97,13 @@ impl Cache {
     /// The file cannot be written. The old one remains.
     pub fn save(&mut self) -> io::Result<()> {
         self.unsaved = self.contacts.take_changed().or(self.unsaved.take());
-        if let Some(text) = &self.unsaved {
-            replace(&self.path, text)?;
+        match &self.unsaved {
+            Some(text) if self.is_proxied => {
+                let marked = text.lines().map(|line| format!("{PROXIED}{line}\n"));
+                replace(&self.path, &marked.collect::<String>())?;
+            }
+            Some(text) => replace(&self.path, text)?,
+            None => {}
         }
         self.unsaved = None;
         Ok(())
@@ -118,6 +167,32 @@ mod tests {
         bytes[in_last_line] ^= 0x80;
         std::fs::write(&file.0, bytes).unwrap();
         assert_eq!(Cache::open(&file.0).peers(), &cache.peers()[..1]);
+    }
+
+    #[test]
+    fn behind_a_proxy_earlier_private_addresses_go_and_old_releases_find_nobody() {
+        let file = File::new("proxied");
+        let private = SocketAddr::from(([192, 168, 1, 1], 4433));
+        let mut direct = Cache::open(&file.0);
+        direct.remember(&[
+            (somebody(1), vec![private, at(1)[0]]),
+            (somebody(2), vec![private]),
+        ]);
+        direct.save().unwrap();
+
+        let mut proxied = Cache::open_behind_proxy(file.0.clone());
+        assert_eq!(proxied.peers(), [Peer::at(somebody(1), &at(1))]);
+        proxied.save().unwrap();
+        assert_eq!(Contacts::parse(&read(&file.0)).peers(), []);
+
+        // The engine now remembers a private address only if the user has named it.
+        proxied.remember(&[(somebody(3), vec![private])]);
+        proxied.save().unwrap();
+        assert_eq!(
+            Cache::open_behind_proxy(file.0.clone()).peers(),
+            proxied.peers()
+        );
+        assert_eq!(Cache::open(&file.0).peers(), proxied.peers());
     }
 
     #[test]

@@ -53,7 +53,7 @@ use tom_engine::JoinConfig;
 use crate::Peer;
 pub use cache::Cache;
 use lan::Lan;
-pub(crate) use resolve::resolve;
+pub(crate) use resolve::{BY_NAME, leave_to_proxy, resolve};
 use seeds::SeedFile;
 
 /// When to look for nodes in the local network, and to be found there.
@@ -87,6 +87,8 @@ pub(crate) struct Sources {
     pub(crate) roaming: bool,
     /// This machine's host names, with or without a port.
     pub(crate) hosts: Vec<String>,
+    /// Everybody is dialled through a proxy.
+    pub(crate) proxied: bool,
     /// Use the DHT.
     pub(crate) public: bool,
     #[cfg(feature = "dht")]
@@ -117,9 +119,16 @@ impl Bootstrap {
     /// Opens the sources, and returns what the engine must know of them. `local` is where the socket is bound.
     pub(crate) fn open(sources: Sources, own: PublicKey, local: SocketAddr) -> (Self, JoinConfig) {
         let file = |name: &str| sources.data.as_ref().map(|dir| dir.join(name));
+        let open_cache = |path: PathBuf| {
+            if sources.proxied && !crate::flavour::ROUTER {
+                Cache::open_behind_proxy(path)
+            } else {
+                Cache::open(path)
+            }
+        };
         let mut bootstrap = Self {
             seeds: file("seeds").map(SeedFile::new),
-            cache: file("peers").map(Cache::open),
+            cache: file("peers").map(open_cache),
             invited: file("invited"),
             expects_callers: sources.public || file("invited").is_some_and(|file| file.exists()),
             ..Self::default()

@@ -106,7 +106,9 @@ impl Builder {
         if self.store.is_some() {
             return Err(Error::IdentityInUse(users));
         }
-        if let (Some(running), Some(port)) = (Identity::load(&users)?, port::current(&dir)) {
+        // A proxy would take this machine's address for its own.
+        let port = port::current(&dir).filter(|_| self.chosen_proxy().is_none());
+        if let (Some(running), Some(port)) = (Identity::load(&users)?, port) {
             let here = (Ipv4Addr::LOCALHOST, port).into();
             self.sources
                 .seeds

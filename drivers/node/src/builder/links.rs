@@ -71,6 +71,7 @@ impl Builder {
         (transport.max_kept, transport.rest_interval) =
             (self.transport.max_kept, self.rest_interval());
         transport.tcp = self.tcp.fallback;
+        transport.proxied = self.chosen_proxy().is_some();
         if self.noise.is_some() {
             transport.head_start = SHORT_HEAD_START;
         }

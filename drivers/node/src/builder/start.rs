@@ -32,6 +32,7 @@ impl Builder {
     /// # Errors
     /// The identity or the store is unusable or in use, the socket or the radio cannot be opened, or a setting is invalid.
     pub async fn start(mut self) -> Result<Client, Error> {
+        self.apply_proxy()?;
         self.make_room_for_a_server();
         self.complete_settings()?;
         let mut lock = self.step_aside().await?;
@@ -66,7 +67,9 @@ impl Builder {
         if let Some(adversary) = self.adversary.take() {
             pump.engine.tamper(Box::new(adversary));
         }
-        pump.detect_addresses(translator).await;
+        if self.chosen_proxy().is_none() {
+            pump.detect_addresses(translator).await;
+        }
         #[cfg(feature = "port-mapping")]
         pump.addresses
             .allow_mapping(self.maps_ports(), pump.bootstrap.expects_callers());
@@ -183,6 +186,9 @@ impl Builder {
         identity: &Identity,
         translator: &Translator,
     ) -> Result<(Media, QuicEvents), Error> {
+        if let Some(proxy) = self.chosen_proxy() {
+            return Ok((self.media_through(proxy, identity)?, QuicEvents(None)));
+        }
         let (mut media, events) = if self.has_quic() {
             self.bind_quic(identity, translator)?
         } else {

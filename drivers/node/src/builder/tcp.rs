@@ -58,13 +58,17 @@ fn streams(
 }
 
 impl TcpSettings {
-    /// The streams of a node without QUIC, which neither listen nor dial.
+    pub(super) fn listens(&self) -> bool {
+        self.offer || !self.listen.is_empty()
+    }
+
+    /// The streams of a node without QUIC, which neither listen nor dial directly.
     pub(super) fn idle(
         &self,
         identity: &Identity,
         translator: &Translator,
     ) -> Result<Streams, Error> {
-        if self.offer || !self.listen.is_empty() {
+        if self.listens() {
             return Err(Error::Settings("a node without QUIC offers no TCP".into()));
         }
         streams(identity, TcpFallback::Off, translator)

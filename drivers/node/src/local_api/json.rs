@@ -28,6 +28,8 @@ pub async fn status(client: &Client) -> Result<Value, Error> {
     }
     status["listen"] = report.listen.to_string().into();
     status["tcp"] = json!(report.tcp);
+    status["proxy"] = report.proxy.map(|proxy| proxy.to_string()).into();
+    status["proxy_fails"] = report.proxy_fails.into();
     status["reachability"] = reachability(&report.reachability);
     status["radio"] = report.radio.as_ref().map(radio).into();
     status["waiting"] = report.waiting.into();

@@ -8,7 +8,7 @@ mod stream;
 mod transport;
 
 use std::collections::VecDeque;
-use std::net::SocketAddr;
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::time::Duration;
 
 use tom_core::identity::PublicKey;
@@ -18,6 +18,7 @@ use tom_engine::{Link, LinkEvent};
 use tom_host::{Identity, Translator};
 use tom_quinn::{DialError, Event, LinkId, SendOutcome, Transport};
 
+use crate::Proxy;
 use crate::address::dial_order;
 use noise::QUIC_SOCKETS;
 use quic::Quic;
@@ -28,7 +29,7 @@ pub(crate) use quic::QuicEvents;
 #[cfg(feature = "radio")]
 pub(crate) use stream::RADIO_LINKS;
 use stream::is_stream;
-pub(crate) use stream::{HTTPS, Streams};
+pub(crate) use stream::{HTTPS, Socks, Streams};
 pub use tom_engine::TcpFallback;
 pub use transport::{LinkTransport, TransportKind};
 
@@ -36,6 +37,8 @@ pub(crate) type Engine = tom_engine::Engine<Identity>;
 
 /// A link of QUIC carries any frame the core can make: an envelope of 65,533 bytes with its header.
 const MAX_FRAME: u32 = 65_538;
+/// The address of a node that listens nowhere, and of a peer that the proxy has reached by name.
+const NOWHERE: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::UNSPECIFIED), 0);
 
 /// All sockets of a node.
 #[derive(Debug)]
@@ -65,6 +68,22 @@ impl Media {
     /// Only Noise over UDP. The streams stay idle, since they stand in for QUIC.
     pub(crate) fn without_quic(noise: NoiseSocket, streams: Streams) -> Self {
         Self::at(noise.local_addr(), None, Some(noise), streams)
+    }
+
+    /// Only streams, all dialled through a proxy.
+    pub(crate) fn through(proxy: Proxy, mut streams: Streams) -> Self {
+        streams.use_proxy(proxy);
+        Self::at(NOWHERE, None, None, streams)
+    }
+
+    /// The node's proxy, if it has one.
+    pub(crate) fn socks(&self) -> Option<&Socks> {
+        self.streams.socks().map(AsRef::as_ref)
+    }
+
+    /// Lets a build without QUIC leave out the streams too.
+    fn has_streams(&self) -> bool {
+        self.quic.get().is_some() || self.socks().is_some()
     }
 
     fn at(
@@ -166,15 +185,16 @@ impl Media {
     }
 
     pub(crate) fn dial_stream(&mut self, peer: PublicKey, addrs: Vec<SocketAddr>) {
-        // Lets a build without QUIC leave out the streams too.
-        if self.quic.get().is_some() {
+        if let Some(socks) = self.streams.socks().cloned() {
+            self.streams.dial_through(socks, peer, &addrs);
+        } else if self.has_streams() {
             self.streams
                 .dial(peer, &dial_order(addrs, &self.translator));
         }
     }
 
     pub(crate) fn note_hosts(&mut self, peer: PublicKey, found: Vec<(SocketAddr, String)>) {
-        if self.quic.get().is_some() {
+        if self.has_streams() {
             self.streams.note_hosts(peer, found);
         }
     }
@@ -228,9 +248,13 @@ impl Media {
         if let Some(noise) = &mut self.noise {
             noise.read(now, engine, &self.translator, &mut self.checks);
         }
-        if self.quic.get().is_some() {
+        if self.has_streams() {
             for (peer, why) in self.streams.work(events) {
-                engine.link_event(now, LinkEvent::StreamDialFailed(peer, why.to_string()));
+                // The engine gives a dial up only once UDP has failed too.
+                if self.socks().is_some() {
+                    engine.link_event(now, LinkEvent::DialFailed(peer, why.clone()));
+                }
+                engine.link_event(now, LinkEvent::StreamDialFailed(peer, why));
             }
         }
     }

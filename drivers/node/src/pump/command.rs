@@ -11,6 +11,7 @@ use tom_engine::api::{Reply, Request, RequestError};
 use tom_quinn::LinkId;
 
 use super::Pump;
+use crate::media::Socks;
 use crate::message::Confirmed;
 use crate::sending::Progress;
 use crate::status::{LinkStatus, Report};
@@ -185,6 +186,8 @@ impl Pump {
             links,
             transports,
             tcp: self.media.tcp_addrs().to_vec(),
+            proxy: self.media.socks().map(|socks| socks.proxy),
+            proxy_fails: self.media.socks().is_some_and(Socks::fails),
             candidates,
             reachability: self.addresses.report(core.nat()),
             waiting: self.inbox.waiting() + unread,

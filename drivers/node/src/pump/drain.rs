@@ -1,5 +1,6 @@
 //! Carries out the engine's outputs.
 
+use std::net::SocketAddr;
 use std::time::Duration;
 
 use tom_core::time::Instant;
@@ -13,7 +14,7 @@ use super::{Command, Pump};
 use crate::event::Broadcast;
 use crate::flavour::ROUTER;
 use crate::sending::is_settled;
-use crate::{Message, Peer, bootstrap};
+use crate::{Address, Message, Peer, TcpFallback, bootstrap};
 
 const LONGEST_PACKET: usize = 1_500;
 
@@ -98,6 +99,9 @@ impl Pump {
                 self.send_receipts(link);
                 self.media.close(LinkId(link.0));
             }
+            Output::Dial { peer, addrs, .. } if self.media.socks().is_some() => {
+                self.skip_udp_dial(peer, &addrs);
+            }
             Output::Dial {
                 peer,
                 addrs,
@@ -117,6 +121,17 @@ impl Pump {
                 self.media.relax(LinkId(link.0), interval);
             }
             _ => {}
+        }
+    }
+
+    /// Behind a proxy, UDP fails at once. The engine then tries a stream, and passes this reason on only if it cannot.
+    fn skip_udp_dial(&mut self, peer: Address, addrs: &[SocketAddr]) {
+        let has_target = addrs.iter().any(|addr| TcpFallback::Any.covers(*addr));
+        // For a kept peer the failure would be final, although its next stream is due soon.
+        if !has_target || !self.engine.is_kept(&peer) {
+            let why = "none of its addresses can be dialled through the proxy now";
+            self.engine
+                .link_event(self.now, LinkEvent::DialFailed(peer, why.into()));
         }
     }
 
@@ -193,8 +208,13 @@ impl Pump {
 
     fn resolve(&self, peer: Peer) {
         let commands = self.commands.clone();
+        let is_proxied = self.media.socks().is_some();
         crate::spawn(async move {
-            let found = bootstrap::resolve(&peer).await;
+            let found = if is_proxied {
+                bootstrap::leave_to_proxy(&peer)
+            } else {
+                bootstrap::resolve(&peer).await
+            };
             // Held only now, so that a slow resolver does not keep the node alive.
             if let Some(commands) = commands.upgrade() {
                 let resolved = move |pump: &mut Self| {

@@ -2,6 +2,7 @@
 
 mod firewall;
 mod proxies;
+mod socks;
 mod websocket;
 
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};

@@ -51,7 +51,7 @@ impl Host {
         let join = if runs {
             Join::default()
         } else {
-            Join::offline()
+            Join::offline(&common.dir()?)?
         };
         Self::with(common, &join, None).await
     }
@@ -73,6 +73,7 @@ impl Host {
         let mut join = join.clone();
         join.invites.extend(who.and_then(|who| who.invite.clone()));
         let client = super::start(join.builder(&dir)?).await?;
+        join.save_proxy(common.json, &dir);
         let control = local_api::serve(listener, &dir, client.clone(), None);
         let watch = tom::spawn(invited::watch(common.json, client.clone(), join.invites));
         if who.is_some() {

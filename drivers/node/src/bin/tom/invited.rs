@@ -131,17 +131,28 @@ fn reaches(link: &tom::LinkStatus, invite: &Invite) -> bool {
 /// Prints which of these invites nobody answers.
 pub(super) async fn watch(json: bool, client: Client, invites: Vec<Invite>) {
     for invite in unanswered(&client, invites).await {
-        say_unanswered(json, &invite);
+        let is_proxied = client
+            .report()
+            .await
+            .is_ok_and(|report| report.proxy.is_some());
+        say_unanswered(json, &invite, is_proxied);
     }
 }
 
-pub(super) fn say_unanswered(json: bool, Invite { peer, name }: &Invite) {
+pub(super) fn say_unanswered(json: bool, Invite { peer, name }: &Invite, is_proxied: bool) {
     let whose = name.as_ref().map_or_else(String::new, |name| {
         format!(" of {}", claimed(name, &peer.address))
     });
+    let advice = if is_proxied {
+        format!(
+            "Through a proxy that may take a minute, and {}",
+            super::proxy::NEEDS_TCP
+        )
+    } else {
+        "Does `tom node` run there, and can this machine reach it? If they have moved, ask them for a new invite".into()
+    };
     let text = format!(
-        "nobody answers the invite{whose} at {}. Does `tom node` run there, and can this machine reach it? If \
-             they have moved, ask them for a new invite. This node goes on trying",
+        "nobody answers the invite{whose} at {}. {advice}. This node goes on trying",
         peer.place
     );
     let address = peer.address.to_string();

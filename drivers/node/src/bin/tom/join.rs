@@ -5,7 +5,7 @@ use std::net::{Ipv4Addr, SocketAddr};
 use clap::Args;
 
 use super::addresses::{Advertised, local};
-use super::{WrongInput, not_built, restrictions, store, tcp, who};
+use super::{WrongInput, not_built, proxy, restrictions, store, tcp, who};
 
 /// Reads the value of `--join`, and names the options for what is no invite.
 fn invite(text: &str) -> Result<tom::Invite, String> {
@@ -55,6 +55,11 @@ pub(crate) struct Join {
     /// The addresses at which to try TCP and WebSocket when UDP gets no answer [default: public]
     #[arg(long, value_enum, value_name = "WHERE", env = "TOM_TCP_FALLBACK")]
     tcp_fallback: Option<tcp::Fallback>,
+    /// Hide this machine's address: dial only through this SOCKS proxy, such as Tor's, and listen nowhere. The other
+    /// node needs --tcp. It holds for later starts too, until you give `none`
+    // It has no `conflicts_with`, since a flag would then override the saved proxy. The builder refuses conflicts.
+    #[arg(long, value_name = "socks5h://HOST:PORT", hide = tom::flavour::ROUTER)]
+    proxy: Option<proxy::Choice>,
     /// Store no messages on disk: unsent and unread ones are lost when the process ends. Blocks, grants, ports and
     /// groups are kept
     #[arg(long, env = "TOM_NO_STORE")]
@@ -68,17 +73,38 @@ pub(crate) struct Join {
 
 impl Join {
     /// For a command that only reads or changes what a node has stored. It needs no network.
-    pub(crate) fn offline() -> Self {
-        Self {
-            listen: Some((Ipv4Addr::LOCALHOST, 0).into()),
+    pub(crate) fn offline(dir: &std::path::Path) -> anyhow::Result<Self> {
+        let may_listen = tom::Proxy::saved_in(dir)?.is_none();
+        Ok(Self {
+            listen: may_listen.then(|| (Ipv4Addr::LOCALHOST, 0).into()),
             advertise: Some(vec![Advertised::None]),
             closed: true,
             ..Self::default()
+        })
+    }
+
+    /// The proxy that these options ask for.
+    #[cfg(feature = "cli")]
+    pub(crate) fn proxy(&self) -> Option<tom::Proxy> {
+        self.proxy?.0
+    }
+
+    /// Call it once a node has started with these options.
+    pub(crate) fn save_proxy(&self, json: bool, dir: &std::path::Path) {
+        if let Some(choice) = self.proxy.filter(|_| !tom::flavour::ROUTER) {
+            choice.save(json, dir);
         }
     }
 
     /// Refuses options for a node that runs already.
     pub(crate) fn nothing_beside(&self, dir: &std::path::Path) -> Result<(), WrongInput> {
+        if self.proxy.is_some() {
+            return Err(WrongInput(format!(
+                "a node runs with the files in {} and keeps its way out, which `tom status` shows; leave out \
+                 --proxy, or end that node with `tom stop`",
+                dir.display()
+            )));
+        }
         let nothing = self.listen.is_none()
             && self.peers.is_empty()
             && self.seeds.is_empty()
@@ -138,6 +164,9 @@ impl Join {
         }
         if let Some(fallback) = self.tcp_fallback {
             builder = builder.tcp_fallback(fallback.into());
+        }
+        if let Some(proxy::Choice(proxy)) = self.proxy {
+            builder = builder.proxy(proxy);
         }
         if self.closed {
             builder = builder.open(false);

@@ -47,6 +47,7 @@ mod outbox;
 mod peers;
 #[cfg(feature = "cli")]
 mod process;
+mod proxy;
 mod radio;
 #[cfg_attr(not(unix), path = "plain_reader.rs")]
 mod reader;

@@ -164,6 +164,7 @@ pub(crate) async fn run(
         // A parent that has closed stdin at once still wants to know why the start fails.
         () = &mut ended, if !args.with_parent => return Ok(DONE),
     };
+    args.join.save_proxy(common.json, &dir);
     if !flavour::ROUTER {
         config::record(common, options)?;
     }
@@ -244,6 +245,7 @@ async fn print_ready(
             "peer": format!("{address}@{}", reachable(local)),
             "noise": noise.map(|at| format!("{address}@{at}")),
             "tcp": report.tcp,
+            "proxy": report.proxy.map(|proxy| proxy.to_string()),
             "pid": std::process::id(),
             "metrics": metrics.map(|addr| addr.to_string()),
             "api": api,
@@ -251,14 +253,7 @@ async fn print_ready(
         say::line(json!({ "ready": ready }));
     } else {
         say::line(format_args!("node {address}"));
-        say::line(format_args!(
-            "listening on {local} (udp); on this machine it is reached with"
-        ));
-        say::line(format_args!("  --peer {address}@{}", reachable(local)));
-        if let Some(at) = noise.filter(|_| report.noise != Some(local)) {
-            say::line(format_args!("or, without QUIC, with --peer {address}@{at}"));
-        }
-        say::line("and by others with what `tom invite` prints");
+        print_ways_in(&report);
         for at in report.tcp {
             say::line(format_args!("listening on {at} (tcp, ws, wss)"));
         }
@@ -282,6 +277,26 @@ async fn print_ready(
         }
     }
     Ok(())
+}
+
+fn print_ways_in(report: &tom::Report) {
+    if let Some(proxy) = report.proxy {
+        say::line(format_args!(
+            "listening nowhere; every link goes through the proxy {proxy}"
+        ));
+        return;
+    }
+    let address = report.address;
+    let local = report.listen;
+    say::line(format_args!(
+        "listening on {local} (udp); on this machine it is reached with"
+    ));
+    say::line(format_args!("  --peer {address}@{}", reachable(local)));
+    if let Some(noise) = report.noise.filter(|noise| *noise != local) {
+        let at = reachable(noise);
+        say::line(format_args!("or, without QUIC, with --peer {address}@{at}"));
+    }
+    say::line("and by others with what `tom invite` prints");
 }
 
 /// Says why the node cannot listen where it was told to, and what to do.

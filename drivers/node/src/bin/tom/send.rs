@@ -125,6 +125,7 @@ pub(crate) async fn run(common: &Common, mut args: SendArgs) -> anyhow::Result<u
     }
     args.join.invites.extend(who.invite);
     let client = super::start(args.join.builder(&dir)?).await?;
+    args.join.save_proxy(common.json, &dir);
     tom::spawn(invited::watch(
         common.json,
         client.clone(),

@@ -55,13 +55,13 @@ pub(crate) fn size(network: &Network) -> String {
 fn lines(status: &Status, names: &Directory) -> Vec<String> {
     let counters = &status.counters;
     let network = &status.network;
+    let listening = match &status.proxy {
+        Some(proxy) => format!("nowhere; every link goes through {proxy}"),
+        None => format!("{} (udp)", status.listen),
+    };
     let mut lines = vec![
         format!("address    {}", status.address),
-        format!(
-            "listening  {} (udp), up {}",
-            status.listen,
-            say::span(status.uptime_s)
-        ),
+        format!("listening  {listening}, up {}", say::span(status.uptime_s)),
         format!(
             "messages   {} sent, {} proven delivered, {} received, {} wait for `tom listen`",
             counters.sent, counters.delivered, counters.received, status.waiting,
@@ -100,7 +100,9 @@ fn lines(status: &Status, names: &Directory) -> Vec<String> {
             network.kept, network.kept_bytes,
         ));
     }
-    lines.extend(reachability::lines(status.reachability.as_ref()));
+    if status.proxy.is_none() {
+        lines.extend(reachability::lines(status.reachability.as_ref()));
+    }
     if let Some(radio) = &status.radio {
         lines.extend(super::radio::lines(radio, names));
     }
@@ -181,6 +183,7 @@ fn warnings(status: &Status) -> Vec<String> {
         lines.extend(nearly_full(&queues.outgoing, "outbox", "for"));
         lines.extend(nearly_full(&queues.incoming, "inbox", "from"));
     }
+    lines.extend(super::proxy::warning(status));
     lines.extend(clock(status));
     lines.extend(status.radio.as_ref().and_then(super::radio::warning));
     lines

@@ -8,6 +8,8 @@ use super::control::status::{Link, Status};
 
 /// The value of `--tcp` without an address.
 pub(super) const AUTO: &str = "auto";
+/// The other end of a link that a proxy has dialled by name.
+const NO_ADDRESS: &str = "0.0.0.0:0";
 
 /// One `--tcp`.
 #[derive(Clone, Copy, Debug)]
@@ -64,7 +66,10 @@ pub(super) fn status_line(status: &Status) -> Option<String> {
 
 /// A link's other end and its transport. An older node names no transport.
 pub(super) fn place(link: &Link) -> String {
-    let at = link.tcp_remote.as_ref().unwrap_or(&link.remote);
+    let at = match link.tcp_remote.as_ref().unwrap_or(&link.remote).as_str() {
+        NO_ADDRESS => "its host name",
+        addr => addr,
+    };
     let transport = link.transport.as_deref().unwrap_or("udp");
     format!("{at} ({transport})")
 }

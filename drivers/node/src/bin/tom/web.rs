@@ -66,6 +66,11 @@ pub(crate) async fn run(common: &Common, args: WebArgs) -> anyhow::Result<u8> {
         listener.with_context(|| format!("cannot listen on {at}; choose another --port"))?;
     let ended = ending::requested(false);
     let host = Host::alone(common, &args.join).await?;
+    if host.status().await?.proxy.is_some() {
+        host.end().await;
+        let why = "this node uses a proxy, but a tab would dial without it and reveal your address";
+        return Err(WrongInput(why.into()).into());
+    }
     let made = host.talk().await?.call(request::Invite::new()).await?;
     let url = format!("http://{}/#{}", listener.local_addr()?, made.invite);
     say::never_wait();

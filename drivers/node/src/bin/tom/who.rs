@@ -43,7 +43,8 @@ impl Who {
         if let Some(invite) = &self.invite {
             let dial = request::Dial::new(invite.peer.to_string()).retry(true);
             if !node.call(dial).await?.ok {
-                invited::say_unanswered(json, invite);
+                let is_proxied = node.status().await?.proxy.is_some();
+                invited::say_unanswered(json, invite, is_proxied);
             }
         }
         Ok(())

@@ -19,7 +19,7 @@ pub(super) const MAX_TARGETS: usize = 6;
 const NEXT_TARGET: Duration = Duration::from_millis(150);
 /// The head start of a framing over the next one.
 const NEXT_FRAMING: Duration = Duration::from_millis(350);
-const FRAMINGS: [TransportKind; 3] = [
+pub(super) const FRAMINGS: [TransportKind; 3] = [
     TransportKind::Tcp,
     TransportKind::SecureWebSocket,
     TransportKind::WebSocket,
@@ -32,6 +32,11 @@ pub(super) struct Target {
     pub(super) udp: SocketAddr,
 }
 
+/// A candidate is only a claim. It must not lead to a third party's mail or SSH server.
+pub(super) const fn is_harmless(port: u16) -> bool {
+    matches!(port, 80 | HTTPS | 1024..)
+}
+
 /// Where to try TCP. `own` lists this machine's addresses: no firewall stands before them.
 pub(super) fn targets(
     scope: TcpFallback,
@@ -42,8 +47,7 @@ pub(super) fn targets(
     for &udp in candidates.iter().filter(|udp| scope.covers(**udp)) {
         let ip = udp.ip().to_canonical();
         let here = ip.is_loopback() || own.contains(&ip);
-        // A candidate is only a claim. It must not lead to a third party's mail or SSH server.
-        let harmless = matches!(udp.port(), 80 | HTTPS | 1024..);
+        let harmless = is_harmless(udp.port());
         let same = (harmless && (!here || scope == TcpFallback::Any)).then_some(udp.port());
         for port in same.into_iter().chain((!here).then_some(HTTPS)) {
             let mut tcp = udp;
@@ -103,7 +107,7 @@ async fn at(
 }
 
 /// Starts the next attempt after each `stagger` or failure, as in RFC 8305. Returns the first success.
-async fn race<T>(
+pub(super) async fn race<T>(
     mut waiting: impl Iterator<Item = impl Future<Output = io::Result<T>>>,
     stagger: Duration,
 ) -> io::Result<T> {

@@ -6,13 +6,14 @@
 //!
 //! | file | subject |
 //! |---|---|
-//! | `dial.rs`, `listen.rs` | how a connection comes about |
+//! | `dial.rs`, `socks.rs`, `listen.rs` | how a connection comes about |
 //! | `wire.rs`, `tls.rs` | the framings |
 //! | `connection.rs` | the task that runs the Noise link of a connection |
 
 mod connection;
 mod dial;
 mod listen;
+mod socks;
 #[cfg(test)]
 mod tests;
 mod tls;
@@ -34,9 +35,12 @@ use tom_engine::{TcpFallback, TransportKind};
 use tom_host::{Identity, Translator, clock};
 use tom_quinn::{DialError, DownReason, Event, LinkId, SendOutcome, Transport};
 
-use super::LinkTransport;
+use super::{LinkTransport, NOWHERE};
+use crate::Proxy;
+use crate::bootstrap::BY_NAME;
 use connection::{Connection, Local, Queue};
 use listen::{Permit, Quota};
+pub(crate) use socks::Socks;
 
 /// The port that firewalls are most likely to leave open.
 pub(crate) const HTTPS: u16 = 443;
@@ -62,7 +66,7 @@ enum Note {
     Accepted(Box<Connection>, Permit),
     /// With the candidate that led to it.
     Dialled(Box<Connection>, SocketAddr),
-    Failed(PublicKey, DialError),
+    Failed(PublicKey, String),
     Link(LinkId, Event),
 }
 
@@ -99,6 +103,7 @@ pub(crate) struct Streams {
     own: PublicKey,
     notes: mpsc::Receiver<Note>,
     scope: TcpFallback,
+    socks: Option<Arc<Socks>>,
     pub(super) links: BTreeMap<LinkId, Link>,
     last_link: u32,
     /// The host names by which peers were resolved.
@@ -130,6 +135,7 @@ impl Streams {
             }),
             notes,
             scope,
+            socks: None,
             links: BTreeMap::new(),
             last_link: 0,
             hosts: BTreeMap::new(),
@@ -138,6 +144,16 @@ impl Streams {
             openers: JoinSet::new(),
             connections: JoinSet::new(),
         }
+    }
+
+    /// Makes every dial go through this proxy.
+    pub(super) fn use_proxy(&mut self, proxy: Proxy) {
+        self.socks = Some(Arc::new(Socks::new(proxy)));
+    }
+
+    /// Every use goes through here, so a build for routers links none of the proxy's code.
+    pub(super) fn socks(&self) -> Option<&Arc<Socks>> {
+        self.socks.as_ref().filter(|_| !crate::flavour::ROUTER)
     }
 
     /// Accepts all framings at this address, unless it does already.
@@ -184,7 +200,7 @@ impl Streams {
     }
 
     /// Appends the events of the links, and returns the dials that have failed.
-    pub(super) fn work(&mut self, events: &mut Vec<Event>) -> Vec<(PublicKey, DialError)> {
+    pub(super) fn work(&mut self, events: &mut Vec<Event>) -> Vec<(PublicKey, String)> {
         let mut failed = Vec::new();
         for _ in 0..NOTES {
             let Ok(note) = self.notes.try_recv() else {
@@ -228,14 +244,35 @@ impl Streams {
                 Err(why) => {
                     tracing::debug!(%peer, %why, "no link over TCP");
                     let waited = begin.elapsed();
-                    Note::Failed(peer, DialError::NoAnswer { addresses, waited })
+                    Note::Failed(peer, DialError::NoAnswer { addresses, waited }.to_string())
                 }
             };
             shared.notes.send(note).await;
         });
     }
 
-    fn note(&mut self, note: Note, failed: &mut Vec<(PublicKey, DialError)>) -> Option<Event> {
+    pub(super) fn dial_through(
+        &mut self,
+        socks: Arc<Socks>,
+        peer: PublicKey,
+        candidates: &[SocketAddr],
+    ) {
+        let hosts = self.hosts.get(&peer).map_or(&[][..], Vec::as_slice);
+        let targets = socks::targets(candidates, hosts);
+        let shared = self.shared.clone();
+        while self.openers.try_join_next().is_some() {}
+        self.openers.spawn(async move {
+            let note = match socks.dial(&shared, peer, targets).await {
+                // The engine must neither remember nor tell the stand-in for a name.
+                Ok((connection, at)) if at.ip() == BY_NAME => Note::Dialled(connection, NOWHERE),
+                Ok((connection, at)) => Note::Dialled(connection, at),
+                Err(why) => Note::Failed(peer, why),
+            };
+            shared.notes.send(note).await;
+        });
+    }
+
+    fn note(&mut self, note: Note, failed: &mut Vec<(PublicKey, String)>) -> Option<Event> {
         match note {
             Note::Accepted(connection, permit) => {
                 // The source port says nothing about UDP. Spec NLK-38.
@@ -281,7 +318,7 @@ impl Streams {
         let transport = LinkTransport {
             kind: connection.kind,
             tcp_remote: Some(connection.ends.remote)
-                .filter(|_| connection.kind != TransportKind::WebTransport),
+                .filter(|_| connection.kind != TransportKind::WebTransport && udp != NOWHERE),
         };
         let (queue, orders) = Queue::new();
         self.links.insert(

@@ -41,6 +41,13 @@ fn plain_key(key: &str) -> String {
         .to_lowercase()
 }
 
+fn has_key(line: &str, key: &str) -> bool {
+    let name = line
+        .split_once('=')
+        .map(|(name, _)| name.trim().trim_matches(['"', '\'']));
+    name.is_some_and(|name| plain_key(name) == key)
+}
+
 fn options(command: &Command) -> impl Iterator<Item = &Arg> {
     command.get_arguments().filter(|arg| !arg.is_hide_set())
 }
@@ -194,16 +201,12 @@ impl ConfigFile {
         };
         let old = self.text.clone().unwrap_or_else(|| template(command));
         let mut lines: Vec<&str> = old.lines().collect();
-        let has_key = |line: &str| {
-            line.split_once('=')
-                .is_some_and(|(name, _)| plain_key(name) == key)
-        };
-        let set = lines.iter().position(|line| has_key(line));
+        let set = lines.iter().position(|line| has_key(line, key));
         // The list of all options has each as a comment.
         let offered = || {
             lines
                 .iter()
-                .position(|line| has_key(line.trim_start_matches('#')))
+                .position(|line| has_key(line.trim_start_matches('#'), key))
         };
         match set.or_else(offered) {
             Some(at) => lines[at] = &new,
@@ -217,6 +220,24 @@ impl ConfigFile {
         }
         self.changed = true;
         true
+    }
+
+    /// Turns the line of a key into a comment. Returns whether the file has changed.
+    pub(super) fn unset(&mut self, key: &str) -> bool {
+        let Some(old) = &self.text else {
+            return false;
+        };
+        let mut new = String::new();
+        for line in old.split_inclusive('\n') {
+            if has_key(line, key) {
+                new.push('#');
+            }
+            new.push_str(line);
+        }
+        let has_changed = new != *old;
+        self.changed |= has_changed;
+        self.text = Some(new);
+        has_changed
     }
 
     /// Writes the changes, or the list of all options if there is no file yet.

@@ -230,6 +230,20 @@ pub(crate) fn record(common: &Common, InForce(settings): &InForce) -> anyhow::Re
     Ok(())
 }
 
+/// Sets an option in the file, or with `None` removes it. Returns whether the file has changed.
+pub(crate) fn change(dir: &Path, key: &str, value: Option<&str>) -> anyhow::Result<bool> {
+    let command = node_command();
+    let mut file = ConfigFile::read(dir)?;
+    let has_changed = match value {
+        Some(value) => file.set(&command, key, value),
+        None => file.unset(key),
+    };
+    if has_changed {
+        file.save(&command)?;
+    }
+    Ok(has_changed)
+}
+
 /// `None` if no node runs, or if it has not recorded its options, as one of an earlier release has not.
 fn of_running_node(dir: &Path) -> Option<Vec<Setting>> {
     if !tom::local_api::is_served(dir) {

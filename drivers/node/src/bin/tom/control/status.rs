@@ -15,6 +15,8 @@ readable! {
         listen: String,
         /// Where the node accepts links over TCP.
         tcp: Vec<String>,
+        proxy: Option<String>,
+        proxy_fails: bool,
         uptime_s: u64,
         links: Vec<Link>,
         /// The messages that no application has taken.

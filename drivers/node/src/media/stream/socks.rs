@@ -1,0 +1,208 @@
+//! One dial through a SOCKS5 proxy. Spec: link-noise, "Through a proxy".
+
+use std::io;
+use std::net::SocketAddr;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+use tokio::net::TcpStream;
+use tokio::time::timeout;
+use tokio_socks::tcp::Socks5Stream;
+use tokio_socks::{Error as SocksError, TargetAddr};
+use tom_core::identity::PublicKey;
+
+use super::connection::{Connection, Ends};
+use super::dial::{FRAMINGS, MAX_TARGETS, is_harmless, race};
+use super::{HTTPS, Shared, wire};
+use crate::bootstrap::BY_NAME;
+use crate::{AddressKind, Proxy};
+
+/// The time for a whole dial. Tor itself gives up after this long.
+const DIAL: Duration = Duration::from_secs(120);
+/// The time to reach the proxy itself.
+const REACH_PROXY: Duration = Duration::from_secs(10);
+/// The head starts of a target and of a framing over the next. Through Tor one round trip may take seconds.
+const NEXT_TARGET: Duration = Duration::from_secs(2);
+const NEXT_FRAMING: Duration = Duration::from_secs(5);
+
+/// Where the proxy is asked to connect.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Target {
+    /// If there is one, only the port of `tcp` counts.
+    host: Option<String>,
+    tcp: SocketAddr,
+    /// The candidate that it was derived from.
+    candidate: SocketAddr,
+}
+
+/// Host names come first, then public addresses. The engine passes on a private address only if the user has named it.
+pub(super) fn targets(candidates: &[SocketAddr], hosts: &[(SocketAddr, String)]) -> Vec<Target> {
+    let named = hosts.iter().filter(|(addr, _)| candidates.contains(addr));
+    let mut places: Vec<_> = named.map(|(addr, host)| (*addr, Some(host))).collect();
+    let mut numeric = candidates.to_vec();
+    numeric.retain(|addr| addr.ip() != BY_NAME);
+    numeric.sort_by_key(|addr| AddressKind::of(addr.ip()));
+    places.extend(numeric.into_iter().map(|addr| (addr, None)));
+
+    let mut targets: Vec<Target> = Vec::new();
+    for (candidate, host) in places {
+        let is_named = host.is_some();
+        let is_public = AddressKind::of(candidate.ip()).is_public();
+        let own_port = (is_named || is_harmless(candidate.port())).then_some(candidate.port());
+        let https = (is_named || is_public).then_some(HTTPS);
+        for port in own_port.into_iter().chain(https) {
+            let tcp = SocketAddr::new(candidate.ip().to_canonical(), port);
+            let host = host.cloned();
+            let is_new = targets
+                .iter()
+                .all(|other| other.tcp != tcp || other.host != host);
+            if is_new && targets.len() < MAX_TARGETS {
+                targets.push(Target {
+                    host,
+                    tcp,
+                    candidate,
+                });
+            }
+        }
+    }
+    targets
+}
+
+/// A proxy, and whether it worked when it was last tried.
+#[derive(Debug)]
+pub(crate) struct Socks {
+    pub(crate) proxy: Proxy,
+    fails: AtomicBool,
+}
+
+impl Socks {
+    pub(super) const fn new(proxy: Proxy) -> Self {
+        Self {
+            proxy,
+            fails: AtomicBool::new(false),
+        }
+    }
+
+    pub(crate) fn fails(&self) -> bool {
+        self.fails.load(Ordering::Relaxed)
+    }
+
+    /// Returns the connection and the candidate that led to it, or the reason for the user.
+    pub(super) async fn dial(
+        &self,
+        shared: &Shared,
+        peer: PublicKey,
+        targets: Vec<Target>,
+    ) -> Result<(Box<Connection>, SocketAddr), String> {
+        let attempt = |target: Target| async move {
+            let connection = self.link_at(shared, peer, &target).await?;
+            Ok((connection, target.candidate))
+        };
+        let raced = timeout(DIAL, race(targets.into_iter().map(attempt), NEXT_TARGET)).await;
+        let result = raced.unwrap_or_else(|elapsed| Err(elapsed.into()));
+        result.map_err(|why| {
+            if self.fails() {
+                format!("the proxy {} does not work: {why}", self.proxy)
+            } else {
+                format!(
+                    "no link through the proxy ({why}); the other node is down, or does not accept TCP as \
+                     `tom node --tcp` does"
+                )
+            }
+        })
+    }
+
+    /// A port that does not answer costs one connection. Only an open one is tried with each framing.
+    async fn link_at(
+        &self,
+        shared: &Shared,
+        peer: PublicKey,
+        target: &Target,
+    ) -> io::Result<Box<Connection>> {
+        let mut first = Some(self.connect(target).await?);
+        let attempts = FRAMINGS.into_iter().map(|kind| {
+            let open = first.take();
+            async move {
+                let tcp = match open {
+                    Some(tcp) => tcp,
+                    None => self.connect(target).await?,
+                };
+                let ends = Ends::prepare(&tcp, target.tcp)?;
+                let wire = wire::open(tcp, target.tcp, target.host.as_deref(), kind).await?;
+                Connection::handshake(shared.local.clone(), Some(peer), (wire, kind), ends).await
+            }
+        });
+        race(attempts, NEXT_FRAMING).await
+    }
+
+    async fn connect(&self, target: &Target) -> io::Result<TcpStream> {
+        let reached = timeout(REACH_PROXY, TcpStream::connect(self.proxy.0)).await;
+        let reached = reached.unwrap_or_else(|elapsed| Err(elapsed.into()));
+        let tcp = reached.inspect_err(|why| self.note_failure(why))?;
+        let destination = match &target.host {
+            Some(host) => TargetAddr::Domain(host.into(), target.tcp.port()),
+            None => TargetAddr::Ip(target.tcp),
+        };
+        let connected = Socks5Stream::connect_with_socket(tcp, destination).await;
+        match &connected {
+            Err(
+                why @ (SocksError::InvalidResponseVersion
+                | SocksError::NoAcceptableAuthMethods
+                | SocksError::AuthorizationRequired),
+            ) => self.note_failure(why),
+            // Some proxies hang up when the target refuses, so this says nothing about them.
+            Err(SocksError::Io(_)) => {}
+            Ok(_) | Err(_) => self.note_answer(),
+        }
+        connected
+            .map(Socks5Stream::into_inner)
+            .map_err(io::Error::other)
+    }
+
+    fn note_failure(&self, why: &dyn std::error::Error) {
+        if !self.fails.swap(true, Ordering::Relaxed) {
+            tracing::warn!(
+                "the proxy {} does not work: {why}. Nothing goes around it, and the node goes on trying",
+                self.proxy
+            );
+        }
+    }
+
+    fn note_answer(&self) {
+        if self.fails.swap(false, Ordering::Relaxed) {
+            tracing::warn!("the proxy {} works again", self.proxy);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn names_come_first_and_no_port_is_guessed_in_the_proxys_network() {
+        let named = SocketAddr::new(BY_NAME, 22);
+        let mut candidates = ["127.0.0.1:4433", "198.51.100.7:25"]
+            .map(|addr| addr.parse().unwrap())
+            .to_vec();
+        candidates.push(named);
+        let hosts = [
+            (named, "ann.onion".into()),
+            (SocketAddr::new(BY_NAME, 9), "earlier.example".into()),
+        ];
+        let show = |target: Target| match target.host {
+            Some(host) => format!("{host}:{}", target.tcp.port()),
+            None => target.tcp.to_string(),
+        };
+        let shown: Vec<String> = targets(&candidates, &hosts).into_iter().map(show).collect();
+        assert_eq!(
+            shown,
+            [
+                "ann.onion:22",
+                "ann.onion:443",
+                "198.51.100.7:443",
+                "127.0.0.1:4433"
+            ]
+        );
+    }
+}
