@@ -50,6 +50,7 @@ mod passphrase;
 mod peers;
 #[cfg(feature = "cli")]
 mod process;
+mod proxy;
 mod radio;
 #[cfg_attr(not(unix), path = "plain_reader.rs")]
 mod reader;

@@ -134,6 +134,7 @@ pub(crate) async fn run(common: &Common, mut args: SendArgs) -> anyhow::Result<u
     args.join.invites.extend(who.invite);
     super::lock::open_for_node(common)?;
     let client = super::start(args.join.builder(&dir)?).await?;
+    args.join.save_proxy(common.json, &dir);
     tom::spawn(invited::watch(
         common.json,
         client.clone(),
