@@ -56,6 +56,7 @@ mod error;
 mod event;
 mod inbox;
 mod keep;
+mod key_exchange;
 mod keys;
 mod lane;
 mod link;

@@ -20,6 +20,7 @@ use rustls::{
 
 use crate::ALPN;
 use crate::error::KeyRefusal;
+use crate::key_exchange::X25519MlKem768;
 use crate::keys::{self, LinkKeys, PeerId};
 
 /// Tickets issued per handshake: one for the redial, and one for after a change of network.
@@ -42,8 +43,8 @@ pub(crate) struct Tls {
 impl Tls {
     pub(crate) fn new(keys: Arc<dyn LinkKeys>, early_data: bool) -> Self {
         let mut ours = provider::default_provider();
-        // One group, so that no handshake needs a second round to agree on it.
-        ours.kx_groups = vec![provider::kx_group::X25519];
+        // A dial has a share for each, so no handshake needs a second round to agree on one. Spec QLK-13.
+        ours.kx_groups = vec![&X25519MlKem768, provider::kx_group::X25519];
         ours.cipher_suites = vec![
             provider::cipher_suite::TLS13_AES_128_GCM_SHA256,
             provider::cipher_suite::TLS13_AES_256_GCM_SHA384,

@@ -6,6 +6,7 @@ mod authenticates;
 mod carries;
 mod comes_back;
 mod early_data;
+mod key_exchange;
 mod liveness;
 mod moves;
 mod punches;

@@ -6,6 +6,7 @@ use ed25519_dalek::{Signer as _, SigningKey as Secret};
 use quinn::crypto::rustls::{QuicClientConfig, QuicServerConfig};
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::crypto::ring::default_provider;
+use rustls::crypto::{CryptoProvider, SupportedKxGroup};
 use rustls::pki_types::{CertificateDer, ServerName, SubjectPublicKeyInfoDer, UnixTime};
 use rustls::server::danger::{ClientCertVerified, ClientCertVerifier};
 use rustls::sign::{CertifiedKey, Signer, SigningKey};
@@ -187,9 +188,28 @@ impl ClientCertVerifier for Gullible {
     }
 }
 
+/// The groups of the key exchange, the preferred one first.
+pub type Groups = Vec<&'static dyn SupportedKxGroup>;
+
+fn provider(kx_groups: Groups) -> Arc<CryptoProvider> {
+    Arc::new(CryptoProvider {
+        kx_groups,
+        ..default_provider()
+    })
+}
+
 /// A client endpoint with the given key (none: no client authentication) and protocol.
 pub fn client(key: Option<Key>, raw_keys: bool, alpn: &[u8]) -> quinn::Endpoint {
-    let builder = rustls::ClientConfig::builder_with_provider(Arc::new(default_provider()))
+    client_with(default_provider().kx_groups, key, raw_keys, alpn)
+}
+
+pub fn client_with(
+    groups: Groups,
+    key: Option<Key>,
+    raw_keys: bool,
+    alpn: &[u8],
+) -> quinn::Endpoint {
+    let builder = rustls::ClientConfig::builder_with_provider(provider(groups))
         .with_protocol_versions(&[&rustls::version::TLS13])
         .unwrap()
         .dangerous()
@@ -209,7 +229,11 @@ pub fn client(key: Option<Key>, raw_keys: bool, alpn: &[u8]) -> quinn::Endpoint 
 
 /// A server endpoint with the given key; it believes any client.
 pub fn server(key: Key, alpn: &[u8]) -> quinn::Endpoint {
-    let mut config = rustls::ServerConfig::builder_with_provider(Arc::new(default_provider()))
+    server_with(default_provider().kx_groups, key, alpn)
+}
+
+pub fn server_with(groups: Groups, key: Key, alpn: &[u8]) -> quinn::Endpoint {
+    let mut config = rustls::ServerConfig::builder_with_provider(provider(groups))
         .with_protocol_versions(&[&rustls::version::TLS13])
         .unwrap()
         .with_client_cert_verifier(Arc::new(Gullible { raw_keys: true }))
