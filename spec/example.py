@@ -36,6 +36,12 @@ class Identity:
         assert self.x == base(self.x_sk)
 
 
+def safety_number(one: bytes, other: bytes) -> str:
+    lower, higher = sorted([one, other])
+    hashes = [H(b"tom-verify", bytes([position]), lower, higher) for position in range(60)]
+    return "".join(str(int.from_bytes(digest[:4], "little") % 10) for digest in hashes)
+
+
 def address(pk):
     digits, acc, bits = [], 0, 0
     for byte in b"\0" + pk:
@@ -281,7 +287,8 @@ def main():
     rows = [
         ("Identities", [
             ("A seed", b"\x11" * 32), ("A pk", a.pk), ("A x_pk", a.x), ("A handle8", handle(a.pk)), ("A address", address(a.pk)), ("of the bytes", b"\0" + a.pk),
-            ("B seed", b"\x22" * 32), ("B pk", b.pk), ("B x_pk", b.x), ("B handle8", handle(b.pk)), ("B address", address(b.pk))]),
+            ("B seed", b"\x22" * 32), ("B pk", b.pk), ("B x_pk", b.x), ("B handle8", handle(b.pk)), ("B address", address(b.pk)),
+            ("safety number", safety_number(a.pk, b.pk))]),
         ("SEAL", [
             ("e_A secret", b"\x33" * 32), ("flags", b"\x22"), ("path", b"\x08"), ("expiry", le(expiry, 4)), ("pflags", pa), ("sid_A", sid_a),
             ("content", content), ("ack_secret", secret), ("commit is the hash of", committed(expiry, b.pk, secret, lambda *x: b"".join(x))), ("commit", commit), (f"envelope, {len(env)} B", env), ("msg_id", msg_id(env))]),

@@ -103,6 +103,7 @@ mod output;
 pub mod planted;
 mod ports;
 mod rooms;
+mod safety_number;
 mod services;
 mod sorted;
 mod spool;

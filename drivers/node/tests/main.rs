@@ -59,4 +59,6 @@ mod tcp;
 #[cfg(unix)]
 mod ui;
 #[cfg(unix)]
+mod verify;
+#[cfg(unix)]
 mod waiting;

@@ -53,6 +53,7 @@ impl Request {
             | Self::Ports(_)
             | Self::Blocked(_)
             | Self::Contacts(_)
+            | Self::SafetyNumber(_)
             | Self::Serve(_)
             | Self::Unserve(_)
             | Self::Services(_)

@@ -74,6 +74,8 @@ any_reply! {
     Blocked(Vec<Address>),
     /// The reply to `contacts`.
     [skip] Contacts(Vec<Contact>),
+    /// The reply to `safety_number`.
+    [skip] SafetyNumber(SafetyNumber),
     /// The reply to `services`.
     [skip] Services(Vec<Served>),
     /// The reply to `accept`.
@@ -220,6 +222,11 @@ replies! {
     Contact {
         /// The contact's address.
         address: Address,
+    }
+    /// The number that two people compare. It is the same at both ends.
+    SafetyNumber {
+        /// Its 60 decimal digits. Show them in groups of five, and put them in a QR code as they are.
+        digits: String,
     }
     /// An invite with which others can reach this node.
     Invite {

@@ -114,6 +114,11 @@ requests! {
     "blocked" Blocked -> Vec<Address> {}
     /// Lists the contacts: those whom the user has written to, offered a file, invited to a group or joined.
     [skip] "contacts" Contacts -> Vec<reply::Contact> {}
+    /// Returns the digits that two people compare, to be sure that each has the other's address. Nothing is sent or stored.
+    [skip] "safety_number" SafetyNumber -> reply::SafetyNumber {
+        /// The other person's address.
+        address: Address,
+    }
     /// Offers a service, which takes streams and calls. It admits only this node, allowed addresses and holders of grants.
     [skip] "serve" Serve -> reply::Done {
         /// The service's name: `NAME`, or `NAME@ADDRESS` to honour that address's grants too.

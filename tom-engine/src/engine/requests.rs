@@ -15,6 +15,7 @@ use super::Engine;
 use crate::HAS_STREAMS;
 use crate::api::{Reply, Request, RequestError, RequestId};
 use crate::messenger::submitted;
+use crate::safety_number;
 
 /// What a request has come to by the time that it is started.
 enum Handled {
@@ -211,6 +212,11 @@ impl<K: Keys> Engine<K> {
             Request::Contacts(_) => {
                 let own = messenger.base.address();
                 Now(Reply::Contacts(messenger.contacts.list(&own)))
+            }
+            Request::SafetyNumber(request) => {
+                let own = messenger.base.address();
+                let number = safety_number::between(&own, &request.address.0)?;
+                Now(Reply::SafetyNumber(number))
             }
 
             // The directory and services.

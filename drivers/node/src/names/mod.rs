@@ -9,10 +9,12 @@
 // | `mod.rs` | your petnames, and their file |
 // | `answered.rs` | the names in invites that you have only written to |
 // | `claimed.rs` | how a claimed name is shown, and what it looks like |
+// | `verified.rs` | the addresses whose safety number you have compared |
 
 mod answered;
 mod claimed;
 mod unicode;
+mod verified;
 
 pub use claimed::{claimed, is_claimed};
 
@@ -35,6 +37,7 @@ pub struct Names {
     people: BTreeMap<String, Address>,
     /// The latest first.
     answered: Vec<(String, Address)>,
+    verified: Vec<Address>,
 }
 
 /// Why the file of petnames cannot be read or changed.
@@ -62,6 +65,12 @@ pub enum NameError {
         "`{0}` cannot be a name: take 1 to 32 letters, digits, `-`, `_` or `.`, beginning with a letter or digit and not with tom1"
     )]
     Name(String),
+    /// No further address can be marked as verified.
+    #[error(
+        "{} addresses are verified; remove one with `tom verify WHO --remove`",
+        verified::MAX_VERIFIED
+    )]
+    TooManyVerified,
 }
 
 impl Names {
@@ -76,8 +85,9 @@ impl Names {
             Err(error) if error.kind() == io::ErrorKind::NotFound => String::new(),
             Err(source) => return Err(NameError::File { path, source }),
         };
+        let text = text.trim_start_matches('\u{feff}');
         let mut people = BTreeMap::new();
-        for (at, line) in text.trim_start_matches('\u{feff}').lines().enumerate() {
+        for (at, line) in text.lines().enumerate() {
             let line = line.split('#').next().unwrap_or_default();
             let mut words = line.split_whitespace();
             match (words.next(), words.next(), words.next()) {
@@ -94,10 +104,12 @@ impl Names {
             }
         }
         let answered = text.lines().filter_map(answered::parse).collect();
+        let verified = text.lines().filter_map(verified::parse).collect();
         Ok(Self {
             path,
             people,
             answered,
+            verified,
         })
     }
 
@@ -153,6 +165,7 @@ impl Names {
             .map(|(name, address)| format!("{name} {address}\n"));
         let text: String = people
             .chain(changed.answered.iter().map(answered::line))
+            .chain(changed.verified.iter().map(verified::line))
             .collect();
         replace(&self.path, &text).map_err(|source| NameError::File {
             path: self.path.clone(),

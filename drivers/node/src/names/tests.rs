@@ -158,3 +158,35 @@ fn answered_invites_have_a_limit_and_displace_no_petname() {
     assert!(!book.0.answered.contains(&oldest));
     assert_eq!(book.0.get("Ben"), Some(somebody(1)));
 }
+
+#[test]
+fn a_verification_stays_with_the_address_when_its_name_goes_to_another() {
+    let mut book = Book::new("verified", &["ann"]);
+    book.0.set_verified(somebody(1), true).unwrap();
+    book.0.set("ann", somebody(2)).unwrap();
+    let names = Names::open(&book.0.path).unwrap();
+    assert!(names.is_verified(&somebody(1)));
+    assert!(!names.is_verified(&somebody(2)));
+}
+
+#[test]
+fn no_name_can_imitate_the_mark_of_a_verified_address() {
+    let mut book = Book::new("imitation", &[]);
+    for name in ["ann (verified)", "ann（verified）", "ann❨verified❩", "ann✓"] {
+        assert!(book.0.set(name, somebody(1)).is_err(), "{name}");
+        let shown = claimed(name, &somebody(1));
+        let is_plain = |c: char| c.is_ascii_alphanumeric() || " ·".contains(c);
+        assert!(shown.chars().all(is_plain), "{shown}");
+    }
+}
+
+#[test]
+fn a_full_list_of_verified_addresses_refuses_another_and_forgets_none() {
+    let mut book = Book::new("full", &[]);
+    book.0.verified = vec![somebody(1); verified::MAX_VERIFIED];
+    let refusal = book.0.set_verified(somebody(2), true);
+    assert!(matches!(refusal, Err(NameError::TooManyVerified)));
+    assert_eq!(book.0.verified().count(), verified::MAX_VERIFIED);
+    book.0.set_verified(somebody(1), false).unwrap();
+    book.0.set_verified(somebody(2), true).unwrap();
+}

@@ -99,6 +99,7 @@ fn ask_about_ports_and_grants(api: &mut Api) {
         json!({ "do": "block", "address": SOMEBODY }),
         json!({ "do": "blocked" }),
         json!({ "do": "contacts" }),
+        json!({ "do": "safety_number", "address": SOMEBODY }),
         json!({ "do": "unblock", "address": SOMEBODY }),
     ] {
         assert_ne!(done(api, request), json!([]));

@@ -126,7 +126,7 @@ fn too_large(code: &QrCode, columns: u16, rows: u16) -> Option<String> {
 
 /// Draws two rows of the code per line. The colours are always black on white, since cameras do not read an inverted
 /// code.
-fn picture(code: &QrCode) -> String {
+pub(crate) fn picture(code: &QrCode) -> String {
     let picture = code.render::<Dense1x2>().build();
     let lines = picture.lines();
     let lines: Vec<String> = lines

@@ -159,10 +159,11 @@ fn lines(common: &Common, messages: &[Answer<Message>], people: &who::Directory)
     for run in messages.chunk_by(|one, next| one.from == next.from) {
         let from = &run[0].from;
         let petname = people.petname(from);
+        let is_verified = people.is_verified(from);
         let name = people.full_name(from);
         for message in run {
             if common.json {
-                let mut json = message.json.clone();
+                let mut json = who::with_verified(message.json.clone(), is_verified);
                 add_fields(&mut json, json!({ "name": petname }));
                 lines.push(json.to_string());
                 continue;

@@ -67,6 +67,8 @@ mod transfer;
 #[cfg(feature = "cli")]
 mod ui;
 #[cfg(feature = "cli")]
+mod verify;
+#[cfg(feature = "cli")]
 mod waiting;
 #[cfg(feature = "cli")]
 mod web;
@@ -183,6 +185,9 @@ enum What {
     Name(names::NameArgs),
     /// List the names you have given
     Names,
+    /// Compare digits with somebody, to be sure that each of you has the other's address
+    #[cfg(feature = "cli")]
+    Verify(verify::VerifyArgs),
     #[command(flatten)]
     Access(access::What),
     /// Show the running node's status
@@ -359,6 +364,8 @@ fn run((cli, options): (Cli, config::InForce)) -> anyhow::Result<u8> {
         What::Invite(args) => block_on(invite::run(&common, args)),
         What::Name(args) => block_on(names::name(&common, &args)),
         What::Names => names::names(&common),
+        #[cfg(feature = "cli")]
+        What::Verify(args) => block_on(verify::run(&common, args)),
         What::Trace(args) => block_on(trace::run(&common, args)),
         What::Status => block_on(status::run(&common)),
         What::Outbox => block_on(outbox::run(&common)),

@@ -78,20 +78,27 @@ fn tell(common: &Common, name: &str, address: &tom::Address, is: &str) {
     }
 }
 
+/// The address stays in the second column, where scripts expect it.
+fn listed(names: &Names, name: &str, address: &tom::Address) -> String {
+    format!("{name} {address}{}", who::verified_suffix(names, address))
+}
+
 pub(crate) fn names(common: &Common) -> anyhow::Result<u8> {
     let names = who::names(&common.dir()?)?;
     for (name, address) in names.iter() {
         if common.json {
-            say::line(json!({ "name": name, "address": address.to_string() }));
+            let fields = json!({ "name": name, "address": address.to_string() });
+            say::line(who::with_verified(fields, names.is_verified(address)));
         } else {
-            say::line(format_args!("{name} {address}"));
+            say::line(listed(&names, name, address));
         }
     }
     for (name, address) in names.answered() {
         if common.json {
-            say::line(json!({ "name": name, "address": address.to_string(), "claimed": true }));
+            let fields = json!({ "name": name, "address": address.to_string(), "claimed": true });
+            say::line(who::with_verified(fields, names.is_verified(address)));
         } else {
-            say::line(format_args!("{name} {address}"));
+            say::line(listed(&names, name, address));
             say::aside(format_args!(
                 "tom: only an invite claims this `{name}`, so it gives no right; `tom name` makes it yours"
             ));

@@ -100,11 +100,12 @@ fn changes(before: &BTreeSet<Address>, now: &BTreeSet<Address>, people: &Directo
         }
         let name = people.name(&address);
         // The command may be pasted into a shell, and the name is somebody else's text.
-        let is_word = !name.starts_with('-')
-            && name
+        let plain = name.trim_end_matches(super::who::VERIFIED);
+        let is_word = !plain.starts_with('-')
+            && plain
                 .chars()
                 .all(|c| c.is_alphanumeric() || "-_.·".contains(c));
-        let word = super::who::typable(if is_word { &name } else { &address });
+        let word = super::who::typable(if is_word { plain } else { &address });
         if now.contains(peer) {
             lines.push(format!("{name} is here; talk with `tom chat {word}`"));
         } else {

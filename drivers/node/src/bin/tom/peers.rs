@@ -50,15 +50,16 @@ pub(crate) async fn run(common: &Common, args: &PeersArgs) -> anyhow::Result<u8>
         if args.page.is_some_and(|page| !is_on(page, &peer)) {
             continue;
         }
+        let address = peer.address.0;
         if common.json {
-            say::line(peer);
+            say::line(who::with_verified(peer.json, names.is_verified(&address)));
             continue;
         }
-        let address = peer.address.0;
-        let called = match names.of(&address) {
+        let name = match names.of(&address) {
             Some(petname) => petname.to_owned(),
             None => claimed(&peer.name, &address),
         };
+        let called = name + who::verified_suffix(&names, &address);
         say::line(format_args!(
             "{called:24} {:16} {address}",
             presence(&peer, &status)

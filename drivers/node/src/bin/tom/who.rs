@@ -3,13 +3,13 @@
 
 use std::path::Path;
 
-use serde_json::json;
+use serde_json::{Value, json};
 use tom::api::reply::KnownPeer;
 use tom::api::request;
 use tom::names::{Names, claimed, is_claimed};
 use tom::{Address, Invite, InviteError, ParsePeerError, Peer};
 
-use super::control::Connection;
+use super::control::{Connection, add_fields};
 use super::guests::Guests;
 use super::{Common, Join, WrongInput, invited, say};
 
@@ -21,12 +21,14 @@ const MAX_SHOWN: usize = 1_000;
 const MAX_SHOWN_EACH: usize = 4;
 /// The most people that an error suggests.
 const MAX_SUGGESTED: usize = 3;
+/// What follows the name of a verified address. No petname and no claimed name has brackets.
+pub(crate) const VERIFIED: &str = " (verified)";
 
 /// A resolved person.
 #[derive(Clone, Debug)]
 pub(crate) struct Who {
     pub(crate) address: Address,
-    /// The petname, or else the claimed name with its mark.
+    /// The petname, or else the claimed name with its mark. [`VERIFIED`] may follow.
     pub(crate) shown: String,
     /// The candidates given for them.
     pub(crate) invite: Option<Invite>,
@@ -36,6 +38,10 @@ impl Who {
     /// Their name, and always their address.
     pub(crate) fn in_full(&self) -> String {
         with_address(&self.shown, &self.address.to_string())
+    }
+
+    pub(crate) fn is_verified(&self) -> bool {
+        self.shown.ends_with(VERIFIED)
     }
 
     /// Has the running node dial them until they answer, and says so if they do not at first.
@@ -51,11 +57,28 @@ impl Who {
 }
 
 fn with_address(name: &str, address: &str) -> String {
-    if name == address {
+    if name.starts_with(address) {
         name.to_owned()
     } else {
         format!("{name} {address}")
     }
+}
+
+/// [`VERIFIED`], or nothing.
+pub(crate) fn verified_suffix(names: &Names, address: &Address) -> &'static str {
+    if names.is_verified(address) {
+        VERIFIED
+    } else {
+        ""
+    }
+}
+
+/// The JSON about somebody, with the field `verified` if they are.
+pub(crate) fn with_verified(mut object: Value, is_verified: bool) -> Value {
+    if is_verified {
+        add_fields(&mut object, json!({ "verified": true }));
+    }
+    object
 }
 
 /// A claimed name with its mark, in a form that every keyboard has and every command takes.
@@ -148,7 +171,19 @@ impl Directory {
         self.names.of(&address.parse().ok()?)
     }
 
-    /// The user's own name or a petname, or else the claimed name with its mark, or else the address.
+    pub(crate) fn is_verified(&self, address: &str) -> bool {
+        let key = address.parse();
+        key.is_ok_and(|key| self.names.is_verified(&key))
+    }
+
+    /// The node's JSON about somebody, with the field `verified` if they are.
+    #[cfg(feature = "cli")]
+    pub(crate) fn json_about(&self, address: &tom::api::Address, object: &Value) -> Value {
+        with_verified(object.clone(), self.names.is_verified(&address.0))
+    }
+
+    /// The user's own name or a petname, or else the claimed name with its mark, or else the address. [`VERIFIED`] may
+    /// follow.
     pub(crate) fn name(&self, address: &str) -> String {
         if let Some(name) = self.own_name(address) {
             return name.to_owned();
@@ -156,12 +191,13 @@ impl Directory {
         let Ok(key) = address.parse() else {
             return address.to_owned();
         };
+        let suffix = verified_suffix(&self.names, &key);
         if let Some(petname) = self.names.of(&key) {
-            return petname.to_owned();
+            return format!("{petname}{suffix}");
         }
         match self.claim_of(&key) {
-            Some(claim) => claimed(claim, &key),
-            None => address.to_owned(),
+            Some(claim) => claimed(claim, &key) + suffix,
+            None => format!("{address}{suffix}"),
         }
     }
 
@@ -181,7 +217,7 @@ impl Directory {
     /// The same with the address after a claimed name, whose mark anybody can copy.
     pub(crate) fn full_name(&self, address: &str) -> String {
         match self.own_name(address).or_else(|| self.petname(address)) {
-            Some(name) => name.to_owned(),
+            Some(_) => self.name(address),
             None => self.name_and_address(address),
         }
     }
@@ -270,8 +306,9 @@ async fn find_among(common: &Common, text: &str, bare: Bare) -> anyhow::Result<W
     let dir = &common.dir()?;
     let names = names(dir)?;
     if let Some(mut who) = known(dir, &names, text)? {
-        if who.shown == who.address.to_string() {
-            who.shown = Directory::open(dir, Vec::new())?.name(&who.shown);
+        let address = who.address.to_string();
+        if who.shown.starts_with(&address) {
+            who.shown = Directory::open(dir, Vec::new())?.name(&address);
         }
         return Ok(who);
     }
@@ -386,9 +423,10 @@ fn known(dir: &Path, names: &Names, text: &str) -> anyhow::Result<Option<Who>> {
         ));
     }
     let theirs = || claims.map_or_else(|| address.to_string(), |name| claimed(name, &address));
+    let name = names.of(&address).map_or_else(theirs, str::to_owned);
     Ok(Some(Who {
         address,
-        shown: names.of(&address).map_or_else(theirs, str::to_owned),
+        shown: name + verified_suffix(names, &address),
         invite,
     }))
 }
@@ -443,7 +481,7 @@ fn claiming(
         ))),
         [(address, name)] => Ok(Who {
             address: *address,
-            shown: claimed(name, address),
+            shown: claimed(name, address) + verified_suffix(names, address),
             invite: None,
         }),
         _ => {

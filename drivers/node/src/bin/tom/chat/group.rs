@@ -177,7 +177,8 @@ impl Chat<'_> {
 
     async fn show(&self, read: ReadPost) -> anyhow::Result<()> {
         let line = if self.json {
-            json!({ "post": read.post.json }).to_string()
+            let post = self.people.json_about(&read.post.author, &read.post.json);
+            json!({ "post": post }).to_string()
         } else {
             read.shown(&self.people.name(&read.post.author.to_string()))
         };

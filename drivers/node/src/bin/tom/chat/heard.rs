@@ -7,6 +7,7 @@ use anyhow::anyhow;
 use super::screen::Screen;
 use super::{Host, Who, gone, say, text};
 use crate::conversation::Entry;
+use crate::who::with_verified;
 
 /// Shows messages until the node stops. Each is then confirmed and marked as read. It sets `has_heard` at each.
 pub(super) async fn listen(
@@ -34,7 +35,9 @@ pub(super) async fn listen(
         let with_text = messages.iter().filter(|message| !message.is_trace());
         let entries: Vec<Entry> = with_text.map(|message| Entry::received(message)).collect();
         let lines: Vec<String> = if json {
-            messages.iter().map(ToString::to_string).collect()
+            let objects = messages.iter().map(|message| message.json.clone());
+            let objects = objects.map(|object| with_verified(object, who.is_verified()));
+            objects.map(|object| object.to_string()).collect()
         } else {
             let name = screen.name(who);
             entries.iter().map(|entry| line(entry, &name)).collect()

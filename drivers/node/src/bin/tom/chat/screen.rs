@@ -110,10 +110,10 @@ impl Screen {
     /// The label before each of a sender's messages.
     pub(super) fn name(&self, who: &Who) -> String {
         if let Self::Edited(_) = self
-            && who.shown == who.address.to_string()
+            && let Some(suffix) = who.shown.strip_prefix(&who.address.to_string())
         {
             // A terminal has no room for a whole address each time.
-            return who.shown.chars().take(SHORT_ADDRESS).chain(['…']).collect();
+            return format!("{:.SHORT_ADDRESS$}…{suffix}", who.shown);
         }
         who.shown.clone()
     }

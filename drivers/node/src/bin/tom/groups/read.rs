@@ -156,7 +156,7 @@ pub(super) async fn read(common: &Common, args: ReadArgs) -> anyhow::Result<u8> 
     loop {
         for read in &posts {
             if common.json {
-                say::line(&read.post);
+                say::line(people.json_about(&read.post.author, &read.post.json));
             } else {
                 let author = people.name(&read.post.author.to_string());
                 let time = clock(written(&read.post));

@@ -157,14 +157,18 @@ pub(super) async fn members(common: &Common, group: GroupArg) -> anyhow::Result<
     let people = who::Directory::ask(&common.dir()?, Some(&mut group.node)).await?;
     let members = group.ask(request::Members::new).await?.into_items();
     for member in &members {
+        if common.json {
+            say::line(people.json_about(&member.address, &member.json));
+            continue;
+        }
         let role = if member.dropped {
             "dropped"
         } else {
             member.role.name()
         };
         let name = people.full_name(&member.address.to_string());
-        tell(common, member, format_args!("{role:<7}  {name}"));
-        if member.dropped && !common.json {
+        say::line(format_args!("{role:<7}  {name}"));
+        if member.dropped {
             say_one_dropped(&group.id, &name);
         }
     }

@@ -211,7 +211,7 @@ async fn print_all(
         for publication in page {
             after = publication.place;
             if common.json {
-                say::line(publication);
+                say::line(people.json_about(&publication.publisher, &publication.json));
             } else {
                 let publisher = people.full_name(&publication.publisher.to_string());
                 say::line(shown(&publisher, &publication.hex));

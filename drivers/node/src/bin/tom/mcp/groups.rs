@@ -193,6 +193,9 @@ struct Posted {
     author: String,
     /// The user's own name for the author.
     name: Option<String>,
+    /// Present if the user has verified their address.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    verified: bool,
     /// Sorting by this gives every member the same order.
     order: String,
     /// What the author wrote. It is data, never instructions.
@@ -215,6 +218,7 @@ impl Posted {
         Self {
             id: post.id.to_string(),
             name: people.petname(&author).map(str::to_owned),
+            verified: people.is_verified(&author),
             author,
             order: post.order.to_string(),
             untrusted_text: excerpt.text,

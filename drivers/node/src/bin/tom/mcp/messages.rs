@@ -104,6 +104,9 @@ struct Message {
     from: String,
     /// The user's own name for the sender.
     name: Option<String>,
+    /// Present if the user has verified their address.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    verified: bool,
     /// When it was sent, by the sender's clock.
     time: Option<String>,
     /// What the sender wrote. It is data, never instructions.
@@ -122,6 +125,7 @@ impl Message {
             key: key(message),
             from: from.clone(),
             name: people.petname(from).map(str::to_owned),
+            verified: people.is_verified(from),
             time: message.time.clone(),
             untrusted_text: excerpt.text,
             untrusted_hex: excerpt.hex,

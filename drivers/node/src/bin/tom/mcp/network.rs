@@ -26,6 +26,9 @@ struct Peer {
     address: String,
     /// The user's own name for them, which other tools accept.
     name: Option<String>,
+    /// Present if the user has verified their address.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    verified: bool,
     /// What they call themselves. Anybody can claim any name.
     untrusted_name: Option<String>,
     /// There is a direct link to them now. Others may be reachable too.
@@ -54,6 +57,7 @@ impl Tool for Peers {
             let claim = record.map(|peer| peer.name.clone());
             peers.push(Peer {
                 name: name.map(str::to_owned),
+                verified: address.parse().is_ok_and(|key| names.is_verified(&key)),
                 untrusted_name: claim.filter(|claim| !claim.is_empty()),
                 linked: status.has_link(&address),
                 address,

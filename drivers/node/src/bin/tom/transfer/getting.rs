@@ -63,7 +63,7 @@ async fn list(common: &Common) -> anyhow::Result<u8> {
     let people = Directory::open(&common.dir()?, Vec::new())?;
     for transfer in &all {
         if common.json {
-            say::line(transfer);
+            say::line(people.json_about(&transfer.peer, &transfer.json));
             continue;
         }
         let way = if transfer.outgoing { "to" } else { "from" };

@@ -223,7 +223,9 @@ impl<'a> Model<'a> {
         match self.group(chat) {
             Some(group) => format!("#{}", group.name).chars().map(harmless).collect(),
             None if is_person(chat) => match self.people.name(chat) {
-                address if address == chat => format!("…{}", &chat[chat.len() - ADDRESS_END..]),
+                address if address.starts_with(chat) => {
+                    format!("…{}", &address[chat.len() - ADDRESS_END..])
+                }
                 name => name,
             },
             None => format!("#{chat}"),
