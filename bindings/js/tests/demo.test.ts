@@ -7,7 +7,7 @@ import jsQR from "jsqr";
 import type { Page } from "playwright-core";
 import { launch, serve } from "./browsers.js";
 import { folder, native, PUBLIC, start, TOM, until } from "./helpers.js";
-import { bot, click, DESKTOP, drop, faults, inspect, PAGE, PHONE, say, sees, talkTo, unfold, visit } from "./people.js";
+import { addressOf, bot, click, DESKTOP, drop, faults, inspect, PAGE, PHONE, say, sees, talkTo, unfold, visit } from "./people.js";
 
 const MARKUP = '<img src=x onerror="alert(1)">';
 
@@ -247,6 +247,34 @@ test("`tom web` prints a link that joins through its node, and serves nothing el
   for (const path of ["/..%2frun", "/../index.html/x", "//etc/passwd", "/nothing.js"]) {
     assert.equal((await fetch(new URL(url).origin + path)).status, 404);
   }
+});
+
+test("the page and `tom verify` show one safety number, and the mark stays with the address", async (t) => {
+  const home = await native(t);
+  const ann = await visit(await launch(t), `${await serve(t, PAGE)}#${home.invite}`, "Ann");
+  await bot(t, home.invite, "Home (verified)");
+  await ann.getByRole("button", { name: /^Home verified …/ }).waitFor();
+  const address = await addressOf(ann);
+  await click(ann, "Details");
+  await click(ann, "Verify");
+  const { digits } = await home.tom("verify", address);
+  const shown = await ann.locator(".digits").innerText();
+  assert.equal(shown.replaceAll(" ", ""), digits);
+  assert.equal(await scanned(ann), digits);
+  assert.equal((await home.tom("verify", address, shown)).verified, true);
+  await inspect(ann, "safety-number");
+
+  const marks = ann.getByText("(verified)");
+  assert.equal(await marks.count(), 0);
+  await click(ann, "They are the same");
+  await ann.reload();
+  const marked = ann.locator("nav").getByRole("button", { name: /\(verified\)/ });
+  assert.ok((await marked.innerText()).includes(home.address.slice(-6)));
+  await inspect(ann, "verified");
+  await click(ann, "Details");
+  await click(ann, "Verify");
+  await click(ann, "Remove the mark");
+  await until(async () => (await marks.count()) === 0);
 });
 
 test("two members with one name look different", async (t) => {

@@ -5,18 +5,18 @@ import { isGroup } from "./history/entry.js";
 import type { Model } from "./model.js";
 import { count } from "./words.js";
 
-/** An avatar, a name with its mark, a line below it, and something at the side. */
-export function card(id: string, name: string, mark: string, line: Child, ...side: Child[]): HTMLElement {
+/** An avatar, a name with its marks, a line below it, and something at the side. */
+export function card(id: string, name: string, marks: Child[], line: Child, ...side: Child[]): HTMLElement {
   const className = isGroup(id) ? "avatar square" : "avatar";
   const avatar = el("span", { className, ariaHidden: "true" }, ([...name][0] ?? "?").toUpperCase());
   avatar.style.setProperty("--hue", String((37 * Number.parseInt(id.slice(-4), 36)) % 360));
-  const title = el("span", { className: "tag" }, el("strong", {}, el("bdi", {}, name)), " ", small(mark));
+  const title = el("span", { className: "tag" }, el("strong", {}, el("bdi", {}, name)), " ", ...marks);
   const middle = el("span", { className: "middle" }, title, " ", small(line));
   return el("span", { className: "card" }, avatar, middle, " ", el("span", { className: "side" }, ...side));
 }
 
 export const cardOf = ({ names }: Model, id: string, line: Child, ...side: Child[]) =>
-  card(id, names.nameOf(id), names.markOf(id), line, ...side);
+  card(id, names.nameOf(id), [small(names.markOf(id)), ...names.badgeOf(id)], line, ...side);
 
 function membership({ groups }: Model, id: string): string {
   const { state = "left", members = 0 } = groups.find(({ group }) => group === id) ?? {};

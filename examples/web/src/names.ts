@@ -1,11 +1,14 @@
 /** What the page calls people. Anybody may claim any name, so a mark stands beside it: the end of the address. */
 
 import type { api } from "tom-sdk";
-import { el } from "./dom.js";
+import { type Child, el } from "./dom.js";
 
 const MARK = 6;
 /** Somebody can try keys until a short mark is the same as another's, but not a long one. */
 const LONG_MARK = 16;
+const VERIFIED = "(verified)";
+/** Only the page may write that, so no name shows brackets or ticks. */
+const RESERVED = /[\p{Ps}\p{Pe}✓✔✅☑🗸🗹√]/gu;
 
 export class Names {
   #peers: api.KnownPeer[] = [];
@@ -25,7 +28,8 @@ export class Names {
   /** `who` is an address, a group's id, or the first digits of a handle. */
   nameOf(who: string): string {
     if (who === this.own) return "You";
-    return this.petnameOf(this.#known(who)?.address ?? who) || this.claimOf(who);
+    const name = this.petnameOf(this.#known(who)?.address ?? who) || this.claimOf(who);
+    return name.replace(RESERVED, "") || "Node";
   }
 
   claimOf(who: string): string {
@@ -41,6 +45,21 @@ export class Names {
     else localStorage.removeItem(`petname of ${id}`);
   }
 
+  /** Only a whole address can be: any relay may claim the digits of a handle. */
+  isVerified(address: string): boolean {
+    return localStorage.getItem(`verified ${address}`) !== null;
+  }
+
+  setVerified(address: string, isVerified: boolean): void {
+    if (isVerified) localStorage.setItem(`verified ${address}`, "yes");
+    else localStorage.removeItem(`verified ${address}`);
+  }
+
+  /** What follows the name and its mark if the address is verified. */
+  badgeOf(who: string): Child[] {
+    return this.isVerified(who) ? [" ", el("small", { className: "verified" }, VERIFIED)] : [];
+  }
+
   /** A group has one only while another has its name. */
   markOf(who: string): string {
     const isNamesake = ([id, title]: [string, string]) => id !== who && !!title && this.nameOf(id) === this.nameOf(who);
@@ -51,13 +70,14 @@ export class Names {
 
   /** The name and the mark, as text. The isolate keeps a name's direction from reaching its mark. */
   labelOf(who: string): string {
-    return `\u2068${this.nameOf(who)}\u2069 ${this.markOf(who)}`.trim();
+    const label = `\u2068${this.nameOf(who)}\u2069 ${this.markOf(who)}`.trim();
+    return this.isVerified(who) ? `${label} ${VERIFIED}` : label;
   }
 
   /** The name and the mark, for the page. */
   tagOf(who: string): HTMLElement {
     const mark = who !== this.own && el("small", {}, this.markOf(who));
-    return el("span", { className: "tag" }, el("bdi", {}, this.nameOf(who)), " ", mark);
+    return el("span", { className: "tag" }, el("bdi", {}, this.nameOf(who)), " ", mark, ...this.badgeOf(who));
   }
 
   /** The history outlives the peer records that name its people and relays. */

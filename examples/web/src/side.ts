@@ -31,7 +31,8 @@ export function drawSide(model: Model): void {
   const { status, tom, names, conversations } = model;
   const alone = model.isOffline ? "offline" : "connecting…";
   const links = status.links.length > 0 ? `online, ${count(status.links.length, "link")}` : alone;
-  update(byId("me"), [["card", card(tom.address, status.name ?? "You", names.markOf(tom.address), links)]]);
+  const mark = small(names.markOf(tom.address));
+  update(byId("me"), [["card", card(tom.address, status.name ?? "You", [mark], links)]]);
 
   const latest = conversations.map((conversation) => {
     const { id, time, unread } = conversation;

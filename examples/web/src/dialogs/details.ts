@@ -5,6 +5,7 @@ import { clearConversation } from "../history/clear.js";
 import type { Model } from "../model.js";
 import { challenge } from "../snake.js";
 import { dialog, fieldWithButton } from "./dialog.js";
+import { showSafetyNumber } from "./verify.js";
 
 export function renameField(model: Model, id: string, done: () => void): Child {
   const name = el("input", { value: model.names.petnameOf(id), placeholder: model.names.claimOf(id) });
@@ -30,11 +31,16 @@ export function showPerson(model: Model, address: string): void {
     close();
     return challenge(model, address);
   }
+  function verify(): Promise<void> {
+    close();
+    return showSafetyNumber(model, address);
+  }
   const made = dialog(model.names.labelOf(address), [
     renameField(model, address, close),
     el("label", {}, "Their address", el("input", { value: address, readOnly: true })),
     small("Somebody who is blocked reaches you no more, gets no proofs, and is not told."),
     row(
+      button("Verify", verify),
       button(isBlocked ? "Unblock" : "Block", () => setBlocked(model, address, !isBlocked).then(close)),
       clearButton(model, address, close),
       !isBlocked && button("Play Snake", play),

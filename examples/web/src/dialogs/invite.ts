@@ -1,16 +1,7 @@
-import { encode } from "uqr";
 import { button, el, small } from "../dom.js";
 import type { Model } from "../model.js";
 import { dialog } from "./dialog.js";
-
-/** Always black on white, since cameras do not read an inverted code. */
-function qrCode(text: string): HTMLCanvasElement {
-  const { data, size } = encode(text, { border: 4 });
-  const canvas = el("canvas", { width: size, height: size, role: "img", ariaLabel: "The link as a QR code" });
-  const pixels = data.flat().flatMap((isDark) => (isDark ? [0, 0, 0, 255] : [255, 255, 255, 255]));
-  canvas.getContext("2d")?.putImageData(new ImageData(Uint8ClampedArray.from(pixels), size), 0, 0);
-  return canvas;
-}
+import { qrCode } from "./qr-code.js";
 
 export async function showInvite({ tom }: Model): Promise<void> {
   const { invite, relays } = await tom.request({ do: "invite" });
@@ -30,5 +21,5 @@ export async function showInvite({ tom }: Model): Promise<void> {
   copy.autofocus = true;
   // Closing the system's menu counts as an error.
   const share = "share" in navigator && button("Share", () => navigator.share({ url: link }).catch(() => {}));
-  dialog("Invite somebody", [qrCode(link), small(note), field], share, copy);
+  dialog("Invite somebody", [qrCode(link, "The link as a QR code"), small(note), field], share, copy);
 }
