@@ -7,7 +7,22 @@ import jsQR from "jsqr";
 import type { Page } from "playwright-core";
 import { launch, serve } from "./browsers.js";
 import { folder, native, PUBLIC, start, TOM, until } from "./helpers.js";
-import { addressOf, bot, click, DESKTOP, drop, faults, inspect, PAGE, PHONE, say, sees, talkTo, unfold, visit } from "./people.js";
+import {
+  addressOf,
+  bot,
+  click,
+  DESKTOP,
+  drop,
+  faults,
+  inspect,
+  PAGE,
+  PHONE,
+  say,
+  sees,
+  talkTo,
+  unfold,
+  visit,
+} from "./people.js";
 
 const MARKUP = '<img src=x onerror="alert(1)">';
 
