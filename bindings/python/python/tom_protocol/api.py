@@ -643,6 +643,18 @@ class RevokeRequest(_RevokeRequest, total=False):
 
 RevokeAnswer: TypeAlias = Done
 
+class SafetyNumberRequest(TypedDict):
+    """Returns the digits that two people compare, to be sure that each has the other's address. Nothing is sent or
+    stored."""
+    address: Address  # The other person's address.
+    do: Literal["safety_number"]
+
+class SafetyNumber(TypedDict):
+    """The number that two people compare. It is the same at both ends."""
+    digits: str  # Its 60 decimal digits. Show them in groups of five, and put them in a QR code as they are.
+
+SafetyNumberAnswer: TypeAlias = SafetyNumber
+
 _SendFileRequest = TypedDict("_SendFileRequest", {
     "do": Literal["send_file"],
     "path": str,  # The absolute path of the file or folder.
@@ -1155,6 +1167,7 @@ Request: TypeAlias = (
     | RemoveMemberRequest
     | ReplyRequest
     | RevokeRequest
+    | SafetyNumberRequest
     | SendFileRequest
     | ServeRequest
     | ServicesRequest
