@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from importlib.util import find_spec
 from typing import Any
 
 from tom import binding, codec, content, custody, envelope, gossip, handshake, stream, transport
@@ -18,6 +19,7 @@ Request = dict[str, Any]
 Fields = dict[str, Any]
 
 LONGEST_CHAIN = 2**17  # epochs a key is chained on for one request: seconds, not minutes
+HAS_ML_KEM = find_spec("kyber_py") is not None  # only the add-on `hybrid` needs that package
 
 
 class Unsupported(Exception):
@@ -156,7 +158,8 @@ def _seal(request: Request) -> Fields:
     me = _identity(request)
     payload = fields.seal_payload_of(request["fields"], me.sign_bit)
     ephemeral, prekey = _bytes(request, "ephemeral", 32), fields.prekey_in(request.get("prekey"))
-    sealed = handshake.seal(me, _pk(request, "to"), ephemeral, payload, prekey=prekey, **_header(request))
+    pair_key = None if request.get("pairKey") is None else _bytes(request, "pairKey", 32)
+    sealed = handshake.seal(me, _pk(request, "to"), ephemeral, payload, prekey=prekey, pair_key=pair_key, **_header(request))
     return _sealed(sealed.env, sealed.ack_secret)
 
 
@@ -171,11 +174,18 @@ def _kind(request: Request, name: str, body: type) -> Envelope:
     return env
 
 
+def _pair_keys(request: Request) -> list[bytes]:
+    return [bytes.fromhex(key) for key in request.get("pairKeys") or []]
+
+
 def _open(request: Request) -> Fields:
     prekey = None if request.get("prekey") is None else _bytes(request, "prekey", 32)
-    opened = handshake.open_seal(_identity(request), _kind(request, "bytes", SealBody), prekey)
+    opened = handshake.open_seal(_identity(request), _kind(request, "bytes", SealBody), prekey, _pair_keys(request))
     payload = fields.seal_payload_out(opened.payload())
-    return {"from": opened.sender.hex(), "payload": payload, "ackSecret": opened.ack_secret.hex()}
+    reply: Fields = {"from": opened.sender.hex(), "payload": payload, "ackSecret": opened.ack_secret.hex()}
+    if request.get("pairKeys") is not None:
+        reply["under"] = opened.under
+    return reply
 
 
 def _keys(keys: handshake.Keys) -> Fields:
@@ -183,7 +193,7 @@ def _keys(keys: handshake.Keys) -> Fields:
 
 
 def _answer(request: Request) -> Fields:
-    opened = handshake.open_seal(_identity(request), _kind(request, "bytes", SealBody))
+    opened = handshake.open_seal(_identity(request), _kind(request, "bytes", SealBody), pair_keys=_pair_keys(request))
     payload = fields.resp_payload_of(request["fields"])
     env, keys = handshake.answer(opened, _bytes(request, "ephemeral", 32), payload)
     return {"bytes": env.raw.hex()} | _keys(keys)
@@ -299,6 +309,11 @@ _WHAT: dict[str, Callable[[Request], Fields]] = {
     **above.WHAT,
     **groups.WHAT,
 }
+
+if HAS_ML_KEM:
+    from . import hybrid
+
+    _WHAT |= hybrid.WHAT
 
 
 def inspect(request: Request) -> Fields:

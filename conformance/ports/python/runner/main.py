@@ -5,12 +5,14 @@ from __future__ import annotations
 import json
 from typing import Any, BinaryIO
 
-from .inspect import Unsupported, inspect
+from .inspect import HAS_ML_KEM, Unsupported, inspect
 from .nodeport import NodePort
 from .radio import Station
 
 # The add-ons are among them.
 PROFILES = ["codec", "leaf", "relay", "full", "stream", "open", "custody", "traversal", "ring", "roles", "radio", "encounters", "ports", "groups", "hardening"]
+if HAS_ML_KEM:
+    PROFILES.append("hybrid")
 
 Request = dict[str, Any]
 Reply = dict[str, Any]

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 
 from . import binding, envelope
@@ -47,6 +47,7 @@ class Opened:
     e_pk: bytes
     x_sender: bytes
     plain: bytes
+    under: int | None = None  # the place of its pair key among those that were tried
 
     def payload(self) -> SealPayload:
         return parse_seal_payload(self.plain)
@@ -59,6 +60,11 @@ def _prologue(vt: int, flags: int, expiry: int, kid: int, recipient: bytes) -> b
 
 def _ack_secret(state: SymmetricState) -> bytes:
     return HMAC(state.ck, b"tom-ack")[:16]
+
+
+def _static_secret(ss: bytes, pair_key: bytes | None) -> bytes:
+    """What a handshake mixes in for the static-static agreement (HYB-1)."""
+    return ss if pair_key is None else HMAC(pair_key, b"ToM1-pair" + ss)
 
 
 def seal(
@@ -74,6 +80,7 @@ def seal(
     hop: int = envelope.MAX_HOP,
     attempt: int = 0,
     prekey: Prekey | None = None,
+    pair_key: bytes | None = None,
     hedged: bool = False,
     choose_sid: Callable[[bytes], bytes] | None = None,
 ) -> Sealed:
@@ -90,7 +97,7 @@ def seal(
     state.mix_hash(e_pk)
     state.mix_key(agree(ephemeral, x_to))  # es
     noise = e_pk + state.encrypt(me.x_pk)
-    state.mix_key(me.agree(x_to))  # ss
+    state.mix_key(_static_secret(me.agree(x_to), pair_key))  # ss
     if choose_sid is not None:
         payload = replace(payload, sid=choose_sid(state.ck))
     noise += state.encrypt(payload.encode())
@@ -101,7 +108,20 @@ def seal(
     return Sealed(env, secret, state, ephemeral, payload.sid)
 
 
-def open_seal(me: Identity, env: Envelope, prekey: bytes | None = None) -> Opened:
+def _decrypt_payload(
+    before: SymmetricState, ss: bytes, pair_keys: Sequence[bytes], sealed: bytes
+) -> tuple[SymmetricState, bytes, int | None]:
+    """Tries each pair key and then none (HYB-2). Returns the state after the payload, the payload, and the key's place."""
+    for place, pair_key in enumerate([*pair_keys, None]):
+        state = before.copy()
+        state.mix_key(_static_secret(ss, pair_key))
+        plain = state.decrypt(sealed)
+        if plain is not None:
+            return state, plain, None if pair_key is None else place
+    raise Drop(Reason.BAD_SEAL)
+
+
+def open_seal(me: Identity, env: Envelope, prekey: bytes | None = None, pair_keys: Sequence[bytes] = ()) -> Opened:
     """Handshake, commitment, sender's key, in the order of SES-6; header, life, kid, whose secret `prekey` is, and windows
     are the caller's."""
     body = env.body
@@ -115,10 +135,7 @@ def open_seal(me: Identity, env: Envelope, prekey: bytes | None = None) -> Opene
     x_sender = state.decrypt(body.noise[32:80])
     if x_sender is None:
         raise Drop(Reason.BAD_SEAL)
-    state.mix_key(agree(x_sk, x_sender))  # ss
-    plain = state.decrypt(body.noise[80:])
-    if plain is None:
-        raise Drop(Reason.BAD_SEAL)
+    state, plain, under = _decrypt_payload(state, agree(x_sk, x_sender), pair_keys, body.noise[80:])  # ss
     secret = _ack_secret(state)
     if body.commit is not None and not same_secret(body.commit, commit_of(env.expiry, env.dst, secret)):
         raise Drop(Reason.BAD_COMMIT)  # ENV-20
@@ -126,7 +143,7 @@ def open_seal(me: Identity, env: Envelope, prekey: bytes | None = None) -> Opene
         sender = pk_of(x_sender, bool(plain[0] & 1))  # SES-3
     except Refused:
         raise Drop(Reason.WEAK_KEY) from None
-    return Opened(env, sender, secret, state, e_pk, x_sender, plain)
+    return Opened(env, sender, secret, state, e_pk, x_sender, plain, under)
 
 
 def answer(opened: Opened, ephemeral: bytes, payload: RespPayload) -> tuple[Envelope, Keys]:

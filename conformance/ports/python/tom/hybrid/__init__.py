@@ -1,0 +1,1 @@
+"""The codecs and the cryptography of the chapter "Hybrid encryption"."""
