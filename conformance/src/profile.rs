@@ -141,10 +141,12 @@ pub enum Extension {
     Groups,
     /// Bound proofs, and nodes that allow no downgrade.
     Hardening,
+    /// The codecs and the cryptography of hybrid encryption.
+    Hybrid,
 }
 
 impl Extension {
-    pub(crate) const ALL: [Self; 7] = [
+    pub(crate) const ALL: [Self; 8] = [
         Self::Traversal,
         Self::Ring,
         Self::Roles,
@@ -152,6 +154,7 @@ impl Extension {
         Self::Ports,
         Self::Groups,
         Self::Hardening,
+        Self::Hybrid,
     ];
 
     /// Its name.
@@ -165,6 +168,7 @@ impl Extension {
             Self::Ports => "ports",
             Self::Groups => "groups",
             Self::Hardening => "hardening",
+            Self::Hybrid => "hybrid",
         }
     }
 
@@ -215,7 +219,7 @@ impl FromStr for Selection {
             wanted: wanted.map_err(|why: String| {
                 why.replace(
                     "custody",
-                    "custody, traversal, ring, roles, encounters, ports, groups, hardening",
+                    "custody, traversal, ring, roles, encounters, ports, groups, hardening, hybrid",
                 )
             })?,
             extensions: names.split('+').filter_map(Extension::named).collect(),

@@ -25,6 +25,7 @@ mod gossip;
 mod groups;
 mod hand;
 mod hardening;
+mod hybrid;
 mod keys;
 mod oneshot;
 mod open;
@@ -79,6 +80,7 @@ const FILES: &[(&str, &str, Generator)] = &[
     ("ports", "ports, streams, services and files", ports::cases),
     ("groups", "groups and topics", groups::cases),
     ("hardening", "hardening", hardening::cases),
+    ("hybrid", "hybrid encryption", hybrid::cases),
 ];
 
 /// Generates all vector files, each with its name.

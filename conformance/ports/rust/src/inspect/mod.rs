@@ -6,6 +6,7 @@
 //! | `oneshot.rs` | SEAL and RESP |
 //! | `session.rs` | DATA |
 //! | `hardening.rs` | binding ids and hedged keys |
+//! | `hybrid.rs` | the exchange that gives a pair key |
 //! | `stream.rs` | packets on byte streams |
 //! | `open.rs` | the open network |
 //! | `gossip.rs` | its broadcasts |
@@ -21,6 +22,7 @@ mod gossip;
 #[cfg(feature = "engine")]
 mod groups;
 mod hardening;
+mod hybrid;
 mod keys;
 mod oneshot;
 mod open;
@@ -80,6 +82,10 @@ pub(crate) fn inspect(ask: &Ask<'_>) -> Result<Value, Not> {
         "answered" => oneshot::answered(*ask),
         "bindingIds" => hardening::binding_ids(*ask),
         "hedge" => hardening::hedge(*ask),
+        "kemPad" => hybrid::pad(*ask),
+        "kemKey" => hybrid::key(*ask),
+        "encapsulate" => hybrid::encapsulate(*ask),
+        "decapsulate" => hybrid::decapsulate(*ask),
         "data" => session::data(*ask),
         "openData" => session::open_data(*ask),
         #[cfg(feature = "engine")]

@@ -4,7 +4,9 @@ use serde_json::{Value, json};
 use tom_core::crypto::noise::{
     Initiator, NoiseError, PAYLOAD1_AT, PAYLOAD2_AT, Read1, Responder, Split, write1,
 };
-use tom_core::crypto::{Suite, TAG_LEN, Tom1, ack_secret_seal, commit, seal_prologue};
+use tom_core::crypto::{
+    Suite, TAG_LEN, Tom1, ack_secret_seal, commit, hybrid_agreement, seal_prologue,
+};
 use tom_core::error::DropReason;
 use tom_core::identity::{Keys, PublicKey, SharedSecret, Signature, SoftKeys, WeakKey, XPublic};
 use tom_core::wire::{
@@ -44,7 +46,10 @@ pub(super) fn seal(ask: Ask<'_>) -> Result<Value, Not> {
     let flags = head.flags.byte();
     let prologue = seal_prologue(Kind::Seal.vt(), flags, head.expiry, kid, &to);
     let mut noise = [&[0; PAYLOAD1_AT][..], &payload, &[0; TAG_LEN]].concat();
-    let ss = keys.agree(&key).map_err(|_| Not::Refused)?;
+    let mut ss = keys.agree(&key).map_err(|_| Not::Refused)?;
+    if let Some(pair_key) = ask.maybe_array("pairKey")? {
+        ss = mixed(&pair_key, &ss)?;
+    }
     let (e, own) = (ask.array("ephemeral")?, keys.public().to_x());
     let sealed =
         write1::<Tom1>(&mut noise, &prologue, &e, &own, &ss, &key).map_err(|_| Not::Refused)?;
@@ -57,6 +62,12 @@ pub(super) fn seal(ask: Ask<'_>) -> Result<Value, Not> {
             .map_err(|_| unclear("fields", "are too short"))?;
     }
     Ok(sent(&bytes, &secret))
+}
+
+/// What a hybrid SEAL has in place of the static-static agreement. Spec HYB-1.
+fn mixed(pair_key: &[u8; 32], ss: &SharedSecret) -> Result<SharedSecret, Not> {
+    let secret = hybrid_agreement::<Tom1>(pair_key, ss.as_bytes());
+    Ok(SharedSecret::new(secret).map_err(|WeakKey| DropReason::WeakKey)?)
 }
 
 /// The result for a newly made envelope.
@@ -80,6 +91,8 @@ struct Opened {
     from: PublicKey,
     head: Head,
     reference: Reference,
+    /// The place of its pair key among those that were tried.
+    under: Option<usize>,
 }
 
 /// An identity that uses its prekey for key agreement.
@@ -99,8 +112,10 @@ impl Keys for ByPrekey<'_> {
     }
 }
 
-/// Checks a SEAL's fields, handshake, commitment and sender, in this order. It was sealed to `x`.
-fn opened(keys: &impl Keys, x: &XPublic, bytes: &[u8]) -> Result<Opened, Not> {
+/// Checks the fields, handshake, commitment and sender of the request's SEAL, in this order. It was sealed to `x`.
+fn opened(ask: Ask<'_>, keys: &impl Keys, x: &XPublic) -> Result<Opened, Not> {
+    let bytes = &ask.bytes("bytes")?;
+    let pair_keys = ask.optional("pairKeys", Ask::arrays)?.unwrap_or_default();
     let envelope = Envelope::parse(bytes)?;
     let Body::Seal {
         kid, commit: said, ..
@@ -116,9 +131,21 @@ fn opened(keys: &impl Keys, x: &XPublic, bytes: &[u8]) -> Result<Opened, Not> {
         .get(seal_noise_at(flags)..)
         .unwrap_or_default()
         .to_vec();
-    let read = Read1::start::<Tom1>(keys, x, &prologue, &noise).map_err(bad_seal)?;
+    let start = |noise: &[u8]| Read1::start::<Tom1>(keys, x, &prologue, noise).map_err(bad_seal);
+    let read = start(&noise)?;
     let x = *read.sender_x();
-    let ss = keys.agree(&x).map_err(|WeakKey| DropReason::WeakKey)?;
+    let mut ss = keys.agree(&x).map_err(|WeakKey| DropReason::WeakKey)?;
+    // Spec HYB-2.
+    let mut under = None;
+    for (place, pair_key) in pair_keys.iter().enumerate() {
+        let hybrid = mixed(pair_key, &ss)?;
+        let trial = start(&noise)?.finish::<Tom1>(&hybrid, &mut noise.clone());
+        if trial.is_ok() {
+            ss = hybrid;
+            under = Some(place);
+            break;
+        }
+    }
     let responder = read.finish::<Tom1>(&ss, &mut noise).map_err(bad_seal)?;
     let secret = ack_secret_seal::<Tom1>(responder.ck());
     if said.is_some_and(|said| said.0 != commit::<Tom1>(head.expiry, &own.handle(), &secret)) {
@@ -136,6 +163,7 @@ fn opened(keys: &impl Keys, x: &XPublic, bytes: &[u8]) -> Result<Opened, Not> {
         from,
         head,
         reference: id.reference(),
+        under,
     })
 }
 
@@ -149,30 +177,33 @@ fn bad_seal(error: NoiseError) -> Not {
 /// The chaining key after the handshake message of a SEAL.
 pub(super) fn chaining_key(ask: Ask<'_>) -> Result<[u8; 32], Not> {
     let keys = SoftKeys::from_seed(ask.array("seed")?);
-    let opened = opened(&keys, &keys.public().to_x(), &ask.bytes("bytes")?)?;
+    let opened = opened(ask, &keys, &keys.public().to_x())?;
     Ok(*opened.responder.ck())
 }
 
 pub(super) fn open(ask: Ask<'_>) -> Result<Value, Not> {
     let keys = SoftKeys::from_seed(ask.array("seed")?);
-    let bytes = ask.bytes("bytes")?;
     let opened = match ask.maybe_array("prekey")? {
         Some(secret) => {
             let x = XPublic(Tom1::x25519_base(&secret));
-            opened(&ByPrekey(&keys, secret), &x, &bytes)
+            opened(ask, &ByPrekey(&keys, secret), &x)
         }
-        None => opened(&keys, &keys.public().to_x(), &bytes),
+        None => opened(ask, &keys, &keys.public().to_x()),
     }?;
-    Ok(json!({
+    let mut result = json!({
         "from": hex(opened.from.as_bytes()),
         "payload": fields::seal_payload(&opened.payload)?,
         "ackSecret": hex(&opened.secret),
-    }))
+    });
+    if ask.maybe("pairKeys").is_some() {
+        result["under"] = opened.under.into();
+    }
+    Ok(result)
 }
 
 pub(super) fn answer(ask: Ask<'_>) -> Result<Value, Not> {
     let keys = SoftKeys::from_seed(ask.array("seed")?);
-    let opened = opened(&keys, &keys.public().to_x(), &ask.bytes("bytes")?)?;
+    let opened = opened(ask, &keys, &keys.public().to_x())?;
     let asked = tom_core::wire::SealPayload::parse(&opened.payload)?;
     let sid = asked.sid.ok_or(Not::Refused)?;
     let payload = resp_payload(ask.object("fields")?)?;
