@@ -28,7 +28,7 @@ fn plain_enums_keep_their_numbers_and_names() {
     );
     pinned!(
         RecordKind,
-        "1=Session 2=Outbox 3=Inbox 4=Opened 5=Custody 6=Prekey 7=Accounts 8=Presence 9=Anchor"
+        "1=Session 2=Outbox 3=Inbox 4=Opened 5=Custody 6=Prekey 7=Accounts 8=Presence 9=Anchor 10=Pair"
     );
     pinned!(Role, "0=client 1=observer 2=relay 3=guardian 4=validator");
     pinned!(
@@ -69,6 +69,7 @@ fn variants_with_data_have_numbers_and_names() {
     is!(Event::Twin { by }, 8, "Twin");
     is!(Command::SetAnchor([0; 32]), 7, "SetAnchor");
     is!(Command::ReadAnchor(by), 8, "ReadAnchor");
+    is!(Command::Unpin(by), 11, "Unpin");
     is!(
         Command::report_gap(by, tom_core::wire::Reference([0; 8]), 1),
         9,
