@@ -20,7 +20,7 @@ pub(crate) enum Purpose {
     /// A live message of a port. Only its end is reported. Spec PRT-3.
     Live,
     /// A PAD of the exchange of a pair key. It is like the protocol's other messages, but has no record. Spec HYB-3.
-    #[cfg_attr(not(feature = "hybrid"), allow(dead_code))]
+    #[cfg_attr(not(feature = "hybrid"), allow(dead_code, reason = "pair keys use it"))]
     Exchange,
 }
 

@@ -11,7 +11,7 @@ use crate::identity::{PublicKey, SharedSecret, WeakKey};
 
 /// What a message's current envelope is.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[cfg_attr(not(feature = "hybrid"), allow(dead_code))]
+#[cfg_attr(not(feature = "hybrid"), allow(dead_code, reason = "pair keys use it"))]
 pub(crate) enum Sealing {
     #[default]
     Unsealed,
@@ -107,7 +107,7 @@ pub(crate) struct Pairing {
     /// There is a pair key, so classical sessions only receive. Spec HYB-11.
     pub(crate) has_key: bool,
     /// The pair's entry knows that this node has chosen the contact.
-    #[cfg_attr(not(feature = "hybrid"), allow(dead_code))]
+    #[cfg_attr(not(feature = "hybrid"), allow(dead_code, reason = "pair keys use it"))]
     pub(crate) is_chosen: bool,
 }
 

@@ -1,7 +1,8 @@
 //! Once two nodes have a pair key, nothing between them is classical again.
 
-use tom_core::api::{Command, Input, RecordKind};
+use tom_core::api::{Command, Input, RecordKey, RecordKind};
 use tom_core::entropy::{Drbg, Seed};
+use tom_core::identity::{Keys, SoftKeys};
 use tom_core::wire::Kind;
 
 use super::recorder::{contains, opened};
@@ -142,4 +143,58 @@ fn no_loss_restart_or_restore_makes_content_classical() {
         assert_eq!(village.houses[ANN].node.unsettled(), [], "seed {seed}");
         assert_nothing_leaked(&village);
     }
+}
+
+/// Gives Ann more pairs like the one with Ben, and starts her again.
+fn add_pairs(village: &mut Village, count: u16, are_chosen: bool) {
+    let ben = village.key(BEN);
+    let store = &mut village.houses[ANN].store;
+    let of_ben = |(key, (_, bytes)): (&RecordKey, &(u32, Vec<u8>))| {
+        let at = bytes.windows(32).position(|key| key == ben.as_bytes());
+        at.filter(|_| key.kind == RecordKind::Pair)
+            .map(|at| (at, bytes.clone()))
+    };
+    let (at, mut record) = store.iter().find_map(of_ben).expect("a record");
+    record[at + 32] &= !u8::from(!are_chosen);
+    for number in 0..count {
+        let mut seed = [u8::from(are_chosen); 32];
+        seed[..2].copy_from_slice(&number.to_le_bytes());
+        let peer = *SoftKeys::from_seed(seed).public();
+        record[at..at + 32].copy_from_slice(peer.as_bytes());
+        let key = RecordKey {
+            kind: RecordKind::Pair,
+            id: *peer.as_bytes().first_chunk().expect("16 of 32 bytes"),
+        };
+        store.insert(key, (1, record.clone()));
+    }
+    come_back(village, ANN, true);
+}
+
+/// HYB-17.
+#[test]
+fn a_full_table_keeps_promises_and_the_pins_of_contacts() {
+    let mut village = friends(6);
+    let greet = |village: &mut Village, text: &[u8]| {
+        let stranger = village.add(settings(PREFER));
+        village.link(stranger, ANN, Wire::default());
+        village.run(SECOND);
+        let (_, protection) = deliver(village, stranger, ANN, text);
+        (protection, status(village, stranger, ANN).is_pinned)
+    };
+    add_pairs(&mut village, 2_047, false);
+    assert_eq!(
+        greet(&mut village, b"the last promise"),
+        (Protection::Hybrid, true)
+    );
+    assert_eq!(
+        greet(&mut village, b"no promise"),
+        (Protection::Hybrid, false)
+    );
+    add_pairs(&mut village, 2_047, true);
+    assert_eq!(
+        greet(&mut village, b"no room"),
+        (Protection::Classical, false)
+    );
+    assert!(status(&mut village, ANN, BEN).is_pinned);
+    village.assert_sound();
 }

@@ -50,7 +50,9 @@ impl Node {
             Name::new(&text).ok_or("a name has no control characters and 1 to 32 bytes: 16 Cyrillic letters, or 10 Chinese")
         });
         let open = NetworkSettings::default().name(name.transpose()?);
-        let settings = Settings::default().durable(options.durable).hybrid(Some(tom_core::api::Policy::Prefer));
+        let settings = Settings::default()
+            .durable(options.durable)
+            .hybrid(Some(tom_core::api::Policy::Prefer));
         let settings = if options.is_tab {
             settings.open(Some(open.service(TAB_SERVICE)))
         } else {
