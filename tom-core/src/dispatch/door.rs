@@ -156,7 +156,7 @@ pub(super) trait Hybrid {
     fn ask_sender(&mut self, at: ContactRef) {}
     fn on_exchange_proven(&mut self, settled: &Settled) {}
     fn unpin(&mut self, peer: &PublicKey) -> Step {
-        Ok(None)
+        NOT_OPEN
     }
 }
 

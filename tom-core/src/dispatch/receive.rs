@@ -64,10 +64,10 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             Ok(decrypted) => decrypted,
             Err(reason) => {
                 // Two prekeys may have had the same number. Spec PRE-8.
-                let names_prekey = bytes.get(crate::wire::KID_AT).is_some_and(|kid| *kid != 0);
+                let names_prekey = || bytes.get(crate::wire::KID_AT).is_some_and(|kid| *kid != 0);
                 // Or it is under a pair key that this node has lost. Spec HYB-2.
                 let has_pair_keys = self.cx.config.policy().is_some();
-                let other_key = reason == DropReason::BadSeal && (names_prekey || has_pair_keys);
+                let other_key = reason == DropReason::BadSeal && (has_pair_keys || names_prekey());
                 if reason == DropReason::UnknownKid || other_key {
                     self.cx.nack(arrival, NackCode::NoKey, 0);
                 } else if admission.is_some() {
@@ -108,7 +108,11 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             return Err(DropReason::OpenedFull.into());
         }
         let plaintext = bytes.get(decrypted.content.clone()).unwrap_or_default();
-        if is_too_weak(self.cx.config, decrypted.is_hybrid, plaintext) {
+        if is_too_weak(
+            refuses_classical(self.cx.config),
+            decrypted.is_hybrid,
+            plaintext,
+        ) {
             ports::refuse(self, arrival, DropReason::UnknownContent);
             self.ask_sender(decrypted.contact);
             return Err(DropReason::UnknownContent.into());
@@ -174,6 +178,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         let admission = ports::admission(self);
         let room = admission.is_some() || is_within_share(self, sid, n16, bytes.len());
         let room = room && !self.delivery.inbox.is_full() && self.cx.out.pool.room_for(bytes.len());
+        let refuses_classical = refuses_classical(self.cx.config);
         let decrypted = self.session.decrypt_data::<K, C>(
             self.cx.now,
             &self.me,
@@ -184,7 +189,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             commit,
             room,
             |contacts, session, content| {
-                if is_too_weak(self.cx.config, session.is_hybrid, content) {
+                if is_too_weak(refuses_classical, session.is_hybrid, content) {
                     return Err(DropReason::UnknownContent);
                 }
                 let tables = (&self.cx.out, &self.delivery, contacts);
@@ -371,10 +376,15 @@ fn is_within_share<K, C>(world: &mut World<'_, K, C>, sid: Sid, n16: u16, len: u
     })
 }
 
-/// Spec HYB-20.
+/// Spec HYB-20. A closure that takes the result does not grow on firmware.
 #[inline(always)]
-fn is_too_weak(config: &Settings, is_hybrid: IfHeap<bool>, content: &[u8]) -> bool {
-    config.policy() == Some(Policy::Require) && !is_hybrid.is_set() && is_for_application(content)
+fn refuses_classical(config: &Settings) -> IfHeap<bool> {
+    IfHeap::new(config.policy() == Some(Policy::Require))
+}
+
+#[inline(always)]
+fn is_too_weak(refuses_classical: IfHeap<bool>, is_hybrid: IfHeap<bool>, content: &[u8]) -> bool {
+    refuses_classical.is_set() && !is_hybrid.is_set() && is_for_application(content)
 }
 
 /// The head of an authenticated content.
