@@ -151,6 +151,7 @@
 //! | `heap` | tables on the heap, sized at run time |
 //! | `open` | the open network: the ring, broadcasts, custody and prekeys; implies `heap` |
 //! | `alloc` | both `heap` and `open` |
+//! | `hybrid` | post-quantum encryption with ML-KEM-768, which `Settings::hybrid` turns on; implies `open` |
 //! | `tables` | precomputed curve tables, which are faster but take more flash |
 //! | `simd` | faster X25519 and ChaCha20-Poly1305 on x86-64 and AArch64, chosen at run time. It needs `std` and a C compiler |
 //! | `driver-check` | the test kit for drivers |

@@ -232,6 +232,7 @@ impl Held {
                 message.in_session,
                 message.late,
                 message.port.number(),
+                message.protection.name(),
             ),
         )
     }

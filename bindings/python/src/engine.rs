@@ -218,6 +218,7 @@ impl Engine {
                         message.in_session,
                         message.late,
                         message.port.number(),
+                        message.protection.name(),
                     ),
                 )
             }

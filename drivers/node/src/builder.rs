@@ -63,6 +63,7 @@ pub struct Builder {
     phone: bool,
     server: bool,
     contacts_only: bool,
+    hybrid_only: bool,
     quic: bool,
     noise: Option<SocketAddr>,
     noise_beside_quic: bool,
@@ -120,6 +121,7 @@ impl Default for Builder {
             phone: false,
             server: false,
             contacts_only: false,
+            hybrid_only: false,
             quic: true,
             noise: None,
             noise_beside_quic: true,
@@ -301,6 +303,13 @@ impl Builder {
     #[must_use]
     pub fn contacts_only(mut self, on: bool) -> Self {
         self.contacts_only = on;
+        self
+    }
+
+    /// Whether to send and take only messages with hybrid encryption. Outgoing ones wait for it, and may expire.
+    #[must_use]
+    pub fn hybrid_only(mut self, on: bool) -> Self {
+        self.hybrid_only = on;
         self
     }
 

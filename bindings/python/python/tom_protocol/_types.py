@@ -28,6 +28,8 @@ class Message:
     """Whether a later message from the same sender has already been delivered."""
     port: int = 0
     """The port's `number`, as the request `open_port` returned it. The default port is 0."""
+    protection: Literal["classical", "hybrid"] = "classical"
+    """`hybrid` if the message would stay secret against a quantum computer."""
 
     @property
     def text(self) -> str:

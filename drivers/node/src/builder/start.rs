@@ -175,7 +175,10 @@ impl Builder {
         }
         self.sources.phone = self.phone;
         self.settings.durable = self.store.is_some() && !self.only_decisions;
-        self.settings.hybrid.get_or_insert(crate::Policy::Prefer);
+        let policy = self.settings.hybrid.get_or_insert(crate::Policy::Prefer);
+        if self.hybrid_only {
+            *policy = crate::Policy::Require;
+        }
         // A node with explicit addresses advertises no others.
         self.settings.tell_seen &= self.advertise == Advertise::Found;
         self.apply_connectivity()

@@ -3,6 +3,7 @@
 mod backup;
 mod config;
 mod ending;
+mod hybrid;
 #[cfg(unix)]
 mod lock;
 mod public;

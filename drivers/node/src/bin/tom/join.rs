@@ -67,6 +67,9 @@ pub(crate) struct Join {
     /// Take messages and files only from people whom you have named, written to or joined
     #[arg(long)]
     contacts_only: bool,
+    /// Send and take only messages with post-quantum encryption; others wait, or are refused
+    #[arg(long)]
+    hybrid_only: bool,
     #[command(flatten)]
     restrictions: restrictions::Restrictions,
 }
@@ -113,6 +116,7 @@ impl Join {
             && !self.public
             && !self.closed
             && !self.contacts_only
+            && !self.hybrid_only
             && self.restrictions == restrictions::Restrictions::default()
             && self.name.is_none()
             && self.advertise.is_none();
@@ -122,7 +126,7 @@ impl Join {
         Err(WrongInput(format!(
             "a node runs with the files in {} and does this; leave out --peer, --seed, --join, \
              --lan, --public, --closed, --contacts-only, --ipv6-only, --no-port-mapping, --no-relay, --strict, \
-             --name, --listen and --advertise, or give --data another directory",
+             --hybrid-only, --name, --listen and --advertise, or give --data another directory",
             dir.display()
         )))
     }
@@ -153,7 +157,8 @@ impl Join {
         }
         builder = builder
             .connectivity(self.restrictions.connectivity())
-            .contacts_only(self.contacts_only);
+            .contacts_only(self.contacts_only)
+            .hybrid_only(self.hybrid_only);
         builder = if self.no_store {
             builder.store_only_decisions(store(dir))
         } else {

@@ -191,6 +191,9 @@ fn tell(who: &Who, names: &Names, last: &Delivery, path: Option<&Path>) {
         let backups: Vec<String> = path.backups.iter().map(way).collect();
         say::line(format_args!("next ways  {}", backups.join(", ")));
     }
+    if let Some(protection) = path.and_then(|path| path.protection) {
+        say::aside(format_args!("encryption {protection}"));
+    }
 }
 
 /// An attempt's outcome, as neighbours report it.

@@ -22,13 +22,14 @@ pub(crate) const FILE: &str = "config.toml";
 /// The options of the node that runs.
 const RUNNING: &str = "options.json";
 /// The name, and what protects privacy. Given once to `tom node`, they are written into the file.
-const LASTING: [&str; 10] = [
+const LASTING: [&str; 11] = [
     "name",
     "advertise",
     "closed",
     "ipv6-only",
     "no-lan",
     "contacts-only",
+    "hybrid-only",
     "no-port-mapping",
     "no-relay",
     "no-store",

@@ -1,0 +1,46 @@
+//! Hybrid encryption, as the command shows it.
+
+use super::*;
+use crate::common::SOMEBODY;
+
+fn protection_of_next(dir: &Dir) -> serde_json::Value {
+    let line = ok(dir, &["--json", "listen", "--count", "1"]);
+    serde_json::from_str::<serde_json::Value>(&line).unwrap()["protection"].take()
+}
+
+#[test]
+fn a_first_message_is_hybrid_and_so_is_one_after_its_recipient_has_lost_its_store() {
+    let [ann, ben] = ["ann", "ben"].map(Dir::new);
+    let ann_node = Node::start(&ann, &LOCAL);
+    let invite = ok(&ann, &["invite"]);
+    let joining = [&LOCAL[..], &["--hybrid-only", "--join", &invite]].concat();
+    let ben_node = Node::start(&ben, &joining);
+    let address = ben_node.address().to_owned();
+    ok(&ann, &["send", &address, "first"]);
+    assert_eq!(protection_of_next(&ben), "hybrid");
+    drop(ben_node);
+
+    let moved = Dir::new("moved");
+    tom_host::private_dir(moved.path()).unwrap();
+    std::fs::copy(ben.path().join("identity"), moved.path().join("identity")).unwrap();
+    let _moved_node = Node::start(&moved, &joining);
+    ok(&ann, &["send", "--wait", "30", &address, "second"]);
+    assert_eq!(protection_of_next(&moved), "hybrid");
+
+    assert!(ok(&ann, &["unpin", &address]).contains("unpinned"));
+    ok(
+        &moved,
+        &["send", "--wait", "30", ann_node.address(), "third"],
+    );
+    assert_eq!(protection_of_next(&ann), "hybrid");
+}
+
+#[test]
+fn a_message_that_requires_a_key_says_why_it_waits() {
+    let ann = Dir::new("ann");
+    let _node = Node::start(&ann, &LOCAL);
+    let (code, _, err) = ann.run(&["send", "--require-hybrid", "--wait", "1", SOMEBODY, "hi"]);
+    assert_eq!(code, 3, "{err}");
+    assert!(err.contains("waits for a post-quantum key"), "{err}");
+    assert!(ok(&ann, &["outbox"]).contains("waits for a post-quantum key"));
+}
