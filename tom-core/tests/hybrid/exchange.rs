@@ -188,7 +188,7 @@ fn two_nodes_that_ask_each_other_at_once_agree() {
 #[test]
 fn a_burst_of_long_and_short_first_messages_is_hybrid() {
     let mut village = neighbours(PREFER, PREFER);
-    let text = |n: u8| vec![n; if n % 3 == 0 { 5_000 } else { 10 }];
+    let text = |n: u8| vec![n; if n.is_multiple_of(3) { 5_000 } else { 10 }];
     let ids: Vec<_> = (0..30).map(|n| village.send(ANN, BEN, &text(n))).collect();
     village.run(SECOND.times(2));
     assert!(ids.iter().all(|id| village.is_delivered(ANN, *id)));

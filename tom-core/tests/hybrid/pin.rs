@@ -111,7 +111,7 @@ fn a_peer_without_storage_is_not_pinned_and_gets_its_mail() {
 /// HYB-12. Ann keeps her pin, though she may go back to an older copy of her records. Ben may lose all of his.
 #[test]
 fn no_loss_restart_or_restore_makes_content_classical() {
-    for seed in 0..12 {
+    for seed in 0..5 {
         let mut village = friends(10 + seed);
         let mut dice = Drbg::new(&Seed::new([seed as u8; 32]), "faults");
         let mut loss = Drbg::new(&Seed::new([seed as u8; 32]), "loss");

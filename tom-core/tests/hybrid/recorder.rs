@@ -23,8 +23,13 @@ impl Keys for Prekey {
     }
 }
 
-/// The handshake message of a SEAL, decrypted with X25519 alone.
-fn open(keys: &impl Keys, x: &XPublic, envelope: &[u8], to: &PublicKey) -> Option<Vec<u8>> {
+/// The sender of a SEAL and its handshake message, decrypted with X25519 alone.
+fn open(
+    keys: &impl Keys,
+    x: &XPublic,
+    envelope: &[u8],
+    to: &PublicKey,
+) -> Option<(XPublic, Vec<u8>)> {
     let parsed = Envelope::parse(envelope).ok()?;
     let Body::Seal { kid, noise, .. } = parsed.body else {
         return None;
@@ -32,15 +37,17 @@ fn open(keys: &impl Keys, x: &XPublic, envelope: &[u8], to: &PublicKey) -> Optio
     let (flags, expiry) = (parsed.head.flags.byte(), parsed.head.expiry);
     let prologue = seal_prologue(Kind::Seal.vt(), flags, expiry, kid, to);
     let first = Read1::start::<Tom1>(keys, x, &prologue, noise).ok()?;
-    let ss = keys.agree(first.sender_x()).ok()?;
+    let sender = *first.sender_x();
     let mut plain = noise.to_vec();
-    first.finish::<Tom1>(&ss, &mut plain).ok()?;
-    Some(plain)
+    first
+        .finish::<Tom1>(&keys.agree(&sender).ok()?, &mut plain)
+        .ok()?;
+    Some((sender, plain))
 }
 
 /// Every SEAL between Ann and Ben that opens. The keys of a session follow from its SEAL.
 pub(super) fn opened(village: &Village) -> Vec<Vec<u8>> {
-    let carried = [ANN, BEN].into_iter().flat_map(|at| village.carried(at));
+    let carried = (0..village.houses.len()).flat_map(|at| village.carried(at));
     let carried: Vec<_> = carried.collect();
     let mut opened = Vec::new();
     for house in &village.houses[ANN..=BEN] {
@@ -55,7 +62,9 @@ pub(super) fn opened(village: &Village) -> Vec<Vec<u8>> {
             opened.extend(carried.iter().map(Vec::as_slice).filter_map(by_prekey));
         }
     }
-    opened
+    let friends = [ANN, BEN].map(|at| village.key(at).to_x());
+    opened.retain(|(sender, _)| friends.contains(sender));
+    opened.into_iter().map(|(_, plain)| plain).collect()
 }
 
 pub(super) fn contains(plain: &[u8], text: &[u8]) -> bool {
@@ -87,7 +96,8 @@ fn a_recorder_reads_only_the_exchange() {
     let village = conversation(PREFER);
     let opened = opened(&village);
     assert!(opened.len() >= 5, "{}", opened.len());
-    let labels = [b"kem?", b"kem!", b"kem>", b"kem<"];
+    // A node that returns says so in a PAD of its own.
+    let labels = [b"kem?", b"kem!", b"kem>", b"kem<", b"back"];
     let is_exchange = |plain: &Vec<u8>| labels.iter().any(|label| contains(plain, *label));
     assert_eq!(opened.iter().find(|plain| !is_exchange(plain)), None);
     assert_eq!(
