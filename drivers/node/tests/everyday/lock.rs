@@ -191,3 +191,16 @@ async fn a_program_that_meets_a_locked_folder_is_told_so_and_changes_nothing() {
     // The package for JavaScript knows a native folder by this.
     assert!(before["identity"].starts_with(b"tom-identity-"));
 }
+
+#[test]
+fn a_locked_folder_keeps_its_proxy() {
+    let dir = Dir::new("hidden");
+    ok(&dir, &[RIGHT, "lock"]);
+    // It is never asked, since the node knows nobody.
+    let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let proxy = format!("socks5h://{}", listener.local_addr().unwrap());
+    drop(Node::start(&dir, &[RIGHT, "--proxy", &proxy]));
+    assert_eq!(files_with(&dir, &["socks5h"]), [""; 0]);
+    let _node = Node::start(&dir, &[RIGHT]);
+    assert_eq!(status(&dir)["proxy"], proxy);
+}
