@@ -239,6 +239,21 @@ class DialRequest(_DialRequest, total=False):
 
 DialAnswer: TypeAlias = Done
 
+class EncryptionRequest(TypedDict):
+    """Returns how messages to a peer are encrypted."""
+    address: Address  # The peer's address.
+    do: Literal["encryption"]
+
+Protection: TypeAlias = str
+
+class Encryption(TypedDict):
+    """How messages to a peer are encrypted."""
+    peer_is_classical: bool  # Whether the peer last answered as a node without hybrid encryption does. If it is pinned, it gets nothing until `unpin`.
+    pinned: bool  # Whether nothing classical is sent to the peer, which has promised to store a pair key.
+    protection: Protection  # `hybrid` if there is a pair key. Otherwise the next message asks for one.
+
+EncryptionAnswer: TypeAlias = Encryption
+
 _FetchFileRequest = TypedDict("_FetchFileRequest", {
     "do": Literal["fetch_file"],
     "group": Hex,  # The group's id.
@@ -429,6 +444,7 @@ State: TypeAlias = str
 class Unsettled(TypedDict):
     """An outgoing message that is still under way."""
     age_s: int  # The seconds since the node accepted the message, counted across restarts.
+    awaits_key: bool  # Whether the message waits for a pair key with its recipient. The request `encryption` says more.
     bytes: int  # The message's length on the wire, in bytes.
     carriers: int  # How many copies were given to roaming nodes since this node started. Nothing shows that they have kept them.
     holders: int  # How many other nodes have shown that they hold the message for its recipient.
@@ -464,6 +480,7 @@ class Path(TypedDict):
     declared: list[Relay]  # The relays that named themselves. Their claims are not verified.
     id: Id  # The message's id.
     in_session: bool  # Whether the message was sent in a session. It is false for a 0-RTT message.
+    protection: Protection | None  # The weakest protection of any of the message's envelopes, or null while it has none.
     sends: int  # How many times the message was transmitted.
     state: State  # The furthest state that the message has reached.
 
@@ -480,6 +497,7 @@ class KnownPeer(TypedDict):
     handle: str  # The peer's handle.
     name: str  # The name that the peer claims, or an empty text. Anybody can claim any name.
     near: bool  # Whether the peer is a neighbour of this node.
+    protection: Protection | None  # How messages to the peer are encrypted, or null if this node has not found out yet.
     serves: bool  # Whether the peer claims that strangers can dial it.
     service: int  # The level of service that the peer offers to the network.
     time: int  # When the peer signed the record, in Unix seconds.
@@ -894,6 +912,7 @@ class SubmitRequest(_SubmitRequest, total=False):
     life_s: int | None  # The message's lifetime in seconds, from 1 to 86,100. Default: 86,100.
     port: str | None  # The name of the recipient's port, which has to be open. A node of release 0.2 has no named ports.
     quiet: bool  # Whether both ends keep their IP addresses from each other. A node of release 0.2 drops such a message.
+    require_hybrid: bool  # Whether the message waits, and may expire, rather than leave without hybrid encryption. A node of release 0.3 ignores this, and refuses the request `encryption`.
     trace: bool  # Whether to ask relays to name themselves. The request `path` lists them once the message is proven.
     wait_ms: int  # For how many milliseconds to wait for room in the outbox. Messages that wait for the same port of one recipient are accepted in order. Default: 0.
 
@@ -932,6 +951,14 @@ class UnblockRequest(TypedDict):
     do: Literal["unblock"]
 
 UnblockAnswer: TypeAlias = Done
+
+class UnpinRequest(TypedDict):
+    """Forgets the pair keys with a peer, so that messages to it may be classical again. Only the user should decide
+    this."""
+    address: Address  # The peer's address.
+    do: Literal["unpin"]
+
+UnpinAnswer: TypeAlias = Done
 
 class UnserveRequest(TypedDict):
     """Stops offering a service. Streams that were already accepted stay open."""
@@ -1138,6 +1165,7 @@ Request: TypeAlias = (
     | CreateGroupRequest
     | DeclineInvitationRequest
     | DialRequest
+    | EncryptionRequest
     | FetchFileRequest
     | FindRequest
     | GetFileRequest
@@ -1183,6 +1211,7 @@ Request: TypeAlias = (
     | SubscriptionsRequest
     | TransfersRequest
     | UnblockRequest
+    | UnpinRequest
     | UnserveRequest
     | UnsubscribeRequest
 )
