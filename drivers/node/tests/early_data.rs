@@ -7,13 +7,18 @@ use std::time::Duration;
 
 use proxy::{Proxy, eventually, replay};
 use tokio::time::{sleep, timeout};
-use tom::{Builder, Client, Event, Identity, MessageState, Outgoing, TransportConfig};
+use tom::{
+    Builder, Client, Event, Identity, MessageState, Outgoing, Policy, Settings, TransportConfig,
+};
 
 const PATIENCE: Duration = Duration::from_secs(60);
 const IDLE: Duration = Duration::from_secs(3);
 
 fn node(seed: u8) -> Builder {
+    // A first message would otherwise wait for the answer to its question.
+    let settings = Settings::default().hybrid(Some(Policy::Any));
     Client::builder()
+        .settings(settings)
         .identity(Identity::from_seed([seed; 32]))
         .listen(([127, 0, 0, 1], 0).into())
         .advertise(Vec::new())

@@ -25,6 +25,12 @@ impl Maker {
         Self { rng, lazy }
     }
 
+    /// For tables that are large and mostly empty.
+    #[cfg(feature = "hybrid")]
+    pub(crate) fn always_lazy(self) -> Self {
+        Self { lazy: true, ..self }
+    }
+
     /// An empty table with a hash seed of its own.
     pub(crate) fn table<T>(&mut self, capacity: u32) -> HeapTable<T> {
         let mut table = if self.lazy {

@@ -12,7 +12,8 @@ import { shareNode } from "./tabs/shared.js";
 import { subscribe, type Topic } from "./topics.js";
 
 /** A message's options. `port` has to be open at the recipient. With `trace`, relays name themselves to it. */
-export interface SendOptions extends Pick<api.SubmitRequest, "port" | "trace" | "quiet" | "automatic" | "life_s" | "require_hybrid"> {
+export interface SendOptions
+  extends Pick<api.SubmitRequest, "port" | "trace" | "quiet" | "automatic" | "life_s" | "require_hybrid"> {
   /** How long `send` waits for the proof. Default: 10,000. */
   timeout_ms?: number;
 }

@@ -10,7 +10,10 @@ const STAYS =
   "What is under way is still sent, and the node keeps a group's posts until they are a day old. Blocks, groups and " +
   "your names for people stay.";
 
-async function cancelTransfers({ tom, transfers }: Model, isCleared: (transfer: api.Transfer) => boolean): Promise<void> {
+async function cancelTransfers(
+  { tom, transfers }: Model,
+  isCleared: (transfer: api.Transfer) => boolean,
+): Promise<void> {
   const running = transfers.filter(({ state }) => state !== "done" && state !== "cancelled");
   await Promise.allSettled(running.filter(isCleared).map(({ id }) => tom.files.cancel(id)));
 }

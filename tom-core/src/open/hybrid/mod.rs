@@ -51,8 +51,9 @@ store! {
 
 impl Store {
     /// Empty tables, unless the settings switch this concern off.
-    pub(crate) fn join(settings: &Settings, mut make: Maker, _: Instant) -> Option<Self> {
+    pub(crate) fn join(settings: &Settings, make: Maker, _: Instant) -> Option<Self> {
         settings.hybrid?;
+        let mut make = make.always_lazy();
         Some(Self {
             pairs: make.table(PAIRS),
             exchanges: make.table(EXCHANGES),
