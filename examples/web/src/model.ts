@@ -2,7 +2,7 @@
 
 import type { api, Tom } from "tom-sdk";
 import { coalesced } from "./coalesced.js";
-import { type Conversation, type Entry, orderOf } from "./history/entry.js";
+import { type Conversation, type Entry, isGroup, orderOf } from "./history/entry.js";
 import { type History, StrangersFullError } from "./history/history.js";
 import { Recorder } from "./history/recorder.js";
 import { Transcript } from "./history/transcript.js";
@@ -30,6 +30,8 @@ export class Model {
   blocked: string[] = [];
   /** Those of the open group. */
   members: api.Member[] = [];
+  /** Whether the person in the open conversation gets nothing, since they have lost their hybrid encryption. */
+  isPinInTheWay = false;
   /** The open conversation. */
   transcript: Transcript | undefined;
   /** When the last link ended, on the clock of `performance.now`. */
@@ -96,6 +98,7 @@ export class Model {
   async show(id: string): Promise<void> {
     this.transcript = id ? new Transcript(this.history, id) : undefined;
     this.members = [];
+    this.isPinInTheWay = false;
     this.draw();
     await Promise.all([this.reload(), this.refresh()]);
   }
@@ -148,6 +151,7 @@ export class Model {
     const group = this.openGroup;
     const members = group?.state === "member" ? await tom.group(group.group).members() : [];
     if (group?.group === this.open) this.members = members;
+    await this.#refreshPin();
     if (this.status.links.length === 0) this.aloneSince ??= performance.now();
     else this.aloneSince = undefined;
     this.#drawIfChanged();
@@ -156,11 +160,18 @@ export class Model {
   }
 
   /** Drawing every second would cost a phone's battery. */
+  async #refreshPin(): Promise<void> {
+    const address = this.open;
+    if (isGroup(address)) return;
+    const { pinned, peer_is_classical } = await this.tom.request({ do: "encryption", address });
+    if (address === this.open) this.isPinInTheWay = pinned && peer_is_classical;
+  }
+
   #drawIfChanged(): void {
     const { status, peers, groups, transfers, blocked, members, obstacle } = this;
     const links = status.links.map(({ peer, transport }) => [peer, transport]);
     const minute = Math.floor(Date.now() / 60_000);
-    const state = [links, status.twin, this.isOffline, navigator.onLine, obstacle, minute];
+    const state = [links, status.twin, this.isOffline, navigator.onLine, obstacle, this.isPinInTheWay, minute];
     const snapshot = JSON.stringify([state, peers, groups, transfers, blocked, members]);
     if (snapshot !== this.#snapshot) this.draw();
     this.#snapshot = snapshot;

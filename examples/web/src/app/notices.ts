@@ -9,6 +9,9 @@ import { complain, OTHER_TAB } from "./problems.js";
 const TWIN =
   "Your identity is also used in another place, and each message reaches only one of the two. Stop using one of them. " +
   "If the other is not yours, somebody has your saved identity.";
+const LOST_ENCRYPTION =
+  "This person had post-quantum encryption and now answers without it, so your messages wait. Ask them why: they may " +
+  "have gone back to an older release.";
 const OBSTACLES = {
   strangers:
     "People whom you have never answered have filled their share of the history, so their next messages wait. " +
@@ -49,6 +52,10 @@ export function drawNotices(model: Model): void {
   if (model.obstacle) {
     const retry = button("Try again", () => model.takeWaitingMessages());
     notices.push(notice("obstacle", OBSTACLES[model.obstacle], "warning", retry));
+  }
+  if (model.isPinInTheWay) {
+    const unpin = () => model.tom.request({ do: "unpin", address: model.open }).then(model.refresh);
+    notices.push(notice("pin", LOST_ENCRYPTION, "warning", button("Send without it", unpin)));
   }
   if (model.isOffline) {
     const why = navigator.onLine && button("Why?", () => showNetwork(model));
