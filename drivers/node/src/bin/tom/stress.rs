@@ -212,8 +212,12 @@ async fn prove(host: &Host, message: &Request, wait: Duration) -> anyhow::Result
     node.put(message).await?;
     let mut last = Answer::empty()?;
     let proven = tokio::time::timeout(wait, trace::furthest(&mut node, &mut last)).await;
+    let has_ended = proven.is_ok();
     proven.unwrap_or(Ok(()))?;
     if !last.delivered {
+        // Only an expiry or the node's end cuts the answers short.
+        let has_expired = last.state == tom::MessageState::Expired.name();
+        anyhow::ensure!(!has_ended || has_expired, say::NODE_STOPPED);
         return Ok(None);
     }
     drop(node);
