@@ -1,15 +1,18 @@
 //! Hybrid encryption: why it keeps a message waiting, and `tom unpin`.
 
-use tom::api::reply::Unsettled;
-use tom::api::request;
+use tom::api::reply::{Encryption, Unsettled};
+use tom::api::{Address, request};
 
 use super::control::Connection;
 use super::{Common, DONE, say, who};
 
+/// `None`: the node is of an earlier release, and refuses the request.
+pub(crate) async fn ask(node: &mut Connection, peer: Address) -> Option<Encryption> {
+    node.call(request::Encryption::new(peer)).await.ok()
+}
+
 /// What hybrid encryption has to do with a message's delay, if anything.
-pub(crate) async fn obstacle(node: &mut Connection, message: &Unsettled) -> Option<&'static str> {
-    // A node of an earlier release refuses the request.
-    let pair = node.call(request::Encryption::new(message.to)).await.ok()?;
+pub(crate) fn obstacle(pair: &Encryption, message: &Unsettled) -> Option<&'static str> {
     if pair.pinned && pair.peer_is_classical {
         return Some(
             "its recipient had post-quantum encryption and now answers without; if you know why, \

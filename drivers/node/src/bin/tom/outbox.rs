@@ -1,5 +1,7 @@
 //! `tom outbox`: the messages and files under way, with recipient and age.
 
+use std::collections::btree_map::{BTreeMap, Entry};
+
 use serde_json::{Value, json};
 use tom::Waiting;
 use tom::api::reply::Unsettled;
@@ -20,15 +22,19 @@ pub(crate) async fn run(common: &Common) -> anyhow::Result<u8> {
     };
     let messages = messages.into_items();
     let people = who::Directory::ask(&dir, node.as_mut()).await?;
+    let mut pairs = BTreeMap::new();
     for message in &messages {
         if common.json {
             say::line(message);
             continue;
         }
-        let obstacle = match &mut node {
-            Some(node) => encryption::obstacle(node, message).await,
-            None => None,
-        };
+        if let Some(node) = &mut node
+            && let Entry::Vacant(unknown) = pairs.entry(message.to.0)
+        {
+            unknown.insert(encryption::ask(node, message.to).await);
+        }
+        let pair = pairs.get(&message.to.0).and_then(Option::as_ref);
+        let obstacle = pair.and_then(|pair| encryption::obstacle(pair, message));
         let why = obstacle.map(|why| format!("; {why}")).unwrap_or_default();
         say::line(describe(message, &people) + &why);
     }

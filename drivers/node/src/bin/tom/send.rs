@@ -199,8 +199,9 @@ async fn follow(common: &Common, node: &mut Connection, no_wait: bool) -> anyhow
         // As the node has said it, so null if it is of a release without roaming.
         let carriers = json!({ "carriers": message.json["carriers"] });
         add_fields(&mut outcome.delivery.json, carriers);
-        if let Some(why) = encryption::obstacle(node, message).await
-            && !common.json
+        if !common.json
+            && let Some(pair) = encryption::ask(node, message.to).await
+            && let Some(why) = encryption::obstacle(&pair, message)
         {
             say::aside(format_args!("tom: {why}"));
         }
