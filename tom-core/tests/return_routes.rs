@@ -348,3 +348,31 @@ fn altered_body_is_a_counted_drop_and_another_way_delivers() {
     assert!(village.drops(3, DropReason::BadTag) > 0);
     assert_eq!(village.times(3, b"sealed"), 1);
 }
+
+#[test]
+fn a_relay_that_passes_on_a_resp_keeps_the_copy_that_waits_for_the_same_link() {
+    let [ann, relay, ben] = [0, 1, 2];
+    let mut village = Village::of(3, 1);
+    village.link(ann, relay, Wire::default());
+    village.link(relay, ben, Wire::default());
+    village.run(Span::from_secs(1));
+    // Ben's first message is held back, and then shares a datagram with his RESP to Ann's.
+    let mut held: Option<Vec<u8>> = None;
+    village.meddler = Some(Box::new(move |from, _, datagram| {
+        if from == ben {
+            match &mut held {
+                None => held = Some(std::mem::take(datagram)),
+                Some(held) => datagram.append(held),
+            }
+        }
+    }));
+    let id = village.send(ben, ann, b"behind a RESP");
+    village.send(ann, ben, b"hello");
+    assert!(
+        village
+            .run_until_delivered(ben, id, Span::from_millis(200))
+            .is_some()
+    );
+    village.run(Span::from_secs(1));
+    assert_eq!(village.used(relay, tom_core::error::TableName::Forwards), 0);
+}

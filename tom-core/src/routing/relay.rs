@@ -350,7 +350,13 @@ impl Tables<'_> {
             forward.from,
             forward.reference,
         );
-        cx.out.pop(at, queue(forward.flags.class()));
+        // An answer waits with the control frames, whatever its class.
+        let own_queue = if answer {
+            Queue::Control
+        } else {
+            queue(forward.flags.class())
+        };
+        cx.out.pop(at, own_queue);
         self.release(cx, idx);
         cx.stats.forwarded += 1;
         if direct && tell {
