@@ -2,7 +2,7 @@
 
 use std::hint::black_box;
 
-use tom_core::api::{Command, Input, Outgoing, Output, Verdict};
+use tom_core::api::{Command, Input, Outgoing, Output, Policy, Verdict};
 use tom_core::config::{Profile, Settings};
 use tom_core::crypto::{self, Key, Suite, Tom1};
 use tom_core::time::{Instant, Span};
@@ -14,16 +14,21 @@ use crate::world::{
 };
 
 /// Messages under way at once.
-const WINDOW: u64 = 16;
+pub(crate) const WINDOW: u64 = 16;
 /// How many messages wait for a route in A's outbox, each with a timer.
 const WAITING: u64 = 960;
 
 /// A and B share a session, and each has many other contacts.
 fn pair(payload: usize) -> Two {
+    pair_with(payload, None)
+}
+
+pub(crate) fn pair_with(payload: usize, hybrid: Option<Policy>) -> Two {
     let now = Instant::ZERO;
     // B does not relay, so A's messages for others wait at A.
-    let quiet = Settings::default().profile(Profile::Leaf);
-    let mut a = node(10, Settings::default(), crowded(), now);
+    let settings = Settings::default().hybrid(hybrid);
+    let quiet = settings.profile(Profile::Leaf);
+    let mut a = node(10, settings, crowded(), now);
     let mut b = node(11, quiet, crowded(), now);
     crowd(&mut a, now);
     crowd(&mut b, now);
@@ -31,7 +36,7 @@ fn pair(payload: usize) -> Two {
     let mut two = Two::new(a, b, now, payload);
     two.connect();
     for n in 0..scaled(WAITING) {
-        let send = Outgoing::new(stranger(n), b"somebody who is away");
+        let send = Outgoing::new(stranger(n), b"somebody who is away").policy(Some(Policy::Any));
         let verdict = two.a.handle_input(now, Input::Command(Command::Send(send)));
         assert!(matches!(verdict, Verdict::Accepted(Some(_))), "{verdict:?}");
     }
@@ -41,7 +46,7 @@ fn pair(payload: usize) -> Two {
 }
 
 /// `count` messages, `window` at a time; timers run as they would at 100,000 a second.
-fn talk(two: &mut Two, count: u64, window: u64) {
+pub(crate) fn talk(two: &mut Two, count: u64, window: u64) {
     for burst in 0..count / window {
         for _ in 0..window {
             two.send();
