@@ -292,6 +292,14 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
         Some(UnixTime::from_secs(entry.expiry.into()))
     }
 
+    /// The protection of a received, unconfirmed message, as its delivery has said it.
+    #[doc(hidden)]
+    pub fn protection_of(&mut self, id: crate::api::DeliveryId) -> Option<crate::api::Protection> {
+        let inbox = self.storage.parts().delivery.inbox;
+        let entry = inbox.get(inbox.find(&id.to_bytes())?)?;
+        Some(entry.is_hybrid.protection())
+    }
+
     /// The messages of this node's application that are not settled, oldest first.
     #[cfg(feature = "open")]
     #[must_use]

@@ -114,6 +114,9 @@ pub enum OwnedInput {
     SendWith(Policy, alloc::boxed::Box<Self>),
     /// [`Command::Unpin`].
     Unpin(PublicKey),
+    /// [`Command::Pin`].
+    #[doc(hidden)]
+    Pin(PublicKey),
 }
 
 impl OwnedInput {
@@ -135,6 +138,7 @@ impl OwnedInput {
             Input::Command(Command::LookUp(handle)) => Self::LookUp(*handle),
             Input::Command(Command::Near(point, tag)) => Self::Near(*point, *tag),
             Input::Command(Command::Unpin(peer)) => Self::Unpin(*peer),
+            Input::Command(Command::Pin(peer)) => Self::Pin(*peer),
             Input::Command(Command::Gossip(payload)) => Self::Gossip(payload.to_vec()),
             Input::Command(Command::Recall(id)) => Self::Recall(*id),
             Input::Command(Command::SetAnchor(state)) => Self::SetAnchor(*state),
@@ -263,6 +267,7 @@ impl OwnedInput {
                 change(send.as_input(copy), |to| to.policy = Some(policy))
             }
             Self::Unpin(peer) => Input::Command(Command::Unpin(peer)),
+            Self::Pin(peer) => Input::Command(Command::Pin(peer)),
             Self::ReportGap(from, at, n) => Input::Command(Command::report_gap(from, at, n)),
             Self::Near(point, tag) => Input::Command(Command::Near(point, tag)),
             Self::Read(from, id) => Input::Command(Command::Read { from, id }),

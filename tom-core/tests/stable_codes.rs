@@ -70,6 +70,7 @@ fn variants_with_data_have_numbers_and_names() {
     is!(Command::SetAnchor([0; 32]), 7, "SetAnchor");
     is!(Command::ReadAnchor(by), 8, "ReadAnchor");
     is!(Command::Unpin(by), 11, "Unpin");
+    is!(Command::Pin(by), 12, "Pin");
     is!(
         Command::report_gap(by, tom_core::wire::Reference([0; 8]), 1),
         9,

@@ -7,6 +7,7 @@
  * What may happen:
  *   CROSSED           Bob asks too
  *   RESTORES          an older copy of Alice's records is put back
+ *   BACKUPS           she continues from a backup that was made after the pin, and has no keys (HYB-22)
  *   FORGETS_PADS      after a restart she decrypts a PAD again, as a volatile node does (SES-7)
  *
  * Faults:
@@ -17,6 +18,7 @@
  *   MAIL_UNRECORDED   a classical envelope for custody leaves before the message's record says so
  *   HALF_CONFIRMS     the proof of one half confirms a key
  *   ASKS_ONCE         she asks only while she has no key
+ *   ANY_HALF          a half of a ciphertext is expected although one of another has come
  */
 #include "common.h"
 
@@ -219,10 +221,12 @@ inline steps_of_offer(n, number) {
   d_step { expects_offer(n, number) -> chosen = next_key(n, number); encapsulate(n, chosen) }
 }
 
+#define expects_half(n, key) (has(ciphertexts_for[n], key) && (ANY_HALF || waiting_key[n] == NONE || waiting_key[n] == key))
+
 inline steps_of_ciphertext(n, key) {
   if
-  :: d_step { has(ciphertexts_for[n], key) -> chosen = key; take_half(n, chosen, FIRST) }
-  :: d_step { has(ciphertexts_for[n], key) -> chosen = key; take_half(n, chosen, SECOND) }
+  :: d_step { expects_half(n, key) -> chosen = key; take_half(n, chosen, FIRST) }
+  :: d_step { expects_half(n, key) -> chosen = key; take_half(n, chosen, SECOND) }
   fi
 }
 
@@ -263,6 +267,7 @@ active proctype world() {
   :: d_step { has_asked[ALICE] -> take_proof_of_question() }
   :: d_step { NO_KEY_UNPINS -> wipe_keys(ALICE); is_pinned = false }
   :: d_step { restart_alice() }
+  :: d_step { BACKUPS && is_pinned -> restart_alice(); wipe_keys(ALICE) }
   :: d_step { end_exchange(BOB) }
   :: d_step { end_exchange(BOB); wipe_keys(BOB) }
 

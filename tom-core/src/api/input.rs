@@ -179,6 +179,9 @@ pub enum Command<'a> {
     Near(Handle, u32),
     /// Forget the pair keys with a peer, and its pin. Only the user may decide this. Spec HYB-12.
     Unpin(PublicKey),
+    /// Pin a peer again, whose keys a backup has not kept. Spec HYB-22.
+    #[doc(hidden)]
+    Pin(PublicKey),
 }
 
 impl Command<'_> {
@@ -196,7 +199,7 @@ impl Command<'_> {
 variant_codes! {
     Command<'_>:
     Send = 1, Read = 2, Candidates = 3, LookUp = 4, Gossip = 5, Recall = 6, SetAnchor = 7,
-    ReadAnchor = 8, ReportGap = 9, Near = 10, Unpin = 11,
+    ReadAnchor = 8, ReportGap = 9, Near = 10, Unpin = 11, Pin = 12,
 }
 
 /// One message to send.

@@ -12,6 +12,11 @@ pub trait Admission {
     fn is_blocked(&self, _sender: &PublicKey) -> bool {
         false
     }
+
+    /// Whether this port refuses classical messages. Spec HYB-20.
+    fn requires_hybrid(&self, _port: crate::wire::port::Port) -> bool {
+        false
+    }
 }
 
 /// A message that waits for admission.

@@ -155,7 +155,7 @@ pub(super) trait Hybrid {
     /// Asks for a key, since the peer has sent classical content that this node refuses. Spec HYB-20.
     fn ask_sender(&mut self, at: ContactRef) {}
     fn on_exchange_proven(&mut self, settled: &Settled) {}
-    fn unpin(&mut self, peer: &PublicKey) -> Step {
+    fn set_pin(&mut self, peer: &PublicKey, is_pinned: bool) -> Step {
         NOT_OPEN
     }
 }

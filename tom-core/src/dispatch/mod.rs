@@ -144,7 +144,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             Command::Candidates(list) => self.set_candidates(list),
 
             Command::Recall(id) => self.recall(id),
-            Command::Unpin(peer) => self.unpin(&peer),
+            Command::Unpin(peer) => self.set_pin(&peer, false),
+            Command::Pin(peer) => self.set_pin(&peer, true),
             Command::LookUp(_)
             | Command::Near(..)
             | Command::Gossip(_)

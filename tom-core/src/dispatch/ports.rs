@@ -1,10 +1,14 @@
 //! Whether a message may enter the inbox of a node with ports. Spec: ports, "Admission".
 
 use super::World;
+use super::door::Hybrid;
 use crate::api::ports::{Admission, Admit, Arriving, Unread};
 use crate::context::Arrival;
+use crate::crypto::Suite;
 use crate::egress::Egress;
 use crate::error::DropReason;
+use crate::flow::IfHeap;
+use crate::identity::Keys;
 use crate::session::{ContactRef, Contacts, Decrypted};
 use crate::wire::port::{Port, PortContent, PortHeader};
 use crate::wire::{ContentHead, ContentKind, NackCode};
@@ -31,18 +35,39 @@ pub(super) enum Carrier {
     Session { is_overtaken: bool },
 }
 
+/// Why a content is not admitted.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Denial {
+    Closed,
+    Full,
+    /// Its port lets its sender in, but only with a pair key. Spec HYB-20.
+    Classical,
+    UnknownSender,
+}
+
+impl Denial {
+    const fn reason(self) -> DropReason {
+        match self {
+            Self::Closed | Self::Classical => DropReason::UnknownContent,
+            Self::Full => DropReason::InboxFull,
+            Self::UnknownSender => DropReason::ContactsFull,
+        }
+    }
+}
+
 /// Unless their sender is blocked, the node's own notices pass, and so does what is malformed: that is dropped later.
 /// Spec PRT-5, PRT-6, PRT-7, PRT-14.
-pub(super) fn admit(
+fn admit(
     admission: &dyn Admission,
     (out, delivery, contacts): (&Egress<'_>, &delivery::Tables<'_>, &mut Contacts<'_>),
     from: ContactRef,
     content: &[u8],
     carrier: Carrier,
-) -> Result<(), DropReason> {
-    let contact = contacts.get(from).ok_or(DropReason::ContactsFull)?;
+    is_hybrid: bool,
+) -> Result<(), Denial> {
+    let contact = contacts.get(from).ok_or(Denial::UnknownSender)?;
     if admission.is_blocked(&contact.key) {
-        return Err(DropReason::UnknownContent);
+        return Err(Denial::Closed);
     }
     let (header, bytes) = match (PortContent::parse(content), ContentHead::parse(content)) {
         (Some(Ok(port)), _) => PortHeader::split(port.body).unwrap_or_default(),
@@ -67,8 +92,9 @@ pub(super) fn admit(
     };
     let is_too_weak = header.has(PortHeader::SESSION) && carrier == Carrier::ZeroRtt;
     let has_room = match admission.admit(&arriving) {
-        Admit::Closed => return Err(DropReason::UnknownContent),
-        _ if is_too_weak => return Err(DropReason::UnknownContent),
+        Admit::Closed => return Err(Denial::Closed),
+        _ if is_too_weak => return Err(Denial::Closed),
+        _ if !is_hybrid && admission.requires_hybrid(header.port) => return Err(Denial::Classical),
         Admit::Full => false,
         Admit::Yes if header.has(PortHeader::LIVE) => true,
         Admit::Yes if header.port != Port::default() => {
@@ -83,32 +109,33 @@ pub(super) fn admit(
     if has_room && header.has(PortHeader::QUIET) {
         flow::set_quiet(contacts, from, true);
     }
-    has_room.then_some(()).ok_or(DropReason::InboxFull)
+    has_room.then_some(()).ok_or(Denial::Full)
 }
 
-/// A leaf keeps none of this code.
+/// Sets `lacks_key` to a sender who is to be asked for one. A leaf keeps none of this code.
 #[inline(always)]
 pub(super) fn admit_in_session(
     admission: Option<&dyn Admission>,
     tables: (&Egress<'_>, &delivery::Tables<'_>, &mut Contacts<'_>),
     (session, n16): (&crate::session::Session, u16),
     content: &[u8],
+    lacks_key: &mut IfHeap<Option<ContactRef>>,
 ) -> Result<(), DropReason> {
     let Some(admission) = admission.filter(|_| cfg!(feature = "heap")) else {
         return Ok(());
     };
     let is_overtaken = session.rx.is_overtaken(n16);
-    admit(
-        admission,
-        tables,
-        session.contact,
-        content,
-        Carrier::Session { is_overtaken },
-    )
+    let (from, carrier) = (session.contact, Carrier::Session { is_overtaken });
+    let is_hybrid = session.is_hybrid.is_set();
+    let result = admit(admission, tables, from, content, carrier, is_hybrid);
+    if result == Err(Denial::Classical) {
+        *lacks_key = IfHeap::new(Some(from));
+    }
+    result.map_err(Denial::reason)
 }
 
 #[inline(always)]
-pub(super) fn admit_zero_rtt<K, C>(
+pub(super) fn admit_zero_rtt<K: Keys, C: Suite>(
     world: &mut World<'_, K, C>,
     arrival: Arrival,
     decrypted: &Decrypted,
@@ -119,14 +146,22 @@ pub(super) fn admit_zero_rtt<K, C>(
         return Ok(());
     };
     let tables = (&world.cx.out, &world.delivery, &mut world.session.contacts);
-    admit(
+    let (from, is_hybrid) = (decrypted.contact, decrypted.is_hybrid.is_set());
+    let Err(denial) = admit(
         admission,
         tables,
-        decrypted.contact,
+        from,
         content,
         Carrier::ZeroRtt,
-    )
-    .inspect_err(|reason| refuse(world, arrival, *reason))
+        is_hybrid,
+    ) else {
+        return Ok(());
+    };
+    refuse(world, arrival, denial.reason());
+    if denial == Denial::Classical {
+        world.ask_sender(from);
+    }
+    Err(denial.reason())
 }
 
 /// Answers a copy that was not admitted. TAKEN keeps its sender from blaming the link.

@@ -179,6 +179,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         let room = admission.is_some() || is_within_share(self, sid, n16, bytes.len());
         let room = room && !self.delivery.inbox.is_full() && self.cx.out.pool.room_for(bytes.len());
         let refuses_classical = refuses_classical(self.cx.config);
+        let mut lacks_key = IfHeap::default();
         let decrypted = self.session.decrypt_data::<K, C>(
             self.cx.now,
             &self.me,
@@ -193,10 +194,13 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                     return Err(DropReason::UnknownContent);
                 }
                 let tables = (&self.cx.out, &self.delivery, contacts);
-                ports::admit_in_session(admission, tables, (session, n16), content)
+                ports::admit_in_session(admission, tables, (session, n16), content, &mut lacks_key)
             },
         );
         crypto::scrub();
+        if let Some(&Some(sender)) = lacks_key.get() {
+            self.ask_sender(sender);
+        }
         let decrypted = match decrypted {
             Ok(decrypted) => decrypted,
             Err(DataRefused::Again { contact, secret }) => {

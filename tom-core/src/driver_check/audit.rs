@@ -189,7 +189,8 @@ impl History {
                 | Command::ReadAnchor(_)
                 | Command::ReportGap { .. }
                 | Command::Near(..)
-                | Command::Unpin(_),
+                | Command::Unpin(_)
+                | Command::Pin(_),
             )
             | Input::Tick
             | Input::Check(_)
@@ -312,7 +313,8 @@ fn offer(input: &Input<'_>) -> Offer {
             | Command::ReadAnchor(_)
             | Command::ReportGap { .. }
             | Command::Near(..)
-            | Command::Unpin(_),
+            | Command::Unpin(_)
+            | Command::Pin(_),
         )
         | Input::Sent { .. }
         | Input::Clock { .. }

@@ -34,6 +34,12 @@ pub(crate) struct Cover {
 }
 
 impl IfHeap<Cover> {
+    /// `None` at a node without hybrid encryption.
+    #[inline(always)]
+    pub(crate) fn with_policy(&self) -> Option<Cover> {
+        self.get().copied().filter(|cover| cover.policy.is_some())
+    }
+
     #[inline(always)]
     pub(crate) fn is(&self, sealing: Sealing) -> bool {
         self.get().is_some_and(|cover| cover.sealing == sealing)
@@ -42,8 +48,7 @@ impl IfHeap<Cover> {
     /// That of the message's weakest envelope. `None`: it has none. Spec HYB-21.
     #[inline(always)]
     pub(crate) fn protection(&self, state: MessageState) -> Option<Protection> {
-        let cover = self.get().filter(|cover| cover.policy.is_some());
-        if cover.is_none_or(|cover| cover.was_classical) {
+        if self.with_policy().is_none_or(|cover| cover.was_classical) {
             return Some(Protection::Classical);
         }
         let is_delivered = matches!(state, MessageState::Delivered | MessageState::Read);

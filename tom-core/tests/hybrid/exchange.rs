@@ -2,8 +2,10 @@
 
 use tom_core::api::{Input, MessageState, Verdict};
 use tom_core::error::TableName;
+use tom_core::wire::message_id;
 
 use super::*;
+use crate::common::wire::{carries, lose_envelopes};
 use crate::common::{Disk, small};
 
 /// Two nodes with one link, whose round trip takes 100 ms.
@@ -278,4 +280,43 @@ fn strangers_who_never_finish_their_exchanges_get_a_share_and_keep_nobody_out() 
     let (_, protection) = deliver(&mut village, HUB, ANN, b"from one more stranger");
     assert_eq!(protection, Protection::Hybrid);
     village.assert_sound();
+}
+
+/// HYB-6. Ann restarts and gets the same key again, so she makes two ciphertexts for it.
+#[test]
+fn the_halves_of_two_ciphertexts_make_no_key() {
+    let mut village = neighbours(PREFER, PREFER);
+    let mut halves = Vec::new();
+    village.meddler = Some(Box::new(move |from, _, datagram| {
+        lose_envelopes(datagram, |envelope| {
+            if from != ANN {
+                return false;
+            }
+            // Her ACKs are lost, so he repeats his key. So is all else after her first question, except the
+            // first half of her first ciphertext and the second half of the next.
+            if envelope.len() < 600 {
+                return !(carries(envelope) && halves.is_empty());
+            }
+            let id = message_id(envelope);
+            if !halves.contains(&id) {
+                halves.push(id);
+            }
+            !matches!(halves.iter().position(|half| *half == id), Some(0 | 3))
+        });
+    }));
+    village.send(ANN, BEN, b"first");
+    village.run(Span::from_millis(300));
+    village.restart(ANN, false);
+    village.link(ANN, BEN, Wire::default());
+    village.send(ANN, BEN, b"second");
+    village.run(SECOND.times(20));
+    assert_eq!(
+        status(&mut village, ANN, BEN).protection,
+        Protection::Hybrid
+    );
+    assert_eq!(
+        status(&mut village, BEN, ANN).protection,
+        Protection::Classical
+    );
+    assert!(!status(&mut village, ANN, BEN).is_pinned);
 }

@@ -52,6 +52,8 @@ replies! {
         allow: Vec<Address>,
         /// Whether everybody may write to the port.
         public: bool,
+        /// Whether the port takes only messages with hybrid encryption.
+        require_hybrid: bool,
     }
     /// A service that this node offers.
     Served {

@@ -17,11 +17,20 @@ use earlier::Earlier;
 
 /// Beyond this many, the one that the user has turned to least recently is forgotten.
 const MAX_CONTACTS: usize = 4_096;
+/// Follows the key in the record of a pinned contact. Spec HYB-22.
+const PINNED: u8 = 1;
+
+#[derive(Debug, Default)]
+struct Made {
+    /// The number of the user's last act towards it.
+    act: u64,
+    is_pinned: bool,
+}
 
 #[derive(Debug)]
 pub(crate) struct ContactList {
-    /// Those whom the user has written to or joined, each with the number of the last such act.
-    made: SortedMap<PublicKey, u64>,
+    /// Those whom the user has written to or joined.
+    made: SortedMap<PublicKey, Made>,
     acts: u64,
     /// A node without ports has no guard, and so needs no list.
     is_kept: bool,
@@ -73,11 +82,11 @@ impl ContactList {
     /// Returns the one that has made room.
     fn insert(&mut self, peer: PublicKey) -> Option<PublicKey> {
         self.acts += 1;
-        self.made.insert(peer, self.acts);
+        self.made.entry(peer).or_default().act = self.acts;
         if self.made.len() <= MAX_CONTACTS {
             return None;
         }
-        let (&oldest, _) = self.made.iter().min_by_key(|(_, act)| **act)?;
+        let (&oldest, _) = self.made.iter().min_by_key(|(_, made)| made.act)?;
         self.made.remove(&oldest);
         Some(oldest)
     }
@@ -87,20 +96,44 @@ impl ContactList {
         self.named = named.map(BTreeSet::from_iter);
     }
 
-    /// Call this only for what the user has asked for, with the address that the user has given.
-    pub(crate) fn make(&mut self, peer: PublicKey, outputs: &mut Outputs) {
+    /// Call this only for what the user has asked for, with the address that the user has given. Returns whether
+    /// the contact is new.
+    pub(crate) fn make(&mut self, peer: PublicKey, outputs: &mut Outputs) -> bool {
         if !self.is_kept {
-            return;
+            return false;
         }
-        if self.is_stored && !self.made.contains_key(&peer) {
-            let key = Kind::Contact.key(peer.as_bytes());
-            outputs.store(key, peer.as_bytes().to_vec());
+        let is_new = !self.made.contains_key(&peer);
+        if is_new {
+            self.store(peer, false, outputs);
         }
         if let Some(forgotten) = self.insert(peer)
             && self.is_stored
         {
             outputs.unstore(Kind::Contact.key(forgotten.as_bytes()));
         }
+        is_new
+    }
+
+    fn store(&self, peer: PublicKey, is_pinned: bool, outputs: &mut Outputs) {
+        if self.is_stored {
+            let mut record = peer.as_bytes().to_vec();
+            record.extend(is_pinned.then_some(PINNED));
+            outputs.store(Kind::Contact.key(peer.as_bytes()), record);
+        }
+    }
+
+    /// Does nothing for somebody who is no contact.
+    pub(crate) fn set_pinned(&mut self, peer: PublicKey, is_pinned: bool, outputs: &mut Outputs) {
+        let made = self.made.get_mut(&peer);
+        if let Some(made) = made.filter(|made| made.is_pinned != is_pinned) {
+            made.is_pinned = is_pinned;
+            self.store(peer, is_pinned, outputs);
+        }
+    }
+
+    pub(crate) fn starting_with(&self, start: &[u8]) -> Option<PublicKey> {
+        let mut peers = self.made.keys().copied();
+        peers.find(|peer| peer.as_bytes().starts_with(start))
     }
 
     /// Without a list, the next start would take whomever this node has sent anything for a contact. So before a
@@ -111,11 +144,15 @@ impl ContactList {
         }
     }
 
-    pub(crate) fn restore(&mut self, record: &[u8]) -> Result<(), BadRecord> {
+    /// Returns the contact, and whether it was pinned.
+    pub(crate) fn restore(&mut self, record: &[u8]) -> Result<(PublicKey, bool), BadRecord> {
         self.earlier = None;
-        let peer = Reader(record).key().ok_or(BadRecord)?;
+        let mut reader = Reader(record);
+        let peer = reader.key().ok_or(BadRecord)?;
+        let is_pinned = reader.u8() == Some(PINNED);
         self.insert(peer);
-        Ok(())
+        self.made.entry(peer).or_default().is_pinned = is_pinned;
+        Ok((peer, is_pinned))
     }
 
     /// Adds what had to wait until all records were restored. `engine_writes_to` says whether a group or a transfer

@@ -49,6 +49,7 @@ impl<K: Keys> Engine<K> {
     ) -> Result<MessageId, Refusal> {
         self.advance(now);
         watched!(self.watch => admit_message()?);
+        let message = self.rooms.ports.protect(port, message);
         let id = self.messenger.send(port, quiet, message)?;
         // Only now, since a message that is refused must not end the time for restoring.
         self.start(now);
@@ -79,6 +80,7 @@ impl<K: Keys> Engine<K> {
             is_quiet: false,
             is_automatic: false,
         };
+        let message = self.rooms.ports.protect(port, message);
         if let Some(id) = self.messenger.send_or_wait(submission, message)? {
             return Ok(Acceptance::Now(id));
         }

@@ -94,7 +94,7 @@ impl<K: Keys> Engine<K> {
         }
         Ok(match request {
             // Messages.
-            Request::Submit(request) => match messenger.submit(id, &request)? {
+            Request::Submit(request) => match messenger.submit(id, &request, &rooms.ports)? {
                 Some(message) => Now(submitted(message)),
                 None => Later,
             },
@@ -117,7 +117,7 @@ impl<K: Keys> Engine<K> {
                 Now(Reply::Encryption(messenger.encryption(&request.address.0)))
             }
             Request::Unpin(request) => {
-                messenger.command(Command::Unpin(request.address.0))?;
+                messenger.unpin(request.address.0)?;
                 Handled::OK
             }
             Request::Broadcast(request) => {
@@ -159,6 +159,11 @@ impl<K: Keys> Engine<K> {
             // Ports.
             _ if !messenger.has_ports => return Err(RequestError::input("this node has no ports")),
             Request::OpenPort(request) => {
+                if request.require_hybrid && messenger.base.node.settings().hybrid.is_none() {
+                    return Err(RequestError::input(
+                        "this node runs without hybrid encryption",
+                    ));
+                }
                 let port = rooms.ports.open(&mut messenger.base.outputs, &request)?;
                 Now(Reply::OpenedPort(port))
             }

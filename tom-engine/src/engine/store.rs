@@ -60,7 +60,7 @@ impl<K: Keys> Engine<K> {
         } = self;
         messenger.news.is_due = true;
         match kind {
-            Kind::Contact => messenger.contacts.restore(record),
+            Kind::Contact => messenger.restore_contact(record),
             Kind::Blocked => rooms.ports.restore_block(record),
             Kind::Port => rooms.ports.restore_port(record),
             // A crash has come between its writing and its removal.

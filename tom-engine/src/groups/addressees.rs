@@ -4,9 +4,11 @@ use alloc::collections::VecDeque;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
+use tom_core::api::Policy;
 use tom_core::identity::PublicKey;
 
 use crate::api::RequestError;
+use crate::context::Context;
 use crate::wire::group::MAX_BODY;
 use crate::wire::roster::{COMPUTER, Member, ON_RADIO, Roster, SERVER, ShortId};
 
@@ -64,14 +66,23 @@ impl Addressees {
         }
     }
 
-    /// Whether this author's posts go through a hub. Spec GRP-12.
-    pub(super) fn needs_hub(&self, author: &PublicKey) -> bool {
-        if self.members.len() > MAX_DIRECT {
+    /// Whether they are too many for a stored copy each. Spec GRP-12.
+    pub(super) fn are_many(&self) -> bool {
+        self.members.len() > MAX_DIRECT
+    }
+
+    /// Whether this node's posts go through a hub. Spec GRP-12, HYB-23.
+    pub(super) fn needs_hub(&self, cx: &dyn Context) -> bool {
+        // A hub might pass them on classically.
+        if cx.settings().hybrid == Some(Policy::Require) {
+            return false;
+        }
+        if self.are_many() {
             return true;
         }
         // An author on a radio sends one copy in place of several, if a better device can pass it on.
         let is_on_radio = self
-            .get(author)
+            .get(&cx.address())
             .is_some_and(|member| member.class == ON_RADIO);
         let has_several_readers = self.members.len() > 2;
         is_on_radio && has_several_readers && self.best_class() >= Some(COMPUTER)

@@ -187,7 +187,7 @@ impl Groups {
         let Some(lowest) = to_group().min_by_key(|invitation| invitation.stay) else {
             // Accepting twice changes nothing.
             return match self.table.open(cx, &id) {
-                Some(group) if group.state != GroupState::Left => Ok(group.describe(&cx.address())),
+                Some(group) if group.state != GroupState::Left => Ok(group.describe(cx)),
                 Some(_) | None => Err(no_invitation()),
             };
         };

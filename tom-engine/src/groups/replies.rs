@@ -4,7 +4,6 @@ use alloc::vec::Vec;
 
 use tom_core::config::Settings;
 use tom_core::error::Refusal;
-use tom_core::identity::PublicKey;
 
 use super::group::Group;
 use super::held::Held;
@@ -44,15 +43,15 @@ impl Invitation {
 }
 
 impl Group {
-    pub(super) fn describe(&self, own: &PublicKey) -> reply::Group {
+    pub(super) fn describe(&self, cx: &dyn Context) -> reply::Group {
         let mut keepers = Vec::new();
-        if self.current.needs_hub(own) {
+        if self.current.needs_hub(cx) {
             for number in self.peers.present(&self.current).take(KEEPERS) {
                 keepers.push(self.current.members[number].key.into());
             }
         }
         // The owner counts as its own inviter.
-        let was_invited = self.part.inviter != *own;
+        let was_invited = self.part.inviter != cx.address();
         reply::Group {
             group: Hex(self.id.into()),
             name: self.roster.charter.name.clone(),

@@ -37,12 +37,11 @@ impl Groups {
     /// The groups, and then the invitations.
     pub(crate) fn list(&mut self, cx: &mut dyn Context) -> Vec<reply::Group> {
         self.invitations.drop_expired(cx);
-        let own = cx.address();
         let ids: Vec<ShortId> = self.table.all.keys().copied().collect();
         let mut list = Vec::new();
         for id in &ids {
             if let Some(group) = self.table.open(cx, id) {
-                list.push(group.describe(&own));
+                list.push(group.describe(cx));
             }
         }
         for invitation in self.invitations.iter() {

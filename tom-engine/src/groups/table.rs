@@ -94,7 +94,7 @@ impl Table {
 
         let group = self.open_named(cx, &Hex(id.into()))?;
         record::store_group(cx, group);
-        Ok(group.describe(&own))
+        Ok(group.describe(cx))
     }
 
     /// Forgets a group that this node has left.

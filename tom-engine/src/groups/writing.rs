@@ -39,7 +39,7 @@ fn new_expiry(cx: &dyn Context) -> Result<u32, Refusal> {
 /// A node without long messages could store a longer post than this allows, but never send it.
 fn check_length(cx: &mut dyn Context, group: &Group, post: Post<'_>) -> Result<(), RequestError> {
     // A frame without the body, and with any signature, shows what the rest takes.
-    let is_signed = group.current.needs_hub(&cx.address());
+    let is_signed = group.current.needs_hub(cx);
     let empty = Frame::Post {
         role: DIRECT,
         signature: is_signed.then_some([0; 64]),
@@ -105,7 +105,7 @@ impl Group {
 
         let held = Held::new(&self.roster.hash, &post, None, self.current.clone(), &own);
         let mut held = held.ok_or_else(no_member)?;
-        let needs_hub = self.current.needs_hub(&own);
+        let needs_hub = self.current.needs_hub(cx);
         if needs_hub {
             // Its readers get it from somebody else, so their sessions do not show who wrote it.
             held.signature = Some(cx.keys().sign(&signed_bytes(&held.hash)).0);
@@ -124,7 +124,7 @@ impl Group {
         Ok(id)
     }
 
-    /// Spec GRP-12.
+    /// Spec GRP-12, HYB-23.
     fn send_to_each(
         &mut self,
         cx: &mut dyn Context,
@@ -132,6 +132,15 @@ impl Group {
         id: &ShortId,
         post: Post<'_>,
     ) {
+        let Some(held) = self.posts.all.get_mut(id) else {
+            return;
+        };
+        held.plan = Plan::StandBy(cx.now().plus(AUTHOR_WAITS));
+        if self.current.are_many() {
+            held.queue = held.owed.clone();
+            self.posts.agenda.note_change(held);
+            return;
+        }
         let frame = Frame::Post {
             role: DIRECT,
             signature: None,
@@ -141,9 +150,6 @@ impl Group {
             if member.key != *own {
                 let _offered_later = tell_stored(cx, &self.id, member.key, &frame);
             }
-        }
-        if let Some(held) = self.posts.all.get_mut(id) {
-            held.plan = Plan::StandBy(cx.now().plus(AUTHOR_WAITS));
         }
     }
 

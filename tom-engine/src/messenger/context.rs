@@ -76,7 +76,9 @@ impl<K: Keys> Context for Messenger<K> {
     }
 
     fn make_contact(&mut self, peer: PublicKey) {
-        self.contacts.make(peer, &mut self.base.outputs);
+        if self.contacts.make(peer, &mut self.base.outputs) {
+            self.note_pin(peer);
+        }
     }
 
     fn note_traffic(&mut self, peer: PublicKey) {

@@ -65,7 +65,12 @@ impl<K: Keys> Messenger<K> {
                 base.outputs.push(Output::Broadcast { payload, neighbour });
             }
             Core::Notify(event) => self.notify(event),
-            Core::Persist(record) => self.records.persist(&mut base.outputs, &record),
+            Core::Persist(record) => {
+                self.records.persist(&mut base.outputs, &record);
+                if record.key.kind == core_api::RecordKind::Pair {
+                    self.note_changed_pair(record.key);
+                }
+            }
             Core::Forget(key) => self.records.forget(&mut base.outputs, key),
             // Another node has named an address that must not be dialled.
             Core::Check(_) | Core::Connect { .. } | _ => {}

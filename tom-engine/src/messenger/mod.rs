@@ -10,6 +10,7 @@
 //! | `send.rs`, `spool.rs`, `backlog.rs` | a message on its way to the core, those that wait in the store, and those that wait for room |
 //! | `records.rs`, `confirmed.rs` | restoring, and the confirmations that wait for the store |
 //! | `links.rs` | links that come and go |
+//! | `pins.rs` | the pins that a backup keeps |
 //! | `requests.rs`, `anchors.rs` | the requests about messages, peers and anchors |
 //! | `context.rs` | what the rooms see of it |
 
@@ -19,6 +20,7 @@ mod confirmed;
 mod context;
 mod drain;
 mod links;
+mod pins;
 mod records;
 mod requests;
 mod send;

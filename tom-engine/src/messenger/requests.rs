@@ -13,6 +13,7 @@ use super::{Caller, Messenger, Submission};
 use crate::api::{Id, Reply, RequestError, RequestId, reply, request};
 use crate::context::Context;
 use crate::links::Purpose;
+use crate::ports::Ports;
 use crate::{Invite, Peer, Port};
 
 /// How long a `dial` with `retry` waits for a link.
@@ -33,6 +34,7 @@ impl<K: Keys> Messenger<K> {
         &mut self,
         id: RequestId,
         request: &request::Submit,
+        ports: &Ports,
     ) -> Result<Option<MessageId>, RequestError> {
         let message = Outgoing::new(request.to.0, &request.hex.0)
             .lifetime(request.life_s.map(Span::from_secs))
@@ -53,7 +55,7 @@ impl<K: Keys> Messenger<K> {
             is_quiet: request.quiet,
             is_automatic: request.automatic,
         };
-        self.send_or_wait(submission, message)
+        self.send_or_wait(submission, ports.protect(port, message))
     }
 
     pub(crate) fn recall(&mut self, id: Id) -> Result<(), Refusal> {

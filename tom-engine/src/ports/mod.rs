@@ -10,6 +10,7 @@ use alloc::collections::BTreeSet;
 use alloc::string::String;
 use alloc::{format, vec::Vec};
 
+use tom_core::api::{Outgoing, Policy};
 use tom_core::identity::PublicKey;
 
 use crate::Port;
@@ -23,11 +24,15 @@ pub(crate) use shares::Shares;
 
 const MAX_PORTS: usize = 256;
 const MAX_BLOCKED: usize = 16_384;
+/// The bits of a port's record. Release 0.3 refuses a record with the second, so that port stays closed there.
+const PUBLIC: u8 = 1;
+const REQUIRES_HYBRID: u8 = 2;
 
 #[derive(Debug)]
 struct OpenPort {
     name: String,
     access: Access,
+    requires_hybrid: bool,
 }
 
 impl OpenPort {
@@ -37,11 +42,18 @@ impl OpenPort {
             number: port.number(),
             allow: self.access.addresses(),
             public: self.access.public,
+            require_hybrid: self.requires_hybrid,
         }
     }
 
     fn to_record(&self) -> Vec<u8> {
-        let mut record = alloc::vec![self.access.public.into()];
+        let public = if self.access.public { PUBLIC } else { 0 };
+        let hybrid = if self.requires_hybrid {
+            REQUIRES_HYBRID
+        } else {
+            0
+        };
+        let mut record = alloc::vec![public | hybrid];
         put_counted(&mut record, self.name.as_bytes());
         record.extend(self.access.listed.iter().flat_map(PublicKey::as_bytes));
         record
@@ -49,11 +61,18 @@ impl OpenPort {
 
     fn from_record(record: &[u8]) -> Option<Self> {
         let mut reader = Reader(record);
-        let public = reader.flag()?;
+        let bits = reader
+            .u8()
+            .filter(|bits| *bits <= PUBLIC | REQUIRES_HYBRID)?;
+        let public = bits & PUBLIC != 0;
         let name = str::from_utf8(reader.counted()?).ok()?.into();
         let listed = core::iter::from_fn(|| reader.key()).collect();
         let access = Access { listed, public };
-        Some(Self { name, access })
+        Some(Self {
+            name,
+            access,
+            requires_hybrid: bits & REQUIRES_HYBRID != 0,
+        })
     }
 }
 
@@ -72,6 +91,22 @@ impl Ports {
     /// Who may write to a port, if it is open.
     pub(crate) fn access(&self, port: Port) -> Option<&Access> {
         self.open.get(&port).map(|open| &open.access)
+    }
+
+    /// Spec HYB-20.
+    pub(crate) fn requires_hybrid(&self, port: Port) -> bool {
+        self.open
+            .get(&port)
+            .is_some_and(|open| open.requires_hybrid)
+    }
+
+    /// The message as it may go to this port of another node. Spec HYB-9.
+    pub(crate) fn protect<'a>(&self, port: Port, message: Outgoing<'a>) -> Outgoing<'a> {
+        if self.requires_hybrid(port) {
+            message.policy(Some(Policy::Require))
+        } else {
+            message
+        }
     }
 
     /// Opens a port, or changes who may write to it.
@@ -104,6 +139,7 @@ impl Ports {
         let open = OpenPort {
             name: name.clone(),
             access,
+            requires_hybrid: request.require_hybrid,
         };
         outputs.store(Kind::Port.key(name.as_bytes()), open.to_record());
         let opened = open.describe(port);

@@ -39,6 +39,10 @@ impl Admission for Doorman<'_> {
     fn is_blocked(&self, sender: &PublicKey) -> bool {
         !self.guard.lets_in(sender, Door::Handshake)
     }
+
+    fn requires_hybrid(&self, port: tom_core::wire::port::Port) -> bool {
+        self.guard.ports.requires_hybrid(Port(port))
+    }
 }
 
 impl Doorman<'_> {

@@ -2,8 +2,7 @@
 
 use alloc::vec::Vec;
 
-use tom_core::api::DeliveryId;
-use tom_core::api::Protection;
+use tom_core::api::{DeliveryId, Protection};
 use tom_core::identity::PublicKey;
 use tom_core::time::{Instant, Span};
 use tom_core::wire::TraceEntry;

@@ -67,6 +67,8 @@ struct Net {
     capacities: Capacities,
     bytes_sent: usize,
     spool: crate::SpoolLimits,
+    /// The ends that are not classical.
+    policies: BTreeMap<u8, tom_core::api::Policy>,
     files: above::Files,
     rng: Drbg,
 }
@@ -104,6 +106,7 @@ impl Net {
         Self {
             hosts: BTreeMap::new(),
             disks: BTreeMap::new(),
+            policies: BTreeMap::new(),
             now: Instant::ZERO,
             packets: Network::new(),
             loss_percent: 0,

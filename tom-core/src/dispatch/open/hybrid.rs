@@ -28,8 +28,7 @@ const OUTBOX_PER_STRANGER: usize = 8;
 
 impl<K: Keys, C: Suite> Hybrid for World<'_, K, C> {
     fn with_pair_key(&mut self, request: SealRequest, is_mail: bool) -> SealRequest {
-        let cover = request.cover.get().filter(|cover| cover.policy.is_some());
-        let Some(&cover) = cover else {
+        let Some(cover) = request.cover.with_policy() else {
             return request;
         };
         let mut request = SealRequest {
@@ -51,8 +50,8 @@ impl<K: Keys, C: Suite> Hybrid for World<'_, K, C> {
         let Some(message) = self.delivery.outbox.get(idx) else {
             return;
         };
-        let cover = message.cover.get().filter(|cover| cover.policy.is_some());
-        let Some(&cover) = cover.filter(|cover| cover.sealing != Sealing::Exchange) else {
+        let cover = message.cover.with_policy();
+        let Some(cover) = cover.filter(|cover| cover.sealing != Sealing::Exchange) else {
             return;
         };
         let is_unproven = message.sends > 1 && self.cx.now.since(message.accepted) >= SILENCE;
@@ -103,8 +102,8 @@ impl<K: Keys, C: Suite> Hybrid for World<'_, K, C> {
 
     fn mail_waits_for(&mut self, idx: Idx) -> Option<Span> {
         let message = self.delivery.outbox.get(idx)?;
-        let cover = message.cover.get().filter(|cover| cover.policy.is_some())?;
-        match self.choose(message.contact, *cover, true) {
+        let cover = message.cover.with_policy()?;
+        match self.choose(message.contact, cover, true) {
             Choice::Wait(wait) => Some(wait),
             Choice::Classical if self.delivery.note_classical(&mut self.cx, idx) => Some(STORING),
             Choice::Hybrid(_) | Choice::Classical => None,
@@ -177,12 +176,16 @@ impl<K: Keys, C: Suite> Hybrid for World<'_, K, C> {
         }
     }
 
-    fn unpin(&mut self, peer: &PublicKey) -> Step {
+    fn set_pin(&mut self, peer: &PublicKey, is_pinned: bool) -> Step {
         if !self.cx.out.has_room() {
             return Err(Refusal::Backpressure.into());
         }
         if let Some(mut hybrid) = self.open.hybrid() {
-            hybrid.forget(&mut self.cx, peer);
+            if is_pinned {
+                hybrid.pin(&mut self.cx, peer);
+            } else {
+                hybrid.forget(&mut self.cx, peer);
+            }
         }
         if let Some(at) = self.session.contacts.find(peer) {
             self.key_changed(at);
@@ -215,9 +218,9 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
     /// The recipient and the cover of a message that depends on the pair's entry.
     fn outside_hybrid_session(&self, idx: Idx) -> Option<(ContactRef, Cover)> {
         let message = self.delivery.outbox.get(idx)?;
-        let cover = message.cover.get().filter(|cover| cover.policy.is_some())?;
+        let cover = message.cover.with_policy()?;
         let is_exempt = matches!(cover.sealing, Sealing::InHybridSession | Sealing::Exchange);
-        (!is_exempt).then_some((message.contact, *cover))
+        (!is_exempt).then_some((message.contact, cover))
     }
 
     fn wish(&self, cover: Cover, is_mail: bool) -> Wish {

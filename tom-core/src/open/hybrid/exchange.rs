@@ -3,7 +3,7 @@
 
 use zeroize::Zeroizing;
 
-use super::pad::{self, Body, Half, Halves, Id};
+use super::pad::{self, Body, Half, Halves};
 use super::{EXCHANGES, LIFE, Pad, Tables, record};
 use crate::context::Context;
 use crate::crypto::Suite;
@@ -89,10 +89,6 @@ impl Answer {
     }
 }
 
-fn id_of(hash: &[u8; 32]) -> Id {
-    hash.first_chunk().copied().unwrap_or_default()
-}
-
 impl Tables<'_> {
     /// Handles a PAD. One that is not expected gets neither a reply nor an ACK.
     pub(crate) fn on_pad<C: Suite>(
@@ -147,9 +143,10 @@ impl Tables<'_> {
             hash,
             made: now,
         });
+        exchange.their_ciphertext = Halves::new();
         answer.outdate(&mut exchange.key_pads);
         answer.reply = Some(Reply {
-            pads: pad::key_pads(id_of(&hash), keeps, &key),
+            pads: pad::key_pads(pad::key_id(&hash), keeps, &key),
             serial: None,
         });
         Some(())
@@ -168,7 +165,7 @@ impl Tables<'_> {
             return Some(());
         };
         let hash = C::sha256(&[&key]);
-        if id_of(&hash) != half.id {
+        if pad::key_id(&hash) != half.id {
             return None;
         }
         let random = Zeroizing::new(self.state.rng.array());
@@ -180,8 +177,9 @@ impl Tables<'_> {
         let serial = pair.add(secret, half.keeps, cx.unix()?, cx.now);
         answer.outdate(core::slice::from_mut(&mut pair.question));
         self.store(cx, peer);
+        let id = pad::ciphertext_id(&hash, &C::sha256(&[&ciphertext]));
         answer.reply = Some(Reply {
-            pads: pad::ciphertext_pads(half.id, keeps, &ciphertext),
+            pads: pad::ciphertext_pads(id, keeps, &ciphertext),
             serial: Some(serial),
         });
         Some(())
@@ -196,7 +194,8 @@ impl Tables<'_> {
     ) -> Option<()> {
         let exchange = self.exchanges.by_key_mut(peer.as_bytes())?;
         let offer = exchange.offer.as_ref()?;
-        if id_of(&offer.hash) != half.id || cx.now.since(offer.made) >= LIFE {
+        let is_expected = half.answers(&offer.hash) && cx.now.since(offer.made) < LIFE;
+        if !is_expected || exchange.their_ciphertext.would_replace(half) {
             return None;
         }
         let Some(ciphertext) = exchange.their_ciphertext.add(half) else {

@@ -124,6 +124,14 @@ impl Tables<'_> {
         }
     }
 
+    /// Pins a peer, for whom there may be no key. A table that is full of other pins has no room. Spec HYB-12.
+    pub(crate) fn pin(&mut self, cx: &mut Context<'_>, peer: &PublicKey) {
+        if let Some(pair) = self.obtain(cx, peer, true) {
+            pair.is_pinned = true;
+            self.store(cx, peer);
+        }
+    }
+
     /// Wipes the keys of a pair, and its pin.
     pub(crate) fn forget(&mut self, cx: &mut Context<'_>, peer: &PublicKey) {
         let Some(idx) = self.pairs.find(&pair_id(peer)) else {

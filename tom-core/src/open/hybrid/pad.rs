@@ -17,8 +17,10 @@ pub(super) const HALF_KEY: usize = KEY_LEN / 2;
 pub(super) const HALF_CIPHERTEXT: usize = CIPHERTEXT_LEN / 2;
 const HEAD: usize = 4 + 8 + 1;
 
-/// The start of the hash of an encapsulation key.
+/// What two halves have in common.
 pub(super) type Id = [u8; 8];
+/// So much of a ciphertext's id is that of its key.
+const OF_KEY: usize = 4;
 pub(super) type Body = heapless::Vec<u8, { HEAD + HALF_KEY }>;
 
 #[derive(Clone, Copy, Debug)]
@@ -72,6 +74,23 @@ pub(crate) const fn question(insists: bool) -> &'static [u8] {
     }
 }
 
+pub(super) fn key_id(key_hash: &[u8; 32]) -> Id {
+    key_hash.first_chunk().copied().unwrap_or_default()
+}
+
+pub(super) fn ciphertext_id(key_hash: &[u8; 32], ciphertext_hash: &[u8; 32]) -> Id {
+    let [a, b, c, d, ..] = *key_hash;
+    let [e, f, g, h, ..] = *ciphertext_hash;
+    [a, b, c, d, e, f, g, h]
+}
+
+impl Half<'_> {
+    /// Whether this half of a ciphertext was made for that key.
+    pub(super) fn answers(&self, key_hash: &[u8; 32]) -> bool {
+        self.id.first_chunk::<OF_KEY>() == key_hash.first_chunk()
+    }
+}
+
 pub(super) fn key_pads(id: Id, keeps: bool, key: &[u8; KEY_LEN]) -> [Body; 2] {
     pads(*KEY, id, keeps, key)
 }
@@ -106,6 +125,11 @@ impl<const WHOLE: usize> Halves<WHOLE> {
             waiting: None,
             bytes: [0; WHOLE],
         }
+    }
+
+    /// Whether it would replace the half of another whole.
+    pub(super) fn would_replace(&self, half: Half<'_>) -> bool {
+        self.waiting.is_some_and(|(id, _)| id != half.id)
     }
 
     /// Returns the whole once both are here. A half with another id replaces the one that waits.

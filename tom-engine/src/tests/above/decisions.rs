@@ -21,14 +21,14 @@ impl Net {
     }
 
     /// What a driver makes of a node's records when it restores a backup.
-    fn back_up(&mut self, number: u8) -> Disk {
+    pub(super) fn back_up(&mut self, number: u8) -> Disk {
         let mut disk = self.host(number).disk.clone();
         disk.retain(|key, _| key.is_decision());
         disk.insert(StoreKey::DOUBT, (0, 1, Vec::new()));
         disk
     }
 
-    fn start_from(&mut self, number: u8, disk: Disk) {
+    pub(super) fn start_from(&mut self, number: u8, disk: Disk) {
         self.stop(number);
         self.disks.insert(number, disk);
         self.start_end(number);

@@ -13,6 +13,7 @@ mod group_files;
 mod groups;
 mod guard;
 mod handover;
+mod hybrid;
 mod merging;
 mod ports;
 mod rosters;
@@ -64,7 +65,9 @@ impl Net {
         let (spool, now) = (Some(self.spool), self.now);
         self.start(
             number,
-            Settings::default().durable(true),
+            Settings::default()
+                .durable(true)
+                .hybrid(self.policies.get(&number).copied()),
             Config {
                 spool,
                 files: true,

@@ -8,7 +8,7 @@ use tom_core::identity::{Keys, SoftKeys};
 use tom_core::wire::port::PortHeader;
 
 impl Net {
-    fn send_on(
+    pub(super) fn send_on(
         &mut self,
         from: u8,
         port: &str,

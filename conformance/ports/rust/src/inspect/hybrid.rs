@@ -14,6 +14,8 @@ const SECOND: u8 = 0x01;
 const KEEPS: u8 = 0x02;
 
 type Id = [u8; 8];
+/// So much of a ciphertext's id is that of its key.
+const OF_KEY: usize = 4;
 
 /// What is sent in two halves.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -97,8 +99,8 @@ fn pads(kind: Kind, id: Id, keeps: bool, whole: &[u8]) -> [String; 2] {
     [body(flags, first), body(flags | SECOND, second)]
 }
 
-fn id_of(key: &[u8; KEY_LEN]) -> Id {
-    let hash = Tom1::sha256(&[key]);
+fn id_of(whole: &[u8]) -> Id {
+    let hash = Tom1::sha256(&[whole]);
     hash.first_chunk().copied().unwrap_or_default()
 }
 
@@ -142,8 +144,10 @@ pub(super) fn encapsulate(ask: Ask<'_>) -> Result<Value, Not> {
     }
     let random = ask.array("random")?;
     let (ciphertext, shared) = kem::encapsulate(&key.bytes, &random).ok_or(Not::Refused)?;
+    let mut id = key.id;
+    id[OF_KEY..].copy_from_slice(&id_of(&ciphertext)[..OF_KEY]);
     Ok(json!({
-        "pads": pads(CIPHERTEXT, key.id, ask.truth("keeps")?, &ciphertext),
+        "pads": pads(CIPHERTEXT, id, ask.truth("keeps")?, &ciphertext),
         "pairKey": pair_key(ask, &shared, &key.bytes, &ciphertext)?,
         "promised": key.is_promised,
     }))
@@ -153,7 +157,7 @@ pub(super) fn decapsulate(ask: Ask<'_>) -> Result<Value, Not> {
     let ciphertext = joined(ask, CIPHERTEXT)?;
     let random = ask.array("random")?;
     let key = kem::encapsulation_key(&random);
-    if id_of(&key) != ciphertext.id {
+    if id_of(&key)[..OF_KEY] != ciphertext.id[..OF_KEY] {
         return Err(Not::Refused);
     }
     let shared = kem::decapsulate(&random, &ciphertext.bytes);

@@ -1,0 +1,45 @@
+//! A contact's pin is also in its record, so that a backup holds it. Spec HYB-22.
+
+use tom_core::api::{Command, RecordKey};
+use tom_core::error::Refusal;
+use tom_core::identity::{Keys, PublicKey};
+
+use super::Messenger;
+use crate::store_key::BadRecord;
+
+impl<K: Keys> Messenger<K> {
+    fn is_pinned(&mut self, peer: &PublicKey) -> bool {
+        let pair = self.base.node.pair_status(peer);
+        pair.is_some_and(|pair| pair.is_pinned)
+    }
+
+    /// Copies the core's pin, if it has one.
+    pub(super) fn note_pin(&mut self, peer: PublicKey) {
+        if self.is_pinned(&peer) {
+            self.contacts.set_pinned(peer, true, &mut self.base.outputs);
+        }
+    }
+
+    /// The id of a pair's record is the start of the peer's key.
+    pub(super) fn note_changed_pair(&mut self, record: RecordKey) {
+        if let Some(peer) = self.contacts.starting_with(&record.id) {
+            self.note_pin(peer);
+        }
+    }
+
+    pub(crate) fn unpin(&mut self, peer: PublicKey) -> Result<(), Refusal> {
+        self.command(Command::Unpin(peer))?;
+        self.contacts
+            .set_pinned(peer, false, &mut self.base.outputs);
+        Ok(())
+    }
+
+    /// The core has had all its records by now.
+    pub(crate) fn restore_contact(&mut self, record: &[u8]) -> Result<(), BadRecord> {
+        let (peer, was_pinned) = self.contacts.restore(record)?;
+        if was_pinned && !self.is_pinned(&peer) {
+            let _has_room_after_draining = self.command(Command::Pin(peer));
+        }
+        Ok(())
+    }
+}
