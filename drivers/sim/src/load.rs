@@ -12,7 +12,8 @@ use crate::scenario::error::Bad;
 use crate::scenario::model::{Latency, Pattern, SuiteKind};
 use crate::scenario::vary::{self, Setting};
 use crate::scenario::{
-    EngineOptions, Event, Files, PathEntry, Plan, Scenario, ScenarioError, Schedule, decode, expand,
+    EngineOptions, Event, Files, HybridOptions, PathEntry, Plan, Scenario, ScenarioError, Schedule,
+    decode, expand,
 };
 use crate::world::{Restores, Setup};
 
@@ -32,6 +33,7 @@ pub struct Loaded {
     engine: Option<EngineOptions>,
     events: Vec<Event>,
     paths: Vec<PathEntry>,
+    hybrid: Option<HybridOptions>,
 }
 
 impl Loaded {
@@ -105,6 +107,7 @@ impl Loaded {
             engine,
             events,
             paths,
+            hybrid,
         } = Plan::parse_with(text, &called, settings).map_err(renamed)?;
         if let (Some(suite), None) = (suite, engine) {
             scenario.scenario.suite = suite;
@@ -124,6 +127,7 @@ impl Loaded {
             engine,
             events,
             paths,
+            hybrid,
         })
     }
 
@@ -135,6 +139,7 @@ impl Loaded {
             engine: self.engine,
             events: self.events.clone(),
             paths: self.paths.clone(),
+            hybrid: self.hybrid.clone(),
         }
     }
 
@@ -163,7 +168,7 @@ impl Loaded {
 
     /// Whether a [`Setup`] holds all of it. Only then can a run be traced and shrunk.
     pub(crate) const fn fits_setup(&self) -> bool {
-        self.engine.is_none() && self.events.is_empty()
+        self.engine.is_none() && self.hybrid.is_none() && self.events.is_empty()
     }
 
     /// Scales the scenario to this number of nodes, if one is given.
@@ -219,11 +224,11 @@ impl Loaded {
     /// Prepares a run with this seed.
     ///
     /// # Errors
-    /// A data file cannot be read, or there are too many events. Or the file has `[engine]` or
-    /// `[[event]]`, which only [`run`](Self::run) plays.
+    /// A data file cannot be read, or there are too many events. Or the file has `[engine]`,
+    /// `[hybrid]` or `[[event]]`, which only [`run`](Self::run) plays.
     pub fn setup(&self, seed: u64) -> Result<Setup, ScenarioError> {
         if !self.fits_setup() {
-            let problem = "a run with [engine] or [[event]] cannot be traced or shrunk";
+            let problem = "a run with [engine], [hybrid] or [[event]] cannot be traced or shrunk";
             return Err(Bad::new(problem, "only run, sweep or replay it").at(&self.name, 1));
         }
         Ok(self.prepare(seed)?.setup)
@@ -256,15 +261,14 @@ impl Run {
     }
 
     pub(crate) fn play(&self, queue: QueueKind, progress: Progress<'_>) -> Outcome {
-        let events = &self.plan.events;
         match self.plan.engine {
             Some(options) => crate::hosts::run(self, options, queue, progress),
-            None => crate::run::run_with_events(&self.setup, queue, events, progress),
+            None => crate::run::run_plan(&self.setup, queue, &self.plan, progress),
         }
     }
 
     pub(crate) const fn fits_setup(&self) -> bool {
-        self.plan.engine.is_none() && self.plan.events.is_empty()
+        self.plan.engine.is_none() && self.plan.hybrid.is_none() && self.plan.events.is_empty()
     }
 }
 

@@ -9,7 +9,7 @@ use crate::check::{Invariant, Judged, Metric, Situation, Violation, judge};
 use crate::engine::Queue;
 use crate::net::Why;
 use crate::scenario::model::{Assert, SuiteKind};
-use crate::scenario::{Action, Event, Scenario};
+use crate::scenario::{Action, Event, Plan, Scenario};
 use crate::suite::{Chosen, SimSuite};
 use crate::time::Time;
 use crate::world::{ChosenWorld, Item, Restores, Setup, Stop, World};
@@ -157,31 +157,30 @@ pub fn run(setup: &Setup, queue: QueueKind) -> Outcome {
 /// Plays a setup to its end, with this suite.
 #[must_use]
 pub fn run_under(setup: &Setup, queue: QueueKind, suite: SuiteKind) -> Outcome {
-    guarded(setup, queue, suite, &[], &|_| {})
+    guarded(setup, queue, suite, &plan_of(setup), &|_| {})
 }
 
 /// Like [`run`], but also restores nodes from backups. The outcome gains the metric `taken_rate`
 /// and the situation `restored`.
 #[must_use]
 pub fn run_with_restores(setup: &Setup, queue: QueueKind, restores: &[Restores]) -> Outcome {
-    let events: Vec<Event> = restores.iter().copied().map(Event::from).collect();
-    run_with_events(setup, queue, &events, &|_| {})
+    let mut plan = plan_of(setup);
+    plan.events = restores.iter().copied().map(Event::from).collect();
+    run_plan(setup, queue, &plan, &|_| {})
 }
 
-/// Like [`run`], with a plan's events.
-pub(crate) fn run_with_events(
+fn plan_of(setup: &Setup) -> Plan {
+    Scenario::clone(&setup.scenario).into()
+}
+
+/// Like [`run`], with what a plan adds to its scenario.
+pub(crate) fn run_plan(
     setup: &Setup,
     queue: QueueKind,
-    events: &[Event],
+    plan: &Plan,
     progress: Progress<'_>,
 ) -> Outcome {
-    guarded(
-        setup,
-        queue,
-        setup.scenario.scenario.suite,
-        events,
-        progress,
-    )
+    guarded(setup, queue, setup.scenario.scenario.suite, plan, progress)
 }
 
 /// Is told how far a run has come.
@@ -211,12 +210,12 @@ fn guarded(
     setup: &Setup,
     queue: QueueKind,
     suite: SuiteKind,
-    events: &[Event],
+    plan: &Plan,
     progress: Progress<'_>,
 ) -> Outcome {
     let started = crate::suite::cpu_ns();
     let played =
-        suite.choose(|| catch_unwind(AssertUnwindSafe(|| play(setup, queue, events, progress))));
+        suite.choose(|| catch_unwind(AssertUnwindSafe(|| play(setup, queue, plan, progress))));
     let mut outcome = played.unwrap_or_else(|panic| {
         let mut outcome = Outcome::blank(setup, suite);
         outcome.crashed(panic.as_ref(), None);
@@ -299,9 +298,9 @@ pub const fn suite_name(kind: SuiteKind) -> &'static str {
     }
 }
 
-fn play(setup: &Setup, queue: QueueKind, events: &[Event], progress: Progress<'_>) -> Outcome {
+fn play(setup: &Setup, queue: QueueKind, plan: &Plan, progress: Progress<'_>) -> Outcome {
     let mut outcome = Outcome::blank(setup, Chosen::kind());
-    let mut world = match setup.build_chosen(queue) {
+    let mut world = match setup.build_chosen_with(queue, plan.hybrid.clone()) {
         Ok(world) => world,
         Err(missing) => {
             outcome.verdict = Verdict::Crash;
@@ -315,7 +314,7 @@ fn play(setup: &Setup, queue: QueueKind, events: &[Event], progress: Progress<'_
             return outcome;
         }
     };
-    world.plan_events(events);
+    world.plan_events(&plan.events);
     let ran = catch_unwind(AssertUnwindSafe(|| run_to_end(&mut world, progress)));
     let stop = match ran {
         Ok(stop) => stop,
@@ -330,7 +329,7 @@ fn play(setup: &Setup, queue: QueueKind, events: &[Event], progress: Progress<'_
     conclude(&mut outcome, &setup.scenario, &mut world, &stop);
     let restores =
         |event: &Event| matches!(event.action, Action::Restore { .. } | Action::Clone { .. });
-    if events.iter().any(restores) {
+    if plan.events.iter().any(restores) {
         let window = crate::check::window_of(&setup.scenario, None);
         if let Some(rate) = world.checks().taken_rate(window) {
             outcome.metrics.insert("taken_rate".to_owned(), rate);
@@ -368,6 +367,7 @@ pub fn conclude<C: SimSuite, Q: Queue<Item>>(
     outcome.metrics.extend(on_air);
     let account = checks.account_figures(None, whole, &figures);
     outcome.metrics.extend(account);
+    outcome.metrics.extend(checks.read_figures());
     for situation in Situation::ALL {
         let times = checks.tally.seen(*situation).map_or(0, |(times, _)| times);
         outcome

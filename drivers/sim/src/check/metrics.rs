@@ -94,7 +94,8 @@ pub fn judge(scenario: &Scenario, checks: &Checks, figures: &Figures) -> Vec<(Ju
             None => {
                 let account = checks.account_figures(class, window, figures).into_iter();
                 let open = account.chain(checks.open_figures(class, window, figures));
-                let mut all = open.chain(checks.air_figures(class, window, figures));
+                let on_air = checks.air_figures(class, window, figures);
+                let mut all = open.chain(on_air).chain(checks.read_figures());
                 all.find_map(|(name, value)| (name == *metric).then_some(value))
             }
         };

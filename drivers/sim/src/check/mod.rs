@@ -12,6 +12,7 @@ mod offered;
 mod open;
 mod pace;
 mod proofs;
+mod read;
 mod spent;
 mod tally;
 pub mod truth;
@@ -30,6 +31,7 @@ pub(crate) use account::Account;
 pub use metrics::{Figures, Judged, OnLinks, judge};
 pub(crate) use metrics::{quantile, window_of};
 pub(crate) use pace::EVERY;
+pub(crate) use read::Opening;
 pub use spent::{Spent, Upkeep};
 pub use tally::Tally;
 pub use truth::{Fate, Told};
@@ -83,6 +85,8 @@ pub struct Checks {
     refused: BTreeMap<u32, Time>,
     /// The messages that their senders' nodes did not accept.
     refusals: Vec<(Told, Refusal)>,
+    /// The messages that the wiretap has read, if there is one.
+    read: Option<BTreeSet<(Opening, u32)>>,
 }
 
 impl Checks {
@@ -102,6 +106,7 @@ impl Checks {
             answered: BTreeMap::new(),
             refused: BTreeMap::new(),
             refusals: Vec::new(),
+            read: None,
         }
     }
 

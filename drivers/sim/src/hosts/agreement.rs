@@ -86,7 +86,12 @@ fn play_on_the_model(setup: &Setup, phases: &mut [Counts]) {
 }
 
 fn play_on_engines(setup: &Setup, phases: &mut [Counts]) {
-    let mut hosts = Hosts::new(setup, EngineOptions::default(), &[], QueueKind::Wheel);
+    // The model's cores are classical.
+    let options = EngineOptions {
+        hybrid: false,
+        ..EngineOptions::default()
+    };
+    let mut hosts = Hosts::new(setup, options, &[], QueueKind::Wheel);
     hosts.begin();
     list_seed_nodes(&mut hosts, &mut phases[0]);
     let mut end = Time::ZERO;

@@ -6,7 +6,7 @@ mod duties;
 use std::collections::{BTreeMap, VecDeque};
 use std::net::{Ipv4Addr, SocketAddr};
 
-use tom_core::api::SocketId;
+use tom_core::api::{Policy, SocketId};
 use tom_core::entropy::Seed;
 use tom_core::identity::{Keys, PublicKey, SoftKeys};
 use tom_core::storage::{Capacities, Heap};
@@ -55,7 +55,7 @@ pub(super) struct Host {
     pub(super) invite: String,
     pub(super) starts: u32,
     pub(super) started_at: Time,
-    /// It knows no ports.
+    /// It knows no ports, and is classical.
     pub(super) is_old: bool,
     /// It runs an application.
     pub(super) uses_ports: bool,
@@ -170,7 +170,9 @@ impl Hosts<'_> {
         let mut entropy = Stream::new(self.setup.seed, &name);
         let mut seed = || Seed::new(random_bytes(&mut entropy));
         let heap = Heap::on_demand(host.capacities);
-        let core = Node::with_settings(heap, host.keys.clone(), host.settings, seed(), now)
+        let is_hybrid = self.options.hybrid && !host.is_old;
+        let settings = host.settings.hybrid(is_hybrid.then_some(Policy::Prefer));
+        let core = Node::with_settings(heap, host.keys.clone(), settings, seed(), now)
             .map_err(|error| format!("node {node} cannot be built: {error}"))?;
         let mut config = Config::default();
         config.fragments = self.options.fragments;

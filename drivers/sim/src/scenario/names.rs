@@ -256,7 +256,8 @@ named! {
         NoFalseExpired = "no_false_expired",
         /// No message is delivered after its expiry.
         Ttl = "ttl",
-        /// Only the two ends see a payload, and no NACK moves a payload out of its session.
+        /// Only the two ends see a payload, no NACK moves a payload out of its session, and none that has to be hybrid
+        /// is classical.
         NoPlaintext = "no_plaintext",
         /// No table holds more than it may, and no radio exceeds its duty cycle.
         TablesInCapacity = "tables_in_capacity",
@@ -302,6 +303,9 @@ pub(crate) const PACKETS: &str = "packets_per_proof";
 pub(crate) const PROVEN_PER_HOUR: &str = "proven_per_hour";
 /// The share proven in ten minutes, among messages whose ends are at least three hops apart on the air.
 pub(crate) const THREE_HOPS: &str = "three_hops_rate";
+
+/// How many messages the wiretap of `[hybrid]` has read: in a 0-RTT message, in a session, and in mail for a holder.
+pub(crate) const READ: [&str; 3] = ["read.first", "read.session", "read.mail"];
 
 /// The share of the messages offered in the window that their senders' nodes refused.
 pub(crate) const REFUSED_RATE: &str = "refused_rate";
@@ -361,7 +365,7 @@ pub(crate) fn unit(metric: &str) -> &'static str {
     let stem = metric.split('.').next().unwrap_or(metric);
     match stem {
         "overhead" | "frame_overhead" => "B per B delivered",
-        "duplicates" | "resealed" | "messages" => "messages",
+        "duplicates" | "resealed" | "messages" | "read" => "messages",
         "retries_per_message" => "retries per message",
         "events_per_node_second" => "events/s per node",
         "stretch_p50" => "times the direct delay",
@@ -390,6 +394,7 @@ pub(crate) fn is_open_metric(name: &str) -> bool {
     let on_air = [DUTY_PEAK, PACKETS, PROVEN_PER_HOUR, THREE_HOPS];
     [FIVE_TRIES, NO_HOME, NO_ROOM, RELAYS, RELAYS_DEVIATION].contains(&name)
         || on_air.contains(&name)
+        || READ.contains(&name)
         || name.starts_with(CLASS_RATE)
         || name.starts_with(TABLE)
         || is_of_account(name)

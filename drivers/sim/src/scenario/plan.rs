@@ -4,7 +4,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::model::{Bandwidth, Scenario};
-use super::{Action, Behaviour, Deed, PathEntry};
+use super::{Action, Behaviour, Deed, HybridOptions, PathEntry};
 use crate::draw::Chance;
 use crate::time::Span;
 
@@ -20,6 +20,8 @@ pub struct Plan {
     pub events: Vec<Event>,
     /// The tables `[[path]]`.
     pub(crate) paths: Vec<PathEntry>,
+    /// The table `[hybrid]`.
+    pub(crate) hybrid: Option<HybridOptions>,
 }
 
 impl From<Scenario> for Plan {
@@ -29,6 +31,7 @@ impl From<Scenario> for Plan {
             engine: None,
             events: Vec::new(),
             paths: Vec::new(),
+            hybrid: None,
         }
     }
 }
@@ -42,6 +45,8 @@ pub struct EngineOptions {
     pub contact_memory: bool,
     /// Whether links carry frames that are longer than a packet.
     pub fragments: bool,
+    /// Whether nodes prefer hybrid encryption, as `tom node` does. Those that know no ports are always classical.
+    pub hybrid: bool,
     /// The share of nodes that know no ports, like those of release 0.2. They are chosen among the nodes that run no
     /// application.
     pub old: Chance,
@@ -54,6 +59,7 @@ impl Default for EngineOptions {
         Self {
             contact_memory: true,
             fragments: true,
+            hybrid: true,
             old: Chance::NEVER,
             relay_bandwidth: None,
         }

@@ -11,6 +11,7 @@ use tom_core::storage::Heap;
 use super::member::{Member, PhoneBook};
 use super::radio::Waves;
 use super::recorder::Recorder;
+use super::wiretap::Wiretap;
 use super::{By, ChosenWorld, Item, Traversal, What, World, links, nat, size};
 use crate::check::Checks;
 use crate::draw::Stream;
@@ -23,7 +24,7 @@ use crate::net::path::Path;
 use crate::net::sleep;
 use crate::run::QueueKind;
 use crate::scenario::model::{Nat, Profile, Shape, Transport};
-use crate::scenario::{Deed, External, Scenario, Schedule};
+use crate::scenario::{Deed, External, HybridOptions, Scenario, Schedule};
 
 use crate::suite::SimSuite;
 use crate::time::{Span, Time};
@@ -96,12 +97,20 @@ impl Setup {
         &self,
         traversal: Option<Traversal>,
     ) -> Result<World<C, Q>, NoTable> {
-        self.build_on(Q::default(), traversal)
+        self.build_on(Q::default(), traversal, None)
     }
 
     /// Like [`Self::build`], for the one world that this crate compiles.
     pub(crate) fn build_chosen(&self, queue: QueueKind) -> Result<ChosenWorld, NoTable> {
-        self.build_on(EitherQueue::new(queue), self.traversal())
+        self.build_chosen_with(queue, None)
+    }
+
+    pub(crate) fn build_chosen_with(
+        &self,
+        queue: QueueKind,
+        hybrid: Option<HybridOptions>,
+    ) -> Result<ChosenWorld, NoTable> {
+        self.build_on(EitherQueue::new(queue), self.traversal(), hybrid)
     }
 
     fn traversal(&self) -> Option<Traversal> {
@@ -112,6 +121,7 @@ impl Setup {
         &self,
         queue: Q,
         traversal: Option<Traversal>,
+        hybrid: Option<HybridOptions>,
     ) -> Result<World<C, Q>, NoTable> {
         C::begin();
         let topology = &self.scenario.topology;
@@ -163,9 +173,13 @@ impl Setup {
             changes: super::events::Changes::default(),
             served: super::served::Served::default(),
             script: super::script::Script::default(),
+            wiretap: hybrid.map(Wiretap::new).map(Box::new),
             #[cfg(test)]
             sabotage: self.sabotage,
         };
+        if world.wiretap.is_some() {
+            world.checks.start_wiretap();
+        }
         world.begin();
         Ok(world)
     }
@@ -244,6 +258,15 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         let config = config.traversal(self.traversal.filter(|_| has_ip).map(|nat| nat.settings));
         let roaming = matches!(self.scenario.topology.shape, Shape::Contacts { .. });
         let config = config.open(config.open.map(|open| open.roaming(roaming)));
+        let wiretap = self.wiretap.as_mut();
+        let config = config.hybrid(
+            wiretap
+                .as_ref()
+                .and_then(|tap| tap.options.policy_of(profile)),
+        );
+        if let Some(wiretap) = wiretap.filter(|_| !keeps) {
+            wiretap.note_rollback(node, Time::ZERO);
+        }
         member.starts += 1;
         let again = member.starts > 1;
         let mut entropy = [0; 32];

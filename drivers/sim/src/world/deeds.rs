@@ -184,6 +184,9 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         if let Some(disk) = &mut member.disk {
             disk.crash();
         }
+        if let Some(wiretap) = &mut self.wiretap {
+            wiretap.note_rollback(node, self.now);
+        }
         for end in std::mem::take(&mut member.ends) {
             self.count_alive(node, &end);
             if let Some(stuck) = end.stuck {

@@ -105,6 +105,9 @@ impl Disk {
 
 impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
     pub(super) fn persist(&mut self, node: u32, record: Record<'_>) {
+        if let Some(wiretap) = &mut self.wiretap {
+            wiretap.note_record(node, &record);
+        }
         let write = Write::Keep(record.key, record.version, record.bytes.to_vec());
         self.write(node, write);
     }
@@ -140,6 +143,9 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         let Some(disk) = member.and_then(|member| member.disk.as_mut()) else {
             return;
         };
+        if let Some(wiretap) = &mut self.wiretap {
+            wiretap.note_rollback(node, then);
+        }
         for (gone, back) in disk.back_to(then, now) {
             match (gone, back) {
                 (Some((_, bytes)), None) => self.checks.replaced(&bytes),
@@ -169,6 +175,9 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
             return;
         };
         let ok = !disk.fails;
+        if let Some(wiretap) = self.wiretap.as_mut().filter(|_| !ok) {
+            wiretap.had_failing_disk.insert(node);
+        }
         match write {
             Write::Keep(key, version, bytes) => {
                 if ok {

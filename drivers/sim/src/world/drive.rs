@@ -177,6 +177,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
     }
 
     fn transmit(&mut self, node: u32, transmit: &Transmit<'_>) {
+        self.tap(node, transmit.bytes);
         let link = transmit.link;
         if !self.is_up(node, link.0) {
             return self.follow.push(Follow::Failed(transmit.ticket));

@@ -32,6 +32,7 @@ mod served;
 mod silence;
 pub mod size;
 mod traversal;
+mod wiretap;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -136,6 +137,8 @@ pub struct World<C: SimSuite, Q> {
     changes: events::Changes,
     served: served::Served,
     pub(crate) script: script::Script,
+    /// With the table `[hybrid]`.
+    wiretap: Option<Box<wiretap::Wiretap>>,
     #[cfg(test)]
     sabotage: Option<sabotage::Sabotage>,
 }

@@ -4,7 +4,7 @@ use serde::Serialize;
 use toml::de::DeValue;
 
 use super::{Item, entries, shorthand, tag};
-use crate::scenario::{EngineOptions, Event, PathEntry, Plan, Scenario};
+use crate::scenario::{EngineOptions, Event, HybridOptions, PathEntry, Plan, Scenario};
 
 impl Scenario {
     /// The scenario as TOML, with all defaults. Reading it gives the same scenario.
@@ -26,11 +26,13 @@ impl Plan {
         #[derive(Serialize)]
         struct Own<'a> {
             engine: Option<EngineOptions>,
+            hybrid: Option<&'a HybridOptions>,
             event: &'a [Event],
             path: &'a [PathEntry],
         }
         let own = Own {
             engine: self.engine,
+            hybrid: self.hybrid.as_ref(),
             event: &self.events,
             path: &self.paths,
         };

@@ -1,12 +1,12 @@
-//! Validates `[engine]`, `[[event]]` and `[[path]]`. What a run would ignore is an error.
+//! Validates `[engine]`, `[hybrid]`, `[[event]]` and `[[path]]`. What a run would ignore is an error.
 
 use std::ops::RangeInclusive;
 
 use super::{Check, ensure, events, in_range};
 use crate::hosts::{INVARIANTS, METRICS};
 use crate::scenario::model::{Assert, ClockModel, Fault, Profile, Shape, SuiteKind, Transport};
-use crate::scenario::names::{Invariant, Metric, is_of_account, sampled};
-use crate::scenario::{Action, CapacityModel, Event, Plan, Scenario};
+use crate::scenario::names::{Invariant, Metric, READ, is_of_account, sampled};
+use crate::scenario::{Action, CapacityModel, Event, HybridOptions, Plan, Scenario};
 use crate::time::Span;
 
 /// Whole engines are large, and their cryptography is slow.
@@ -28,6 +28,14 @@ pub(in crate::scenario) fn check(plan: &Plan) -> Check {
     for (index, assert) in plan.scenario.assert.iter().enumerate() {
         let needs_engines =
             matches!(assert, Assert::Metric { metric, .. } if sampled(metric).is_some());
+        let needs_wiretap =
+            matches!(assert, Assert::Metric { metric, .. } if READ.contains(&metric.as_str()));
+        ensure(
+            plan.hybrid.is_some() || !needs_wiretap,
+            format!("assert[{index}]"),
+            "this metric needs the wiretap",
+            "add the table [hybrid]",
+        )?;
         ensure(
             plan.engine.is_some() || !needs_engines,
             format!("assert[{index}]"),
@@ -40,6 +48,28 @@ pub(in crate::scenario) fn check(plan: &Plan) -> Check {
     }
     for index in 0..plan.paths.len() {
         path_entry(plan, index)?;
+    }
+    if let Some(options) = &plan.hybrid {
+        hybrid(plan, options)?;
+    }
+    Ok(())
+}
+
+fn hybrid(plan: &Plan, options: &HybridOptions) -> Check {
+    ensure(
+        plan.engine.is_none(),
+        "hybrid",
+        "[hybrid] is for bare cores, and whole engines prefer hybrid encryption anyway",
+        "leave it out",
+    )?;
+    let profiles = plan.scenario.profiles();
+    for class in &options.classical {
+        ensure(
+            profiles.iter().any(|profile| profile.class == *class),
+            "hybrid.classical",
+            format!("no profile has the class `{class}`"),
+            "name the `class` of a [[profile]]",
+        )?;
     }
     Ok(())
 }
