@@ -261,6 +261,26 @@ pub unsafe extern "C" fn tom_done(node: *mut tom_node, now: i64, id: *const u8) 
     }
 }
 
+/// Says whether the message `id` came with hybrid encryption, which stays secret against a quantum computer.
+/// Call it before tom_done. The request `path` says the same of your own messages.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn tom_is_hybrid(
+    node: *mut tom_node,
+    id: *const u8,
+    is_hybrid: *mut bool,
+) -> c_int {
+    // SAFETY: the crate's contract.
+    unsafe {
+        with(node, |node| {
+            let id = array(id).ok_or(TOM_ERR_NULL)?;
+            let is_hybrid = is_hybrid.as_mut().ok_or(TOM_ERR_NULL)?;
+            let protection = node.engine.protection(*id).ok_or(TOM_ERR_UNKNOWN_ID)?;
+            *is_hybrid = protection == tom_core::api::Protection::Hybrid;
+            Ok(TOM_OK)
+        })
+    }
+}
+
 /// Answers TOM_OUT_STORE. `ok` says that the record would survive a power cut. If not, it is offered again.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tom_stored(

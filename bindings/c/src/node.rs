@@ -67,7 +67,7 @@ impl tom_node {
         secret: Secret<'_>,
         seed: Secret<'_>,
     ) -> Result<Self> {
-        if flags & !(COMMON_FLAGS | TOM_CLOSED | TOM_NO_PUNCH | TOM_FILES) != 0 {
+        if flags & !(COMMON_FLAGS | TOM_CLOSED | TOM_NO_PUNCH | TOM_FILES | TOM_HYBRID_ONLY) != 0 {
             return Err(TOM_ERR_RANGE);
         }
         let checked = |name| {
@@ -80,6 +80,7 @@ impl tom_node {
         options.open = flags & TOM_CLOSED == 0;
         options.punch = flags & TOM_NO_PUNCH == 0;
         options.files = flags & TOM_FILES != 0;
+        options.hybrid_only = flags & TOM_HYBRID_ONLY != 0;
         options.name = name.map(checked).transpose()?;
         Self::start(now, options, flags, secret, seed)
     }

@@ -37,6 +37,8 @@ pub const TOM_CLOSED: u32 = 64;
 pub const TOM_NO_PUNCH: u32 = 128;
 /// Flag for tom_open: send and receive files. tom_tick then reads and writes them, a megabyte at a time.
 pub const TOM_FILES: u32 = 256;
+/// Flag for tom_open: send and take only messages with hybrid encryption. Otherwise the node prefers it.
+pub const TOM_HYBRID_ONLY: u32 = 512;
 
 /// Send the buffer to `to` as one UDP packet. A failure counts as packet loss.
 pub const TOM_OUT_PACKET: c_int = 1;

@@ -12,7 +12,7 @@ use crate::{TOM_ADDRESS_SIZE, TOM_ID_SIZE, TOM_KEY_SIZE};
 pub struct tom_options {
     /// `sizeof(tom_options)`. It may be 0 only if all other fields are.
     pub size: u32,
-    /// Any of TOM_DURABLE, TOM_LEAF, TOM_SMALL, TOM_DUAL_STACK, TOM_CLOSED, TOM_NO_PUNCH and TOM_FILES.
+    /// Any of TOM_DURABLE, TOM_LEAF, TOM_SMALL, TOM_DUAL_STACK, TOM_CLOSED, TOM_NO_PUNCH, TOM_FILES and TOM_HYBRID_ONLY.
     pub flags: u32,
     /// The identity: TOM_SECRET_SIZE random bytes that you keep. With NULL it is new, and the node cannot be durable.
     pub secret: *const u8,

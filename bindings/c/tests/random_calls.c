@@ -92,7 +92,7 @@ static bool open_member(uint32_t flags, const uint8_t *secret, const uint8_t *se
     struct { tom_options known; uint64_t later; } options = {{.seed = seed}, spoil(TOM_ERR_RANGE)};
     options.known.size = options.later || below(2) ? sizeof options : sizeof options.known;
     if (spoil(TOM_ERR_RANGE)) options.known.size = PICK(bad_sizes);
-    options.known.flags = spoil(TOM_ERR_RANGE) ? (below(2) ? TOM_OPEN : 256u << below(24)) : flags;
+    options.known.flags = spoil(TOM_ERR_RANGE) ? (below(2) ? TOM_OPEN : 1024u << below(22)) : flags;
     options.known.secret = flags & TOM_DURABLE ? OR_NULL(secret) : secret;
     options.known.name = spoil(TOM_ERR_RANGE) ? PICK(bad_names) : below(2) ? "Zo\xc3\xab" : NULL;
     return EXPECT(tom_open(OR_NULL(&host->node), NOW, &options.known), BIT(TOM_OK));
@@ -277,6 +277,8 @@ static void poll_once(void) {
 static void confirm(void) {
     uint8_t id[TOM_ID_SIZE] = {0};
     if (host->unconfirmed) memcpy(id, host->inbox[host->unconfirmed - 1], sizeof id);
+    bool is_hybrid;
+    EXPECT(tom_is_hybrid(NODE, OR_NULL(id), OR_NULL(&is_hybrid)), BIT(host->unconfirmed ? TOM_OK : TOM_ERR_UNKNOWN_ID));
     if (!EXPECT(tom_done(NODE, NOW, OR_NULL(id)), BIT(host->unconfirmed ? TOM_OK : TOM_ERR_UNKNOWN_ID))) return;
     host->unconfirmed--;
     if (!below(8)) EXPECT(tom_done(NODE, NOW, id), BIT(TOM_ERR_UNKNOWN_ID));

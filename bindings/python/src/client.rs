@@ -173,15 +173,15 @@ fn status(py: Python<'_>, report: Report) -> Object {
 
 /// A [`Sending`] that several tasks can wait for.
 #[pyclass(frozen, module = "tom_protocol._native")]
-pub(crate) struct Progress(watch::Receiver<Delivery>);
+pub(crate) struct Progress(watch::Receiver<(Delivery, Option<tom::Protection>)>);
 
 impl Progress {
     fn of(mut sending: Sending) -> Self {
-        let (tell, progress) = watch::channel(sending.now());
+        let (tell, progress) = watch::channel((sending.now(), sending.protection()));
         tokio::spawn(async move {
             let follow = async {
                 while let Some(delivery) = sending.further().await {
-                    let _ = tell.send(delivery);
+                    let _ = tell.send((delivery, sending.protection()));
                 }
             };
             tokio::select! {
@@ -196,8 +196,13 @@ impl Progress {
 #[pymethods]
 impl Progress {
     fn now(&self) -> ([u8; 16], &'static str, u8) {
-        let now = *self.0.borrow();
+        let (now, _) = *self.0.borrow();
         (now.id.0, now.state().name(), now.holders)
+    }
+
+    fn protection(&self) -> Option<&'static str> {
+        let (_, protection) = *self.0.borrow();
+        protection.map(tom::Protection::name)
     }
 
     /// Waits until no more changes will come.

@@ -34,7 +34,8 @@ impl Engine {
 
     #[new]
     #[pyo3(signature = (
-        secret, now, *, member=false, name=None, durable=false, open=None, leaf=false, punch=None, small=false
+        secret, now, *, member=false, name=None, durable=false, open=None, leaf=false, punch=None, small=false,
+        hybrid_only=false
     ))]
     #[expect(
         clippy::too_many_arguments,
@@ -50,6 +51,7 @@ impl Engine {
         leaf: bool,
         punch: Option<bool>,
         small: bool,
+        hybrid_only: bool,
     ) -> PyResult<Self> {
         let mut options = if member {
             Options::member()
@@ -62,6 +64,7 @@ impl Engine {
         options.leaf = leaf;
         options.punch = punch.unwrap_or(options.punch);
         options.small = small;
+        options.hybrid_only = hybrid_only;
         let identity = Identity::from_seed(array("a secret", secret)?);
         let seed = tom_host::seed().map_err(std::io::Error::other)?;
         let engine = tom_embed::Engine::new(identity, options, &seed, instant(now)?);

@@ -23,12 +23,16 @@ pub(crate) struct Options {
     name: Option<String>,
     lan: bool,
     strict: bool,
+    hybrid_only: bool,
 }
 
 impl Options {
     pub(crate) fn builder(self) -> PyResult<Builder> {
         let connectivity = Connectivity::default().strict(self.strict);
-        let mut builder = Client::builder().lan(self.lan).connectivity(connectivity);
+        let mut builder = Client::builder()
+            .lan(self.lan)
+            .connectivity(connectivity)
+            .hybrid_only(self.hybrid_only);
         if let Some(secret) = self.secret {
             builder = builder.identity(Identity::from_seed(array("a secret", &secret)?));
         }

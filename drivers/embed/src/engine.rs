@@ -5,7 +5,7 @@ use std::fmt;
 use std::net::SocketAddr;
 
 use tom_core::Node;
-use tom_core::api::{DeliveryId, Outgoing, Record, RecordKey, Role, SocketId};
+use tom_core::api::{DeliveryId, Outgoing, Protection, Record, RecordKey, Role, SocketId};
 use tom_core::entropy::{Drbg, Seed};
 use tom_core::identity::PublicKey;
 use tom_core::report::Score;
@@ -21,6 +21,14 @@ use crate::{Error, Options};
 
 /// The wire counts seconds in 32 bits. A later time, in milliseconds, is a mistake of units.
 const LATEST: u64 = u32::MAX as u64 * 1_000;
+
+const fn delivery_id(id: [u8; 16]) -> DeliveryId {
+    let [a, b, c, d, e, f, g, h, reference @ ..] = id;
+    DeliveryId {
+        sender: Handle([a, b, c, d, e, f, g, h]),
+        reference: Reference(reference),
+    }
+}
 
 /// A node with its Noise links. Call [`poll`](Self::poll) until it returns `None` before you sleep.
 ///
@@ -171,12 +179,12 @@ impl Engine {
     /// Confirms that the application has safely received a message. A volatile node then acknowledges it. A durable
     /// node acknowledges it when its record is stored, and never earlier.
     pub fn done(&mut self, now: Instant, id: [u8; 16]) -> Result<(), Error> {
-        let [a, b, c, d, e, f, g, h, reference @ ..] = id;
-        let id = DeliveryId {
-            sender: Handle([a, b, c, d, e, f, g, h]),
-            reference: Reference(reference),
-        };
-        Ok(self.inner.confirm(checked(now)?, id)?)
+        Ok(self.inner.confirm(checked(now)?, delivery_id(id))?)
+    }
+
+    /// How a received message was encrypted. `None` once it is [`done`](Self::done), and for an unknown id.
+    pub fn protection(&mut self, id: [u8; 16]) -> Option<Protection> {
+        self.inner.core().protection_of(delivery_id(id))
     }
 
     /// Answers an [`Output::Store`](crate::Output::Store). After a failure the record is offered again.

@@ -1,6 +1,7 @@
 //! How an engine is set up.
 
 use tom_core::Settings;
+use tom_core::api::Policy;
 use tom_core::config::{CARRIED_BY_ALL, Name, NetworkSettings, Profile, TraversalSettings};
 use tom_core::storage::Capacities;
 use tom_engine::{Config, Contacts, noise};
@@ -26,6 +27,8 @@ pub struct Options {
     pub remember: bool,
     /// Send and receive files. [`Engine::tick`](crate::Engine::tick) then reads and writes them, a megabyte at a time.
     pub files: bool,
+    /// Send and take only messages with hybrid encryption. Otherwise the node prefers it.
+    pub hybrid_only: bool,
     /// The name to claim in the open network and in invites.
     pub name: Option<Name>,
 }
@@ -60,6 +63,11 @@ impl Options {
         }
         // A search for ports needs more than one socket.
         let traversal = TraversalSettings::default().search(false);
+        let policy = if self.hybrid_only {
+            Policy::Require
+        } else {
+            Policy::Prefer
+        };
         let settings = Settings::default()
             .profile(if self.leaf {
                 Profile::Leaf
@@ -67,6 +75,7 @@ impl Options {
                 Profile::Full
             })
             .durable(self.durable)
+            .hybrid(Some(policy))
             .open(self.open.then_some(network))
             .traversal(self.punch.then_some(traversal));
         if self.long {

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use tokio::sync::watch;
 use tokio::time::Instant;
-use tom_core::api::MessageState;
+use tom_core::api::{MessageState, Protection};
 use tom_core::wire::MessageId;
 
 /// A message's progress. There is no state "failed": a proof may still arrive, even after the message has expired.
@@ -45,6 +45,7 @@ impl Delivery {
 pub(crate) struct Progress {
     pub(crate) state: MessageState,
     pub(crate) holders: u8,
+    pub(crate) protection: Option<Protection>,
 }
 
 /// A message under way. If this is dropped, the node still sends it until it is proven or expires.
@@ -64,13 +65,20 @@ impl Sending {
 
     /// Returns the message's current progress.
     pub fn now(&self) -> Delivery {
-        let Progress { state, holders } = *self.progress.borrow();
+        let Progress { state, holders, .. } = *self.progress.borrow();
         Delivery {
             id: self.id,
             state: state.into(),
             holders,
             took: self.since.elapsed(),
         }
+    }
+
+    /// The weakest protection of any of the message's envelopes. `None` until it is proven or has expired, since it may
+    /// still be sealed again, and if it has expired without any envelope.
+    #[must_use]
+    pub fn protection(&self) -> Option<Protection> {
+        self.progress.borrow().protection
     }
 
     /// Waits until the message's progress changes. Returns `None` when it can change no more. Safe to cancel.

@@ -19,7 +19,8 @@ pub struct Options {
     /// The addresses advertised to contacts for direct links. With `None`, the node detects them, and punches
     /// holes through NATs.
     pub advertise: Option<Vec<SocketAddr>>,
-    /// The engine's settings. Records are not stored, so `durable` must be off.
+    /// The engine's settings. Records are not stored, so `durable` must be off. Without a policy in `hybrid`, the node
+    /// prefers hybrid encryption.
     pub engine: Settings,
     /// The sizes of the engine's tables.
     pub limits: Capacities,

@@ -8,7 +8,7 @@ import { RequestError } from "./errors.js";
 export type Happened = "described" | "opened" | "received" | "full" | "writable" | "closed";
 
 export type Input =
-  | { start: { is_tab: boolean; durable: boolean; direct: boolean; name: string | undefined } }
+  | { start: { is_tab: boolean; durable: boolean; direct: boolean; hybrid_only?: boolean; name: string | undefined } }
   | { tick: number }
   | { clock: number }
   | { restore: [key: string, version: number] }

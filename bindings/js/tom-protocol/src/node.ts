@@ -34,6 +34,8 @@ export interface NodeOptions {
   name?: string;
   /** If false, the node opens no data channels and punches no holes, which would show others its IP address. */
   direct?: boolean;
+  /** If true, the node sends and takes only messages with post-quantum encryption. Otherwise it prefers that. */
+  hybridOnly?: boolean;
   /** In Node.js, the `IP:PORT` of the node's UDP socket. Default: all addresses, and any port. */
   listen?: string;
   /** Where `tom.wasm` is, if not next to the code. */
@@ -74,15 +76,15 @@ export class Node {
   static async start(options: NodeOptions = {}): Promise<Node> {
     // Copied as bytes, each letter would become 0, and anybody could guess the identity.
     if (typeof options.secret === "string") throw new RequestError("a secret has 32 bytes, in a Uint8Array", true);
-    checkKinds(options, { name: "string", direct: "boolean", listen: "string" });
+    checkKinds(options, { name: "string", direct: "boolean", hybridOnly: "boolean", listen: "string" });
     const { exports } = await WebAssembly.instantiate(await platform.compile(options.wasm));
     const node = new Node(new Engine(exports), options);
     try {
       const random = () => crypto.getRandomValues(new Uint8Array(32));
-      const { name, store, direct = true, secret = random() } = options;
+      const { name, store, direct = true, hybridOnly = false, secret = random() } = options;
       const records = (await node.#writer?.load()) ?? [];
       node.#engine.feed(
-        { start: { is_tab: platform.isTab, durable: !!store, direct, name } },
+        { start: { is_tab: platform.isTab, durable: !!store, direct, hybrid_only: hybridOnly, name } },
         concat([secret, random()]),
       );
       node.#engine.feed({ clock: Date.now() });

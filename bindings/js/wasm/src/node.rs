@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::Deserialize;
 use tom_core::Settings;
+use tom_core::api::Policy;
 use tom_core::config::{Name, NetworkSettings, TraversalSettings};
 use tom_core::entropy::{Drbg, Seed};
 use tom_core::identity::SoftKeys;
@@ -23,6 +24,8 @@ pub struct Options {
     is_tab: bool,
     durable: bool,
     direct: bool,
+    #[serde(default)]
+    hybrid_only: bool,
     name: Option<String>,
 }
 
@@ -50,9 +53,14 @@ impl Node {
             Name::new(&text).ok_or("a name has no control characters and 1 to 32 bytes: 16 Cyrillic letters, or 10 Chinese")
         });
         let open = NetworkSettings::default().name(name.transpose()?);
+        let policy = if options.hybrid_only {
+            Policy::Require
+        } else {
+            Policy::Prefer
+        };
         let settings = Settings::default()
             .durable(options.durable)
-            .hybrid(Some(tom_core::api::Policy::Prefer));
+            .hybrid(Some(policy));
         let settings = if options.is_tab {
             settings.open(Some(open.service(TAB_SERVICE)))
         } else {

@@ -7,7 +7,7 @@ import json
 import os
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterable, Mapping
 from contextlib import asynccontextmanager, suppress
-from typing import Any
+from typing import Any, Literal
 
 from . import _services, api
 from ._bridge import Bridge, T, as_millis, deadline_after
@@ -40,6 +40,7 @@ class Client(AsyncCalls):
         noise: A separate `IP:PORT` for Noise links. Default: none.
         advertise: Each `IP:PORT` that others may dial. Default: those that the node detects.
         strict: Turns off port mapping, port search, QUIC 0-RTT data and links through 6to4 and Teredo.
+        hybrid_only: Whether to send and take only messages with post-quantum encryption. Default: it is preferred.
     """
 
     def __init__(
@@ -57,6 +58,7 @@ class Client(AsyncCalls):
         noise: str | None = None,
         advertise: str | Iterable[str] | None = None,
         strict: bool = False,
+        hybrid_only: bool = False,
     ) -> None:
         self._options: dict[str, object] = {
             "data": None if data is None else os.path.abspath(os.path.expanduser(data)),
@@ -71,6 +73,7 @@ class Client(AsyncCalls):
             "noise": noise,
             "advertise": None if advertise is None else _as_list(advertise),
             "strict": strict,
+            "hybrid_only": hybrid_only,
         }
         self._bridge: Bridge | None = None
         self._node: Node | None = None
@@ -387,6 +390,11 @@ class Sending:
     def holders(self) -> int:
         """How many nodes hold the message for an offline recipient."""
         return self._progress.now()[2]
+
+    @property
+    def protection(self) -> Literal["classical", "hybrid"] | None:
+        """`hybrid` if the message stays secret against a quantum computer. `None` until its proof or expiry."""
+        return self._progress.protection()
 
     async def wait_delivered(self, *, timeout: float | None = None) -> None:
         """Waits for the recipient's proof, or raises `UnprovenError`."""

@@ -1,6 +1,6 @@
 from collections.abc import Sequence
 from types import GenericAlias
-from typing import ClassVar, Generic, TypeVar, final
+from typing import ClassVar, Generic, Literal, TypeVar, final
 
 from typing_extensions import Self, disjoint_base
 
@@ -28,12 +28,14 @@ class Engine:
         leaf: bool = False,
         punch: bool | None = None,
         small: bool = False,
+        hybrid_only: bool = False,
     ) -> Self:
         """`secret` is the identity: 32 random bytes.
 
         A `member` carries long messages and remembers its contacts, and `open` and `punch` are its defaults.
         `name` is claimed in the open network and in invites. `durable` asks you to store records, `open` joins the
         open network, `leaf` relays nothing, `punch` tries direct links through NATs, and `small` uses small tables.
+        `hybrid_only` sends and takes only messages with post-quantum encryption, which the node otherwise prefers.
         """
     @property
     def address(self) -> str:
@@ -108,6 +110,7 @@ class Node:
 @final
 class Progress:
     def now(self) -> tuple[bytes, State, int]: ...
+    def protection(self) -> Literal["classical", "hybrid"] | None: ...
     def settled(self) -> Call[object]: ...
 
 @final

@@ -8,7 +8,7 @@ import weakref
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
 from contextlib import contextmanager
 from functools import wraps
-from typing import Any, Concatenate, Generic, ParamSpec, TypeVar
+from typing import Any, Concatenate, Generic, Literal, ParamSpec, TypeVar
 
 from . import _errors, _services, api
 from ._calls import BlockingCalls
@@ -219,6 +219,11 @@ class Sending:
     def holders(self) -> int:
         """How many nodes hold the message for an offline recipient."""
         return self._sending.holders
+
+    @property
+    def protection(self) -> Literal["classical", "hybrid"] | None:
+        """`hybrid` if the message stays secret against a quantum computer. `None` until its proof or expiry."""
+        return self._sending.protection
 
     def wait_delivered(self, *, timeout: float | None = None) -> None:
         """Waits for the recipient's proof, or raises `UnprovenError`."""

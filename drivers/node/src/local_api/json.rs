@@ -8,7 +8,8 @@ use serde_json::{Value, json};
 use tom_engine::api::{Hex, Id};
 
 use crate::{
-    Address, AddressKind, Client, Delivery, Error, Message, PortMapping, RadioStatus, Reachability,
+    Address, AddressKind, Client, Delivery, Error, Message, PortMapping, Protection, RadioStatus,
+    Reachability, Sending,
 };
 
 /// The engine's status, and that of the sockets, the store and the radio.
@@ -100,6 +101,8 @@ pub(super) struct DeliveryAnswer {
     holders: u8,
     id: Id,
     #[serde(skip_serializing_if = "Option::is_none")]
+    protection: Option<&'static str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
     radio_wait_ms: Option<u64>,
     state: &'static str,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -113,6 +116,7 @@ impl DeliveryAnswer {
             delivered: delivery.is_delivered(),
             holders: delivery.holders,
             id: delivery.id.into(),
+            protection: None,
             radio_wait_ms: None,
             state: delivery.state().name(),
             tag: None,
@@ -120,12 +124,22 @@ impl DeliveryAnswer {
         }
     }
 
+    fn of(sending: &Sending) -> Self {
+        let answer = Self::new(&sending.now());
+        let protection = sending.protection().map(Protection::name);
+        Self {
+            protection,
+            ..answer
+        }
+    }
+
     /// With its wait if the duty cycle holds it back.
-    pub(super) async fn with_wait(client: &Client, delivery: &Delivery) -> Self {
-        let wait = client.radio_wait(delivery.id).await.ok().flatten();
+    pub(super) async fn with_wait(client: &Client, sending: &Sending) -> Self {
+        let answer = Self::of(sending);
+        let wait = client.radio_wait(sending.id()).await.ok().flatten();
         Self {
             radio_wait_ms: wait.filter(|wait| !wait.is_zero()).map(millis),
-            ..Self::new(delivery)
+            ..answer
         }
     }
 }
@@ -134,6 +148,13 @@ impl DeliveryAnswer {
 #[must_use]
 pub fn delivery(delivery: &Delivery) -> Value {
     json!(DeliveryAnswer::new(delivery))
+}
+
+/// A message's progress as JSON, with its protection once that is final.
+#[doc(hidden)]
+#[must_use]
+pub fn progress(sending: &Sending) -> Value {
+    json!(DeliveryAnswer::of(sending))
 }
 
 fn millis(span: Duration) -> u64 {

@@ -130,23 +130,22 @@ impl Pipeline<'_> {
     }
 
     async fn answer(&mut self, tag: u64, step: Step) -> std::io::Result<()> {
-        let delivery = match step {
+        let mut answer = match step {
             Step::Accepted { result, size, wait } => {
                 self.unaccepted -= size;
                 let mut sending = match result {
                     Ok(sending) => sending,
                     Err(error) => return self.refuse(Some(tag), error.into()),
                 };
-                let delivery = sending.now();
+                let answer = DeliveryAnswer::with_wait(self.client, &sending).await;
                 self.steps.push(Box::pin(async move {
                     let _read_when_it_is_answered = sending.wait(wait).await;
                     (tag, Step::Ended(sending))
                 }));
-                delivery
+                answer
             }
-            Step::Ended(sending) => sending.now(),
+            Step::Ended(sending) => DeliveryAnswer::with_wait(self.client, &sending).await,
         };
-        let mut answer = DeliveryAnswer::with_wait(self.client, &delivery).await;
         answer.tag = Some(tag);
         self.connection.queue(&answer)
     }

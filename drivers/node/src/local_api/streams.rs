@@ -29,14 +29,14 @@ pub(super) async fn send(
         .unless_abandoned(client.submit(message))
         .await??;
     connection
-        .put(&DeliveryAnswer::with_wait(client, &sending.now()).await)
+        .put(&DeliveryAnswer::with_wait(client, &sending).await)
         .await?;
     tokio::select! {
         _ = sending.wait(wait) => {}
         () = connection.abandoned() => {}
     }
     Ok(connection
-        .put(&DeliveryAnswer::with_wait(client, &sending.now()).await)
+        .put(&DeliveryAnswer::with_wait(client, &sending).await)
         .await?)
 }
 
@@ -50,12 +50,12 @@ pub(super) async fn follow(
         .unless_abandoned(client.submit(message))
         .await??;
     connection
-        .put(&DeliveryAnswer::with_wait(client, &sending.now()).await)
+        .put(&DeliveryAnswer::with_wait(client, &sending).await)
         .await?;
     loop {
         tokio::select! {
             further = sending.further() => match further {
-                Some(state) => connection.put(&DeliveryAnswer::with_wait(client, &state).await).await?,
+                Some(_) => connection.put(&DeliveryAnswer::with_wait(client, &sending).await).await?,
                 None => return Ok(()),
             },
             line = connection.next_line() => {

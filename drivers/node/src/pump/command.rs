@@ -96,6 +96,7 @@ impl Pump {
         let (progress, watching) = watch::channel(Progress {
             state: MessageState::Pending,
             holders: 0,
+            protection: None,
         });
         self.watched.insert(id, progress);
         // A message is accepted only once it would survive a crash. Spec DRV-30.

@@ -233,12 +233,18 @@ impl Pump {
     )]
     pub(super) fn notify(&mut self, event: Event) {
         match &event {
+            Event::Message { id, state, .. } if is_settled(state.0) => {
+                if let Some(watched) = self.watched.remove(id) {
+                    let path = self.engine.core().message_path(*id);
+                    watched.send_modify(|progress| {
+                        progress.state = state.0;
+                        progress.protection = path.and_then(|path| path.protection);
+                    });
+                }
+            }
             Event::Message { id, state, .. } => {
                 if let Some(watched) = self.watched.get(id) {
                     watched.send_modify(|progress| progress.state = state.0);
-                }
-                if is_settled(state.0) {
-                    self.watched.remove(id);
                 }
             }
             Event::Kept { id, holders, .. } => {

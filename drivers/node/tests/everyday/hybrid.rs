@@ -44,3 +44,23 @@ fn a_message_that_requires_a_key_says_why_it_waits() {
     assert!(err.contains("waits for a post-quantum key"), "{err}");
     assert!(ok(&ann, &["outbox"]).contains("waits for a post-quantum key"));
 }
+
+#[test]
+fn a_port_requires_a_key_and_the_answer_to_send_names_the_protection() {
+    let [ann, ben] = ["ann", "ben"].map(Dir::new);
+    let ann_node = Node::start(&ann, &LOCAL);
+    ok(&ann, &["port", "vault", "--anybody", "--require-hybrid"]);
+    assert_eq!(ok(&ann, &["port"]), "vault  open to anybody; hybrid only");
+    let invite = ok(&ann, &["invite"]);
+    let _ben_node = Node::start(&ben, &[&LOCAL[..], &["--join", &invite]].concat());
+    let send = [
+        "--json",
+        "send",
+        "--port",
+        "vault",
+        ann_node.address(),
+        "hi",
+    ];
+    let answer: serde_json::Value = serde_json::from_str(&ok(&ben, &send)).unwrap();
+    assert_eq!(answer["protection"], "hybrid");
+}

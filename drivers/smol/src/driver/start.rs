@@ -124,6 +124,12 @@ fn engine(
         .engine
         .max_envelope(options.engine.max_envelope.min(longest))
         .traversal(traversal(options, socket.local()))
+        .hybrid(
+            options
+                .engine
+                .hybrid
+                .or(Some(tom_core::api::Policy::Prefer)),
+        )
         .durable(false);
     let heap = Heap::with_capacities(options.limits.scratch(options.limits.scratch.min(longest)));
     let seed = tom_host::seed;

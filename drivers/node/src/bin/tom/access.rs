@@ -36,8 +36,11 @@ pub(crate) struct PortArgs {
     /// Everybody may write to it
     #[arg(long, requires = "name")]
     anybody: bool,
+    /// Take only messages with post-quantum encryption, and send only such to this port of others
+    #[arg(long, requires = "name")]
+    require_hybrid: bool,
     /// Close it
-    #[arg(long, requires = "name", conflicts_with_all = ["allow", "anybody"])]
+    #[arg(long, requires = "name", conflicts_with_all = ["allow", "anybody", "require_hybrid"])]
     close: bool,
 }
 
@@ -73,7 +76,9 @@ async fn port(common: &Common, args: PortArgs) -> anyhow::Result<()> {
         return change(common, request::ClosePort::new(name).into(), done).await;
     }
     let done = format!("{name} is open; read it with `tom listen --port {name}`");
-    let mut open = request::OpenPort::new(name).public(args.anybody);
+    let mut open = request::OpenPort::new(name)
+        .public(args.anybody)
+        .require_hybrid(args.require_hybrid);
     for who in args.allow {
         let who = who::entitled(common, &who, "to write to the port")?;
         open.allow.push(who.address.into());
@@ -82,6 +87,10 @@ async fn port(common: &Common, args: PortArgs) -> anyhow::Result<()> {
         args.anybody || !open.allow.is_empty(),
         WrongInput("say who may write to it, with --allow WHO or --anybody".into())
     );
+    if args.require_hybrid {
+        // A node of release 0.3 would open the port without that. It refuses this request.
+        ask(common, request::Contacts::new().into()).await?;
+    }
     change(common, open.into(), done).await
 }
 
@@ -140,8 +149,13 @@ async fn list_ports(common: &Common) -> anyhow::Result<()> {
         if open.public {
             allowed.push("anybody".into());
         }
+        let only = if open.require_hybrid {
+            "; hybrid only"
+        } else {
+            ""
+        };
         say::line(format_args!(
-            "{}  open to {}",
+            "{}  open to {}{only}",
             open.port,
             allowed.join(", ")
         ));

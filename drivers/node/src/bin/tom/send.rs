@@ -145,14 +145,14 @@ pub(crate) async fn run(common: &Common, mut args: SendArgs) -> anyhow::Result<u
         .require_hybrid(args.require_hybrid);
     let submitted = patience::explain(common.json, NO_ROOM, client.submit(message));
     let mut sending = accepted(submitted).await??;
-    let delivery = patience::explain(common.json, patience::PROOF, sending.wait(wait)).await;
+    let _read_below = patience::explain(common.json, patience::PROOF, sending.wait(wait)).await;
     let afterwards = if args.join.no_store {
         say::NOBODY_TRIES
     } else {
         say::NEXT_NODE_TRIES
     };
     let outcome = Outcome {
-        delivery: Answer::read(local_api::json::delivery(&delivery))?,
+        delivery: Answer::read(local_api::json::progress(&sending))?,
         carriers: 0,
         afterwards,
     };

@@ -64,6 +64,8 @@ readable! {
         hex: Hex,
         in_session: bool,
         late: bool,
+        /// A node of an earlier release does not say it.
+        protection: Option<String>,
         /// The address that handed it over.
         neighbour: String,
         declared: Vec<Relay>,

@@ -74,6 +74,7 @@ readable! {
         /// Of an own message.
         attempts: Vec<Attempt>,
         declared: Vec<Relay>,
+        protection: Option<String>,
     }
     /// The file of an entry.
     Attachment {
@@ -178,12 +179,20 @@ impl Entry {
 
     /// Keeps the way that this incoming message has come.
     pub(crate) fn note_arrival(&mut self, message: &Message) {
-        self.path = json!({ "neighbour": message.neighbour, "declared": message.declared });
+        self.path = json!({
+            "neighbour": message.neighbour,
+            "declared": message.declared,
+            "protection": message.protection,
+        });
     }
 
     /// Keeps the way that this own message has gone.
     pub(crate) fn note_path(&mut self, path: &Path) {
-        self.path = json!({ "attempts": path.attempts, "declared": path.declared });
+        self.path = json!({
+            "attempts": path.attempts,
+            "declared": path.declared,
+            "protection": path.protection,
+        });
     }
 
     /// The request that tells the author of this incoming message that it was read.

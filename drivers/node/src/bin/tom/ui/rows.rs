@@ -174,5 +174,8 @@ fn route(model: &Model<'_>, route: &Route, author: &str) -> Vec<String> {
         Some(last) => rows.push(format!("{} handed it over", model.name(last))),
         None => {}
     }
+    if let Some(protection) = &route.protection {
+        rows.push(format!("encryption: {protection}"));
+    }
     rows
 }
