@@ -30,7 +30,7 @@ def _pad(request: Fields) -> Fields:
     body = raw(request["bytes"])
     half = pads.parse_half(body)
     if half is None:
-        return {"kind": "question" if body == pads.QUESTION else "ordinary"}
+        return {"kind": "question" if body in pads.QUESTIONS else "ordinary"}
     return {"kind": KINDS[half.label], "id": half.id.hex(), "second": half.second, "keeps": half.keeps, "half": half.data.hex()}
 
 

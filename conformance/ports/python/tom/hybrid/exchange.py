@@ -15,6 +15,8 @@ from ..conventions import HMAC, H
 from ..drops import Refused
 from .pads import CIPHERTEXT, ID_SIZE, KEY, Whole
 
+ID_PART = ID_SIZE // 2
+
 
 @dataclass(frozen=True)
 class Ends:
@@ -26,6 +28,11 @@ class Ends:
 
 def _id_of(ek: bytes) -> bytes:
     return H(ek)[:ID_SIZE]
+
+
+def _ciphertext_id(ek: bytes, ct: bytes) -> bytes:
+    """It also names the ciphertext, so that halves of two ciphertexts for one key do not join (HYB-6)."""
+    return H(ek)[:ID_PART] + H(ct)[:ID_PART]
 
 
 def _pair_key(shared: bytes, ends: Ends, ek: bytes, ct: bytes) -> bytes:
@@ -48,12 +55,13 @@ def encapsulate(key: Whole, random: bytes, keeps: bool, ends: Ends) -> tuple[Who
         shared, ct = kem.encaps(key.data)
     except ValueError:
         raise Refused("the key fails the check of FIPS 203, 7.2") from None
-    return Whole(CIPHERTEXT, key.id, keeps, ct), _pair_key(shared, ends, key.data, ct)
+    return Whole(CIPHERTEXT, _ciphertext_id(key.data, ct), keeps, ct), _pair_key(shared, ends, key.data, ct)
 
 
 def decapsulate(ciphertext: Whole, random: bytes, ends: Ends) -> bytes:
     """The pair key of the answerer, who made its key from `random`."""
     ek, dk = ML_KEM_768.key_derive(random)
-    if _id_of(ek) != ciphertext.id:
+    # HYB-6 does not check the rest of the id: a changed ciphertext gives another pair key, and no refusal.
+    if ciphertext.id[:ID_PART] != H(ek)[:ID_PART]:
         raise Refused("a ciphertext for another key")
     return _pair_key(ML_KEM_768.decaps(dk, ciphertext.data), ends, ek, ciphertext.data)

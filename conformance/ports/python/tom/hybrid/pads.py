@@ -6,7 +6,7 @@ from dataclasses import dataclass
 
 from ..drops import Refused
 
-QUESTION = b"kem?"
+QUESTIONS = (b"kem?", b"kem!")
 KEY = b"kem>"
 CIPHERTEXT = b"kem<"
 HALF_SIZES = {KEY: 592, CIPHERTEXT: 544}
