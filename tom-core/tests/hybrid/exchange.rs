@@ -320,3 +320,43 @@ fn the_halves_of_two_ciphertexts_make_no_key() {
     );
     assert!(!status(&mut village, ANN, BEN).is_pinned);
 }
+
+/// HYB-18, HYB-20.
+#[test]
+fn questions_to_strangers_whose_content_is_refused_get_a_share_of_the_outbox() {
+    let mut village = Village::new(7);
+    village.add_with(settings(Some(Policy::Require)), small().outbox(64));
+    for round in 0..2 {
+        for _ in 0..12 {
+            let stranger = village.add(settings(None));
+            village.link(stranger, HUB, Wire::default());
+            village.run(Span::from_millis(50));
+            village.send(stranger, HUB, b"classical");
+            village.run(Span::from_millis(6));
+            village.stop(stranger);
+        }
+        assert_eq!(village.used(HUB, TableName::Outbox), 64 / 8, "{round}");
+        village.run(SECOND.times(3));
+    }
+    village.assert_sound();
+}
+
+/// HYB-12, HYB-19.
+#[test]
+fn a_pin_without_a_key_causes_a_question_under_any_policy_and_on_a_slow_link() {
+    for policy in [Policy::Any, Policy::Prefer] {
+        let mut village = neighbours(Some(policy), PREFER);
+        let speed = Input::Speed {
+            link: village.links(ANN, BEN)[0],
+            bytes_per_second: 600,
+            round_trip: SECOND,
+        };
+        village.input(ANN, speed);
+        let pin = tom_core::api::Command::Pin(village.key(BEN));
+        village.input(ANN, Input::Command(pin));
+        assert_eq!(
+            deliver(&mut village, ANN, BEN, b"hello").1,
+            Protection::Hybrid
+        );
+    }
+}

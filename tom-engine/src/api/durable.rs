@@ -18,6 +18,7 @@ impl Request {
             | Self::ClosePort(_)
             | Self::Block(_)
             | Self::Unblock(_)
+            | Self::Unpin(_)
             | Self::Grant(_)
             | Self::Revoke(_)
             | Self::ConfirmGrants(_)
@@ -28,7 +29,6 @@ impl Request {
             | Self::SetAdmin(_)
             | Self::LeaveGroup(_) => Some(Change::Decision),
             Self::Recall(_)
-            | Self::Unpin(_)
             | Self::SendFile(_)
             | Self::GetFile(_)
             | Self::CancelTransfer(_)

@@ -103,7 +103,7 @@ requests! {
         port: String,
         [/** The addresses that may write to the port. */ allow: Vec<Address>],
         [/** Whether everybody may write to the port. */ public: bool],
-        [/** Whether the port takes only messages with hybrid encryption, and this node sends only such to that port of others. A node of release 0.3 ignores this, and lacks it in its reply. */ require_hybrid: bool],
+        [/** Whether the port takes only messages with hybrid encryption, and this node sends only such to that port of others. Default: no, or as before if the port is open. A node of release 0.3 ignores this, and lacks it in its reply. */ require_hybrid: Option<bool>],
     }
     /// Closes a port. Messages that have already arrived can still be read.
     "close_port" ClosePort -> reply::Done {

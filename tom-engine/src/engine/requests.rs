@@ -159,7 +159,8 @@ impl<K: Keys> Engine<K> {
             // Ports.
             _ if !messenger.has_ports => return Err(RequestError::input("this node has no ports")),
             Request::OpenPort(request) => {
-                if request.require_hybrid && messenger.base.node.settings().hybrid.is_none() {
+                let is_classical = messenger.base.node.settings().hybrid.is_none();
+                if is_classical && request.require_hybrid == Some(true) {
                     return Err(RequestError::input(
                         "this node runs without hybrid encryption",
                     ));

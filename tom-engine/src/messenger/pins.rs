@@ -13,9 +13,9 @@ impl<K: Keys> Messenger<K> {
         pair.is_some_and(|pair| pair.is_pinned)
     }
 
-    /// Copies the core's pin, if it has one.
+    /// Copies the core's pin, if it has one. A volatile node keeps none: it would have no key after any restart.
     pub(super) fn note_pin(&mut self, peer: PublicKey) {
-        if self.is_pinned(&peer) {
+        if self.base.node.settings().durable && self.is_pinned(&peer) {
             self.contacts.set_pinned(peer, true, &mut self.base.outputs);
         }
     }
@@ -37,7 +37,9 @@ impl<K: Keys> Messenger<K> {
     /// The core has had all its records by now.
     pub(crate) fn restore_contact(&mut self, record: &[u8]) -> Result<(), BadRecord> {
         let (peer, was_pinned) = self.contacts.restore(record)?;
-        if was_pinned && !self.is_pinned(&peer) {
+        if !was_pinned {
+            self.note_pin(peer);
+        } else if !self.is_pinned(&peer) {
             let _has_room_after_draining = self.command(Command::Pin(peer));
         }
         Ok(())

@@ -139,7 +139,7 @@ impl Ports {
         let open = OpenPort {
             name: name.clone(),
             access,
-            requires_hybrid: request.require_hybrid,
+            requires_hybrid: request.require_hybrid.unwrap_or(self.requires_hybrid(port)),
         };
         outputs.store(Kind::Port.key(name.as_bytes()), open.to_record());
         let opened = open.describe(port);

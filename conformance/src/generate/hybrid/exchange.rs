@@ -155,7 +155,11 @@ fn decapsulating(sheet: &mut Sheet, exchange: &Exchange, made: &Value) -> Result
     let unexpected = with_other_id(&ciphertext);
     sheet.refused("for another key", "OtherId", ask(&unexpected))?;
     let mixed = [first.clone(), flipped(second, ID_AT + ID_LEN - 1, 1)];
-    sheet.refused("the halves of two ciphertexts", "NotWhole", ask(&mixed))?;
+    sheet.refused(
+        "the ids of the halves end differently",
+        "NotWhole",
+        ask(&mixed),
+    )?;
     let twice = [first.clone(), first.clone()];
     sheet.refused("the first half twice", "NotWhole", ask(&twice))?;
     sheet.refused("the halves of the key", "NotWhole", ask(&exchange.key))

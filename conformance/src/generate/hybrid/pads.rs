@@ -25,7 +25,8 @@ pub(super) fn cases(sheet: &mut Sheet) -> Result<()> {
     sheet.group("kemPad");
     sheet.at("hybrid.md#the-exchange", &["HYB-3"]);
     let is = json!({ "kind": "question" });
-    sheet.valid("a question", "WellFormed", of(b"kem?"), is)?;
+    sheet.valid("a question", "WellFormed", of(b"kem?"), is.clone())?;
+    sheet.valid("a question that insists", "WellFormed", of(b"kem!"), is)?;
     halves(sheet)?;
     ordinary(sheet)
 }

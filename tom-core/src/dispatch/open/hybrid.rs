@@ -61,6 +61,9 @@ impl<K: Keys, C: Suite> Hybrid for World<'_, K, C> {
     }
 
     fn ask_sender(&mut self, at: ContactRef) {
+        if !self.begin_exchange(at) {
+            return;
+        }
         let cover = Cover {
             policy: Some(Policy::Require),
             ..Cover::default()
@@ -137,7 +140,7 @@ impl<K: Keys, C: Suite> Hybrid for World<'_, K, C> {
             own: self.me.public,
             peer: &peer,
             is_chosen: contact.chosen,
-            max_strangers: self.delivery.outbox.capacity() as usize / OUTBOX_PER_STRANGER,
+            max_strangers: self.max_strangers(),
         };
         let before = self.current_key(&peer);
         let link = self.cx.out.link(receipt.arrival.link);
@@ -198,6 +201,31 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
     pub(crate) fn pair_status(&mut self, peer: &PublicKey) -> Option<PairStatus> {
         let now = self.cx.now;
         Some(self.open.hybrid()?.pair(peer)?.status(now))
+    }
+
+    fn max_strangers(&self) -> usize {
+        self.delivery.outbox.capacity() as usize / OUTBOX_PER_STRANGER
+    }
+
+    /// Returns false if the contact is a stranger, and those have their share. Spec HYB-18.
+    fn begin_exchange(&mut self, at: ContactRef) -> bool {
+        let Some(contact) = self.session.contacts.get(at) else {
+            return false;
+        };
+        let ends = Ends {
+            own: self.me.public,
+            peer: &contact.key,
+            is_chosen: contact.chosen,
+            max_strangers: self.max_strangers(),
+        };
+        let (now, mut answer) = (self.cx.now, Answer::default());
+        let hybrid = self.open.hybrid();
+        let has_room =
+            hybrid.is_some_and(|mut hybrid| hybrid.begin_exchange(now, ends, &mut answer).is_ok());
+        for id in answer.outdated {
+            self.withdraw(id);
+        }
+        has_room
     }
 
     fn current_key(&mut self, peer: &PublicKey) -> Option<u8> {

@@ -257,7 +257,7 @@ impl Tables<'_> {
     }
 
     /// Finds or creates an exchange, and lets it last. Spec HYB-18.
-    fn begin_exchange(
+    pub(crate) fn begin_exchange(
         &mut self,
         now: Instant,
         ends: Ends<'_>,
@@ -301,7 +301,11 @@ impl Tables<'_> {
         for mut pads in [stalled.key_pads, stalled.ciphertext_pads] {
             answer.outdate(&mut pads);
         }
+        let peer = stalled.peer;
         self.exchanges.discard(idx);
+        if let Some(pair) = self.pair_mut(&peer) {
+            answer.outdate(core::slice::from_mut(&mut pair.question));
+        }
         Ok(())
     }
 

@@ -240,6 +240,7 @@ impl Pair {
         let has_paused = |pause| self.asked.is_none_or(|asked| now.since(asked) >= pause);
         let Some(key) = self.current(now) else {
             return match wish.policy {
+                _ if self.is_pinned => has_paused(LIFE),
                 Policy::Require => has_paused(LIFE),
                 Policy::Prefer if wish.is_slow => false,
                 Policy::Prefer if self.is_classical => has_paused(RENEWAL_PAUSE),

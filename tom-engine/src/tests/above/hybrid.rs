@@ -14,7 +14,7 @@ impl Net {
 
     fn open_hybrid_port(&mut self, number: u8) {
         let open = request::OpenPort::new("vault".into()).public(true);
-        self.ok(number, open.require_hybrid(true));
+        self.ok(number, open.require_hybrid(Some(true)));
     }
 
     fn protection(&mut self, number: u8, id: MessageId) -> Option<Protection> {
@@ -36,6 +36,8 @@ fn a_port_that_requires_a_key_proves_nothing_classical_also_after_a_restart() {
     net.restart_with(3, Policy::Prefer);
     net.open_hybrid_port(3);
     net.start_end(3);
+    // A program that does not know the field leaves it as it is.
+    net.ok(3, request::OpenPort::new("vault".into()).public(true));
     let refused = net.send_on(1, "vault", b"classical").unwrap();
     let plain = net.send(1, 3, b"plain");
     net.run(120);
@@ -86,7 +88,11 @@ fn a_message_to_such_a_port_waits_for_a_key_also_in_the_store() {
 fn a_classical_node_refuses_to_open_such_a_port() {
     let mut net = star([1]);
     let open = request::OpenPort::new("vault".into()).public(true);
-    net.refuses(1, open.require_hybrid(true), "without hybrid encryption");
+    net.refuses(
+        1,
+        open.require_hybrid(Some(true)),
+        "without hybrid encryption",
+    );
 }
 
 /// HYB-22.

@@ -9,7 +9,7 @@ use super::keys::public;
 use crate::Not;
 use crate::ask::{Ask, hex, unclear};
 
-const QUESTION: &[u8] = b"kem?";
+const QUESTIONS: [&[u8]; 2] = [b"kem?", b"kem!"];
 const SECOND: u8 = 0x01;
 const KEEPS: u8 = 0x02;
 
@@ -127,7 +127,7 @@ pub(super) fn pad(ask: Ask<'_>) -> Result<Value, Not> {
             "keeps": half.keeps,
             "half": hex(half.bytes),
         }),
-        None if body == QUESTION => json!({ "kind": "question" }),
+        None if QUESTIONS.contains(&&body[..]) => json!({ "kind": "question" }),
         None => json!({ "kind": "ordinary" }),
     })
 }

@@ -36,7 +36,8 @@ pub(crate) struct PortArgs {
     /// Everybody may write to it
     #[arg(long, requires = "name")]
     anybody: bool,
-    /// Take only messages with post-quantum encryption, and send only such to this port of others
+    /// Take only messages with post-quantum encryption, and send only such to this port of others. That lasts until
+    /// the port is closed
     #[arg(long, requires = "name")]
     require_hybrid: bool,
     /// Close it
@@ -78,7 +79,7 @@ async fn port(common: &Common, args: PortArgs) -> anyhow::Result<()> {
     let done = format!("{name} is open; read it with `tom listen --port {name}`");
     let mut open = request::OpenPort::new(name)
         .public(args.anybody)
-        .require_hybrid(args.require_hybrid);
+        .require_hybrid(args.require_hybrid.then_some(true));
     for who in args.allow {
         let who = who::entitled(common, &who, "to write to the port")?;
         open.allow.push(who.address.into());

@@ -12,7 +12,7 @@ mod tests;
 use std::collections::{BTreeMap, BTreeSet};
 
 use tom_core::api::{Policy, Protection, Record, RecordKind};
-use tom_core::wire::open::{CustodyFrame, CustodyFrameType};
+use tom_core::wire::open::{CustodyFrame, CustodyFrameType, ROUTE_HEAD_LEN, RingFrameType};
 use tom_core::wire::{Body, Envelope, FRAME_HEAD_LEN, Frame, Reference, Sid, message_id};
 
 use super::{Item, WRITE_TIME, World};
@@ -97,6 +97,9 @@ fn envelopes(mut datagram: &[u8]) -> Vec<(&[u8], bool)> {
             && let Ok(CustodyFrame::Store { envelope, .. }) = CustodyFrame::parse(kind, body)
         {
             found.push((envelope, true));
+        } else if kind == RingFrameType::Route.code() {
+            let request = body.get(ROUTE_HEAD_LEN - FRAME_HEAD_LEN..);
+            found.extend(envelopes(request.unwrap_or_default()));
         }
         datagram = rest;
     }
