@@ -33,7 +33,7 @@ static struct host {
 
 static uint64_t state;
 static int64_t now;
-static long calls, results[ERRORS], proven, restored, replies;
+static long calls, results[ERRORS], proven, restored, replies, hybrid_messages;
 // The error that the call being prepared must return, or 0.
 static int wrong;
 
@@ -277,8 +277,9 @@ static void poll_once(void) {
 static void confirm(void) {
     uint8_t id[TOM_ID_SIZE] = {0};
     if (host->unconfirmed) memcpy(id, host->inbox[host->unconfirmed - 1], sizeof id);
-    bool is_hybrid;
+    bool is_hybrid = false;
     EXPECT(tom_is_hybrid(NODE, OR_NULL(id), OR_NULL(&is_hybrid)), BIT(host->unconfirmed ? TOM_OK : TOM_ERR_UNKNOWN_ID));
+    hybrid_messages += is_hybrid;
     if (!EXPECT(tom_done(NODE, NOW, OR_NULL(id)), BIT(host->unconfirmed ? TOM_OK : TOM_ERR_UNKNOWN_ID))) return;
     host->unconfirmed--;
     if (!below(8)) EXPECT(tom_done(NODE, NOW, id), BIT(TOM_ERR_UNKNOWN_ID));
@@ -374,6 +375,6 @@ int main(int argc, char **argv) {
            calls - results[0], proven, restored);
     // A long run must have reached the depths, and every error that a mistake can cause.
     if (count < 1000000) return 0;
-    REQUIRE(proven > 1000 && restored > 100 && replies > 1000);
+    REQUIRE(proven > 1000 && restored > 100 && replies > 1000 && hybrid_messages > 100);
     for (int error = TOM_ERR_NULL; error >= TOM_ERR_ORDER; error--) REQUIRE(results[-error] || error == TOM_ERR_BUSY);
 }

@@ -52,6 +52,15 @@ test("it proves long messages with a native node, and knows its role and score",
   assert.equal((await tom.score()).given_bytes, 0);
 });
 
+test("a node that takes only hybrid messages gets them from one with the defaults", async (t) => {
+  const ann = await node(t, [], { hybridOnly: true });
+  const ben = await node(t, [await ann.invite()]);
+  const protections: string[] = [];
+  ann.onMessage(({ protection }) => protections.push(protection));
+  await ben.send(ann.address, "hello");
+  assert.deepEqual(protections, ["hybrid"]);
+});
+
 test("more messages than the outbox holds all arrive once", async (t) => {
   const [ann, ben] = await pair(t);
   const [heard, texts] = [inbox(ann), Array.from({ length: 3_000 }, (_, at) => String(at))];

@@ -42,6 +42,7 @@ class Delivery(Nodes):
         sending, message = await asyncio.gather(send, anext(bob.messages()))
         self.assertEqual((sending.state, message.sender, message.data), ("delivered", alice.address, data))
         self.assertEqual(sending.message_id, message.id)
+        self.assertEqual((sending.protection, message.protection), ("hybrid", "hybrid"))
         events = alice.events()
         await bob.mark_read(message)
         while await asyncio.wait_for(anext(events), PATIENCE) != StateChanged(sending.id, "read"):

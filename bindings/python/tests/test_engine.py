@@ -83,6 +83,11 @@ class Engines(unittest.TestCase):
         self.assertIn(Neighbour(relay.address, linked=True), self.outputs)
         self.assertEqual((alice.role(), alice.score().given), ("client", 0))
 
+    def test_a_message_is_hybrid_and_says_so(self) -> None:
+        alice, bob = self.members(hybrid_only=True)
+        self.run_until(StateChanged(bob.send(self.now, alice.address, b"hi"), "delivered"))
+        self.assertEqual([it.protection for it in self.outputs if isinstance(it, Message)], ["hybrid"])
+
     def test_a_message_says_its_port(self) -> None:
         alice, bob = self.members()
         opened = self.call(bob, {"do": "open_port", "port": "chat", "allow": [alice.address]})

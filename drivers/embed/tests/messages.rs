@@ -25,6 +25,15 @@ fn the_longest_message_crosses_a_relay() {
 }
 
 #[test]
+fn a_default_node_talks_with_one_that_takes_only_hybrid_messages() {
+    let mut net = Net::line(options(|_| {}));
+    net.start(2, [2; 32], options(|it| it.hybrid_only = true));
+    net.call(2, |it, now| it.peer(now, &address(1), &[place(1)]));
+    net.run(1);
+    converse(&mut net);
+}
+
+#[test]
 fn a_leaf_forwards_nothing() {
     let mut net = Net::line(options(|it| it.leaf = true));
     let [near, far] = [1, 2].map(|to| net.send(0, address(to), b"hi"));
