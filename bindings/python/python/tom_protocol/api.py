@@ -423,7 +423,7 @@ class OpenPortRequest(_OpenPortRequest, total=False):
     """Opens a port for messages, or changes who may write to it. The port stays open across restarts."""
     allow: list[Address]  # The addresses that may write to the port.
     public: bool  # Whether everybody may write to the port.
-    require_hybrid: bool  # Whether the port takes only messages with hybrid encryption, and this node sends only such to that port of others. A node of release 0.3 ignores this, and lacks it in its reply.
+    require_hybrid: bool | None  # Whether the port takes only messages with hybrid encryption, and this node sends only such to that port of others. Default: no, or as before if the port is open. A node of release 0.3 ignores this, and lacks it in its reply.
 
 class OpenedPort(TypedDict):
     """A port that is open for messages."""
