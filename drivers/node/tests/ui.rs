@@ -64,7 +64,8 @@ fn a_message_shows_its_true_state_and_its_path() {
     assert_eq!(heard(&ben), "hello");
     ui.sees(&["you", "✓✓ read"]);
     ui.press("C-p");
-    ui.sees(&["sent directly", "encryption: hybrid"]);
+    ui.sees(&["sent directly"]);
+    ui.sees(&["encryption: hybrid"]);
 
     ui.enters(&format!("/open {SOMEBODY}"));
     ui.enters("anybody there?");
