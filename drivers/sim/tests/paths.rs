@@ -17,7 +17,7 @@ event = [
 scenario = { name = "a", duration = "20s" }
 topology = { nodes = 2, latency = "1ms", jitter = "none" }
 profile = [{ size = "desktop" }]
-[engine]
+engine = { hybrid = false } # The one message is to cross the path only once.
 [open]
 [[path]]
 node = 1
