@@ -80,7 +80,9 @@ impl tom_node {
         options.open = flags & TOM_CLOSED == 0;
         options.punch = flags & TOM_NO_PUNCH == 0;
         options.files = flags & TOM_FILES != 0;
-        options.hybrid_only = flags & TOM_HYBRID_ONLY != 0;
+        if flags & TOM_HYBRID_ONLY != 0 {
+            options.hybrid = Some(tom_core::api::Policy::Require);
+        }
         options.name = name.map(checked).transpose()?;
         Self::start(now, options, flags, secret, seed)
     }

@@ -64,7 +64,9 @@ impl Engine {
         options.leaf = leaf;
         options.punch = punch.unwrap_or(options.punch);
         options.small = small;
-        options.hybrid_only = hybrid_only;
+        if hybrid_only {
+            options.hybrid = Some(tom_core::api::Policy::Require);
+        }
         let identity = Identity::from_seed(array("a secret", secret)?);
         let seed = tom_host::seed().map_err(std::io::Error::other)?;
         let engine = tom_embed::Engine::new(identity, options, &seed, instant(now)?);

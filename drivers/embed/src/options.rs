@@ -27,14 +27,15 @@ pub struct Options {
     pub remember: bool,
     /// Send and receive files. [`Engine::tick`](crate::Engine::tick) then reads and writes them, a megabyte at a time.
     pub files: bool,
-    /// Send and take only messages with hybrid encryption. Otherwise the node prefers it.
-    pub hybrid_only: bool,
+    /// The policy of hybrid encryption. With `None` the node is classical.
+    pub hybrid: Option<Policy>,
     /// The name to claim in the open network and in invites.
     pub name: Option<Name>,
 }
 
 impl Options {
-    /// A full member of the open network, like `tom node`: `open`, `punch`, `long` and `remember`.
+    /// A full member of the open network, like `tom node`: `open`, `punch`, `long`, `remember`, and
+    /// hybrid encryption where it can.
     #[must_use]
     pub fn member() -> Self {
         Self {
@@ -42,6 +43,7 @@ impl Options {
             punch: true,
             long: true,
             remember: true,
+            hybrid: Some(Policy::Prefer),
             ..Self::default()
         }
     }
@@ -63,11 +65,6 @@ impl Options {
         }
         // A search for ports needs more than one socket.
         let traversal = TraversalSettings::default().search(false);
-        let policy = if self.hybrid_only {
-            Policy::Require
-        } else {
-            Policy::Prefer
-        };
         let settings = Settings::default()
             .profile(if self.leaf {
                 Profile::Leaf
@@ -75,7 +72,7 @@ impl Options {
                 Profile::Full
             })
             .durable(self.durable)
-            .hybrid(Some(policy))
+            .hybrid(self.hybrid)
             .open(self.open.then_some(network))
             .traversal(self.punch.then_some(traversal));
         if self.long {

@@ -2,8 +2,8 @@
 
 use std::net::SocketAddr;
 
-use tom_core::api::{Event, Outgoing, RecordKey, RecordKind, Role};
-use tom_embed::{Error, MAX_PAYLOAD};
+use tom_core::api::{Event, Outgoing, Policy, RecordKey, RecordKind, Role};
+use tom_embed::{Error, MAX_PAYLOAD, Options};
 
 use crate::net::{Net, address, options, place};
 
@@ -25,9 +25,9 @@ fn the_longest_message_crosses_a_relay() {
 }
 
 #[test]
-fn a_default_node_talks_with_one_that_takes_only_hybrid_messages() {
-    let mut net = Net::line(options(|_| {}));
-    net.start(2, [2; 32], options(|it| it.hybrid_only = true));
+fn a_node_with_a_members_policy_talks_with_one_that_takes_only_hybrid_messages() {
+    let mut net = Net::line(options(|it| it.hybrid = Options::member().hybrid));
+    net.start(2, [2; 32], options(|it| it.hybrid = Some(Policy::Require)));
     net.call(2, |it, now| it.peer(now, &address(1), &[place(1)]));
     net.run(1);
     converse(&mut net);

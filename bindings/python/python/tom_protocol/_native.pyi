@@ -35,7 +35,7 @@ class Engine:
         A `member` carries long messages and remembers its contacts, and `open` and `punch` are its defaults.
         `name` is claimed in the open network and in invites. `durable` asks you to store records, `open` joins the
         open network, `leaf` relays nothing, `punch` tries direct links through NATs, and `small` uses small tables.
-        `hybrid_only` sends and takes only messages with post-quantum encryption, which the node otherwise prefers.
+        `hybrid_only` sends and takes only messages with post-quantum encryption, which a `member` otherwise prefers.
         """
     @property
     def address(self) -> str:
