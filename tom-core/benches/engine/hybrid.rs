@@ -63,6 +63,8 @@ impl Host {
             let took = timed(|| {
                 two.send();
                 two.settle();
+                // The new key has made the message's timer due.
+                two.pass(Span::ZERO);
             });
             assert_eq!((two.proven, is_hybrid(two)), (1, is_expected));
             took
