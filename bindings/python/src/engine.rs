@@ -65,7 +65,7 @@ impl Engine {
         options.punch = punch.unwrap_or(options.punch);
         options.small = small;
         if hybrid_only {
-            options.hybrid = Some(tom_core::api::Policy::Require);
+            options.hybrid = Some(tom::Policy::Require);
         }
         let identity = Identity::from_seed(array("a secret", secret)?);
         let seed = tom_host::seed().map_err(std::io::Error::other)?;
