@@ -191,6 +191,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             room,
             |contacts, session, content| {
                 if is_too_weak(refuses_classical, session.is_hybrid, content) {
+                    lacks_key = IfHeap::new(Some(session.contact));
                     return Err(DropReason::UnknownContent);
                 }
                 let tables = (&self.cx.out, &self.delivery, contacts);

@@ -10,15 +10,19 @@ use crate::common::{Disk, small};
 
 /// Two nodes with one link, whose round trip takes 100 ms.
 fn neighbours(ann: Option<Policy>, ben: Option<Policy>) -> Village {
-    let mut village = Village::new(1);
-    village.keep_sent = true;
-    for hybrid in [None, ann, ben] {
-        village.add(settings(hybrid));
-    }
     let wire = Wire {
         delay: Span::from_millis(50),
         ..Wire::default()
     };
+    linked(1, wire, ann, ben)
+}
+
+fn linked(seed: u64, wire: Wire, ann: Option<Policy>, ben: Option<Policy>) -> Village {
+    let mut village = Village::new(seed);
+    village.keep_sent = true;
+    for hybrid in [None, ann, ben] {
+        village.add(settings(hybrid));
+    }
     village.link(ANN, BEN, wire);
     village.run(MINUTE);
     village
@@ -226,6 +230,43 @@ fn a_node_that_requires_a_key_asks_a_sender_that_does_not() {
             .is_some()
     );
     assert_eq!(arrived_as(&village, BEN, b"hello"), Protection::Hybrid);
+}
+
+/// HYB-20.
+#[test]
+fn it_also_asks_a_sender_whose_classical_session_is_older_than_its_policy() {
+    let mut village = neighbours(Some(Policy::Any), Some(Policy::Any));
+    deliver(&mut village, ANN, BEN, b"hello");
+    village.run(MINUTE);
+    village.houses[BEN].config = settings(Some(Policy::Require));
+    village.restart(BEN, true);
+    village.link(ANN, BEN, Wire::default());
+    village.run(SECOND);
+    let id = village.send(ANN, BEN, b"again");
+    let took = village.run_until_delivered(ANN, id, SECOND.times(5));
+    assert!(took.is_some());
+    assert_eq!(arrived_as(&village, BEN, b"again"), Protection::Hybrid);
+}
+
+/// HYB-15. The NACK comes before the proof of the ciphertext or after it, as the seed has it.
+#[test]
+fn a_message_that_overtakes_its_ciphertext_costs_a_round_trip_and_no_second_exchange() {
+    let mut repeated = 0;
+    for seed in 1..=20 {
+        let wire = Wire {
+            delay: Span::from_millis(40),
+            jitter_ms: 10,
+            ..Wire::default()
+        };
+        let mut village = linked(seed, wire, PREFER, PREFER);
+        let (took, protection) = deliver(&mut village, ANN, BEN, b"hello");
+        assert_eq!(protection, Protection::Hybrid);
+        assert!(took <= Span::from_millis(350), "seed {seed}: {took:?}");
+        repeated += u32::from(took > Span::from_millis(230));
+        village.run(MINUTE);
+        assert!(carried_bytes(&village) < 5_000, "seed {seed}");
+    }
+    assert!(repeated > 0);
 }
 
 /// HYB-19.

@@ -9,12 +9,12 @@ use crate::crypto::{self, Suite};
 use crate::delivery::{Found, OFFER_AGAIN, Purpose, Receipt, RetryCause, Settled};
 use crate::dispatch::door::Hybrid;
 use crate::dispatch::send::Post;
-use crate::dispatch::{World, flow};
+use crate::dispatch::{World, flow, ports};
 use crate::error::{DropReason, Refusal};
 use crate::flow::IfHeap;
 use crate::identity::{Keys, PublicKey};
 use crate::open::Concerns;
-use crate::open::hybrid::{Answer, Choice, Ends, LIFE, Pad, Pair, Reply, Wish, question};
+use crate::open::hybrid::{Answer, Choice, Ends, LIFE, Pad, Pair, Refused, Reply, Wish, question};
 use crate::session::{ContactRef, Cover, Pairing, SealRequest, Sealing};
 use crate::time::Span;
 use crate::wire::{Class, ContentHead, ContentKind, MessageId};
@@ -61,7 +61,9 @@ impl<K: Keys, C: Suite> Hybrid for World<'_, K, C> {
     }
 
     fn ask_sender(&mut self, at: ContactRef) {
-        if !self.begin_exchange(at) {
+        let sender = ports::admission(self).zip(self.session.contacts.get(at));
+        let is_blocked = sender.is_some_and(|(door, contact)| door.is_blocked(&contact.key));
+        if is_blocked || !self.begin_exchange(at) {
             return;
         }
         let cover = Cover {
@@ -122,9 +124,16 @@ impl<K: Keys, C: Suite> Hybrid for World<'_, K, C> {
             return true;
         };
         let now = self.cx.now;
-        let is_doubted = self.with_pair(at, Policy::Any, |pair| pair.doubt(serial, now));
+        let message = self.delivery.outbox.get(idx);
+        let sent = message.and_then(|message| message.sent).unwrap_or(now);
+        let refused = self.with_pair(at, Policy::Any, |pair| pair.on_no_key(serial, sent, now));
         self.ask_if_due(idx);
-        is_doubted == Some(true)
+        match refused {
+            Some(Refused::Doubted) => return true,
+            Some(Refused::Early { is_confirmed }) => self.repeat_behind_key(idx, is_confirmed),
+            Some(Refused::Outdated) | None => {}
+        }
+        false
     }
 
     fn on_exchange(&mut self, receipt: &mut Receipt, content: &[u8]) -> Result<(), DropReason> {
@@ -351,6 +360,18 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         }
     }
 
+    /// Repeats a SEAL that has overtaken its ciphertext, as soon as the peer has the key. Spec HYB-15.
+    fn repeat_behind_key(&mut self, idx: Idx, is_confirmed: bool) {
+        let Some(message) = self.delivery.outbox.get_mut(idx) else {
+            return;
+        };
+        if is_confirmed {
+            self.delivery.wake_at(&self.cx, idx, Span::ZERO);
+        } else {
+            message.refused = true;
+        }
+    }
+
     /// Lets the messages to a contact choose again.
     fn key_changed(&mut self, at: ContactRef) {
         if let Some(contact) = self.session.contacts.get_mut(at) {
@@ -359,6 +380,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             self.take_back_envelopes(at, &peer);
         }
         flow::session_ready(self, at);
+        // What got NO_KEY needs no session now.
+        self.delivery.session_ready(&self.cx, at, true);
         self.delivery
             .retry_for(&self.cx, at.handle, RetryCause::Route);
         Concerns::on_message_accepted(self);

@@ -11,7 +11,7 @@ mod record;
 
 pub(crate) use exchange::{Answer, Ends, Reply};
 pub(crate) use pad::{LIFE, Pad, question};
-pub(crate) use pair::{Choice, Pair, Wish};
+pub(crate) use pair::{Choice, Pair, Refused, Wish};
 
 use super::maker::Maker;
 use crate::config::Settings;
@@ -176,7 +176,8 @@ impl Tables<'_> {
 
     /// Notes that the peer has the key with this serial number. Spec HYB-10.
     fn confirm(&mut self, cx: &mut Context<'_>, peer: &PublicKey, serial: u8) {
-        if self.pair_mut(peer).is_some_and(|pair| pair.confirm(serial)) {
+        let pair = self.pair_mut(peer);
+        if pair.is_some_and(|pair| pair.confirm(serial, cx.now)) {
             self.store(cx, peer);
         }
     }

@@ -31,7 +31,7 @@ pub(super) struct PairKey {
     pub(super) is_promised: bool,
     /// Whether the peer is known to have it.
     pub(super) is_confirmed: bool,
-    /// Until then it is used although it is not confirmed.
+    /// Until then it is used although it is not confirmed, so a SEAL may overtake its ciphertext.
     pub(super) fresh_until: Instant,
 }
 
@@ -63,6 +63,17 @@ pub(crate) enum Choice {
     Classical,
     /// Ask again after this time.
     Wait(Span),
+}
+
+/// What NO_KEY for a SEAL says. Spec HYB-15.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Refused {
+    /// The peer may have lost the key.
+    Doubted,
+    /// The SEAL may have overtaken the ciphertext.
+    Early { is_confirmed: bool },
+    /// The key is no longer the current one.
+    Outdated,
 }
 
 #[derive(Clone, Debug)]
@@ -173,12 +184,13 @@ impl Pair {
     }
 
     /// Returns whether that is news. Spec HYB-12.
-    pub(super) fn confirm(&mut self, serial: u8) -> bool {
+    pub(super) fn confirm(&mut self, serial: u8, now: Instant) -> bool {
         let key = self.keys.iter_mut().find(|key| key.serial == serial);
         let Some(key) = key.filter(|key| !key.is_confirmed) else {
             return false;
         };
         key.is_confirmed = true;
+        key.fresh_until = now;
         self.is_pinned |= key.is_promised;
         self.is_doubted = false;
         true
@@ -194,12 +206,17 @@ impl Pair {
         }
     }
 
-    /// A SEAL under this key got NO_KEY. Returns false if it may only have overtaken the ciphertext. Spec HYB-15.
-    pub(crate) fn doubt(&mut self, serial: u8, now: Instant) -> bool {
-        let key = self.current(now).filter(|key| key.serial == serial);
-        let is_confirmed = key.is_some_and(|key| key.is_confirmed);
-        self.is_doubted |= is_confirmed;
-        is_confirmed
+    /// A SEAL under this key, whose last copy left at `sent`, got NO_KEY.
+    pub(crate) fn on_no_key(&mut self, serial: u8, sent: Instant, now: Instant) -> Refused {
+        let Some(key) = self.current(now).filter(|key| key.serial == serial) else {
+            return Refused::Outdated;
+        };
+        if sent < key.fresh_until {
+            let is_confirmed = key.is_confirmed;
+            return Refused::Early { is_confirmed };
+        }
+        self.is_doubted = true;
+        Refused::Doubted
     }
 
     pub(crate) fn must_be_hybrid(&self, wish: Wish) -> bool {
