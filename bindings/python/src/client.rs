@@ -33,6 +33,7 @@ impl Node {
         lifetime: Option<f64>,
         priority: &str,
         port: Option<&str>,
+        require_hybrid: bool,
     ) -> PyResult<Call> {
         let invite = to.contains('@').then(|| parse::<Invite>("invite", to));
         let invite = invite.transpose()?;
@@ -42,7 +43,8 @@ impl Node {
         };
         let mut message = Outgoing::new(address, &*data)
             .class(class(priority)?)
-            .port(named(port)?);
+            .port(named(port)?)
+            .require_hybrid(require_hybrid);
         if let Some(lifetime) = lifetime {
             message = message.lifetime(duration(lifetime)?);
         }

@@ -35,6 +35,14 @@ class Nodes(unittest.IsolatedAsyncioTestCase):
 
 
 class Delivery(Nodes):
+    async def test_a_message_that_requires_a_key_never_leaves_without_one(self) -> None:
+        alice, _ = await self.pair()
+        sendings = [await alice.submit(ABSENT, b"hi", lifetime=8, require_hybrid=it) for it in (True, False)]
+        for sending in sendings:
+            with self.assertRaises(UnprovenError):
+                await sending.wait_delivered(timeout=PATIENCE)
+        self.assertEqual([it.protection for it in sendings], [None, "classical"])
+
     async def test_a_message_is_proven_and_then_read(self) -> None:
         alice, bob = await self.pair()
         data = bytes(range(256)) * 40

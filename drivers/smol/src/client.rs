@@ -4,7 +4,7 @@ use std::fmt;
 use std::net::SocketAddr;
 
 use async_channel::{Receiver, Sender};
-use tom_core::api::{DeliveryId, MessageState};
+use tom_core::api::{DeliveryId, MessageState, Protection};
 use tom_core::error::Refusal;
 use tom_core::identity::PublicKey;
 use tom_core::stats::Stats;
@@ -79,7 +79,7 @@ pub struct Client {
     pub(crate) local: SocketAddr,
     pub(crate) commands: Sender<Command>,
     pub(crate) taken: Sender<DeliveryId>,
-    pub(crate) messages: Receiver<Message>,
+    pub(crate) messages: Receiver<(Message, Protection)>,
     pub(crate) events: Receiver<Event>,
     pub(crate) broadcasts: Receiver<Broadcast>,
 }
@@ -122,9 +122,15 @@ impl Client {
     /// Waits for the next message, or returns `None` once the node has stopped. The sender gets its proof when the
     /// message is returned. Safe to cancel.
     pub async fn next(&self) -> Option<Message> {
-        let message = self.messages.recv().await.ok()?;
-        self.taken.try_send(message.id).ok()?;
+        let (message, _) = self.next_with_protection().await?;
         Some(message)
+    }
+
+    /// Like [`Self::next`], and says whether the message came with hybrid encryption.
+    pub async fn next_with_protection(&self) -> Option<(Message, Protection)> {
+        let (message, protection) = self.messages.recv().await.ok()?;
+        self.taken.try_send(message.id).ok()?;
+        Some((message, protection))
     }
 
     /// Waits for the next event, or returns `None` once the node has stopped. The latest 256 events are buffered, and

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use crate::common::{HERE, at, linked, settings, start, within};
-use tom_core::api::MessageState;
+use tom_core::api::{MessageState, Policy, Protection};
 use tom_core::error::{Misuse, Refusal};
 use tom_smol::{Client, Error};
 
@@ -31,6 +31,25 @@ fn a_message_over_a_relay_is_delivered_and_proven() {
         assert!(relay.status().await.unwrap().stats.forwarded > 0);
         assert_eq!(a.status().await.unwrap().links.len(), 1, "no direct link");
     });
+}
+
+#[test]
+fn a_message_says_its_protection() {
+    for (policy, expected) in [
+        (Policy::Prefer, Protection::Hybrid),
+        (Policy::Any, Protection::Classical),
+    ] {
+        let a = start(settings(&[]));
+        let mut options = settings(&[at(&a)]);
+        options.engine = options.engine.hybrid(Some(policy));
+        let b = start(options);
+        within(20, async {
+            linked(&b, 1).await;
+            let sent = b.send_message(a.address(), "hello");
+            let (_, received) = futures_lite::future::zip(sent, a.next_with_protection()).await;
+            assert_eq!(received.unwrap().1, expected);
+        });
+    }
 }
 
 #[test]

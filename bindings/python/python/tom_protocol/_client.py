@@ -121,16 +121,18 @@ class Client(AsyncCalls):
         lifetime: float | None = None,
         priority: Priority = "normal",
         port: str | None = None,
+        require_hybrid: bool = False,
     ) -> Sending:
         """Returns only with the recipient's proof. Raises `UnprovenError` after `timeout` seconds or on expiry.
 
         Neither the timeout nor cancellation recalls the message. The node tries for `lifetime` seconds, by default
         for nearly 24 hours. `to` is an address or an invite. A `port` has to be open at the recipient.
+        With `require_hybrid` the message waits, and may expire, rather than leave without post-quantum encryption.
         """
         bridge, node = self._started()
         deadline = deadline_after(timeout)
         try:
-            progress = await bridge.run(node.submit(to, data, lifetime, priority, port), deadline)
+            progress = await bridge.run(node.submit(to, data, lifetime, priority, port, require_hybrid), deadline)
         except TimeoutError:
             raise UnprovenError("the node did not accept the message in time; see its outbox and status") from None
         sending = Sending(bridge, node, progress)
@@ -145,10 +147,12 @@ class Client(AsyncCalls):
         lifetime: float | None = None,
         priority: Priority = "normal",
         port: str | None = None,
+        require_hybrid: bool = False,
     ) -> Sending:
         """Returns once the message is in the outbox, and on disk if there is a data folder. Waits for room."""
         bridge, node = self._started()
-        return Sending(bridge, node, await bridge.run(node.submit(to, data, lifetime, priority, port)))
+        progress = await bridge.run(node.submit(to, data, lifetime, priority, port, require_hybrid))
+        return Sending(bridge, node, progress)
 
     def messages(self, *, port: str | None = None) -> AsyncIterator[Message]:
         """Confirms and yields messages until the node closes. Each message goes to one reader.

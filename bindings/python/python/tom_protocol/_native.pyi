@@ -94,7 +94,13 @@ class Node:
     @property
     def address(self) -> str: ...
     def submit(
-        self, to: str, data: bytes | bytearray, lifetime: float | None, priority: Priority, port: str | None
+        self,
+        to: str,
+        data: bytes | bytearray,
+        lifetime: float | None,
+        priority: Priority,
+        port: str | None,
+        require_hybrid: bool,
     ) -> Call[Progress]: ...
     def hold(self, port: str | None) -> Call[Held]: ...
     def events(self) -> Events: ...

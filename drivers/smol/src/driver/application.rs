@@ -83,12 +83,13 @@ impl Driver {
         while let Some(output) = self.engine.poll() {
             match output {
                 Output::Message(message) => {
-                    let _ended = self.messages.try_send(Message {
+                    let received = Message {
                         id: message.id,
                         from: message.from,
                         bytes: message.payload,
                         in_session: message.in_session,
-                    });
+                    };
+                    let _ended = self.messages.try_send((received, message.protection));
                 }
                 Output::Event(event) => self.event(event),
                 Output::Broadcast {

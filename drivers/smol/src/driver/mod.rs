@@ -29,7 +29,7 @@ use std::time::Duration;
 use async_channel::{Receiver, Sender};
 use async_io::{Async, Timer};
 use futures_lite::{FutureExt, Stream};
-use tom_core::api::{DeliveryId, MessageState};
+use tom_core::api::{DeliveryId, MessageState, Protection};
 use tom_core::error::Refusal;
 use tom_core::time::{Instant, Span};
 use tom_core::wire::MessageId;
@@ -61,7 +61,7 @@ pub struct Driver {
     stuck: bool,
     commands: Pin<Box<Receiver<Command>>>,
     taken: Pin<Box<Receiver<DeliveryId>>>,
-    messages: Sender<Message>,
+    messages: Sender<(Message, Protection)>,
     events: Sender<Event>,
     broadcasts: Sender<Broadcast>,
     /// Those whose messages wait for room.

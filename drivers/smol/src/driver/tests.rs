@@ -215,7 +215,7 @@ impl<'a> Stage<'a> {
             .filter_map(|state| state.try_recv().ok());
         Came {
             messages: messages
-                .map(|Message { id, bytes, .. }| (id, bytes))
+                .map(|(Message { id, bytes, .. }, _)| (id, bytes))
                 .collect(),
             proven: settled
                 .filter(|state| *state == Ok(MessageState::Delivered))
