@@ -35,6 +35,34 @@ fn a_first_message_is_hybrid_and_so_is_one_after_its_recipient_has_lost_its_stor
     assert_eq!(protection_of_next(&ann), "hybrid");
 }
 
+/// HYB-22.
+#[tokio::test]
+async fn a_restored_backup_has_the_pins_of_its_contacts_but_no_key() {
+    let [old, new, ben, stick] = ["old", "new", "ben", "stick"].map(Dir::new);
+    let ben_node = Node::start(&ben, &LOCAL);
+    let address = ben_node.address().to_owned();
+    let invite = ok(&ben, &["invite"]);
+    let old_node = Node::start(&old, &[&LOCAL[..], &["--join", &invite]].concat());
+    ok(&old, &["send", "--wait", "30", &address, "first"]);
+    ok(&old, &["send", "--wait", "30", &address, "second"]);
+    ok(&old, &["stop"]);
+    drop((old_node, ben_node));
+
+    let [file, passphrase] =
+        ["backup", "passphrase"].map(|name| format!("{}/{name}", stick.text()));
+    tom_host::replace(passphrase.as_ref(), "battery staple").unwrap();
+    ok(&old, &["backup", &file, "--passphrase-file", &passphrase]);
+    ok(&new, &["restore", &file, "--passphrase-file", &passphrase]);
+
+    let builder = tom::Client::builder().listen(LOCAL[1].parse().unwrap());
+    let builder = builder.data(new.path()).store(new.path().join("store"));
+    let restored = builder.start().await.unwrap();
+    let question = tom::api::request::Encryption::new(address.parse().unwrap());
+    let pair = restored.request(question).await.unwrap();
+    assert!(pair.pinned);
+    assert_eq!(pair.protection.0, tom::Protection::Classical);
+}
+
 #[test]
 fn a_message_that_requires_a_key_says_why_it_waits() {
     let ann = Dir::new("ann");
