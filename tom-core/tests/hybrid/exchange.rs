@@ -2,6 +2,7 @@
 
 use tom_core::api::{Input, MessageState, Verdict};
 use tom_core::error::TableName;
+use tom_core::storage::Capacities;
 use tom_core::wire::message_id;
 
 use super::*;
@@ -320,6 +321,37 @@ fn strangers_who_never_finish_their_exchanges_get_a_share_and_keep_nobody_out() 
     assert_eq!(protection, Protection::Hybrid);
     let (_, protection) = deliver(&mut village, HUB, ANN, b"from one more stranger");
     assert_eq!(protection, Protection::Hybrid);
+    village.assert_sound();
+}
+
+/// HYB-18.
+#[test]
+fn contacts_can_fill_the_table_of_exchanges_and_the_next_one_waits_for_room() {
+    const EXCHANGES: u32 = 256;
+    let mut village = Village::new(5);
+    village.add(settings(None));
+    village.add_with(settings(PREFER), Capacities::desktop());
+    let meet = |village: &mut Village| {
+        let contact = village.add(settings(Some(Policy::Any)));
+        village.link(contact, ANN, Wire::default());
+        let hello = Outgoing::new(village.key(contact), b"hello").policy(Some(Policy::Any));
+        village.send_to(ANN, hello);
+        village.run(Span::from_millis(50));
+        let answer = Outgoing::new(village.key(ANN), b"secret").policy(Some(Policy::Require));
+        (contact, village.send_to(contact, answer))
+    };
+    for _ in 0..EXCHANGES {
+        let (contact, _) = meet(&mut village);
+        village.run(Span::from_millis(6));
+        village.stop(contact);
+    }
+    let (last, id) = meet(&mut village);
+    let early = village.run_until_delivered(last, id, SECOND.times(10));
+    assert_eq!(early, None);
+    assert_eq!(village.used(ANN, TableName::Outbox), 2 * EXCHANGES);
+    let late = village.run_until_delivered(last, id, MINUTE.times(2));
+    assert!(late.is_some());
+    assert_eq!(arrived_as(&village, ANN, b"secret"), Protection::Hybrid);
     village.assert_sound();
 }
 

@@ -63,6 +63,17 @@ fn it_asks_its_sender_for_a_key_with_or_without_a_classical_session() {
     }
 }
 
+/// HYB-20.
+#[test]
+fn a_node_that_requires_a_key_does_not_ask_a_blocked_sender() {
+    let mut net = two_ends(Policy::Any, Policy::Require);
+    net.ok(3, request::Block::new(address(1)));
+    net.send(1, 3, b"hello");
+    net.run(30);
+    let pair = net.host(1).engine.core().pair_status(&key(3));
+    assert!(pair.is_none());
+}
+
 #[test]
 fn a_message_to_such_a_port_waits_for_a_key_also_in_the_store() {
     let mut net = star([]);
