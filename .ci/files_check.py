@@ -18,8 +18,6 @@ MOST_WHEN_IDLE = 40 * MB
 MOST_RESIDENT = 80 * MB
 # How long nothing may happen, in seconds. A stream gives up after 120.
 PATIENCE = 180
-# No envelope over a relay is larger, so a relay that has carried so many bytes has forwarded at least their quotient.
-ENVELOPE = 1_200
 
 
 def expect(holds: object, otherwise: str) -> None:
@@ -145,7 +143,7 @@ def crashes(network: Network, megabytes: int) -> None:
         finally:
             # From here on, nothing but the nodes keeps the transfer going.
             command.kill()
-    forwarded = {relay: relay.count("forwarded") for relay in network.relays}
+    forwarded = {relay: relay.count("bytes_out") for relay in network.relays}
     survivor, victim = sorted(network.relays, key=forwarded.__getitem__)
     victim.kill()
     for share, end in ((0.5, network.sender), (0.75, network.recipient)):
@@ -158,12 +156,12 @@ def crashes(network: Network, megabytes: int) -> None:
     expect_hash(into / source.name, digest)
     expect(os.listdir(into) == [source.name], f"something is left in {into}")
 
-    forwarded[survivor] = survivor.count("forwarded")
+    forwarded[survivor] = survivor.count("bytes_out")
     for relay, count in forwarded.items():
-        print(f"the {relay.name} has forwarded {count:,} messages{' and died' if relay is victim else ''}")
-        expect(count > size / 10 / ENVELOPE, "that is less than a tenth of the file")
-    expect(sum(forwarded.values()) > size / ENVELOPE, "some of the file has gone past the relays")
-    expect(sum(forwarded.values()) < 1.5 * size / ENVELOPE, "much of the file has moved twice")
+        print(f"the {relay.name} has forwarded {count / MB:.0f} MB{' and died' if relay is victim else ''}")
+        expect(count > size / 10, "that is less than a tenth of the file")
+    expect(sum(forwarded.values()) > size, "some of the file has gone past the relays")
+    expect(sum(forwarded.values()) < 1.5 * size, "much of the file has moved twice")
     for end in network.ends:
         end.kill()
         print(f"the {end.name} had at most {end.most_resident / MB:.0f} MB resident")
