@@ -35,13 +35,15 @@ class Nodes(unittest.IsolatedAsyncioTestCase):
 
 
 class Delivery(Nodes):
-    async def test_a_message_that_requires_a_key_never_leaves_without_one(self) -> None:
+    async def test_a_message_that_requires_a_key_waits_on_when_another_has_left_without(self) -> None:
         alice, _ = await self.pair()
-        sendings = [await alice.submit(ABSENT, b"hi", lifetime=8, require_hybrid=it) for it in (True, False)]
-        for sending in sendings:
-            with self.assertRaises(UnprovenError):
-                await sending.wait_delivered(timeout=PATIENCE)
-        self.assertEqual([it.protection for it in sendings], [None, "classical"])
+        await alice.submit(ABSENT, b"requires", require_hybrid=True)
+        await alice.submit(ABSENT, b"prefers")
+        waiting = [True, True]
+        while all(waiting):
+            await asyncio.sleep(0.1)
+            waiting = [message["awaits_key"] for message in await alice.call({"do": "outbox"})]
+        self.assertEqual(waiting, [True, False])
 
     async def test_a_message_is_proven_and_then_read(self) -> None:
         alice, bob = await self.pair()
