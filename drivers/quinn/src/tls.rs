@@ -42,6 +42,7 @@ pub(crate) struct Tls {
 
 impl Tls {
     pub(crate) fn new(keys: Arc<dyn LinkKeys>, early_data: bool) -> Self {
+        #[allow(deprecated, reason = "for lack of a hybrid group, which this adds")]
         let mut ours = provider::default_provider();
         // A dial has a share for each, so no handshake needs a second round to agree on one. Spec QLK-13.
         ours.kx_groups = vec![&X25519MlKem768, provider::kx_group::X25519];

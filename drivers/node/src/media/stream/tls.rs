@@ -6,7 +6,7 @@ use std::sync::Arc;
 use tokio_rustls::rustls::client::danger::{
     HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier,
 };
-use tokio_rustls::rustls::crypto::{self, WebPkiSupportedAlgorithms, ring};
+use tokio_rustls::rustls::crypto::{self, CryptoProvider, WebPkiSupportedAlgorithms, ring};
 use tokio_rustls::rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use tokio_rustls::rustls::version::TLS13;
 use tokio_rustls::rustls::{
@@ -14,11 +14,19 @@ use tokio_rustls::rustls::{
 };
 use tokio_rustls::{TlsAcceptor, TlsConnector};
 
+#[allow(
+    deprecated,
+    reason = "it has no hybrid group, but it only wraps a Noise link"
+)]
+fn provider() -> CryptoProvider {
+    ring::default_provider()
+}
+
 /// A server with a fresh self-signed certificate, which is unrelated to the node's identity.
 pub(super) fn acceptor() -> io::Result<TlsAcceptor> {
     let made =
         rcgen::generate_simple_self_signed(["localhost".into()]).map_err(io::Error::other)?;
-    let config = ServerConfig::builder_with_provider(Arc::new(ring::default_provider()))
+    let config = ServerConfig::builder_with_provider(Arc::new(provider()))
         .with_protocol_versions(&[&TLS13])
         .map_err(io::Error::other)?
         .with_no_client_auth()
@@ -29,7 +37,7 @@ pub(super) fn acceptor() -> io::Result<TlsAcceptor> {
 
 /// A client that accepts any certificate, including that of an inspecting proxy. Spec NLK-36.
 pub(super) fn connector() -> io::Result<TlsConnector> {
-    let provider = ring::default_provider();
+    let provider = provider();
     let verifier = AnyCertificate(provider.signature_verification_algorithms);
     let mut config = ClientConfig::builder_with_provider(Arc::new(provider))
         .with_protocol_versions(&[&TLS13])
