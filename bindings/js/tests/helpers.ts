@@ -50,24 +50,18 @@ export function start(
 }
 
 /** `tom node` with default settings, except that it asks no router or local network. */
-export async function native(t: TestContext, host = "127.0.0.1", ...flags: string[]) {
-  const common = ["--json", "--data", folder()];
-  const node = start(t, TOM, [
-    ...common,
-    "node",
-    "--listen",
-    `${host}:0`,
-    "--name",
-    "Home",
-    "--no-lan",
-    "--no-port-mapping",
-    ...flags,
-  ]);
+export function native(t: TestContext, host = "127.0.0.1", ...flags: string[]) {
+  return nativeIn(t, folder(), ["--listen", `${host}:0`, "--name", "Home", ...flags]);
+}
+
+export async function nativeIn(t: TestContext, data: string, flags: string[], program = TOM) {
+  const common = ["--json", "--data", data];
+  const node = start(t, program, [...common, "node", "--no-lan", "--no-port-mapping", ...flags]);
   const { ready } = JSON.parse(await until(() => node.lines.find((line) => line.includes('"ready"'))));
-  const ears = start(t, TOM, [...common, "listen"]);
+  const ears = start(t, program, [...common, "listen"]);
   /** Gives the command's last line. */
   const tom = async (...words: string[]) =>
-    JSON.parse((await run(TOM, [...common, ...words])).stdout.trim().split("\n").at(-1) ?? "");
+    JSON.parse((await run(program, [...common, ...words])).stdout.trim().split("\n").at(-1) ?? "");
   const heard = (): { from: string; text: string }[] => ears.lines.map((line) => JSON.parse(line));
   return {
     address: ready.address as string,
