@@ -35,15 +35,19 @@ class Nodes(unittest.IsolatedAsyncioTestCase):
 
 
 class Delivery(Nodes):
-    async def test_a_message_that_requires_a_key_waits_on_when_another_has_left_without(self) -> None:
+    async def test_only_a_message_that_requires_a_key_keeps_waiting_for_it(self) -> None:
         alice, _ = await self.pair()
         await alice.submit(ABSENT, b"requires", require_hybrid=True)
         await alice.submit(ABSENT, b"prefers")
-        waiting = [True, True]
-        while all(waiting):
-            await asyncio.sleep(0.1)
-            waiting = [message["awaits_key"] for message in await alice.call({"do": "outbox"})]
-        self.assertEqual(waiting, [True, False])
+
+        async def once_one_has_left() -> list[bool]:
+            while True:
+                waiting = [message["awaits_key"] for message in await alice.call({"do": "outbox"})]
+                if not all(waiting):
+                    return waiting
+                await asyncio.sleep(0.1)
+
+        self.assertEqual(await asyncio.wait_for(once_one_has_left(), PATIENCE), [True, False])
 
     async def test_a_message_is_proven_and_then_read(self) -> None:
         alice, bob = await self.pair()
