@@ -30,8 +30,11 @@ const REACHES: Duration = Duration::from_millis(500);
 /// Takes what a node gets, over all its lives. Where none runs a listener would become one, so it begins only
 /// while nobody holds `steady`.
 fn listen(dir: String, steady: Arc<Mutex<()>>, heard: Heard, over: Arc<AtomicBool>) {
-    while !over.load(Ordering::Relaxed) {
+    loop {
         let nobody_is_killed = steady.lock().unwrap();
+        if over.load(Ordering::Relaxed) {
+            return;
+        }
         let mut child = tom()
             .args(["--json", "--data", &dir, "listen", "--no-store"])
             .stdout(Stdio::piped())
@@ -139,7 +142,9 @@ fn fifteen_nodes_in_trouble_lose_nothing_and_repeat_nothing() {
     }
     disk.iter().for_each(|disk| disk.fill(false));
     let missing = missing_in_the_end(&accepted, &heard);
+    let nobody_begins_to_listen = steady.lock().unwrap();
     over.store(true, Ordering::Relaxed);
+    drop(nobody_begins_to_listen);
     drop(nodes);
     ears.into_iter().for_each(|ears| ears.join().unwrap());
     let (secs, count, lost) = (begin.elapsed().as_secs(), accepted.len(), missing.len());
