@@ -130,23 +130,24 @@ fn a_backup_keeps_a_pin_until_the_user_clears_it() {
     }
 }
 
-/// HYB-23.
+/// HYB-23. Four members get stored copies, and ten get live ones.
 #[test]
 fn no_member_passes_on_the_post_of_an_author_that_requires_a_key() {
-    const CLASSICAL: u8 = 19;
-    let mut party = Party::new(10..20, &[]);
-    let (author, _) = party.keepers();
-    for member in 10..CLASSICAL {
-        party.net.restart_with(member, Policy::Prefer);
+    for classical in [13, 19] {
+        let mut party = Party::new(10..classical + 1, &[]);
+        let (author, _) = party.keepers();
+        for member in 10..classical {
+            party.net.restart_with(member, Policy::Prefer);
+        }
+        party.post(author, "open");
+        party.net.run(60);
+        party.net.restart_with(author, Policy::Require);
+        assert_eq!(party.describe(author).keepers, []);
+        let post = party.post(author, "secret");
+        party.net.run(5);
+        assert_eq!(party.unproven(author, &post), [address(classical)]);
+        party.net.run(2 * 3_600);
+        assert_eq!(party.read(classical), ["open"]);
+        assert_eq!(party.read(classical - 1), ["open", "secret"]);
     }
-    party.post(author, "open");
-    party.net.run(60);
-    party.net.restart_with(author, Policy::Require);
-    assert_eq!(party.describe(author).keepers, []);
-    let post = party.post(author, "secret");
-    party.net.run(5);
-    assert_eq!(party.unproven(author, &post), [address(CLASSICAL)]);
-    party.net.run(2 * 3_600);
-    assert_eq!(party.read(CLASSICAL), ["open"]);
-    assert_eq!(party.read(18), ["open", "secret"]);
 }
