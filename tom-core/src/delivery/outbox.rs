@@ -90,7 +90,7 @@ pub(crate) struct Message {
     pub(crate) queued: bool,
     /// Whether it is not sealed yet: it waits for the window, or is too long for a 0-RTT message.
     pub(crate) held: bool,
-    /// Whether its envelope got NO_KEY. It moves to the next session that can carry it. Spec HRD-8.
+    /// Whether its envelope got NO_KEY. The next session or pair key makes it due. Spec HRD-8, HYB-12.
     pub(crate) refused: bool,
     /// Whether a read receipt arrived before the proof.
     pub(crate) read: bool,

@@ -34,6 +34,19 @@ fn a_peer_that_has_lost_its_keys_is_reached_again_within_seconds() {
     assert_nothing_leaked(&village);
 }
 
+/// HYB-12, HYB-15. A round trip takes 10 ms, and the first retry would come after 300 ms.
+#[test]
+fn a_message_that_got_no_key_leaves_as_soon_as_there_is_a_new_key() {
+    let mut village = friends(7);
+    come_back(&mut village, BEN, false);
+    village.run(MINUTE);
+    let id = village.send(ANN, BEN, b"secret again");
+    let took = village.run_until_delivered(ANN, id, Span::from_millis(100));
+    assert!(took.is_some());
+    assert_eq!(village.times(BEN, b"secret again"), 1);
+    assert_nothing_leaked(&village);
+}
+
 /// HYB-15.
 #[test]
 fn it_is_reached_even_if_every_nack_is_lost() {

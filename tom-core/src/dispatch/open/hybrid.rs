@@ -14,7 +14,9 @@ use crate::error::{DropReason, Refusal};
 use crate::flow::IfHeap;
 use crate::identity::{Keys, PublicKey};
 use crate::open::Concerns;
-use crate::open::hybrid::{Answer, Choice, Ends, LIFE, Pad, Pair, Refused, Reply, Wish, question};
+use crate::open::hybrid::{
+    Answer, Choice, Ends, LIFE, NoKeyCause, Pad, Pair, Reply, Wish, question,
+};
 use crate::session::{ContactRef, Cover, Pairing, SealRequest, Sealing};
 use crate::time::Span;
 use crate::wire::{Class, ContentHead, ContentKind, MessageId};
@@ -126,14 +128,16 @@ impl<K: Keys, C: Suite> Hybrid for World<'_, K, C> {
         let now = self.cx.now;
         let message = self.delivery.outbox.get(idx);
         let sent = message.and_then(|message| message.sent).unwrap_or(now);
-        let refused = self.with_pair(at, Policy::Any, |pair| pair.on_no_key(serial, sent, now));
+        let cause = self.with_pair(at, Policy::Any, |pair| pair.on_no_key(serial, sent, now));
         self.ask_if_due(idx);
-        match refused {
-            Some(Refused::Doubted) => return true,
-            Some(Refused::Early { is_confirmed }) => self.repeat_behind_key(idx, is_confirmed),
-            Some(Refused::Outdated) | None => {}
+        match cause {
+            Some(NoKeyCause::Early { is_confirmed: true }) => {
+                self.delivery.wake_at(&self.cx, idx, Span::ZERO);
+            }
+            Some(NoKeyCause::Early { .. } | NoKeyCause::Doubted) => self.repeat_at_next_key(idx),
+            Some(NoKeyCause::Outdated) | None => {}
         }
-        false
+        matches!(cause, Some(NoKeyCause::Doubted))
     }
 
     fn on_exchange(&mut self, receipt: &mut Receipt, content: &[u8]) -> Result<(), DropReason> {
@@ -360,14 +364,9 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         }
     }
 
-    /// Repeats a SEAL that has overtaken its ciphertext, as soon as the peer has the key. Spec HYB-15.
-    fn repeat_behind_key(&mut self, idx: Idx, is_confirmed: bool) {
-        let Some(message) = self.delivery.outbox.get_mut(idx) else {
-            return;
-        };
-        if is_confirmed {
-            self.delivery.wake_at(&self.cx, idx, Span::ZERO);
-        } else {
+    /// Repeats a SEAL as soon as a key is made or confirmed. Spec HYB-12, HYB-15.
+    fn repeat_at_next_key(&mut self, idx: Idx) {
+        if let Some(message) = self.delivery.outbox.get_mut(idx) {
             message.refused = true;
         }
     }

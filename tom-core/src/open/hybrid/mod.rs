@@ -11,7 +11,7 @@ mod record;
 
 pub(crate) use exchange::{Answer, Ends, Reply};
 pub(crate) use pad::{LIFE, Pad, question};
-pub(crate) use pair::{Choice, Pair, Refused, Wish};
+pub(crate) use pair::{Choice, NoKeyCause, Pair, Wish};
 
 use super::maker::Maker;
 use crate::config::Settings;

@@ -67,7 +67,7 @@ pub(crate) enum Choice {
 
 /// What NO_KEY for a SEAL says. Spec HYB-15.
 #[derive(Clone, Copy, Debug)]
-pub(crate) enum Refused {
+pub(crate) enum NoKeyCause {
     /// The peer may have lost the key.
     Doubted,
     /// The SEAL may have overtaken the ciphertext.
@@ -207,16 +207,16 @@ impl Pair {
     }
 
     /// A SEAL under this key, whose last copy left at `sent`, got NO_KEY.
-    pub(crate) fn on_no_key(&mut self, serial: u8, sent: Instant, now: Instant) -> Refused {
+    pub(crate) fn on_no_key(&mut self, serial: u8, sent: Instant, now: Instant) -> NoKeyCause {
         let Some(key) = self.current(now).filter(|key| key.serial == serial) else {
-            return Refused::Outdated;
+            return NoKeyCause::Outdated;
         };
         if sent < key.fresh_until {
             let is_confirmed = key.is_confirmed;
-            return Refused::Early { is_confirmed };
+            return NoKeyCause::Early { is_confirmed };
         }
         self.is_doubted = true;
-        Refused::Doubted
+        NoKeyCause::Doubted
     }
 
     pub(crate) fn must_be_hybrid(&self, wish: Wish) -> bool {
