@@ -135,9 +135,7 @@ fn a_trace_that_nobody_takes_claims_no_delivery() {
     let (code, out, err) = run(&[&trace[..], &LOCAL, &["--seed", &b.peer]].concat());
     assert_eq!(code, 3, "{out}{err}");
     assert!(out.contains("their node says it has it; no proof"), "{out}");
-    assert!(out.contains("attempt 1  directly: "), "{out}");
-    // The first copy may be repeated before a busy node answers it, or overtake its key (HYB-15).
-    assert!(out.contains("  directly: taken after"), "{out}");
+    assert!(out.contains("attempt 1  directly: taken after"), "{out}");
 }
 
 /// What `tom peers` shows in front of an address.
