@@ -5,7 +5,7 @@ use std::net::{Ipv4Addr, SocketAddr};
 use clap::Args;
 
 use super::addresses::{Advertised, local};
-use super::{WrongInput, not_built, proxy, restrictions, store, tcp, who};
+use super::{WrongInput, help, not_built, proxy, restrictions, store, tcp, who};
 
 /// Reads the value of `--join`, and names the options for what is no invite.
 fn invite(text: &str) -> Result<tom::Invite, String> {
@@ -22,53 +22,57 @@ fn invite(text: &str) -> Result<tom::Invite, String> {
 #[derive(Clone, Debug, Default, Args)]
 pub(crate) struct Join {
     /// Listen on this UDP address, for example 0.0.0.0:4433
-    #[arg(long, value_name = "ADDR:PORT", value_parser = local)]
+    #[arg(long, value_name = "ADDR:PORT", value_parser = local, help_heading = help::JOINING)]
     pub(crate) listen: Option<SocketAddr>,
     /// Stay connected with this peer; a name may replace ADDRESS. Can be repeated
-    #[arg(long = "peer", value_name = "ADDRESS@HOST:PORT")]
+    #[arg(long = "peer", value_name = "ADDRESS@HOST:PORT", help_heading = help::JOINING)]
     peers: Vec<String>,
     /// Use this peer as a first contact. Can be repeated, or listed one per line in the data directory's file `seeds`
-    #[arg(long = "seed", value_name = "ADDRESS@HOST:PORT")]
+    #[arg(long = "seed", value_name = "ADDRESS@HOST:PORT", help_heading = help::JOINING)]
     seeds: Vec<String>,
     /// Join with an invite from `tom invite`. Can be repeated
     #[arg(long = "join", value_name = "tom://...", value_parser = invite)]
+    #[arg(help_heading = help::JOINING)]
     pub(crate) invites: Vec<tom::Invite>,
     /// Find nodes in the local network, and be found there
-    #[arg(long)]
+    #[arg(long, help_heading = help::JOINING)]
     lan: bool,
     /// Find the open network, and friends who have moved, through the BitTorrent DHT. Anybody can then see your IP
     /// address, and connect it with your address
-    #[arg(long)]
+    #[arg(long, help_heading = help::JOINING)]
     pub(crate) public: bool,
     /// Enter the DHT here instead of at its well-known routers. Can be repeated
-    #[arg(long = "dht-router", value_name = "HOST:PORT")]
+    #[arg(long = "dht-router", value_name = "HOST:PORT", help_heading = help::JOINING)]
     dht_routers: Vec<String>,
     /// Stay out of the open network. This is the default if you give --peer without --seed, --join, --lan or --public
     #[arg(long, conflicts_with_all = ["seeds", "invites", "lan", "public"])]
+    #[arg(help_heading = help::JOINING)]
     closed: bool,
     /// The name that others see in the open network
-    #[arg(long, value_name = "NAME")]
+    #[arg(long, value_name = "NAME", help_heading = help::JOINING)]
     name: Option<String>,
     /// Advertise these addresses for direct links instead of the detected ones, or `none`
-    #[arg(long, value_name = "ADDR:PORT|none", value_delimiter = ',')]
+    #[arg(long, value_name = "ADDR:PORT|none", value_delimiter = ',', help_heading = help::LINKS)]
     advertise: Option<Vec<Advertised>>,
     /// The addresses at which to try TCP and WebSocket when UDP gets no answer [default: public]
     #[arg(long, value_enum, value_name = "WHERE", env = "TOM_TCP_FALLBACK")]
+    #[arg(help_heading = help::LINKS)]
     tcp_fallback: Option<tcp::Fallback>,
     /// Hide this machine's address: dial only through this SOCKS proxy, such as Tor's, and listen nowhere. The other
     /// node needs --tcp. It holds for later starts too, until you give `none`
     // It has no `conflicts_with`, since a flag would then override the saved proxy. The builder refuses conflicts.
     #[arg(long, value_name = "socks5h://HOST:PORT", hide = tom::flavour::ROUTER)]
+    #[arg(help_heading = help::PRIVACY)]
     proxy: Option<proxy::Choice>,
     /// Store no messages on disk: unsent and unread ones are lost when the process ends. Blocks, grants, ports and
     /// groups are kept
-    #[arg(long, env = "TOM_NO_STORE")]
+    #[arg(long, env = "TOM_NO_STORE", help_heading = help::PRIVACY)]
     pub(crate) no_store: bool,
     /// Take messages and files only from people whom you have named, written to or joined
-    #[arg(long)]
+    #[arg(long, help_heading = help::PRIVACY)]
     contacts_only: bool,
     /// Send and take only messages with post-quantum encryption; others wait, or are refused
-    #[arg(long)]
+    #[arg(long, help_heading = help::PRIVACY)]
     hybrid_only: bool,
     #[command(flatten)]
     restrictions: restrictions::Restrictions,

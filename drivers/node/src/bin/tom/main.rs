@@ -31,6 +31,7 @@ mod ending;
 #[cfg(feature = "cli")]
 mod groups;
 mod guests;
+mod help;
 mod host;
 mod id;
 mod invite;
@@ -82,6 +83,7 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use anyhow::Context;
+use clap::error::ErrorKind;
 use clap::{Args, CommandFactory, FromArgMatches, Parser, Subcommand};
 use tom::flavour::ROUTER;
 use tom::local_api::{self, WrongInput};
@@ -114,19 +116,22 @@ struct Cli {
 #[derive(Clone, Debug, Args)]
 pub(crate) struct Common {
     /// Print JSON, one object per line
-    #[arg(long, global = true)]
+    #[arg(long, global = true, help_heading = help::GLOBAL)]
     pub(crate) json: bool,
     /// What to log to stderr: error, warn, info, debug or trace
     #[arg(long, global = true, value_name = "LEVEL", default_value = "warn")]
+    #[arg(help_heading = help::GLOBAL)]
     log: LevelFilter,
     /// The data directory: identity, names, peers, messages and control socket
-    #[arg(long, global = true, value_name = "DIR", env = "TOM_DATA")]
+    #[arg(long, global = true, value_name = "DIR", env = "TOM_DATA", help_heading = help::GLOBAL)]
     data: Option<PathBuf>,
     /// Reach the node over TCP, with the api.json that `tom node --api` wrote to its data directory
     #[arg(long, global = true, value_name = "FILE", env = "TOM_API_FILE")]
+    #[arg(help_heading = help::GLOBAL)]
     api_file: Option<PathBuf>,
     /// A shell command that prints the passphrase of a locked data directory
     #[arg(long, global = true, value_name = "COMMAND", env = "TOM_UNLOCK_COMMAND", hide_env_values = true, hide = ROUTER)]
+    #[arg(help_heading = help::GLOBAL)]
     unlock_command: Option<String>,
 }
 
@@ -268,7 +273,7 @@ fn not_built(what: &str) -> WrongInput {
 }
 
 fn main() -> ExitCode {
-    let given = match Cli::command().try_get_matches() {
+    let given = match parse() {
         Ok(given) => given,
         Err(wrong) if wrong.use_stderr() => wrong.exit(),
         // clap would ignore a write error.
@@ -282,6 +287,20 @@ fn main() -> ExitCode {
     let code = code.unwrap_or_else(|error| failed(json, &error));
     say::flush();
     ExitCode::from(code)
+}
+
+/// Reads the command line. Grouping the help takes time, so it is done only when help is asked for.
+fn parse() -> Result<clap::ArgMatches, clap::Error> {
+    let asks_for_help = |error: &clap::Error| {
+        matches!(
+            error.kind(),
+            ErrorKind::DisplayHelp | ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand
+        )
+    };
+    match Cli::command().try_get_matches() {
+        Err(error) if asks_for_help(&error) => help::grouped(Cli::command()).try_get_matches(),
+        parsed => parsed,
+    }
 }
 
 /// Opens a locked folder, completes the command line from the settings file, and starts the log.

@@ -10,8 +10,8 @@ use tom::adversary::Adversary;
 use tom::{flavour, local_api};
 
 use super::{
-    Common, DONE, Join, WrongInput, config, control, ending, invited, metrics, narrator, not_built,
-    say, tcp,
+    Common, DONE, Join, WrongInput, config, control, ending, help, invited, metrics, narrator,
+    not_built, say, tcp,
 };
 
 const MEGABYTE: u64 = 1_000_000;
@@ -31,18 +31,20 @@ pub(crate) struct NodeArgs {
     join: Join,
     /// Never search the local network. By default the node starts to when a peer does not answer, unless it has
     /// --closed, --advertise or only --peer. From then on everybody in that network can see its address and port
-    #[arg(long, conflicts_with = "lan")]
+    #[arg(long, conflicts_with = "lan", help_heading = help::JOINING)]
     no_lan: bool,
     /// A name of this machine in the DNS, for its invites. Can be repeated
     #[arg(long = "host", value_name = "NAME[:PORT]", value_parser = super::addresses::host)]
+    #[arg(help_heading = help::LINKS)]
     hosts: Vec<String>,
     /// Transports, separated by commas. With both, Noise uses the port after that of --listen, or any port [default:
     /// both at one port]
-    #[arg(long, value_enum, value_name = "LIST", value_delimiter = ',')]
+    #[arg(long, value_enum, value_name = "LIST", value_delimiter = ',', help_heading = help::LINKS)]
     link: Vec<Medium>,
     /// Accept links over TCP and WebSocket, for nodes whose network blocks UDP. Without an address: where they
     /// try, at the UDP port's number and at 443. Can be repeated
     #[arg(long, value_name = "ADDR:PORT", num_args = 0..=1, default_missing_value = tcp::AUTO)]
+    #[arg(help_heading = help::LINKS)]
     tcp: Vec<tcp::Listen>,
     #[cfg(feature = "radio")]
     #[command(flatten)]
@@ -64,15 +66,18 @@ pub(crate) struct NodeArgs {
     max_waiting_mb: u32,
     /// Serve counters for Prometheus at http://127.0.0.1:PORT/metrics
     #[arg(long, value_name = "127.0.0.1:PORT", value_parser = metrics::loopback)]
+    #[arg(help_heading = help::MONITORING)]
     metrics: Option<SocketAddr>,
     /// Serve the local API on loopback TCP too. Clients find the port and the token in the data directory's api.json
     #[arg(long, value_name = "127.0.0.1:PORT", value_parser = control::loopback)]
+    #[arg(help_heading = help::MONITORING)]
     api: Option<SocketAddr>,
     /// Record the engine's inputs for a bug report. FILE holds no key, address or message
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", help_heading = help::MONITORING)]
     tape: Option<std::path::PathBuf>,
     /// The tape's size limit, at least 65536; the oldest entries are dropped
     #[arg(long, value_name = "BYTES", default_value_t = 4 << 20, requires = "tape")]
+    #[arg(help_heading = help::MONITORING)]
     tape_size: usize,
     /// Be a relay that can be told to misbehave
     #[arg(long, hide = true)]

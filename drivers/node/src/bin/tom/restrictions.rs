@@ -2,20 +2,22 @@
 
 use clap::Args;
 
+use super::help;
+
 #[derive(Clone, Debug, Default, PartialEq, Eq, Args)]
 pub(super) struct Restrictions {
     /// Use no IPv4 for links. In an IPv6-only network, IPv4 peers are still reached through NAT64
-    #[arg(long)]
+    #[arg(long, help_heading = help::LINKS)]
     ipv6_only: bool,
     /// Never ask the router to forward a port (PCP, NAT-PMP, UPnP)
-    #[arg(long)]
+    #[arg(long, help_heading = help::LINKS)]
     no_port_mapping: bool,
     /// Send messages over direct links only. Relays still help to set those up, and this node still relays for others
-    #[arg(long)]
+    #[arg(long, help_heading = help::LINKS)]
     no_relay: bool,
     /// Use no QUIC 0-RTT data, no port mapping, no port search against symmetric NATs and no 6to4 or Teredo address,
     /// and accept no browsers
-    #[arg(long)]
+    #[arg(long, help_heading = help::LINKS)]
     strict: bool,
 }
 

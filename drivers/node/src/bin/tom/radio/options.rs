@@ -8,7 +8,7 @@ use tom_core::radio::MeshError;
 
 use super::regions::Region;
 use super::{MILLIONTHS, decimal};
-use crate::WrongInput;
+use crate::{WrongInput, help};
 
 /// Duty cycles, in thousandths: no limit, and the 1 % that a radio without a region keeps to.
 const ALWAYS: u16 = 1_000;
@@ -17,26 +17,31 @@ const CAUTIOUS_DUTY: u16 = 10;
 #[derive(Debug, Args)]
 pub(crate) struct RadioArgs {
     /// Use the RNode on this serial port, and hand messages on between LoRa and the other links
-    #[arg(long, value_name = "PORT")]
+    #[arg(long, value_name = "PORT", help_heading = help::RADIO)]
     radio: Option<PathBuf>,
     /// Where the radio is. It sets frequency, power, duty cycle and dwell time, and refuses what is beyond the limits
     /// there. Without it, the defaults are those of EU868
-    #[arg(long, requires = "radio", ignore_case = true)]
+    #[arg(long, requires = "radio", ignore_case = true, help_heading = help::RADIO)]
     region: Option<Region>,
     /// The spreading factor, 7 to 12. Each step reaches farther and nearly doubles the airtime [default: 9; in AS923, 7]
     #[arg(long, requires = "radio", value_parser = value_parser!(u8).range(7..=12))]
+    #[arg(help_heading = help::RADIO)]
     sf: Option<u8>,
     /// The share of any hour that the radio may transmit: 1%, 10% or none [default: the region's, or 1%]
     #[arg(long, requires = "radio", value_name = "SHARE", value_parser = duty)]
+    #[arg(help_heading = help::RADIO)]
     duty: Option<u16>,
     /// The radio's frequency [default: the region's, or 868.3]
     #[arg(long, requires = "radio", value_name = "MHZ", value_parser = megahertz)]
+    #[arg(help_heading = help::RADIO)]
     frequency: Option<u32>,
     /// The radio's bandwidth [default: the region's, or 125]
     #[arg(long, requires = "radio", value_name = "KHZ", value_parser = kilohertz)]
+    #[arg(help_heading = help::RADIO)]
     bandwidth: Option<u32>,
     /// The radio's power [default: 14, or less if the region demands it]
     #[arg(long, requires = "radio", value_name = "DBM", value_parser = value_parser!(u8).range(..=37))]
+    #[arg(help_heading = help::RADIO)]
     power: Option<u8>,
 }
 

@@ -1,0 +1,181 @@
+//! The headings of `tom --help`, and of the longer lists of options.
+
+use clap::Command;
+
+// A command's own options have no heading, so clap lists them before these.
+pub(crate) const JOINING: &str = "Joining the network";
+pub(crate) const LINKS: &str = "Links";
+pub(crate) const PRIVACY: &str = "Privacy";
+#[cfg(feature = "radio")]
+pub(crate) const RADIO: &str = "Radio";
+pub(crate) const MONITORING: &str = "Monitoring and control";
+pub(crate) const GLOBAL: &str = "Global options";
+
+/// The commands under each heading, in the order shown. Those that a build lacks or hides are skipped.
+const GROUPS: &[(&str, &[&str])] = &[
+    ("Start here", &["demo", "node", "invite", "send", "listen"]),
+    (
+        "Conversations",
+        &["ui", "chat", "web", "group", "pub", "sub"],
+    ),
+    (
+        "Messages and files",
+        &["get", "outbox", "recall", "port", "bot"],
+    ),
+    (
+        "People",
+        &[
+            "peers", "name", "names", "verify", "block", "unblock", "unpin", "anchor",
+        ],
+    ),
+    (
+        "Services",
+        &[
+            "expose", "connect", "call", "find", "grant", "grants", "revoke", "mcp",
+        ],
+    ),
+    (
+        "Your node",
+        &[
+            "id", "status", "stop", "config", "service", "backup", "restore", "lock",
+        ],
+    ),
+    (
+        "Tools",
+        &["trace", "stress", "decode", "completions", "help"],
+    ),
+];
+
+/// clap has only one heading for subcommands, so the groups take the place of `before-help`.
+const TEMPLATE: &str = "\
+{about-with-newline}
+{usage-heading} {usage}
+
+{before-help}Options:
+{options}";
+
+/// Makes the help of `root` list its commands in groups.
+pub(crate) fn grouped(root: Command) -> Command {
+    // Only a built command has the subcommand `help`.
+    let mut built = root.clone();
+    built.build();
+    let sections: Vec<String> = GROUPS
+        .iter()
+        .filter_map(|(heading, names)| section(&built, heading, names))
+        .collect();
+    let commands = sections.join("\n\n");
+    root.before_help(commands).help_template(TEMPLATE)
+}
+
+/// One group as clap lays it out, unless this build has none of its commands.
+fn section(root: &Command, heading: &str, names: &[&str]) -> Option<String> {
+    let members = names
+        .iter()
+        .filter_map(|name| root.find_subcommand(name))
+        .enumerate()
+        .map(|(place, command)| command.clone().display_order(place));
+    let mut group = Command::new("group")
+        .disable_help_subcommand(true)
+        .help_template("{subcommands}")
+        .subcommands(members);
+    let list = group.render_help().to_string();
+    let list = list.trim_end();
+    (!list.is_empty()).then(|| format!("{heading}:\n{list}"))
+}
+
+#[cfg(all(test, feature = "cli"))]
+mod tests {
+    use clap::CommandFactory;
+
+    use super::*;
+    use crate::Cli;
+
+    const MOST_UNDER_A_HEADING: usize = 10;
+
+    fn built() -> Command {
+        let mut root = Cli::command();
+        root.build();
+        root
+    }
+
+    fn help_of(root: Command) -> String {
+        grouped(root).term_width(0).render_help().to_string()
+    }
+
+    /// The commands that a help text lists, in its order.
+    fn listed(help: &str) -> Vec<&str> {
+        help.lines()
+            .filter_map(|line| line.strip_prefix("  "))
+            .filter(|line| line.starts_with(char::is_alphabetic))
+            .filter_map(|line| line.split(' ').next())
+            .collect()
+    }
+
+    #[test]
+    fn every_command_is_in_exactly_one_group() {
+        let root = built();
+        let mut visible: Vec<_> = root
+            .get_subcommands()
+            .filter(|command| !command.is_hide_set())
+            .map(Command::get_name)
+            .collect();
+        let mut in_groups: Vec<_> = GROUPS
+            .iter()
+            .flat_map(|(_, names)| *names)
+            .copied()
+            .collect();
+        assert_eq!(listed(&help_of(Cli::command())), in_groups);
+        visible.sort_unstable();
+        in_groups.sort_unstable();
+        assert_eq!(in_groups, visible, "GROUPS must name each command once");
+    }
+
+    #[test]
+    fn the_commands_for_a_first_message_come_first() {
+        let help = help_of(Cli::command());
+        assert!(
+            listed(&help).starts_with(&["demo", "node", "invite", "send", "listen"]),
+            "{help}"
+        );
+    }
+
+    #[test]
+    fn a_smaller_build_shows_only_what_it_has() {
+        let root = Command::new("tom")
+            .subcommand(Command::new("node"))
+            .subcommand(Command::new("chat").hide(true));
+        let help = help_of(root);
+        let headings: Vec<_> = help.lines().filter(|line| line.ends_with(':')).collect();
+        assert_eq!(listed(&help), ["node", "help"]);
+        assert_eq!(headings, ["Start here:", "Tools:", "Options:"]);
+    }
+
+    #[test]
+    fn no_list_of_options_is_long() {
+        let root = built();
+        let mut commands = vec![&root];
+        while let Some(command) = commands.pop() {
+            commands.extend(command.get_subcommands());
+            let headings: Vec<_> = command
+                .get_arguments()
+                .filter(|arg| !arg.is_positional() && !arg.is_hide_set())
+                .map(clap::Arg::get_help_heading)
+                .collect();
+            for heading in &headings {
+                let count = headings.iter().filter(|other| *other == heading).count();
+                assert!(
+                    count <= MOST_UNDER_A_HEADING,
+                    "`{command}` has {count} options under {heading:?}"
+                );
+            }
+        }
+    }
+
+    #[test]
+    fn a_commands_own_options_come_first_and_the_global_ones_last() {
+        let asked = Cli::command().try_get_matches_from(["tom", "send", "-h"]);
+        let help = asked.unwrap_err().to_string();
+        let places = ["--wait", JOINING, GLOBAL, "--json"].map(|text| help.find(text).unwrap());
+        assert!(places.is_sorted(), "{help}");
+    }
+}
