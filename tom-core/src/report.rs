@@ -178,6 +178,26 @@ impl Transmissions {
         }
     }
 
+    /// Records a further TAKEN of a neighbour. If a copy to it has none, the TAKENs since then were late, and each
+    /// belongs to the copy before the one that has it.
+    #[cfg(feature = "heap")]
+    pub(crate) fn taken_again(&mut self, neighbour: Handle, since_accepted: Span) {
+        let is_owed = |copy: &Transmission| copy.neighbour == neighbour && copy.taken.is_none();
+        if !self.0.iter().any(is_owed) {
+            return;
+        }
+        let mut arrived = Instant::ZERO.plus(since_accepted);
+        let copies = self.0.iter_mut().filter(|copy| copy.neighbour == neighbour);
+        for copy in copies.rev() {
+            let sent = Instant::ZERO.plus(copy.sent.span());
+            let delay = Short::new(arrived.since(sent));
+            let Some(displaced) = copy.taken.replace(delay) else {
+                return;
+            };
+            arrived = sent.plus(displaced.span());
+        }
+    }
+
     /// Records the delay until the latest transmission's PASSED.
     pub(crate) fn passed(&mut self, after: Span) {
         if let Some(latest) = self.0.last_mut() {

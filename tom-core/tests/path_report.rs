@@ -55,6 +55,42 @@ fn report_tells_each_attempt_and_what_neighbours_said() {
     assert_eq!(report.reference, id.reference());
 }
 
+/// The milliseconds until each attempt's TAKEN.
+fn taken_ms(village: &mut Village, id: MessageId) -> Vec<Option<u64>> {
+    let report = village.houses[0].node.message_path(id).expect("known");
+    let attempts = report.attempts().iter();
+    attempts.map(|it| it.taken.map(Span::as_millis)).collect()
+}
+
+#[test]
+fn a_copy_whose_taken_comes_after_the_retry_is_reported_as_taken() {
+    let mut village = Village::row(2, 2);
+    village.houses[1].takes = false;
+    let slow = Wire {
+        delay: Span::from_millis(250),
+        ..Wire::default()
+    };
+    for (from, to) in [(0, 1), (1, 0)] {
+        village.rewire(from, village.links(from, to)[0], slow);
+    }
+    let id = village.send(0, 1, b"hello");
+    village.run(Span::from_secs(1));
+    assert_eq!(taken_ms(&mut village, id), [Some(500), Some(500)]);
+}
+
+#[test]
+fn a_lost_copy_is_not_reported_as_taken() {
+    let mut village = Village::row(2, 2);
+    village.houses[1].takes = false;
+    let link = village.links(0, 1)[0];
+    village.deafen(0, link, true);
+    let id = village.send(0, 1, b"hello");
+    village.run(Span::from_millis(100));
+    village.deafen(0, link, false);
+    village.run(Span::from_secs(3));
+    assert_eq!(taken_ms(&mut village, id), [None, Some(10), Some(10)]);
+}
+
 #[test]
 fn report_of_a_direct_message_in_session() {
     let mut village = Village::row(2, 2);

@@ -37,6 +37,11 @@ impl Tables<'_> {
                 continue;
             }
             if message.taken {
+                #[cfg(feature = "heap")]
+                if let Some(peer) = peer {
+                    let age = now.since(message.accepted);
+                    message.attempts.taken_again(peer, age);
+                }
                 continue;
             }
             message.taken = true;
