@@ -27,16 +27,19 @@ fn demo(args: &[&str]) -> (i32, Value) {
 }
 
 #[test]
-#[ignore = "the demo allows a failover 3 s, so it needs a quiet machine"]
+#[ignore = "judges the times of the demo, so it needs a quiet machine"]
 fn all_promises_hold() {
     let (code, report) = demo(&[]);
     assert_eq!(code, 0, "{report:#}");
     assert_eq!(report["ok"], true);
     assert_eq!(report["steps"].as_object().unwrap().len(), STEPS.len());
+    assert!(report["ms"].as_f64().unwrap() < 110_000.0);
     for name in STEPS {
         let step = &report["steps"][name];
         assert_eq!(step["ok"], true, "{name}: {step:#}");
         assert!(step["ms"].as_f64().unwrap() > 0.0, "{name}");
+        let limit_ms = if name == "group" { 20_000.0 } else { 4_000.0 };
+        assert!(step["ms"].as_f64().unwrap() < limit_ms, "{name}: {step:#}");
         let ids = step["message_ids"].as_array().unwrap();
         // A post has a shorter id than a message.
         let digits = if name == "group" { 16 } else { 32 };
@@ -64,6 +67,7 @@ fn all_promises_hold() {
     assert_eq!(steps["hops"]["drop"], 22);
     assert_eq!(steps["tamper_refused"]["drop"], 42);
     assert_eq!(steps["group"]["proven"], 7);
+    assert!(steps["direct"]["back_ms"].as_u64().unwrap() < 4_000);
     let forwarded = &steps["direct"]["forwarded"];
     assert_eq!(forwarded[0], forwarded[1]);
     for loss in ["killed", "stopped", "swallowing"] {
@@ -83,7 +87,7 @@ fn a_sabotaged_step_fails_at_that_step() {
 }
 
 #[test]
-#[ignore = "runs the demo seven times, which needs a quiet machine"]
+#[ignore = "runs the demo seven times"]
 fn a_sabotaged_later_step_fails_at_that_step() {
     sabotage(EARLY_STEPS..STEPS.len());
 }

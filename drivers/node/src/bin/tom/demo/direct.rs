@@ -6,12 +6,12 @@ use std::time::Duration;
 use super::cable::Cable;
 use super::child::Child;
 use super::report::{Shown, ms_text};
-use super::{PATIENCE, Stage, Step, must, shown, until};
+use super::{PATIENCE, Stage, Step, must, shown, until, within};
 
 /// Messages that must cross no relay.
 const MESSAGES: usize = 20;
 /// How often they are sent at most.
-const ROUNDS: u32 = 3;
+const ROUNDS: u32 = 10;
 /// How long the relay must have been idle before counting begins.
 const STILL: Duration = Duration::from_millis(300);
 
@@ -29,7 +29,7 @@ pub(crate) async fn play(stage: &Stage) -> anyhow::Result<Shown> {
     let mut ids = vec![first.id];
     let begin = tokio::time::Instant::now();
     let other = b.address.to_string();
-    until("the direct link", || async {
+    within(stage.patience(Step::Direct), "the direct link", || async {
         Ok(a.neighbours().await?.contains(&other).then_some(()))
     })
     .await?;

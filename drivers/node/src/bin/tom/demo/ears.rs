@@ -145,15 +145,20 @@ impl States {
     }
 
     /// Waits until a message reaches a state; says when.
-    pub(crate) async fn reach(&self, id: &str, state: &str) -> anyhow::Result<Instant> {
+    pub(crate) async fn reach(
+        &self,
+        id: &str,
+        state: &str,
+        limit: Duration,
+    ) -> anyhow::Result<Instant> {
         self.0
-            .wait(PATIENCE, |(of, reached)| of == id && reached == state)
+            .wait(limit, |(of, reached)| of == id && reached == state)
             .await
             .map(|(at, _)| at)
             .ok_or_else(|| {
                 anyhow!(
                     "the message did not become {state} within {} s",
-                    PATIENCE.as_secs()
+                    limit.as_secs()
                 )
             })
     }

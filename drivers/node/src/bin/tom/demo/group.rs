@@ -10,18 +10,18 @@ use tom::api::{GroupState, Hex, request};
 
 use super::child::Child;
 use super::report::{Shown, ms_text};
-use super::{LOOK_AGAIN, Stage, Step, must, shown};
+use super::{LOOK_AGAIN, PATIENCE, Stage, Step, must, shown};
 
 /// The smallest group that uses a hub.
 const MEMBERS: usize = 9;
-/// An author gives a silent hub 5 s, and a keeper repeats a lost post after 10 s.
-const PATIENCE: Duration = Duration::from_secs(20);
+/// Added to the wait for a post: an author gives a silent hub 5 s, and a keeper repeats a lost post after 10 s.
+const REPAIR: Duration = Duration::from_secs(16);
 
 pub(crate) async fn play(stage: &Stage) -> anyhow::Result<Shown> {
     let (mut members, group) = gather(stage).await?;
     let (author, hub) = choose_author(&members).await?;
     let author = members.swap_remove(author);
-    let (first, before) = post(&author, &group, "before", &members).await?;
+    let (first, before) = post(&author, &group, "before", &members, PATIENCE).await?;
 
     let hub = members.iter().position(|member| member.address == hub);
     let mut hub = members.swap_remove(hub.context("the hub is no member")?);
@@ -31,7 +31,8 @@ pub(crate) async fn play(stage: &Stage) -> anyhow::Result<Shown> {
     {
         member.kill().await?;
     }
-    let (second, after) = post(&author, &group, "after", &members).await?;
+    let patience = stage.patience(Step::Group);
+    let (second, after) = post(&author, &group, "after", &members, patience).await?;
     let proven = proven(&author, &group, &second).await?;
     must(!proven.contains(&hub.address), || {
         "a dead member counts as proven".into()
@@ -141,6 +142,7 @@ async fn post(
     group: &Hex,
     text: &str,
     readers: &[Child],
+    patience: Duration,
 ) -> anyhow::Result<(Hex, Duration)> {
     let begin = Instant::now();
     let post = author
@@ -151,7 +153,7 @@ async fn post(
         let owes = |reader: &&Child| !proven.contains(&reader.address);
         match readers.iter().find(owes) {
             None => return Ok((post.id, begin.elapsed())),
-            Some(reader) if begin.elapsed() > PATIENCE => {
+            Some(reader) if begin.elapsed() > REPAIR + patience => {
                 bail!("{} has not proven the post `{text}`", reader.name);
             }
             Some(_) => sleep(LOOK_AGAIN).await,

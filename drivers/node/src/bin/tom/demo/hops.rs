@@ -4,7 +4,7 @@ use tom::DropReason;
 
 use super::child::Child;
 use super::report::Shown;
-use super::{PATIENCE, Stage, Step, must, shown, until};
+use super::{Stage, Step, must, shown, until};
 
 /// Relays that a message crosses at most.
 const MOST: usize = 8;
@@ -34,7 +34,8 @@ pub(crate) async fn play(stage: &Stage) -> anyhow::Result<Shown> {
 
     let b_hears = b.ears().await?;
     let beyond_hears = beyond.ears().await?;
-    let sent = a.send(b.address, "over eight", PATIENCE).await?;
+    let patience = stage.patience(Step::Hops);
+    let sent = a.send(b.address, "over eight", patience).await?;
     must(sent.delivered, || {
         format!(
             "no proof came back over {MOST} relays; the message is {}",

@@ -37,9 +37,11 @@ use super::{COULD_NOT, Common, DONE};
 use report::{Report, Shown};
 
 /// The time limit for the whole demo.
-const WATCHDOG: Duration = Duration::from_secs(110);
-/// The time limit for an operation that normally takes milliseconds.
-pub(crate) const PATIENCE: Duration = Duration::from_secs(4);
+const WATCHDOG: Duration = Duration::from_secs(600);
+/// The time limit for an operation that normally takes milliseconds. A busy machine must not reach it.
+pub(crate) const PATIENCE: Duration = Duration::from_secs(60);
+/// The time limit for what a sabotage has made impossible.
+const IN_VAIN: Duration = Duration::from_secs(4);
 /// The pause between two looks at what a step waits for.
 const LOOK_AGAIN: Duration = Duration::from_millis(10);
 
@@ -119,6 +121,11 @@ impl Stage {
     pub(crate) fn breaks(&self, step: Step) -> bool {
         self.broken == Some(step)
     }
+
+    /// How long to wait for what the sabotage of `step` would prevent.
+    pub(crate) fn patience(&self, step: Step) -> Duration {
+        if self.breaks(step) { IN_VAIN } else { PATIENCE }
+    }
 }
 
 impl Drop for Stage {
@@ -189,11 +196,23 @@ pub(crate) fn must(holds: bool, what: impl FnOnce() -> String) -> anyhow::Result
 }
 
 /// Polls until `look` finds something or the time limit passes.
-pub(crate) async fn until<T, F>(what: &str, mut look: impl FnMut() -> F) -> anyhow::Result<T>
+pub(crate) async fn until<T, F>(what: &str, look: impl FnMut() -> F) -> anyhow::Result<T>
 where
     F: Future<Output = anyhow::Result<Option<T>>>,
 {
-    let end = Instant::now() + PATIENCE;
+    within(PATIENCE, what, look).await
+}
+
+/// Like [`until`], with another time limit.
+pub(crate) async fn within<T, F>(
+    limit: Duration,
+    what: &str,
+    mut look: impl FnMut() -> F,
+) -> anyhow::Result<T>
+where
+    F: Future<Output = anyhow::Result<Option<T>>>,
+{
+    let end = Instant::now() + limit;
     loop {
         if let Some(found) = look().await? {
             return Ok(found);
@@ -201,7 +220,7 @@ where
         if Instant::now() > end {
             return Err(anyhow!(
                 "{what} did not happen within {} s",
-                PATIENCE.as_secs()
+                limit.as_secs()
             ));
         }
         tokio::time::sleep(LOOK_AGAIN).await;

@@ -1,7 +1,5 @@
 //! Steps `relayed`, `acked`, `read`, `replied`: a message crosses a relay and is answered.
 
-use std::time::Duration;
-
 use anyhow::anyhow;
 use serde_json::json;
 use tokio::time::Instant;
@@ -16,8 +14,6 @@ use crate::say;
 
 /// A's neighbours, of which C is one.
 const RELAYS: usize = 4;
-/// How far two times that this process notes may be off.
-const SLACK: Duration = Duration::from_millis(50);
 
 /// A with four neighbours, one of which reaches B.
 pub(crate) struct World {
@@ -41,7 +37,8 @@ impl World {
                 .push(Child::start(stage, &format!("relay-{n}"), &["--advertise", "none"]).await?);
         }
         let reaches_b = relays.get(c).ok_or_else(|| anyhow!("no C"))?.peer.clone();
-        let mut b_args = vec!["--advertise", "none"];
+        // With a store, B would prove a message before its application has it.
+        let mut b_args = vec!["--advertise", "none", "--no-store"];
         if !stage.breaks(Step::Relayed) {
             b_args.extend(["--peer", &reaches_b]);
         }
@@ -81,15 +78,15 @@ impl World {
     }
 
     /// A to B over a relay A was not told about, which learns nothing of what it carries.
-    pub(crate) async fn relayed(&mut self, _stage: &Stage) -> anyhow::Result<Shown> {
+    pub(crate) async fn relayed(&mut self, stage: &Stage) -> anyhow::Result<Shown> {
         let canary = format!("canary-{:016x}{:016x}", random()?, random()?);
         let begin = Instant::now();
-        let (sent, heard) = tokio::join!(
-            self.a.send(self.b.address, &canary, PATIENCE),
-            self.b_hears()?.hear(&canary),
-        );
-        let sent = sent?;
-        let (at, heard) = heard?;
+        let patience = stage.patience(Step::Relayed);
+        let sent = self.a.send(self.b.address, &canary, patience).await?;
+        must(sent.delivered, || {
+            format!("no proof came; the message is {}", sent.state)
+        })?;
+        let (at, heard) = self.b_hears()?.hear(&canary).await?;
         let c = self.c()?;
         must(heard.from == self.a.address.to_string(), || {
             "B saw another sender than A".into()
@@ -172,13 +169,14 @@ impl World {
         }
         let states = self.a.states().await?;
         let text = "is it there?";
-        let sent = self.a.send(self.b.address, text, PATIENCE).await?;
+        let patience = stage.patience(Step::Acked);
+        let sent = self.a.send(self.b.address, text, patience).await?;
         let claimed = Instant::now();
         must(sent.delivered, || {
             format!("no proof came; the message is {}", sent.state)
         })?;
         let (taken, _) = self.b_hears()?.hear(text).await?;
-        states.reach(&sent.id, "delivered").await?;
+        states.reach(&sent.id, "delivered", PATIENCE).await?;
         let went = states.of(&sent.id);
         // Of states reached together, only the furthest is reported. Two states are certain to appear.
         must(went.first().is_some_and(|first| first == "sent"), || {
@@ -187,8 +185,7 @@ impl World {
         must(went.last().is_some_and(|last| last == "delivered"), || {
             format!("states {went:?}")
         })?;
-        // Both times are noted by this process, which may be descheduled in between.
-        must(taken <= claimed + SLACK, || {
+        must(taken <= claimed, || {
             "A claimed delivery before B's application had the message".into()
         })?;
         self.second = sent.id.clone();
@@ -207,7 +204,8 @@ impl World {
                 .call(request::Read::new(self.a.address.into(), say::parse(id)?))
                 .await?;
         }
-        let at = states.reach(&self.second, "read").await?;
+        let patience = stage.patience(Step::Read);
+        let at = states.reach(&self.second, "read", patience).await?;
         Ok(shown(at - begin, vec![self.second.clone()]).line("B's receipt reached A"))
     }
 
@@ -218,17 +216,14 @@ impl World {
         }
         let text = "yes, and back";
         let begin = Instant::now();
-        let (sent, heard) = tokio::join!(
-            self.b.send(self.a.address, text, PATIENCE),
-            self.a_hears.hear(text),
-        );
-        let sent = sent?;
-        let (at, heard) = heard?;
-        must(heard.from == self.b.address.to_string(), || {
-            "A saw another sender than B".into()
-        })?;
+        let patience = stage.patience(Step::Replied);
+        let sent = self.b.send(self.a.address, text, patience).await?;
         must(sent.delivered, || {
             format!("no proof came; the answer is {}", sent.state)
+        })?;
+        let (at, heard) = self.a_hears.hear(text).await?;
+        must(heard.from == self.b.address.to_string(), || {
+            "A saw another sender than B".into()
         })?;
         Ok(shown(at - begin, vec![sent.id])
             .line(format!("B to A; proven to B after {}", ms_text(sent.took))))

@@ -5,7 +5,7 @@ use tom::api::request;
 
 use super::child::Child;
 use super::report::Shown;
-use super::{PATIENCE, Stage, Step, must, shown};
+use super::{PATIENCE, Stage, Step, must, shown, until};
 
 /// A session is ready after a round trip, so this many messages are plenty.
 const MAX_BEFORE_SESSION: usize = 20;
@@ -30,7 +30,8 @@ pub(crate) async fn play(stage: &Stage) -> anyhow::Result<Shown> {
     let before = b.drops(number).await?;
     evil.misbehave("tamper").await?;
 
-    let sent = a.send(b.address, "untouched", PATIENCE).await?;
+    let patience = stage.patience(Step::TamperRefused);
+    let sent = a.send(b.address, "untouched", patience).await?;
     must(sent.delivered, || {
         format!(
             "the retry over another relay did not deliver; the message is {}",
@@ -38,10 +39,12 @@ pub(crate) async fn play(stage: &Stage) -> anyhow::Result<Shown> {
         )
     })?;
     let (_, heard) = hears.hear("untouched").await?;
-    let drops = b.drops(number).await? - before;
-    must(drops > 0, || {
-        "B counted no altered envelope: nothing was tampered with".into()
-    })?;
+    // The retry can overtake the altered copy.
+    let drops = until("B's drop of an altered envelope", || async {
+        let drops = b.drops(number).await? - before;
+        Ok((drops > 0).then_some(drops))
+    })
+    .await?;
     must(heard.neighbour == good.address.to_string(), || {
         "the message did not come over the honest relay".into()
     })?;
