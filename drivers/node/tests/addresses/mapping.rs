@@ -64,9 +64,13 @@ impl Home {
     }
 
     /// The router forgets all mappings.
-    fn restart_router(&mut self) {
+    fn switch_router_off(&mut self) {
         self.stop_router();
         self.on_router("nft flush chain inet filter prerouting_miniupnpd");
+    }
+
+    fn restart_router(&mut self) {
+        self.switch_router_off();
         let _ = std::fs::remove_file(self.files.path().join("pid"));
         let daemon = Command::new("ip")
             .args(["netns", "exec", &self.lab.router()])
@@ -110,7 +114,9 @@ impl Home {
     fn life_cycle(&mut self, protocol: &str) {
         let mut host = self.start(&[]);
         self.assert_mapped(&host, OUTSIDE, protocol);
-        self.stop_router();
+        // The mapping must go before the address. Otherwise a packet of the server can begin a flow to the old address
+        // in between, and Linux then gives that address to all that the node sends there.
+        self.switch_router_off();
         self.on_router("ip addr flush dev port1; ip addr add 11.0.0.3/24 dev port1");
         self.restart_router();
         // The node can see its new address before it has a new mapping. A stranger who dialled in between would stay
