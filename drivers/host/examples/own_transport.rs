@@ -108,7 +108,8 @@ impl Node {
                 Output::Transmit(transmit) => self.link.send(now, &transmit.bytes),
                 Output::Close(_) => return Err("the engine has closed the link".into()),
                 Output::Message(message) => {
-                    println!("{} bytes from {}", message.payload.len(), message.from);
+                    let length = message.payload.len();
+                    println!("Ben has received {length} bytes from {}", message.from);
                     self.engine.confirm(now, message.id)?;
                 }
                 Output::Event(Event::Message { state, .. }) => {
@@ -143,7 +144,8 @@ pub(crate) fn main() -> Result<()> {
     let mut ann = Node::new(Identity::generate()?, anns_wire, Some(bens_address))?;
     let message = Outgoing::new(bens_address, &[7; 30_000]);
     ann.engine.send(clock::now(), message)?;
+    println!("Ann writes to Ben over a pair of channels, without a socket or an IP address");
     ann.run()?;
-    println!("proven over {:?}", ann.engine.status().links);
+    println!("Ann has the proof: her message is delivered");
     Ok(())
 }
