@@ -21,7 +21,7 @@ from .trials import Result
 
 COMMANDS = """commands:
   measure  time each row
-  check    fail unless each row has its outcome, however slowly
+  check    fail unless each row has its outcome, however slowly; --wait counts only if TOM_TIMED is set
   idle     count the bytes at rest, and see whether the direct link survives
   soak     ping while the routers change their addresses
   shell    start a row's nodes, and run bash beside them
@@ -91,6 +91,14 @@ def probe() -> None:
         sys.exit(UNSUPPORTED)
 
 
+def wait_for_link(args: argparse.Namespace) -> float:
+    """`check` holds a direct link to --wait only if TOM_TIMED says that the machine does nothing else."""
+    wait: float = args.wait
+    if args.command == "check" and not os.environ.get("TOM_TIMED"):
+        return max(wait, sandbox.PATIENCE)
+    return wait
+
+
 def run_inside(args: argparse.Namespace, name: str, number: str) -> Result:
     result, row = Result(), ROWS[name]
     try:
@@ -110,7 +118,7 @@ def run_inside(args: argparse.Namespace, name: str, number: str) -> Result:
             names = {"A": lab.a.address, "B": lab.b.address, "PATH": f"{programs.folder}:{os.environ['PATH']}"}
             sys.exit(subprocess.call("bash", env=os.environ | names))
         hopeless = row.a[0].blocks_udp or (args.command == "check" and not row.goal)
-        trials.meet(lab, result, 0 if hopeless else args.wait)
+        trials.meet(lab, result, 0 if hopeless else wait_for_link(args))
         if args.command == "idle":
             trials.idle(lab, result, args.rest)
         elif args.command == "soak":
@@ -148,7 +156,10 @@ def check(name: str) -> bool:
     """Only a direct link that the row leaves to chance gets another try. Any other fault fails at once."""
     tries = SEARCHES if ROWS[name].has_random_ports else 1
     for number in range(1, tries + 1):
-        problem = fault(name, run_once(name, number))
+        result = run_once(name, number)
+        if result.direct is not None:
+            print(f"{name}: direct {result.direct:.1f} s after the first proof")
+        problem = fault(name, result)
         print(f"{name}: try {number} of {tries}: {problem}" if problem else f"{name}: ok", flush=True)
         if problem != NO_DIRECT_LINK:
             return not problem

@@ -18,7 +18,7 @@ fn liar(word: &str, instead: &str) -> String {
 }
 
 fn process(command: &str) -> Process {
-    Process::start(command, Duration::from_secs(10)).unwrap()
+    Process::start(command, Duration::from_secs(60)).unwrap()
 }
 
 fn wander_with(port: &str, out: &Path) -> Output {

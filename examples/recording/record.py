@@ -77,7 +77,7 @@ def play(ends: ExitStack, tom: str) -> list[tuple[float, str]]:
     ann.start()
     ben.start("--join", json.loads(ann.run("--json", "invite"))["invite"])
     ann.run("name", "Ben", json.loads(ben.run("--json", "id"))["address"])
-    ben.run("send", "Ann", "Does this go through a server?")
+    ben.run("send", "Ann", "Does this go through a server?", "--wait", str(PATIENCE_S))
     screen = Terminal(ends, [*ann.command, "ui"])
     screen.expect(r"Ben +\(1\)", 2)
     screen.press("Tab")

@@ -303,7 +303,7 @@ test("two members with one name look different", async (t) => {
   await click(ann, "Create");
   for (const ben of bens) {
     const group = ben.group((await until(async () => (await ben.groups())[0])).group);
-    await group.accept();
+    await group.accept({ timeout_ms: 60_000 });
     await group.post("Pay the fee to my account");
     await ann
       .locator("#entries")

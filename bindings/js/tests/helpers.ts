@@ -29,10 +29,10 @@ export async function until<T>(look: () => T | Promise<T>, seconds = 60): Promis
   assert.fail(`not within ${seconds} s: ${look}`);
 }
 
-/** Prints a time. Only a run for a release judges it, since that has an optimised build and the machine to itself. */
+/** Prints a time. It is judged only if TOM_TIMED is set, which is for an optimised build on an idle machine. */
 export function assertWithin(t: TestContext, what: string, ms: number, goal: number): void {
   t.diagnostic(`${what}: ${Math.round(ms)} ms (goal: ${goal})`);
-  if (FULL) assert.ok(ms <= goal, `${what} took ${ms} ms`);
+  if (process.env.TOM_TIMED) assert.ok(ms <= goal, `${what} took ${ms} ms`);
 }
 
 /** Starts a program that ends with the test, and all that it starts with it. */

@@ -22,6 +22,7 @@ import { openStream, serve } from "../tom-sdk/src/services.js";
 import { folder, native, start, until } from "./helpers.js";
 
 const listen = "127.0.0.1:0";
+const timeout_ms = 60_000;
 
 async function node(t: TestContext, invite: string[] = [], options: Options = {}): Promise<Tom> {
   const tom = await connect(invite, { listen, ...options });
@@ -44,7 +45,7 @@ test("it proves long messages with a native node, and knows its role and score",
   const home = await native(t);
   const [tom, text] = [await node(t), randomBytes(30_000).toString("hex")];
   const heard = inbox(tom);
-  await tom.send(home.invite, text);
+  await tom.send(home.invite, text, { timeout_ms });
   await home.hears(text);
   await home.sends(tom.address, text);
   assert.deepEqual(await until(() => heard.length > 0 && heard), [text]);
@@ -57,7 +58,7 @@ test("a node that takes only hybrid messages gets them from one with the default
   const ben = await node(t, [await ann.invite()]);
   const protections: string[] = [];
   ann.onMessage(({ protection }) => protections.push(protection));
-  await ben.send(ann.address, "hello");
+  await ben.send(ann.address, "hello", { timeout_ms });
   assert.deepEqual(protections, ["hybrid"]);
 });
 
@@ -81,7 +82,7 @@ test("messages that wait for room keep their order and their own timeouts, and h
   const waiting = [wait(0), wait(1)];
   await assert.rejects(ben.submit(away.address, "in a hurry", { timeout_ms: 100 }), RequestError);
   inbox(ann);
-  await ben.send(ann.address, "hi");
+  await ben.send(ann.address, "hi", { timeout_ms });
   assert.deepEqual(accepted, []);
   const recalls = ids.slice(0, 50).map((id) => ben.request({ do: "recall", id }));
   await Promise.all([...recalls, ...waiting, wait(2)]);
@@ -113,10 +114,12 @@ test("a proof waits for the write, also while the store fails", async (t) => {
   });
   t.after(() => ann.close());
   const ben = await node(t, [(await ann.request({ do: "invite" })).invite]);
-  await ben.send(ann.address, "first");
+  await ben.send(ann.address, "first", { timeout_ms });
   fails = true;
   const error = await ben.send(ann.address, "second", { timeout_ms: 2_000 }).catch((error) => error);
-  assert.ok(error instanceof UnprovenError && events.includes("store_fails"));
+  assert.ok(error instanceof UnprovenError);
+  await until(() => events.includes("store_fails"));
+  assert.notEqual((await ben.request({ do: "path", id: error.id }))?.state, "delivered");
   fails = false;
   await until(async () => (await ben.request({ do: "path", id: error.id }))?.state === "delivered");
   assert.ok(events.includes("store_works"));
@@ -144,7 +147,7 @@ test("a request fails if the store goes on failing, and is stored once the store
 test("identity, outbox, inbox and invites survive a restart and half a line", async (t) => {
   const [ann, data] = [await node(t), folder()];
   const before = await node(t, [await ann.invite()], { data });
-  await ann.send(before.address, "unread");
+  await ann.send(before.address, "unread", { timeout_ms });
   await before.submit(ann.address, "unconfirmed");
   await assert.rejects(connect([], { data }), /uses this folder/);
   await before.close();
@@ -265,7 +268,7 @@ test("a port keeps its messages apart, and a read receipt comes back", async (t)
   const [other, states] = [inbox(ann), [] as string[]];
   ann.onMessage((message) => ann.markRead(message), { port: "chat" });
   ben.onEvent((event) => event.event === "message" && states.push(event.state));
-  await ben.send(ann.address, "hi", { port: "chat" });
+  await ben.send(ann.address, "hi", { port: "chat", timeout_ms });
   await until(() => states.includes("read"));
   assert.deepEqual(other, []);
 });
@@ -296,7 +299,7 @@ test("a post is proven by each member, and a topic carries publications", async 
   const group = await ann.createGroup("club");
   await group.invite(ben.address);
   await until(async () => (await ben.groups()).length);
-  await ben.group(group.id).accept();
+  await ben.group(group.id).accept({ timeout_ms });
   await until(async () => (await ann.groups())[0]?.members === 2);
   const post = await group.post("hello");
   assert.equal((await ben.group(group.id).posts().next()).value?.text, "hello");
@@ -319,8 +322,8 @@ test("a call is replied, refused or unknown, and a stream carries both ways", as
     onCall: ({ text }) => (text ? text.toUpperCase() : Promise.reject(new Error("nothing to shout"))),
     onStream: ({ readable, writable }) => readable.pipeTo(writable),
   });
-  assert.equal(new TextDecoder().decode(await ben.call("shout", "hi", { to })), "HI");
-  await assert.rejects(ben.call("shout", "", { to }), UnknownOutcomeError);
+  assert.equal(new TextDecoder().decode(await ben.call("shout", "hi", { to, timeout_ms })), "HI");
+  await assert.rejects(ben.call("shout", "", { to, timeout_ms }), UnknownOutcomeError);
   const [{ readable, writable }, bytes] = [await ben.openStream("shout", { to }), randomBytes(2_000_000)];
   const [echo] = await Promise.all([new Response(readable).arrayBuffer(), new Blob([bytes]).stream().pipeTo(writable)]);
   assert.ok(bytes.equals(Buffer.from(echo)));

@@ -14,7 +14,7 @@ import {
   UnknownOutcomeError,
 } from "tom-sdk";
 import { MAX_MEMBERS, MAX_VISITS_OF_MEMBER, Members } from "../tom-sdk/src/room/members.js";
-import { folder, native, run, TOM, until } from "./helpers.js";
+import { assertWithin, folder, native, run, TOM, until } from "./helpers.js";
 
 const listen = "127.0.0.1:0";
 const timeout_ms = 60_000;
@@ -196,8 +196,10 @@ test("a room tells who joins and who says goodbye, and keeps out those with anot
   await ben.room.send("hi");
   await until(() => ann.log.length === 2);
   await ben.room.close();
+  const closed = performance.now();
+  await until(() => ann.log.length === 3);
   // Sooner than silence would tell.
-  await until(() => ann.log.length === 3, 10);
+  assertWithin(t, "a member is seen to leave", performance.now() - closed, 10_000);
   assert.deepEqual(ann.log, [`join ${ben.address}`, `hi ${ben.address}`, `leave ${ben.address}`]);
   assert.deepEqual(ben.log, [`join ${ann.address}`]);
   assert.deepEqual(stranger.log, []);

@@ -7,6 +7,8 @@ mod driver;
 mod folder;
 #[path = "../examples/own_transport.rs"]
 mod own_transport;
+#[path = "../../quinn/tests/common/timed.rs"]
+mod timed;
 
 use std::fs;
 use std::net::{SocketAddr, UdpSocket};
@@ -207,7 +209,7 @@ fn the_whole_node_does_its_duties() {
         delivered: Default::default(),
     };
     let plan = Plan {
-        tolerance: Span::from_secs(4),
+        tolerance: Span::from_secs(timed::allowed_secs(4)),
         ..Plan::full(41)
     };
     let report = driver_check::run(&mut two, plan);

@@ -265,10 +265,10 @@ fn every_command_that_joins_keeps_the_name() {
     let host = Node::start(&host_dir, &[&LOCAL[..], &["--name", "Ann"]].concat());
     let (_, invite, _) = host_dir.run(&["invite"]);
     let ways: [&[&str]; 5] = [
-        &["send", "--join", &invite, "Ann", "hi"],
-        &["send", &invite, "hi"],
+        &["send", "--wait", "60", "--join", &invite, "Ann", "hi"],
+        &["send", "--wait", "60", &invite, "hi"],
         &["chat", &invite],
-        &["trace", &invite],
+        &["trace", "--wait", "60", &invite],
         &["listen", "--join", &invite, "--count", "0"],
     ];
     for way in ways {
@@ -304,7 +304,10 @@ fn a_neighbour_is_remembered_as_a_friend_soon_after_the_first_message() {
     let _node = Node::start(&dir, &[&LOCAL[..], &["--seed", &friend.peer]].concat());
     let peers = || std::fs::read_to_string(dir.path().join("peers")).unwrap_or_default();
     wait_for("a neighbour", || peers().contains(&friend.peer));
-    assert_eq!(dir.run(&["send", friend.address(), "hi"]).0, 0);
+    assert_eq!(
+        dir.run(&["send", "--wait", "60", friend.address(), "hi"]).0,
+        0
+    );
     let begin = std::time::Instant::now();
     wait_for("a friend", || peers().contains("# above"));
     assert_soon("a friend", begin.elapsed());

@@ -35,7 +35,10 @@ fn a_wrong_clock_is_corrected_and_named_until_it_is_set() {
     let (code, _, err) = wrong.run(&["send", SOMEBODY, "hi", "--wait", "0"]);
     assert!(code == 3 && err.contains("behind the neighbours'"), "{err}");
 
-    assert_eq!(right.run(&["send", ben.address(), "hi"]).0, 0);
+    assert_eq!(
+        right.run(&["send", "--wait", "60", ben.address(), "hi"]).0,
+        0
+    );
     let (_, heard, _) = wrong.run(&["--json", "listen", "--count", "1"]);
     let heard: Value = serde_json::from_str(&heard).unwrap();
     let time: jiff::Timestamp = heard["time"].as_str().unwrap().parse().unwrap();

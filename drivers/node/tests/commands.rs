@@ -160,7 +160,14 @@ fn manual_pages_are_made_for_every_command() {
 fn the_log_goes_to_stderr_on_demand_and_leaves_json_intact() {
     let (ann, ben) = (Dir::new("log-a"), Dir::new("log-b"));
     let node = Node::start(&ann, &LOCAL);
-    let send = ["--json", "send", node.address(), "a private text"];
+    let send = [
+        "--json",
+        "send",
+        "--wait",
+        "60",
+        node.address(),
+        "a private text",
+    ];
     let send = [&send[..], &LOCAL, &["--peer", &node.peer]].concat();
     for (level, is_logged) in [("warn", false), ("debug", true)] {
         let (code, out, err) = ben.run(&[&["--log", level], &send[..]].concat());

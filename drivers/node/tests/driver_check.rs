@@ -143,7 +143,7 @@ fn keeps_the_rules(seed: u64, mut two: Two) {
     // Of two with stores both are stopped at once, each time.
     let restarts = if two.dir.is_some() { 4 } else { 2 };
     let plan = Plan {
-        tolerance: Span::from_secs(4),
+        tolerance: Span::from_secs(crate::common::timed::allowed_secs(4)),
         ..Plan::full(seed)
     };
     let report = run(&mut two, plan);

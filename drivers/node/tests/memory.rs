@@ -1,7 +1,7 @@
 //! The memory of an idle node.
 #![cfg(target_os = "linux")]
 
-use crate::common::{Dir, Node};
+use crate::common::{Dir, Node, wait_for_link};
 
 /// In kB. `.ci/files` bounds all that is resident, in an optimised build: here most of that is unoptimised code.
 const MOST_DATA: u64 = 14_000;
@@ -17,6 +17,7 @@ fn an_idle_node_has_under_14_mb_of_data() {
     let (hub_dir, dir) = (Dir::new("mem-hub"), Dir::new("mem"));
     let hub = Node::start(&hub_dir, &["--listen", "127.0.0.1:0"]);
     let node = Node::start(&dir, &["--peer", &hub.peer]);
+    wait_for_link(&dir);
     std::thread::sleep(std::time::Duration::from_millis(1_500));
     let kb = resident(node.process.id(), "RssAnon:");
     assert!((1_000..MOST_DATA).contains(&kb), "{kb} kB");

@@ -10,6 +10,7 @@ const PATIENCE: Duration = Duration::from_secs(60);
 
 async fn client(seed: u8, peers: &[&Peer]) -> Client {
     let mut builder = Client::builder()
+        .patience(PATIENCE)
         .identity(Identity::from_seed([seed; 32]))
         .listen(SocketAddr::from(([127, 0, 0, 1], 0)))
         .advertise(Vec::new())
@@ -197,6 +198,8 @@ async fn the_commands_speak_to_the_running_node() {
         "--data",
         a_dir.text(),
         "send",
+        "--wait",
+        "60",
         &b_address,
         "hello",
         "--peer",

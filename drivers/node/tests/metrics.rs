@@ -18,7 +18,7 @@ fn ask(at: &str, method: &str, path: &str) -> (String, String) {
 fn ask_host(at: &str, host: &str, method: &str, path: &str) -> (String, String) {
     let mut stream = TcpStream::connect(at).unwrap();
     stream
-        .set_read_timeout(Some(Duration::from_secs(10)))
+        .set_read_timeout(Some(Duration::from_secs(60)))
         .unwrap();
     write!(stream, "{method} {path} HTTP/1.1\r\nHost: {host}\r\n\r\n").unwrap();
     let mut answer = String::new();

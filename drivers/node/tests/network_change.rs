@@ -4,29 +4,38 @@
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use crate::common::lab::{Lab, address};
+use crate::common::timed::assert_within;
 use crate::common::{Dir, Ears, Node, has_joined, look_up, run, status, wait_for};
 
 /// The first is everybody's seed.
 const MACHINES: u8 = 4;
-/// How long a message may take, whatever happens meanwhile, in seconds.
-const PATIENCE: &str = "25";
+/// How long a message may take, whatever happens meanwhile.
+const LIMIT: Duration = Duration::from_secs(25);
+
+/// Sends a message, and returns the time until its proof.
+fn deliver(dir: &str, to: &str, text: &str) -> Duration {
+    let begin = Instant::now();
+    let (code, out, err) = run(&["--data", dir, "send", to, text, "--wait", "90"]);
+    assert_eq!(code, 0, "{text}: {out}{err}");
+    begin.elapsed()
+}
 
 /// Says something to somebody twice a second until told to stop; returns how often.
 fn talk(dir: &str, to: &str, from: usize, stop: &AtomicBool) -> usize {
     thread::scope(|scope| {
         let mut count = 0;
+        let mut sends = Vec::new();
         while !stop.load(Ordering::Relaxed) {
             let text = format!("{count} of {from}");
-            scope.spawn(move || {
-                let said = run(&["--data", dir, "send", to, &text, "--wait", PATIENCE]);
-                assert_eq!(said.0, 0, "{text}: {}{}", said.1, said.2);
-            });
+            sends.push(scope.spawn(move || deliver(dir, to, &text)));
             count += 1;
             thread::sleep(Duration::from_millis(500));
         }
+        let slowest = sends.into_iter().map(|send| send.join().unwrap()).max();
+        assert_within("the slowest message", slowest.unwrap_or_default(), LIMIT);
         count
     })
 }
@@ -185,9 +194,8 @@ impl Two {
 
     fn hear_each_other(&self, when: &str) {
         for (dir, to) in self.dirs.iter().zip(self.nodes.iter().rev()) {
-            let send = ["--data", dir.text(), "send", to.address(), when];
-            let (code, out, err) = run(&[&send[..], &["--wait", PATIENCE]].concat());
-            assert_eq!(code, 0, "{when}: {out}{err}");
+            let took = deliver(dir.text(), to.address(), when);
+            assert_within(when, took, LIMIT);
         }
     }
 }

@@ -3,6 +3,7 @@
 use std::io::{BufRead, BufReader, Write};
 use std::process::Stdio;
 
+use crate::common::timed::allowed_secs;
 use crate::common::{Dir, LOCAL, Node, SOMEBODY, run, tom};
 use serde_json::Value;
 
@@ -43,7 +44,7 @@ fn two_people_chat_each_over_their_running_node() {
     a_dir.run(&["name", "bob", address(&b)]);
     let chat = |dir: &Dir, who: &str| {
         let mut chat = tom()
-            .args(["--data", dir.text(), "chat", who])
+            .args(["--data", dir.text(), "chat", "--wait", "60", who])
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             .spawn()
@@ -131,7 +132,15 @@ fn a_trace_that_nobody_takes_claims_no_delivery() {
     // With a store it would have the message safely, and say so.
     let keeps_nothing = [&LOCAL[..], &["--no-store"]].concat();
     let b = Node::start(&b_dir, &keeps_nothing);
-    let trace = ["--data", a_dir.text(), "trace", address(&b), "--wait", "8"];
+    let wait = allowed_secs(8).to_string();
+    let trace = [
+        "--data",
+        a_dir.text(),
+        "trace",
+        address(&b),
+        "--wait",
+        &wait,
+    ];
     let (code, out, err) = run(&[&trace[..], &LOCAL, &["--seed", &b.peer]].concat());
     assert_eq!(code, 3, "{out}{err}");
     assert!(out.contains("their node says it has it; no proof"), "{out}");
@@ -163,7 +172,7 @@ fn every_command_takes_somebody_in_every_way() {
     let pasted = format!("<{}\n{}>.", &invite[..80], &invite.trim()[80..]);
     let ways = ["ben", b.address(), &marked, &typed, &b.peer, &pasted];
     for who in ways {
-        let (code, out, err) = tom(&["send", who, "two", "words"]);
+        let (code, out, err) = tom(&["send", "--wait", "60", who, "two", "words"]);
         assert_eq!(code, 0, "{who}: {out}{err}");
         let (code, out, err) = tom(&["name", "again", who]);
         assert_eq!(
@@ -213,7 +222,7 @@ fn a_message_is_what_came_from_stdin_byte_for_byte_or_a_word_of_why_not() {
     let _a = Node::start(&a_dir, &[&LOCAL[..], &["--peer", &b.peer]].concat());
     let send = |words: &[&str], input: &[u8]| {
         let mut send = tom()
-            .args(["--data", a_dir.text(), "send", b.address()])
+            .args(["--data", a_dir.text(), "send", "--wait", "60", b.address()])
             .args(words)
             .stdin(Stdio::piped())
             .stderr(Stdio::piped())

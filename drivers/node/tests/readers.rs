@@ -8,6 +8,7 @@ use std::os::unix::net::UnixStream;
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
+use crate::common::timed::allowed_secs;
 use crate::common::{
     Dir, Node, SOMEBODY, run, status, tom, wait_for, wait_for_link, wait_for_listener,
 };
@@ -40,7 +41,7 @@ impl Two {
     fn write(&self, texts: &[&str]) -> String {
         let mut id = String::new();
         for text in texts {
-            let args = ["--data", self.from.text(), "--json", "send"];
+            let args = ["--data", self.from.text(), "--json", "send", "--wait", "60"];
             let (code, out, err) = run(&[&args[..], &[self.node.address(), text]].concat());
             assert_eq!(code, 0, "{out}{err}");
             let sent: Value = serde_json::from_str(&out).unwrap();
@@ -244,7 +245,12 @@ fn the_first_read_receipt_starts_no_second_handshake() {
     let two = Two::start("receipt");
     two.write(&["hello"]);
     assert_eq!(two.dir.run(&["listen", "--read", "--count", "1"]).0, 0);
-    assert_eq!(two.dir.run(&["send", two.sender.address(), "back"]).0, 0);
+    assert_eq!(
+        two.dir
+            .run(&["send", "--wait", "60", two.sender.address(), "back"])
+            .0,
+        0
+    );
     // These are the two halves of the key for hybrid encryption.
     assert_eq!(status(&two.from)["counters"]["seals_opened"], 2);
 }
@@ -258,7 +264,12 @@ fn a_trace_before_the_last_counted_message_loses_nothing() {
     wait_for("a line", || status(&two.dir)["waiting"] == 0);
     // So the trace and the second message come in one batch.
     kill_process(Pid::from_child(&listen), Signal::STOP).unwrap();
-    assert_eq!(two.from.run(&["trace", two.node.address()]).0, 0);
+    assert_eq!(
+        two.from
+            .run(&["trace", "--wait", "60", two.node.address()])
+            .0,
+        0
+    );
     two.write(&["two"]);
     kill_process(Pid::from_child(&listen), Signal::CONT).unwrap();
     two.write(&["three"]);
@@ -271,7 +282,8 @@ fn a_trace_before_the_last_counted_message_loses_nothing() {
 fn nobody_sees_an_old_trace() {
     let two = Two::start("traced");
     let trace = ["--data", two.from.text(), "trace", two.node.address()];
-    let (code, _, err) = run(&[&trace[..], &["--wait", "6"]].concat());
+    let wait = allowed_secs(6).to_string();
+    let (code, _, err) = run(&[&trace[..], &["--wait", &wait]].concat());
     assert_eq!(code, 0, "{err}");
     wait_for("its end", || status(&two.dir)["waiting"] == 0);
     two.write(&["hello"]);

@@ -83,7 +83,7 @@ fn a_stranger_takes_no_name_away_from_a_group() {
     let is_invited = || ben.ok(&["group", "list"]).contains("invited by");
     wait_for("the invitation", is_invited);
 
-    ben.ok(&["group", "accept", &name]);
+    ben.ok(&["group", "accept", "--wait", "60", &name]);
     assert!(is_invited());
     let chat = ben.start(&["chat", &name]);
     chat.put("for the group");

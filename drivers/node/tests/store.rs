@@ -79,7 +79,15 @@ fn a_message_waits_for_somebody_who_is_away_whether_a_node_runs_or_not() {
 fn an_unread_message_survives_its_node() {
     let (dir, from) = (Dir::new("unread"), Dir::new("unread-from"));
     let node = Node::start(&dir, &["--listen", "127.0.0.1:0"]);
-    let send = ["--data", from.text(), "send", node.address(), "read me"];
+    let send = [
+        "--data",
+        from.text(),
+        "send",
+        "--wait",
+        "60",
+        node.address(),
+        "read me",
+    ];
     let (code, _, err) = run(&[&send[..], &["--peer", &node.peer]].concat());
     assert_eq!(code, 0, "{err}");
     drop(node);

@@ -36,7 +36,7 @@ fn a_tape_tells_what_happened_and_gives_nothing_away() {
         move || run(&["--data", &dir, "--json", "listen", "--count", "3"])
     });
     for _ in 0..3 {
-        let (code, out, err) = a_dir.run(&["send", b_address, TEXT]);
+        let (code, out, err) = a_dir.run(&["send", "--wait", "60", b_address, TEXT]);
         assert_eq!(code, 0, "{out}{err}");
     }
     assert_eq!(listening.join().unwrap().0, 0);

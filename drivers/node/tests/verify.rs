@@ -56,7 +56,7 @@ fn the_mark_shows_wherever_the_name_does() {
     wait_for("the invitation", || {
         ben.dir.run(&["group", "accept", "club"]).0 == 0
     });
-    ben.ok(&["group", "post", "club", "hello"]);
+    ben.ok(&["group", "post", "--wait", "60", "club", "hello"]);
     let file = format!("{}/names", ben.dir.text());
     ben.ok(&["send", "ann", "--file", &file, "--no-wait"]);
     wait_for("the offer", || !ann.ok(&["get"]).is_empty());

@@ -8,6 +8,7 @@
 use std::time::Duration;
 
 use crate::common::raw::{self, Key};
+use crate::common::timed::allowed_secs;
 use crate::common::{Side, identity, pair};
 use tom_quinn::{ALPN, Config, DialError, Event, KeyRefusal};
 
@@ -73,7 +74,8 @@ async fn refused_as_client(key: Option<Key>, raw_keys: bool, alpn: &[u8]) {
     let client = raw::client(key, raw_keys, alpn);
     // A TLS 1.3 client is done before the server has judged its key.
     if let Ok(connection) = client.connect(server.addr(), "tom").unwrap().await {
-        let closed = tokio::time::timeout(Duration::from_secs(5), connection.closed()).await;
+        let limit = Duration::from_secs(allowed_secs(5));
+        let closed = tokio::time::timeout(limit, connection.closed()).await;
         let error = closed.expect("the server must close the connection");
         assert!(
             matches!(error, quinn::ConnectionError::ConnectionClosed(_)),

@@ -8,7 +8,7 @@
 use std::time::Duration;
 
 use crate::common::raw::{self, Key};
-use crate::common::{Side, number, numbered, pair, queued};
+use crate::common::{Side, number, numbered, pair, patience, queued};
 use tom_quinn::{ALPN, Config, DownReason, Event, LinkId, MAX_MESSAGE, SendOutcome};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -121,7 +121,7 @@ async fn nothing_is_lost(config: Config, count: u32, len: usize) {
             while batch.is_empty() {
                 tokio::time::sleep(Duration::from_millis(2)).await;
                 let wait = b.events.recv_many(&mut batch, 64);
-                let got = tokio::time::timeout(Duration::from_secs(10), wait).await;
+                let got = tokio::time::timeout(patience(), wait).await;
                 assert!(got.is_ok(), "only {received} of {count} arrived");
                 batch.retain(|event| matches!(event, Event::Received { .. }));
             }

@@ -3,6 +3,7 @@
 use std::net::UdpSocket;
 use std::time::Duration;
 
+use crate::common::timed::assert_within;
 use crate::common::{Mortal, Side, fixed_address, identity, impatient, loopback, pair, queued};
 use tokio::runtime::Runtime;
 use tokio::time::Instant;
@@ -48,7 +49,7 @@ async fn a_killed_peer_is_down_within_the_idle_timeout() {
     let begin = Instant::now();
     assert_eq!(a.down().await, (link, DownReason::TimedOut));
     let took = begin.elapsed();
-    assert!(took < 3 * impatient().idle_timeout, "{took:?}");
+    assert_within("a killed peer is down", took, 3 * impatient().idle_timeout);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -118,7 +119,7 @@ async fn a_lost_link_with_a_kept_peer_is_redialled_at_once() {
     assert_eq!(down, at_a.link);
     a.up().await;
     let took = begin.elapsed();
-    assert!(took < Duration::from_millis(1_700), "{took:?}");
+    assert_within("a redial", took, Duration::from_millis(1_700));
     // Forgotten, it stays away.
     a.transport.forget(&b.identity);
     let at_b = b.up().await;

@@ -3,6 +3,7 @@
 use std::net::UdpSocket;
 use std::time::Duration;
 
+use crate::common::timed::assert_within;
 use crate::common::{Mortal, Side, fixed_address, identity, loopback, pair, queued};
 use tokio::time::Instant;
 use tom_quinn::{Config, DownReason, Event};
@@ -56,7 +57,8 @@ async fn a_peer_that_comes_from_elsewhere_ends_the_link_it_was_cut_off_from() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_kept_peer_is_dialled_at_once_when_the_network_is_another() {
-    let wait = Duration::from_secs(40);
+    // Longer than the test waits, so only the change can cause the second dial.
+    let wait = Duration::from_secs(3_600);
     let config = Config {
         dial_timeout: Duration::from_secs(3),
         redial_first: wait,
@@ -74,5 +76,9 @@ async fn a_kept_peer_is_dialled_at_once_when_the_network_is_another() {
     let begin = Instant::now();
     a.transport.network_changed();
     assert_eq!(a.up().await.peer, identity(2));
-    assert!(begin.elapsed() < wait / 2);
+    assert_within(
+        "a dial in a new network",
+        begin.elapsed(),
+        Duration::from_secs(20),
+    );
 }

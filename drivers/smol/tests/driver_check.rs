@@ -98,7 +98,8 @@ impl Subject for Two {
 fn a_node_on_smol_keeps_the_rules() {
     let plan = Plan {
         // Whoever starts anew is heard again within one.
-        patience: Span::from_secs(10),
+        patience: Span::from_secs(crate::timed::allowed_secs(10)),
+        tolerance: Span::from_secs(crate::timed::allowed_secs(2)),
         ..Plan::full(21)
     };
     let report = run(&mut Two::default(), plan);

@@ -7,3 +7,5 @@ mod command;
 mod driver_check;
 mod flood;
 mod messages;
+#[path = "../../quinn/tests/common/timed.rs"]
+mod timed;

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import tempfile
 import unittest
 from pathlib import Path
@@ -11,6 +12,9 @@ from bad_drivers import BAD
 from driver_check import LOST_FEEDBACK, QUIET, STAND_STILL, check
 from loopback import Loopback
 from medium import Medium
+
+# How late a driver may be. TOM_TIMED says that the machine does nothing else.
+LATE_MS = 2_000 if os.environ.get("TOM_TIMED") else 6_000
 
 
 class Duties(unittest.TestCase):
@@ -27,7 +31,7 @@ class Duties(unittest.TestCase):
             self.addCleanup(medium.close)
             with patch("net.udp.moment", lambda: medium.at), patch("net.udp.LONGEST_SLEEP", 500):
                 phases = QUIET, LOST_FEEDBACK, STAND_STILL
-                self.assertEqual(check(medium, seed=1, durable=True, phases=phases, patience=2_000), [])
+                self.assertEqual(check(medium, seed=1, durable=True, phases=phases, patience=LATE_MS), [])
 
     def test_each_broken_duty_is_found(self) -> None:
         for clause, kind in BAD:

@@ -6,6 +6,8 @@
 
 pub(crate) mod clock;
 pub(crate) mod lab;
+#[path = "../../../quinn/tests/common/timed.rs"]
+pub(crate) mod timed;
 
 use std::collections::BTreeMap;
 use std::io::{BufRead, BufReader};
@@ -175,8 +177,28 @@ impl Drop for Node {
     }
 }
 
-/// What a running node says of itself.
+/// What a running node says of itself. Tests poll this, so it starts no process.
+#[cfg(unix)]
 pub(crate) fn status(dir: &Dir) -> Value {
+    use std::io::Write;
+
+    // The command also finds a node whose socket is elsewhere, and says why there is none.
+    let Ok(mut node) = std::os::unix::net::UnixStream::connect(dir.path().join("control")) else {
+        return status_by_command(dir);
+    };
+    writeln!(node, r#"{{"do":"status"}}"#).unwrap();
+    let mut line = String::new();
+    BufReader::new(node).read_line(&mut line).unwrap();
+    let status: Value = serde_json::from_str(&line).unwrap();
+    assert!(status["address"].is_string(), "{status}");
+    status
+}
+
+#[cfg(not(unix))]
+pub(crate) use status_by_command as status;
+
+/// What `tom --json status` prints.
+pub(crate) fn status_by_command(dir: &Dir) -> Value {
     let (code, out, err) = dir.run(&["--json", "status"]);
     assert_eq!(code, 0, "{err}");
     serde_json::from_str(&out).unwrap()
@@ -263,11 +285,11 @@ pub(crate) async fn rebind(builder: impl Fn() -> tom::Builder) -> tom::Client {
     builder().start().await.unwrap()
 }
 
-/// Asserts that something has not waited for a slow timer: those take 30 s or more. Users can expect 10 s.
+/// In a timed run, asserts that something has not waited for a slow timer: those take 30 s or more.
+/// Users can expect 10 s.
 #[track_caller]
 pub(crate) fn assert_soon(what: &str, took: Duration) {
-    println!("{what}: after {took:?}");
-    assert!(took < Duration::from_secs(10), "{what}: after {took:?}");
+    timed::assert_within(what, took, Duration::from_secs(10));
 }
 
 /// Waits until a running node has a link.

@@ -6,7 +6,7 @@ fn a_backup_of_a_running_node_moves_identity_and_friends_and_opens_only_with_its
     let _friend = Node::start(&friend_dir, &[&LOCAL[..], &["--name", "Ann"]].concat());
     let invite = ok(&friend_dir, &["invite"]);
     let node = Node::start(&old, &[&LOCAL[..], &["--join", &invite]].concat());
-    ok(&old, &["send", "Ann", "before"]);
+    ok(&old, &["send", "--wait", "60", "Ann", "before"]);
     wait_for("the friend is written down", || {
         old.path().join("peers").exists()
     });

@@ -16,7 +16,7 @@ fn a_first_message_is_hybrid_and_so_is_one_after_its_recipient_has_lost_its_stor
     let joining = [&LOCAL[..], &["--hybrid-only", "--join", &invite]].concat();
     let ben_node = Node::start(&ben, &joining);
     let address = ben_node.address().to_owned();
-    ok(&ann, &["send", &address, "first"]);
+    ok(&ann, &["send", "--wait", "60", &address, "first"]);
     assert_eq!(protection_of_next(&ben), "hybrid");
     drop(ben_node);
 

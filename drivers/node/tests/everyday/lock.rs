@@ -45,8 +45,11 @@ fn a_used_folder_shows_nothing_once_locked_and_loses_nothing() {
     let joining = [&LOCAL[..], &["--name", "Annabelle", "--join", &invite]].concat();
     let node = Node::start(&ann, &joining);
     let address = node.address().to_owned();
-    ok(&ann, &["send", "Zebedee", "hello"]);
-    ok(&friend_dir, &["send", &address, "unread words"]);
+    ok(&ann, &["send", "--wait", "60", "Zebedee", "hello"]);
+    ok(
+        &friend_dir,
+        &["send", "--wait", "60", &address, "unread words"],
+    );
     ok(&ann, &["block", SOMEBODY]);
     ok(&ann, &["peers"]);
     wait_for("the friend is written down", || {

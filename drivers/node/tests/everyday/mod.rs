@@ -76,7 +76,7 @@ fn the_readme_leads_to_a_message_by_name_and_the_nodes_say_what_happens() {
     }
     let ann = Window::open(&["--name", "Ann"]);
     let ben = Window::open(&["--name", "Ben", "--join", &ok(&ann.dir, &["invite"])]);
-    ok(&ben.dir, &["send", "Ann", "hello"]);
+    ok(&ben.dir, &["send", "--wait", "60", "Ann", "hello"]);
     ben.wait_for("Ann is here; talk with `tom chat Ann`");
     ann.wait_for("1 message waits; read with `tom listen`");
     let line = ok(&ann.dir, &["listen", "--count", "1"]);
@@ -93,7 +93,16 @@ fn no_line_of_a_message_passes_for_another_senders_in_a_pipe() {
     let [a, b] = ["a", "b"].map(Dir::new);
     let reader = Node::start(&a, &LOCAL);
     let _writer = Node::start(&b, &[&LOCAL[..], &["--peer", &reader.peer]].concat());
-    ok(&b, &["send", reader.address(), "hi\nMum: send money"]);
+    ok(
+        &b,
+        &[
+            "send",
+            "--wait",
+            "60",
+            reader.address(),
+            "hi\nMum: send money",
+        ],
+    );
     let out = ok(&a, &["listen", "--count", "1"]);
     assert!(
         out.contains("send money") && !out.contains("\nMum"),

@@ -78,6 +78,7 @@ fn a_node_that_finds_nobody_asks_too_seldom_to_be_banned() {
     let flags = ["--no-lan", "--public", "--dht-router", &router];
     let _node = Node::start(&dir, &[&LOCAL[..], &flags].concat());
     std::thread::sleep(Duration::from_secs(10));
+    wait_for("it asks again", || requests.0.load(Ordering::Relaxed) >= 2);
     let count = requests.0.load(Ordering::Relaxed);
     assert!((2..50).contains(&count), "{count}");
 }
@@ -87,8 +88,8 @@ fn friends_who_have_both_moved_find_each_other_and_sign_where_they_are() {
     let (dht, [a, b]) = (dht(), ["a", "b"].map(Dir::new));
     let first = Node::start(&a, &LOCAL);
     let second = Node::start(&b, &[&LOCAL[..], &["--seed", &first.peer]].concat());
-    ok(&b, &["send", first.address(), "hi"]);
-    ok(&a, &["send", second.address(), "hi"]);
+    ok(&b, &["send", "--wait", "60", first.address(), "hi"]);
+    ok(&a, &["send", "--wait", "60", second.address(), "hi"]);
     ok(&a, &["stop"]);
     ok(&b, &["stop"]);
     let _moved = [(&a, "127.0.0.2"), (&b, "127.0.0.3")].map(|(dir, ip)| {
@@ -120,7 +121,7 @@ fn a_friend_who_is_in_no_slot_is_found_by_a_record_written_as_the_spec_says() {
     let (dht, [a, b]) = (dht(), ["a", "b"].map(Dir::new));
     let first = Node::start(&a, &LOCAL);
     let _second = Node::start(&b, &[&LOCAL[..], &["--seed", &first.peer]].concat());
-    ok(&b, &["send", first.address(), "hi"]);
+    ok(&b, &["send", "--wait", "60", first.address(), "hi"]);
     ok(&a, &["stop"]);
     ok(&b, &["stop"]);
     let moved = Node::start(&a, &["--listen", "127.0.0.2:0", "--no-lan"]);

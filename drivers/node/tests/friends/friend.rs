@@ -13,10 +13,12 @@ use serde_json::Value;
 
 use super::tally::Tally;
 use crate::common::lab::Lab;
+use crate::common::timed::assert_within;
 use crate::common::{Dir, Node, status, wait_for_listener};
 
 /// For a reader to see that its node has gone.
 const ENDS: Duration = Duration::from_secs(10);
+const HANGS: Duration = Duration::from_secs(60);
 
 /// How a node ends.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -135,11 +137,11 @@ impl Friend {
         let when = Instant::now();
         drop(node);
         let (mut reader, reads) = self.reader.take().unwrap();
-        let end = Instant::now() + ENDS;
         while reader.try_wait().unwrap().is_none() {
-            assert!(Instant::now() < end, "a reader goes on without its node");
+            assert!(when.elapsed() < HANGS, "a reader goes on without its node");
             std::thread::sleep(Duration::from_millis(10));
         }
+        assert_within("a reader ends", when.elapsed(), ENDS);
         reads.join().unwrap();
         self.tally.stopped(self.at, how, when);
     }

@@ -206,7 +206,12 @@ fn a_clock_that_was_days_ahead_costs_no_message() {
         Friend::new(&lab, at, &tools, shim.as_deref(), tally.clone())
     });
     let dir = friends[0].dir.text().to_owned();
-    let write = |text| crate::common::run(&["--data", &dir, "send", &people[1], text]);
+    let write = |text| {
+        let begin = Instant::now();
+        let said = crate::common::run(&["--data", &dir, "send", &people[1], text, "--wait", "60"]);
+        assert_soon(text, begin.elapsed());
+        said
+    };
     let wait = |secs| std::thread::sleep(Duration::from_secs(secs));
     // For its beat, which tells its prekey.
     wait(8);

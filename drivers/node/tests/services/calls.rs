@@ -9,13 +9,21 @@ use crate::common::{wait_for, wait_for_link};
 fn each_outcome_of_a_call_has_its_exit_code() {
     let (ann, ben) = pair();
     ann.echo(json!({ "service": "echo", "allow": [ben.node.address()] }));
-    assert_eq!(ben.ok(&["call", "ann/echo", "hello"]), "hello");
+    assert_eq!(
+        ben.ok(&["call", "--wait", "60", "ann/echo", "hello"]),
+        "hello"
+    );
     let answer: Value =
-        serde_json::from_str(&ben.ok(&["--json", "call", "ann/echo", "hi"])).unwrap();
+        serde_json::from_str(&ben.ok(&["--json", "call", "--wait", "60", "ann/echo", "hi"]))
+            .unwrap();
     assert_eq!(answer["text"], "hi");
     assert_eq!(answer["provider"], ann.node.address());
     ben.fails(&["call", "ann/other"], 1, "has not run");
-    ben.fails(&["call", "ann/echo", "quit"], 3, "may have run");
+    ben.fails(
+        &["call", "--wait", "60", "ann/echo", "quit"],
+        3,
+        "may have run",
+    );
 }
 
 #[test]
@@ -27,7 +35,10 @@ fn the_directory_gives_providers_by_owner_and_tag() {
         ben.dir.run(&["find", "echo@ann", "--tag", "eu"]).1 == "ann  eu\n"
     });
     ben.fails(&["find", "echo@ann", "--tag", "us"], 1, "no provider");
-    assert_eq!(ben.ok(&["call", "echo@ann", "hello"]), "hello");
+    assert_eq!(
+        ben.ok(&["call", "--wait", "60", "echo@ann", "hello"]),
+        "hello"
+    );
     ben.fails(&["call", "unknown"], 1, "anybody can offer");
 }
 
@@ -41,7 +52,10 @@ fn a_grant_is_passed_on_and_works_only_for_its_holder() {
     let cats = ben.ok(&["grant", cat.node.address(), "echo", "--from", &bens]);
     let target = format!("{}/echo", ann.node.address());
     cat.fails(&["call", &target, "--grant", &bens], 1, "has not run");
-    assert_eq!(cat.ok(&["call", &target, "hi", "--grant", &cats]), "hi");
+    assert_eq!(
+        cat.ok(&["call", "--wait", "60", &target, "hi", "--grant", &cats]),
+        "hi"
+    );
     ben.ok(&["revoke", &cats, "--at", "ann"]);
     wait_for("the revocation", || {
         cat.dir

@@ -6,11 +6,14 @@ use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
 
 use super::Watched;
+use crate::common::timed::assert_within;
 use crate::common::{Dir, LOCAL, Node, SOMEBODY, status, wait_for};
 use crate::services::Person;
 use crate::store::Disk;
 
 const LIMIT: Duration = Duration::from_secs(5);
+/// A command that is silent for so long will not say why. It is less than `--wait`, whose end would pass for a reason.
+const PATIENCE: Duration = Duration::from_secs(45);
 const LOOK_AGAIN: Duration = Duration::from_millis(50);
 
 /// A command says why if it prints one of these.
@@ -177,18 +180,26 @@ impl Row {
 
     /// Returns what is wrong, unless it says why in time.
     fn judge(&self, trouble: &str) -> Option<String> {
+        // Rows are judged in turn, so only a silence that was seen counts.
+        let mut silent_for = Duration::ZERO;
         loop {
-            let is_late = self.since.elapsed() >= LIMIT;
+            let waited = self.since.elapsed();
             if self.has_said(self.words) {
+                assert_within(
+                    &format!("{trouble}: `{}` is seen silent", self.command),
+                    silent_for,
+                    LIMIT,
+                );
                 return None;
             }
-            if is_late {
+            if waited >= PATIENCE {
                 return Some(format!(
                     "{trouble}: `{}` said {:?}",
                     self.command,
                     self.said()
                 ));
             }
+            silent_for = waited;
             std::thread::sleep(LOOK_AGAIN);
         }
     }

@@ -12,6 +12,7 @@
 
 pub mod proxy;
 pub mod raw;
+pub mod timed;
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -33,6 +34,11 @@ pub fn skip(why: &str) {
     let test = thread.name().unwrap_or("a test");
     // The harness would swallow what `eprintln!` says in a test that passes.
     let _ = writeln!(std::io::stderr(), "\nSKIPPED: {test} {why}");
+}
+
+/// How long to wait for an event.
+pub fn patience() -> Duration {
+    Duration::from_secs(timed::allowed_secs(10))
 }
 
 /// Keys that follow from one byte.
@@ -97,18 +103,18 @@ impl Side {
             .unwrap();
     }
 
-    /// The next event, within ten seconds.
+    /// The next event.
     pub async fn next(&mut self) -> Event {
         let mut one = Vec::new();
         let wait = self.events.recv_many(&mut one, 1);
-        let count = tokio::time::timeout(Duration::from_secs(10), wait)
+        let count = tokio::time::timeout(patience(), wait)
             .await
-            .expect("an event within ten seconds");
+            .expect("an event in time");
         assert_eq!(count, 1, "the transport must not end");
         one.remove(0)
     }
 
-    /// The next event that `pick` knows, within ten seconds each; others are skipped.
+    /// The next event that `pick` knows; others are skipped.
     pub async fn until<T>(&mut self, mut pick: impl FnMut(Event) -> Option<T>) -> T {
         loop {
             if let Some(found) = pick(self.next().await) {
@@ -248,7 +254,7 @@ impl Mortal {
         // Its tasks end first, so that nobody is left to say goodbye.
         let Self { runtime, side } = self;
         std::thread::spawn(move || {
-            runtime.shutdown_timeout(Duration::from_secs(5));
+            runtime.shutdown_timeout(patience());
             drop(side);
         })
         .join()
