@@ -53,33 +53,18 @@ has_keys() {
 holds() { jq -en "input | $1" "$work/json" || { cat "$work/json"; return 1; }; }
 shows() { as "$1" --json status | jq -en "input | $2"; }
 
-# The subcommands in a help text, under any heading: a name, two spaces or more, and what it does.
-listed() { sed -nE 's/^ {2,4}([a-z][a-z0-9-]*) {2,}[A-Z].*/\1/p' "$1"; }
-subcommands() { listed "$1" | grep -vx help; }
-
-# What a help text promises besides: flags ("=" takes a value, "=?" may), values to choose from, and variables.
-promises() {
-    sed -nE 's/^ {2}(-[a-zA-Z], | {0,4})(--[a-z0-9-]+)( (\[?)<)?.*/flag \2\3/p' "$1" | sed 's/ \[<$/=?/; s/ <$/=/'
-    sed -nE 's/^ +(-[a-zA-Z]), --.*/flag \1/p' "$1"
-    sed -nE 's/^ +- ([a-z]+): .*/value \1/p' "$1"
-    tr -s '\n ' ' ' <"$1" | grep -oE 'possible values: [^]]+' | sed 's/^possible values: //' | tr -d ' ' | tr , '\n' | sed 's/^/value /'
-    grep -oE '\bTOM_[A-Z_]+=' "$1" | sed 's/^/variable /'
-}
+promises() { awk -f "$COMPAT/common/promises.awk" "$1"; }
+subcommands() { promises "$1" | awk '$1 == "subcommand" && $2 != "help" { print $2 }'; }
 
 # nothing_gone OLD NEW: every line of the first is in the second.
 nothing_gone() { [ -e "$1" ] && ! comm -23 <(sort -u "$1") <(sort -u "$2") | sed 's/^/gone: /' | grep .; }
 
-# lists SUBCOMMAND FILE: that help text has a line for it, under whatever heading.
-lists() { grep -qE "^ {2,4}$1( |\$)" "$2" || { echo "gone: subcommand $1"; return 1; }; }
-
 # has_help SAVED COMMAND...: it exists, and its help promises at least what it did.
 has_help() {
-    local saved=$1 sub
+    local saved=$1
     "${@:2}" --help >"$work/help" || return
     [ -z "$save" ] || cp "$work/help" "$saved"
-    if cmp "$saved" "$work/help" >/dev/null; then return; fi
     [ -s "$saved" ] || return
-    for sub in $(listed "$saved"); do lists "$sub" "$work/help" || return; done
     nothing_gone <(promises "$saved") <(promises "$work/help")
 }
 

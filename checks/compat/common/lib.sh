@@ -35,7 +35,7 @@ check() {
     else
         failed=$((failed + 1))
         echo "FAIL  $what"
-        uniq "$work/said" | head -c 600 | sed 's/^/      /'
+        uniq "$work/said" | head -c 600 | awk '{ print "      " $0 }'
         return 1
     fi
 }
