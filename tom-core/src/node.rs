@@ -307,6 +307,14 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
         self.world().unsettled()
     }
 
+    /// One of [`Self::unsettled`], without a walk through all.
+    #[cfg(feature = "open")]
+    #[doc(hidden)]
+    #[must_use]
+    pub fn unsettled_message(&mut self, id: MessageId) -> Option<UnsettledMessage> {
+        self.world().unsettled_message(id)
+    }
+
     /// What this node knows about hybrid encryption with a peer, if anything.
     #[cfg(feature = "hybrid")]
     #[must_use]

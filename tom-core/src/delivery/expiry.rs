@@ -79,7 +79,7 @@ impl Tables<'_> {
             {
                 break;
             }
-            self.proofs.discard(idx);
+            self.discard_proof(idx);
         }
     }
 

@@ -8,6 +8,7 @@
 //!
 //! This concern does not choose routes or decrypt incoming envelopes.
 
+mod aliases;
 mod checksum;
 mod concern;
 mod duplicates;
@@ -24,6 +25,8 @@ mod retry;
 mod track;
 mod transmit;
 
+#[cfg(feature = "heap")]
+pub(crate) use aliases::{Alias, Aliases};
 pub(crate) use checksum::Checksum;
 pub(crate) use expiry::end_of;
 pub(crate) use inbox::{Again, DecryptedEntry, DeliveredEntry, InboxEntry, Seen};
@@ -59,6 +62,8 @@ pub(crate) struct Tables<'a> {
     pub(crate) outbox: Table<'a, Message>,
     pub(crate) timers: Timers<'a>,
     pub(crate) proofs: Table<'a, Proof>,
+    #[cfg(feature = "heap")]
+    pub(crate) aliases: Aliases<'a>,
     pub(crate) inbox: Table<'a, InboxEntry>,
     pub(crate) decrypted: Table<'a, DecryptedEntry>,
     pub(crate) delivered: Table<'a, DeliveredEntry>,

@@ -196,36 +196,6 @@ impl Tables<'_> {
         self.proofs.find(&reference.0).map(Found::Past)
     }
 
-    /// Finds a message by its id. Only the first half of the id is compared.
-    pub(crate) fn find_id(&self, id: MessageId) -> Option<Found> {
-        self.find_named(id.reference())
-    }
-
-    /// Finds a message by the first half of its id, which is all that its recipient knows. Usually
-    /// that is the current envelope's reference. A message that was sealed again or waits for a
-    /// session needs a scan. Spec CNT-6.
-    pub(crate) fn find_named(&self, name: Reference) -> Option<Found> {
-        let live = |message: &Message| message.id.reference() == name;
-        let ended = |proof: &Proof| proof.id.reference() == name && proof.end.is_some();
-        let named = self.find(name);
-        let fits = match named {
-            Some(Found::Live(idx)) => self.outbox.get(idx).is_some_and(live),
-            Some(Found::Past(idx)) => self.proofs.get(idx).is_some_and(ended),
-            None => false,
-        };
-        if fits {
-            return named;
-        }
-        // A message that was just sealed again is the newest.
-        let mut outbox =
-            core::iter::successors(self.outbox.newest(), |idx| self.outbox.before(*idx));
-        let mut proofs = self.proofs.iter().filter(|(_, proof)| ended(proof));
-        let live = outbox
-            .find(|idx| self.outbox.get(*idx).is_some_and(live))
-            .map(Found::Live);
-        live.or_else(|| proofs.next().map(|(idx, _)| Found::Past(idx)))
-    }
-
     /// Advances a message's state. States never go backwards.
     ///
     /// Returns whether to notify the application.
@@ -278,22 +248,27 @@ impl Tables<'_> {
 
     /// Stores a proof entry. Evicts the oldest if necessary. Spec MEM-8.
     pub(crate) fn remember(&mut self, proof: Proof) {
-        if let Some(old) = self.proofs.find(&proof.reference.0) {
-            self.proofs.remove(old);
-        }
+        self.forget_proof(proof.reference);
         if self.proofs.is_full()
             && let Some(oldest) = self.proofs.oldest()
         {
-            self.proofs.remove(oldest);
+            self.discard_proof(oldest);
         }
         let _full = self.proofs.insert(proof);
     }
 
-    /// Removes the proof entry of one envelope of an unsettled message.
+    /// Removes the proof entry of one envelope.
     pub(crate) fn forget_proof(&mut self, reference: Reference) {
         if let Some(idx) = self.proofs.find(&reference.0) {
-            self.proofs.discard(idx);
+            self.discard_proof(idx);
         }
+    }
+
+    pub(super) fn discard_proof(&mut self, idx: Idx) {
+        if let Some(proof) = self.proofs.get(idx).filter(|proof| proof.end.is_some()) {
+            self.remove_alias(proof.id, proof.reference);
+        }
+        self.proofs.discard(idx);
     }
 }
 

@@ -90,6 +90,7 @@ impl Tables<'_> {
                 return Err(BAD.into());
             }
         };
+        self.add_alias(restored.id, restored.reference);
         session.contacts.pin(contact);
         SendQueue::enter(cx, self, &mut session.contacts, idx, None);
         self.wake_at(cx, idx, Span::ZERO);

@@ -76,6 +76,7 @@ impl Tables<'_> {
         };
         match self.outbox.insert(message) {
             Ok(idx) => {
+                self.add_alias(carried.id, sealed.id.reference());
                 if fresh {
                     session.contacts.pin(request.contact);
                 }
@@ -211,6 +212,7 @@ impl Tables<'_> {
         let (sid, envelope, position) = (old.session, old.envelope, old.position);
         // Drop it in place, so that no move leaves a copy of its keys.
         self.outbox.discard(idx);
+        self.remove_alias(proof.id, proof.reference);
         if let Some(sid) = sid {
             let _outdated = session.settled(sid, None, false);
         }

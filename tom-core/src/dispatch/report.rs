@@ -57,25 +57,43 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
 
     #[cfg(feature = "open")]
     pub(crate) fn unsettled(&mut self) -> alloc::vec::Vec<UnsettledMessage> {
-        let own = self.delivery.outbox.iter().map(|(_, message)| message);
-        own.filter(|message| message.purpose == Purpose::Application)
-            .filter_map(|message| {
-                let custody = self.open.custody();
-                let copies = custody
-                    .map(|custody| custody.copies(message.id))
-                    .unwrap_or_default();
-                Some(UnsettledMessage {
-                    id: message.id,
-                    to: self.session.contacts.get(message.contact)?.key,
-                    state: message.state,
-                    age: self.cx.now.since(message.accepted),
-                    end: UnixTime::from_secs(message.expiry.into()),
-                    len: message.envelope.len(),
-                    holders: copies.holders,
-                    carriers: copies.carriers,
-                    awaits_key: message.cover.is(crate::session::Sealing::AwaitsKey),
-                })
-            })
-            .collect()
+        let mut all = alloc::vec::Vec::new();
+        let mut next = self.delivery.outbox.oldest();
+        while let Some(idx) = next {
+            next = self.delivery.outbox.after(idx);
+            all.extend(self.unsettled_at(idx));
+        }
+        all
+    }
+
+    #[cfg(feature = "open")]
+    pub(crate) fn unsettled_message(&mut self, id: MessageId) -> Option<UnsettledMessage> {
+        match self.delivery.find_id(id)? {
+            Found::Live(idx) => self.unsettled_at(idx),
+            Found::Past(_) => None,
+        }
+    }
+
+    #[cfg(feature = "open")]
+    fn unsettled_at(&mut self, idx: crate::bounded::Idx) -> Option<UnsettledMessage> {
+        let message = self.delivery.outbox.get(idx)?;
+        if message.purpose != Purpose::Application {
+            return None;
+        }
+        let custody = self.open.custody();
+        let copies = custody
+            .map(|custody| custody.copies(message.id))
+            .unwrap_or_default();
+        Some(UnsettledMessage {
+            id: message.id,
+            to: self.session.contacts.get(message.contact)?.key,
+            state: message.state,
+            age: self.cx.now.since(message.accepted),
+            end: UnixTime::from_secs(message.expiry.into()),
+            len: message.envelope.len(),
+            holders: copies.holders,
+            carriers: copies.carriers,
+            awaits_key: message.cover.is(crate::session::Sealing::AwaitsKey),
+        })
     }
 }

@@ -187,10 +187,13 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             post.purpose,
             None,
         )?;
+        let id = id.copied().unwrap_or(envelope_id);
         if cfg!(feature = "heap")
             && let Some(message) = self.delivery.outbox.get_mut(idx)
         {
-            (message.id, message.port) = (id.copied().unwrap_or(envelope_id), port);
+            message.id = id;
+            message.port = port;
+            self.delivery.add_alias(id, envelope_id.reference());
         }
         if Message::is_stored(post.purpose, self.cx.config) {
             let id = envelope_id.reference();
@@ -200,7 +203,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         if !post.purpose.is_live() {
             Concerns::on_message_accepted(self);
         }
-        Ok(id.copied().unwrap_or(envelope_id))
+        Ok(id)
     }
 
     #[inline(always)]

@@ -54,6 +54,8 @@ pub struct Fixed<
     open: (),
     #[cfg(feature = "heap")]
     live_windows: (),
+    #[cfg(feature = "heap")]
+    aliases: (),
 }
 
 /// The tables of a device that sends and receives, but never forwards.
@@ -141,6 +143,8 @@ macro_rules! implement {
                     open: (),
                     #[cfg(feature = "heap")]
                     live_windows: (),
+                    #[cfg(feature = "heap")]
+                    aliases: (),
                 }
             }
         }

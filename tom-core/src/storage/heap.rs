@@ -3,8 +3,8 @@
 use alloc::boxed::Box;
 
 use super::{Capacities, Parts, States, Storage, TableUsage, sealed, table_seed};
-use crate::bounded::{Grown, HeapPool, HeapSlab, HeapTable, HeapTimers, Lent};
-use crate::delivery::{DecryptedEntry, DeliveredEntry, InboxEntry, Message, Proof};
+use crate::bounded::{Grown, HeapPool, HeapSlab, HeapTable, HeapTimers, Lent, Seed2};
+use crate::delivery::{Alias, Aliases, DecryptedEntry, DeliveredEntry, InboxEntry, Message, Proof};
 use crate::egress::{Egress, Job, Link};
 use crate::entropy::{Drbg, Seed};
 use crate::error::TableName;
@@ -37,6 +37,7 @@ pub struct Heap {
     outbox: HeapTable<Message>,
     outbox_timers: HeapTimers,
     proofs: HeapTable<Proof>,
+    aliases: HeapTable<Alias>,
     inbox: HeapTable<InboxEntry>,
     decrypted: HeapTable<DecryptedEntry>,
     delivered: HeapTable<DeliveredEntry>,
@@ -88,6 +89,7 @@ impl Heap {
             outbox: HeapTable::new(limits.outbox),
             outbox_timers: HeapTimers::new(limits.outbox),
             proofs: HeapTable::new(limits.proofs),
+            aliases: HeapTable::new(limits.outbox.saturating_add(limits.proofs)),
             inbox: HeapTable::new(limits.inbox),
             decrypted: HeapTable::new(limits.opened),
             delivered: HeapTable::new(limits.delivered),
@@ -127,6 +129,7 @@ impl Heap {
             outbox: HeapTable::lazy(limits.outbox),
             outbox_timers: HeapTimers::lazy(limits.outbox),
             proofs: HeapTable::lazy(limits.proofs),
+            aliases: HeapTable::lazy(limits.outbox.saturating_add(limits.proofs)),
             inbox: HeapTable::lazy(limits.inbox),
             decrypted: HeapTable::lazy(limits.opened),
             delivered: HeapTable::lazy(limits.delivered),
@@ -153,6 +156,17 @@ fn lend_open(open: &mut Joined) -> Network<'_> {
 }
 #[cfg(not(feature = "open"))]
 use super::no_network as lend_open;
+
+impl super::AliasStorage for HeapTable<Alias> {
+    #[inline]
+    fn lend(&mut self) -> Aliases<'_> {
+        Some(self.view())
+    }
+
+    fn seed(&mut self, seed: Seed2) {
+        self.set_seed(seed);
+    }
+}
 
 impl sealed::Sealed for Heap {}
 
@@ -185,6 +199,7 @@ impl Storage for Heap {
         self.outbox.give_back();
         self.outbox_timers.give_back();
         self.proofs.give_back();
+        self.aliases.give_back();
         self.inbox.give_back();
         self.decrypted.give_back();
         self.delivered.give_back();

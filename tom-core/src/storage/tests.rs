@@ -5,7 +5,7 @@ use std::{env, format, fs, println};
 use super::fixed::{LEAF_BUDGET, RELAY_MCU_BUDGET};
 use super::{Capacities, Leaf, RelayMcu, Storage};
 use crate::bounded::{Block, Bucket, Cell, Slot, TimerCell};
-use crate::delivery::{DecryptedEntry, DeliveredEntry, InboxEntry, Message, Proof};
+use crate::delivery::{Alias, DecryptedEntry, DeliveredEntry, InboxEntry, Message, Proof};
 use crate::egress::{Job, Link};
 use crate::routing::{Forward, Probe, Return, Route};
 use crate::session::{Contact, Pending, Session};
@@ -20,6 +20,7 @@ fn tables(limits: &Capacities) -> [(&'static str, usize, u32); 15] {
         size_of::<Slot<T>>() + size_of::<Bucket>()
     }
     const TIMER: usize = size_of::<TimerCell>();
+    const ALIAS: usize = entry::<Alias>();
     [
         ("Links", entry::<Link>(), limits.links),
         (
@@ -29,8 +30,8 @@ fn tables(limits: &Capacities) -> [(&'static str, usize, u32); 15] {
         ),
         ("Sessions", entry::<Session>(), limits.sessions),
         ("Pending", entry::<Pending>(), limits.pending),
-        ("Outbox", entry::<Message>() + TIMER, limits.outbox),
-        ("Proofs", entry::<Proof>(), limits.proofs),
+        ("Outbox", entry::<Message>() + TIMER + ALIAS, limits.outbox),
+        ("Proofs", entry::<Proof>() + ALIAS, limits.proofs),
         ("Inbox", entry::<InboxEntry>(), limits.inbox),
         ("Opened", entry::<DecryptedEntry>(), limits.opened),
         ("Delivered", entry::<DeliveredEntry>(), limits.delivered),

@@ -233,8 +233,7 @@ impl<K: Keys> Engine<K> {
     ) -> Option<Span> {
         let node = &mut self.messenger.base.node;
         let path = node.message_path(id)?;
-        let outbox = node.unsettled();
-        let message = outbox.iter().find(|message| message.id == id)?;
+        let message = node.unsettled_message(id)?;
         // A long message waits in the core for its session.
         if path.sends == 0 && self.messenger.network.goes_by_air(&message.to) {
             Some(unsent(message.len as usize))

@@ -12,7 +12,18 @@ fn tables(heap: &mut Heap) -> Tables<'_> {
 }
 
 fn insert(tables: &mut Tables<'_>, message: Message) -> Idx {
+    tables.add_alias(message.id, message.reference);
     tables.outbox.insert(message).expect("room")
+}
+
+/// Lets a message expire under another envelope than its first.
+fn expire_under(tables: &mut Tables<'_>, envelope: u8, n: u8) {
+    let again = Message {
+        id: id(n),
+        ..message(envelope)
+    };
+    let idx = insert(tables, again);
+    tables.end(idx, MessageState::Expired, now(0));
 }
 
 /// A proof entry for an envelope of this message.
@@ -118,7 +129,7 @@ fn an_ended_message_is_found_where_it_ended() {
     let mut tables = tables(&mut heap);
     tables.remember(proof(9, 9, Some(MessageState::Expired)));
     tables.remember(proof(1, 1, None));
-    tables.remember(proof(2, 1, Some(MessageState::Expired)));
+    expire_under(&mut tables, 2, 1);
     let last = past(tables.find(Reference([2; 8])));
     assert!(last.is_some());
     assert_eq!(past(tables.find_named(Reference([1; 8]))), last);
@@ -127,6 +138,33 @@ fn an_ended_message_is_found_where_it_ended() {
     // One that ended under its first envelope.
     let first = past(tables.find(Reference([9; 8])));
     assert_eq!(past(tables.find_id(id(9))), first);
+}
+
+#[test]
+fn full_tables_know_the_id_of_each_message_that_they_hold() {
+    let mut heap = small();
+    let mut arrays = crate::storage::Leaf::new();
+    for mut tables in [tables(&mut heap), arrays.parts().delivery] {
+        for n in 0..50 {
+            expire_under(&mut tables, 100 + n, n);
+        }
+        let first_kept = 50 - tables.proofs.capacity() as u8;
+        let unsettled = 50..50 + tables.outbox.capacity() as u8;
+        for n in unsettled.clone() {
+            let again = Message {
+                id: id(n),
+                ..message(100 + n)
+            };
+            insert(&mut tables, again);
+        }
+        for n in 0..100 {
+            let has_ended = past(tables.find_id(id(n))).is_some();
+            assert_eq!(has_ended, (first_kept..50).contains(&n), "{n}");
+            let is_live = live(tables.find_id(id(n))).is_some();
+            assert_eq!(is_live, unsettled.contains(&n), "{n}");
+        }
+        assert!(tables.aliases.is_none_or(|aliases| aliases.is_full()));
+    }
 }
 
 #[test]
@@ -327,7 +365,7 @@ fn a_late_proof_tells_the_truth_once() {
         let mut heap = small();
         let mut tables = tables(&mut heap);
         tables.remember(proof(1, 1, None));
-        tables.remember(proof(2, 1, Some(MessageState::Expired)));
+        expire_under(&mut tables, 2, 1);
         let settled = prove(&mut tables, first, first).expect("late");
         assert!(settled.late && !settled.current && !settled.read);
         assert_eq!((settled.id, settled.contact), (id(1), contact(200)));
