@@ -10,7 +10,8 @@ const CAPACITY: usize = 65_536;
 
 #[derive(Debug, Default)]
 pub(crate) struct Confirmed {
-    /// As numbers, which compare without a call.
+    /// As numbers, which compare without a call. Read as little-endian, the ids of a run are neighbours, so a
+    /// search stays in the cache.
     ids: BTreeSet<u128>,
     oldest_first: VecDeque<[u8; 16]>,
 }
@@ -18,17 +19,17 @@ pub(crate) struct Confirmed {
 impl Confirmed {
     /// Adds an id and returns the one it evicts.
     pub(super) fn add(&mut self, id: [u8; 16]) -> Option<[u8; 16]> {
-        if self.ids.insert(u128::from_be_bytes(id)) {
+        if self.ids.insert(u128::from_le_bytes(id)) {
             self.oldest_first.push_back(id);
         }
         let full = self.ids.len() > CAPACITY;
         let oldest = self.oldest_first.pop_front_if(|_| full)?;
-        self.ids.remove(&u128::from_be_bytes(oldest));
+        self.ids.remove(&u128::from_le_bytes(oldest));
         Some(oldest)
     }
 
     pub(super) fn has(&self, id: &[u8; 16]) -> bool {
-        self.ids.contains(&u128::from_be_bytes(*id))
+        self.ids.contains(&u128::from_le_bytes(*id))
     }
 }
 

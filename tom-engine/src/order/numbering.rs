@@ -12,9 +12,9 @@ use super::{FOLLOWS, Number};
 
 /// The recipients whose last number is remembered. Forgetting one delays its next message.
 const CAPACITY: usize = 1_024;
-/// If the last number is not known, the next one skips at least this many, and a random number below `SKIP_SPREAD`.
+/// If the last number is not known, the next one skips at least this many, and a random number of `SKIP_BITS`.
 const SKIP_LEAST: u64 = 1 << 24;
-const SKIP_SPREAD: u64 = 1 << 40;
+const SKIP_BITS: u32 = 40;
 
 #[derive(Debug)]
 pub(crate) struct Numbering {
@@ -37,12 +37,16 @@ impl Numbering {
             Some((_, last)) => last.plus(1),
             // Later ones may have been proven and forgotten, or the store may be an old copy.
             None => {
-                Number::of(unsettled.reference()).plus(SKIP_LEAST + self.rng.below(SKIP_SPREAD))
+                // Unlike `below`, this is reseeded first, so two copies of a machine skip differently. Spec ENT-5.
+                let random = u64::from_le_bytes(self.rng.array()) >> (u64::BITS - SKIP_BITS);
+                Number::of(unsettled.reference()).plus(SKIP_LEAST + random)
             }
         };
-        let mut id = self.rng.array::<16>();
+        let mut id = [0; 16];
         id[..8].copy_from_slice(&number.to_le_bytes());
         id[7] = FOLLOWS;
+        // This half is never sent and tells no messages apart, so it is not worth a call for fresh entropy.
+        id[8..].copy_from_slice(&self.rng.next_u64().to_le_bytes());
         MessageId(id)
     }
 
