@@ -19,10 +19,10 @@ pub struct Options {
     /// The addresses advertised to contacts for direct links. With `None`, the node detects them, and punches
     /// holes through NATs.
     pub advertise: Option<Vec<SocketAddr>>,
-    /// The engine's settings. Records are not stored, so `durable` must be off. Without a policy in `hybrid`, the node
+    /// The core's settings. Records are not stored, so `durable` must be off. Without a policy in `hybrid`, the node
     /// prefers hybrid encryption.
     pub engine: Settings,
-    /// The sizes of the engine's tables.
+    /// The sizes of the core's tables.
     pub limits: Capacities,
     /// The settings of the Noise links.
     pub links: endpoint::Config,
@@ -63,13 +63,13 @@ impl Options {
         Self { advertise, ..self }
     }
 
-    /// Sets the engine's settings, in which `durable` must be off.
+    /// Sets the core's settings, in which `durable` must be off.
     #[must_use]
     pub fn engine(self, engine: Settings) -> Self {
         Self { engine, ..self }
     }
 
-    /// Sets the sizes of the engine's tables.
+    /// Sets the sizes of the core's tables.
     #[must_use]
     pub fn limits(self, limits: Capacities) -> Self {
         Self { limits, ..self }

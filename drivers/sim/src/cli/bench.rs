@@ -16,7 +16,7 @@ pub(super) struct Args {
     /// Also a million nodes: up to 12 GB and a quarter of an hour
     #[arg(long)]
     full: bool,
-    /// Only the table of whole nodes
+    /// Only the table of bare cores
     #[arg(long)]
     whole_nodes: bool,
     /// Measure one row of idle nodes in a separate process, to isolate its memory
@@ -53,7 +53,7 @@ pub(super) fn run(args: &Args) -> anyhow::Result<u8> {
             row.suite, row.what, row.ns
         ));
     }
-    say::line("\n# Whole nodes\n");
+    say::line("\n# Bare cores\n");
     whole_nodes(args.quick)?;
     say::line("\n# Idle nodes\n");
     say::line("| size      |   nodes | bytes a node | resident MB | sim-s/s   |");

@@ -59,14 +59,14 @@ enum What {
     Explain(explain::Args),
     /// Summarise many runs as HTML or Markdown
     Report(report::Args),
-    /// Compare the engine with known results
+    /// Compare the simulator with known results
     Oracles(oracles::Args),
     /// Measure the claims and compare them with published results
     Paper(paper::Args),
     /// Look for the bugs planted in the core
     #[cfg(tom_planted)]
     Planted(planted::Args),
-    /// Measure the engine, the suites and whole nodes
+    /// Measure the scheduler, the suites and bare cores
     Bench(bench::Args),
 }
 

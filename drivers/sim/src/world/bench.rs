@@ -172,7 +172,7 @@ fn timed(setup: &Setup, simulated: Span) -> Result<Timed, Wrong> {
     Err(wrong(nodes, "nothing was measured".to_owned()))
 }
 
-/// Measures whole nodes under all suites.
+/// Measures bare cores under all suites.
 ///
 /// # Errors
 /// A run gave a wrong result.
