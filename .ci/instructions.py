@@ -1,4 +1,4 @@
-"""Runs the engine bench under callgrind and compares the counts. Start it with .ci/instructions."""
+"""Runs the core's bench and whole engines under callgrind and compares the counts. Start it with .ci/instructions."""
 
 import os
 import re
@@ -15,6 +15,7 @@ CACHES = ["--cache-sim=yes", "--I1=32768,8,64", "--D1=32768,8,64", "--LL=262144,
 MISS_TOLERANCE = 0.25
 CRYPTO = re.compile(
     r"\b(sha2|hmac|digest|cipher|aead|universal_hash|chacha20\w*|poly1305|\w+_dalek|subtle|core_arch|tom1|portable)::"
+    r"|(?<!::)\b(ring|graviola)::|\bring_core_|chacha20_poly1305_|poly_hash_"
 )
 # Callgrind counts `rep movsb` and `rep stosb` once per byte, so libc must not use them.
 TUNABLES = ":".join(f"glibc.cpu.x86_rep_{op}_threshold={2**30}" for op in ("movsb", "stosb"))
@@ -39,14 +40,15 @@ def read_profile(profile: Path) -> list[int]:
     return totals
 
 
-def measure(bench: str, folder: Path) -> Counts:
+def measure(bench: str, folder: Path, *options: str) -> Counts:
     folder.mkdir(parents=True, exist_ok=True)
     command = [
         "valgrind",
         "--quiet",
         "--tool=callgrind",
         *CACHES,
-        "--toggle-collect=engine::measure::measured*",
+        *options,
+        "--toggle-collect=*::measure::measured*",
         "--dump-before=*::measure::checkpoint*",
         "--compress-strings=no",
         "--compress-pos=no",
@@ -93,9 +95,9 @@ def compare(counts: Counts) -> list[str]:
 
 
 def main() -> None:
-    bench, folder, *flags = sys.argv[1:]
+    core, engines, folder, *flags = sys.argv[1:]
     compiler = subprocess.check_output(["rustc", "--version"], text=True).strip()
-    counts = measure(bench, Path(folder))
+    counts = measure(core, Path(folder)) | measure(engines, Path(folder), "--instr-atstart=no")
     if "--update" in flags:
         write(counts, compiler)
     errors = compare(counts)

@@ -9,7 +9,7 @@ use tom_core::config::{Name, NetworkSettings};
 use tom_core::identity::PublicKey;
 use tom_core::storage::Heap;
 use tom_core::time::Instant;
-use tom_engine::JoinConfig;
+use tom_engine::{JoinConfig, Setup};
 use tom_host::{Identity, Translator, clock, random, seed};
 use tom_quinn::Transport;
 
@@ -33,7 +33,6 @@ impl Builder {
     /// The identity or the store is unusable or in use, the socket or the radio cannot be opened, or a setting is invalid.
     pub async fn start(mut self) -> Result<Client, Error> {
         self.apply_proxy()?;
-        self.make_room_for_a_server();
         self.complete_settings()?;
         let mut lock = self.step_aside().await?;
         let (identity, file) = self.take_identity()?;
@@ -104,6 +103,17 @@ impl Builder {
         Ok(client)
     }
 
+    /// What the node's engine is built from, without what depends on its sockets and files.
+    #[doc(hidden)]
+    pub fn into_setup(mut self) -> Result<Setup, Error> {
+        self.complete_settings()?;
+        let mut setup = Setup::volatile();
+        setup.settings = self.settings;
+        setup.capacities = self.capacities;
+        setup.config = self.engine_config(JoinConfig::default());
+        Ok(setup)
+    }
+
     /// Opens the store on a blocking thread.
     async fn open_store(
         &self,
@@ -167,6 +177,7 @@ impl Builder {
 
     /// Derives the engine's settings from the builder's.
     fn complete_settings(&mut self) -> Result<(), Error> {
+        self.make_room_for_a_server();
         self.settings.open = open(self)?;
         if self.sources.public && self.settings.open.is_none() {
             return Err(Error::Settings(
