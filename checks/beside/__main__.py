@@ -8,7 +8,7 @@ import statistics
 import subprocess
 import sys
 from collections.abc import Callable, Iterator
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 from . import programs
@@ -75,12 +75,26 @@ def nats() -> Contender:
 def sockets() -> Iterator[Row]:
     contenders = [
         Contender("Prns 0.3.7", lambda it: it.start_three(programs.peer("prns")), 500),
-        Contender("`tom node`", lambda it: it.start_toms(), 2_000),
-        Contender("`tom node --no-store`", lambda it: it.start_toms("--no-store"), 2_000),
+        Contender("`tom node`", lambda it: it.start_toms(programs.tom()), 2_000),
+        Contender("`tom node --no-store`", lambda it: it.start_toms(programs.tom(), "--no-store"), 2_000),
         Contender("`tom-smol`", lambda it: it.start_three(programs.own("tom-smol", "example", "beside")), 2_000),
         Contender(f"Reticulum {programs.RNS}", lambda it: it.start_three(*programs.reticulum()), 60, (1, 16)),
         nats(),
     ]
+    return take_turns(contenders)
+
+
+def versions(others: list[Path]) -> Iterator[Row]:
+    def contender(tom: Path, *flags: str) -> Contender:
+        name = "this checkout" if tom == programs.tom() else tom.name
+        return Contender(name, lambda it: it.start_toms(tom.resolve(), *flags), 2_000)
+
+    for remark, flags in (("with a store", []), ("without", ["--no-store"])):
+        for row in take_turns([contender(tom, *flags) for tom in [*others, programs.tom()]]):
+            yield replace(row, what=f"{row.what}, {remark}")
+
+
+def take_turns(contenders: list[Contender]) -> Iterator[Row]:
     try:
         for window in (None, *WINDOWS * (ROUNDS + 1)):
             for contender in contenders:
@@ -139,7 +153,7 @@ def transfer_row(what: str, who: str, amount: int, turns: list[Outcome]) -> Row:
 def files() -> Iterator[Row]:
     contenders = {
         f"`sendme` {programs.SENDME}": programs.sendme(),
-        "`tom send --file`": programs.own("tom", "bin", "tom"),
+        "`tom send --file`": programs.tom(),
         f"magic-wormhole {programs.WORMHOLE}": programs.wormhole(),
     }
     what = f"MB of a file of {MEGABYTES:,} MB, on a direct link"
@@ -148,7 +162,7 @@ def files() -> Iterator[Row]:
 
 
 def folders() -> Iterator[Row]:
-    results = iter(transfers("folders", programs.rsync(), programs.own("tom", "bin", "tom")))
+    results = iter(transfers("folders", programs.rsync(), programs.tom()))
     for count in FILE_COUNTS:
         what = f"files of a folder of {count:,}, {SMALL_FILE_BYTES} B each"
         for name in ("`rsync -r` and one sync", "`tom send --file`"):
@@ -158,11 +172,18 @@ def folders() -> Iterator[Row]:
 def main() -> bool:
     parts = {part.__name__: part for part in (sockets, core, stores, files, folders)}
     parser = argparse.ArgumentParser("python3 -m checks.beside", description=__doc__)
-    parser.add_argument("--only", choices=parts, help="measure one part (default: sockets and core)")
-    only = parser.parse_args().only
+    choice = parser.add_mutually_exclusive_group()
+    choice.add_argument("--only", choices=parts, help="measure one part (default: sockets and core)")
+    choice.add_argument("--against", nargs="+", type=Path, metavar="TOM", help="compare with these binaries of `tom`")
+    options = parser.parse_args()
     shutil.rmtree(HOMES, ignore_errors=True)
     HOMES.mkdir(parents=True)
-    rows = [row for part in ([parts[only]] if only else [sockets, core]) for row in part()]
+    if options.against:
+        rows = list(versions(options.against))
+    elif options.only:
+        rows = list(parts[options.only]())
+    else:
+        rows = [*sockets(), *core()]
     print("| what | who | results | per CPU-second | times the first | |\n|---|---|---|---:|---:|---|")
     firsts: dict[str, Row] = {}
     for row in rows:

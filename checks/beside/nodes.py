@@ -10,6 +10,7 @@ import os
 import re
 import select
 import subprocess
+import tempfile
 import time
 from collections.abc import Sequence
 from dataclasses import dataclass
@@ -80,11 +81,12 @@ class Network:
     def start_three(self, *command: str | Path) -> None:
         self.start_ends(command, self.start(*command, "relay").hear())
 
-    def start_toms(self, *flags: str) -> None:
+    def start_toms(self, tom: Path, *flags: str) -> None:
         """Three nodes of the open network. The ends advertise no address, which keeps their messages on the relay."""
-        tom, client = programs.own("tom", "bin", "tom"), programs.peer("local_api")
+        client = programs.peer("local_api")
         local = ["--listen", "127.0.0.1:0", "--no-lan", "--no-port-mapping", *flags]
-        folders = [HOMES / f"{name}{len(flags)}" for name in "rab"]
+        home = Path(tempfile.mkdtemp(dir=HOMES))
+        folders = [home / name for name in "rab"]
         relay = json.loads(self.start(tom, "--json", "--data", folders[0], "node", *local).hear())["ready"]
         joins = ["--seed", relay["peer"], "--advertise", "none"]
         ends = [self.start(tom, "--json", "--data", folder, "node", *local, *joins) for folder in folders[1:]]

@@ -34,6 +34,10 @@ def bench(package: str, name: str, *arguments: str, features: str = "", root: Pa
     return output(*cargo, "--target-dir", target, "--", *arguments, cwd=root)
 
 
+def tom() -> Path:
+    return own("tom", "bin", "tom")
+
+
 @cache
 def peer(name: str) -> Path:
     output("cargo", "build", "--release", "--quiet", "--locked", "--target-dir", OWN / "peers", cwd=HERE / "peers")
