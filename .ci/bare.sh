@@ -37,11 +37,18 @@ bare_cargo() {
     /usr/bin/cargo "$command" -Zbuild-std="${BARE_STD:-core}" --target "$target" "$@"
 }
 
+APT_LOCK=/run/lock/tom-apt.lock
+
 install_packages() {
   local sudo=""
   if [ "$(id -u)" != 0 ]; then sudo=sudo; fi
+  # A job of the gate cannot read the terminal, so a question for the password would stop it in silence.
+  if [ -n "$sudo" ] && [ -n "${TOM_RUN:-}" ] && ! sudo --non-interactive true; then
+    echo "error: install $*, or run 'sudo -v' first" >&2
+    return 1
+  fi
   # Steps that run side by side take turns.
-  DEBIAN_FRONTEND=noninteractive $sudo flock /run/lock/tom-apt.lock \
+  DEBIAN_FRONTEND=noninteractive $sudo flock "$APT_LOCK" \
     sh -c 'apt-get update -qq; apt-get install -y -qq --no-install-recommends "$@"' - "$@" >/dev/null
 }
 
@@ -49,7 +56,11 @@ install_packages() {
 need_packages() {
   local command=$1
   shift
-  if command -v "$command" >/dev/null; then return; fi
+  if command -v "$command" >/dev/null; then
+    # Another step may still be installing it.
+    if [ -r "$APT_LOCK" ]; then flock --shared "$APT_LOCK" true; fi
+    return
+  fi
   install_packages "$@"
   command -v "$command" >/dev/null || { echo "error: $command is missing after installing $*" >&2; return 1; }
 }

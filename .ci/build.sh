@@ -1,10 +1,10 @@
 # Sourced by the gate and the packaging scripts: which compiler, where it builds, and the releases.
 
 TARGET=$(realpath -m "${CARGO_TARGET_DIR:-target}")
-# Clippy and rustdoc share this folder. They need no machine code, and there they do not lock out other builds.
+# Checks that run beside other builds use this folder, where they do not lock those out.
 CHECK=$TARGET/check
-# The commits of releases 0.1, 0.2 and 0.3.
-RELEASES=(98f6eca 4d8f416b 10b29516)
+# The commits of releases 0.1 to 0.4.
+RELEASES=(98f6eca 4d8f416b 10b29516 a5567549)
 FIRST_RELEASE=${RELEASES[0]}
 # Lints, sizes and instruction counts depend on the compiler. A rust-toolchain.toml would make every user download this one.
 RUST=${TOM_RUST:-1.95.0}
@@ -30,4 +30,8 @@ need_releases() {
 # build --bin NAME...: reuses what `cargo test --workspace` has built.
 # With `-p`, cargo would pick other features and compile many dependencies again.
 # The example makes cargo include the features of the dev-dependencies.
-build() { cargo build --quiet --workspace --example two_nodes "$@"; }
+build() {
+  # After the step `build`, cargo would take a second to find nothing to do.
+  if [ -e "${TOM_RUN:-/nonexistent}/built" ]; then return; fi
+  cargo build --quiet --workspace --example two_nodes "$@"
+}

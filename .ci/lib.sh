@@ -27,17 +27,19 @@ need_nat_lab() {
 # once COMMAND: runs it once in a run of the gate. A second caller waits for the first.
 once() (
   if [ -z "${TOM_RUN:-}" ]; then "$1"; return; fi
-  exec 9>"$TOM_RUN/$1.lock"
+  mark=$TOM_RUN/${1##*/}
+  exec 9>"$mark.lock"
   flock 9
-  if [ -e "$TOM_RUN/$1.done" ]; then return; fi
+  if [ -e "$mark.done" ]; then return; fi
   "$1"
-  touch "$TOM_RUN/$1.done"
+  touch "$mark.done"
 )
 
-# Makes $TARGET/c/libtom and its archive.
+# Makes $TARGET/c/libtom and its archive. Only with TOM_C_PROFILE is it optimised, which takes minutes.
 package_c() {
   need_cargo_c
-  CARGO_TARGET_DIR=$TARGET bindings/c/package >/dev/null
+  CARGO_TARGET_DIR=$TARGET TOM_C_PROFILE=${TOM_C_PROFILE:-dev} bindings/c/package --quiet \
+    --config=profile.dev.package.tom-{core,engine,embed}.opt-level=0 >/dev/null
 }
 
 package_javascript() { bindings/js/build; }

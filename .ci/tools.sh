@@ -5,6 +5,13 @@ TOOLS=${TOM_TOOLS:-${XDG_CACHE_HOME:-${HOME:-/tmp}/.cache}/tom-tools}
 
 has_version() { [[ $("$1" --version 2>/dev/null) == *"$2" ]]; }
 
+# in_turn PATH: waits until no other step installs into this path. Call it in a subshell, whose end releases the lock.
+in_turn() {
+  mkdir -p "$(dirname "$1")"
+  exec 8>"$1.lock"
+  if command -v flock >/dev/null; then flock 8; fi
+}
+
 # need_crate NAME VERSION [FLAGS...]: puts the program on the PATH, compiled by `cargo install FLAGS`.
 need_crate() {
   local name=$1 version=$2 root=$TOOLS/$1-$2
@@ -19,13 +26,14 @@ need_crate() {
 }
 
 # fetch_conda PACKAGE VERSION [PROGRAM]: installs conda-forge's build into $TOOLS/PACKAGE-VERSION. Returns 1 if it cannot.
-fetch_conda() {
+fetch_conda() (
   local root=$TOOLS/$1-$2
+  in_turn "$root"
   [ -x "$root/bin/${3:-$1}" ] || {
     command -v micromamba >/dev/null &&
       timeout 600 micromamba create --quiet --yes --prefix "$root" --channel conda-forge "$1=$2" >&2
   }
-}
+)
 
 # need_prebuilt NAME VERSION [FLAGS...]: as need_crate, but takes conda-forge's build if micromamba is installed.
 need_prebuilt() {
@@ -50,14 +58,15 @@ need_cargo_c() {
 need_verifpal() { OPT_LEVEL=1 need_crate verifpal 1.6.7 --ignore-rust-version; }
 
 # need_venv FOLDER PIP_ARGUMENT...: a Python environment that has these packages.
-need_venv() {
+need_venv() (
   local root=$1
   shift
+  in_turn "$root"
   if ! "$root/bin/python" -m pip --version >/dev/null 2>&1; then
     "${PYTHON:-python3}" -m venv --clear "$root" || fail 'no virtual environment can be made; on Debian: apt install python3-venv'
   fi
   "$root/bin/pip" install --quiet --disable-pip-version-check "$@"
-}
+)
 
 # need_pypi NAME VERSION: puts a program from PyPI on the PATH.
 need_pypi() {
@@ -74,10 +83,11 @@ need_pypi() {
 unpack_packages() {
   local root=$TOOLS/$1
   PATH=$PATH:/usr/sbin:$root/usr/sbin:$root/usr/bin
-  if command -v "$1" >/dev/null; then return; fi
-  shift
-  mkdir -p "$root"
   (
+    in_turn "$root"
+    if command -v "$1" >/dev/null; then exit; fi
+    shift
+    mkdir -p "$root"
     cd "$root"
     apt-get download -qq "$@" || { apt-get update -qq && apt-get download -qq "$@"; }
     for package in *.deb; do dpkg-deb --extract "$package" .; done
@@ -96,6 +106,18 @@ need_node() {
   fi
   PATH=$root/bin:$PATH
   has_node "$1"
+}
+
+# Puts Node.js and the tools of bindings/js/package-lock.json on the PATH.
+need_npm_tools() {
+  need_node 20.19 || fail "this needs Node.js 20.19 or newer, with npm"
+  (
+    in_turn "$TARGET/node_modules"
+    if [ bindings/js/node_modules/.package-lock.json -nt bindings/js/package-lock.json ]; then exit; fi
+    echo 'installing the tools of package-lock.json from npm, into bindings/js/node_modules' >&2
+    npm --prefix bindings/js ci --ignore-scripts --no-audit --no-fund --loglevel error
+  )
+  PATH=$PWD/bindings/js/node_modules/.bin:$PATH
 }
 
 # Puts cargo-zigbuild on the PATH, with the Zig that it links with.
@@ -121,10 +143,12 @@ need_llvm() {
 
 # need_release COMMIT: makes $TOOLS/tom-COMMIT, the command of that release, from the git history. Needs build.sh and bare.sh.
 # That takes minutes, so a packed binary in ../shared/compat is used if there is one.
-need_release() {
+need_release() (
   local tom=$TOOLS/tom-$1 packed=../shared/compat/tom-$1.zst sources=$TARGET/releases/$1
   if [ -x "$tom" ]; then return; fi
-  mkdir -p "$TOOLS"
+  # All releases are compiled in one folder.
+  in_turn "$TOOLS/tom"
+  if [ -x "$tom" ]; then return; fi
   if [ -f "$packed" ]; then
     need_packages zstd zstd
     zstd -dqf "$packed" -o "$tom.part"
@@ -139,4 +163,4 @@ need_release() {
   fi
   chmod +x "$tom.part"
   mv "$tom.part" "$tom"
-}
+)

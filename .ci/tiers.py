@@ -1,0 +1,161 @@
+"""The tiers of the gate, and its command line. Start it with .ci/run."""
+
+import argparse
+import math
+import os
+import random
+import subprocess
+import sys
+import tempfile
+import textwrap
+from collections.abc import Iterable
+from dataclasses import replace
+from pathlib import Path
+
+from schedule import Job, Queue, Result, Schedule, exit_on_signals
+
+DURATIONS = Path(".ci/durations.txt")
+QUICK = "format spec sizes rooms schedule python added"
+CASE_FOLDERS = (".", "everyday", "guards", "proxy")
+WEB_SMOKE = ("node", "sdk", "demo", "history", "phone", "packages")
+# The checks of earlier releases that use a package, and the step that builds it.
+PACKAGE_BUILDS = {"c": "c_build", "javascript": "javascript_build", "browser": "javascript_build"}
+
+
+def jobs(steps: str, queue: Queue = Queue.MAIN, after: str = "") -> list[Job]:
+    return [Job(step, queue, tuple(after.split())) for step in steps.split()]
+
+
+def waiting(name: str, after: str = "") -> Job:
+    """The tests start many nodes too, so the queue opens once they have ended."""
+    return Job(name, Queue.WAITING, ("tools", "build", "tests", *after.split()))
+
+
+def compat_checks() -> list[list[str]]:
+    """Each is a release and the name of a check."""
+    listed = subprocess.check_output(["checks/compat/run", "--list"], text=True)
+    return [line.split() for line in listed.splitlines()]
+
+
+def longest_first(unsorted: Iterable[Job]) -> list[Job]:
+    """A job that was never recorded may be long, so it comes first."""
+    rows = (line.split(maxsplit=1) for line in DURATIONS.read_text().splitlines() if not line.startswith("#"))
+    seconds = {name: float(duration) for duration, name in rows}
+    return sorted(unsorted, key=lambda job: -seconds.get(job.name, math.inf))
+
+
+def record_durations(results: Iterable[Result]) -> None:
+    rows = sorted((it.job.name, it.seconds) for it in results if it.job.queue == Queue.WAITING)
+    heading = "# Seconds of the jobs that mostly wait. They only decide the order. Written by `.ci/run --record`.\n"
+    DURATIONS.write_text(heading + "".join(f"{seconds:4.0f} {name}\n" for name, seconds in rows))
+
+
+def waiting_jobs() -> list[Job]:
+    found = [waiting(step) for step in ("examples", "demo", "api", "wheel", "nat_smoke")]
+    found.append(waiting("matrix", "javascript_build"))
+    found.append(waiting("footprint", "firmware_builds"))
+    found += [waiting(f"web_smoke {name}", "javascript_build") for name in WEB_SMOKE]
+    for release, check in compat_checks():
+        if check != "features":
+            found.append(waiting(f"compat {release} {check}", PACKAGE_BUILDS.get(check, "")))
+    for folder in CASE_FOLDERS:
+        cases = sorted(Path("checks/cases", folder).glob("[0-9]*.sh"))
+        if not cases:
+            sys.exit(f"error: checks/cases/{folder} has no cases")
+        found += [waiting(f"cases {case}") for case in cases]
+    return longest_first(found)
+
+
+def check_tier() -> list[Job]:
+    return jobs(f"{QUICK} lints bare default_tests")
+
+
+def merge_tier() -> list[Job]:
+    return [
+        *jobs("tools deny book", Queue.WAITING),
+        *jobs(f"{QUICK} paths lints docs build tests conformance"),
+        *jobs("c", after="c_build"),
+        *jobs("javascript", after="javascript_build"),
+        *waiting_jobs(),
+        # First those that other jobs wait for.
+        *jobs("javascript_build c_build firmware_builds bare spin", Queue.BACKGROUND, after="tools"),
+        *jobs("sim_smoke", Queue.BACKGROUND, after="build"),
+    ]
+
+
+def release_tier() -> list[Job]:
+    first = "workflows advisories tests manual radio natlab mcp groups files firmware fuzz instructions benches mutants"
+    background = "sim engines large soak mixed coverage semver features all_bare boards system_builds router_builds"
+    background += " verifpal constant_time"
+    return [
+        *jobs(f"{first} cluster readme crates dist"),
+        *jobs(background, Queue.BACKGROUND),
+        # These need what was built in the background, or an idle machine.
+        *jobs("systems routers data_sets ignored timed web throughput load", after=background),
+    ]
+
+
+def named_jobs(steps: list[str], known: list[Job]) -> list[Job]:
+    """The steps run in turn. The jobs of one step keep their queue."""
+    chosen = []
+    for at, step in enumerate(steps):
+        of_step = list({job.name: job for job in known if job.step == step}.values())
+        for job in of_step:
+            queue = job.queue if len(of_step) > 1 else Queue.MAIN
+            chosen.append(replace(job, queue=queue, after=tuple(steps[:at])))
+    return chosen
+
+
+def make_parser(tiers: dict[str, list[Job]]) -> argparse.ArgumentParser:
+    lists = [f"{name}: {' '.join(dict.fromkeys(job.step for job in tier))}" for name, tier in tiers.items()]
+    parser = argparse.ArgumentParser(
+        ".ci/run",
+        description="Run `check` while you work, `merge` before a merge, and `release` before a release.",
+        epilog="\n\n".join(textwrap.fill(steps, 120) for steps in lists),
+        formatter_class=argparse.RawDescriptionHelpFormatter,
+    )
+    parser.add_argument("words", nargs="*", default=["merge"], metavar="WORD", help="a tier, or steps (default: merge)")
+    parser.add_argument("--keep-going", action="store_true", help="run the remaining steps after a failure")
+    parser.add_argument("--record", action="store_true", help=f"rewrite {DURATIONS}")
+    return parser
+
+
+def main() -> bool:
+    tiers = {"check": check_tier(), "merge": merge_tier(), "release": release_tier()}
+    parser = make_parser(tiers)
+    options = parser.parse_args()
+    tier = " ".join(options.words)
+    if tier in tiers:
+        chosen = tiers[tier]
+    else:
+        known = [job for tier_jobs in tiers.values() for job in tier_jobs]
+        for word in set(options.words) - {job.step for job in known}:
+            parser.error(f"{word} is no step")
+        chosen = named_jobs(list(dict.fromkeys(options.words)), known)
+    if options.record and tier != "merge":
+        parser.error("--record needs the whole tier `merge`")
+
+    seed = os.environ.get("TOM_SEED") or str(random.randrange(2**30) if tier == "release" else 1)
+    os.environ.update(TOM_SEED=seed, PROPTEST_RNG_SEED=seed)
+    # A test that cannot run says so. With this it also fails, except while somebody works without root.
+    if tier != "check":
+        os.environ["TOM_GATE"] = "1"
+    if options.keep_going:
+        os.environ["TOM_KEEP_GOING"] = "1"
+
+    exit_on_signals()
+    schedule = Schedule([".ci/step"], chosen)
+    with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as shared:
+        os.environ["TOM_RUN"] = shared
+        try:
+            passed = schedule.run(options.keep_going)
+        finally:
+            print(f"\n==> summary, with TOM_SEED={seed}")
+            schedule.print_summary()
+    if options.record:
+        record_durations(schedule.results)
+    return passed
+
+
+if __name__ == "__main__":
+    sys.exit(0 if main() else 1)
