@@ -18,9 +18,9 @@ from contextlib import ExitStack
 from pathlib import Path
 from typing import Any
 
-MAX_SIZE = 2_500_000
-# MIPS misses that goal: the compiler has no compact instructions for it. This only keeps it from growing.
-MAX_MIPS_SIZE = 3_500_000
+MAX_SIZE = 2_431_000
+# The compiler has no compact instructions for MIPS.
+MAX_MIPS_SIZE = 3_178_000
 MAX_RESIDENT = 8_000_000
 KEPT = 512
 SENDERS = 16
