@@ -38,7 +38,7 @@ once() (
 # Makes $TARGET/c/libtom and its archive. Only with TOM_C_PROFILE is it optimised, which takes minutes.
 package_c() {
   need_cargo_c
-  CARGO_TARGET_DIR=$TARGET TOM_C_PROFILE=${TOM_C_PROFILE:-dev} bindings/c/package --quiet \
+  CARGO_TARGET_DIR=$TARGET TOM_C_PROFILE=${TOM_C_PROFILE:-dev} bindings/c/package \
     --config=profile.dev.package.tom-{core,engine,embed}.opt-level=0 >/dev/null
 }
 

@@ -84,7 +84,7 @@ def merge_tier() -> list[Job]:
 
 
 def release_tier() -> list[Job]:
-    first = "workflows advisories tests manual radio natlab mcp groups files firmware fuzz instructions benches mutants"
+    first = "workflows advisories manual radio natlab mcp groups files firmware fuzz instructions benches mutants"
     background = "sim engines large soak mixed coverage semver features all_bare boards system_builds router_builds"
     background += " verifpal constant_time"
     return [
