@@ -1,11 +1,20 @@
-//! X25519 and ChaCha20-Poly1305 for any processor.
+//! X25519, ChaCha20-Poly1305 and SHA-256 for any processor.
 
 use chacha20poly1305::aead::AeadInOut;
 use chacha20poly1305::{ChaCha20Poly1305, KeyInit};
 use curve25519_dalek::constants::X25519_BASEPOINT;
 use curve25519_dalek::montgomery::MontgomeryPoint;
+use sha2::{Digest, Sha256};
 
 use super::{BadTag, TAG_LEN};
+
+pub(crate) fn sha256(parts: &[&[u8]]) -> [u8; 32] {
+    let mut hash = Sha256::new();
+    for part in parts {
+        hash.update(part);
+    }
+    hash.finalize().into()
+}
 
 /// Noise's nonce for ChaCha20-Poly1305: four zero bytes, then `n` little endian.
 pub(super) fn nonce(n: u64) -> [u8; 12] {

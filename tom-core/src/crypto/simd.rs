@@ -1,7 +1,8 @@
-//! X25519 and ChaCha20-Poly1305 with the instructions that this processor has. The results are those of `portable`.
+//! X25519, ChaCha20-Poly1305 and SHA-256 with the instructions that this processor has. The results are those of `portable`.
 
 use graviola::key_agreement::x25519::{PublicKey, StaticPrivateKey};
 use ring::aead::{Aad, CHACHA20_POLY1305, LessSafeKey, Nonce, Tag, UnboundKey};
+use ring::digest::{Context, SHA256};
 
 use super::{BadTag, TAG_LEN, portable};
 
@@ -19,6 +20,33 @@ fn has_graviola() -> bool {
 fn has_graviola() -> bool {
     use std::arch::is_aarch64_feature_detected as has;
     has!("neon") && has!("aes") && has!("pmull") && has!("sha2")
+}
+
+#[cfg(target_arch = "x86_64")]
+fn has_sha_instructions() -> bool {
+    std::arch::is_x86_feature_detected!("sha")
+}
+
+#[cfg(target_arch = "aarch64")]
+fn has_sha_instructions() -> bool {
+    std::arch::is_aarch64_feature_detected!("sha2")
+}
+
+/// The portable code uses SHA instructions too. Without them, only `ring` has assembly.
+pub(crate) fn sha256(parts: &[&[u8]]) -> [u8; 32] {
+    if has_sha_instructions() {
+        return portable::sha256(parts);
+    }
+    ring_sha256(parts)
+}
+
+fn ring_sha256(parts: &[&[u8]]) -> [u8; 32] {
+    let mut hash = Context::new(&SHA256);
+    for part in parts {
+        hash.update(part);
+    }
+    let digest = hash.finish().as_ref().try_into();
+    digest.unwrap_or_else(|_| portable::sha256(parts))
 }
 
 pub(super) fn x25519(secret: &[u8; 32], public: &[u8; 32]) -> [u8; 32] {
@@ -81,6 +109,11 @@ mod tests {
 
     proptest! {
         #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), failure_persistence: None, ..ProptestConfig::default() })]
+
+        #[test]
+        fn it_hashes_as_the_portable_code_does(first: Vec<u8>, second: Vec<u8>) {
+            prop_assert_eq!(ring_sha256(&[&first, &second]), portable::sha256(&[&first, &second]));
+        }
 
         #[test]
         fn it_seals_as_the_portable_code_does_and_leaves_a_forgery_unchanged(

@@ -1,9 +1,9 @@
 //! Suite 1: X25519, ChaCha20-Poly1305, SHA-256, HMAC-SHA256. Spec: conventions, "Functions".
 
 use hmac::{Hmac, KeyInit, Mac};
-use sha2::{Digest, Sha256};
+use sha2::Sha256;
 
-use super::{BadTag, Suite, TAG_LEN, backend, sealed};
+use super::{BadTag, Suite, TAG_LEN, backend, portable, sealed};
 
 /// The suite of protocol version 1.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -35,11 +35,7 @@ impl Suite for Tom1 {
     }
 
     fn sha256(parts: &[&[u8]]) -> [u8; 32] {
-        let mut hash = Sha256::new();
-        for part in parts {
-            hash.update(part);
-        }
-        hash.finalize().into()
+        portable::sha256(parts)
     }
 
     fn hmac(key: &[u8; 32], parts: &[&[u8]]) -> [u8; 32] {

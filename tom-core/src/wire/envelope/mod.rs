@@ -16,8 +16,6 @@ pub use emit::{
 };
 pub use head::Head;
 
-use sha2::{Digest, Sha256};
-
 use super::flags::{Flags, Kind};
 use super::ids::{Commit, MessageId, Reference, Secret, Sid};
 
@@ -83,12 +81,7 @@ pub fn message_id(envelope: &[u8]) -> Option<MessageId> {
     }
     let (before, from_path) = envelope.split_at_checked(PATH_AT)?;
     let (_, after) = from_path.split_first()?;
-    let digest: [u8; 32] = Sha256::new()
-        .chain_update(b"tom-id")
-        .chain_update(before)
-        .chain_update(after)
-        .finalize()
-        .into();
+    let digest = crate::crypto::bulk_sha256(&[b"tom-id", before, after]);
     digest.first_chunk().copied().map(MessageId)
 }
 
