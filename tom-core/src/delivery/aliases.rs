@@ -6,7 +6,7 @@
 
 use super::{Found, Message, Proof, Tables};
 #[cfg(feature = "heap")]
-use crate::bounded::Table;
+use crate::bounded::HeapTable;
 use crate::wire::{MessageId, Reference};
 
 #[cfg(feature = "heap")]
@@ -21,9 +21,9 @@ pub(crate) struct Alias {
 #[cfg(feature = "heap")]
 keyed! { Alias, |alias| -> [u8; 8] { alias.name.0 } }
 
-/// `None` in a storage of arrays, whose few entries are searched instead.
+/// `None` in a small storage or one of arrays, whose few entries are searched instead.
 #[cfg(feature = "heap")]
-pub(crate) type Aliases<'a> = Option<Table<'a, Alias>>;
+pub(crate) type Aliases = Option<alloc::boxed::Box<HeapTable<Alias>>>;
 
 impl Message {
     fn has_name(&self, name: Reference) -> bool {

@@ -63,7 +63,7 @@ pub(crate) struct Tables<'a> {
     pub(crate) timers: Timers<'a>,
     pub(crate) proofs: Table<'a, Proof>,
     #[cfg(feature = "heap")]
-    pub(crate) aliases: Aliases<'a>,
+    pub(crate) aliases: Option<Table<'a, Alias>>,
     pub(crate) inbox: Table<'a, InboxEntry>,
     pub(crate) decrypted: Table<'a, DecryptedEntry>,
     pub(crate) delivered: Table<'a, DeliveredEntry>,

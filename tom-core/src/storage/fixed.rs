@@ -55,7 +55,7 @@ pub struct Fixed<
     #[cfg(feature = "heap")]
     live_windows: (),
     #[cfg(feature = "heap")]
-    aliases: (),
+    aliases: delivery::Aliases,
 }
 
 /// The tables of a device that sends and receives, but never forwards.
@@ -144,7 +144,7 @@ macro_rules! implement {
                     #[cfg(feature = "heap")]
                     live_windows: (),
                     #[cfg(feature = "heap")]
-                    aliases: (),
+                    aliases: None,
                 }
             }
         }

@@ -3,7 +3,7 @@
 use alloc::boxed::Box;
 
 use super::{Capacities, Parts, States, Storage, TableUsage, sealed, table_seed};
-use crate::bounded::{Grown, HeapPool, HeapSlab, HeapTable, HeapTimers, Lent, Seed2};
+use crate::bounded::{Grown, HeapPool, HeapSlab, HeapTable, HeapTimers, Lent};
 use crate::delivery::{Alias, Aliases, DecryptedEntry, DeliveredEntry, InboxEntry, Message, Proof};
 use crate::egress::{Egress, Job, Link};
 use crate::entropy::{Drbg, Seed};
@@ -37,7 +37,7 @@ pub struct Heap {
     outbox: HeapTable<Message>,
     outbox_timers: HeapTimers,
     proofs: HeapTable<Proof>,
-    aliases: HeapTable<Alias>,
+    aliases: Aliases,
     inbox: HeapTable<InboxEntry>,
     decrypted: HeapTable<DecryptedEntry>,
     delivered: HeapTable<DeliveredEntry>,
@@ -89,7 +89,7 @@ impl Heap {
             outbox: HeapTable::new(limits.outbox),
             outbox_timers: HeapTimers::new(limits.outbox),
             proofs: HeapTable::new(limits.proofs),
-            aliases: HeapTable::new(limits.outbox.saturating_add(limits.proofs)),
+            aliases: aliases(&limits, HeapTable::new),
             inbox: HeapTable::new(limits.inbox),
             decrypted: HeapTable::new(limits.opened),
             delivered: HeapTable::new(limits.delivered),
@@ -129,7 +129,7 @@ impl Heap {
             outbox: HeapTable::lazy(limits.outbox),
             outbox_timers: HeapTimers::lazy(limits.outbox),
             proofs: HeapTable::lazy(limits.proofs),
-            aliases: HeapTable::lazy(limits.outbox.saturating_add(limits.proofs)),
+            aliases: aliases(&limits, HeapTable::lazy),
             inbox: HeapTable::lazy(limits.inbox),
             decrypted: HeapTable::lazy(limits.opened),
             delivered: HeapTable::lazy(limits.delivered),
@@ -157,15 +157,12 @@ fn lend_open(open: &mut Joined) -> Network<'_> {
 #[cfg(not(feature = "open"))]
 use super::no_network as lend_open;
 
-impl super::AliasStorage for HeapTable<Alias> {
-    #[inline]
-    fn lend(&mut self) -> Aliases<'_> {
-        Some(self.view())
-    }
+/// Up to so many messages and proof entries are searched instead, which keeps a small node small.
+const MAX_WITHOUT_ALIASES: u32 = 32;
 
-    fn seed(&mut self, seed: Seed2) {
-        self.set_seed(seed);
-    }
+fn aliases(limits: &Capacities, make: fn(u32) -> HeapTable<Alias>) -> Aliases {
+    let capacity = limits.outbox.saturating_add(limits.proofs);
+    (capacity > MAX_WITHOUT_ALIASES).then(|| Box::new(make(capacity)))
 }
 
 impl sealed::Sealed for Heap {}
@@ -199,7 +196,9 @@ impl Storage for Heap {
         self.outbox.give_back();
         self.outbox_timers.give_back();
         self.proofs.give_back();
-        self.aliases.give_back();
+        if let Some(aliases) = &mut self.aliases {
+            aliases.give_back();
+        }
         self.inbox.give_back();
         self.decrypted.give_back();
         self.delivered.give_back();

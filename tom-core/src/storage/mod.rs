@@ -4,7 +4,7 @@
 //! capacities from [`Capacities`]. Both lend the same type-erased views, so the protocol is compiled once.
 
 /// The methods that both kinds of storage share. They differ only in who owns the slots, and in how
-/// they lend the scratch buffer, the open network, the aliases and the windows of live messages.
+/// they lend the scratch buffer, the open network and the windows of live messages.
 macro_rules! storage_methods {
     ($lend_scratch:path, $lend_open:path, $lend_live_windows:path) => {
         // Inlined, the views are built in place instead of copied, and unused ones cost nothing.
@@ -22,7 +22,7 @@ macro_rules! storage_methods {
                     timers: self.outbox_timers.view(),
                     proofs: self.proofs.view(),
                     #[cfg(feature = "heap")]
-                    aliases: super::AliasStorage::lend(&mut self.aliases),
+                    aliases: self.aliases.as_mut().map(|aliases| aliases.view()),
                     inbox: self.inbox.view(),
                     decrypted: self.decrypted.view(),
                     delivered: self.delivered.view(),
@@ -71,7 +71,9 @@ macro_rules! storage_methods {
             self.routes.set_seed(next());
             self.asks.set_seed(next());
             #[cfg(feature = "heap")]
-            super::AliasStorage::seed(&mut self.aliases, next());
+            if let Some(aliases) = &mut self.aliases {
+                aliases.set_seed(next());
+            }
         }
 
         fn table_usage(&self) -> [TableUsage; 15] {
@@ -146,22 +148,6 @@ fn no_network(_: &mut ()) -> crate::open::Network<'_> {
 #[cfg(feature = "heap")]
 fn no_live_windows(_: &mut ()) -> crate::bounded::Lent<'_, crate::flow::LiveWindow> {
     crate::bounded::Lent::whole(&mut [])
-}
-
-/// Where a storage keeps the aliases of messages. `()` keeps none.
-#[cfg(feature = "heap")]
-trait AliasStorage {
-    fn lend(&mut self) -> delivery::Aliases<'_>;
-    fn seed(&mut self, seed: Seed2);
-}
-
-#[cfg(feature = "heap")]
-impl AliasStorage for () {
-    fn lend(&mut self) -> delivery::Aliases<'_> {
-        None
-    }
-
-    fn seed(&mut self, _: Seed2) {}
 }
 
 /// The views of one node's tables, lent for one input.

@@ -2,7 +2,7 @@ use super::*;
 use crate::crypto::Key;
 use crate::delivery::testing::{contact, id, link, message, now, secret, small};
 use crate::delivery::{NotProven, Settled};
-use crate::storage::{Heap, Storage};
+use crate::storage::{Capacities, Heap, Leaf, Storage};
 use crate::wire::Handle;
 
 const DAY: u64 = 86_400;
@@ -142,8 +142,8 @@ fn an_ended_message_is_found_where_it_ended() {
 
 #[test]
 fn full_tables_know_the_id_of_each_message_that_they_hold() {
-    let mut heap = small();
-    let mut arrays = crate::storage::Leaf::new();
+    let mut heap = Heap::with_capacities(Capacities::minimum().outbox(16).proofs(32));
+    let mut arrays = Leaf::new();
     for mut tables in [tables(&mut heap), arrays.parts().delivery] {
         for n in 0..50 {
             expire_under(&mut tables, 100 + n, n);
@@ -157,14 +157,14 @@ fn full_tables_know_the_id_of_each_message_that_they_hold() {
             };
             insert(&mut tables, again);
         }
-        for n in 0..100 {
+        for n in 0..=u8::MAX {
             let has_ended = past(tables.find_id(id(n))).is_some();
             assert_eq!(has_ended, (first_kept..50).contains(&n), "{n}");
             let is_live = live(tables.find_id(id(n))).is_some();
             assert_eq!(is_live, unsettled.contains(&n), "{n}");
         }
-        assert!(tables.aliases.is_none_or(|aliases| aliases.is_full()));
     }
+    assert!(tables(&mut heap).aliases.expect("a table").is_full());
 }
 
 #[test]
