@@ -66,7 +66,7 @@ impl Scratch {
     #[inline]
     fn lend(&mut self) -> Lent<'_, u8> {
         if self.lazy {
-            self.bytes.give_back(|_| false);
+            self.bytes = Grown::lazy(self.bytes.limit());
         }
         self.bytes.lend()
     }
