@@ -73,9 +73,12 @@ def check_tier() -> list[Job]:
 def merge_tier() -> list[Job]:
     return [
         *jobs("tools deny book", Queue.WAITING),
-        *jobs(f"{QUICK} paths lints docs build tests conformance"),
+        *jobs(f"{QUICK} paths lints docs build tests"),
+        *(Job(f"conformance {part}") for part in ("rust", "python_tests", "c", "skeletons")),
         *jobs("c", after="c_build"),
         *jobs("javascript", after="javascript_build"),
+        # It computes, but behind the other ports it would run on alone at the end.
+        waiting("conformance python"),
         *waiting_jobs(),
         # First those that other jobs wait for.
         *jobs("javascript_build c_build firmware_builds bare spin", Queue.BACKGROUND, after="tools"),
