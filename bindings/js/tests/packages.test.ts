@@ -134,7 +134,8 @@ test("the build says what it installs and does, before it does so", async () => 
   const standIns = join(checkout, "bin");
   await mkdir(standIns);
   for (const name of ["npm", "rustc", "rustup", "cargo"]) {
-    const script = `#!/bin/sh\necho "ran ${name}" >&2\n[ ${name} != cargo ]\n`;
+    // With an empty sysroot, the build would find the sources that Debian installs in /lib.
+    const script = `#!/bin/sh\necho "${checkout}"\necho "ran ${name}" >&2\n[ ${name} != cargo ]\n`;
     await writeFile(join(standIns, name), script, { mode: 0o700 });
   }
   const env = { ...process.env, PATH: `${standIns}:${process.env.PATH}` };
