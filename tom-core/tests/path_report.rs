@@ -1,8 +1,8 @@
 //! On demand: how a message went. Hints are reported as hints.
 
-use crate::common::wire::{envelopes, keep_frames};
+use crate::common::wire::{envelopes, framed, keep_frames};
 use crate::common::{Village, Wire};
-use tom_core::api::{Input, LinkEvent, MessageState, Outgoing};
+use tom_core::api::{Input, LinkEvent, MessageState, Outgoing, Output};
 use tom_core::config::Settings;
 use tom_core::time::Span;
 use tom_core::wire::{Class, Envelope, Frame, Kind, MessageId};
@@ -322,4 +322,27 @@ fn default_settings_with_small_storage_blame_the_storage() {
         Some(ConfigError::StorageTooSmall)
     );
     assert_eq!(build(Settings::leaf()), None);
+}
+
+#[test]
+fn a_message_names_its_relay_although_that_link_is_gone_before_the_poll() {
+    let mut village = Village::row(3, 1);
+    village.keep_sent = true;
+    village.houses[1].swallows = true;
+    village.send(0, 2, b"hello");
+    village.run(Span::from_secs(1));
+    let bytes = &mut framed(&village.carried(0).pop().expect("it left"));
+    let link = village.links(2, 1)[0];
+
+    let node = &mut village.houses[2].node;
+    let _ = node.handle_input(village.now, Input::Datagram { link, bytes });
+    let _ = node.handle_input(village.now, Input::Link(LinkEvent::Down { link }));
+    let mut buffer = vec![0; 1 << 17];
+    let mut neighbours = Vec::new();
+    while let Some(output) = node.poll_output(&mut buffer).expect("room") {
+        if let Output::Deliver(message) = output {
+            neighbours.push(message.neighbour);
+        }
+    }
+    assert_eq!(neighbours, [village.key(1)]);
 }

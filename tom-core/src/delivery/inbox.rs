@@ -5,6 +5,7 @@ use crate::api::DeliveryId;
 use crate::bounded::{Chain, Entry, Idx};
 use crate::egress::LinkRef;
 use crate::flow::IfHeap;
+use crate::identity::PublicKey;
 use crate::session::ContactRef;
 use crate::session::record::Known;
 use crate::time::Past;
@@ -25,6 +26,8 @@ pub(crate) struct InboxEntry {
     pub(crate) payload: Chain,
     pub(crate) path: heapless::Vec<u8, 48>,
     pub(crate) link: LinkRef,
+    /// The peer of that link, which may be gone before the message is handed over.
+    pub(crate) neighbour: IfHeap<Option<PublicKey>>,
     pub(crate) in_session: bool,
     pub(crate) is_hybrid: IfHeap<bool>,
     pub(crate) class: Class,

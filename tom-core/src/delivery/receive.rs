@@ -75,6 +75,7 @@ impl Tables<'_> {
             payload,
             path: trace.clone(),
             link: arrival.link,
+            neighbour: flow::IfHeap::new(cx.out.link(arrival.link).map(|link| link.peer)),
             in_session: receipt.in_session,
             is_hybrid: receipt.is_hybrid,
             class: arrival.head.flags.class(),
@@ -137,7 +138,8 @@ impl Tables<'_> {
     ) -> Option<Prepared> {
         let entry = self.inbox_entry(idx, id)?;
         let from = session.contacts.get(entry.contact)?.key;
-        let neighbour = cx.out.link(entry.link).map_or(from, |link| link.peer);
+        let at_arrival = entry.neighbour.get().copied().flatten().unwrap_or(from);
+        let neighbour = cx.out.link(entry.link).map_or(at_arrival, |link| link.peer);
         let len = cx.out.pool.copy_out(entry.payload, buf)?;
         let path = buf.get_mut(len..len + entry.path.len())?;
         path.copy_from_slice(&entry.path);

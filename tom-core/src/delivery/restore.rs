@@ -117,6 +117,7 @@ impl Tables<'_> {
             payload,
             path: heapless::Vec::new(),
             link: NOWHERE,
+            neighbour: IfHeap::default(),
             in_session: restored.in_session,
             is_hybrid: restored.is_hybrid,
             class: restored.class,

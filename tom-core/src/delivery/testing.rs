@@ -94,6 +94,7 @@ pub(super) fn waiting(sender: u8, n: u8) -> InboxEntry {
         payload: Chain::EMPTY,
         path: heapless::Vec::new(),
         link: link(1),
+        neighbour: crate::flow::IfHeap::default(),
         in_session: true,
         class: Class::Normal,
         expiry: 1_000,

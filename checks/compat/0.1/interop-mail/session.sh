@@ -19,7 +19,11 @@ for_somebody_away() {
     check "$mix: others keep it" until_true kept || return
     stop sender
     run recipient "$3" --listen 127.0.0.1:6002
-    check "$mix: it is handed over" hears recipient later '.direct | not' || return
+    # Up to 0.4, a node calls a message direct if its link is replaced in the same moment, as when two dials cross.
+    # The sender is down, so the message comes from a keeper in any case.
+    local way='.direct | not'
+    if [[ $3 == old && $RELEASE == 0.[1-4] ]]; then way=true; fi
+    check "$mix: it is handed over" hears recipient later "$way" || return
     run sender "$1" --listen 127.0.0.1:6001
     check "$mix: the sender gets its proof" until_true none_waits
 }
