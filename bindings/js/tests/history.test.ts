@@ -158,7 +158,8 @@ test("history is cleared whole, in every tab, after a question, and does not com
   await click(first, /^Clear$/);
   for (const page of [first, second]) {
     await until(async () => !(await page.locator("#app").innerText()).includes("secret"));
-    assert.equal(await page.locator("#text").inputValue(), "");
+    // Another tab hears of the drafts and of the history by separate events, in any order.
+    await until(async () => (await page.locator("#text").inputValue()) === "");
   }
   await second.close();
   await first.reload();

@@ -18,7 +18,7 @@ async function cancelTransfers(
   await Promise.allSettled(running.filter(isCleared).map(({ id }) => tom.files.cancel(id)));
 }
 
-/** It comes after the history, from which a drawing of the page would store the names again. */
+/** Call it again after clearing the history, from which a drawing of the page stores the names anew. */
 async function removeTraces({ history }: Model, isCleared: (id: string) => boolean): Promise<void> {
   await history.loadConversations();
   for (const key of Object.keys(localStorage)) {
@@ -36,6 +36,7 @@ export async function clearConversation(model: Model, id: string): Promise<boole
   const text = `Its messages and files are deleted from this browser, in every tab. ${STAYS}`;
   if (!(await ask("Clear this conversation?", text, "Clear"))) return false;
   await cancelTransfers(model, ({ peer }) => peer === id);
+  await removeTraces(model, (other) => other === id);
   const entries = await model.history.clear(id);
   await removeTraces(model, (other) => other === id);
   await cancelTransfers(model, ({ path }) => entries.some(({ saved }) => saved === path));
@@ -51,10 +52,12 @@ export async function clearAll(model: Model): Promise<boolean> {
   const text = `All messages, posts, drafts and files are deleted from this browser, in every tab. ${STAYS}`;
   if (!(await ask("Clear all history?", text, "Clear"))) return false;
   await cancelTransfers(model, () => true);
-  await model.history.clearAll();
-  await removeTraces(model, () => true);
+  // Before the history, since a user who sees it empty may close the tab.
   await model.tom.files.remove("/received");
   await model.tom.files.remove("/added");
+  await removeTraces(model, () => true);
+  await model.history.clearAll();
+  await removeTraces(model, () => true);
   model.takeWaitingMessages();
   return true;
 }
