@@ -205,7 +205,7 @@ impl Tables<'_> {
         };
         Sealed {
             len: request.content_len,
-            id: MessageId(id),
+            id: MessageId::beginning_a_run(id),
             secret: Secret(self.state.rng.array()),
             recover: Recover::Plain,
             session: None,

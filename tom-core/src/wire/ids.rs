@@ -94,6 +94,20 @@ impl Handle {
 }
 
 impl MessageId {
+    /// The eighth byte of an id that follows another. Spec: order, "Numbers".
+    #[doc(hidden)]
+    pub const FOLLOWS: u8 = 0xA7;
+
+    /// Makes an id of random bytes that does not seem to follow another, for which its recipient would wait.
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn beginning_a_run(mut random: [u8; 16]) -> Self {
+        if random[7] == Self::FOLLOWS {
+            random[7] ^= 1;
+        }
+        Self(random)
+    }
+
     /// The first half of the id, by which receipts name the envelope.
     #[must_use]
     pub const fn reference(&self) -> Reference {

@@ -8,13 +8,13 @@ mod numbering;
 mod tests;
 
 use tom_core::api::DeliveryId;
-use tom_core::wire::{Handle, Reference};
+use tom_core::wire::{Handle, MessageId, Reference};
 
 pub(crate) use arrivals::Arrivals;
 pub(crate) use numbering::Numbering;
 
 /// The last byte of an id that follows another.
-const FOLLOWS: u8 = 0xA7;
+const FOLLOWS: u8 = MessageId::FOLLOWS;
 const NUMBER_MASK: u64 = (1 << 56) - 1;
 /// Numbers that are further apart belong to different runs of messages.
 const SAME_RUN: u64 = 1 << 50;

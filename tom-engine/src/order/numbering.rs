@@ -52,9 +52,7 @@ impl Numbering {
 
     /// An id that follows none.
     pub(crate) fn first(&mut self) -> MessageId {
-        let mut id = self.rng.array::<16>();
-        id[7] ^= u8::from(id[7] == FOLLOWS);
-        MessageId(id)
+        MessageId::beginning_a_run(self.rng.array())
     }
 
     pub(crate) fn note_accepted(&mut self, to: Handle, id: MessageId) {
