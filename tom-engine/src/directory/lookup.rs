@@ -48,8 +48,16 @@ pub(super) enum Purpose {
 struct Point {
     /// Nearest first.
     members: Vec<PublicKey>,
+    /// So many of the nearest are its keepers. The others may have answered too, but for another reason.
+    reach: usize,
     /// When to ask more of them.
     ask_at: Instant,
+}
+
+impl Point {
+    fn keepers(&self) -> &[PublicKey] {
+        &self.members[..self.reach]
+    }
 }
 
 #[derive(Debug)]
@@ -83,6 +91,7 @@ impl Lookup {
     ) -> Self {
         let point = || Point {
             members: Vec::new(),
+            reach: 0,
             ask_at: now,
         };
         Self {
@@ -190,9 +199,10 @@ impl Lookup {
             if point.members.is_empty() || now < point.ask_at || self.is_answered_at(point) {
                 continue;
             }
-            let unasked = point.members.iter().filter(|key| !self.has_asked(key));
-            keepers.extend(unasked.take(KEEPERS));
-            self.points[at].ask_at = now.plus(STEP);
+            let point = &mut self.points[at];
+            point.reach = (point.reach + KEEPERS).min(point.members.len());
+            point.ask_at = now.plus(STEP);
+            keepers.extend(point.keepers());
         }
         let needs_neighbours = match self.most_members() {
             0 => !has_ring || self.steps > STEPS_FOR_RING,
@@ -233,8 +243,37 @@ impl Lookup {
     }
 
     fn is_answered_at(&self, point: &Point) -> bool {
-        let counts = |asked: &&Asked| asked.has_answered && point.members.contains(&asked.keeper);
+        let counts = |asked: &&Asked| asked.has_answered && point.keepers().contains(&asked.keeper);
         let answers = self.asked.iter().filter(counts).count();
         !point.members.is_empty() && answers >= KEEPERS.min(point.members.len())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::context::bench::Bench;
+    use crate::testing::key;
+
+    #[test]
+    fn the_answers_at_one_point_do_not_stand_for_the_keepers_of_the_other() {
+        let mut cx = Bench::new(1);
+        let name = Name::parse("printer").unwrap();
+        let payload = super::super::payload(&crate::wire::directory::Frame::Entries {
+            nonce: 7,
+            entries: Vec::new(),
+        });
+        let mut lookup = Lookup::new(cx.now, 7, name, Purpose::Offer, payload);
+        // In a small ring both points have the same members, and the asker is among them.
+        for (point, members) in [[2, 3, 4, 5, 1], [4, 5, 1, 2, 3]].into_iter().enumerate() {
+            for member in members {
+                lookup.note_member(lookup.tag(point), key(member));
+            }
+        }
+        for keeper in 1..=5 {
+            assert!(lookup.run(&mut cx), "it has ended without node {keeper}");
+            lookup.on_entries(&cx, key(keeper), &[]);
+        }
+        assert!(!lookup.run(&mut cx));
     }
 }
