@@ -104,7 +104,8 @@ impl Kind {
 
 impl StoreKey {
     /// The key of the peers of earlier runs, for a driver that stores only records.
-    pub(crate) const CONTACTS: Self = Self([0xfe; 17]);
+    #[doc(hidden)]
+    pub const CONTACTS: Self = Self([0xfe; 17]);
 
     /// The key of the record that puts earlier grants in doubt. If a revocation may have been lost, restore this key
     /// with empty contents in place of any stored record, and store it that way. Earlier grants are then refused until

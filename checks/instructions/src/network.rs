@@ -3,11 +3,9 @@
 use std::net::SocketAddr;
 
 use tom::{Builder, Identity};
-use tom_core::Node;
 use tom_core::api::{DeliveryId, LinkId, MessageState, Outgoing, Protection};
 use tom_core::entropy::Seed;
 use tom_core::error::TableName;
-use tom_core::storage::Heap;
 use tom_core::time::{Instant, Span};
 use tom_engine::api::Event;
 use tom_engine::{Contacts, Engine, Link, LinkEvent, Output, Port, StoreKey, TransportKind};
@@ -42,15 +40,9 @@ impl Host {
         setup.config.join.contacts = Some(Contacts::default());
         let bytes = |purpose: u8| [purpose + number as u8; 32];
         let keys = Identity::from_seed(bytes(10));
-        let tables = Heap::with_capacities(setup.capacities);
-        let now = Instant::ZERO;
-        let seed = Seed::new(bytes(20));
-        let core = Node::with_settings(tables, keys.clone(), setup.settings, seed, now);
-        let core = core.expect("valid capacities");
-        let mut engine = Engine::new(core, keys, setup.config, &Seed::new(bytes(30)), now);
-        engine.clock(now, UNIX_MS);
+        let engine = setup.start(keys, &Seed::new(bytes(20)), Instant::ZERO, UNIX_MS);
         Self {
-            engine,
+            engine: engine.expect("valid capacities"),
             inputs: Vec::new(),
         }
     }

@@ -4,12 +4,10 @@ use std::collections::VecDeque;
 use std::fmt;
 use std::net::SocketAddr;
 
-use tom_core::Node;
 use tom_core::api::{DeliveryId, Outgoing, Protection, Record, RecordKey, Role, SocketId};
-use tom_core::entropy::{Drbg, Seed};
+use tom_core::entropy::Seed;
 use tom_core::identity::PublicKey;
 use tom_core::report::Score;
-use tom_core::storage::Heap;
 use tom_core::time::{Instant, Span};
 use tom_core::wire::{Handle, MAX_CANDIDATES, MessageId, Reference};
 use tom_engine::StoreKey;
@@ -50,19 +48,9 @@ impl Engine {
         seed: &Seed,
         now: Instant,
     ) -> Result<Self, Error> {
-        let mut drbg = Drbg::new(seed, "embed");
-        let mut seed = || drbg.seed();
-        let heap = Heap::with_capacities(options.capacities());
-        let node = Node::with_settings(
-            heap,
-            identity.clone(),
-            options.settings(),
-            seed(),
-            checked(now)?,
-        );
-        let node = node.map_err(|_| Error::Range)?;
+        let built = options.setup().build(identity, seed, checked(now)?);
         Ok(Self {
-            inner: tom_engine::Engine::new(node, identity, options.config(), &seed(), now),
+            inner: built.map_err(|_| Error::Range)?,
             durable: options.durable,
             file_jobs: VecDeque::new(),
             bytes: Zeroizing::default(),

@@ -1,10 +1,9 @@
 //! How an engine is set up.
 
-use tom_core::Settings;
 use tom_core::api::Policy;
-use tom_core::config::{CARRIED_BY_ALL, Name, NetworkSettings, Profile, TraversalSettings};
+use tom_core::config::{CARRIED_BY_ALL, Name, NetworkSettings, Profile};
 use tom_core::storage::Capacities;
-use tom_engine::{Config, Contacts, noise};
+use tom_engine::Setup;
 
 /// How an engine is set up. By default it stores nothing, and relays among the peers that it is linked with.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -48,7 +47,39 @@ impl Options {
         }
     }
 
-    pub(crate) fn settings(self) -> Settings {
+    /// Each option that is off takes a feature out of the recipe, because programs of earlier releases do not expect it.
+    pub(crate) fn setup(self) -> Setup {
+        let mut setup = Setup::durable().with_store(self.durable);
+        setup.capacities = self.capacities();
+
+        let settings = &mut setup.settings;
+        settings.hybrid = self.hybrid;
+        settings.open = self.open.then(|| self.network());
+        settings.traversal.take_if(|_| !self.punch);
+        if self.leaf {
+            settings.profile = Profile::Leaf;
+        }
+        if !self.long {
+            settings.max_envelope = CARRIED_BY_ALL;
+        }
+
+        let config = &mut setup.config;
+        // Whoever has no place in the core takes none here.
+        if let Some(noise) = &mut config.noise {
+            noise.peers = setup.capacities.links as usize;
+            noise.strangers = noise.peers / 2;
+        }
+        config.fragments = self.long;
+        config.files = self.files;
+        config.join.contacts.take_if(|_| !self.remember);
+        config.loopback_when_local = self.remember;
+        config.stores_confirmations = self.remember;
+        config.stores_contacts = self.remember;
+        config.stores_peers = self.remember;
+        setup
+    }
+
+    fn network(self) -> NetworkSettings {
         let mut network = NetworkSettings::default().name(self.name);
         if self.small {
             network = network
@@ -63,26 +94,10 @@ impl Options {
         if self.leaf {
             network = network.custody(0).service(0);
         }
-        // A search for ports needs more than one socket.
-        let traversal = TraversalSettings::default().search(false);
-        let settings = Settings::default()
-            .profile(if self.leaf {
-                Profile::Leaf
-            } else {
-                Profile::Full
-            })
-            .durable(self.durable)
-            .hybrid(self.hybrid)
-            .open(self.open.then_some(network))
-            .traversal(self.punch.then_some(traversal));
-        if self.long {
-            settings
-        } else {
-            settings.max_envelope(CARRIED_BY_ALL)
-        }
+        network
     }
 
-    pub(crate) const fn capacities(self) -> Capacities {
+    const fn capacities(self) -> Capacities {
         let base = if self.small {
             Capacities::phone()
         } else {
@@ -93,25 +108,6 @@ impl Options {
         } else {
             base.scratch(CARRIED_BY_ALL)
         }
-    }
-
-    pub(crate) fn config(self) -> Config {
-        let peers = self.capacities().links as usize;
-        let mut config = Config::default();
-        config.noise = Some(noise::Config {
-            peers,
-            strangers: peers / 2,
-            segments: 1,
-            ..noise::Config::default()
-        });
-        (config.fragments, config.files) = (self.long, self.files);
-        config.join.contacts = self.remember.then(Contacts::default);
-        config.loopback_when_local = self.remember;
-        config.stores_confirmations = self.remember;
-        config.stores_contacts = self.remember;
-        config.stores_peers = self.remember;
-        config.proof_waits_for_store = true;
-        config
     }
 }
 

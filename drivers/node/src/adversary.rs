@@ -8,6 +8,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU8, Ordering};
 
 use portable_atomic::AtomicU64;
+use tom_core::api::LinkId;
 use tom_core::identity::Handle;
 use tom_core::wire::{
     ENVELOPE_AT, Envelope, FRAME_HEAD_LEN, Frame, Frames, Kind, TakenWriter, message_id,
@@ -58,7 +59,7 @@ impl Adversary {
 
 impl tom_engine::Tamperer for Adversary {
     /// Filters input before the engine sees it. Edits `bytes` in place and returns the answer to send.
-    fn incoming(&self, me: Handle, bytes: &mut Vec<u8>) -> Vec<u8> {
+    fn incoming(&self, me: Handle, _: LinkId, bytes: &mut Vec<u8>) -> Vec<u8> {
         if !self.is(Mischief::Swallow) {
             return Vec::new();
         }
@@ -100,7 +101,7 @@ impl tom_engine::Tamperer for Adversary {
     }
 
     /// Filters the engine's output.
-    fn outgoing(&self, bytes: &mut [u8]) {
+    fn outgoing(&self, _: LinkId, bytes: &mut Vec<u8>) {
         if !self.is(Mischief::Tamper) {
             return;
         }

@@ -89,13 +89,7 @@ fn default_capacities() -> Capacities {
             .jobs(3_200)
             .blocks(4_608)
     } else {
-        Capacities::desktop()
-            .outbox(1_536)
-            .proofs(3_072)
-            .inbox(1_536)
-            .opened(8_192)
-            .jobs(10_240)
-            .blocks(65_536)
+        tom_engine::Setup::native().capacities
     }
 }
 

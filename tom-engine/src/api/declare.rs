@@ -25,6 +25,21 @@ macro_rules! requests {
             )*
         }
 
+        impl Request {
+            /// The name of every request.
+            #[doc(hidden)]
+            pub const NAMES: &[&str] = &[$($name),*];
+
+            /// The value of the field `do` in its JSON.
+            #[doc(hidden)]
+            #[must_use]
+            pub const fn name(&self) -> &'static str {
+                match self {
+                    $(Self::$request(_) => $name,)*
+                }
+            }
+        }
+
         /// The name of each request, with the schemas of its fields and of its reply.
         #[cfg(feature = "schema")]
         pub(super) fn schemas(

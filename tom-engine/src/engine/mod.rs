@@ -14,7 +14,7 @@ use alloc::boxed::Box;
 use core::fmt;
 
 use tom_core::Node;
-use tom_core::api::Input;
+use tom_core::api::{Input, LinkId};
 use tom_core::entropy::Seed;
 use tom_core::error::TableName;
 use tom_core::identity::{Keys, PublicKey};
@@ -219,6 +219,16 @@ impl<K: Keys> Engine<K> {
     #[doc(hidden)]
     pub fn tamper(&mut self, tamperer: Box<dyn Tamperer>) {
         self.messenger.network.tamperer = Some(tamperer);
+    }
+
+    /// Sends a datagram that a [tamperer](Self::tamper) has made up.
+    #[doc(hidden)]
+    pub fn send_tampered(&mut self, now: Instant, link: LinkId, bytes: &[u8]) {
+        self.advance(now);
+        if self.link(link).is_some() {
+            let Messenger { network, base, .. } = &mut self.messenger;
+            network.hand_to_link(base, link, bytes, None);
+        }
     }
 
     /// Drops incoming datagrams while `paused`, for example because the disk is behind. Their senders retransmit them.

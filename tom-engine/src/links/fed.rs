@@ -87,7 +87,7 @@ impl<K: Keys> Network<K> {
     ) -> Option<Vec<u8>> {
         let tamperer = self.tamperer.as_ref()?;
         let mut edited = bytes.to_vec();
-        let answer = tamperer.incoming(base.address().handle(), &mut edited);
+        let answer = tamperer.incoming(base.address().handle(), link, &mut edited);
         if !answer.is_empty() {
             self.hand_to_link(base, link, &answer, None);
         }

@@ -220,9 +220,12 @@ impl<K: Keys> Network<K> {
         }
         let tampered = self.tamperer.as_ref().map(|tamperer| {
             let mut copy = bytes.to_vec();
-            tamperer.outgoing(&mut copy);
+            tamperer.outgoing(id, &mut copy);
             copy
         });
+        if tampered.as_ref().is_some_and(Vec::is_empty) {
+            return;
+        }
         self.hand_to_link(
             base,
             id,
@@ -231,7 +234,7 @@ impl<K: Keys> Network<K> {
         );
     }
 
-    fn hand_to_link(
+    pub(crate) fn hand_to_link(
         &mut self,
         base: &mut Base<K>,
         link: LinkId,

@@ -5,8 +5,9 @@ use alloc::vec::Vec;
 use core::net::SocketAddr;
 use core::panic::{RefUnwindSafe, UnwindSafe};
 
+use tom_core::api::LinkId;
 use tom_core::entropy::{Drbg, Seed};
-use tom_core::identity::Keys;
+use tom_core::identity::{Handle, Keys};
 use tom_core::time::Instant;
 
 use super::Links;
@@ -20,17 +21,13 @@ use crate::base::Base;
 use crate::invite::OwnPlaces;
 use crate::join::Seeker;
 
-/// Changes the datagrams between the core and its links, for a relay that misbehaves in a demonstration.
+/// Changes the datagrams between the core and its links, for a node that misbehaves in a demonstration or a simulation.
 #[doc(hidden)]
 pub trait Tamperer: Send + Sync + UnwindSafe + RefUnwindSafe {
     /// Edits a datagram for the node `me`, and returns an answer to its sender, which may be empty.
-    fn incoming(
-        &self,
-        me: tom_core::identity::Handle,
-        bytes: &mut alloc::vec::Vec<u8>,
-    ) -> alloc::vec::Vec<u8>;
-    /// Edits a datagram from the node.
-    fn outgoing(&self, bytes: &mut [u8]);
+    fn incoming(&self, me: Handle, link: LinkId, bytes: &mut Vec<u8>) -> Vec<u8>;
+    /// Edits a datagram from the node. An empty one is not sent.
+    fn outgoing(&self, link: LinkId, bytes: &mut Vec<u8>);
 }
 
 /// Its methods never drain the core, so they may run while one of the core's outputs is carried out.

@@ -17,18 +17,17 @@ use alloc::string::String;
 use alloc::vec::Vec;
 use core::net::{Ipv4Addr, SocketAddr};
 
-use tom_core::Node;
 use tom_core::api::LinkId;
 use tom_core::entropy::{Drbg, Seed};
+use tom_core::error::ConfigError;
 use tom_core::identity::Keys;
 use tom_core::link::{Gate, GateConfig};
-use tom_core::storage::Heap;
 use tom_core::time::{Instant, Span};
 
 use crate::context::Context;
 use crate::guard::Guard;
 use crate::sorted::SortedMap;
-use crate::{Config, Engine, Output, TransportConfig};
+use crate::{Engine, Output, Setup, TransportConfig};
 pub use absence::PageEvent;
 use carriers::Carrier;
 pub use stun::StunServer;
@@ -117,23 +116,23 @@ impl<K: Keys> Tab<K> {
 }
 
 impl<K: Keys + Clone> Tab<K> {
-    /// Like [`Engine::new`]. Without `direct` it has no data channels, so no other tab learns its address.
+    /// Like [`Setup::build`]. Without `direct` it has no data channels, so no other tab learns its address.
     pub fn new(
-        node: Node<Heap, K>,
+        mut setup: Setup,
         keys: K,
-        mut config: Config,
         direct: bool,
         seed: &Seed,
         now: Instant,
-    ) -> Self {
+    ) -> Result<Self, ConfigError> {
+        let config = &mut setup.config;
         config.noise = None;
         config.resolver = true;
         config.transport = Some(TransportConfig::default());
         config.join.hosts = [NO_HOST.into()].into();
-        let mut engine = Engine::new(node, keys.clone(), config, seed, now);
+        let mut engine = setup.build(keys.clone(), seed, now)?;
         engine.rooms.signals = direct.then(VecDeque::new);
         engine.rooms.topics.is_tab = true;
-        Self {
+        Ok(Self {
             gate: Gate::new(&keys.public().to_x(), GateConfig::COMPUTER, seed, now),
             engine,
             keys,
@@ -146,7 +145,7 @@ impl<K: Keys + Clone> Tab<K> {
             absence: absence::Absence::default(),
             orders: VecDeque::new(),
             look_at: now,
-        }
+        })
     }
 
     /// The next thing to do. Call it until it returns `None`.

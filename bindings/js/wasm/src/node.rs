@@ -3,16 +3,14 @@
 use std::collections::BTreeMap;
 
 use serde::Deserialize;
-use tom_core::Settings;
 use tom_core::api::Policy;
-use tom_core::config::{Name, NetworkSettings, TraversalSettings};
-use tom_core::entropy::{Drbg, Seed};
+use tom_core::config::{Name, NetworkSettings};
+use tom_core::entropy::Seed;
 use tom_core::identity::SoftKeys;
-use tom_core::storage::{Capacities, Heap};
 use tom_core::time::Instant;
+use tom_engine::Setup;
 use tom_engine::api::RequestId;
 use tom_engine::web::{Polled, Tab};
-use tom_engine::{Config, Contacts, noise};
 
 /// A tab comes and goes as a phone does.
 const TAB_SERVICE: u8 = 2;
@@ -52,41 +50,33 @@ impl Node {
         let name = options.name.map(|text| {
             Name::new(&text).ok_or("a name has no control characters and 1 to 32 bytes: 16 Cyrillic letters, or 10 Chinese")
         });
-        let open = NetworkSettings::default().name(name.transpose()?);
-        let policy = if options.hybrid_only {
-            Policy::Require
-        } else {
-            Policy::Prefer
-        };
-        let settings = Settings::default()
-            .durable(options.durable)
-            .hybrid(Some(policy));
-        let settings = if options.is_tab {
-            settings.open(Some(open.service(TAB_SERVICE)))
-        } else {
-            // A search for ports needs more than one socket.
-            let traversal = TraversalSettings::default().search(false);
-            let settings = settings.open(Some(open.ample_custody()));
-            settings.traversal(options.direct.then_some(traversal))
-        };
-        let mut config = Config::default();
-        config.noise = Some(noise::Config {
-            segments: 1,
-            ..noise::Config::default()
-        });
-        config.join.contacts = Some(Contacts::default());
-        config.stores_peers = true;
-        (config.files, config.resolver, config.proof_waits_for_store) = (true, true, true);
+        let name = name.transpose()?;
+        let mut setup = Setup::durable().with_store(options.durable);
+        // WebAssembly commits all memory that it allocates, and a phone ends a tab that takes much.
+        setup.allocates_on_demand = true;
+        // The package has both, in a browser and in Node.js.
+        setup.config.files = true;
+        setup.config.resolver = true;
+        let settings = &mut setup.settings;
+        if options.hybrid_only {
+            settings.hybrid = Some(Policy::Require);
+        }
+        if options.is_tab {
+            settings.open = Some(NetworkSettings::default().service(TAB_SERVICE));
+        }
+        // A tab has no UDP socket, and punching reveals the address that `direct` is to hide.
+        if options.is_tab || !options.direct {
+            settings.traversal = None;
+        }
+        settings.open = settings.open.map(|open| open.name(name));
         let keys = &*Box::leak(Box::new(SoftKeys::from_seed(secret)));
-        let mut seeds = Drbg::new(&Seed::new(seed).with_source(crate::read_entropy), "wasm");
-        let heap = Heap::on_demand(Capacities::desktop());
-        let core = tom_core::Node::with_settings(heap, keys, settings, seeds.seed(), now);
-        let (core, seed) = (core.map_err(|_| "the settings do not fit")?, seeds.seed());
+        let seed = Seed::new(seed).with_source(crate::read_entropy);
         let kind = if options.is_tab {
-            Kind::Tab(Tab::new(core, keys, config, options.direct, &seed, now))
+            Tab::new(setup, keys, options.direct, &seed, now).map(Kind::Tab)
         } else {
-            Kind::Socket(Engine::new(core, keys, config, &seed, now))
+            setup.build(keys, &seed, now).map(Kind::Socket)
         };
+        let kind = kind.map_err(|_| "the settings do not fit")?;
         Ok(Self {
             kind,
             requests: BTreeMap::new(),

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use tom_core::config::NetworkSettings;
 use tom_core::time::Span;
-use tom_engine::{Config, JoinConfig, TransportConfig};
+use tom_engine::{JoinConfig, Setup, TransportConfig, noise};
 use tom_quinn::Options;
 
 use super::Builder;
@@ -13,15 +13,6 @@ use super::Builder;
 const REST: Duration = Duration::from_secs(25);
 /// The head start of QUIC at a node that was told to expect Noise links.
 const SHORT_HEAD_START: Span = Span::from_millis(300);
-/// The neighbours that a phone looks for, and the most that it accepts.
-const PHONE_WANTED: u8 = 3;
-const PHONE_MOST: u8 = 4;
-/// A phone's service level in its peer record.
-const PHONE_SERVICE: u8 = 2;
-/// The most neighbours that a server accepts, and its service level.
-const SERVER_MOST: u8 = 112;
-const SERVER_SERVICE: u8 = 4;
-const SERVER_LINKS: u32 = 2_048;
 
 impl Builder {
     /// Saves battery and data: in a large network the node stays out of the ring and keeps only its two homes as
@@ -66,7 +57,7 @@ impl Builder {
         self.noise_beside_quic || self.noise.is_some() || !self.has_quic()
     }
 
-    pub(super) fn engine_config(&self, join: JoinConfig) -> Config {
+    fn transport_config(&self) -> TransportConfig {
         let mut transport = TransportConfig::default();
         (transport.max_kept, transport.rest_interval) =
             (self.transport.max_kept, self.rest_interval());
@@ -75,13 +66,26 @@ impl Builder {
         if self.noise.is_some() {
             transport.head_start = SHORT_HEAD_START;
         }
-        let mut config = Config::default();
-        config.noise.take_if(|_| !self.has_noise());
-        config.transport = self.has_quic().then_some(transport);
-        (config.join, config.resolver, config.files) = (join, true, true);
+        transport
+    }
+
+    pub(super) fn setup(&self, join: JoinConfig) -> Setup {
+        let mut setup = Setup::native().with_store(self.settings.durable);
+        // These began as the recipe's, and have the builder's options in them.
+        setup.settings = self.settings;
+        setup.capacities = self.capacities;
+        let config = &mut setup.config;
+        config.join = join;
+        // Its sockets send many packets in one call.
+        config.noise = self.has_noise().then(noise::Config::default);
+        config.transport = self.has_quic().then(|| self.transport_config());
+        // `--no-store` keeps them too.
         config.stores_decisions = self.store.is_some();
+        // They are in the file `peers`, which a backup holds.
+        config.stores_peers = false;
+        // A router has too little flash.
         config.spool = (self.settings.durable && !crate::flavour::ROUTER).then_some(self.spool);
-        config
+        setup
     }
 
     pub(super) fn link_options(&self) -> Options {
@@ -92,23 +96,26 @@ impl Builder {
         options
     }
 
-    /// A node closes idle links once three quarters of its table are used, so a server keeps 1,536.
-    pub(super) fn make_room_for_a_server(&mut self) {
-        let is_server = self.server && !self.phone && !crate::flavour::ROUTER;
-        if is_server && self.capacities == super::default_capacities() {
-            self.capacities = self
-                .capacities
-                .links(SERVER_LINKS)
-                .routes(4 * SERVER_LINKS)
-                .jobs(24_576);
-            if self.transport.max_links == tom_quinn::Config::default().max_links {
-                self.transport.max_links = SERVER_LINKS as usize;
-            }
+    /// Applies [`phone`](Self::phone) or [`server`](Self::server).
+    pub(super) fn fit_to_device(&mut self) {
+        let mut setup = self.setup(JoinConfig::default());
+        if self.phone {
+            setup = setup.phone();
+        } else if self.server {
+            setup = setup.server();
         }
+        let has_grown = setup.capacities != self.capacities;
+        if has_grown && self.transport.max_links == tom_quinn::Config::default().max_links {
+            self.transport.max_links = setup.capacities.links as usize;
+        }
+        self.settings = setup.settings;
+        self.capacities = setup.capacities;
     }
 
     pub(super) fn network_settings(&self) -> NetworkSettings {
-        let mut open = self.settings.open.unwrap_or_default();
+        let usual = Setup::native().settings.open;
+        let usual = usual.filter(|_| !crate::flavour::ROUTER);
+        let mut open = self.settings.open.or(usual).unwrap_or_default();
         open.roaming |= self.sources.roaming;
         if crate::flavour::ROUTER {
             // Envelopes held for others, peer records and broadcasts.
@@ -116,18 +123,8 @@ impl Builder {
                 .custody(open.custody.min(512))
                 .peers(open.peers.min(256))
                 .heard(open.heard.min(1_024));
-        } else if self.settings.open.is_none() && !self.phone {
-            open = open.ample_custody();
         }
-        if self.phone {
-            open.wanted(open.wanted.min(PHONE_WANTED))
-                .most(open.most.min(PHONE_MOST))
-                .service(open.service.min(PHONE_SERVICE))
-        } else if self.server {
-            open.most(SERVER_MOST).service(SERVER_SERVICE)
-        } else {
-            open
-        }
+        open
     }
 }
 
@@ -135,6 +132,17 @@ impl Builder {
 mod tests {
     use super::*;
     use crate::Connectivity;
+
+    #[test]
+    fn the_default_node_is_the_native_recipe_apart_from_its_io() {
+        let mut own = Builder::default().store("store").into_setup().unwrap();
+        let native = Setup::native();
+        own.config.transport = None;
+        own.config.noise.as_mut().unwrap().segments = 1;
+        own.config.stores_peers = true;
+        own.config.join = native.config.join.clone();
+        assert_eq!(format!("{own:#?}"), format!("{native:#?}"));
+    }
 
     #[test]
     fn a_strict_node_has_no_early_data() {

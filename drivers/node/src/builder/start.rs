@@ -3,11 +3,9 @@
 use std::sync::Arc;
 
 use tokio::sync::mpsc;
-use tom_core::Node;
 use tom_core::api::{RecordKey, SocketId};
 use tom_core::config::{Name, NetworkSettings};
 use tom_core::identity::PublicKey;
-use tom_core::storage::Heap;
 use tom_core::time::Instant;
 use tom_engine::{JoinConfig, Setup};
 use tom_host::{Identity, Translator, clock, random, seed};
@@ -107,11 +105,7 @@ impl Builder {
     #[doc(hidden)]
     pub fn into_setup(mut self) -> Result<Setup, Error> {
         self.complete_settings()?;
-        let mut setup = Setup::volatile();
-        setup.settings = self.settings;
-        setup.capacities = self.capacities;
-        setup.config = self.engine_config(JoinConfig::default());
-        Ok(setup)
+        Ok(self.setup(JoinConfig::default()))
     }
 
     /// Opens the store on a blocking thread.
@@ -144,14 +138,12 @@ impl Builder {
         join: JoinConfig,
         now: Instant,
     ) -> Result<Engine, Error> {
-        let heap = Heap::with_capacities(self.capacities);
-        let node = Node::with_settings(heap, identity.clone(), self.settings, seed()?, now)
-            .map_err(|why| Error::Settings(format!("{why:?}")))?;
+        let built = self.setup(join).build(identity, &seed()?, now);
         #[cfg_attr(
             not(feature = "tape"),
             expect(unused_mut, reason = "only a tape changes it")
         )]
-        let mut engine = Engine::new(node, identity, self.engine_config(join), &seed()?, now);
+        let mut engine = built.map_err(|why| Error::Settings(format!("{why:?}")))?;
         #[cfg(feature = "tape")]
         if let Some((path, size)) = &self.tape {
             engine.record(Box::new(record(
@@ -177,8 +169,8 @@ impl Builder {
 
     /// Derives the engine's settings from the builder's.
     fn complete_settings(&mut self) -> Result<(), Error> {
-        self.make_room_for_a_server();
         self.settings.open = open(self)?;
+        self.fit_to_device();
         if self.sources.public && self.settings.open.is_none() {
             return Err(Error::Settings(
                 "a public node needs the open network".into(),

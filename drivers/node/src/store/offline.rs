@@ -2,12 +2,11 @@
 
 use std::path::Path;
 
+use tom_core::Settings;
 use tom_core::api::RecordKind;
-use tom_core::entropy::Seed;
-use tom_core::storage::{Capacities, Heap};
-use tom_core::{Node, Settings};
-use tom_engine::{Config, Engine, SpoolLimits};
-use tom_host::{Identity, clock, random};
+use tom_core::storage::Capacities;
+use tom_engine::Setup;
+use tom_host::{Identity, clock, seed};
 
 use super::Store;
 use super::files::Location;
@@ -28,20 +27,13 @@ pub(crate) fn outbox(
     let (mut store, kept) = Store::open_at(location, || {})?;
     store.keep_put_back();
     let (now, unix) = (clock::now(), store.time());
-    let settings = Settings::default().durable(true);
-    let seed = || random().map(Seed::new);
-    let node = Node::with_settings(
-        Heap::on_demand(capacities),
-        identity.clone(),
-        settings,
-        seed()?,
-        now,
-    )
-    .map_err(|why| Error::Settings(format!("{why:?}")))?;
-    let mut config = Config::default();
-    config.spool = Some(SpoolLimits::default());
-    let mut engine = Engine::new(node, identity, config, &seed()?, now);
-    engine.clock(now, unix.as_secs().saturating_mul(1_000));
+    let mut setup = Setup::native();
+    // It only reads, so it needs no network and asks for no keys.
+    setup.settings = Settings::default().durable(true);
+    setup.capacities = capacities;
+    let unix_ms = unix.as_secs().saturating_mul(1_000);
+    let started = setup.start(identity, &seed()?, now, unix_ms);
+    let mut engine = started.map_err(|why| Error::Settings(format!("{why:?}")))?;
     for (key, kept) in kept
         .iter()
         .filter(|(key, _)| key.kind == RecordKind::Outbox)

@@ -4,12 +4,10 @@ use std::collections::BTreeMap;
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
 
 use async_io::{Async, Timer};
-use tom_core::Node;
 use tom_core::api::SocketId;
 use tom_core::config::{CARRIED_BY_ALL, TraversalSettings};
-use tom_core::storage::Heap;
 use tom_core::time::Instant;
-use tom_engine::{Config, Engine};
+use tom_engine::{Engine, Setup};
 use tom_host::{Identity, clock, source_address};
 use tom_udp::{Extras, can_bind};
 
@@ -120,25 +118,23 @@ fn engine(
     let longest = u32::try_from(longest)
         .unwrap_or(u32::MAX)
         .max(CARRIED_BY_ALL);
-    let settings = options
+    // This driver has no store.
+    let mut setup = Setup::volatile();
+    // The core's settings and tables are options of this driver.
+    setup.settings = options
         .engine
         .max_envelope(options.engine.max_envelope.min(longest))
         .traversal(traversal(options, socket.local()))
-        .hybrid(
-            options
-                .engine
-                .hybrid
-                .or(Some(tom_core::api::Policy::Prefer)),
-        )
+        .hybrid(options.engine.hybrid.or(setup.settings.hybrid))
         .durable(false);
-    let heap = Heap::with_capacities(options.limits.scratch(options.limits.scratch.min(longest)));
-    let seed = tom_host::seed;
-    let node = Node::with_settings(heap, identity.clone(), settings, seed()?, now)
-        .map_err(Error::Config)?;
-    let mut config = Config::default();
-    (config.noise, config.fragments) = (Some(links), options.long_messages);
-    config.loopback_when_local = false;
-    Ok(Engine::new(node, identity, config, &seed()?, now))
+    setup.capacities = options.limits.scratch(options.limits.scratch.min(longest));
+    setup.config.noise = Some(links);
+    setup.config.fragments = options.long_messages;
+    // Its programs name the peers to keep, and expect no other dials.
+    setup.config.join.contacts = None;
+    setup.config.loopback_when_local = false;
+    let engine = setup.build(identity, &tom_host::seed()?, now);
+    engine.map_err(Error::Config)
 }
 
 /// An offer reveals the outside address, so a node that is to hide it punches only if its settings ask for that.

@@ -14,7 +14,7 @@ use crate::api::{Event, Reply, Request};
 use crate::noise::StreamLink;
 use crate::testing::{TestEngine, addr, engine_with, key};
 use crate::tests::network::Network;
-use crate::{Link, LinkEvent, TransportKind};
+use crate::{Config, Link, LinkEvent, TransportKind};
 
 pub(super) const NATIVE: u8 = 1;
 const DELAY: Span = Span::from_millis(5);
@@ -87,17 +87,13 @@ impl Web {
         let keys: &SoftKeys = Box::leak(Box::new(SoftKeys::from_seed([number; 32])));
         let settings = Settings::default().open(Some(NetworkSettings::default().service(2)));
         let mut seeds = Drbg::new(&Seed::new([number; 32]), &self.now.as_millis().to_string());
-        let heap = Heap::on_demand(Capacities::desktop());
-        let node =
-            Node::with_settings(heap, keys, settings, Seed::new(seeds.array()), self.now).unwrap();
-        let mut tab = Tab::new(
-            node,
-            keys,
-            Config::default(),
-            direct,
-            &Seed::new(seeds.array()),
-            self.now,
-        );
+        let setup = Setup {
+            settings,
+            capacities: Capacities::desktop(),
+            config: Config::default(),
+            allocates_on_demand: true,
+        };
+        let mut tab = Tab::new(setup, keys, direct, &seeds.seed(), self.now).unwrap();
         tab.engine.clock(self.now, UNIX_MS + self.now.as_millis());
         self.tabs.insert(number, tab);
     }
