@@ -1,8 +1,8 @@
 //! `tom-sim`: thousands of ToM nodes from one seed, faults included.
 //!
 //! The nodes run the real core. This crate is their driver, network, clocks and disks, and knows
-//! the truth about every message. A scenario with the table `[engine]` runs whole engines instead of
-//! cores: see [`load::Loaded::run`]. The same scenario and seed give the same run on every machine.
+//! the truth about every message. [`sim::Sim`] runs your own application on whole nodes, and
+//! [`load::Loaded::run`] plays a scenario file. The same seed gives the same run on every machine. This one has bare cores:
 //!
 //! ```
 //! use tom_sim::load::Loaded;
@@ -27,6 +27,7 @@
 //!
 //! | module | what is in it |
 //! |---|---|
+//! | [`sim`] | whole nodes under your own code |
 //! | [`scenario`], [`load`] | scenario files and their schedules |
 //! | [`run`], [`world`] | one run: nodes, links, external events |
 //! | [`engine`], [`draw`], [`time`] | the order of events; randomness; simulated time |
@@ -46,17 +47,19 @@ pub mod check;
 pub mod cli;
 pub mod draw;
 pub mod engine;
-mod hosts;
+mod hunt;
 pub mod load;
 pub mod net;
 pub mod oracle;
 pub mod paper;
 mod parallel;
+mod play;
 pub mod report;
 pub mod repro;
 pub mod run;
 pub mod scenario;
 pub mod shrink;
+pub mod sim;
 pub mod suite;
 pub mod tape;
 pub mod time;

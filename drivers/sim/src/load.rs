@@ -5,16 +5,16 @@ use std::sync::Arc;
 
 use anyhow::Context;
 
-use crate::hosts::Lanes;
 use crate::net::latency::Table;
 use crate::run::{Outcome, Progress, QueueKind};
 use crate::scenario::error::Bad;
 use crate::scenario::model::{Latency, Pattern, SuiteKind};
 use crate::scenario::vary::{self, Setting};
 use crate::scenario::{
-    EngineOptions, Event, Files, HybridOptions, PathEntry, Plan, Scenario, ScenarioError, Schedule,
-    decode, expand,
+    EngineOptions, Event, Files, HuntOptions, HybridOptions, PathEntry, Plan, Scenario,
+    ScenarioError, Schedule, decode, expand,
 };
+use crate::sim::Lanes;
 use crate::world::{Restores, Setup};
 
 /// A scenario, read once, for any number of seeds.
@@ -34,6 +34,7 @@ pub struct Loaded {
     events: Vec<Event>,
     paths: Vec<PathEntry>,
     hybrid: Option<HybridOptions>,
+    pub(crate) hunt: Option<HuntOptions>,
 }
 
 impl Loaded {
@@ -108,6 +109,7 @@ impl Loaded {
             events,
             paths,
             hybrid,
+            hunt,
         } = Plan::parse_with(text, &called, settings).map_err(renamed)?;
         if let (Some(suite), None) = (suite, engine) {
             scenario.scenario.suite = suite;
@@ -128,6 +130,7 @@ impl Loaded {
             events,
             paths,
             hybrid,
+            hunt,
         })
     }
 
@@ -140,6 +143,7 @@ impl Loaded {
             events: self.events.clone(),
             paths: self.paths.clone(),
             hybrid: self.hybrid.clone(),
+            hunt: self.hunt.clone(),
         }
     }
 
@@ -154,19 +158,30 @@ impl Loaded {
 
     /// Draws the schedule of a seed, and checks it.
     pub(crate) fn prepare(&self, seed: u64) -> Result<Run, ScenarioError> {
-        let schedule = expand(&self.scenario, seed, &self.files)?;
+        let plan = self.plan_for(seed);
+        let schedule = expand(&plan.scenario, seed, &self.files)?;
         let settings: Vec<_> = self
             .settings
             .iter()
             .map(|(key, value)| Setting { key, value })
             .collect();
-        let plan = self.plan();
         plan.check_run(&schedule, &self.text, &self.name, &settings)
             .map_err(|error| naming(&settings, error))?;
-        Run::new(self.setup_of(seed, schedule), plan, &self.files)
+        let mut setup = self.setup_of(seed, schedule);
+        setup.scenario = Arc::new(plan.scenario.clone());
+        Run::new(setup, plan, &self.files)
     }
 
-    /// Whether a [`Setup`] holds all of it. Only then can a run be traced and shrunk.
+    /// The plan that a seed plays. A hunt without events draws it.
+    pub(crate) fn plan_for(&self, seed: u64) -> Plan {
+        if self.hunt.is_some() && self.events.is_empty() {
+            crate::hunt::draw(self.plan(), seed)
+        } else {
+            self.plan()
+        }
+    }
+
+    /// Whether a [`Setup`] holds all of it.
     pub(crate) const fn fits_setup(&self) -> bool {
         self.engine.is_none() && self.hybrid.is_none() && self.events.is_empty()
     }
@@ -228,8 +243,8 @@ impl Loaded {
     /// `[hybrid]` or `[[event]]`, which only [`run`](Self::run) plays.
     pub fn setup(&self, seed: u64) -> Result<Setup, ScenarioError> {
         if !self.fits_setup() {
-            let problem = "a run with [engine], [hybrid] or [[event]] cannot be traced or shrunk";
-            return Err(Bad::new(problem, "only run, sweep or replay it").at(&self.name, 1));
+            let problem = "a `Setup` cannot hold [engine], [hybrid] or [[event]]";
+            return Err(Bad::new(problem, "play it with `Loaded::run`").at(&self.name, 1));
         }
         Ok(self.prepare(seed)?.setup)
     }
@@ -247,6 +262,7 @@ impl Loaded {
 }
 
 /// A plan with one seed, ready to be played.
+#[derive(Clone)]
 pub(crate) struct Run {
     pub(crate) setup: Setup,
     /// The source of `[engine]` and `[[event]]`, which a setup cannot hold.
@@ -262,7 +278,7 @@ impl Run {
 
     pub(crate) fn play(&self, queue: QueueKind, progress: Progress<'_>) -> Outcome {
         match self.plan.engine {
-            Some(options) => crate::hosts::run(self, options, queue, progress),
+            Some(_) => crate::play::run(self, queue, None, progress).0,
             None => crate::run::run_plan(&self.setup, queue, &self.plan, progress),
         }
     }

@@ -169,7 +169,7 @@ pub fn run_with_restores(setup: &Setup, queue: QueueKind, restores: &[Restores])
     run_plan(setup, queue, &plan, &|_| {})
 }
 
-fn plan_of(setup: &Setup) -> Plan {
+pub(crate) fn plan_of(setup: &Setup) -> Plan {
     Scenario::clone(&setup.scenario).into()
 }
 
@@ -300,7 +300,7 @@ pub const fn suite_name(kind: SuiteKind) -> &'static str {
 
 fn play(setup: &Setup, queue: QueueKind, plan: &Plan, progress: Progress<'_>) -> Outcome {
     let mut outcome = Outcome::blank(setup, Chosen::kind());
-    let mut world = match setup.build_chosen_with(queue, plan.hybrid.clone()) {
+    let mut world = match setup.build_planned(queue, plan) {
         Ok(world) => world,
         Err(missing) => {
             outcome.verdict = Verdict::Crash;
@@ -314,8 +314,18 @@ fn play(setup: &Setup, queue: QueueKind, plan: &Plan, progress: Progress<'_>) ->
             return outcome;
         }
     };
-    world.plan_events(&plan.events);
-    let ran = catch_unwind(AssertUnwindSafe(|| run_to_end(&mut world, progress)));
+    play_world(setup, &mut world, plan, progress)
+}
+
+/// Plays a world that was built from this setup and plan.
+pub(crate) fn play_world(
+    setup: &Setup,
+    world: &mut ChosenWorld,
+    plan: &Plan,
+    progress: Progress<'_>,
+) -> Outcome {
+    let mut outcome = Outcome::blank(setup, Chosen::kind());
+    let ran = catch_unwind(AssertUnwindSafe(|| run_to_end(world, progress)));
     let stop = match ran {
         Ok(stop) => stop,
         Err(panic) => {
@@ -326,7 +336,7 @@ fn play(setup: &Setup, queue: QueueKind, plan: &Plan, progress: Progress<'_>) ->
             return outcome;
         }
     };
-    conclude(&mut outcome, &setup.scenario, &mut world, &stop);
+    conclude(&mut outcome, &setup.scenario, world, &stop);
     let restores =
         |event: &Event| matches!(event.action, Action::Restore { .. } | Action::Clone { .. });
     if plan.events.iter().any(restores) {

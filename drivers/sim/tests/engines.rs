@@ -2,9 +2,12 @@
 
 use std::process::Command;
 
+use tom_core::wire::MessageId;
+use tom_engine::api::request::Recall;
 use tom_sim::load::Loaded;
 use tom_sim::run::{Outcome, QueueKind, Verdict};
 use tom_sim::scenario::{Plan, parse};
+use tom_sim::sim::Sim;
 
 use crate::command::Folder;
 
@@ -72,6 +75,17 @@ fn a_scenario_fails_without_what_it_tests() {
         assert_eq!(outcome.verdict, Verdict::Failed, "{new}: {outcome:?}");
         let is_named = outcome.wrong.iter().any(|wrong| wrong.what == failure);
         assert!(is_named, "{new}: {outcome:?}");
+    }
+}
+
+#[test]
+fn a_first_message_that_waits_for_a_key_never_seems_to_follow_another() {
+    let mut sim = Sim::new(1);
+    let (ann, ben) = (sim.add_node().unwrap(), sim.add_node().unwrap());
+    for _ in 0..2_000 {
+        let id = sim.send(ann, ben, b"hello").unwrap();
+        assert_ne!(id.0[7], MessageId::FOLLOWS);
+        sim.ask(ann, Recall::new(id.into())).unwrap();
     }
 }
 
@@ -152,11 +166,9 @@ fn a_saved_run_is_replayed_and_shows_a_node_at_any_moment() {
     assert!(early.contains("to node 0 at"), "{early}");
     let late = folder.expect(0, "replay a.repro --at 1min40s --node 1 --steps 2");
     assert!(late.contains("delivered: no"), "{late}");
-    assert!(
-        folder
-            .expect(2, "shrink a.repro")
-            .contains("cannot be shrunk")
-    );
+    folder.expect(0, "shrink a.repro");
+    let small = folder.expect(0, "replay a.small.repro");
+    assert!(small.contains("the same again"), "{small}");
 }
 
 #[test]

@@ -2,6 +2,8 @@
 //!
 //! Outcomes are passed as the JSON that `tom-sim run --json` prints, so they have only one format.
 
+mod sim;
+
 use std::path::PathBuf;
 
 use pyo3::exceptions::PyValueError;
@@ -204,6 +206,7 @@ fn vary(
 fn _tom_sim(module: &Bound<'_, PyModule>) -> PyResult<()> {
     module.add("VERSION", env!("CARGO_PKG_VERSION"))?;
     module.add("COMMIT", env!("TOM_SIM_COMMIT"))?;
+    module.add_class::<sim::Sim>()?;
     module.add_function(wrap_pyfunction!(outcomes, module)?)?;
     module.add_function(wrap_pyfunction!(explain, module)?)?;
     module.add_function(wrap_pyfunction!(expand, module)?)?;

@@ -14,8 +14,7 @@ impl Adversary {
             let id = raw.for_others(scene.me).and_then(|(bytes, envelope)| {
                 let id = message_id(bytes)?;
                 let copy = (id.reference(), envelope.head.attempt);
-                let spared =
-                    self.behaviour == Behaviour::Selective && !scene.messages.contains_key(&copy);
+                let spared = self.behaviour == Behaviour::Selective && !(scene.is_message)(copy);
                 (!spared).then_some(id)
             });
             let Some(id) = id else {

@@ -15,8 +15,8 @@ mod seen;
 mod spam;
 
 use tom_core::identity::Handle;
+use tom_core::wire::Reference;
 
-use crate::check::truth::Copies;
 use crate::draw::{Chance, Purpose, draw, happens};
 use crate::scenario::Behaviour;
 use crate::scenario::model::AdversaryKind;
@@ -67,7 +67,7 @@ pub struct Doing {
 }
 
 /// The context in which an adversary acts.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy)]
 pub(crate) struct Scene<'a> {
     /// The run's seed.
     pub(crate) seed: u64,
@@ -81,8 +81,8 @@ pub(crate) struct Scene<'a> {
     pub(crate) links: &'a [u32],
     /// The longest datagram its links carry in one packet.
     pub(crate) longest: usize,
-    /// The copies that carry messages of applications, and so are not probes.
-    pub(crate) messages: &'a Copies,
+    /// Whether the copy with this reference and attempt carries a message of an application, and so is no probe.
+    pub(crate) is_message: &'a dyn Fn((Reference, u8)) -> bool,
 }
 
 /// An adversary's sequence of draws for one link.

@@ -10,7 +10,6 @@ use super::frames::{put, put_envelope, split};
 use super::*;
 
 const ME: Handle = Handle([7; 8]);
-static NO_MESSAGES: Copies = Copies::new();
 const LINKS: &[u32] = &[1, 2, 3];
 
 fn scene(now: Time) -> Scene<'static> {
@@ -21,7 +20,7 @@ fn scene(now: Time) -> Scene<'static> {
         me: ME,
         links: LINKS,
         longest: 1_400,
-        messages: &NO_MESSAGES,
+        is_message: &|_| false,
     }
 }
 
@@ -170,11 +169,9 @@ fn a_selective_relay_swallows_messages_and_forwards_probes() {
     let (real, probe) = (message(1, 8), message(2, 8));
     let (bytes, _) = split(&real).next().unwrap().envelope().unwrap();
     let reference = tom_core::wire::message_id(bytes).unwrap().reference();
-    let mut messages = Copies::new();
-    messages.entry((reference, 0)).or_default();
-    let messages = &messages;
+    let is_message = &|copy| copy == (reference, 0);
     let scene = Scene {
-        messages,
+        is_message,
         ..scene(Time::ZERO)
     };
     let mut relay = Adversary::new(AdversaryKind::SELECTIVE, Time::ZERO);

@@ -21,8 +21,9 @@ pub(super) struct Args {
 
 pub(super) fn run(args: &Args) -> anyhow::Result<u8> {
     let loaded = args.overrides.only_variant(&args.scenario)?;
-    let text = crate::scenario::explain(&loaded.scenario, args.seed, &loaded.files, args.all)?;
-    let text = text + &loaded.plan().own_tables();
+    let plan = loaded.plan_for(args.seed);
+    let text = crate::scenario::explain(&plan.scenario, args.seed, &loaded.files, args.all)?;
+    let text = text + &plan.own_tables();
     say::line(text.trim_end());
     match loaded.prepare(args.seed) {
         Ok(run) => warn(&run, &loaded),

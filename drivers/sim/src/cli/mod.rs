@@ -6,6 +6,7 @@
 
 mod bench;
 mod explain;
+mod hunt;
 mod oracles;
 mod output;
 mod overrides;
@@ -51,6 +52,8 @@ enum What {
     Run(run::Args),
     /// Run scenarios with many seeds, on all cores
     Sweep(sweep::Args),
+    /// Draw scenarios over all features and faults, and shrink those that fail
+    Hunt(hunt::Args),
     /// Replay a failure, stop at any moment and step back
     Replay(replay::Args),
     /// Shrink a failure to a minimal run
@@ -84,6 +87,7 @@ pub fn main() -> ExitCode {
     let done = match cli.what {
         What::Run(args) => run::run(&args),
         What::Sweep(args) => sweep::run(&args),
+        What::Hunt(args) => hunt::run(&args),
         What::Report(args) => report::run(&args),
         What::Replay(args) => replay::run(&args),
         What::Shrink(args) => shrink::run(&args),

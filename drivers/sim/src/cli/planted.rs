@@ -48,7 +48,7 @@ const SMALL: usize = 20;
 struct Found {
     /// Its number, from 0.
     run: u64,
-    /// `None` for a scenario with events, which cannot be shrunk.
+    /// `None` for a scenario with events, which is not shrunk here.
     setup: Option<Setup>,
     outcome: Outcome,
 }

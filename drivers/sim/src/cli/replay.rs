@@ -11,8 +11,8 @@ use super::walk::Walk;
 use super::{code, say};
 use crate::check::Account;
 use crate::engine::EitherQueue;
-use crate::hosts::Replay;
 use crate::load::{Loaded, Run, read_text, table};
+use crate::play::Replay;
 use crate::repro::{Expect, MAGIC, Repro, file_name, moment, print_of};
 use crate::run::{Outcome, QueueKind, Verdict, run as play};
 use crate::scenario::line::seconds;
@@ -183,15 +183,13 @@ fn walk(args: &Args, run: &Run) -> anyhow::Result<u8> {
         steps: args.steps,
         interactive: args.interactive,
     };
-    if let Some(options) = plan.engine {
-        return walk.run(&mut Replay::new(run, options));
+    if plan.engine.is_some() {
+        return walk.run(&mut Replay::new(run));
     }
-    ensure!(
-        plan.events.is_empty(),
-        "a run of cores with [[event]] can only be replayed as a whole"
-    );
-    let suite = setup.scenario.scenario.suite;
-    suite.choose(|| walk.run(&mut ChosenTraveller::new(setup)?))
+    setup.scenario.scenario.suite.choose(|| {
+        let world = setup.build_planned(QueueKind::Wheel, plan)?;
+        walk.run(&mut ChosenTraveller::starting_with(world))
+    })
 }
 
 /// Summarises an outcome in a line or two.
@@ -225,7 +223,7 @@ pub(super) fn told(outcome: &Outcome) -> String {
 fn date(args: &Args, again: &Again, seeds: u32) -> anyhow::Result<u8> {
     ensure!(
         again.run.fits_setup(),
-        "--blame needs a run without [engine] and [[event]]"
+        "--blame needs a run without [engine], [hybrid] and [[event]]"
     );
     let outcome = play(&again.run.setup, QueueKind::Wheel);
     let Some(predicate) = Predicate::of(&outcome) else {

@@ -58,12 +58,11 @@ pub(super) fn run(args: &Args) -> anyhow::Result<u8> {
     };
     let run = loaded.prepare(args.seed)?;
     warn(&run, &loaded);
-    let bar = progress_bar(&loaded.scenario.scenario);
-    let played = args
+    let bar = progress_bar(&run.plan.scenario.scenario);
+    let (outcome, film) = args
         .look
         .play(&run, queue, &|now| bar.set_position(now.as_secs()));
     drop(bar);
-    let (outcome, film) = played?;
     if args.json {
         say::line(&json(&outcome));
     } else {

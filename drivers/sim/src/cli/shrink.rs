@@ -4,16 +4,16 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use anyhow::{Context, ensure};
+use anyhow::Context;
 use indicatif::{ProgressBar, ProgressStyle};
 
 use super::output::Output;
-use super::replay::{Again, told};
+use super::replay::{Again, saved, told};
 use super::say;
 use crate::repro::Repro;
 use crate::run::Outcome;
 use crate::scenario::model::SuiteKind;
-use crate::shrink::{Options, Predicate, Progress, shrink};
+use crate::shrink::{Options, Predicate, Progress, Smallest, shrink, shrink_run};
 use crate::world::Setup;
 
 #[derive(Debug, clap::Args)]
@@ -58,17 +58,42 @@ fn write(path: &Path, setup: &Setup, outcome: &Outcome) -> anyhow::Result<()> {
         .with_context(|| format!("{}: cannot be written", path.display()))
 }
 
+pub(super) fn print(smallest: &Smallest) {
+    let Smallest { run, probes, .. } = smallest;
+    say::line(&told(&smallest.outcome));
+    for event in &run.plan.events {
+        say::line(&format!("  {},", event.to_line()));
+    }
+    for external in &run.setup.schedule.externals {
+        say::line(&format!("  {external}"));
+    }
+    let events = run.plan.events.len() + run.setup.schedule.externals.len();
+    let nodes = run.plan.scenario.topology.nodes;
+    let ending = if smallest.is_done {
+        ""
+    } else {
+        "; more may go with a larger --budget"
+    };
+    say::line(&format!(
+        "{events} events and {nodes} nodes are left after {probes} probes{ending}"
+    ));
+}
+
 pub(super) fn run(args: &Args) -> anyhow::Result<u8> {
     let again = Again::read(&args.file, args.seed, args.suite)?;
-    ensure!(
-        again.run.fits_setup(),
-        "a run with [engine] or [[event]] cannot be shrunk; only run, sweep or replay it"
-    );
     let expect = again.expect.as_ref();
     let predicate = expect.and_then(|e| Predicate::new(e.verdict, &e.what, &e.detail));
     let out = args.out.clone();
     let out = out.unwrap_or_else(|| beside(&args.file, args.seed));
     args.output.ensure_free(&out)?;
+    if !again.run.fits_setup() {
+        let smallest = shrink_run(again.run, Duration::from_secs(args.budget))?;
+        print(&smallest);
+        args.output
+            .write(&out, &saved(&smallest.run, &smallest.outcome))?;
+        say::line(&format!("tom-sim replay {}", out.display()));
+        return Ok(0);
+    }
     let bar = if args.quiet {
         ProgressBar::hidden()
     } else {

@@ -2,12 +2,10 @@
 
 use std::path::PathBuf;
 
-use anyhow::ensure;
-
 use super::output::Output;
 use super::say;
 use crate::load::Run;
-use crate::report::{Film, page, perfetto, watch_with_progress};
+use crate::report::{Film, page, perfetto, watch_run};
 use crate::run::{Outcome, Progress, QueueKind};
 
 #[derive(Debug, clap::Args)]
@@ -18,7 +16,7 @@ pub(super) struct Look {
     /// Write the run for ui.perfetto.dev and chrome://tracing
     #[arg(long, value_name = "FILE")]
     perfetto: Option<PathBuf>,
-    /// Keep at most this many of the latest trace entries for these exports
+    /// Keep at most this many trace entries for these exports; early packets make room first
     #[arg(long, value_name = "N", default_value_t = 200_000)]
     trace_limit: usize,
 }
@@ -30,19 +28,15 @@ impl Look {
         run: &Run,
         queue: QueueKind,
         progress: Progress<'_>,
-    ) -> anyhow::Result<(Outcome, Option<Film>)> {
+    ) -> (Outcome, Option<Film>) {
         if self.html.is_none() && self.perfetto.is_none() {
-            return Ok((run.play(queue, progress), None));
+            return (run.play(queue, progress), None);
         }
-        ensure!(
-            run.fits_setup(),
-            "a run with [engine] or [[event]] cannot be traced; look into it with `tom-sim replay`"
-        );
-        let (outcome, film) = watch_with_progress(&run.setup, queue, self.trace_limit, progress);
+        let (outcome, film) = watch_run(run, queue, self.trace_limit, progress);
         if film.is_none() {
             say::error("the run did not begin: there is nothing to look at");
         }
-        Ok((outcome, film))
+        (outcome, film)
     }
 
     pub(super) fn export(&self, film: &Film, output: Output) -> anyhow::Result<()> {

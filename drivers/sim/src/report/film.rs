@@ -4,11 +4,12 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 
 use crate::check::Told;
-use crate::run::{Outcome, Progress, QueueKind, conclude, run, run_to_end};
-use crate::scenario::{Scenario, Schedule};
+use crate::load::Run;
+use crate::run::{Outcome, Progress, QueueKind, plan_of, play_world, run_plan};
+use crate::scenario::{Plan, Scenario, Schedule};
 use crate::time::Time;
 use crate::trace::Trace;
-use crate::world::{ChosenWorld, Setup};
+use crate::world::Setup;
 
 /// A recorded run.
 #[derive(Clone, Debug)]
@@ -44,59 +45,79 @@ pub struct FilmNode {
 /// if the world could not be built.
 #[must_use]
 pub fn watch(setup: &Setup, queue: QueueKind, most: usize) -> (Outcome, Option<Film>) {
-    watch_with_progress(setup, queue, most, &|_| {})
+    watch_cores(setup, &plan_of(setup), queue, Trace::new(most), &|_| {})
 }
 
-pub(crate) fn watch_with_progress(
-    setup: &Setup,
+/// Like [`watch`], for any run. Where the limit is reached, packets make room before the rest of the story does.
+pub(crate) fn watch_run(
+    run: &Run,
     queue: QueueKind,
     most: usize,
     progress: Progress<'_>,
 ) -> (Outcome, Option<Film>) {
-    let mut setup = setup.clone();
-    setup.trace = Some(most);
-    let suite = setup.scenario.scenario.suite;
-    suite.choose(|| play(&setup, queue, progress))
-}
-
-fn play(setup: &Setup, queue: QueueKind, progress: Progress<'_>) -> (Outcome, Option<Film>) {
-    let started = crate::suite::cpu_ns();
-    let built = catch_unwind(AssertUnwindSafe(|| setup.build_chosen(queue)));
-    let Ok(Ok(mut world)) = built else {
-        return (run(setup, queue), None);
-    };
-    let mut outcome = Outcome::blank(setup, setup.scenario.scenario.suite);
-    let played = catch_unwind(AssertUnwindSafe(|| {
-        let stop = run_to_end(&mut world, progress);
-        conclude(&mut outcome, &setup.scenario, &mut world, &stop);
-    }));
-    if let Err(panic) = played {
-        outcome.crashed(panic.as_ref(), Some(world.now()));
-        outcome.events = world.events();
-        outcome.simulated_s = world.now().0 as f64 / 1e9;
+    let trace = Trace::of_story(most);
+    match run.plan.engine {
+        Some(_) => crate::play::run(run, queue, Some(trace), progress),
+        None => watch_cores(&run.setup, &run.plan, queue, trace, progress),
     }
-    outcome.cpu_s = crate::suite::cpu_ns().saturating_sub(started) as f64 / 1e9;
-    let film = film(setup, &outcome, world);
-    (outcome, Some(film))
 }
 
-fn film(setup: &Setup, outcome: &Outcome, world: ChosenWorld) -> Film {
-    let profiles = setup.scenario.profiles();
-    let node = |(node, place): (u32, &u16)| {
-        let profile = profiles.get(usize::from(*place));
-        FilmNode {
-            class: profile.map(|p| p.class.clone()).unwrap_or_default(),
-            relays: profile.is_some_and(|p| p.relays),
-            point: world.point(node),
+fn watch_cores(
+    setup: &Setup,
+    plan: &Plan,
+    queue: QueueKind,
+    mut trace: Trace,
+    progress: Progress<'_>,
+) -> (Outcome, Option<Film>) {
+    let mut setup = setup.clone();
+    // It takes the first starts, which happen while the world is built.
+    setup.trace = Some(usize::MAX);
+    setup.scenario.scenario.suite.choose(|| {
+        let started = crate::suite::cpu_ns();
+        let built = catch_unwind(AssertUnwindSafe(|| setup.build_planned(queue, plan)));
+        let Ok(Ok(mut world)) = built else {
+            return (run_plan(&setup, queue, plan, progress), None);
+        };
+        for entry in world.trace.iter().flat_map(Trace::entries) {
+            trace.put(entry.at, entry.node, entry.fact.clone());
         }
-    };
-    Film {
-        outcome: outcome.clone(),
-        scenario: Arc::clone(&setup.scenario),
-        schedule: Arc::clone(&setup.schedule),
-        end: world.now(),
-        nodes: (0..).zip(&setup.schedule.profiles).map(node).collect(),
-        told: world.checks().told().cloned().collect(),
-        trace: world.into_trace().unwrap_or_else(|| Trace::new(0)),
+        world.trace = Some(trace);
+        let mut outcome = play_world(&setup, &mut world, plan, progress);
+        outcome.cpu_s = crate::suite::cpu_ns().saturating_sub(started) as f64 / 1e9;
+        let mut film = Film::new(&setup, &outcome, world.now(), &|node| world.point(node));
+        film.told = world.checks().told().cloned().collect();
+        if let Some(trace) = world.into_trace() {
+            film.trace = trace;
+        }
+        (outcome, Some(film))
+    })
+}
+
+impl Film {
+    /// A film without facts and messages.
+    pub(crate) fn new(
+        setup: &Setup,
+        outcome: &Outcome,
+        end: Time,
+        point: &dyn Fn(u32) -> Option<(i64, i64)>,
+    ) -> Self {
+        let profiles = setup.scenario.profiles();
+        let node = |(node, place): (u32, &u16)| {
+            let profile = profiles.get(usize::from(*place));
+            FilmNode {
+                class: profile.map(|p| p.class.clone()).unwrap_or_default(),
+                relays: profile.is_some_and(|p| p.relays),
+                point: point(node),
+            }
+        };
+        Self {
+            outcome: outcome.clone(),
+            scenario: Arc::clone(&setup.scenario),
+            schedule: Arc::clone(&setup.schedule),
+            end,
+            nodes: (0..).zip(&setup.schedule.profiles).map(node).collect(),
+            told: Vec::new(),
+            trace: Trace::new(0),
+        }
     }
 }

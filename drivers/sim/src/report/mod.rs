@@ -18,7 +18,7 @@ mod stats;
 mod words;
 
 pub(crate) use across::families;
-pub(crate) use film::watch_with_progress;
+pub(crate) use film::watch_run;
 pub use film::{Film, FilmNode, watch};
 pub use layout::{SIDE, places};
 pub use markdown::markdown;

@@ -16,6 +16,7 @@ use super::layout::places;
 use super::words;
 use crate::net::Why;
 use crate::run::Wrong;
+use crate::scenario::Deed;
 use crate::time::Time;
 use crate::trace::{Fact, Seen};
 
@@ -64,6 +65,8 @@ struct Data<'a> {
     end: u64,
     /// Facts that were not kept.
     dropped: u64,
+    /// Packets that have made room for the rest.
+    thinned: u64,
     wrong: &'a [Wrong],
     classes: Vec<&'a str>,
     nodes: Nodes,
@@ -123,6 +126,36 @@ struct Deeds {
     kind: Vec<&'static str>,
     node: Vec<i64>,
     text: Vec<String>,
+    partitions: Vec<Partition>,
+}
+
+#[derive(Serialize)]
+struct Partition {
+    #[serde(skip)]
+    cut: u32,
+    from: u64,
+    until: Option<u64>,
+    side: Vec<u32>,
+}
+
+impl Deeds {
+    fn follow_partitions(&mut self, at: u64, deed: &Deed) {
+        for partition in &mut self.partitions {
+            let is_named =
+                matches!(deed, Deed::Mend { cut } | Deed::Cut { cut, .. } if *cut == partition.cut);
+            if is_named || *deed == Deed::Calm {
+                partition.until.get_or_insert(at);
+            }
+        }
+        if let Deed::Cut { cut, side, .. } = deed {
+            self.partitions.push(Partition {
+                cut: *cut,
+                from: at,
+                until: None,
+                side: side.to_vec(),
+            });
+        }
+    }
 }
 
 /// `k` says what `a`, `b` and `c` are: see the table in `data.js`.
@@ -173,6 +206,7 @@ impl<'a> Data<'a> {
             begin,
             end: micros(film.end),
             dropped: film.trace.dropped,
+            thinned: film.trace.thinned,
             wrong: &outcome.wrong,
             nodes: nodes(film, &classes),
             classes,
@@ -281,6 +315,7 @@ fn deeds(film: &Film) -> Deeds {
     let mut deeds = Deeds::default();
     let played = film.schedule.externals.iter();
     for external in played.take_while(|external| external.at <= film.end) {
+        deeds.follow_partitions(micros(external.at), &external.deed);
         if let Some((kind, node, text)) = words::deed(&external.deed) {
             deeds.at.push(micros(external.at));
             deeds.kind.push(kind);

@@ -65,17 +65,21 @@ pub(super) fn reason(reason: DropReason) -> String {
 pub(super) fn deed(deed: &Deed) -> Option<(&'static str, Option<u32>, String)> {
     Some(match deed {
         Deed::Send { .. } => return None,
-        Deed::Crash { node } => ("crash", Some(*node), format!("node {node} crashes")),
+        Deed::Crash { node } => ("crash", Some(*node), format!("node {node} goes down")),
         Deed::Start { node, forget } => {
             let how = if *forget { " with an empty disk" } else { "" };
             ("start", Some(*node), format!("node {node} starts{how}"))
         }
-        Deed::Cut { cut, side, one_way } => {
+        Deed::Cut { side, one_way, .. } => {
             let way = if *one_way { ", one way" } else { "" };
             let side = side.len();
-            ("cut", None, format!("cut {cut}: {side} nodes apart{way}"))
+            (
+                "cut",
+                None,
+                format!("a partition cuts {side} nodes off{way}"),
+            )
         }
-        Deed::Mend { cut } => ("mend", None, format!("cut {cut} is over")),
+        Deed::Mend { .. } => ("mend", None, "a partition is over".to_owned()),
         Deed::Break { a, b, one_way } => {
             let arrow = if *one_way { "from" } else { "between" };
             let and = if *one_way { "to" } else { "and" };

@@ -4,8 +4,9 @@ use serde::{Deserialize, Serialize};
 
 use super::format::values;
 use super::model::Priority;
-use super::{Behaviour, defaults};
+use super::{Behaviour, RequestName, defaults};
 use crate::draw::Chance;
+use crate::sim::Restore;
 use crate::time::Span;
 
 /// What happens in an [`Event`](super::Event).
@@ -79,13 +80,15 @@ pub enum Action {
         /// The period over which the nodes' turns are spread.
         over: Span,
     },
-    /// From now on no packet passes between two nodes, so they need a relay.
+    /// No packet passes between two nodes, so they need a relay.
     #[non_exhaustive]
     Cut {
         /// One node.
         node: u32,
         /// The other node.
         peer: u32,
+        /// How long that lasts. Default: to the end.
+        lasts: Option<Span>,
     },
     /// A node opens a port.
     #[non_exhaustive]
@@ -201,6 +204,9 @@ pub enum Action {
     RollBack {
         /// The node.
         node: u32,
+        /// How the copy is put back.
+        #[serde(default)]
+        with: Restore,
     },
     /// Node 0 creates the group and invites members. Every invited node accepts.
     #[non_exhaustive]
@@ -318,5 +324,93 @@ pub enum Action {
         fraction: Chance,
         /// The length of a turn. The last one begins before faults end.
         every: Span,
+    },
+    /// No packet passes between two sides of the network.
+    #[non_exhaustive]
+    Partition {
+        /// The nodes below this number are one side.
+        below: u32,
+        /// How long that lasts.
+        lasts: Span,
+    },
+    /// All paths lose packets.
+    #[non_exhaustive]
+    Weather {
+        /// The share that is lost.
+        chance: Chance,
+        /// How long that lasts.
+        lasts: Span,
+    },
+    /// A node hears and does nothing, like a closed laptop.
+    #[non_exhaustive]
+    Suspend {
+        /// The node.
+        node: u32,
+        /// How long that lasts.
+        lasts: Span,
+    },
+    /// A node's disk takes no writes.
+    #[non_exhaustive]
+    FullDisk {
+        /// The node.
+        node: u32,
+        /// How long that lasts.
+        lasts: Span,
+    },
+    /// A node's wall clock is wrong, and is then set right.
+    #[non_exhaustive]
+    WrongClock {
+        /// The node.
+        node: u32,
+        /// How far it is off.
+        by: Span,
+        /// Whether it is behind, and not ahead.
+        #[serde(default)]
+        behind: bool,
+        /// How long that lasts.
+        lasts: Span,
+    },
+    /// A node gets a new IP address without a restart.
+    #[non_exhaustive]
+    Move {
+        /// The node.
+        node: u32,
+    },
+    /// All nodes that are up stop, and start again later. Days pass at no cost that way.
+    #[non_exhaustive]
+    Pause {
+        /// How long that lasts.
+        lasts: Span,
+    },
+    /// A node restarts with hybrid encryption and stored contacts. Until then it lacks both, like release 0.3.
+    #[non_exhaustive]
+    Upgrade {
+        /// The node.
+        node: u32,
+    },
+    /// A member posts a file to the group.
+    #[non_exhaustive]
+    PostFile {
+        /// The author.
+        from: u32,
+        /// The file's size in bytes.
+        #[serde(with = "values::bytes")]
+        size: u32,
+    },
+    /// Members fetch the file that was posted last.
+    #[non_exhaustive]
+    FetchFile {
+        /// The one that does. By default all do that have its post.
+        node: Option<u32>,
+    },
+    /// A node makes any request of the engine, with arguments from its earlier replies. The request may fail.
+    #[non_exhaustive]
+    Ask {
+        /// The node.
+        node: u32,
+        /// The request's name in JSON.
+        request: RequestName,
+        /// The node that it is about. By default it has a new address and a new name each time.
+        peer: Option<u32>,
     },
 }

@@ -374,7 +374,7 @@ pub(crate) fn unit(metric: &str) -> &'static str {
         "maintenance" | "bytes_per_s" => "B/s per node",
         "dials_per_minute" => "dials/min per node",
         "neighbours" => "per node",
-        "goodput" => "B/s",
+        "goodput" | "node_traffic" => "B/s",
         "kept" => "B per node",
         "kept_growth" => "times the start",
         "relays_mean" | "relays_deviation" => "relays",
@@ -404,7 +404,9 @@ pub(crate) fn is_open_metric(name: &str) -> bool {
 /// The share of its path's capacity that a file gets.
 pub(crate) const FILE_SHARE: &str = "file_share";
 /// What the applications of whole engines measure. A metric is one of these, a dot, and a statistic.
-const SERIES: [(&str, Measure); 15] = [
+const SERIES: [(&str, Measure); 17] = [
+    ("classical", Measure::Ratio),
+    ("node_traffic", Measure::Number),
     ("file_time", Measure::Seconds),
     ("file_speed", Measure::Number),
     (FILE_SHARE, Measure::Ratio),

@@ -8,9 +8,9 @@ use super::defaults;
 use super::error::{Bad, ScenarioError};
 use super::files::find;
 use super::format::{Item, read};
-use super::model::{Churn, Latency, Pattern, Scenario, Shape, SuiteKind, Transport};
+use super::model::{Churn, Latency, Pattern, Scenario, Shape, Size, SuiteKind, Transport};
 use super::vary::{self, Setting};
-use super::{CapacityModel, Plan, Schedule, valid};
+use super::{Action, CapacityModel, Plan, Schedule, valid};
 
 /// Parses and validates a scenario. `name` is its path. Data files are looked for beside it, then in
 /// the directory `TOM_SIM_DATA`.
@@ -105,6 +105,9 @@ impl<'a> Source<'a> {
         if lacks("topology.nodes") {
             return Err(self.error("topology", Bad::missing("[topology]", "nodes")));
         }
+        if plan.scenario.runs_native_nodes() {
+            self.default_to_native_nodes(&mut plan);
+        }
         let (head, topology) = (&mut plan.scenario.scenario, &mut plan.scenario.topology);
         if plan.engine.is_some() {
             if lacks("scenario.suite") {
@@ -120,12 +123,39 @@ impl<'a> Source<'a> {
         Ok(plan)
     }
 
+    fn default_to_native_nodes(&self, plan: &mut Plan) {
+        plan.engine.get_or_insert_default();
+        let scenario = &mut plan.scenario;
+        scenario.open.get_or_insert_default();
+        scenario.profile = scenario.profiles();
+        for (index, profile) in scenario.profile.iter_mut().enumerate() {
+            if self.get(&format!("profile[{index}].size")).is_err() {
+                profile.size = Size::Desktop;
+            }
+        }
+        let mut actions = plan.events.iter().map(|event| event.action);
+        let has_joins =
+            actions.any(|it| matches!(it, Action::Join { .. } | Action::JoinAll { .. }));
+        if !has_joins && self.get("topology.shape").is_err() {
+            let seeds = scenario.topology.nodes.clamp(1, 3);
+            scenario.topology.shape = Shape::Open { seeds };
+        }
+    }
+
     fn scenario(&self) -> Result<Scenario, ScenarioError> {
         if let Some(key) = read::PLAN_TABLES.iter().find(|key| self.get(key).is_ok()) {
             let problem = format!("a `Scenario` cannot hold [{key}]");
             return Err(self.error(key, Bad::new(problem, "read the file as a `Plan`")));
         }
-        Ok(self.plan()?.scenario)
+        let scenario = self.plan()?.scenario;
+        if scenario.runs_native_nodes() {
+            let bad = Bad::new(
+                "a `Scenario` has no whole engines",
+                "read the file as a `Plan`",
+            );
+            return Err(self.error("scenario.schema", bad));
+        }
+        Ok(scenario)
     }
 
     fn find_files(&self, files: Vec<(String, &str)>) -> Result<(), ScenarioError> {

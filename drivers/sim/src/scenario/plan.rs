@@ -4,7 +4,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::model::{Bandwidth, Scenario};
-use super::{Action, Behaviour, Deed, HybridOptions, PathEntry};
+use super::{Action, Behaviour, Deed, HuntOptions, HybridOptions, PathEntry};
 use crate::draw::Chance;
 use crate::time::Span;
 
@@ -22,6 +22,8 @@ pub struct Plan {
     pub(crate) paths: Vec<PathEntry>,
     /// The table `[hybrid]`.
     pub(crate) hybrid: Option<HybridOptions>,
+    /// The table `[hunt]`.
+    pub(crate) hunt: Option<HuntOptions>,
 }
 
 impl From<Scenario> for Plan {
@@ -32,6 +34,7 @@ impl From<Scenario> for Plan {
             events: Vec::new(),
             paths: Vec::new(),
             hybrid: None,
+            hunt: None,
         }
     }
 }
@@ -83,6 +86,14 @@ pub struct Event {
 }
 
 impl Action {
+    pub(crate) const fn start(node: u32) -> Self {
+        Self::Start {
+            node,
+            moves: false,
+            forget: false,
+        }
+    }
+
     /// The nodes whose applications it uses above plain messages, each with its key.
     #[expect(clippy::wildcard_enum_match_arm, reason = "the others need no ports")]
     pub(crate) fn users(self) -> Vec<(&'static str, u32)> {
@@ -113,6 +124,9 @@ impl Action {
             }
             Self::Admin { member, .. } => vec![("member", Some(member))],
             Self::Post { from, .. } | Self::Publish { from, .. } => vec![("from", from)],
+            Self::PostFile { from, .. } => vec![("from", Some(from))],
+            Self::FetchFile { node } => vec![("node", node)],
+            Self::Ask { node, peer, .. } => vec![("node", Some(node)), ("peer", peer)],
             Self::CrashKeeper { of, .. } => vec![("of", Some(of))],
             _ => Vec::new(),
         };
@@ -122,7 +136,7 @@ impl Action {
             .collect()
     }
 
-    /// Whether it belongs to runs of whole engines. The others belong to runs of cores.
+    /// Whether it belongs to runs of whole engines. The others belong to runs of cores, and `turn` to both.
     pub(super) const fn needs_engines(self) -> bool {
         !matches!(
             self,

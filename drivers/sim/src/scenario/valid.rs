@@ -93,10 +93,10 @@ fn head(h: &Head) -> Check {
         "write a short one",
     )?;
     ensure(
-        matches!(h.schema, 1 | 2),
+        matches!(h.schema, 1..=3),
         "scenario.schema",
         format!("schema {} is not known here", h.schema),
-        "this program reads schemas 1 and 2",
+        "this program reads schemas 1 to 3",
     )?;
     ensure(
         h.duration > Span::ZERO && h.duration <= LONGEST_RUN,

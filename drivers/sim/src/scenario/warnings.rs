@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::model::{Churn, Fault, Pattern, Shape, Traffic};
+use super::model::{Churn, Fault, Latency, Pattern, Shape, Traffic};
 use super::{Files, Plan, Schedule, Write};
 use crate::time::Span;
 
@@ -43,6 +43,20 @@ pub(crate) fn warnings(plan: &Plan, schedule: &Schedule, files: &Files) -> Vec<S
     {
         let meetings = contacts.iter().filter(|contact| contact.up);
         warnings.extend(late_rows(file, meetings.map(|meeting| meeting.at), end));
+    }
+    if let Latency::Coordinates { file } = &scenario.topology.latency
+        && let Ok(points) = files.points(file)
+    {
+        let profiles = scenario.profiles();
+        let has_radio = |profile| scenario.radio_of(profile).is_some();
+        if scenario.places_radios() && points.len() < scenario.topology.nodes as usize {
+            let count = points.len();
+            warnings.push(format!(
+                "`{file}` has coordinates for {count} radios, and the others stand at random"
+            ));
+        } else if !scenario.places_radios() && profiles.iter().any(has_radio) {
+            warnings.push(format!("the coordinates of `{file}` place radios only with the transport `radio` and the shape `none` or `open`"));
+        }
     }
     for (index, fault) in scenario.fault.iter().enumerate() {
         if matches!(fault, Fault::Links { .. }) && schedule.links.is_empty() {

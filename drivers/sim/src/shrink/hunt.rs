@@ -34,7 +34,7 @@ pub(super) struct Hunt<'a> {
     clippy::disallowed_methods,
     reason = "decides how long is searched, and nothing in any run"
 )]
-fn now() -> Instant {
+pub(super) fn now() -> Instant {
     Instant::now()
 }
 

@@ -1,6 +1,8 @@
 //! A bounded ring buffer of what happened in a run.
 #![expect(deprecated, reason = "released with a field of type `State`")]
 
+mod story;
+
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use tom_core::error::DropReason;
@@ -169,6 +171,10 @@ pub struct Trace {
     before: Before,
     /// Only facts of these nodes, if any.
     only: Option<Vec<u32>>,
+    /// Whether it still makes room by leaving out packets.
+    thins: bool,
+    /// The packets that were left out.
+    pub(crate) thinned: u64,
 }
 
 impl Trace {
@@ -186,6 +192,8 @@ impl Trace {
                 deed: None,
             },
             only: None,
+            thins: false,
+            thinned: 0,
         }
     }
 
@@ -211,6 +219,9 @@ impl Trace {
     pub fn put(&mut self, at: Time, node: u32, fact: Fact) {
         if self.only.as_ref().is_some_and(|only| !only.contains(&node)) {
             return;
+        }
+        if self.thins && self.entries.len() >= self.most {
+            self.thin();
         }
         if self.entries.len() >= self.most {
             self.dropped += 1;

@@ -45,15 +45,18 @@ impl<C: SimSuite + Clone, Q: Queue<Item>> Traveller<C, Q> {
     /// # Errors
     /// The scenario names a latency file and there is no table.
     pub fn new(setup: &Setup) -> Result<Self, NoTable> {
-        let first: World<C, Q> = setup.build()?;
-        let end = Time(setup.scenario.scenario.duration.0);
-        Ok(Self {
+        Ok(Self::starting_with(setup.build()?))
+    }
+
+    pub(crate) fn starting_with(first: World<C, Q>) -> Self {
+        let end = Time(first.scenario.scenario.duration.0);
+        Self {
             here: first.clone(),
             first,
             kept: Vec::new(),
             end,
             every: Span((end.0 / PARTS).max(1_000_000)),
-        })
+        }
     }
 
     /// The world as it is at this moment.
@@ -91,7 +94,7 @@ impl<C: SimSuite + Clone, Q: Queue<Item>> Traveller<C, Q> {
         // What is due at the moment itself is played.
         let end = Time(to.0.saturating_add(1));
         while self.here.checks().broken().is_none() {
-            if !self.here.step_before(end) {
+            if !self.here.change_before(end) && !self.here.step_before(end) {
                 self.here.rest_until(to);
                 break;
             }
@@ -110,6 +113,7 @@ impl<C: SimSuite + Clone, Q: Queue<Item>> Traveller<C, Q> {
 
     /// What happens next. `None`: the run is over.
     pub fn coming(&mut self) -> Option<(Key, Item)> {
+        while self.here.change_before(self.end) {}
         let next = self.here.peek()?;
         let over = next.0.time > self.end || self.here.checks().broken().is_some();
         (!over).then_some(next)

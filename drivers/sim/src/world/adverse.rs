@@ -29,7 +29,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
             me: member.public.handle(),
             links: &links,
             longest,
-            messages: &self.checks.truth.copies,
+            is_message: &|copy| self.checks.truth.copies.contains_key(&copy),
         };
         let adversary = member.adversary.as_mut()?;
         Some(act(adversary, scene))

@@ -24,7 +24,7 @@ use crate::net::path::Path;
 use crate::net::sleep;
 use crate::run::QueueKind;
 use crate::scenario::model::{Nat, Profile, Shape, Transport};
-use crate::scenario::{Deed, External, HybridOptions, Scenario, Schedule};
+use crate::scenario::{Deed, External, HybridOptions, Plan, Scenario, Schedule};
 
 use crate::suite::SimSuite;
 use crate::time::{Span, Time};
@@ -105,6 +105,17 @@ impl Setup {
         self.build_chosen_with(queue, None)
     }
 
+    /// Like [`Self::build_chosen`], with a plan's hybrid encryption and events.
+    pub(crate) fn build_planned(
+        &self,
+        queue: QueueKind,
+        plan: &Plan,
+    ) -> Result<ChosenWorld, NoTable> {
+        let mut world = self.build_chosen_with(queue, plan.hybrid.clone())?;
+        world.plan_events(&plan.events);
+        Ok(world)
+    }
+
     pub(crate) fn build_chosen_with(
         &self,
         queue: QueueKind,
@@ -150,7 +161,7 @@ impl Setup {
             traversal,
             sockets: super::traversal::Sockets::default(),
             meeting: matches!(topology.shape, Shape::Contacts { .. }).then(BTreeSet::new),
-            waves: Waves::new(&self.scenario, &self.schedule, self.seed),
+            waves: Waves::new(&self.scenario, &self.schedule, &self.table, self.seed),
             members,
             air,
             costs: links::Costs::of(&self.scenario),

@@ -146,6 +146,15 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         self.changes.restored
     }
 
+    /// Applies the next change if it comes before `end` and before every event. Returns whether it did.
+    pub(crate) fn change_before(&mut self, end: Time) -> bool {
+        let Some(&(at, ..)) = self.changes.all.get(self.changes.done) else {
+            return false;
+        };
+        let is_next = at < end && self.queue.next_time().is_none_or(|next| at < next);
+        is_next && self.run_changes(at) == Stop::Reached
+    }
+
     /// Runs up to the last change that is due by `until`, or up to the first violation.
     pub(super) fn run_changes(&mut self, until: Time) -> Stop {
         while let Some(&(at, node, change)) = self.changes.all.get(self.changes.done)

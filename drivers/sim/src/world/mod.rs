@@ -198,7 +198,8 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
     /// A node's position for a map. `None` if the latency model has only distances.
     #[must_use]
     pub fn point(&self, node: u32) -> Option<(i64, i64)> {
-        self.air.point(node)
+        let site = self.waves.as_ref().and_then(|waves| waves.site(node));
+        site.or_else(|| self.air.point(node))
     }
 
     /// Uses another seed for the later draws of links, applications and starting nodes. Positions, clocks, identities

@@ -16,7 +16,8 @@ from os import PathLike
 from pathlib import Path
 
 from . import _tom_sim
-from ._errors import ScenarioError
+from ._errors import ScenarioError, SimError, Violation
+from ._sim import Sim
 from ._types import Expanded, Head, Outcome, Queue, Suite, Verdict, Wrong
 
 __all__ = [
@@ -25,8 +26,11 @@ __all__ = [
     "Outcome",
     "Queue",
     "ScenarioError",
+    "Sim",
+    "SimError",
     "Suite",
     "Verdict",
+    "Violation",
     "Wrong",
     "commit",
     "expand",

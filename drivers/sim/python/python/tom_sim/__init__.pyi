@@ -1,6 +1,7 @@
 from os import PathLike
 
-from ._errors import ScenarioError as ScenarioError
+from ._errors import ScenarioError as ScenarioError, SimError as SimError, Violation as Violation
+from ._sim import Sim as Sim
 from ._types import (
     Expanded as Expanded,
     Head as Head,

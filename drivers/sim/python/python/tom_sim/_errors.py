@@ -14,3 +14,11 @@ class ScenarioError(ValueError):
 
     def __str__(self) -> str:
         return f"{self.file}:{self.line}: {self.problem}; {self.remedy}"
+
+
+class SimError(RuntimeError):
+    """A call of a Sim cannot be carried out, or its node has refused it."""
+
+
+class Violation(AssertionError):
+    """A simulated node has broken a promise of the protocol, which is a bug in ToM."""

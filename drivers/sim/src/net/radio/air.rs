@@ -82,6 +82,8 @@ pub struct Air {
     budgets: BTreeMap<u32, Budget>,
     /// Who hears whom, in both directions, where that does not follow from positions.
     pairs: Option<BTreeSet<(u32, u32)>>,
+    /// Where each node stands, in metres. Those beyond its end stand at random.
+    pub(crate) sites: Vec<[i64; 2]>,
 }
 
 impl Air {
@@ -94,6 +96,7 @@ impl Air {
             cells: BTreeMap::new(),
             budgets: BTreeMap::new(),
             pairs: None,
+            sites: Vec::new(),
         }
     }
 
@@ -290,14 +293,17 @@ impl Air {
                 u64::MAX
             };
         }
-        let at = |node| {
+        let at = |node: u32| {
+            if let Some(site) = self.sites.get(node as usize) {
+                return *site;
+            }
             let drawn = draw(self.seed, node, cell, nth::MAST, Purpose::Place);
             let side = u64::from(self.ground.side_m.min(1_000_000));
-            [drawn >> 32, drawn << 32 >> 32].map(|half| (half * side) >> 32)
+            [drawn >> 32, drawn << 32 >> 32].map(|half| ((half * side) >> 32) as i64)
         };
         let (one, other) = (at(a), at(b));
         let [dx, dy] = [0, 1].map(|axis| one[axis].abs_diff(other[axis]));
-        dx * dx + dy * dy
+        dx.saturating_pow(2).saturating_add(dy.saturating_pow(2))
     }
 }
 

@@ -173,6 +173,22 @@ const stateOf = (node) =>
 
 const view = { now: D.begin, playing: false, speed: 1, message: 0, node: -1, zoom: 1, dx: 0, dy: 0, tab: 'messages' };
 
-function seconds(us) {
-  return (us / 1e6).toFixed(us < 1e8 ? 4 : 3) + ' s';
+/** A length of time in the units that people use for it. */
+function lasting(us) {
+  const s = Math.floor(us / 1e6), min = Math.floor(s / 60), h = Math.floor(min / 60);
+  if (s < 1) return `${(us / 1e3).toFixed(us < 1e4 ? 1 : 0)} ms`;
+  if (min < 1) return `${(us / 1e6).toFixed(1)} s`;
+  if (h < 1) return `${min} min ${s % 60} s`;
+  if (h < 24) return `${h} h ${min % 60} min`;
+  return `${Math.floor(h / 24)} d ${h % 24} h`;
 }
+
+/** A moment of the run, as a stopwatch shows it. */
+function moment(us) {
+  const days = Math.floor(us / 864e8);
+  const clock = new Date(us / 1e3).toISOString().slice(D.end < 36e8 ? 14 : 11, 23);
+  return days ? `${days} d ${clock}` : clock;
+}
+
+const partitions = D.deeds.partitions.map(({ from, until, side }) => ({ from, until: until ?? Infinity, side: new Set(side) }));
+const partitionNow = () => partitions.findLast(({ from, until }) => from <= view.now && view.now < until);

@@ -38,7 +38,7 @@ function drawRows() {
     const row = make('div', 'row' + (M.number[i] === view.message ? ' on' : ''),
       make('span', 'dim', '#' + M.number[i]),
       make('span', '', `${M.from[i]} → ${M.to[i]}`),
-      make('span', 'dim', (M.at[i] / 1e6).toFixed(2) + ' s'),
+      make('span', 'dim', moment(M.at[i]).slice(0, -4)),
       make('span', FATE_CLASS[M.fate[i]], W.fates[M.fate[i]] + took(i)));
     row.style.top = r * ROW + 'px';
     row.addEventListener('click', () => lookAtMessage(M.number[i], true));
@@ -49,7 +49,7 @@ function drawRows() {
 
 function took(i) {
   const end = M.proven[i] >= 0 ? M.proven[i] : M.delivered[i];
-  return end >= 0 ? ` ${((end - M.at[i]) / 1000).toFixed(0)} ms` : '';
+  return end >= 0 ? ` ${lasting(end - M.at[i])}` : '';
 }
 
 function make(tag, name, ...inner) {

@@ -14,34 +14,69 @@ function sized(canvas) {
   return { pen, width: box.width, height: box.height };
 }
 
+/** More links than this are a grey sheet. */
+const MOST_LINKS = 1000;
+
+/** During a partition, each side has a map of its own. */
 function projection(width, height) {
-  const scale = (Math.min(width, height - 24) / 10000) * view.zoom;
+  const side = partitionNow()?.side;
+  const scale = (Math.min(side ? width / 2.1 : width, height - 24) / 10000) * view.zoom;
   const left = width / 2 - 5000 * scale + view.dx, top = (height - 24) / 2 - 5000 * scale + view.dy;
-  return { x: (node) => left + N.x[node] * scale, y: (node) => top + N.y[node] * scale };
+  const shift = (node) => (side ? (side.has(node) ? -5250 : 5250) : 0);
+  return { x: (node) => left + (N.x[node] + shift(node)) * scale, y: (node) => top + N.y[node] * scale };
+}
+
+function drawPartition(pen, width, height) {
+  const partition = partitionNow();
+  if (!partition) return;
+  pen.fillStyle = colours.warn;
+  pen.fillRect(width / 2 + view.dx - 1, 28, 2, height - 70);
+  const { side, from } = partition;
+  const text = `${side.size} and ${NODES - side.size} nodes, apart for ${lasting(view.now - from)}`;
+  pen.fillText(text, width / 2 + view.dx - pen.measureText(text).width / 2, 18);
+}
+
+/** A large network shows its messages instead of its links: those under way, and those that have just arrived. */
+function drawMessages(pen, p) {
+  pen.fillStyle = colours.dim;
+  pen.fillText('Lines are messages. Choose a node for its links.', 10, 11);
+  if (view.message) return;
+  pen.lineWidth = 1.5;
+  M.at.forEach((sent, i) => {
+    const arrived = M.delivered[i] < 0 ? Infinity : M.delivered[i];
+    if (sent > view.now || view.now > Math.min(arrived + view.speed * 1e6, M.ends[i])) return;
+    pen.strokeStyle = arrived <= view.now ? colours.good : colours.warn;
+    curve(pen, p.x(M.from[i]), p.y(M.from[i]), p.x(M.to[i]), p.y(M.to[i]), 0.1);
+  });
 }
 
 function drawMap() {
   const { pen, width, height } = sized(map);
   const p = projection(width, height);
   pen.clearRect(0, 0, width, height);
-  drawLinks(pen, p);
+  pen.font = '12px system-ui, sans-serif';
+  const isCrowded = world.links.size > MOST_LINKS;
+  drawPartition(pen, width, height);
+  drawLinks(pen, p, isCrowded);
+  if (isCrowded) drawMessages(pen, p);
   drawWay(pen, p);
   drawJourney(pen, p);
-  drawPackets(pen, p);
+  if (!isCrowded) drawPackets(pen, p);
   drawNodes(pen, p);
 }
 
-function drawLinks(pen, p) {
+function drawLinks(pen, p, isCrowded) {
   for (const whole of [false, true]) {
     pen.beginPath();
     for (const [key, ends] of world.links) {
       if ((ends[0] > 0 && ends[1] > 0) !== whole) continue;
       const a = Math.floor(key / NODES), b = key % NODES;
+      if (isCrowded && a !== view.node && b !== view.node) continue;
       pen.moveTo(p.x(a), p.y(a));
       pen.lineTo(p.x(b), p.y(b));
     }
     pen.strokeStyle = whole ? colours.link : colours.half;
-    pen.globalAlpha = (world.links.size > 1500 ? 0.45 : 1) * (view.message ? 0.4 : 1);
+    pen.globalAlpha = view.message ? 0.4 : 1;
     pen.lineWidth = 1;
     pen.setLineDash(whole ? [] : [3, 3]);
     pen.stroke();

@@ -54,7 +54,7 @@ function wrongsAbout(number) {
 }
 
 function wrongBox(wrong) {
-  const box = make('div', 'wrong', make('b', 'bad', wrong.what), ` ${wrong.at_s === null ? '' : wrong.at_s.toFixed(3) + ' s'}${wrong.node === null ? '' : ', node ' + wrong.node}: ${wrong.detail}`);
+  const box = make('div', 'wrong', make('b', 'bad', wrong.what), ` ${wrong.at_s === null ? '' : moment(wrong.at_s * 1e6)}${wrong.node === null ? '' : ', node ' + wrong.node}: ${wrong.detail}`);
   box.addEventListener('click', () => {
     if (wrong.at_s !== null) setTime(wrong.at_s * 1e6);
     if (wrong.message !== null) lookAtMessage(wrong.message, false);
@@ -78,9 +78,9 @@ function summary(i, facts) {
   const row = (name, ...value) => list.append(make('dt', '', name), make('dd', '', ...value));
   const relays = wayOf(M.number[i]).slice(1, -1).flatMap((node) => [nodeLink(node), ' → ']);
   row('way', nodeLink(M.from[i]), ' → ', ...relays, nodeLink(M.to[i]), M.direct[i] ? ' (direct)' : '');
-  row('accepted', seconds(M.at[i]));
-  row('delivered', M.delivered[i] < 0 ? 'never' : `${seconds(M.delivered[i])}, after ${((M.delivered[i] - M.at[i]) / 1000).toFixed(1)} ms`);
-  row('proven', M.proven[i] < 0 ? 'never' : `${seconds(M.proven[i])}, after ${((M.proven[i] - M.at[i]) / 1000).toFixed(1)} ms`);
+  row('accepted', moment(M.at[i]));
+  row('delivered', M.delivered[i] < 0 ? 'never' : `${moment(M.delivered[i])}, after ${lasting(M.delivered[i] - M.at[i])}`);
+  row('proven', M.proven[i] < 0 ? 'never' : `${moment(M.proven[i])}, after ${lasting(M.proven[i] - M.at[i])}`);
   row('fate', make('span', FATE_CLASS[M.fate[i]], W.fates[M.fate[i]]), `; its sender was last told "${W.states[M.state[i]]}"`);
   row('effort', `${attempts.size} attempts in ${seals.size} envelopes, ${lost} packets lost`);
   row('content', `${M.len[i]} bytes, ${M.traffic[M.class[i]] ?? ''}`);
@@ -102,7 +102,7 @@ function sentence(i, message) {
   switch (F.k[i]) {
     case ARRIVED: {
       const why = notUsed(i);
-      return [`${what(i, message)} ${a} → ${node}, ${(b / 1000).toFixed(1)} ms${why < 0 ? '' : ', not used: ' + W.drops[why]}`, why >= 0 ? 'warn' : ''];
+      return [`${what(i, message)} ${a} → ${node}, ${lasting(b)}${why < 0 ? '' : ', not used: ' + W.drops[why]}`, why >= 0 ? 'warn' : ''];
     }
     case LOST: return [`${what(i, message)} ${node} → ${a} lost: ${W.lost[b]}`, 'bad'];
     case SENT: return [`node ${node} sends message ${a} to ${b}`, ''];
@@ -112,7 +112,7 @@ function sentence(i, message) {
     case DROPPED: return [`node ${node} does not use it: ${W.drops[a]}`, 'warn'];
     case LINK: return [`node ${node}: the link to ${a} is ${b ? 'up' : 'down'}`, b ? '' : 'warn'];
     case LIFE: return [`node ${node} ${a ? 'starts' : 'is gone'}`, a ? '' : 'bad'];
-    default: return [`node ${node} stands still until ${a / 1000} s`, 'warn'];
+    default: return [`node ${node} stands still until ${moment(a * 1000)}`, 'warn'];
   }
 }
 
@@ -129,11 +129,11 @@ function what(i, message) {
     }
     if (!texts.includes(text)) texts.push(text);
   }
-  return texts.length ? texts.join(' + ') : 'handshake';
+  return texts.length ? texts.join(' + ') : 'packet';
 }
 
 function line(i, text, tone) {
-  const row = make('div', 'line', make('time', '', (at[i] / 1e6).toFixed(4)), make('span', tone, text));
+  const row = make('div', 'line', make('time', '', moment(at[i])), make('span', tone, text));
   row.dataset.at = at[i];
   row.addEventListener('click', () => setTime(at[i]));
   return row;
@@ -187,7 +187,7 @@ function arrow(fact, message, x, y) {
   const frame = frameAbout(fact, message), colour = lost ? colours.bad : colourOf(R.k[frame]);
   const x0 = x(from), x1 = lost ? (x(from) + x(to)) / 2 : x(to), side = Math.sign(x1 - x0) || 1;
   const group = draws('g', { style: 'cursor:pointer' });
-  group.append(draws('title', {}, `${(at[fact] / 1e6).toFixed(4)} s ${sentence(fact, message)[0]}`));
+  group.append(draws('title', {}, `${moment(at[fact])} ${sentence(fact, message)[0]}`));
   group.append(draws('line', { x1: x0, y1: y, x2: x1, y2: y + 8, stroke: colour, 'stroke-width': 1.6, 'stroke-dasharray': lost ? '4 3' : 'none' }));
   const tipPath = lost ? `M${x1 - 4} ${y + 4}l8 8m0 -8l-8 8` : `M${x1} ${y + 8}l${-6 * side} -5m${6 * side} 5l${-6 * side} 3`;
   group.append(draws('path', { d: tipPath, stroke: colour, 'stroke-width': 1.6, fill: 'none' }));

@@ -20,7 +20,7 @@ function nodeDetail(node) {
   const drops = new Map();
   for (const i of facts) if (F.k[i] === DROPPED) drops.set(F.a[i], (drops.get(F.a[i]) ?? 0) + 1);
   row('class', D.classes[N.class[node]] + (N.relays[node] ? ', a relay' : ''));
-  row('state', `${stateOf(node)} at ${seconds(view.now)}`);
+  row('state', `${stateOf(node)} at ${moment(view.now)}`);
   row('packets', `${counts[0]} arrived, ${counts[1]} of its own lost`);
   row('messages', `${counts[2]} sent, ${counts[4]} delivered`);
   if (drops.size) row('not used', [...drops].map(([why, count]) => `${W.drops[why]} ${count}`).join(', '));
@@ -42,7 +42,7 @@ function nodeDetail(node) {
 function fillEvents() {
   const MOST = 2000;
   const lines = D.deeds.at.slice(0, MOST).map((us, i) => {
-    const row = make('div', 'line', make('time', '', (us / 1e6).toFixed(3)), make('span', '', D.deeds.text[i]));
+    const row = make('div', 'line', make('time', '', moment(us)), make('span', '', D.deeds.text[i]));
     row.dataset.at = us;
     row.addEventListener('click', () => setTime(us));
     return row;
@@ -100,7 +100,8 @@ function introduce() {
   verdict.textContent = D.verdict;
   verdict.classList.add(D.verdict === 'passed' ? 'passed' : 'bad');
   const early = D.dropped ? `, the last ${FACTS} facts (${D.dropped} earlier ones were not kept)` : `, ${FACTS} facts`;
-  $('facts').textContent = `${NODES} nodes, ${D.suite}, hash ${D.hash}${early}`;
+  const thinned = D.thinned ? `, without ${D.thinned} earlier packets` : '';
+  $('facts').textContent = `${NODES} nodes, ${D.suite}, hash ${D.hash}${early}${thinned}`;
   $('facts').title = $('facts').textContent;
   for (const [name, colour] of KINDS) {
     const sample = make('i', '');

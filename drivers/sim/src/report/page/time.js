@@ -4,11 +4,11 @@ const time = $('time');
 const EDGE = 8;
 const xOf = (us, width) => EDGE + ((us - D.begin) / Math.max(1, D.end - D.begin)) * (width - 2 * EDGE);
 
-/** How many packets arrived in each part of the run: the hills behind the slider. */
+/** The hills behind the slider: the packets that arrived in each part of the run, or the messages if packets are missing. */
 const HILLS = 400;
 const hills = new Float64Array(HILLS);
 for (let i = 0; i < FACTS; i++) {
-  if (F.k[i] === ARRIVED) hills[Math.min(HILLS - 1, Math.floor(((at[i] - D.begin) / Math.max(1, D.end - D.begin)) * HILLS))]++;
+  if (F.k[i] === (D.thinned ? DELIVERED : ARRIVED)) hills[Math.min(HILLS - 1, Math.floor(((at[i] - D.begin) / Math.max(1, D.end - D.begin)) * HILLS))]++;
 }
 const highest = hills.reduce((a, b) => Math.max(a, b), 1);
 
@@ -16,6 +16,12 @@ function drawTime() {
   const { pen, width, height } = sized(time);
   const ground = height - 12;
   pen.clearRect(0, 0, width, height);
+  pen.fillStyle = colours.warn;
+  pen.globalAlpha = 0.15;
+  for (const { from, until } of partitions) {
+    pen.fillRect(xOf(from, width), 0, xOf(Math.min(until, D.end), width) - xOf(from, width), ground);
+  }
+  pen.globalAlpha = 1;
   pen.fillStyle = colours.link;
   const wide = (width - 2 * EDGE) / HILLS;
   hills.forEach((count, i) => {
@@ -78,7 +84,7 @@ function setTime(us) {
   draw();
 }
 
-const SPEEDS = [0.01, 0.1, 0.5, 1, 5, 20, 60];
+const SPEEDS = [0.01, 0.1, 0.5, 1, 5, 20, 60, 600];
 for (const speed of SPEEDS) $('speed').append(new Option(`${speed}×`, String(speed), speed === 1, speed === 1));
 $('speed').addEventListener('change', (event) => (view.speed = Number(event.target.value)));
 $('play').addEventListener('click', () => play(!view.playing));
@@ -109,7 +115,7 @@ function frame(ms) {
   goTo(view.now);
   drawMap();
   drawTime();
-  $('clock').textContent = seconds(view.now);
+  $('clock').textContent = moment(view.now);
   markNow();
   if (view.playing) draw();
 }

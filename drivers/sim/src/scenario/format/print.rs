@@ -4,7 +4,9 @@ use serde::Serialize;
 use toml::de::DeValue;
 
 use super::{Item, entries, shorthand, tag};
-use crate::scenario::{EngineOptions, Event, HybridOptions, PathEntry, Plan, Scenario};
+use crate::scenario::{
+    EngineOptions, Event, HuntOptions, HybridOptions, PathEntry, Plan, Scenario,
+};
 
 impl Scenario {
     /// The scenario as TOML, with all defaults. Reading it gives the same scenario.
@@ -27,12 +29,14 @@ impl Plan {
         struct Own<'a> {
             engine: Option<EngineOptions>,
             hybrid: Option<&'a HybridOptions>,
+            hunt: Option<&'a HuntOptions>,
             event: &'a [Event],
             path: &'a [PathEntry],
         }
         let own = Own {
             engine: self.engine,
             hybrid: self.hybrid.as_ref(),
+            hunt: self.hunt.as_ref(),
             event: &self.events,
             path: &self.paths,
         };
@@ -40,6 +44,15 @@ impl Plan {
             text if text.is_empty() => text,
             text => format!("\n{text}"),
         }
+    }
+}
+
+impl Event {
+    /// The event as an inline table.
+    pub(crate) fn to_line(&self) -> String {
+        let table = tables(&std::collections::BTreeMap::from([("event", [self])]));
+        let pairs: Vec<_> = table.lines().skip(1).collect();
+        format!("{{ {} }}", pairs.join(", "))
     }
 }
 

@@ -55,6 +55,17 @@ impl Scenario {
         self.scenario.schema >= 2
     }
 
+    /// From `schema = 3` on, nodes are whole engines with the settings of `tom node`.
+    pub(crate) const fn runs_native_nodes(&self) -> bool {
+        self.scenario.schema >= 3
+    }
+
+    /// Whether a file of coordinates has the sites of radios, and not delays.
+    pub(crate) const fn places_radios(&self) -> bool {
+        matches!(self.topology.transport, Transport::Radio)
+            && matches!(self.topology.shape, Shape::None | Shape::Open { .. })
+    }
+
     /// The radio of a profile's nodes. On the transport `radio` all have one.
     pub(crate) fn radio_of(&self, profile: &Profile) -> Option<Radio> {
         let all = self.topology.transport == Transport::Radio;

@@ -3,14 +3,14 @@
 use std::ops::RangeInclusive;
 
 use super::{Check, ensure, events, in_range};
-use crate::hosts::{INVARIANTS, METRICS};
-use crate::scenario::model::{Assert, ClockModel, Fault, Profile, Shape, SuiteKind, Transport};
+use crate::hunt::FAULTS;
+use crate::scenario::error::Bad;
+use crate::scenario::model::{Assert, Fault, Shape, SuiteKind, Transport};
 use crate::scenario::names::{Invariant, Metric, READ, is_of_account, sampled};
-use crate::scenario::{Action, CapacityModel, Event, HybridOptions, Plan, Scenario};
+use crate::scenario::{Action, CapacityModel, Event, HuntOptions, HybridOptions, Plan, Scenario};
+use crate::sim::{INVARIANTS, MAX_NODES, METRICS};
 use crate::time::Span;
 
-/// Whole engines are large, and their cryptography is slow.
-const MAX_ENGINES: u32 = 10_000;
 const MAX_TIMES: u32 = 1_000_000;
 /// In bits per second. A drawn trace is held in memory, and a slower one would be mostly gaps.
 const MOBILE_SPEEDS: RangeInclusive<u64> = 10_000..=1_000_000_000;
@@ -51,6 +51,38 @@ pub(in crate::scenario) fn check(plan: &Plan) -> Check {
     }
     if let Some(options) = &plan.hybrid {
         hybrid(plan, options)?;
+    }
+    if let Some(options) = &plan.hunt {
+        hunt(&plan.scenario, options)?;
+    }
+    Ok(())
+}
+
+fn hunt(scenario: &Scenario, options: &HuntOptions) -> Check {
+    ensure(
+        scenario.runs_native_nodes() && scenario.seeds() > 0,
+        "hunt",
+        "a hunt needs native nodes that know seed nodes",
+        "write `schema = 3`, and no shape",
+    )?;
+    in_range(
+        "topology.nodes",
+        scenario.topology.nodes,
+        crate::hunt::NODES,
+    )?;
+    for (table, is_empty) in [
+        ("churn", scenario.churn.is_empty()),
+        ("fault", scenario.fault.is_empty()),
+        ("traffic", scenario.traffic.is_empty()),
+        ("adversary", scenario.adversary.is_empty()),
+    ] {
+        ensure(is_empty, table, "a hunt draws its own", "leave it out")?;
+    }
+    for (index, known) in options.known.iter().enumerate() {
+        if let Some(kind) = known.after.iter().find(|it| !FAULTS.contains(&it.as_str())) {
+            let path = format!("hunt.known[{index}].after");
+            return Err((path, Bad::unknown("fault", kind, &FAULTS)));
+        }
     }
     Ok(())
 }
@@ -123,7 +155,8 @@ fn event(plan: &Plan, path: &str, event: &Event) -> Check {
         )?;
     } else {
         events::in_safety(scenario, &key("at"), event.at)?;
-        supported(&key("kind"), plan.engine.is_none())?;
+        let is_for_both = matches!(event.action, Action::Turn { .. });
+        supported(&key("kind"), is_for_both || plan.engine.is_none())?;
         ensure(
             event.times.is_none(),
             key("times"),
@@ -167,13 +200,18 @@ fn action(scenario: &Scenario, path: &str, action: Action) -> Check {
         | Action::Stop { node }
         | Action::Crash { node }
         | Action::BackUp { node }
-        | Action::RollBack { node }
+        | Action::RollBack { node, .. }
+        | Action::Suspend { node, .. }
+        | Action::FullDisk { node, .. }
+        | Action::WrongClock { node, .. }
+        | Action::Move { node }
+        | Action::Upgrade { node }
         | Action::Turn { node, .. }
         | Action::Restart { node, .. } => exists("node", node),
         Action::Restore { every, .. } => every.map_or(Ok(()), long_enough),
         Action::Clone { every, .. } => long_enough(every),
         Action::Join { node, inviter } => pair(("node", node), ("inviter", inviter)),
-        Action::ExpectLink { node, peer } | Action::Cut { node, peer } => {
+        Action::ExpectLink { node, peer } | Action::Cut { node, peer, .. } => {
             pair(("node", node), ("peer", peer))
         }
         Action::SendFile { from, to, .. } => pair(("from", from), ("to", to)),
@@ -193,7 +231,15 @@ fn action(scenario: &Scenario, path: &str, action: Action) -> Check {
         Action::ComeAndGo { up, down } => {
             in_range(key("up"), up.min(down).as_secs(), 1..=31_536_000)
         }
+        Action::Partition { below, .. } => {
+            in_range(key("below"), below, 1..=scenario.topology.nodes - 1)
+        }
         Action::Invite { .. }
+        | Action::Weather { .. }
+        | Action::Pause { .. }
+        | Action::PostFile { .. }
+        | Action::FetchFile { .. }
+        | Action::Ask { .. }
         | Action::Remove { .. }
         | Action::Admin { .. }
         | Action::CrashKeeper { .. }
@@ -222,35 +268,20 @@ fn supported(path: &str, is_supported: bool) -> Check {
 
 fn engines(scenario: &Scenario) -> Check {
     let (head, topology) = (&scenario.scenario, &scenario.topology);
-    in_range("topology.nodes", topology.nodes, 2..=MAX_ENGINES)?;
-    supported("scenario.schema", !scenario.traversal())?;
+    in_range("topology.nodes", topology.nodes, 2..=MAX_NODES)?;
     supported("scenario.suite", head.suite == SuiteKind::Real)?;
     supported("scenario.converge_within", head.converge_within.is_none())?;
-    supported("topology.shape", topology.shape == Shape::None)?;
+    supported(
+        "topology.shape",
+        matches!(topology.shape, Shape::None | Shape::Open { .. }),
+    )?;
     supported("topology.transport", topology.transport == Transport::Noise)?;
-    supported("topology.clock", topology.clock == ClockModel::default())?;
-    supported("adversary", scenario.adversary.is_empty())?;
     for (index, profile) in scenario.profile.iter().enumerate() {
-        let usual = Profile::default();
-        for (key, is_usual) in [
-            ("nat", profile.nat == usual.nat),
-            ("duty", profile.duty == usual.duty),
-            ("clock", profile.clock == usual.clock),
-            (
-                "takes_after",
-                profile.takes_after_ms == usual.takes_after_ms,
-            ),
-            ("reads", profile.reads == usual.reads),
-            ("radio", profile.radio == usual.radio),
-        ] {
-            supported(&format!("profile[{index}].{key}"), is_usual)?;
-        }
+        supported(&format!("profile[{index}].radio"), profile.radio.is_none())?;
     }
     for (index, fault) in scenario.fault.iter().enumerate() {
-        let is_supported = matches!(
-            fault,
-            Fault::Partition { .. } | Fault::Weather { .. } | Fault::Mtu { .. }
-        );
+        // It breaks the links of a shape, and engines choose their own.
+        let is_supported = !matches!(fault, Fault::Links { .. });
         supported(&format!("fault[{index}].kind"), is_supported)?;
     }
     for (index, assert) in scenario.assert.iter().enumerate() {

@@ -7,6 +7,7 @@ use crate::check::Situation;
 use crate::engine::Queue;
 use crate::net::Why;
 use crate::net::disorder::Damage;
+use crate::net::latency::Table;
 use crate::net::radio::{Air, AirSlot, Ground, LEAD, mesh_settings};
 use crate::scenario::model::{Profile, Shape};
 use crate::scenario::{Scenario, Schedule};
@@ -33,6 +34,7 @@ impl<C: SimSuite> Waves<C> {
     pub(in crate::world) fn new(
         scenario: &Scenario,
         schedule: &Schedule,
+        table: &Table,
         seed: u64,
     ) -> Option<Box<Self>> {
         let profiles = scenario.profiles();
@@ -51,13 +53,22 @@ impl<C: SimSuite> Waves<C> {
             Some(Station::new(radio, settings, size::is_small(profile.size)))
         };
         let stations: Vec<_> = (0..scenario.topology.nodes).map(station).collect();
-        let air = if matches!(scenario.topology.shape, Shape::None | Shape::Open { .. }) {
+        let mut air = if matches!(scenario.topology.shape, Shape::None | Shape::Open { .. }) {
             Air::new(Ground::for_radios(stations.iter().flatten().count()), seed)
         } else {
             Air::of_pairs(&schedule.links, seed)
         };
+        if let Table::Coordinates(points) = table
+            && scenario.places_radios()
+        {
+            air.sites = points.iter().map(|&(x, y)| [x as i64, y as i64]).collect();
+        }
         let buf = Vec::new();
         Some(Box::new(Self { air, stations, buf }))
+    }
+
+    pub(in crate::world) fn site(&self, node: u32) -> Option<(i64, i64)> {
+        self.air.sites.get(node as usize).map(|&[x, y]| (x, y))
     }
 
     pub(super) fn station(&self, node: u32) -> Option<&Station<C>> {

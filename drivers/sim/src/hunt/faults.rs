@@ -1,0 +1,228 @@
+//! The faults that a hunt draws. Each has ended when its function returns.
+
+use super::Story;
+use crate::draw::Chance;
+use crate::play::{TURN, TURNS};
+use crate::scenario::{Action, Behaviour};
+use crate::sim::Restore;
+use crate::time::Span;
+
+/// What a run counts as having struck, and what a known failure can name as its cause.
+pub(crate) const FAULTS: [&str; 20] = [
+    "stop",
+    "crash",
+    "move",
+    "pause",
+    "suspend",
+    "image",
+    "folder",
+    "backup",
+    "wipe",
+    "upgrade",
+    "full-disk",
+    "wrong-clock",
+    "partition",
+    "cut",
+    "weather",
+    "turn",
+    "fill",
+    "crowd",
+    "block",
+    "unpin",
+];
+
+/// The requests that add an entry to a table, and how often each is made.
+const FILLING: [(&str, u32); 9] = [
+    ("submit", 1_100),
+    ("block", 1_100),
+    ("grant", 1_100),
+    ("open_port", 270),
+    ("call", 270),
+    ("send_file", 270),
+    ("serve", 70),
+    ("create_group", 70),
+    ("subscribe", 70),
+];
+
+#[derive(Clone, Copy)]
+pub(super) enum Trouble {
+    ShortAbsence,
+    LongAbsence,
+    Move,
+    Suspend,
+    Restore(Restore),
+    Wipe,
+    Upgrade,
+    FullDisk,
+    WrongClock,
+    Partition,
+    Cut,
+    Weather,
+    Adversary,
+    FullTable,
+}
+
+/// Those whose effect depends most on their length and their victim stand twice.
+pub(super) const TROUBLES: [Trouble; 19] = [
+    Trouble::ShortAbsence,
+    Trouble::LongAbsence,
+    Trouble::LongAbsence,
+    Trouble::Move,
+    Trouble::Suspend,
+    Trouble::Restore(Restore::Image),
+    Trouble::Restore(Restore::Folder),
+    Trouble::Restore(Restore::Backup),
+    Trouble::Wipe,
+    Trouble::Upgrade,
+    Trouble::FullDisk,
+    Trouble::WrongClock,
+    Trouble::Partition,
+    Trouble::Partition,
+    Trouble::Cut,
+    Trouble::Cut,
+    Trouble::Weather,
+    Trouble::Adversary,
+    Trouble::FullTable,
+];
+
+impl Story {
+    /// With `may_nest`, another fault may strike during this one.
+    pub(super) fn trouble(&mut self, may_nest: bool) {
+        let (peer, node) = self.focus;
+        let lasts = self.dice.short_span();
+        let spell = match self.dice.pick(&self.troubles) {
+            Trouble::ShortAbsence => return self.absence(node, may_nest, None),
+            Trouble::LongAbsence => {
+                let pause = self.dice.long_span();
+                return self.absence(node, false, Some(pause));
+            }
+            Trouble::Move => return self.add(Action::Move { node }),
+            Trouble::Restore(with) => return self.restore(node, with),
+            Trouble::Wipe => return self.wipe(node),
+            Trouble::Upgrade => return self.add(Action::Upgrade { node }),
+            Trouble::Adversary => return self.adversary(lasts),
+            Trouble::FullTable => return self.fill_table(node),
+            Trouble::Suspend => Action::Suspend { node, lasts },
+            Trouble::FullDisk => Action::FullDisk { node, lasts },
+            Trouble::WrongClock => Action::WrongClock {
+                node,
+                by: self.dice.long_span(),
+                behind: self.dice.one_in(2),
+                lasts,
+            },
+            Trouble::Partition => Action::Partition {
+                below: self.dice.pick(&[node, self.nodes / 2, self.nodes / 2]),
+                lasts,
+            },
+            Trouble::Cut => Action::Cut {
+                node,
+                peer,
+                lasts: Some(lasts),
+            },
+            Trouble::Weather => Action::Weather {
+                chance: Chance::from_unit(self.dice.pick(&[0.05, 0.3, 1.0])),
+                lasts,
+            },
+        };
+        self.add(spell);
+        self.live_through(lasts, may_nest);
+    }
+
+    fn live_through(&mut self, lasts: Span, may_nest: bool) {
+        let end = Span(self.now.0 + lasts.0);
+        // At first nobody has noticed.
+        for feature in self.features.clone() {
+            self.wait_a_moment();
+            self.use_once(feature, self.focus);
+        }
+        self.use_some(4);
+        if may_nest && self.dice.one_in(3) {
+            self.focus = self.pair();
+            self.trouble(false);
+        }
+        self.now = self.now.max(end);
+    }
+
+    /// Simulating days would cost minutes, so everybody is off for most of a long absence.
+    fn absence(&mut self, node: u32, may_nest: bool, pause: Option<Span>) {
+        let end = [Action::Stop { node }, Action::Crash { node }];
+        let end = self.dice.pick(&end);
+        self.add(end);
+        let lasts = self.dice.short_span();
+        self.live_through(lasts, may_nest);
+        if let Some(lasts) = pause {
+            self.add(Action::Pause { lasts });
+            self.wait(lasts);
+        }
+        let moves = self.dice.one_in(4);
+        self.add(Action::Start {
+            node,
+            moves,
+            forget: false,
+        });
+    }
+
+    /// Two people are online only one after the other, and a fault strikes during the first turn.
+    pub(super) fn take_turns(&mut self) {
+        let (mut away, mut here) = self.focus;
+        self.add(Action::Stop { node: away });
+        self.trouble(false);
+        for turn in 0..=TURNS {
+            if turn < 2 {
+                self.send(here, away);
+                let feature = self.dice.pick(&self.features);
+                self.use_once(feature, (here, away));
+            }
+            self.wait(TURN);
+            self.wait(Span::from_secs(10));
+            self.add(Action::Stop { node: here });
+            self.wait(Span::from_secs(1));
+            self.add(Action::start(away));
+            std::mem::swap(&mut here, &mut away);
+        }
+        self.add(Action::start(away));
+    }
+
+    fn restore(&mut self, node: u32, with: Restore) {
+        self.add(Action::BackUp { node });
+        if self.dice.one_in(2) {
+            self.add(Action::Restart { node, moves: false });
+        }
+        self.use_some(4);
+        self.add(Action::RollBack { node, with });
+    }
+
+    fn wipe(&mut self, node: u32) {
+        self.add(Action::Crash { node });
+        self.wait_a_moment();
+        self.add(Action::Start {
+            node,
+            moves: false,
+            forget: true,
+        });
+    }
+
+    fn adversary(&mut self, lasts: Span) {
+        let node = self.dice.below(self.nodes);
+        let often = Chance::from_unit(0.5);
+        let into = Some(self.dice.pick(&[
+            Behaviour::BlackHole,
+            Behaviour::Selective,
+            Behaviour::Delay(Span::from_secs(3)),
+            Behaviour::Replay(often),
+            Behaviour::Corrupt(often),
+            Behaviour::Spam(10),
+            Behaviour::Lie,
+            Behaviour::Forge,
+        ]));
+        self.add(Action::Turn { node, into });
+        self.live_through(lasts, true);
+        self.add(Action::Turn { node, into: None });
+    }
+
+    fn fill_table(&mut self, node: u32) {
+        let (request, times) = self.dice.pick(&FILLING);
+        let ask = super::features::ask(node, request, None);
+        self.repeat(ask, times, Span::from_millis(20));
+    }
+}

@@ -1,0 +1,270 @@
+//! What the people of a hunt do.
+
+use tom_engine::api::Request;
+
+use super::Story;
+use crate::scenario::model::Priority;
+use crate::scenario::{Action, RequestName};
+use crate::time::Span;
+
+/// Requests that succeed only in this order. The second person makes those that begin with `>`.
+const ROUTINES: [&str; 10] = [
+    "submit >read path encryption outbox unpin submit",
+    ">block submit recall >unblock",
+    "open_port ports close_port grant grants revoke confirm_grants",
+    "set_anchor >anchor look_up invite >join keep dial broadcast",
+    "serve >find accept >call reply unserve",
+    "serve accept >connect >stream_write stream_read >stream_write stream_read >stream_wait >stream_close stream_close",
+    "send_file cancel_transfer create_group invite_member >decline_invitation",
+    "create_group invite_member >accept_invitation post >posts proofs set_admin leave_group",
+    "create_group invite_member >accept_invitation post_file >fetch_file members remove_member",
+    "subscribe >subscribe publish >publications unsubscribe",
+];
+const DAY: Span = Span::from_secs(86_400);
+
+#[derive(Clone, Copy, PartialEq, strum::VariantArray)]
+pub(super) enum Feature {
+    Messages,
+    Ports,
+    Files,
+    Calls,
+    Grants,
+    Group,
+    Topic,
+    AnyRequest,
+}
+
+pub(super) fn ask(node: u32, name: &str, peer: Option<u32>) -> Action {
+    let request = RequestName::new(name).expect("the hunt names only requests that exist");
+    Action::Ask {
+        node,
+        request,
+        peer,
+    }
+}
+
+const fn message(from: u32, to: u32, size: u32, port: Option<u32>) -> Action {
+    Action::Send {
+        from,
+        to,
+        size,
+        lifetime: None,
+        priority: Priority::Normal,
+        port,
+    }
+}
+
+impl Story {
+    pub(super) fn send(&mut self, from: u32, to: u32) {
+        self.add(message(from, to, 200, None));
+    }
+
+    /// Each node's public service has the node's number.
+    const fn private_service(&self) -> u32 {
+        self.nodes + self.cast[0]
+    }
+
+    pub(super) fn prepare(&mut self, feature: Feature) {
+        let [first, second, third] = self.cast;
+        let is_founding = |action| matches!(action, Action::Group { .. });
+        match feature {
+            Feature::Messages | Feature::Ports | Feature::Files | Feature::AnyRequest => {}
+            Feature::Calls => {
+                for node in self.cast {
+                    self.serve(node, node, true);
+                }
+            }
+            Feature::Grants => {
+                self.serve(first, self.private_service(), false);
+                self.grant(first, second, Span(30 * DAY.0));
+                let days = self.dice.pick(&[1, 20, 29]);
+                self.grant(second, third, Span(days * DAY.0));
+            }
+            Feature::Group if self.events.iter().any(|event| is_founding(event.action)) => {}
+            Feature::Group => self.add(Action::Group {
+                people: self.nodes,
+                invited: None,
+                hesitation: None,
+            }),
+            Feature::Topic => self.renew_subscriptions(),
+        }
+    }
+
+    pub(super) fn use_once(&mut self, feature: Feature, (from, to): (u32, u32)) {
+        match feature {
+            Feature::Messages => {
+                let size = self.dice.pick(&[16, 200, 200, 1_200, 60_000]);
+                let times = self.dice.pick(&[1, 1, 1, 3, 10]);
+                self.repeat(message(from, to, size, None), times, Span::from_millis(10));
+            }
+            Feature::Ports => self.use_ports(from, to),
+            Feature::Files => {
+                let size = self.dice.pick(&[100, 10_000, 100_000]);
+                self.add(Action::SendFile { from, to, size });
+            }
+            Feature::Calls => {
+                let provider = (!self.dice.one_in(4)).then_some(to);
+                self.call(from, provider, to);
+            }
+            Feature::Grants => self.use_grants(from),
+            Feature::Group => self.use_group(from, to),
+            Feature::Topic => {
+                self.renew_subscriptions();
+                self.publish(from);
+            }
+            Feature::AnyRequest => self.make_requests(from, to),
+        }
+    }
+
+    /// Uses each feature in a way that changes nothing, by the cast or by a crowd.
+    pub(super) fn try_everything(&mut self) {
+        let (from, to) = self.focus;
+        let users: Vec<_> = if self.dice.one_in(3) {
+            (0..self.nodes).filter(|node| *node != to).collect()
+        } else {
+            vec![from]
+        };
+        let [provider, holders @ ..] = self.cast;
+        self.send(to, from);
+        // A seed node is nobody's contact.
+        self.send(0, to);
+        for user in &users {
+            self.send(*user, to);
+        }
+        for feature in self.features.clone() {
+            match feature {
+                Feature::Messages | Feature::AnyRequest => {}
+                Feature::Ports => self.add(message(from, to, 200, Some(1))),
+                Feature::Files | Feature::Calls => {
+                    for user in &users {
+                        self.use_once(feature, (*user, to));
+                    }
+                }
+                Feature::Grants => {
+                    for holder in holders {
+                        self.call(holder, Some(provider), self.private_service());
+                    }
+                }
+                Feature::Group => {
+                    self.post(from);
+                    self.share_file(to, (users.len() == 1).then_some(from));
+                }
+                Feature::Topic => self.publish(from),
+            }
+        }
+    }
+
+    fn use_ports(&mut self, peer: u32, node: u32) {
+        let only = self.dice.pick(&[None, Some(self.cast[0])]);
+        let decision = self.dice.pick(&[
+            Action::OpenPort {
+                node,
+                port: 1,
+                only,
+            },
+            Action::Block { node, peer },
+            Action::Unblock { node, peer },
+        ]);
+        self.add(decision);
+        self.wait_a_moment();
+        let port = self.dice.pick(&[None, Some(1)]);
+        self.add(message(peer, node, 200, port));
+    }
+
+    fn serve(&mut self, node: u32, service: u32, public: bool) {
+        let takes = self.dice.pick(&[None, Some(Span::from_secs(1))]);
+        self.add(Action::Serve {
+            node,
+            service,
+            public,
+            takes,
+        });
+    }
+
+    fn call(&mut self, from: u32, to: Option<u32>, service: u32) {
+        let idempotent = self.dice.one_in(4);
+        self.add(Action::Call {
+            from,
+            service,
+            to,
+            idempotent,
+            grant_of: None,
+        });
+    }
+
+    fn grant(&mut self, node: u32, holder: u32, life: Span) {
+        self.add(Action::Grant {
+            node,
+            holder,
+            service: self.private_service(),
+            rights: 1,
+            life,
+        });
+        self.wait(Span::from_secs(1));
+    }
+
+    /// A signer may revoke what it has given, and anybody may call.
+    fn use_grants(&mut self, node: u32) {
+        let service = self.private_service();
+        let mut later = self.cast.into_iter().skip_while(|other| *other != node);
+        match later.nth(1).filter(|_| self.dice.one_in(2)) {
+            Some(holder) => self.add(Action::Revoke {
+                node,
+                holder,
+                service,
+            }),
+            None => self.call(node, Some(self.cast[0]), service),
+        }
+    }
+
+    fn use_group(&mut self, from: u32, member: u32) {
+        match self.dice.below(8) {
+            0 => self.add(Action::Remove { node: 0, member }),
+            1 => self.add(Action::Invite { node: 0, member }),
+            2 => self.add(Action::Admin { member, is: true }),
+            3 => self.share_file(from, Some(member)),
+            _ => self.post(from),
+        }
+    }
+
+    fn post(&mut self, from: u32) {
+        let size = self.dice.pick(&[100, 100, 16_000]);
+        let from = Some(from);
+        self.add(Action::Post { from, size });
+    }
+
+    fn share_file(&mut self, from: u32, node: Option<u32>) {
+        let size = self.dice.pick(&[100, 20_000, 250_000]);
+        self.add(Action::PostFile { from, size });
+        self.wait(Span::from_secs(3));
+        self.add(Action::FetchFile { node });
+    }
+
+    /// A node that has restarted has none.
+    pub(super) fn renew_subscriptions(&mut self) {
+        if self.features.contains(&Feature::Topic) {
+            let over = Span::from_secs(2);
+            let people = self.nodes;
+            self.add(Action::Subscribe { people, over });
+            self.wait(over);
+        }
+    }
+
+    fn publish(&mut self, from: u32) {
+        let size = self.dice.pick(&[100, 100, 16_000]);
+        let from = Some(from);
+        self.add(Action::Publish { from, size });
+    }
+
+    fn make_requests(&mut self, first: u32, second: u32) {
+        let routine = self.dice.pick(&ROUTINES).split(' ');
+        let at_random = [(); 4].map(|()| self.dice.pick(Request::NAMES));
+        for word in routine.chain(at_random) {
+            self.add(match word.strip_prefix('>') {
+                Some(name) => ask(second, name, Some(first)),
+                None => ask(first, word, Some(second)),
+            });
+            self.wait(Span::from_secs(2));
+        }
+    }
+}

@@ -1,0 +1,287 @@
+//! The events that strike machines and the network, and the memory of them.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::{Done, Player, Task, machines};
+use crate::scenario::{Action, Deed};
+use crate::sim::{Fault, Restore};
+use crate::time::{Span, Time};
+
+/// Faults that may overlap.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Spells {
+    active: u32,
+    ended: Time,
+}
+
+impl Spells {
+    /// [`Time::NEVER`] while one lasts.
+    pub(super) const fn over_since(self) -> Time {
+        if self.active > 0 {
+            Time::NEVER
+        } else {
+            self.ended
+        }
+    }
+
+    const fn end(&mut self, now: Time) {
+        self.active -= 1;
+        self.ended = now;
+    }
+}
+
+#[derive(Default)]
+pub(super) struct Faults {
+    /// Dead paths between two nodes, which relays can get around.
+    pub(super) cuts: Spells,
+    pub(super) others: Spells,
+    /// When a node last came, went or moved, or changed whom it admits.
+    pub(super) changed: Time,
+    /// When each node's clock was last wrong, or will be.
+    pub(super) wrong_clocks: BTreeMap<u32, Time>,
+    adversaries: BTreeSet<u32>,
+    /// The kinds of fault so far, each with its node if it has one.
+    struck: BTreeSet<(&'static str, Option<u32>)>,
+}
+
+impl Faults {
+    pub(super) fn has_struck(&self, kind: &str, nodes: &[u32]) -> bool {
+        let concerns = |node: &Option<u32>| node.is_none_or(|node| nodes.contains(&node));
+        let mut struck = self.struck.iter();
+        struck.any(|(name, node)| *name == kind && concerns(node))
+    }
+}
+
+impl Player<'_> {
+    pub(super) fn note_fault(&mut self, kind: &'static str, node: Option<u32>) {
+        self.faults.changed = self.now();
+        self.note_cause(kind, node);
+    }
+
+    /// Notes something that may explain a failure, although it excuses none.
+    pub(super) fn note_cause(&mut self, kind: &'static str, node: Option<u32>) {
+        self.faults.struck.insert((kind, node));
+        self.sim.tap.count("fault", kind, 1);
+    }
+
+    fn strike(&mut self, kind: &'static str, node: Option<u32>, fault: Fault) -> Done {
+        self.sim.inject(fault)?;
+        self.note_fault(kind, node);
+        Ok(())
+    }
+
+    fn mend_after(&mut self, lasts: Span, end: Option<Fault>) {
+        self.spells_of(end.as_ref()).active += 1;
+        self.later(lasts, 0, Task::Mend(end));
+    }
+
+    pub(super) fn mend(&mut self, end: Option<Fault>) -> Done {
+        let now = self.now();
+        self.spells_of(end.as_ref()).end(now);
+        if let Some(end) = end {
+            self.sim.inject(end)?;
+        }
+        Ok(())
+    }
+
+    const fn spells_of(&mut self, end: Option<&Fault>) -> &mut Spells {
+        if matches!(end, Some(Fault::Repair(..))) {
+            &mut self.faults.cuts
+        } else {
+            &mut self.faults.others
+        }
+    }
+
+    #[expect(clippy::wildcard_enum_match_arm, reason = "it passes the others on")]
+    pub(super) fn act_on_machines(&mut self, action: Action) -> Done {
+        match action {
+            Action::Start {
+                node,
+                moves,
+                forget,
+            } => self.start_as(node, moves, forget),
+            Action::Stop { node } => self.stop(node, true),
+            Action::Crash { node } => self.stop(node, false),
+            Action::Restart { node, moves } => {
+                self.stop(node, true)?;
+                self.start_as(node, moves, false)
+            }
+            Action::Upgrade { node } => {
+                let profile = machines::profile_of(self.run, node);
+                let mut setup = machines::setup_of(self.run, &profile);
+                setup.config.join = self.sim.setup_mut(node).config.join.clone();
+                *self.sim.setup_mut(node) = setup;
+                self.note_fault("upgrade", Some(node));
+                self.act(Action::Restart { node, moves: false })
+            }
+            Action::Move { node } => self.strike("move", Some(node), Fault::Move(node)),
+            Action::BackUp { node } => {
+                self.doors.back_up(node);
+                self.calls.back_up(node);
+                Ok(self.sim.inject(Fault::BackUp(node))?)
+            }
+            Action::RollBack { node, with } => self.roll_back(node, with),
+            Action::Pause { lasts } => self.pause(lasts),
+            _ => self.begin_spell(action),
+        }
+    }
+
+    #[expect(clippy::wildcard_enum_match_arm, reason = "it passes the others on")]
+    fn begin_spell(&mut self, action: Action) -> Done {
+        let kind = action.into();
+        match action {
+            Action::Cut { node, peer, lasts } => {
+                self.strike(kind, Some(node), Fault::Cut(node, peer))?;
+                let lasts = lasts.unwrap_or(Span(u64::MAX));
+                self.mend_after(lasts, Some(Fault::Repair(node, peer)));
+            }
+            Action::Partition { below, lasts } => {
+                self.strike(kind, None, Fault::Partition((0..below).collect()))?;
+                self.mend_after(lasts, Some(Fault::Heal));
+            }
+            Action::Weather { chance, lasts } => {
+                self.strike(kind, None, Fault::Loss(Some(chance)))?;
+                self.mend_after(lasts, Some(Fault::Loss(None)));
+            }
+            Action::Suspend { node, lasts } => {
+                self.strike(kind, Some(node), Fault::Suspend(node, lasts))?;
+                self.mend_after(lasts, None);
+            }
+            Action::FullDisk { node, lasts } => {
+                self.strike(kind, Some(node), Fault::FullDisk(node, true))?;
+                self.mend_after(lasts, Some(Fault::FullDisk(node, false)));
+            }
+            Action::WrongClock {
+                node,
+                by,
+                behind,
+                lasts,
+            } => {
+                let by_ms = by.as_millis() as i64 * if behind { -1 } else { 1 };
+                self.strike(kind, Some(node), Fault::StepClock(node, by_ms))?;
+                self.mend_after(lasts, Some(Fault::StepClock(node, -by_ms)));
+                let until = self.faults.wrong_clocks.entry(node).or_default();
+                *until = self.sim.now().plus(lasts).max(*until);
+            }
+            Action::Turn { node, into } => {
+                self.strike(kind, None, Fault::Turn(node, into))?;
+                if into.is_some() && self.faults.adversaries.insert(node) {
+                    self.faults.others.active += 1;
+                } else if into.is_none() && self.faults.adversaries.remove(&node) {
+                    self.faults.others.end(self.sim.now());
+                }
+            }
+            _ => self.act_on_messages(action)?,
+        }
+        Ok(())
+    }
+
+    /// Plays what the scenario's churn, faults, adversaries and traffic have drawn.
+    #[expect(clippy::wildcard_enum_match_arm, reason = "the others change paths")]
+    pub(super) fn befall(&mut self, deed: Deed) -> Done {
+        let deed = match Action::try_from(deed) {
+            Ok(action) => return self.act(action),
+            Err(deed) => deed,
+        };
+        match deed {
+            Deed::ClockStep { node, by_ms } => self.sim.inject(Fault::StepClock(node, by_ms))?,
+            Deed::Suspend { node, lasts } => self.sim.inject(Fault::Suspend(node, lasts))?,
+            Deed::Disk { node, fails } => self.sim.inject(Fault::FullDisk(node, fails))?,
+            Deed::Calm => self.calm()?,
+            _ => self.sim.befall(deed),
+        }
+        Ok(())
+    }
+
+    fn calm(&mut self) -> Done {
+        self.sim.befall(Deed::Calm);
+        for node in self.faults.adversaries.clone() {
+            self.act(Action::Turn { node, into: None })?;
+        }
+        for node in 0..self.sim.node_count() {
+            if self.sim.host(node).disk.fails {
+                self.sim.inject(Fault::FullDisk(node, false))?;
+            }
+        }
+        self.start_all();
+        Ok(())
+    }
+
+    pub(super) fn start_all(&mut self) {
+        for node in 0..self.sim.node_count() {
+            if !self.sim.host(node).is_up()
+                && let Err(why) = self.start(node)
+            {
+                self.fail("start", Some(node), why.as_ref());
+            }
+        }
+    }
+
+    fn start_as(&mut self, node: u32, moves: bool, forget: bool) -> Done {
+        if self.sim.host(node).is_up() {
+            return Err(format!("node {node} is up").into());
+        }
+        if forget {
+            self.strike("wipe", Some(node), Fault::Wipe(node))?;
+            self.doors.wipe(node);
+            self.note_rolled_back(node);
+        }
+        if moves {
+            self.strike("move", Some(node), Fault::Move(node))?;
+        }
+        self.start(node)
+    }
+
+    /// A node's applications start with it.
+    pub(super) fn start(&mut self, node: u32) -> Done {
+        self.sim.inject(Fault::Start(node))?;
+        self.faults.changed = self.now();
+        self.resume_audits();
+        self.note_started(node);
+        self.look_for_offers(node)?;
+        self.serve_again(node)
+    }
+
+    pub(super) fn stop(&mut self, node: u32, is_clean: bool) -> Done {
+        if is_clean {
+            self.strike("stop", Some(node), Fault::Stop(node))?;
+        } else {
+            self.strike("crash", Some(node), Fault::Crash(node))?;
+        }
+        let host = self.sim.host(node);
+        if !host.machine.setup.config.stores_decisions {
+            self.doors.wipe(node);
+        }
+        self.note_stopped(node, !is_clean || host.disk.fails);
+        self.end_subscription(node);
+        Ok(())
+    }
+
+    fn roll_back(&mut self, node: u32, with: Restore) -> Done {
+        if !self.sim.has_backup(node) {
+            return Err(format!("node {node} has no backup").into());
+        }
+        self.stop(node, false)?;
+        let kind = match with {
+            Restore::Image => "image",
+            Restore::Folder => "folder",
+            Restore::Backup => "backup",
+        };
+        self.strike(kind, Some(node), Fault::Restore(node, with))?;
+        self.doors.restore(self.sim.now(), node);
+        self.calls.restore(node, with);
+        self.note_rolled_back(node);
+        self.start(node)
+    }
+
+    fn pause(&mut self, lasts: Span) -> Done {
+        self.note_fault("pause", None);
+        for node in 0..self.sim.node_count() {
+            if self.sim.host(node).is_up() {
+                self.stop(node, true)?;
+                self.later(lasts, node, Task::Act(Action::start(node)));
+            }
+        }
+        Ok(())
+    }
+}

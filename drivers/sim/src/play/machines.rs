@@ -1,0 +1,144 @@
+//! Turns a scenario's profiles into the nodes of a [`Sim`].
+
+use std::collections::BTreeSet;
+
+use tom_core::config::TraversalSettings;
+use tom_engine::Setup;
+
+use super::{Player, Task};
+use crate::draw::Stream;
+use crate::load::Run;
+use crate::net::clock::Clock;
+use crate::net::path::Path;
+use crate::run::QueueKind;
+use crate::scenario::model::{Nat, Profile, Size};
+use crate::scenario::{Action, Plan};
+use crate::sim::{Machine, Sim};
+use crate::time::Span;
+use crate::world::size;
+
+pub(super) fn users(plan: &Plan) -> BTreeSet<u32> {
+    let named = plan.events.iter().flat_map(|event| event.action.users());
+    named.map(|(_, node)| node).collect()
+}
+
+pub(super) fn profile_of(run: &Run, node: u32) -> Profile {
+    let index = usize::from(run.setup.schedule.profiles[node as usize]);
+    let listed = run.setup.scenario.profile.get(index);
+    listed.cloned().unwrap_or_default()
+}
+
+/// A network whose nodes are all down.
+pub(super) fn build(run: &Run, users: &BTreeSet<u32>, queue: QueueKind) -> Sim {
+    let (seed, topology) = (run.setup.seed, &run.setup.scenario.topology);
+    let options = run.plan.engine.unwrap_or_default();
+    let mut bandwidth = |node| {
+        let as_relay = options.relay_bandwidth.filter(|_| !users.contains(&node));
+        as_relay.or(profile_of(run, node).bandwidth)
+    };
+    let path = Path::new(topology, seed, &run.setup.table, &mut bandwidth);
+    let path = path.expect("a loaded scenario has its latency table");
+    let mut sim = Sim::on(seed, path, run.lanes.clone(), queue);
+    for node in 0..topology.nodes {
+        let profile = profile_of(run, node);
+        let phase = run.setup.schedule.phases.get(node as usize).copied();
+        sim.add_machine(Machine {
+            setup: setup_of(run, &profile),
+            nat: profile.nat,
+            clock: Clock::drawn(&profile.clock.unwrap_or(topology.clock), seed, node),
+            duty: profile.duty.map(|duty| (duty, phase.unwrap_or_default())),
+            takes_after_ms: profile.takes_after_ms,
+            reads: profile.reads,
+        });
+    }
+    for node in old_nodes(run, users) {
+        let setup = sim.setup_mut(node);
+        setup.settings.hybrid = None;
+        setup.config.ports = false;
+    }
+    for event in &run.plan.events {
+        if let Action::Upgrade { node } = event.action {
+            // Release 0.3 stores neither pair keys nor contacts.
+            let setup = sim.setup_mut(node);
+            setup.settings.hybrid = None;
+            setup.config.stores_contacts = false;
+        }
+    }
+    sim
+}
+
+fn old_nodes(run: &Run, users: &BTreeSet<u32>) -> Vec<u32> {
+    let all = 0..run.setup.scenario.topology.nodes;
+    let mut others: Vec<_> = all.filter(|node| !users.contains(node)).collect();
+    let share = run.plan.engine.unwrap_or_default().old.as_unit();
+    let count = (share * others.len() as f64).round() as usize;
+    let mut draws = Stream::new(run.setup.seed, "old nodes");
+    let mut draw = || others.swap_remove(draws.below(others.len() as u64) as usize);
+    (0..count).map(|_| draw()).collect()
+}
+
+pub(super) fn setup_of(run: &Run, profile: &Profile) -> Setup {
+    let scenario = &run.setup.scenario;
+    let options = run.plan.engine.unwrap_or_default();
+    let mut setup = Setup::native().with_store(profile.durable);
+    let hybrid = setup.settings.hybrid.filter(|_| options.hybrid);
+    // A profile's defaults are those of the recipe.
+    setup.settings = size::settings(profile, scenario.open()).hybrid(hybrid);
+    setup.settings.traversal = scenario.traversal().then(TraversalSettings::default);
+    setup.config.fragments = options.fragments;
+    let contacts = &mut setup.config.join.contacts;
+    contacts.take_if(|_| !options.contact_memory);
+
+    let is_native = matches!(profile.size, Size::Server | Size::Desktop | Size::Phone);
+    if !is_native || !scenario.runs_native_nodes() {
+        // Such a size names the core's tables, and a full outbox refuses.
+        setup.capacities = size::limits(profile.size).into();
+        setup.config.spool = None;
+        return setup;
+    }
+    setup.settings.open = setup.settings.open.map(|open| open.ample_custody());
+    // `tom node --no-store` keeps them too.
+    setup.config.stores_decisions = true;
+    if profile.size == Size::Phone {
+        setup.phone()
+    } else if profile.size == Size::Server {
+        setup.server()
+    } else {
+        setup
+    }
+}
+
+impl Player<'_> {
+    /// An invite from behind a NAT works only once its maker has relays, so the inviters are public nodes.
+    pub(super) fn join_all(&mut self, over: Span) {
+        let nodes = self.sim.node_count();
+        let is_public = |node: &u32| self.sim.host(*node).machine.nat == Nat::None;
+        let public: Vec<_> = (0..nodes).filter(is_public).collect();
+        let first = public.first().copied().unwrap_or(0);
+        let mut draws = Stream::new(self.run.setup.seed, "inviters");
+        for node in (0..nodes).filter(|node| *node != first) {
+            let earlier = public.partition_point(|other| *other < node);
+            let drawn = public.get(draws.below(earlier as u64) as usize);
+            let inviter = drawn.copied().unwrap_or(first);
+            let join = Task::Act(Action::Join { node, inviter });
+            self.later(Self::spread(over, node, nodes), node, join);
+        }
+    }
+}
+
+#[test]
+fn the_nodes_of_a_new_scenario_are_those_of_tom_node() {
+    for (profile, expected) in [
+        ("", Setup::native()),
+        ("profile = [{ nat = 'none' }]", Setup::native()),
+        ("profile = [{ size = 'phone' }]", Setup::native().phone()),
+        ("profile = [{ size = 'server' }]", Setup::native().server()),
+    ] {
+        let head = "scenario = { schema = 3, name = 'a', duration = '1s' }\ntopology.nodes = 2";
+        let text = format!("{head}\n{profile}");
+        let loaded = crate::load::Loaded::of_text(&text, "a.toml", None, None).unwrap();
+        let run = loaded.prepare(1).unwrap();
+        let setup = setup_of(&run, &profile_of(&run, 0));
+        assert_eq!(format!("{setup:#?}"), format!("{expected:#?}"));
+    }
+}

@@ -1,0 +1,250 @@
+//! Plays a scenario on a [`Sim`]: its events and faults, and the built-in applications.
+//!
+//! The applications use what lies above messages, and check it against the truth.
+
+#[cfg(test)]
+mod agreement;
+mod calls;
+mod faults;
+mod files;
+mod group;
+mod machines;
+mod messages;
+mod names;
+mod outcome;
+mod recovery;
+mod replay;
+mod requests;
+mod samples;
+mod served;
+mod tasks;
+mod topic;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use tom_engine::api::{Address, RequestId};
+
+use crate::check::Violation;
+use crate::draw::mix;
+use crate::load::Run;
+use crate::run::{QueueKind, Wrong};
+use crate::scenario::{Action, EngineOptions, Scenario};
+use crate::sim::{Check, Error, Sim};
+use crate::time::{Span, Time};
+use crate::trace::Trace;
+pub(crate) use outcome::run;
+pub(crate) use recovery::{PROMISES, SETTLING, TURN, TURNS};
+pub(crate) use replay::Replay;
+use tasks::{Asked, Task};
+
+/// The error says why something could not be done.
+type Done<T = ()> = Result<T, Box<dyn std::error::Error>>;
+
+struct Player<'a> {
+    run: &'a Run,
+    options: EngineOptions,
+    sim: Sim,
+    /// By time and number. Each has its node, and the number of that node's start.
+    agenda: BTreeMap<(Time, u64), (u32, u32, Task)>,
+    tasks_made: u64,
+    asked: BTreeMap<RequestId, Asked>,
+    draws: u64,
+    /// The nodes that run an application above messages.
+    users: BTreeSet<u32>,
+    faults: faults::Faults,
+    doors: messages::Doors,
+    calls: calls::Calls,
+    files: files::Files,
+    /// The provider of each name.
+    names: Vec<u32>,
+    group: group::Group,
+    topic: topic::Topic,
+    notes: BTreeMap<u32, requests::Notes>,
+    recovery: recovery::Recovery,
+    samples: samples::Samples,
+    /// The first violation that is not known, which ends the run.
+    violation: Option<Violation>,
+    /// The known failures that have come up.
+    known: BTreeSet<&'a str>,
+    /// The plan's events that could not happen or did not hold.
+    failures: Vec<Wrong>,
+    /// How many repetitions of each kind of event could not happen.
+    skipped: BTreeMap<&'static str, u64>,
+}
+
+impl<'a> Player<'a> {
+    /// The run at its first moment, with all nodes up.
+    fn new(run: &'a Run, queue: QueueKind, trace: Option<Trace>) -> Self {
+        let users = machines::users(&run.plan);
+        let mut sim = machines::build(run, &users, queue);
+        sim.tap.trace = trace;
+        sim.tap.checks_envelopes = run.plan.hunt.is_some();
+        let mut player = Self {
+            run,
+            options: run.plan.engine.unwrap_or_default(),
+            sim,
+            agenda: BTreeMap::new(),
+            tasks_made: 0,
+            asked: BTreeMap::new(),
+            draws: 0,
+            users,
+            faults: faults::Faults::default(),
+            doors: messages::Doors::default(),
+            calls: calls::Calls::default(),
+            files: files::Files::default(),
+            names: Vec::new(),
+            group: group::Group::default(),
+            topic: topic::Topic::default(),
+            notes: BTreeMap::new(),
+            recovery: recovery::Recovery::default(),
+            samples: samples::Samples::default(),
+            violation: None,
+            known: BTreeSet::new(),
+            failures: Vec::new(),
+            skipped: BTreeMap::new(),
+        };
+        player.fill_agenda();
+        player.start_all();
+        player
+    }
+
+    fn scenario(&self) -> &'a Scenario {
+        &self.run.setup.scenario
+    }
+
+    const fn now(&self) -> Time {
+        self.sim.now()
+    }
+
+    fn address(&self, node: u32) -> Address {
+        self.sim.host(node).address().into()
+    }
+
+    const fn is_hunt(&self) -> bool {
+        self.run.plan.hunt.is_some()
+    }
+
+    fn draw(&mut self, bound: u64) -> u64 {
+        self.draws += 1;
+        mix(mix(self.run.setup.seed) ^ self.draws) % bound.max(1)
+    }
+
+    fn ensure_runs(&self, node: u32) -> Done {
+        if !self.sim.runs(node) {
+            return Err(format!("node {node} is down or asleep").into());
+        }
+        Ok(())
+    }
+
+    /// Handles all that is due before `end`, up to the first violation.
+    fn run_before(&mut self, end: Time) {
+        while self.violation.is_none() {
+            let until = self.next_task_at().min(end);
+            if self.take_event(until) {
+                continue;
+            }
+            if until == end {
+                return;
+            }
+            self.do_next_task();
+        }
+    }
+
+    /// Returns false if there was none before `until`.
+    fn take_event(&mut self, until: Time) -> bool {
+        match self.sim.next_event(until) {
+            Ok(None) => return false,
+            Ok(Some((node, event))) => self.on_event(node, event),
+            Err(Error::Violation(violation)) => self.raise(violation, &[]),
+            Err(error) => self.fail("request", None, &error),
+        }
+        true
+    }
+
+    #[expect(
+        clippy::wildcard_enum_match_arm,
+        reason = "each part takes its own, and passes the others on"
+    )]
+    fn act(&mut self, action: Action) -> Done {
+        match action {
+            Action::Join { node, inviter } => self.sim.join(node, inviter)?,
+            Action::JoinAll { over } => self.join_all(over),
+            Action::ExpectLink { node, peer } => {
+                self.expect_link(node, peer)?;
+                self.expect_link(peer, node)?;
+            }
+            Action::SendFile { from, to, size } => self.send_file(from, to, size)?,
+            Action::PostFile { from, size } => self.post_file(from, size)?,
+            Action::FetchFile { node } => self.fetch_file(node)?,
+            Action::OfferNames { count } => self.offer_names(count)?,
+            Action::FindNames { count, over } => self.find_names(count, over)?,
+            Action::Subscribe { people, over } => self.subscribe_all(people, over),
+            Action::Publish { from, size } => self.publish(from, size)?,
+            Action::Ask {
+                node,
+                request,
+                peer,
+            } => self.make_request(node, request, peer)?,
+            _ => self.act_on_machines(action)?,
+        }
+        Ok(())
+    }
+
+    /// The share of a period that has passed when it is the turn of one among so many.
+    const fn spread(over: Span, place: u32, count: u32) -> Span {
+        Span(over.0 / count as u64 * place as u64)
+    }
+
+    fn expect_link(&self, from: u32, to: u32) -> Done {
+        self.ensure_runs(from)?;
+        let engine = self.sim.host(from).running();
+        let mut links = engine.into_iter().flat_map(|engine| engine.links());
+        if !links.any(|(_, link)| link.peer == self.address(to).0) {
+            return Err(format!("node {from} has no link to node {to}").into());
+        }
+        Ok(())
+    }
+
+    /// A hunt draws blindly, so what cannot be done there is only counted.
+    fn fail(&mut self, what: &'static str, node: Option<u32>, why: &dyn std::error::Error) {
+        if self.is_hunt() {
+            *self.skipped.entry(what).or_default() += 1;
+            return;
+        }
+        self.failures.push(Wrong {
+            what: what.to_owned(),
+            at_s: Some(self.now().0 as f64 / 1e9),
+            node,
+            detail: why.to_string(),
+            message: None,
+        });
+    }
+
+    fn check(&mut self, node: u32, result: Check) {
+        self.check_between(node, &[], result);
+    }
+
+    fn check_between(&mut self, node: u32, others: &[u32], result: Check) {
+        if let Err((invariant, what)) = result {
+            let violation = Violation {
+                invariant,
+                at: self.now(),
+                node,
+                what,
+                number: None,
+            };
+            self.raise(violation, others);
+        }
+    }
+
+    /// The run goes on after a known failure, so that this hides no other.
+    fn raise(&mut self, violation: Violation, others: &[u32]) {
+        let concerned = [&[violation.node], others].concat();
+        let has_met = |fault: &str| self.faults.has_struck(fault, &concerned);
+        let mut listed = self.run.plan.hunt.iter().flat_map(|hunt| &hunt.known);
+        match listed.find(|known| known.explains(&violation.what, has_met)) {
+            Some(known) => _ = self.known.insert(&known.name),
+            None => _ = self.violation.get_or_insert(violation),
+        }
+    }
+}

@@ -1,0 +1,207 @@
+//! The event `ask`: any request of the engine, with arguments from the node's earlier replies.
+//!
+//! These use ports, services, groups and topics of their own, so the truth about the other applications stays true.
+
+use tom_core::identity::{Keys, SoftKeys};
+use tom_core::wire::Reference;
+use tom_engine::api::{self, Address, Hex, Id, Reply, Request, request as r};
+
+use super::files::INBOX;
+use super::{Asked, Done, Player};
+use crate::draw::Stream;
+use crate::scenario::{Action, RequestName};
+use crate::sim::Event;
+
+const FILE_SIZE: u64 = 3_000;
+/// A message to an address that nobody has is soon over, as if its user had given up.
+const SHORT_LIFE_S: u64 = 5;
+
+/// The last thing of each kind that a node has told its application.
+#[derive(Clone, Default)]
+pub(super) struct Notes {
+    sent: [u8; 8],
+    received: [u8; 8],
+    stream: u64,
+    grant: Vec<u8>,
+    transfer: Vec<u8>,
+    group: Vec<u8>,
+    post: Vec<u8>,
+    topic: Vec<u8>,
+}
+
+impl Notes {
+    #[expect(clippy::wildcard_enum_match_arm, reason = "the others name nothing")]
+    pub(super) fn read(&mut self, reply: Reply) {
+        match reply {
+            Reply::Submitted(submitted) => self.sent = submitted.id.0.0,
+            Reply::Accepted(accepted) => self.stream = accepted.stream,
+            Reply::Connected(connected) => self.stream = connected.stream,
+            Reply::Granted(granted) => self.grant = granted.grant.0,
+            Reply::Transfer(transfer) => self.transfer = transfer.id.0,
+            Reply::Group(group) => self.group = group.group.0,
+            Reply::Post(post) => self.post = post.id.0,
+            Reply::Subscription(subscription) => self.topic = subscription.topic.0,
+            _ => {}
+        }
+    }
+}
+
+/// All that a request may need.
+struct Arguments {
+    peer: Address,
+    /// `ADDRESS@HOST:PORT`.
+    place: String,
+    /// Of a port, a service, a group or a topic.
+    name: String,
+    path: String,
+    bytes: Hex,
+    life_s: Option<u64>,
+    coin: bool,
+    sent: Id,
+    received: Reference,
+    stream: u64,
+    grant: Hex,
+    transfer: Hex,
+    group: Hex,
+    post: Hex,
+    topic: Hex,
+}
+
+type Maker = fn(Arguments) -> Request;
+
+/// In the order of [`Request::NAMES`]. A new request does not compile until it has its line here.
+#[rustfmt::skip]
+const MAKERS: [Maker; Request::NAMES.len()] = [
+    |a| r::Submit::new(a.peer, a.bytes).life_s(a.life_s).require_hybrid(a.coin).into(),
+    |a| r::Read::new(a.peer, a.received.into()).into(),
+    |_| r::Outbox::new().into(),
+    |a| r::Recall::new(a.sent).into(),
+    |a| r::Path::new(a.sent).into(),
+    |a| r::Encryption::new(a.peer).into(),
+    |a| r::Unpin::new(a.peer).into(),
+    |a| r::Broadcast::new(a.bytes).into(),
+    |_| r::Status::new().into(),
+    |_| r::Peers::new().into(),
+    |a| r::LookUp::new(Hex(a.peer.0.handle().0.into())).into(),
+    |_| r::Invite::new().into(),
+    |a| r::Join::new(format!("tom://{}", a.place)).into(),
+    |a| r::Keep::new(a.place).into(),
+    |a| r::Dial::new(a.place).retry(a.coin).into(),
+    |a| r::Anchor::new().of(Some(a.peer)).into(),
+    |a| r::SetAnchor::new(a.bytes).unconfirmed(a.coin).into(),
+    |a| r::OpenPort::new(a.name).allow(vec![a.peer]).into(),
+    |a| r::ClosePort::new(a.name).into(),
+    |_| r::Ports::new().into(),
+    |a| r::Block::new(a.peer).into(),
+    |a| r::Unblock::new(a.peer).into(),
+    |_| r::Blocked::new().into(),
+    |_| r::Contacts::new().into(),
+    |a| r::SafetyNumber::new(a.peer).into(),
+    |a| r::Serve::new(a.name).public(true).list(a.coin).into(),
+    |a| r::Unserve::new(a.name).into(),
+    |_| r::Services::new().into(),
+    |a| r::Accept::new(a.name).into(),
+    |a| r::ReplyTo::new(a.stream, a.bytes).into(),
+    |a| r::Connect::new(a.name).to(vec![a.peer]).into(),
+    |a| r::Call::new(a.name, a.bytes).to(vec![a.peer]).idempotent(a.coin).into(),
+    |a| r::StreamRead::new(a.stream).into(),
+    |a| r::StreamWrite::new(a.stream, a.bytes).end(a.coin).into(),
+    |a| r::StreamWait::new(a.stream).into(),
+    |a| r::StreamClose::new(a.stream).into(),
+    |a| r::Find::new(a.name).into(),
+    |a| r::Grant::new(a.peer, a.name).into(),
+    |_| r::Grants::new().into(),
+    |a| r::Revoke::new(a.grant).providers(vec![a.peer]).into(),
+    |_| r::ConfirmGrants::new().into(),
+    |a| r::SendFile::new(a.peer, a.path).into(),
+    |a| r::GetFile::new(a.transfer, INBOX.into()).into(),
+    |a| r::CancelTransfer::new(a.transfer).into(),
+    |_| r::Transfers::new().into(),
+    |a| r::CreateGroup::new(a.name).into(),
+    |_| r::Groups::new().into(),
+    |a| r::Members::new(a.group).into(),
+    |a| r::InviteMember::new(a.group, a.peer).into(),
+    |a| r::AcceptInvitation::new(a.group).into(),
+    |a| r::DeclineInvitation::new(a.group).into(),
+    |a| r::RemoveMember::new(a.group, a.peer).into(),
+    |a| r::SetAdmin::new(a.group, a.peer, true).owner(a.coin).into(),
+    |a| r::LeaveGroup::new(a.group).force(a.coin).into(),
+    |a| r::Post::new(a.group, a.bytes).into(),
+    |a| r::Posts::new(a.group).into(),
+    |a| r::Proofs::new(a.group, a.post).into(),
+    |a| r::PostFile::new(a.group, a.path).into(),
+    |a| r::FetchFile::new(a.group, a.post, INBOX.into()).into(),
+    |a| r::Subscribe::new(a.name).into(),
+    |a| r::Unsubscribe::new(a.topic).into(),
+    |_| r::Subscriptions::new().into(),
+    |a| r::Publish::new(a.topic, a.bytes).into(),
+    |a| r::Publications::new(a.topic).into(),
+];
+
+impl Player<'_> {
+    /// Without a peer, the request has an address and a name that are new each time, so repeating it fills a table.
+    pub(super) fn make_request(&mut self, node: u32, name: RequestName, peer: Option<u32>) -> Done {
+        self.ensure_runs(node)?;
+        match (name.as_str(), peer) {
+            ("block", Some(peer)) => return self.act(Action::Block { node, peer }),
+            ("unblock", Some(peer)) => return self.act(Action::Unblock { node, peer }),
+            ("confirm_grants", _) => self.calls.confirm(node),
+            ("unpin", Some(_)) => self.note_fault("unpin", Some(node)),
+            (_, None) => self.note_fault("fill", Some(node)),
+            (_, Some(_)) => {}
+        }
+        let request = MAKERS[name.index()](self.arguments(node, peer)?);
+        assert_eq!(request.name(), name.as_str(), "`MAKERS` is out of order");
+        self.ask(node, request, Asked::Blindly)
+    }
+
+    fn arguments(&mut self, node: u32, peer: Option<u32>) -> Done<Arguments> {
+        let number = self.draw(u64::MAX);
+        let bytes = Stream::new(number, "arguments").array();
+        let (address, place, name) = match peer {
+            Some(peer) => {
+                let place = self.sim.as_peer(peer).to_string();
+                (self.address(peer), place, "asked".to_owned())
+            }
+            None => {
+                let address = Address(*SoftKeys::from_seed(bytes).public());
+                let place = format!("{address}@192.0.2.1:4433");
+                (address, place, format!("asked-{number}"))
+            }
+        };
+        let notes = self.notes.entry(node).or_default().clone();
+        Ok(Arguments {
+            peer: address,
+            place,
+            name,
+            path: self.sim.create_file(node, FILE_SIZE)?,
+            bytes: Hex(bytes.into()),
+            life_s: peer.is_none().then_some(SHORT_LIFE_S),
+            coin: number.is_multiple_of(2),
+            sent: Id(Reference(notes.sent)),
+            received: Reference(notes.received),
+            stream: notes.stream,
+            grant: Hex(notes.grant),
+            transfer: Hex(notes.transfer),
+            group: Hex(notes.group),
+            post: Hex(notes.post),
+            topic: Hex(notes.topic),
+        })
+    }
+
+    #[expect(clippy::wildcard_enum_match_arm, reason = "the others name nothing")]
+    pub(super) fn note_for_requests(&mut self, node: u32, event: &Event) {
+        match event {
+            Event::Message(message) => {
+                self.notes.entry(node).or_default().received = message.id.reference.0;
+            }
+            Event::Report(api::Event::Group { group, .. }) if *group != self.group_id() => {
+                self.notes.entry(node).or_default().group = group.0.clone();
+            }
+            Event::Report(api::Event::Post { group, id, .. }) if *group != self.group_id() => {
+                self.notes.entry(node).or_default().post = id.0.clone();
+            }
+            _ => {}
+        }
+    }
+}

@@ -1,0 +1,99 @@
+//! What the applications measure: series of samples, of which an assertion names a statistic.
+
+use std::collections::BTreeMap;
+
+use crate::check::quantile;
+use crate::play::Player;
+use crate::scenario::names::{FILE_SHARE, sampled};
+use crate::time::Time;
+
+/// Names a sample that may still change.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Sample(&'static str, usize);
+
+#[derive(Default)]
+pub(super) struct Samples {
+    /// Each sample with the time at which its subject began.
+    series: BTreeMap<&'static str, Vec<(Time, f64)>>,
+    /// The bytes that each node had sent by the end of the warm-up.
+    sent_in_warm_up: Vec<u64>,
+}
+
+impl Samples {
+    /// `value` stays if its subject never ends.
+    pub(super) fn begin(&mut self, series: &'static str, now: Time, value: f64) -> Sample {
+        let samples = self.series.entry(series).or_default();
+        samples.push((now, value));
+        Sample(series, samples.len() - 1)
+    }
+
+    pub(super) fn value(&mut self, Sample(series, at): Sample) -> &mut f64 {
+        &mut self.series.entry(series).or_default()[at].1
+    }
+
+    /// Sets a sample to the seconds since it began, and returns them.
+    pub(super) fn stop(&mut self, sample: Sample, now: Time) -> f64 {
+        let seconds = now.since(self.series[sample.0][sample.1].0).0 as f64 / 1e9;
+        *self.value(sample) = seconds;
+        seconds
+    }
+
+    /// The samples of a series whose subjects began in a window.
+    fn values(&self, series: &str, (from, until): (Time, Time)) -> Vec<f64> {
+        let samples = self.series.get(series).into_iter().flatten();
+        samples
+            .filter(|(began, _)| (from..until).contains(began))
+            .map(|(_, value)| *value)
+            .collect()
+    }
+}
+
+impl Player<'_> {
+    /// What stands for the time of something that never ends.
+    pub(super) fn for_ever(&self) -> f64 {
+        self.scenario().scenario.duration.0 as f64 / 1e9
+    }
+
+    pub(super) fn end_warm_up(&mut self) {
+        let nodes = 0..self.sim.node_count();
+        self.samples.sent_in_warm_up = nodes.map(|node| self.sim.host(node).bytes_sent).collect();
+    }
+
+    pub(super) fn take_last_samples(&mut self) {
+        self.sample_files();
+        self.sample_group();
+        self.sample_topic();
+        for entry in &self.sim.ledger.entries {
+            if entry.told.delivered.is_some() {
+                let share = entry.is_classical.into();
+                self.samples.begin("classical", entry.told.accepted, share);
+            }
+        }
+        let warm = Time(self.scenario().scenario.warmup.0);
+        let seconds = self.now().since(warm).0.max(1) as f64 / 1e9;
+        for (node, earlier) in (0..).zip(std::mem::take(&mut self.samples.sent_in_warm_up)) {
+            let bytes = self.sim.host(node).bytes_sent - earlier;
+            self.samples
+                .begin("node_traffic", warm, bytes as f64 / seconds);
+        }
+    }
+
+    /// A metric such as `call_time.p99`, or `None` if there is no sample for it.
+    pub(super) fn sampled_figure(&self, name: &str, window: (Time, Time)) -> Option<f64> {
+        let (series, statistic, _) = sampled(name)?;
+        let values = match series {
+            FILE_SHARE => self.file_shares(window),
+            _ => self.samples.values(series, window),
+        };
+        let values = values.into_iter();
+        match statistic {
+            "min" => quantile(values, 0.0),
+            "p50" => quantile(values, 0.5),
+            "p99" => quantile(values, 0.99),
+            "p999" => quantile(values, 0.999),
+            "max" => quantile(values, 1.0),
+            _ => Some(values.clone().sum::<f64>() / values.count() as f64)
+                .filter(|mean| !mean.is_nan()),
+        }
+    }
+}

@@ -1,0 +1,227 @@
+//! Checks that nobody else can keep two contacts from calling each other, or from sending a file.
+//!
+//! A call or a small file has to finish in time if nothing else of either kind is under way between the two, its
+//! recipient is willing, and a good network connects them. What they do with third parties is no excuse.
+
+use std::collections::BTreeSet;
+
+use tom_core::api::LinkId;
+use tom_core::identity::PublicKey;
+
+use super::machines::profile_of;
+use super::{SETTLING, Task};
+use crate::check::{Invariant, SKEW};
+use crate::draw::Chance;
+use crate::play::Player;
+use crate::scenario::model::{Bandwidth, Size, Topology};
+use crate::time::{Span, Time};
+
+const WITHIN: Span = Span::from_secs(30);
+pub(super) const SMALL_FILE: u32 = 10_000;
+/// A service that takes longer to reply is not willing.
+pub(super) const QUICK_REPLY: Span = Span::from_secs(5);
+/// A file takes several round trips, and a relay doubles each.
+const MAX_DELAY: Span = Span::from_millis(300);
+const MIN_BITS_PER_SECOND: u64 = 1_000_000;
+
+/// A call or a file, by its number.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Subject {
+    Call(usize),
+    File(usize),
+}
+
+/// A node when a promise was made.
+struct End {
+    node: u32,
+    starts: u32,
+    links: Vec<(LinkId, PublicKey)>,
+}
+
+/// Something that has to be finished after [`WITHIN`].
+pub(super) struct Promise {
+    subject: Subject,
+    begun: Time,
+    from: End,
+    to: End,
+}
+
+impl Player<'_> {
+    /// Promises what is about to begin, if it has to finish.
+    pub(super) fn promise(&mut self, subject: Subject, from: u32, to: u32) {
+        let is_promised = self.has_good_network()
+            && self.has_written(from, to)
+            && self.has_written(to, from)
+            && !self.calls.has_open_between(from, to)
+            && !self.files.has_open_between(from, to)
+            && !self.doors.is_either_blocked(from, to);
+        if is_promised {
+            let promise = Promise {
+                subject,
+                begun: self.now(),
+                from: self.end(from),
+                to: self.end(to),
+            };
+            self.later(WITHIN, from, Task::CheckServed(promise));
+        }
+    }
+
+    pub(super) fn check_promise(&mut self, promise: &Promise) {
+        let (from, to) = (promise.from.node, promise.to.node);
+        let unfinished = match promise.subject {
+            Subject::Call(number) if !self.calls.was_replied(number) => {
+                format!("call {number} to its contact {to} has no reply")
+            }
+            Subject::File(number) if !self.files.is_done(number) => {
+                format!("small file {number} to its contact {to} is not done")
+            }
+            Subject::Call(_) | Subject::File(_) => return,
+        };
+        let decided = self.doors.changed(from).max(self.doors.changed(to));
+        let is_undisturbed = decided <= promise.begun && self.has_good_network();
+        if is_undisturbed && self.were_connected(promise) && !self.doors.is_either_blocked(from, to)
+        {
+            let what = format!("{unfinished} after {} s", WITHIN.as_secs());
+            self.check_between(from, &[to], Err((Invariant::Converges, what)));
+        }
+    }
+
+    fn has_good_network(&self) -> bool {
+        let scenario = self.scenario();
+        let topology = &scenario.topology;
+        let usual = Topology::default();
+        let mended = self.faults.others.over_since();
+        scenario.fault.is_empty()
+            && (mended == Time::ZERO || mended.plus(SETTLING) <= self.now())
+            && self.sim.ledger.clock_error < Span(SKEW.0 / 2)
+            && topology.loss == usual.loss
+            && topology.corrupt == Chance::NEVER
+            && topology.mtu >= usual.mtu
+    }
+
+    /// That makes the recipient a contact, also on a node that has just lost its disk.
+    fn has_written(&self, sender: u32, recipient: u32) -> bool {
+        let host = self.sim.host(sender);
+        self.sim
+            .ledger
+            .has_proven(sender, recipient, host.started_at)
+    }
+
+    fn end(&self, node: u32) -> End {
+        let host = self.sim.host(node);
+        let links = host.running().into_iter().flat_map(|engine| engine.links());
+        End {
+            node,
+            starts: host.starts,
+            links: links.map(|(id, link)| (id, link.peer)).collect(),
+        }
+    }
+
+    /// The nodes to which an end has had a good link ever since.
+    fn lasting_neighbours(&self, then: &End) -> BTreeSet<u32> {
+        let now = self.end(then.node);
+        if now.starts != then.starts || !self.is_well_equipped(then.node) {
+            return BTreeSet::new();
+        }
+        let lasting = now.links.iter().filter(|link| then.links.contains(link));
+        let is_good = |peer: &u32| {
+            self.is_well_equipped(*peer)
+                && !self.sim.network.cut.contains(&(then.node, *peer))
+                && self.sim.network.path.one_way(then.node, *peer) <= MAX_DELAY
+        };
+        let peers = lasting.filter_map(|(_, key)| self.sim.node_at(*key));
+        peers.filter(is_good).collect()
+    }
+
+    /// Whether the two have had a link, or a relay between them, all the time.
+    fn were_connected(&self, promise: &Promise) -> bool {
+        let from = self.lasting_neighbours(&promise.from);
+        let to = self.lasting_neighbours(&promise.to);
+        let is_direct = from.contains(&promise.to.node) && to.contains(&promise.from.node);
+        let mut common = from.intersection(&to);
+        is_direct || common.any(|node| profile_of(self.run, *node).relays)
+    }
+
+    /// Smaller tables are not divided, and a slow or changing path promises no time. Spec FLW-1.
+    fn is_well_equipped(&self, node: u32) -> bool {
+        let host = self.sim.host(node);
+        let profile = profile_of(self.run, node);
+        let as_relay = self
+            .options
+            .relay_bandwidth
+            .filter(|_| !self.users.contains(&node));
+        let usual = self.scenario().topology.bandwidth;
+        let Bandwidth { up, down, .. } = as_relay.or(profile.bandwidth).unwrap_or(usual);
+        let is_fast = |speed: u64| speed == 0 || speed >= MIN_BITS_PER_SECOND;
+        host.is_up()
+            && profile.duty.is_none()
+            && matches!(profile.size, Size::Server | Size::Desktop | Size::Phone)
+            && is_fast(up)
+            && is_fast(down)
+            && !self.sim.network.lanes.has_any(node)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::load::Loaded;
+    use crate::run::QueueKind;
+
+    const SCENARIO: &str = r#"
+event = [
+  { at = "0s", kind = "join", node = 1, inviter = 0 },
+  { at = "1s", kind = "serve", node = 1, service = 1, public = true },
+  { at = "2s", kind = "send", from = 0, to = 1 },
+  { at = "2s", kind = "send", from = 1, to = 0 },
+  { at = "5s", from = 0, to = 1, SUBJECT },
+]
+scenario = { name = "a", duration = "1min" }
+topology = { nodes = 2 }
+profile = [{ size = "desktop" }]
+[engine]
+[open]
+"#;
+    const CALL: &str = r#"kind = "call", service = 1"#;
+    const FILE: &str = r#"kind = "send-file", size = 100"#;
+
+    /// With `is_stuck`, the recipient's engine tells its application nothing after the first seconds.
+    fn violation(text: &str, is_stuck: bool) -> Option<Invariant> {
+        let loaded = Loaded::of_text(text, "a.toml", None, None).unwrap();
+        let run = loaded.prepare(1).unwrap();
+        let mut player = Player::new(&run, QueueKind::Wheel, None);
+        player.run_before(Time(Span::from_secs(4).0));
+        while let at = player.next_task_at()
+            && at < Time(Span::from_secs(60).0)
+        {
+            match player.sim.next_event(at).unwrap() {
+                Some((1, _)) if is_stuck => {}
+                Some((node, event)) => player.on_event(node, event),
+                None => player.do_next_task(),
+            }
+        }
+        player.violation.map(|violation| violation.invariant)
+    }
+
+    #[test]
+    fn a_call_or_a_small_file_between_contacts_that_is_stuck_is_a_violation() {
+        for subject in [CALL, FILE] {
+            let text = SCENARIO.replace("SUBJECT", subject);
+            assert_eq!(violation(&text, false), None);
+            assert_eq!(violation(&text, true), Some(Invariant::Converges));
+        }
+    }
+
+    #[test]
+    fn nothing_is_promised_to_a_stranger_under_loss_or_across_a_restart() {
+        let restart = r#"{ at = "9s", kind = "restart", node = 1 }, { at = "5s""#;
+        for (old, new) in [
+            ("from = 1, to = 0", "from = 0, to = 1"),
+            ("nodes = 2", "nodes = 2, loss = '1%'"),
+            (r#"{ at = "5s""#, restart),
+        ] {
+            let text = SCENARIO.replace("SUBJECT", CALL).replace(old, new);
+            assert_eq!(violation(&text, true), None, "{new}");
+        }
+    }
+}

@@ -1,0 +1,227 @@
+//! What the applications do later, and what they do with replies and reports.
+
+use tom_engine::api::{self, Reply, Request, RequestError, TypedRequest, request};
+
+use super::{Done, Player, recovery, samples, served};
+use crate::scenario::Action;
+use crate::sim::{Event, Fault};
+use crate::time::{Span, Time};
+
+pub(super) enum Task {
+    /// One of the plan's events, by its index.
+    Event(usize),
+    /// One of the schedule's external events, by its index.
+    External(usize),
+    /// It may find its node down.
+    Act(Action),
+    /// A fault ends with this.
+    Mend(Option<Fault>),
+    ListSeeds,
+    EndWarmUp,
+    Find(u32),
+    /// The mean times up and down, and whether this is the first turn.
+    ComeOrGo(Span, Span, bool),
+    CheckServed(served::Promise),
+    CheckRecovered(recovery::Promise),
+    Audit,
+    Own(OwnTask),
+}
+
+/// It waits while its node sleeps, and is dropped if that stops.
+pub(super) enum OwnTask {
+    Ask(Box<Request>, Asked),
+    Subscribe,
+    Take(Box<Event>),
+}
+
+/// Why a request was made.
+#[derive(Clone, Copy)]
+pub(super) enum Asked {
+    /// The run fails if it does.
+    Surely,
+    Perhaps,
+    /// For the event `ask`.
+    Blindly,
+    Accept(u32),
+    Call(usize),
+    Grant(usize),
+    Revoke(usize),
+    Find(u32, samples::Sample),
+    PostFile(usize),
+    FetchFile(usize),
+}
+
+impl Player<'_> {
+    pub(super) fn fill_agenda(&mut self) {
+        let scenario = self.scenario();
+        for (index, external) in self.run.setup.schedule.externals.iter().enumerate() {
+            self.later(Span(external.at.0), 0, Task::External(index));
+        }
+        for (index, event) in self.run.plan.events.iter().enumerate() {
+            self.later(event.at, 0, Task::Event(index));
+        }
+        self.later(scenario.scenario.warmup, 0, Task::EndWarmUp);
+        if scenario.seeds() == 0 {
+            return;
+        }
+        // The seed nodes join at once, and the others in turn.
+        let topology = &scenario.topology;
+        for node in 0..topology.nodes {
+            let place = (node + 1).saturating_sub(scenario.seeds());
+            let wait = Self::spread(topology.dial_within, place, topology.nodes);
+            self.later(wait, node, Task::ListSeeds);
+        }
+    }
+
+    pub(super) fn later(&mut self, wait: Span, node: u32, task: Task) {
+        self.tasks_made += 1;
+        let key = (self.now().plus(wait), self.tasks_made);
+        let start = self.sim.host(node).starts;
+        self.agenda.insert(key, (node, start, task));
+    }
+
+    pub(super) fn next_task_at(&self) -> Time {
+        let first = self.agenda.first_key_value();
+        first.map_or(Time::NEVER, |((at, _), _)| *at)
+    }
+
+    pub(super) fn ask(&mut self, node: u32, request: impl Into<Request>, why: Asked) -> Done {
+        let id = self.sim.request(node, request)?;
+        self.asked.insert(id, why);
+        Ok(())
+    }
+
+    /// For a request that may well fail by then.
+    pub(super) fn ask_later(&mut self, wait: Span, node: u32, request: impl Into<Request>) {
+        let task = OwnTask::Ask(Box::new(request.into()), Asked::Perhaps);
+        self.later(wait, node, Task::Own(task));
+    }
+
+    /// For a request that only reads.
+    pub(super) fn query<R: TypedRequest>(&mut self, node: u32, request: R) -> Done<R::Reply> {
+        Ok(self.sim.ask_at_once(node, request)?)
+    }
+
+    /// For a request whose effect the truth has to know. On a full disk it would neither succeed nor fail.
+    pub(super) fn decide<R: TypedRequest>(&mut self, node: u32, request: R) -> Done<R::Reply> {
+        if self.sim.host(node).disk.fails {
+            return Err(format!("the disk of node {node} is full").into());
+        }
+        self.query(node, request)
+    }
+
+    pub(super) fn do_next_task(&mut self) {
+        let Some((_, (node, start, task))) = self.agenda.pop_first() else {
+            return;
+        };
+        if let Err(why) = self.do_task(node, start, task) {
+            self.fail("request", Some(node), why.as_ref());
+        }
+    }
+
+    fn do_task(&mut self, node: u32, start: u32, task: Task) -> Done {
+        match task {
+            Task::Event(index) => self.begin_event(index),
+            Task::External(index) => {
+                let deed = self.run.setup.schedule.externals[index].deed.clone();
+                let _drawn_without_knowing_who_is_down = self.befall(deed);
+            }
+            Task::Act(action) => {
+                if self.act(action).is_err() {
+                    *self.skipped.entry(action.into()).or_default() += 1;
+                }
+            }
+            Task::Mend(fault) => self.mend(fault)?,
+            Task::ListSeeds => self.sim.list_seeds(node, self.scenario().seeds()),
+            Task::EndWarmUp => self.end_warm_up(),
+            Task::Find(name) => {
+                let _may_be_down = self.find(node, name);
+            }
+            Task::ComeOrGo(up, down, is_first) => self.come_or_go(node, up, down, is_first)?,
+            Task::CheckServed(promise) => self.check_promise(&promise),
+            Task::CheckRecovered(promise) => self.check_recovered(&promise),
+            Task::Audit => self.audit(),
+            Task::Own(task) => self.do_own_task(node, start, task)?,
+        }
+        Ok(())
+    }
+
+    fn begin_event(&mut self, index: usize) {
+        let event = &self.run.plan.events[index];
+        let apart = event.apart.unwrap_or(Span::from_secs(1));
+        for time in 1..event.times.unwrap_or(1) {
+            let wait = Span(apart.0.saturating_mul(time.into()));
+            self.later(wait, 0, Task::Act(event.action));
+        }
+        if let Err(why) = self.act(event.action) {
+            self.fail(event.action.into(), None, why.as_ref());
+        }
+    }
+
+    fn do_own_task(&mut self, node: u32, start: u32, task: OwnTask) -> Done {
+        let host = self.sim.host(node);
+        if host.starts != start || !host.is_up() {
+            return Ok(());
+        }
+        if !self.sim.runs(node) {
+            self.later(host.asleep_until.since(self.now()), node, Task::Own(task));
+            return Ok(());
+        }
+        match task {
+            OwnTask::Ask(request, why) => self.ask(node, *request, why),
+            OwnTask::Subscribe => self.subscribe(node),
+            OwnTask::Take(event) => self.take(node, *event),
+        }
+    }
+
+    pub(super) fn on_event(&mut self, node: u32, event: Event) {
+        let start = self.sim.host(node).starts;
+        if let Err(why) = self.do_own_task(node, start, OwnTask::Take(Box::new(event))) {
+            self.fail("request", Some(node), why.as_ref());
+        }
+    }
+
+    fn take(&mut self, node: u32, event: Event) -> Done {
+        self.note_for_requests(node, &event);
+        match event {
+            Event::Message(message) => self.check_admission(node, &message),
+            Event::Reply(id, result) => {
+                if let Some(why) = self.asked.remove(&id) {
+                    self.on_reply(node, why, result)?;
+                }
+            }
+            Event::Report(api::Event::Transfer { .. }) => {
+                self.ask(node, request::Transfers::new(), Asked::Surely)?;
+            }
+            Event::Report(event) => self.on_group_event(node, event),
+            Event::Broadcast(_) => {}
+        }
+        Ok(())
+    }
+
+    fn on_reply(&mut self, node: u32, why: Asked, result: Result<Reply, RequestError>) -> Done {
+        match (why, result) {
+            (Asked::Blindly, Ok(reply)) => self.notes.entry(node).or_default().read(reply),
+            (Asked::Accept(service), Ok(Reply::Accepted(call))) => {
+                self.on_call(node, service, &call)?;
+            }
+            (Asked::Call(number), Ok(Reply::Called(called))) => {
+                self.on_outcome(node, number, &called);
+            }
+            (Asked::Grant(number), Ok(Reply::Granted(granted))) => {
+                self.calls.note_signed(number, granted.grant);
+            }
+            (Asked::Revoke(number), Ok(_)) => self.on_revoked(node, number),
+            (Asked::Find(name, sample), Ok(Reply::Providers(found))) => {
+                self.on_found(name, sample, &found);
+            }
+            (Asked::PostFile(file), Ok(Reply::Post(post))) => self.on_file_posted(file, post.id),
+            (Asked::FetchFile(file), Ok(_)) => self.check_done(node, file, node),
+            (_, Ok(Reply::Publications(page))) => self.on_publications(node, &page)?,
+            (_, Ok(Reply::Transfers(transfers))) => self.on_transfers(node, transfers),
+            (Asked::Perhaps | Asked::Blindly | Asked::Grant(_), _) | (_, Ok(_)) => {}
+            (_, Err(error)) => return Err(error.into()),
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,156 @@
+//! One topic, whose subscribers read every publication.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use tom_engine::api::{Hex, reply, request};
+
+use super::recovery::Subject;
+use super::tasks::OwnTask;
+use super::{Asked, Task};
+use crate::check::Invariant;
+use crate::play::{Done, Player};
+use crate::time::{Span, Time};
+
+struct Publication {
+    publisher: u32,
+    at: Time,
+    /// When each subscriber of that time has read it.
+    read: BTreeMap<u32, Option<Time>>,
+}
+
+#[derive(Default)]
+pub(super) struct Topic {
+    id: Vec<u8>,
+    subscribers: BTreeSet<u32>,
+    publications: Vec<Publication>,
+}
+
+impl Topic {
+    pub(super) fn has_read(&self, number: usize, node: u32) -> bool {
+        self.publications[number].read[&node].is_some()
+    }
+}
+
+impl Player<'_> {
+    pub(super) fn subscribe_all(&mut self, people: u32, over: Span) {
+        for node in 0..people {
+            let wait = Self::spread(over, node, people);
+            self.later(wait, node, Task::Own(OwnTask::Subscribe));
+        }
+    }
+
+    pub(super) fn subscribe(&mut self, node: u32) -> Done {
+        if self.topic.subscribers.contains(&node) {
+            return Ok(());
+        }
+        let subscription = self.query(node, request::Subscribe::new("topic".into()))?;
+        self.topic.id = subscription.topic.0;
+        self.topic.subscribers.insert(node);
+        self.faults.changed = self.now();
+        self.on_publications(node, &[])
+    }
+
+    /// Nothing is due to a node that has stopped.
+    pub(super) fn end_subscription(&mut self, node: u32) {
+        self.topic.subscribers.remove(&node);
+    }
+
+    pub(super) fn publish(&mut self, from: Option<u32>, size: u32) -> Done {
+        let drawn = self.draw(self.topic.subscribers.len() as u64) as usize;
+        let topic = &mut self.topic;
+        let publisher = from
+            .or(topic.subscribers.iter().nth(drawn).copied())
+            .ok_or("nobody has subscribed")?;
+        let mut body = topic.publications.len().to_le_bytes().to_vec();
+        body.resize(body.len().max(size as usize), 0);
+        let publish = request::Publish::new(Hex(topic.id.clone()), Hex(body));
+        self.query(publisher, publish)?;
+        let read: BTreeMap<_, _> = self
+            .topic
+            .subscribers
+            .iter()
+            .filter(|node| **node != publisher)
+            .map(|node| (*node, None))
+            .collect();
+        let subject = Subject::Publication(self.topic.publications.len());
+        for subscriber in read.keys() {
+            self.expect(subject, publisher, *subscriber);
+        }
+        self.topic.publications.push(Publication {
+            publisher,
+            at: self.sim.now(),
+            read,
+        });
+        Ok(())
+    }
+
+    pub(super) fn on_publications(&mut self, node: u32, page: &[reply::Publication]) -> Done {
+        for got in page {
+            let number = got
+                .hex
+                .0
+                .first_chunk()
+                .map_or(usize::MAX, |head| usize::from_le_bytes(*head));
+            let publisher = self
+                .topic
+                .publications
+                .get(number)
+                .map(|made| self.address(made.publisher));
+            if publisher != Some(got.publisher) {
+                self.check(
+                    node,
+                    Err((
+                        Invariant::NothingForged,
+                        "it reads a publication that nobody made".into(),
+                    )),
+                );
+            } else if let Some(read) = self.topic.publications[number].read.get_mut(&node)
+                && read.replace(self.sim.now()) > Some(self.sim.host(node).started_at)
+            {
+                self.check(
+                    node,
+                    Err((
+                        Invariant::NoDuplicateDelivery,
+                        format!("publication {number} comes twice"),
+                    )),
+                );
+            }
+        }
+        let next = request::Publications::new(Hex(self.topic.id.clone()))
+            .after(page.last().map_or(0, |last| last.place));
+        self.ask(node, next.wait(true), Asked::Surely)
+    }
+
+    pub(super) fn sample_topic(&mut self) {
+        let (for_ever, topic, samples) = (self.for_ever(), &self.topic, &mut self.samples);
+        for Publication { at, read, .. } in &topic.publications {
+            let due = read
+                .iter()
+                .filter(|(node, _)| topic.subscribers.contains(node));
+            let times: Vec<_> = due
+                .map(|(_, read)| read.map_or(for_ever, |read| read.since(*at).0 as f64 / 1e9))
+                .collect();
+            times
+                .iter()
+                .for_each(|time| _ = samples.begin("publication_time", *at, *time));
+            samples.begin(
+                "publication_time_to_all",
+                *at,
+                times.into_iter().fold(0.0, f64::max),
+            );
+        }
+        for node in self.topic.subscribers.clone() {
+            if let Ok(all) = self.query(node, request::Subscriptions::new()) {
+                all.iter()
+                    .filter(|topic| topic.received > 0)
+                    .for_each(|topic| {
+                        _ = self.samples.begin(
+                            "publication_copies",
+                            Time::ZERO,
+                            topic.copies as f64 / topic.received as f64,
+                        )
+                    });
+            }
+        }
+    }
+}

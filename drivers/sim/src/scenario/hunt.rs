@@ -1,0 +1,28 @@
+//! The table `[hunt]`: the seed draws the network and the events, and the promises of recovery judge them.
+
+use serde::{Deserialize, Serialize};
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
+#[serde(default, deny_unknown_fields)]
+pub(crate) struct HuntOptions {
+    pub(crate) known: Vec<KnownFailure>,
+}
+
+/// A fault of the product that is not mended yet. It is counted, and fails no run.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct KnownFailure {
+    pub(crate) name: String,
+    /// The violation's text has one of these in it.
+    says: Vec<String>,
+    /// One of these kinds of fault has struck a node that it concerns, or the network. If empty, none need have.
+    #[serde(default)]
+    pub(crate) after: Vec<String>,
+}
+
+impl KnownFailure {
+    pub(crate) fn explains(&self, violation: &str, has_struck: impl Fn(&str) -> bool) -> bool {
+        let has_cause = self.after.is_empty() || self.after.iter().any(|kind| has_struck(kind));
+        has_cause && self.says.iter().any(|words| violation.contains(words))
+    }
+}

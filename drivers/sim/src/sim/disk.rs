@@ -1,0 +1,100 @@
+//! A node's store. Like that of `tom node`, it keeps what it cannot write, and goes on once it can.
+
+use std::collections::{BTreeMap, VecDeque};
+
+use tom_engine::StoreKey;
+
+use super::Restore;
+use crate::time::Time;
+
+#[derive(Clone, Default)]
+pub(super) struct Record {
+    pub(super) version: u32,
+    pub(super) bytes: Vec<u8>,
+    pub(super) first_stored: Time,
+}
+
+pub(super) enum Operation {
+    Store(u32, Vec<u8>),
+    Forget,
+    Load,
+}
+
+/// What the engine is told of an operation.
+pub(super) enum Answer {
+    Stored(u32),
+    Loaded(Option<Vec<u8>>),
+    Nothing,
+}
+
+#[derive(Default)]
+pub(crate) struct Disk {
+    pub(super) records: BTreeMap<StoreKey, Record>,
+    /// Oldest first, with the time when each is done.
+    pub(super) pending: VecDeque<(Time, StoreKey, Operation)>,
+    pub(super) copy: Option<BTreeMap<StoreKey, Record>>,
+    pub(crate) fails: bool,
+    /// Whether the next start can tell that the records are a copy.
+    pub(super) is_known_copy: bool,
+    /// When it last lost something that its node had given it.
+    pub(crate) lost_at: Option<Time>,
+}
+
+impl Disk {
+    pub(crate) fn holds(&self, payload: &[u8]) -> bool {
+        let mut records = self.records.values();
+        records.any(|record| record.bytes.ends_with(payload))
+    }
+
+    /// Carries out the oldest operation, if it is due by then.
+    pub(super) fn finish_one(&mut self, by: Time) -> Option<(StoreKey, Answer)> {
+        if self.fails {
+            return None;
+        }
+        let (at, key, operation) = self.pending.pop_front_if(|(at, ..)| *at <= by)?;
+        let answer = match operation {
+            Operation::Store(version, bytes) => {
+                let first_stored = self.records.get(&key).map_or(at, |old| old.first_stored);
+                let record = Record {
+                    version,
+                    bytes,
+                    first_stored,
+                };
+                self.records.insert(key, record);
+                Answer::Stored(version)
+            }
+            Operation::Forget => {
+                self.records.remove(&key);
+                Answer::Nothing
+            }
+            Operation::Load => {
+                Answer::Loaded(self.records.get(&key).map(|record| record.bytes.clone()))
+            }
+        };
+        Some((key, answer))
+    }
+
+    pub(super) fn lose_pending(&mut self, now: Time) {
+        if !self.pending.is_empty() {
+            self.pending.clear();
+            self.lost_at = Some(now);
+        }
+    }
+
+    pub(super) fn wipe(&mut self, now: Time) {
+        self.records.clear();
+        self.lost_at = Some(now);
+    }
+
+    pub(super) fn restore(&mut self, now: Time, how: Restore) {
+        self.records = self.copy.clone().unwrap_or_default();
+        self.lost_at = Some(now);
+        self.is_known_copy = how == Restore::Folder;
+        // Spec DRV-35, DRV-36.
+        if how == Restore::Backup {
+            self.records
+                .retain(|key, _| key.is_decision() || *key == StoreKey::CONTACTS);
+            self.records.insert(StoreKey::DOUBT, Record::default());
+        }
+    }
+}

@@ -1,0 +1,106 @@
+//! A machine, and its engine while that runs.
+
+use std::collections::BTreeMap;
+use std::net::Ipv4Addr;
+
+use tom_core::identity::{Keys, PublicKey, SoftKeys};
+use tom_core::time::Instant;
+use tom_engine::api::RequestId;
+use tom_engine::{Engine, Setup};
+
+use super::adversary::Filter;
+use super::disk::Disk;
+use super::requests::Pending;
+use super::sockets::Sockets;
+use crate::draw::Chance;
+use crate::net::clock::Clock;
+use crate::net::sleep::Duty;
+use crate::scenario::model::{Dist, Nat};
+use crate::time::{Span, Time};
+
+/// What kind of node a host is.
+pub(crate) struct Machine {
+    pub(crate) setup: Setup,
+    pub(crate) nat: Nat,
+    pub(crate) clock: Clock,
+    /// When it sleeps: its cycle, and its phase in that.
+    pub(crate) duty: Option<(Duty, Span)>,
+    /// How long its application takes to confirm a message.
+    pub(crate) takes_after_ms: Dist,
+    /// The chance that it marks one as read.
+    pub(crate) reads: Chance,
+}
+
+impl Machine {
+    pub(crate) fn new(setup: Setup, nat: Nat) -> Self {
+        Self {
+            setup,
+            nat,
+            clock: Clock::new(0, Some(0)),
+            duty: None,
+            takes_after_ms: Dist::Constant(0.0),
+            reads: Chance::NEVER,
+        }
+    }
+}
+
+pub(crate) struct Host {
+    pub(super) keys: SoftKeys,
+    pub(crate) machine: Machine,
+    pub(super) engine: Option<Box<Engine<SoftKeys>>>,
+    pub(super) sockets: Sockets,
+    pub(crate) disk: Disk,
+    /// `None` until it first turns into an adversary.
+    pub(super) filter: Option<Filter>,
+    /// By the engine's own ids.
+    pub(crate) requests: BTreeMap<RequestId, Pending>,
+    /// The last invite that it has made.
+    pub(super) invite: String,
+    pub(crate) starts: u32,
+    pub(crate) started_at: Time,
+    pub(crate) asleep_until: Time,
+    pub(super) wake_at: Time,
+    /// When it is next told the wall time.
+    pub(super) clock_at: Time,
+    pub(super) packets_sent: u64,
+    /// With IP and UDP headers.
+    pub(crate) bytes_sent: u64,
+}
+
+impl Host {
+    pub(super) fn new(keys: SoftKeys, ip: Ipv4Addr, machine: Machine) -> Self {
+        Self {
+            keys,
+            sockets: Sockets::new(ip, machine.nat),
+            machine,
+            engine: None,
+            disk: Disk::default(),
+            filter: None,
+            requests: BTreeMap::new(),
+            invite: String::new(),
+            starts: 0,
+            started_at: Time::ZERO,
+            asleep_until: Time::ZERO,
+            wake_at: Time::NEVER,
+            clock_at: Time::ZERO,
+            packets_sent: 0,
+            bytes_sent: 0,
+        }
+    }
+
+    pub(crate) fn address(&self) -> PublicKey {
+        *self.keys.public()
+    }
+
+    pub(crate) const fn is_up(&self) -> bool {
+        self.engine.is_some()
+    }
+
+    pub(crate) fn running(&self) -> Option<&Engine<SoftKeys>> {
+        self.engine.as_deref()
+    }
+
+    pub(super) const fn instant(&self, now: Time) -> Instant {
+        Instant::from_millis(self.machine.clock.local_ms(now))
+    }
+}

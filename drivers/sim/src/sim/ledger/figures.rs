@@ -1,0 +1,158 @@
+//! The metrics of a run of whole engines, and the verdict on its assertions.
+
+use std::collections::BTreeMap;
+
+use super::Ledger;
+use crate::check::{Account, Judged, Metric, Told, quantile, window_of};
+use crate::run::{Outcome, Wrong};
+use crate::scenario::Scenario;
+use crate::scenario::model::Assert;
+use crate::scenario::names::{REFUSED_RATE, sampled_metrics};
+use crate::time::Time;
+
+/// What such a run measures.
+pub(crate) const METRICS: [Metric; 9] = [
+    Metric::DeliveryRate,
+    Metric::ProvenRate,
+    Metric::LatencyP50,
+    Metric::LatencyP99,
+    Metric::LatencyMax,
+    Metric::ProofLatencyP50,
+    Metric::ProofLatencyP99,
+    Metric::Duplicates,
+    Metric::Overhead,
+];
+
+impl Ledger {
+    pub(crate) fn told(&self) -> impl Iterator<Item = &Told> + Clone {
+        self.entries.iter().map(|entry| &entry.told)
+    }
+
+    /// How many messages were accepted in a window, and how many refused.
+    fn offered(&self, (from, until): (Time, Time)) -> (u64, u64) {
+        let window = from..until;
+        let accepted = self.told().filter(|sent| window.contains(&sent.accepted));
+        let refused = self.refusals.iter().filter(|(at, _)| window.contains(at));
+        (accepted.count() as u64, refused.count() as u64)
+    }
+
+    /// Covers the whole run. `window` is that of the rates.
+    fn account(&self, now: Time, window: (Time, Time)) -> Account {
+        let (accepted, refused) = self.offered(window);
+        let mut account = Account {
+            sender_down: self.sender_down,
+            in_rates: accepted + refused,
+            ..Account::default()
+        };
+        for (_, refusal) in &self.refusals {
+            account.note_refusal(*refusal);
+        }
+        for message in self.told() {
+            if message.delivered.is_some() {
+                account.delivered += 1;
+            } else if message.ends <= now {
+                account.expired += 1;
+            } else {
+                account.under_way += 1;
+            }
+        }
+        account
+    }
+
+    /// The metrics of the account, and the share refused in a window.
+    fn account_figures(&self, now: Time, window: (Time, Time)) -> BTreeMap<String, f64> {
+        let mut metrics = self.account(now, window).metrics();
+        let (accepted, refused) = self.offered(window);
+        if accepted + refused > 0 {
+            let rate = refused as f64 / (accepted + refused) as f64;
+            metrics.insert(REFUSED_RATE.to_owned(), rate);
+        }
+        metrics
+    }
+
+    /// A metric over the messages that were offered in the window.
+    #[expect(
+        clippy::wildcard_enum_match_arm,
+        reason = "only `METRICS` are measured"
+    )]
+    fn figure(&self, metric: Metric, (from, until): (Time, Time)) -> Option<f64> {
+        let in_window = |message: &&Told| (from..until).contains(&message.accepted);
+        let messages = || self.told().filter(in_window);
+        let seconds = |message: &Told, at: Time| at.since(message.accepted).0 as f64 / 1e9;
+        let deliveries = messages().filter_map(|sent| Some(seconds(sent, sent.delivered?)));
+        let proofs = messages().filter_map(|sent| Some(seconds(sent, sent.proven?)));
+        let ratio = |part: u64, whole: u64| (whole > 0).then(|| part as f64 / whole as f64);
+        let (accepted, refused) = self.offered((from, until));
+        match metric {
+            Metric::DeliveryRate => ratio(deliveries.count() as u64, accepted + refused),
+            Metric::ProvenRate => ratio(proofs.count() as u64, accepted + refused),
+            Metric::LatencyP50 => quantile(deliveries, 0.5),
+            Metric::LatencyP99 => quantile(deliveries, 0.99),
+            Metric::LatencyMax => quantile(deliveries, 1.0),
+            Metric::ProofLatencyP50 => quantile(proofs, 0.5),
+            Metric::ProofLatencyP99 => quantile(proofs, 0.99),
+            Metric::Duplicates => {
+                Some(messages().filter(|sent| sent.deliveries > 1).count() as f64)
+            }
+            // Packets belong to no message, so this covers the whole run.
+            Metric::Overhead => {
+                let delivered = self.told().filter(|sent| sent.delivered.is_some());
+                ratio(
+                    self.bytes_sent,
+                    delivered.map(|sent| u64::from(sent.len)).sum(),
+                )
+            }
+            _ => None,
+        }
+    }
+
+    /// Adds the metrics to an outcome, and the assertions that fail. `sampled` gives those of the applications.
+    pub(crate) fn judge(
+        &self,
+        now: Time,
+        scenario: &Scenario,
+        sampled: impl Fn(&str, (Time, Time)) -> Option<f64>,
+        outcome: &mut Outcome,
+    ) {
+        let figures = sampled_metrics()
+            .filter_map(|name| Some((sampled(&name, window_of(scenario, None))?, name)));
+        outcome
+            .metrics
+            .extend(figures.map(|(value, name)| (name, value)));
+        for metric in METRICS {
+            if let Some(value) = self.figure(metric, window_of(scenario, None)) {
+                outcome.metrics.insert(metric.name().to_owned(), value);
+            }
+        }
+        let whole = window_of(scenario, None);
+        outcome.metrics.extend(self.account_figures(now, whole));
+        outcome.spent.insert("packets".to_owned(), self.bytes_sent);
+        for assert in &scenario.assert {
+            let Assert::Metric {
+                metric,
+                window,
+                op,
+                value,
+                ..
+            } = assert
+            else {
+                continue;
+            };
+            let window = window_of(scenario, *window);
+            let measured = Metric::from_name(metric)
+                .and_then(|metric| self.figure(metric, window))
+                .or_else(|| sampled(metric, window))
+                .or_else(|| self.account_figures(now, window).remove(metric));
+            outcome.measured.push(measured);
+            if !measured.is_some_and(|measured| op.holds(measured, *value)) {
+                let assert = format!("{metric} {} {value}", op.sign());
+                outcome.wrong.push((&Judged { assert, measured }).into());
+            }
+        }
+    }
+
+    /// A run fails if none of its planned messages was accepted.
+    pub(crate) fn nothing_sent(&self, now: Time) -> Option<Wrong> {
+        self.account(now, (Time::ZERO, now)).nothing_sent()
+    }
+}

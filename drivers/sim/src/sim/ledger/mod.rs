@@ -1,0 +1,301 @@
+//! What truly became of each message, against which the engines' reports are checked.
+
+mod figures;
+#[cfg(test)]
+mod tests;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use siphasher::sip::SipHasher13;
+use tom_core::api::{DeliveryId, MessageState, Protection};
+use tom_core::error::Refusal;
+use tom_core::identity::Handle;
+use tom_core::wire::MessageId;
+use tom_engine::Message;
+use tom_engine::api::{Id, RequestId};
+
+use super::Sim;
+use crate::check::{Invariant, SKEW, Told};
+use crate::time::{Span, Time};
+use crate::trace::Fact;
+pub(crate) use figures::METRICS;
+
+/// What every run of whole engines checks.
+pub(crate) const INVARIANTS: [Invariant; 8] = [
+    Invariant::NoFalseDelivered,
+    Invariant::NoFalseExpired,
+    Invariant::NoDuplicateDelivery,
+    Invariant::NothingForged,
+    Invariant::Ttl,
+    Invariant::NoBug,
+    Invariant::NoLivelock,
+    Invariant::Converges,
+];
+
+/// Both ends count whole seconds, and round down twice.
+const ROUNDING: Span = Span::from_secs(4);
+
+/// The invariant that is violated, if any, and how.
+pub(crate) type Check = Result<(), (Invariant, String)>;
+
+pub(super) fn digest(bytes: &[u8]) -> u64 {
+    SipHasher13::new().hash(bytes)
+}
+
+/// A message as its application has written it.
+#[derive(Clone, Copy)]
+pub(super) struct Draft {
+    from: u32,
+    sender: Handle,
+    /// `None` if no node has the address.
+    to: Option<u32>,
+    len: u32,
+    digest: u64,
+    lifetime: Span,
+    pub(super) requires_hybrid: bool,
+}
+
+impl Draft {
+    pub(super) fn new(
+        (from, sender): (u32, Handle),
+        to: Option<u32>,
+        payload: &[u8],
+        lifetime: Span,
+    ) -> Self {
+        Self {
+            from,
+            sender,
+            to,
+            len: payload.len() as u32,
+            digest: digest(payload),
+            lifetime,
+            requires_hybrid: false,
+        }
+    }
+}
+
+pub(crate) struct Entry {
+    pub(crate) told: Told,
+    draft: Draft,
+    /// When its recipient's core first took it. It may then wait for an earlier one. Spec ORD-3.
+    pub(crate) admitted: Option<Time>,
+    /// The recipient's start in which it was last handed over.
+    handed_in: Option<u32>,
+    pub(crate) is_classical: bool,
+    /// Its sender has reported a proof or its expiry.
+    pub(crate) has_ended: bool,
+}
+
+#[derive(Default)]
+pub(crate) struct Ledger {
+    /// Their numbers begin at 1.
+    pub(crate) entries: Vec<Entry>,
+    /// The place of each, by the bytes of its [`DeliveryId`].
+    places: BTreeMap<[u8; 16], usize>,
+    /// Submitted messages whose ids are not known. One stays here if its node stops before it replies.
+    pub(super) drafts: BTreeMap<RequestId, Draft>,
+    /// The senders and numbers of the messages that have not ended.
+    open: BTreeSet<(u32, u32)>,
+    /// These have sent past their engines, which take such a message for the application's.
+    pub(crate) liars: BTreeSet<u32>,
+    /// Each with its time.
+    pub(super) refusals: Vec<(Time, Refusal)>,
+    /// The messages that were due while their sender did not run.
+    pub(super) sender_down: u64,
+    /// The bytes of all packets, with their headers.
+    pub(super) bytes_sent: u64,
+    /// The furthest that any wall clock has been off.
+    pub(crate) clock_error: Span,
+}
+
+impl Ledger {
+    /// A message to nobody gets no entry, so any proof of it is false.
+    pub(super) fn accept(&mut self, now: Time, draft: Draft, id: MessageId) -> Option<&Told> {
+        let place = self.entries.len();
+        let mut told = Told::new(place as u32 + 1, draft.from, draft.to?, id);
+        told.len = draft.len;
+        told.accepted = now;
+        told.ends = now.plus(draft.lifetime);
+        self.places
+            .insert(delivery_id(draft.sender, id).to_bytes(), place);
+        self.open.insert((told.from, told.number));
+        self.entries.push(Entry {
+            told,
+            draft,
+            admitted: None,
+            handed_in: None,
+            is_classical: false,
+            has_ended: false,
+        });
+        Some(&self.entries[place].told)
+    }
+
+    pub(crate) fn numbered(&self, number: u32) -> Option<&Entry> {
+        self.entries.get(number.checked_sub(1)? as usize)
+    }
+
+    pub(crate) fn find(&self, id: DeliveryId) -> Option<&Entry> {
+        self.entries.get(*self.places.get(&id.to_bytes())?)
+    }
+
+    fn find_for(&mut self, recipient: u32, id: [u8; 16]) -> Option<&mut Entry> {
+        let entry = self.entries.get_mut(*self.places.get(&id)?)?;
+        (entry.told.to == recipient).then_some(entry)
+    }
+
+    /// A sender's messages that have not ended.
+    pub(super) fn open_of(&self, sender: u32) -> impl Iterator<Item = &Told> {
+        let numbers = self.open.range((sender, 0)..=(sender, u32::MAX));
+        numbers.filter_map(|(_, number)| Some(&self.numbered(*number)?.told))
+    }
+
+    /// Whether a message between the two that was accepted since then has been proven.
+    pub(crate) fn has_proven(&self, sender: u32, recipient: u32, since: Time) -> bool {
+        let newest_first = self.entries.iter().rev().map(|entry| &entry.told);
+        newest_first
+            .take_while(|told| told.accepted >= since)
+            .any(|told| (told.from, told.to) == (sender, recipient) && told.proven.is_some())
+    }
+
+    /// How long a copy may outlive its expiry, given the clocks of its writer and its reader.
+    pub(super) const fn grace(&self) -> Span {
+        Span((SKEW.0 + ROUNDING.0).saturating_add(self.clock_error.0.saturating_mul(2)))
+    }
+
+    pub(super) fn note_admitted(&mut self, now: Time, node: u32, id: DeliveryId) -> Check {
+        let grace = self.grace();
+        if let Some(entry) = self.find_for(node, id.to_bytes())
+            && *entry.admitted.get_or_insert(now) > entry.told.ends.plus(grace)
+        {
+            let what = format!("message {} arrives after its expiry", entry.told.number);
+            return Err((Invariant::Ttl, what));
+        }
+        Ok(())
+    }
+
+    pub(super) fn note_stored(&mut self, now: Time, node: u32, id: [u8; 16]) {
+        if let Some(entry) = self.find_for(node, id) {
+            entry.told.safe.get_or_insert(now);
+        }
+    }
+
+    /// A node's application gets a message. `start` counts the node's starts.
+    fn note_handed_over(
+        &mut self,
+        now: Time,
+        (node, start): (u32, u32),
+        id: DeliveryId,
+        payload: &[u8],
+    ) -> Result<&mut Entry, (Invariant, String)> {
+        let digest = digest(payload);
+        let is_it = |draft: &Draft| {
+            (draft.sender, draft.to, draft.digest) == (id.sender, Some(node), digest)
+        };
+        if self.find(id).is_none()
+            && let Some((&request, &draft)) = self.drafts.iter().find(|(_, draft)| is_it(draft))
+        {
+            self.drafts.remove(&request);
+            self.accept(now, draft, Id(id.reference).message_id());
+        }
+        let entry = self.find_for(node, id.to_bytes());
+        let Some(entry) = entry.filter(|entry| is_it(&entry.draft)) else {
+            let what = format!("nobody has sent it these {} bytes", payload.len());
+            return Err((Invariant::NothingForged, what));
+        };
+        let told = &mut entry.told;
+        if entry.handed_in.replace(start) == Some(start) {
+            let what = format!("message {} came twice without a restart", told.number);
+            return Err((Invariant::NoDuplicateDelivery, what));
+        }
+        told.deliveries += 1;
+        told.delivered.get_or_insert(now);
+        told.safe.get_or_insert(now);
+        Ok(entry)
+    }
+
+    /// A sender reports a message's state. `lost_at` is when its disk last lost something, such as a proof.
+    fn note_reported(
+        &mut self,
+        now: Time,
+        (node, lost_at): (u32, Option<Time>),
+        id: DeliveryId,
+        state: MessageState,
+    ) -> Check {
+        let is_proof = matches!(state, MessageState::Delivered | MessageState::Read);
+        let Some(&place) = self.places.get(&id.to_bytes()) else {
+            let has_drafts = self.drafts.values().any(|draft| draft.from == node);
+            if is_proof && !has_drafts && !self.liars.contains(&node) {
+                let what = "a message that was sent to no node is called delivered";
+                return Err((Invariant::NoFalseDelivered, what.to_owned()));
+            }
+            return Ok(());
+        };
+        let entry = &mut self.entries[place];
+        let told = &mut entry.told;
+        let number = told.number;
+        if is_proof && told.safe.is_none() {
+            let what = format!("message {number} is called delivered, and its recipient lacks it");
+            return Err((Invariant::NoFalseDelivered, what));
+        }
+        if state == MessageState::Expired && told.proven > lost_at {
+            let what = format!("message {number} is called expired after its proof");
+            return Err((Invariant::NoFalseExpired, what));
+        }
+        told.state = state.into();
+        if is_proof {
+            told.proven.get_or_insert(now);
+        }
+        if is_proof || state == MessageState::Expired {
+            entry.has_ended = true;
+            self.open.remove(&(node, number));
+        }
+        Ok(())
+    }
+}
+
+fn delivery_id(sender: Handle, id: MessageId) -> DeliveryId {
+    let reference = id.reference();
+    DeliveryId { sender, reference }
+}
+
+impl Sim {
+    pub(super) fn enter_delivery(&mut self, node: u32, message: &Message) {
+        let recipient = (node, self.host(node).starts);
+        let ledger = &mut self.ledger;
+        let entry = match ledger.note_handed_over(self.now, recipient, message.id, &message.payload)
+        {
+            Ok(entry) => entry,
+            Err(wrong) => return self.check(node, Err(wrong)),
+        };
+        entry.told.direct = message.neighbour == message.from;
+        entry.is_classical = message.protection != Protection::Hybrid;
+        let Told {
+            number, from, id, ..
+        } = entry.told;
+        if entry.is_classical && (entry.draft.requires_hybrid || self.calls_hybrid(from, id)) {
+            let what = format!("message {number} went classically, and is called hybrid");
+            self.check(from, Err((Invariant::NoPlaintext, what)));
+        }
+        let over = self.node_at(message.neighbour).unwrap_or(from);
+        self.note(node, Fact::Delivered { number, over });
+    }
+
+    /// Spec HYB-21.
+    fn calls_hybrid(&mut self, sender: u32, id: MessageId) -> bool {
+        let engine = self.host_mut(sender).engine.as_mut();
+        let path = engine.and_then(|engine| engine.core().message_path(id));
+        path.is_some_and(|path| path.protection == Some(Protection::Hybrid))
+    }
+
+    pub(super) fn enter_report(&mut self, node: u32, id: MessageId, state: MessageState) {
+        let host = self.host(node);
+        let id = delivery_id(host.address().handle(), id);
+        let sender = (node, host.disk.lost_at);
+        let result = self.ledger.note_reported(self.now, sender, id, state);
+        self.check(node, result);
+        if let Some(entry) = self.ledger.find(id) {
+            let Told { number, state, .. } = entry.told;
+            self.note(node, Fact::Told { number, state });
+        }
+    }
+}

@@ -1,0 +1,179 @@
+//! A node starts, sleeps, moves and stops.
+
+use tom_core::entropy::Seed;
+use tom_core::time as core_time;
+use tom_engine::{Peer, Setup};
+
+use super::driver::Job;
+use super::sockets::Sockets;
+use super::{Due, Error, Sim};
+use crate::draw::Stream;
+use crate::net::clock::true_wall_ms;
+use crate::net::sleep;
+use crate::time::{Span, Time};
+use crate::trace::Fact;
+
+/// Spec DRV-26.
+const CLOCK_INTERVAL: Span = Span::from_secs(60);
+
+impl Sim {
+    pub(super) fn start(&mut self, node: u32) -> Result<(), Error> {
+        if self.host(node).is_up() {
+            return Err(Error::impossible(format!("node {node} is up")));
+        }
+        self.build_engine(node)?;
+        self.note(node, Fact::Life { up: true });
+        self.tell_time(node);
+        let host = &mut self.hosts[node as usize];
+        let now = host.instant(self.now);
+        if let Some(engine) = &mut host.engine {
+            for (key, record) in &host.disk.records {
+                let age = self.now.since(record.first_stored);
+                let age = core_time::Span::from_millis(age.as_millis());
+                let _may_have_expired =
+                    engine.restore(now, *key, record.version, &record.bytes, age);
+            }
+            let local = host.sockets.local();
+            engine.set_interfaces(&[local.ip()]);
+            engine.advertise(now, &[local]);
+        }
+        self.install_adversary(node);
+        self.drain(node);
+        self.renew_invite(node);
+        if self.host(node).machine.duty.is_some() {
+            self.later(Span::ZERO, node, Job::Sleep);
+        }
+        Ok(())
+    }
+
+    fn build_engine(&mut self, node: u32) -> Result<(), Error> {
+        let host = &mut self.hosts[node as usize];
+        host.starts += 1;
+        host.started_at = self.now;
+        host.asleep_until = self.now;
+        let mut setup = host.machine.setup.clone();
+        // Thousands of nodes would not fit otherwise, and they have no real secrets.
+        setup.allocates_on_demand = true;
+        setup.settings.copied = std::mem::take(&mut host.disk.is_known_copy);
+        let mut entropy = Stream::new(self.seed, &format!("node {node} start {}", host.starts));
+        let seed = Seed::new(entropy.array());
+        let mut engine = setup
+            .build(host.keys.clone(), &seed, host.instant(self.now))
+            .map_err(|error| Error::impossible(format!("node {node} cannot be built: {error}")))?;
+        engine.record(self.tap.recorder());
+        host.engine = Some(Box::new(engine));
+        Ok(())
+    }
+
+    /// A node that is asked to stop finishes its writes, and one that crashes does not.
+    pub(super) fn stop(&mut self, node: u32, is_clean: bool) -> Result<(), Error> {
+        self.count_drops(node);
+        if self.host_mut(node).engine.take().is_none() {
+            return Err(Error::impossible(format!("node {node} is down")));
+        }
+        if is_clean {
+            while self.write(node, Time::NEVER).is_some() {}
+        } else {
+            self.files.lose_unsynced_writes(node);
+        }
+        let host = &mut self.hosts[node as usize];
+        host.disk.lose_pending(self.now);
+        if !host.machine.setup.settings.durable {
+            host.disk.lost_at = Some(self.now);
+        }
+        host.wake_at = Time::NEVER;
+        host.requests.clear();
+        host.sockets.routes = tom_udp::Routes::default();
+        self.note(node, Fact::Life { up: false });
+        Ok(())
+    }
+
+    /// Gives the engine its machine's wall time, if there is one. The caller drains it.
+    pub(super) fn tell_time(&mut self, node: u32) {
+        let host = &mut self.hosts[node as usize];
+        host.clock_at = self.now.plus(CLOCK_INTERVAL);
+        let Some(unix_ms) = host.machine.clock.wall_ms(self.now) else {
+            return;
+        };
+        let error = Span::from_millis(unix_ms.abs_diff(true_wall_ms(self.now)));
+        self.ledger.clock_error = self.ledger.clock_error.max(error);
+        if let Ok((engine, now)) = self.engine(node) {
+            engine.clock(now, unix_ms);
+        }
+    }
+
+    pub(super) fn suspend(&mut self, node: u32, lasts: Span) {
+        let until = self.now.plus(lasts);
+        let host = self.host_mut(node);
+        if host.is_up() && host.asleep_until < until {
+            host.asleep_until = until;
+            self.later(lasts, node, Job::Resume);
+            self.note(node, Fact::Still { until });
+        }
+    }
+
+    pub(super) fn follow_duty_cycle(&mut self, node: u32) {
+        let Some((duty, phase)) = self.host(node).machine.duty else {
+            return;
+        };
+        let awake = sleep::next_awake(self.now, duty, phase);
+        if awake > self.now {
+            self.suspend(node, awake.since(self.now));
+        }
+        let asleep = sleep::next_asleep(awake, duty, phase);
+        self.later(asleep.since(self.now), node, Job::Sleep);
+    }
+
+    pub(super) fn resume(&mut self, node: u32) {
+        self.tell_time(node);
+        self.tell_network(node);
+        self.tell_disk(node);
+    }
+
+    pub(super) fn move_elsewhere(&mut self, node: u32) {
+        let ip = self.network.new_address(node);
+        let host = self.host_mut(node);
+        host.sockets = Sockets::new(ip, host.machine.nat);
+        self.tell_network(node);
+        self.renew_invite(node);
+    }
+
+    fn tell_network(&mut self, node: u32) {
+        let local = self.host(node).sockets.local();
+        let _is_told_when_it_runs = self.feed(node, |engine, now| {
+            engine.network_changed(now, &[local.ip()]);
+            engine.advertise(now, &[local]);
+        });
+    }
+
+    pub(super) fn tell_disk(&mut self, node: u32) {
+        let fails = self.host(node).disk.fails;
+        let _is_told_when_it_runs = self.feed(node, |engine, _| engine.set_store_fails(fails));
+        self.schedule(self.now, Due::Disk(node));
+    }
+
+    /// Gives a node the addresses of the nodes below `seeds`, now and at each later start.
+    pub(crate) fn list_seeds(&mut self, node: u32, seeds: u32) {
+        let others = (0..seeds).filter(|seed| *seed != node);
+        let seeds: Vec<_> = others.map(|seed| self.as_peer(seed)).collect();
+        self.setup_mut(node).config.join.seeds.clone_from(&seeds);
+        let host = &mut self.hosts[node as usize];
+        let now = host.instant(self.now);
+        if let Some(engine) = &mut host.engine {
+            engine.list_seeds(now, seeds);
+        }
+        if self.runs(node) {
+            self.drain(node);
+        }
+    }
+
+    pub(crate) fn as_peer(&self, node: u32) -> Peer {
+        let host = self.host(node);
+        Peer::at(host.address(), &[host.sockets.local()])
+    }
+
+    /// What a node is built from at its next start.
+    pub(crate) fn setup_mut(&mut self, node: u32) -> &mut Setup {
+        &mut self.host_mut(node).machine.setup
+    }
+}

@@ -1,0 +1,347 @@
+//! Runs your own application on simulated nodes.
+//!
+//! Each node of a [`Sim`] is a whole engine, set up as `tom node` sets up its own. The simulator is their network,
+//! clocks and disks, and your code is their application: it makes [requests](tom_engine::api::request), takes
+//! [events](Event) and injects [faults](Fault). The same seed and the same calls give the same run.
+//!
+//! ```
+//! use tom_sim::sim::{Event, Fault, Sim};
+//! use tom_sim::time::Span;
+//!
+//! let mut sim = Sim::new(1);
+//! let (ann, ben) = (sim.add_node()?, sim.add_node()?);
+//! sim.join(ben, ann)?;
+//! sim.inject(Fault::Stop(ann))?;
+//! sim.send(ben, ann, b"hello")?;
+//! sim.inject(Fault::Start(ann))?;
+//! let has_arrived = sim.run_until(Span::from_secs(60), |_, node, event| {
+//!     Ok(node == ann && matches!(event, Event::Message(_)))
+//! })?;
+//! assert!(has_arrived);
+//! # Ok::<(), tom_sim::sim::Error>(())
+//! ```
+
+mod adversary;
+mod disk;
+mod driver;
+#[cfg(test)]
+mod duties;
+mod event;
+mod fault;
+mod files;
+mod host;
+mod lanes;
+mod ledger;
+mod life;
+mod network;
+mod requests;
+mod show;
+mod sockets;
+mod tap;
+
+use std::collections::{BTreeMap, VecDeque};
+
+use tom_core::identity::{Handle, SoftKeys};
+use tom_engine::api::Address;
+use tom_engine::{Engine, Setup};
+
+use crate::check::{Invariant, Violation};
+use crate::draw::Stream;
+use crate::engine::hash::RunHash;
+use crate::engine::{EitherQueue, Key, Queue};
+use crate::net::latency::Table;
+use crate::net::path::Path;
+use crate::run::QueueKind;
+use crate::scenario::model::{Latency, Nat, Topology};
+use crate::time::{Span, Time};
+use driver::Job;
+pub use event::{Error, Event};
+pub use fault::{Fault, Restore};
+use files::Files;
+pub(crate) use files::file_number;
+pub(crate) use host::{Host, Machine};
+pub(crate) use lanes::Lanes;
+use ledger::Ledger;
+pub(crate) use ledger::{Check, INVARIANTS, METRICS};
+use network::{Network, Packet};
+use tap::Tap;
+
+/// Whole engines are large, and their cryptography is slow.
+pub(crate) const MAX_NODES: u32 = 10_000;
+/// A run that has this many events at one moment will never reach the next.
+const MAX_EVENTS_AT_ONCE: u32 = 1_000_000;
+const HASH_WINDOW: Span = Span::from_secs(10);
+
+/// An entry of the queue.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Due {
+    /// An engine's deadline.
+    Wake(u32),
+    /// A disk may have finished an operation.
+    Disk(u32),
+    /// A driver's job, by its number.
+    Job(u32),
+    /// A packet reaches its receiver's access link.
+    Arrive(Packet),
+    /// It is through that link.
+    Receive(Packet),
+}
+
+/// A simulated network of whole nodes, which are numbered from 0.
+pub struct Sim {
+    seed: u64,
+    now: Time,
+    queue: EitherQueue<Due>,
+    /// Counts the queue's entries, so that those of one moment keep their order.
+    sequence: u32,
+    /// How many entries in a row were due at this moment.
+    at_once: u32,
+    identities: Stream,
+    hosts: Vec<Host>,
+    numbers: BTreeMap<Handle, u32>,
+    /// Each with its node, and the number of that node's start.
+    jobs: BTreeMap<u32, (u32, u32, Job)>,
+    last_request: u64,
+    events: VecDeque<(u32, Event)>,
+    violations: VecDeque<Violation>,
+    pub(crate) network: Network,
+    pub(crate) files: Files,
+    pub(crate) ledger: Ledger,
+    pub(crate) tap: Tap,
+    pub(crate) hash: RunHash,
+}
+
+impl Sim {
+    /// An empty network, in which a packet takes 5 to 150 ms and none is lost.
+    #[must_use]
+    pub fn new(seed: u64) -> Self {
+        let topology = Topology {
+            latency: Latency::Plane {
+                across: Span::from_millis(150),
+                least: Span::from_millis(5),
+            },
+            ..Topology::default()
+        };
+        let path = Path::new(&topology, seed, &Table::None, &mut |_| None);
+        let path = path.expect("a plane needs no table");
+        Self::on(seed, path, Lanes::default(), QueueKind::Wheel)
+    }
+
+    pub(crate) fn on(seed: u64, path: Path, lanes: Lanes, queue: QueueKind) -> Self {
+        Self {
+            seed,
+            now: Time::ZERO,
+            queue: EitherQueue::new(queue),
+            sequence: 0,
+            at_once: 0,
+            identities: Stream::new(seed, "identities"),
+            hosts: Vec::new(),
+            numbers: BTreeMap::new(),
+            jobs: BTreeMap::new(),
+            last_request: 0,
+            events: VecDeque::new(),
+            violations: VecDeque::new(),
+            network: Network::new(path, lanes),
+            files: Files::default(),
+            ledger: Ledger::default(),
+            tap: Tap::default(),
+            hash: RunHash::new(0, HASH_WINDOW),
+        }
+    }
+
+    /// Starts a [native](Setup::native) node with a public IP address, and returns its number. It knows nobody until it
+    /// [joins](Self::join).
+    ///
+    /// # Errors
+    /// There are 10,000 nodes already.
+    pub fn add_node(&mut self) -> Result<u32, Error> {
+        self.add_node_with(Setup::native(), Nat::None)
+    }
+
+    /// Like [`add_node`](Self::add_node), with other settings or behind a NAT of its own.
+    ///
+    /// # Errors
+    /// There are 10,000 nodes already, or the settings are invalid.
+    pub fn add_node_with(&mut self, setup: Setup, nat: Nat) -> Result<u32, Error> {
+        if self.node_count() == MAX_NODES {
+            return Err(Error::impossible(format!("{MAX_NODES} nodes are the most")));
+        }
+        if setup.config.transport.is_some() {
+            return Err(Error::impossible("simulated nodes have only Noise links"));
+        }
+        let node = self.add_machine(Machine::new(setup, nat));
+        self.start(node)?;
+        Ok(node)
+    }
+
+    /// Adds a node that is down.
+    pub(crate) fn add_machine(&mut self, machine: Machine) -> u32 {
+        let node = self.node_count();
+        let keys = SoftKeys::from_seed(self.identities.array());
+        let host = Host::new(keys, self.network.new_address(node), machine);
+        self.numbers.insert(host.address().handle(), node);
+        self.hosts.push(host);
+        node
+    }
+
+    /// The simulated time.
+    #[must_use]
+    pub const fn now(&self) -> Time {
+        self.now
+    }
+
+    /// What requests call a node.
+    ///
+    /// # Errors
+    /// There is no such node.
+    pub fn address(&self, node: u32) -> Result<Address, Error> {
+        self.ensure_exists(node)?;
+        Ok(self.host(node).address().into())
+    }
+
+    /// The node that has an address.
+    #[must_use]
+    pub fn node_at(&self, address: impl Into<Address>) -> Option<u32> {
+        self.numbers.get(&address.into().0.handle()).copied()
+    }
+
+    /// Lets time pass up to the next event, and returns that with its node. Returns `None` once the time is `until`.
+    ///
+    /// # Errors
+    /// [`Error::Violation`]: a node has broken a promise of the protocol.
+    pub fn next_event(&mut self, until: Time) -> Result<Option<(u32, Event)>, Error> {
+        loop {
+            if let Some(violation) = self.violations.pop_front() {
+                return Err(Error::Violation(violation));
+            }
+            if !self.events.is_empty() || self.step_before(until).is_none() {
+                return Ok(self.events.pop_front());
+            }
+        }
+    }
+
+    /// Gives each event to `application`, with its node, until that returns true or `limit` has passed. Returns whether
+    /// it has returned true.
+    ///
+    /// # Errors
+    /// The first of the application or of [`next_event`](Self::next_event).
+    pub fn run_until(
+        &mut self,
+        limit: Span,
+        mut application: impl FnMut(&mut Self, u32, Event) -> Result<bool, Error>,
+    ) -> Result<bool, Error> {
+        let until = self.now.plus(limit);
+        while let Some((node, event)) = self.next_event(until)? {
+            if application(self, node, event)? {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    /// Handles the next entry, and returns it. If none is due before `end`, the clock moves there.
+    pub(crate) fn step_before(&mut self, end: Time) -> Option<Due> {
+        let Some((key, due)) = self.queue.pop_before(end) else {
+            self.now = self.now.max(end);
+            return None;
+        };
+        if key.time == self.now {
+            self.at_once += 1;
+        } else {
+            self.at_once = 0;
+        }
+        self.now = key.time;
+        match due {
+            Due::Wake(node) => self.wake(key, node),
+            Due::Disk(node) => self.serve_disk(key, node),
+            Due::Job(number) => self.do_job(number),
+            Due::Arrive(packet) => self.arrive(packet),
+            Due::Receive(packet) => self.receive(key, packet),
+        }
+        if let (Due::Wake(node), MAX_EVENTS_AT_ONCE..) = (due, self.at_once) {
+            let what = "its deadline does not move".to_owned();
+            self.check(node, Err((Invariant::NoLivelock, what)));
+        }
+        Some(due)
+    }
+
+    fn schedule(&mut self, at: Time, due: Due) {
+        self.sequence = self.sequence.wrapping_add(1);
+        self.queue.push(Key::new(at, 0, self.sequence), due);
+    }
+
+    fn check(&mut self, node: u32, result: Check) {
+        if let Err((invariant, what)) = result {
+            self.violations.push_back(Violation {
+                invariant,
+                at: self.now,
+                node,
+                what,
+                number: None,
+            });
+        }
+    }
+
+    pub(crate) const fn node_count(&self) -> u32 {
+        self.hosts.len() as u32
+    }
+
+    pub(crate) fn host(&self, node: u32) -> &Host {
+        &self.hosts[node as usize]
+    }
+
+    fn host_mut(&mut self, node: u32) -> &mut Host {
+        &mut self.hosts[node as usize]
+    }
+
+    fn ensure_exists(&self, node: u32) -> Result<(), Error> {
+        if node >= self.node_count() {
+            return Err(Error::impossible(format!("there is no node {node}")));
+        }
+        Ok(())
+    }
+
+    /// Whether a node is up and awake.
+    pub(crate) fn runs(&self, node: u32) -> bool {
+        let host = self.host(node);
+        host.is_up() && host.asleep_until <= self.now
+    }
+
+    /// Gives a running engine an input with its own time, and carries out what follows.
+    pub(crate) fn feed<T>(
+        &mut self,
+        node: u32,
+        input: impl FnOnce(&mut Engine<SoftKeys>, tom_core::time::Instant) -> T,
+    ) -> Result<T, Error> {
+        let (engine, now) = self.engine(node)?;
+        let result = input(engine, now);
+        self.drain(node);
+        Ok(result)
+    }
+
+    /// A running engine, and the time on its clock.
+    fn engine(
+        &mut self,
+        node: u32,
+    ) -> Result<(&mut Engine<SoftKeys>, tom_core::time::Instant), Error> {
+        self.ensure_exists(node)?;
+        self.brief_adversary(node);
+        let host = &mut self.hosts[node as usize];
+        let now = host.instant(self.now);
+        match &mut host.engine {
+            Some(engine) if host.asleep_until <= self.now => Ok((engine, now)),
+            Some(_) => Err(Error::impossible(format!("node {node} is asleep"))),
+            None => Err(Error::impossible(format!("node {node} is down"))),
+        }
+    }
+}
+
+impl std::fmt::Debug for Sim {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Sim")
+            .field("seed", &self.seed)
+            .field("now", &self.now)
+            .field("nodes", &self.node_count())
+            .finish_non_exhaustive()
+    }
+}

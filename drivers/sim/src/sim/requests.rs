@@ -1,0 +1,210 @@
+//! What an application asks of its nodes.
+
+use tom_core::api::Outgoing;
+use tom_core::time as core_time;
+use tom_core::wire::MessageId;
+use tom_engine::Port;
+use tom_engine::api::{Reply, Request, RequestError, RequestId, TypedRequest, request};
+
+use super::ledger::Draft;
+use super::{Error, Event, Sim};
+use crate::scenario::model::Nat;
+use crate::time::{Span, Time};
+use crate::trace::Fact;
+
+/// How long [`Sim::ask`] waits.
+const PATIENCE: Span = Span::from_secs(600);
+
+/// A request that has no reply yet.
+pub(crate) struct Pending {
+    /// Unlike the engine's id, it is not used again after a restart.
+    id: RequestId,
+    pub(crate) name: &'static str,
+    pub(crate) since: Time,
+}
+
+impl Sim {
+    /// Starts a request. An [`Event::Reply`] with the id follows.
+    ///
+    /// # Errors
+    /// The node does not run, or is too busy.
+    pub fn request(&mut self, node: u32, request: impl Into<Request>) -> Result<RequestId, Error> {
+        self.begin_request(node, request.into())
+    }
+
+    fn begin_request(&mut self, node: u32, request: Request) -> Result<RequestId, Error> {
+        self.ensure_exists(node)?;
+        self.last_request += 1;
+        let id = RequestId(self.last_request);
+        let pending = Pending {
+            id,
+            name: request.name(),
+            since: self.now,
+        };
+        let (engine, now) = self.engine(node)?;
+        let accepted = engine.request(now, request.clone());
+        let own_id = accepted.map_err(RequestError::from)?;
+        self.host_mut(node).requests.insert(own_id, pending);
+        if let Request::Submit(submit) = &request {
+            let lifetime = submit.life_s.map(core_time::Span::from_secs);
+            let message = Outgoing::new(submit.to.0, &submit.hex.0).lifetime(lifetime);
+            let mut draft = self.draft(node, &message);
+            draft.requires_hybrid = submit.require_hybrid;
+            self.ledger.drafts.insert(id, draft);
+        }
+        self.drain(node);
+        Ok(id)
+    }
+
+    pub(super) fn reply(
+        &mut self,
+        node: u32,
+        own_id: RequestId,
+        result: Result<Reply, RequestError>,
+    ) {
+        // The driver's own requests have no entry.
+        let Some(Pending { id, name, .. }) = self.host_mut(node).requests.remove(&own_id) else {
+            return;
+        };
+        if let Some(draft) = self.ledger.drafts.remove(&id)
+            && let Ok(Reply::Submitted(submitted)) = &result
+        {
+            self.enter_message(draft, submitted.id.message_id());
+        }
+        if result.is_ok() {
+            self.tap.count("request", name, 1);
+        }
+        self.events.push_back((node, Event::Reply(id, result)));
+    }
+
+    /// Makes a request, and lets time pass until its reply. Other events wait for [`next_event`](Self::next_event).
+    ///
+    /// # Errors
+    /// The node does not run, or the request fails or has no reply for ten minutes.
+    pub fn ask<R: TypedRequest>(&mut self, node: u32, request: R) -> Result<R::Reply, Error> {
+        let id = self.request(node, request)?;
+        typed::<R>(self.wait_for(id)?)
+    }
+
+    /// Lets time pass until the reply to a [request](Self::request), as [`ask`](Self::ask) does.
+    ///
+    /// # Errors
+    /// The request fails, or has no reply for ten minutes.
+    pub fn wait_for(&mut self, id: RequestId) -> Result<Reply, Error> {
+        let until = self.now.plus(PATIENCE);
+        let mut step =
+            |sim: &mut Self| sim.violations.is_empty() && sim.step_before(until).is_some();
+        let reply = self.take_reply(id, &mut step);
+        match self.violations.pop_front() {
+            Some(violation) => Err(Error::Violation(violation)),
+            None => reply,
+        }
+    }
+
+    /// Like [`Self::ask`], for a request that waits for nothing but the disk. That takes no time here.
+    pub(crate) fn ask_at_once<R: TypedRequest>(
+        &mut self,
+        node: u32,
+        request: R,
+    ) -> Result<R::Reply, Error> {
+        let id = self.request(node, request)?;
+        let mut step = |sim: &mut Self| sim.finish_disk_operation(node, Time::NEVER).is_some();
+        typed::<R>(self.take_reply(id, &mut step)?)
+    }
+
+    /// Takes steps until the reply is there, or `step` returns false.
+    fn take_reply(
+        &mut self,
+        id: RequestId,
+        step: &mut dyn FnMut(&mut Self) -> bool,
+    ) -> Result<Reply, Error> {
+        let is_reply =
+            |(_, event): &(u32, Event)| matches!(event, Event::Reply(to, _) if *to == id);
+        let mut searched = 0;
+        loop {
+            if let Some(at) = self.events.range(searched..).rposition(is_reply)
+                && let Some((_, Event::Reply(_, result))) = self.events.remove(searched + at)
+            {
+                return Ok(result?);
+            }
+            searched = self.events.len();
+            if !step(self) {
+                return Err(Error::impossible("no reply has come"));
+            }
+        }
+    }
+
+    /// Lets a node use the invite of another, which may be down.
+    ///
+    /// # Errors
+    /// The node does not run, or refuses the invite.
+    pub fn join(&mut self, node: u32, inviter: u32) -> Result<(), Error> {
+        self.ensure_exists(inviter)?;
+        // Its relays change.
+        if self.host(inviter).machine.nat != Nat::None {
+            self.renew_invite(inviter);
+        }
+        let invite = self.host(inviter).invite.clone();
+        self.ask_at_once(node, request::Join::new(invite))?;
+        Ok(())
+    }
+
+    pub(super) fn renew_invite(&mut self, node: u32) {
+        if let Ok(made) = self.ask_at_once(node, request::Invite::new()) {
+            self.host_mut(node).invite = made.invite;
+        }
+    }
+
+    /// Sends a message, whose states come as [reports](Event::Report). The request `Submit` has more options.
+    ///
+    /// # Errors
+    /// The sender does not run, or refuses the message.
+    pub fn send(&mut self, from: u32, to: u32, payload: &[u8]) -> Result<MessageId, Error> {
+        let message = Outgoing::new(self.address(to)?.0, payload);
+        self.send_on(from, Port::default(), message)
+    }
+
+    pub(crate) fn send_on(
+        &mut self,
+        from: u32,
+        port: Port,
+        message: Outgoing<'_>,
+    ) -> Result<MessageId, Error> {
+        self.ensure_exists(from)?;
+        self.ledger.sender_down += u64::from(!self.runs(from));
+        let draft = self.draft(from, &message);
+        let (engine, now) = self.engine(from)?;
+        let sent = engine.send_on(now, port, false, message);
+        match sent {
+            Ok(id) => self.enter_message(draft, id),
+            Err(refusal) => self.ledger.refusals.push((self.now, refusal)),
+        }
+        self.drain(from);
+        Ok(sent.map_err(RequestError::from)?)
+    }
+
+    fn draft(&self, from: u32, message: &Outgoing<'_>) -> Draft {
+        let host = self.host(from);
+        let longest = host.machine.setup.settings.max_lifetime();
+        let lifetime = Span::from_millis(message.lifetime.unwrap_or(longest).as_millis());
+        let sender = (from, host.address().handle());
+        Draft::new(sender, self.node_at(message.to), message.payload, lifetime)
+    }
+
+    fn enter_message(&mut self, draft: Draft, id: MessageId) {
+        let Some(told) = self.ledger.accept(self.now, draft, id) else {
+            return;
+        };
+        let fact = Fact::Sent {
+            number: told.number,
+            to: told.to,
+            reference: id.reference(),
+        };
+        let from = told.from;
+        self.note(from, fact);
+    }
+}
+
+fn typed<R: TypedRequest>(reply: Reply) -> Result<R::Reply, Error> {
+    R::reply_in(reply).ok_or_else(|| Error::impossible("the reply is of another type"))
+}

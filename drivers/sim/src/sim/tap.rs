@@ -1,0 +1,200 @@
+//! Listens between each core and its links, where datagrams are not encrypted yet: for the trace, and for the checks
+//! of envelopes.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use tom_core::api::{DeliveryId, Input, Output, Verdict};
+use tom_core::error::DropReason;
+use tom_core::identity::SoftKeys;
+use tom_core::time::Instant;
+use tom_core::wire::{Body, Envelope, Frame, Frames, Kind, MAX_HOPS, Reference};
+use tom_engine::{Engine, Recorder};
+
+use super::ledger::digest;
+use super::network::Packet;
+use super::{Check, Sim};
+use crate::check::Invariant;
+use crate::net::clock::true_wall_ms;
+use crate::scenario::External;
+use crate::trace::{Fact, Trace};
+
+/// An engine owns its hooks, and they must be `Sync`, although a run has one thread.
+pub(super) type Shared<T> = Arc<Mutex<T>>;
+
+pub(super) fn lock<T>(shared: &Shared<T>) -> MutexGuard<'_, T> {
+    shared.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+enum Heard {
+    Received(Vec<u8>),
+    Dropped(DropReason),
+    Admitted(DeliveryId),
+    Sent(Vec<u8>),
+}
+
+/// The sender, the session and the low bits of the counter.
+type Nonce = (u32, [u8; 4], u16);
+
+/// Set `trace` and `checks_envelopes` before any node starts.
+#[derive(Default)]
+pub(crate) struct Tap {
+    pub(crate) trace: Option<Trace>,
+    /// The faults so far, if there is a trace.
+    pub(crate) externals: Vec<External>,
+    /// Only for runs with less than 65,536 envelopes in a session, since the wire has no more of a counter.
+    pub(crate) checks_envelopes: bool,
+    /// How often something has come up, by kind and name.
+    pub(crate) reached: BTreeMap<(&'static str, &'static str), u64>,
+    pub(super) last_packet: Option<Packet>,
+    /// The envelopes that carry messages of applications, once a trace or an adversary needs them.
+    pub(super) envelopes: Option<Shared<BTreeSet<Reference>>>,
+    heard: Shared<Vec<Heard>>,
+    /// The digest of what each has encrypted.
+    nonces: BTreeMap<Nonce, u64>,
+}
+
+impl Tap {
+    pub(super) fn recorder(&mut self) -> Box<dyn Recorder> {
+        if self.trace.is_some() {
+            self.envelopes.get_or_insert_default();
+        }
+        Box::new(Listener {
+            heard: Arc::clone(&self.heard),
+            hears_inputs: self.trace.is_some(),
+            hears_outputs: self.checks_envelopes,
+        })
+    }
+
+    pub(crate) fn count(&mut self, kind: &'static str, name: &'static str, times: u64) {
+        *self.reached.entry((kind, name)).or_default() += times;
+    }
+}
+
+struct Listener {
+    heard: Shared<Vec<Heard>>,
+    hears_inputs: bool,
+    hears_outputs: bool,
+}
+
+impl Recorder for Listener {
+    fn input(&mut self, _: Instant, input: &Input<'_>) {
+        if self.hears_inputs
+            && let Input::Datagram { bytes, .. } = input
+        {
+            lock(&self.heard).push(Heard::Received(bytes.to_vec()));
+        }
+    }
+
+    fn verdict(&mut self, verdict: Verdict) {
+        if self.hears_inputs
+            && let Verdict::Dropped(reason) = verdict
+        {
+            lock(&self.heard).push(Heard::Dropped(reason));
+        }
+    }
+
+    fn output(&mut self, _: Instant, output: &Output<'_>) {
+        if let Output::Deliver(message) = output {
+            lock(&self.heard).push(Heard::Admitted(message.id));
+        } else if self.hears_outputs
+            && let Output::Transmit(transmit) = output
+        {
+            lock(&self.heard).push(Heard::Sent(transmit.bytes.to_vec()));
+        }
+    }
+}
+
+impl Sim {
+    pub(super) fn note(&mut self, node: u32, fact: Fact) {
+        if let Some(trace) = &mut self.tap.trace {
+            trace.put(self.now, node, fact);
+        }
+    }
+
+    /// All that was heard since the last call is of this node.
+    pub(super) fn read_tap(&mut self, node: u32) {
+        let all = std::mem::take(&mut *lock(&self.tap.heard));
+        for heard in all {
+            match heard {
+                Heard::Received(bytes) => self.note_arrival(node, &bytes),
+                Heard::Dropped(reason) => self.note(node, Fact::Dropped(reason)),
+                Heard::Admitted(id) => {
+                    let result = self.ledger.note_admitted(self.now, node, id);
+                    self.check(node, result);
+                }
+                Heard::Sent(bytes) => {
+                    let result = self.check_envelopes(node, &bytes);
+                    self.check(node, result);
+                }
+            }
+        }
+    }
+
+    fn note_arrival(&mut self, node: u32, bytes: &[u8]) {
+        if let (Some(trace), Some(packet)) = (&mut self.tap.trace, self.tap.last_packet) {
+            let micros = u32::try_from(self.now.since(packet.sent).0 / 1_000).unwrap_or(u32::MAX);
+            trace.arrived(self.now, node, packet.sender, micros, bytes);
+        }
+    }
+
+    fn check_envelopes(&mut self, node: u32, datagram: &[u8]) -> Check {
+        for frame in Frames::new(datagram).flatten() {
+            let Frame::Envelope { bytes, .. } = frame else {
+                continue;
+            };
+            let Ok(Envelope { head, body, .. }) = Envelope::parse(bytes) else {
+                continue;
+            };
+            let last_ms = u64::from(head.expiry) * 1_000 + self.ledger.grace().as_millis();
+            if matches!(head.kind, Kind::Seal | Kind::Data) && true_wall_ms(self.now) > last_ms {
+                return Err((Invariant::Ttl, "it sends a copy after its expiry".into()));
+            }
+            // A relay has taken a hop away.
+            if let Body::Data {
+                sid, n16, sealed, ..
+            } = body
+                && head.hop == MAX_HOPS
+            {
+                let digest = digest(sealed);
+                let earlier = self.tap.nonces.insert((node, sid.0, n16), digest);
+                if earlier.is_some_and(|earlier| earlier != digest) {
+                    let what = "it uses a key and a nonce twice";
+                    return Err((Invariant::NoPlaintext, what.into()));
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Learns which envelopes carry a node's messages now. Nothing on the wire shows that.
+    pub(super) fn name_envelopes(&mut self, node: u32, engine: &mut Engine<SoftKeys>) {
+        let Some(envelopes) = &self.tap.envelopes else {
+            return;
+        };
+        for told in self.ledger.open_of(node) {
+            if let Some(path) = engine.core().message_path(told.id)
+                && lock(envelopes).insert(path.reference)
+                && path.reference != told.id.reference()
+                && let Some(trace) = &mut self.tap.trace
+            {
+                let fact = Fact::Resealed {
+                    number: told.number,
+                    reference: path.reference,
+                };
+                trace.put(self.now, node, fact);
+            }
+        }
+    }
+
+    /// Adds the drops of a node's engine to what has come up. Call it once, at the engine's end.
+    pub(crate) fn count_drops(&mut self, node: u32) {
+        let Some(engine) = &mut self.hosts[node as usize].engine else {
+            return;
+        };
+        let stats = engine.core().stats();
+        for reason in DropReason::ALL {
+            self.tap.count("drop", reason.name(), stats.drops(*reason));
+        }
+    }
+}

@@ -1,0 +1,51 @@
+//! The hunt draws valid scenarios, judges them by their promises, and shrinks what fails.
+
+use tom_sim::scenario::Plan;
+
+use crate::command::Folder;
+
+const HUNT: &str = include_str!("../scenarios/hunt.toml");
+
+/// No packet with a long message passes, and no fault excuses that.
+const BROKEN: &str = r#"
+scenario = { schema = 3, name = "broken", duration = "30d10min" }
+topology = { nodes = 5, mtu = 576 }
+event = [
+  { at = "20s", kind = "restart", node = 3 },
+  { at = "30s", kind = "ask", node = 1, request = "status", peer = 2 },
+  { at = "40s", kind = "pause", lasts = "30d" },
+  { at = "30d3min", kind = "send", from = 1, to = 3, size = 1000 },
+  { at = "30d5min", kind = "move", node = 2 },
+]
+[hunt]
+"#;
+
+#[test]
+fn what_a_seed_draws_is_a_scenario_that_plays_the_same_run() {
+    let folder = Folder::with(HUNT);
+    for seed in 1..=40 {
+        let drawn = folder.expect(0, &format!("explain a.toml --seed {seed}"));
+        let plan = Plan::parse(&drawn, "drawn.toml").unwrap();
+        assert!(!plan.events.is_empty());
+    }
+    folder.expect(0, "run a.toml --seed 3 --repro a.repro");
+    let replayed = folder.expect(0, "replay a.repro");
+    assert!(replayed.contains("the same again"), "{replayed}");
+}
+
+#[test]
+fn a_broken_promise_fails_the_hunt_and_shrinks_to_its_event() {
+    let said = Folder::with(BROKEN).expect(4, "hunt a.toml --seeds 1 --budget 600");
+    assert!(said.contains("a message is not proven"), "{said}");
+    assert!(said.contains("1 events and 4 nodes"), "{said}");
+}
+
+#[test]
+fn a_known_failure_is_excused_only_after_its_cause() {
+    for (cause, code) in [("stop", 0), ("partition", 4), ("flood", 2)] {
+        let known =
+            format!("known = [{{ name = 'a', says = ['a message'], after = ['{cause}'] }}]");
+        let folder = Folder::with(&format!("{BROKEN}{known}"));
+        folder.expect(code, "hunt a.toml --seeds 1 --budget 0");
+    }
+}
