@@ -16,7 +16,7 @@ from schedule import Job, Queue, Result, Schedule, exit_on_signals
 
 DURATIONS = Path(".ci/durations.txt")
 QUICK = "format spec sizes rooms schedule python added"
-CASE_FOLDERS = (".", "everyday", "guards", "proxy")
+CASE_FOLDERS = (".", "everyday", "guards", "proxy", "simulator")
 WEB_SMOKE = ("node", "sdk", "demo", "history", "phone", "packages")
 # The checks of earlier releases that use a package, and the step that builds it.
 PACKAGE_BUILDS = {"c": "c_build", "javascript": "javascript_build", "browser": "javascript_build"}
@@ -74,7 +74,7 @@ def merge_tier() -> list[Job]:
     return [
         *jobs("tools deny book", Queue.WAITING),
         *jobs(f"{QUICK} paths lints docs build tests"),
-        *(Job(f"conformance {part}") for part in ("rust", "python_tests", "c", "skeletons")),
+        *(Job(f"conformance {part}") for part in ("rust", "c", "skeletons")),
         *jobs("c", after="c_build"),
         *jobs("javascript", after="javascript_build"),
         # It computes, but behind the other ports it would run on alone at the end.
@@ -83,11 +83,12 @@ def merge_tier() -> list[Job]:
         # First those that other jobs wait for.
         *jobs("javascript_build c_build firmware_builds bare spin", Queue.BACKGROUND, after="tools"),
         *jobs("sim_smoke", Queue.BACKGROUND, after="build"),
+        *(Job(f"hunt {first}..{first + 49}", Queue.BACKGROUND, ("build",)) for first in range(1, 300, 50)),
     ]
 
 
 def release_tier() -> list[Job]:
-    first = "workflows advisories manual radio natlab mcp groups files firmware fuzz instructions benches mutants"
+    first = "workflows advisories manual radio natlab mcp groups files firmware fuzz instructions benches ports mutants"
     background = "sim engines large soak mixed coverage semver features all_bare boards system_builds router_builds"
     background += " verifpal constant_time"
     return [
@@ -124,7 +125,7 @@ def make_parser(tiers: dict[str, list[Job]]) -> argparse.ArgumentParser:
 
 
 def main() -> bool:
-    tiers = {"check": check_tier(), "merge": merge_tier(), "release": release_tier()}
+    tiers = {"check": check_tier(), "merge": merge_tier(), "release": release_tier(), "night": jobs("long_hunt")}
     parser = make_parser(tiers)
     options = parser.parse_args()
     tier = " ".join(options.words)
@@ -138,7 +139,7 @@ def main() -> bool:
     if options.record and tier != "merge":
         parser.error("--record needs the whole tier `merge`")
 
-    seed = os.environ.get("TOM_SEED") or str(random.randrange(2**30) if tier == "release" else 1)
+    seed = os.environ.get("TOM_SEED") or str(random.randrange(2**30) if tier in ("release", "night") else 1)
     os.environ.update(TOM_SEED=seed, PROPTEST_RNG_SEED=seed)
     # A test that cannot run says so. With this it also fails, except while somebody works without root.
     if tier != "check":
