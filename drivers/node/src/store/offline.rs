@@ -31,6 +31,7 @@ pub(crate) fn outbox(
     // It only reads, so it needs no network and asks for no keys.
     setup.settings = Settings::default().durable(true);
     setup.capacities = capacities;
+    setup.allocates_on_demand = true;
     let unix_ms = unix.as_secs().saturating_mul(1_000);
     let started = setup.start(identity, &seed()?, now, unix_ms);
     let mut engine = started.map_err(|why| Error::Settings(format!("{why:?}")))?;
