@@ -160,3 +160,28 @@ test("behind a frozen first tab, the page says what to do, and goes on once that
   await first.close();
   await linked(second);
 });
+
+/** Runs in a page. The tab that runs the node does not get this request, as if it were closing. */
+function holdBack(name: string): void {
+  const post = BroadcastChannel.prototype.postMessage;
+  BroadcastChannel.prototype.postMessage = function (message) {
+    const asked = message?.again ?? message;
+    if (asked?.request?.do === name) Object.assign(globalThis, { isHeldBack: true });
+    else post.call(this, message);
+  };
+}
+
+test("the page starts although the tab that runs the node closes meanwhile", async (t) => {
+  const [home, browser] = [await native(t), await phone(t)];
+  const link = `${await serve(t, PAGE)}#${home.invite}`;
+  let leader = await visit(browser, link, "Ann");
+  for (const request of ["open_port", "blocked"]) {
+    const next = await open(browser, "about:blank");
+    await next.addInitScript(holdBack, request);
+    await next.goto(link);
+    await until(() => next.evaluate(() => "isHeldBack" in globalThis));
+    await leader.close();
+    await linked(next);
+    leader = next;
+  }
+});

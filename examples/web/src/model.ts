@@ -7,6 +7,7 @@ import { type History, StrangersFullError } from "./history/history.js";
 import { Recorder } from "./history/recorder.js";
 import { Transcript } from "./history/transcript.js";
 import { Names } from "./names.js";
+import { patiently } from "./patiently.js";
 
 const REFRESH_MS = 1_000;
 const REFRESH_HIDDEN_MS = 10_000;
@@ -40,7 +41,7 @@ export class Model {
   unreachable = "";
   /** Why messages wait in the node instead of entering the history. */
   obstacle: "strangers" | "storage" | undefined;
-  readonly refresh = coalesced(() => this.#refresh());
+  readonly refresh = coalesced(() => patiently(() => this.#refresh()));
   readonly reload = coalesced(() => this.#reload());
   #snapshot = "";
 
@@ -129,7 +130,6 @@ export class Model {
     if (event.event !== "message" && event.event !== "traced") void this.#refreshQuietly();
   }
 
-  /** It fails while the node moves to another tab. */
   #refreshQuietly(): Promise<void> {
     return this.refresh().catch((error) => this.#noteFailure(error));
   }

@@ -4,6 +4,7 @@ import type { Stream } from "tom-sdk";
 import { dialog } from "./dialogs/dialog.js";
 import { button, el } from "./dom.js";
 import type { Model } from "./model.js";
+import { patiently } from "./patiently.js";
 
 const SERVICE = "org.tom.page.snake";
 const SIDE = 20;
@@ -149,5 +150,5 @@ export async function takeChallenges(model: Model): Promise<void> {
     });
   }
   // Another tab of this page may take them already.
-  await model.tom.serve(SERVICE, { public: true, onStream: ask }).catch(() => {});
+  await patiently(() => model.tom.serve(SERVICE, { public: true, onStream: ask })).catch(() => {});
 }

@@ -1,6 +1,7 @@
 /** Invites, as they come in the page's link or from its host. */
 
 import type { Model } from "../model.js";
+import { patiently } from "../patiently.js";
 import { show } from "./navigation.js";
 
 export const inviteInLink = () => location.hash.slice(1);
@@ -15,7 +16,7 @@ export const claimedName = (invite: string) => new URLSearchParams(invite.split(
 
 /** Joins, and returns the address of whoever made the invite. */
 export async function meet(model: Model, invite: string): Promise<string> {
-  const { address, name } = await model.tom.request({ do: "join", invite });
+  const { address, name } = await patiently(() => model.tom.request({ do: "join", invite }));
   // Otherwise every reload would open that conversation.
   history.replaceState(history.state, "", location.pathname + location.search);
   await model.history.choose(address, { hasInvited: true });

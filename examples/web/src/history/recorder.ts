@@ -2,6 +2,7 @@
 
 import type { api, Message, Post, Tom } from "tom-sdk";
 import { coalesced } from "../coalesced.js";
+import { patiently } from "../patiently.js";
 import { type Entry, isProven, keyOf, LIFE_MS, type State } from "./entry.js";
 import type { History, NewEntry } from "./history.js";
 
@@ -39,7 +40,7 @@ export class Recorder {
     this.tom.onEvent((event) => this.#hear(event).catch(this.listener.onFailure));
     this.tom.onMessage((message) => this.#learnPath(message), { port: PATHS });
     this.retry();
-    await this.tom.request({ do: "open_port", port: PATHS, public: true });
+    await patiently(() => this.tom.request({ do: "open_port", port: PATHS, public: true }));
   }
 
   /** Takes the messages that wait in the node. */
