@@ -6,6 +6,7 @@ use alloc::vec::Vec;
 use tom_core::identity::PublicKey;
 use tom_core::time::{Instant, Span};
 
+use super::forgotten::Forgotten;
 use crate::api::{Hex, reply};
 use crate::context::{Alarm, Context};
 use crate::sorted::{SortedMap, SortedSet};
@@ -20,6 +21,8 @@ const PEER_SHARE: usize = 2;
 const TOPIC_SHARE: usize = 4;
 /// A new peer is told of the publications that have come within this time. Spec TOP-7.
 const RECENT: Span = Span::from_secs(5);
+/// A publication that looks old is still kept for this long, so that it can be read and passed on. Spec TOP-6.
+const SHORTEST_STAY: Span = Span::from_secs(30);
 /// A purge visits every publication, so it runs no more often than this.
 const PURGE_INTERVAL: Span = Span::from_secs(1);
 /// One reply has less than this many bytes of publications. Each counts for its body and for its other fields.
@@ -40,7 +43,9 @@ struct Kept {
     /// Its number in the order of arrival, from 1.
     place: u64,
     arrived: Instant,
-    expires: Instant,
+    /// As its publisher has dated it.
+    expiry: u32,
+    kept_until: Instant,
 }
 
 /// How many of the bytes are due to each key.
@@ -76,6 +81,7 @@ pub(super) struct Cache {
     used: usize,
     by_publisher: Usage,
     by_source: Usage,
+    pub(super) forgotten: Forgotten,
 }
 
 impl Cache {
@@ -158,7 +164,8 @@ impl Cache {
             is_own: source == cx.address(),
             place: self.last_place,
             arrived: now,
-            expires: now.plus(Span::from_secs(seconds_left)),
+            expiry: publication.expiry,
+            kept_until: now.plus(Span::from_secs(seconds_left).max(SHORTEST_STAY)),
         };
         self.kept.insert(id, kept);
         self.by_place.insert(self.last_place, id);
@@ -177,11 +184,12 @@ impl Cache {
 
     fn purge(&mut self, now: Instant) {
         let mut expired_places = Vec::new();
-        for (_, expired) in self.kept.extract_if(.., |_, kept| kept.expires <= now) {
+        for (_, expired) in self.kept.extract_if(.., |_, kept| kept.kept_until <= now) {
             let cost = expired.bytes.len() + OVERHEAD;
             self.used -= cost;
             self.by_publisher.subtract(expired.publisher, cost);
             self.by_source.subtract(expired.source, cost);
+            self.forgotten.note(expired.publisher, expired.expiry);
             expired_places.push(expired.place);
         }
         let expired_places = SortedSet::from_iter(expired_places);

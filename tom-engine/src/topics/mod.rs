@@ -8,6 +8,7 @@
 //! checked before it is kept or passed on; and the publications of all topics together stay within one budget.
 
 mod cache;
+mod forgotten;
 mod mesh;
 mod search;
 mod subscription;

@@ -117,3 +117,26 @@ fn a_graft_that_repeats_an_id_brings_one_copy() {
     topics.run(bench, &mut below);
     assert_eq!(bench.take_sent().len(), 1);
 }
+
+#[test]
+fn a_publication_from_a_clock_that_is_behind_within_the_skew_comes_once() {
+    for (behind_s, expected) in [(0, 1), (120, 1), (290, 1), (400, 0)] {
+        let (mut publisher, mut reader) = two_peers();
+        let request = request::Publish::new(publisher.topic.clone(), Hex(b"hello".into()));
+        let (topics, bench, mut below) = publisher.parts();
+        topics.publish(bench, &below, &request).unwrap();
+        topics.run(bench, &mut below);
+        let frame = bench.take_sent().remove(0).bytes;
+
+        // Its peer repeats it until long after it is forgotten.
+        let (topics, bench, mut below) = reader.parts();
+        bench.now = bench.now.plus(Span::from_secs(behind_s));
+        for _ in 0..50 {
+            topics.on_frame(bench, &mut below, key(1), &frame);
+            topics.run(bench, &mut below);
+            bench.now = bench.now.plus(Span::from_secs(10));
+        }
+        let counts = &topics.list()[0];
+        assert_eq!((counts.received, counts.copies), (expected, 50));
+    }
+}

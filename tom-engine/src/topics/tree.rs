@@ -13,6 +13,7 @@ use tom_core::time::{Instant, Span};
 
 use super::Below;
 use super::cache::NoRoom;
+use super::forgotten::Forgotten;
 use super::subscription::Subscription;
 use crate::api::{Hex, RequestError, request};
 use crate::context::Context;
@@ -63,12 +64,15 @@ fn signed_text(hash: &Hash) -> Vec<u8> {
     [LABEL, hash].concat()
 }
 
-/// Whether a publication has not expired, and lasts no longer than a publisher's clock can explain. Spec TOP-6.
-fn is_fresh(cx: &dyn Context, publication: &Publication<'_>) -> bool {
+/// Whether its publisher's clock can explain a publication's expiry. Spec TOP-6.
+fn is_fresh(cx: &dyn Context, publication: &Publication<'_>, forgotten: &Forgotten) -> bool {
     let time = cx.time().as_secs();
-    let latest = time + LIFE_SECS + cx.settings().skew.as_secs();
+    let skew = cx.settings().skew.as_secs();
     let expiry = u64::from(publication.expiry);
-    time < expiry && expiry <= latest
+    if time < expiry {
+        return expiry <= time + LIFE_SECS + skew;
+    }
+    time < expiry + skew && !forgotten.may_include(&publication.publisher, publication.expiry)
 }
 
 fn is_signed(publication: &Publication<'_>, hash: &Hash) -> bool {
@@ -184,7 +188,7 @@ impl Subscription {
             self.prune(cx, from);
             return;
         }
-        let is_valid = is_fresh(cx, publication)
+        let is_valid = is_fresh(cx, publication, &self.cache.forgotten)
             && is_signed(publication, &hash)
             && self.is_allowed(cx, below, publication);
         if is_valid && self.spread(cx, id, publication, from, free_bytes).is_ok() {
