@@ -89,9 +89,9 @@ impl Circle {
 
     /// A node without a link dials anybody. Otherwise it dials only missing friends.
     pub(super) fn wants(&self, peer: &PublicKey) -> Wanted {
-        if self.linked_since.contains_key(peer) || *peer == self.own {
+        if *peer == self.own {
             Wanted::No
-        } else if self.is_friend(peer) {
+        } else if self.is_friend(peer) && !self.linked_since.contains_key(peer) {
             Wanted::Friend
         } else if self.is_alone() {
             Wanted::Stranger

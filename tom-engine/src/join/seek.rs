@@ -29,7 +29,9 @@ const ENOUGH_LINKS: usize = 3;
 const ENOUGH_LINKS_ROAMING: usize = 32;
 /// Links that last this long are worth remembering.
 const LASTING: Span = Span::from_millis(500);
-/// How often the neighbours are remembered when no link comes or goes.
+/// A node that remembers so many peers is in no hurry to add a stranger.
+const ENOUGH_REMEMBERED: usize = 16;
+/// The longest time until the neighbours are remembered.
 const REMEMBER_INTERVAL: Span = Span::from_secs(60);
 /// The longest wait of a node that has no link.
 const LONGEST_WAIT_ALONE: Span = Span::from_secs(30);
@@ -137,7 +139,7 @@ impl Seeker {
 
     pub(crate) fn linked(&mut self, peer: PublicKey, now: Instant) {
         self.circle.linked(peer, now);
-        self.remember_soon(now);
+        self.note_change(&peer, now);
     }
 
     pub(crate) fn unlinked(&mut self, peer: &PublicKey, now: Instant) {
@@ -149,7 +151,16 @@ impl Seeker {
                 self.dials.postpone(until);
             }
         }
-        self.remember_soon(now);
+        self.note_change(peer, now);
+    }
+
+    /// In a large network links come and go all the time, and remembering each would keep the disk busy.
+    fn note_change(&mut self, peer: &PublicKey, now: Instant) {
+        let remembered = self.contacts.as_ref().map_or(0, |it| it.peers().len());
+        let knows_enough = remembered >= ENOUGH_REMEMBERED && self.circle.links() > ENOUGH_LINKS;
+        if !knows_enough || self.is_friend(peer) {
+            self.remember_soon(now);
+        }
     }
 
     pub(super) fn wants_report(&self, now: Instant) -> bool {

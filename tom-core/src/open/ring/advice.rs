@@ -1,6 +1,6 @@
 //! What the accounts and the vital signs ask of the ring. Spec ACC-13, ACC-19.
 
-use super::members::nearest;
+use super::nearest::nearest;
 use super::{Tables, gap, point};
 use crate::context::Context;
 use crate::wire::Handle;

@@ -76,8 +76,11 @@ impl Tables<'_> {
             for (other, rtt) in &springs {
                 let (vector, length) = between(from, *other);
                 let pull = (rtt - length).clamp(-PULL * SCALE, PULL * SCALE);
+                let divisor = length.max(1) * springs.len() as i64;
                 for (value, part) in own.iter_mut().zip(vector) {
-                    *value += pull * part / length.max(1) / springs.len() as i64;
+                    let force = pull * part;
+                    // Many processors divide small positive numbers several times faster.
+                    *value += force.signum() * (force.abs() / divisor);
                 }
             }
         }

@@ -1,10 +1,11 @@
 //! The members that this node knows of, and whether it is one itself. Spec: ring, "Members".
 
+use super::nearest::nearest;
 use super::{SMALL, Tables, gap, point};
 use crate::context::Context;
 use crate::egress::{Link, LinkRef};
 use crate::identity::handle_of;
-use crate::open::neighbours::{SUSPECT, Trust, head, sector, seen_at};
+use crate::open::neighbours::{SUSPECT, Trust, head, seen_at};
 use crate::open::peers::{PHONE, PackedAddresses, SERVER, own_addresses, pack};
 use crate::time::{Instant, Span};
 use crate::wire::open::{Locator, address_block, deciding_block, position_of};
@@ -247,34 +248,6 @@ impl Tables<'_> {
         let others = SAMPLE as u64 - u64::from(own.is_some());
         ((1 << 63) / (gap(*last, from) / (others - 1)).max(1 << 32)).max(SMALL)
     }
-}
-
-/// The `N` positions at the least distance, nearest first, with one per address block.
-pub(super) fn nearest<const N: usize>(
-    positions: impl Iterator<Item = u64>,
-    distance: impl Fn(u64) -> u64,
-) -> heapless::Vec<u64, N> {
-    let mut best = heapless::Vec::<u64, N>::new();
-    let mut limit = u64::MAX;
-    // A server looks at thousands of positions, and nearly all fail the first test.
-    positions.for_each(|position| {
-        let away = distance(position);
-        let same = |other: &u64| sector(*other) == sector(position);
-        if away < limit
-            && !best
-                .iter()
-                .any(|other| same(other) && distance(*other) <= away)
-        {
-            best.retain(|other| !same(other));
-            best.truncate(N - 1);
-            let _room = best.insert(
-                best.partition_point(|other| distance(*other) < away),
-                position,
-            );
-            limit = best.get(N - 1).map_or(limit, |last| distance(*last));
-        }
-    });
-    best
 }
 
 /// Whether a link bears out the address that gives its peer a position. Spec RNG-5.

@@ -16,6 +16,7 @@ mod lists;
 mod long;
 mod members;
 mod near;
+mod nearest;
 mod next_hop;
 mod observers;
 mod requests;

@@ -1,6 +1,7 @@
 //! The links that a position decides: homes and the leaf set. Spec: ring, "Links".
 
-use super::members::{Member, nearest};
+use super::members::Member;
+use super::nearest::around;
 use super::{Requester, Tables, point};
 use crate::context::Context;
 use crate::egress::Link;
@@ -70,14 +71,6 @@ impl NearLinks {
     pub(super) fn restart(&mut self) {
         (self.searches, self.check) = Default::default();
     }
-}
-
-/// The two nearest positions on each side of a point.
-pub(super) fn around<I: Iterator<Item = u64>>(point: u64, positions: impl Fn() -> I) -> Four<u64> {
-    let after = nearest::<2>(positions(), |position| position.wrapping_sub(point));
-    let before = nearest::<2>(positions(), |position| point.wrapping_sub(position));
-    let before = before.iter().filter(|position| !after.contains(position));
-    after.iter().chain(before).copied().collect()
 }
 
 impl Tables<'_> {
@@ -200,14 +193,17 @@ impl Tables<'_> {
             self.is_due(cx, avoid)
         });
         let mut missing = None;
-        for position in around(point, || listed.iter().copied().chain(self.eligible(now))) {
+        let mut found = around(point, listed.iter().copied().chain(self.eligible(now)));
+        for &position in &found {
             match self.member_mut(position) {
                 Some(member) if listed.contains(&position) => member.heard = now,
                 Some(_) => {}
                 None => missing = missing.or(Some(position)),
             }
         }
-        let found = around(point, || self.eligible(now));
+        if missing.is_some() {
+            found = around(point, self.eligible(now));
+        }
         let Some(mut pace) = self.state.near.searches.get(search).copied() else {
             return (found, true);
         };

@@ -1,6 +1,7 @@
 //! Which handles a member observes, and how the observers of a handle are found. Spec PRS-7, PRS-13.
 
-use super::members::{confirms, nearest};
+use super::members::confirms;
+use super::nearest::nearest;
 use super::{Requester, RouteHead, Tables, point};
 use crate::context::Context;
 use crate::egress::LinkRef;

@@ -1,6 +1,6 @@
 //! Sends ROUTE and REPLY, and remembers the way back. Spec: ring, "Requests".
 
-use super::members::nearest;
+use super::nearest::nearest;
 use super::{Aim, Tables, gap, point};
 use crate::context::Context;
 use crate::egress::{Link, LinkRef};

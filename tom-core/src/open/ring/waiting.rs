@@ -2,7 +2,8 @@
 //! Spec: ring, "No room".
 
 use super::members::Member;
-use super::near::{Four, around};
+use super::near::Four;
+use super::nearest::around;
 use super::{Requester, Tables, gap, point};
 use crate::context::Context;
 use crate::egress::LinkRef;
@@ -191,11 +192,11 @@ impl Tables<'_> {
 
     /// The members around the handle. A full one keeps its place, since messages for this node still end there.
     fn around_with_full(&self, cx: &Context<'_>) -> Four<u64> {
-        around(point(cx.me), || {
-            self.members
-                .filter(|member| member.is_candidate(cx.now) || member.has_no_room(cx.now))
-                .map(|member| member.position)
-        })
+        let positions = self
+            .members
+            .filter(|member| member.is_candidate(cx.now) || member.has_no_room(cx.now))
+            .map(|member| member.position);
+        around(point(cx.me), positions)
     }
 
     /// Whether a member is a neighbour that works as a home.
@@ -214,7 +215,7 @@ impl Tables<'_> {
         let own = point(cx.me);
         let mut listed = self.in_sight::<LISTED>(own, cx.me);
         listed.retain(|position| self.member(*position).is_none());
-        let all = around(own, || listed.iter().chain(near).copied());
+        let all = around(own, listed.iter().chain(near).copied());
         let shows_new_member = all.iter().any(|position| listed.contains(position));
         let has_near_home = near.iter().any(|position| self.is_home(*position));
         if (shows_new_member || !has_near_home) && self.is_due(cx, self.state.waiting.next_search) {

@@ -95,3 +95,26 @@ fn a_node_without_room_comes_back_ever_more_slowly() {
     let dials = dials_to_a_crowded_seed(true);
     assert!((10..=18).contains(&dials), "{dials}");
 }
+
+#[test]
+fn a_node_that_remembers_many_hurries_only_for_a_friend() {
+    for (remembered, newcomer, wait) in [
+        (5, 90, LASTING),
+        (20, 90, REMEMBER_INTERVAL),
+        (20, 99, LASTING),
+    ] {
+        let now = Instant::ZERO;
+        let config = JoinConfig {
+            contacts: Some(Contacts::default()),
+            friends: [key(99)].into(),
+            ..JoinConfig::default()
+        };
+        let mut seeker = Seeker::new(key(0), true, config, rng(), now);
+        for number in 1..=5 {
+            seeker.linked(key(number), now);
+        }
+        seeker.remember((1..=remembered).map(peer).collect(), now);
+        seeker.linked(key(newcomer), now);
+        assert_eq!(seeker.deadline(), Some(now.plus(wait)));
+    }
+}
