@@ -269,3 +269,10 @@ def test_the_indexed_job_is_whole():
     rule = spec["podFailurePolicy"]["rules"][0]["onExitCodes"]
     assert rule["containerName"] == container["name"] and rule["values"] == [1, 2, 3, 4, 5]
     subprocess.run(["sh", "-n", "-c", container["args"][0]], check=True)
+
+
+def test_the_hunt_is_swept_like_any_scenario(tmp_path: Path) -> None:
+    out = tmp_path / "out"
+    ended(sweep("--seeds", "1..4", "--out", out, "--cpus", 1, HERE.parent / "scenarios/hunt.toml"), 0)
+    assert seeds(out) == [1, 2, 3, 4]
+    assert any(row["name"] == "promise.message" for row in rows(out, "metrics"))

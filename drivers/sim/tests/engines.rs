@@ -186,3 +186,14 @@ fn a_sweep_for_invariants_only_reports_a_missed_goal_and_passes() {
     assert!(said.contains("no link"), "{said}");
     assert!(said.contains("only goals were missed"), "{said}");
 }
+
+#[test]
+fn the_mail_in_the_records_of_each_release_arrives() {
+    for release in ["0.1", "0.2", "0.3", "0.4"] {
+        let head = "scenario = { schema = 3, name = 'a', duration = '2min' }\ntopology.nodes = 4";
+        let text = format!("{head}\nengine.records_of = '{release}'");
+        let outcome = run(&text, 1, QueueKind::Wheel);
+        assert_eq!(outcome.verdict, Verdict::Passed, "{outcome:?}");
+        assert_eq!(outcome.metrics["messages.delivered"], 3.0, "{release}");
+    }
+}

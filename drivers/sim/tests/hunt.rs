@@ -42,9 +42,14 @@ fn a_broken_promise_fails_the_hunt_and_shrinks_to_its_event() {
 
 #[test]
 fn a_known_failure_is_excused_only_after_its_cause() {
-    for (cause, code) in [("stop", 0), ("partition", 4), ("flood", 2)] {
-        let known =
-            format!("known = [{{ name = 'a', says = ['a message'], after = ['{cause}'] }}]");
+    for (cause, code) in [
+        ("after = ['stop']", 0),
+        ("after = ['partition']", 4),
+        ("after = ['flood']", 2),
+        ("full = 'Contacts'", 4),
+        ("full = 'Bucket'", 2),
+    ] {
+        let known = format!("known = [{{ name = 'a', says = ['a message'], {cause} }}]");
         let folder = Folder::with(&format!("{BROKEN}{known}"));
         folder.expect(code, "hunt a.toml --seeds 1 --budget 0");
     }

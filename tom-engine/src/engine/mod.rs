@@ -11,6 +11,7 @@ mod status;
 mod store;
 
 use alloc::boxed::Box;
+use alloc::vec::Vec;
 use core::fmt;
 
 use tom_core::Node;
@@ -214,6 +215,13 @@ impl<K: Keys> Engine<K> {
     /// Records the core's inputs and outputs from now on.
     pub fn record(&mut self, recorder: Box<dyn Recorder>) {
         self.messenger.base.recorder = Some(recorder);
+    }
+
+    /// The 64 kB in which the core writes an output. It holds nothing between calls, so the engines of a simulation
+    /// pass one around. An engine that has none allocates it.
+    #[doc(hidden)]
+    pub fn output_buffer(&mut self) -> &mut Vec<u8> {
+        &mut self.messenger.scratch
     }
 
     #[doc(hidden)]

@@ -1,6 +1,6 @@
 //! Carries out the core's outputs, and queues what is left for the driver.
 
-use alloc::vec::Vec;
+use alloc::{vec, vec::Vec};
 use core::net::SocketAddr;
 
 use tom_core::api::{self as core_api, Incoming};
@@ -20,6 +20,9 @@ impl<K: Keys> Messenger<K> {
 
     /// Returns false if there is none. Nothing below may drain the core, since its buffer is lent out.
     pub(super) fn take_core_output(&mut self) -> bool {
+        if self.scratch.len() < self.base.node.max_output() {
+            self.scratch = vec![0; self.base.node.max_output()].into();
+        }
         let mut scratch = core::mem::take(&mut *self.scratch);
         let output = self.base.node.poll_output(&mut scratch).ok().flatten();
         let has_output = output.is_some();

@@ -27,7 +27,7 @@ mod send;
 mod spool;
 mod window;
 
-use alloc::{vec, vec::Vec};
+use alloc::vec::Vec;
 
 use tom_core::Node;
 use tom_core::api::{Command, Input, Verdict};
@@ -75,7 +75,7 @@ pub(crate) struct Messenger<K: Keys> {
     anchors: Anchors,
     retry_dials: Vec<RetryDial>,
     /// Holds any output of the core.
-    scratch: Zeroizing<Vec<u8>>,
+    pub(crate) scratch: Zeroizing<Vec<u8>>,
 }
 
 impl<K: Keys> Messenger<K> {
@@ -107,7 +107,7 @@ impl<K: Keys> Messenger<K> {
             unchecked: None,
             anchors: Anchors::default(),
             retry_dials: Vec::new(),
-            scratch: vec![0; base.node.max_output()].into(),
+            scratch: Zeroizing::default(),
             network: Network::new(&base, keys, config, seed),
             base,
         }

@@ -29,6 +29,8 @@ mod damage;
 mod decisions;
 pub(crate) mod disk;
 mod earlier;
+#[cfg(test)]
+mod exported;
 mod file;
 mod files;
 mod keys;

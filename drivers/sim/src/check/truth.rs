@@ -116,7 +116,7 @@ impl Told {
 }
 
 /// All messages, found by number, by the sender's id, and by the recipient's.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Truth {
     told: Vec<Option<Told>>,
     /// By sender and the first half of its id.
@@ -170,7 +170,16 @@ impl Truth {
         }
     }
 
-    pub(crate) fn all(&self) -> impl Iterator<Item = &Told> {
+    pub(crate) const fn last_number(&self) -> u32 {
+        self.told.len() as u32
+    }
+
+    /// Whether its sender has reported neither a proof nor its expiry.
+    pub(crate) fn is_open(&self, number: u32) -> bool {
+        self.waiting.contains(&number)
+    }
+
+    pub(crate) fn all(&self) -> impl DoubleEndedIterator<Item = &Told> {
         self.told.iter().flatten()
     }
 

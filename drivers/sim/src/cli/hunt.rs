@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use anyhow::{Context, ensure};
 use indicatif::ProgressBar;
-use tom_core::error::DropReason;
+use tom_core::error::{DropReason, TableName};
 use tom_engine::api::Request;
 
 use super::output::Output;
@@ -132,11 +132,13 @@ fn print_coverage(loaded: &Loaded, outcomes: &[Outcome]) {
         all.filter(|it| it.situations.contains_key(&key)).collect()
     };
     let drops: Vec<_> = DropReason::ALL.iter().map(|reason| reason.name()).collect();
+    let tables: Vec<_> = TableName::ALL.iter().map(|table| table.name()).collect();
     for (title, kind, names) in [
         ("requests that succeeded", "request", Request::NAMES),
         ("faults", "fault", &FAULTS),
         ("promises that were judged", "promise", &PROMISES),
         ("drop reasons", "drop", &drops),
+        ("tables of the core that were full", "full", &tables),
     ] {
         let mut missed = names.to_vec();
         missed.retain(|name| reaching(kind, name).is_empty());

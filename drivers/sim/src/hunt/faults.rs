@@ -1,6 +1,7 @@
 //! The faults that a hunt draws. Each has ended when its function returns.
 
 use super::Story;
+use super::features::ask;
 use crate::draw::Chance;
 use crate::play::{TURN, TURNS};
 use crate::scenario::{Action, Behaviour};
@@ -8,7 +9,7 @@ use crate::sim::Restore;
 use crate::time::Span;
 
 /// What a run counts as having struck, and what a known failure can name as its cause.
-pub(crate) const FAULTS: [&str; 20] = [
+pub(crate) const FAULTS: [&str; 21] = [
     "stop",
     "crash",
     "move",
@@ -19,6 +20,7 @@ pub(crate) const FAULTS: [&str; 20] = [
     "backup",
     "wipe",
     "upgrade",
+    "old-records",
     "full-disk",
     "wrong-clock",
     "partition",
@@ -31,18 +33,19 @@ pub(crate) const FAULTS: [&str; 20] = [
     "unpin",
 ];
 
-/// The requests that add an entry to a table, and how often each is made.
-const FILLING: [(&str, u32); 9] = [
-    ("submit", 1_100),
-    ("block", 1_100),
-    ("grant", 1_100),
-    ("open_port", 270),
-    ("call", 270),
-    ("send_file", 270),
-    ("serve", 70),
-    ("create_group", 70),
-    ("subscribe", 70),
+/// The requests that add an entry to a table, those that remove it again, and how often each is made.
+const FILLING: [(&str, Option<&str>, u32); 9] = [
+    ("submit", Some("recall"), 1_100),
+    ("block", Some("unblock"), 1_100),
+    ("grant", Some("revoke"), 1_100),
+    ("open_port", Some("close_port"), 270),
+    ("call", None, 270),
+    ("send_file", Some("cancel_transfer"), 270),
+    ("serve", Some("unserve"), 70),
+    ("create_group", Some("leave_group"), 70),
+    ("subscribe", Some("unsubscribe"), 70),
 ];
+const FILLING_PACE: Span = Span::from_millis(20);
 
 #[derive(Clone, Copy)]
 pub(super) enum Trouble {
@@ -114,11 +117,14 @@ impl Story {
                 below: self.dice.pick(&[node, self.nodes / 2, self.nodes / 2]),
                 lasts,
             },
-            Trouble::Cut => Action::Cut {
-                node,
-                peer,
-                lasts: Some(lasts),
-            },
+            Trouble::Cut => {
+                let lasts = Some(lasts);
+                if !self.dice.one_in(3) {
+                    let peer = self.bystander();
+                    self.add(Action::Cut { node, peer, lasts });
+                }
+                Action::Cut { node, peer, lasts }
+            }
             Trouble::Weather => Action::Weather {
                 chance: Chance::from_unit(self.dice.pick(&[0.05, 0.3, 1.0])),
                 lasts,
@@ -134,8 +140,9 @@ impl Story {
         for feature in self.features.clone() {
             self.wait_a_moment();
             self.use_once(feature, self.focus);
+            self.use_once(feature, (self.bystander(), self.focus.1));
         }
-        self.use_some(4);
+        self.use_some(2);
         if may_nest && self.dice.one_in(3) {
             self.focus = self.pair();
             self.trouble(false);
@@ -220,9 +227,14 @@ impl Story {
         self.add(Action::Turn { node, into: None });
     }
 
+    /// If each entry is removed at once, only what the node forgets to clear fills up.
     fn fill_table(&mut self, node: u32) {
-        let (request, times) = self.dice.pick(&FILLING);
-        let ask = super::features::ask(node, request, None);
-        self.repeat(ask, times, Span::from_millis(20));
+        let (add, remove, times) = self.dice.pick(&FILLING);
+        let begun = self.now;
+        self.repeat(ask(node, add, None), times, FILLING_PACE);
+        if let Some(remove) = remove.filter(|_| !self.dice.one_in(3)) {
+            self.now = Span(begun.0 + FILLING_PACE.0 / 2);
+            self.repeat(ask(node, remove, None), times, FILLING_PACE);
+        }
     }
 }

@@ -60,12 +60,19 @@ impl Story {
     }
 
     /// Each node's public service has the node's number.
-    const fn private_service(&self) -> u32 {
-        self.nodes + self.cast[0]
+    const fn private_service(&self, provider: u32) -> u32 {
+        self.nodes + provider
+    }
+
+    /// A provider, the holder of its grant, and the one to whom that has passed it on.
+    fn chain_of(&self, provider: u32) -> [u32; 3] {
+        let mut chain = self.cast;
+        let place = chain.iter().position(|node| *node == provider);
+        chain.rotate_left(place.unwrap_or(0));
+        chain
     }
 
     pub(super) fn prepare(&mut self, feature: Feature) {
-        let [first, second, third] = self.cast;
         let is_founding = |action| matches!(action, Action::Group { .. });
         match feature {
             Feature::Messages | Feature::Ports | Feature::Files | Feature::AnyRequest => {}
@@ -75,10 +82,14 @@ impl Story {
                 }
             }
             Feature::Grants => {
-                self.serve(first, self.private_service(), false);
-                self.grant(first, second, Span(30 * DAY.0));
-                let days = self.dice.pick(&[1, 20, 29]);
-                self.grant(second, third, Span(days * DAY.0));
+                for provider in self.cast {
+                    let [_, second, third] = self.chain_of(provider);
+                    let service = self.private_service(provider);
+                    self.serve(provider, service, false);
+                    self.grant(service, provider, second, Span(30 * DAY.0));
+                    let days = self.dice.pick(&[1, 20, 29]);
+                    self.grant(service, second, third, Span(days * DAY.0));
+                }
             }
             Feature::Group if self.events.iter().any(|event| is_founding(event.action)) => {}
             Feature::Group => self.add(Action::Group {
@@ -106,7 +117,7 @@ impl Story {
                 let provider = (!self.dice.one_in(4)).then_some(to);
                 self.call(from, provider, to);
             }
-            Feature::Grants => self.use_grants(from),
+            Feature::Grants => self.use_grants(from, to),
             Feature::Group => self.use_group(from, to),
             Feature::Topic => {
                 self.renew_subscriptions();
@@ -124,7 +135,6 @@ impl Story {
         } else {
             vec![from]
         };
-        let [provider, holders @ ..] = self.cast;
         self.send(to, from);
         // A seed node is nobody's contact.
         self.send(0, to);
@@ -141,8 +151,8 @@ impl Story {
                     }
                 }
                 Feature::Grants => {
-                    for holder in holders {
-                        self.call(holder, Some(provider), self.private_service());
+                    for (holder, provider) in self.pairs() {
+                        self.call(holder, Some(provider), self.private_service(provider));
                     }
                 }
                 Feature::Group => {
@@ -192,28 +202,32 @@ impl Story {
         });
     }
 
-    fn grant(&mut self, node: u32, holder: u32, life: Span) {
+    fn grant(&mut self, service: u32, node: u32, holder: u32, life: Span) {
         self.add(Action::Grant {
             node,
             holder,
-            service: self.private_service(),
+            service,
             rights: 1,
             life,
         });
         self.wait(Span::from_secs(1));
     }
 
-    /// A signer may revoke what it has given, and anybody may call.
-    fn use_grants(&mut self, node: u32) {
-        let service = self.private_service();
-        let mut later = self.cast.into_iter().skip_while(|other| *other != node);
-        match later.nth(1).filter(|_| self.dice.one_in(2)) {
-            Some(holder) => self.add(Action::Revoke {
-                node,
-                holder,
-                service,
-            }),
-            None => self.call(node, Some(self.cast[0]), service),
+    /// A signer may revoke what it has given, and anybody may call. Nobody revokes twice: once has to be enough.
+    fn use_grants(&mut self, node: u32, peer: u32) {
+        let provider = if self.dice.one_in(8) { node } else { peer };
+        let service = self.private_service(provider);
+        let chain = self.chain_of(provider);
+        let mut later = chain.into_iter().skip_while(|other| *other != node);
+        let revoke = later.nth(1).map(|holder| Action::Revoke {
+            node,
+            holder,
+            service,
+        });
+        let is_new = |revoke: &Action| self.events.iter().all(|event| event.action != *revoke);
+        match revoke.filter(is_new).filter(|_| self.dice.one_in(2)) {
+            Some(revoke) => self.add(revoke),
+            None => self.call(node, Some(provider), service),
         }
     }
 

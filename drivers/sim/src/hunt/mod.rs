@@ -32,7 +32,7 @@ struct Story {
     seeds: u32,
     features: Vec<Feature>,
     troubles: Vec<Trouble>,
-    /// The people of this episode. The first is the one who serves and grants.
+    /// The people of this episode.
     cast: [u32; 3],
     /// A fault strikes the second of these, and half of all that is done goes from the first to the second.
     focus: (u32, u32),
@@ -43,6 +43,7 @@ struct Story {
 pub(crate) fn draw(mut plan: Plan, seed: u64) -> Plan {
     let mut dice = Dice::new(seed);
     network::draw(&mut plan.scenario, &mut dice);
+    network::draw_settings(&mut plan, &mut dice);
     let mut story = Story {
         nodes: plan.scenario.topology.nodes,
         seeds: plan.scenario.seeds(),
@@ -56,6 +57,8 @@ pub(crate) fn draw(mut plan: Plan, seed: u64) -> Plan {
     };
     if story.nodes >= CROWD {
         story.involve_everybody();
+    } else {
+        story.add_features_at_risk();
     }
     story.tell();
     story.events.sort_by_key(|event| event.at);
@@ -69,6 +72,26 @@ impl Story {
     fn involve_everybody(&mut self) {
         self.features[0] = self.dice.pick(&[Feature::Group, Feature::Topic]);
         self.troubles[0] = self.dice.pick(&[Trouble::Partition, Trouble::Weather]);
+    }
+
+    /// Most features ride out most faults. Those with a deadline, a long life or much on the disk are less likely to.
+    #[expect(
+        clippy::wildcard_enum_match_arm,
+        reason = "the others strike all alike"
+    )]
+    fn add_features_at_risk(&mut self) {
+        for trouble in &self.troubles {
+            let at_risk: &[Feature] = match trouble {
+                Trouble::Cut | Trouble::Move => &[Feature::Calls],
+                Trouble::LongAbsence | Trouble::WrongClock => &[Feature::Grants, Feature::Group],
+                Trouble::FullDisk => &[Feature::Files, Feature::Group],
+                _ => continue,
+            };
+            let feature = self.dice.pick(at_risk);
+            if !self.features.contains(&feature) {
+                self.features.push(feature);
+            }
+        }
     }
 
     fn tell(&mut self) {
@@ -115,6 +138,12 @@ impl Story {
     fn pairs(&self) -> [(u32, u32); 6] {
         let [a, b, c] = self.cast;
         [(a, b), (b, a), (a, c), (c, a), (b, c), (c, b)]
+    }
+
+    /// The one of the cast who is not in focus.
+    fn bystander(&self) -> u32 {
+        let (peer, node) = self.focus;
+        self.cast.iter().sum::<u32>() - peer - node
     }
 
     fn pair(&mut self) -> (u32, u32) {

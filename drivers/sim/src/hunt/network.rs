@@ -1,9 +1,12 @@
 //! Draws a hunt's nodes and their lines.
 
+use strum::VariantArray;
+
 use super::NODES;
 use super::dice::Dice;
-use crate::scenario::Scenario;
 use crate::scenario::model::{Dist, Nat, Profile, Shape, Size};
+use crate::scenario::{Plan, Scenario};
+use crate::sim::Release;
 
 pub(super) fn draw(scenario: &mut Scenario, dice: &mut Dice) {
     let topology = &mut scenario.topology;
@@ -37,7 +40,21 @@ pub(super) fn draw(scenario: &mut Scenario, dice: &mut Dice) {
         size: dice.pick(&[Size::Desktop, Size::Desktop, Size::Phone]),
         nat: dice.pick(&[Nat::None, Nat::Restricted, Nat::PortRestricted, Nat::Cgnat]),
         takes_after_ms: Dist::Constant(dice.pick(&[0.0, 0.0, 2_000.0])),
+        durable: !dice.one_in(6),
         ..computer.clone()
     };
     scenario.profile = vec![computer, other];
+}
+
+/// Most runs keep the defaults.
+pub(super) fn draw_settings(plan: &mut Plan, dice: &mut Dice) {
+    let profiles = &plan.scenario.profile;
+    let options = plan.engine.get_or_insert_default();
+    options.hybrid &= !dice.one_in(12);
+    if profiles.iter().all(|it| it.nat == Nat::None) && dice.one_in(3) {
+        options.traversal = Some(false);
+    }
+    if profiles.iter().all(|it| it.durable) && options.hybrid && dice.one_in(8) {
+        options.records_of = Some(dice.pick(Release::VARIANTS));
+    }
 }

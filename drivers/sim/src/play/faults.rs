@@ -64,6 +64,10 @@ impl Player<'_> {
         self.sim.tap.count("fault", kind, 1);
     }
 
+    pub(super) fn has_filled_a_table(&self, node: u32) -> bool {
+        self.faults.has_struck("fill", &[node])
+    }
+
     fn strike(&mut self, kind: &'static str, node: Option<u32>, fault: Fault) -> Done {
         self.sim.inject(fault)?;
         self.note_fault(kind, node);
@@ -249,10 +253,14 @@ impl Player<'_> {
             self.strike("crash", Some(node), Fault::Crash(node))?;
         }
         let host = self.sim.host(node);
+        let loses_writes = !is_clean || host.disk.fails;
         if !host.machine.setup.config.stores_decisions {
             self.doors.wipe(node);
+        } else if !host.machine.setup.settings.durable {
+            // It keeps its groups, but not their posts.
+            self.note_rolled_back(node);
         }
-        self.note_stopped(node, !is_clean || host.disk.fails);
+        self.note_stopped(node, loses_writes);
         self.end_subscription(node);
         Ok(())
     }

@@ -39,6 +39,8 @@ pub(super) struct Files {
     /// By their numbers in the simulator.
     sent: BTreeMap<usize, Sent>,
     last_posted: Option<Posted>,
+    /// By node and file: the node has told its user that their own transfers leave no room for it.
+    pub(super) refused: BTreeSet<(u32, usize)>,
 }
 
 impl Files {
@@ -77,7 +79,7 @@ impl Player<'_> {
         };
         self.files.sent.insert(number, sent);
         let send = request::SendFile::new(self.address(to), path);
-        self.ask(from, send, Asked::Surely)
+        self.ask(from, send, Asked::SendFile(number))
     }
 
     /// An offer may have been stored just before a stop.

@@ -51,6 +51,9 @@ pub(super) fn build(run: &Run, users: &BTreeSet<u32>, queue: QueueKind) -> Sim {
             reads: profile.reads,
         });
     }
+    if let Some(release) = options.records_of {
+        sim.inherit(release);
+    }
     for node in old_nodes(run, users) {
         let setup = sim.setup_mut(node);
         setup.settings.hybrid = None;
@@ -84,7 +87,8 @@ pub(super) fn setup_of(run: &Run, profile: &Profile) -> Setup {
     let hybrid = setup.settings.hybrid.filter(|_| options.hybrid);
     // A profile's defaults are those of the recipe.
     setup.settings = size::settings(profile, scenario.open()).hybrid(hybrid);
-    setup.settings.traversal = scenario.traversal().then(TraversalSettings::default);
+    let traverses = options.traversal.unwrap_or(scenario.traversal());
+    setup.settings.traversal = traverses.then(TraversalSettings::default);
     setup.config.fragments = options.fragments;
     let contacts = &mut setup.config.join.contacts;
     contacts.take_if(|_| !options.contact_memory);

@@ -1,6 +1,6 @@
 //! Plain messages, and the ports and blocks that decide who may write.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use tom_core::api::Outgoing;
 use tom_core::time as core_time;
@@ -27,6 +27,8 @@ struct Door {
 pub(super) struct Doors {
     current: BTreeMap<u32, Door>,
     backups: BTreeMap<u32, Door>,
+    /// Who has ever blocked whom.
+    all_blocks: BTreeSet<(u32, u32)>,
 }
 
 impl Doors {
@@ -37,6 +39,10 @@ impl Doors {
 
     pub(super) fn is_either_blocked(&self, one: u32, other: u32) -> bool {
         self.blocks(one, other) || self.blocks(other, one)
+    }
+
+    pub(super) fn was_either_blocked(&self, one: u32, other: u32) -> bool {
+        self.all_blocks.contains(&(one, other)) || self.all_blocks.contains(&(other, one))
     }
 
     pub(super) fn has_blocks(&self) -> bool {
@@ -94,7 +100,7 @@ impl Player<'_> {
                 priority,
                 port,
             } => {
-                let number = self.sim.ledger.entries.len() as u32 + 1;
+                let number = self.sim.ledger.next_number();
                 let mut payload = vec![0; PAYLOAD_LEAST.max(size as usize)];
                 Stream::new(self.run.setup.seed, &format!("message {number}")).fill(&mut payload);
                 let lifetime = lifetime.map(|span| core_time::Span::from_millis(span.as_millis()));
@@ -119,6 +125,7 @@ impl Player<'_> {
             Action::Block { node, peer } => {
                 self.decide(node, request::Block::new(self.address(peer)))?;
                 self.doors.change(now, node).blocked.push(peer);
+                self.doors.all_blocks.insert((node, peer));
                 self.note_fault("block", Some(node));
             }
             Action::Unblock { node, peer } => {
@@ -134,10 +141,10 @@ impl Player<'_> {
 
     /// Spec PRT-6. What a node has admitted before a decision may be handed over after it.
     pub(super) fn check_admission(&mut self, node: u32, message: &Message) {
-        let Some(entry) = self.sim.ledger.find(message.id) else {
+        let Some((told, entry)) = self.sim.ledger.find(message.id) else {
             return;
         };
-        let sender = entry.told.from;
+        let sender = told.from;
         let is_earlier = entry.admitted <= Some(self.doors.changed(node));
         if !is_earlier && !self.doors.admits(node, sender, message.port) {
             let port = message.port.number();

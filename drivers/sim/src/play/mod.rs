@@ -103,6 +103,9 @@ impl<'a> Player<'a> {
             failures: Vec::new(),
             skipped: BTreeMap::new(),
         };
+        if player.options.records_of.is_some() {
+            player.note_cause("old-records", None);
+        }
         player.fill_agenda();
         player.start_all();
         player
@@ -241,8 +244,9 @@ impl<'a> Player<'a> {
     fn raise(&mut self, violation: Violation, others: &[u32]) {
         let concerned = [&[violation.node], others].concat();
         let has_met = |fault: &str| self.faults.has_struck(fault, &concerned);
-        let mut listed = self.run.plan.hunt.iter().flat_map(|hunt| &hunt.known);
-        match listed.find(|known| known.explains(&violation.what, has_met)) {
+        let listed = self.run.plan.hunt.iter().flat_map(|hunt| &hunt.known);
+        let mut fitting = listed.filter(|known| known.explains(&violation.what, has_met));
+        match fitting.find(|known| known.full.iter().all(|table| self.sim.was_full(table))) {
             Some(known) => _ = self.known.insert(&known.name),
             None => _ = self.violation.get_or_insert(violation),
         }

@@ -91,7 +91,7 @@ impl Player<'_> {
             path.point(node)
         });
         film.trace = trace;
-        film.told = self.sim.ledger.told().cloned().collect();
+        film.told = self.sim.ledger.truth.all().cloned().collect();
         Arc::make_mut(&mut film.schedule).externals = self.sim.tap.externals;
         Some(film)
     }

@@ -15,10 +15,14 @@ use crate::sim::Event;
 const FILE_SIZE: u64 = 3_000;
 /// A message to an address that nobody has is soon over, as if its user had given up.
 const SHORT_LIFE_S: u64 = 5;
+/// These keep the address and the name of the request before them.
+const UNDOING: [&str; 3] = ["unblock", "close_port", "unserve"];
 
 /// The last thing of each kind that a node has told its application.
 #[derive(Clone, Default)]
 pub(super) struct Notes {
+    /// What the last request's arguments were made from.
+    number: u64,
     sent: [u8; 8],
     received: [u8; 8],
     stream: u64,
@@ -150,13 +154,17 @@ impl Player<'_> {
             (_, None) => self.note_fault("fill", Some(node)),
             (_, Some(_)) => {}
         }
+        if !UNDOING.contains(&name.as_str()) {
+            self.notes.entry(node).or_default().number = self.draw(u64::MAX);
+        }
         let request = MAKERS[name.index()](self.arguments(node, peer)?);
         assert_eq!(request.name(), name.as_str(), "`MAKERS` is out of order");
         self.ask(node, request, Asked::Blindly)
     }
 
     fn arguments(&mut self, node: u32, peer: Option<u32>) -> Done<Arguments> {
-        let number = self.draw(u64::MAX);
+        let notes = self.notes.entry(node).or_default().clone();
+        let number = notes.number;
         let bytes = Stream::new(number, "arguments").array();
         let (address, place, name) = match peer {
             Some(peer) => {
@@ -169,7 +177,6 @@ impl Player<'_> {
                 (address, place, format!("asked-{number}"))
             }
         };
-        let notes = self.notes.entry(node).or_default().clone();
         Ok(Arguments {
             peer: address,
             place,

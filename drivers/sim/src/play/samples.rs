@@ -3,9 +3,12 @@
 use std::collections::BTreeMap;
 
 use crate::check::quantile;
-use crate::play::Player;
+use crate::play::{Player, Task};
 use crate::scenario::names::{FILE_SHARE, sampled};
-use crate::time::Time;
+use crate::time::{Span, Time};
+
+pub(super) const WEIGH_EVERY: Span = Span::from_secs(3_600);
+const DAY: Span = Span::from_secs(86_400);
 
 /// Names a sample that may still change.
 #[derive(Clone, Copy, Debug)]
@@ -59,14 +62,39 @@ impl Player<'_> {
         self.samples.sent_in_warm_up = nodes.map(|node| self.sim.host(node).bytes_sent).collect();
     }
 
+    pub(super) fn weigh_disks(&mut self) {
+        let nodes = self.sim.node_count();
+        let bytes: usize = (0..nodes).map(|node| self.sim.host(node).disk.size()).sum();
+        let mean = bytes as f64 / f64::from(nodes);
+        self.samples.begin("stored", self.sim.now(), mean);
+        self.later(WEIGH_EVERY, 0, Task::WeighDisks);
+    }
+
+    /// The first day does not count, since nothing has expired by then.
+    fn sample_growth(&mut self) {
+        let bounds = |day: u64| (Time(day * DAY.0), Time((day + 1) * DAY.0));
+        let second_day = self.sampled_figure("stored.mean", bounds(1));
+        let Some(second_day) = second_day.filter(|bytes| *bytes > 0.0) else {
+            return;
+        };
+        for day in 2..self.now().0 / DAY.0 {
+            let (begin, end) = bounds(day);
+            if let Some(bytes) = self.sampled_figure("stored.mean", (begin, end)) {
+                self.samples
+                    .begin("stored_growth", begin, bytes / second_day);
+            }
+        }
+    }
+
     pub(super) fn take_last_samples(&mut self) {
+        self.sample_growth();
         self.sample_files();
         self.sample_group();
         self.sample_topic();
-        for entry in &self.sim.ledger.entries {
-            if entry.told.delivered.is_some() {
+        for (told, entry) in self.sim.ledger.all() {
+            if told.delivered.is_some() {
                 let share = entry.is_classical.into();
-                self.samples.begin("classical", entry.told.accepted, share);
+                self.samples.begin("classical", told.accepted, share);
             }
         }
         let warm = Time(self.scenario().scenario.warmup.0);

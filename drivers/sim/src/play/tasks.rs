@@ -18,6 +18,7 @@ pub(super) enum Task {
     Mend(Option<Fault>),
     ListSeeds,
     EndWarmUp,
+    WeighDisks,
     Find(u32),
     /// The mean times up and down, and whether this is the first turn.
     ComeOrGo(Span, Span, bool),
@@ -47,6 +48,7 @@ pub(super) enum Asked {
     Grant(usize),
     Revoke(usize),
     Find(u32, samples::Sample),
+    SendFile(usize),
     PostFile(usize),
     FetchFile(usize),
 }
@@ -61,6 +63,9 @@ impl Player<'_> {
             self.later(event.at, 0, Task::Event(index));
         }
         self.later(scenario.scenario.warmup, 0, Task::EndWarmUp);
+        if scenario.scenario.duration > samples::WEIGH_EVERY {
+            self.later(samples::WEIGH_EVERY, 0, Task::WeighDisks);
+        }
         if scenario.seeds() == 0 {
             return;
         }
@@ -134,6 +139,7 @@ impl Player<'_> {
             Task::Mend(fault) => self.mend(fault)?,
             Task::ListSeeds => self.sim.list_seeds(node, self.scenario().seeds()),
             Task::EndWarmUp => self.end_warm_up(),
+            Task::WeighDisks => self.weigh_disks(),
             Task::Find(name) => {
                 let _may_be_down = self.find(node, name);
             }
@@ -217,6 +223,11 @@ impl Player<'_> {
             }
             (Asked::PostFile(file), Ok(Reply::Post(post))) => self.on_file_posted(file, post.id),
             (Asked::FetchFile(file), Ok(_)) => self.check_done(node, file, node),
+            (Asked::SendFile(file) | Asked::FetchFile(file), Err(RequestError::Input(_)))
+                if self.has_filled_a_table(node) =>
+            {
+                self.files.refused.insert((node, file));
+            }
             (_, Ok(Reply::Publications(page))) => self.on_publications(node, &page)?,
             (_, Ok(Reply::Transfers(transfers))) => self.on_transfers(node, transfers),
             (Asked::Perhaps | Asked::Blindly | Asked::Grant(_), _) | (_, Ok(_)) => {}

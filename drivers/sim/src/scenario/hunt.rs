@@ -18,6 +18,8 @@ pub(crate) struct KnownFailure {
     /// One of these kinds of fault has struck a node that it concerns, or the network. If empty, none need have.
     #[serde(default)]
     pub(crate) after: Vec<String>,
+    /// This table has been full at some node.
+    pub(crate) full: Option<String>,
 }
 
 impl KnownFailure {

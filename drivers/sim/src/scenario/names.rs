@@ -375,7 +375,8 @@ pub(crate) fn unit(metric: &str) -> &'static str {
         "dials_per_minute" => "dials/min per node",
         "neighbours" => "per node",
         "goodput" | "node_traffic" => "B/s",
-        "kept" => "B per node",
+        "kept" | "stored" => "B per node",
+        "stored_growth" => "times the second day",
         "kept_growth" => "times the start",
         "relays_mean" | "relays_deviation" => "relays",
         "table" => "entries",
@@ -404,9 +405,11 @@ pub(crate) fn is_open_metric(name: &str) -> bool {
 /// The share of its path's capacity that a file gets.
 pub(crate) const FILE_SHARE: &str = "file_share";
 /// What the applications of whole engines measure. A metric is one of these, a dot, and a statistic.
-const SERIES: [(&str, Measure); 17] = [
+const SERIES: [(&str, Measure); 19] = [
     ("classical", Measure::Ratio),
     ("node_traffic", Measure::Number),
+    ("stored", Measure::Number),
+    ("stored_growth", Measure::Number),
     ("file_time", Measure::Seconds),
     ("file_speed", Measure::Number),
     (FILE_SHARE, Measure::Ratio),

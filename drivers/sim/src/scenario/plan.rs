@@ -55,6 +55,10 @@ pub struct EngineOptions {
     pub old: Chance,
     /// The access link of the nodes that run no application, if it differs from their profile's.
     pub relay_bandwidth: Option<Bandwidth>,
+    /// Whether nodes traverse NATs, if that differs from what the schema says.
+    pub(crate) traversal: Option<bool>,
+    /// The first nodes start from folders that this release has written.
+    pub(crate) records_of: Option<crate::sim::Release>,
 }
 
 impl Default for EngineOptions {
@@ -65,6 +69,8 @@ impl Default for EngineOptions {
             hybrid: true,
             old: Chance::NEVER,
             relay_bandwidth: None,
+            traversal: None,
+            records_of: None,
         }
     }
 }

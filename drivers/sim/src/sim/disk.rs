@@ -12,10 +12,12 @@ pub(super) struct Record {
     pub(super) version: u32,
     pub(super) bytes: Vec<u8>,
     pub(super) first_stored: Time,
+    /// The engine leaves it to the store to remove it then.
+    pub(super) expires: Option<Time>,
 }
 
 pub(super) enum Operation {
-    Store(u32, Vec<u8>),
+    Store(Record),
     Forget,
     Load,
 }
@@ -41,6 +43,12 @@ pub(crate) struct Disk {
 }
 
 impl Disk {
+    /// The bytes of all keys and contents.
+    pub(crate) fn size(&self) -> usize {
+        let records = self.records.iter();
+        records.map(|(key, it)| key.0.len() + it.bytes.len()).sum()
+    }
+
     pub(crate) fn holds(&self, payload: &[u8]) -> bool {
         let mut records = self.records.values();
         records.any(|record| record.bytes.ends_with(payload))
@@ -51,15 +59,13 @@ impl Disk {
         if self.fails {
             return None;
         }
-        let (at, key, operation) = self.pending.pop_front_if(|(at, ..)| *at <= by)?;
+        let (_, key, operation) = self.pending.pop_front_if(|(at, ..)| *at <= by)?;
         let answer = match operation {
-            Operation::Store(version, bytes) => {
-                let first_stored = self.records.get(&key).map_or(at, |old| old.first_stored);
-                let record = Record {
-                    version,
-                    bytes,
-                    first_stored,
-                };
+            Operation::Store(mut record) => {
+                let version = record.version;
+                if let Some(old) = self.records.get(&key) {
+                    record.first_stored = old.first_stored;
+                }
                 self.records.insert(key, record);
                 Answer::Stored(version)
             }
@@ -72,6 +78,11 @@ impl Disk {
             }
         };
         Some((key, answer))
+    }
+
+    pub(super) fn purge(&mut self, now: Time) {
+        self.records
+            .retain(|_, record| record.expires.is_none_or(|at| now <= at));
     }
 
     pub(super) fn lose_pending(&mut self, now: Time) {

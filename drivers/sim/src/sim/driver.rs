@@ -5,7 +5,7 @@ use tom_core::identity::{PublicKey, SoftKeys};
 use tom_engine::api::{self, request};
 use tom_engine::{Engine, FileJob, Message, Output, StoreKey};
 
-use super::disk::{Answer, Operation};
+use super::disk::{Answer, Operation, Record};
 use super::{Due, Event, Sim};
 use crate::check::Invariant;
 use crate::draw::{Purpose, draw, happens, mix};
@@ -142,6 +142,7 @@ impl Sim {
         let deadline = engine.deadline();
         let due = deadline.map(|at| host.machine.clock.true_time_of(at.as_millis()));
         let wake_at = due.unwrap_or(Time::NEVER).max(self.now);
+        self.output_buffer = std::mem::take(engine.output_buffer());
         host.engine = Some(engine);
         if std::mem::replace(&mut host.wake_at, wake_at) != wake_at && wake_at != Time::NEVER {
             self.schedule(wake_at, Due::Wake(node));
@@ -164,9 +165,20 @@ impl Sim {
             Output::Store {
                 key,
                 version,
+                expires,
                 bytes,
                 ..
-            } => self.ask_disk(node, key, Operation::Store(version, bytes.to_vec())),
+            } => {
+                // The real store, too, does not follow a wall clock that jumps.
+                let life = expires.map(|at| at.as_secs().saturating_sub(engine.time().as_secs()));
+                let record = Record {
+                    version,
+                    bytes: bytes.to_vec(),
+                    first_stored: self.now.plus(WRITE_TIME),
+                    expires: life.map(|seconds| self.now.plus(Span::from_secs(seconds))),
+                };
+                self.ask_disk(node, key, Operation::Store(record));
+            }
             Output::Forget(key) => self.ask_disk(node, key, Operation::Forget),
             Output::Load(key) => self.ask_disk(node, key, Operation::Load),
             // No host has a name.

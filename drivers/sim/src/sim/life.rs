@@ -88,15 +88,17 @@ impl Sim {
         Ok(())
     }
 
-    /// Gives the engine its machine's wall time, if there is one. The caller drains it.
+    /// Gives the engine its machine's wall time, if there is one, and purges its store. The caller drains it.
     pub(super) fn tell_time(&mut self, node: u32) {
         let host = &mut self.hosts[node as usize];
         host.clock_at = self.now.plus(CLOCK_INTERVAL);
+        host.disk.purge(self.now);
         let Some(unix_ms) = host.machine.clock.wall_ms(self.now) else {
             return;
         };
         let error = Span::from_millis(unix_ms.abs_diff(true_wall_ms(self.now)));
         self.ledger.clock_error = self.ledger.clock_error.max(error);
+        let unix_ms = unix_ms.saturating_add(self.later_ms);
         if let Ok((engine, now)) = self.engine(node) {
             engine.clock(now, unix_ms);
         }

@@ -34,6 +34,7 @@ mod lanes;
 mod ledger;
 mod life;
 mod network;
+mod releases;
 mod requests;
 mod show;
 mod sockets;
@@ -64,6 +65,7 @@ pub(crate) use lanes::Lanes;
 use ledger::Ledger;
 pub(crate) use ledger::{Check, INVARIANTS, METRICS};
 use network::{Network, Packet};
+pub(crate) use releases::Release;
 use tap::Tap;
 
 /// Whole engines are large, and their cryptography is slow.
@@ -102,6 +104,10 @@ pub struct Sim {
     /// Each with its node, and the number of that node's start.
     jobs: BTreeMap<u32, (u32, u32, Job)>,
     last_request: u64,
+    /// Lent to the engine that is at work.
+    output_buffer: Vec<u8>,
+    /// How much later than usual the run is dated, in milliseconds.
+    later_ms: u64,
     events: VecDeque<(u32, Event)>,
     violations: VecDeque<Violation>,
     pub(crate) network: Network,
@@ -139,6 +145,8 @@ impl Sim {
             numbers: BTreeMap::new(),
             jobs: BTreeMap::new(),
             last_request: 0,
+            output_buffer: Vec::new(),
+            later_ms: 0,
             events: VecDeque::new(),
             violations: VecDeque::new(),
             network: Network::new(path, lanes),
@@ -282,7 +290,9 @@ impl Sim {
         }
     }
 
-    pub(crate) const fn node_count(&self) -> u32 {
+    /// How many nodes have been added.
+    #[must_use]
+    pub const fn node_count(&self) -> u32 {
         self.hosts.len() as u32
     }
 
@@ -302,9 +312,10 @@ impl Sim {
     }
 
     /// Whether a node is up and awake.
-    pub(crate) fn runs(&self, node: u32) -> bool {
-        let host = self.host(node);
-        host.is_up() && host.asleep_until <= self.now
+    #[must_use]
+    pub fn runs(&self, node: u32) -> bool {
+        let host = self.hosts.get(node as usize);
+        host.is_some_and(|host| host.is_up() && host.asleep_until <= self.now)
     }
 
     /// Gives a running engine an input with its own time, and carries out what follows.
@@ -329,7 +340,12 @@ impl Sim {
         let host = &mut self.hosts[node as usize];
         let now = host.instant(self.now);
         match &mut host.engine {
-            Some(engine) if host.asleep_until <= self.now => Ok((engine, now)),
+            Some(engine) if host.asleep_until <= self.now => {
+                if engine.output_buffer().is_empty() {
+                    *engine.output_buffer() = std::mem::take(&mut self.output_buffer);
+                }
+                Ok((engine, now))
+            }
             Some(_) => Err(Error::impossible(format!("node {node} is asleep"))),
             None => Err(Error::impossible(format!("node {node} is down"))),
         }

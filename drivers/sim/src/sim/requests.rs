@@ -101,8 +101,11 @@ impl Sim {
         }
     }
 
-    /// Like [`Self::ask`], for a request that waits for nothing but the disk. That takes no time here.
-    pub(crate) fn ask_at_once<R: TypedRequest>(
+    /// Like [`ask`](Self::ask), but no time passes, so many nodes can act at one moment. The disk finishes at once.
+    ///
+    /// # Errors
+    /// The node does not run, or the request fails or has to wait for the network. In that case it goes on.
+    pub fn ask_at_once<R: TypedRequest>(
         &mut self,
         node: u32,
         request: R,
@@ -164,7 +167,11 @@ impl Sim {
         self.send_on(from, Port::default(), message)
     }
 
-    pub(crate) fn send_on(
+    /// Like [`send`](Self::send), with a port and the core's options.
+    ///
+    /// # Errors
+    /// The sender does not run, or refuses the message.
+    pub fn send_on(
         &mut self,
         from: u32,
         port: Port,
@@ -183,7 +190,7 @@ impl Sim {
         Ok(sent.map_err(RequestError::from)?)
     }
 
-    fn draft(&self, from: u32, message: &Outgoing<'_>) -> Draft {
+    pub(super) fn draft(&self, from: u32, message: &Outgoing<'_>) -> Draft {
         let host = self.host(from);
         let longest = host.machine.setup.settings.max_lifetime();
         let lifetime = Span::from_millis(message.lifetime.unwrap_or(longest).as_millis());

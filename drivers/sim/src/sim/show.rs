@@ -57,8 +57,8 @@ impl Sim {
             counters(&mut out, core.stats());
             drops(&mut out, core.stats());
         }
-        for told in self.ledger.open_of(node) {
-            let _ = writeln!(out, "  {}", self.describe_message(told.number));
+        for (number, _) in self.ledger.truth.open_of(node) {
+            let _ = writeln!(out, "  {}", self.describe_message(number));
         }
         out
     }
@@ -77,10 +77,9 @@ impl Sim {
     }
 
     pub(crate) fn describe_message(&self, number: u32) -> String {
-        let Some(entry) = self.ledger.numbered(number) else {
+        let Some(told) = self.ledger.truth.get(number) else {
             return format!("message {number} has not been sent");
         };
-        let told = &entry.told;
         let when = |at: Option<Time>| at.map_or("no".to_owned(), |at| format!("{} s", seconds(at)));
         format!(
             "message {number} to node {}, {} bytes, accepted {} s, ends {} s; delivered: {}, proven: {}",

@@ -147,7 +147,8 @@ impl Sim {
                 continue;
             };
             let last_ms = u64::from(head.expiry) * 1_000 + self.ledger.grace().as_millis();
-            if matches!(head.kind, Kind::Seal | Kind::Data) && true_wall_ms(self.now) > last_ms {
+            let now_ms = true_wall_ms(self.now) + self.later_ms;
+            if matches!(head.kind, Kind::Seal | Kind::Data) && now_ms > last_ms {
                 return Err((Invariant::Ttl, "it sends a copy after its expiry".into()));
             }
             // A relay has taken a hop away.
@@ -172,14 +173,14 @@ impl Sim {
         let Some(envelopes) = &self.tap.envelopes else {
             return;
         };
-        for told in self.ledger.open_of(node) {
-            if let Some(path) = engine.core().message_path(told.id)
+        for (number, id) in self.ledger.truth.open_of(node) {
+            if let Some(path) = engine.core().message_path(id)
                 && lock(envelopes).insert(path.reference)
-                && path.reference != told.id.reference()
+                && path.reference != id.reference()
                 && let Some(trace) = &mut self.tap.trace
             {
                 let fact = Fact::Resealed {
-                    number: told.number,
+                    number,
                     reference: path.reference,
                 };
                 trace.put(self.now, node, fact);
@@ -187,14 +188,31 @@ impl Sim {
         }
     }
 
-    /// Adds the drops of a node's engine to what has come up. Call it once, at the engine's end.
+    /// Whether a table has been full at any node.
+    pub(crate) fn was_full(&mut self, table: &str) -> bool {
+        let at_stopped = self.tap.reached.keys().any(|key| *key == ("full", table));
+        let running = self.hosts.iter_mut().flat_map(|host| &mut host.engine);
+        let mut at_running = running.flat_map(|engine| full_tables(engine));
+        at_stopped || at_running.any(|name| name == table)
+    }
+
+    /// Adds the drops and full tables of a node's engine to what has come up. Call it once, at the engine's end.
     pub(crate) fn count_drops(&mut self, node: u32) {
         let Some(engine) = &mut self.hosts[node as usize].engine else {
             return;
         };
+        for table in full_tables(engine) {
+            self.tap.count("full", table, 1);
+        }
         let stats = engine.core().stats();
         for reason in DropReason::ALL {
             self.tap.count("drop", reason.name(), stats.drops(*reason));
         }
     }
+}
+
+fn full_tables(engine: &mut Engine<SoftKeys>) -> impl Iterator<Item = &'static str> {
+    let tables = engine.core().table_usage();
+    let full = tables.filter(|it| it.capacity > 0 && it.high_water == it.capacity);
+    full.map(|it| it.table.name())
 }

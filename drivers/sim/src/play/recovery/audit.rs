@@ -4,6 +4,7 @@ use tom_engine::api::{Id, TransferState, request};
 
 use super::{Promise, TURN, TURNS};
 use crate::check::Invariant;
+use crate::play::calls::Revocation;
 use crate::play::{Player, Task};
 use crate::sim::file_number;
 use crate::time::{Span, Time};
@@ -68,19 +69,20 @@ impl Player<'_> {
     /// Returns whether to go on watching it.
     fn audit_mail(&mut self, mail: &mut Mail) -> bool {
         let promise = mail.promise;
-        let Some(entry) = self.sim.ledger.numbered(mail.number) else {
+        let truth = &self.sim.ledger.truth;
+        let Some(told) = truth.get(mail.number) else {
             return false;
         };
-        if entry.told.delivered.is_some() {
+        if told.delivered.is_some() {
             self.sim.tap.count("promise", "mail", 1);
             return false;
         }
-        let has_lapsed = entry.has_ended || entry.told.ends <= self.now();
+        let has_lapsed = !truth.is_open(mail.number) || told.ends <= self.now();
         if has_lapsed || self.is_unwanted(&promise) || self.had_wrong_clock(&promise, promise.begun)
         {
             return false;
         }
-        let id = Id::from(entry.told.id);
+        let id = Id::from(told.id);
         let whose_turn = [promise.from, promise.to][mail.turns as usize % 2];
         let online = self.up_since(whose_turn).max(self.faultless_since());
         if online.max(mail.last_turn_ended).plus(TURN) > self.now() {
@@ -137,15 +139,12 @@ impl Player<'_> {
     /// From then on, a call with the grant violates an invariant.
     fn audit_revocations(&mut self) {
         for revocation in std::mem::take(&mut self.calls.revocations_under_way) {
-            let ends = [revocation.from, revocation.to];
-            let may_be_lost = |node: &u32| {
-                self.has_lost_records(*node, revocation.at)
-                    || self.faults.has_struck("block", &[*node])
-            };
-            if ends.iter().any(may_be_lost) {
+            let Revocation { from, to, at, .. } = revocation;
+            let may_be_lost = self.has_lost_records(from, at) || self.has_lost_records(to, at);
+            if may_be_lost || self.doors.was_either_blocked(from, to) {
                 continue;
             }
-            if self.have_met(revocation.from, revocation.to, revocation.at) {
+            if self.have_met(from, to, at) {
                 self.calls.end_grant(revocation.grant, self.sim.now());
                 self.sim.tap.count("promise", "revocation", 1);
             } else {

@@ -135,7 +135,7 @@ impl Player<'_> {
         let are_members = is_passed_on && self.group.has_stayed(from) && self.group.has_stayed(to);
         match promise.subject {
             Subject::Message(number) => {
-                let told = &self.sim.ledger.numbered(number)?.told;
+                let told = self.sim.ledger.truth.get(number)?;
                 let is_alive = told.ends > self.now();
                 is_alive.then_some((told.proven.is_some(), "a message is not proven"))
             }
@@ -144,6 +144,8 @@ impl Player<'_> {
                 self.calls.was_replied(number),
                 "a listed service is not reached",
             )),
+            Subject::File(file) if self.files.refused.contains(&(from, file)) => None,
+            Subject::Fetch(file, _) if self.files.refused.contains(&(to, file)) => None,
             Subject::File(number) => Some((self.files.is_done(number), "a file is not done")),
             Subject::Fetch(file, posted) => {
                 let has_it = self.sim.has_file(to, &file.to_string());

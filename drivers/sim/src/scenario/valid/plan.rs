@@ -2,13 +2,15 @@
 
 use std::ops::RangeInclusive;
 
+use tom_core::error::TableName;
+
 use super::{Check, ensure, events, in_range};
 use crate::hunt::FAULTS;
 use crate::scenario::error::Bad;
 use crate::scenario::model::{Assert, Fault, Shape, SuiteKind, Transport};
 use crate::scenario::names::{Invariant, Metric, READ, is_of_account, sampled};
 use crate::scenario::{Action, CapacityModel, Event, HuntOptions, HybridOptions, Plan, Scenario};
-use crate::sim::{INVARIANTS, MAX_NODES, METRICS};
+use crate::sim::{INVARIANTS, MAX_NODES, METRICS, Release};
 use crate::time::Span;
 
 const MAX_TIMES: u32 = 1_000_000;
@@ -24,6 +26,14 @@ pub(in crate::scenario) fn check(plan: &Plan) -> Check {
     }
     if plan.engine.is_some() {
         engines(&plan.scenario)?;
+    }
+    if plan.engine.is_some_and(|it| it.records_of.is_some()) {
+        ensure(
+            plan.scenario.topology.nodes >= Release::NODES,
+            "engine.records_of",
+            format!("the records are of {} nodes", Release::NODES),
+            "raise `topology.nodes`",
+        )?;
     }
     for (index, assert) in plan.scenario.assert.iter().enumerate() {
         let needs_engines =
@@ -82,6 +92,11 @@ fn hunt(scenario: &Scenario, options: &HuntOptions) -> Check {
         if let Some(kind) = known.after.iter().find(|it| !FAULTS.contains(&it.as_str())) {
             let path = format!("hunt.known[{index}].after");
             return Err((path, Bad::unknown("fault", kind, &FAULTS)));
+        }
+        let tables: Vec<_> = TableName::ALL.iter().map(|it| it.name()).collect();
+        if let Some(name) = known.full.as_deref().filter(|it| !tables.contains(it)) {
+            let path = format!("hunt.known[{index}].full");
+            return Err((path, Bad::unknown("table", name, &tables)));
         }
     }
     Ok(())

@@ -24,14 +24,13 @@ pub(crate) const METRICS: [Metric; 9] = [
 ];
 
 impl Ledger {
-    pub(crate) fn told(&self) -> impl Iterator<Item = &Told> + Clone {
-        self.entries.iter().map(|entry| &entry.told)
-    }
-
     /// How many messages were accepted in a window, and how many refused.
     fn offered(&self, (from, until): (Time, Time)) -> (u64, u64) {
         let window = from..until;
-        let accepted = self.told().filter(|sent| window.contains(&sent.accepted));
+        let accepted = self
+            .truth
+            .all()
+            .filter(|sent| window.contains(&sent.accepted));
         let refused = self.refusals.iter().filter(|(at, _)| window.contains(at));
         (accepted.count() as u64, refused.count() as u64)
     }
@@ -47,7 +46,7 @@ impl Ledger {
         for (_, refusal) in &self.refusals {
             account.note_refusal(*refusal);
         }
-        for message in self.told() {
+        for message in self.truth.all() {
             if message.delivered.is_some() {
                 account.delivered += 1;
             } else if message.ends <= now {
@@ -77,7 +76,7 @@ impl Ledger {
     )]
     fn figure(&self, metric: Metric, (from, until): (Time, Time)) -> Option<f64> {
         let in_window = |message: &&Told| (from..until).contains(&message.accepted);
-        let messages = || self.told().filter(in_window);
+        let messages = || self.truth.all().filter(in_window);
         let seconds = |message: &Told, at: Time| at.since(message.accepted).0 as f64 / 1e9;
         let deliveries = messages().filter_map(|sent| Some(seconds(sent, sent.delivered?)));
         let proofs = messages().filter_map(|sent| Some(seconds(sent, sent.proven?)));
@@ -96,7 +95,7 @@ impl Ledger {
             }
             // Packets belong to no message, so this covers the whole run.
             Metric::Overhead => {
-                let delivered = self.told().filter(|sent| sent.delivered.is_some());
+                let delivered = self.truth.all().filter(|sent| sent.delivered.is_some());
                 ratio(
                     self.bytes_sent,
                     delivered.map(|sent| u64::from(sent.len)).sum(),

@@ -1,4 +1,6 @@
-//! What truly became of each message, against which the engines' reports are checked.
+//! Enters the engines' messages into the [`Truth`], which judges those of bare cores too.
+//!
+//! The payloads are an application's own and carry no number, so a message is known by its id and a digest.
 
 mod figures;
 #[cfg(test)]
@@ -15,6 +17,7 @@ use tom_engine::Message;
 use tom_engine::api::{Id, RequestId};
 
 use super::Sim;
+use crate::check::truth::Truth;
 use crate::check::{Invariant, SKEW, Told};
 use crate::time::{Span, Time};
 use crate::trace::Fact;
@@ -74,28 +77,22 @@ impl Draft {
     }
 }
 
+/// What only a run of engines knows of a message.
 pub(crate) struct Entry {
-    pub(crate) told: Told,
+    pub(crate) number: u32,
     draft: Draft,
     /// When its recipient's core first took it. It may then wait for an earlier one. Spec ORD-3.
     pub(crate) admitted: Option<Time>,
-    /// The recipient's start in which it was last handed over.
-    handed_in: Option<u32>,
     pub(crate) is_classical: bool,
-    /// Its sender has reported a proof or its expiry.
-    pub(crate) has_ended: bool,
 }
 
 #[derive(Default)]
 pub(crate) struct Ledger {
-    /// Their numbers begin at 1.
-    pub(crate) entries: Vec<Entry>,
-    /// The place of each, by the bytes of its [`DeliveryId`].
-    places: BTreeMap<[u8; 16], usize>,
+    pub(crate) truth: Truth,
+    /// By the bytes of their [`DeliveryId`].
+    entries: BTreeMap<[u8; 16], Entry>,
     /// Submitted messages whose ids are not known. One stays here if its node stops before it replies.
     pub(super) drafts: BTreeMap<RequestId, Draft>,
-    /// The senders and numbers of the messages that have not ended.
-    open: BTreeSet<(u32, u32)>,
     /// These have sent past their engines, which take such a message for the application's.
     pub(crate) liars: BTreeSet<u32>,
     /// Each with its time.
@@ -111,47 +108,46 @@ pub(crate) struct Ledger {
 impl Ledger {
     /// A message to nobody gets no entry, so any proof of it is false.
     pub(super) fn accept(&mut self, now: Time, draft: Draft, id: MessageId) -> Option<&Told> {
-        let place = self.entries.len();
-        let mut told = Told::new(place as u32 + 1, draft.from, draft.to?, id);
+        let number = self.next_number();
+        let mut told = Told::new(number, draft.from, draft.to?, id);
         told.len = draft.len;
         told.accepted = now;
         told.ends = now.plus(draft.lifetime);
-        self.places
-            .insert(delivery_id(draft.sender, id).to_bytes(), place);
-        self.open.insert((told.from, told.number));
-        self.entries.push(Entry {
-            told,
+        self.truth.accepted(told);
+        let entry = Entry {
+            number,
             draft,
             admitted: None,
-            handed_in: None,
             is_classical: false,
-            has_ended: false,
-        });
-        Some(&self.entries[place].told)
+        };
+        let id = delivery_id(draft.sender, id);
+        self.entries.insert(id.to_bytes(), entry);
+        self.truth.get(number)
     }
 
-    pub(crate) fn numbered(&self, number: u32) -> Option<&Entry> {
-        self.entries.get(number.checked_sub(1)? as usize)
+    pub(crate) const fn next_number(&self) -> u32 {
+        self.truth.last_number() + 1
     }
 
-    pub(crate) fn find(&self, id: DeliveryId) -> Option<&Entry> {
-        self.entries.get(*self.places.get(&id.to_bytes())?)
+    pub(crate) fn find(&self, id: DeliveryId) -> Option<(&Told, &Entry)> {
+        let entry = self.entries.get(&id.to_bytes())?;
+        Some((self.truth.get(entry.number)?, entry))
     }
 
-    fn find_for(&mut self, recipient: u32, id: [u8; 16]) -> Option<&mut Entry> {
-        let entry = self.entries.get_mut(*self.places.get(&id)?)?;
-        (entry.told.to == recipient).then_some(entry)
+    pub(crate) fn all(&self) -> impl Iterator<Item = (&Told, &Entry)> {
+        let entries = self.entries.values();
+        entries.filter_map(|entry| Some((self.truth.get(entry.number)?, entry)))
     }
 
-    /// A sender's messages that have not ended.
-    pub(super) fn open_of(&self, sender: u32) -> impl Iterator<Item = &Told> {
-        let numbers = self.open.range((sender, 0)..=(sender, u32::MAX));
-        numbers.filter_map(|(_, number)| Some(&self.numbered(*number)?.told))
+    fn find_for(&mut self, recipient: u32, id: [u8; 16]) -> Option<(&Told, &mut Entry)> {
+        let entry = self.entries.get_mut(&id)?;
+        let told = self.truth.get(entry.number)?;
+        (told.to == recipient).then_some((told, entry))
     }
 
     /// Whether a message between the two that was accepted since then has been proven.
     pub(crate) fn has_proven(&self, sender: u32, recipient: u32, since: Time) -> bool {
-        let newest_first = self.entries.iter().rev().map(|entry| &entry.told);
+        let newest_first = self.truth.all().rev();
         newest_first
             .take_while(|told| told.accepted >= since)
             .any(|told| (told.from, told.to) == (sender, recipient) && told.proven.is_some())
@@ -164,18 +160,18 @@ impl Ledger {
 
     pub(super) fn note_admitted(&mut self, now: Time, node: u32, id: DeliveryId) -> Check {
         let grace = self.grace();
-        if let Some(entry) = self.find_for(node, id.to_bytes())
-            && *entry.admitted.get_or_insert(now) > entry.told.ends.plus(grace)
+        if let Some((told, entry)) = self.find_for(node, id.to_bytes())
+            && *entry.admitted.get_or_insert(now) > told.ends.plus(grace)
         {
-            let what = format!("message {} arrives after its expiry", entry.told.number);
+            let what = format!("message {} arrives after its expiry", told.number);
             return Err((Invariant::Ttl, what));
         }
         Ok(())
     }
 
     pub(super) fn note_stored(&mut self, now: Time, node: u32, id: [u8; 16]) {
-        if let Some(entry) = self.find_for(node, id) {
-            entry.told.safe.get_or_insert(now);
+        if let Some((&Told { number, .. }, _)) = self.find_for(node, id) {
+            self.truth.safe(number, now);
         }
     }
 
@@ -186,7 +182,8 @@ impl Ledger {
         (node, start): (u32, u32),
         id: DeliveryId,
         payload: &[u8],
-    ) -> Result<&mut Entry, (Invariant, String)> {
+        is_direct: bool,
+    ) -> Check {
         let digest = digest(payload);
         let is_it = |draft: &Draft| {
             (draft.sender, draft.to, draft.digest) == (id.sender, Some(node), digest)
@@ -198,19 +195,13 @@ impl Ledger {
             self.accept(now, draft, Id(id.reference).message_id());
         }
         let entry = self.find_for(node, id.to_bytes());
-        let Some(entry) = entry.filter(|entry| is_it(&entry.draft)) else {
+        let Some((&Told { number, .. }, _)) = entry.filter(|(_, entry)| is_it(&entry.draft)) else {
             let what = format!("nobody has sent it these {} bytes", payload.len());
             return Err((Invariant::NothingForged, what));
         };
-        let told = &mut entry.told;
-        if entry.handed_in.replace(start) == Some(start) {
-            let what = format!("message {} came twice without a restart", told.number);
-            return Err((Invariant::NoDuplicateDelivery, what));
-        }
-        told.deliveries += 1;
-        told.delivered.get_or_insert(now);
-        told.safe.get_or_insert(now);
-        Ok(entry)
+        self.truth.safe(number, now);
+        self.truth
+            .delivered(number, start as u16, now, id, is_direct)
     }
 
     /// A sender reports a message's state. `lost_at` is when its disk last lost something, such as a proof.
@@ -222,7 +213,7 @@ impl Ledger {
         state: MessageState,
     ) -> Check {
         let is_proof = matches!(state, MessageState::Delivered | MessageState::Read);
-        let Some(&place) = self.places.get(&id.to_bytes()) else {
+        let Some((told, _)) = self.find(id) else {
             let has_drafts = self.drafts.values().any(|draft| draft.from == node);
             if is_proof && !has_drafts && !self.liars.contains(&node) {
                 let what = "a message that was sent to no node is called delivered";
@@ -230,26 +221,12 @@ impl Ledger {
             }
             return Ok(());
         };
-        let entry = &mut self.entries[place];
-        let told = &mut entry.told;
-        let number = told.number;
-        if is_proof && told.safe.is_none() {
-            let what = format!("message {number} is called delivered, and its recipient lacks it");
-            return Err((Invariant::NoFalseDelivered, what));
-        }
         if state == MessageState::Expired && told.proven > lost_at {
-            let what = format!("message {number} is called expired after its proof");
+            let what = format!("message {} is called expired after its proof", told.number);
             return Err((Invariant::NoFalseExpired, what));
         }
-        told.state = state.into();
-        if is_proof {
-            told.proven.get_or_insert(now);
-        }
-        if is_proof || state == MessageState::Expired {
-            entry.has_ended = true;
-            self.open.remove(&(node, number));
-        }
-        Ok(())
+        let judged = self.truth.state(node, now, told.id, state);
+        judged.map_err(|(invariant, what, _)| (invariant, what))
     }
 }
 
@@ -261,17 +238,18 @@ fn delivery_id(sender: Handle, id: MessageId) -> DeliveryId {
 impl Sim {
     pub(super) fn enter_delivery(&mut self, node: u32, message: &Message) {
         let recipient = (node, self.host(node).starts);
+        let is_direct = message.neighbour == message.from;
         let ledger = &mut self.ledger;
-        let entry = match ledger.note_handed_over(self.now, recipient, message.id, &message.payload)
-        {
-            Ok(entry) => entry,
-            Err(wrong) => return self.check(node, Err(wrong)),
+        let result =
+            ledger.note_handed_over(self.now, recipient, message.id, &message.payload, is_direct);
+        self.check(node, result);
+        let Some((told, entry)) = self.ledger.find_for(node, message.id.to_bytes()) else {
+            return;
         };
-        entry.told.direct = message.neighbour == message.from;
         entry.is_classical = message.protection != Protection::Hybrid;
         let Told {
             number, from, id, ..
-        } = entry.told;
+        } = *told;
         if entry.is_classical && (entry.draft.requires_hybrid || self.calls_hybrid(from, id)) {
             let what = format!("message {number} went classically, and is called hybrid");
             self.check(from, Err((Invariant::NoPlaintext, what)));
@@ -293,8 +271,7 @@ impl Sim {
         let sender = (node, host.disk.lost_at);
         let result = self.ledger.note_reported(self.now, sender, id, state);
         self.check(node, result);
-        if let Some(entry) = self.ledger.find(id) {
-            let Told { number, state, .. } = entry.told;
+        if let Some((&Told { number, state, .. }, _)) = self.ledger.find(id) {
             self.note(node, Fact::Told { number, state });
         }
     }

@@ -58,7 +58,7 @@ fn a_message_with_another_recipient_sender_or_payload_is_forged() {
     let eve = Handle([2; 8]);
     for (node, sender, payload) in [(2, ANN, PAYLOAD), (1, eve, PAYLOAD), (1, ANN, b"")] {
         let id = delivery_id(sender, ID);
-        let found = violated(ledger().note_handed_over(NOW, (node, 1), id, payload));
+        let found = violated(ledger().note_handed_over(NOW, (node, 1), id, payload, true));
         assert_eq!(found, Some(Invariant::NothingForged));
     }
 }
@@ -68,8 +68,8 @@ fn a_message_comes_once_in_each_start_even_if_its_sender_never_told_its_id() {
     let mut ledger = Ledger::default();
     ledger.drafts.insert(RequestId(1), draft());
     let id = delivery_id(ANN, ID);
-    let found =
-        [1, 1, 2].map(|start| violated(ledger.note_handed_over(NOW, (1, start), id, PAYLOAD)));
+    let found = [1, 1, 2]
+        .map(|start| violated(ledger.note_handed_over(NOW, (1, start), id, PAYLOAD, true)));
     assert_eq!(found, [None, Some(Invariant::NoDuplicateDelivery), None]);
 }
 
