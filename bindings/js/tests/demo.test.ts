@@ -104,7 +104,7 @@ test("three people use the page", async (t) => {
     await say(cleo, "Then how did this get to me?");
     await sees(ann, "Then how did this get to me?");
     await say(ann, "Over a relay that cannot read it. Unfold the line below.");
-    await sees(ann, "Unfold the line below.");
+    await ann.locator("#entries").getByText("Unfold the line below.").waitFor();
     await unfold(ann);
     await sees(ann, "relay, says it held it");
     await until(async () => (await ann.getByText("✓✓ Read").count()) === 2);
