@@ -48,6 +48,10 @@ impl Files {
         self.sent[&number].is_done
     }
 
+    pub(super) fn was_refused(&self, number: usize) -> bool {
+        self.refused.iter().any(|(_, file)| *file == number)
+    }
+
     pub(super) fn has_open_between(&self, one: u32, other: u32) -> bool {
         let mut open = self.sent.values().filter(|file| !file.is_done);
         open.any(|file| [(one, other), (other, one)].contains(&(file.sender, file.recipient)))
@@ -79,7 +83,7 @@ impl Player<'_> {
         };
         self.files.sent.insert(number, sent);
         let send = request::SendFile::new(self.address(to), path);
-        self.ask(from, send, Asked::SendFile(number))
+        self.ask(from, send, Asked::Transfer(number))
     }
 
     /// An offer may have been stored just before a stop.
@@ -106,7 +110,7 @@ impl Player<'_> {
         };
         if transfer.state == TransferState::Offered && !transfer.outgoing {
             let accept = request::GetFile::new(transfer.id, INBOX.into());
-            return self.ask(node, accept, Asked::Surely);
+            return self.ask(node, accept, Asked::Transfer(number));
         }
         if transfer.state == TransferState::Done {
             if transfer.outgoing && !std::mem::replace(&mut file.is_done, true) {

@@ -72,6 +72,7 @@ impl Player<'_> {
             Subject::Call(number) if !self.calls.was_replied(number) => {
                 format!("call {number} to its contact {to} has no reply")
             }
+            Subject::File(number) if self.files.was_refused(number) => return,
             Subject::File(number) if !self.files.is_done(number) => {
                 format!("small file {number} to its contact {to} is not done")
             }

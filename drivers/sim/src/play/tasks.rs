@@ -48,7 +48,8 @@ pub(super) enum Asked {
     Grant(usize),
     Revoke(usize),
     Find(u32, samples::Sample),
-    SendFile(usize),
+    /// The offer of a file, or its acceptance.
+    Transfer(usize),
     PostFile(usize),
     FetchFile(usize),
 }
@@ -223,8 +224,8 @@ impl Player<'_> {
             }
             (Asked::PostFile(file), Ok(Reply::Post(post))) => self.on_file_posted(file, post.id),
             (Asked::FetchFile(file), Ok(_)) => self.check_done(node, file, node),
-            (Asked::SendFile(file) | Asked::FetchFile(file), Err(RequestError::Input(_)))
-                if self.has_filled_a_table(node) =>
+            (Asked::Transfer(file) | Asked::FetchFile(file), Err(RequestError::Input(_)))
+                if self.is_hunt() && self.has_filled_a_table(node) =>
             {
                 self.files.refused.insert((node, file));
             }

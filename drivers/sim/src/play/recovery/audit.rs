@@ -115,7 +115,7 @@ impl Player<'_> {
         // An offer that its recipient has lost looks like one that its user has not answered.
         let is_forgotten = self.has_lost_records(to, begun) || self.has_lost_records(from, begun);
         let is_void = self.is_unwanted(promise) || self.had_wrong_clock(promise, begun);
-        if self.files.is_done(file) || is_forgotten || is_void {
+        if self.files.is_done(file) || self.files.was_refused(file) || is_forgotten || is_void {
             return false;
         }
         if !self.have_met(from, to, begun) {

@@ -144,7 +144,7 @@ impl Player<'_> {
                 self.calls.was_replied(number),
                 "a listed service is not reached",
             )),
-            Subject::File(file) if self.files.refused.contains(&(from, file)) => None,
+            Subject::File(file) if self.files.was_refused(file) => None,
             Subject::Fetch(file, _) if self.files.refused.contains(&(to, file)) => None,
             Subject::File(number) => Some((self.files.is_done(number), "a file is not done")),
             Subject::Fetch(file, posted) => {
