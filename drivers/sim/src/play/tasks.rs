@@ -7,6 +7,9 @@ use crate::scenario::Action;
 use crate::sim::{Event, Fault};
 use crate::time::{Span, Time};
 
+/// Only these words tell a full table of transfers from other refusals.
+const NO_ROOM: &str = "transfers are under way";
+
 pub(super) enum Task {
     /// One of the plan's events, by its index.
     Event(usize),
@@ -224,8 +227,8 @@ impl Player<'_> {
             }
             (Asked::PostFile(file), Ok(Reply::Post(post))) => self.on_file_posted(file, post.id),
             (Asked::FetchFile(file), Ok(_)) => self.check_done(node, file, node),
-            (Asked::Transfer(file) | Asked::FetchFile(file), Err(RequestError::Input(_)))
-                if self.is_hunt() && self.has_filled_a_table(node) =>
+            (Asked::Transfer(file) | Asked::FetchFile(file), Err(RequestError::Input(why)))
+                if self.is_hunt() && self.has_filled_a_table(node) && why.contains(NO_ROOM) =>
             {
                 self.files.refused.insert((node, file));
             }
