@@ -25,7 +25,7 @@ class Queue(enum.Enum):
     BACKGROUND = enum.auto()
 
 
-WIDTHS = {Queue.MAIN: 1, Queue.WAITING: 8, Queue.BACKGROUND: 2}
+WIDTHS = {Queue.MAIN: 1, Queue.WAITING: 6, Queue.BACKGROUND: 2}
 
 
 @dataclass(frozen=True)

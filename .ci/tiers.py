@@ -17,9 +17,10 @@ from schedule import Job, Queue, Result, Schedule, exit_on_signals
 DURATIONS = Path(".ci/durations.txt")
 QUICK = "format spec sizes rooms schedule python added"
 CASE_FOLDERS = (".", "everyday", "guards", "proxy", "simulator")
-WEB_SMOKE = ("node", "sdk", "demo", "history", "phone", "packages")
+WEB_SMOKE_IN_NODE = ("node", "sdk")
+WEB_SMOKE_IN_BROWSER = ("demo", "history", "phone", "packages")
 # The checks of earlier releases that use a package, and the step that builds it.
-PACKAGE_BUILDS = {"c": "c_build", "javascript": "javascript_build", "browser": "javascript_build"}
+PACKAGE_BUILDS = {"c": "c_build", "javascript": "javascript_build"}
 
 
 def jobs(steps: str, queue: Queue = Queue.MAIN, after: str = "") -> list[Job]:
@@ -27,8 +28,8 @@ def jobs(steps: str, queue: Queue = Queue.MAIN, after: str = "") -> list[Job]:
 
 
 def waiting(name: str, after: str = "") -> Job:
-    """The tests start many nodes too, so the queue opens once they have ended."""
-    return Job(name, Queue.WAITING, ("tools", "build", "tests", *after.split()))
+    """The queue opens once the tests and the browsers have ended, which it would starve."""
+    return Job(name, Queue.WAITING, ("tools", "build", "tests", "web_smoke", *after.split()))
 
 
 def compat_checks() -> list[list[str]]:
@@ -50,13 +51,19 @@ def record_durations(results: Iterable[Result]) -> None:
     DURATIONS.write_text(heading + "".join(f"{seconds:4.0f} {name}\n" for name, seconds in rows))
 
 
+def browser_jobs() -> list[Job]:
+    """A browser computes. Beside a full queue it gets a fifth of a core, and a page takes minutes to open."""
+    names = [f"compat {release} {check}" for release, check in compat_checks() if check == "browser"]
+    names += [f"web_smoke {name}" for name in WEB_SMOKE_IN_BROWSER]
+    return [Job(name, after=("javascript_build",)) for name in names]
+
+
 def waiting_jobs() -> list[Job]:
     found = [waiting(step) for step in ("examples", "demo", "api", "wheel", "nat_smoke")]
     found.append(waiting("matrix", "javascript_build"))
     found.append(waiting("footprint", "firmware_builds"))
-    found += [waiting(f"web_smoke {name}", "javascript_build") for name in WEB_SMOKE]
     for release, check in compat_checks():
-        if check != "features":
+        if check not in ("features", "browser"):
             found.append(waiting(f"compat {release} {check}", PACKAGE_BUILDS.get(check, "")))
     for folder in CASE_FOLDERS:
         cases = sorted(Path("checks/cases", folder).glob("[0-9]*.sh"))
@@ -74,11 +81,13 @@ def merge_tier() -> list[Job]:
     return [
         *jobs("tools deny book", Queue.WAITING),
         *jobs(f"{QUICK} paths lints docs build tests"),
+        *browser_jobs(),
         *(Job(f"conformance {part}") for part in ("rust", "c", "skeletons")),
         *jobs("c", after="c_build"),
         *jobs("javascript", after="javascript_build"),
-        # It computes, but behind the other ports it would run on alone at the end.
-        waiting("conformance python"),
+        # These use the core that a browser leaves.
+        Job("conformance python", Queue.WAITING, ("tools", "tests")),
+        *(Job(f"web_smoke {name}", Queue.WAITING, ("tests", "javascript_build")) for name in WEB_SMOKE_IN_NODE),
         *waiting_jobs(),
         # First those that other jobs wait for.
         *jobs("javascript_build c_build firmware_builds bare spin", Queue.BACKGROUND, after="tools"),
