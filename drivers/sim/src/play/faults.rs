@@ -203,7 +203,7 @@ impl Player<'_> {
             self.act(Action::Turn { node, into: None })?;
         }
         for node in 0..self.sim.node_count() {
-            if self.sim.host(node).disk.fails {
+            if self.state(node).is_disk_full {
                 self.sim.inject(Fault::FullDisk(node, false))?;
             }
         }
@@ -213,7 +213,7 @@ impl Player<'_> {
 
     pub(super) fn start_all(&mut self) {
         for node in 0..self.sim.node_count() {
-            if !self.sim.host(node).is_up()
+            if !self.state(node).is_up
                 && let Err(why) = self.start(node)
             {
                 self.fail("start", Some(node), why.as_ref());
@@ -222,7 +222,7 @@ impl Player<'_> {
     }
 
     fn start_as(&mut self, node: u32, moves: bool, forget: bool) -> Done {
-        if self.sim.host(node).is_up() {
+        if self.state(node).is_up {
             return Err(format!("node {node} is up").into());
         }
         if forget {
@@ -285,7 +285,7 @@ impl Player<'_> {
     fn pause(&mut self, lasts: Span) -> Done {
         self.note_fault("pause", None);
         for node in 0..self.sim.node_count() {
-            if self.sim.host(node).is_up() {
+            if self.state(node).is_up {
                 self.stop(node, true)?;
                 self.later(lasts, node, Task::Act(Action::start(node)));
             }

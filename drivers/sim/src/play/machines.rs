@@ -70,7 +70,7 @@ pub(super) fn build(run: &Run, users: &BTreeSet<u32>, queue: QueueKind) -> Sim {
     sim
 }
 
-fn old_nodes(run: &Run, users: &BTreeSet<u32>) -> Vec<u32> {
+pub(super) fn old_nodes(run: &Run, users: &BTreeSet<u32>) -> Vec<u32> {
     let all = 0..run.setup.scenario.topology.nodes;
     let mut others: Vec<_> = all.filter(|node| !users.contains(node)).collect();
     let share = run.plan.engine.unwrap_or_default().old.as_unit();
@@ -116,7 +116,7 @@ impl Player<'_> {
     /// An invite from behind a NAT works only once its maker has relays, so the inviters are public nodes.
     pub(super) fn join_all(&mut self, over: Span) {
         let nodes = self.sim.node_count();
-        let is_public = |node: &u32| self.sim.host(*node).machine.nat == Nat::None;
+        let is_public = |node: &u32| profile_of(self.run, *node).nat == Nat::None;
         let public: Vec<_> = (0..nodes).filter(is_public).collect();
         let first = public.first().copied().unwrap_or(0);
         let mut draws = Stream::new(self.run.setup.seed, "inviters");

@@ -1,6 +1,7 @@
 //! Plays a scenario on a [`Sim`]: its events and faults, and the built-in applications.
 //!
-//! The applications use what lies above messages, and check it against the truth.
+//! The applications act only through the public methods of [`Sim`]. Their checks and figures also read its ledger and
+//! its disks, since a node cannot be its own judge.
 
 #[cfg(test)]
 mod agreement;
@@ -29,7 +30,7 @@ use crate::draw::mix;
 use crate::load::Run;
 use crate::run::{QueueKind, Wrong};
 use crate::scenario::{Action, EngineOptions, Scenario};
-use crate::sim::{Check, Error, Sim};
+use crate::sim::{Check, Error, NodeState, Sim};
 use crate::time::{Span, Time};
 use crate::trace::Trace;
 pub(crate) use outcome::run;
@@ -120,7 +121,11 @@ impl<'a> Player<'a> {
     }
 
     fn address(&self, node: u32) -> Address {
-        self.sim.host(node).address().into()
+        self.sim.address(node).expect("the scenario is valid")
+    }
+
+    fn state(&self, node: u32) -> NodeState {
+        self.sim.state(node).expect("the scenario is valid")
     }
 
     const fn is_hunt(&self) -> bool {

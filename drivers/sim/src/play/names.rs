@@ -2,6 +2,7 @@
 
 use tom_engine::api::{reply, request};
 
+use super::machines::old_nodes;
 use super::samples::Sample;
 use super::{Asked, Task};
 use crate::draw::Stream;
@@ -14,7 +15,8 @@ fn name(number: u32) -> String {
 
 impl Player<'_> {
     fn draw_new_nodes(&self, count: u32) -> Done<(Vec<u32>, Stream)> {
-        let has_ports = |node: &u32| self.sim.host(*node).machine.setup.config.ports;
+        let old = old_nodes(self.run, &self.users);
+        let has_ports = |node: &u32| !old.contains(node);
         let new: Vec<_> = (0..self.sim.node_count()).filter(has_ports).collect();
         let mut draws = Stream::new(self.run.setup.seed, &format!("names {}", self.tasks_made));
         let nodes = (0..count).map(|_| {

@@ -168,7 +168,7 @@ impl Player<'_> {
         let bytes = Stream::new(number, "arguments").array();
         let (address, place, name) = match peer {
             Some(peer) => {
-                let place = self.sim.as_peer(peer).to_string();
+                let place = self.sim.peer(peer)?.to_string();
                 (self.address(peer), place, "asked".to_owned())
             }
             None => {

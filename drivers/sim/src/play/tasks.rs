@@ -85,7 +85,7 @@ impl Player<'_> {
     pub(super) fn later(&mut self, wait: Span, node: u32, task: Task) {
         self.tasks_made += 1;
         let key = (self.now().plus(wait), self.tasks_made);
-        let start = self.sim.host(node).starts;
+        let start = self.state(node).starts;
         self.agenda.insert(key, (node, start, task));
     }
 
@@ -113,7 +113,7 @@ impl Player<'_> {
 
     /// For a request whose effect the truth has to know. On a full disk it would neither succeed nor fail.
     pub(super) fn decide<R: TypedRequest>(&mut self, node: u32, request: R) -> Done<R::Reply> {
-        if self.sim.host(node).disk.fails {
+        if self.state(node).is_disk_full {
             return Err(format!("the disk of node {node} is full").into());
         }
         self.query(node, request)
@@ -169,12 +169,12 @@ impl Player<'_> {
     }
 
     fn do_own_task(&mut self, node: u32, start: u32, task: OwnTask) -> Done {
-        let host = self.sim.host(node);
-        if host.starts != start || !host.is_up() {
+        let state = self.state(node);
+        if state.starts != start || !state.is_up {
             return Ok(());
         }
         if !self.sim.runs(node) {
-            self.later(host.asleep_until.since(self.now()), node, Task::Own(task));
+            self.later(state.asleep_until.since(self.now()), node, Task::Own(task));
             return Ok(());
         }
         match task {
@@ -185,7 +185,7 @@ impl Player<'_> {
     }
 
     pub(super) fn on_event(&mut self, node: u32, event: Event) {
-        let start = self.sim.host(node).starts;
+        let start = self.state(node).starts;
         if let Err(why) = self.do_own_task(node, start, OwnTask::Take(Box::new(event))) {
             self.fail("request", Some(node), why.as_ref());
         }

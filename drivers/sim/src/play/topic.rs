@@ -105,7 +105,7 @@ impl Player<'_> {
                     )),
                 );
             } else if let Some(read) = self.topic.publications[number].read.get_mut(&node)
-                && read.replace(self.sim.now()) > Some(self.sim.host(node).started_at)
+                && read.replace(self.sim.now()) > Some(self.state(node).started_at)
             {
                 self.check(
                     node,

@@ -281,7 +281,7 @@ fn packet(frames: &[Seen], names: &Names) -> (String, Value) {
     }
     let name = texts.first().cloned();
     let more = texts.len().saturating_sub(1);
-    let name = name.unwrap_or_else(|| "handshake".to_owned());
+    let name = name.unwrap_or_else(|| "handshake or upkeep".to_owned());
     let name = if more > 0 {
         format!("{name} +{more}")
     } else {

@@ -2,14 +2,14 @@
 
 use std::collections::BTreeSet;
 
-use tom_core::api::LinkId;
+use tom_core::api::{Command, Input, LinkId, Outgoing};
 use tom_core::identity::Handle;
 use tom_core::wire::Reference;
 use tom_engine::Tamperer;
 
-use super::Sim;
 use super::driver::Job;
 use super::tap::{Shared, lock};
+use super::{Error, Sim};
 use crate::adversary::{Adversary, Scene};
 use crate::scenario::Behaviour;
 use crate::time::{Span, Time};
@@ -112,6 +112,15 @@ impl Sim {
         for (wait, link, bytes) in outward {
             self.later(wait, node, Job::SendTampered(LinkId(link), bytes));
         }
+    }
+
+    /// Sends what an honest engine would not, straight from the node's core.
+    pub(crate) fn send_lie(&mut self, node: u32, message: Outgoing<'_>) -> Result<(), Error> {
+        self.ledger.liars.insert(node);
+        let send = Input::Command(Command::Send(message));
+        let _may_be_refused =
+            self.feed(node, |engine, now| engine.core().handle_input(now, send))?;
+        Ok(())
     }
 
     pub(super) fn spam(&mut self, node: u32) {

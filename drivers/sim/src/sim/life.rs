@@ -2,7 +2,7 @@
 
 use tom_core::entropy::Seed;
 use tom_core::time as core_time;
-use tom_engine::{Peer, Setup};
+use tom_engine::Setup;
 
 use super::driver::Job;
 use super::sockets::Sockets;
@@ -157,7 +157,7 @@ impl Sim {
     /// Gives a node the addresses of the nodes below `seeds`, now and at each later start.
     pub(crate) fn list_seeds(&mut self, node: u32, seeds: u32) {
         let others = (0..seeds).filter(|seed| *seed != node);
-        let seeds: Vec<_> = others.map(|seed| self.as_peer(seed)).collect();
+        let seeds: Vec<_> = others.flat_map(|seed| self.peer(seed)).collect();
         self.setup_mut(node).config.join.seeds.clone_from(&seeds);
         let host = &mut self.hosts[node as usize];
         let now = host.instant(self.now);
@@ -167,11 +167,6 @@ impl Sim {
         if self.runs(node) {
             self.drain(node);
         }
-    }
-
-    pub(crate) fn as_peer(&self, node: u32) -> Peer {
-        let host = self.host(node);
-        Peer::at(host.address(), &[host.sockets.local()])
     }
 
     /// What a node is built from at its next start.

@@ -38,6 +38,7 @@ mod releases;
 mod requests;
 mod show;
 mod sockets;
+mod state;
 mod tap;
 
 use std::collections::{BTreeMap, VecDeque};
@@ -66,6 +67,7 @@ use ledger::Ledger;
 pub(crate) use ledger::{Check, INVARIANTS, METRICS};
 use network::{Network, Packet};
 pub(crate) use releases::Release;
+pub use state::NodeState;
 use tap::Tap;
 
 /// Whole engines are large, and their cryptography is slow.
@@ -311,15 +313,8 @@ impl Sim {
         Ok(())
     }
 
-    /// Whether a node is up and awake.
-    #[must_use]
-    pub fn runs(&self, node: u32) -> bool {
-        let host = self.hosts.get(node as usize);
-        host.is_some_and(|host| host.is_up() && host.asleep_until <= self.now)
-    }
-
     /// Gives a running engine an input with its own time, and carries out what follows.
-    pub(crate) fn feed<T>(
+    fn feed<T>(
         &mut self,
         node: u32,
         input: impl FnOnce(&mut Engine<SoftKeys>, tom_core::time::Instant) -> T,

@@ -116,7 +116,7 @@ impl Player<'_> {
             }
             Action::Post { from, size } => {
                 let up: Vec<_> = (0..self.group.people)
-                    .filter(|node| self.sim.host(*node).is_up())
+                    .filter(|node| self.state(*node).is_up)
                     .collect();
                 let (before, rest) = up.split_at(self.draw(up.len() as u64) as usize);
                 let mut drawn = rest.iter().chain(before).copied();
@@ -352,7 +352,7 @@ impl Player<'_> {
             }
         }
         let is_unaware = |node: u32| {
-            self.sim.host(node).is_up()
+            self.state(node).is_up
                 && truth.has_stayed(node)
                 && rosters.iter().all(|(member, _)| *member != node)
         };

@@ -1,6 +1,6 @@
 //! What the seed does to a group.
 
-use tom_core::api::{Command, Input, Outgoing};
+use tom_core::api::Outgoing;
 use tom_core::wire::port::PortHeader;
 use tom_engine::api::{MemberRole, request};
 use tom_engine::wire::group::Frame;
@@ -90,12 +90,7 @@ impl Player<'_> {
         );
         let mut message = Outgoing::new(self.address(group.truth.posts[*number].author).0, &bytes);
         message.on_port = true;
-        self.sim.ledger.liars.insert(node);
-        let send = Input::Command(Command::Send(message));
-        let _may_be_the_author = self
-            .sim
-            .feed(node, |engine, now| engine.core().handle_input(now, send))?;
-        Ok(())
+        Ok(self.sim.send_lie(node, message)?)
     }
 
     /// Both times are exponential, so the first state is drawn with their shares.
@@ -106,7 +101,7 @@ impl Player<'_> {
         down: Span,
         is_first: bool,
     ) -> Done {
-        let was_up = self.sim.host(node).is_up();
+        let was_up = self.state(node).is_up;
         let is_up = if is_first {
             self.draw(up.0 + down.0) < up.0
         } else {

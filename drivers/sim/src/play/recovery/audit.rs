@@ -51,7 +51,7 @@ impl Player<'_> {
         self.audit_revocations();
         self.recovery.is_auditing = false;
         for node in 0..self.sim.node_count() {
-            if self.sim.host(node).is_up() {
+            if self.state(node).is_up {
                 self.audit_requests(node);
                 self.resume_audits();
             }
