@@ -128,6 +128,8 @@ pub use links::{Link, LinkEvent, Tamperer, TcpFallback, TransportKind};
 pub use output::{
     FileAnswer, FileError, FileJob, FileKind, FileStep, Found, Message, Output, Transmit,
 };
+#[doc(hidden)]
+pub use services::grant_in_record;
 pub use spool::SpoolLimits;
 pub use store_key::StoreKey;
 

@@ -63,6 +63,8 @@ kinds! {
     Invitation = 0x98,
     Post = 0x99,
     Owed = 0x9a,
+    /// A revocation that some provider has not proven.
+    Revoking = 0x9b,
     Barrier = 0x9e,
     Doubt = 0x9f,
 }
@@ -75,6 +77,7 @@ impl Kind {
             | Self::Blocked
             | Self::Port
             | Self::Revoked
+            | Self::Revoking
             | Self::Issued
             | Self::Group
             | Self::Entry

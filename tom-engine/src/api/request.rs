@@ -226,13 +226,13 @@ requests! {
         [/** Whether the grant is only for the service, and not for publishing in the topic of the same name. */ only_service: bool],
         [/** Whether the grant is only for publishing in the topic of this name, and not for the service. */ only_topic: bool],
     }
-    /// Lists the valid grants that this node has signed.
+    /// Lists the grants that this node has signed: the valid ones, and revoked ones until each provider has proven that.
     [skip] "grants" Grants -> Vec<reply::Granted> {}
     /// Revokes a grant that this node has signed, and all grants derived from it. Other providers honour it until they are told.
     [skip] "revoke" Revoke -> reply::Done {
         /// The grant to revoke.
         grant: Hex,
-        [/** The providers to tell, besides the grant's issuer. */ providers: Vec<Address>],
+        [/** The providers or subscribers to tell, besides the grant's issuer. */ providers: Vec<Address>],
     }
     /// Accepts grants again that are refused because a revocation may have been lost. Default: all that the request `grants` lists.
     [skip] "confirm_grants" ConfirmGrants -> reply::Done {

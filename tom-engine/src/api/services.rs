@@ -133,6 +133,8 @@ replies! {
         expires: u32,
         /// Whether the grant is refused until `confirm_grants`, because its revocation may have been lost.
         shut: bool,
+        /// The providers that have not proven its revocation yet, and may still honour it. Empty unless it is revoked.
+        revoking_at: Vec<Address>,
     }
     /// A transfer of a file or a folder, in either direction.
     Transfer {

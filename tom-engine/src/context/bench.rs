@@ -12,6 +12,7 @@ use super::{Context, Live, News, Reach};
 use crate::api::{Reply, RequestError};
 use crate::contacts::ContactList;
 use crate::output::Outputs;
+use crate::sorted::SortedSet;
 use crate::{Config, Output};
 
 /// A message that a room has sent.
@@ -164,6 +165,10 @@ impl Context for Bench {
             id,
         });
         Ok(id)
+    }
+
+    fn awaited_under_way(&mut self) -> SortedSet<MessageId> {
+        self.news.awaited.iter().copied().collect()
     }
 
     fn command(&mut self, command: Command<'_>) -> Result<Option<MessageId>, Refusal> {

@@ -9,6 +9,7 @@ mod alarm;
 pub(crate) mod bench;
 mod live;
 mod news;
+mod returns;
 
 use alloc::vec::Vec;
 
@@ -23,6 +24,7 @@ use tom_core::wire::port::PortHeader;
 use crate::api::{Event, Reply, RequestError, RequestId};
 use crate::contacts::ContactList;
 use crate::output::Outputs;
+use crate::sorted::SortedSet;
 use crate::wire::roster::{COMPUTER, ON_RADIO, PHONE, SERVER};
 use crate::{Port, StoreKey};
 pub(crate) use alarm::Alarm;
@@ -84,6 +86,8 @@ pub(crate) trait Context {
         header: PortHeader,
         bytes: &[u8],
     ) -> Result<MessageId, Refusal>;
+    /// Those of [`News::awaited`] that it is still trying to deliver.
+    fn awaited_under_way(&mut self) -> SortedSet<MessageId>;
     /// Gives the core a command. That for a message returns its id.
     fn command(&mut self, command: Command<'_>) -> Result<Option<MessageId>, Refusal>;
     /// Says that a room has dealt with a stored message, so that its sender gets the proof.

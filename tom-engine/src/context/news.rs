@@ -6,8 +6,11 @@ use alloc::vec::Vec;
 use tom_core::api::DeliveryId;
 use tom_core::identity::PublicKey;
 use tom_core::time::Instant;
+use tom_core::wire::MessageId;
 
+use super::returns::Returns;
 use crate::Message;
+use crate::sorted::SortedSet;
 
 /// A live message for this node.
 #[derive(Debug)]
@@ -43,11 +46,22 @@ pub(crate) struct News {
     pub(crate) members: Vec<(u32, [u8; 32])>,
     /// A loose frame has settled, so there is room for another.
     pub(crate) has_more_room: bool,
+    /// The stored messages whose proof a room waits for. Each moves to `proven` when that comes.
+    pub(crate) awaited: SortedSet<MessageId>,
+    pub(crate) proven: Vec<MessageId>,
+    pub(crate) returns: Returns,
 }
 
 impl News {
     pub(crate) fn note_due_at(&mut self, at: Instant) {
         self.due_at = Some(self.due_at.map_or(at, |earlier| earlier.min(at)));
+    }
+
+    pub(crate) fn note_proven(&mut self, id: MessageId) {
+        if self.awaited.remove(&id) {
+            self.proven.push(id);
+            self.is_due = true;
+        }
     }
 
     pub(crate) fn note_arrived(&mut self, from: PublicKey, id: Option<DeliveryId>, payload: &[u8]) {

@@ -342,6 +342,13 @@ impl Directory {
         findings
     }
 
+    /// Spec SRV-25.
+    pub(crate) fn on_return(&mut self, now: Instant) {
+        for listing in &mut self.listings {
+            listing.refresh_at = now;
+        }
+    }
+
     fn refresh_listings(&mut self, cx: &dyn Context) {
         let now = cx.now();
         let mut listings = core::mem::take(&mut self.listings);

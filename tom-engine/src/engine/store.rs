@@ -72,6 +72,7 @@ impl<K: Keys> Engine<K> {
             Kind::Jumps => messenger.base.restore_jumps(record),
             Kind::Revoked => rooms.services.grants.restore_revoked(record),
             Kind::Issued => rooms.services.grants.restore_issued(record),
+            Kind::Revoking => rooms.services.revoking.restore(messenger, record),
             Kind::Doubt => {
                 rooms.services.restore_doubt(record);
                 Ok(())

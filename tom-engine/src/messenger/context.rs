@@ -14,6 +14,7 @@ use super::Messenger;
 use crate::contacts::ContactList;
 use crate::context::{Context, Live, News, Reach};
 use crate::output::Outputs;
+use crate::sorted::SortedSet;
 
 impl<K: Keys> Context for Messenger<K> {
     fn now(&self) -> Instant {
@@ -98,6 +99,11 @@ impl<K: Keys> Context for Messenger<K> {
         bytes: &[u8],
     ) -> Result<MessageId, Refusal> {
         self.accept_message(header, Outgoing::new(to, bytes))
+    }
+
+    fn awaited_under_way(&mut self) -> SortedSet<MessageId> {
+        let all = self.outbox().into_iter().map(|message| message.id);
+        all.filter(|id| self.news.awaited.contains(id)).collect()
     }
 
     fn command(&mut self, command: Command<'_>) -> Result<Option<MessageId>, Refusal> {

@@ -153,14 +153,21 @@ impl<K: Keys> Messenger<K> {
         match event {
             // The application never heard of that link.
             Core::NeighbourGone { peer } if self.network.links.is_early(&peer) => return,
-            Core::Neighbour { link, .. } => {
+            Core::Neighbour { link, peer, .. } => {
                 self.network.note_greeted(link);
+                let is_only_one = self.network.links().all(|(_, link)| link.peer == peer);
+                self.news
+                    .returns
+                    .note_neighbour(self.base.now, &peer, is_only_one);
                 self.news.is_due = true;
             }
             Core::NeighbourGone { .. } => self.news.is_due = true,
             Core::AnchorRead { peer } => self.anchor_read(peer),
             Core::AnchorSet { version } => self.anchor_signed(version),
-            Core::Message { .. } => {
+            Core::Message { id, state } => {
+                if state == core_api::MessageState::Delivered {
+                    self.news.note_proven(id);
+                }
                 self.spool.note_settled();
                 self.backlog.may_have_room = true;
             }

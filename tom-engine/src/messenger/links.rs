@@ -51,6 +51,7 @@ impl<K: Keys> Messenger<K> {
         while let Some(event) = self.network.next_noise_event(self.base.now) {
             has_any = true;
             if let LinkEvent::DialFailed(peer, _) = event {
+                self.news.returns.note_unreachable(peer);
                 self.network.noise_dial_failed(&mut self.base, peer);
             } else {
                 self.link_event(event);
@@ -111,6 +112,9 @@ impl<K: Keys> Messenger<K> {
 
     /// `is_cut`: the network or a restart has ended it, rather than either side's decision.
     fn link_down(&mut self, id: LinkId, is_cut: bool) {
+        if is_cut && let Some(link) = self.network.link(id) {
+            self.news.returns.note_unreachable(link.peer);
+        }
         if !self.network.remove_link(&mut self.base, id, is_cut) {
             return self.withdraw_early(&|early, _| early == id);
         }
@@ -126,6 +130,7 @@ impl<K: Keys> Messenger<K> {
     }
 
     fn transport_dial_failed(&mut self, peer: PublicKey, reason: String) {
+        self.news.returns.note_unreachable(peer);
         self.withdraw_early(&|_, link| link.dialed && link.peer == peer);
         self.network
             .transport_dial_failed(&mut self.base, peer, reason);

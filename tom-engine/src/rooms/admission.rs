@@ -57,7 +57,12 @@ impl Doorman<'_> {
         let is_open = match port {
             // These are live, and leave the inbox at once.
             OwnPort::Streams | OwnPort::Directory => return Admit::Yes,
-            OwnPort::Revocations => rooms.services.takes_revocation(from, bytes, guard.time),
+            OwnPort::Revocations => {
+                let owners = rooms.topics.owners();
+                rooms
+                    .services
+                    .takes_revocation(from, bytes, owners, guard.time)
+            }
             OwnPort::Files => {
                 let is_expected = rooms.groups.expects_offer(from, bytes);
                 let may_offer = guard.lets_in(from, Door::Offer { is_expected });

@@ -21,6 +21,7 @@ impl Rooms {
         }
         // Also without a call under way: a token must not outlive a step of the clock.
         self.streams.tokens.note_clock(cx.now(), cx.unix_ms());
+        self.pass_on_return(cx);
 
         // 2. The directory, since calls and topics wait for the providers that it finds.
         if !self.directory.is_idle() {
@@ -39,6 +40,9 @@ impl Rooms {
                 self.transfers.take_connection(connection);
             }
             self.services.run_guests(cx, &self.ports, &mut self.streams);
+        }
+        if !self.services.revoking.is_idle() {
+            self.services.revoking.run(cx);
         }
 
         // 4. Files, before the groups whose posts and fetches wait for them.
@@ -61,6 +65,20 @@ impl Rooms {
         // 6. Streams send what all of those have written.
         if !self.streams.is_idle() {
             self.streams.flush(cx);
+        }
+    }
+
+    /// What was listed or looked for during an outage has reached only a part of the network.
+    fn pass_on_return(&mut self, cx: &mut dyn Context) {
+        let now = cx.now();
+        let news = cx.news();
+        if news.returns.take_due(now) {
+            self.directory.on_return(now);
+            self.topics.on_return(now);
+        }
+        let is_awaited = !self.directory.is_idle() || !self.topics.is_idle();
+        if is_awaited && let Some(at) = news.returns.deadline() {
+            news.note_due_at(at);
         }
     }
 

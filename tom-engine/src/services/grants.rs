@@ -73,14 +73,14 @@ impl Issued {
         now.as_secs() >= self.grant.last().terms.expiry.into()
     }
 
-    fn to_record(&self) -> Vec<u8> {
+    pub(super) fn to_record(&self) -> Vec<u8> {
         let mut record = Vec::new();
         put_counted(&mut record, self.service.as_bytes());
         record.extend(self.grant.as_bytes());
         record
     }
 
-    fn from_record(record: &[u8]) -> Option<Self> {
+    pub(super) fn from_record(record: &[u8]) -> Option<Self> {
         let mut reader = Reader(record);
         let service = str::from_utf8(reader.counted()?).ok()?.into();
         let grant = Grant::parse(reader.rest())?;
@@ -242,10 +242,16 @@ impl Services {
         u64::from(grant.links()[0].terms.expiry) <= self.latest_expiry(now)
     }
 
-    /// Whether this is the revocation of a grant that could open one of this node's services, by its signer. Spec SRV-9.
-    pub(crate) fn takes_revocation(&self, from: &PublicKey, bytes: &[u8], now: UnixTime) -> bool {
+    /// Whether this is the revocation of a grant that could open one of this node's services or topics, by its signer. Spec SRV-9.
+    pub(crate) fn takes_revocation(
+        &self,
+        from: &PublicKey,
+        bytes: &[u8],
+        topic_owners: impl Iterator<Item = PublicKey>,
+        now: UnixTime,
+    ) -> bool {
         let owners = self.all.values().filter_map(|service| service.name.owner);
-        let mut issuers = owners.chain([self.own]);
+        let mut issuers = owners.chain(topic_owners).chain([self.own]);
         if !issuers.any(|issuer| names_issuer(bytes, &issuer)) {
             return false;
         }
@@ -386,7 +392,7 @@ mod tests {
         );
         let is_taken = |expiry: u64| {
             let grant = signed(1, None, expiry as u32);
-            services.takes_revocation(&key(1), grant.as_bytes(), now)
+            services.takes_revocation(&key(1), grant.as_bytes(), core::iter::empty(), now)
         };
         assert_eq!([MAX_LIFE, MAX_LIFE + 1].map(is_taken), [true, false]);
     }

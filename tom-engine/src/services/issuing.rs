@@ -6,12 +6,13 @@ use tom_core::time::UnixTime;
 
 use super::Services;
 use super::grants::{DAY, Issued, MAX_ISSUED, MAX_LIFE};
-use crate::Port;
 use crate::api::{Hex, RequestError, reply, request};
 use crate::context::Context;
 use crate::directory::Name;
 use crate::sorted::SortedSet;
+use crate::store_key::Kind;
 use crate::wire::grant::{Grant, PROVIDE, PUBLISH, Scope, Terms};
+use crate::{HAS_STREAMS, StoreKey};
 
 /// How often a grant may be passed on. Each time adds a signature that every provider has to check.
 const MAX_DEPTH: u8 = 3;
@@ -52,10 +53,18 @@ impl Services {
     }
 
     pub(crate) fn list_grants(&self, now: UnixTime) -> Vec<reply::Granted> {
-        let all = self.grants.issued.values();
-        all.filter(|issued| !issued.has_expired(now))
+        let valid = self.grants.issued.values();
+        let mut all: Vec<_> = valid
             .map(|issued| describe(issued, self.is_shut(&issued.grant)))
-            .collect()
+            .collect();
+        for (issued, providers) in self.revoking.list() {
+            all.push(reply::Granted {
+                revoking_at: providers.into_iter().map(Into::into).collect(),
+                ..describe(issued, false)
+            });
+        }
+        all.retain(|grant| now.as_secs() < grant.expires.into());
+        all
     }
 
     /// Revokes a grant here, and tells its providers.
@@ -74,12 +83,16 @@ impl Services {
         self.recheck_guests();
         // The issuer is told too: it is the provider, unless it owns the name.
         let named = request.providers.iter().map(|address| address.0);
-        let providers: SortedSet<_> = named.chain([grant.issuer()]).collect();
-        for provider in providers.iter().filter(|provider| **provider != self.own) {
-            cx.send_notice(*provider, Port::REVOCATIONS, grant.as_bytes())?;
+        let all = named.chain([grant.issuer()]);
+        let providers: SortedSet<_> = all.filter(|provider| *provider != self.own).collect();
+        let id = grant.last().id;
+        if providers.len() > 0 {
+            let listed = self.grants.issued.get(&id);
+            let service = listed.map(|it| it.service.clone()).unwrap_or_default();
+            self.revoking
+                .add(cx, Issued { grant, service }, &providers)?;
         }
-        // It stays listed until all are told, so that the user can try again.
-        self.grants.remove_issued(cx, &grant.last().id);
+        self.grants.remove_issued(cx, &id);
         Ok(())
     }
 
@@ -88,6 +101,16 @@ impl Services {
         self.grants.add_revoked(cx, grant);
         self.recheck_guests();
     }
+}
+
+/// The grant in a stored record, if that is of one which the node has signed.
+#[doc(hidden)]
+#[must_use]
+pub fn grant_in_record(key: StoreKey, record: &[u8]) -> Option<reply::Granted> {
+    if !HAS_STREAMS || Kind::of(key) != Some(Kind::Issued) {
+        return None;
+    }
+    Some(describe(&Issued::from_record(record)?, false))
 }
 
 /// In seconds.
@@ -154,5 +177,6 @@ fn describe(issued: &Issued, shut: bool) -> reply::Granted {
         rights: last.terms.rights,
         expires: last.terms.expiry,
         shut,
+        revoking_at: Vec::new(),
     }
 }

@@ -6,7 +6,8 @@
 //! What must stay true:
 //! - A call runs at most once, unless its caller has said that it may be repeated. It is called *refused* only if no
 //!   provider can have run it.
-//! - A revocation holds for as long as its grant could. Where one may have been lost, the grant stays shut ([`doubt`]).
+//! - A revocation holds for as long as its grant could, and is repeated until each provider has it ([`revoking`]). Where
+//!   one may have been lost, the grant stays shut ([`doubt`]).
 
 mod attempts;
 mod doubt;
@@ -14,6 +15,7 @@ mod grants;
 mod guests;
 mod issuing;
 mod requests;
+mod revoking;
 
 use alloc::collections::VecDeque;
 use alloc::string::String;
@@ -35,6 +37,8 @@ pub(crate) use attempts::{ConnectOutcome, Owner};
 use doubt::Doubt;
 use grants::Grants;
 use guests::Guests;
+pub use issuing::grant_in_record;
+use revoking::Revoking;
 
 const MAX_SERVICES: usize = 64;
 /// The most requests that wait for a stream of one service.
@@ -62,6 +66,7 @@ pub(crate) struct Services {
     guests: Guests,
     attempts: Attempts,
     pub(crate) grants: Grants,
+    pub(crate) revoking: Revoking,
     doubt: Doubt,
     /// It would have a record of each grant that it has issued, unless its records are lost.
     remembers_grants: bool,
@@ -76,6 +81,7 @@ impl Services {
             guests: Guests::default(),
             attempts: Attempts::default(),
             grants: Grants::default(),
+            revoking: Revoking::new(skew),
             doubt: Doubt::default(),
             remembers_grants,
         }
@@ -86,7 +92,11 @@ impl Services {
     }
 
     pub(crate) fn deadline(&self) -> Option<Instant> {
-        let deadlines = [self.attempts.deadline(), self.guests.deadline()];
+        let deadlines = [
+            self.attempts.deadline(),
+            self.guests.deadline(),
+            self.revoking.deadline(),
+        ];
         deadlines.into_iter().flatten().min()
     }
 

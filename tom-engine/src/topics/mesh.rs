@@ -45,7 +45,7 @@ impl Subscription {
         true
     }
 
-    fn has_room_for_peer(&self) -> bool {
+    pub(super) fn has_room_for_peer(&self) -> bool {
         self.peers.len() < MAX_PEERS
     }
 
@@ -59,6 +59,7 @@ impl Subscription {
             is_probed: false,
         };
         self.peers.insert(key, peer);
+        self.lost.retain(|lost| *lost != key);
     }
 
     /// Spec TOP-4.
@@ -96,6 +97,7 @@ impl Subscription {
     /// A subscriber refuses a JOIN, or a peer leaves. Spec TOP-4.
     pub(super) fn on_refer(&mut self, now: Instant, from: PublicKey, others: Vec<PublicKey>) {
         let was_asked = self.search.note_answer(now, &from);
+        self.lost.retain(|lost| *lost != from);
         let was_peer = self.peers.remove(&from).is_some();
         if was_asked || was_peer {
             self.search.add_candidates(others);
@@ -129,10 +131,15 @@ impl Subscription {
     fn drop_gone_and_blocked_peers(&mut self, cx: &dyn Context, below: &Below<'_>) {
         let now = cx.now();
         let guard = below.guard(cx);
-        self.peers.retain(|key, peer| {
-            let is_there = now < peer.last_heard.plus(DROP_AFTER);
-            is_there && guard.lets_in(key, Door::Handshake)
-        });
+        for (key, _) in self
+            .peers
+            .take_if(|_, peer| peer.last_heard.plus(DROP_AFTER) <= now)
+        {
+            self.lost.add(now, key);
+        }
+        self.peers
+            .retain(|key, _| guard.lets_in(key, Door::Handshake));
+        self.lost.retain(|key| guard.lets_in(key, Door::Handshake));
     }
 
     /// Spec TOP-5.

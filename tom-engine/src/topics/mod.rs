@@ -9,6 +9,7 @@
 
 mod cache;
 mod forgotten;
+mod lost;
 mod mesh;
 mod search;
 mod subscription;
@@ -181,6 +182,20 @@ impl Topics {
     pub(crate) fn cancel(&mut self, request: RequestId) {
         for subscription in self.subscriptions.values_mut() {
             subscription.remove_reader(request);
+        }
+    }
+
+    /// Those whose grants let somebody publish here.
+    pub(crate) fn owners(&self) -> impl Iterator<Item = PublicKey> {
+        let subscriptions = self.subscriptions.values();
+        subscriptions.filter_map(|subscription| subscription.topic.name.owner)
+    }
+
+    /// Spec TOP-10.
+    pub(crate) fn on_return(&mut self, now: Instant) {
+        for subscription in self.subscriptions.values_mut() {
+            subscription.search.look_again();
+            subscription.alarm.at = now;
         }
     }
 

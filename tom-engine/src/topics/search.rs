@@ -65,6 +65,13 @@ impl Search {
         }
     }
 
+    /// Looks for one more peer, among those whom the directory names now.
+    pub(super) fn look_again(&mut self) {
+        self.candidates.clear();
+        self.missing_welcomes = self.missing_welcomes.max(1);
+        self.last_lookup_at = None;
+    }
+
     pub(super) fn add_candidates(&mut self, subscribers: Vec<PublicKey>) {
         self.candidates.extend(subscribers);
         let excess = self.candidates.len().saturating_sub(MAX_CANDIDATES);
@@ -109,6 +116,12 @@ impl Subscription {
             self.search = Search::for_one_more(now);
         }
         self.ask_candidates(cx);
+        if let Some(lost) = self.lost.next_to_ask(now, &mut self.alarm)
+            && self.has_room_for_peer()
+        {
+            self.search.asked.insert(lost, now.plus(PATIENCE));
+            self.topic.send_join(cx, lost);
+        }
         if let Some(first_wait_ends) = self.search.open_waits(now).min() {
             self.alarm.ring_by(first_wait_ends);
         }

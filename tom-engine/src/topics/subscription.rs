@@ -8,6 +8,7 @@ use tom_core::time::{Instant, Span};
 
 use super::Below;
 use super::cache::Cache;
+use super::lost::Lost;
 use super::mesh::Peer;
 use super::search::Search;
 use super::topic::Topic;
@@ -37,6 +38,7 @@ pub(super) struct Subscription {
     /// Whether it welcomes subscribers that it has not asked itself.
     pub(super) takes_peers: bool,
     pub(super) peers: SortedMap<PublicKey, Peer>,
+    pub(super) lost: Lost,
     pub(super) search: Search,
     pub(super) tree: Tree,
     pub(super) cache: Cache,
@@ -51,6 +53,7 @@ impl Subscription {
             users: 1,
             takes_peers,
             peers: SortedMap::new(),
+            lost: Lost::new(now),
             search: Search::new(now),
             tree: Tree::default(),
             cache: Cache::default(),

@@ -316,6 +316,7 @@ class Granted(TypedDict):
     grant: Hex  # The signed grant, which its holder presents to a provider.
     holder: Address  # The address that may use the grant.
     id: Hex  # The grant's short id: the first bytes of the id of the last link in its chain.
+    revoking_at: list[Address]  # The providers that have not proven its revocation yet, and may still honour it. Empty unless it is revoked.
     rights: int  # The rights that the grant gives, one bit each.
     service: str  # The service's name.
     shut: bool  # Whether the grant is refused until `confirm_grants`, because its revocation may have been lost.
@@ -323,7 +324,8 @@ class Granted(TypedDict):
 GrantAnswer: TypeAlias = Granted
 
 class GrantsRequest(TypedDict):
-    """Lists the valid grants that this node has signed."""
+    """Lists the grants that this node has signed: the valid ones, and revoked ones until each provider has proven
+    that."""
     do: Literal["grants"]
 
 GrantsAnswer: TypeAlias = list[Granted]
@@ -659,7 +661,7 @@ _RevokeRequest = TypedDict("_RevokeRequest", {
 class RevokeRequest(_RevokeRequest, total=False):
     """Revokes a grant that this node has signed, and all grants derived from it. Other providers honour it until they
     are told."""
-    providers: list[Address]  # The providers to tell, besides the grant's issuer.
+    providers: list[Address]  # The providers or subscribers to tell, besides the grant's issuer.
 
 RevokeAnswer: TypeAlias = Done
 

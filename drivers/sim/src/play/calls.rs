@@ -103,7 +103,7 @@ impl Calls {
         for grant in self.issued_by(node) {
             grant.is_in_doubt = !grant.is_revoked_in_backup;
         }
-        if with != Restore::Backup {
+        if with == Restore::Image {
             self.confirm(node);
         }
     }

@@ -105,6 +105,8 @@ impl Disk {
         if how == Restore::Backup {
             self.records
                 .retain(|key, _| key.is_decision() || *key == StoreKey::CONTACTS);
+        }
+        if how != Restore::Image {
             self.records.insert(StoreKey::DOUBT, Record::default());
         }
     }

@@ -58,7 +58,7 @@ pub enum Restore {
     /// As a disk image, so the node cannot tell.
     #[default]
     Image,
-    /// As a copied folder, which the node notices.
+    /// As a copied folder, which the node notices, so earlier grants are in doubt.
     Folder,
     /// As `tom restore` does: only the decisions and the known peers, with earlier grants in doubt.
     Backup,

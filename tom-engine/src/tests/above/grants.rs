@@ -144,6 +144,63 @@ fn a_revocation_by_any_signer_ends_streams_and_outlasts_a_restart() {
     }
 }
 
+/// For each grant that node 1 lists, the providers that it is still telling.
+fn revoking_at(net: &mut Net) -> Vec<Vec<Address>> {
+    let listed = reply_of!(Grants, net.call(1, request::Grants::new()));
+    listed.into_iter().map(|grant| grant.revoking_at).collect()
+}
+
+#[test]
+fn a_revocation_is_listed_and_repeated_until_its_provider_has_proven_it() {
+    for is_restored in [false, true] {
+        let mut net = star([1, 3, 4]);
+        let life = Some(7 * 86_400);
+        let first = net.sign(3, grant(1).depth(1).life_s(life));
+        let passed = grant(4).life_s(Some(6 * 86_400)).parent(Some(first));
+        let second = net.sign(1, passed);
+        net.stop(3);
+        net.stop(4);
+        net.ok(1, request::Revoke::new(second.clone()));
+        net.run(10);
+        if is_restored {
+            net.host(1).disk.retain(|key, _| key.is_decision());
+        }
+        net.start_end(1);
+        net.run(10);
+        assert_eq!(net.host(1).engine.messenger.outbox().len(), 1);
+        net.run(90_000);
+        assert_eq!(revoking_at(&mut net), [[address(3)]]);
+
+        net.start_end(3);
+        net.start_end(4);
+        net.serve(&[], false);
+        // This relay holds no mail, so the notice waits for its next try.
+        net.run(5_400);
+        net.refuses(4, connect().grant(Some(second)), "revoked");
+        net.start_end(1);
+        assert!(revoking_at(&mut net).is_empty());
+    }
+}
+
+#[test]
+fn the_notices_that_wait_have_a_limit_until_their_grants_expire() {
+    let mut net = star([1]);
+    net.stop(RELAY);
+    let providers: Vec<_> = (10..138).map(address).collect();
+    let revoke = |net: &mut Net, rights| {
+        let signed = net.sign(1, grant(4).rights(Some(rights)).life_s(Some(60)));
+        net.call(1, request::Revoke::new(signed).providers(providers.clone()))
+    };
+    for rights in 0..32 {
+        revoke(&mut net, rights).unwrap();
+    }
+    let refusal = revoke(&mut net, 32).unwrap_err().to_string();
+    assert!(refusal.contains("revoked only at this node"), "{refusal}");
+    net.run(61);
+    revoke(&mut net, 33).unwrap();
+    assert_eq!(revoking_at(&mut net).len(), 1);
+}
+
 #[test]
 fn a_holder_cannot_revoke_the_link_above_its_own() {
     let (mut net, first, _) = passed_on();

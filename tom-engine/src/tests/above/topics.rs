@@ -140,3 +140,21 @@ fn a_busy_publisher_has_a_share_of_the_room_and_topics_have_a_limit() {
     (0..64).for_each(|number| net.ok(6, request::Subscribe::new(format!("topic-{number}"))));
     net.refuses(6, news(), "unsubscribe");
 }
+
+#[test]
+fn a_subscriber_that_is_told_of_a_revocation_takes_no_more_publications_under_that_grant() {
+    let mut net = ring();
+    let owned = request::Subscribe::new(format!("news@{}", address(1)));
+    let topic = net.subscribe(2..=4, &owned);
+    let grant = request::Grant::new(address(2), "news".into()).only_topic(true);
+    let grant = reply_of!(Granted, net.call(1, grant)).grant;
+    let revoke = request::Revoke::new(grant.clone()).providers(vec![address(3)]);
+    net.ok(1, revoke);
+    net.run(5);
+    assert!(reply_of!(Grants, net.call(1, request::Grants::new())).is_empty());
+    let publish = request::Publish::new(topic.clone(), Hex("late".into()));
+    net.ok(2, publish.grant(Some(grant)));
+    net.run(2);
+    assert_eq!(net.heard(3, &topic), [""; 0]);
+    assert_eq!(net.heard(4, &topic), ["late"]);
+}
