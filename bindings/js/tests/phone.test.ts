@@ -102,8 +102,12 @@ test("Back shows the list, and news shows in the title, on the icon and in a not
   assert.equal(await page.locator("link[rel=icon]").getAttribute("href"), "icon-unread.svg");
   const notified = async () => (await (await navigator.serviceWorker.ready).getNotifications()).map(({ body }) => body);
   await until(async () => (await page.evaluate(notified)).join() === "two");
+  await page.evaluate(() => {
+    document.hasFocus = () => true;
+  });
   await talkTo(page, "Home");
   await until(async () => (await page.title()) === "ToM");
+  await until(async () => (await page.evaluate(notified)).length === 0);
 });
 
 test("being offline is a quiet state that lasts, and its reason is one tap away", async (t) => {

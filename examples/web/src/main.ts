@@ -1,5 +1,5 @@
 import { connect } from "tom-sdk";
-import { announce, drawUnread, wireNotifications } from "./app/alerts.js";
+import { announce, drawUnread, wireNotifications, withdraw } from "./app/alerts.js";
 import { follow, inviteInLink, invitesOfHost, meet } from "./app/invites.js";
 import { show, wireNavigation } from "./app/navigation.js";
 import { conditions, drawNotices } from "./app/notices.js";
@@ -53,7 +53,7 @@ async function start(history: History, { profile, invite, secret }: Arrival): Pr
   const required = invite && !loadProfile() ? [invite] : [];
   const tom = await connect(required, { ...profile, secret, onStall });
   saveProfile(profile);
-  const model = new Model(tom, history, { draw, announce });
+  const model = new Model(tom, history, { draw, announce, withdraw });
   tom.onEvent(({ event }) => event === "bug" && tom.status().catch(showFailure));
   await model.start();
   const inviter = invite && (await meet(model, invite).catch(complain));

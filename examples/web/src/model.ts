@@ -19,6 +19,7 @@ const REST_MS = 40;
 export interface View {
   draw(model: Model): void;
   announce(model: Model, entry: Entry): void;
+  withdraw(conversation: string): void;
 }
 
 export class Model {
@@ -196,6 +197,7 @@ export class Model {
       // The node may have forgotten an old one.
       this.tom.markRead({ from: peer, id }).catch(() => {});
     }
+    this.view.withdraw(transcript.id);
     await this.history.markRead(transcript.id, orderOf(last), unread);
   }
 

@@ -44,11 +44,22 @@ export function drawUnread({ conversations }: Model): void {
 export async function announce({ names }: Model, entry: Entry): Promise<void> {
   if (!hasNotifications() || (!document.hidden && document.hasFocus())) return;
   const author = entry.post ? `${names.labelOf(entry.post.author)}: ` : "";
-  const options = { body: author + textOf(entry).slice(0, MAX_BODY), tag: entry.peer, icon: "icon-192.png" };
+  const body = author + textOf(entry).slice(0, MAX_BODY);
+  // Without `renotify`, one that replaces another of the same conversation is silent.
+  const options = { body, tag: entry.peer, renotify: true, icon: "icon-192.png" };
   const registration = await navigator.serviceWorker?.getRegistration();
   await registration?.showNotification(names.labelOf(entry.peer), options).catch(() => {});
 }
 
+/** Closes the notification of a conversation that the user is looking at. */
+export async function withdraw(conversation: string): Promise<void> {
+  if (!conversation || !hasNotifications() || document.hidden || !document.hasFocus()) return;
+  const registration = await navigator.serviceWorker?.getRegistration();
+  const shown = await registration?.getNotifications({ tag: conversation }).catch(() => []);
+  for (const notification of shown ?? []) notification.close();
+}
+
 export function wireNotifications(model: Model): void {
   navigator.serviceWorker?.addEventListener("message", ({ data }) => show(model, data.conversation));
+  addEventListener("focus", () => withdraw(model.open));
 }
