@@ -39,11 +39,11 @@ jobs:
           apt-get update -qq
           apt-get install -y -qq python3 python3-venv bzip2
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
       # Pinned tools and the commands of earlier releases. No result of a check is among them.
-      - uses: actions/cache@v4
+      - uses: actions/cache@v5
         with:
           path: ~/.cache/tom-tools
           key: tools-${{ inputs.tier }}-${{ hashFiles('.ci/**') }}
