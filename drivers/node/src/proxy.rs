@@ -11,6 +11,8 @@ use crate::Error;
 const SCHEME: &str = "socks5h://";
 /// The command's settings.
 const CONFIG_FILE: &str = "config.toml";
+/// The options of the command's last node.
+const LAST_OPTIONS_FILE: &str = "options.json";
 
 /// A SOCKS5 proxy that also resolves host names, such as Tor. See [`Builder::proxy`](crate::Builder::proxy).
 ///
@@ -35,14 +37,20 @@ impl Proxy {
         let path = dir.join(CONFIG_FILE);
         let unusable = |why: String| Error::Settings(format!("{}: {why}", path.display()));
         match crate::folder::read(&path) {
-            Ok(bytes) => in_settings(&bytes).map_err(unusable),
+            Ok(bytes) if !bytes.is_empty() => return in_settings(&bytes).map_err(unusable),
             Err(error)
-                if matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory) =>
+                if !matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory) =>
             {
-                Ok(None)
+                return Err(unusable(format!("it may name a proxy, but {error}")));
             }
-            Err(error) => Err(unusable(format!("it may name a proxy, but {error}"))),
+            Ok(_) | Err(_) => {}
         }
+        let last = crate::folder::read_to_string(&dir.join(LAST_OPTIONS_FILE));
+        if last.is_ok_and(|options| options.contains(SCHEME)) {
+            let why = "it is missing, and named a proxy; `tom config` puts that back";
+            return Err(unusable(why.into()));
+        }
+        Ok(None)
     }
 }
 

@@ -38,6 +38,8 @@ pub struct Report {
     pub proxy: Option<crate::Proxy>,
     /// Whether the proxy itself failed when it was last tried.
     pub proxy_fails: bool,
+    /// Why the proxy has not made the last connection that it was asked for.
+    pub proxy_error: Option<String>,
     /// The addresses at which the node tells others to dial it.
     pub candidates: Vec<SocketAddr>,
     /// The node's NAT, port mapping and IPv6 connectivity.

@@ -104,6 +104,7 @@ impl Builder {
     /// What the node's engine is built from, without what depends on its sockets and files.
     #[doc(hidden)]
     pub fn into_setup(mut self) -> Result<Setup, Error> {
+        self.apply_proxy()?;
         self.complete_settings()?;
         Ok(self.setup(JoinConfig::default()))
     }

@@ -1,4 +1,4 @@
-//! The identity file of a locked folder: `tom-identity-locked-1 ADDRESS KEY-ID SALT SEALED`, in one line.
+//! The identity file of a locked folder: `tom-identity-locked-2 ADDRESS KEY-ID SALT SEALED`, in one line.
 //!
 //! `SEALED` holds the folder's key and the text of the plain file. So one rename locks or unlocks a folder, or changes
 //! its passphrase.
@@ -18,7 +18,9 @@ use crate::flavour::ROUTER;
 use crate::store::cipher::Cipher;
 
 pub(super) const FILE: &str = "identity";
-const MAGIC: &str = "tom-identity-locked-1";
+const MAGIC: &str = "tom-identity-locked-";
+/// Release 0.4 wrote 1, and its folders may lack `config.toml`.
+const VERSION: u8 = 2;
 /// No more than this is read from the file.
 const MAX_LEN: usize = 4 << 10;
 
@@ -71,6 +73,7 @@ impl Secrets {
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct LockedIdentity {
+    version: u8,
     address: Address,
     key_id: KeyId,
     salt: Salt,
@@ -114,6 +117,7 @@ impl LockedIdentity {
     fn parse(text: &str) -> Option<Self> {
         let mut words = text.split_whitespace();
         let locked = Self {
+            version: words.next()?.parse().ok().filter(|it| *it <= VERSION)?,
             address: words.next()?.parse().ok()?,
             key_id: unhex(words.next()?)?.try_into().ok()?,
             salt: unhex(words.next()?)?.try_into().ok()?,
@@ -126,12 +130,13 @@ impl LockedIdentity {
     fn head(&self) -> String {
         let key_id = Hex(self.key_id.into());
         let salt = Hex(self.salt.into());
-        format!("{MAGIC} {} {key_id} {salt}", self.address)
+        format!("{MAGIC}{} {} {key_id} {salt}", self.version, self.address)
     }
 
     /// The text of the file that holds these secrets.
     pub(super) fn seal(secrets: &Secrets, passphrase: &PassphraseKey) -> io::Result<String> {
         let mut locked = Self {
+            version: VERSION,
             address: secrets.identity.address(),
             key_id: secrets.keys().id(),
             salt: passphrase.salt,
@@ -150,6 +155,10 @@ impl LockedIdentity {
         let plain = Zeroizing::new(cipher.open(self.head().as_bytes(), &self.sealed)?);
         let (folder_key, text) = plain.split_first_chunk()?;
         Secrets::new(Key::new(*folder_key), str::from_utf8(text).ok()?)
+    }
+
+    pub(super) const fn needs_settings(&self) -> bool {
+        self.version >= VERSION
     }
 
     /// The address, which needs no passphrase.

@@ -1,8 +1,9 @@
 //! Locks a folder, changes its passphrase, and undoes the lock. Spec DRV-41.
 //!
 //! The identity is locked first and unlocked last, and each file is readable in both of its forms. So a power cut
-//! leaves a folder that is not locked at all, or a locked one whose remaining files [`finish`] encrypts.
+//! leaves a folder that is not locked at all, or a locked one whose remaining files [`import`] encrypts.
 
+use std::cell::Cell;
 use std::fs::{self, File};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
@@ -19,6 +20,7 @@ use crate::store::binding::{self, Form};
 use crate::store::disk;
 use crate::{Address, Error};
 
+const SETTINGS: &str = "config.toml";
 const STORE: &str = "store";
 const STORE_FILES: [&str; 3] = [STORE, "store.key", "store.decisions"];
 const HISTORY_LOCK: &str = "history.lock";
@@ -43,6 +45,19 @@ const UNCOVERED_FOLDERS: [(&str, &str); 2] = [
 ];
 /// A temporary file has its target's name, a dot, and so many random hexadecimal digits.
 const TEMPORARY_DIGITS: usize = 16;
+
+pub(super) const IN_THE_CLEAR: &str = "was written without the passphrase of its locked folder. If that was you, or \
+    if `tom lock` was interrupted, look at it and run `tom lock --import`";
+
+thread_local! {
+    /// Files and stores are opened by their paths alone, so this cannot be passed to them.
+    static IS_CONVERTING: Cell<bool> = const { Cell::new(false) };
+}
+
+/// Only then does anything count that a locked folder holds in the clear. Spec DRV-42.
+pub(crate) fn is_converting() -> bool {
+    IS_CONVERTING.get()
+}
 
 /// Why a folder's lock cannot be changed.
 #[derive(Debug, thiserror::Error)]
@@ -151,15 +166,31 @@ fn covered_files() -> impl Iterator<Item = &'static str> {
 /// Locks a folder. If it has no identity, it gets one that has never been on the disk in the clear.
 ///
 /// # Errors
-/// As for [`check`], or a file is unusable. If the identity is locked by then, [`finish`] does the rest.
+/// As for [`check`], or a file is unusable. If the identity is locked by then, [`import`] does the rest.
 pub fn lock(dir: &Path, passphrase: &PassphraseKey) -> Result<(), LockError> {
+    lock_restored(
+        dir,
+        passphrase,
+        Identity::generate_text().map_err(Error::Host)?,
+    )
+}
+
+/// The same, with the text of the identity for a folder that has none.
+///
+/// # Errors
+/// As for [`lock`].
+pub fn lock_restored(
+    dir: &Path,
+    passphrase: &PassphraseKey,
+    identity: Zeroizing<String>,
+) -> Result<(), LockError> {
     check(dir)?;
     let _exclusive = Exclusive::take(dir)?;
     let path = dir.join(IDENTITY);
     let is_new = Identity::load(&path).map_err(Error::Host)?.is_none();
     let text = if is_new {
         tom_host::private_dir(dir).map_err(failed(dir))?;
-        Identity::generate_text().map_err(Error::Host)?
+        identity
     } else {
         Zeroizing::new(fs::read_to_string(&path).map_err(failed(&path))?)
     };
@@ -174,27 +205,50 @@ pub fn lock(dir: &Path, passphrase: &PassphraseKey) -> Result<(), LockError> {
     convert(dir, &secrets.identity.address(), Form::Locked)
 }
 
-/// Encrypts what a locked folder holds in the clear, after a power cut or because the user has put it there. This
-/// process must have [opened](LockedIdentity::open) the folder.
+/// Refuses a locked folder that was changed without its passphrase. Spec DRV-42.
 ///
 /// # Errors
-/// There is something to do, but the folder is in use or a file is unusable.
-pub fn finish(dir: &Path) -> Result<(), LockError> {
-    let owner = locked_identity(dir)?.address();
-    let is_sealed = |name: &&str| match fs::read(dir.join(name)) {
-        Ok(bytes) => sealed::is_sealed(&bytes),
-        Err(error) => error.kind() == io::ErrorKind::NotFound,
-    };
-    let is_finished = SEALED_FILES.iter().all(is_sealed)
-        && leftovers(dir)?.is_empty()
-        && binding::has_form(&dir.join(STORE), &owner, Form::Locked);
-    if is_finished {
+/// It holds something in the clear, or its settings are missing.
+pub fn verify(dir: &Path) -> Result<(), LockError> {
+    let locked = locked_identity(dir)?;
+    let is_in_the_clear = |path: &PathBuf| fs::read(path).is_ok_and(|it| !sealed::is_sealed(&it));
+    // The history may be long, and is checked when it is read.
+    let short = SEALED_FILES.iter().filter(|name| **name != "history");
+    let text = short.map(|name| dir.join(name)).find(is_in_the_clear);
+    let store = || binding::plain_files(&dir.join(STORE), &locked.address()).pop();
+    if let Some(path) = text.or_else(store) {
+        return Err(refused(&path, IN_THE_CLEAR));
+    }
+    if locked.needs_settings() && !has_settings(dir) {
+        let why = "is missing from its locked folder, and may have protected your privacy. Put it back, or run \
+                   `tom lock --import` and then check `tom config`";
+        return Err(refused(&dir.join(SETTINGS), why));
+    }
+    Ok(())
+}
+
+fn has_settings(dir: &Path) -> bool {
+    fs::metadata(dir.join(SETTINGS)).is_ok_and(|about| about.len() > 0)
+}
+
+/// A locked folder always has that file, so that its removal shows.
+fn make_settings(dir: &Path) -> Result<(), LockError> {
+    if has_settings(dir) {
         return Ok(());
     }
+    let path = dir.join(SETTINGS);
+    let empty = super::encode(&path, "").map_err(failed(&path))?;
+    write_durably(&path, empty.as_bytes())
+}
+
+/// Accepts and encrypts what a locked folder holds in the clear, after a power cut or because the user has put it
+/// there. This process must have [opened](LockedIdentity::open) the folder.
+///
+/// # Errors
+/// The folder is in use, or a file is unusable.
+pub fn import(dir: &Path) -> Result<(), LockError> {
     let _exclusive = Exclusive::take(dir)?;
-    // The lock may have been undone meanwhile.
-    locked_identity(dir)?;
-    convert(dir, &owner, Form::Locked)
+    convert(dir, &locked_identity(dir)?.address(), Form::Locked)
 }
 
 /// Puts a locked folder's key under another passphrase.
@@ -209,6 +263,8 @@ pub fn change_passphrase(
     let _exclusive = Exclusive::take(dir)?;
     let path = dir.join(IDENTITY);
     let locked = LockedIdentity::seal(&open(dir, old)?, new).map_err(failed(&path))?;
+    verify(dir)?;
+    make_settings(dir)?;
     write_durably(&path, locked.as_bytes())
 }
 
@@ -219,6 +275,7 @@ pub fn change_passphrase(
 pub fn undo(dir: &Path, passphrase: &PassphraseKey) -> Result<(), LockError> {
     let _exclusive = Exclusive::take(dir)?;
     let secrets = open(dir, passphrase)?;
+    verify(dir)?;
     // A damaged file has to show before any other is decrypted.
     for path in SEALED_FILES.map(|name| dir.join(name)) {
         if path.exists() {
@@ -258,6 +315,13 @@ fn open(dir: &Path, passphrase: &PassphraseKey) -> Result<Secrets, LockError> {
 
 /// Brings all files but the identity, which is locked, into one form.
 fn convert(dir: &Path, owner: &Address, form: Form) -> Result<(), LockError> {
+    IS_CONVERTING.set(true);
+    let result = convert_files(dir, owner, form);
+    IS_CONVERTING.set(false);
+    result
+}
+
+fn convert_files(dir: &Path, owner: &Address, form: Form) -> Result<(), LockError> {
     for path in leftovers(dir)? {
         fs::remove_file(&path).map_err(failed(&path))?;
     }
@@ -269,6 +333,9 @@ fn convert(dir: &Path, owner: &Address, form: Form) -> Result<(), LockError> {
     }
     let store = dir.join(STORE);
     binding::convert(&store, owner, form)?;
+    if form == Form::Locked {
+        make_settings(dir)?;
+    }
     disk::sync_dir(&store).map_err(failed(dir))
 }
 

@@ -27,7 +27,10 @@ use tom_host::Identity;
 
 use crate::flavour::ROUTER;
 pub use identity::{LockedIdentity, PassphraseKey, Salt};
-pub use locking::{LockError, change_passphrase, check, finish, foreign_files, lock, undo};
+pub(crate) use locking::is_converting;
+pub use locking::{
+    LockError, change_passphrase, check, foreign_files, import, lock, lock_restored, undo, verify,
+};
 
 /// The files besides identity and store that hold the user's text, or say whom the user knows.
 pub const SEALED_FILES: [&str; 8] = [
@@ -41,19 +44,30 @@ pub const SEALED_FILES: [&str; 8] = [
     "shown",
 ];
 
-/// Reads a file, and decrypts what is encrypted in it.
+/// Reads one of [`SEALED_FILES`], and decrypts it if its folder is locked.
 ///
 /// # Errors
-/// Any I/O error. The file is damaged, or this process lacks its key.
+/// Any I/O error. The file is damaged or has lines that were added in the clear, or this process lacks its key.
 pub fn read(path: &Path) -> io::Result<Vec<u8>> {
     let bytes = fs::read(path)?;
-    if ROUTER || sealed::is_plain(&bytes) {
+    if ROUTER {
         return Ok(bytes);
     }
-    let Some(locked) = lock_of(path)? else {
-        let what = "it is encrypted, and the identity beside it is not the one that has its key";
-        return Err(io::Error::other(what));
+    let is_plain = sealed::is_plain(&bytes);
+    let locked = match lock_of(path) {
+        Ok(Some(locked)) => locked,
+        // Whatever needs an unreadable identity says so itself.
+        Err(error) if !is_plain || error.kind() == io::ErrorKind::InvalidData => return Err(error),
+        Ok(None) | Err(_) if is_plain => return Ok(bytes),
+        Ok(None) | Err(_) => {
+            let what =
+                "it is encrypted, and the identity beside it is not the one that has its key";
+            return Err(io::Error::other(what));
+        }
     };
+    if !sealed::is_sealed(&bytes) && !is_converting() {
+        return Err(io::Error::other(format!("it {}", locking::IN_THE_CLEAR)));
+    }
     sealed::open(&locked.files_key()?, path, &bytes)
 }
 

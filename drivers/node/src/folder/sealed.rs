@@ -1,6 +1,6 @@
 //! An encrypted file is lines of `!tom-sealed-1 HEX`, each with a piece of the contents. So it can be appended to.
 //!
-//! Any other line stands for itself. The user can add one, and a file that locking has not reached yet stays readable.
+//! Any other line stands for itself, but only while the folder is converted.
 
 use std::io;
 use std::path::Path;
@@ -28,7 +28,18 @@ pub(super) fn is_plain(bytes: &[u8]) -> bool {
 
 /// Whether all of it is encrypted.
 pub(super) fn is_sealed(bytes: &[u8]) -> bool {
-    lines(bytes).all(is_sealed_line)
+    lines(without_torn_end(bytes)).all(is_sealed_line)
+}
+
+/// A crash may leave only the first bytes of an appended line, or zeros in its place.
+fn without_torn_end(bytes: &[u8]) -> &[u8] {
+    let last = lines(bytes).skip(1).last().unwrap_or_default();
+    let is_torn = MAGIC.as_bytes().starts_with(last) || last.starts_with(&[0]);
+    if is_torn && is_sealed_line(bytes) {
+        &bytes[..bytes.len() - last.len()]
+    } else {
+        bytes
+    }
 }
 
 /// A line opens only in the file for which it was written.
@@ -51,7 +62,7 @@ pub(super) fn open(key: &Key, path: &Path, bytes: &[u8]) -> io::Result<Vec<u8>> 
         cipher.open(associated_data(path), &sealed)
     };
     let mut contents = Vec::new();
-    for (number, line) in (1_u64..).zip(lines(bytes)) {
+    for (number, line) in (1_u64..).zip(lines(without_torn_end(bytes))) {
         // The first line is written atomically, but a crash may cut off one that is appended.
         let may_be_torn = number > 1 && !line.ends_with(b"\n");
         if !is_sealed_line(line) {
@@ -87,7 +98,8 @@ mod tests {
         let first = line("one\n");
         let both = first.clone() + &line("two\n");
         assert_eq!(opened(&both).unwrap(), b"one\ntwo\n");
-        for len in first.len() + MAGIC.len()..both.len() - 1 {
+        for len in first.len()..both.len() - 1 {
+            assert!(is_sealed(&both.as_bytes()[..len]), "{len}");
             assert_eq!(opened(&both[..len]).unwrap(), b"one\n", "{len}");
         }
     }
@@ -102,7 +114,7 @@ mod tests {
     }
 
     #[test]
-    fn a_line_that_the_user_adds_counts() {
+    fn a_line_that_was_added_in_the_clear_shows_and_can_be_imported() {
         let mixed = line("one\n") + "two\n";
         assert!(!is_plain(mixed.as_bytes()));
         assert!(!is_sealed(mixed.as_bytes()));

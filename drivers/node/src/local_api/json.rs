@@ -31,6 +31,7 @@ pub async fn status(client: &Client) -> Result<Value, Error> {
     status["tcp"] = json!(report.tcp);
     status["proxy"] = report.proxy.map(|proxy| proxy.to_string()).into();
     status["proxy_fails"] = report.proxy_fails.into();
+    status["proxy_error"] = report.proxy_error.clone().into();
     status["reachability"] = reachability(&report.reachability);
     status["radio"] = report.radio.as_ref().map(radio).into();
     status["waiting"] = report.waiting.into();

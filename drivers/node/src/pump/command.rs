@@ -190,6 +190,7 @@ impl Pump {
             tcp: self.media.tcp_addrs().to_vec(),
             proxy: self.media.socks().map(|socks| socks.proxy),
             proxy_fails: self.media.socks().is_some_and(Socks::fails),
+            proxy_error: self.media.socks().and_then(Socks::last_error),
             candidates,
             reachability: self.addresses.report(core.nat()),
             waiting: self.inbox.waiting() + unread,

@@ -4,7 +4,8 @@
 //! records.
 
 use std::collections::BTreeMap;
-use std::path::Path;
+use std::io::Read;
+use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 use tom_core::crypto::{Key, Suite, Tom1};
@@ -12,6 +13,7 @@ use tom_core::identity::PublicKey;
 
 use super::cipher::Cipher;
 use super::decisions::SecondCopy;
+use super::earlier;
 use super::files::{Files, Location, PUT_BACK};
 use super::keys::Keys;
 use super::log::aside;
@@ -52,12 +54,14 @@ impl Binding {
         }
     }
 
-    /// The forms that a file can have. A power cut may leave a plain one in a locked folder.
-    pub(super) const fn forms(&self) -> &'static [Form] {
-        if self.secret.is_some() && !ROUTER {
+    /// The forms that a file may have. Anybody can write a plain one into a locked folder. Spec DRV-42.
+    pub(super) fn forms(&self) -> &'static [Form] {
+        if self.secret.is_none() || ROUTER {
+            &[Form::Plain]
+        } else if crate::folder::is_converting() {
             &[Form::Locked, Form::Plain]
         } else {
-            &[Form::Plain]
+            &[Form::Locked]
         }
     }
 
@@ -90,6 +94,25 @@ pub(crate) fn has_form(store: &Path, owner: &PublicKey, form: Form) -> bool {
         && is_under(second.path(), &[*owner.as_bytes()])
 }
 
+/// Those of the two files that are not bound to their folder's secret.
+pub(crate) fn plain_files(store: &Path, owner: &PublicKey) -> Vec<PathBuf> {
+    let mut keys = Keys::stored(store).unwrap_or_default();
+    keys.push(*owner.as_bytes());
+    let is_plain = |mut file: fs::File| {
+        let mut magic = [0; earlier::MAGIC.len()];
+        if file.read_exact(&mut magic).is_ok() && magic[..] == earlier::MAGIC[..] {
+            return true;
+        }
+        Head::read(&file).is_ok_and(|head| keys.iter().any(|key| Cipher::id_of(key) == head.key))
+    };
+    let mut paths = vec![
+        store.to_owned(),
+        SecondCopy::beside(store, owner).path().into(),
+    ];
+    paths.retain(|path| fs::File::open(path).is_ok_and(is_plain));
+    paths
+}
+
 /// Writes the store of a locked folder anew in this form.
 pub(crate) fn convert(store: &Path, owner: &PublicKey, form: Form) -> Result<(), Error> {
     if has_form(store, owner, form) {
@@ -101,9 +124,7 @@ pub(crate) fn convert(store: &Path, owner: &PublicKey, form: Form) -> Result<(),
         has_file: store.exists(),
     };
     let mut files = Files::open(&location)?;
-    for damage in &files.damage {
-        tracing::warn!("the store {} {damage}", store.display());
-    }
+    files.warn(store);
     let mut changes = BTreeMap::new();
     if files.is_a_copy() {
         // Opening has made it the original, but the next node must still know.

@@ -98,7 +98,7 @@ impl File {
         let failed = |error: io::Error| unreadable(path, &error);
         repeat_lost_rename(path, &mut keys).map_err(failed)?;
         let (found, head) = open_as_found(path, owner)?;
-        let mark = mark_of(&fs::metadata(path).map_err(failed)?);
+        let mark = mark_of(path).map_err(failed)?;
         let copied = head.version > 1 && !is_same_file(head.file, mark);
         let mut cipher = || keys.find(&head.key).ok_or_else(no_key);
         let (log, in_the_clear) = match found {
@@ -146,7 +146,7 @@ impl File {
     /// file. After an error the file is unchanged.
     pub(super) fn renew(&mut self, now: UnixTime) -> io::Result<()> {
         self.settle()?;
-        if !is_same_file(self.log.head.file, mark_of(&fs::metadata(&self.path)?)) {
+        if !is_same_file(self.log.head.file, mark_of(&self.path)?) {
             return Err(io::Error::other("another file has taken its place"));
         }
         let cipher = add_key(&self.path, &mut self.keys)?;
@@ -174,7 +174,7 @@ impl File {
             self.keys.forget_other()?;
         }
         // Some file systems give a renamed file another inode, or the time of the one it replaced.
-        self.log.update_head(mark_of(&fs::metadata(&self.path)?))?;
+        self.log.update_head(mark_of(&self.path)?)?;
         self.settled = true;
         Ok(())
     }

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 use std::io;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use tom_core::identity::PublicKey;
 use tom_core::time::UnixTime;
@@ -12,7 +12,7 @@ use tom_host::private_dir;
 use super::binding::Form;
 use super::damage::Damage;
 use super::decisions::{
-    Decisions, GENERATION, Records, SecondCopy, generation_record, is_decision,
+    Decisions, GENERATION, GrantsOfCopy, Records, SecondCopy, generation_record, is_decision,
 };
 use super::file::{File, patiently, resolve};
 use super::keys::Keys;
@@ -50,6 +50,8 @@ pub(super) struct Files {
     lacking: BTreeMap<Key, Change>,
     /// What was found when they were opened.
     pub(super) damage: Vec<Damage>,
+    /// `None` unless the latest decisions were in a copy.
+    pub(super) grants_of_copy: Option<GrantsOfCopy>,
 }
 
 impl Files {
@@ -100,7 +102,11 @@ impl Files {
         let in_store = in_store.map_err(|error| unreadable(path, &error))?;
         let mut second = SecondCopy::beside(path, owner);
         let in_second = second.open()?;
-        let chosen = Decisions::choose(&in_store, &in_second);
+        let mut chosen = Decisions::choose(&in_store, &in_second);
+        let is_store_a_copy = matches!(&first, First::File(file) if file.copied);
+        let is_latest_a_copy = is_store_a_copy && in_store.generation == chosen.generation
+            || second.is_a_copy() && in_second.generation == chosen.generation;
+        let grants_of_copy = is_latest_a_copy.then(|| GrantsOfCopy::settle(&mut chosen));
 
         let mut damage = Vec::from_iter(repaired);
         let is_outdated =
@@ -124,6 +130,10 @@ impl Files {
             lacking.insert(INCOMPLETE, None);
             lacking.insert(PUT_BACK, Some(Kept::lasting(Vec::new())));
         }
+        if is_latest_a_copy || !chosen.shuts_copies {
+            // The next commit marks both files as originals of this release.
+            lacking.insert(GENERATION, None);
+        }
         if !second.is_open() {
             let all = chosen.records.into_iter();
             lacking.extend(all.map(|(key, kept)| (key, Some(kept))));
@@ -134,7 +144,19 @@ impl Files {
             generation: chosen.generation.unwrap_or(0),
             lacking,
             damage,
+            grants_of_copy,
         })
+    }
+
+    /// Tells the user what was found when they were opened.
+    pub(super) fn warn(&self, path: &Path) {
+        let path = path.display();
+        for damage in &self.damage {
+            tracing::warn!("the store {path} {damage}");
+        }
+        if let Some(advice) = self.grants_of_copy.as_ref().and_then(GrantsOfCopy::warning) {
+            tracing::warn!("the store {path} is a copy, and may lack a revocation, so {advice}");
+        }
     }
 
     fn file(&self) -> Option<&File> {

@@ -128,9 +128,7 @@ impl Store {
     ) -> Result<(Self, Vec<(RecordKey, Kept)>), Error> {
         let mut files = Files::open(&location)?;
         let path = &location.path;
-        for damage in &files.damage {
-            tracing::warn!("the store {} {damage}", path.display());
-        }
+        files.warn(path);
         let copied = files.is_a_copy();
         if copied {
             tracing::warn!(

@@ -1,10 +1,12 @@
 //! Tells a file from its copies. Neither its creation time nor its inode changes when it is renamed.
 
-use std::fs::Metadata;
-use std::time::UNIX_EPOCH;
+use std::fs::{self, Metadata};
+use std::io;
+use std::path::Path;
+use std::time::{Duration, UNIX_EPOCH};
 
 /// The creation time in nanoseconds, and then the inode. Either is 0 if it is not known. That depends on the file
-/// system, and on the build: one with musl knows no creation time.
+/// system, and on the release that has stored it.
 pub(super) type Mark = [u8; 16];
 
 fn mark(created: u64, inode: u64) -> Mark {
@@ -16,14 +18,36 @@ fn parts(mark: Mark) -> (u64, u64) {
     (both as u64, (both >> 64) as u64)
 }
 
-pub(super) fn mark_of(about: &Metadata) -> Mark {
-    let created = about.created().ok();
-    let since_epoch = created.and_then(|at| at.duration_since(UNIX_EPOCH).ok());
+#[cfg_attr(
+    not(target_os = "linux"),
+    expect(unused_variables, reason = "only Linux asks by the path")
+)]
+fn created(path: &Path, about: &Metadata) -> Option<Duration> {
+    // The standard library does not ask for it in a build with musl.
+    #[cfg(target_os = "linux")]
+    {
+        use rustix::fs::{AtFlags, CWD, StatxFlags, statx};
+        if let Ok(found) = statx(CWD, path, AtFlags::empty(), StatxFlags::BTIME)
+            && found.stx_mask & StatxFlags::BTIME.bits() != 0
+        {
+            let seconds = found.stx_btime.tv_sec.try_into().ok()?;
+            return Some(Duration::new(seconds, found.stx_btime.tv_nsec));
+        }
+    }
+    about.created().ok()?.duration_since(UNIX_EPOCH).ok()
+}
+
+pub(super) fn mark_of(path: &Path) -> io::Result<Mark> {
+    let about = fs::metadata(path)?;
+    let since_epoch = created(path, &about);
     #[cfg(unix)]
-    let inode = std::os::unix::fs::MetadataExt::ino(about);
+    let inode = std::os::unix::fs::MetadataExt::ino(&about);
     #[cfg(not(unix))]
     let inode = 0;
-    mark(since_epoch.map_or(0, |span| span.as_nanos() as u64), inode)
+    Ok(mark(
+        since_epoch.map_or(0, |span| span.as_nanos() as u64),
+        inode,
+    ))
 }
 
 /// The time counts where both know it, since inodes are reused, and change on some file systems.

@@ -147,12 +147,50 @@ fn what_a_lock_cannot_cover_is_refused_or_named() {
     fs::rename(copy, dir.path().join("notes")).unwrap();
     fails(&dir, &[RIGHT, "lock"], 0, "in the folder: notes");
 
-    // The user replaces a file, and the next command with the passphrase encrypts it.
     fs::write(dir.path().join("config.toml"), "name = \"Annabelle\"\n").unwrap();
+    ok(&dir, &[RIGHT, "lock", "--import"]);
     assert!(ok(&dir, &[RIGHT, "config"]).contains("Annabelle"));
     assert_eq!(files_with(&dir, &["Annabelle"]), [""; 0]);
     let piped = [RIGHT, "send", SOMEBODY, "--file", "-", LOCAL[0], LOCAL[1]];
     fails(&dir, &piped, 2, "readable copy");
+}
+
+#[test]
+fn a_locked_folder_refuses_what_was_written_or_removed_without_its_passphrase() {
+    let dir = Dir::new("tampered");
+    ok(&dir, &["name", "Quentin", SOMEBODY]);
+    ok(&dir, &["block"]);
+    let plain = files(&dir);
+    ok(&dir, &[RIGHT, "lock"]);
+    let locked = files(&dir);
+    let appended = [&locked["names"][..], &plain["names"]].concat();
+    for (name, bytes) in [
+        ("names", &appended),
+        ("store.decisions", &plain["store.decisions"]),
+        ("config.toml", &Vec::new()),
+    ] {
+        let path = dir.path().join(name);
+        fs::write(&path, bytes).unwrap();
+        let before = files(&dir);
+        for command in [&[RIGHT, "block"][..], &[RIGHT, "lock", "--undo"]] {
+            fails(&dir, command, 1, "tom lock --import");
+        }
+        assert_eq!(files(&dir), before);
+        fs::write(path, &locked[name]).unwrap();
+    }
+    let _node = Node::start(&dir, &[&LOCAL[..], &[RIGHT]].concat());
+    fs::write(dir.path().join("names"), appended).unwrap();
+    fails(&dir, &["names"], 1, "tom lock --import");
+}
+
+#[test]
+fn only_the_first_line_of_an_unlock_command_counts() {
+    let dir = Dir::new("first-line");
+    let with_tab = r"--unlock-command=printf 'a\tb'";
+    fails(&dir, &[with_tab, "lock"], 0, "cannot be typed");
+    // Latin-1 follows, and a child keeps writing for as long as anybody reads.
+    let noisy = r"--unlock-command=printf 'a\tb\n\351'; while echo; do sleep 1; done 2>/dev/null &";
+    ok(&dir, &[noisy, "names"]);
 }
 
 #[test]

@@ -6,6 +6,7 @@ mod ending;
 mod hybrid;
 #[cfg(unix)]
 mod lock;
+mod privacy;
 mod public;
 
 use std::fs::File;

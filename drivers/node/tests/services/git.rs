@@ -65,7 +65,14 @@ fn this_repository_is_cloned_and_fetched_from_whichever_mirror_is_up() {
             "--grant",
             &grant,
         ];
-        let server = ["--", "git", "upload-pack", mirror.to_str().unwrap()];
+        let server = [
+            "--",
+            "env",
+            "GIT_PROTOCOL=version=2",
+            "git",
+            "upload-pack",
+            mirror.to_str().unwrap(),
+        ];
         person.ready(&[&expose[..], &server].concat())
     };
     let _killed = offer(&cat);

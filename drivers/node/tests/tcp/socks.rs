@@ -1,5 +1,6 @@
 //! A node behind a SOCKS proxy. `checks/cases/proxy/` shows with a real one that nothing goes around it.
 
+use std::collections::BTreeSet;
 use std::io;
 use std::sync::Mutex;
 
@@ -20,6 +21,9 @@ struct Socks {
     connect_delay: Duration,
     data_delay: Duration,
     asked: Mutex<Vec<String>>,
+    /// It asks for a password if one is offered, and answers with this.
+    password_status: u8,
+    passwords: Mutex<BTreeSet<Vec<u8>>>,
 }
 
 impl Socks {
@@ -29,6 +33,8 @@ impl Socks {
             connect_delay: Duration::ZERO,
             data_delay: Duration::ZERO,
             asked: Mutex::default(),
+            password_status: SUCCEEDED,
+            passwords: Mutex::default(),
         }
     }
 
@@ -51,6 +57,7 @@ impl Socks {
     }
 
     async fn serve(self: Arc<Self>, mut client: TcpStream) -> io::Result<()> {
+        self.greet(&mut client).await?;
         let target = read_request(&mut client).await?;
         let reply = if target == NAME { SUCCEEDED } else { REFUSED };
         self.asked.lock().unwrap().push(target);
@@ -69,6 +76,20 @@ impl Socks {
         Ok(())
     }
 
+    /// RFC 1929.
+    async fn greet(&self, client: &mut TcpStream) -> io::Result<()> {
+        client.read_u8().await?;
+        if !read_counted(client).await?.contains(&2) {
+            return client.write_all(&[5, 0]).await;
+        }
+        client.write_all(&[5, 2]).await?;
+        client.read_u8().await?;
+        let _name = read_counted(client).await?;
+        let password = read_counted(client).await?;
+        self.passwords.lock().unwrap().insert(password);
+        client.write_all(&[1, self.password_status]).await
+    }
+
     async fn carry(&self, mut from: OwnedReadHalf, mut to: OwnedWriteHalf) -> io::Result<()> {
         let mut piece = vec![0; 65_536];
         while let len @ 1.. = from.read(&mut piece).await? {
@@ -83,17 +104,19 @@ impl Socks {
     }
 }
 
+async fn read_counted(client: &mut TcpStream) -> io::Result<Vec<u8>> {
+    let mut bytes = vec![0; client.read_u8().await?.into()];
+    client.read_exact(&mut bytes).await?;
+    Ok(bytes)
+}
+
 /// The `HOST:PORT` of a request with an IPv4 address or a name (RFC 1928).
 async fn read_request(client: &mut TcpStream) -> io::Result<String> {
-    client.read_exact(&mut [0; 3]).await?;
-    client.write_all(&[5, 0]).await?;
     let [.., address_type] = client.read_u32().await?.to_be_bytes();
     let host = if address_type == 1 {
         Ipv4Addr::from(client.read_u32().await?).to_string()
     } else {
-        let mut name = vec![0; client.read_u8().await?.into()];
-        client.read_exact(&mut name).await?;
-        String::from_utf8(name).unwrap()
+        String::from_utf8(read_counted(client).await?).unwrap()
     };
     Ok(format!("{host}:{}", client.read_u16().await?))
 }
@@ -114,6 +137,25 @@ async fn a_dial_may_take_longer_than_a_direct_one_and_its_round_trip_over_a_seco
     let client = proxied.open(false).start().await.unwrap();
     assert!(client.dial(&at(&server, NAME)).await.unwrap());
     deliver(&client, &server, 1, 1).await;
+}
+
+#[tokio::test]
+async fn each_node_has_a_password_of_its_own_and_does_without_where_that_is_refused() {
+    let (server, tcp) = server().await;
+    for password_status in [SUCCEEDED, REFUSED] {
+        let (socks, proxied) = Socks {
+            password_status,
+            ..Socks::new(tcp)
+        }
+        .start()
+        .await;
+        for _ in 0..2 {
+            let builder = proxied.clone().identity(Identity::generate().unwrap());
+            let client = builder.peer(at(&server, NAME)).start().await.unwrap();
+            deliver(&client, &server, 1, 1).await;
+        }
+        assert_eq!(socks.passwords.lock().unwrap().len(), 2);
+    }
 }
 
 #[tokio::test]

@@ -75,6 +75,7 @@ struct Chat<'a> {
 pub(crate) async fn run(common: &Common, args: ChatArgs) -> anyhow::Result<u8> {
     #[cfg(feature = "cli")]
     if group::is_meant(common, &args.who).await {
+        crate::config::privacy::ensure_in_force(common)?;
         return group::run(common, &args.who, args.wait).await;
     }
     let who = who::recipient(common, &args.join, &args.who, Bare::Told).await?;

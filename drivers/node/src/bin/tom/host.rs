@@ -14,7 +14,7 @@ use super::control::status::Status;
 use super::control::{Answer, Call};
 use super::lock::{self, KeySocket};
 use super::who::Who;
-use super::{Common, Join, invited, say, send};
+use super::{Common, Join, config, invited, say, send};
 
 /// How often a command looks whether its node is back.
 #[cfg(feature = "cli")]
@@ -53,6 +53,8 @@ impl Host {
         let join = if runs {
             Join::default()
         } else {
+            // This command's flags count for that node once they are in the file.
+            config::record_own_node(common)?;
             Join::offline(&common.dir()?)?
         };
         Self::with(common, &join, None).await
@@ -62,6 +64,7 @@ impl Host {
         let dir = common.dir()?;
         if let Some(mut node) = Connection::find(common).await? {
             join.nothing_beside(&dir)?;
+            config::privacy::ensure_in_force(common)?;
             if let Some(who) = who {
                 who.introduce(common.json, &mut node).await?;
             }
@@ -78,7 +81,7 @@ impl Host {
         let mut join = join.clone();
         join.invites.extend(who.and_then(|who| who.invite.clone()));
         let client = super::start(join.builder(&dir)?).await?;
-        join.save_proxy(common.json, &dir);
+        config::record_own_node(common)?;
         let control = local_api::serve(listener, &dir, client.clone(), None);
         let watch = tom::spawn(invited::watch(common.json, client.clone(), join.invites));
         if who.is_some() {

@@ -5,7 +5,7 @@ use std::net::{Ipv4Addr, SocketAddr};
 use clap::Args;
 
 use super::addresses::{Advertised, local};
-use super::{WrongInput, help, not_built, proxy, restrictions, store, tcp, who};
+use super::{WrongInput, config, help, not_built, proxy, restrictions, store, tcp, who};
 
 /// Reads the value of `--join`, and names the options for what is no invite.
 fn invite(text: &str) -> Result<tom::Invite, String> {
@@ -82,25 +82,19 @@ impl Join {
     /// For a command that only reads or changes what a node has stored. It needs no network.
     pub(crate) fn offline(dir: &std::path::Path) -> anyhow::Result<Self> {
         let may_listen = tom::Proxy::saved_in(dir)?.is_none();
+        // Its outbox is sent to whomever it can reach, so it obeys the file like any other node.
+        let saved = config::privacy::saved_in(dir)?;
+        let has = |option: &str| saved.iter().any(|saved| saved == option);
         Ok(Self {
+            no_store: has("no-store"),
+            contacts_only: has("contacts-only"),
+            hybrid_only: has("hybrid-only"),
+            tcp_fallback: may_listen.then_some(tcp::Fallback::Off),
             listen: may_listen.then(|| (Ipv4Addr::LOCALHOST, 0).into()),
             advertise: Some(vec![Advertised::None]),
             closed: true,
             ..Self::default()
         })
-    }
-
-    /// The proxy that these options ask for.
-    #[cfg(feature = "cli")]
-    pub(crate) fn proxy(&self) -> Option<tom::Proxy> {
-        self.proxy?.0
-    }
-
-    /// Call it once a node has started with these options.
-    pub(crate) fn save_proxy(&self, json: bool, dir: &std::path::Path) {
-        if let Some(choice) = self.proxy.filter(|_| !tom::flavour::ROUTER) {
-            choice.save(json, dir);
-        }
     }
 
     /// Refuses options for a node that runs already.

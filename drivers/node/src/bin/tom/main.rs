@@ -133,6 +133,9 @@ pub(crate) struct Common {
     #[arg(long, global = true, value_name = "COMMAND", env = "TOM_UNLOCK_COMMAND", hide_env_values = true, hide = ROUTER)]
     #[arg(help_heading = help::GLOBAL)]
     unlock_command: Option<String>,
+    /// The command line as it was typed.
+    #[arg(skip)]
+    given: clap::ArgMatches,
 }
 
 impl Common {
@@ -311,7 +314,9 @@ fn configure(given: &clap::ArgMatches) -> anyhow::Result<(Cli, config::InForce)>
     let mut options = config::InForce::default();
     if !ROUTER {
         lock::open_for(&cli, given)?;
+        config::privacy::put_back(&cli.common)?;
         (cli, options) = config::apply(cli, given)?;
+        cli.common.given = given.clone();
     }
     let log = cli.common.log;
     // The socket's per-link warnings are only useful for debugging.
@@ -331,9 +336,6 @@ fn configure(given: &clap::ArgMatches) -> anyhow::Result<(Cli, config::InForce)>
         )
         .with(layer)
         .init();
-    if !ROUTER {
-        lock::finish(&cli.common);
-    }
     Ok((cli, options))
 }
 

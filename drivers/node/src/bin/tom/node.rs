@@ -112,7 +112,7 @@ impl NodeArgs {
     }
 }
 
-fn builder(args: &NodeArgs, dir: &std::path::Path) -> anyhow::Result<tom::Builder> {
+pub(crate) fn builder(args: &NodeArgs, dir: &std::path::Path) -> anyhow::Result<tom::Builder> {
     let mut builder = args.join.builder(dir)?;
     for host in &args.hosts {
         builder = builder.host(host);
@@ -171,7 +171,6 @@ pub(crate) async fn run(
         // A parent that has closed stdin at once still wants to know why the start fails.
         () = &mut ended, if !args.with_parent => return Ok(DONE),
     };
-    args.join.save_proxy(common.json, &dir);
     if !flavour::ROUTER {
         config::record(common, options)?;
     }

@@ -104,6 +104,7 @@ pub(crate) async fn run(common: &Common, mut args: SendArgs) -> anyhow::Result<u
 
     if let Some(mut node) = Connection::find(common).await? {
         args.join.nothing_beside(&dir)?;
+        super::config::privacy::ensure_in_force(common)?;
         who.introduce(common.json, &mut node).await?;
         if port.is_some() {
             // An older node would ignore the port.
@@ -134,7 +135,7 @@ pub(crate) async fn run(common: &Common, mut args: SendArgs) -> anyhow::Result<u
     args.join.invites.extend(who.invite);
     super::lock::open_for_node(common)?;
     let client = super::start(args.join.builder(&dir)?).await?;
-    args.join.save_proxy(common.json, &dir);
+    super::config::record_own_node(common)?;
     tom::spawn(invited::watch(
         common.json,
         client.clone(),

@@ -5,17 +5,22 @@
 use std::fmt::Write;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
+use std::time::Duration;
 
 use anyhow::{Context, anyhow, bail};
 use clap::parser::ValueSource;
-use clap::{ArgMatches, Args, CommandFactory, FromArgMatches, Subcommand};
+use clap::{ArgMatches, Args, CommandFactory, Subcommand};
 use serde_json::json;
 use tom::flavour::ROUTER;
 
 use super::node::NodeArgs;
-use super::{Cli, Common, DONE, Join, WrongInput, lock, say};
+use super::{Cli, Common, DONE, WrongInput, lock, node, say};
 
 const UNIT: &str = "tom.service";
+const LOOK_AGAIN: Duration = Duration::from_millis(250);
+/// A little longer than an unlock command may take.
+const MAX_LOOKS: u32 = 600;
+const STEADY_LOOKS: u32 = 12;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum ServiceArgs {
@@ -40,7 +45,7 @@ pub(crate) fn run(common: &Common, args: &ServiceArgs) -> anyhow::Result<u8> {
     match args {
         ServiceArgs::Install(args) => {
             args.node.check()?;
-            install(common, args.print)
+            install(common, args)
         }
         ServiceArgs::Uninstall => uninstall(common),
         ServiceArgs::Status => {
@@ -51,25 +56,26 @@ pub(crate) fn run(common: &Common, args: &ServiceArgs) -> anyhow::Result<u8> {
     }
 }
 
-fn install(common: &Common, print: bool) -> anyhow::Result<u8> {
+fn install(common: &Common, args: &InstallArgs) -> anyhow::Result<u8> {
     // The parsed options no longer tell which of them the user has given.
     let given = Cli::command().get_matches();
     let given = given
         .subcommand_matches("service")
         .and_then(|service| service.subcommand_matches("install"))
         .context("the options are gone")?;
-    let dir = common.dir()?;
+    let dir = std::path::absolute(common.dir()?)?;
     // A service's errors are easily missed, so its options are checked here.
-    Join::from_arg_matches(given)?.builder(&dir)?;
+    node::builder(&args.node, &dir)?.into_setup()?;
     let mut words = command(&dir, given)?;
     if let Some(command) = common.unlock_command.as_ref().filter(|_| !ROUTER) {
+        try_unlock_command(common, &dir)?;
         words.push(format!("--unlock-command={command}"));
     } else if lock::locked_identity(&dir)?.is_some() {
         let what = "the folder is locked, and a service cannot ask for its passphrase; give --unlock-command";
         return Err(WrongInput(what.into()).into());
     }
     let unit = unit(&words);
-    if print {
+    if args.print {
         say::line(unit.trim_end());
         return Ok(DONE);
     }
@@ -99,6 +105,7 @@ fn install(common: &Common, print: bool) -> anyhow::Result<u8> {
     }
     done(&mut systemctl(&["enable", "--now", UNIT]))?;
     tell(common, "installed", &file);
+    wait_for_node(&dir)?;
     say::aside("tom: the node runs; `tom service status` shows what it says");
     if let Err(why) = lingers {
         say::aside(format_args!(
@@ -106,6 +113,43 @@ fn install(common: &Common, print: bool) -> anyhow::Result<u8> {
         ));
     }
     Ok(DONE)
+}
+
+/// Runs it in the home folder, as systemd and cron will. This process stays there.
+fn try_unlock_command(common: &Common, dir: &Path) -> anyhow::Result<()> {
+    let home = std::env::home_dir().filter(|home| home.is_dir());
+    std::env::set_current_dir(home.unwrap_or_else(|| "/".into()))?;
+    let as_service = Common {
+        data: Some(dir.into()),
+        ..common.clone()
+    };
+    lock::identity_text(&as_service)
+        .context("a service starts in your home folder, and could not unlock from there")?;
+    Ok(())
+}
+
+/// systemd calls a service started even if its program cannot run.
+fn wait_for_node(dir: &Path) -> anyhow::Result<()> {
+    let mut seen = 0;
+    for _ in 0..MAX_LOOKS {
+        // A node has its socket before it opens its store and its port, which may still fail.
+        if tom::local_api::is_served(dir) {
+            seen += 1;
+        } else if done(&mut systemctl(&["is-active", UNIT])).is_err() {
+            break;
+        }
+        if seen == STEADY_LOOKS {
+            return Ok(());
+        }
+        std::thread::sleep(LOOK_AGAIN);
+    }
+    let said = systemctl(&["status", "--no-pager", UNIT]).output()?.stdout;
+    for line in String::from_utf8_lossy(&said).lines() {
+        say::aside(say::printable(line));
+    }
+    bail!(
+        "the service is installed, but its node does not run; `tom service status` shows what it says"
+    )
 }
 
 fn uninstall(common: &Common) -> anyhow::Result<u8> {

@@ -7,9 +7,11 @@
 //! |---|---|
 //! | `mod.rs` | which copy counts |
 //! | `second.rs` | the file with the second copy |
+//! | `copy.rs` | what becomes of the grants in a copied folder |
 //! | `backup.rs` | decisions for a backup, and from one |
 
 mod backup;
+mod copy;
 mod second;
 
 use std::collections::BTreeMap;
@@ -21,10 +23,14 @@ use super::log::Log;
 use super::record::{Kept, Key};
 use super::repair::INCOMPLETE;
 pub use backup::{export_decisions, import_decisions};
+pub(super) use copy::GrantsOfCopy;
 pub(super) use second::SecondCopy;
 
 /// The key of the record that counts the commits with decisions.
 pub(super) const GENERATION: Key = [0xfc; 17];
+
+/// That record's version. Release 0.4 writes 1, and has promised that a copy keeps its grants. Spec DRV-36.
+const SHUTS_COPIES: u32 = 2;
 
 pub(super) type Records = BTreeMap<Key, Kept>;
 
@@ -33,7 +39,10 @@ pub(super) const fn is_decision(key: &Key) -> bool {
 }
 
 pub(super) fn generation_record(generation: u64) -> Kept {
-    Kept::lasting(generation.to_le_bytes().into())
+    Kept {
+        version: SHUTS_COPIES,
+        ..Kept::lasting(generation.to_le_bytes().into())
+    }
 }
 
 /// The decisions in one file. The default stands for a file that does not exist.
@@ -43,11 +52,16 @@ pub(super) struct Decisions {
     /// `None`: the file is new, or release 0.3 wrote it.
     pub(super) generation: Option<u64>,
     pub(super) is_damaged: bool,
+    /// Whether a release after 0.4 has made its last commit with decisions.
+    pub(super) shuts_copies: bool,
 }
 
 impl Decisions {
     pub(super) fn read(log: &mut Log) -> io::Result<Self> {
         let generation = log.get(&GENERATION)?;
+        let shuts_copies = generation
+            .as_ref()
+            .is_some_and(|it| it.version >= SHUTS_COPIES);
         let generation = generation.and_then(|kept| kept.bytes.try_into().ok());
         Ok(Self {
             records: log
@@ -55,6 +69,7 @@ impl Decisions {
                 .collect::<io::Result<_>>()?,
             generation: generation.map(u64::from_le_bytes),
             is_damaged: log.has(&INCOMPLETE),
+            shuts_copies,
         })
     }
 
@@ -85,6 +100,7 @@ impl Decisions {
             records,
             generation: in_store.generation.max(second.generation),
             is_damaged: whole.is_none(),
+            shuts_copies: whole.is_none_or(|whole| whole.shuts_copies),
         }
     }
 }

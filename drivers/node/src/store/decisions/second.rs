@@ -17,6 +17,7 @@ use super::super::cipher::Cipher;
 use super::super::disk;
 use super::super::log::head::{Condition, Head};
 use super::super::log::{Log, Salvage};
+use super::super::original::{is_same_file, mark_of};
 use super::super::record::{Change, Kept, Key};
 use super::super::refusal::{self, is_damage, refused};
 use super::Decisions;
@@ -122,7 +123,8 @@ impl SecondCopy {
     /// Commits the changes atomically. After an error the file has to be opened again.
     pub(in crate::store) fn write(&mut self, changes: BTreeMap<Key, Change>) -> io::Result<()> {
         if let Some(log) = &mut self.log {
-            return log.commit(&changes);
+            log.commit(&changes)?;
+            return self.mark_as_original();
         }
         let mut all = changes
             .into_iter()
@@ -138,7 +140,8 @@ impl SecondCopy {
             return Ok(());
         };
         log.renew(&self.path, &self.owner, cipher, |_| true)?;
-        disk::sync_dir(&self.path)
+        disk::sync_dir(&self.path)?;
+        self.mark_as_original()
     }
 
     fn replace(
@@ -146,7 +149,23 @@ impl SecondCopy {
         all: &mut dyn Iterator<Item = io::Result<(Key, Kept)>>,
     ) -> io::Result<()> {
         self.log = Some(Log::replace(&self.path, &self.owner, self.cipher()?, all)?);
-        disk::sync_dir(&self.path)
+        disk::sync_dir(&self.path)?;
+        self.mark_as_original()
+    }
+
+    /// It stays one until its next commit, so that no crash hides a copy before its grants are shut.
+    pub(in crate::store) fn is_a_copy(&self) -> bool {
+        let marks = self.log.as_ref().zip(mark_of(&self.path).ok());
+        marks.is_some_and(|(log, mark)| !is_same_file(log.head.file, mark))
+    }
+
+    /// Also after a rename, at which some file systems change a file's mark.
+    fn mark_as_original(&mut self) -> io::Result<()> {
+        let mark = mark_of(&self.path)?;
+        match &mut self.log {
+            Some(log) if log.head.file != mark => log.update_head(mark),
+            Some(_) | None => Ok(()),
+        }
     }
 
     /// From now on, damage to the commits so far does not pass for a power cut.

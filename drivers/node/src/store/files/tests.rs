@@ -63,6 +63,17 @@ fn put(path: &Path, bytes: &[u8]) {
         .unwrap();
 }
 
+/// Like [`put`], but it is the same file each time, even if a repair has replaced it. Damage makes no copy.
+fn put_in_place(path: &Path, bytes: &[u8]) {
+    let original = beside(path, ".original");
+    if !original.exists() {
+        fs::hard_link(path, &original).unwrap();
+    }
+    fs::write(&original, bytes).unwrap();
+    let _missing = fs::remove_file(path);
+    fs::hard_link(original, path).unwrap();
+}
+
 /// What was done to a file.
 #[derive(Clone, Copy, Debug)]
 enum Harm {
@@ -79,7 +90,7 @@ fn for_each_harm(place: &Place, suffix: &str, mut check: impl FnMut(Harm, usize)
     for harm in (0..good.len()).flat_map(|at| [Harm::Flip(at), Harm::Cut(at)]) {
         for (bytes, path) in &all {
             match bytes {
-                Some(bytes) => put(path, bytes),
+                Some(bytes) => put_in_place(path, bytes),
                 None => _ = fs::remove_file(path),
             }
         }
@@ -88,7 +99,7 @@ fn for_each_harm(place: &Place, suffix: &str, mut check: impl FnMut(Harm, usize)
             Harm::Flip(at) => bad[at] ^= 1 << (at % 8),
             Harm::Cut(at) => bad.truncate(at),
         }
-        put(&harmed, &bad);
+        put_in_place(&harmed, &bad);
         check(harm, good.len());
     }
 }
@@ -240,5 +251,44 @@ fn a_node_that_stores_only_decisions_leaves_the_news_of_a_copy_to_the_next() {
     for is_news in [true, false] {
         let (store, left) = Store::open(copy.path(), owner, || {}).unwrap();
         assert_eq!((store.was_copied(), left.len()), (is_news, MESSAGES.len()));
+    }
+}
+
+/// Replaces each file with a copy of itself.
+fn copy_folder(place: &Place) {
+    for path in ["", SECOND].map(|suffix| beside(place.path(), suffix)) {
+        let copy = beside(&path, ".copy");
+        if fs::copy(&path, &copy).is_ok() {
+            fs::rename(copy, path).unwrap();
+        }
+    }
+}
+
+#[test]
+fn a_copy_shuts_its_grants_once_even_if_its_first_start_crashes() {
+    for has_file in [true, false] {
+        let place = Place::in_memory("copy-shuts");
+        let location = location(&place, has_file);
+        with_history(&location).close();
+        copy_folder(&place);
+        drop(Files::open(&location).unwrap());
+        assert!(start(&location).0.contains_key(&DOUBT));
+        assert_eq!(Files::open(&location).unwrap().grants_of_copy, None);
+    }
+}
+
+#[test]
+fn a_copy_of_what_release_0_4_wrote_keeps_its_grants_and_a_later_one_does_not() {
+    let place = Place::in_memory("copy-keeps");
+    let location = location(&place, true);
+    let mut files = with_history(&location);
+    let generation = Kept::lasting(files.generation.to_le_bytes().into());
+    let as_of_0_4 = BTreeMap::from([(GENERATION, Some(generation))]);
+    files.file_mut().unwrap().write(&as_of_0_4).unwrap();
+    files.second.write(as_of_0_4).unwrap();
+    files.close();
+    for is_shut in [false, true] {
+        copy_folder(&place);
+        assert_eq!(start(&location).0.contains_key(&DOUBT), is_shut);
     }
 }

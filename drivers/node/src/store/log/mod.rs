@@ -204,11 +204,12 @@ impl Log {
         cipher: Cipher,
         all: &mut dyn Iterator<Item = io::Result<(Key, Kept)>>,
     ) -> io::Result<Self> {
+        new_private(path)?;
         let head = Head {
             version: VERSION,
             owner: *owner.as_bytes(),
             key: cipher.id,
-            file: mark_of(&new_private(path)?.metadata()?),
+            file: mark_of(path)?,
             whole: 0,
         };
         let mut log = Self::empty(disk::open(path)?, head, cipher);

@@ -109,9 +109,16 @@ pub(crate) fn save(common: &Common, args: &BackupArgs) -> anyhow::Result<u8> {
     ensure!(!args.file.exists(), exists);
     // The files are read afterwards, so that they have what was decided meanwhile.
     let passphrase = args.passphrase(true)?;
+    passphrase.warn_if_untypable(common.json);
+    config::privacy::put_back(common)?;
     // A running node replaces each of them at once, so every one is whole.
     for name in FILES {
-        match tom::folder::read(&dir.join(name)) {
+        let read = if tom::folder::SEALED_FILES.contains(&name) {
+            tom::folder::read(&dir.join(name))
+        } else {
+            std::fs::read(dir.join(name))
+        };
+        match read {
             Ok(bytes) => {
                 files.insert(name.into(), say::hex(&bytes));
             }
@@ -154,12 +161,13 @@ fn write_new(path: &Path, bytes: &[u8]) -> anyhow::Result<()> {
     written.map_err(failed("write", path))
 }
 
-fn address_in(files: &Files) -> anyhow::Result<tom::Address> {
+/// Its address and its text.
+fn identity_in(files: &Files) -> anyhow::Result<(tom::Address, Zeroizing<String>)> {
     let hex = files.get(IDENTITY).context("the backup has no identity")?;
     let bytes = Zeroizing::new(say::unhex(hex).map_err(WrongInput)?);
-    let identity = str::from_utf8(&bytes).ok().and_then(tom::Identity::parse);
-    let identity = identity.context("the backup's identity cannot be read")?;
-    Ok(identity.address())
+    let text = str::from_utf8(&bytes).unwrap_or_default();
+    let identity = tom::Identity::parse(text).context("the backup's identity cannot be read")?;
+    Ok((identity.address(), Zeroizing::new(text.into())))
 }
 
 pub(crate) fn restore(common: &Common, args: &BackupArgs) -> anyhow::Result<u8> {
@@ -179,11 +187,19 @@ pub(crate) fn restore(common: &Common, args: &BackupArgs) -> anyhow::Result<u8> 
         passphrase.insert(args.passphrase(false)?).derive_key(salt)
     })?;
     tom::private_dir(&dir).map_err(failed("make", &dir))?;
-    let address = address_in(&files)?;
+    let (address, identity) = identity_in(&files)?;
+    if let Some(hex) = files.get(config::FILE) {
+        config::privacy::make_way_for(&dir, &say::unhex(hex).map_err(WrongInput)?)?;
+    }
     let decisions = files.get(DECISIONS).map_or("", String::as_str);
     let decisions = say::unhex(decisions).map_err(WrongInput)?;
     tom::store::import_decisions(&store(&dir), &address, &decisions)?;
-    for name in FILES {
+    // The identity of a locked folder never reaches the disk in the clear.
+    let is_locked = files.contains_key(LOCKED);
+    for name in FILES
+        .into_iter()
+        .filter(|name| *name != IDENTITY || !is_locked)
+    {
         let path = dir.join(name);
         // What is there already is newer.
         if let Some(hex) = files.get(name)
@@ -193,9 +209,8 @@ pub(crate) fn restore(common: &Common, args: &BackupArgs) -> anyhow::Result<u8> 
             write_new(&path, &bytes)?;
         }
     }
-    if let Some(passphrase) = passphrase.filter(|_| files.contains_key(LOCKED)) {
-        lock::lock(common, &passphrase)
-            .context("the folder is restored, but still needs `tom lock`")?;
+    if let Some(passphrase) = passphrase.filter(|_| is_locked) {
+        lock::lock(common, &passphrase, Some(identity)).context("the restore is not finished")?;
         let text = "the folder is locked again, now with the backup's passphrase";
         say::note(common.json, json!({ "locked": true }), text);
     }

@@ -25,6 +25,13 @@ pub(super) struct Entry {
     pub(super) line: usize,
 }
 
+/// What has become of an option that was to be set.
+pub(super) enum Set {
+    Now,
+    Already,
+    Contradicted,
+}
+
 #[derive(Debug)]
 pub(super) struct ConfigFile {
     path: PathBuf,
@@ -92,29 +99,40 @@ fn with_small_booleans(line: &str) -> String {
 }
 
 impl ConfigFile {
-    pub(super) fn read(dir: &Path) -> anyhow::Result<Self> {
-        let mut file = Self {
+    pub(super) fn missing(dir: &Path) -> Self {
+        Self {
             path: dir.join(FILE),
             text: None,
             changed: false,
-        };
+        }
+    }
+
+    /// An empty file counts as a missing one.
+    pub(super) fn parse(dir: &Path, bytes: &[u8]) -> Result<Self, WrongInput> {
+        let mut file = Self::missing(dir);
+        let text = decode(bytes).map_err(|line| file.wrong(line, "save it as UTF-8"))?;
+        file.text = Some(text).filter(|text| !text.is_empty());
+        Ok(file)
+    }
+
+    pub(super) fn read(dir: &Path) -> anyhow::Result<Self> {
+        let file = Self::missing(dir);
         match tom::folder::read(&file.path) {
-            Ok(bytes) => {
-                file.text =
-                    Some(decode(&bytes).map_err(|line| file.wrong(line, "save it as UTF-8"))?)
-            }
+            Ok(bytes) => Ok(Self::parse(dir, &bytes)?),
             Err(error)
                 if matches!(
                     error.kind(),
                     io::ErrorKind::NotFound | io::ErrorKind::NotADirectory
-                ) => {}
+                ) =>
+            {
+                Ok(file)
+            }
             Err(error) => {
                 let path = file.path.display();
                 let remedy = tom_host::remedy(&error);
-                return Err(anyhow!("cannot read {path}: {error}; {remedy}"));
+                Err(anyhow!("cannot read {path}: {error}; {remedy}"))
             }
         }
-        Ok(file)
     }
 
     fn wrong(&self, line: usize, what: impl std::fmt::Display) -> WrongInput {
@@ -186,14 +204,14 @@ impl ConfigFile {
         Ok(entries)
     }
 
-    /// Sets a switch or a text, unless that contradicts another line. Returns whether the file has changed.
-    pub(super) fn set(&mut self, command: &Command, key: &str, value: &str) -> bool {
+    /// Sets a switch or a text, unless that contradicts another line.
+    pub(super) fn set(&mut self, command: &Command, key: &str, value: &str) -> Set {
         let before = self.entries(command).unwrap_or_default();
         if before
             .iter()
             .any(|entry| entry.key == key && entry.values == [value])
         {
-            return false;
+            return Set::Already;
         }
         let new = match find(command, key) {
             Ok(arg) if is_switch(arg) => format!("{key} = {value}"),
@@ -216,10 +234,10 @@ impl ConfigFile {
         let earlier = self.text.replace(lines.join(end) + end);
         if self.entries(command).is_err() {
             self.text = earlier;
-            return false;
+            return Set::Contradicted;
         }
         self.changed = true;
-        true
+        Set::Now
     }
 
     /// Turns the line of a key into a comment. Returns whether the file has changed.

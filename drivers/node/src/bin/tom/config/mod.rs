@@ -4,8 +4,10 @@
 //! |---|---|
 //! | `mod.rs` | what is in force, and `tom config` |
 //! | `file.rs` | reading and writing the file |
+//! | `privacy.rs` | the options that must not end unnoticed |
 
 mod file;
+pub(crate) mod privacy;
 
 use std::path::Path;
 
@@ -14,32 +16,19 @@ use clap::parser::ValueSource;
 use clap::{Arg, ArgMatches, Command, CommandFactory, FromArgMatches};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
+use tom::flavour::ROUTER;
 
 use super::{Cli, Common, DONE, say};
-use file::{ConfigFile, Entry};
+use file::{ConfigFile, Entry, Set};
 
 pub(crate) const FILE: &str = "config.toml";
-/// The options of the node that runs.
+/// The options of the node that runs, or ran last.
 const RUNNING: &str = "options.json";
-/// The name, and what protects privacy. Given once to `tom node`, they are written into the file.
-const LASTING: [&str; 11] = [
-    "name",
-    "advertise",
-    "closed",
-    "ipv6-only",
-    "no-lan",
-    "contacts-only",
-    "hybrid-only",
-    "no-port-mapping",
-    "no-relay",
-    "no-store",
-    "strict",
-];
 const COMMAND_LINE: &str = "command line";
 const DEFAULT: &str = "default";
 
 /// An option that has a value.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct Setting {
     option: String,
     value: Vec<String>,
@@ -127,7 +116,7 @@ fn apply_unless(
         root.try_get_matches()?
     };
     let in_force = match matches.subcommand() {
-        Some(("node", own)) => in_force(own, &entries),
+        Some(("node", own)) => InForce(of_this_command(own, &entries)),
         _ => InForce::default(),
     };
     if is_shown {
@@ -158,98 +147,123 @@ fn applies(entry: &Entry, command: &Command, given: &ArgMatches, json: bool) -> 
     false
 }
 
-fn in_force(matches: &ArgMatches, entries: &[Entry]) -> InForce {
+/// The options of `tom node` that have a value, in this or any other command.
+fn of_this_command(matches: &ArgMatches, entries: &[Entry]) -> Vec<Setting> {
     let command = node_command();
-    let settings = command
-        .get_arguments()
-        .filter(|arg| !arg.is_hide_set())
-        .filter_map(|arg| {
-            let id = arg.get_id().as_str();
-            let entry = entries.iter().find(|entry| entry.key == long(arg));
-            let source = match (matches.value_source(id)?, entry) {
-                (ValueSource::CommandLine, _) => COMMAND_LINE.into(),
-                (ValueSource::EnvVariable, _) => arg.get_env()?.display().to_string(),
-                (_, Some(entry)) => format!("{FILE}, line {}", entry.line),
-                (_, None) => DEFAULT.into(),
-            };
-            let value = matches
-                .get_raw(id)?
-                .map(|value| value.display().to_string());
-            Some(Setting {
-                option: long(arg).into(),
-                value: value.collect(),
-                source,
-            })
-        });
-    InForce(settings.collect())
+    let shown = command.get_arguments().filter(|arg| !arg.is_hide_set());
+    shown
+        .filter_map(|arg| setting(arg, matches, entries))
+        .collect()
 }
 
-/// Makes the lasting options of a node that has started last, and says which it has from earlier.
+fn setting(arg: &Arg, matches: &ArgMatches, entries: &[Entry]) -> Option<Setting> {
+    let id = arg.get_id().as_str();
+    let has_value = matches.ids().any(|other| other == id);
+    let source = has_value.then(|| matches.value_source(id)).flatten();
+    let raw = || {
+        let values = matches.get_raw(id).into_iter().flatten();
+        values.map(|value| value.display().to_string()).collect()
+    };
+    let entry = entries.iter().find(|entry| entry.key == long(arg));
+    let (source, value) = match (source, entry) {
+        (Some(ValueSource::CommandLine), _) => (COMMAND_LINE.into(), raw()),
+        (Some(ValueSource::EnvVariable), _) => (arg.get_env()?.display().to_string(), raw()),
+        (_, Some(entry)) => (format!("{FILE}, line {}", entry.line), entry.values.clone()),
+        (Some(_), None) => (DEFAULT.into(), raw()),
+        (None, None) => return None,
+    };
+    let option = long(arg).into();
+    Some(Setting {
+        option,
+        value,
+        source,
+    })
+}
+
+/// For `tom node`, once it has started: keeps its name and its privacy, and says what it has from earlier.
 pub(crate) fn record(common: &Common, InForce(settings): &InForce) -> anyhow::Result<()> {
     let dir = common.dir()?;
-    let _only_for_tom_config =
-        tom::folder::replace(&dir.join(RUNNING), &serde_json::to_string(settings)?);
-    let is_lasting = |setting: &&Setting| {
-        LASTING.contains(&&*setting.option)
-            && (setting.option != "advertise" || setting.value == ["none"])
+    let path = dir.join(FILE).display().to_string();
+    let earlier = settings
+        .iter()
+        .filter(|it| it.protects() && it.source.starts_with(FILE));
+    let flags: Vec<_> = earlier.map(|it| format!("--{}", it.option)).collect();
+    if !flags.is_empty() {
+        let note = format!("{path} sets {}", flags.join(", "));
+        say::note(common.json, json!({ "config": path }), &note);
+    }
+    save_flags(common, settings, |it| it.protects() || it.option == "name")?;
+    // This writes the list of all options if there is no file yet.
+    let _may_be_read_only = ConfigFile::read(&dir)?.save(&node_command());
+    Ok(())
+}
+
+/// For any other command that runs a node: keeps its privacy.
+pub(crate) fn record_own_node(common: &Common) -> anyhow::Result<()> {
+    let Some((name, given)) = common.given.subcommand().filter(|_| !ROUTER) else {
+        return Ok(());
     };
+    let command = Cli::command()
+        .find_subcommand(name)
+        .cloned()
+        .unwrap_or_default();
+    let takes = |key: &str| command.get_arguments().any(|arg| long(arg) == key);
+    let mut entries = ConfigFile::read(&common.dir()?)?.entries(&node_command())?;
+    entries.retain(|entry| takes(&entry.key) || privacy::protects(&entry.key, &entry.values));
+    save_flags(common, &of_this_command(given, &entries), Setting::protects)
+}
+
+/// Writes the flags that last into the file, and all settings beside it.
+fn save_flags(
+    common: &Common,
+    settings: &[Setting],
+    lasts: fn(&Setting) -> bool,
+) -> anyhow::Result<()> {
+    let dir = common.dir()?;
+    let path = dir.join(FILE).display().to_string();
+    let note = |text: String| say::note(common.json, json!({ "config": path }), &text);
     let command = node_command();
     let mut file = ConfigFile::read(&dir)?;
     let mut saved = Vec::new();
-    let mut earlier = Vec::new();
-    for setting in settings.iter().filter(is_lasting) {
-        if setting.source == COMMAND_LINE
-            && file.set(&command, &setting.option, &setting.value.concat())
-        {
-            saved.push(format!("--{}", setting.option));
-        } else if setting.source.starts_with(FILE)
-            && setting.option != "name"
-            && setting.value != ["false"]
-        {
-            earlier.push(format!("--{}", setting.option));
+    for setting in settings.iter().filter(|it| it.source == COMMAND_LINE) {
+        let Setting { option, value, .. } = setting;
+        if lasts(setting) {
+            match file.set(&command, option, &value.concat()) {
+                Set::Now => saved.push(format!("--{option}")),
+                Set::Already => {}
+                Set::Contradicted => note(format!(
+                    "give --{option} again at the next start: {path} contradicts it"
+                )),
+            }
+        } else if option == "proxy" && file.unset(option) {
+            note(match file.save(&command) {
+                Ok(()) => {
+                    format!("removed the proxy from {path}: others now see this machine's address")
+                }
+                Err(error) => {
+                    format!("the proxy is back at the next start: cannot write {path}: {error}")
+                }
+            });
         }
     }
-    let path = dir.join(FILE).display().to_string();
-    let mut notes = Vec::new();
-    if !earlier.is_empty() {
-        notes.push(format!("{path} sets {}", earlier.join(", ")));
-    }
-    // This also writes the list of all options if there is no file yet.
-    let written = file.save(&command);
     if !saved.is_empty() {
         let flags = saved.join(", ");
-        notes.push(match written {
+        note(match file.save(&command) {
             Ok(()) => format!("saved for later starts in {path}: {flags}"),
             Err(error) => {
                 format!("give {flags} again at the next start: cannot write {path}: {error}")
             }
         });
     }
-    for note in notes {
-        say::note(common.json, json!({ "config": path }), &note);
+    if of_last_node(&dir).as_deref() != Some(settings) {
+        let _only_a_second_copy =
+            tom::folder::replace(&dir.join(RUNNING), &serde_json::to_string(settings)?);
     }
     Ok(())
 }
 
-/// Sets an option in the file, or with `None` removes it. Returns whether the file has changed.
-pub(crate) fn change(dir: &Path, key: &str, value: Option<&str>) -> anyhow::Result<bool> {
-    let command = node_command();
-    let mut file = ConfigFile::read(dir)?;
-    let has_changed = match value {
-        Some(value) => file.set(&command, key, value),
-        None => file.unset(key),
-    };
-    if has_changed {
-        file.save(&command)?;
-    }
-    Ok(has_changed)
-}
-
-/// `None` if no node runs, or if it has not recorded its options, as one of an earlier release has not.
-fn of_running_node(dir: &Path) -> Option<Vec<Setting>> {
-    if !tom::local_api::is_served(dir) {
-        return None;
-    }
+/// `None` if it has not recorded its options, as one of an earlier release has not.
+fn of_last_node(dir: &Path) -> Option<Vec<Setting>> {
     let text = tom::folder::read(&dir.join(RUNNING)).ok()?;
     serde_json::from_slice(&text).ok()
 }
@@ -257,7 +271,7 @@ fn of_running_node(dir: &Path) -> Option<Vec<Setting>> {
 /// `tom config`
 pub(crate) fn show(common: &Common, InForce(next): InForce) -> anyhow::Result<u8> {
     let dir = common.dir()?;
-    let (whose, settings) = match of_running_node(&dir) {
+    let (whose, settings) = match of_last_node(&dir).filter(|_| tom::local_api::is_served(&dir)) {
         Some(settings) => ("the running node", settings),
         None => ("the next `tom node`", next),
     };

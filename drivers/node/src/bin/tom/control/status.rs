@@ -17,6 +17,7 @@ readable! {
         tcp: Vec<String>,
         proxy: Option<String>,
         proxy_fails: bool,
+        proxy_error: Option<String>,
         uptime_s: u64,
         links: Vec<Link>,
         /// The messages that no application has taken.

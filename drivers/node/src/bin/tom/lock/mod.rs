@@ -18,12 +18,13 @@ use clap::Args;
 use clap::builder::PossibleValuesParser;
 use serde_json::json;
 use tom::folder::{self, LockError, LockedIdentity, PassphraseKey};
+use zeroize::Zeroizing;
 
 use super::passphrase::Passphrase;
-use super::{Common, DONE, WrongInput, say};
+use super::{Common, DONE, WrongInput, config, say};
 pub(crate) use key_socket::KeySocket;
 use opening::{Opened, Source};
-pub(crate) use opening::{finish, identity_text, locked_identity, open_for, open_for_node};
+pub(crate) use opening::{identity_text, locked_identity, open_for, open_for_node};
 
 #[derive(Debug, Args)]
 #[command(
@@ -38,6 +39,9 @@ pub(crate) struct LockArgs {
     /// Decrypt the folder for good
     #[arg(long, group = "action")]
     undo: bool,
+    /// Accept and encrypt what you have written into the folder without the passphrase
+    #[arg(long, group = "action")]
+    import: bool,
     /// Print one of the folder's files in the clear
     #[arg(long, group = "action", value_name = "NAME", value_parser = PossibleValuesParser::new(folder::SEALED_FILES))]
     print: Option<String>,
@@ -89,21 +93,27 @@ pub(crate) fn run(common: &Common, args: &LockArgs) -> anyhow::Result<u8> {
     ensure!(!tom::local_api::is_served(&dir), LockError::InUse(dir));
     let Some(locked) = locked else {
         ensure!(
-            !args.change && !args.undo,
+            !args.change && !args.undo && !args.import,
             WrongInput(format!("{} is not locked", dir.display()))
         );
         folder::check(&dir)?;
-        lock(common, &source.choose()?)?;
+        lock(common, &source.choose()?, None)?;
         return Ok(report(common, true, "is locked"));
     };
     let Opened { key, .. } = source.open(&dir, &locked)?;
+    config::privacy::put_back(common)?;
+    if args.import {
+        folder::import(&dir)?;
+        name_foreign_files(common, &dir)?;
+        return Ok(report(common, true, "is locked, with what was added to it"));
+    }
     if args.undo {
         folder::undo(&dir, &key)?;
         return Ok(report(common, false, "is no longer locked"));
     }
-    folder::finish(&dir)?;
+    folder::verify(&dir)?;
     if args.change {
-        let new = with_new_salt(&args.new_passphrase(common.json)?)?;
+        let new = with_new_salt(common, &args.new_passphrase(common.json)?)?;
         folder::change_passphrase(&dir, &key, &new)?;
         return Ok(report(common, true, "is locked with the new passphrase"));
     }
@@ -111,19 +121,28 @@ pub(crate) fn run(common: &Common, args: &LockArgs) -> anyhow::Result<u8> {
     Ok(report(common, true, "is locked already"))
 }
 
-/// Locks the data folder, which is not locked yet.
-pub(crate) fn lock(common: &Common, passphrase: &Passphrase) -> anyhow::Result<()> {
+/// Locks the data folder, which is not locked yet. `restored` is the text of an identity from a backup.
+pub(crate) fn lock(
+    common: &Common,
+    passphrase: &Passphrase,
+    restored: Option<Zeroizing<String>>,
+) -> anyhow::Result<()> {
     let dir = common.dir()?;
-    let result = folder::lock(&dir, &with_new_salt(passphrase)?);
+    let key = with_new_salt(common, passphrase)?;
+    let result = match restored {
+        Some(identity) => folder::lock_restored(&dir, &key, identity),
+        None => folder::lock(&dir, &key),
+    };
     if result.is_err() && matches!(LockedIdentity::of(&dir), Ok(Some(_))) {
-        result.context("only a part of the folder is locked, until you run `tom lock` again")?;
+        result.context("only a part of the folder is locked, until you run `tom lock --import`")?;
     } else {
         result?;
     }
     name_foreign_files(common, &dir)
 }
 
-fn with_new_salt(passphrase: &Passphrase) -> anyhow::Result<PassphraseKey> {
+fn with_new_salt(common: &Common, passphrase: &Passphrase) -> anyhow::Result<PassphraseKey> {
+    passphrase.warn_if_untypable(common.json);
     let salt = tom_host::random()?;
     Ok(PassphraseKey::new(salt, &*passphrase.derive_key(&salt)?))
 }

@@ -6,14 +6,13 @@ use std::io::{self, IsTerminal};
 use std::path::Path;
 
 use anyhow::{anyhow, ensure};
-use serde_json::json;
 use tom::flavour::ROUTER;
 use tom::folder::{self, LockError, LockedIdentity, PassphraseKey};
 use zeroize::Zeroizing;
 
 use super::key_socket;
 use crate::passphrase::Passphrase;
-use crate::{Cli, Common, WrongInput, say};
+use crate::{Cli, Common, WrongInput};
 
 const OTHER_WAYS: &str = "--unlock-command, TOM_UNLOCK_COMMAND or TOM_PASSPHRASE";
 /// These need nothing that is locked, or open the folder themselves.
@@ -135,6 +134,7 @@ pub(crate) fn open_for(cli: &Cli, given: &clap::ArgMatches) -> anyhow::Result<()
         // An assistant's window may hide the terminal that it has left to its servers.
         let may_ask = name != "mcp";
         Source::new(&cli.common, may_ask).open_files(&dir, &locked)?;
+        folder::verify(&dir)?;
     }
     Ok(())
 }
@@ -147,6 +147,7 @@ pub(crate) fn open_for_node(common: &Common) -> anyhow::Result<()> {
         && locked.identity().is_none()
     {
         Source::new(common, false).open(&dir, &locked)?;
+        folder::verify(&dir)?;
     }
     Ok(())
 }
@@ -158,22 +159,6 @@ pub(crate) fn identity_text(common: &Common) -> anyhow::Result<Option<Zeroizing<
         return Ok(None);
     };
     let opened = Source::new(common, true).open(&dir, &locked)?;
+    folder::verify(&dir)?;
     Ok(Some(opened.identity_text))
-}
-
-/// Encrypts what is left in the clear, if this command has been given the passphrase.
-pub(crate) fn finish(common: &Common) {
-    let Ok(dir) = common.dir() else { return };
-    let locked = LockedIdentity::of(&dir).unwrap_or_default();
-    if locked.and_then(|locked| locked.identity()).is_none() {
-        return;
-    }
-    match folder::finish(&dir) {
-        // A running node has files that only look left over.
-        Ok(()) | Err(LockError::InUse(_)) => {}
-        Err(error) => {
-            let text = format!("a part of the folder is not locked: {error}");
-            say::note(common.json, json!({ "locked": "partly" }), &text);
-        }
-    }
 }

@@ -54,11 +54,14 @@ impl<'a> Node<'a> {
     /// Finds the running node, or starts one.
     pub(super) async fn open(common: &'a Common, join: &Join) -> anyhow::Result<Self> {
         let state = find_or_start(common).await?;
+        if matches!(state, State::Found(_)) {
+            config::privacy::ensure_in_force(common)?;
+        }
         if let State::Found(found) = &state
             && let Err(unused) = join.nothing_beside(&common.dir()?)
         {
             // Two windows of one client give the same options.
-            if !found.is_embedded || lacks_proxy(common, join).await? {
+            if !found.is_embedded {
                 return Err(unused.into());
             }
             let text = "another program runs the node, so these options count only once this one takes over";
@@ -92,15 +95,6 @@ impl<'a> Node<'a> {
             host.end().await;
         }
     }
-}
-
-/// Whether the running node goes without the proxy that this command was given.
-async fn lacks_proxy(common: &Common, join: &Join) -> anyhow::Result<bool> {
-    let Some(wanted) = join.proxy() else {
-        return Ok(false);
-    };
-    let status = Connection::running(common).await?.status().await?;
-    Ok(status.proxy != Some(wanted.to_string()))
 }
 
 async fn find_or_start(common: &Common) -> anyhow::Result<State> {

@@ -3,6 +3,7 @@
 use clap::Args;
 use tom::api::reply::Granted;
 use tom::api::{Hex, request};
+use tom_engine::wire::grant::{Grant, PROVIDE};
 
 use super::{ALL_RIGHTS, ask, target};
 
@@ -44,7 +45,7 @@ pub(crate) struct RevokeArgs {
     /// The grant, or its id from `tom grants`
     #[arg(value_name = "ID|GRANT")]
     grant: Hex,
-    /// Tell this provider too. One that is not told honours the grant until it expires. Can be repeated
+    /// Tell this provider or subscriber too. One that is not told honours the grant until it expires. Can be repeated
     #[arg(long = "at", value_name = "WHO")]
     providers: Vec<String>,
 }
@@ -150,10 +151,16 @@ pub(super) async fn list(common: &Common, args: ListArgs) -> anyhow::Result<u8> 
         }
         let Granted { id, service, .. } = &grant.typed;
         let holder = people.name_and_address(&grant.holder.to_string());
-        let state = if grant.shut {
-            ", shut until `tom grants --confirm`"
+        let untold = grant.revoking_at.iter();
+        let untold: Vec<_> = untold
+            .map(|it| people.name_and_address(&it.to_string()))
+            .collect();
+        let state = if !untold.is_empty() {
+            format!(", revoked, but not yet at {}", untold.join(", "))
+        } else if grant.shut {
+            ", shut until `tom grants --confirm`".into()
         } else {
-            ""
+            String::new()
         };
         say::line(format_args!(
             "{id}  {service}  {holder}  {}{state}",
@@ -169,13 +176,40 @@ pub(super) async fn revoke(common: &Common, args: RevokeArgs) -> anyhow::Result<
     for provider in &args.providers {
         providers.push(target::reach(common, provider).await?.into());
     }
-    let answer = ask(common, request::Revoke::new(grant).providers(providers)).await?;
+    let answer = ask(
+        common,
+        request::Revoke::new(grant.clone()).providers(providers),
+    )
+    .await?;
     if common.json {
         say::line(answer);
-    } else if args.providers.is_empty() {
-        say::line("revoked at this node; tell any other provider with --at");
-    } else {
-        say::line("revoked at this node; the others honour it until the notice reaches them");
+    } else if let Some(revoked) = Grant::parse(&grant.0) {
+        say_where_it_still_works(&revoked, !args.providers.is_empty());
     }
     Ok(DONE)
+}
+
+fn say_where_it_still_works(revoked: &Grant, names_others: bool) {
+    let last = revoked.last();
+    let now = tom_host::clock::unix().as_secs();
+    let left = u64::from(last.terms.expiry).saturating_sub(now);
+    if left == 0 {
+        return say::line("revoked at this node; it has expired anyway");
+    }
+    if names_others || revoked.issuer() != last.signer {
+        say::line(
+            "revoked at this node; `tom grants` lists it until each of the others has proven that it knows",
+        );
+    } else {
+        say::line("revoked at this node");
+    }
+    let left = say::span(left);
+    if last.terms.rights & PROVIDE != 0 {
+        say::aside(format_args!(
+            "tom: its holder can stay listed under the name for {left}; no revocation ends that"
+        ));
+    }
+    say::aside(format_args!(
+        "tom: any further provider or subscriber honours it for {left}, unless you revoke the whole grant again with --at"
+    ));
 }

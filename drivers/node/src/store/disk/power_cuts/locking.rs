@@ -2,8 +2,6 @@
 
 use std::path::Path;
 
-use tom_engine::StoreKey;
-
 use super::super::super::cipher::Cipher;
 use super::super::super::files::{Files, Location};
 use super::super::super::log::head::{Head, VERSION};
@@ -12,7 +10,8 @@ use crate::folder::{self, LockedIdentity, PassphraseKey, SEALED_FILES};
 
 const TEXT: &str = "words that only the owner may read\n";
 const MAIL: Key = [7; 17];
-const DECISION: Key = StoreKey::DOUBT.0;
+/// A block.
+const DECISION: Key = [0x90; 17];
 
 fn passphrase(number: u8) -> PassphraseKey {
     PassphraseKey::new([number; 16], &[number; 32])
@@ -84,7 +83,8 @@ impl Used {
             let [number, ..] = locked.salt();
             let text = locked.open(&passphrase(number)).unwrap();
             assert_eq!(*text, self.identity_text);
-            folder::finish(dir).unwrap();
+            folder::import(dir).unwrap();
+            folder::verify(dir).unwrap();
             self.assert_unreadable(&place);
             taken = Some(number);
         } else {

@@ -1,15 +1,17 @@
 //! One dial through a SOCKS5 proxy. Spec: link-noise, "Through a proxy".
 
+mod handshake;
+
 use std::io;
 use std::net::SocketAddr;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use tokio::net::TcpStream;
 use tokio::time::timeout;
-use tokio_socks::tcp::Socks5Stream;
-use tokio_socks::{Error as SocksError, TargetAddr};
 use tom_core::identity::PublicKey;
+use tom_engine::api::Hex;
 
 use super::connection::{Connection, Ends};
 use super::dial::{FRAMINGS, MAX_TARGETS, is_harmless, race};
@@ -19,7 +21,7 @@ use crate::{AddressKind, Proxy};
 
 /// The time for a whole dial. Tor itself gives up after this long.
 const DIAL: Duration = Duration::from_secs(120);
-/// The time to reach the proxy itself.
+/// The time to reach the proxy itself, and for its greeting.
 const REACH_PROXY: Duration = Duration::from_secs(10);
 /// The head starts of a target and of a framing over the next. Through Tor one round trip may take seconds.
 const NEXT_TARGET: Duration = Duration::from_secs(2);
@@ -73,18 +75,42 @@ pub(super) fn targets(candidates: &[SocketAddr], hosts: &[(SocketAddr, String)])
 pub(crate) struct Socks {
     pub(crate) proxy: Proxy,
     fails: AtomicBool,
+    last_error: Mutex<Option<String>>,
+    /// Tor keeps connections with different passwords on different circuits. Spec NLK-54.
+    token: Option<String>,
+    refuses_token: AtomicBool,
 }
 
 impl Socks {
-    pub(super) const fn new(proxy: Proxy) -> Self {
+    pub(super) fn new(proxy: Proxy) -> Self {
         Self {
             proxy,
             fails: AtomicBool::new(false),
+            last_error: Mutex::default(),
+            token: tom_host::random::<16>()
+                .ok()
+                .map(|bytes| Hex(bytes.into()).to_string()),
+            refuses_token: AtomicBool::new(false),
         }
     }
 
     pub(crate) fn fails(&self) -> bool {
         self.fails.load(Ordering::Relaxed)
+    }
+
+    /// Why it has not made the last connection that it was asked for.
+    pub(crate) fn last_error(&self) -> Option<String> {
+        self.last_error
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .clone()
+    }
+
+    fn set_last_error(&self, error: Option<&io::Error>) {
+        *self
+            .last_error
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner) = error.map(ToString::to_string);
     }
 
     /// Returns the connection and the candidate that led to it, or the reason for the user.
@@ -103,6 +129,8 @@ impl Socks {
         result.map_err(|why| {
             if self.fails() {
                 format!("the proxy {} does not work: {why}", self.proxy)
+            } else if why.kind() == io::ErrorKind::ConnectionRefused {
+                format!("no link through the proxy: {why}")
             } else {
                 format!(
                     "no link through the proxy ({why}); the other node is down, or does not accept TCP as \
@@ -136,30 +164,35 @@ impl Socks {
     }
 
     async fn connect(&self, target: &Target) -> io::Result<TcpStream> {
-        let reached = timeout(REACH_PROXY, TcpStream::connect(self.proxy.0)).await;
-        let reached = reached.unwrap_or_else(|elapsed| Err(elapsed.into()));
-        let tcp = reached.inspect_err(|why| self.note_failure(why))?;
-        let destination = match &target.host {
-            Some(host) => TargetAddr::Domain(host.into(), target.tcp.port()),
-            None => TargetAddr::Ip(target.tcp),
-        };
-        let connected = Socks5Stream::connect_with_socket(tcp, destination).await;
-        match &connected {
-            Err(
-                why @ (SocksError::InvalidResponseVersion
-                | SocksError::NoAcceptableAuthMethods
-                | SocksError::AuthorizationRequired),
-            ) => self.note_failure(why),
-            // Some proxies hang up when the target refuses, so this says nothing about them.
-            Err(SocksError::Io(_)) => {}
-            Ok(_) | Err(_) => self.note_answer(),
+        let greeted = timeout(REACH_PROXY, self.greet()).await;
+        let silent = |_| Err(io::Error::other("it does not answer as a SOCKS5 proxy"));
+        let mut tcp = greeted
+            .unwrap_or_else(silent)
+            .inspect_err(|why| self.note_failure(why))?;
+        self.note_answer();
+        let connected = handshake::connect(&mut tcp, target.host.as_deref(), target.tcp).await;
+        // The refusal of a port that was only guessed would hide the answer that counts.
+        if connected.is_ok() || target.tcp.port() == target.candidate.port() {
+            self.set_last_error(connected.as_ref().err());
         }
-        connected
-            .map(Socks5Stream::into_inner)
-            .map_err(io::Error::other)
+        connected.map(|()| tcp)
     }
 
-    fn note_failure(&self, why: &dyn std::error::Error) {
+    /// A proxy that checks passwords may still serve those who offer none.
+    async fn greet(&self) -> io::Result<TcpStream> {
+        loop {
+            let is_refused = self.refuses_token.load(Ordering::Relaxed);
+            let token = self.token.as_deref().filter(|_| !is_refused);
+            let mut tcp = TcpStream::connect(self.proxy.0).await?;
+            if handshake::greet(&mut tcp, token).await? {
+                return Ok(tcp);
+            }
+            self.refuses_token.store(true, Ordering::Relaxed);
+        }
+    }
+
+    fn note_failure(&self, why: &io::Error) {
+        self.set_last_error(Some(why));
         if !self.fails.swap(true, Ordering::Relaxed) {
             tracing::warn!(
                 "the proxy {} does not work: {why}. Nothing goes around it, and the node goes on trying",
@@ -170,6 +203,7 @@ impl Socks {
 
     fn note_answer(&self) {
         if self.fails.swap(false, Ordering::Relaxed) {
+            self.set_last_error(None);
             tracing::warn!("the proxy {} works again", self.proxy);
         }
     }

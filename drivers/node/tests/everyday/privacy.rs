@@ -1,0 +1,175 @@
+//! Every command that takes an option for privacy obeys it and keeps it, or refuses it.
+
+use std::fs;
+use std::net::{TcpListener, UdpSocket};
+use std::process::Stdio;
+
+use super::*;
+use crate::common::{SOMEBODY, run};
+
+/// Each way to run a command that can be a node. `PAGE` stands for a folder with a page.
+const COMMANDS: [&[&str]; 12] = [
+    &["bot", "--anybody"],
+    &["chat", SOMEBODY],
+    &["get"],
+    &["get", SOMEBODY],
+    &["listen"],
+    &["mcp"],
+    &["node"],
+    &["send", SOMEBODY, "hi"],
+    &["stress", SOMEBODY],
+    &["trace", SOMEBODY],
+    &["ui"],
+    &["web", "--port=0", "--page", "PAGE"],
+];
+/// With their lines in the file. The proxy is apart, since it excludes some of them.
+const OPTIONS: [(&str, &str); 9] = [
+    ("--advertise=none", "advertise = \"none\""),
+    ("--closed", "closed = true"),
+    ("--contacts-only", "contacts-only = true"),
+    ("--hybrid-only", "hybrid-only = true"),
+    ("--ipv6-only", "ipv6-only = true"),
+    ("--no-port-mapping", "no-port-mapping = true"),
+    ("--no-relay", "no-relay = true"),
+    ("--no-store", "no-store = true"),
+    ("--strict", "strict = true"),
+];
+
+fn has_line(dir: &Dir, line: &str) -> bool {
+    let text = fs::read_to_string(dir.path().join("config.toml"));
+    text.unwrap_or_default().lines().any(|other| other == line)
+}
+
+/// A proxy that never answers, with its flag and its line.
+fn proxy() -> (TcpListener, String, String) {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let url = format!("socks5h://{}", listener.local_addr().unwrap());
+    (
+        listener,
+        format!("--proxy={url}"),
+        format!("proxy = \"{url}\""),
+    )
+}
+
+/// Runs a command until it has saved this line. Returns false if it fails without that.
+fn saves(dir: &Dir, command: &[&str], flags: &[&str], line: &str) -> bool {
+    let page = Dir::new("page");
+    tom_host::replace(&page.path().join("index.html"), "").unwrap();
+    let mut process = tom()
+        .args(["--data", dir.text()])
+        .args(command.iter().map(|word| word.replace("PAGE", page.text())))
+        .args(flags)
+        .stdin(Stdio::piped())
+        .stdout(Stdio::null())
+        .stderr(Stdio::null())
+        .spawn()
+        .unwrap();
+    wait_for(&format!("{command:?} saves or refuses {flags:?}"), || {
+        has_line(dir, line) || process.try_wait().unwrap().is_some()
+    });
+    process.kill().unwrap();
+    let has_succeeded = process.wait().unwrap().success();
+    let is_saved = has_line(dir, line);
+    assert!(is_saved || !has_succeeded, "{command:?} ignores {flags:?}");
+    is_saved
+}
+
+#[test]
+fn the_table_has_every_command_that_takes_such_options() {
+    let (_, completions, _) = run(&["completions", "fish"]);
+    let lines = completions
+        .lines()
+        .filter(|line| line.contains(" -l proxy "));
+    let mut found: Vec<_> = lines
+        .filter_map(|line| {
+            line.split_once("using_subcommand ")?
+                .1
+                .split(['"', ';'])
+                .next()
+        })
+        .collect();
+    found.sort_unstable();
+    // It only passes them on to `tom node`.
+    found.retain(|name| *name != "service");
+    let mut listed = COMMANDS.map(|command| command[0]).to_vec();
+    listed.dedup();
+    assert_eq!(found, listed);
+}
+
+#[test]
+fn a_command_that_runs_a_node_keeps_each_option() {
+    let (_listener, proxy_flag, proxy_line) = proxy();
+    let direct = UdpSocket::bind("127.0.0.1:0").unwrap();
+    direct.set_nonblocking(true).unwrap();
+    let peer = format!("--peer={SOMEBODY}@{}", direct.local_addr().unwrap());
+    let mut flags = OPTIONS.map(|(flag, _)| flag).to_vec();
+    flags.push("--listen=[::1]:0");
+    for command in COMMANDS {
+        // The window needs a terminal. `checks/compat` gives it one.
+        let can_run = command != ["ui"];
+        let dir = Dir::new("keeps");
+        assert_eq!(
+            saves(&dir, command, &flags, OPTIONS[0].1),
+            can_run,
+            "{command:?}"
+        );
+        for (_, line) in OPTIONS {
+            assert_eq!(has_line(&dir, line), can_run, "{command:?}: {line}");
+        }
+        assert!(!dir.path().join("store").exists(), "{command:?}");
+
+        let is_saved = saves(
+            &Dir::new("hidden"),
+            command,
+            &[&proxy_flag, &peer],
+            &proxy_line,
+        );
+        assert_eq!(is_saved, can_run, "{command:?}");
+        assert!(direct.recv(&mut [0; 2_048]).is_err(), "{command:?}");
+    }
+}
+
+#[test]
+fn beside_a_node_that_lacks_an_option_each_command_refuses_it() {
+    let dir = Dir::new("beside");
+    let _node = Node::start(&dir, &LOCAL);
+    ok(&dir, &["group", "create", "club"]);
+    let (_listener, proxy_flag, proxy_line) = proxy();
+    for command in COMMANDS.into_iter().chain([&["chat", "club"][..]]) {
+        for (flag, line) in OPTIONS.into_iter().chain([(&*proxy_flag, &*proxy_line)]) {
+            assert!(!saves(&dir, command, &[flag], line), "{command:?} {flag}");
+        }
+    }
+}
+
+#[test]
+fn neither_a_missing_file_nor_a_restore_ends_an_option() {
+    let [old, new, stick] = ["old", "new", "stick"].map(Dir::new);
+    let (_listener, flag, line) = proxy();
+    ok(&old, &["get", &flag, "--hybrid-only"]);
+    let file = old.path().join("config.toml");
+    for is_removed in [true, false] {
+        fs::write(&file, "").unwrap();
+        if is_removed {
+            fs::remove_file(&file).unwrap();
+        }
+        assert!(tom::Proxy::saved_in(old.path()).is_err());
+        let (_, _, said) = old.run(&["block"]);
+        assert!(said.contains("was missing"), "{said}");
+        assert!(has_line(&old, &line) && has_line(&old, "hybrid-only = true"));
+    }
+
+    let [backup, passphrase] =
+        ["backup", "passphrase"].map(|name| format!("{}/{name}", stick.text()));
+    tom_host::replace(passphrase.as_ref(), "battery staple").unwrap();
+    ok(&old, &["backup", &backup, "--passphrase-file", &passphrase]);
+    let restore = ["restore", &backup, "--passphrase-file", &passphrase];
+    let settings = new.path().join("config.toml");
+    tom_host::replace(&settings, "hybrid-only = true\n").unwrap();
+    let (code, _, said) = new.run(&restore);
+    assert!(code == 1 && said.contains("`proxy`"), "{said}");
+    fs::remove_file(settings).unwrap();
+    ok(&new, &["config"]);
+    ok(&new, &restore);
+    assert!(has_line(&new, &line));
+}
