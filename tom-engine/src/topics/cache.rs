@@ -184,12 +184,12 @@ impl Cache {
 
     fn purge(&mut self, now: Instant) {
         let mut expired_places = Vec::new();
-        for (_, expired) in self.kept.extract_if(.., |_, kept| kept.kept_until <= now) {
+        for (id, expired) in self.kept.extract_if(.., |_, kept| kept.kept_until <= now) {
             let cost = expired.bytes.len() + OVERHEAD;
             self.used -= cost;
             self.by_publisher.subtract(expired.publisher, cost);
             self.by_source.subtract(expired.source, cost);
-            self.forgotten.note(expired.publisher, expired.expiry);
+            self.forgotten.note(id, expired.publisher, expired.expiry);
             expired_places.push(expired.place);
         }
         let expired_places = SortedSet::from_iter(expired_places);

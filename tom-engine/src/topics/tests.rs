@@ -138,5 +138,10 @@ fn a_publication_from_a_clock_that_is_behind_within_the_skew_comes_once() {
         }
         let counts = &topics.list()[0];
         assert_eq!((counts.received, counts.copies), (expected, 50));
+
+        // The clock is set back. Only a reader that has missed it takes it now.
+        bench.now = Instant::ZERO;
+        topics.on_frame(bench, &mut below, key(1), &frame);
+        assert_eq!(topics.list()[0].received, 1);
     }
 }

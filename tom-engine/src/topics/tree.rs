@@ -65,14 +65,21 @@ fn signed_text(hash: &Hash) -> Vec<u8> {
 }
 
 /// Whether its publisher's clock can explain a publication's expiry. Spec TOP-6.
-fn is_fresh(cx: &dyn Context, publication: &Publication<'_>, forgotten: &Forgotten) -> bool {
+fn is_fresh(
+    cx: &dyn Context,
+    id: &ShortId,
+    publication: &Publication<'_>,
+    forgotten: &Forgotten,
+) -> bool {
     let time = cx.time().as_secs();
     let skew = cx.settings().skew.as_secs();
     let expiry = u64::from(publication.expiry);
+    let may_be_replay = forgotten.may_include(&publication.publisher, publication.expiry);
     if time < expiry {
-        return expiry <= time + LIFE_SECS + skew;
+        let is_replay = may_be_replay && forgotten.includes(id);
+        return !is_replay && expiry <= time + LIFE_SECS + skew;
     }
-    time < expiry + skew && !forgotten.may_include(&publication.publisher, publication.expiry)
+    time < expiry + skew && !may_be_replay
 }
 
 fn is_signed(publication: &Publication<'_>, hash: &Hash) -> bool {
@@ -188,7 +195,7 @@ impl Subscription {
             self.prune(cx, from);
             return;
         }
-        let is_valid = is_fresh(cx, publication, &self.cache.forgotten)
+        let is_valid = is_fresh(cx, &id, publication, &self.cache.forgotten)
             && is_signed(publication, &hash)
             && self.is_allowed(cx, below, publication);
         if is_valid && self.spread(cx, id, publication, from, free_bytes).is_ok() {
