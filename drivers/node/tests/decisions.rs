@@ -44,7 +44,7 @@ fn they_outlast_a_kill_with_or_without_a_store() {
         assert_eq!(dir.path().join("store").exists(), first.is_empty());
         for next in with_and_without.into_iter().rev() {
             // It would remember the flag.
-            let _missing = fs::remove_file(dir.path().join("config.toml"));
+            fs::write(dir.path().join("config.toml"), "no-store = false\n").unwrap();
             let _node = start(&dir, next);
             assert_decided(&dir, false);
         }

@@ -143,7 +143,7 @@ fn friends_whose_addresses_have_both_changed_find_each_other_in_the_local_networ
     assert!(remotes(&dirs[0], &ben_is).is_empty());
     drop((ann, ben));
     // The choice lasts until it is taken back.
-    std::fs::remove_file(dirs[0].path().join("config.toml")).unwrap();
+    std::fs::write(dirs[0].path().join("config.toml"), "# No options.\n").unwrap();
     let _both = [0, 1].map(|at| start(at, &[]));
     meet_soon("in the morning", &dirs[0], &ben_is);
 }

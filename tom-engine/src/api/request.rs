@@ -226,8 +226,10 @@ requests! {
         [/** Whether the grant is only for the service, and not for publishing in the topic of the same name. */ only_service: bool],
         [/** Whether the grant is only for publishing in the topic of this name, and not for the service. */ only_topic: bool],
     }
-    /// Lists the grants that this node has signed: the valid ones, and revoked ones until each provider has proven that.
-    [skip] "grants" Grants -> Vec<reply::Granted> {}
+    /// Lists the valid grants that this node has signed.
+    [skip] "grants" Grants -> Vec<reply::Granted> {
+        [/** Whether to list a revoked grant too, until each provider has proven that it knows. */ revoking: bool],
+    }
     /// Revokes a grant that this node has signed, and all grants derived from it. Other providers honour it until they are told.
     [skip] "revoke" Revoke -> reply::Done {
         /// The grant to revoke.

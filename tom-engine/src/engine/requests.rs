@@ -266,8 +266,8 @@ impl<K: Keys> Engine<K> {
             Request::Grant(request) => {
                 Now(Reply::Granted(rooms.services.grant(messenger, &request)?))
             }
-            Request::Grants(_) => Now(Reply::Grants(
-                rooms.services.list_grants(messenger.base.time()),
+            Request::Grants(request) => Now(Reply::Grants(
+                rooms.services.list_grants(&request, messenger.base.time()),
             )),
             Request::Revoke(request) => {
                 rooms.services.revoke(messenger, &request)?;

@@ -52,12 +52,16 @@ impl Services {
         Ok(granted)
     }
 
-    pub(crate) fn list_grants(&self, now: UnixTime) -> Vec<reply::Granted> {
+    pub(crate) fn list_grants(
+        &self,
+        request: &request::Grants,
+        now: UnixTime,
+    ) -> Vec<reply::Granted> {
         let valid = self.grants.issued.values();
         let mut all: Vec<_> = valid
             .map(|issued| describe(issued, self.is_shut(&issued.grant)))
             .collect();
-        for (issued, providers) in self.revoking.list() {
+        for (issued, providers) in self.revoking.list().filter(|_| request.revoking) {
             all.push(reply::Granted {
                 revoking_at: providers.into_iter().map(Into::into).collect(),
                 ..describe(issued, false)

@@ -323,10 +323,13 @@ class Granted(TypedDict):
 
 GrantAnswer: TypeAlias = Granted
 
-class GrantsRequest(TypedDict):
-    """Lists the grants that this node has signed: the valid ones, and revoked ones until each provider has proven
-    that."""
-    do: Literal["grants"]
+_GrantsRequest = TypedDict("_GrantsRequest", {
+    "do": Literal["grants"],
+})
+
+class GrantsRequest(_GrantsRequest, total=False):
+    """Lists the valid grants that this node has signed."""
+    revoking: bool  # Whether to list a revoked grant too, until each provider has proven that it knows.
 
 GrantsAnswer: TypeAlias = list[Granted]
 

@@ -146,7 +146,7 @@ fn a_revocation_by_any_signer_ends_streams_and_outlasts_a_restart() {
 
 /// For each grant that node 1 lists, the providers that it is still telling.
 fn revoking_at(net: &mut Net) -> Vec<Vec<Address>> {
-    let listed = reply_of!(Grants, net.call(1, request::Grants::new()));
+    let listed = reply_of!(Grants, net.call(1, request::Grants::new().revoking(true)));
     listed.into_iter().map(|grant| grant.revoking_at).collect()
 }
 

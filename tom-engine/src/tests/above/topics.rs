@@ -151,7 +151,8 @@ fn a_subscriber_that_is_told_of_a_revocation_takes_no_more_publications_under_th
     let revoke = request::Revoke::new(grant.clone()).providers(vec![address(3)]);
     net.ok(1, revoke);
     net.run(5);
-    assert!(reply_of!(Grants, net.call(1, request::Grants::new())).is_empty());
+    let listed = net.call(1, request::Grants::new().revoking(true));
+    assert!(reply_of!(Grants, listed).is_empty());
     let publish = request::Publish::new(topic.clone(), Hex("late".into()));
     net.ok(2, publish.grant(Some(grant)));
     net.run(2);

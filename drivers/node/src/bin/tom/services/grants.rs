@@ -120,7 +120,9 @@ async fn whole_grant(common: &Common, id_or_grant: Hex) -> anyhow::Result<Hex> {
     if id_or_grant.0.len() != ID_BYTES {
         return Ok(id_or_grant);
     }
-    let made = ask(common, request::Grants::new()).await?.typed;
+    let made = ask(common, request::Grants::new().revoking(true))
+        .await?
+        .typed;
     let found = made.into_iter().find(|made| made.id == id_or_grant);
     let found =
         found.ok_or_else(|| WrongInput(format!("`{id_or_grant}` is no id in `tom grants`")))?;
@@ -144,7 +146,10 @@ pub(super) async fn list(common: &Common, args: ListArgs) -> anyhow::Result<u8> 
         confirm(common, named).await?;
     }
     let people = who::Directory::open(&common.dir()?, Vec::new())?;
-    for grant in ask(common, request::Grants::new()).await?.into_items() {
+    for grant in ask(common, request::Grants::new().revoking(true))
+        .await?
+        .into_items()
+    {
         if common.json {
             say::line(grant);
             continue;
