@@ -5,7 +5,7 @@ use std::net::{TcpListener, UdpSocket};
 use std::process::Stdio;
 
 use super::*;
-use crate::common::{SOMEBODY, run};
+use crate::common::{SOMEBODY, fixed_address, run, skip};
 
 /// Each way to run a command that can be a node. `PAGE` stands for a folder with a page.
 const COMMANDS: [&[&str]; 12] = [
@@ -98,8 +98,11 @@ fn the_table_has_every_command_that_takes_such_options() {
 
 #[test]
 fn a_command_that_runs_a_node_keeps_each_option() {
+    if UdpSocket::bind("[::1]:0").is_err() {
+        return skip("needs IPv6 on loopback");
+    }
     let (_listener, proxy_flag, proxy_line) = proxy();
-    let direct = UdpSocket::bind("127.0.0.1:0").unwrap();
+    let direct = UdpSocket::bind(fixed_address()).unwrap();
     direct.set_nonblocking(true).unwrap();
     let peer = format!("--peer={SOMEBODY}@{}", direct.local_addr().unwrap());
     let mut flags = OPTIONS.map(|(flag, _)| flag).to_vec();
