@@ -83,6 +83,10 @@ impl Calls {
         self.grants[number].bytes = Some(bytes);
     }
 
+    pub(super) fn is_grant(&self, number: usize, bytes: &Hex) -> bool {
+        self.grants[number].bytes.as_ref() == Some(bytes)
+    }
+
     pub(super) fn end_grant(&mut self, number: usize, at: Time) {
         self.grants[number].revoked.get_or_insert(at);
     }

@@ -33,8 +33,8 @@ enum Heard {
     Sent(Vec<u8>),
 }
 
-/// The sender, the session and the low bits of the counter.
-type Nonce = (u32, [u8; 4], u16);
+/// The sender, the session's id, the digest of its RESP if the sender has made that, and the low bits of the counter.
+type Nonce = (u32, [u8; 4], Option<u64>, u16);
 
 /// Set `trace` and `checks_envelopes` before any node starts.
 #[derive(Default)]
@@ -52,6 +52,8 @@ pub(crate) struct Tap {
     heard: Shared<Vec<Heard>>,
     /// The digest of what each has encrypted.
     nonces: BTreeMap<Nonce, u64>,
+    /// The digest of each node's last RESP for a session id. A SEAL that outlives its session gets another, with new keys.
+    resps: BTreeMap<(u32, [u8; 4]), u64>,
 }
 
 impl Tap {
@@ -152,13 +154,19 @@ impl Sim {
                 return Err((Invariant::Ttl, "it sends a copy after its expiry".into()));
             }
             // A relay has taken a hop away.
+            if head.hop < MAX_HOPS {
+                continue;
+            }
+            if let Body::Resp { sid, noise, .. } = body {
+                self.tap.resps.insert((node, sid.0), digest(noise));
+            }
             if let Body::Data {
                 sid, n16, sealed, ..
             } = body
-                && head.hop == MAX_HOPS
             {
                 let digest = digest(sealed);
-                let earlier = self.tap.nonces.insert((node, sid.0, n16), digest);
+                let resp = self.tap.resps.get(&(node, sid.0)).copied();
+                let earlier = self.tap.nonces.insert((node, sid.0, resp, n16), digest);
                 if earlier.is_some_and(|earlier| earlier != digest) {
                     let what = "it uses a key and a nonce twice";
                     return Err((Invariant::NoPlaintext, what.into()));

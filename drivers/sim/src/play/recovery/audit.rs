@@ -144,13 +144,25 @@ impl Player<'_> {
             if may_be_lost || self.doors.was_either_blocked(from, to) {
                 continue;
             }
-            if self.have_met(from, to, at) {
+            if !self.have_met(from, to, at) {
+                self.calls.revocations_under_way.push(revocation);
+            } else if self.is_still_revoking(&revocation) {
+                let what = format!("a revocation has not arrived: from node {from} to node {to}");
+                self.check_between(from, &[to], Err((Invariant::Converges, what)));
+            } else {
                 self.calls.end_grant(revocation.grant, self.sim.now());
                 self.sim.tap.count("promise", "revocation", 1);
-            } else {
-                self.calls.revocations_under_way.push(revocation);
             }
         }
+    }
+
+    /// Spec SRV-24.
+    fn is_still_revoking(&mut self, revocation: &Revocation) -> bool {
+        let provider = self.address(revocation.to);
+        let listed = self.query(revocation.from, request::Grants::new().revoking(true));
+        listed.unwrap_or_default().iter().any(|it| {
+            self.calls.is_grant(revocation.grant, &it.grant) && it.revoking_at.contains(&provider)
+        })
     }
 
     fn audit_requests(&mut self, node: u32) {
