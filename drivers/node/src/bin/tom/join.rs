@@ -97,6 +97,12 @@ impl Join {
         })
     }
 
+    /// The proxy that these options ask for.
+    #[cfg(feature = "cli")]
+    pub(crate) fn proxy(&self) -> Option<tom::Proxy> {
+        self.proxy?.0
+    }
+
     /// Refuses options for a node that runs already.
     pub(crate) fn nothing_beside(&self, dir: &std::path::Path) -> Result<(), WrongInput> {
         if self.proxy.is_some() {

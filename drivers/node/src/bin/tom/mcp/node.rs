@@ -61,7 +61,7 @@ impl<'a> Node<'a> {
             && let Err(unused) = join.nothing_beside(&common.dir()?)
         {
             // Two windows of one client give the same options.
-            if !found.is_embedded {
+            if !found.is_embedded || lacks_proxy(common, join).await? {
                 return Err(unused.into());
             }
             let text = "another program runs the node, so these options count only once this one takes over";
@@ -95,6 +95,16 @@ impl<'a> Node<'a> {
             host.end().await;
         }
     }
+}
+
+/// Whether the running node goes without the proxy that this command was given. The recorded options may be those of an
+/// earlier node, so it is asked.
+async fn lacks_proxy(common: &Common, join: &Join) -> anyhow::Result<bool> {
+    let Some(wanted) = join.proxy() else {
+        return Ok(false);
+    };
+    let status = Connection::running(common).await?.status().await?;
+    Ok(status.proxy != Some(wanted.to_string()))
 }
 
 async fn find_or_start(common: &Common) -> anyhow::Result<State> {
