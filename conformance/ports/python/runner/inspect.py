@@ -19,7 +19,7 @@ Request = dict[str, Any]
 Fields = dict[str, Any]
 
 LONGEST_CHAIN = 2**17  # epochs a key is chained on for one request: seconds, not minutes
-HAS_ML_KEM = find_spec("kyber_py") is not None  # only the add-on `hybrid` needs that package
+HAS_ML_KEM = find_spec("kyber_py") is not None  # only the add-ons `hybrid` and `letters` need that package
 
 
 class Unsupported(Exception):
@@ -311,9 +311,10 @@ _WHAT: dict[str, Callable[[Request], Fields]] = {
 }
 
 if HAS_ML_KEM:
-    from . import hybrid
+    from . import hybrid, letters
 
     _WHAT |= hybrid.WHAT
+    _WHAT |= letters.WHAT
 
 
 def inspect(request: Request) -> Fields:

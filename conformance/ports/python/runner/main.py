@@ -12,7 +12,7 @@ from .radio import Station
 # The add-ons are among them.
 PROFILES = ["codec", "leaf", "relay", "full", "stream", "open", "custody", "traversal", "ring", "roles", "radio", "encounters", "ports", "groups", "hardening"]
 if HAS_ML_KEM:
-    PROFILES.append("hybrid")
+    PROFILES += ["hybrid", "letters"]
 
 Request = dict[str, Any]
 Reply = dict[str, Any]

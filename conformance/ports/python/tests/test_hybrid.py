@@ -20,6 +20,7 @@ class WithoutMlKem(unittest.TestCase):
         hello, key = map(json.loads, done.stdout.splitlines())
         self.assertIn("hardening", hello["profiles"])
         self.assertNotIn("hybrid", hello["profiles"])
+        self.assertNotIn("letters", hello["profiles"])
         self.assertIn("unsupported", key)
 
 

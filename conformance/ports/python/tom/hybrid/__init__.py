@@ -1,1 +1,1 @@
-"""The codecs and the cryptography of the chapter "Hybrid encryption"."""
+"""The codecs and the cryptography of the chapters "Hybrid encryption" and "Letters"."""
