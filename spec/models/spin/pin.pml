@@ -1,5 +1,5 @@
 /*
- * Alice and Bob exchange pair keys, and she writes to him. Spec: hybrid.
+ * Alice and Bob exchange pair keys, and she writes to him. Spec: hybrid, letters.
  * A relay loses, delays and repeats every PAD, and forges NO_KEY. So a node may ask at any time, and `prefer` is `any`.
  * Both restart, and Bob loses his keys or turns classical. A node keeps two keys instead of four.
  * The halves of an encapsulation key come as one, since its hash lets no others pass.
@@ -9,6 +9,7 @@
  *   RESTORES          an older copy of Alice's records is put back
  *   BACKUPS           she continues from a backup that was made after the pin, and has no keys (HYB-22)
  *   FORGETS_PADS      after a restart she decrypts a PAD again, as a volatile node does (SES-7)
+ *   DROPS_STORE       Bob goes on without a store, and promises no more keys
  *
  * Faults:
  *   NO_KEY_UNPINS     NO_KEY makes her give up her keys and the pin
@@ -19,6 +20,14 @@
  *   HALF_CONFIRMS     the proof of one half confirms a key
  *   ASKS_ONCE         she asks only while she has no key
  *   ANY_HALF          a half of a ciphertext is expected although one of another has come
+ *   ACK_WIPES         the proof of a question wipes the keys of a pinned peer too
+ *   EVICTS_CURRENT    a new key always evicts the oldest
+ *   MAIL_UNPROMISED   mail for a pinned peer goes under any confirmed key
+ *   RESTART_FORGETS   Bob loses the keys that he has promised at every restart
+ *   ANSWERER_DOUBTS   the answerer never confirms its key
+ *   NEVER_PINS        a promised key pins nobody
+ *   SILENT_HOLDER     she does not hear that her mail was unreadable
+ *   OFFER_UNSTORED    the secret of an offer ends with its node's turn
  */
 #include "common.h"
 
@@ -26,7 +35,10 @@ mtype = {
   stays_hybrid,     /* once Bob was pinned, no content leaves classically */
   required_hybrid,  /* under `require` it never does */
   true_report,      /* a message is reported as hybrid only if no envelope of it has left classically */
-  known_key,        /* an envelope for custody is under a key that Bob has had */
+  known_key,        /* an envelope for custody is under a key that Bob has, unless a disk's loss or newer keys took it */
+  keeps_key,        /* nothing that arrives leaves a pinned pair without a confirmed key */
+  both_pin,         /* an exchange with promises that completes pins both ends */
+  heals,            /* durable nodes that are online only in turns get mail through again */
   reachable         /* as soon as nothing interferes, he can read her, unless he is classical and she must not be */
 };
 
@@ -35,7 +47,7 @@ mtype = {
 #define other(n) (1 - (n))
 
 /* Encapsulation keys are numbered from 1. A pair key has that number, plus AGAIN if it is the second one made with it. */
-#define OFFERS (CROSSED || RESTORES || FORGETS_PADS -> 2 : 3)
+#define OFFERS (CROSSED || RESTORES || FORGETS_PADS || DROPS_STORE -> 2 : 3)
 #define LAST_OFFER 4  /* kept for `recover` */
 #define AGAIN 4
 #define offer_of(key) ((key) > AGAIN -> (key) - AGAIN : (key))
@@ -73,10 +85,12 @@ byte copy_newer, copy_older;
 
 bool bob_promises;
 bool was_pinned, has_left_classically;
-short bob_has_had;
+/* Sets: the offers whose keys Bob has promised, and the keys that he may lack. */
+byte promised;
+short excused;
 
 /* Within one step: the key or the envelope that it is about, and the key that two halves give. */
-hidden byte chosen, joined;
+hidden byte chosen, joined, had_key, has_bob_pinned, has_secret;
 
 /* HYB-10 */
 #define confirmed_key(n) (is_newer_confirmed[n] -> newer[n] : (is_older_confirmed[n] -> older[n] : NONE))
@@ -85,6 +99,9 @@ hidden byte chosen, joined;
 #define must_be_hybrid (is_pinned || is_required)
 #define due_envelope (current(ALICE) != NONE -> current(ALICE) : (must_be_hybrid -> NONE : CLASSICAL))
 #define bob_reads(sealed) (sealed != NONE && (sealed == CLASSICAL || sealed == newer[BOB] || sealed == older[BOB]))
+#define is_promised(key) has(promised, offer_of(key))
+/* HYB-16 */
+#define has_key_for_mail (confirmed_key(ALICE) != NONE && (is_promised(confirmed_key(ALICE)) || (MAIL_UNPROMISED && is_pinned)))
 
 inline wipe_keys(n) {
   newer[n] = NONE;
@@ -104,16 +121,36 @@ inline end_exchange(n) {
   proven_halves[n] = 0
 }
 
+#define binds_bob(n) (bob_promises && (n) == BOB)
+#define note_loss(n, key) excused = excused | (binds_bob(n) && (key) != NONE -> only(key) : 0)
+#define note_promise(n, number) promised = promised | (binds_bob(n) -> only(number) : 0)
+
+inline restart_bob() {
+  end_exchange(BOB);
+  if
+  :: !bob_promises || RESTART_FORGETS -> wipe_keys(BOB)
+  :: else
+  fi
+}
+
+inline lose_bobs_disk() {
+  end_exchange(BOB);
+  note_loss(BOB, newer[BOB]);
+  note_loss(BOB, older[BOB]);
+  wipe_keys(BOB)
+}
+
 /* HYB-14 */
 inline add_key(n, key) {
+  had_key = confirmed_key(n);
   if
-  :: is_older_confirmed[n] && !is_newer_confirmed[n]
-  :: else -> older[n] = newer[n]; is_older_confirmed[n] = is_newer_confirmed[n]
+  :: is_older_confirmed[n] && !is_newer_confirmed[n] && !EVICTS_CURRENT -> note_loss(n, newer[n])
+  :: else -> note_loss(n, older[n]); older[n] = newer[n]; is_older_confirmed[n] = is_newer_confirmed[n]
   fi;
   newer[n] = key;
   is_newer_confirmed[n] = false;
   is_fresh[n] = true;
-  bob_has_had = (n == BOB -> bob_has_had | only(key) : bob_has_had)
+  must(keeps_key, confirmed_key(n) == had_key)
 }
 
 /* HYB-12 */
@@ -121,21 +158,25 @@ inline confirm(n, key) {
   is_newer_confirmed[n] = is_newer_confirmed[n] || newer[n] == key;
   is_older_confirmed[n] = is_older_confirmed[n] || older[n] == key;
   is_fresh[n] = is_fresh[n] && !is_newer_confirmed[n];
-  is_pinned = is_pinned || (n == ALICE && bob_promises && (newer[n] == key || older[n] == key));
+  is_pinned = is_pinned || (n == ALICE && !NEVER_PINS && is_promised(key) && (newer[n] == key || older[n] == key));
+  has_bob_pinned = has_bob_pinned || (n == BOB && !NEVER_PINS);
   was_pinned = was_pinned || is_pinned
 }
 
 /* HYB-4 */
 inline take_proof_of_question() {
   has_asked[ALICE] = false;
+  had_key = confirmed_key(ALICE);
   if
-  :: !is_pinned -> wipe_keys(ALICE)
+  :: !is_pinned || ACK_WIPES -> wipe_keys(ALICE)
   :: else
-  fi
+  fi;
+  must(keeps_key, !is_pinned || confirmed_key(ALICE) == had_key)
 }
 
 /* HYB-5 */
 inline answer(n, number) {
+  note_promise(n, number);
   offer[n] = number;
   waiting_key[n] = NONE;
   waiting_half[n] = FIRST;
@@ -145,6 +186,7 @@ inline answer(n, number) {
 /* HYB-6 */
 inline encapsulate(n, key) {
   has_asked[n] = false;
+  note_promise(n, offer_of(key));
   add(offers_read, offer_of(key));
   add_key(n, key);
   unconfirmed[n] = key;
@@ -158,7 +200,10 @@ inline take_half(n, key, half) {
   :: waiting_key[n] != NONE && waiting_half[n] != half ->
     joined = (waiting_key[n] == key -> key : GARBLED);
     add_key(n, joined);
-    confirm(n, joined);
+    if
+    :: !ANSWERER_DOUBTS -> confirm(n, joined)
+    :: else
+    fi;
     offer[n] = NONE;
     waiting_key[n] = NONE;
     waiting_half[n] = FIRST
@@ -203,15 +248,49 @@ inline recover(is_classical) {
     if
     :: is_classical -> take_proof_of_question()
     :: else ->
+      has_bob_pinned = false;
       answer(BOB, LAST_OFFER);
       encapsulate(ALICE, LAST_OFFER);
       take_half(BOB, LAST_OFFER, FIRST);
       take_half(BOB, LAST_OFFER, SECOND);
-      take_proofs(ALICE)
+      take_proofs(ALICE);
+      must(both_pin, has_bob_pinned && (is_pinned || !bob_promises))
     fi
   fi;
   envelope = due_envelope;
   must(reachable, bob_reads(envelope) || (is_classical && must_be_hybrid))
+}
+
+/* An offer and its reply, each in a turn of its own (LET-2, LET-3, LET-4). */
+inline exchange_letters(offerer, replier) {
+  has_secret = !OFFER_UNSTORED;
+  note_promise(BOB, LAST_OFFER);
+  add_key(replier, LAST_OFFER);
+  if
+  :: newer[offerer] == NONE || confirmed_key(replier) == NONE -> confirm(replier, LAST_OFFER)
+  :: else
+  fi;
+  end_exchange(ALICE);
+  restart_bob();
+  if
+  :: has_secret -> add_key(offerer, LAST_OFFER); confirm(offerer, LAST_OFFER)
+  :: else
+  fi
+}
+
+/* They never meet again, and holders pass everything on. Bob begins only if he has kept his pin and no key. */
+inline recover_in_turns(has_kept_pin) {
+  end_exchange(ALICE);
+  restart_bob();
+  if
+  :: has_kept_pin && newer[BOB] == NONE -> exchange_letters(BOB, ALICE)
+  :: else ->
+    if
+    :: !has_key_for_mail || (!bob_reads(current(ALICE)) && !SILENT_HOLDER) -> exchange_letters(ALICE, BOB)
+    :: else
+    fi
+  fi;
+  must(heals, has_key_for_mail && bob_reads(current(ALICE)))
 }
 
 #define next_key(n, number) (has(ciphertexts_for[other(n)], number) -> (number) + AGAIN : (number))
@@ -269,7 +348,9 @@ active proctype world() {
   :: d_step { restart_alice() }
   :: d_step { BACKUPS && is_pinned -> restart_alice(); wipe_keys(ALICE) }
   :: d_step { end_exchange(BOB) }
-  :: d_step { end_exchange(BOB); wipe_keys(BOB) }
+  :: d_step { restart_bob() }
+  :: d_step { lose_bobs_disk() }
+  :: d_step { DROPS_STORE -> lose_bobs_disk(); bob_promises = false }
 
   /* She writes the next message. */
   :: d_step { accept(false) }
@@ -285,9 +366,9 @@ active proctype world() {
     }
   /* It goes into custody (HYB-16). */
   :: d_step {
-      current(ALICE) == confirmed_key(ALICE) && due_envelope != NONE ->
-      chosen = (is_pinned || (is_required && !MAIL_IGNORES) -> current(ALICE) : CLASSICAL);
-      must(known_key, chosen == CLASSICAL || has(bob_has_had, chosen));
+      current(ALICE) == confirmed_key(ALICE) && (has_key_for_mail || (!is_pinned && (!is_required || MAIL_IGNORES))) ->
+      chosen = (has_key_for_mail -> current(ALICE) : CLASSICAL);
+      must(known_key, bob_reads(chosen) || has(excused, chosen));
       leave(chosen);
       is_recorded_classical = (MAIL_UNRECORDED -> is_recorded_classical : was_classical)
     }
@@ -313,5 +394,7 @@ active proctype world() {
 #endif
   :: d_step { recover(false) }; break
   :: d_step { recover(true) }; break
+  :: d_step { is_pinned && bob_promises -> recover_in_turns(false) }; break
+  :: d_step { is_pinned && bob_promises -> recover_in_turns(true) }; break
   od
 }
