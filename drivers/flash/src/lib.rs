@@ -42,6 +42,7 @@
 //!
 //! - Once [`Store::save`] or [`Store::remove`] has returned `Ok`, no power cut undoes it. An interrupted call
 //!   takes effect either fully or not at all.
+//! - [`Store::count_boot`] never returns the same seed twice, whenever the power was cut.
 //! - Records are read back by kind, then in insertion order.
 //! - A full store returns [`Error::Full`] and keeps its records. There is always room to remove one.
 //! - Only a blank region is formatted. A region with foreign data or a damaged store is refused and left

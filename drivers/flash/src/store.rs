@@ -5,12 +5,16 @@ use core::ops::Range;
 use embedded_storage_async::nor_flash::NorFlash;
 use heapless::Vec;
 use tom_core::api::{Record, RecordKey};
+use tom_core::entropy::{Drbg, Seed};
 use tom_core::time::UnixTime;
 
 use crate::entry::Head;
 use crate::error::Error;
 use crate::log::Log;
 use crate::medium::{Medium, sum};
+
+/// The key of the entry whose version counts the boots. No record has that kind.
+const BOOTS: [u8; 17] = *b"\xFEtom boot counter";
 
 /// A record in the log. The rest of it is read when it is needed.
 #[derive(Clone, Copy, Debug)]
@@ -116,12 +120,46 @@ impl<F: NorFlash, const RECORDS: usize> Store<F, RECORDS> {
 
     /// Makes a record durable, replacing any other version of it.
     pub async fn save(&mut self, record: &Record<'_>) -> Result<(), Error<F::Error>> {
+        let end = record.end().map_or(0, seconds);
+        self.write(record.key.to_bytes(), record.version, end, record.bytes)
+            .await
+    }
+
+    /// Counts this boot, and mixes its number into `seed`. A generator that gives the same bytes at each start then
+    /// repeats no key, though the result is no more secret than `seed`. Spec ENT-6.
+    ///
+    /// The counter takes the room of one record, and starts over with [`Self::anew`]. After an error, start no node.
+    pub async fn count_boot(&mut self, seed: &Seed) -> Result<Seed, Error<F::Error>> {
+        self.look().await?;
+        let known = self.find(&BOOTS).await?;
+        let last = match known.and_then(|idx| self.slots.get(idx)) {
+            Some(slot) => self.log.head(slot.at).await?.version,
+            None => 0,
+        };
+        let boot = last.checked_add(1).ok_or(Error::Full)?;
+        // Twice, since damage to the last entry brings back the one before it.
+        for _ in 0..2 {
+            self.write(BOOTS, boot, 0, &[]).await?;
+        }
+        let mut number = [0; 32];
+        number[..4].copy_from_slice(&boot.to_le_bytes());
+        let mut stream = Drbg::new(seed, "boot");
+        stream.reseed(&Seed::new(number));
+        Ok(stream.seed())
+    }
+
+    async fn write(
+        &mut self,
+        key: [u8; 17],
+        version: u32,
+        end: u32,
+        bytes: &[u8],
+    ) -> Result<(), Error<F::Error>> {
         let max = Self::LONGEST;
-        let len = u16::try_from(record.bytes.len()).ok();
+        let len = u16::try_from(bytes.len()).ok();
         let len = len.filter(|len| usize::from(*len) <= max);
         let len = len.ok_or(Error::TooLong { max })?;
         self.look().await?;
-        let key = record.key.to_bytes();
         let known = self.find(&key).await?;
         if known.is_none() && self.slots.is_full() {
             self.forget_ended().await?;
@@ -134,15 +172,15 @@ impl<F: NorFlash, const RECORDS: usize> Store<F, RECORDS> {
             forgets: false,
             key,
             len,
-            version: record.version,
-            end: record.end().map_or(0, seconds),
+            version,
+            end,
             place,
-            body: sum(record.bytes),
+            body: sum(bytes),
         };
         // Forgetting always has to find room.
         let room = Log::<F>::span(&head).saturating_add(Log::<F>::ENTRY);
         self.make_room(room).await?;
-        self.add(&head, record.bytes).await
+        self.add(&head, bytes).await
     }
 
     /// Removes a record if it exists. After an error, retry before saving anything else. Spec DRV-18.

@@ -389,3 +389,23 @@ fn a_worn_byte_costs_an_answer_and_no_record() {
         );
     }
 }
+
+/// ENT-6.
+#[test]
+fn a_stuck_generator_gives_a_new_seed_at_each_boot_wherever_the_power_was_cut() {
+    use tom_core::entropy::{Drbg, Seed};
+
+    let mut flash = blank(2, 1);
+    let mut drawn = std::collections::BTreeSet::new();
+    for boot in 0..600 {
+        flash.cut_after((boot % 2 == 1).then_some(boot / 2 % 17));
+        let stuck = Seed::new([7; 32]);
+        let seed = open(&mut flash).and_then(|mut store| at_once(store.count_boot(&stuck)));
+        if let Ok(seed) = seed {
+            assert!(drawn.insert(Drbg::new(&seed, "test").array::<16>()));
+        }
+    }
+    assert!((300..600).contains(&drawn.len()), "{}", drawn.len());
+    flash.cut_after(None);
+    assert_eq!(all(&mut open(&mut flash).unwrap()), []);
+}
