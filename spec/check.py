@@ -19,7 +19,7 @@ PREFIX = {"conventions": "CON", "identity": "IDN", "link": "LNK", "link-noise": 
           "delivery": "DLV", "routing": "RTE", "driver": "DRV", "entropy": "ENT", "drops": "DRP", "memory": "MEM", "flow": "FLW", "congestion": "BBR", "order": "ORD", "hardening": "HRD",
           "conformance": "CNF", "overlay": "OVL", "ring": "RNG", "bridge": "BRG",
           "accounts": "ACC", "presence": "PRS", "audits": "AUD", "gossip": "GSP",
-          "link-quic": "QLK", "custody": "CUS", "prekeys": "PRE", "hybrid": "HYB", "traversal": "NAT", "radio": "RAD",
+          "link-quic": "QLK", "custody": "CUS", "prekeys": "PRE", "hybrid": "HYB", "letters": "LET", "traversal": "NAT", "radio": "RAD",
           "encounters": "ENC", "ports": "PRT", "streams": "STR", "services": "SRV", "files": "FIL",
           "groups": "GRP", "topics": "TOP", "web": "WEB"}
 # The sections of driver.md that have a table of stable numbers, each with its enum in the core.

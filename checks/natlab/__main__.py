@@ -55,6 +55,7 @@ def parse() -> argparse.Namespace:
     add("--delay", type=float, default=0, help="ms between any two sites, one way (0)")
     add("--loss", type=float, default=0, help="percent of packets lost between any two sites (0)")
     add("--seeds", type=int, choices=range(1, len(SEED_NETWORKS) + 1), metavar="N", default=1, help="public nodes (1)")
+    add("--invited", action="store_true", help="the sender first joins by the recipient's invite")
     add("--settle", type=float, default=1, help="seconds between joining and the first message (1)")
     add("--wait", type=float, default=10, help="seconds to wait for a direct link (10)")
     add("--pause", type=float, default=1, help="seconds of silence before each change of network (1)")
@@ -113,6 +114,8 @@ def run_inside(args: argparse.Namespace, name: str, number: str) -> Result:
             return result
         programs = Programs(args.bin.resolve(), logs, args.log_level, args.home_flags, args.seed_flags)
         lab = Lab(row, internet, programs, args.iroh, args.seeds)
+        if args.invited:
+            trials.invite(lab)
         time.sleep(args.settle)
         if args.command == "shell":
             names = {"A": lab.a.address, "B": lab.b.address, "PATH": f"{programs.folder}:{os.environ['PATH']}"}

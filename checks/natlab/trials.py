@@ -28,6 +28,14 @@ class Result:
     notes: list[str] = field(default_factory=list)
 
 
+def invite(lab: Lab) -> None:
+    """Lets node a join by the invite of node b."""
+    if not isinstance(lab.a, Tom) or not isinstance(lab.b, Tom):
+        raise Failure("only tom has invites")
+    made = next(lab.b.ask(do="invite"))
+    next(lab.a.ask(do="join", invite=made["invite"]))
+
+
 def meet(lab: Lab, result: Result, limit: float) -> None:
     """Sends one message, and waits for a direct link."""
     a, b = lab.a, lab.b

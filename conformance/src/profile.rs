@@ -143,10 +143,12 @@ pub enum Extension {
     Hardening,
     /// The codecs and the cryptography of hybrid encryption.
     Hybrid,
+    /// The codec and the cryptography of letters.
+    Letters,
 }
 
 impl Extension {
-    pub(crate) const ALL: [Self; 8] = [
+    pub(crate) const ALL: [Self; 9] = [
         Self::Traversal,
         Self::Ring,
         Self::Roles,
@@ -155,6 +157,7 @@ impl Extension {
         Self::Groups,
         Self::Hardening,
         Self::Hybrid,
+        Self::Letters,
     ];
 
     /// Its name.
@@ -169,6 +172,7 @@ impl Extension {
             Self::Groups => "groups",
             Self::Hardening => "hardening",
             Self::Hybrid => "hybrid",
+            Self::Letters => "letters",
         }
     }
 
@@ -219,7 +223,7 @@ impl FromStr for Selection {
             wanted: wanted.map_err(|why: String| {
                 why.replace(
                     "custody",
-                    "custody, traversal, ring, roles, encounters, ports, groups, hardening, hybrid",
+                    "custody, traversal, ring, roles, encounters, ports, groups, hardening, hybrid, letters",
                 )
             })?,
             extensions: names.split('+').filter_map(Extension::named).collect(),

@@ -226,6 +226,12 @@ pub struct Settings {
     /// Whether the stored records are known to be a copy, or to have been restored from one. If so, the node does not
     /// send in any session that it reads from them. Spec HRD-6.
     pub copied: bool,
+    /// Whether the node sends in sessions that it has read from its records. That saves a round trip, but repeats a
+    /// key and a nonce if the records are ever put back unnoticed. A node without a heap always does. Spec HRD-14.
+    pub resumes_sessions: bool,
+    /// For how many peers the node keeps pair keys: at least 16, and at most 131,072. Default: 4,096. Spec HYB-17.
+    #[cfg(feature = "hybrid")]
+    pub pairs: u32,
     /// Whether a full node keeps a send window for each recipient. The conformance profiles describe a node that does
     /// not. Spec FLW-7.
     #[cfg(feature = "named-draws")]
@@ -258,6 +264,9 @@ impl Default for Settings {
             #[cfg(feature = "hybrid")]
             hybrid: None,
             copied: false,
+            resumes_sessions: true,
+            #[cfg(feature = "hybrid")]
+            pairs: 4_096,
             #[cfg(feature = "named-draws")]
             windows: true,
             #[cfg(feature = "named-draws")]
@@ -279,6 +288,8 @@ impl Settings {
         ask_wait: Span,
         hold_max: Span,
         copied: bool,
+        resumes_sessions: bool,
+        #[cfg(feature = "hybrid")] pairs: u32,
         #[cfg(feature = "open")] open: Option<NetworkSettings>,
         #[cfg(feature = "open")] tell_seen: bool,
         #[cfg(feature = "open")] traversal: Option<TraversalSettings>,

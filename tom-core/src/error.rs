@@ -236,6 +236,10 @@ numbered! {
         Readings = 22,
         /// The nodes that a roaming node has met.
         Acquaintances = 23,
+        /// The peers that have pair keys, or were asked for one.
+        Pairs = 24,
+        /// Pinned peers whose keys have made room.
+        Pins = 25,
     }
 }
 

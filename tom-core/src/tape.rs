@@ -117,6 +117,16 @@ pub enum OwnedInput {
     /// [`Command::Pin`].
     #[doc(hidden)]
     Pin(PublicKey),
+    /// [`Command::Prepare`].
+    Prepare(PublicKey),
+    /// [`Command::Deposit`].
+    Deposit,
+    /// [`Command::Resume`].
+    #[doc(hidden)]
+    Resume(Option<bool>, Vec<Handle>),
+    /// [`Command::ExpectPauses`].
+    #[doc(hidden)]
+    ExpectPauses(LinkId),
 }
 
 impl OwnedInput {
@@ -139,6 +149,10 @@ impl OwnedInput {
             Input::Command(Command::Near(point, tag)) => Self::Near(*point, *tag),
             Input::Command(Command::Unpin(peer)) => Self::Unpin(*peer),
             Input::Command(Command::Pin(peer)) => Self::Pin(*peer),
+            Input::Command(Command::Prepare(peer)) => Self::Prepare(*peer),
+            Input::Command(Command::Deposit) => Self::Deposit,
+            Input::Command(Command::Resume(served, met)) => Self::Resume(*served, met.to_vec()),
+            Input::Command(Command::ExpectPauses(link)) => Self::ExpectPauses(*link),
             Input::Command(Command::Gossip(payload)) => Self::Gossip(payload.to_vec()),
             Input::Command(Command::Recall(id)) => Self::Recall(*id),
             Input::Command(Command::SetAnchor(state)) => Self::SetAnchor(*state),
@@ -268,6 +282,10 @@ impl OwnedInput {
             }
             Self::Unpin(peer) => Input::Command(Command::Unpin(peer)),
             Self::Pin(peer) => Input::Command(Command::Pin(peer)),
+            Self::Prepare(peer) => Input::Command(Command::Prepare(peer)),
+            Self::Deposit => Input::Command(Command::Deposit),
+            Self::Resume(served, ref met) => Input::Command(Command::Resume(served, met)),
+            Self::ExpectPauses(link) => Input::Command(Command::ExpectPauses(link)),
             Self::ReportGap(from, at, n) => Input::Command(Command::report_gap(from, at, n)),
             Self::Near(point, tag) => Input::Command(Command::Near(point, tag)),
             Self::Read(from, id) => Input::Command(Command::Read { from, id }),

@@ -52,6 +52,7 @@ fn a_node_of_the_open_network_reports_every_table() {
     let mut village = pair(1, true);
     let settings = Settings::default()
         .open(Some(NetworkSettings::default().roaming(true)))
+        .hybrid(Some(tom_core::api::Policy::Prefer))
         .traversal(Some(TraversalSettings::default()));
     let roaming = village.add(settings);
     let usage = village.houses[roaming].node.table_usage();

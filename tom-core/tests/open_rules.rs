@@ -223,3 +223,64 @@ fn a_question_is_answered_with_the_nearest_and_a_stray_answer_is_none() {
     village.inject(0, link, &nobody(1));
     assert_eq!(village.drops(0, DropReason::ReachUnknown), 1);
 }
+
+/// Three nodes that are all linked. The link between the first two has just died without a word.
+fn with_dead_link() -> (Village, LinkId) {
+    let mut village = Village::new(1);
+    for _ in 0..3 {
+        village.add(config(NetworkSettings::default()));
+    }
+    let (direct, back) = village.link(0, 1, Wire::default());
+    village.link(0, 2, Wire::default());
+    village.link(1, 2, Wire::default());
+    village.run(Span::from_secs(100));
+    village.deafen(0, direct, true);
+    village.deafen(1, back, true);
+    (village, direct)
+}
+
+/// RNG-38.
+#[test]
+fn only_the_first_message_waits_for_a_direct_link_that_has_died() {
+    let (mut village, direct) = with_dead_link();
+    village.send(0, 1, b"first");
+    village.run(Span::from_secs(3));
+    assert_eq!(village.links(0, 1), [direct]);
+    let id = village.send(0, 1, b"second");
+    assert!(
+        village
+            .run_until_delivered(0, id, Span::from_millis(100))
+            .is_some()
+    );
+}
+
+/// RNG-31.
+#[test]
+fn a_link_that_may_pause_is_closed_only_after_forty_seconds() {
+    let (mut village, _) = with_dead_link();
+    for end in [0, 1] {
+        let link = village.links(end, 1 - end)[0];
+        village.input(end, Input::Command(api::Command::ExpectPauses(link)));
+    }
+    village.send(0, 1, b"hello");
+    let waited = village.run_until(Span::from_secs(60), |it| it.links(0, 1).is_empty());
+    assert_eq!(waited.map(Span::as_secs), Some(40));
+}
+
+/// OVL-43. Node 1 is a member, and dials node 2 after its restart.
+#[test]
+fn a_remembered_peer_makes_no_member_of_a_node_that_has_not_served() {
+    for (has_served, serves) in [(Some(false), false), (Some(true), true), (None, true)] {
+        let mut village = Village::new(1);
+        for _ in 0..3 {
+            village.add(config(NetworkSettings::default()));
+        }
+        village.link(0, 1, Wire::default());
+        village.run(Span::from_secs(10));
+        let met = [village.key(1).handle()];
+        village.input(2, Input::Command(api::Command::Resume(has_served, &met)));
+        village.link(1, 2, Wire::default());
+        village.run(Span::from_secs(3_600));
+        assert_eq!(village.houses[2].node.network_status().serves, serves);
+    }
+}

@@ -71,6 +71,8 @@ fn variants_with_data_have_numbers_and_names() {
     is!(Command::ReadAnchor(by), 8, "ReadAnchor");
     is!(Command::Unpin(by), 11, "Unpin");
     is!(Command::Pin(by), 12, "Pin");
+    is!(Command::Prepare(by), 13, "Prepare");
+    is!(Command::Deposit, 14, "Deposit");
     is!(
         Command::report_gap(by, tom_core::wire::Reference([0; 8]), 1),
         9,

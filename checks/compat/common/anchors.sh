@@ -27,11 +27,8 @@ fi
 unpack folders
 node ben "$tom" --listen 127.0.0.1:5002
 node cat "$tom" --listen 127.0.0.1:5003
-# Only a stranger's dial makes a node an observer (OVL-12). Ben and Cat remember each other, and if their dials
-# cross, neither is a stranger to the other. Nobody can dial Dan, so he observes nothing himself.
-node dan "$tom" --listen 127.0.0.1:5004 --seed "${peer[ben]}" --seed "${peer[cat]}" --advertise none
 check "observers still hold the anchor of somebody away" until_true sees ben 2
-for who in ben cat dan; do stop $who KILL; done
+for who in ben cat; do stop $who KILL; done
 
 # New observers can learn it only from Ann's own folder.
 unpack folders

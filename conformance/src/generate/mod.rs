@@ -27,6 +27,7 @@ mod hand;
 mod hardening;
 mod hybrid;
 mod keys;
+mod letters;
 mod oneshot;
 mod open;
 mod ports;
@@ -81,6 +82,7 @@ const FILES: &[(&str, &str, Generator)] = &[
     ("groups", "groups and topics", groups::cases),
     ("hardening", "hardening", hardening::cases),
     ("hybrid", "hybrid encryption", hybrid::cases),
+    ("letters", "letters", letters::cases),
 ];
 
 /// Generates all vector files, each with its name.

@@ -381,9 +381,17 @@ impl Client {
         Ok(dialled.ok)
     }
 
-    /// Stops the node and tells its neighbours. Undelivered messages wait in the [store](Builder::store) for the next
-    /// start. Without a store they are lost.
+    /// Gives undelivered messages to holders for up to 2 s, stops the node and tells its neighbours. Those messages also
+    /// wait in the [store](Builder::store) for the next start. Without a store, those that nobody holds are lost;
+    /// [`request::Deposit`] says beforehand whether there are any.
     pub async fn shutdown(self) {
+        if self
+            .request(request::Deposit::new())
+            .await
+            .is_ok_and(|done| !done.ok)
+        {
+            tracing::info!("the node stops with messages that no other node holds");
+        }
         if !crate::flavour::ROUTER
             && self
                 .in_pump(|pump| pump.engine.reset_streams())

@@ -125,7 +125,9 @@ fn the_file_of_seeds_and_the_memory_of_peers_give_a_first_link() {
     meets(&dir, &seed.peer);
     let peers = dir.path().join("peers");
     wait_for("it is written down", || peers.exists());
-    assert_eq!(std::fs::read_to_string(&peers).unwrap().trim(), seed.peer);
+    let text = std::fs::read_to_string(&peers).unwrap();
+    let listed = text.lines().filter(|line| !line.starts_with('#'));
+    assert_eq!(Vec::from_iter(listed), [&seed.peer]);
     drop(node);
     std::fs::remove_file(&seeds).unwrap();
     let _node = Node::start(&dir, &LOCAL);

@@ -20,7 +20,7 @@ fn wait_until_shown(viewer: &Person, person: &Person) {
     wait_for("the claimed name", || {
         let peers = viewer.ok(&["peers"]);
         let mut lines = peers.lines();
-        lines.any(|line| line.ends_with(person.node.address()) && !line.starts_with("somebody"))
+        lines.any(|line| line.contains(person.node.address()) && !line.starts_with("somebody"))
     });
 }
 

@@ -87,6 +87,7 @@ export function wireComposer(model: Model, onSend: () => void): void {
     onSend();
   };
   box().oninput = () => {
+    if (!draftFor(model.open)) model.prepare(model.open);
     fill(box().value);
     saveDraft(model.open, box().value);
   };

@@ -161,6 +161,11 @@ export class Model {
   }
 
   /** Drawing every second would cost a phone's battery. */
+  /** Fetches a person's key, so that the first message need not wait for it. That message asks again if this fails. */
+  prepare(id: string): void {
+    if (!isGroup(id)) this.tom.request({ do: "prepare", address: id }).catch(() => {});
+  }
+
   async #refreshPin(): Promise<void> {
     const address = this.open;
     if (isGroup(address)) return;

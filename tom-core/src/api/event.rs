@@ -57,7 +57,7 @@ pub enum Event {
     Kept {
         /// The message's id.
         id: MessageId,
-        /// How many holders answered a fresh challenge.
+        /// How many holders answered a fresh challenge. 0: the recipient could not read their copy.
         holders: u8,
     },
     /// A session is ready. Further messages to this peer need no public-key operation.

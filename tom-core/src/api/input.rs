@@ -182,6 +182,16 @@ pub enum Command<'a> {
     /// Pin a peer again, whose keys a backup has not kept. Spec HYB-22.
     #[doc(hidden)]
     Pin(PublicKey),
+    /// Fetch a pair key now, so that the first message to this peer need not wait for one. Spec HYB-24.
+    Prepare(PublicKey),
+    /// Give the unproven messages to holders now, because the node may soon stop. Spec CUS-19.
+    Deposit,
+    /// Whether the node served in its last run, and the peers that it remembers. Spec OVL-43.
+    #[doc(hidden)]
+    Resume(Option<bool>, &'a [Handle]),
+    /// This link may pause for long and still work. Spec RNG-31.
+    #[doc(hidden)]
+    ExpectPauses(LinkId),
 }
 
 impl Command<'_> {
@@ -199,7 +209,8 @@ impl Command<'_> {
 variant_codes! {
     Command<'_>:
     Send = 1, Read = 2, Candidates = 3, LookUp = 4, Gossip = 5, Recall = 6, SetAnchor = 7,
-    ReadAnchor = 8, ReportGap = 9, Near = 10, Unpin = 11, Pin = 12,
+    ReadAnchor = 8, ReportGap = 9, Near = 10, Unpin = 11, Pin = 12, Prepare = 13, Deposit = 14,
+    Resume = 15, ExpectPauses = 16,
 }
 
 /// One message to send.

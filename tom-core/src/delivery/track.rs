@@ -132,6 +132,7 @@ impl Tables<'_> {
         let buf = cx.scratch.get_mut(..len)?;
         cx.out.pool.copy_out(message.envelope, buf)?;
         let content = session::Tables::decrypt_own::<C>(buf, &message.recover, &recipient)?;
+        session::take_mark(IfHeap::new(true), buf.get_mut(content.start));
         let content_len = self.rewrap(cx, idx, content)?;
         let message = self.outbox.get(idx)?;
         Some(SealRequest {

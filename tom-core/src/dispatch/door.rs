@@ -5,7 +5,7 @@
 
 use crate::api::{Check, LinkId};
 use crate::bounded::Idx;
-use crate::context::{Arrival, Fault, Step};
+use crate::context::{Arrival, Fault, Step, Trace};
 use crate::delivery::{Message, Receipt, Settled};
 use crate::egress::{Encoded, EncounterJob, LinkRef, Queue, RoutingJob};
 use crate::error::{DropReason, Misuse, Refusal};
@@ -143,6 +143,25 @@ pub(super) trait Hybrid {
     #[cfg(feature = "open")]
     fn mail_waits_for(&mut self, idx: Idx) -> Option<crate::time::Span> {
         None
+    }
+    /// NO_KEY has come. True: it is for mail of this node. Spec LET-5.
+    #[cfg(feature = "open")]
+    fn claims_no_key(&mut self, reference: Reference) -> bool {
+        false
+    }
+    /// No key opens a SEAL. `Some`: one may be on its way, so it gets no NO_KEY now. Spec LET-4, HYB-25.
+    fn defers_unreadable(&mut self, arrival: Arrival, bytes: &[u8], trace: &Trace) -> Option<Step> {
+        None
+    }
+    /// Tries the SEALs again that have waited for a ciphertext. Only a datagram brings the admission for that.
+    fn open_early_seals(&mut self, from: ContactRef) {}
+    /// Whether a content is a PAD of the live exchange.
+    fn is_exchange(&self, content: &[u8]) -> bool {
+        false
+    }
+    /// False: nothing has ever come from this peer, so it gets none of the last room. Spec HYB-28.
+    fn has_answered(&mut self, peer: &PublicKey) -> bool {
+        true
     }
     /// A message got NO_KEY. False: nothing more follows from that. Spec HYB-15.
     fn heeds_no_key(&mut self, idx: Idx) -> bool {

@@ -148,6 +148,10 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             Command::Pin(peer) => self.set_pin(&peer, true),
             Command::LookUp(_)
             | Command::Near(..)
+            | Command::Prepare(_)
+            | Command::Deposit
+            | Command::Resume(..)
+            | Command::ExpectPauses(_)
             | Command::Gossip(_)
             | Command::SetAnchor(_)
             | Command::ReadAnchor(_)

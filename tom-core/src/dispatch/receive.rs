@@ -63,6 +63,9 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         let decrypted = match decrypted {
             Ok(decrypted) => decrypted,
             Err(reason) => {
+                if let Some(step) = self.defers_unreadable(arrival, bytes, trace) {
+                    return step;
+                }
                 // Two prekeys may have had the same number. Spec PRE-8.
                 let names_prekey = || bytes.get(crate::wire::KID_AT).is_some_and(|kid| *kid != 0);
                 // Or it is under a pair key that this node has lost. Spec HYB-2.
@@ -85,7 +88,10 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                 .out
                 .push(arrival.link, Queue::Control, SessionJob { sid });
         }
-        self.process_zero_rtt(arrival, decrypted, bytes, trace)
+        let sender = decrypted.contact;
+        let step = self.process_zero_rtt(arrival, decrypted, bytes, trace);
+        self.open_early_seals(sender);
+        step
     }
 
     /// Uses a decrypted 0-RTT message, and remembers it against replay.
@@ -99,15 +105,16 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         let sender = decrypted.contact.handle;
         let stranger =
             (self.session.contacts.get(decrypted.contact)).is_none_or(|contact| !contact.chosen);
-        if !self.delivery.decrypted_room(Some(sender))
-            || flow::admits_zero_rtt(&self.delivery, stranger) == Some(false)
-        {
+        let plaintext = bytes.get(decrypted.content.clone()).unwrap_or_default();
+        let has_room = self.delivery.decrypted_room(Some(sender))
+            && flow::admits_zero_rtt(&self.delivery, stranger) != Some(false);
+        // A newcomer still needs a key, and the exchange survives a replay. Spec HYB-28.
+        if !has_room && !self.is_exchange(plaintext) {
             // Do not remember it, because a later copy may find room. The RESP lets the sender
             // switch to a session, which needs no entry.
             self.cx.nack(arrival, NackCode::Full, 0);
             return Err(DropReason::OpenedFull.into());
         }
-        let plaintext = bytes.get(decrypted.content.clone()).unwrap_or_default();
         if is_too_weak(
             refuses_classical(self.cx.config),
             decrypted.is_hybrid,
@@ -130,7 +137,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                 .is_some_and(|parsed| parsed.asks_ack)
                 .then_some(decrypted.secret),
             in_session: false,
-            is_hybrid: decrypted.is_hybrid,
+            is_hybrid: decrypted.was_always_hybrid,
             port: IfHeap::new(parsed.and_then(|parsed| parsed.port)),
             checksum: parsed.map(|parsed| parsed.checksum).unwrap_or_default(),
         };
@@ -156,7 +163,9 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             at: Past::new(self.cx.now),
             answer: decrypted.answer,
         };
-        self.delivery.remember_decrypted(&mut self.cx, entry);
+        if has_room {
+            self.delivery.remember_decrypted(&mut self.cx, entry);
+        }
         if used {
             self.cx.send_taken(arrival.link, arrival.reference);
         }
@@ -235,7 +244,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             contact: decrypted.contact,
             secret: decrypted.secret.filter(|_| parsed.asks_ack),
             in_session: true,
-            is_hybrid: decrypted.is_hybrid,
+            is_hybrid: decrypted.was_always_hybrid,
             port: IfHeap::new(parsed.port),
             checksum: parsed.checksum,
         };

@@ -41,13 +41,21 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         unix.ok_or(Refusal::NoClock)?;
         let mut restored = restored.ok_or(BAD)?;
         // Its counters may be spent. A session of this age only receives, and its next record says so. Spec HRD-6.
-        if self.cx.config.copied {
+        let renews = cfg!(feature = "heap") && !self.cx.config.resumes_sessions;
+        if renews || self.cx.config.copied {
             restored.session.aged = restored.session.aged.max(session::SESSION_LIFE);
         }
         let contact = self
             .session
             .obtain_contact(&mut self.cx, &restored.peer, restored.chosen)?;
         let sid = restored.session.sid;
+        // A hardened peer answers a request at once, so no message need leave as a SEAL. Spec HRD-14.
+        if renews
+            && restored.session.bound
+            && let Some(contact) = self.session.contacts.get_mut(contact)
+        {
+            contact.renew = true;
+        }
         if !self
             .session
             .restore_session(contact, restored.session, version)

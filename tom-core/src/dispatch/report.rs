@@ -93,7 +93,12 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             len: message.envelope.len(),
             holders: copies.holders,
             carriers: copies.carriers,
-            awaits_key: message.cover.is(crate::session::Sealing::AwaitsKey),
+            awaits_key: message.cover.is(crate::session::Sealing::AwaitsKey)
+                || copies.is_refused
+                || message
+                    .cover
+                    .get()
+                    .is_some_and(|cover| cover.mail_awaits_key),
         })
     }
 }

@@ -125,6 +125,24 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         Ok(expiry)
     }
 
+    /// Mail for many who never answer must leave room for those who do. Spec HYB-28.
+    #[inline(always)]
+    fn check_recipients(&mut self, to: &PublicKey) -> Result<(), Fault> {
+        let capacity = self.session.contacts.0.capacity();
+        let room = capacity.min(self.delivery.outbox.capacity());
+        let most = room / 4 * 3;
+        if room < flow::SHARED_ENTRIES || self.delivery.outbox.len() < most || self.has_answered(to)
+        {
+            return Ok(());
+        }
+        let contacts = self.session.contacts.0.values();
+        let others = contacts.filter(|contact| contact.held > 0 && contact.key != *to);
+        if others.count() < most as usize {
+            return Ok(());
+        }
+        Err(full(TableName::Contacts, capacity))
+    }
+
     #[inline(always)]
     pub(super) fn post(&mut self, post: Post<'_>) -> Result<MessageId, Fault> {
         self.post_as(post, None, OnPort::default(), IfHeap::default())
@@ -140,6 +158,9 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
     ) -> Result<MessageId, Fault> {
         let expiry = self.check_post(&post, port)?;
         let chosen = post.purpose == Purpose::Application;
+        if !post.purpose.is_protocol() {
+            self.check_recipients(&post.to)?;
+        }
         let contact = self
             .session
             .obtain_contact(&mut self.cx, &post.to, chosen)?;
@@ -217,7 +238,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         IfHeap::new(Cover {
             policy: own.map(|own| purpose.policy(own, wanted)),
             sealing,
-            was_classical: false,
+            ..Cover::default()
         })
     }
 

@@ -190,7 +190,11 @@ impl History {
                 | Command::ReportGap { .. }
                 | Command::Near(..)
                 | Command::Unpin(_)
-                | Command::Pin(_),
+                | Command::Pin(_)
+                | Command::Prepare(_)
+                | Command::Deposit
+                | Command::Resume(..)
+                | Command::ExpectPauses(_),
             )
             | Input::Tick
             | Input::Check(_)
@@ -314,7 +318,11 @@ fn offer(input: &Input<'_>) -> Offer {
             | Command::ReportGap { .. }
             | Command::Near(..)
             | Command::Unpin(_)
-            | Command::Pin(_),
+            | Command::Pin(_)
+            | Command::Prepare(_)
+            | Command::Deposit
+            | Command::Resume(..)
+            | Command::ExpectPauses(_),
         )
         | Input::Sent { .. }
         | Input::Clock { .. }

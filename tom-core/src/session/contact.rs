@@ -24,7 +24,7 @@ pub(crate) struct Contact {
     x: XPublic,
     /// The static-static agreement, computed once.
     pub(crate) ss: Option<SharedSecret>,
-    /// Whether this node chose to talk to it. Strangers cannot evict such a contact.
+    /// Whether this node chose to talk to it. Strangers evict such a contact only to get their quarter.
     pub(crate) chosen: bool,
     /// The session to send on.
     pub(crate) send: Option<Sid>,
@@ -123,8 +123,9 @@ impl Contacts<'_> {
             return Ok(found);
         }
         if self.0.is_full() {
+            let may_evict_any = self.has_few_strangers();
             *evicted = self
-                .evict(false)
+                .evict(may_evict_any)
                 .or_else(|| chosen.then(|| self.evict(true)).flatten());
         }
         #[cfg(not(feature = "heap"))]
@@ -157,6 +158,18 @@ impl Contacts<'_> {
                 capacity,
             })),
         }
+    }
+
+    /// Whether a table with shares has less than its quarter of strangers. A node that answers everybody would
+    /// otherwise hear no newcomer. Spec FLW-35.
+    #[inline(always)]
+    fn has_few_strangers(&self) -> bool {
+        let capacity = self.0.capacity();
+        let quarter = capacity as usize / 4;
+        let strangers = self.0.values().filter(|contact| !contact.chosen);
+        cfg!(feature = "heap")
+            && capacity >= SHARED_ENTRIES
+            && strangers.take(quarter).count() < quarter
     }
 
     /// Evicts the least recently used contact that has no unsettled messages. Unless `any` is set,

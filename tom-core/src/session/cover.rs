@@ -31,9 +31,38 @@ pub(crate) struct Cover {
     pub(crate) sealing: Sealing,
     /// Some envelope of the message was classical.
     pub(crate) was_classical: bool,
+    /// Its hybrid envelopes say so. Spec HYB-26.
+    pub(crate) is_marked: bool,
+    /// There is no key under which holders could keep it. Spec HYB-16.
+    #[cfg_attr(not(feature = "open"), allow(dead_code, reason = "custody uses it"))]
+    pub(crate) mail_awaits_key: bool,
+}
+
+/// The bit of a content's first byte that says that its message had a classical copy. Spec HYB-26.
+const MARK: u8 = 0x20;
+
+/// Takes the mark off a decrypted content. Returns whether all copies of its message were hybrid.
+#[inline(always)]
+pub(crate) fn take_mark(is_hybrid: IfHeap<bool>, first_byte: Option<&mut u8>) -> IfHeap<bool> {
+    match first_byte {
+        Some(byte) if is_hybrid.is_set() && *byte & MARK != 0 => {
+            *byte &= !MARK;
+            IfHeap::new(false)
+        }
+        Some(_) | None => is_hybrid,
+    }
 }
 
 impl IfHeap<Cover> {
+    /// Marks a content that is about to be sealed, if that is due.
+    #[inline(always)]
+    pub(super) fn put_mark(&self, is_hybrid: bool, first_byte: Option<&mut u8>) {
+        let is_due = is_hybrid && self.get().is_some_and(|cover| cover.is_marked);
+        if let Some(byte) = first_byte.filter(|_| is_due) {
+            *byte |= MARK;
+        }
+    }
+
     /// `None` at a node without hybrid encryption.
     #[inline(always)]
     pub(crate) fn with_policy(&self) -> Option<Cover> {

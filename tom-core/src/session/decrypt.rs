@@ -7,7 +7,7 @@ use core::ops::Range;
 
 use super::handshake::Offer;
 use super::keys::{Located, Unusable};
-use super::{Contact, ContactRef, Me, PairKeys, Recover, Session, Tables};
+use super::{Contact, ContactRef, Me, PairKeys, Recover, Session, Tables, take_mark};
 use crate::api::ports::Admission;
 use crate::config::Settings;
 use crate::crypto::noise::{NoiseError, PAYLOAD1_AT, Read1};
@@ -31,6 +31,8 @@ pub(crate) struct Decrypted {
     /// The session created for it, whose RESP is due.
     pub(crate) answer: Option<Sid>,
     pub(crate) is_hybrid: IfHeap<bool>,
+    /// Whether the earlier envelopes of its message were hybrid too.
+    pub(crate) was_always_hybrid: IfHeap<bool>,
 }
 
 /// A decrypted session message.
@@ -42,7 +44,7 @@ pub(crate) struct DecryptedData {
     pub(crate) sid: Sid,
     /// Whether this message was the first to show that the peer has our RESP.
     pub(crate) confirmed: bool,
-    pub(crate) is_hybrid: IfHeap<bool>,
+    pub(crate) was_always_hybrid: IfHeap<bool>,
 }
 
 /// Why a session message gave no plaintext.
@@ -143,6 +145,7 @@ impl Tables<'_> {
             self.answer::<C>(me.public, now, config, contact, &responder, offer)
         });
         Ok(Decrypted {
+            was_always_hybrid: take_mark(is_hybrid, bytes.get_mut(content.start)),
             contact,
             content,
             secret: Secret(secret),
@@ -239,6 +242,7 @@ impl Tables<'_> {
         if foreign {
             return Err(DropReason::BadCommit.into());
         }
+        let was_always_hybrid = take_mark(session.is_hybrid, body.first_mut());
         admit(&mut self.contacts, session, body)?;
         if !session.rx.commit::<C>(n, now) {
             return Err(DropReason::Replay.into());
@@ -249,7 +253,7 @@ impl Tables<'_> {
             content: at..front.len(),
             secret: proven.then_some(secret),
             sid,
-            is_hybrid: session.is_hybrid,
+            was_always_hybrid,
             confirmed: !core::mem::replace(&mut session.confirmed, true),
         })
     }

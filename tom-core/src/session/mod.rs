@@ -19,7 +19,7 @@ pub(crate) mod record;
 mod seal;
 
 pub(crate) use contact::{Contact, ContactRef, Contacts};
-pub(crate) use cover::{Cover, LentKey, PairKeys, Pairing, Sealing};
+pub(crate) use cover::{Cover, LentKey, PairKeys, Pairing, Sealing, take_mark};
 pub(crate) use decrypt::Decrypted;
 pub(crate) use decrypt::{DataRefused, DecryptedData};
 pub(crate) use introduction::TELL_EVERY;

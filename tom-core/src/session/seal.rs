@@ -236,6 +236,9 @@ impl Tables<'_> {
             return Err(too_long);
         }
         scratch.copy_within(..request.content_len, at);
+        request
+            .cover
+            .put_mark(session.is_hybrid.is_set(), scratch.get_mut(at));
         let (n, key) = session.tx.take::<C>().ok_or(gone)?;
         let dir = session.dir_out();
         // In a bound session the commitment depends on the ciphertext, so it cannot be in the AAD. Spec HRD-3.
@@ -321,6 +324,9 @@ impl Tables<'_> {
             return Err(too_long);
         }
         scratch.copy_within(..request.content_len, content_at);
+        request
+            .cover
+            .put_mark(pair_key.is_some(), scratch.get_mut(content_at));
         let space = scratch.get_mut(payload_at..).ok_or(too_long)?;
         payload.emit_head(space).map_err(|_| too_long)?;
         emit_seal_head(scratch, &head, to.kid).map_err(|_| too_long)?;

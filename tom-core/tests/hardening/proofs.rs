@@ -168,3 +168,14 @@ fn streams_of_one_seed_part_if_it_has_a_source() {
     let plain = Seed::new([1; 32]);
     assert_eq!(key(&plain), key(&plain));
 }
+
+/// HRD-14.
+#[test]
+fn a_node_that_resumes_no_session_spends_no_counter_twice_and_still_sends_in_one() {
+    let mut village = pair(durable().resumes_sessions(false), Settings::default());
+    let spent = put_back(&mut village, false);
+    deliver(&mut village, b"in the second life");
+    assert_ne!(counter(&last_carried(&village)), counter(&spent));
+    let arrived = village.houses[BEN].received.last();
+    assert!(arrived.is_some_and(|message| message.in_session));
+}

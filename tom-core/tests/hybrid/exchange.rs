@@ -230,7 +230,12 @@ fn a_node_that_requires_a_key_asks_a_sender_that_does_not() {
             .run_until_delivered(ANN, id, SECOND.times(5))
             .is_some()
     );
-    assert_eq!(arrived_as(&village, BEN, b"hello"), Protection::Hybrid);
+    // Its first envelope was classical. Spec HYB-26.
+    assert_eq!(arrived_as(&village, BEN, b"hello"), Protection::Classical);
+    assert_eq!(
+        deliver(&mut village, ANN, BEN, b"next").1,
+        Protection::Hybrid
+    );
 }
 
 /// HYB-20.
@@ -246,13 +251,17 @@ fn it_also_asks_a_sender_whose_classical_session_is_older_than_its_policy() {
     let id = village.send(ANN, BEN, b"again");
     let took = village.run_until_delivered(ANN, id, SECOND.times(5));
     assert!(took.is_some());
-    assert_eq!(arrived_as(&village, BEN, b"again"), Protection::Hybrid);
+    // Its first envelope was classical. Spec HYB-26.
+    assert_eq!(arrived_as(&village, BEN, b"again"), Protection::Classical);
+    assert_eq!(
+        deliver(&mut village, ANN, BEN, b"next").1,
+        Protection::Hybrid
+    );
 }
 
-/// HYB-15. The NACK comes before the proof of the ciphertext or after it, as the seed has it.
+/// HYB-25. Whether it overtakes depends on the seed.
 #[test]
-fn a_message_that_overtakes_its_ciphertext_costs_a_round_trip_and_no_second_exchange() {
-    let mut repeated = 0;
+fn a_message_that_overtakes_its_ciphertext_is_kept_and_costs_no_round_trip() {
     for seed in 1..=20 {
         let wire = Wire {
             delay: Span::from_millis(40),
@@ -262,12 +271,31 @@ fn a_message_that_overtakes_its_ciphertext_costs_a_round_trip_and_no_second_exch
         let mut village = linked(seed, wire, PREFER, PREFER);
         let (took, protection) = deliver(&mut village, ANN, BEN, b"hello");
         assert_eq!(protection, Protection::Hybrid);
-        assert!(took <= Span::from_millis(350), "seed {seed}: {took:?}");
-        repeated += u32::from(took > Span::from_millis(230));
+        assert!(took <= Span::from_millis(230), "seed {seed}: {took:?}");
         village.run(MINUTE);
         assert!(carried_bytes(&village) < 5_000, "seed {seed}");
     }
-    assert!(repeated > 0);
+}
+
+/// HYB-15, HYB-25.
+#[test]
+fn a_seal_whose_ciphertext_is_late_gets_no_key_after_two_seconds_and_is_repeated() {
+    use crate::common::wire::{kind, lose_envelopes};
+
+    let mut village = neighbours(PREFER, PREFER);
+    village.meddler = Some(Box::new(|from, _, datagram| {
+        lose_envelopes(datagram, |envelope| from == ANN && envelope.len() > 500);
+    }));
+    let has_refused = |village: &Village| {
+        let mut sent = village.envelopes(BEN).into_iter();
+        sent.any(|(_, envelope)| kind(&envelope) == tom_core::wire::Kind::Nack)
+    };
+    let id = village.send(ANN, BEN, b"hello");
+    let waited = village.run_until(MINUTE, has_refused);
+    assert_eq!(waited.map(Span::as_secs), Some(2));
+    village.meddler = None;
+    assert!(village.run_until_delivered(ANN, id, MINUTE).is_some());
+    assert_eq!(arrived_as(&village, BEN, b"hello"), Protection::Hybrid);
 }
 
 /// HYB-19.

@@ -1,6 +1,8 @@
 //! Hybrid encryption. Spec: hybrid.
 
 mod exchange;
+mod hub;
+mod letters;
 mod pin;
 mod recorder;
 

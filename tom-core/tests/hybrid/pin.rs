@@ -9,7 +9,7 @@ use super::recorder::{contains, opened};
 use super::*;
 use crate::common::wire::{kind, lose_envelopes};
 
-fn assert_nothing_leaked(village: &Village) {
+pub(super) fn assert_nothing_leaked(village: &Village) {
     assert!(
         !opened(village)
             .iter()
@@ -204,10 +204,7 @@ fn a_full_table_keeps_promises_and_the_pins_of_contacts() {
         (Protection::Hybrid, false)
     );
     add_pairs(&mut village, 2_047, true);
-    assert_eq!(
-        greet(&mut village, b"no room"),
-        (Protection::Classical, false)
-    );
+    assert_eq!(greet(&mut village, b"no room"), (Protection::Hybrid, false));
     assert!(status(&mut village, ANN, BEN).is_pinned);
     village.assert_sound();
 }

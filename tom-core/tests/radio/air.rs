@@ -2,7 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use tom_core::api::{Event, Input, LinkId, MessageState, Outgoing, Output, Verdict};
+use tom_core::api::{
+    Event, Input, LinkId, MessageState, Outgoing, Output, Record, RecordKey, Verdict,
+};
 use tom_core::entropy::{Drbg, Seed};
 use tom_core::error::{DropReason, Refusal};
 use tom_core::identity::{Keys, PublicKey, SoftKeys};
@@ -30,6 +32,7 @@ pub struct Station<const N: usize, const B: usize, const G: usize> {
     pub neighbours: Vec<PublicKey>,
     pub wire: Option<usize>,
     pub wakes: u32,
+    records: BTreeMap<RecordKey, (u32, Vec<u8>)>,
 }
 
 #[derive(Clone, Debug)]
@@ -63,6 +66,7 @@ impl Sent {
 
 pub struct Air<const N: usize, const B: usize, const G: usize> {
     pub now: Instant,
+    pub node_settings: Settings,
     pub stations: Vec<Station<N, B, G>>,
     /// Who hears whom, and how well: (sender, receiver).
     pub snr: BTreeMap<(usize, usize), i8>,
@@ -82,6 +86,7 @@ impl<const N: usize, const B: usize, const G: usize> Air<N, B, G> {
             stations: Vec::new(),
             snr: BTreeMap::new(),
             loss_percent: 0,
+            node_settings: Settings::default(),
             lost: BTreeSet::new(),
             log: Vec::new(),
             flying: Network::new(),
@@ -117,7 +122,7 @@ impl<const N: usize, const B: usize, const G: usize> Air<N, B, G> {
         let (keys, now) = (|| SoftKeys::from_seed(secret), self.now);
         let heap = Heap::with_capacities(Capacities::phone());
         let seed = Seed::new(self.rng.array());
-        let mut node = Node::with_settings(heap, keys(), Settings::default(), seed, now).unwrap();
+        let mut node = Node::with_settings(heap, keys(), self.node_settings, seed, now).unwrap();
         let mut mesh = Box::new(
             Mesh::new(node.public(), settings, &Seed::new(self.rng.array()), now).unwrap(),
         );
@@ -136,6 +141,18 @@ impl<const N: usize, const B: usize, const G: usize> Air<N, B, G> {
             neighbours,
             wire: None,
             wakes: 0,
+            records: BTreeMap::new(),
+        }
+    }
+
+    pub fn restore(&mut self, at: usize, before: &Station<N, B, G>) {
+        for (&key, &(version, ref bytes)) in &before.records {
+            let record = Input::Restored(Record {
+                key,
+                version,
+                bytes,
+            });
+            self.stations[at].node.handle_input(self.now, record);
         }
     }
 
@@ -311,6 +328,20 @@ impl<const N: usize, const B: usize, const G: usize> Air<N, B, G> {
                 match output {
                     Output::Transmit(it) if it.link == WIRE => wired.push(it.bytes.to_vec()),
                     Output::Transmit(it) => station.mesh.transmit(now, it.link, it.bytes),
+                    Output::Persist(Record {
+                        key,
+                        version,
+                        bytes,
+                    }) => {
+                        station.records.insert(key, (version, bytes.to_vec()));
+                        let stored = Input::Persisted {
+                            key,
+                            version,
+                            ok: true,
+                        };
+                        station.node.handle_input(now, stored);
+                    }
+                    Output::Forget(key) => drop(station.records.remove(&key)),
                     Output::Deliver(it) => {
                         station.got.push(it.payload.to_vec());
                         station.node.confirm(now, it.id).unwrap();

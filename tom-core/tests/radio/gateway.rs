@@ -149,3 +149,25 @@ fn a_beacon_that_a_busy_channel_held_back_is_not_sent_with_its_old_time() {
     mesh.tick(at(60));
     assert!(!mesh.wants_air(at(60)));
 }
+
+/// Spec HRD-14.
+#[test]
+fn a_new_session_after_the_gateways_restart_takes_a_tenth_of_its_hourly_airtime() {
+    let mut air = Small::new(1);
+    air.node_settings = air.node_settings.durable(true).resumes_sessions(false);
+    air.add(SENSOR, false);
+    air.add(GATEWAY, true);
+    air.hear(0, 1, 0);
+    air.stations[1] = air.station([9; 32], GATEWAY, true);
+    air.run(300);
+    air.prove(1, 0, 40, 60);
+    let restarted = air.station([9; 32], GATEWAY, true);
+    let before = std::mem::replace(&mut air.stations[1], restarted);
+    air.restore(1, &before);
+    air.run(HOUR);
+    let packets = air.prove(1, 0, 40, 60);
+    assert_eq!(air.stations[0].node.stats().seals_opened, 2);
+    let own = packets.iter().filter(|it| it.by == 1);
+    let airtime_ms: u64 = own.map(|it| it.until.since(it.from).as_millis()).sum();
+    assert!(airtime_ms < 3_600, "{airtime_ms} ms");
+}

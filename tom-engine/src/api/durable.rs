@@ -44,6 +44,8 @@ impl Request {
             | Self::Outbox(_)
             | Self::Path(_)
             | Self::Encryption(_)
+            | Self::Prepare(_)
+            | Self::Deposit(_)
             | Self::Broadcast(_)
             | Self::Status(_)
             | Self::Peers(_)

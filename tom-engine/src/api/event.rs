@@ -37,7 +37,8 @@ pub enum Event {
         holders: u8,
     },
     /// No other node holds an unproven outgoing message, so it can arrive only while this node runs. The event comes
-    /// after 8 s, or at once if the message has to wait in the store. The event `kept` may still follow.
+    /// after 8 s, at once if the message has to wait in the store, or when the recipient could not read the holders' copy.
+    /// The event `kept` may still follow.
     #[non_exhaustive]
     NotKept {
         /// The message's id.
@@ -193,6 +194,15 @@ pub enum Event {
         /// The members whose proofs are new.
         members: Vec<Address>,
     },
+    /// Four fifths of a table are in use, so the node has begun to refuse or evict entries, or soon will. The event is
+    /// not repeated until half of the table has been free.
+    #[non_exhaustive]
+    TableFull {
+        /// The table's name, as in the reply to `status`.
+        table: String,
+        /// The most entries that the table can have.
+        capacity: u32,
+    },
     /// The driver cannot write its store, or has left a record unanswered for 30 s. Messages wait until it works.
     StoreFails,
     /// The driver can write its store again.
@@ -222,6 +232,7 @@ impl Event {
                 id,
                 state: state.into(),
             },
+            Core::Kept { id, holders: 0 } => Self::NotKept { id },
             Core::Kept { id, holders } => Self::Kept { id, holders },
             Core::Session { peer } => Self::Session { peer: peer.into() },
             Core::NoPrekey { peer } => Self::NoPrekey { peer: peer.into() },
@@ -264,6 +275,7 @@ impl Event {
             Self::Bug { bug } => Core::Bug(bug),
             Self::Unreachable { .. }
             | Self::NoHome
+            | Self::TableFull { .. }
             | Self::HomeFound
             | Self::Traced { .. }
             | Self::NotKept { .. }

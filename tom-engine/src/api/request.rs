@@ -47,6 +47,13 @@ requests! {
         /// The peer's address.
         address: Address,
     }
+    /// Starts to fetch a key for hybrid encryption, so that the first message to a peer need not wait for one. The peer's node sees the interest.
+    "prepare" Prepare -> reply::Done {
+        /// The peer's address.
+        address: Address,
+    }
+    /// Gives the unproven messages to holders now, before the node stops or sleeps. The reply comes within 2 s, and is `ok` if each is proven or has a holder.
+    "deposit" Deposit -> reply::Done {}
     /// Forgets the pair keys with a peer, so that messages to it may be classical again. Only the user should decide this.
     "unpin" Unpin -> reply::Done {
         /// The peer's address.

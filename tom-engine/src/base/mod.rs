@@ -1,5 +1,6 @@
 //! What every part below the rooms works with: the core, the time, and the queue to the driver.
 
+mod fullness;
 mod jumps;
 mod time;
 
@@ -16,6 +17,7 @@ use tom_core::storage::Heap;
 use tom_core::time::Instant;
 
 use crate::output::Outputs;
+use fullness::Fullness;
 use jumps::Jumps;
 
 /// Sees every input and output of the core, as a flight recorder does.
@@ -39,6 +41,7 @@ pub(crate) struct Base<K: Keys> {
     /// The driver's wall time less monotonic time, in seconds.
     wall_offset: Option<i64>,
     jumps: Jumps,
+    fullness: Fullness,
 }
 
 impl<K: Keys> Base<K> {
@@ -52,6 +55,7 @@ impl<K: Keys> Base<K> {
             recorder: None,
             wall_offset: None,
             jumps: Jumps::default(),
+            fullness: Fullness::default(),
         }
     }
 

@@ -154,6 +154,11 @@ impl<K: Keys> Engine<K> {
         messenger
             .contacts
             .complete(&engine_writes_to, &mut messenger.base.outputs);
+        while let Some(peer) = messenger.to_prepare.pop() {
+            if !rooms.ports.is_blocked(&peer) {
+                messenger.prepare(peer);
+            }
+        }
     }
 
     /// Sets wall time, in milliseconds since 1970. Call it first, about once a minute, and when it has

@@ -116,6 +116,17 @@ impl<K: Keys> Engine<K> {
             Request::Encryption(request) => {
                 Now(Reply::Encryption(messenger.encryption(&request.address.0)))
             }
+            Request::Prepare(request) => {
+                // A question would show that this node is there. Spec PRT-14.
+                if !rooms.ports.is_blocked(&request.address.0) {
+                    messenger.prepare(request.address.0);
+                }
+                Handled::OK
+            }
+            Request::Deposit(_) => {
+                messenger.deposit_on_request(id)?;
+                Later
+            }
             Request::Unpin(request) => {
                 messenger.unpin(request.address.0)?;
                 Handled::OK

@@ -36,7 +36,7 @@ const NATIVE_CAPACITIES: Capacities = Capacities::desktop()
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Setup {
-    /// The core's settings.
+    /// The core's settings. Whatever they say, the node sends in no session that it has read from its store.
     pub settings: Settings,
     /// The sizes of the core's tables. Default: a computer's.
     pub capacities: Capacities,
@@ -172,7 +172,9 @@ impl Setup {
         } else {
             Heap::with_capacities(self.capacities)
         };
-        let node = Node::with_settings(tables, keys.clone(), self.settings, seeds.seed(), now)?;
+        // No driver can tell whether an image of its disk was put back. Spec HRD-14.
+        let settings = self.settings.resumes_sessions(false);
+        let node = Node::with_settings(tables, keys.clone(), settings, seeds.seed(), now)?;
         Ok(Engine::new(node, keys, self.config, &seeds.seed(), now))
     }
 }

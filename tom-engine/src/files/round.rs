@@ -127,6 +127,11 @@ impl Transfers {
         self.wake_at = round.wake_at;
     }
 
+    /// Senders ask their recipients, as they do after the node's first link.
+    pub(crate) const fn on_return(&mut self) {
+        self.comeback = super::Comeback::new();
+    }
+
     fn buffered_pieces_each(&self) -> u64 {
         let transfers = self.all.values();
         let streaming = transfers.filter(|transfer| transfer.stream.is_some());

@@ -125,6 +125,11 @@ impl Groups {
         alarms.chain(self.files.deadline()).min()
     }
 
+    /// The groups catch up, as they do after the node's first link.
+    pub(crate) const fn on_return(&mut self) {
+        self.has_links = false;
+    }
+
     /// Notes what concerns all groups in this round. An idle room does so too, or a first group would take it for news.
     pub(crate) fn note_links_and_room(&mut self, cx: &mut dyn Context) {
         let has_links = cx.reach() != Reach::Nobody;

@@ -245,7 +245,8 @@ impl Groups {
         let group = self.table.all.get_mut(&id.group);
         match (kind, group) {
             (Kind::Group, _) => {
-                let group = read_group(reader).ok_or(BadRecord)?;
+                let mut group = read_group(reader).ok_or(BadRecord)?;
+                group.posts.is_restored = true;
                 self.table.all.insert(id.group, Box::new(group));
             }
             (Kind::Invitation, _) => {

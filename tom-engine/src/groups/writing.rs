@@ -160,7 +160,12 @@ impl Group {
             return Err(NotHeld);
         }
         // Places follow the clock, so that they also rise across a restart after which no post is left.
-        held.place = cx.unix_ms().max(self.posts.last_place + 1);
+        let mut place = cx.unix_ms();
+        if core::mem::take(&mut self.posts.is_restored) {
+            // The clock of the last run may have been ahead.
+            place += cx.settings().skew.as_millis();
+        }
+        held.place = place.max(self.posts.last_place + 1);
         let held = self.posts.insert(held);
         record::store_post(cx, &self.id, held);
         if !cx.settings().durable {

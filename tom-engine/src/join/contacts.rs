@@ -2,7 +2,7 @@
 //! after a restart.
 //!
 //! As text it has one peer per line: friends, a separator line, then all others, each part with the latest first.
-//! Release 0.1 skips the separator. Addresses are only hints: the peer must still prove its identity.
+//! A line with `#` is no peer. Addresses are only hints: the peer must still prove its identity.
 
 use alloc::string::String;
 use alloc::{format, vec::Vec};
@@ -18,6 +18,8 @@ const MAX_PEERS: usize = 64;
 const MAX_ADDRS: usize = 4;
 /// The separator after the friends.
 const FRIENDS_ABOVE: &str = "# above: people this node has written to or was invited by";
+/// Begins the first line, which lists the addresses at which the node has served. Spec OVL-43.
+const SERVED_AT: &str = "# strangers could dial this node at:";
 
 /// The peers remembered from earlier runs. They reveal whom the node knows, so store them privately.
 #[derive(Clone, Debug, Default)]
@@ -25,6 +27,8 @@ pub struct Contacts {
     peers: Vec<Peer>,
     /// The number of friends. They come first.
     friends: usize,
+    /// Empty if the node has not served. `None`: an earlier release has written the text.
+    served_at: Option<Vec<SocketAddr>>,
     changed: bool,
 }
 
@@ -37,7 +41,13 @@ impl Contacts {
             peers.take(MAX_PEERS).collect()
         };
         let friends = text.split_once(FRIENDS_ABOVE);
+        let served_at = text.lines().find_map(|line| line.strip_prefix(SERVED_AT));
+        let addrs = |line: &str| {
+            let addrs = line.split_whitespace().filter_map(|addr| addr.parse().ok());
+            addrs.take(MAX_ADDRS).collect()
+        };
         Self {
+            served_at: served_at.map(addrs),
             peers: read(text),
             friends: friends.map_or(0, |(friends, _)| read(friends).len()),
             changed: false,
@@ -53,6 +63,22 @@ impl Contacts {
     /// The peers that this node has written to, or was invited by.
     pub(crate) fn friends(&self) -> &[Peer] {
         self.peers.get(..self.friends).unwrap_or_default()
+    }
+
+    /// `None`: that is not known, or it has served somewhere else.
+    pub(crate) fn has_served_at(&self, own: &[SocketAddr]) -> Option<bool> {
+        match self.served_at.as_deref()? {
+            [] => Some(false),
+            addrs => addrs.iter().any(|addr| own.contains(addr)).then_some(true),
+        }
+    }
+
+    pub(crate) fn note_served_at(&mut self, own: &[SocketAddr]) {
+        let own = own.get(..MAX_ADDRS).unwrap_or(own);
+        if self.served_at.as_deref() != Some(own) {
+            self.served_at = Some(own.to_vec());
+            self.changed |= !self.peers.is_empty();
+        }
     }
 
     /// Puts these peers first, in this order. When the table is full, the oldest are evicted, strangers before
@@ -115,7 +141,13 @@ impl Contacts {
             lines.collect()
         };
         let (friends, others) = self.peers.split_at(self.friends);
-        let mut text = lines(friends);
+        let mut text = String::new();
+        if let Some(addrs) = &self.served_at {
+            text.push_str(SERVED_AT);
+            text.extend(addrs.iter().map(|addr| format!(" {addr}")));
+            text.push('\n');
+        }
+        text.push_str(&lines(friends));
         if !friends.is_empty() {
             text.push_str(FRIENDS_ABOVE);
             text.push('\n');

@@ -64,6 +64,8 @@ pub(crate) struct Seeker {
     /// Those that the driver replaces while the node runs.
     listed_seeds: Vec<Peer>,
     contacts: Option<Contacts>,
+    /// The memory as it was read, until the first link.
+    last_run: Option<Contacts>,
     remember_at: Option<Instant>,
     lan_when_alone: bool,
     missing_since: Option<Instant>,
@@ -102,6 +104,7 @@ impl Seeker {
             seeds: config.seeds,
             listed_seeds: Vec::new(),
             contacts: None,
+            last_run: None,
             remember_at: None,
             lan_when_alone: config.lan_when_alone,
             missing_since: None,
@@ -116,6 +119,7 @@ impl Seeker {
     }
 
     pub(crate) fn restore(&mut self, mut contacts: Contacts, now: Instant) {
+        self.last_run = (self.open && !contacts.peers().is_empty()).then(|| contacts.clone());
         // Save an invite even if nobody answers, so that it need not be typed again.
         let is_friend = |peer: &PublicKey| self.circle.is_friend(peer);
         let invited = self.seeds.iter().filter(|seed| is_friend(&seed.address));
@@ -126,6 +130,20 @@ impl Seeker {
         self.contacts = Some(contacts);
         self.remember_at = Some(now);
         self.gather(now);
+    }
+
+    pub(crate) const fn take_last_run(&mut self) -> Option<Contacts> {
+        self.last_run.take()
+    }
+
+    /// A node that is alone learns nothing about that.
+    pub(super) fn note_served_at(&mut self, own: &[core::net::SocketAddr]) {
+        if let Some(contacts) = &mut self.contacts
+            && self.open
+            && !self.circle.is_alone()
+        {
+            contacts.note_served_at(own);
+        }
     }
 
     pub(crate) fn is_friend(&self, peer: &PublicKey) -> bool {

@@ -93,6 +93,7 @@ impl<K: Keys> Messenger<K> {
 
     /// Tells the core of a link. Returns whether it had room.
     fn offer_link(&mut self, id: LinkId, link: &Link) -> bool {
+        self.resume_place();
         // A stream shows no UDP address. Spec NLK-38.
         let observed = if link.transport.is_udp() {
             candidate_list(&[link.remote])
@@ -107,7 +108,27 @@ impl<K: Keys> Messenger<K> {
             dialed: link.dialed,
             observed: &observed,
         };
-        matches!(self.link_input(up), Verdict::Accepted(_))
+        let has_room = matches!(self.link_input(up), Verdict::Accepted(_));
+        // Either end may be behind Tor. Spec RNG-31.
+        let may_pause = link.transport == crate::TransportKind::Tcp || self.network.is_proxied;
+        if has_room && may_pause && self.base.node.settings().open.is_some() {
+            let _is_a_known_link = self.command(core_api::Command::ExpectPauses(id));
+        }
+        has_room
+    }
+
+    /// Tells the core of the last run. By its first link, the node knows its addresses. Spec OVL-43.
+    fn resume_place(&mut self) {
+        let Some(memory) = self.network.seeker.take_last_run() else {
+            return;
+        };
+        let has_served = memory.has_served_at(self.network.candidates());
+        let met: Vec<_> = memory
+            .peers()
+            .iter()
+            .map(|it| it.address.handle())
+            .collect();
+        let _is_open = self.command(core_api::Command::Resume(has_served, &met));
     }
 
     /// `is_cut`: the network or a restart has ended it, rather than either side's decision.

@@ -10,7 +10,8 @@
 //! | `send.rs`, `spool.rs`, `backlog.rs` | a message on its way to the core, those that wait in the store, and those that wait for room |
 //! | `records.rs`, `confirmed.rs` | restoring, and the confirmations that wait for the store |
 //! | `links.rs` | links that come and go |
-//! | `pins.rs` | the pins that a backup keeps |
+//! | `pins.rs` | the pins that a backup keeps, and keys that are fetched ahead |
+//! | `deposit.rs` | mail goes to holders before the node stops |
 //! | `requests.rs`, `anchors.rs` | the requests about messages, peers and anchors |
 //! | `context.rs` | what the rooms see of it |
 
@@ -18,6 +19,7 @@ mod anchors;
 mod backlog;
 mod confirmed;
 mod context;
+mod deposit;
 mod drain;
 mod links;
 mod pins;
@@ -50,6 +52,7 @@ use crate::spool::MaybeSpool;
 use anchors::Anchors;
 use backlog::Backlog;
 pub(crate) use backlog::{Caller, Submission, submitted};
+use deposit::Deposits;
 use records::Records;
 use requests::RetryDial;
 use send::Unchecked;
@@ -72,6 +75,9 @@ pub(crate) struct Messenger<K: Keys> {
     numbers_messages: bool,
     arrivals: Arrivals,
     unchecked: Option<Unchecked>,
+    deposits: Deposits,
+    /// Those whose keys are to be fetched, once all blocks are restored.
+    pub(crate) to_prepare: Vec<PublicKey>,
     anchors: Anchors,
     retry_dials: Vec<RetryDial>,
     /// Holds any output of the core.
@@ -105,6 +111,8 @@ impl<K: Keys> Messenger<K> {
             numbers_messages: config.numbers_messages,
             arrivals: Arrivals::new(!is_durable),
             unchecked: None,
+            deposits: Deposits::default(),
+            to_prepare: config.join.friends.iter().copied().collect(),
             anchors: Anchors::default(),
             retry_dials: Vec::new(),
             scratch: Zeroizing::default(),
@@ -143,6 +151,8 @@ impl<K: Keys> Messenger<K> {
         }
         self.base.outputs.writes.tick(now);
         self.report_unkept();
+        self.continue_deposits();
+        self.base.report_full_tables();
         self.expire_backlog();
         if self.base.upkeep_at.is_some_and(|at| at <= now) {
             self.upkeep();
@@ -180,6 +190,7 @@ impl<K: Keys> Messenger<K> {
             self.arrivals.deadline(),
             self.spool.deadline(),
             self.backlog.deadline(),
+            self.deposits.deadline(),
             self.base.outputs.writes.deadline(),
             self.unchecked.map(Unchecked::deadline),
         ];

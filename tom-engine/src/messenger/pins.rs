@@ -1,6 +1,6 @@
 //! A contact's pin is also in its record, so that a backup holds it. Spec HYB-22.
 
-use tom_core::api::{Command, RecordKey};
+use tom_core::api::{Command, Protection, RecordKey};
 use tom_core::error::Refusal;
 use tom_core::identity::{Keys, PublicKey};
 
@@ -27,6 +27,13 @@ impl<K: Keys> Messenger<K> {
         }
     }
 
+    /// Spec HYB-24.
+    pub(crate) fn prepare(&mut self, peer: PublicKey) {
+        if self.base.node.settings().hybrid.is_some() {
+            let _then_the_first_message_asks = self.command(Command::Prepare(peer));
+        }
+    }
+
     pub(crate) fn unpin(&mut self, peer: PublicKey) -> Result<(), Refusal> {
         self.command(Command::Unpin(peer))?;
         self.contacts
@@ -39,8 +46,14 @@ impl<K: Keys> Messenger<K> {
         let (peer, was_pinned) = self.contacts.restore(record)?;
         if !was_pinned {
             self.note_pin(peer);
-        } else if !self.is_pinned(&peer) {
+            return Ok(());
+        }
+        if !self.is_pinned(&peer) {
             let _has_room_after_draining = self.command(Command::Pin(peer));
+        }
+        let pair = self.base.node.pair_status(&peer);
+        if pair.is_some_and(|pair| pair.protection == Protection::Classical) {
+            self.to_prepare.push(peer);
         }
         Ok(())
     }

@@ -135,6 +135,7 @@ impl<K: Keys> Messenger<K> {
             return Err(RequestError::TooManyPeers);
         }
         self.make_contact(peer.address);
+        self.to_prepare.push(peer.address);
         Ok(())
     }
 
@@ -203,6 +204,7 @@ impl<K: Keys> Messenger<K> {
     pub(crate) fn cancel(&mut self, id: RequestId) {
         self.backlog.cancel(id);
         self.anchors.cancel(id);
+        self.deposits.cancel(id);
         self.retry_dials.retain(|dial| dial.id != id);
         self.base.outputs.cancel_reply(id);
     }

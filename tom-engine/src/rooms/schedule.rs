@@ -74,10 +74,15 @@ impl Rooms {
         let news = cx.news();
         if news.returns.take_due(now) {
             self.directory.on_return(now);
+            self.transfers.on_return();
+            self.groups.on_return();
             self.topics.on_return(now);
         }
-        let is_awaited = !self.directory.is_idle() || !self.topics.is_idle();
-        if is_awaited && let Some(at) = news.returns.deadline() {
+        let is_idle = self.directory.is_idle()
+            && self.transfers.is_idle()
+            && self.groups.is_idle()
+            && self.topics.is_idle();
+        if !is_idle && let Some(at) = news.returns.deadline() {
             news.note_due_at(at);
         }
     }

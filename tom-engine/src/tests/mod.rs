@@ -9,6 +9,7 @@ mod mail;
 pub(crate) mod network;
 mod order;
 mod requests;
+mod restarts;
 mod setup;
 mod spool;
 mod store_health;

@@ -25,6 +25,8 @@ pub enum PageEvent {
     Offline,
     /// The page is visible, or runs again.
     Shown,
+    /// The page is out of sight, so it may be frozen or closed without a warning.
+    Hidden,
 }
 
 #[derive(Debug, Default)]
@@ -50,6 +52,9 @@ impl<K: Keys + Clone> Tab<K> {
                 self.check_links(PATIENCE_ON_A_NEW_NETWORK);
                 self.channels.forget_asks();
                 self.redial();
+            }
+            PageEvent::Hidden => {
+                self.engine.messenger.deposit_now();
             }
             PageEvent::Shown => {
                 let is_due = |last| now.since(last) >= SHOWN_INTERVAL;

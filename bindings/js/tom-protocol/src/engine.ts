@@ -18,7 +18,7 @@ export type Input =
   | { cancel: number }
   | { confirm: [from: string, id: string] }
   | { carrier: [carrier: number, happened: Happened] }
-  | { page: "online" | "offline" | "shown" }
+  | { page: "online" | "offline" | "shown" | "hidden" }
   | { packet: string }
   | { advertise: string[] }
   | { resolved: [peer: string, addresses: string[]] }

@@ -152,8 +152,12 @@ export class Node {
     return (await this.request({ do: "status" })).score;
   }
 
-  /** Stops the node, but leaves its store open. Without a store, unsettled messages are lost. */
+  /**
+   * Gives unproven messages to holders for up to 2 s, and stops the node. Its store stays open. Without one, messages
+   * that nobody holds are lost; the request `deposit` says beforehand whether there are any.
+   */
   async close(): Promise<void> {
+    await this.request({ do: "deposit" }).catch(() => {});
     await this.#writer?.close();
     this.#stop(new ClosedError("the node has been closed"));
     await this.#writer?.close();

@@ -58,6 +58,7 @@ enum Page {
     Online,
     Offline,
     Shown,
+    Hidden,
 }
 
 fn text(error: impl ToString) -> String {
@@ -163,6 +164,7 @@ fn feed(node: &mut Node, now: Instant, input: Input, body: &mut [u8]) -> Result<
                 Page::Online => PageEvent::Online,
                 Page::Offline => PageEvent::Offline,
                 Page::Shown => PageEvent::Shown,
+                Page::Hidden => PageEvent::Hidden,
             };
             if let Kind::Tab(tab) = &mut node.kind {
                 tab.page_event(now, event);

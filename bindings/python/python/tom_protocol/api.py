@@ -228,6 +228,13 @@ class DeclineInvitationRequest(TypedDict):
 
 DeclineInvitationAnswer: TypeAlias = Done
 
+class DepositRequest(TypedDict):
+    """Gives the unproven messages to holders now, before the node stops or sleeps. The reply comes within 2 s, and is
+    `ok` if each is proven or has a holder."""
+    do: Literal["deposit"]
+
+DepositAnswer: TypeAlias = Done
+
 _DialRequest = TypedDict("_DialRequest", {
     "do": Literal["dial"],
     "peer": str,  # The peer, as `ADDRESS@HOST:PORT`.
@@ -568,6 +575,14 @@ class PostsRequest(_PostsRequest, total=False):
     wait: bool  # Whether to wait until there is at least one post.
 
 PostsAnswer: TypeAlias = list[Post]
+
+class PrepareRequest(TypedDict):
+    """Starts to fetch a key for hybrid encryption, so that the first message to a peer need not wait for one. The
+    peer's node sees the interest."""
+    address: Address  # The peer's address.
+    do: Literal["prepare"]
+
+PrepareAnswer: TypeAlias = Done
 
 class ProofsRequest(TypedDict):
     """Says for each member of a group whether it has proven that it has one of this node's posts."""
@@ -995,7 +1010,8 @@ class KeptEvent(TypedDict):
 
 class NotKeptEvent(TypedDict):
     """No other node holds an unproven outgoing message, so it can arrive only while this node runs. The event comes
-    after 8 s, or at once if the message has to wait in the store. The event `kept` may still follow."""
+    after 8 s, at once if the message has to wait in the store, or when the recipient could not read the holders' copy.
+    The event `kept` may still follow."""
     event: Literal["not_kept"]
     id: Id  # The message's id.
 
@@ -1115,6 +1131,13 @@ class ProvenEvent(TypedDict):
     id: Hex  # The post's id.
     members: list[Address]  # The members whose proofs are new.
 
+class TableFullEvent(TypedDict):
+    """Four fifths of a table are in use, so the node has begun to refuse or evict entries, or soon will. The event is
+    not repeated until half of the table has been free."""
+    capacity: int  # The most entries that the table can have.
+    event: Literal["table_full"]
+    table: str  # The table's name, as in the reply to `status`.
+
 class StoreFailsEvent(TypedDict):
     """The driver cannot write its store, or has left a record unanswered for 30 s. Messages wait until it works."""
     event: Literal["store_fails"]
@@ -1151,6 +1174,7 @@ Event: TypeAlias = (
     | DeclinedEvent
     | PostEvent
     | ProvenEvent
+    | TableFullEvent
     | StoreFailsEvent
     | StoreWorksEvent
     | MissedEvent
@@ -1171,6 +1195,7 @@ Request: TypeAlias = (
     | ContactsRequest
     | CreateGroupRequest
     | DeclineInvitationRequest
+    | DepositRequest
     | DialRequest
     | EncryptionRequest
     | FetchFileRequest
@@ -1194,6 +1219,7 @@ Request: TypeAlias = (
     | PostRequest
     | PostFileRequest
     | PostsRequest
+    | PrepareRequest
     | ProofsRequest
     | PublicationsRequest
     | PublishRequest

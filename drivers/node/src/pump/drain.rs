@@ -255,6 +255,16 @@ impl Pump {
             Event::Unreachable { peer, reason, .. } if self.engine.is_kept(&peer.0) => {
                 tracing::warn!(%peer, "no link yet, and the node goes on trying; {reason}");
             }
+            Event::NotKept { id, .. } => {
+                if let Some(watched) = self.watched.get(id) {
+                    watched.send_if_modified(|progress| std::mem::take(&mut progress.holders) > 0);
+                }
+            }
+            Event::TableFull {
+                table, capacity, ..
+            } => tracing::warn!(
+                "the table {table} has used most of its {capacity} entries, so the node may refuse or evict some"
+            ),
             Event::StoreFails => self.store_fails = true,
             Event::StoreWorks => self.store_fails = false,
             Event::NoHome { .. } => tracing::warn!(

@@ -91,7 +91,7 @@ fn check_files(dir: &Dir, people: [Address; 4]) {
             // It lists neighbours one by one, and marks none as a contact.
             assert!(bytes.split(|it| *it == b'\n').all(|line| named(line) <= 1));
             assert_eq!(
-                named(&bytes[..bytes.iter().position(|it| *it == b'#').unwrap_or(0)]),
+                named(&bytes[..bytes.iter().rposition(|it| *it == b'#').unwrap_or(0)]),
                 0
             );
         } else {

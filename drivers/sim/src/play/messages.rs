@@ -111,7 +111,7 @@ impl Player<'_> {
                 let port = port.transpose()?.unwrap_or_default();
                 self.sim.send_on(from, port, message)?;
                 if self.doors.admits(to, from, port) {
-                    self.expect_message(number, from, to);
+                    self.expect_message(number, from, to, port);
                 }
             }
             Action::OpenPort { node, port, only } => {

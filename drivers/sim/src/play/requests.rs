@@ -82,6 +82,8 @@ const MAKERS: [Maker; Request::NAMES.len()] = [
     |a| r::Recall::new(a.sent).into(),
     |a| r::Path::new(a.sent).into(),
     |a| r::Encryption::new(a.peer).into(),
+    |a| r::Prepare::new(a.peer).into(),
+    |_| r::Deposit::new().into(),
     |a| r::Unpin::new(a.peer).into(),
     |a| r::Broadcast::new(a.bytes).into(),
     |_| r::Status::new().into(),

@@ -20,6 +20,7 @@ pub(super) enum Task {
     /// A fault ends with this.
     Mend(Option<Fault>),
     ListSeeds,
+    Prepare(u32),
     EndWarmUp,
     WeighDisks,
     Find(u32),
@@ -62,6 +63,12 @@ impl Player<'_> {
         let scenario = self.scenario();
         for (index, external) in self.run.setup.schedule.externals.iter().enumerate() {
             self.later(Span(external.at.0), 0, Task::External(index));
+            if let Some(ahead) = self.options.prepare
+                && let Ok(Action::Send { from, to, .. }) = Action::try_from(external.deed.clone())
+            {
+                let at = Span(external.at.0.saturating_sub(ahead.0));
+                self.later(at, from, Task::Prepare(to));
+            }
         }
         for (index, event) in self.run.plan.events.iter().enumerate() {
             self.later(event.at, 0, Task::Event(index));
@@ -142,6 +149,10 @@ impl Player<'_> {
             }
             Task::Mend(fault) => self.mend(fault)?,
             Task::ListSeeds => self.sim.list_seeds(node, self.scenario().seeds()),
+            Task::Prepare(peer) => {
+                let prepare = request::Prepare::new(self.address(peer));
+                let _may_be_down = self.ask(node, prepare, Asked::Perhaps);
+            }
             Task::EndWarmUp => self.end_warm_up(),
             Task::WeighDisks => self.weigh_disks(),
             Task::Find(name) => {

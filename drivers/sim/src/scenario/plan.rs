@@ -57,6 +57,8 @@ pub struct EngineOptions {
     pub relay_bandwidth: Option<Bandwidth>,
     /// Whether nodes traverse NATs, if that differs from what the schema says.
     pub(crate) traversal: Option<bool>,
+    /// How long before each message of the traffic its sender prepares the recipient, as one who types does.
+    pub(crate) prepare: Option<Span>,
     /// The first nodes start from folders that this release has written.
     pub(crate) records_of: Option<crate::sim::Release>,
 }
@@ -70,6 +72,7 @@ impl Default for EngineOptions {
             old: Chance::NEVER,
             relay_bandwidth: None,
             traversal: None,
+            prepare: None,
             records_of: None,
         }
     }

@@ -11,6 +11,7 @@ export function renameField(model: Model, id: string, done: () => void): Child {
   const name = el("input", { value: model.names.petnameOf(id), placeholder: model.names.claimOf(id) });
   return fieldWithButton("A private name", name, "Rename", () => {
     model.names.setPetname(id, name.value.trim());
+    model.prepare(id);
     model.draw();
     done();
   });

@@ -15,6 +15,7 @@ export async function showSafetyNumber(model: Model, address: string): Promise<v
   const isVerified = model.names.isVerified(address);
   function toggle(): void {
     model.names.setVerified(address, !isVerified);
+    if (!isVerified) model.prepare(address);
     model.draw();
     made.close();
   }

@@ -59,7 +59,8 @@ function stateOf(entry: Entry): HTMLElement {
   const { state = "pending", holders } = entry;
   if (isProven(entry)) return el("span", { className: "proven" }, STATES[state]);
   if (state === "expired" || state === "unknown") return el("span", { className: "wrong" }, STATES[state]);
-  return el("span", {}, holders ? `Held by ${count(holders, "node")}, no proof yet` : STATES[state]);
+  if (holders) return el("span", {}, `Held by ${count(holders, "node")}, no proof yet`);
+  return el("span", {}, `${STATES[state]}; keep this page open`);
 }
 
 export function messageBody(names: Names, entry: Entry): Child[] {

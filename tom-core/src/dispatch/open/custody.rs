@@ -14,7 +14,7 @@ use crate::identity::Keys;
 use crate::open::custody::{self, Deposit, Due, Host as _, LATER, Proven};
 use crate::open::encounters::Host as _;
 use crate::open::ring::Via;
-use crate::session::Sealing;
+use crate::session::{SealRequest, Sealed, Sealing};
 use crate::time::{Instant, Span};
 use crate::wire::open::{CustodyFrame, CustodyFrameType};
 use crate::wire::{MessageId, Proof};
@@ -24,6 +24,10 @@ const LOOK_AGAIN: Span = Span::from_secs(1);
 
 /// Whether the recipient of a message is taking its queue. Spec FLW-15.
 fn is_moving<K, C>(world: &mut World<'_, K, C>, idx: Idx) -> bool {
+    let both = world.open.custody().zip(world.delivery.outbox.get(idx));
+    if both.is_some_and(|(custody, message)| custody.is_hurried(message)) {
+        return false;
+    }
     let to = world.delivery.outbox.get(idx).map(delivery::Message::lane);
     let queue =
         to.and_then(|to| SendQueue::of(&mut world.delivery, &mut world.session.contacts, to));
@@ -77,6 +81,7 @@ impl<'a, K: Keys, C: Suite> custody::Host<'a> for World<'a, K, C> {
                 Due::Done => None,
                 Due::At(at) => Some(at),
                 Due::Now if is_moving(self, idx) => Some(now.plus(LOOK_AGAIN)),
+                Due::Now if self.must_leave_room(idx) => Some(now.plus(LATER)),
                 Due::Now if let Some(wait) = self.mail_waits_for(idx) => Some(now.plus(wait)),
                 // Continue in the next tick, unless this one made no progress.
                 Due::Now if left == 0 && made == 0 => Some(now.plus(LATER)),
@@ -131,9 +136,33 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         Ok(true)
     }
 
+    /// Whether a message is for somebody who has never answered, and such mail has its share. Spec HYB-28.
+    fn must_leave_room(&mut self, idx: Idx) -> bool {
+        let message = self.delivery.outbox.get(idx);
+        let contact = message.and_then(|message| self.session.contacts.get(message.contact));
+        let Some(to) = contact.map(|contact| contact.key) else {
+            return false;
+        };
+        let me = self.cx.me;
+        self.open.custody().is_some_and(|it| it.is_crowded_by(me)) && !self.has_answered(&to)
+    }
+
+    /// Seals the content in the scratch buffer as a 0-RTT message that offers no session.
+    pub(super) fn seal_for_custody(&mut self, request: SealRequest) -> Option<Sealed> {
+        let cx = &mut self.cx;
+        let sealed = self.session.seal_for_custody::<K, C>(
+            cx.now,
+            cx.config,
+            &self.me,
+            &mut cx.scratch,
+            request,
+        );
+        crypto::scrub();
+        sealed
+    }
+
     /// Seals a message as a 0-RTT message, which needs no session, and gives that to custody.
     fn deposit(&mut self, idx: Idx) -> Deposit {
-        let now = self.cx.now;
         let Some(request) = self
             .delivery
             .content_again::<C>(&mut self.cx, &self.session, idx)
@@ -146,15 +175,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             return Deposit::NoRoom;
         }
         let request = self.with_prekey(request);
-        let sealed = self.session.seal_for_custody::<K, C>(
-            now,
-            self.cx.config,
-            &self.me,
-            &mut self.cx.scratch,
-            request,
-        );
-        crypto::scrub();
-        let Some(sealed) = sealed else {
+        let Some(sealed) = self.seal_for_custody(request) else {
             return Deposit::Impossible;
         };
         self.note_sealed(&request, &sealed);
@@ -162,7 +183,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         else {
             return Deposit::Impossible;
         };
-        let deposit = custody.deposit(&mut self.cx, message, &sealed);
+        let deposit = custody.deposit(&mut self.cx, message, &sealed, request.prekey);
         if deposit == Deposit::Made {
             let proof = delivery::Proof::of(message, sealed.id.reference(), sealed.secret);
             self.delivery.remember(proof);

@@ -18,7 +18,7 @@ use crate::context::{Context, Step};
 use crate::crypto::{Suite, Tom1};
 use crate::delivery::Found;
 use crate::dispatch::World;
-use crate::dispatch::door::Door;
+use crate::dispatch::door::{Door, Hybrid};
 use crate::egress::{Encoded, EncounterJob, LinkRef};
 use crate::error::{DropReason, Misuse, Refusal};
 use crate::identity::{Keys, SoftKeys};
@@ -115,6 +115,9 @@ impl<K: Keys, C: Suite> Door for World<'_, K, C> {
     }
 
     fn claims_nack(&mut self, link: LinkRef, reference: Reference, code: NackCode) -> bool {
+        if code == NackCode::NoKey && self.claims_no_key(reference) {
+            return true;
+        }
         self.custody().is_some_and(|(mut custody, cx, routing, _)| {
             custody.on_nack(cx, routing, link, reference, code)
         })

@@ -4,6 +4,7 @@ use crate::api::Role;
 use crate::context::{Context, Step};
 use crate::crypto::Suite;
 use crate::dispatch::World;
+use crate::dispatch::door::Hybrid;
 use crate::egress::{Link, LinkRef};
 use crate::error::DropReason;
 use crate::identity::{Keys, PublicKey};
@@ -15,7 +16,7 @@ use crate::open::ring::Via;
 use crate::routing;
 use crate::time::Instant;
 use crate::wire::open::{Beat, CustodyFrameType, Prekey};
-use crate::wire::{Body, Envelope, FRAME_HEAD_LEN, Frame, Frames, Handle};
+use crate::wire::{Body, Envelope, FRAME_HEAD_LEN, Frame, Frames, Handle, NackCode};
 
 impl<'a, K: Keys, C: Suite> overlay::Host<'a> for World<'a, K, C> {
     type Keys = K;
@@ -99,14 +100,20 @@ impl<'a, K: Keys, C: Suite> overlay::Host<'a> for World<'a, K, C> {
     }
 
     fn mail(&mut self, via: Via, frame: &[u8]) -> Step {
-        if let Some(Ok(Frame::Envelope { bytes, .. })) = Frames::new(frame).next()
-            && let Envelope {
-                head,
-                body: Body::Ack(acks),
+        if let Some(Ok(Frame::Envelope { bytes, .. })) = Frames::new(frame).next() {
+            let Envelope { head, body, .. } = Envelope::parse(bytes)?;
+            if let Body::Ack(acks) = body {
+                return self.on_acks(via.link(), head.expiry, acks);
+            }
+            if let Body::Nack {
+                reference,
+                code: NackCode::NoKey,
                 ..
-            } = Envelope::parse(bytes)?
-        {
-            return self.on_acks(via.link(), head.expiry, acks);
+            } = body
+                && self.claims_no_key(reference)
+            {
+                return Ok(None);
+            }
         }
         let kind = frame.first().copied().and_then(CustodyFrameType::from_code);
         let body = frame.get(FRAME_HEAD_LEN..).unwrap_or_default();

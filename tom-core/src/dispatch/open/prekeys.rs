@@ -105,7 +105,18 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         }
     }
 
-    fn prekey_for(&mut self, contact: ContactRef, expiry: u32) -> Option<Prekey> {
+    /// Gives up a contact's prekey that is older than the newest of which its letter speaks. Spec LET-1.
+    #[cfg(feature = "hybrid")]
+    pub(super) fn outdate_prekey(&mut self, contact: ContactRef, newest: u32) {
+        let known = self.prekey_for(contact, 0);
+        if known.is_some_and(|prekey| prekey.created < newest)
+            && let Some(mut prekeys) = self.open.prekeys()
+        {
+            prekeys.lost(contact.handle);
+        }
+    }
+
+    pub(super) fn prekey_for(&mut self, contact: ContactRef, expiry: u32) -> Option<Prekey> {
         let handle = contact.handle;
         let stores = self.open.0.as_mut()?;
         let mut prekeys = stores.prekeys.as_mut()?.view();

@@ -4,7 +4,7 @@ use crate::api::LinkId;
 use crate::bounded::Idx;
 use crate::concern::{Concern, NewCopy};
 use crate::context::Arrival;
-use crate::crypto::{self, Suite};
+use crate::crypto::Suite;
 use crate::delivery::{Purpose, RetryCause, Settled};
 use crate::dispatch::door::Relaying;
 use crate::dispatch::{World, each_concern};
@@ -218,16 +218,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             cover: IfHeap::default(),
             pair_key: IfHeap::default(),
         };
+        let sealed = self.seal_for_custody(request)?;
         let cx = &mut self.cx;
-        let sealed = self.session.seal_for_custody::<K, C>(
-            cx.now,
-            cx.config,
-            &self.me,
-            &mut cx.scratch,
-            request,
-        );
-        crypto::scrub();
-        let sealed = sealed?;
         let mut frame = [0; 256];
         let envelope = frame.get_mut(ENVELOPE_AT..ENVELOPE_AT + sealed.len)?;
         envelope.copy_from_slice(cx.scratch.get(..sealed.len)?);

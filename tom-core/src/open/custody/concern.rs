@@ -3,7 +3,7 @@
 use super::persist::{reference_of, restore};
 use super::timers::run_timers;
 use super::{Store, Tables};
-use crate::api::{Record, RecordKey, RecordKind};
+use crate::api::{Command, Record, RecordKey, RecordKind};
 use crate::concern::{Concern, Inputs, Lend, UNKNOWN_FRAME};
 use crate::context::{Context, Step};
 use crate::egress::{CustodyJob, Encoded, LinkRef};
@@ -45,6 +45,14 @@ impl Concern for Tables<'_> {
         self.reset_ends(cx);
     }
 
+    fn has_ageing(&mut self) -> bool {
+        !self.state.refusals.is_empty()
+    }
+
+    fn housekeeping(&mut self, cx: &mut Context<'_>) {
+        self.state.refusals.purge(cx.unix().unwrap_or(u64::MAX));
+    }
+
     fn write_record(&mut self, key: RecordKey, buf: &mut [u8]) -> Option<(u32, usize)> {
         (key.kind == RecordKind::Custody).then(|| self.write(reference_of(key), buf))?
     }
@@ -66,6 +74,16 @@ impl<'a, H: Host<'a>> Inputs<H> for Store {
         let kind = CustodyFrameType::from_code(ftype);
         kind.and_then(|kind| host.custody_frame(Via::Link(at), kind, body))
             .unwrap_or(UNKNOWN_FRAME)
+    }
+
+    /// Spec CUS-19.
+    fn command(host: &mut H, command: &Command<'_>) -> Option<Step> {
+        let (Command::Deposit, (Some(store), cx)) = (command, host.lend()) else {
+            return None;
+        };
+        store.state.hurried_at = Some(cx.now);
+        store.state.deposit_at = Some(cx.now);
+        Some(Ok(None))
     }
 
     fn on_message_accepted(host: &mut H) {

@@ -2,20 +2,41 @@
 
 use super::burst::ROUND_STEP;
 use super::persist::{forgets, persist};
-use super::{NewItem, Tables};
+use super::{LETTERS, NewItem, Tables};
 use crate::context::Context;
 use crate::delivery::{Message, SEAL_OVERHEAD};
 use crate::open::accounts::FULL_WEIGHT;
 use crate::open::ring;
 use crate::session::Sealed;
 use crate::time::{Instant, Span};
-use crate::wire::open::place_of;
-use crate::wire::{Class, Envelope, MessageId};
+use crate::wire::open::{Prekey, place_of};
+use crate::wire::{Class, Envelope, Head, MessageId};
 
 /// A message goes into custody if it is unproven after this long. Spec CUS-3.
 const AFTER: Span = Span::from_secs(5);
 /// The delay before retrying a deposit that found no room.
 pub(crate) const LATER: Span = Span::from_secs(30);
+
+/// How soon a message that is in a hurry looks for its record again.
+const STORING: Span = Span::from_millis(50);
+
+/// The key to which an envelope of this node is sealed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum SealedTo {
+    Identity,
+    /// The prekey that was created at this time.
+    Prekey(u32),
+    /// It was sealed before a restart.
+    UnknownPrekey,
+}
+
+#[cfg(feature = "hybrid")]
+impl SealedTo {
+    /// Whether it may be a lost prekey that a new envelope, to the one created at `current`, would avoid.
+    pub(crate) fn differs_from(self, current: Option<u32>) -> bool {
+        self != Self::Identity && Some(self) != current.map(Self::Prekey)
+    }
+}
 
 /// When a message is to be deposited.
 pub(crate) enum Due {
@@ -43,6 +64,11 @@ impl Tables<'_> {
         *deposit_at = Some(deposit_at.map_or(at, |deposit_at| deposit_at.min(at)));
     }
 
+    /// Spec CUS-19.
+    pub(crate) fn is_hurried(&self, message: &Message) -> bool {
+        Some(message.accepted) <= self.state.hurried_at
+    }
+
     /// Whether it is time to give a message to holders. Spec CUS-3.
     pub(crate) fn deposit_due(&self, cx: &Context<'_>, message: &Message) -> Due {
         // Session requests and candidates are useless to an offline node, unlike read receipts.
@@ -59,11 +85,15 @@ impl Tables<'_> {
         }
         let due = message.accepted.plus(AFTER.max(message.patience(cx)));
         let len = message.envelope.len().saturating_add(SEAL_OVERHEAD as u32);
-        if due > cx.now {
+        let takes_reserve = || {
+            let place = place_of(message.contact.handle, message.expiry);
+            cx.config.has_windows() && self.takes_reserve(cx.me, place, len)
+        };
+        if due > cx.now && !self.is_hurried(message) {
             Due::At(due)
         } else if !message.durable {
-            Due::At(cx.now.plus(AFTER))
-        } else if cx.unix().is_none() || !self.has_room(cx.me, len) {
+            Due::At(cx.now.plus(if due > cx.now { STORING } else { AFTER }))
+        } else if cx.unix().is_none() || !self.has_room(cx.me, len) || takes_reserve() {
             Due::At(cx.now.plus(LATER))
         } else {
             Due::Now
@@ -76,16 +106,30 @@ impl Tables<'_> {
         cx: &mut Context<'_>,
         message: &Message,
         sealed: &Sealed,
+        prekey: Option<Prekey>,
     ) -> Deposit {
-        let (dst, expiry) = (message.contact.handle, message.expiry);
-        let (id, reference) = (message.id, sealed.id.reference());
+        let deposit = self.put_sealed(cx, sealed, Some(message.id));
+        if let Some((mine, prekey)) = self.mine.by_key_mut(&message.id.0).zip(prekey) {
+            mine.prekey = SealedTo::Prekey(prekey.created);
+        }
+        deposit
+    }
+
+    /// Stores the envelope in the scratch buffer. Without `id` it is a letter.
+    fn put_sealed(
+        &mut self,
+        cx: &mut Context<'_>,
+        sealed: &Sealed,
+        id: Option<MessageId>,
+    ) -> Deposit {
+        let reference = sealed.id.reference();
+        let envelope = cx.scratch.get(..sealed.len).unwrap_or_default();
+        let parsed = Envelope::parse(envelope).map(|it| (it.head, it.body.commit()));
+        let Ok((Head { dst, expiry, .. }, Some(commit))) = parsed else {
+            return Deposit::Impossible;
+        };
         let Some(end) = cx.clock.when(u64::from(expiry)) else {
             return Deposit::NoRoom;
-        };
-        let envelope = cx.scratch.get(..sealed.len).unwrap_or_default();
-        let Ok(Some(commit)) = Envelope::parse(envelope).map(|envelope| envelope.body.commit())
-        else {
-            return Deposit::Impossible;
         };
         let place = place_of(dst, expiry);
         let new = NewItem {
@@ -95,9 +139,9 @@ impl Tables<'_> {
             expiry,
             commit,
             envelope,
-            source: cx.me,
+            source: id.map_or(LETTERS, |_| cx.me),
             weight: FULL_WEIGHT,
-            own: Some((id, sealed.secret)),
+            own: id.map(|id| (id, sealed.secret)),
             ample: true,
             end,
             since: cx.now,
@@ -132,5 +176,30 @@ impl Tables<'_> {
         if let Some(place) = proof.and_then(|proof| self.mark_proven(cx, proof)) {
             self.tell_soon(cx, ring, place);
         }
+    }
+}
+
+#[cfg(feature = "hybrid")]
+impl Tables<'_> {
+    pub(crate) fn has_room_for_letter(&self) -> bool {
+        const LONGEST_LETTER: u32 = 1_350;
+        self.has_room(LETTERS, LONGEST_LETTER)
+    }
+
+    /// Stores the letter in the scratch buffer. Spec LET-1.
+    pub(crate) fn deposit_letter(&mut self, cx: &mut Context<'_>, sealed: &Sealed) {
+        self.put_sealed(cx, sealed, None);
+    }
+
+    /// Notes that an envelope of this node was unreadable. Returns its entry as it was before.
+    pub(crate) fn note_refused(
+        &mut self,
+        reference: crate::wire::Reference,
+    ) -> Option<super::OwnDeposit> {
+        let id = self.items.by_key(&reference.0)?.own?;
+        let mine = self.mine.by_key_mut(&id.0)?;
+        let before = mine.clone();
+        mine.is_refused = true;
+        Some(before)
     }
 }

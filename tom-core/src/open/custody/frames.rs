@@ -135,6 +135,7 @@ impl Tables<'_> {
             {
                 self.turns.set(place, now.plus(wait));
             }
+            self.tell_refusal(cx, ring, via, reference);
             self.tell_stored(cx, ring, via, nonce, reference);
         }
         Ok(None)
@@ -259,7 +260,8 @@ impl Tables<'_> {
             accounts.credit(holder, envelope.len() as usize);
         }
         let holders = u8::try_from(item.held.count_ones()).unwrap_or(0);
-        if let Some(id) = item.own.filter(|_| holders > item.told) {
+        let is_readable = |id: &MessageId| self.mine.by_key(&id.0).is_some_and(|it| !it.is_refused);
+        if let Some(id) = item.own.filter(|id| holders > item.told && is_readable(id)) {
             item.told = holders;
             cx.out.notify(Event::Kept { id, holders });
         }
@@ -284,8 +286,11 @@ impl Tables<'_> {
             return false;
         };
         let (place, dst, own) = (item.place, item.dst, item.own.is_some());
-        if own || self.place(place).and_then(|place| place.over) != Some(link) {
+        if own || self.place_at(place).and_then(|place| place.over) != Some(link) {
             return false;
+        }
+        if code == NackCode::NoKey && cx.config.policy().is_some() {
+            self.state.refusals.note(item);
         }
         if from != Some(dst) {
             let deaf = code == NackCode::NoRoute;

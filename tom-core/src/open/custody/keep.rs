@@ -2,10 +2,10 @@
 
 use super::burst::Pace;
 use super::chain::{ItemList, ListEnds, ListNode};
-use super::{Item, OwnDeposit, Place, Tables, Travel};
+use super::{Item, LETTERS, OwnDeposit, Place, SealedTo, Tables, Travel};
 use crate::bounded::Idx;
 use crate::time::Instant;
-use crate::wire::{Commit, Handle, MessageId, PATH_AT, Proof, Reference, Secret};
+use crate::wire::{Commit, Handle, KID_AT, MessageId, PATH_AT, Proof, Reference, Secret};
 
 /// An envelope to store.
 #[derive(Clone, Copy, Debug)]
@@ -106,7 +106,16 @@ impl Tables<'_> {
         if let Some((id, secret)) = new.own {
             let reference = new.reference;
             let proof = Proof { reference, secret };
-            let _as_many_as_items = self.mine.insert(OwnDeposit { id, proof });
+            let prekey = match new.envelope.get(KID_AT) {
+                Some(0) | None => SealedTo::Identity,
+                Some(_) => SealedTo::UnknownPrekey,
+            };
+            let _as_many_as_items = self.mine.insert(OwnDeposit {
+                id,
+                proof,
+                prekey,
+                is_refused: false,
+            });
         }
         self.chain(idx, new);
         true
@@ -165,8 +174,13 @@ impl Tables<'_> {
         Some(item.reference)
     }
 
-    /// Schedules an immediate turn for the places of this node's own messages.
+    /// Schedules an immediate turn for the places of this node's own messages and letters.
     pub(crate) fn turn_own(&mut self, now: Instant) {
+        for letter in self.items.filter(|item| item.source == LETTERS) {
+            if let Some(idx) = self.places.find(&letter.place.0) {
+                self.turns.set(idx, now);
+            }
+        }
         for (idx, place) in self.places.iter() {
             if place.is_sender() {
                 self.turns.set(idx, now);

@@ -21,6 +21,7 @@ mod keep;
 mod persist;
 mod proofs;
 mod record;
+mod refusals;
 mod replicate;
 mod routed;
 mod share;
@@ -29,7 +30,7 @@ mod tests;
 mod timers;
 
 pub(crate) use concern::{Borrowed, Host};
-pub(crate) use deposit::{Deposit, Due, LATER};
+pub(crate) use deposit::{Deposit, Due, LATER, SealedTo};
 pub(crate) use frames::{Proven, STORES_PER_MINUTE};
 pub(crate) use keep::NewItem;
 pub(crate) use proofs::StoredProof;
@@ -50,6 +51,9 @@ use chain::{ItemList, ListEnds, ListNode};
 pub(crate) const ASKED: usize = 8;
 /// Up to this many blocks for each envelope are allocated at the start.
 const EAGER_BLOCKS_EACH: u32 = 2;
+
+/// The payer of this node's letters. It holds them as it does the envelopes of others. Spec LET-1.
+const LETTERS: Handle = Handle([0xFF; 8]);
 
 /// An envelope in custody.
 #[derive(Clone, Debug)]
@@ -143,6 +147,8 @@ pub(crate) struct Copies {
     pub(crate) holders: u8,
     /// How many were given it to carry.
     pub(crate) carriers: u8,
+    /// Whether a holder says that the recipient could not read it.
+    pub(crate) is_refused: bool,
 }
 
 impl Item {
@@ -178,6 +184,8 @@ impl Place {
 pub(crate) struct OwnDeposit {
     pub(crate) id: MessageId,
     proof: Proof,
+    pub(crate) prekey: SealedTo,
+    pub(crate) is_refused: bool,
 }
 
 keyed! { OwnDeposit, |mine| -> [u8; 16] { mine.id.0 } }
@@ -187,7 +195,10 @@ keyed! { OwnDeposit, |mine| -> [u8; 16] { mine.id.0 } }
 pub(crate) struct State {
     /// When to scan the outbox for messages to deposit.
     pub(crate) deposit_at: Option<Instant>,
+    /// The messages that were accepted until then are due at once.
+    hurried_at: Option<Instant>,
     proof_shares: proofs::Shares,
+    refusals: refusals::Refusals,
 }
 
 store! {
@@ -246,6 +257,8 @@ impl Store {
             },
             state: State {
                 deposit_at: None,
+                hurried_at: None,
+                refusals: refusals::Refusals::default(),
                 proof_shares: proofs::Shares::EMPTY,
             },
         }
@@ -279,6 +292,12 @@ impl Tables<'_> {
     /// Who else has a message of this node.
     pub(crate) fn copies(&self, id: MessageId) -> Copies {
         let mine = self.mine.by_key(&id.0);
+        if mine.is_some_and(|mine| mine.is_refused) {
+            return Copies {
+                is_refused: true,
+                ..Copies::default()
+            };
+        }
         let item = mine.and_then(|mine| self.items.find(&mine.proof.reference.0));
         item.and_then(|idx| self.items.get(idx))
             .map_or_else(Copies::default, |item| {
@@ -286,6 +305,7 @@ impl Tables<'_> {
                 Copies {
                     holders: item.told.max(shown),
                     carriers: item.travel.given,
+                    is_refused: false,
                 }
             })
     }
@@ -293,7 +313,7 @@ impl Tables<'_> {
     /// The number and total bytes of envelopes held for other nodes.
     pub(crate) fn for_others(&self) -> (u32, u64) {
         let items = self.items.values();
-        let others = items.filter(|item| item.own.is_none());
+        let others = items.filter(|item| item.own.is_none() && item.source != LETTERS);
         others.fold((0, 0), |(count, bytes), item| {
             (count + 1, bytes + u64::from(item.envelope.len()))
         })

@@ -13,6 +13,9 @@ const PER_RECIPIENT: u32 = 256;
 const SHORT_PER_RECIPIENT: u32 = 65_536;
 const LONG_PER_RECIPIENT: u32 = 131_072;
 
+/// Mail for so few recipients may take all of the node's own room.
+const FEW_PLACES: usize = 16;
+
 /// The envelopes that one payer gave us.
 #[derive(Clone, Debug)]
 pub(crate) struct Source {
@@ -121,6 +124,24 @@ impl Tables<'_> {
         share.is_some_and(|share| {
             !self.lacks(len) || self.of_heaviest(me, load(share, FULL_WEIGHT)).is_some()
         })
+    }
+
+    /// Whether this node's own envelopes have seven eighths of their room, in many places. Spec HYB-28.
+    pub(crate) fn is_crowded_by(&self, me: Handle) -> bool {
+        let most = self.items.capacity() / 2 / 8 * 7;
+        let own = self.sources.by_key(&me.0);
+        let is_large = own.is_some_and(|own| own.share() >= most * blocks_each(self));
+        let mut places = self.places.filter(|place| place.is_sender());
+        is_large && places.nth(FEW_PLACES).is_some()
+    }
+
+    /// Whether an own envelope would take the room that a place with much mail leaves to others. Spec CUS-20.
+    pub(super) fn takes_reserve(&self, me: Handle, place: Handle, len: u32) -> bool {
+        let has_much = |place: &Place| place.short + place.long >= LONG_PER_RECIPIENT;
+        self.place_at(place).is_some_and(has_much)
+            && self
+                .share_with(me, len + LONG_PER_RECIPIENT, true)
+                .is_none()
     }
 
     /// Evicts envelopes to make room, if the quotas allow the new one.

@@ -1,15 +1,38 @@
-//! How pair keys plug into the node. They have records, but no frames and no timers: a message's own timer causes
-//! each question.
+//! How pair keys plug into the node.
 
-use super::{Pair, Store, Tables, record};
-use crate::api::{Record, RecordKey, RecordKind};
+use super::{BarePin, Errand, Pair, Store, Tables, record};
+use crate::api::{Command, Record, RecordKey, RecordKind};
 use crate::concern::{Concern, Inputs, Lend};
 use crate::context::{BAD, Context, Step};
-use crate::egress::LocalJob;
+use crate::egress::{LinkRef, LocalJob};
 use crate::entropy::Drbg;
-use crate::timer::Deadlines;
+use crate::error::{DropReason, Refusal};
+use crate::timer::{Deadlines, Timer};
+use crate::wire::NackCode;
+
+/// The node around the pair keys.
+pub(crate) trait Host<'a>: Lend<'a, Store> {
+    /// Sends the questions and offers that are due. Bounded work.
+    fn run_errands(&mut self);
+}
 
 impl Tables<'_> {
+    /// A pin that finds no room for its keys, as after the table was made smaller, stays a pin.
+    fn restore(&mut self, pair: Pair) -> Option<()> {
+        let is_bare = !pair.has_keys() && pair.offer.is_none();
+        let is_crowded = self.pairs.len() >= self.state.most_kept + self.state.most_kept / 8;
+        if pair.is_chosen && pair.is_pinned && (is_bare || is_crowded) {
+            let Pair { peer, version, .. } = pair;
+            return self
+                .bare_pins
+                .insert(BarePin { peer, version })
+                .ok()
+                .map(drop);
+        }
+        self.state.has_offers |= pair.offer.is_some();
+        self.pairs.insert(pair).ok().map(drop)
+    }
+
     fn of_record(&mut self, key: RecordKey) -> Option<&mut Pair> {
         if key.kind != RecordKind::Pair {
             return None;
@@ -20,19 +43,23 @@ impl Tables<'_> {
 }
 
 impl Concern for Tables<'_> {
-    fn deadlines(&mut self, _: &mut Deadlines) {}
+    fn deadlines(&mut self, next: &mut Deadlines) {
+        next.add(Timer::Delivery, self.next_errand_at());
+        next.add(Timer::Delivery, self.state.early.deadline());
+    }
 
     fn streams(&mut self, visit: &mut impl FnMut(&mut Drbg)) {
         visit(&mut self.state.rng);
     }
 
     fn has_ageing(&mut self) -> bool {
-        self.state.has_unstored || !self.exchanges.is_empty()
+        self.state.has_unstored || self.state.has_offers || !self.exchanges.is_empty()
     }
 
     /// Also offers the records again that storage has refused. Spec DRV-15.
     fn housekeeping(&mut self, cx: &mut Context<'_>) {
         self.end_old_exchanges(cx.now);
+        self.wipe_old_offers(cx);
         if !core::mem::take(&mut self.state.has_unstored) {
             return;
         }
@@ -46,18 +73,71 @@ impl Concern for Tables<'_> {
     }
 
     fn write_record(&mut self, key: RecordKey, buf: &mut [u8]) -> Option<(u32, usize)> {
+        if key.kind == RecordKind::Pair
+            && let Some(pin) = self.bare_pins.by_key(&key.id)
+        {
+            let len = record::write(&Pair::pinned(pin.peer), buf).ok()?;
+            return Some((pin.version, len));
+        }
         let pair = self.of_record(key)?;
         Some((pair.version, record::write(pair, buf).ok()?))
     }
 }
 
-impl<'a, H: Lend<'a, Self>> Inputs<H> for Store {
+impl<'a, H: Host<'a>> Inputs<H> for Store {
+    /// Spec HYB-24.
+    fn command(host: &mut H, command: &Command<'_>) -> Option<Step> {
+        let Command::Prepare(peer) = command else {
+            return None;
+        };
+        let (store, cx) = host.lend();
+        let mut tables = store?.view();
+        if !cx.out.has_room() {
+            return Some(Err(Refusal::Backpressure.into()));
+        }
+        if peer != cx.public
+            && let Some(pair) = tables.obtain(cx, peer, true)
+            && pair.serial(cx.now).is_none()
+        {
+            pair.is_prepared = true;
+            tables.plan(peer, Errand::Ask, cx.now);
+        }
+        Some(Ok(None))
+    }
+
+    fn on_link_up(host: &mut H, at: LinkRef) {
+        let (Some(store), cx) = host.lend() else {
+            return;
+        };
+        let mut tables = store.view();
+        tables.state.errands_from.get_or_insert(cx.now);
+        let wants_key = |pair: &Pair| pair.is_prepared && !pair.has_keys();
+        if let Some(link) = cx.out.link(at)
+            && tables.pair(&link.peer).is_some_and(wants_key)
+        {
+            tables.plan(&link.peer, Errand::Ask, cx.now);
+        }
+    }
+
+    fn tick(host: &mut H) {
+        let (Some(store), cx) = host.lend() else {
+            return;
+        };
+        while cx.out.has_room()
+            && let Some(seal) = store.state.early.take_overdue(cx.now)
+        {
+            cx.stats.count(DropReason::BadSeal);
+            cx.nack(seal.arrival, NackCode::NoKey, 0);
+        }
+        host.run_errands();
+    }
+
     /// A node that runs without hybrid encryption leaves the record alone, so that its pin is there again later.
     fn restored(host: &mut H, record: Record<'_>) -> Option<Step> {
         (record.key.kind == RecordKind::Pair).then(|| {
             let pair = record::read(record.bytes, record.version).ok_or(BAD)?;
             if let (Some(store), _) = host.lend() {
-                store.view().pairs.insert(pair).map_err(|_| BAD)?;
+                store.view().restore(pair).ok_or(BAD)?;
             }
             Ok(None)
         })

@@ -120,6 +120,12 @@ impl Tables<'_> {
         self.pair(peer).is_some_and(|pair| pair.awaits_answer(now))
     }
 
+    pub(crate) fn awaits_ciphertext(&self, now: Instant, peer: &PublicKey) -> bool {
+        let exchange = self.exchanges.by_key(peer.as_bytes());
+        let offer = exchange.and_then(|exchange| exchange.offer.as_ref());
+        offer.is_some_and(|offer| now.since(offer.made) < LIFE)
+    }
+
     /// Spec HYB-4, HYB-5.
     fn on_question<C: Suite>(
         &mut self,
@@ -174,7 +180,7 @@ impl Tables<'_> {
         let secret = kem::pair_key::<C>(&shared, [own, peer], &hash, &ciphertext);
         let keeps = self.promises(cx, peer);
         let pair = self.pair_mut(peer)?;
-        let serial = pair.add(secret, half.keeps, cx.unix()?, cx.now);
+        let serial = pair.add(secret, half.terms, cx.unix()?, cx.now);
         answer.outdate(core::slice::from_mut(&mut pair.question));
         self.store(cx, peer);
         let id = pad::ciphertext_id(&hash, &C::sha256(&[&ciphertext]));
@@ -205,7 +211,7 @@ impl Tables<'_> {
         let secret = kem::pair_key::<C>(&shared, [peer, own], &offer.hash, &ciphertext);
         exchange.offer = None;
         let pair = self.obtain(cx, peer, false)?;
-        let serial = pair.add(secret, half.keeps, cx.unix()?, cx.now);
+        let serial = pair.add(secret, half.terms, cx.unix()?, cx.now);
         // Whoever has made the ciphertext has the key.
         self.confirm(cx, peer, serial);
         self.end_exchange_if_done(cx.now, peer);
@@ -235,7 +241,7 @@ impl Tables<'_> {
     ) -> bool {
         if let Some(pair) = self.pair_mut(peer).filter(|pair| pair.question == Some(id)) {
             pair.note_classical();
-            if !pair.has_keys() && core::mem::take(&mut pair.version) > 0 {
+            if !pair.is_pinned && core::mem::take(&mut pair.version) > 0 {
                 pair.is_unstored = false;
                 cx.out.push_local(LocalJob::Forget(record::key_of(peer)));
             }

@@ -4,14 +4,21 @@
 //! This concern keeps the pair keys and runs the exchange. `dispatch` asks it what each message is sealed under.
 
 mod concern;
+mod early;
+mod errand;
 mod exchange;
+mod letter;
 mod pad;
 mod pair;
 mod record;
+mod room;
 
+pub(crate) use concern::Host;
+pub(crate) use errand::Errand;
 pub(crate) use exchange::{Answer, Ends, Reply};
+pub(crate) use letter::Letter;
 pub(crate) use pad::{LIFE, Pad, question};
-pub(crate) use pair::{Choice, NoKeyCause, Pair, Wish};
+pub(crate) use pair::{Choice, NoKeyCause, PATIENCE, Pair, Wish};
 
 use super::maker::Maker;
 use crate::config::Settings;
@@ -20,17 +27,26 @@ use crate::crypto::Suite;
 use crate::crypto::noise::{NoiseError, Read1, Responder};
 use crate::egress::LocalJob;
 use crate::entropy::Drbg;
+use crate::error::TableName;
 use crate::flow::IfHeap;
 use crate::identity::{PublicKey, SharedSecret};
+use crate::policy::Bucket;
 use crate::report::TableUsage;
 use crate::session::PairKeys;
 use crate::time::Instant;
+use early::EarlySeals;
 use exchange::Exchange;
+use letter::REPLIES_AT_ONCE;
+use room::BarePin;
 
-/// Strangers get half of each table. Spec HYB-17, HYB-18.
-const PAIRS: u32 = 4_096;
+/// The range of `Settings::pairs`.
+const LEAST_KEPT: u32 = 16;
+const MOST_KEPT: u32 = 1 << 17;
+/// So many bare pins fit beside each kept pair. Spec HYB-27.
+const BARE_PINS_EACH: u32 = 16;
+/// Strangers get half of them. Spec HYB-18.
 const EXCHANGES: u32 = 256;
-/// A stranger's keys make room once the newest is so many seconds old.
+/// A pair's keys make room once the newest is so many seconds old.
 const PROMISED_FOR: u64 = 90 * 86_400;
 
 #[derive(Debug)]
@@ -39,14 +55,26 @@ pub(crate) struct State {
     rng: Drbg,
     /// Whether storage may lack the last change of some pair.
     has_unstored: bool,
+    /// Whether some pair may have the secret of an offer.
+    has_offers: bool,
+    most_kept: u32,
+    replies_to_chosen: Bucket,
+    replies_to_strangers: Bucket,
+    /// No errand runs earlier. `None`: they wait for a new link.
+    pub(crate) errands_from: Option<Instant>,
+    pub(crate) early: EarlySeals,
+    /// The pair whose keys have just failed on a SEAL. Anybody can claim to be its peer.
+    pub(crate) unreadable_from: Option<PublicKey>,
 }
 
 store! {
     tables {
         pairs: Table<Pair>,
         exchanges: Table<Exchange>,
+        bare_pins: Table<BarePin>,
+        errands: Timers,
     }
-    state: State;
+    pub(crate) state: State;
 }
 
 impl Store {
@@ -54,18 +82,32 @@ impl Store {
     pub(crate) fn join(settings: &Settings, make: Maker, _: Instant) -> Option<Self> {
         settings.hybrid?;
         let mut make = make.always_lazy();
+        let most_kept = settings.pairs.clamp(LEAST_KEPT, MOST_KEPT);
+        let pairs = most_kept + most_kept / 4;
         Some(Self {
-            pairs: make.table(PAIRS),
+            pairs: make.table(pairs),
             exchanges: make.table(EXCHANGES),
+            bare_pins: make.table(most_kept * BARE_PINS_EACH),
+            errands: make.timers(pairs),
             state: State {
                 rng: make.rng,
                 has_unstored: false,
+                has_offers: false,
+                most_kept,
+                replies_to_chosen: Bucket::full(REPLIES_AT_ONCE),
+                replies_to_strangers: Bucket::full(REPLIES_AT_ONCE),
+                errands_from: None,
+                early: EarlySeals::default(),
+                unreadable_from: None,
             },
         })
     }
 
-    pub(crate) fn usage(&self) -> [TableUsage; 0] {
-        []
+    pub(crate) fn usage(&self) -> [TableUsage; 2] {
+        [
+            self.pairs.usage(TableName::Pairs),
+            self.bare_pins.usage(TableName::Pins),
+        ]
     }
 }
 
@@ -88,84 +130,11 @@ impl Tables<'_> {
         self.pairs.by_key_mut(&pair_id(peer))
     }
 
-    /// Finds or creates a pair. `None`: all others have to stay. Spec HYB-17.
-    pub(crate) fn obtain(
-        &mut self,
-        cx: &mut Context<'_>,
-        peer: &PublicKey,
-        is_chosen: bool,
-    ) -> Option<&mut Pair> {
-        if self.pair(peer).is_none() {
-            self.make_room(cx);
-            self.pairs.insert(Pair::new(*peer)).ok()?;
-        }
-        let pair = self.pair_mut(peer)?;
-        if is_chosen && !pair.is_chosen {
-            pair.is_chosen = true;
-            pair.is_kept = cx.config.keeps_records();
-            self.store(cx, peer);
-        }
-        self.pair_mut(peer)
-    }
-
-    fn make_room(&mut self, cx: &mut Context<'_>) {
-        if !self.pairs.is_full() {
-            return;
-        }
-        let unix = cx.unix().unwrap_or_default();
-        let pairs = self.pairs.iter().map(|(_, pair)| pair);
-        let spare = pairs.filter(|pair| pair.is_spare(unix));
-        let idle = spare.filter(|pair| self.exchanges.find(pair.peer.as_bytes()).is_none());
-        if let Some(peer) = idle
-            .min_by_key(|pair| pair.has_keys())
-            .map(|pair| pair.peer)
-        {
-            self.forget(cx, &peer);
-        }
-    }
-
-    /// Pins a peer, for whom there may be no key. A table that is full of other pins has no room. Spec HYB-12.
-    pub(crate) fn pin(&mut self, cx: &mut Context<'_>, peer: &PublicKey) {
-        if let Some(pair) = self.obtain(cx, peer, true) {
-            pair.is_pinned = true;
-            self.store(cx, peer);
-        }
-    }
-
-    /// Wipes the keys of a pair, and its pin.
-    pub(crate) fn forget(&mut self, cx: &mut Context<'_>, peer: &PublicKey) {
-        let Some(idx) = self.pairs.find(&pair_id(peer)) else {
-            return;
-        };
-        if self.pairs.get(idx).is_some_and(|pair| pair.version > 0) {
-            cx.out.push_local(LocalJob::Forget(record::key_of(peer)));
-        }
-        self.pairs.discard(idx);
-        self.end_exchange(peer);
-    }
-
-    /// Decides whether this node promises to store the keys of a pair. Spec HYB-17.
-    fn promises(&mut self, cx: &Context<'_>, peer: &PublicKey) -> bool {
-        if !cx.config.keeps_records() {
-            return false;
-        }
-        if self.pair(peer).is_some_and(|pair| pair.is_kept) {
-            return true;
-        }
-        let unix = cx.unix().unwrap_or_default();
-        let is_owed = |pair: &Pair| !pair.is_chosen && !pair.is_spare(unix);
-        let strangers = self.pairs.iter().filter(|(_, pair)| is_owed(pair));
-        let has_room = strangers.count() < PAIRS as usize / 2;
-        self.pair_mut(peer).is_some_and(|pair| {
-            pair.is_kept |= has_room;
-            pair.is_kept
-        })
-    }
-
     /// Queues the record of a pair that has changed. It precedes that of any message under the key. Spec HYB-8.
     fn store(&mut self, cx: &mut Context<'_>, peer: &PublicKey) {
-        let pair = self.pair_mut(peer);
-        let Some(pair) = pair.filter(|pair| pair.is_kept && pair.has_keys()) else {
+        let pair = self.pair_mut(peer).filter(|_| cx.config.keeps_records());
+        let Some(pair) = pair.filter(|pair| pair.is_kept && (pair.has_keys() || pair.is_pinned))
+        else {
             return;
         };
         pair.version = pair.version.saturating_add(1);
@@ -176,8 +145,12 @@ impl Tables<'_> {
 
     /// Notes that the peer has the key with this serial number. Spec HYB-10.
     fn confirm(&mut self, cx: &mut Context<'_>, peer: &PublicKey, serial: u8) {
-        let pair = self.pair_mut(peer);
-        if pair.is_some_and(|pair| pair.confirm(serial, cx.now)) {
+        if let Some(pair) = self.pair_mut(peer)
+            && pair.confirm(serial, cx.now)
+        {
+            if let Some(offer) = &mut pair.offer {
+                offer.is_answered = true;
+            }
             self.store(cx, peer);
         }
     }
@@ -199,6 +172,11 @@ impl PairKeys for Option<Tables<'_>> {
                 return Ok((responder, IfHeap::new(true)));
             }
         }
-        Ok((first.finish::<C>(ss, buf)?, IfHeap::new(false)))
+        let peer = pair.map(|pair| pair.peer);
+        let classical = first.finish::<C>(ss, buf);
+        if let Some(tables) = self {
+            tables.state.unreadable_from = peer.filter(|_| classical.is_err());
+        }
+        Ok((classical?, IfHeap::new(false)))
     }
 }

@@ -12,6 +12,7 @@ pub(crate) const LIFE: Span = Span::from_secs(60);
 
 const SECOND: u8 = 1;
 const KEEPS: u8 = 2;
+const READS_MARK: u8 = 4;
 
 pub(super) const HALF_KEY: usize = KEY_LEN / 2;
 pub(super) const HALF_CIPHERTEXT: usize = CIPHERTEXT_LEN / 2;
@@ -23,12 +24,41 @@ pub(super) type Id = [u8; 8];
 const OF_KEY: usize = 4;
 pub(super) type Body = heapless::Vec<u8, { HEAD + HALF_KEY }>;
 
+/// What one end of an exchange says of itself.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Terms {
+    /// It promises to store the pair key.
+    pub(super) keeps: bool,
+    /// It knows the mark of a message that had a classical copy. Spec HYB-26.
+    pub(super) reads_mark: bool,
+}
+
+impl Terms {
+    pub(super) const fn own(keeps: bool) -> Self {
+        Self {
+            keeps,
+            reads_mark: true,
+        }
+    }
+
+    pub(super) const fn from_flags(flags: u8) -> Self {
+        Self {
+            keeps: flags & KEEPS != 0,
+            reads_mark: flags & READS_MARK != 0,
+        }
+    }
+
+    pub(super) const fn flags(self) -> u8 {
+        let keeps = if self.keeps { KEEPS } else { 0 };
+        keeps | if self.reads_mark { READS_MARK } else { 0 }
+    }
+}
+
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Half<'a> {
     pub(super) id: Id,
     pub(super) is_second: bool,
-    /// Its sender promises to store the pair key.
-    pub(super) keeps: bool,
+    pub(super) terms: Terms,
     pub(super) bytes: &'a [u8],
 }
 
@@ -55,7 +85,7 @@ impl<'a> Pad<'a> {
         let half = Half {
             id: *id,
             is_second: flags & SECOND != 0,
-            keeps: flags & KEEPS != 0,
+            terms: Terms::from_flags(*flags),
             bytes,
         };
         match (label, bytes.len()) {
@@ -100,7 +130,7 @@ pub(super) fn ciphertext_pads(id: Id, keeps: bool, ciphertext: &[u8; CIPHERTEXT_
 }
 
 fn pads(label: [u8; 4], id: Id, keeps: bool, whole: &[u8]) -> [Body; 2] {
-    let flags = if keeps { KEEPS } else { 0 };
+    let flags = Terms::own(keeps).flags();
     let (first, second) = whole.split_at(whole.len() / 2);
     [(flags, first), (flags | SECOND, second)].map(|(flags, half)| {
         let mut body = Body::new();

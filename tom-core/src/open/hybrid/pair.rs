@@ -1,6 +1,10 @@
 //! What a node keeps about one peer: the pair keys, the pin, and when it has asked. Spec: hybrid, "Sending".
 
-use super::{LIFE, PROMISED_FOR, pair_id};
+use alloc::boxed::Box;
+
+use super::letter::MailedOffer;
+use super::pad::Terms;
+use super::{Errand, LIFE, PROMISED_FOR, pair_id};
 use crate::api::{PairStatus, Policy, Protection};
 use crate::crypto::Key;
 use crate::identity::PublicKey;
@@ -10,7 +14,7 @@ use crate::wire::MessageId;
 
 pub(super) const MAX_KEYS: usize = 4;
 /// How long a message that prefers a pair key waits for one. Spec HYB-9.
-const PATIENCE: Span = Span::from_secs(5);
+pub(crate) const PATIENCE: Span = Span::from_secs(5);
 /// A key is replaced after so many seconds, which is before the session that it began. Spec HYB-13.
 const RENEW_AFTER: u64 = 23 * 3_600;
 /// The pauses between two questions that nobody waits for.
@@ -27,8 +31,8 @@ pub(super) struct PairKey {
     pub(super) created: u32,
     /// Tells this pair's keys apart while the node runs.
     pub(super) serial: u8,
-    /// Whether the peer has promised to store it.
-    pub(super) is_promised: bool,
+    /// What the peer has said when it was made.
+    pub(super) terms: Terms,
     /// Whether the peer is known to have it.
     pub(super) is_confirmed: bool,
     /// Until then it is used although it is not confirmed, so a SEAL may overtake its ciphertext.
@@ -84,7 +88,7 @@ pub(crate) struct Pair {
     next_serial: u8,
     /// Whether this node's application has written to the peer.
     pub(super) is_chosen: bool,
-    /// Whether this node stores the keys.
+    /// Whether its pin lasts, and a durable node stores its keys.
     pub(super) is_kept: bool,
     pub(super) is_pinned: bool,
     /// Whether the peer has acknowledged the last question that it answered.
@@ -95,7 +99,13 @@ pub(crate) struct Pair {
     doubts: u8,
     asked: Option<Instant>,
     /// The question that has no answer yet.
-    pub(super) question: Option<MessageId>,
+    pub(crate) question: Option<MessageId>,
+    /// Whether the application has asked for a key ahead of a message.
+    pub(crate) is_prepared: bool,
+    /// Whether a holder has called mail under the current key unreadable.
+    pub(crate) is_mail_refused: bool,
+    pub(super) offer: Option<Box<MailedOffer>>,
+    pub(super) errand: Errand,
     /// That of the last record, or 0 if there is none.
     pub(super) version: u32,
     pub(super) is_unstored: bool,
@@ -117,9 +127,46 @@ impl Pair {
             doubts: 0,
             asked: None,
             question: None,
+            is_prepared: false,
+            is_mail_refused: false,
+            offer: None,
+            errand: Errand::Ask,
             version: 0,
             is_unstored: false,
         }
+    }
+
+    /// The pair of a bare pin.
+    pub(crate) fn pinned(peer: PublicKey) -> Self {
+        Self {
+            is_chosen: true,
+            is_pinned: true,
+            ..Self::new(peer)
+        }
+    }
+
+    /// The offer whose reply may be on its way.
+    pub(super) fn open_offer(&self) -> Option<&MailedOffer> {
+        self.offer.as_deref().filter(|offer| !offer.is_answered)
+    }
+
+    pub(crate) fn awaits_reply(&self) -> bool {
+        self.open_offer().is_some()
+    }
+
+    /// Spec HYB-16.
+    pub(crate) fn has_key_for_mail(&self, now: Instant) -> bool {
+        self.current(now)
+            .is_some_and(|key| key.is_confirmed && key.terms.keeps)
+    }
+
+    pub(crate) fn reads_mark(&self, now: Instant) -> bool {
+        self.current(now).is_some_and(|key| key.terms.reads_mark)
+    }
+
+    /// Whether the peer has ever shown that it exists.
+    pub(crate) fn has_answered(&self) -> bool {
+        self.has_keys() || self.is_pinned || self.is_classical
     }
 
     pub(super) fn has_keys(&self) -> bool {
@@ -133,8 +180,13 @@ impl Pair {
 
     /// Whether it may make room: it holds neither a pin that the user relies on, nor a promise.
     pub(super) fn is_spare(&self, unix: u64) -> bool {
-        let is_owed = self.is_kept && self.age(unix).is_some_and(|age| age < PROMISED_FOR);
-        !(is_owed || self.is_chosen && self.is_pinned)
+        let has_own_pin = self.is_chosen && self.is_pinned;
+        !self.is_kept || self.is_idle(unix) && !has_own_pin
+    }
+
+    /// Whether every promise to the peer has run out.
+    pub(super) fn is_idle(&self, unix: u64) -> bool {
+        self.offer.is_none() && self.age(unix).is_none_or(|age| age >= PROMISED_FOR)
     }
 
     /// That of the newest key, in seconds.
@@ -164,7 +216,7 @@ impl Pair {
     }
 
     /// Adds a key that is not confirmed yet, and returns its serial number. Spec HYB-14.
-    pub(super) fn add(&mut self, secret: Key, is_promised: bool, unix: u64, now: Instant) -> u8 {
+    pub(super) fn add(&mut self, secret: Key, terms: Terms, unix: u64, now: Instant) -> u8 {
         let serial = self.take_serial();
         if self.keys.is_full() {
             let current = self.serial(now);
@@ -175,7 +227,7 @@ impl Pair {
             secret,
             created: u32::try_from(unix).unwrap_or(u32::MAX),
             serial,
-            is_promised,
+            terms,
             is_confirmed: false,
             fresh_until: now.plus(LIFE),
         });
@@ -191,7 +243,8 @@ impl Pair {
         };
         key.is_confirmed = true;
         key.fresh_until = now;
-        self.is_pinned |= key.is_promised;
+        self.is_pinned |= key.terms.keeps;
+        self.is_mail_refused = false;
         self.is_doubted = false;
         true
     }
@@ -229,8 +282,9 @@ impl Pair {
         match self.current(now) {
             Some(key) if !wish.is_mail => return Choice::Hybrid(key.lend()),
             Some(key) if !key.is_confirmed => return Choice::Wait(PATIENCE),
-            Some(key) if must_be_hybrid => return Choice::Hybrid(key.lend()),
+            Some(key) if key.terms.keeps => return Choice::Hybrid(key.lend()),
             // The peer will have lost the key when it gets its mail.
+            Some(_) if must_be_hybrid => return Choice::Wait(LIFE),
             Some(_) => return Choice::Classical,
             None => {}
         }

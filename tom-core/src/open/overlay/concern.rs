@@ -134,6 +134,17 @@ impl<'a, H: Host<'a>> Inputs<H> for Store {
             ring.ask_near(cx, point(target), None, Requester::Members(tag));
             return Some(Ok(None));
         }
+        if let Command::Resume(has_served, met) = *command {
+            let (mut ring, cx, _) = host.ring()?;
+            ring.peers.resume(cx.now, has_served, met);
+            return Some(Ok(None));
+        }
+        if let Command::ExpectPauses(link) = *command {
+            let (_, cx, _) = host.ring()?;
+            let at = cx.out.find(link)?;
+            cx.out.link_mut(at)?.open.ring.may_pause = true;
+            return Some(Ok(None));
+        }
         let &Command::LookUp(handle) = command else {
             return None;
         };
@@ -182,9 +193,10 @@ impl<'a, H: Host<'a>> Inputs<H> for Store {
 
     /// Earlier dials say nothing about the new addresses.
     fn on_candidates_set(host: &mut H) {
-        if let Some((ring, cx, _)) = host.ring()
+        if let Some((mut ring, cx, _)) = host.ring()
             && !ring.peers.state.own.is_empty()
         {
+            ring.peers.stop_presuming();
             cx.out
                 .links
                 .for_each_mut(|link| link.open.peers.by_stranger = false);

@@ -1,6 +1,7 @@
 //! Neighbours exchange peer records. Spec OVL-6, OVL-8, OVL-12.
 
 use super::Host;
+use super::links::announce_if_serving;
 use super::old_nodes::on_old_peer_record;
 use crate::api::Role;
 use crate::context::{Context, Step};
@@ -8,7 +9,7 @@ use crate::egress::{Link, LinkRef, OverlayJob};
 use crate::error::DropReason;
 use crate::identity::handle_of;
 use crate::open::neighbours::may_send_peer_record;
-use crate::open::peers::{PHONE, SETTLE, scatter};
+use crate::open::peers::{Outlook, PHONE, SETTLE, scatter};
 use crate::open::ring;
 use crate::open::tasks::PeriodicTask;
 use crate::time::Span;
@@ -120,6 +121,22 @@ pub(super) fn on_meet<'a>(
     Ok(None)
 }
 
+/// Spec OVL-43.
+fn review_presumption(ring: &mut ring::Tables<'_>, cx: &Context<'_>) {
+    // Until the second request, the members may not have introduced themselves.
+    let has_settled = ring.peers.state.meets_sent > 0;
+    let outlook = Outlook {
+        has_no_member: has_settled && ring.state.size == 0,
+        is_small: ring.is_small(),
+        has_few_strangers: ring.state.size < FEW_STRANGERS,
+    };
+    let served = ring.peers.serves(cx.now);
+    if let Some(restart) = &mut ring.peers.state.restart {
+        restart.review(cx.now, outlook);
+    }
+    announce_if_serving(ring, cx.now, served);
+}
+
 /// Asks for a stranger's dial, unless one has shown that this node serves. Spec OVL-34.
 pub(super) fn ask_to_be_dialled(ring: &mut ring::Tables<'_>, cx: &mut Context<'_>) {
     let now = cx.now;
@@ -136,6 +153,7 @@ pub(super) fn ask_to_be_dialled(ring: &mut ring::Tables<'_>, cx: &mut Context<'_
         ring.peers.state.meets_sent = 0;
         return ring.tasks.schedule(PeriodicTask::Meet, check);
     }
+    review_presumption(ring, cx);
     let salt = ring.rng.next_u64();
     let links = cx.out.links_where(Link::takes_part);
     let drawn =

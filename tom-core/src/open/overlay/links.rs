@@ -8,7 +8,7 @@ use crate::open::neighbours::{GREET_AGAIN, TAKES_PART, greet_again, is_spent};
 use crate::open::peers::SETTLE;
 use crate::open::ring::{self, note_change};
 use crate::open::tasks::PeriodicTask;
-use crate::time::Span;
+use crate::time::{Instant, Span};
 use crate::wire::Hello;
 
 /// A member whose link went down is not chosen for this long. Spec RNG-13.
@@ -139,20 +139,27 @@ fn note_link(ring: &mut ring::Tables<'_>, cx: &mut Context<'_>, at: LinkRef, int
     link.open.neighbours.since = now;
     let handle = link.handle;
     let asked = ring.peers.is_dialling(handle);
+    let served = ring.peers.serves(now);
     if link.dialed {
         link.open.peers.requested = asked;
     } else if !asked && !introduced && ring.peers.is_stranger(handle, now) {
         link.open.peers.by_stranger = true;
-        let served = ring.peers.serves(now);
         ring.peers.state.reached_at = Some(now);
-        if !served {
-            ring.tasks.schedule(PeriodicTask::Review, now);
-            ring.tasks.schedule(PeriodicTask::Sign, now.plus(SETTLE));
-        }
+    } else if !introduced && let Some(restart) = &mut ring.peers.state.restart {
+        restart.note_dial(now);
     }
+    announce_if_serving(ring, now, served);
     ring.peers.note_contact(handle, now);
     ring.tasks
         .schedule(PeriodicTask::Tidy, now.plus(GREET_AGAIN));
+}
+
+/// Takes a position and signs a peer record, if the node has begun to serve.
+pub(super) fn announce_if_serving(ring: &mut ring::Tables<'_>, now: Instant, has_served: bool) {
+    if !has_served && ring.peers.serves(now) {
+        ring.tasks.schedule(PeriodicTask::Review, now);
+        ring.tasks.schedule(PeriodicTask::Sign, now.plus(SETTLE));
+    }
 }
 
 /// Introduces this node after a link's first HELLO. Spec OVL-21, RNG-17.

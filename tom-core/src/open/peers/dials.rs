@@ -13,7 +13,7 @@ use crate::wire::{Candidate, CandidateList, Handle};
 /// A dial is forgotten if the driver reports no result within this time. Spec DRV-24.
 pub(crate) const DIAL_LIFE: Span = Span::from_secs(60);
 /// How long a NAT may admit a node after we sent it something. Spec OVL-12.
-const MAPPED: Span = Span::from_secs(300);
+pub(super) const MAPPED: Span = Span::from_secs(300);
 
 /// A dial that this concern asked for.
 #[derive(Clone, Debug)]

@@ -4,6 +4,7 @@
 
 mod dials;
 mod own;
+mod restart;
 mod searches;
 mod table;
 #[cfg(test)]
@@ -11,6 +12,7 @@ mod tests;
 
 pub(crate) use dials::{DIAL_LIFE, PackedAddresses, pack, short_list};
 pub(crate) use own::{Relay, SETTLE, own_addresses};
+pub(crate) use restart::Outlook;
 pub use table::PeerInfo;
 pub(crate) use table::{FEW, TRY_AGAIN, distance, scatter};
 
@@ -44,6 +46,7 @@ pub(crate) struct State {
     pub(crate) refreshed_at: Instant,
     /// When a stranger's dial last came in.
     pub(crate) reached_at: Option<Instant>,
+    pub(crate) restart: Option<restart::Restart>,
     /// The number of consecutive requests to be dialled.
     pub(crate) meets_sent: u32,
     /// Recently contacted nodes, with the time of the last contact.

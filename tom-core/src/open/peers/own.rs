@@ -52,9 +52,14 @@ impl PeerRecordFields<'_> {
 pub(crate) type Relay = ([u8; 32], heapless::Vec<Candidate, 2>);
 
 impl Tables<'_> {
-    /// Whether a stranger has dialled this node within the last two epochs. Spec OVL-12.
+    /// Whether a stranger has dialled this node within the last two epochs, or is presumed to. Spec OVL-12, OVL-43.
     pub(crate) fn serves(&self, now: Instant) -> bool {
-        let reached = self.state.reached_at.filter(|_| self.rules.service > 0);
+        let presumed_at = self.state.restart.and_then(|it| it.presumed_at);
+        let reached = self
+            .state
+            .reached_at
+            .max(presumed_at)
+            .filter(|_| self.rules.service > 0);
         reached.is_some_and(|at| now < at.plus(self.rules.epoch.times(2)))
     }
 

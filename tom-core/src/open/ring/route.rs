@@ -1,5 +1,6 @@
 //! The next hop of an envelope. Spec: ring, "Messages".
 
+use super::silence::is_silent;
 use super::{Aim, Host, Tables, dial_towards, find_shortcut};
 use crate::context::{Arrival, Context};
 use crate::egress::{Link, LinkRef};
@@ -19,6 +20,19 @@ pub(crate) fn route_own<'a>(
 ) -> Option<LinkRef> {
     seek_beside_ring(host, query);
     let (mut ring, cx, routing) = host.ring()?;
+    // Otherwise each step of a call would find out anew that the path is dead. Spec RNG-38.
+    if query.attempt < SHORTCUT_FROM
+        && cx.config.has_windows()
+        && let Some(direct) = routing.linked_to(cx, query.dst)
+        && cx.out.link_is(direct, is_silent)
+    {
+        let around = RouteQuery {
+            attempt: SHORTCUT_FROM,
+            last: Some(direct.id),
+            ..query
+        };
+        return ring.choose_hop(cx, routing, reference, around, MAX_HOPS, None);
+    }
     // A second copy over the same link lets the relays behind it find out which of them lost the first.
     let again = taken_by.filter(|at| {
         query.attempt % 2 == 1

@@ -12,11 +12,14 @@ const BEAT: Span = Span::from_millis(500);
 const SILENT: u8 = 3;
 /// At this count it is closed.
 const DEAD: u8 = 17;
+/// The same for a link that may pause, as a circuit of Tor does.
+const DEAD_AFTER_PAUSE: u8 = 81;
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct LinkState {
     /// For how many beats an answer has been outstanding.
     pub(super) silence: u8,
+    pub(crate) may_pause: bool,
     /// How often this end has sent its request to be neighbours.
     pub(super) asks: u8,
     /// Whether this end has sent PEERS with a NO.
@@ -55,8 +58,13 @@ pub(crate) fn watch<'a>(host: &mut impl Host<'a>) {
             link.open.ring.silence.saturating_add(1)
         };
         let (at, silence) = (LinkRef { idx, id: link.id }, link.open.ring.silence);
+        let dead = if link.open.ring.may_pause {
+            DEAD_AFTER_PAUSE
+        } else {
+            DEAD
+        };
         ring.tasks.schedule(PeriodicTask::Watch, cx.now.plus(BEAT));
-        if silence >= DEAD && cx.out.has_room() {
+        if silence >= dead && cx.out.has_room() {
             host.close_link(at.id);
         } else if silence >= SILENT && silence % 2 == 1 {
             let nonce = ring.rng.next_u64() as u32;

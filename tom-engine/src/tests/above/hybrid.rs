@@ -59,7 +59,16 @@ fn it_asks_its_sender_for_a_key_with_or_without_a_classical_session() {
         net.run_until(5, |net| net.is_proven(1, id));
         let arrived = net.host(3).unread.iter().flatten();
         let protections: Vec<_> = arrived.map(|message| message.protection).collect();
-        assert_eq!(protections, [Protection::Hybrid]);
+        // It has come in a hybrid envelope, but a classical one has left before it.
+        assert_eq!(protections, [Protection::Classical]);
+        assert!(
+            net.host(3)
+                .engine
+                .core()
+                .pair_status(&key(1))
+                .unwrap()
+                .is_pinned
+        );
     }
 }
 

@@ -17,7 +17,8 @@ export function watchPage(feed: Feed): () => void {
   addEventListener("pageshow", shown, options);
   // A worker has no document.
   globalThis.document?.addEventListener("resume", shown, options);
-  globalThis.document?.addEventListener("visibilitychange", () => document.hidden || shown(), options);
+  const visibilityChanged = () => feed({ page: document.hidden ? "hidden" : "shown" });
+  globalThis.document?.addEventListener("visibilitychange", visibilityChanged, options);
 
   const { connection } = navigator as { connection?: Connection };
   let type = connection?.type;

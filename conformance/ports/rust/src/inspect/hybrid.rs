@@ -11,9 +11,9 @@ use crate::ask::{Ask, hex, unclear};
 
 const QUESTIONS: [&[u8]; 2] = [b"kem?", b"kem!"];
 const SECOND: u8 = 0x01;
-const KEEPS: u8 = 0x02;
+pub(super) const KEEPS: u8 = 0x02;
 
-type Id = [u8; 8];
+pub(super) type Id = [u8; 8];
 /// So much of a ciphertext's id is that of its key.
 const OF_KEY: usize = 4;
 
@@ -99,7 +99,7 @@ fn pads(kind: Kind, id: Id, keeps: bool, whole: &[u8]) -> [String; 2] {
     [body(flags, first), body(flags | SECOND, second)]
 }
 
-fn id_of(whole: &[u8]) -> Id {
+pub(super) fn id_of(whole: &[u8]) -> Id {
     let hash = Tom1::sha256(&[whole]);
     hash.first_chunk().copied().unwrap_or_default()
 }

@@ -6,7 +6,7 @@
 //! | `oneshot.rs` | SEAL and RESP |
 //! | `session.rs` | DATA |
 //! | `hardening.rs` | binding ids and hedged keys |
-//! | `hybrid.rs` | the exchange that gives a pair key |
+//! | `hybrid.rs`, `letters.rs` | the exchange that gives a pair key |
 //! | `stream.rs` | packets on byte streams |
 //! | `open.rs` | the open network |
 //! | `gossip.rs` | its broadcasts |
@@ -24,6 +24,7 @@ mod groups;
 mod hardening;
 mod hybrid;
 mod keys;
+mod letters;
 mod oneshot;
 mod open;
 #[cfg(feature = "engine")]
@@ -82,6 +83,9 @@ pub(crate) fn inspect(ask: &Ask<'_>) -> Result<Value, Not> {
         "answered" => oneshot::answered(*ask),
         "bindingIds" => hardening::binding_ids(*ask),
         "hedge" => hardening::hedge(*ask),
+        "letterOffer" => letters::offer(*ask),
+        "letterReply" => letters::reply(*ask),
+        "letterKey" => letters::key(*ask),
         "kemPad" => hybrid::pad(*ask),
         "kemKey" => hybrid::key(*ask),
         "encapsulate" => hybrid::encapsulate(*ask),

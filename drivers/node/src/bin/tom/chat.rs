@@ -80,6 +80,7 @@ pub(crate) async fn run(common: &Common, args: ChatArgs) -> anyhow::Result<u8> {
     }
     let who = who::recipient(common, &args.join, &args.who, Bare::Told).await?;
     let host = Host::open(common, &args.join, &who).await?;
+    super::encryption::prepare(common, who.address).await;
     let (mut screen, typed) = Screen::open(common.json)?;
     let mut chat = Chat {
         json: common.json,

@@ -6,9 +6,20 @@ use tom::api::{Address, request};
 use super::control::Connection;
 use super::{Common, DONE, say, who};
 
+const PREPARE_PATIENCE: std::time::Duration = std::time::Duration::from_secs(1);
+
 /// `None`: the node is of an earlier release, and refuses the request.
 pub(crate) async fn ask(node: &mut Connection, peer: Address) -> Option<Encryption> {
     node.call(request::Encryption::new(peer)).await.ok()
+}
+
+/// Lets the running node fetch a peer's key, if there is such a node. Otherwise the first message does that.
+pub(crate) async fn prepare(common: &Common, peer: tom::Address) {
+    let asked = async {
+        let mut node = Connection::find(common).await.ok()??;
+        node.call(request::Prepare::new(peer.into())).await.ok()
+    };
+    let _may_be_busy_or_older = tokio::time::timeout(PREPARE_PATIENCE, asked).await;
 }
 
 /// What hybrid encryption has to do with a message's delay, if anything.
@@ -24,6 +35,8 @@ pub(crate) fn obstacle(pair: &Encryption, message: &Unsettled) -> Option<&'stati
     }
     Some(if pair.peer_is_classical {
         "it requires post-quantum encryption, which its recipient lacks"
+    } else if pair.pinned {
+        "it waits for a post-quantum key that its recipient stores, which needs each of you online once"
     } else {
         "it waits for a post-quantum key, which needs its recipient online once"
     })

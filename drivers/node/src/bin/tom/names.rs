@@ -46,6 +46,7 @@ pub(crate) async fn name(common: &Common, args: &NameArgs) -> anyhow::Result<u8>
         ));
     }
     tell(common, &name, &address, "is");
+    super::encryption::prepare(common, address).await;
     Ok(DONE)
 }
 

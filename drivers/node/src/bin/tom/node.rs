@@ -215,6 +215,8 @@ pub(crate) async fn run(
         () = ended => {}
         () = stopped => {}
     }
+    let deposit = client.request(tom::api::request::Deposit::new()).await;
+    super::stop::warn_of_unkept(common.json, deposit.ok());
     drop(key_socket);
     control.end().await;
     client.shutdown().await;

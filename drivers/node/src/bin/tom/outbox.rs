@@ -65,7 +65,11 @@ fn describe(message: &Answer<Unsettled>, people: &who::Directory) -> String {
     // A node of an earlier release gives ids whose halves differ, and `tom send` has printed both. An `Id` keeps one.
     let id = message.json["id"].as_str().unwrap_or_default();
     let to = people.name(&message.to.to_string());
-    let (state, meaning) = say::progress(message.state.0.name(), message.carriers);
+    let (state, meaning) = say::progress(
+        message.state.0.name(),
+        message.carriers,
+        message.holders > 0,
+    );
     format!(
         "{id}  for {to}, since {}, {} left: {state} ({meaning}){}",
         say::span(message.age_s),

@@ -227,10 +227,13 @@ pub(crate) const fn lateness(is_late: bool) -> &'static str {
 }
 
 /// A state's name and meaning. A message that roaming nodes have taken along has left, whatever its state.
-pub(crate) fn progress(state: &str, carriers: u8) -> (&str, &'static str) {
+pub(crate) fn progress(state: &str, carriers: u8, is_kept: bool) -> (&str, &'static str) {
     let known = MessageState::from_name(state);
     if known == Some(MessageState::Pending) && carriers > 0 {
         return ("carried", "given to somebody who may meet the recipient");
+    }
+    if known == Some(MessageState::Pending) && is_kept {
+        return (state, "its recipient has not answered");
     }
     (state, known.map_or("", meaning))
 }

@@ -8,7 +8,7 @@ use anyhow::Context;
 use clap::Args;
 use serde_json::json;
 use tom::Outgoing;
-use tom::api::{Id, request};
+use tom::api::{Id, reply, request};
 use tom::local_api;
 
 use super::control::replies::Delivery;
@@ -66,6 +66,8 @@ struct Outcome {
     delivery: Answer<Delivery>,
     /// How many roaming nodes have taken it along.
     carriers: u8,
+    /// Whether any copy of it was sealed without hybrid encryption.
+    is_classical: bool,
     /// What becomes of it if it is not proven.
     afterwards: &'static str,
 }
@@ -147,6 +149,10 @@ pub(crate) async fn run(common: &Common, mut args: SendArgs) -> anyhow::Result<u
     let submitted = patience::explain(common.json, NO_ROOM, client.submit(message));
     let mut sending = accepted(submitted).await??;
     let _read_below = patience::explain(common.json, patience::PROOF, sending.wait(wait)).await;
+    let _shown_by_its_holders = client.request(request::Deposit::new()).await;
+    let path = client
+        .request(request::Path::new(sending.id().into()))
+        .await;
     let afterwards = if args.join.no_store {
         say::NOBODY_TRIES
     } else {
@@ -155,6 +161,7 @@ pub(crate) async fn run(common: &Common, mut args: SendArgs) -> anyhow::Result<u
     let outcome = Outcome {
         delivery: Answer::read(local_api::json::progress(&sending))?,
         carriers: 0,
+        is_classical: is_classical(path.ok().flatten()),
         afterwards,
     };
     let code = report(common, &outcome, args.no_wait);
@@ -179,6 +186,7 @@ async fn follow(common: &Common, node: &mut Connection, no_wait: bool) -> anyhow
         super::radio::note_wait(common.json, &last);
     }
     let mut outcome = Outcome {
+        is_classical: last.protection.as_deref() == Some(tom::Protection::Classical.name()),
         delivery: last,
         carriers: 0,
         afterwards: say::NODE_TRIES,
@@ -197,6 +205,8 @@ async fn follow(common: &Common, node: &mut Connection, no_wait: bool) -> anyhow
     let id: Option<Id> = outcome.delivery.id.parse().ok();
     if let Some(message) = outbox.iter().find(|message| Some(message.id) == id) {
         outcome.carriers = message.carriers;
+        let path = node.call(request::Path::new(message.id)).await;
+        outcome.is_classical = is_classical(path.ok().flatten());
         // As the node has said it, so null if it is of a release without roaming.
         let carriers = json!({ "carriers": message.json["carriers"] });
         add_fields(&mut outcome.delivery.json, carriers);
@@ -208,6 +218,10 @@ async fn follow(common: &Common, node: &mut Connection, no_wait: bool) -> anyhow
         }
     }
     Ok(outcome)
+}
+
+fn is_classical(path: Option<reply::Path>) -> bool {
+    path.and_then(|path| path.protection) == Some(tom::Protection::Classical.into())
 }
 
 /// The bytes to send: the words given, or all of stdin.
@@ -253,6 +267,7 @@ fn report(common: &Common, outcome: &Outcome, no_wait: bool) -> u8 {
     let Outcome {
         delivery,
         carriers,
+        is_classical,
         afterwards,
     } = outcome;
     let id = &delivery.id;
@@ -266,11 +281,16 @@ fn report(common: &Common, outcome: &Outcome, no_wait: bool) -> u8 {
     } else if no_wait {
         say::line(format_args!("accepted, message {id}; {afterwards}"));
     } else {
-        let (state, meaning) = say::progress(&delivery.state, *carriers);
+        let (state, meaning) = say::progress(&delivery.state, *carriers, delivery.holders > 0);
         let kept = say::kept(delivery.holders);
         say::line(format_args!(
             "not proven delivered: {state} ({meaning}){kept}; {afterwards}"
         ));
+    }
+    if *is_classical && !common.json {
+        say::aside(
+            "tom: it was sent with classical encryption, not post-quantum; --require-hybrid prevents that",
+        );
     }
     if delivery.delivered || no_wait {
         DONE

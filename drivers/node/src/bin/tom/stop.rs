@@ -5,6 +5,7 @@ use std::time::Duration;
 use anyhow::ensure;
 use serde_json::json;
 use tokio::time::{Instant, sleep};
+use tom::api::{reply, request};
 
 use super::control::{Connection, Request};
 use super::{Common, DONE, say};
@@ -13,11 +14,20 @@ use super::{Common, DONE, say};
 const PATIENCE: Duration = Duration::from_secs(60);
 const LOOK_AGAIN: Duration = Duration::from_millis(20);
 
+/// Takes the reply to `deposit`, which a node of an earlier release does not give.
+pub(crate) fn warn_of_unkept(json: bool, deposit: Option<reply::Done>) {
+    if deposit.is_some_and(|done| !done.ok) {
+        let text = "no other node holds some of your messages, so they cannot arrive while this one is off";
+        say::note(json, json!({ "unkept": true }), text);
+    }
+}
+
 pub(crate) async fn run(common: &Common) -> anyhow::Result<u8> {
     let dir = common.dir()?;
     let node = Connection::find(common).await?;
     let stopped = node.is_some();
     if let Some(mut node) = node {
+        warn_of_unkept(common.json, node.call(request::Deposit::new()).await.ok());
         node.tell(&Request::Shutdown).await?;
         let end = Instant::now() + PATIENCE;
         while common.api_file.is_none() && tom::local_api::is_in_use(&dir) {

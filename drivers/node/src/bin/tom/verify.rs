@@ -42,15 +42,15 @@ pub(crate) async fn run(common: &Common, args: VerifyArgs) -> anyhow::Result<u8>
     };
     let who = who::find(common, person).await?;
     if args.remove {
-        return decide(common, &who, false);
+        return decide(common, &who, false).await;
     }
     let digits = safety_number(common, &who).await?;
     if !args.digits.is_empty() {
         compare(&digits, &args.digits.concat(), &who)?;
-        return decide(common, &who, true);
+        return decide(common, &who, true).await;
     }
     if args.confirm {
-        return decide(common, &who, true);
+        return decide(common, &who, true).await;
     }
     if common.json {
         let address = who.address.to_string();
@@ -66,7 +66,7 @@ pub(crate) async fn run(common: &Common, args: VerifyArgs) -> anyhow::Result<u8>
         return Ok(DONE);
     }
     let is_same = ask("Do they see the same 60 digits? [y/N]")?;
-    decide(common, &who, is_same)
+    decide(common, &who, is_same).await
 }
 
 async fn safety_number(common: &Common, who: &Who) -> anyhow::Result<String> {
@@ -118,9 +118,12 @@ fn ask(question: &str) -> io::Result<bool> {
 }
 
 /// Stores the user's decision, and prints it.
-fn decide(common: &Common, who: &Who, is_verified: bool) -> anyhow::Result<u8> {
+async fn decide(common: &Common, who: &Who, is_verified: bool) -> anyhow::Result<u8> {
     // The file is read only now, since another command may have changed it during the question.
     who::names(&common.dir()?)?.set_verified(who.address, is_verified)?;
+    if is_verified {
+        super::encryption::prepare(common, who.address).await;
+    }
     let person = who.in_full().replace(who::VERIFIED, "");
     if common.json {
         say::line(json!({ "address": who.address.to_string(), "verified": is_verified }));

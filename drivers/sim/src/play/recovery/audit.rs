@@ -1,5 +1,6 @@
 //! Whatever a user has begun, also during a fault, ends or says why it waits.
 
+use tom_engine::Port;
 use tom_engine::api::{Id, TransferState, request};
 
 use super::{Promise, TURN, TURNS};
@@ -18,15 +19,17 @@ const OPEN_ENDED: [&str; 4] = ["accept", "stream_read", "stream_wait", "publicat
 /// A message that has not arrived.
 pub(super) struct Mail {
     number: u32,
+    port: Port,
     promise: Promise,
     turns: u32,
     last_turn_ended: Time,
 }
 
 impl Mail {
-    pub(super) const fn new(number: u32, promise: Promise) -> Self {
+    pub(super) const fn new(number: u32, port: Port, promise: Promise) -> Self {
         Self {
             number,
+            port,
             promise,
             turns: 0,
             last_turn_ended: promise.begun,
@@ -80,6 +83,10 @@ impl Player<'_> {
         let has_lapsed = !truth.is_open(mail.number) || told.ends <= self.now();
         if has_lapsed || self.is_unwanted(&promise) || self.had_wrong_clock(&promise, promise.begun)
         {
+            return false;
+        }
+        // Its recipient has lost the disk on which the port was open.
+        if !self.doors.admits(promise.to, promise.from, mail.port) {
             return false;
         }
         let id = Id::from(told.id);

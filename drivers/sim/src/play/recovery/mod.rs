@@ -100,9 +100,17 @@ impl Player<'_> {
         Some(promise)
     }
 
-    pub(super) fn expect_message(&mut self, number: u32, from: u32, to: u32) {
+    pub(super) fn expect_message(
+        &mut self,
+        number: u32,
+        from: u32,
+        to: u32,
+        port: tom_engine::Port,
+    ) {
         if let Some(promise) = self.expect(Subject::Message(number), from, to) {
-            self.recovery.mail.push(audit::Mail::new(number, promise));
+            self.recovery
+                .mail
+                .push(audit::Mail::new(number, port, promise));
         }
     }
 

@@ -1,10 +1,11 @@
 //! Messages wait for a pair key, `session` seals them under it, and `delivery` carries the exchange. Spec: hybrid.
 
+mod healing;
+
 use crate::api::{PairStatus, Policy};
 use crate::bounded::Idx;
-use crate::concern::Inputs;
 use crate::config::CARRIED_BY_ALL;
-use crate::context::Step;
+use crate::context::{Arrival, Fault, Step, Trace};
 use crate::crypto::{self, Suite};
 use crate::delivery::{Found, OFFER_AGAIN, Purpose, Receipt, RetryCause, Settled};
 use crate::dispatch::door::Hybrid;
@@ -13,13 +14,13 @@ use crate::dispatch::{World, flow, ports};
 use crate::error::{DropReason, Refusal};
 use crate::flow::IfHeap;
 use crate::identity::{Keys, PublicKey};
-use crate::open::Concerns;
 use crate::open::hybrid::{
-    Answer, Choice, Ends, LIFE, NoKeyCause, Pad, Pair, Reply, Wish, question,
+    Answer, Choice, Ends, Errand, LIFE, Letter, NoKeyCause, PATIENCE, Pad, Pair, Reply, Wish,
+    question,
 };
 use crate::session::{ContactRef, Cover, Pairing, SealRequest, Sealing};
 use crate::time::Span;
-use crate::wire::{Class, ContentHead, ContentKind, MessageId};
+use crate::wire::{Class, ContentHead, ContentKind, MessageId, Reference};
 
 /// A hybrid message that has no proof after this time may have reached a node that cannot read it. Spec HYB-15.
 const SILENCE: Span = Span::from_secs(5);
@@ -27,6 +28,12 @@ const SILENCE: Span = Span::from_secs(5);
 const STORING: Span = Span::from_millis(250);
 /// Strangers' exchanges, of two PADs each, get one entry in so many of the outbox. Spec HYB-18.
 const OUTBOX_PER_STRANGER: usize = 8;
+
+/// The body of a content that is a PAD.
+fn pad_body(content: &[u8]) -> Option<&[u8]> {
+    let (head, body) = ContentHead::parse(content).ok()?;
+    (head.kind == ContentKind::Pad).then_some(body)
+}
 
 impl<K: Keys, C: Suite> Hybrid for World<'_, K, C> {
     fn with_pair_key(&mut self, request: SealRequest, is_mail: bool) -> SealRequest {
@@ -37,6 +44,11 @@ impl<K: Keys, C: Suite> Hybrid for World<'_, K, C> {
             cover: request.cover.with(Sealing::Unsealed),
             ..request
         };
+        if let Some(cover) = request.cover.get_mut().filter(|cover| cover.was_classical) {
+            let now = self.cx.now;
+            let reads_mark = self.with_pair(request.contact, Policy::Any, |it| it.reads_mark(now));
+            cover.is_marked = reads_mark == Some(true);
+        }
         if !is_mail && self.has_hybrid_session(request.contact) {
             return request;
         }
@@ -77,7 +89,7 @@ impl<K: Keys, C: Suite> Hybrid for World<'_, K, C> {
 
     fn holds_back(&mut self, idx: Idx) -> bool {
         let Some((at, cover)) = self.outside_hybrid_session(idx) else {
-            return false;
+            return self.gives_up_question(idx);
         };
         let choice = self.choose(at, cover, false);
         let Some(message) = self.delivery.outbox.get_mut(idx) else {
@@ -110,11 +122,74 @@ impl<K: Keys, C: Suite> Hybrid for World<'_, K, C> {
     fn mail_waits_for(&mut self, idx: Idx) -> Option<Span> {
         let message = self.delivery.outbox.get(idx)?;
         let cover = message.cover.with_policy()?;
-        match self.choose(message.contact, cover, true) {
-            Choice::Wait(wait) => Some(wait),
-            Choice::Classical if self.delivery.note_classical(&mut self.cx, idx) => Some(STORING),
+        let at = message.contact;
+        let is_sealed = !message.held;
+        let choice = self.choose(at, cover, true);
+        let message = self.delivery.outbox.get_mut(idx)?;
+        message.cover.get_mut()?.mail_awaits_key = matches!(choice, Choice::Wait(_));
+        match choice {
+            Choice::Wait(wait) => {
+                self.offer_after(at, Span::ZERO);
+                Some(wait)
+            }
+            Choice::Classical if !cover.was_classical => {
+                let is_storing = self.delivery.note_classical(&mut self.cx, idx);
+                // Its hybrid envelope lacks the mark. Spec HYB-26.
+                let is_replaced = is_sealed && self.reseal(idx);
+                (is_storing || is_replaced).then_some(STORING)
+            }
             Choice::Hybrid(_) | Choice::Classical => None,
         }
+    }
+
+    fn claims_no_key(&mut self, reference: Reference) -> bool {
+        self.on_refused_mail(reference).is_some()
+    }
+
+    fn defers_unreadable(&mut self, arrival: Arrival, bytes: &[u8], trace: &Trace) -> Option<Step> {
+        let now = self.cx.now;
+        let mut hybrid = self.open.hybrid()?;
+        let sender = hybrid.state.unreadable_from.take()?;
+        if hybrid.awaits_ciphertext(now, &sender)
+            && hybrid.state.early.keep(now, sender, arrival, bytes, trace)
+        {
+            return Some(Ok(None));
+        }
+        // NO_KEY would make a holder wipe mail that has only overtaken the reply.
+        hybrid.pair(&sender).filter(|pair| pair.awaits_reply())?;
+        hybrid.plan(&sender, Errand::Ask, now);
+        Some(Err(DropReason::BadSeal.into()))
+    }
+
+    fn open_early_seals(&mut self, from: ContactRef) {
+        while self.cx.out.has_room()
+            && let Some(contact) = self.session.contacts.get(from)
+            && let Some(hybrid) = self.open.hybrid()
+            && !hybrid.awaits_ciphertext(self.cx.now, &contact.key)
+            && let Some(mut seal) = hybrid.state.early.take_from(&contact.key)
+        {
+            let step = self.on_seal(seal.arrival, &mut seal.bytes, &seal.trace);
+            zeroize::Zeroize::zeroize(seal.bytes.as_mut_slice());
+            if let Err(Fault::Dropped(reason)) = step {
+                self.cx.stats.count(reason);
+            }
+        }
+    }
+
+    fn is_exchange(&self, content: &[u8]) -> bool {
+        self.cx.config.policy().is_some() && pad_body(content).and_then(Pad::parse).is_some()
+    }
+
+    fn has_answered(&mut self, peer: &PublicKey) -> bool {
+        let contacts = &self.session.contacts;
+        let contact = contacts.find(peer).and_then(|at| contacts.get(at));
+        let Some(hybrid) = self.open.hybrid() else {
+            return true;
+        };
+        contact.is_some_and(|contact| contact.sessions > 0)
+            || self.routing.linked_to(&self.cx, peer.handle()).is_some()
+            || hybrid.pair(peer).is_some_and(Pair::has_answered)
+            || hybrid.has_bare_pin(peer)
     }
 
     fn heeds_no_key(&mut self, idx: Idx) -> bool {
@@ -141,10 +216,12 @@ impl<K: Keys, C: Suite> Hybrid for World<'_, K, C> {
     }
 
     fn on_exchange(&mut self, receipt: &mut Receipt, content: &[u8]) -> Result<(), DropReason> {
-        let pad = ContentHead::parse(content).ok();
-        let pad = pad.filter(|(head, _)| head.kind == ContentKind::Pad);
-        let pad = pad.and_then(|(_, body)| Pad::parse(body));
         let at = receipt.contact;
+        let body = pad_body(content);
+        if let Some(letter) = body.and_then(Letter::parse) {
+            return self.on_letter(at, letter);
+        }
+        let pad = body.and_then(Pad::parse);
         let Some((pad, contact)) = pad.zip(self.session.contacts.get(at)) else {
             return Ok(());
         };
@@ -200,7 +277,7 @@ impl<K: Keys, C: Suite> Hybrid for World<'_, K, C> {
             if is_pinned {
                 hybrid.pin(&mut self.cx, peer);
             } else {
-                hybrid.forget(&mut self.cx, peer);
+                hybrid.unpin(&mut self.cx, peer);
             }
         }
         if let Some(at) = self.session.contacts.find(peer) {
@@ -213,7 +290,36 @@ impl<K: Keys, C: Suite> Hybrid for World<'_, K, C> {
 impl<K: Keys, C: Suite> World<'_, K, C> {
     pub(crate) fn pair_status(&mut self, peer: &PublicKey) -> Option<PairStatus> {
         let now = self.cx.now;
-        Some(self.open.hybrid()?.pair(peer)?.status(now))
+        let hybrid = self.open.hybrid()?;
+        match hybrid.pair(peer) {
+            Some(pair) => Some(pair.status(now)),
+            None if hybrid.has_bare_pin(peer) => Some(Pair::pinned(*peer).status(now)),
+            None => None,
+        }
+    }
+
+    /// Ends a question that has had its time, if others need its room. Spec HYB-28.
+    fn gives_up_question(&mut self, idx: Idx) -> bool {
+        let outbox = &self.delivery.outbox;
+        let Some(pad) = outbox.get(idx).filter(|it| it.purpose.is_exchange()) else {
+            return false;
+        };
+        let is_crowded = outbox.len() > outbox.capacity() / 4 * 3;
+        if !is_crowded || self.cx.now.since(pad.accepted) < PATIENCE {
+            return false;
+        }
+        let id = pad.id;
+        let question = self.with_pair(pad.contact, Policy::Any, |pair| pair.question);
+        let is_question = question.flatten() == Some(id);
+        if is_question {
+            self.withdraw(id);
+        }
+        is_question
+    }
+
+    fn has_bare_pin(&mut self, at: ContactRef) -> bool {
+        let both = self.open.hybrid().zip(self.session.contacts.get(at));
+        both.is_some_and(|(hybrid, contact)| hybrid.has_bare_pin(&contact.key))
     }
 
     fn max_strangers(&self) -> usize {
@@ -290,7 +396,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
     ) -> Option<T> {
         let contact = self.session.contacts.get(at)?;
         let mut hybrid = self.open.hybrid()?;
-        if policy == Policy::Any && hybrid.pair(&contact.key).is_none() {
+        let is_known = || hybrid.pair(&contact.key).is_some() || hybrid.has_bare_pin(&contact.key);
+        if policy == Policy::Any && !is_known() {
             return None;
         }
         hybrid
@@ -304,7 +411,9 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         let look = |pair: &mut Pair| (pair.choose(wish, now), pair.serial(now).is_some());
         let (choice, has_key) = match self.with_pair(at, wish.policy, look) {
             Some(found) => found,
-            None if wish.policy == Policy::Require => (Choice::Wait(LIFE), false),
+            None if wish.policy == Policy::Require || self.has_bare_pin(at) => {
+                (Choice::Wait(LIFE), false)
+            }
             None => (Choice::Classical, false),
         };
         if let Some(contact) = self.session.contacts.get_mut(at) {
@@ -383,7 +492,9 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         self.delivery.session_ready(&self.cx, at, true);
         self.delivery
             .retry_for(&self.cx, at.handle, RetryCause::Route);
-        Concerns::on_message_accepted(self);
+        if let Some(custody) = self.open.custody() {
+            custody.state.deposit_at = Some(self.cx.now);
+        }
     }
 
     /// Takes what was sealed before the current key out of the links' queues and out of custody. Spec HYB-12.

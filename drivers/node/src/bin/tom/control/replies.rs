@@ -50,6 +50,8 @@ readable! {
         /// The microseconds since the node accepted the message.
         us: u64,
         radio_wait_ms: Option<u64>,
+        /// Missing until the message is settled.
+        protection: Option<String>,
     }
     /// An item of the reply to `contacts`, which may have thousands.
     Contact {

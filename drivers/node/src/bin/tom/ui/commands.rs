@@ -35,7 +35,7 @@ impl Model<'_> {
                 self.open(self.view.open.clone());
                 self.view.search = Some(words.to_lowercase());
             }
-            ("name", name) if !name.is_empty() => return self.give_name(name),
+            ("name", name) if !name.is_empty() => return self.give_name(name).await,
             ("read", "") => self.history.mark_all_read(&self.view.open),
             ("block", "") => {
                 let address = self.person()?;
@@ -136,7 +136,7 @@ impl Model<'_> {
     }
 
     /// A stranger may suggest the name of a friend.
-    fn give_name(&mut self, name: &str) -> anyhow::Result<String> {
+    async fn give_name(&mut self, name: &str) -> anyhow::Result<String> {
         let address = self.person()?;
         let mut names = who::names(&self.common.dir()?)?;
         let owner = names.get(name).filter(|owner| *owner != address);
@@ -146,7 +146,15 @@ impl Model<'_> {
         );
         names.set(name, address)?;
         self.people.reread_petnames()?;
+        self.prepare().await;
         Ok(String::new())
+    }
+
+    /// Fetches the key of the person whose chat is open.
+    pub(super) async fn prepare(&self) {
+        if let Ok(address) = self.person() {
+            crate::encryption::prepare(self.common, address).await;
+        }
     }
 
     fn person(&self) -> anyhow::Result<tom::Address> {

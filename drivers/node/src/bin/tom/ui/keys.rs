@@ -46,6 +46,11 @@ impl Model<'_> {
             (KeyCode::Char('j'), true) => self.paste("\n"),
             (KeyCode::Enter, _) if !key.modifiers.is_empty() => self.paste("\n"),
             (KeyCode::Enter, _) => self.enter().await,
+            // A command, such as /block, must show no interest.
+            (KeyCode::Char(first), false) if first != '/' && self.draft().value().is_empty() => {
+                self.draft().handle_event(event);
+                self.prepare().await;
+            }
             _ => drop(self.draft().handle_event(event)),
         }
     }

@@ -1,0 +1,36 @@
+//! Questions and offers that no message's timer causes. They wait for a link. Spec LET-2, HYB-24.
+
+use super::{Tables, pair_id};
+use crate::identity::PublicKey;
+use crate::time::Instant;
+
+/// What a pair's timer is for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Errand {
+    Ask,
+    Offer,
+}
+
+impl Tables<'_> {
+    /// Does nothing if the pair has an errand already.
+    pub(crate) fn plan(&mut self, peer: &PublicKey, errand: Errand, at: Instant) {
+        if let Some(idx) = self.pairs.find(&pair_id(peer))
+            && self.errands.get(idx).is_none()
+            && let Some(pair) = self.pairs.get_mut(idx)
+        {
+            pair.errand = errand;
+            self.errands.set(idx, at);
+        }
+    }
+
+    pub(crate) fn next_errand_at(&self) -> Option<Instant> {
+        let (at, _) = self.errands.next()?;
+        Some(at.max(self.state.errands_from?))
+    }
+
+    pub(crate) fn take_errand(&mut self) -> Option<(PublicKey, Errand)> {
+        let (_, idx) = self.errands.next()?;
+        self.errands.clear(idx);
+        self.pairs.get(idx).map(|pair| (pair.peer, pair.errand))
+    }
+}

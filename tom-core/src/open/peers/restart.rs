@@ -1,0 +1,67 @@
+//! Whether a node serves after a restart, when all who would dial it have just been sent packets. Spec OVL-43.
+
+use super::Tables;
+use super::dials::MAPPED;
+use crate::time::Instant;
+use crate::wire::Handle;
+
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Restart {
+    /// Until then a firewall may still admit the peers of the last run.
+    until: Instant,
+    /// Whether the node served at these addresses, if that is known.
+    has_served: Option<bool>,
+    is_dialled: bool,
+    /// When the node last presumed that it serves.
+    pub(super) presumed_at: Option<Instant>,
+}
+
+/// How the ring looks to a node that has no evidence.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Outlook {
+    pub(crate) has_no_member: bool,
+    pub(crate) is_small: bool,
+    pub(crate) has_few_strangers: bool,
+}
+
+impl Restart {
+    /// A peer that is no stranger has dialled.
+    pub(crate) fn note_dial(&mut self, now: Instant) {
+        if now >= self.until {
+            return;
+        }
+        self.is_dialled = true;
+        if self.has_served.is_none() {
+            self.presumed_at = Some(now);
+        }
+    }
+
+    /// A presumption lasts while no stranger could replace it.
+    pub(crate) fn review(&mut self, now: Instant, ring: Outlook) {
+        let lasts = ring.is_small || ring.has_few_strangers && self.has_served == Some(true);
+        let is_needed = self.is_dialled && ring.has_no_member;
+        if is_needed || lasts && self.presumed_at.is_some() {
+            self.presumed_at = Some(now);
+        }
+    }
+}
+
+impl Tables<'_> {
+    pub(crate) fn resume(&mut self, now: Instant, has_served: Option<bool>, met: &[Handle]) {
+        for peer in met {
+            self.note_contact(*peer, now);
+        }
+        self.state.restart = Some(Restart {
+            until: now.plus(MAPPED),
+            has_served,
+            is_dialled: false,
+            presumed_at: (has_served == Some(true)).then_some(now),
+        });
+    }
+
+    /// What held at the earlier addresses runs out like any evidence.
+    pub(crate) fn stop_presuming(&mut self) {
+        let presumed_at = self.state.restart.take().and_then(|it| it.presumed_at);
+        self.state.reached_at = self.state.reached_at.max(presumed_at);
+    }
+}

@@ -1,0 +1,186 @@
+//! Keys heal although the two nodes are never online together.
+
+use tom_core::api::{Command, Event, Input, RecordKind};
+use tom_core::error::TableName;
+use tom_core::storage::Capacities;
+
+use super::pin::assert_nothing_leaked;
+use super::*;
+
+/// Friends among holders that are hybrid too. Both are off.
+fn absent_friends(seed: u64) -> Village {
+    let mut village = friends(seed);
+    for holder in [HUB, 3, 4] {
+        village.houses[holder].config = settings(PREFER);
+        village.restart(holder, false);
+    }
+    village.stop(ANN);
+    village.stop(BEN);
+    for holder in [3, 4] {
+        village.link(holder, HUB, Wire::default());
+    }
+    village.run(MINUTE);
+    village
+}
+
+fn turn(village: &mut Village, at: usize, text: Option<&[u8]>) {
+    come_back(village, at, true);
+    if let Some(text) = text {
+        village.send(at, ANN + BEN - at, text);
+    }
+    village.run(MINUTE);
+    village.stop(at);
+    village.run(MINUTE);
+}
+
+/// The first turn after a restore, which has kept only the pin.
+fn move_house(village: &mut Village, at: usize) {
+    let friend = village.key(ANN + BEN - at);
+    come_back(village, at, false);
+    village.input(at, Input::Command(Command::Pin(friend)));
+    village.input(at, Input::Command(Command::Prepare(friend)));
+    village.run(MINUTE);
+    village.stop(at);
+}
+
+fn pair_record_len(village: &Village, at: usize) -> usize {
+    let mut store = village.houses[at].store.iter();
+    let record = store.find(|(key, _)| key.kind == RecordKind::Pair);
+    record.map_or(0, |(_, (_, bytes))| bytes.len())
+}
+
+/// LET-1, LET-2, LET-3, LET-4.
+#[test]
+fn after_a_move_the_first_mail_arrives_both_ways() {
+    for seed in 0..4 {
+        let mut village = absent_friends(seed);
+        turn(&mut village, ANN, Some(b"secret under the lost key"));
+        move_house(&mut village, BEN);
+        turn(&mut village, ANN, Some(b"secret for Ben"));
+        turn(&mut village, BEN, Some(b"secret for Ann"));
+        assert_eq!(village.times(BEN, b"secret under the lost key"), 1);
+        assert_eq!(village.times(BEN, b"secret for Ben"), 1);
+        turn(&mut village, ANN, None);
+        assert_eq!(village.times(ANN, b"secret for Ann"), 1);
+        assert_nothing_leaked(&village);
+    }
+}
+
+/// LET-3.
+#[test]
+fn both_may_move_at_once() {
+    let mut village = absent_friends(5);
+    move_house(&mut village, BEN);
+    move_house(&mut village, ANN);
+    turn(&mut village, BEN, Some(b"secret for Ann"));
+    turn(&mut village, ANN, Some(b"secret for Ben"));
+    turn(&mut village, BEN, None);
+    assert_eq!(village.times(ANN, b"secret for Ann"), 1);
+    assert_eq!(village.times(BEN, b"secret for Ben"), 1);
+    assert_nothing_leaked(&village);
+}
+
+/// LET-5. Ben has lost his pin too, so only Ann can begin.
+#[test]
+fn a_sender_learns_that_her_mail_was_unreadable_and_seals_it_again() {
+    let mut village = absent_friends(6);
+    village.houses[BEN].store.clear();
+    turn(&mut village, ANN, Some(b"secret mail"));
+    turn(&mut village, BEN, None);
+    turn(&mut village, ANN, None);
+    let mut events = village.houses[ANN].events.iter();
+    assert!(events.any(|(_, event)| matches!(event, Event::Kept { holders: 0, .. })));
+    for at in [BEN, ANN, BEN] {
+        turn(&mut village, at, None);
+    }
+    assert_eq!(village.times(BEN, b"secret mail"), 1);
+    assert_nothing_leaked(&village);
+}
+
+/// LET-2.
+#[test]
+fn the_secret_of_an_offer_leaves_the_record_after_two_days() {
+    let mut village = absent_friends(7);
+    village.keep_sent = false;
+    move_house(&mut village, BEN);
+    for holder in [HUB, 3, 4] {
+        village.stop(holder);
+    }
+    let with_secret = pair_record_len(&village, BEN);
+    village.restart(BEN, true);
+    village.run(HOUR.times(47));
+    assert_eq!(pair_record_len(&village, BEN), with_secret);
+    village.run(HOUR.times(2));
+    assert_eq!(pair_record_len(&village, BEN), with_secret - 4 - 64);
+    village.restart(BEN, true);
+    assert!(status(&mut village, BEN, ANN).is_pinned);
+}
+
+/// HYB-16.
+#[test]
+fn mail_waits_while_a_pinned_friend_stores_no_key() {
+    let mut village = friends(8);
+    village.houses[BEN].config = settings(PREFER).durable(false);
+    come_back(&mut village, BEN, false);
+    village.run(MINUTE);
+    deliver(&mut village, ANN, BEN, b"secret while he is there");
+    village.stop(BEN);
+    let id = village.send(ANN, BEN, b"secret mail");
+    village.run(MINUTE);
+    let waiting = village.houses[ANN].node.unsettled().remove(0);
+    assert_eq!((waiting.holders, waiting.awaits_key), (0, true));
+    come_back(&mut village, BEN, false);
+    assert!(village.run_until_delivered(ANN, id, HOUR).is_some());
+    assert_nothing_leaked(&village);
+}
+
+/// HYB-26.
+#[test]
+fn the_recipient_is_told_of_a_classical_copy_that_it_has_refused() {
+    let mut village = town(9, PREFER, Some(Policy::Require));
+    village.stop(BEN);
+    let id = village.send(ANN, BEN, b"first");
+    village.run(MINUTE);
+    come_back(&mut village, BEN, true);
+    assert!(village.run_until_delivered(ANN, id, HOUR).is_some());
+    assert_eq!(arrived_as(&village, BEN, b"first"), Protection::Classical);
+    assert_eq!(
+        deliver(&mut village, ANN, BEN, b"next").1,
+        Protection::Hybrid
+    );
+}
+
+/// HYB-24.
+#[test]
+fn a_key_that_was_asked_for_without_a_link_makes_the_first_mail_hybrid() {
+    let mut village = town(10, PREFER, PREFER);
+    let ben = village.key(BEN);
+    village.restart(ANN, true);
+    village.input(ANN, Input::Command(Command::Prepare(ben)));
+    village.run(MINUTE.times(5));
+    village.link(ANN, HUB, Wire::default());
+    village.run(SECOND.times(5));
+    village.stop(BEN);
+    turn(&mut village, ANN, Some(b"secret mail"));
+    turn(&mut village, BEN, None);
+    assert_eq!(village.times(BEN, b"secret mail"), 1);
+    assert_nothing_leaked(&village);
+}
+
+/// CUS-20.
+#[test]
+fn long_mail_for_one_absent_recipient_leaves_room_for_anothers() {
+    let mut village = absent_friends(11);
+    let sender = village.add_with(settings(PREFER), Capacities::desktop());
+    village.link(sender, HUB, Wire::default());
+    let mut deposited_after = |count: u32, to: usize| {
+        for _ in 0..count {
+            village.send(sender, to, &[1; 60_000]);
+        }
+        village.run(MINUTE);
+        village.used(sender, TableName::Custody)
+    };
+    let for_ann = deposited_after(10, ANN);
+    assert!(for_ann < 10);
+    assert_eq!(deposited_after(1, BEN), for_ann + 1);
+}
