@@ -127,6 +127,9 @@ pub enum OwnedInput {
     /// [`Command::ExpectPauses`].
     #[doc(hidden)]
     ExpectPauses(LinkId),
+    /// [`Command::Unprepare`].
+    #[doc(hidden)]
+    Unprepare(PublicKey),
 }
 
 impl OwnedInput {
@@ -150,6 +153,7 @@ impl OwnedInput {
             Input::Command(Command::Unpin(peer)) => Self::Unpin(*peer),
             Input::Command(Command::Pin(peer)) => Self::Pin(*peer),
             Input::Command(Command::Prepare(peer)) => Self::Prepare(*peer),
+            Input::Command(Command::Unprepare(peer)) => Self::Unprepare(*peer),
             Input::Command(Command::Deposit) => Self::Deposit,
             Input::Command(Command::Resume(served, met)) => Self::Resume(*served, met.to_vec()),
             Input::Command(Command::ExpectPauses(link)) => Self::ExpectPauses(*link),
@@ -283,6 +287,7 @@ impl OwnedInput {
             Self::Unpin(peer) => Input::Command(Command::Unpin(peer)),
             Self::Pin(peer) => Input::Command(Command::Pin(peer)),
             Self::Prepare(peer) => Input::Command(Command::Prepare(peer)),
+            Self::Unprepare(peer) => Input::Command(Command::Unprepare(peer)),
             Self::Deposit => Input::Command(Command::Deposit),
             Self::Resume(served, ref met) => Input::Command(Command::Resume(served, met)),
             Self::ExpectPauses(link) => Input::Command(Command::ExpectPauses(link)),

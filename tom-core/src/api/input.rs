@@ -192,6 +192,9 @@ pub enum Command<'a> {
     /// This link may pause for long and still work. Spec RNG-31.
     #[doc(hidden)]
     ExpectPauses(LinkId),
+    /// Take back [`Self::Prepare`], because the peer has been blocked. Spec HYB-24.
+    #[doc(hidden)]
+    Unprepare(PublicKey),
 }
 
 impl Command<'_> {
@@ -210,7 +213,7 @@ variant_codes! {
     Command<'_>:
     Send = 1, Read = 2, Candidates = 3, LookUp = 4, Gossip = 5, Recall = 6, SetAnchor = 7,
     ReadAnchor = 8, ReportGap = 9, Near = 10, Unpin = 11, Pin = 12, Prepare = 13, Deposit = 14,
-    Resume = 15, ExpectPauses = 16,
+    Resume = 15, ExpectPauses = 16, Unprepare = 17,
 }
 
 /// One message to send.

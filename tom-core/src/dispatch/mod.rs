@@ -149,6 +149,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             Command::LookUp(_)
             | Command::Near(..)
             | Command::Prepare(_)
+            | Command::Unprepare(_)
             | Command::Deposit
             | Command::Resume(..)
             | Command::ExpectPauses(_)

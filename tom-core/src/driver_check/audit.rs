@@ -192,6 +192,7 @@ impl History {
                 | Command::Unpin(_)
                 | Command::Pin(_)
                 | Command::Prepare(_)
+                | Command::Unprepare(_)
                 | Command::Deposit
                 | Command::Resume(..)
                 | Command::ExpectPauses(_),
@@ -320,6 +321,7 @@ fn offer(input: &Input<'_>) -> Offer {
             | Command::Unpin(_)
             | Command::Pin(_)
             | Command::Prepare(_)
+            | Command::Unprepare(_)
             | Command::Deposit
             | Command::Resume(..)
             | Command::ExpectPauses(_),

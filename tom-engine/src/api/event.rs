@@ -33,7 +33,7 @@ pub enum Event {
         #[serde(serialize_with = "as_id")]
         #[cfg_attr(feature = "schema", schemars(with = "Id"))]
         id: MessageId,
-        /// How many nodes have shown that they hold the message.
+        /// How many nodes have shown that they hold the message. It falls to 0 if the recipient could not read their copy.
         holders: u8,
     },
     /// No other node holds an unproven outgoing message, so it can arrive only while this node runs. The event comes
@@ -232,7 +232,6 @@ impl Event {
                 id,
                 state: state.into(),
             },
-            Core::Kept { id, holders: 0 } => Self::NotKept { id },
             Core::Kept { id, holders } => Self::Kept { id, holders },
             Core::Session { peer } => Self::Session { peer: peer.into() },
             Core::NoPrekey { peer } => Self::NoPrekey { peer: peer.into() },

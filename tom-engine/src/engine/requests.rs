@@ -189,6 +189,7 @@ impl<K: Keys> Engine<K> {
             Request::Block(request) => {
                 let peer = request.address.0;
                 rooms.ports.block(&mut messenger.base.outputs, peer)?;
+                messenger.unprepare(peer);
                 if HAS_STREAMS {
                     rooms.drop_peer(messenger, &peer);
                 }

@@ -102,9 +102,14 @@ impl<K: Keys> Network<K> {
         if !self.seeker.wants_neighbours(base.now) {
             return;
         }
-        let serves = base.node.network_status().serves;
-        let served_at = self.candidates.as_deref().filter(|_| serves);
-        self.seeker.note_served_at(served_at.unwrap_or_default());
+        // A mere presumption changes nothing, or a wrong one would outlive every restart.
+        let status = base.node.network_status();
+        if !status.serves {
+            self.seeker.note_served_at(&[]);
+        } else if status.was_reached_here {
+            self.seeker
+                .note_served_at(self.candidates.as_deref().unwrap_or_default());
+        }
         let met = self.peers_to_remember(base);
         let Some(text) = self.seeker.remember(met, base.now) else {
             return;

@@ -8,7 +8,6 @@ use tom_core::identity::Keys;
 use tom_core::time::{Instant, Span};
 
 use super::Messenger;
-use super::send::KEPT_WITHIN;
 use crate::api::{Reply, RequestId};
 
 const PATIENCE: Span = Span::from_secs(2);
@@ -63,11 +62,8 @@ impl<K: Keys> Messenger<K> {
         // The core's ages are those of its last input.
         self.feed_or_drain(|| Input::Tick);
         let unkept = self.youngest_unkept();
-        let untried = self
-            .deposits
-            .given_up
-            .map_or(KEPT_WITHIN, |at| now.since(at));
-        let has_hope = unkept.is_some_and(|age| age < untried.min(KEPT_WITHIN));
+        let is_untried = |age| self.deposits.given_up.is_none_or(|at| age < now.since(at));
+        let has_hope = unkept.is_some_and(is_untried);
         for (id, asked) in core::mem::take(&mut self.deposits.waiting) {
             if has_hope && now.since(asked) < PATIENCE {
                 self.deposits.waiting.push((id, asked));

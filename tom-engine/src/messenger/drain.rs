@@ -176,6 +176,7 @@ impl<K: Keys> Messenger<K> {
                 self.news.members.push((tag, member));
                 self.news.is_due = true;
             }
+            Core::Kept { id, holders: 0 } => self.base.outputs.emit(Event::NotKept { id }),
             Core::Twin { by } => self.twin = Some(by),
             _ => {}
         }

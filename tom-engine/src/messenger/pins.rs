@@ -34,6 +34,12 @@ impl<K: Keys> Messenger<K> {
         }
     }
 
+    pub(crate) fn unprepare(&mut self, peer: PublicKey) {
+        if self.base.node.settings().hybrid.is_some() {
+            let _needs_no_room = self.command(Command::Unprepare(peer));
+        }
+    }
+
     pub(crate) fn unpin(&mut self, peer: PublicKey) -> Result<(), Refusal> {
         self.command(Command::Unpin(peer))?;
         self.contacts

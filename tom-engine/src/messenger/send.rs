@@ -12,7 +12,7 @@ use crate::Port;
 use crate::api::Event;
 
 /// By this age a message has found its holders, if it finds any. Spec FLW-27.
-pub(super) const KEPT_WITHIN: Span = Span::from_secs(8);
+const KEPT_WITHIN: Span = Span::from_secs(8);
 const LOOK_EVERY: Span = Span::from_secs(1);
 
 /// Which messages are still to be checked for holders.

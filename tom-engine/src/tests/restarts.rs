@@ -91,6 +91,21 @@ fn a_blocked_peer_is_not_asked_for_a_key() {
     assert!(net.host(3).engine.core().pair_status(&key(1)).is_none());
 }
 
+/// HYB-24.
+#[test]
+fn a_block_ends_the_wish_for_a_key() {
+    let mut net = row(3);
+    net.stop(3);
+    net.call(1, request::Prepare::new(key(3).into())).unwrap();
+    net.run(600);
+    net.call(1, request::Block::new(key(3).into())).unwrap();
+    start(&mut net, 3);
+    net.keep(3, 1);
+    net.run(60);
+    assert!(net.is_linked(3, 1));
+    assert!(net.host(3).engine.core().pair_status(&key(1)).is_none());
+}
+
 /// FLW-35.
 #[test]
 fn a_table_that_fills_is_reported_once() {

@@ -1005,7 +1005,7 @@ class MessageEvent(TypedDict):
 class KeptEvent(TypedDict):
     """Other nodes hold an outgoing message for its recipient. This does not prove delivery."""
     event: Literal["kept"]
-    holders: int  # How many nodes have shown that they hold the message.
+    holders: int  # How many nodes have shown that they hold the message. It falls to 0 if the recipient could not read their copy.
     id: Id  # The message's id.
 
 class NotKeptEvent(TypedDict):

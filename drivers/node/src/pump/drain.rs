@@ -255,11 +255,6 @@ impl Pump {
             Event::Unreachable { peer, reason, .. } if self.engine.is_kept(&peer.0) => {
                 tracing::warn!(%peer, "no link yet, and the node goes on trying; {reason}");
             }
-            Event::NotKept { id, .. } => {
-                if let Some(watched) = self.watched.get(id) {
-                    watched.send_if_modified(|progress| std::mem::take(&mut progress.holders) > 0);
-                }
-            }
             Event::TableFull {
                 table, capacity, ..
             } => tracing::warn!(

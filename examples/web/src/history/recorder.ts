@@ -129,7 +129,6 @@ export class Recorder {
   async #hear(event: api.Event): Promise<void> {
     if (event.event === "proven" || event.event === "missed") await this.catchUp();
     if (event.event === "kept") await this.history.change(event.id, () => ({ holders: event.holders }));
-    if (event.event === "not_kept") await this.history.change(event.id, () => ({ holders: 0 }));
     if (event.event !== "message") return;
     await this.history.change(event.id, advance(event.state));
     if (event.state !== "read") await this.#readPath(event.id);

@@ -18,9 +18,12 @@ pub(crate) trait Host<'a>: Lend<'a, Store> {
 
 impl Tables<'_> {
     /// A pin that finds no room for its keys, as after the table was made smaller, stays a pin.
-    fn restore(&mut self, pair: Pair) -> Option<()> {
+    fn restore(&mut self, cx: &mut Context<'_>, pair: Pair) -> Option<()> {
         let is_bare = !pair.has_keys() && pair.offer.is_none();
-        let is_crowded = self.pairs.len() >= self.state.most_kept + self.state.most_kept / 8;
+        let most = self.state.most_kept + self.state.most_kept / 8;
+        let unix = cx.unix().unwrap_or_default();
+        let kept = || self.pairs.filter(move |pair| !pair.is_spare(unix));
+        let is_crowded = self.pairs.len() >= most && kept().count() >= most as usize;
         if pair.is_chosen && pair.is_pinned && (is_bare || is_crowded) {
             let Pair { peer, version, .. } = pair;
             return self
@@ -29,6 +32,7 @@ impl Tables<'_> {
                 .ok()
                 .map(drop);
         }
+        self.make_room(cx);
         self.state.has_offers |= pair.offer.is_some();
         self.pairs.insert(pair).ok().map(drop)
     }
@@ -87,6 +91,10 @@ impl Concern for Tables<'_> {
 impl<'a, H: Host<'a>> Inputs<H> for Store {
     /// Spec HYB-24.
     fn command(host: &mut H, command: &Command<'_>) -> Option<Step> {
+        if let Command::Unprepare(peer) = command {
+            host.lend().0?.view().cancel_errand(peer);
+            return Some(Ok(None));
+        }
         let Command::Prepare(peer) = command else {
             return None;
         };
@@ -136,8 +144,8 @@ impl<'a, H: Host<'a>> Inputs<H> for Store {
     fn restored(host: &mut H, record: Record<'_>) -> Option<Step> {
         (record.key.kind == RecordKind::Pair).then(|| {
             let pair = record::read(record.bytes, record.version).ok_or(BAD)?;
-            if let (Some(store), _) = host.lend() {
-                store.view().restore(pair).ok_or(BAD)?;
+            if let (Some(store), cx) = host.lend() {
+                store.view().restore(cx, pair).ok_or(BAD)?;
             }
             Ok(None)
         })

@@ -12,14 +12,23 @@ pub(crate) enum Errand {
 }
 
 impl Tables<'_> {
-    /// Does nothing if the pair has an errand already.
+    /// A pair has one errand at a time. Only the same one, if it is earlier, replaces it.
     pub(crate) fn plan(&mut self, peer: &PublicKey, errand: Errand, at: Instant) {
         if let Some(idx) = self.pairs.find(&pair_id(peer))
-            && self.errands.get(idx).is_none()
             && let Some(pair) = self.pairs.get_mut(idx)
+            && (self.errands.get(idx)).is_none_or(|due| pair.errand == errand && at < due)
         {
             pair.errand = errand;
             self.errands.set(idx, at);
+        }
+    }
+
+    pub(super) fn cancel_errand(&mut self, peer: &PublicKey) {
+        if let Some(idx) = self.pairs.find(&pair_id(peer))
+            && let Some(pair) = self.pairs.get_mut(idx)
+        {
+            pair.is_prepared = false;
+            self.errands.clear(idx);
         }
     }
 

@@ -49,7 +49,7 @@ impl Tables<'_> {
         self.pair_mut(peer)
     }
 
-    fn make_room(&mut self, cx: &mut Context<'_>) {
+    pub(super) fn make_room(&mut self, cx: &mut Context<'_>) {
         if !self.pairs.is_full() {
             return;
         }

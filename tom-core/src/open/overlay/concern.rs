@@ -196,7 +196,7 @@ impl<'a, H: Host<'a>> Inputs<H> for Store {
         if let Some((mut ring, cx, _)) = host.ring()
             && !ring.peers.state.own.is_empty()
         {
-            ring.peers.stop_presuming();
+            ring.peers.note_new_addresses();
             cx.out
                 .links
                 .for_each_mut(|link| link.open.peers.by_stranger = false);

@@ -145,6 +145,7 @@ fn note_link(ring: &mut ring::Tables<'_>, cx: &mut Context<'_>, at: LinkRef, int
     } else if !asked && !introduced && ring.peers.is_stranger(handle, now) {
         link.open.peers.by_stranger = true;
         ring.peers.state.reached_at = Some(now);
+        ring.peers.state.was_reached_here = true;
     } else if !introduced && let Some(restart) = &mut ring.peers.state.restart {
         restart.note_dial(now);
     }

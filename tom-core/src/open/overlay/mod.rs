@@ -52,6 +52,9 @@ pub struct NetworkStatus {
     /// Whether this node has no home because the members near it are full. It waits at one of them, which still
     /// carries its messages, but no broadcasts. Spec RNG-35.
     pub no_room: bool,
+    /// Whether a stranger has dialled it in this run, at its present addresses. Spec OVL-43.
+    #[doc(hidden)]
+    pub was_reached_here: bool,
 }
 
 #[derive(Debug)]
@@ -123,6 +126,7 @@ impl Tables<'_> {
             neighbours: ring.neighbours.len(),
             peers: ring.peers.len(),
             serves: ring.peers.serves(now),
+            was_reached_here: ring.peers.state.was_reached_here,
             size: ring.state.size,
             size_error: if ring.is_small() { 100 } else { 58 },
             look_ups: ring.unanswered_finds() + self.compat.lookups.len(),

@@ -46,6 +46,8 @@ pub(crate) struct State {
     pub(crate) refreshed_at: Instant,
     /// When a stranger's dial last came in.
     pub(crate) reached_at: Option<Instant>,
+    /// Whether any has come in at this node's present addresses.
+    pub(crate) was_reached_here: bool,
     pub(crate) restart: Option<restart::Restart>,
     /// The number of consecutive requests to be dialled.
     pub(crate) meets_sent: u32,

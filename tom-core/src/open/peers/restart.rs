@@ -60,7 +60,8 @@ impl Tables<'_> {
     }
 
     /// What held at the earlier addresses runs out like any evidence.
-    pub(crate) fn stop_presuming(&mut self) {
+    pub(crate) fn note_new_addresses(&mut self) {
+        self.state.was_reached_here = false;
         let presumed_at = self.state.restart.take().and_then(|it| it.presumed_at);
         self.state.reached_at = self.state.reached_at.max(presumed_at);
     }

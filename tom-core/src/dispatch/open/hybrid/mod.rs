@@ -148,8 +148,12 @@ impl<K: Keys, C: Suite> Hybrid for World<'_, K, C> {
 
     fn defers_unreadable(&mut self, arrival: Arrival, bytes: &[u8], trace: &Trace) -> Option<Step> {
         let now = self.cx.now;
+        let admission = ports::admission(self);
         let mut hybrid = self.open.hybrid()?;
         let sender = hybrid.state.unreadable_from.take()?;
+        if admission.is_some_and(|door| door.is_blocked(&sender)) {
+            return None;
+        }
         if hybrid.awaits_ciphertext(now, &sender)
             && hybrid.state.early.keep(now, sender, arrival, bytes, trace)
         {
