@@ -157,7 +157,8 @@ export class Node {
    * that nobody holds are lost; the request `deposit` says beforehand whether there are any.
    */
   async close(): Promise<void> {
-    await this.request({ do: "deposit" }).catch(() => {});
+    // A node whose start has failed would never answer.
+    if (this.#address) await this.request({ do: "deposit" }).catch(() => {});
     await this.#writer?.close();
     this.#stop(new ClosedError("the node has been closed"));
     await this.#writer?.close();
