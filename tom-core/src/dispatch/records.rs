@@ -49,9 +49,11 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             .session
             .obtain_contact(&mut self.cx, &restored.peer, restored.chosen)?;
         let sid = restored.session.sid;
-        // A hardened peer answers a request at once, so no message need leave as a SEAL. Spec HRD-14.
+        // A hardened peer answers a request at once, so no message need leave as a SEAL. Another may take a
+        // minute, but the programs of classical nodes count on sessions. Spec HRD-14.
+        let awaits_session = restored.session.bound || self.cx.config.policy().is_none();
         if renews
-            && restored.session.bound
+            && awaits_session
             && let Some(contact) = self.session.contacts.get_mut(contact)
         {
             contact.renew = true;
