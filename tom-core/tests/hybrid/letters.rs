@@ -171,7 +171,9 @@ fn a_key_that_was_asked_for_without_a_link_makes_the_first_mail_hybrid() {
 #[test]
 fn long_mail_for_one_absent_recipient_leaves_room_for_anothers() {
     let mut village = absent_friends(11);
-    let sender = village.add_with(settings(PREFER), Capacities::desktop());
+    let one_megabyte = NetworkSettings::default().custody_blocks(4);
+    let roomy = settings(PREFER).open(Some(one_megabyte));
+    let sender = village.add_with(roomy, Capacities::desktop());
     village.link(sender, HUB, Wire::default());
     let mut deposited_after = |count: u32, to: usize| {
         for _ in 0..count {
@@ -183,4 +185,17 @@ fn long_mail_for_one_absent_recipient_leaves_room_for_anothers() {
     let for_ann = deposited_after(10, ANN);
     assert!(for_ann < 10);
     assert_eq!(deposited_after(1, BEN), for_ann + 1);
+}
+
+/// CUS-20.
+#[test]
+fn a_node_with_little_room_uses_all_of_it_for_one_absent_recipient() {
+    let mut village = absent_friends(11);
+    let sender = village.add_with(settings(None), Capacities::desktop());
+    village.link(sender, HUB, Wire::default());
+    for _ in 0..4 {
+        village.send(sender, ANN, &[1; 60_000]);
+    }
+    village.run(MINUTE);
+    assert_eq!(village.used(sender, TableName::Custody), 4);
 }

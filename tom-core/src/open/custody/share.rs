@@ -138,7 +138,9 @@ impl Tables<'_> {
     /// Whether an own envelope would take the room that a place with much mail leaves to others. Spec CUS-20.
     pub(super) fn takes_reserve(&self, me: Handle, place: Handle, len: u32) -> bool {
         let has_much = |place: &Place| place.short + place.long >= LONG_PER_RECIPIENT;
-        self.place_at(place).is_some_and(has_much)
+        let can_spare = self.pool.capacity() / 2 > 2 * blocks(LONG_PER_RECIPIENT);
+        can_spare
+            && self.place_at(place).is_some_and(has_much)
             && self
                 .share_with(me, len + LONG_PER_RECIPIENT, true)
                 .is_none()
