@@ -15,6 +15,7 @@ use tom_core::time::Span;
 use tom_core::wire::open::{
     Attachment, Beat, BeatHead, BeatWriter, FoundWriter, OpenFrame, PeersWriter,
 };
+use tom_core::wire::port::{Port, PortHeader};
 use tom_core::wire::{Candidate, CandidateList, Candidates, Frame, Handle, Hello, Profile};
 
 /// OVL-1.
@@ -252,6 +253,46 @@ fn only_the_first_message_waits_for_a_direct_link_that_has_died() {
             .run_until_delivered(0, id, Span::from_millis(100))
             .is_some()
     );
+}
+
+/// RNG-38.
+#[test]
+fn a_message_avoids_the_relay_whose_path_has_died_too() {
+    let (mut village, _) = with_dead_link();
+    let far = Wire {
+        delay: Span::from_millis(60),
+        ..Wire::default()
+    };
+    let spare = village.add(config(NetworkSettings::default()));
+    for other in 0..3 {
+        village.link(spare, other, far);
+    }
+    village.run(Span::from_secs(1));
+    for (from, to) in [(1, 2), (2, 1)] {
+        village.deafen(from, village.links(from, to)[0], true);
+    }
+    for (from, to) in [(0, 1), (1, 0)] {
+        let id = village.send(from, to, b"hello");
+        assert!(
+            village
+                .run_until_delivered(from, id, Span::from_secs(4))
+                .is_some()
+        );
+    }
+}
+
+/// CON-25.
+#[test]
+fn a_live_message_crosses_a_relay_although_the_senders_clock_is_two_minutes_slow() {
+    let mut village = Village::row(3, 1);
+    village.input(0, crate::common::clock(village.unix() - 120));
+    let header = PortHeader::new(Port::default(), PortHeader::LIVE).to_bytes();
+    let mut live = api::Outgoing::new(village.key(2), &header);
+    live.on_port = true;
+    village.send_to(0, live.lifetime(Some(Span::from_secs(60))));
+    village.run(Span::from_secs(5));
+    assert_eq!(village.drops(1, DropReason::Expired), 0);
+    assert!(village.houses[1].node.stats().forwarded > 0);
 }
 
 /// RNG-31.

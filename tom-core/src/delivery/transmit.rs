@@ -174,11 +174,17 @@ fn other_link(
     if message.direct_only(cx) {
         return None;
     }
+    // A call cannot wait until three attempts have tried the same neighbour. Spec DLV-29.
+    let attempt = if cx.config.has_windows() {
+        message.attempt.saturating_add(2)
+    } else {
+        message.attempt.max(2)
+    };
     let query = RouteQuery {
         dst: message.contact.handle,
         from: None,
         last: message.link.map(|link| link.id),
-        attempt: message.attempt.max(2),
+        attempt,
         frame: message.envelope.len() as usize + FRAMING,
         asked: true,
     };

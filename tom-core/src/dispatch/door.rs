@@ -36,6 +36,10 @@ pub(super) trait Door {
     }
     /// The table of links is full, and another link has come up.
     fn make_room_for_link(&mut self) {}
+    /// In seconds. Spec CON-25.
+    fn lag_behind_relays(&self, unix: u64) -> u64 {
+        0
+    }
     fn twins_deadline(&self) -> Option<Instant> {
         None
     }
@@ -159,9 +163,9 @@ pub(super) trait Hybrid {
     fn is_exchange(&self, content: &[u8]) -> bool {
         false
     }
-    /// False: nothing has ever come from this peer, so it gets none of the last room. Spec HYB-28.
-    fn has_answered(&mut self, peer: &PublicKey) -> bool {
-        true
+    /// Whether a peer has a key or a pin, or has proven a question. Spec HYB-28.
+    fn has_answered_exchange(&mut self, peer: &PublicKey) -> bool {
+        false
     }
     /// A message got NO_KEY. False: nothing more follows from that. Spec HYB-15.
     fn heeds_no_key(&mut self, idx: Idx) -> bool {

@@ -13,10 +13,11 @@ use crate::flow::IfHeap;
 use crate::identity::Keys;
 use crate::routing::{Choice, RouteQuery};
 use crate::session::{ContactRef, SealRequest};
+use crate::time::Span;
 use crate::wire::{Class, ContentHead, ContentKind, ENVELOPE_AT, Trailers, wrap_envelope};
 
-/// The lifetime of a request that is sent only once, in seconds.
-const REQUEST_LIFE: u64 = 60;
+/// The lifetime of a request that is sent only once.
+const REQUEST_LIFE: Span = Span::from_secs(60);
 
 impl<K: Keys, C: Suite> World<'_, K, C> {
     /// Handles NO_KEY for a message to this contact. Spec HRD-8.
@@ -101,13 +102,13 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             asks_ack: false,
             orig: None,
         };
-        let end = self.cx.unix()?.saturating_add(REQUEST_LIFE);
+        let expiry = self.expiry_after(REQUEST_LIFE, Purpose::Protocol)?;
         let request = SealRequest {
             contact: at,
             content_len: self.put_content(head, &[]).ok()?,
             class: Class::Control,
             trace: false,
-            expiry: u32::try_from(end).ok()?,
+            expiry,
             wants_ack: false,
             #[cfg(feature = "open")]
             prekey: None,

@@ -1,7 +1,7 @@
 //! From the application's bytes to a sealed message in the outbox. Spec: delivery, "Sending".
 
 use super::World;
-use super::door::{Hybrid, Prekeys};
+use super::door::{Door, Hybrid, Prekeys};
 use super::flow::{must_hold, reserve_counters};
 use crate::api::{Outgoing, Policy};
 use crate::bounded::{BLOCK, Idx};
@@ -81,6 +81,28 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         longest.saturating_sub(SEAL_OVERHEAD)
     }
 
+    /// Relays allow no skew, so with a slow clock a short lifetime would be over at once. Spec CON-25.
+    #[inline(always)]
+    pub(super) fn expiry_after(&self, lifetime: Span, purpose: Purpose) -> Option<u32> {
+        let unix = self.cx.unix()?;
+        let is_brief = purpose != Purpose::Application && lifetime <= self.cx.config.skew;
+        let lag = if is_brief {
+            self.lag_behind_relays(unix)
+        } else {
+            0
+        };
+        u32::try_from(unix.saturating_add(lifetime.as_secs() + lag)).ok()
+    }
+
+    /// False: nothing has ever come from this peer, so it gets none of the last room. Spec HYB-28.
+    pub(super) fn has_answered(&mut self, peer: &PublicKey) -> bool {
+        let contacts = &self.session.contacts;
+        let contact = contacts.find(peer).and_then(|at| contacts.get(at));
+        contact.is_some_and(|contact| contact.sessions > 0)
+            || self.routing.linked_to(&self.cx, peer.handle()).is_some()
+            || self.has_answered_exchange(peer)
+    }
+
     /// Checks that a message can be accepted, and returns its expiry. Spec CON-11, DLV-25.
     fn check_post(&self, post: &Post<'_>, port: OnPort) -> Result<u32, Fault> {
         if !self.cx.out.has_room() {
@@ -89,9 +111,9 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         if post.to == *self.me.public {
             return Err(Refusal::Misuse(Misuse::ToSelf).into());
         }
-        let unix = self.cx.unix().ok_or(Refusal::NoClock)?;
-        let expiry = u32::try_from(unix.saturating_add(post.lifetime.as_secs()))
-            .map_err(|_| Refusal::NoClock)?;
+        let expiry = self
+            .expiry_after(post.lifetime, post.purpose)
+            .ok_or(Refusal::NoClock)?;
         if self.delivery.outbox.is_full() {
             let capacity = self.delivery.outbox.capacity();
             return Err(full(TableName::Outbox, capacity));
@@ -131,8 +153,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         let capacity = self.session.contacts.0.capacity();
         let room = capacity.min(self.delivery.outbox.capacity());
         let most = room / 4 * 3;
-        if room < flow::SHARED_ENTRIES || self.delivery.outbox.len() < most || self.has_answered(to)
-        {
+        let has_shares = cfg!(feature = "heap") && room >= flow::SHARED_ENTRIES;
+        if !has_shares || self.delivery.outbox.len() < most || self.has_answered(to) {
             return Ok(());
         }
         let contacts = self.session.contacts.0.values();

@@ -12,6 +12,9 @@ const AHEAD: u32 = !0xff;
 /// The bit that says that its neighbours' clocks outvote it.
 const OUTVOTED: u32 = 2;
 
+/// Clocks that agree seem to differ by fewer seconds, since HELLO rounds them.
+const LEAST_LAG: u64 = 2;
+
 /// Names this check in the list of concerns. A step of the time moves messages, so `dispatch` has its inputs.
 pub(crate) struct Clocks;
 
@@ -63,6 +66,17 @@ pub(crate) fn compare_clocks(cx: &mut Context<'_>) -> Option<i64> {
         cx.clock.check(now, said, several, slack);
     }
     cx.clock.stepped(now, slack)
+}
+
+/// The seconds by which this node's time is behind that of its fastest relay. Spec CON-25.
+pub(crate) fn lag_behind_relays(cx: &Context<'_>, unix: u64) -> u64 {
+    let own_base = unix.wrapping_sub(cx.now.as_secs()) as u32;
+    let relays = voices(&cx.out, |link| link.time().filter(|_| link.relays));
+    let lags = relays
+        .iter()
+        .map(|(_, base)| u64::from(base.wrapping_sub(own_base)));
+    let tolerated = lags.filter(|lag| (LEAST_LAG..=cx.config.skew.as_secs()).contains(lag));
+    tolerated.max().unwrap_or(0)
 }
 
 pub(crate) fn greet_all(cx: &mut Context<'_>) {

@@ -113,3 +113,19 @@ fn mail_for_many_who_never_answer_leaves_room_for_a_newcomer() {
     assert_eq!(accepted, 96);
     serve(&mut village, 1);
 }
+
+/// HYB-28.
+#[test]
+fn a_classical_node_keeps_room_from_those_who_never_answer_too() {
+    let mut village = Village::new(1);
+    let capacities = Capacities::desktop().contacts(128).outbox(128);
+    village.add_with(Settings::default(), capacities);
+    village.add(Settings::default());
+    village.link(HUB, GUEST, Wire::default());
+    for number in 1_000..1_200 {
+        village.try_send(HUB, Outgoing::new(address(number), b"hello"));
+    }
+    assert_eq!(village.used(HUB, TableName::Outbox), 96);
+    let id = village.send(HUB, GUEST, b"hello");
+    assert!(village.run_until_delivered(HUB, id, MINUTE).is_some());
+}

@@ -171,20 +171,16 @@ fn a_key_that_was_asked_for_without_a_link_makes_the_first_mail_hybrid() {
 #[test]
 fn long_mail_for_one_absent_recipient_leaves_room_for_anothers() {
     let mut village = absent_friends(11);
-    let one_megabyte = NetworkSettings::default().custody_blocks(4);
-    let roomy = settings(PREFER).open(Some(one_megabyte));
-    let sender = village.add_with(roomy, Capacities::desktop());
+    let sender = village.add_with(settings(PREFER), Capacities::desktop());
     village.link(sender, HUB, Wire::default());
-    let mut deposited_after = |count: u32, to: usize| {
-        for _ in 0..count {
-            village.send(sender, to, &[1; 60_000]);
-        }
-        village.run(MINUTE);
-        village.used(sender, TableName::Custody)
-    };
-    let for_ann = deposited_after(10, ANN);
-    assert!(for_ann < 10);
-    assert_eq!(deposited_after(1, BEN), for_ann + 1);
+    for _ in 0..10 {
+        village.send(sender, ANN, &[1; 60_000]);
+    }
+    village.run(MINUTE);
+    village.send(sender, BEN, &[2; 60_000]);
+    village.run(MINUTE);
+    let unsettled = village.houses[sender].node.unsettled();
+    assert_eq!(unsettled[10].holders, 1);
 }
 
 /// CUS-20.

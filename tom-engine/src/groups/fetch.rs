@@ -25,6 +25,8 @@ const LAST_WAIT: Span = Span::from_secs(60);
 const LAST_WAIT_WITHOUT_AUTHOR: Span = Span::from_secs(20);
 /// A transfer that has not moved for this long is given up.
 const STALLED_AFTER: Span = Span::from_secs(30);
+/// Beyond one for each member, so many transfers may end without getting further.
+const SPARE_TRIES: usize = 3;
 
 /// An offer that this node has accepted.
 #[derive(Debug)]
@@ -50,6 +52,9 @@ pub(super) struct Fetch {
     /// Those that have answered that they do not have the file.
     lacking: Vec<PublicKey>,
     accepted: Option<Accepted>,
+    /// The most bytes that any transfer has reached, and how many have ended since.
+    furthest: u64,
+    fruitless: usize,
     /// When the next member is asked, or the accepted transfer has stalled.
     pub(super) until: Instant,
 }
@@ -86,6 +91,8 @@ impl Fetch {
             author: held.author_key(),
             lacking: Vec::new(),
             accepted: None,
+            furthest: 0,
+            fruitless: 0,
             until: now,
         }
     }
@@ -167,6 +174,8 @@ impl Fetch {
                 }
             }
             let _may_have_ended = transfers.cancel(&accepted.transfer);
+            cx.wake();
+            self.count_failure(transfer.done)?;
             self.start_over(now, &transfer.peer.0);
         }
 
@@ -179,6 +188,21 @@ impl Fetch {
             self.ask_next(cx)?;
         }
         Ok(None)
+    }
+
+    /// A member that offers the file and never sends it must not keep the user waiting for ever.
+    fn count_failure(&mut self, done: u64) -> Result<(), RequestError> {
+        if done > self.furthest {
+            self.furthest = done;
+            self.fruitless = 0;
+            return Ok(());
+        }
+        self.fruitless += 1;
+        if self.fruitless <= self.members.len() + SPARE_TRIES {
+            return Ok(());
+        }
+        let why = "members offer it, but its transfer does not move; try again later";
+        Err(RequestError::NotFetched(why.into()))
     }
 
     /// All are asked again, and the one whose transfer has failed last.

@@ -61,6 +61,8 @@ struct Net {
     /// Source, destination and bytes.
     packets: Network<Instant, (SocketAddr, SocketAddr, Vec<u8>)>,
     loss_percent: u64,
+    /// Longer packets are lost.
+    mtu: usize,
     /// The packets of one node that a queue on their way has room for.
     queue: usize,
     /// The rate at which each node's packets leave, if it is limited.
@@ -111,6 +113,7 @@ impl Net {
             now: Instant::ZERO,
             packets: Network::new(),
             loss_percent: 0,
+            mtu: usize::MAX,
             queue: usize::MAX,
             uplink_bytes_per_ms: None,
             capacities: Capacities::desktop(),
@@ -272,6 +275,7 @@ impl Net {
                 for packet in batch
                     .packets()
                     .take(room)
+                    .filter(|packet| packet.len() <= self.mtu)
                     .filter(|_| self.rng.below(100) >= self.loss_percent)
                 {
                     let mut leaves = self.now;

@@ -71,6 +71,9 @@ impl<'a, K: Keys, C: Suite> custody::Host<'a> for World<'a, K, C> {
         let now = self.cx.now;
         let (mut left, mut made) = (seals, 0);
         let mut deposit_at: Option<Instant> = None;
+        if let Some(custody) = self.open.custody() {
+            custody.state.deposit_at = None;
+        }
         let mut next = self.delivery.outbox.oldest();
         while let Some(idx) = next {
             next = self.delivery.outbox.after(idx);
@@ -96,7 +99,9 @@ impl<'a, K: Keys, C: Suite> custody::Host<'a> for World<'a, K, C> {
             deposit_at = deposit_at.into_iter().chain(again).min();
         }
         if let Some(custody) = self.open.custody() {
-            custody.state.deposit_at = deposit_at;
+            // A message that was displaced meanwhile has asked for another look.
+            let asked = custody.state.deposit_at;
+            custody.state.deposit_at = deposit_at.into_iter().chain(asked).min();
         }
         left
     }

@@ -56,6 +56,11 @@ pub(crate) enum Deposit {
     Impossible,
 }
 
+/// No envelope of this message is longer.
+fn sealed_len(message: &Message) -> u32 {
+    message.envelope.len().saturating_add(SEAL_OVERHEAD as u32)
+}
+
 impl Tables<'_> {
     /// Schedules the deposit of a new message, in case no proof comes.
     pub(crate) fn deposit_soon(&mut self, cx: &Context<'_>) {
@@ -84,20 +89,27 @@ impl Tables<'_> {
             return Due::Done;
         }
         let due = message.accepted.plus(AFTER.max(message.patience(cx)));
-        let len = message.envelope.len().saturating_add(SEAL_OVERHEAD as u32);
-        let takes_reserve = || {
-            let place = place_of(message.contact.handle, message.expiry);
-            cx.config.has_windows() && self.takes_reserve(cx.me, place, len)
-        };
+        let len = sealed_len(message);
         if due > cx.now && !self.is_hurried(message) {
             Due::At(due)
         } else if !message.durable {
             Due::At(cx.now.plus(if due > cx.now { STORING } else { AFTER }))
-        } else if cx.unix().is_none() || !self.has_room(cx.me, len) || takes_reserve() {
-            Due::At(cx.now.plus(LATER))
-        } else {
+        } else if cx.unix().is_some()
+            && (self.has_room(cx.me, len) || self.rival_of(cx, message).is_some())
+        {
             Due::Now
+        } else {
+            Due::At(cx.now.plus(LATER))
         }
+    }
+
+    /// The message that has to give its room to this one. Spec CUS-20.
+    fn rival_of(&self, cx: &Context<'_>, message: &Message) -> Option<MessageId> {
+        let len = sealed_len(message);
+        if !cx.config.has_windows() || self.has_room(cx.me, len) {
+            return None;
+        }
+        self.displaced_by(place_of(message.contact.handle, message.expiry), len)
     }
 
     /// Stores the envelope in the scratch buffer, which carries a message of this node. Spec CUS-3.
@@ -108,6 +120,12 @@ impl Tables<'_> {
         sealed: &Sealed,
         prekey: Option<Prekey>,
     ) -> Deposit {
+        while cx.out.has_room()
+            && let Some(rival) = self.rival_of(cx, message)
+        {
+            self.withdraw(cx, rival);
+            self.deposit_soon(cx);
+        }
         let deposit = self.put_sealed(cx, sealed, Some(message.id));
         if let Some((mine, prekey)) = self.mine.by_key_mut(&message.id.0).zip(prekey) {
             mine.prekey = SealedTo::Prekey(prekey.created);
@@ -156,7 +174,7 @@ impl Tables<'_> {
         Deposit::Made
     }
 
-    /// Drops a message's deposited envelope after its expiry moved, so that it is deposited again.
+    /// Drops a message's deposited envelope, so that it is deposited again.
     pub(crate) fn withdraw(&mut self, cx: &mut Context<'_>, id: MessageId) {
         let deposited = self.own_deposit(id).map(|proof| proof.reference);
         let item = deposited.and_then(|reference| self.items.find(&reference.0));

@@ -6,7 +6,7 @@ use crate::bounded::Idx;
 use crate::config::CARRIED_BY_ALL;
 use crate::open::accounts::{FULL_WEIGHT, load};
 use crate::time::Instant;
-use crate::wire::{Handle, Reference};
+use crate::wire::{Handle, MessageId, Reference};
 
 /// The limits per recipient, unless a part of the room is more. Spec CUS-16.
 const PER_RECIPIENT: u32 = 256;
@@ -135,15 +135,26 @@ impl Tables<'_> {
         is_large && places.nth(FEW_PLACES).is_some()
     }
 
-    /// Whether an own envelope would take the room that a place with much mail leaves to others. Spec CUS-20.
-    pub(super) fn takes_reserve(&self, me: Handle, place: Handle, len: u32) -> bool {
-        let has_much = |place: &Place| place.short + place.long >= LONG_PER_RECIPIENT;
-        let can_spare = self.pool.capacity() / 2 > 2 * blocks(LONG_PER_RECIPIENT);
-        can_spare
-            && self.place_at(place).is_some_and(has_much)
-            && self
-                .share_with(me, len + LONG_PER_RECIPIENT, true)
-                .is_none()
+    /// The own message whose envelope has to make room for one of this length in `place`. Spec CUS-20.
+    pub(super) fn displaced_by(&self, place: Handle, len: u32) -> Option<MessageId> {
+        let own_items = |place| self.items_of(place).filter(|item| item.own.is_some());
+        let own_bytes = |place| {
+            own_items(place)
+                .map(|item| item.envelope.len())
+                .sum::<u32>()
+        };
+        let wanted = own_bytes(place) + len;
+        if wanted > LONG_PER_RECIPIENT {
+            return None;
+        }
+        let others = self.places.values().filter(|other| other.own > 1);
+        let largest = others
+            .map(|other| other.place)
+            .max_by_key(|other| own_bytes(*other))?;
+        let newest = own_items(largest).last()?;
+        // With less left, it would take the room back.
+        let left = own_bytes(largest) - newest.envelope.len();
+        newest.own.filter(|_| left >= wanted)
     }
 
     /// Evicts envelopes to make room, if the quotas allow the new one.

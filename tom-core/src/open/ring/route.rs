@@ -20,19 +20,6 @@ pub(crate) fn route_own<'a>(
 ) -> Option<LinkRef> {
     seek_beside_ring(host, query);
     let (mut ring, cx, routing) = host.ring()?;
-    // Otherwise each step of a call would find out anew that the path is dead. Spec RNG-38.
-    if query.attempt < SHORTCUT_FROM
-        && cx.config.has_windows()
-        && let Some(direct) = routing.linked_to(cx, query.dst)
-        && cx.out.link_is(direct, is_silent)
-    {
-        let around = RouteQuery {
-            attempt: SHORTCUT_FROM,
-            last: Some(direct.id),
-            ..query
-        };
-        return ring.choose_hop(cx, routing, reference, around, MAX_HOPS, None);
-    }
     // A second copy over the same link lets the relays behind it find out which of them lost the first.
     let again = taken_by.filter(|at| {
         query.attempt % 2 == 1
@@ -71,6 +58,42 @@ pub(crate) fn route_copy<'a>(
     (waits && !routing.reaches(cx, query.dst)).then_some(RouteHint::Hold)
 }
 
+/// Otherwise each step of a call would find out anew that a path is dead. Spec RNG-38.
+fn is_avoided(cx: &Context<'_>, at: LinkRef) -> bool {
+    cx.config.has_windows() && cx.out.link_is(at, is_silent)
+}
+
+/// A direct link or a route that is not avoided.
+fn known_hop(
+    cx: &Context<'_>,
+    routing: &routing::Tables<'_>,
+    query: RouteQuery,
+) -> Option<LinkRef> {
+    let best = routing.choose_known(&cx.out, query).ok()?;
+    if !is_avoided(cx, best) {
+        return Some(best);
+    }
+    let around = RouteQuery {
+        attempt: SHORTCUT_FROM,
+        last: Some(best.id),
+        ..query
+    };
+    let next = routing.choose_known(&cx.out, around).ok();
+    next.filter(|at| !is_avoided(cx, *at) && Some(at.id) != query.last)
+}
+
+/// Any relay in place of a silent first hop: a node's homes may all have gone silent together. Spec RNG-38.
+fn detour(cx: &Context<'_>, chosen: LinkRef, query: RouteQuery) -> Option<LinkRef> {
+    if query.from.is_some() || !is_avoided(cx, chosen) {
+        return None;
+    }
+    let is_usable =
+        |link: &Link| link.relays && link.routes() && link.carries(query.frame) && !is_silent(link);
+    let relays = cx.out.links.iter().filter(|(_, link)| is_usable(link));
+    let (idx, link) = relays.min_by_key(|(_, link)| Some(link.id) == query.last)?;
+    Some(LinkRef { idx, id: link.id })
+}
+
 /// Looks for other ways if the ring has failed, or may not know the destination. Spec OVL-22.
 fn seek_beside_ring<'a>(host: &mut impl Host<'a>, query: RouteQuery) -> bool {
     let Some((ring, cx, routing)) = host.ring() else {
@@ -103,7 +126,7 @@ impl Tables<'_> {
     ) -> Option<LinkRef> {
         let last = query.last.filter(|_| query.attempt > 0);
         let direct = routing.linked_to(cx, query.dst);
-        let known = routing.choose_known(&cx.out, query).ok();
+        let known = known_hop(cx, routing, query);
         let known = known.filter(|at| Some(*at) == direct || !routing.has_failed(query.dst, at.id));
         let aim = Aim {
             from: query.from,
@@ -125,6 +148,7 @@ impl Tables<'_> {
             .or(preferred.filter(|at| Some(*at) != direct))
             .or_else(along_ring)
             .or_else(|| direct.filter(|at| self.is_enclosed() && cx.out.link_is(*at, usable)))?;
+        let to = detour(cx, to, query).unwrap_or(to);
         self.expect_answer(cx, to);
         // After more attempts, the recipient was probably away.
         if let Some(lost_on) = last

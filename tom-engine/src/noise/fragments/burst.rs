@@ -3,7 +3,7 @@
 const MOST: u32 = u64::BITS;
 const LEAST: u32 = 4;
 
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Burst(u32);
 
 impl Burst {

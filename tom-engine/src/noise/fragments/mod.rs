@@ -59,6 +59,8 @@ struct Outbound {
     round: u8,
     /// The fragments of this round.
     bitmap: u64,
+    /// The link's burst when round 0 left.
+    first_burst: Burst,
     asked_at: Instant,
     timeouts: u8,
     due: Instant,
@@ -199,6 +201,7 @@ impl Fragments {
             } else {
                 all
             },
+            first_burst: state.burst,
             asked_at: now,
             timeouts: 0,
             due: now.plus(state.timeout),
@@ -340,6 +343,11 @@ impl Fragments {
         };
         if missing != 0 && round != outbound.round {
             return;
+        }
+        // The question had only overtaken the other fragments of its round. Spec NLK-49.
+        if missing == 0 && round == 0 && outbound.round > 0 {
+            state.burst = state.burst.max(outbound.first_burst);
+            return self.release(key);
         }
         // After a timeout it is not known which question this answers.
         if outbound.timeouts == 0 {

@@ -124,6 +124,27 @@ fn a_peer_cannot_add_to_a_full_queue_and_the_repair_follows_when_there_is_room()
     ));
 }
 
+/// NLK-49.
+#[test]
+fn only_loss_shortens_the_burst_and_reordering_does_not() {
+    for (completing_round, next_burst) in [(0, 20), (1, 11)] {
+        let (mut fragments, mut packets) = linked(16);
+        let datagram = [2].repeat(20 * packets.fragment_len());
+        let _taken = fragments.send(Instant::ZERO, LINK, &datagram, &mut packets);
+        for (round, bitmap) in [(0, 0x3ff), (completing_round, 0)] {
+            let answer = Control::Missing {
+                id: 0,
+                round,
+                bitmap,
+            };
+            fragments.receive(Instant::ZERO, LINK, &answer.to_bytes(), &mut packets);
+        }
+        packets.sent.clear();
+        let _taken = fragments.send(Instant::ZERO, LINK, &datagram, &mut packets);
+        assert_eq!(packets.sent.len(), next_burst);
+    }
+}
+
 fn first_of_two(id: u16, bytes: &[u8]) -> Fragment<'_> {
     Fragment {
         id,

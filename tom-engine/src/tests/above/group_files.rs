@@ -190,3 +190,22 @@ fn a_repeated_fetch_cancels_no_transfer() {
     let states: Vec<_> = offers.iter().map(|offer| offer.state).collect();
     assert_eq!(states, [TransferState::Offered; 2]);
 }
+
+/// GRP-20.
+#[test]
+fn a_fetch_ends_if_the_file_is_offered_and_never_arrives() {
+    let Party { mut net, id } = Party::new(10..12, &[]);
+    net.files
+        .all
+        .insert("/out/plan".into(), Some(noise(300_000)));
+    let post = request::PostFile::new(id.clone(), "/out/plan".into());
+    let post = reply_of!(Post, net.call(10, post));
+    net.run(1);
+    net.mtu = 1_000;
+    let fetch = request::FetchFile::new(id, post.id, "/in".into());
+    let now = net.now;
+    let request = net.host(11).engine.request(now, fetch.into()).unwrap();
+    net.run(600);
+    let error = net.host(11).replies.remove(&request).unwrap().unwrap_err();
+    assert!(error.to_string().contains("does not move"), "{error}");
+}

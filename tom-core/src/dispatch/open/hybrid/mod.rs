@@ -184,16 +184,10 @@ impl<K: Keys, C: Suite> Hybrid for World<'_, K, C> {
         self.cx.config.policy().is_some() && pad_body(content).and_then(Pad::parse).is_some()
     }
 
-    fn has_answered(&mut self, peer: &PublicKey) -> bool {
-        let contacts = &self.session.contacts;
-        let contact = contacts.find(peer).and_then(|at| contacts.get(at));
-        let Some(hybrid) = self.open.hybrid() else {
-            return true;
-        };
-        contact.is_some_and(|contact| contact.sessions > 0)
-            || self.routing.linked_to(&self.cx, peer.handle()).is_some()
-            || hybrid.pair(peer).is_some_and(Pair::has_answered)
-            || hybrid.has_bare_pin(peer)
+    fn has_answered_exchange(&mut self, peer: &PublicKey) -> bool {
+        self.open.hybrid().is_some_and(|hybrid| {
+            hybrid.pair(peer).is_some_and(Pair::has_answered) || hybrid.has_bare_pin(peer)
+        })
     }
 
     fn heeds_no_key(&mut self, idx: Idx) -> bool {
