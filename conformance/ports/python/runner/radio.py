@@ -1,4 +1,4 @@
-"""The add-on `radio`: a mesh behind the port."""
+"""The add-ons `radio` and `sleep`: a mesh behind the port."""
 
 from __future__ import annotations
 
@@ -56,6 +56,7 @@ class Station:
                 shown.append(on | {"is": "speed", "bytesPerSecond": it.bytes_per_second, "roundTrip": it.round_trip})
             elif isinstance(it, Down):
                 shown.append(on | {"is": "down"})
+                del self._guests[it.link]
             else:
                 shown.append(on | {"is": "datagram", "bytes": it.data.hex()})
         self.mesh.inputs.clear()

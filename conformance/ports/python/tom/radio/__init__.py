@@ -1,1 +1,1 @@
-"""A mesh: envelopes over a shared channel with small packets (chapter "Radio")."""
+"""A mesh: envelopes over a shared channel with small packets (chapters "Radio" and "Sleep")."""

@@ -28,6 +28,9 @@ class Item:
     left: bool = False  # it has been on the air
     kept: bool = False  # only for a MISSING (RAD-18)
     heard: int = 0  # repeats by others (RAD-22)
+    mark: bytes = b""  # that is passed on with it
+    mail: bool = False  # a copy from the mailbox, which gets no further repeats and never turns into a flood
+    prompt: bool = False  # without the wait of RAD-14 (SLP-10)
 
     def __post_init__(self) -> None:
         self.id = wire.id_of(self.raw)
@@ -37,15 +40,16 @@ class Item:
 class Air:
     def __init__(self, name: bytes, settings: Settings, stream: Stream) -> None:
         self._name, self._s, self._stream = name, settings, stream
-        self._duty = Duty(settings.duty)
+        self.duty = Duty(settings.duty)
         self.items: list[Item] = []
-        self.gots: list[bytes] = []
+        self.gots: dict[bytes, int] = {}  # since when each id is owed
         self.asks: list[tuple[bytes, bytes]] = []  # each MISSING, after its addressee
         self.quiet_until = 0  # RAD-13
         self._free_at = 0  # when its own packet has ended
         self._window, self._slots = 4, 1  # RAD-14
         self.on_left: Callable[[Item, int], None] = lambda item, now: None
         self.on_lost: Callable[[Item], None] = lambda item: None
+        self.mark_of: Callable[[Item], bytes] = lambda item: item.mark
 
     def random(self, least: int, most: int) -> int:
         return least + un_le(self._stream.draw(4)) % (most - least + 1)
@@ -80,9 +84,9 @@ class Air:
         self.items = [it for it in self.items if it not in gone]
         return gone
 
-    def owe(self, id_: bytes) -> None:
-        if id_ not in self.gots and len(self.gots) < GOTS:
-            self.gots.append(id_)
+    def owe(self, now: int, id_: bytes) -> None:
+        if id_ in self.gots or len(self.gots) < GOTS:
+            self.gots[id_] = now
 
     def confirmed(self, by: bytes, id_: bytes) -> list[Item]:
         """RAD-19."""
@@ -97,24 +101,29 @@ class Air:
             asked = [index for index in range(item.count) if bits >> index & 1]
             if item.id == id_ and item.to in (by, ALL) and item.left and asked:
                 item.parts, item.due = asked, now
-                item.repeats = item.repeats if item.to == ALL else REPEATS
+                item.repeats = item.repeats if item.to == ALL or item.mail else REPEATS
 
     def wait(self, now: int, size: int) -> int:
         """How long the duty cycle holds back an item of this size (RAD-11)."""
         sizes = [size, *(len(it.raw) for it in self.items if it.routed and it.parts)]
         whole = sum(it // self._s.part for it in sizes) * self._s.medium.air(self._s.packet)
         rest = sum(self._s.medium.air(it % self._s.part + 13) for it in sizes)
-        return self._duty.free_at(now, whole + rest, True) - now
+        return self.duty.free_at(now, whole + rest, True) - now
 
     # Time
 
     def tick(self, now: int) -> None:
+        stale = now - self._s.round_trip  # SLP-16
+        self.gots = {id_: since for id_, since in self.gots.items() if since > stale}
+        self.remove(lambda it: not it.routed and bool(it.parts) and it.due <= stale)
         self.remove(lambda it: it.ends <= now or (it.kept and not it.parts and it.due <= now))
         for item in [it for it in self.items if not it.parts and it.due <= now]:
             if item.repeats:
                 item.repeats -= 1
                 item.parts = [max(item.count - 1, 0)]
                 self._set_window(self._window * 2)
+            elif item.mail:
+                self.items.remove(item)
             else:  # RAD-20
                 self.on_lost(item)
                 self._aim(item, ALL, 0)
@@ -128,9 +137,9 @@ class Air:
         """When an item may leave, or the GOTs and MISSINGs."""
         at = max(self.quiet_until, self._free_at, 0 if item is None else item.due)
         routed = item is not None and item.routed
-        if item is not None and routed and not self.gots and item.parts[0] == 0:
+        if item is not None and routed and not item.prompt and not self.gots and item.parts[0] == 0:
             at += self._slots * self._s.slot
-        return max(at, self._duty.free_at(now, self._s.medium.air(self._s.packet), routed))
+        return max(at, self.duty.free_at(now, self._s.medium.air(self._s.packet), routed))
 
     def deadline(self, now: int) -> int | None:
         times = [min(it.ends, self._ready_at(now, it) if it.parts else it.due) for it in self.items]
@@ -154,18 +163,24 @@ class Air:
         records = [self.asks.pop(0)[1]] if self.asks else []
         room = self._s.packet - wire.HEAD - sum(1 + len(it) for it in records)
         if self.gots and room >= 4:
-            ids, self.gots = self.gots[: (room - 2) // 2], self.gots[(room - 2) // 2 :]
+            ids = list(self.gots)[: (room - 2) // 2]
+            self.gots = {id_: since for id_, since in self.gots.items() if id_ not in ids}
             records.append(bytes([wire.GOT]) + b"".join(ids))
             room -= 2 + 2 * len(ids)
         sent: list[Item] = []
         for item in (it for it in ready if it.to == to):
-            before = sent[-1].raw if sent else b""
+            before = sent[-1].raw if sent and not sent[-1].mark else b""
             record = wire.frag(item.raw, item.parts[0], item.count) if item.count else wire.compact(item.raw, before, to)
             if len(record) >= room:
                 break
-            records.append(record)
+            mark = self.mark_of(item)
+            marked = bool(mark) and len(record) + len(mark) + 2 <= room
+            if mark and not marked and records:
+                break  # the next packet may have room for both
+            for each in [record, mark] if marked else [record]:
+                records.append(each)
+                room -= 1 + len(each)
             sent.append(item)
-            room -= 1 + len(record)
             if item.count:
                 break
         packet = wire.joined(self._name, to, records)
@@ -173,7 +188,7 @@ class Air:
         return packet
 
     def _spoke(self, now: int, airtime: int, sent: list[Item]) -> None:
-        self._duty.spend(now, airtime)
+        self.duty.spend(now, airtime)
         self._free_at = end = now + airtime
         self._set_window(self._window)
         if not (sent and sent[-1].parts[1:]):
@@ -188,7 +203,7 @@ class Air:
     def _rest(self, now: int, item: Item) -> None:
         """Its last packet has left."""
         s = self._s
-        if item.raw[0] == wire.ACK_AND_GOT or (item.to == ALL and not item.repeats and not item.count):
+        if item.raw[0] in wire.UNCONFIRMED or (item.to == ALL and not item.repeats and not item.count):
             self.items.remove(item)
         elif item.to == ALL and not item.repeats:
             item.kept, item.due = True, now + s.round_trip

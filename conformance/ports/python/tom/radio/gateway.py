@@ -2,34 +2,24 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
-from .. import link
-from ..conventions import HOUR, LIFE_MS, MS, le, same_secret, un_le
+from ..conventions import HOUR, MS, le, same_secret, un_le
 from ..drops import Drop, Reason, Refused
 from ..envelope import MAX_HOP
 from ..identity import check_pk, handle_of, x_pk_of
 from . import wire
+from .guests import Habit
 
 if TYPE_CHECKING:
     from .mesh import Mesh
 
-GUESTS = 31
 JOIN_LIFE = 2 * HOUR // MS
-
-
-@dataclass
-class Guest:
-    link: int
-    unix: int  # of its last JOIN
-    unproven_since: int | None = None
 
 
 class Gateway:
     def __init__(self, mesh: Mesh, now: int) -> None:
         self._mesh, self._s = mesh, mesh.settings
-        self.guests: dict[bytes, Guest] = {}  # by handle, the one that joined longest ago first
         self._run = mesh.stream.draw(4)
         self._beacon_at: int | None = now if self._s.gateway else None
         self._next_beacon = now  # RAD-40
@@ -37,7 +27,7 @@ class Gateway:
         self._calls = 0
         self._joined: bytes | None = None  # the `run`
 
-    def _secret(self, pk: bytes) -> bytes:
+    def secret(self, pk: bytes) -> bytes:
         try:
             check_pk(pk)
         except Refused:
@@ -51,55 +41,31 @@ class Gateway:
             self._beacon_at = max(now, self._next_beacon)
         elif item[0] == wire.BEACON and self._s.join and item[7:11] != self._joined:  # RAD-41
             unix, pk = item[3:7], item[11:]
-            mac = wire.join_mac(self._secret(pk), mesh.me.pk, pk, unix)
+            mac = wire.join_mac(self.secret(pk), mesh.me.pk, pk, unix)
             self._call_at, self._joined = None, item[7:11]
             if mesh.unix(now) is None:
                 mesh.adopt(now, un_le(unix))
             join = bytes([wire.JOIN, 0, MAX_HOP]) + unix + handle_of(pk) + mesh.me.pk + mac
             mesh.start(now, wire.routed(join), mesh.air.random(0, self._s.round_trip))
 
-    def admit(self, now: int, join: bytes) -> None:
+    def admit(self, now: int, join: bytes, sender: bytes) -> None:
         """RAD-42."""
         mesh, unix, pk = self._mesh, un_le(join[3:7]), join[15:47]
-        if not same_secret(wire.join_mac(self._secret(pk), pk, mesh.me.pk, join[3:7]), join[47:]):
+        if not same_secret(wire.join_mac(self.secret(pk), pk, mesh.me.pk, join[3:7]), join[47:]):
             raise Drop(Reason.BAD_TAG)
-        wall, handle = mesh.unix(now), handle_of(pk)
-        known = self.guests.get(handle)
-        if wall is None or not 0 <= wall - unix <= JOIN_LIFE or (known is not None and unix <= known.unix):
+        wall = mesh.unix(now)
+        if wall is None or not 0 <= wall - unix <= JOIN_LIFE or unix <= mesh.guests.last_time(pk, wall):
             raise Drop(Reason.REPLAY)
-        if known is None and len(self.guests) >= GUESTS:
-            self._give_up(next(iter(self.guests)))
-        used = {it.link for it in self.guests.values()}
-        number = known.link if known else min(set(range(mesh.link + 1, mesh.link + 1 + GUESTS)) - used)
-        self.guests.pop(handle, None)
-        self.guests[handle] = Guest(number, unix)
-        if known is None:
-            mesh.open(number, pk, link.LEAF)
+        guest = mesh.guests.take(pk, unix, sender)
+        if guest.habit is Habit.SLEEPS:  # SLP-7
+            guest.habit = Habit.MAY_SLEEP
 
-    def sent_to(self, now: int, handle: bytes) -> None:
-        guest = self.guests.get(handle)
-        if guest is not None and guest.unproven_since is None:
-            guest.unproven_since = now
-
-    def proven(self, handle: bytes) -> None:
-        if handle in self.guests:
-            self.guests[handle].unproven_since = None
-
-    def _give_up(self, handle: bytes) -> None:
-        self._mesh.shut(self.guests.pop(handle).link)
-
-    def close(self, number: int) -> None:
-        self.guests = {handle: it for handle, it in self.guests.items() if it.link != number}
-
-    def _ends(self) -> dict[bytes, int]:
-        """RAD-43."""
-        return {h: it.unproven_since + LIFE_MS for h, it in self.guests.items() if it.unproven_since is not None}
+    def overloaded(self, now: int) -> bool:
+        """SLP-17."""
+        return self._s.gateway and self._mesh.air.duty.over_a_quarter(now)
 
     def tick(self, now: int) -> None:
         mesh, unix = self._mesh, self._mesh.unix(now)
-        for handle, end in self._ends().items():
-            if end <= now:
-                self._give_up(handle)
         if unix is not None and self._beacon_at is not None and self._beacon_at <= now:
             self._beacon_at, self._next_beacon = None, now + 3 * self._s.round_trip
             mesh.start(now, wire.routed(bytes([wire.BEACON, 0, MAX_HOP]) + le(unix, 4) + self._run + mesh.me.pk))
@@ -110,5 +76,5 @@ class Gateway:
             self._call_at = None if unix is not None and self._calls >= 3 else now + pause
 
     def deadline(self, now: int) -> int | None:
-        times = [self._call_at, None if self._mesh.unix(now) is None else self._beacon_at, *self._ends().values()]
+        times = [self._call_at, None if self._mesh.unix(now) is None else self._beacon_at]
         return min((it for it in times if it is not None), default=None)

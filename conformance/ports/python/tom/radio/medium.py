@@ -92,6 +92,9 @@ class Duty:
     def spend(self, now: int, airtime: int) -> None:
         self._spent = [it for it in self._spent if it[0] > now] + [(now + airtime + HOUR, airtime)]
 
+    def over_a_quarter(self, now: int) -> bool:
+        return 4 * sum(spent for until, spent in self._spent if until > now) > self._allowed
+
     def free_at(self, now: int, airtime: int, routed: bool) -> int:
         """When that much more fits."""
         allowed = self._allowed * 4 // 5 if routed else self._allowed

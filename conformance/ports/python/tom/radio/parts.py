@@ -20,6 +20,7 @@ class Unfinished:
     sender: bytes = b""  # of the latest part
     asks: int = 0  # that are left
     ask_at: int = 0
+    mark: bytes = b""  # of any part
 
 
 class Parts:
@@ -27,21 +28,21 @@ class Parts:
         self._s, self._air = settings, air
         self._all: dict[bytes, Unfinished] = {}  # by `id`, `len` and `count`, the oldest first
 
-    def add(self, now: int, record: bytes, sender: bytes, directed: bool) -> bytes | None:
-        """The whole item, if this FRAG completes it (RAD-16)."""
+    def add(self, now: int, record: bytes, sender: bytes, directed: bool, mark: bytes) -> tuple[bytes, bytes] | None:
+        """The whole item and its mark, if this FRAG completes it (RAD-16)."""
         key, size, index, count = record[1:5] + record[6:7], un_le(record[3:5]), record[5], record[6]
         if size > BYTES // 2:
             raise Drop(Reason.TOO_BIG)
         if key not in self._all and not self.make_room(size):
             raise Drop(Reason.FORWARD_FULL)
         it = self._all.setdefault(key, Unfinished(size, count, now + 2 * HOUR))
-        it.parts[index] = record[7:]
+        it.parts[index], it.mark = record[7:], mark or it.mark
         if len(it.parts) == count:
             del self._all[key]
             whole = b"".join(part for _, part in sorted(it.parts.items()))
             if wire.id_of(whole) != key[:2]:
                 raise Drop(Reason.BAD_LENGTH)
-            return whole
+            return whole, it.mark
         it.sender, it.asks, it.ask_at = sender, 1 if directed else 3, self._later(now)
         if directed and all(later in it.parts for later in range(index, count)):
             self._ask(now, key, it)

@@ -30,6 +30,7 @@ class Trail:
     answered: set[int] = field(default_factory=set)  # the kinds that went back for this copy
     secret: bytes | None = None
     left_at: int | None = None
+    mark_back: bytes = b""  # the MAIL or STRANGER that came with an answer to this copy
 
 
 class Trails:
@@ -47,6 +48,7 @@ class Trails:
             del self.all[min(worth, key=worth.__getitem__)]
         trail.item, trail.at, trail.sender, trail.answered = item, now, sender, set()
         trail.attempts[item.attempt] = now
+        trail.mark_back = b""
         self.all[item.ref] = trail
         return trail
 
@@ -74,13 +76,14 @@ class Trails:
             return False
         return same_secret(envelope.commit_of(it.expiry, it.dst, secret), it.commit)
 
-    def heard(self, now: int, record: bytes, sender: bytes, to: bytes) -> None:
+    def heard(self, now: int, record: bytes, sender: bytes, to: bytes, mark: bytes) -> None:
         """An answer on the air."""
         wire.check_answer(record)
         mesh, ours = self._mesh, to in (self._mesh.name, ALL)
-        if to == mesh.name and record[0] != wire.ACK_AND_GOT:
-            mesh.air.owe(wire.id_of(record))
-        named = [it for ref, it in reversed(self.all.items()) if ref[:2] == record[1:3] and it.item.expiry is not None]
+        if to == mesh.name and record[0] not in wire.UNCONFIRMED:
+            mesh.air.owe(now, wire.id_of(record))
+        asked = (wire.REJOIN,) if record[0] == wire.TIME else wire.ENVELOPES
+        named = [it for ref, it in reversed(self.all.items()) if ref[:2] == record[1:3] and it.item.raw[0] in asked]
         if record[0] in (wire.ACK, wire.ACK_AND_GOT):
             trail = next((it for it in named if self._proves(it, record[3:])), None)
             if trail is None and to != mesh.name:
@@ -95,6 +98,8 @@ class Trails:
             trail = next((it for it in named if it.carried), None)
             if trail is None:
                 raise Drop(Reason.RESP_UNKNOWN)
+        trail.mark_back = mark
+        mesh.handovers.answered(now, trail.item, record[0])
         if trail.sender is None:
             self._to_node(trail, record)
         elif ours and trail.carried and trail.sender != sender:
@@ -106,7 +111,7 @@ class Trails:
         trail.secret = secret
         mesh.air.remove(lambda it: it.ref == trail.item.ref and (it.routed or it.heard > 0 and not it.left))
         if dst is not None and dst != mesh.me.handle:
-            mesh.gateway.proven(dst)
+            mesh.guests.proven(dst)
             if ours:
                 self.learn(dst, by)
 
@@ -130,10 +135,11 @@ class Trails:
             return
         trail.answered.add(record[0])
         if record[0] == wire.ACK and id_ in mesh.air.gots:
-            mesh.air.gots.remove(id_)
+            del mesh.air.gots[id_]
             record = bytes([wire.ACK_AND_GOT]) + record[1:]
         mesh.air.remove(lambda it: it.raw == record and it.to == trail.sender)
-        mesh.queue(Item(record, trail.sender, now + delay, now + HOUR, trail.item.ref, REPEATS, heard=int(delay > 0)))
+        ref, mark = trail.item.ref, trail.mark_back
+        mesh.queue(Item(record, trail.sender, now + delay, now + HOUR, ref, REPEATS, heard=int(delay > 0), mark=mark))
 
     def from_node(self, now: int, env: Envelope) -> None:
         """RAD-33."""
@@ -143,6 +149,7 @@ class Trails:
                 trail = self.all.get(ref)
                 if trail is not None and self._proves(trail, secret):
                     self._proven(trail, secret, self._mesh.name, False)
+                    self._mesh.mailbox.all.pop(ref, None)
                     self.pass_back(now, trail, bytes([wire.ACK]) + ref[:2] + secret)
         elif isinstance(body, RespBody) and body.ref in self.all:
             self.pass_back(now, self.all[body.ref], bytes([wire.RESP]) + body.ref[:2] + body.sid + body.noise)

@@ -15,10 +15,13 @@ FRAG, GOT, MISSING = 0x09, 0x0A, 0x0B
 SEAL, RESP, DATA, ACK, NACK = 0x11, 0x12, 0x13, 0x14, 0x15
 SHORT_SEAL, SHORT_DATA, NEXT_DATA, ACK_AND_GOT = 0x21, 0x23, 0x33, 0x24
 CALL, BEACON, JOIN = 0x41, 0x42, 0x43
+REJOIN, TIME = 0x44, 0x46  # chapter "Sleep"
+COMPACT = (SHORT_SEAL, SHORT_DATA, NEXT_DATA)
+UNCONFIRMED = (ACK_AND_GOT, TIME)
 ENVELOPES = (SEAL, DATA)
-ROUTED = (SEAL, DATA, CALL, BEACON, JOIN)
-LENGTHS = {RESP: 60, ACK: 19, ACK_AND_GOT: 19, NACK: 4, CALL: 7, BEACON: 43, JOIN: 55}
-ANSWERS = (RESP, ACK, ACK_AND_GOT, NACK)
+ROUTED = (SEAL, DATA, CALL, BEACON, JOIN, REJOIN)
+LENGTHS = {RESP: 60, ACK: 19, ACK_AND_GOT: 19, NACK: 4, CALL: 7, BEACON: 43, JOIN: 55, REJOIN: 64, TIME: 16}
+ANSWERS = (RESP, ACK, ACK_AND_GOT, NACK, TIME)
 MOST_PARTS = 128
 CHANNEL = H(b"tom-channel\x01")  # RAD-34
 
@@ -107,6 +110,7 @@ class Routed:
     dst: bytes | None = None
     expiry: int | None = None
     commit: bytes | None = None
+    mark: bytes = b""  # the AWAKE that came with it
 
     @property
     def attempt(self) -> int:
@@ -123,18 +127,18 @@ class Routed:
         return None if at is None else handle_of(self.raw[at : at + 32])
 
 
-def routed(item: bytes) -> Routed:
+def routed(item: bytes, mark: bytes = b"") -> Routed:
     """RAD-6."""
     if len(item) < 3:
         raise Drop(Reason.TRUNCATED)
     if item[0] in ENVELOPES:
         env = envelope.parse(item)
-        return Routed(item, env.ref, env.dst, env.expiry, env.commit)
+        return Routed(item, env.ref, env.dst, env.expiry, env.commit, mark)
     if len(item) != LENGTHS[item[0]] or item[1]:
         raise Drop(Reason.BAD_LENGTH)
     if item[2] & 15 > envelope.MAX_HOP:
         raise Drop(Reason.BAD_HOP)
-    return Routed(item, digest(item)[:8], item[7:15] if item[0] == JOIN else None)
+    return Routed(item, digest(item)[:8], item[7:15] if item[0] in (JOIN, REJOIN) else None, mark=mark)
 
 
 def join_mac(secret: bytes, guest: bytes, gateway: bytes, unix: bytes) -> bytes:
