@@ -145,10 +145,12 @@ pub enum Extension {
     Hybrid,
     /// The codec and the cryptography of letters.
     Letters,
+    /// A gateway and a relay for sleepers.
+    Sleep,
 }
 
 impl Extension {
-    pub(crate) const ALL: [Self; 9] = [
+    pub(crate) const ALL: [Self; 10] = [
         Self::Traversal,
         Self::Ring,
         Self::Roles,
@@ -158,6 +160,7 @@ impl Extension {
         Self::Hardening,
         Self::Hybrid,
         Self::Letters,
+        Self::Sleep,
     ];
 
     /// Its name.
@@ -173,6 +176,7 @@ impl Extension {
             Self::Hardening => "hardening",
             Self::Hybrid => "hybrid",
             Self::Letters => "letters",
+            Self::Sleep => "sleep",
         }
     }
 
@@ -223,7 +227,7 @@ impl FromStr for Selection {
             wanted: wanted.map_err(|why: String| {
                 why.replace(
                     "custody",
-                    "custody, traversal, ring, roles, encounters, ports, groups, hardening, hybrid, letters",
+                    "custody, traversal, ring, roles, encounters, ports, groups, hardening, hybrid, letters, sleep",
                 )
             })?,
             extensions: names.split('+').filter_map(Extension::named).collect(),

@@ -116,6 +116,9 @@ pub struct NetworkSettings {
     /// build no ring over their link. A roaming node needs `custody`, and remembers up to `peers` nodes that it has
     /// met. Spec: encounters.
     pub roaming: bool,
+    /// Whether the tables that no other setting sizes have an eighth of their usual room, as on a microcontroller.
+    /// `most` is then at most 12, and `custody` may be as low as 32.
+    pub compact: bool,
 }
 
 #[cfg(feature = "open")]
@@ -133,6 +136,7 @@ impl Default for NetworkSettings {
             service: 3,
             name: None,
             roaming: false,
+            compact: false,
         }
     }
 }
@@ -151,6 +155,7 @@ impl NetworkSettings {
         service: u8,
         name: Option<Name>,
         roaming: bool,
+        compact: bool,
     }
 
     /// Sets the room for custody to what a computer can spare: 1,152 envelopes or 8.8 MB for one recipient, and
@@ -162,8 +167,9 @@ impl NetworkSettings {
     }
 
     fn check(&self) -> Result<(), ConfigError> {
+        let most = if self.compact { 12 } else { 112 };
         let neighbours =
-            (1..=32).contains(&self.wanted) && (self.wanted..=112).contains(&self.most);
+            (1..=32).contains(&self.wanted) && (self.wanted..=most).contains(&self.most);
         if !neighbours {
             return Err(ConfigError::Capacity(TableName::Links));
         }
@@ -173,7 +179,9 @@ impl NetworkSettings {
         if !(64..=65_536).contains(&self.heard) {
             return Err(ConfigError::Capacity(TableName::Heard));
         }
-        if self.custody != 0 && (!(64..=65_536).contains(&self.custody) || self.custody_blocks == 0)
+        let least = if self.compact { 32 } else { 64 };
+        if self.custody != 0
+            && (!(least..=65_536).contains(&self.custody) || self.custody_blocks == 0)
         {
             return Err(ConfigError::Capacity(TableName::Custody));
         }

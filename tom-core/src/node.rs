@@ -231,6 +231,18 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
         &mut self.slot
     }
 
+    /// Wall time as the node uses it, once its driver or a neighbour has told it.
+    #[must_use]
+    pub fn time(&self, now: Instant) -> Option<UnixTime> {
+        self.clock.unix(now).map(UnixTime::from_secs)
+    }
+
+    /// Whether a message still waits for its proof.
+    #[doc(hidden)]
+    pub fn has_unsettled(&mut self) -> bool {
+        self.world().delivery.outbox.oldest().is_some()
+    }
+
     /// The node's counters.
     #[must_use]
     pub const fn stats(&self) -> &Stats {

@@ -83,6 +83,11 @@ const FILES: &[(&str, &str, Generator)] = &[
     ("hardening", "hardening", hardening::cases),
     ("hybrid", "hybrid encryption", hybrid::cases),
     ("letters", "letters", letters::cases),
+    (
+        "sleep",
+        "gateways and relays for sleepers",
+        radio::sleep::cases,
+    ),
 ];
 
 /// Generates all vector files, each with its name.

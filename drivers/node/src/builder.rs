@@ -82,7 +82,12 @@ pub struct Builder {
 /// computer as much as a holder keeps for one recipient.
 fn default_capacities() -> Capacities {
     if flavour::ROUTER {
-        Capacities::router()
+        let mut router = Capacities::router();
+        if cfg!(feature = "radio") {
+            // A sensor that has lost its session costs a gateway three times the airtime.
+            router = router.contacts(1_024).sessions(1_024).opened(4_096);
+        }
+        router
             .outbox(688)
             .proofs(1_376)
             .inbox(688)

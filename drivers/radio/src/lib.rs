@@ -73,6 +73,11 @@ pub trait Radio {
 
     /// Whether nobody else is transmitting.
     async fn is_clear(&mut self) -> Result<bool, Self::Error>;
+
+    /// Switches the receiver off until the next call of another method. By default it stays on.
+    async fn sleep(&mut self) -> Result<(), Self::Error> {
+        Ok(())
+    }
 }
 
 /// A monotonic clock that keeps running in sleep.

@@ -1,7 +1,7 @@
 //! A [`Radio`] on Semtech's SX126x and SX127x, over the crate [`lora_phy`].
 //!
 //! On the air it looks like an RNode: the private sync word, an explicit header, a checksum, and one lead byte.
-//! Use [`like_rnode`](crate::like_rnode) for its timing. Between transmissions the receiver is always on.
+//! Use [`like_rnode`](crate::like_rnode) for its timing. Between transmissions the receiver is on, unless it was put to sleep.
 //!
 //! It is tested against models of the chips' registers, and has never run on a chip.
 
@@ -50,6 +50,7 @@ pub struct Phy<C, D> {
     modulation: ModulationParams,
     /// False after a failure or a dropped future, when the chip may be in any mode.
     listening: bool,
+    is_asleep: bool,
 }
 
 impl<C: Chip, D: DelayNs> Phy<C, D> {
@@ -85,6 +86,7 @@ impl<C: Chip, D: DelayNs> Phy<C, D> {
             tuning,
             modulation,
             listening: false,
+            is_asleep: false,
         };
         phy.listen()?;
         Ok(phy)
@@ -99,6 +101,7 @@ impl<C: Chip, D: DelayNs> Phy<C, D> {
     /// Stops what the chip does, and prepares it for a mode with packets of this length.
     fn prepare(&mut self, mode: RadioMode, len: u8) -> Outcome<()> {
         self.listening = false;
+        self.wake()?;
         let packet = self.packet(len)?;
         let mut driver = self.chip.driver();
         finish(driver.set_standby())?;
@@ -106,6 +109,19 @@ impl<C: Chip, D: DelayNs> Phy<C, D> {
         finish(driver.set_irq_params(Some(mode)))?;
         drop(driver);
         self.clear_flags()
+    }
+
+    /// A warm start keeps the configuration, but not every register.
+    fn wake(&mut self) -> Outcome<()> {
+        if self.is_asleep {
+            finish(self.chip.driver().ensure_ready(RadioMode::Sleep))?;
+            finish(self.chip.driver().set_standby())?;
+            let lora = self.tuning.lora;
+            self.chip
+                .follow_rnode(lora.spreading, lora.bandwidth, lora.coding)?;
+            self.is_asleep = false;
+        }
+        Ok(())
     }
 
     fn clear_flags(&mut self) -> Outcome<()> {
@@ -187,6 +203,17 @@ impl<C: Chip, D: DelayNs> Radio for Phy<C, D> {
                 return Ok(heard);
             }
         }
+    }
+
+    async fn sleep(&mut self) -> Outcome<()> {
+        if !self.is_asleep {
+            self.listening = false;
+            self.is_asleep = true;
+            let mut driver = self.chip.driver();
+            finish(driver.set_standby())?;
+            driver.set_sleep(true, &mut self.delay).await?;
+        }
+        Ok(())
     }
 
     /// Three tests. The receiver knows of a packet whose start it heard, the power shows other modulations, and

@@ -11,7 +11,7 @@ use crate::scenario::error::Bad;
 use crate::scenario::model::{Latency, Pattern, SuiteKind};
 use crate::scenario::vary::{self, Setting};
 use crate::scenario::{
-    EngineOptions, Event, Files, HuntOptions, HybridOptions, PathEntry, Plan, Scenario,
+    EngineOptions, Event, Files, Fleet, HuntOptions, HybridOptions, PathEntry, Plan, Scenario,
     ScenarioError, Schedule, decode, expand,
 };
 use crate::sim::Lanes;
@@ -33,6 +33,7 @@ pub struct Loaded {
     engine: Option<EngineOptions>,
     events: Vec<Event>,
     paths: Vec<PathEntry>,
+    fleet: Option<Fleet>,
     hybrid: Option<HybridOptions>,
     pub(crate) hunt: Option<HuntOptions>,
 }
@@ -110,6 +111,7 @@ impl Loaded {
             paths,
             hybrid,
             hunt,
+            fleet,
         } = Plan::parse_with(text, &called, settings).map_err(renamed)?;
         if let (Some(suite), None) = (suite, engine) {
             scenario.scenario.suite = suite;
@@ -131,6 +133,7 @@ impl Loaded {
             paths,
             hybrid,
             hunt,
+            fleet,
         })
     }
 
@@ -143,6 +146,7 @@ impl Loaded {
             events: self.events.clone(),
             paths: self.paths.clone(),
             hybrid: self.hybrid.clone(),
+            fleet: self.fleet.clone(),
             hunt: self.hunt.clone(),
         }
     }
@@ -183,7 +187,10 @@ impl Loaded {
 
     /// Whether a [`Setup`] holds all of it.
     pub(crate) const fn fits_setup(&self) -> bool {
-        self.engine.is_none() && self.hybrid.is_none() && self.events.is_empty()
+        self.engine.is_none()
+            && self.hybrid.is_none()
+            && self.fleet.is_none()
+            && self.events.is_empty()
     }
 
     /// Scales the scenario to this number of nodes, if one is given.
@@ -203,6 +210,9 @@ impl Loaded {
                 }
             }
             scenario.topology.nodes = nodes;
+            if plan.fleet.is_some() {
+                scenario.profile.clear();
+            }
             let name = format!("{} with {nodes} nodes", scenario.scenario.name);
             self.scenario = Arc::new(Plan::parse_text(&plan.to_toml(), &name)?.scenario);
         }
@@ -243,7 +253,7 @@ impl Loaded {
     /// `[hybrid]` or `[[event]]`, which only [`run`](Self::run) plays.
     pub fn setup(&self, seed: u64) -> Result<Setup, ScenarioError> {
         if !self.fits_setup() {
-            let problem = "a `Setup` cannot hold [engine], [hybrid] or [[event]]";
+            let problem = "a `Setup` cannot hold [engine], [fleet], [hybrid] or [[event]]";
             return Err(Bad::new(problem, "play it with `Loaded::run`").at(&self.name, 1));
         }
         Ok(self.prepare(seed)?.setup)
@@ -284,7 +294,10 @@ impl Run {
     }
 
     pub(crate) const fn fits_setup(&self) -> bool {
-        self.plan.engine.is_none() && self.plan.hybrid.is_none() && self.plan.events.is_empty()
+        self.plan.engine.is_none()
+            && self.plan.hybrid.is_none()
+            && self.plan.fleet.is_none()
+            && self.plan.events.is_empty()
     }
 }
 

@@ -19,6 +19,9 @@ pub(crate) struct Own {
     pub(crate) serial: u32,
     /// Set if storage refused a record. The next housekeeping offers it again.
     pub(crate) offer_again: bool,
+    /// The newest sessions whose records came back without wall time.
+    #[cfg(feature = "records")]
+    pub(crate) undated: heapless::Vec<crate::wire::Sid, 3, u8>,
     /// When to check for two nodes with one key, in monotonic seconds. 0 means never.
     #[cfg(feature = "open")]
     pub(crate) twins: u32,
@@ -38,6 +41,8 @@ impl Own {
             housekeeping: now.plus(HOUSEKEEPING),
             serial: 0,
             offer_again: false,
+            #[cfg(feature = "records")]
+            undated: heapless::Vec::new(),
             #[cfg(feature = "open")]
             twins: 0,
             #[cfg(feature = "open")]

@@ -5,6 +5,7 @@ use super::door::{Hybrid, Relaying, Traversal};
 use super::send::Post;
 use super::{World, flow};
 use crate::bounded::Idx;
+use crate::config::{MAX_LIFE, MAX_SKEW};
 use crate::context::Step;
 use crate::crypto::Suite;
 use crate::delivery::{FRAMING, OFFER_AGAIN, RetryCause, attempts_spent, end_of};
@@ -22,6 +23,11 @@ const NOWHERE_WAIT: Span = Span::from_secs(30);
 /// An empty 0-RTT message asks for a session at most this often, unless the last got no RESP.
 pub(super) const REQUEST_EVERY: Span = Span::from_secs(60);
 
+/// A small node does not move its expiries with its clock, so one from a wrong year would stay. Spec SLP-19.
+const fn is_misdated(end: u64, unix: u64) -> bool {
+    cfg!(not(feature = "open")) && end.saturating_sub(unix) > MAX_LIFE.as_secs() + MAX_SKEW
+}
+
 impl<K: Keys, C: Suite> World<'_, K, C> {
     pub(super) fn message_due(&mut self, idx: Idx) {
         self.delivery.timers.clear(idx);
@@ -29,7 +35,11 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             return;
         };
         let end = end_of(&self.cx, message.expiry);
-        if self.cx.unix().is_some_and(|unix| unix > end) {
+        if self
+            .cx
+            .unix()
+            .is_some_and(|unix| unix > end || is_misdated(end, unix))
+        {
             self.delivery.expire(&mut self.cx, &mut self.session, idx);
             return;
         }

@@ -38,6 +38,10 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                     .remember_delivered(restored.session.contact.handle, *id);
             }
         }
+        #[cfg(feature = "records")]
+        if let Some(restored) = restored.as_ref().filter(|_| unix.is_none()) {
+            self.note_undated(restored.session.sid);
+        }
         unix.ok_or(Refusal::NoClock)?;
         let mut restored = restored.ok_or(BAD)?;
         // Its counters may be spent. A session of this age only receives, and its next record says so. Spec HRD-6.
@@ -67,6 +71,23 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         // The next block of counters has to be durable before the first of them is used.
         self.session.persist(&mut self.cx, sid);
         Ok(None)
+    }
+
+    /// A device without a clock leaves a session's record behind at each start. Only the newest stay, for the ids
+    /// in them. Spec SLP-18.
+    #[cfg(feature = "records")]
+    fn note_undated(&mut self, sid: Sid) {
+        let undated = &mut self.cx.own.undated;
+        if undated.contains(&sid) {
+            return;
+        }
+        if undated.is_full() {
+            let oldest = session_key(undated.remove(0));
+            self.cx
+                .out
+                .push_local(crate::egress::LocalJob::Forget(oldest));
+        }
+        let _has_room = undated.push(sid);
     }
 
     /// Handles storage's answer to a record. Spec DRV-14, DRV-15.

@@ -17,12 +17,27 @@ pub(crate) struct Maker {
     pub(crate) rng: Drbg,
     /// Whether to allocate on first use.
     lazy: bool,
+    compact: bool,
 }
 
 impl Maker {
     pub(crate) fn new(seed: &Seed, label: &str, lazy: bool) -> Self {
         let rng = Drbg::new(seed, label);
-        Self { rng, lazy }
+        Self {
+            rng,
+            lazy,
+            compact: false,
+        }
+    }
+
+    pub(crate) fn sized_for(self, settings: &crate::config::Settings) -> Self {
+        let compact = settings.open.is_some_and(|open| open.compact);
+        Self { compact, ..self }
+    }
+
+    /// A table whose capacity follows from no setting of its own.
+    pub(crate) fn scaled_table<T>(&mut self, capacity: u32) -> HeapTable<T> {
+        self.table(if self.compact { capacity / 8 } else { capacity })
     }
 
     /// For tables that are large and mostly empty.

@@ -42,7 +42,7 @@ macro_rules! network {
         impl Stores {
             /// Empty tables. With `lazy`, their memory is taken as it is used.
             pub(crate) fn new(settings: &Settings, seed: &Seed, now: Instant, lazy: bool) -> Self {
-                let make = |label| super::maker::Maker::new(seed, label, lazy);
+                let make = |label| super::maker::Maker::new(seed, label, lazy).sized_for(settings);
                 Self {
                     $($name: super::$name::Store::join(settings, make(stringify!($name)), now)),*
                 }

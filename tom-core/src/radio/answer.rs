@@ -2,13 +2,14 @@
 
 use super::Mesh;
 use super::packet::{Short, id_of, tag};
-use super::queue::Stage;
+use super::queue::{Item, Stage};
 use super::receive::{Arrival, Step};
+use super::rejoin::TIME_BODY;
 use super::trail::{Back, Trail};
 use crate::config::CARRIED_BY_ALL;
 use crate::crypto::{Suite, verify_proof};
 use crate::error::DropReason;
-use crate::time::Instant;
+use crate::time::{Instant, Span};
 use crate::wire::{
     Body, HEAD_LEN, Head, Kind, MAX_HOPS, NOISE2_LEN, NackCode, Reference, Secret, Sid,
 };
@@ -35,6 +36,7 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
         let (&[first, n0, n1], body) = item.split_first_chunk().ok_or(DropReason::Truncated)?;
         let sound = match (first, body) {
             (tag::RESP, _) => body.len() == RESP_BODY,
+            (tag::TIME, _) => body.len() == TIME_BODY,
             (tag::NACK, [code]) => NackCode::from_code(*code).is_some(),
             (tag::NACK, _) => false,
             _ => body.len() == Secret::LEN,
@@ -42,7 +44,7 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
         if !sound {
             return Err(DropReason::BadLength);
         }
-        if arrival.direct && first != tag::ACK_GOT {
+        if arrival.direct && !matches!(first, tag::ACK_GOT | tag::TIME) {
             self.confirm(id_of(item));
         }
         if let Ok(secret) = body.try_into().map(Secret) {
@@ -55,12 +57,22 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
             .trails
             .iter()
             .rposition(|trail| trail.carried && trail.name() == [n0, n1]);
-        self.pass_back(
-            trail.ok_or(DropReason::RespUnknown)?,
-            first,
-            body,
-            Some(arrival.from),
-        );
+        let at = trail.ok_or(DropReason::RespUnknown)?;
+        let trail = self.trails.get_mut(at).ok_or(DropReason::RespUnknown)?;
+        trail.mark = arrival.mark;
+        let trail = *trail;
+        if first == tag::TIME && matches!(trail.back, Back::Node(_)) {
+            self.on_time(body, arrival.from)?;
+            self.heed(arrival.mark);
+            if let Some(at) = self.queue.outgoing(trail.id) {
+                self.queue.finish(at);
+            }
+            return Ok(());
+        }
+        self.pass_back(at, first, body, Some(arrival.from));
+        if first == tag::NACK {
+            self.mail_answered(trail.dst, trail.reference);
+        }
         Ok(())
     }
 
@@ -91,7 +103,15 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
         if passes && (arrival.direct || trail.secret.is_none()) {
             self.learn(trail.dst, arrival.from);
         }
+        if let Some(trail) = self.trails.get_mut(at) {
+            trail.mark = arrival.mark;
+        }
         self.settle(at, secret, passes);
+        if origin && trail.secret.is_none() {
+            self.on_own_proof();
+            self.heed(arrival.mark);
+        }
+        self.mail_answered(trail.dst, trail.reference);
         Ok(())
     }
 
@@ -148,32 +168,45 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
     /// `as_got`: the neighbour repeats the envelope until it hears this, so it need not be repeated itself.
     fn send_ack(&mut self, trail: &Trail, secret: &Secret, to: Short, as_got: bool, due: Instant) {
         let first = if as_got { tag::ACK_GOT } else { tag::ACK };
-        self.send_answer(&[&[first], &trail.name(), &secret.0], to, !as_got, due);
+        if let Some(item) =
+            self.send_answer(&[&[first], &trail.name(), &secret.0], to, !as_got, due)
+        {
+            item.mark = trail.mark;
+        }
     }
 
+    /// An answer that airtime holds back expires. An overloaded gateway would otherwise spend all its airtime on
+    /// guests that are asleep again. Spec SLP-16.
     fn send_answer(
         &mut self,
         pieces: &[&[u8]],
         to: Short,
         insists: bool,
         due: Instant,
-    ) -> Option<()> {
+    ) -> Option<&mut Item> {
         let at = self.hold(pieces)?;
-        let id = self.queue.items.get(at)?.id;
+        let item = self.queue.items.get_mut(at)?;
+        item.until = due.plus(Span::from_millis(self.times.round_trip));
+        let id = item.id;
         if self
             .queue
             .find(|item| item.id == id && item.peer == to && item.stage != Stage::Idle)
             .is_some()
         {
             self.queue.remove(at);
-        } else {
-            self.launch(id, to, due, insists, (due > self.now).into());
+            return None;
         }
-        Some(())
+        self.launch(id, to, due, insists, (due > self.now).into())
     }
 
-    /// Passes on a RESP or NACK, given as its tag and what follows its reference.
-    fn pass_back(&mut self, at: usize, first: u8, body: &[u8], from: Option<Short>) -> Option<()> {
+    /// Passes on a RESP, NACK or TIME, given as its tag and what follows its reference.
+    pub(super) fn pass_back(
+        &mut self,
+        at: usize,
+        first: u8,
+        body: &[u8],
+        from: Option<Short>,
+    ) -> Option<()> {
         let trail = self
             .trails
             .get_mut(at)
@@ -181,7 +214,14 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
         trail.pass(first).then_some(())?;
         let trail = *trail;
         match trail.back {
-            Back::Air(to) => self.send_answer(&[&[first], &trail.name(), body], to, true, self.now),
+            Back::Air(to) => {
+                // A repeated TIME would be old.
+                let is_time = first == tag::TIME;
+                let item =
+                    self.send_answer(&[&[first], &trail.name(), body], to, !is_time, self.now)?;
+                item.mark = trail.mark.filter(|_| is_time);
+                Some(())
+            }
             Back::Node(link) => {
                 let arg: &[u8] = match (first, body) {
                     (tag::NACK, [code]) if *code == NackCode::TooBig.code() => {

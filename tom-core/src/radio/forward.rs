@@ -1,8 +1,10 @@
 //! Routed items: flooded to find a way, and sent to the next hop once one is known. Spec: radio, "Finding the way".
 
 use super::budget::Lane;
-use super::packet::{HEAD, Id, Short, tag};
-use super::queue::Stage;
+use super::gateway::Habit;
+use super::join::Notice;
+use super::packet::{HEAD, Id, Mark, Short, tag};
+use super::queue::{Item, Stage};
 use super::receive::{Arrival, Step};
 use super::trail::{Back, Routed};
 use super::{HOUR, Mesh};
@@ -53,6 +55,8 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
     /// A whole routed item has arrived, and is held at `at`. It stays only if it has further business.
     pub(super) fn on_routed(&mut self, keys: &impl Keys, at: usize, arrival: Arrival) -> Step {
         let id = self.queue.items.get(at).map(|item| item.id);
+        // Whoever calls has no time yet, and listens only for a beacon.
+        let is_call = matches!(self.queue.get(at), Some((_, [tag::CALL, ..])));
         let step = self.route(keys, at, arrival);
         // Other items may have left the queue meanwhile.
         if let Some(at) = self
@@ -61,13 +65,16 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
         {
             self.queue.finish(at);
         }
+        if self.is_gateway() && step.is_ok() && !is_call {
+            self.hear_guests(arrival);
+        }
         step
     }
 
     fn route(&mut self, keys: &impl Keys, at: usize, arrival: Arrival) -> Step {
         let (_, bytes) = self.queue.get(at).ok_or(DropReason::ForwardFull)?;
         let (routed, len) = (Routed::parse(bytes)?, bytes.len());
-        let notice = super::join::Notice::parse(bytes).ok();
+        let notice = Notice::parse(bytes).ok();
         let mine = routed.dst == self.handle;
         // Only the node knows how late its own messages may be.
         let until = if mine {
@@ -91,15 +98,26 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
                 return Err(DropReason::Duplicate);
             }
         }
+        if notice.is_none() && self.settings.relay && self.habit_of(routed.dst) == Habit::Sleeps {
+            let until = self.until(&routed, MAX_LIFE)?;
+            self.keep_relayed_mail(&routed, at, arrival.from, until)
+                .ok_or(DropReason::ForwardFull)?;
+            if arrival.direct {
+                self.confirm(routed.id);
+            }
+            return Ok(());
+        }
         // Spec RAD-31.
         let via = self.next_hop(routed.dst);
         let outside = self.is_gateway() && (via.is_none() || routed.attempt > 0);
         let for_node = notice.is_none() && (mine || outside);
+        let is_answered = matches!(notice, Some(Notice::Call)) && self.is_thrifty();
         let onward = !mine
+            && !is_answered
             && (arrival.is_flood()
                 || !outside
                 || via.is_some()
-                || self.joining.has_guest(routed.dst));
+                || self.roster.get(routed.dst).is_some());
         let forwards = onward && self.settings.relay && routed.hop > 0 && self.can_forward(len);
         if arrival.direct && !(mine || for_node || forwards) {
             // No GOT, so that the neighbour looks for another way.
@@ -108,19 +126,30 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
         let link = self.channel.link;
         let (item, bytes) = self.queue.get(at).ok_or(DropReason::ForwardFull)?;
         (item.until, item.for_node) = (until, for_node.then_some(link));
+        item.mark = arrival.origin().map(Mark::Awake);
         if forwards {
             set_path(bytes, routed.attempt, routed.hop - 1);
         }
         self.note(&routed, Back::Air(arrival.from), arrival.direct || for_node);
+        let is_gateway = self.is_gateway();
+        if let Some(trail) = self.trails.last_mut() {
+            trail.origin = arrival.origin();
+            trail.mark = trail.origin.filter(|_| is_gateway).map(Mark::Undecided);
+        }
         if forwards {
-            self.forward(&routed, via, arrival);
+            self.forward(&routed, self.way_to_awake(routed.dst).or(via), arrival);
+        }
+        if mine {
+            self.linger();
         }
         if arrival.direct {
             self.confirm(routed.id);
         } else if mine {
             self.speak_next();
         }
-        notice.map_or(Ok(()), |notice| self.on_notice(keys, &notice, arrival.from))
+        notice.map_or(Ok(()), |notice| {
+            self.on_notice(keys, &notice, routed.reference, arrival.from)
+        })
     }
 
     /// When an item is dropped at the latest. Spec RAD-35.
@@ -149,7 +178,8 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
     fn forward(&mut self, routed: &Routed, via: Option<Short>, arrival: Arrival) {
         if arrival.direct {
             let via = via.filter(|via| *via != arrival.from);
-            return self.launch(routed.id, via.unwrap_or(Short::ALL), self.now, true, 0);
+            self.launch(routed.id, via.unwrap_or(Short::ALL), self.now, true, 0);
+            return;
         }
         // The recipient may answer first. Then those who heard it worst repeat it, since they are farthest away.
         let rank = 2 * self.settings.medium.strength(arrival.snr) * self.times.slot;
@@ -159,28 +189,35 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
     }
 
     /// Queues the idle item with this id.
-    pub(super) fn launch(&mut self, id: Id, to: Short, due: Instant, insists: bool, patience: u8) {
+    pub(super) fn launch(
+        &mut self,
+        id: Id,
+        to: Short,
+        due: Instant,
+        insists: bool,
+        patience: u8,
+    ) -> Option<&mut Item> {
         let (whole, part) = (self.settings.room() - HEAD - 1, self.part_size());
         let at = self
             .queue
             .items
             .iter()
             .rposition(|item| item.id == id && item.stage == Stage::Idle);
-        if let Some((item, bytes)) = at.and_then(|at| self.queue.get(at)) {
-            item.count = if bytes.len() <= whole {
-                1
-            } else {
-                bytes.len().div_ceil(part) as u8
-            };
-            let routed = bytes.first().copied().is_some_and(tag::is_routed);
-            item.lane = if routed {
-                Lane::Messages
-            } else {
-                Lane::Answers
-            };
-            (item.peer, item.insists, item.patience, item.tries) = (to, insists, patience, 0);
-            item.queue(u128::MAX, due);
-        }
+        let (item, bytes) = self.queue.get(at?)?;
+        item.count = if bytes.len() <= whole {
+            1
+        } else {
+            bytes.len().div_ceil(part) as u8
+        };
+        let routed = bytes.first().copied().is_some_and(tag::is_routed);
+        item.lane = if routed {
+            Lane::Messages
+        } else {
+            Lane::Answers
+        };
+        (item.peer, item.insists, item.patience, item.tries) = (to, insists, patience, 0);
+        item.queue(u128::MAX, due);
+        Some(item)
     }
 
     /// Takes a SEAL or DATA from the node. Spec RAD-29, RAD-30.
@@ -194,7 +231,8 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
         {
             return Some(());
         }
-        let (now, patience) = (self.now, Span::from_millis(2 * self.times.round_trip));
+        let (now, patience) = (self.now, self.retry_pause());
+        let is_mail = self.habit_of(routed.dst) != Habit::Listens;
         if let Some(trail) = self
             .trail(routed.reference)
             .and_then(|at| self.trails.get_mut(at))
@@ -203,12 +241,16 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
                 *back = link;
                 trail.tell_proof = trail.secret.is_some();
             }
-            if trail.tell_proof
-                || now.since(trail.at) < patience
-                || self.queue.outgoing(trail.id).is_some()
-            {
+            let is_hasty =
+                now.since(trail.at) < patience || self.queue.outgoing(trail.id).is_some();
+            if trail.tell_proof || is_hasty && !is_mail {
                 return Some(());
             }
+        }
+        if is_mail {
+            return self.keep_mail(&routed, envelope, Back::Node(link), until);
+        }
+        if self.trail(routed.reference).is_some() {
             self.forget(routed.dst);
         } else if routed.hop < MAX_HOPS
             && link == self.channel.link
@@ -218,7 +260,15 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
             return None;
         }
         let due = self.company(&head, envelope.len()).unwrap_or(now);
-        self.originate(&[envelope], Back::Node(link), until, due)?;
+        let mark = self.own_mark();
+        // One mark serves a burst, whose DATAs are shorter with nothing between them.
+        let is_marked = self
+            .queue
+            .find(|item| item.mark == mark && item.stage == Stage::Queued)
+            .is_some();
+        self.keep_in_touch();
+        self.originate(&[envelope], Back::Node(link), until, due)?
+            .mark = mark.filter(|_| !is_marked);
         self.guest_awaited(routed.dst);
         Some(())
     }
@@ -245,7 +295,7 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
         back: Back,
         until: Instant,
         due: Instant,
-    ) -> Option<()> {
+    ) -> Option<&mut Item> {
         let len = pieces.iter().map(|piece| piece.len()).sum();
         (len <= self.longest() && self.queue.admits(len)).then_some(())?;
         let at = self.hold(pieces)?;
@@ -256,13 +306,10 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
             return None;
         };
         self.note(&routed, back, true);
-        self.launch(
-            routed.id,
-            self.next_hop(routed.dst).unwrap_or(Short::ALL),
-            due,
-            true,
-            0,
-        );
-        Some(())
+        let is_first_copy = routed.expiry.is_some() && routed.attempt == 0;
+        let via = self
+            .next_hop(routed.dst)
+            .or(self.way_home().filter(|_| is_first_copy));
+        self.launch(routed.id, via.unwrap_or(Short::ALL), due, true, 0)
     }
 }

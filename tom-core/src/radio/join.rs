@@ -1,21 +1,21 @@
-//! A gateway tells the time, and offers its node a link to each guest that joins it. Spec: radio, "Gateways".
+//! A node calls for a gateway, takes the time from its beacon, and joins it. Spec: radio, "Gateways".
 
 use subtle::ConstantTimeEq;
 
-use super::links::Offer;
+use super::gateway::Habit;
 use super::packet::{Short, tag};
-use super::queue::NEVER;
+use super::queue::{Item, NEVER};
 use super::receive::Step;
+use super::rejoin::Rejoin;
 use super::trail::Back;
 use super::{HOUR, Mesh, MeshSettings};
-use crate::config::MAX_LIFE;
 use crate::crypto::{Suite, Tom1};
 use crate::entropy::Drbg;
 use crate::error::DropReason;
 use crate::identity::{Keys, PublicKey};
 use crate::policy::backoff;
 use crate::time::{Instant, Span, UnixTime};
-use crate::wire::{Handle, MAX_HOPS};
+use crate::wire::{Handle, MAX_HOPS, Reference};
 
 /// The calls of a node that has the time anyway. One without goes on.
 const CALLS: u8 = 3;
@@ -35,6 +35,7 @@ pub(super) enum Notice {
         key: [u8; 32],
         mac: [u8; 8],
     },
+    Rejoin(Rejoin),
 }
 
 impl Notice {
@@ -64,6 +65,7 @@ impl Notice {
                         mac: mac.try_into().ok()?,
                     })
                 }
+                tag::REJOIN => Rejoin::parse(unix, rest).map(Notice::Rejoin),
                 _ => None,
             }
         }
@@ -72,29 +74,15 @@ impl Notice {
 
     pub(super) const fn dst(&self) -> Handle {
         match self {
-            Self::Join { dst, .. } => *dst,
+            Self::Join { dst, .. } | Self::Rejoin(Rejoin { dst, .. }) => *dst,
             Self::Call | Self::Beacon { .. } => Handle::NONE,
         }
     }
 }
 
-/// A node that has proved its key to this gateway.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Guest {
-    pub(super) key: PublicKey,
-    handle: Handle,
-    pub(super) offer: Offer,
-    /// The time in its latest JOIN.
-    unix: u32,
-    /// It is given up then, unless it proves a message before.
-    until: Instant,
-    /// Its link is going down for good.
-    pub(super) leaves: bool,
-}
-
 #[derive(Clone, Debug)]
-pub(super) struct Joining<const GUESTS: usize> {
-    call_at: Instant,
+pub(super) struct Joining {
+    pub(super) call_at: Instant,
     calls: u8,
     /// The runs of the gateways that this node has joined, the oldest first.
     joined: heapless::Vec<[u8; 4], 4>,
@@ -103,17 +91,9 @@ pub(super) struct Joining<const GUESTS: usize> {
     beacon_at: Instant,
     /// No beacon leaves before this.
     rested_at: Instant,
-    /// The one that joined longest ago first.
-    pub(super) guests: heapless::Vec<Guest, GUESTS>,
-    /// The links to guests that have been numbered.
-    pub(super) numbered: u16,
 }
 
-impl<const GUESTS: usize> Joining<GUESTS> {
-    pub(super) fn has_guest(&self, handle: Handle) -> bool {
-        self.guests.iter().any(|guest| guest.handle == handle)
-    }
-
+impl Joining {
     /// Devices that get their power back together must not all call at once.
     pub(super) fn new(settings: &MeshSettings, rng: &mut Drbg, now: Instant, spread: u64) -> Self {
         let soon = now.plus(Span::from_millis(rng.below(spread / 2)));
@@ -124,8 +104,6 @@ impl<const GUESTS: usize> Joining<GUESTS> {
             run: rng.array(),
             beacon_at: if settings.gateway { soon } else { NEVER },
             rested_at: now,
-            guests: heapless::Vec::new(),
-            numbered: 0,
         }
     }
 }
@@ -149,37 +127,27 @@ fn join_mac(
 }
 
 impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, BYTES, GUESTS, C> {
-    /// The keys of a gateway's guests.
-    pub fn guests(&self) -> impl Iterator<Item = &PublicKey> {
-        self.joining
-            .guests
-            .iter()
-            .filter(|guest| !guest.leaves)
-            .map(|guest| &guest.key)
-    }
-
     pub(super) fn joining_at(&self) -> Instant {
-        let guests = self.joining.guests.iter().map(|guest| guest.until);
-        guests.fold(
-            self.joining.call_at.min(self.joining.beacon_at),
-            Instant::min,
-        )
+        self.joining.call_at.min(self.joining.beacon_at)
     }
 
-    /// Spec RAD-39, RAD-40, RAD-43.
+    /// Spec RAD-39, RAD-40.
     pub(super) fn tick_joining(&mut self) {
         let (now, rest) = (self.now, Span::from_millis(3 * self.times.round_trip));
         if self.joining.call_at <= now {
             let calls = self.joining.calls.saturating_add(1);
             let again = calls < CALLS || self.wall.is_none();
             self.joining.call_at = if again {
-                now.plus(backoff(rest.times(2), HOUR, calls.into()))
+                now.plus(self.scattered(backoff(rest.times(2), HOUR, calls.into())))
             } else {
                 NEVER
             };
             self.joining.calls = calls;
-            let nonce: [u8; 4] = self.rng.array();
-            self.announce(&[&[tag::CALL, 0, MAX_HOPS], &nonce], now, HOUR);
+            if !self.stay.is_pinned() {
+                self.call();
+            } else if self.stay.is_due_to_rejoin(now) || self.wall.is_none() {
+                self.rejoin();
+            }
         }
         if self.is_gateway() && self.joining.beacon_at <= now {
             (self.joining.beacon_at, self.joining.rested_at) = (NEVER, now.plus(rest));
@@ -188,7 +156,8 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
                 self.joining.beacon_at = now.plus(rest.times(4));
             } else if let Some(unix) = self.unix() {
                 let (run, own) = (self.joining.run, self.own);
-                self.announce(
+                let is_thrifty = self.is_thrifty();
+                let beacon = self.announce(
                     &[
                         &[tag::BEACON, 0, MAX_HOPS],
                         &unix.to_le_bytes(),
@@ -198,19 +167,35 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
                     now,
                     rest,
                 );
+                if let Some(beacon) = beacon {
+                    beacon.insists = !is_thrifty;
+                }
             }
-        }
-        for guest in self
-            .joining
-            .guests
-            .iter_mut()
-            .filter(|guest| guest.until <= now)
-        {
-            (guest.leaves, guest.until) = (true, NEVER);
         }
     }
 
-    fn announce(&mut self, pieces: &[&[u8]], due: Instant, life: Span) -> Option<()> {
+    /// Hundreds of sleepers that start together, and cannot hear each other, would otherwise collide in every round.
+    /// Spec SLP-4.
+    fn scattered(&mut self, pause: Span) -> Span {
+        if !self.settings.sleeps {
+            return pause;
+        }
+        let millis = pause.as_millis();
+        Span::from_millis(millis / 2 + self.rng.below(millis))
+    }
+
+    pub(super) fn call(&mut self) {
+        let nonce: [u8; 4] = self.rng.array();
+        self.announce(&[&[tag::CALL, 0, MAX_HOPS], &nonce], self.now, HOUR);
+        self.stay.is_calling = true;
+    }
+
+    pub(super) fn announce(
+        &mut self,
+        pieces: &[&[u8]],
+        due: Instant,
+        life: Span,
+    ) -> Option<&mut Item> {
         self.originate(
             pieces,
             Back::Node(self.channel.link),
@@ -219,7 +204,13 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
         )
     }
 
-    pub(super) fn on_notice(&mut self, keys: &impl Keys, notice: &Notice, from: Short) -> Step {
+    pub(super) fn on_notice(
+        &mut self,
+        keys: &impl Keys,
+        notice: &Notice,
+        reference: Reference,
+        from: Short,
+    ) -> Step {
         let public = |key| PublicKey::from_bytes(key).map_err(|_| DropReason::WeakKey);
         match *notice {
             Notice::Call if self.is_gateway() => {
@@ -228,7 +219,10 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
                     .beacon_at
                     .min(self.joining.rested_at.max(self.now))
             }
-            Notice::Call => {}
+            Notice::Rejoin(rejoin) if self.is_gateway() && rejoin.dst == self.handle => {
+                self.on_rejoin(keys, &rejoin, reference)?;
+            }
+            Notice::Call | Notice::Rejoin(_) => {}
             Notice::Beacon { unix, run, key } => {
                 self.on_beacon(keys, unix, run, &public(key)?, from)?
             }
@@ -243,7 +237,7 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
                     if !bool::from(join_mac(keys, &guest, [&guest, &self.own], unix)?.ct_eq(&mac)) {
                         return Err(DropReason::BadTag);
                     }
-                    self.admit(guest, unix)?;
+                    self.admit(guest, unix, Habit::Listens)?;
                 }
                 self.learn(guest.handle(), from);
             }
@@ -261,12 +255,16 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
     ) -> Step {
         let dst = gateway.handle();
         self.learn(dst, from);
-        if !self.settings.join || self.joining.joined.contains(&run) || *gateway == self.own {
+        let may_join = self.settings.join && !self.stay.is_pinned() && *gateway != self.own;
+        if !may_join
+            || self.joining.joined.contains(&run)
+            || !self.meet_gateway(keys, gateway, unix)
+        {
             return Ok(());
         }
         self.joining.call_at = NEVER;
         if self.wall.is_none() {
-            self.clock(self.now, UnixTime::from_secs(unix.into()));
+            self.wall = Some((UnixTime::from_secs(unix.into()), self.now));
             self.channel.greet_again();
         }
         let (own, due) = (
@@ -288,61 +286,5 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
         }
         let _has_room = self.joining.joined.push(run);
         Ok(())
-    }
-
-    /// Spec RAD-42.
-    fn admit(&mut self, key: PublicKey, unix: u32) -> Step {
-        let age = self.unix().and_then(|now| now.checked_sub(unix));
-        let (guests, handle) = (&mut self.joining.guests, key.handle());
-        let known = guests
-            .iter()
-            .position(|guest| guest.key == key && !guest.leaves);
-        if age.is_none_or(|age| u64::from(age) > 2 * HOUR.as_secs())
-            || guests
-                .iter()
-                .any(|guest| guest.key == key && guest.unix >= unix)
-        {
-            return Err(DropReason::Replay);
-        }
-        let offer = match known {
-            Some(at) => guests.remove(at).offer,
-            None => Offer::new(self.number_link(), self.now),
-        };
-        // The last entry is for the guest that arrives while the oldest leaves.
-        let guests = &mut self.joining.guests;
-        if guests.len() + 1 >= GUESTS
-            && let Some(oldest) = guests.first_mut()
-        {
-            oldest.leaves = true;
-        }
-        let guest = Guest {
-            key,
-            handle,
-            offer,
-            unix,
-            until: NEVER,
-            leaves: false,
-        };
-        guests.push(guest).map_err(|_| DropReason::ContactsFull)
-    }
-
-    fn guest(&mut self, handle: Handle) -> Option<&mut Guest> {
-        self.joining
-            .guests
-            .iter_mut()
-            .find(|guest| guest.handle == handle)
-    }
-
-    pub(super) fn guest_awaited(&mut self, handle: Handle) {
-        let until = self.now.plus(MAX_LIFE);
-        if let Some(guest) = self.guest(handle) {
-            guest.until = guest.until.min(until);
-        }
-    }
-
-    pub(super) fn guest_proved(&mut self, handle: Handle) {
-        if let Some(guest) = self.guest(handle) {
-            guest.until = NEVER;
-        }
     }
 }

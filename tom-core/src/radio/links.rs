@@ -96,7 +96,7 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
     /// Tells the mesh that the node has closed or refused one of its links. The mesh offers the link again in a minute.
     pub fn close(&mut self, now: Instant, link: LinkId) {
         self.tick(now);
-        let guests = self.joining.guests.iter_mut().map(|guest| &mut guest.offer);
+        let guests = self.roster.links.iter_mut().map(|guest| &mut guest.offer);
         if let Some(offer) = guests
             .chain([&mut self.channel])
             .find(|offer| offer.link == link)
@@ -116,15 +116,19 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
     #[cfg_attr(not(feature = "heap"), inline(never))]
     pub fn poll_input<'b>(&mut self, buf: &'b mut [u8]) -> Option<Input<'b>> {
         let now = self.now;
-        while let Some(at) = self.joining.guests.iter().position(|guest| guest.leaves) {
-            let offer = self.joining.guests.remove(at).offer;
+        if core::mem::take(&mut self.stay.tell_time) {
+            let error = Span::from_millis(self.times.round_trip);
+            return self.time(now).map(|unix| Input::Clock { unix, error });
+        }
+        while let Some(at) = self.roster.links.iter().position(|guest| guest.leaves) {
+            let offer = self.roster.links.remove(at).offer;
             if offer.up_at().is_none() {
                 return Some(Input::Link(LinkEvent::Down { link: offer.link }));
             }
         }
         let guests = self
-            .joining
-            .guests
+            .roster
+            .links
             .iter_mut()
             .map(|guest| (&mut guest.offer, guest.key));
         let mut offers = core::iter::once((&mut self.channel, CHANNEL)).chain(guests);
@@ -229,33 +233,12 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
     }
 
     pub(super) fn offers_at(&self) -> Instant {
-        let guests = self.joining.guests.iter().map(|guest| &guest.offer);
+        let guests = self.roster.links.iter().map(|guest| &guest.offer);
         guests
             .chain([&self.channel])
             .filter_map(Offer::up_at)
             .min()
             .unwrap_or(NEVER)
-    }
-
-    /// A number that no guest's link has.
-    pub(super) fn number_link(&mut self) -> LinkId {
-        loop {
-            self.joining.numbered = self.joining.numbered.checked_add(1).unwrap_or(1);
-            let link = LinkId(
-                self.settings
-                    .link
-                    .0
-                    .wrapping_add(self.joining.numbered.into()),
-            );
-            if self
-                .joining
-                .guests
-                .iter()
-                .all(|guest| guest.offer.link != link)
-            {
-                return link;
-            }
-        }
     }
 }
 

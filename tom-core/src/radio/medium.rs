@@ -117,6 +117,9 @@ pub struct MeshSettings {
     /// Whether the node is a gateway: it has other links, and forwards between them and the radio. The mesh then needs
     /// room for guests.
     pub gateway: bool,
+    /// Whether the receiver is off unless [an answer may come](super::Mesh::listens_until). The gateway then keeps
+    /// the node's mail until the node sends. A sleeper cannot relay or be a gateway.
+    pub sleeps: bool,
     /// The number by which the node knows its link to the channel. The links to guests take the next 65,535 numbers.
     pub link: LinkId,
 }
@@ -129,6 +132,7 @@ impl MeshSettings {
         relay: bool,
         join: bool,
         gateway: bool,
+        sleeps: bool,
         link: LinkId,
     }
 
@@ -146,6 +150,7 @@ impl MeshSettings {
             relay: true,
             join: false,
             gateway: false,
+            sleeps: false,
             link: LinkId(0),
         }
     }
@@ -188,6 +193,8 @@ impl MeshSettings {
             Err(MeshError::Packet)
         } else if self.duty > 1_000 || longest + 4 > 2_880 * u64::from(self.duty) {
             Err(MeshError::Duty)
+        } else if self.sleeps && (self.relay || self.gateway) {
+            Err(MeshError::Sleep)
         } else {
             Ok(())
         }
@@ -206,6 +213,8 @@ pub enum MeshError {
     Duty,
     /// A gateway has no room for guests.
     Guests,
+    /// A relay or a gateway is meant to sleep.
+    Sleep,
 }
 
 impl core::fmt::Display for MeshError {
@@ -215,6 +224,7 @@ impl core::fmt::Display for MeshError {
             Self::Packet => "a packet must hold at least 32 bytes",
             Self::Duty => "the duty cycle must be at most 100 %, and allow one packet an hour",
             Self::Guests => "a gateway's mesh needs room for guests",
+            Self::Sleep => "a relay or a gateway cannot sleep",
         })
     }
 }

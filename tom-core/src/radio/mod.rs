@@ -44,18 +44,22 @@
 //! | `queue`, `trail` | what is held, and what is remembered |
 //! | `receive`, `forward`, `answer` | packets and their parts; messages; proofs and other answers |
 //! | `send` | what leaves when, and what is repeated |
-//! | `join` | gateways and their guests |
+//! | `join`, `rejoin` | how a guest finds its gateway, and gets the time |
+//! | `gateway/`, `guest/` | guests and their mail; sleep |
 //! | `links` | what the node sees |
 
 mod answer;
 mod budget;
 mod forward;
+mod gateway;
+mod guest;
 mod join;
 mod links;
 mod medium;
 mod packet;
 mod queue;
 mod receive;
+mod rejoin;
 mod send;
 #[cfg(test)]
 mod tests;
@@ -75,12 +79,13 @@ use packet::{FRAG_HEAD, HEAD, Id, MAX_PARTS, Short};
 use queue::{NEVER, Queue, Stage};
 use trail::Trail;
 
+pub use guest::MEMO_LEN;
 pub use links::CHANNEL;
 pub use medium::{Lora, Medium, MeshError, MeshSettings};
 
 /// The mesh of a microcontroller. It carries envelopes of 1,280 bytes.
 pub type SmallMesh<C = Tom1> = Mesh<16, 2_560, 0, C>;
-/// The mesh of a computer, which may be a gateway for 32 guests. It carries envelopes of 16 KiB, or of 128 packets.
+/// The mesh of a computer, which may be a gateway for 1,024 guests. It carries envelopes of 16 KiB, or of 128 packets.
 pub type LargeMesh<C = Tom1> = Mesh<128, 32_768, 32, C>;
 
 const HOUR: Span = Span::from_secs(3_600);
@@ -102,7 +107,8 @@ pub struct MeshStats {
 /// One node's part of a radio network. See the [module](self).
 ///
 /// It holds up to `N` items, such as envelopes, with `BYTES` bytes in all. It remembers where `N` items came from, and
-/// `N` next hops. A gateway has room for `GUESTS` guests. `C` is the node's suite.
+/// `N` next hops. A gateway's node has links to fewer than `GUESTS` guests at a time. The mesh keeps 32 times as many
+/// guests and their mail, in 7 kB for each of `GUESTS`. `C` is the node's suite.
 #[cfg_attr(feature = "sim-suites", derive(Clone))]
 pub struct Mesh<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite = Tom1> {
     settings: MeshSettings,
@@ -120,6 +126,8 @@ pub struct Mesh<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suit
     routes: heapless::Vec<(Handle, Short), N>,
     /// The GOTs that are owed.
     gots: heapless::Vec<Id, N>,
+    /// When their neighbours have stopped waiting for them.
+    gots_until: Instant,
     /// Until when answers, and messages, leave the air to others.
     quiet: [Instant; 2],
     /// When this node's last packet ends.
@@ -127,7 +135,10 @@ pub struct Mesh<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suit
     /// The slots among which a random delay is drawn.
     window: u8,
     channel: links::Offer,
-    joining: join::Joining<GUESTS>,
+    joining: join::Joining,
+    stay: guest::Stay,
+    roster: gateway::Roster<GUESTS>,
+    mailbox: gateway::Mailbox<GUESTS>,
     stats: MeshStats,
     suite: PhantomData<C>,
 }
@@ -135,7 +146,7 @@ pub struct Mesh<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suit
 impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, BYTES, GUESTS, C> {
     /// A mesh for the node with the identity `own`. Draw `seed` anew at every start.
     ///
-    /// A new mesh knows nothing of earlier airtime. A device that restarts often has to keep its mesh in memory, or
+    /// A new mesh knows nothing of earlier airtime. A device that restarts often has to keep its mesh in memory, [resume](Self::resume) it, or
     /// stay silent for an hour after it has used its budget.
     ///
     /// # Errors
@@ -154,6 +165,10 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
         let (times, mut rng) = (Times::of(&settings), Drbg::new(seed, "radio"));
         Ok(Self {
             joining: join::Joining::new(&settings, &mut rng, now, times.round_trip),
+            stay: guest::Stay::default(),
+            roster: gateway::Roster::EMPTY,
+            mailbox: gateway::Mailbox::EMPTY,
+            gots_until: NEVER,
             channel: links::Offer::new(settings.link, now),
             budget: Budget::new(settings.duty, now),
             own: *own,
@@ -176,9 +191,17 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
     }
 
     /// Sets the mesh's wall time. Call this whenever you set the node's. Otherwise the mesh learns the time only from a
-    /// gateway's beacon.
+    /// gateway.
     pub fn clock(&mut self, now: Instant, unix: UnixTime) {
         self.wall = Some((unix, now));
+        self.stay.has_own_clock = true;
+    }
+
+    /// Wall time, once the mesh knows it. Firmware can set its own clock by it.
+    #[must_use]
+    pub fn time(&self, now: Instant) -> Option<UnixTime> {
+        let (unix, at) = self.wall?;
+        Some(unix.plus(now.since(at)))
     }
 
     /// When [`tick`](Self::tick) is due, or the mesh [wants to transmit](Self::wants_air).
@@ -192,7 +215,18 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
             }
         });
         let trails = self.trails.iter().map(|trail| trail.at.plus(MAX_LIFE));
-        let others = [self.air_at(), self.joining_at(), self.offers_at()];
+        let gots = if self.gots.is_empty() {
+            NEVER
+        } else {
+            self.gots_until
+        };
+        let others = [
+            self.air_at(),
+            self.joining_at(),
+            self.gateway_at(),
+            self.offers_at(),
+            gots,
+        ];
         items
             .chain(trails)
             .chain(others)
@@ -213,7 +247,13 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
             }
         }
         self.trails.retain(|trail| now.since(trail.at) < MAX_LIFE);
+        if self.gots_until <= now {
+            self.gots.clear();
+        }
         self.tick_joining();
+        if self.is_gateway() {
+            self.tick_gateway();
+        }
     }
 
     /// The settings with which the mesh was built.
@@ -242,11 +282,8 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
     /// The total size in bytes of the envelopes and other items that the mesh holds.
     #[must_use]
     pub fn held(&self) -> usize {
-        self.queue
-            .items
-            .iter()
-            .map(|item| usize::from(item.len))
-            .sum()
+        let items = self.queue.items.iter().map(|item| usize::from(item.len));
+        items.sum::<usize>() + self.mailbox.held()
     }
 
     fn short(&self) -> Short {
@@ -258,8 +295,18 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
     }
 
     fn unix(&self) -> Option<u32> {
-        let (unix, at) = self.wall?;
-        u32::try_from(unix.plus(self.now.since(at)).as_secs()).ok()
+        u32::try_from(self.time(self.now)?.as_secs()).ok()
+    }
+
+    /// Whether this is a gateway that has spent a quarter of its airtime, and keeps the rest for proofs. Spec SLP-17.
+    fn is_thrifty(&self) -> bool {
+        let quarter = HOUR.as_secs() * u64::from(self.settings.duty) / 4;
+        self.is_gateway() && self.airtime(self.now).as_millis() > quarter
+    }
+
+    /// Two round trips after one failure, and four times as long after each further one.
+    fn growing_pause(&self, failures: u8) -> Span {
+        Span::from_millis(self.times.round_trip << (2 * failures.clamp(1, 12) - 1))
     }
 
     /// The moment this many milliseconds from now.

@@ -26,6 +26,9 @@ pub(super) mod tag {
     pub(crate) const FRAG: u8 = 0x09;
     pub(crate) const GOT: u8 = 0x0A;
     pub(crate) const MISSING: u8 = 0x0B;
+    pub(crate) const AWAKE: u8 = 0x0C;
+    pub(crate) const MAIL: u8 = 0x0D;
+    pub(crate) const STRANGER: u8 = 0x0E;
     pub(crate) const SEAL: u8 = Kind::Seal.vt();
     pub(crate) const RESP: u8 = Kind::Resp.vt();
     pub(crate) const DATA: u8 = Kind::Data.vt();
@@ -41,10 +44,12 @@ pub(super) mod tag {
     pub(crate) const CALL: u8 = 0x41;
     pub(crate) const BEACON: u8 = 0x42;
     pub(crate) const JOIN: u8 = 0x43;
+    pub(crate) const REJOIN: u8 = 0x44;
+    pub(crate) const TIME: u8 = 0x46;
 
     /// Whether items with this tag are routed by their destination, and have a path byte.
     pub(crate) const fn is_routed(tag: u8) -> bool {
-        matches!(tag, SEAL | DATA | CALL | BEACON | JOIN)
+        matches!(tag, SEAL | DATA | CALL | BEACON | JOIN | REJOIN)
     }
 }
 
@@ -60,6 +65,37 @@ impl Short {
         match handle.0 {
             [0xFF, 0xFF, ..] => Self([0xFF, 0xFE]),
             [a, b, ..] => Self([a, b]),
+        }
+    }
+}
+
+/// A word about a guest, which follows an item in its packet. Spec SLP-2, SLP-12.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Mark {
+    /// This guest wrote the item, and listens for an answer.
+    Awake(Short),
+    Mail(Short),
+    Stranger(Short),
+    /// A gateway's answer gets one of the two above, or none, when it leaves.
+    Undecided(Short),
+}
+
+impl Mark {
+    pub(super) const fn parse(record: &[u8]) -> Option<Self> {
+        match *record {
+            [tag::AWAKE, a, b] => Some(Self::Awake(Short([a, b]))),
+            [tag::MAIL, a, b] => Some(Self::Mail(Short([a, b]))),
+            [tag::STRANGER, a, b] => Some(Self::Stranger(Short([a, b]))),
+            _ => None,
+        }
+    }
+
+    pub(super) const fn to_bytes(self) -> Option<[u8; 3]> {
+        match self {
+            Self::Awake(Short([a, b])) => Some([tag::AWAKE, a, b]),
+            Self::Mail(Short([a, b])) => Some([tag::MAIL, a, b]),
+            Self::Stranger(Short([a, b])) => Some([tag::STRANGER, a, b]),
+            Self::Undecided(_) => None,
         }
     }
 }

@@ -1,7 +1,7 @@
 //! The items that the mesh holds, and their bytes. Spec: radio, "Memory".
 
 use super::budget::Lane;
-use super::packet::{Id, Short};
+use super::packet::{Id, Mark, Short};
 use crate::api::LinkId;
 use crate::time::Instant;
 
@@ -37,6 +37,9 @@ pub(super) struct Item {
     pub(super) tries: u8,
     /// It is repeated until a neighbour is known to have it.
     pub(super) insists: bool,
+    /// Its recipient may be asleep again, so it is repeated less, and never flooded for lack of an answer.
+    pub(super) is_brief: bool,
+    pub(super) mark: Option<Mark>,
     /// While gathering: it comes as a flood.
     pub(super) flood: bool,
     /// A flood that waits is dropped after this many more copies have been heard; 0: never.
@@ -59,6 +62,8 @@ impl Item {
             parts: [0; 2],
             tries: 0,
             insists: false,
+            is_brief: false,
+            mark: None,
             flood: false,
             patience: 0,
             due: NEVER,

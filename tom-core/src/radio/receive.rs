@@ -1,7 +1,7 @@
 //! A packet is heard: its records are read, and parts are put together. Spec: radio, "Parts" and "One hop".
 
 use super::medium::TURN;
-use super::packet::{Expander, Frag, Id, Packet, Short, id_of, join, part_of, tag};
+use super::packet::{Expander, Frag, Id, Mark, Packet, Short, id_of, join, part_of, tag};
 use super::queue::{Item, NEVER, Stage};
 use super::send::LEAST_WINDOW;
 use super::trail::Back;
@@ -24,9 +24,19 @@ pub(super) struct Arrival {
     /// It is addressed to this node.
     pub(super) direct: bool,
     pub(super) snr: i8,
+    /// The mark after the record that is being read.
+    pub(super) mark: Option<Mark>,
 }
 
 impl Arrival {
+    pub(super) const fn origin(&self) -> Option<Short> {
+        if let Some(Mark::Awake(name)) = self.mark {
+            Some(name)
+        } else {
+            None
+        }
+    }
+
     pub(super) fn is_flood(&self) -> bool {
         self.to == Short::ALL
     }
@@ -52,14 +62,15 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
         snr: i8,
     ) -> Result<(), DropReason> {
         self.tick(now);
-        let packet = Packet::parse(packet)?;
+        let mut packet = Packet::parse(packet)?;
         self.stats.heard = self.stats.heard.wrapping_add(1);
         let (from, to) = (packet.from, packet.to);
-        let arrival = Arrival {
+        let mut arrival = Arrival {
             from,
             to,
             direct: to == self.short(),
             snr,
+            mark: None,
         };
         // Whoever was addressed speaks first. Spec RAD-13.
         let jitter = self.jitter(self.window.into());
@@ -71,7 +82,12 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
             self.speak_next();
         }
         let (mut expander, mut first) = (Expander::new(), Ok(()));
-        for record in packet {
+        while let Some(record) = packet.next() {
+            let mut rest = packet;
+            arrival.mark = rest.next().and_then(Mark::parse);
+            if arrival.mark.is_some() {
+                packet = rest;
+            }
             let own = arrival.direct.then_some(self.handle);
             let step = match expander.expand(record, own) {
                 Some(record) => self.on_record(keys, record, arrival),
@@ -105,7 +121,9 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
 
     fn on_item(&mut self, keys: &impl Keys, item: &[u8], arrival: Arrival) -> Step {
         match item.first().copied() {
-            Some(tag::ACK | tag::ACK_GOT | tag::RESP | tag::NACK) => self.on_answer(item, arrival),
+            Some(tag::ACK | tag::ACK_GOT | tag::RESP | tag::NACK | tag::TIME) => {
+                self.on_answer(item, arrival)
+            }
             Some(first) if tag::is_routed(first) => {
                 if arrival.is_overheard() || self.on_duplicate(id_of(item), arrival, true) {
                     return Ok(());
@@ -136,6 +154,9 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
 
     /// Owes a GOT. Without room the neighbour will ask again.
     pub(super) fn confirm(&mut self, id: Id) {
+        if self.gots.is_empty() {
+            self.gots_until = self.after(self.times.round_trip);
+        }
         if !self.gots.contains(&id) {
             let _or_asked_again = self.gots.push(id);
         }
@@ -201,6 +222,9 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
             return Ok(());
         }
         let at = self.gathering(&frag)?;
+        if arrival.direct && usize::from(frag.len) > SMALL {
+            self.linger();
+        }
         let jitter = self.jitter(2 * u64::from(self.window));
         let (now, silence) = (self.now, self.after(2 * self.times.packet + jitter));
         let (item, bytes) = self.queue.get(at).ok_or(DropReason::ForwardFull)?;

@@ -2,7 +2,7 @@
 
 use super::Mesh;
 use super::budget::Lane;
-use super::packet::{FRAG_HEAD, HEAD, Short, Writer, part_of, tag};
+use super::packet::{FRAG_HEAD, HEAD, Mark, Short, Writer, part_of, tag};
 use super::queue::{Item, NEVER, Stage};
 use crate::crypto::Suite;
 use crate::time::{Instant, Span};
@@ -59,6 +59,9 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
     #[cfg_attr(not(feature = "heap"), inline(never))]
     pub fn poll_packet<'b>(&mut self, now: Instant, buf: &'b mut [u8; 255]) -> Option<&'b [u8]> {
         self.tick(now);
+        if self.is_gateway() {
+            self.decide_marks();
+        }
         let now = self.now;
         let [answers, messages] =
             [Lane::Answers, Lane::Messages].map(|lane| self.lane_at(lane) <= now);
@@ -135,6 +138,9 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
             if !added {
                 break;
             }
+            if let Some(mark) = item.mark.and_then(Mark::to_bytes) {
+                let _if_it_fits = writer.record(&[&mark]);
+            }
             (sequel.items, sequel.messages) = (true, lane == Lane::Messages);
             if item.stage == Stage::Gathering {
                 item.due = NEVER;
@@ -168,6 +174,7 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
         self.stats.sent = self.stats.sent.wrapping_add(1);
         let (now, end, times) = (self.now, start.plus(air), self.times);
         self.sending = end;
+        self.stay.spent.book(end, air);
         let after = |ms| end.plus(Span::from_millis(ms));
         let jitter = self.jitter(self.window.into());
         self.quiet = match sequel {
@@ -191,6 +198,9 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
                 Stage::Sent if item.count > 1 => after(times.reply + 3 * times.packet + 2 * jitter),
                 Stage::Sent => after(times.reply + times.packet + (jitter << item.tries.min(2))),
             };
+            if item.stage == Stage::Sent && item.lane == Lane::Answers {
+                item.until = item.due.plus(Span::from_millis(times.round_trip));
+            }
             let trail = self.trails.iter_mut().find(|trail| trail.id == item.id);
             if let Some(trail) =
                 trail.filter(|_| item.stage == Stage::Sent && item.lane == Lane::Messages)
@@ -208,7 +218,7 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
             return;
         };
         let flood = item.peer == Short::ALL;
-        if !item.insists || (flood && item.tries >= FLOOD_REPEATS) {
+        if !item.insists || ((flood || item.is_brief) && item.tries >= FLOOD_REPEATS) {
             return self.queue.finish(at);
         }
         item.tries += 1;
@@ -247,7 +257,13 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
             return NEVER;
         };
         let [answers, messages] = self.quiet;
-        let quiet = if lane == Lane::Answers {
+        // A sleeper does not listen for as long as a wide window may take. Spec SLP-10.
+        let has_mail = self.is_gateway()
+            && self
+                .queue
+                .find(|item| item.is_brief && item.wants(lane))
+                .is_some();
+        let quiet = if lane == Lane::Answers || has_mail {
             answers
         } else {
             messages

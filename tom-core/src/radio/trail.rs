@@ -1,7 +1,7 @@
 //! What the mesh remembers of the items that it has seen, and the next hops that it has learned.
 
 use super::Mesh;
-use super::packet::{Id, Short, digest, tag};
+use super::packet::{Id, Mark, Short, digest, tag};
 use crate::api::LinkId;
 use crate::crypto::Suite;
 use crate::error::DropReason;
@@ -75,6 +75,10 @@ pub(super) struct Trail {
     /// The attempts seen, one bit each.
     pub(super) attempts: u16,
     pub(super) back: Back,
+    /// The guest that its AWAKE has named.
+    pub(super) origin: Option<Short>,
+    /// What follows its ACK or TIME.
+    pub(super) mark: Option<Mark>,
     /// This node has sent it on, or given it to its node. So answers are its business.
     pub(super) carried: bool,
     /// The kinds of answer passed back for the newest copy, one bit each.
@@ -93,6 +97,10 @@ impl Trail {
         let first = self.passed & bit == 0;
         self.passed |= bit;
         first
+    }
+
+    pub(super) const fn is_refused(&self) -> bool {
+        self.passed & 1 << (tag::NACK & 7) != 0
     }
 }
 
@@ -140,6 +148,8 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
             secret: old.and_then(|old| old.secret),
             attempts: old.map_or(0, |old| old.attempts) | 1 << routed.attempt,
             back,
+            origin: None,
+            mark: None,
             carried: carried || old.is_some_and(|old| old.carried),
             passed: 0,
             tell_taken: false,
@@ -150,15 +160,33 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
 
     /// The neighbour that leads to a destination.
     pub(super) fn next_hop(&self, dst: Handle) -> Option<Short> {
-        self.routes
-            .iter()
-            .find(|route| route.0 == dst)
+        let route = self.routes.iter().find(|route| route.0 == dst);
+        route
             .map(|route| route.1)
+            .or_else(|| self.roster.get(dst)?.via)
+    }
+
+    /// The neighbour that has just brought an item of this guest. A relay has no room for the ways to all. Spec SLP-2.
+    pub(super) fn way_to_awake(&self, dst: Handle) -> Option<Short> {
+        let trail = self
+            .trails
+            .iter()
+            .rfind(|trail| trail.origin == Some(Short::of(dst)))?;
+        match trail.back {
+            Back::Air(via) if self.now.since(trail.at).as_millis() < 2 * self.times.round_trip => {
+                Some(via)
+            }
+            Back::Air(_) | Back::Node(_) => None,
+        }
     }
 
     /// Spec RAD-24.
     pub(super) fn learn(&mut self, dst: Handle, via: Short) {
         self.forget(dst);
+        if let Some(guest) = self.roster.get_mut(dst) {
+            guest.via = Some(via);
+            return;
+        }
         if self.routes.is_full() {
             self.routes.remove(0);
         }
@@ -167,5 +195,8 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
 
     pub(super) fn forget(&mut self, dst: Handle) {
         self.routes.retain(|route| route.0 != dst);
+        if let Some(guest) = self.roster.get_mut(dst) {
+            guest.via = None;
+        }
     }
 }

@@ -60,6 +60,8 @@ pub struct Fixed<
 
 /// The tables of a device that sends and receives, but never forwards.
 pub type Leaf = Fixed<2, 16, 4, 2, 8, 16, 4, 64, 64, 1, 1, 8, 1, 64, 13, 1_200>;
+/// The tables of a leaf with one link and one or two peers. Two of its messages can wait for their proofs.
+pub type Sensor = Fixed<1, 3, 2, 1, 2, 4, 1, 16, 8, 1, 1, 4, 1, 42, 7, 1_200>;
 /// The tables of a microcontroller that also forwards for others.
 pub type RelayMcu = Fixed<8, 32, 16, 8, 16, 48, 16, 64, 64, 8, 256, 64, 8, 192, 60, 1_200>;
 

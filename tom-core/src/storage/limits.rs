@@ -201,7 +201,7 @@ impl Capacities {
         }
     }
 
-    /// The smallest tables allowed. They are safe, but delivery suffers. Spec MEM-2.
+    /// The smallest tables allowed, apart from a [`Sensor`](super::Sensor)'s. They are safe, but delivery suffers. Spec MEM-2.
     #[must_use]
     pub const fn minimum() -> Self {
         Self {
@@ -246,7 +246,9 @@ impl Capacities {
     /// The first table that is too small, by itself or in relation to the others.
     #[must_use]
     pub const fn broken(&self) -> Option<TableName> {
-        let least = Self::minimum();
+        let sensor = super::Sensor::CAPACITIES;
+        let is_sensor = self.links == sensor.links && self.outbox == sensor.outbox;
+        let least = if is_sensor { sensor } else { Self::minimum() };
         if self.links < least.links {
             return Some(TableName::Links);
         }

@@ -121,7 +121,7 @@ mod tests;
 #[allow(deprecated, reason = "the path of release 0.1")]
 pub use crate::legacy::{report::TableUse, storage::Limits};
 pub use crate::report::TableUsage;
-pub use fixed::{Fixed, Leaf, RelayMcu};
+pub use fixed::{Fixed, Leaf, RelayMcu, Sensor};
 #[cfg(feature = "heap")]
 pub use heap::Heap;
 pub use limits::Capacities;

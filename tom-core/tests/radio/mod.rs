@@ -10,6 +10,7 @@ mod airtime;
 mod bounds;
 mod gateway;
 mod parts;
+mod sleep;
 mod ways;
 
 use tom_core::radio::MeshSettings;

@@ -192,6 +192,7 @@ fn shown(input: &Input<'_>) -> Option<Value> {
         Input::Datagram { link, bytes } => {
             json!({ "is": "datagram", "link": link.0, "bytes": hex(bytes) })
         }
+        Input::Clock { unix, .. } => json!({ "is": "clock", "unix": unix.as_secs() }),
         _ => return None,
     })
 }

@@ -12,7 +12,7 @@ use crate::generate::sheet::Sheet;
 /// As a reply shows it: without its random bytes.
 const CALL: [u8; 7] = [0x41, 0, 8, 0, 0, 0, 0];
 
-fn beacon(gateway: &Peer, unix: u32, run: u8) -> Result<Vec<u8>> {
+pub(super) fn beacon(gateway: &Peer, unix: u32, run: u8) -> Result<Vec<u8>> {
     Ok(cat![
         [0x42, 0, 8],
         unix.to_le_bytes(),
@@ -21,19 +21,20 @@ fn beacon(gateway: &Peer, unix: u32, run: u8) -> Result<Vec<u8>> {
     ])
 }
 
-fn join(guest: &Peer, gateway: &Peer, unix: u32) -> Result<Vec<u8>> {
+pub(super) fn agreed(guest: &Peer, gateway: &Peer) -> Result<[u8; 32]> {
     let keys = |of: &Peer| -> Result<_> {
         Ok(SoftKeys::from_seed(
             unhex(&json!(of.seed))?.as_slice().try_into()?,
         ))
     };
     let secret = keys(guest)?.agree(&keys(gateway)?.public().to_x());
-    let (secret, unix) = (
-        secret.map_err(|_| anyhow!("a weak key"))?,
-        unix.to_le_bytes(),
-    );
+    Ok(*secret.map_err(|_| anyhow!("a weak key"))?.as_bytes())
+}
+
+pub(super) fn join(guest: &Peer, gateway: &Peer, unix: u32) -> Result<Vec<u8>> {
+    let unix = unix.to_le_bytes();
     let mac = Tom1::hmac(
-        secret.as_bytes(),
+        &agreed(guest, gateway)?,
         &[b"tom-join", &guest.key()?, &gateway.key()?, &unix],
     );
     Ok(cat![

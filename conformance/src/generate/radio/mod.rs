@@ -2,6 +2,7 @@
 
 mod gateways;
 mod play;
+pub(super) mod sleep;
 mod ways;
 
 use anyhow::Result;

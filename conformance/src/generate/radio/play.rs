@@ -49,7 +49,7 @@ pub(super) fn short(envelope: &[u8]) -> Vec<u8> {
 }
 
 pub(super) fn id(item: &[u8]) -> Vec<u8> {
-    let routed = matches!(item[0], 0x11 | 0x13 | 0x41..=0x43);
+    let routed = matches!(item[0], 0x11 | 0x13 | 0x41..=0x44);
     let item = if routed { hop(item, 0) } else { item.to_vec() };
     Tom1::sha256(&[b"tom-item", &item])[..2].to_vec()
 }

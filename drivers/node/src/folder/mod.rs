@@ -33,13 +33,14 @@ pub use locking::{
 };
 
 /// The files besides identity and store that hold the user's text, or say whom the user knows.
-pub const SEALED_FILES: [&str; 8] = [
+pub const SEALED_FILES: [&str; 9] = [
     "config.toml",
     "guests",
     "history",
     "names",
     "options.json",
     "peers",
+    "radio-guests",
     "seeds",
     "shown",
 ];

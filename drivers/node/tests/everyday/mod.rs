@@ -7,6 +7,7 @@ mod hybrid;
 #[cfg(unix)]
 mod lock;
 mod privacy;
+mod provision;
 mod public;
 
 use std::fs::File;

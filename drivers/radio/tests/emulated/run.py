@@ -61,6 +61,40 @@ def a_sensor_and_a_phone_talk_through_a_gateway(lab: Lab) -> None:
     assert len([json.loads(line) for line in tape.read_text().splitlines() if line.strip()]) > 10
 
 
+def a_sleeper_gets_a_command_at_its_next_reading_also_after_a_restart(lab: Lab) -> None:
+    ports = lab.emulate(2)
+    neighbour = Node(lab, "neighbour")
+    options = ["--seed", neighbour.peer, "--radio", ports[0], *FAST]
+    gateway = Node(lab, "gateway", *options)
+    page = lab.folder / "page.bin"
+    gateway.ask("provision", str(page), "--gateway", gateway.address, "--radio", *FAST)
+    sleeper = lab.start("sleeper", os.environ["SLEEPER"], ports[1], page)
+    address = sleeper.line(0).split()[-1]
+    sleeper.say("21.5 C")
+    assert sleeper.line(1) == "proven"
+    assert wait_for("a guest", gateway.guests) == [address]
+
+    def packets_without_notices() -> int:
+        """A gateway calls and sends beacons for a while after its start."""
+        return sum(it["hex"][12:14] not in ("41", "42") for it in lab.packets())
+
+    def commands(sender: Node, text: str) -> None:
+        lab.wait_for_silence(10)
+        packets = packets_without_notices()
+        assert sender.run("send", "--wait", "10", address, text).returncode == 3
+        assert packets_without_notices() == packets
+        sleeper.say("22.0 C")
+        wait_for(text, lambda: f"command: {text}" in sleeper.lines())
+        wait_for("its proof", lambda: not sender.request({"do": "outbox"}))
+
+    commands(gateway, "open")
+    commands(neighbour, "from afar")
+    gateway.process.end()
+    gateway = Node(lab, "gateway", *options)
+    assert gateway.guests() == [address]
+    commands(gateway, "close")
+
+
 def idle_gateways_in_the_open_network_send_nothing(lab: Lab) -> None:
     ports, relay = lab.emulate(2), Node(lab, "relay")
     # A gateway that hears no other calls three times, which takes minutes. These two find each other.
@@ -218,6 +252,7 @@ def run(test: Callable[[Lab], None]) -> bool:
 OURS = [
     two_nodes_without_ip_prove_messages_both_ways_despite_loss,
     a_sensor_and_a_phone_talk_through_a_gateway,
+    a_sleeper_gets_a_command_at_its_next_reading_also_after_a_restart,
     idle_gateways_in_the_open_network_send_nothing,
     a_link_over_ip_replaces_that_of_a_guest,
     the_duty_cycle_holds_across_a_restart_and_send_names_the_wait,

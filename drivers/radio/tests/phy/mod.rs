@@ -122,6 +122,21 @@ fn a_packet_survives_dropped_futures_and_a_wish_to_send() {
 }
 
 #[test]
+fn a_chip_that_has_slept_sends_and_listens_as_before() {
+    on_both!(|model, radio| {
+        for _ in 0..2 {
+            assert_eq!(block_on(radio.is_clear()), Ok(true));
+            block_on(radio.send(b"hi")).unwrap();
+            block_on(radio.sleep()).unwrap();
+            assert_eq!(model.borrow().mode, Mode::Asleep);
+        }
+        assert_eq!(model.borrow().sent[0], model.borrow().sent[1]);
+        assert_eq!(heard(&mut radio), None);
+        assert_eq!(model.borrow().mode, Mode::Listening);
+    });
+}
+
+#[test]
 fn damaged_empty_and_split_packets_are_dropped() {
     on_both!(|model, radio| {
         for (packet, intact) in [(&b"\0hi"[..], false), (b"", true), (b"\xA1half", true)] {

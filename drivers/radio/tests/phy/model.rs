@@ -16,6 +16,7 @@ pub(super) enum Mode {
     Standby,
     Listening,
     Transmitting,
+    Asleep,
 }
 
 /// What decides whether another radio understands a packet.
@@ -125,6 +126,11 @@ impl Model {
 
     /// Returns the bytes that follow the command byte on the bus.
     fn sx126x(&mut self, command: u8, args: &[u8]) -> Vec<u8> {
+        // The command that wakes the chip is lost.
+        if self.mode == Mode::Asleep {
+            self.enter(Mode::Standby);
+            return Vec::new();
+        }
         self.commands.insert(command, args.into());
         match command {
             0x02 => self.flags &= !self.word(command, 0),
@@ -154,6 +160,7 @@ impl Model {
                 };
                 self.transmit(signal, packet[3]);
             }
+            0x84 => self.enter(Mode::Asleep),
             0xC5 => self.detect(),
             _ => {}
         }
@@ -182,6 +189,7 @@ impl Model {
                 };
                 self.transmit(signal, self.register(0x22));
             }
+            (0x81, [0x80]) => self.enter(Mode::Asleep),
             (0x81, [0x85]) => self.enter(Mode::Listening),
             (0x81, [0x87]) => self.detect(),
             (0x81, _) => self.enter(Mode::Standby),

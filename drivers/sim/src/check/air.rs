@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use super::metrics::share;
 use super::{Checks, Figures, Metric, Told};
 use crate::net::radio::OBSERVED;
-use crate::scenario::names::{DUTY_PEAK, PACKETS, PROVEN_PER_HOUR, THREE_HOPS};
+use crate::scenario::names::{DUTY_PEAK, FLEET, PACKETS, PROVEN_PER_HOUR, THREE_HOPS};
 use crate::time::{Span, Time};
 
 /// The time in which a message over three hops counts as proven.
@@ -19,6 +19,7 @@ pub(crate) struct OnAir {
     pub(crate) busiest: u64,
     /// The messages whose ends are at least three hops apart.
     pub(crate) far: BTreeSet<u32>,
+    pub(crate) fleet: Option<[f64; FLEET.len()]>,
 }
 
 impl Checks {
@@ -52,7 +53,10 @@ impl Checks {
             ),
             (THREE_HOPS, share(far, soon)),
         ];
-        let all = all.into_iter().filter(|_| air.packets > 0);
+        let of_fleet = FLEET
+            .into_iter()
+            .zip(air.fleet.into_iter().flatten().map(Some));
+        let all = all.into_iter().chain(of_fleet).filter(|_| air.packets > 0);
         all.filter_map(|(name, it)| Some((name.to_owned(), it.filter(|it| it.is_finite())?)))
             .collect()
     }

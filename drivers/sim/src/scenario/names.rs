@@ -304,6 +304,15 @@ pub(crate) const PROVEN_PER_HOUR: &str = "proven_per_hour";
 /// The share proven in ten minutes, among messages whose ends are at least three hops apart on the air.
 pub(crate) const THREE_HOPS: &str = "three_hops_rate";
 
+/// Of the sensors of a `[fleet]` since the warm-up: how long one sends and listens for a reading, and the estimated
+/// life of a battery at their mean and their highest current.
+pub(crate) const FLEET: [&str; 4] = [
+    "sensor_airtime",
+    "sensor_receiver_time",
+    "battery_years",
+    "battery_years_least",
+];
+
 /// How many messages the wiretap of `[hybrid]` has read: in a 0-RTT message, in a session, and in mail for a holder.
 pub(crate) const READ: [&str; 3] = ["read.first", "read.session", "read.mail"];
 
@@ -395,6 +404,7 @@ pub(crate) fn is_open_metric(name: &str) -> bool {
     let on_air = [DUTY_PEAK, PACKETS, PROVEN_PER_HOUR, THREE_HOPS];
     [FIVE_TRIES, NO_HOME, NO_ROOM, RELAYS, RELAYS_DEVIATION].contains(&name)
         || on_air.contains(&name)
+        || FLEET.contains(&name)
         || READ.contains(&name)
         || name.starts_with(CLASS_RATE)
         || name.starts_with(TABLE)
@@ -452,6 +462,7 @@ pub(crate) fn measure(metric: &str) -> Measure {
         FIVE_TRIES | NO_HOME | NO_ROOM | DUTY_PEAK | THREE_HOPS | REFUSED_RATE | "taken_rate" => {
             Measure::Ratio
         }
+        "sensor_airtime" | "sensor_receiver_time" => Measure::Seconds,
         _ => Metric::from_name(metric)
             .map(Metric::measure)
             .or(sampled(metric).map(|(.., measure)| measure))

@@ -119,6 +119,10 @@ impl<'a> Source<'a> {
         } else if lacks("topology.shape") {
             topology.shape = defaults::shape(topology.nodes);
         }
+        if let Some(fleet) = &plan.fleet {
+            valid::plan::fleet(&plan, fleet).map_err(|(path, bad)| self.error(&path, bad))?;
+            fleet.spell_out(&mut plan.scenario);
+        }
         valid::plan::check(&plan).map_err(|(path, bad)| self.error(&path, bad))?;
         Ok(plan)
     }

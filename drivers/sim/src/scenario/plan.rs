@@ -4,7 +4,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::model::{Bandwidth, Scenario};
-use super::{Action, Behaviour, Deed, HuntOptions, HybridOptions, PathEntry};
+use super::{Action, Behaviour, Deed, Fleet, HuntOptions, HybridOptions, PathEntry};
 use crate::draw::Chance;
 use crate::time::Span;
 
@@ -22,6 +22,8 @@ pub struct Plan {
     pub(crate) paths: Vec<PathEntry>,
     /// The table `[hybrid]`.
     pub(crate) hybrid: Option<HybridOptions>,
+    /// The table `[fleet]`.
+    pub(crate) fleet: Option<Fleet>,
     /// The table `[hunt]`.
     pub(crate) hunt: Option<HuntOptions>,
 }
@@ -34,6 +36,7 @@ impl From<Scenario> for Plan {
             events: Vec::new(),
             paths: Vec::new(),
             hybrid: None,
+            fleet: None,
             hunt: None,
         }
     }

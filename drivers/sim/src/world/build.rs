@@ -24,7 +24,7 @@ use crate::net::path::Path;
 use crate::net::sleep;
 use crate::run::QueueKind;
 use crate::scenario::model::{Nat, Profile, Shape, Transport};
-use crate::scenario::{Deed, External, HybridOptions, Plan, Scenario, Schedule};
+use crate::scenario::{Deed, External, Plan, Scenario, Schedule};
 
 use crate::suite::SimSuite;
 use crate::time::{Span, Time};
@@ -111,7 +111,7 @@ impl Setup {
         queue: QueueKind,
         plan: &Plan,
     ) -> Result<ChosenWorld, NoTable> {
-        let mut world = self.build_chosen_with(queue, plan.hybrid.clone())?;
+        let mut world = self.build_chosen_with(queue, Some(plan))?;
         world.plan_events(&plan.events);
         Ok(world)
     }
@@ -119,9 +119,9 @@ impl Setup {
     pub(crate) fn build_chosen_with(
         &self,
         queue: QueueKind,
-        hybrid: Option<HybridOptions>,
+        plan: Option<&Plan>,
     ) -> Result<ChosenWorld, NoTable> {
-        self.build_on(EitherQueue::new(queue), self.traversal(), hybrid)
+        self.build_on(EitherQueue::new(queue), self.traversal(), plan)
     }
 
     fn traversal(&self) -> Option<Traversal> {
@@ -132,7 +132,7 @@ impl Setup {
         &self,
         queue: Q,
         traversal: Option<Traversal>,
-        hybrid: Option<HybridOptions>,
+        plan: Option<&Plan>,
     ) -> Result<World<C, Q>, NoTable> {
         C::begin();
         let topology = &self.scenario.topology;
@@ -184,12 +184,22 @@ impl Setup {
             changes: super::events::Changes::default(),
             served: super::served::Served::default(),
             script: super::script::Script::default(),
-            wiretap: hybrid.map(Wiretap::new).map(Box::new),
+            wiretap: plan
+                .and_then(|plan| plan.hybrid.clone())
+                .map(Wiretap::new)
+                .map(Box::new),
             #[cfg(test)]
             sabotage: self.sabotage,
         };
         if world.wiretap.is_some() {
             world.checks.start_wiretap();
+        }
+        if let Some((waves, fleet)) = world
+            .waves
+            .as_mut()
+            .zip(plan.and_then(|plan| plan.fleet.as_ref()))
+        {
+            waves.equip(fleet, &self.scenario);
         }
         world.begin();
         Ok(world)

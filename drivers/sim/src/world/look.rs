@@ -226,6 +226,7 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
                 figures.residue.1 += u64::from(table.high_water);
             }
         }
+        tally.air.fleet = self.fleet_figures();
         tally.air.far = self.far_messages();
         tally.lost = self.air.counts();
         tally.bytes = figures.bytes.all;

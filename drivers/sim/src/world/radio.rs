@@ -5,6 +5,7 @@
 
 mod cell;
 mod mesh;
+mod power;
 mod watch;
 
 use std::collections::BTreeSet;
@@ -21,6 +22,7 @@ use crate::draw::Stream;
 use crate::engine::Queue;
 use crate::net::disorder::Damage;
 use crate::net::radio::{AirSlot, LEAD, OBSERVED};
+use crate::scenario::Fleet;
 use crate::scenario::model::Radio;
 use crate::suite::SimSuite;
 use crate::time::Time;
@@ -53,6 +55,8 @@ struct Station<C: SimSuite> {
     sent: Vec<(Time, Time)>,
     /// When the mesh was last given something, or seen empty.
     fresh: Instant,
+    /// Only a sleeper has this.
+    power: Option<power::Power>,
 }
 
 impl<C: SimSuite> Station<C> {
@@ -68,6 +72,7 @@ impl<C: SimSuite> Station<C> {
             heard: None,
             sent: Vec::new(),
             fresh: Instant::ZERO,
+            power: None,
         }
     }
 
@@ -227,6 +232,8 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
         self.feed_from_mesh(node);
         self.use_air(node);
         self.feed_from_mesh(node);
+        self.switch_receiver(node);
+        self.report_clock_error(node);
         let deadline = call!(self.mesh(node)?.0, deadline())?;
         if deadline <= local {
             // It counts as an input, so that a deadline that never moves is a livelock.
@@ -248,6 +255,11 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
                 let what = format!("no mesh can be built: {error}");
                 self.checks.violate(Invariant::NoBug, self.now, node, what);
             }
+        }
+        if self.station(node)?.settings.sleeps {
+            let keys = self.members[node as usize].keys.clone();
+            let gateway = self.members[Fleet::GATEWAY as usize].public;
+            call!(self.mesh(node)?.0, pin_gateway(&keys, &gateway));
         }
         self.tell_mesh_time(node);
         Some(())
@@ -311,6 +323,9 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
             self.checks.tally.saw(Situation::DutyLimit, now);
         }
         let slot = waves.air.begin(&station.radio, CELL, node, now, len);
+        if let Some(power) = &mut station.power {
+            power.send(slot.from, slot.until);
+        }
         station.on_air = Some((slot, packet));
         member.bytes_sent += u64::from(len);
         self.checks.tally.spent.packet(len.into());

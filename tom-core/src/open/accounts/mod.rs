@@ -79,8 +79,8 @@ impl Store {
     pub(crate) fn join(settings: &Settings, mut make: Maker, now: Instant) -> Option<Self> {
         let epoch = settings.open?.epoch;
         Some(Self {
-            nodes: make.table(NODES),
-            blocks: make.table(BLOCKS),
+            nodes: make.scaled_table(NODES),
+            blocks: make.scaled_table(BLOCKS),
             state: State {
                 rng: make.rng,
                 epoch,

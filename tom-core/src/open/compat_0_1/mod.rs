@@ -28,7 +28,7 @@ pub(crate) struct Tables<'a> {
 
 impl Store {
     pub(crate) fn new(make: &mut Maker) -> Self {
-        Self(make.table(LOOKUPS))
+        Self(make.scaled_table(LOOKUPS))
     }
 
     #[inline]

@@ -162,10 +162,10 @@ impl Store {
     fn new(rules: NetworkSettings, mut make: Maker) -> Self {
         Self {
             known: make.table(rules.heard),
-            cached: make.table((rules.heard / IDS_PER_CACHED).max(16)),
-            awaited: make.table(AWAITED),
+            cached: make.scaled_table((rules.heard / IDS_PER_CACHED).max(16)),
+            awaited: make.scaled_table(AWAITED),
             timers: make.timers(AWAITED),
-            links: make.table(LINKS),
+            links: make.scaled_table(LINKS),
             state: State {
                 serial: 0,
                 flush: None,

@@ -119,8 +119,8 @@ store! {
 impl Store {
     pub(crate) fn new(make: &mut Maker) -> Self {
         Self {
-            table: make.table(MAX_LISTED as u32),
-            queued: make.table(QUEUED_FRAMES),
+            table: make.scaled_table(MAX_LISTED as u32),
+            queued: make.scaled_table(QUEUED_FRAMES),
             state: State::default(),
         }
     }

@@ -54,7 +54,7 @@ impl Store {
         let wake = now.plus(rules.epoch).plus(jitter);
         Some(Self {
             entries: make.table(rules.peers / 2),
-            readings: make.table(READINGS),
+            readings: make.scaled_table(READINGS),
             state: State {
                 owner: owner::Owner::new(wake),
                 observer: observer::Observer::default(),

@@ -101,8 +101,8 @@ store! {
 impl Store {
     pub(crate) fn new(make: &mut Maker) -> Self {
         Self {
-            members: make.table(MEMBERS),
-            requests: make.table(PENDING_REQUESTS),
+            members: make.scaled_table(MEMBERS),
+            requests: make.scaled_table(PENDING_REQUESTS),
             state: State {
                 secret: make.rng.next_u64(),
                 ..State::default()

@@ -42,7 +42,14 @@ const GROUPS: &[(&str, &[&str])] = &[
     ),
     (
         "Tools",
-        &["trace", "stress", "decode", "completions", "help"],
+        &[
+            "trace",
+            "stress",
+            "provision",
+            "decode",
+            "completions",
+            "help",
+        ],
     ),
 ];
 

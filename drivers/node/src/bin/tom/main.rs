@@ -249,6 +249,9 @@ enum What {
     /// Encrypt the data directory with a passphrase, change that, or undo it
     #[command(hide = ROUTER)]
     Lock(lock::LockArgs),
+    /// Write the page of flash that tells sensors their recipient, gateway and channel
+    #[cfg(feature = "radio")]
+    Provision(radio::provision::ProvisionArgs),
     /// Decode a frame or an envelope field by field
     Decode(decode::DecodeArgs),
     /// Demonstrate the protocol with separate processes on this machine
@@ -384,6 +387,8 @@ fn run((cli, options): (Cli, config::InForce)) -> anyhow::Result<u8> {
         What::Stop => block_on(stop::run(&common)),
         What::Id if common.api_file.is_some() => block_on(id::ask(&common)),
         What::Id => id::run(&common),
+        #[cfg(feature = "radio")]
+        What::Provision(args) => radio::provision::run(&common, &args),
         What::Decode(args) => decode::run(&common, &args),
         What::Completions { shell } => {
             let mut text = Vec::new();

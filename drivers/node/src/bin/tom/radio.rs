@@ -3,6 +3,8 @@
 #[cfg(feature = "radio")]
 pub(super) mod options;
 #[cfg(feature = "radio")]
+pub(super) mod provision;
+#[cfg(feature = "radio")]
 mod regions;
 
 use serde_json::json;

@@ -1,5 +1,6 @@
 //! A radio beside the IP links. The node is a gateway between the two. Spec: radio, "Gateways".
 
+mod guest_file;
 mod ledger;
 mod minutes;
 mod modem;
@@ -18,6 +19,7 @@ use tom_radio::rnode::RNodeSettings;
 use super::Pump;
 use crate::media::RADIO_LINKS;
 use crate::{Error, ModemHealth, RadioStatus};
+use guest_file::GuestFile;
 use ledger::Ledger;
 use modem::Modem;
 
@@ -27,6 +29,7 @@ const SHORT_MESSAGE: usize = 126 + 40;
 pub(crate) struct Air {
     mesh: Box<LargeMesh>,
     modem: Modem,
+    guest_file: Option<GuestFile>,
     identity: Identity,
     port: PathBuf,
     settings: RNodeSettings,
@@ -59,6 +62,7 @@ impl Air {
             mesh.carry_over(ago, airtime);
         }
         Ok(Self {
+            guest_file: data.map(|data| GuestFile::open(data, &mut mesh)),
             mesh,
             modem,
             identity,
@@ -77,7 +81,11 @@ impl Air {
     }
 
     pub(super) fn deadline(&self) -> Option<Instant> {
-        self.mesh.deadline()
+        let save_at = self
+            .guest_file
+            .as_ref()
+            .and_then(|file| file.due(&self.mesh));
+        self.mesh.deadline().into_iter().chain(save_at).min()
     }
 
     /// Returns whether this output was for one of the mesh's links.
@@ -129,6 +137,14 @@ impl Air {
     }
 }
 
+impl Drop for Air {
+    fn drop(&mut self) {
+        if let Some(file) = &mut self.guest_file {
+            file.save(&self.mesh);
+        }
+    }
+}
+
 fn duration(span: Span) -> Duration {
     Duration::from_millis(span.as_millis())
 }
@@ -156,6 +172,9 @@ impl Pump {
         if let Some(air) = &mut self.air {
             air.buf = buf;
             air.speak(now);
+            if let Some(file) = &mut air.guest_file {
+                file.save_if_due(&air.mesh, now);
+            }
         }
     }
 

@@ -84,6 +84,8 @@ pub struct Air {
     pairs: Option<BTreeSet<(u32, u32)>>,
     /// Where each node stands, in metres. Those beyond its end stand at random.
     pub(crate) sites: Vec<[i64; 2]>,
+    /// In symbols.
+    pub(crate) preamble: u32,
 }
 
 impl Air {
@@ -97,6 +99,7 @@ impl Air {
             budgets: BTreeMap::new(),
             pairs: None,
             sites: Vec::new(),
+            preamble: PREAMBLE,
         }
     }
 
@@ -182,12 +185,14 @@ impl Air {
         now: Time,
         bytes: u32,
     ) -> AirSlot {
-        let locks = Span(symbol(radio).0 * u64::from(PREAMBLE - 5));
+        let symbols = |count: u32| symbol(radio).0 * u64::from(count);
+        let locks = Span(symbols(self.preamble - 5));
+        let air = Span(airtime(radio, bytes).0 + symbols(self.preamble) - symbols(PREAMBLE));
         let slot = AirSlot {
             cell,
             node,
             from: now,
-            until: now.plus(airtime(radio, bytes)),
+            until: now.plus(air),
             locks: now.plus(locks),
             sf: radio.sf,
             bandwidth: radio.bandwidth,

@@ -5,7 +5,7 @@ use toml::de::DeValue;
 
 use super::{Item, entries, shorthand, tag};
 use crate::scenario::{
-    EngineOptions, Event, HuntOptions, HybridOptions, PathEntry, Plan, Scenario,
+    EngineOptions, Event, Fleet, HuntOptions, HybridOptions, PathEntry, Plan, Scenario,
 };
 
 impl Scenario {
@@ -29,6 +29,7 @@ impl Plan {
         struct Own<'a> {
             engine: Option<EngineOptions>,
             hybrid: Option<&'a HybridOptions>,
+            fleet: Option<&'a Fleet>,
             hunt: Option<&'a HuntOptions>,
             event: &'a [Event],
             path: &'a [PathEntry],
@@ -36,6 +37,7 @@ impl Plan {
         let own = Own {
             engine: self.engine,
             hybrid: self.hybrid.as_ref(),
+            fleet: self.fleet.as_ref(),
             hunt: self.hunt.as_ref(),
             event: &self.events,
             path: &self.paths,

@@ -17,7 +17,7 @@ type Names = &'static [&'static str];
 type Result<T, E = Error> = std::result::Result<T, E>;
 
 /// The tables that a [`Plan`] has beside those of its scenario.
-pub(crate) const PLAN_TABLES: [&str; 5] = ["engine", "event", "path", "hybrid", "hunt"];
+pub(crate) const PLAN_TABLES: [&str; 6] = ["engine", "event", "path", "hybrid", "hunt", "fleet"];
 
 /// Reads a whole file. An error comes with its byte offset.
 pub(crate) fn plan<'a>(item: &'a Item<'a>) -> Result<Plan, (usize, Bad)> {
@@ -29,7 +29,7 @@ pub(crate) fn plan<'a>(item: &'a Item<'a>) -> Result<Plan, (usize, Bad)> {
     };
     let table = |key| Some(root.child(key, item.get_ref().get(key)?));
     let read = || {
-        let [engine, events, paths, hybrid, hunt] = PLAN_TABLES.map(table);
+        let [engine, events, paths, hybrid, hunt, fleet] = PLAN_TABLES.map(table);
         let events = events.map(|events| events.read(PhantomData));
         let paths = paths.map(|paths| paths.read(PhantomData));
         Ok(Plan {
@@ -37,6 +37,7 @@ pub(crate) fn plan<'a>(item: &'a Item<'a>) -> Result<Plan, (usize, Bad)> {
             engine: engine.map(|table| table.read(PhantomData)).transpose()?,
             events: events.transpose()?.unwrap_or_default(),
             paths: paths.transpose()?.unwrap_or_default(),
+            fleet: fleet.map(|table| table.read(PhantomData)).transpose()?,
             hunt: hunt.map(|table| table.read(PhantomData)).transpose()?,
             hybrid: hybrid.map(|table| table.read(PhantomData)).transpose()?,
         })

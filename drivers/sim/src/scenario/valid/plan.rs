@@ -9,7 +9,9 @@ use crate::hunt::FAULTS;
 use crate::scenario::error::Bad;
 use crate::scenario::model::{Assert, Fault, Shape, SuiteKind, Transport};
 use crate::scenario::names::{Invariant, Metric, READ, is_of_account, sampled};
-use crate::scenario::{Action, CapacityModel, Event, HuntOptions, HybridOptions, Plan, Scenario};
+use crate::scenario::{
+    Action, CapacityModel, Event, Fleet, HuntOptions, HybridOptions, Plan, Scenario,
+};
 use crate::sim::{INVARIANTS, MAX_NODES, METRICS, Release};
 use crate::time::Span;
 
@@ -100,6 +102,56 @@ fn hunt(scenario: &Scenario, options: &HuntOptions) -> Check {
         }
     }
     Ok(())
+}
+
+pub(in crate::scenario) fn fleet(plan: &Plan, fleet: &Fleet) -> Check {
+    let scenario = &plan.scenario;
+    ensure(
+        plan.engine.is_none() && scenario.topology.transport != Transport::Radio,
+        "fleet",
+        "[fleet] is for bare cores around a gateway",
+        "leave out [engine], `schema` and `transport`",
+    )?;
+    let sensors = fleet.sensors(scenario).len() as u64;
+    ensure(
+        sensors > 0,
+        "topology.nodes",
+        "the gateway and the repeaters leave no node for a sensor",
+        "raise it",
+    )?;
+    let turns = scenario.scenario.duration.0 / fleet.every.0.max(1);
+    ensure(
+        fleet.every >= Span::from_secs(1)
+            && turns >= 2
+            && turns.saturating_mul(sensors) <= MAX_TIMES.into(),
+        "fleet.every",
+        "readings must be a second or more apart, at most half the run, and at most a million",
+        "change it, or `scenario.duration`",
+    )?;
+    ensure(
+        fleet.commands_at < Some(scenario.scenario.duration),
+        "fleet.commands_at",
+        "the run has ended by then",
+        "write an earlier time",
+    )?;
+    ensure(
+        (6..=1_000).contains(&fleet.preamble),
+        "fleet.preamble",
+        "this is out of range",
+        "write 6 to 1000",
+    )?;
+    let figures = [
+        fleet.battery_mah,
+        fleet.send_ma,
+        fleet.listen_ma,
+        fleet.sleep_ma,
+    ];
+    ensure(
+        figures.iter().all(|it| it.is_finite() && *it > 0.0),
+        "fleet",
+        "the battery's capacity and the currents must be positive",
+        "take them from the data sheets",
+    )
 }
 
 fn hybrid(plan: &Plan, options: &HybridOptions) -> Check {

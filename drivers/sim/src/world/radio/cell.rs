@@ -2,6 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
+use tom_core::radio::Medium;
+
+use super::power::Power;
 use super::{FIRST_LINK, PACKET, Station};
 use crate::check::Situation;
 use crate::engine::Queue;
@@ -10,7 +13,7 @@ use crate::net::disorder::Damage;
 use crate::net::latency::Table;
 use crate::net::radio::{Air, AirSlot, Ground, LEAD, mesh_settings};
 use crate::scenario::model::{Profile, Shape};
-use crate::scenario::{Scenario, Schedule};
+use crate::scenario::{Fleet, Scenario, Schedule};
 use crate::suite::SimSuite;
 use crate::world::flight::micros;
 use crate::world::item::Flight;
@@ -27,6 +30,7 @@ pub(in crate::world) struct Waves<C: SimSuite> {
     pub(super) stations: Vec<Option<Station<C>>>,
     /// Holds any input from any mesh.
     pub(super) buf: Vec<u8>,
+    pub(super) fleet: Option<Fleet>,
 }
 
 impl<C: SimSuite> Waves<C> {
@@ -64,7 +68,30 @@ impl<C: SimSuite> Waves<C> {
             air.sites = points.iter().map(|&(x, y)| [x as i64, y as i64]).collect();
         }
         let buf = Vec::new();
-        Some(Box::new(Self { air, stations, buf }))
+        Some(Box::new(Self {
+            air,
+            stations,
+            buf,
+            fleet: None,
+        }))
+    }
+
+    /// Gives all radios the fleet's preamble, and lets those sleep that do not relay.
+    pub(in crate::world) fn equip(&mut self, fleet: &Fleet, scenario: &Scenario) {
+        self.air.preamble = fleet.preamble.into();
+        for station in self.stations.iter_mut().flatten() {
+            let settings = &mut station.settings;
+            if let Medium::Lora(lora) = &mut settings.medium {
+                lora.preamble = fleet.preamble;
+            }
+            settings.sleeps = settings.join && !settings.relay;
+            // A repeater needs no time, and gets no mail.
+            settings.join = settings.sleeps;
+            station.power = settings
+                .sleeps
+                .then(|| Power::new(scenario.scenario.warmup));
+        }
+        self.fleet = Some(fleet.clone());
     }
 
     pub(in crate::world) fn site(&self, node: u32) -> Option<(i64, i64)> {
@@ -151,7 +178,11 @@ impl<C: SimSuite, Q: Queue<Item>> World<C, Q> {
     fn missed(&mut self, slot: &AirSlot, to: u32, len: u32) -> Option<Why> {
         let waves = self.waves.as_ref()?;
         let awake = self.members[to as usize].runs(slot.locks);
-        if !awake || waves.station(to)?.mesh.is_none() {
+        let station = waves.station(to)?;
+        let listens = station
+            .power
+            .is_none_or(|power| power.hears(slot.locks, slot.until));
+        if !awake || !listens || station.mesh.is_none() {
             return Some(Why::Asleep);
         }
         if !waves.air.received(slot, to) {

@@ -49,7 +49,7 @@ fn a_node_that_drops_its_pin_is_found() {
     let run = load(WIRETAP, "hybrid.policy=prefer").prepare(1).unwrap();
     let world = run
         .setup
-        .build_chosen_with(QueueKind::Wheel, run.plan.hybrid);
+        .build_chosen_with(QueueKind::Wheel, Some(&run.plan));
     let mut world = world.unwrap();
     let minutes = |count: u64| Time::ZERO.plus(Span::from_secs(60 * count));
     assert_eq!(world.run(minutes(7)), Stop::Reached);

@@ -19,6 +19,13 @@ pub(crate) struct RadioArgs {
     /// Use the RNode on this serial port, and hand messages on between LoRa and the other links
     #[arg(long, value_name = "PORT", help_heading = help::RADIO)]
     radio: Option<PathBuf>,
+    #[command(flatten)]
+    channel: ChannelArgs,
+}
+
+// Each command that has these has a `--radio` of its own.
+#[derive(Debug, Args)]
+pub(super) struct ChannelArgs {
     /// Where the radio is. It sets frequency, power, duty cycle and dwell time, and refuses what is beyond the limits
     /// there. Without it, the defaults are those of EU868
     #[arg(long, requires = "radio", ignore_case = true, help_heading = help::RADIO)]
@@ -45,8 +52,8 @@ pub(crate) struct RadioArgs {
     power: Option<u8>,
 }
 
-impl RadioArgs {
-    fn settings(&self) -> RNodeSettings {
+impl ChannelArgs {
+    pub(super) fn settings(&self) -> RNodeSettings {
         let mut settings = self
             .region
             .unwrap_or(Region::Eu868)
@@ -64,7 +71,7 @@ impl RadioArgs {
     }
 
     /// A frequency without a region is the user's own affair.
-    pub(crate) fn check(&self) -> Result<(), WrongInput> {
+    pub(super) fn check(&self) -> Result<(), WrongInput> {
         let settings = self.settings();
         match (self.region, self.frequency) {
             (Some(region), _) => region.check(&settings).map_err(WrongInput)?,
@@ -85,8 +92,8 @@ impl RadioArgs {
     }
 
     /// What a radio without a region is about to do.
-    pub(crate) fn assumption(&self) -> Option<String> {
-        if self.radio.is_none() || self.region.is_some() {
+    pub(super) fn assumption(&self) -> Option<String> {
+        if self.region.is_some() {
             return None;
         }
         let settings = self.settings();
@@ -99,10 +106,22 @@ impl RadioArgs {
             "the radio will transmit on {megahertz} MHz, and {assumed}; say where it is with --region"
         ))
     }
+}
+
+impl RadioArgs {
+    pub(crate) fn check(&self) -> Result<(), WrongInput> {
+        self.channel.check()
+    }
+
+    pub(crate) fn assumption(&self) -> Option<String> {
+        self.radio.as_ref().and_then(|_| self.channel.assumption())
+    }
 
     pub(crate) fn apply(&self, builder: Builder) -> Builder {
         match &self.radio {
-            Some(port) => builder.radio(port, self.settings()).wait_for_radio(true),
+            Some(port) => builder
+                .radio(port, self.channel.settings())
+                .wait_for_radio(true),
             None => builder,
         }
     }

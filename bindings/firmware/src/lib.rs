@@ -1,0 +1,23 @@
+//! The C library for firmware. `include/tom_device.h` documents it, and says what each pointer must point to.
+#![cfg_attr(not(test), no_std)]
+
+mod calls;
+#[cfg(feature = "records")]
+mod flash;
+mod handle;
+mod start;
+mod structs;
+#[cfg(test)]
+mod tests;
+
+#[cfg(target_os = "none")]
+#[panic_handler]
+fn panic(_: &core::panic::PanicInfo<'_>) -> ! {
+    unsafe extern "C" {
+        safe fn tom_device_panic();
+    }
+    tom_device_panic();
+    loop {
+        core::hint::spin_loop();
+    }
+}

@@ -1,0 +1,89 @@
+//! ToM in firmware. A [`Device`] joins a node, its link, its records and its sleep, without I/O or an allocator.
+//!
+//! ```
+//! use tom_core::{entropy::Seed, identity::PublicKey, storage::Sensor, time::Instant};
+//! use tom_device::{Application, Device, Error, Memory, Start, Uplink, UplinkSettings, Volatile};
+//!
+//! fn first_reading(secret: &[u8; 32], seed: Seed, gateway: PublicKey, app: &mut dyn Application) -> Result<(), Error> {
+//!     let mut memory = Memory::<_, Uplink>::new(Sensor::new()); // in firmware, a static
+//!     let start = Start::new(secret, seed, Instant::ZERO);
+//!     let link = UplinkSettings::new(gateway).sleeps(true);
+//!     let mut device = Device::start(&mut memory, &start, &link, Volatile, app)?;
+//!     // Call `run` again at `sleep.wake_at`, and after each `receive` and `send`.
+//!     let sleep = device.run(Instant::ZERO, app);
+//!     assert!(sleep.listens);
+//!     Ok(())
+//! }
+//! ```
+//!
+//! | link | for |
+//! |---|---|
+//! | [`Air`] | a sensor or a repeater on LoRa |
+//! | [`Uplink`] | a leaf with one gateway, over UDP or a serial line |
+//! | `Member` | a member of the open network, over UDP |
+#![no_std]
+#![warn(clippy::indexing_slicing)]
+
+#[cfg(feature = "member")]
+extern crate alloc;
+
+mod air;
+mod device;
+mod link;
+mod noise;
+mod page;
+mod records;
+mod replies;
+
+use core::net::SocketAddr;
+
+use tom_core::api::Incoming;
+use tom_core::error::ConfigError;
+use tom_core::radio::MeshError;
+use tom_core::wire::MessageId;
+
+pub use air::{Air, AirSettings};
+pub use device::{Device, Memory, Sleep, Start};
+pub use link::Link;
+pub use noise::MAX_PACKET;
+#[cfg(feature = "member")]
+pub use noise::member::{Member, MemberSettings};
+pub use noise::uplink::{Uplink, UplinkSettings};
+pub use page::{Channel, Page};
+pub use records::{Records, Volatile};
+
+/// What a device calls while it runs.
+pub trait Application {
+    /// A message has arrived, from anybody: check its sender. It is confirmed when this returns.
+    fn on_message(&mut self, message: &Incoming<'_>);
+
+    /// A message of this device has its recipient's proof, or has expired without one. A proof may still follow.
+    fn on_outcome(&mut self, _id: MessageId, _is_proven: bool) {}
+
+    /// Sends a packet of a Noise link, or drops it if there is no room. Those of an [`Uplink`] have no address.
+    fn transmit(&mut self, _packet: &[u8], _to: Option<SocketAddr>) {}
+}
+
+/// Why a device does not start.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Error {
+    /// The tables do not suit the link. Their scratch buffer must have 1,200 bytes.
+    Tables(ConfigError),
+    /// A setting of the radio is out of range.
+    Radio(MeshError),
+    /// The records cannot be read or written.
+    Storage,
+}
+
+impl core::fmt::Display for Error {
+    fn fmt(&self, f: &mut core::fmt::Formatter<'_>) -> core::fmt::Result {
+        match self {
+            Self::Tables(why) => why.fmt(f),
+            Self::Radio(why) => why.fmt(f),
+            Self::Storage => f.write_str("the records cannot be read or written"),
+        }
+    }
+}
+
+impl core::error::Error for Error {}

@@ -1,0 +1,10 @@
+//! Devices in simulated time.
+#![allow(clippy::unwrap_used, reason = "the helpers are part of each test")]
+
+mod cell;
+mod common;
+mod lan;
+mod member;
+mod page;
+mod sleepers;
+mod uplink;

@@ -1,0 +1,30 @@
+//! `tom provision`.
+
+use tom_device::Page;
+
+use super::ok;
+use crate::common::Dir;
+
+#[test]
+fn a_page_holds_its_options_and_replaces_only_another_page() {
+    let dir = Dir::new("provision");
+    let gateway = ok(&dir, &["id"]);
+    let file = dir.path().join("page.bin");
+    let provision = |options: &[&str]| {
+        let command = ["provision", file.to_str().unwrap(), "--gateway", &gateway];
+        dir.run(&[&command, options].concat()).0
+    };
+    let page = || Page::parse(&std::fs::read(&file).unwrap().try_into().unwrap()).unwrap();
+
+    assert_eq!(provision(&["--udp", "127.0.0.1:9", "--every", "60"]), 0);
+    assert_eq!(page().address, "127.0.0.1:9".parse().ok());
+    assert_eq!((page().interval, page().recipient), (60, page().gateway));
+    assert_eq!(provision(&["--radio", "--region", "EU868"]), 0);
+    assert_eq!(page().channel.unwrap().frequency, 868_300_000);
+
+    assert_eq!(provision(&[]), 2);
+    assert_eq!(provision(&["--udp", "0.0.0.0:9"]), 2);
+    std::fs::write(&file, "an image").unwrap();
+    assert_eq!(provision(&["--udp", "127.0.0.1:9"]), 2);
+    assert_eq!(std::fs::read(&file).unwrap(), b"an image");
+}

@@ -1,0 +1,134 @@
+//! A gateway's tables, and a sleeper's trust. `drivers/device/tests` has whole cells. Spec: sleep.
+
+use tom_core::api::{Input, LinkEvent, LinkId, Outgoing};
+use tom_core::error::DropReason;
+use tom_core::identity::{Keys, PublicKey, SoftKeys};
+use tom_core::radio::{MeshError, MeshSettings};
+use tom_core::time::Span;
+
+use super::air::{Air, Large, Small};
+use super::{HOUR, SF9};
+
+const SLEEPER: MeshSettings = SF9.join(true).relay(false).sleeps(true);
+const GATEWAY: MeshSettings = SF9.gateway(true);
+const TIME: u8 = 0x46;
+
+fn guest(number: u16) -> PublicKey {
+    let mut seed = [3; 32];
+    seed[..2].copy_from_slice(&number.to_le_bytes());
+    *SoftKeys::from_seed(seed).public()
+}
+
+/// Sleepers as a gateway stores them.
+fn stored(numbers: std::ops::Range<u16>) -> Vec<u8> {
+    numbers
+        .flat_map(|number| [&guest(number).as_bytes()[..], &[1, 1, 2]].concat())
+        .collect()
+}
+
+fn add_pinned<const N: usize, const B: usize, const G: usize>(
+    air: &mut Air<N, B, G>,
+    gateway: PublicKey,
+) {
+    let at = air.add(SLEEPER, false);
+    let station = &mut air.stations[at];
+    station.mesh.pin_gateway(&station.keys, &gateway);
+    air.hear(0, at, 0);
+}
+
+/// SLP-8, SLP-13.
+#[test]
+fn a_gateway_keeps_1024_guests_and_the_oldest_makes_room() {
+    let mut air = Large::row(1, 1, GATEWAY);
+    let damaged = [[0; 35].to_vec(), stored(0..1_024), [7; 20].to_vec()].concat();
+    air.stations[0].mesh.restore_guests(&damaged);
+    assert!(air.stations[0].mesh.stored_guests().eq(stored(0..1_024)));
+    let gateway = air.key(0);
+    add_pinned(&mut air, gateway);
+    air.run(300);
+    air.prove(1, 0, 10, 60);
+    assert!(
+        air.stations[0]
+            .mesh
+            .guests()
+            .copied()
+            .eq((1..1_024).map(guest).chain([air.key(1)]))
+    );
+}
+
+/// SLP-9.
+#[test]
+fn others_leave_room_in_the_mailbox_for_each_guest_and_for_the_gateways_own_mail() {
+    let mut air = Small::row(1, 1, GATEWAY);
+    air.stations[0].mesh.restore_guests(&stored(0..20));
+    air.add(SF9, true);
+    air.wire(0, 1);
+    air.run(300);
+    air.stations[1]
+        .node
+        .handle_input(air.now, Input::Link(LinkEvent::Down { link: LinkId(0) }));
+    let mut held_after = |from: usize, guests: std::ops::Range<u16>, each| {
+        for number in guests.flat_map(|number| std::iter::repeat_n(number, each)) {
+            let message = Outgoing::new(guest(number), b"").lifetime(Some(Span::from_secs(HOUR)));
+            air.stations[from]
+                .node
+                .send_message(air.now, message)
+                .unwrap();
+            air.run(1);
+        }
+        air.stations[0].mesh.held()
+    };
+    let one = held_after(1, 0..1, 1);
+    assert_eq!(held_after(1, 0..1, 9), 8 * one);
+    assert_eq!(held_after(1, 1..20, 4), 72 * one);
+    assert_eq!(held_after(0, 0..20, 2), 96 * one);
+    air.run(HOUR);
+    assert_eq!(air.stations[0].mesh.held(), 0);
+}
+
+/// SLP-4, SLP-6.
+#[test]
+fn a_pinned_sleeper_takes_the_time_only_from_a_fresh_answer_of_its_gateway() {
+    let mut air = Small::row(1, 1, GATEWAY);
+    add_pinned(&mut air, guest(0));
+    air.run(300);
+    assert_eq!(air.stations[1].node.time(air.now), None);
+    air.snr.clear();
+    let gateway = air.key(0);
+    add_pinned(&mut air, gateway);
+    air.snr.remove(&(0, 2));
+    let answer = loop {
+        air.run(1);
+        if let Some(packet) = air.log.iter().find(|packet| packet.has(TIME)) {
+            break packet.bytes.clone();
+        }
+    };
+    let mut forged = answer.clone();
+    forged[9] ^= 1;
+    assert_eq!(air.inject(2, &forged), Err(DropReason::BadTag));
+    air.run(40);
+    assert_eq!(air.inject(2, &answer), Err(DropReason::RespUnknown));
+    assert_eq!(air.stations[2].node.time(air.now), None);
+    air.hear(0, 2, 0);
+    air.run(300);
+    assert!(air.stations[2].node.time(air.now).is_some());
+}
+
+/// SLP-15.
+#[test]
+fn a_memo_that_is_damaged_or_anothers_is_ignored() {
+    let mut air = Small::row(1, 2, SLEEPER);
+    let [own, other] = [0, 1].map(|at| air.stations[at].mesh.memo(air.now));
+    let station = &mut air.stations[0];
+    let mut resumes = |memo| {
+        station
+            .mesh
+            .resume(&station.keys, &memo, Span::from_millis(u64::MAX))
+    };
+    assert_eq!([other, [0; _], own].map(&mut resumes), [false, false, true]);
+}
+
+#[test]
+fn a_relay_cannot_sleep() {
+    assert_eq!(SF9.sleeps(true).check(), Err(MeshError::Sleep));
+}
