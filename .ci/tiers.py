@@ -61,7 +61,7 @@ def browser_jobs() -> list[Job]:
 def waiting_jobs() -> list[Job]:
     found = [waiting(step) for step in ("examples", "demo", "api", "wheel", "nat_smoke")]
     found.append(waiting("matrix", "javascript_build"))
-    found.append(waiting("footprint", "firmware_builds"))
+    found += [waiting(step, "firmware_builds") for step in ("footprint", "sensor")]
     for release, check in compat_checks():
         if check not in ("features", "browser"):
             found.append(waiting(f"compat {release} {check}", PACKAGE_BUILDS.get(check, "")))

@@ -1,11 +1,12 @@
 //! The sensor of `examples/boards` on a Cortex-M4, with the serial port in place of its LoRa chip.
 //!
-//! It joins a gateway, sends a first message and one in session, and ends the emulator once both are proven.
+//! It joins a gateway, and ends the emulator once four readings are proven.
 #![no_std]
 #![no_main]
 
 mod clock;
 mod host;
+mod memmove;
 mod report;
 mod stack;
 mod uart;
@@ -13,51 +14,84 @@ mod uart;
 use core::convert::Infallible;
 use core::future::poll_fn;
 use core::pin::pin;
+use core::sync::atomic::{AtomicBool, Ordering};
 use core::task::{Context, Poll, Waker};
 
 use cortex_m_rt::entry;
 use static_cell::ConstStaticCell;
 use tom_core::entropy::Seed;
-use tom_core::radio::{Lora, Medium};
-use tom_core::time::{Instant, Span};
+use tom_core::radio::{Lora, Medium, MeshSettings};
+use tom_core::storage::Sensor;
+use tom_core::time::Instant;
+use tom_device::{Channel, Memory, Page, Start};
 use tom_framing::{Deframer, Step, encoded};
 use tom_radio::{Clock, Heard, Radio};
-use tom_sensor::{Memory, Sensor};
+use tom_sensor::sensor;
 use uart::Uart;
 
-const PATIENCE: Span = Span::from_secs(60);
+/// Whether the line's bytes are thrown away, as a radio that is off would miss them.
+static IS_ASLEEP: AtomicBool = AtomicBool::new(false);
 
 #[entry]
 fn main() -> ! {
-    let Some(mut sensor) = set_up() else {
+    static MEMORY: ConstStaticCell<sensor::Memory> =
+        ConstStaticCell::new(Memory::new(Sensor::new()));
+    let line = Line(Uart::take());
+    let (Some(page), Some(secret), Some(entropy)) =
+        (set_up(&line), host::entropy(), host::entropy())
+    else {
         report::failure()
     };
-    let mut work = pin!(async {
-        for reading in [&b"a first reading"[..], b"and one in session"] {
-            let Ok(id) = sensor.send(|| reading).await;
-            if sensor.listen(PATIENCE, Some(id)).await != Ok(true) {
-                report::failure();
-            }
-            // The handshake's answer may follow the proof. A stranger writes meanwhile.
-            let Ok(_) = sensor.listen(Span::from_secs(2), None).await;
-        }
-    });
+    let start = Start::new(&secret, Seed::new(entropy), clock::now());
+    let mut work = pin!(sensor::run(
+        MEMORY.take(),
+        &start,
+        &page,
+        line,
+        Ticks,
+        Proofs(0)
+    ));
     let mut context = Context::from_waker(Waker::noop());
     while work.as_mut().poll(&mut context).is_pending() {
+        while IS_ASLEEP.load(Ordering::Relaxed) && Uart::take().read().is_some() {}
         Uart::take().wait();
     }
-    report::success()
+    report::failure()
 }
 
 /// Not a part of `main`, so that what it takes of the stack is free afterwards.
 #[inline(never)]
-fn set_up() -> Option<Sensor<Line, Ticks>> {
-    static MEMORY: ConstStaticCell<Memory> = ConstStaticCell::new(Memory::unused());
+fn set_up(line: &Line) -> Option<Page> {
     clock::start(cortex_m::Peripherals::take()?.SYST);
-    let (_gateway, to) = host::peers()?;
-    let line = Line(Uart::take());
-    let (secret, seed) = (host::entropy()?, Seed::new(host::entropy()?));
-    Sensor::new(MEMORY.try_take()?, line, Ticks, secret, seed, to)
+    let (gateway, to) = host::peers()?;
+    let mut page = Page::new(to, gateway);
+    page.interval = 3;
+    page.channel = Channel::new(
+        868_300_000,
+        14,
+        &MeshSettings::lora(7).medium(line.medium()),
+    );
+    Some(core::hint::black_box(page))
+}
+
+/// Counts the proofs.
+struct Proofs(u8);
+
+impl sensor::Hardware for Proofs {
+    fn read(&mut self) -> &[u8] {
+        if self.0 == 0 {
+            b"a first reading"
+        } else {
+            b"and one in session"
+        }
+    }
+
+    fn on_proof(&mut self) {
+        self.0 += 1;
+        if self.0 == 4 {
+            report::success();
+        }
+    }
 }
 
 /// The serial port as a radio: one COBS frame is one packet.
@@ -77,6 +111,7 @@ impl Radio for Line {
     }
 
     async fn receive(&mut self, buf: &mut [u8; 255]) -> Result<Heard, Infallible> {
+        IS_ASLEEP.store(false, Ordering::Relaxed);
         poll_fn(|_| {
             // A frame that has begun is read to its end, so that dropping the future loses nothing.
             let (mut deframer, mut begun) = (Deframer::new(), false);
@@ -95,6 +130,11 @@ impl Radio for Line {
             }
         })
         .await
+    }
+
+    async fn sleep(&mut self) -> Result<(), Infallible> {
+        IS_ASLEEP.store(true, Ordering::Relaxed);
+        Ok(())
     }
 
     async fn is_clear(&mut self) -> Result<bool, Infallible> {

@@ -14,6 +14,8 @@ use tom_radio::phy::Sx126x;
 
 /// The first page of the partition `nvs` in the default table. Nothing else here uses that partition.
 const IDENTITY: u32 = 0x9000;
+/// Where the file from `tom provision` is flashed.
+const SETTINGS: u32 = 0xA000;
 
 esp_bootloader_esp_idf::esp_app_desc!();
 
@@ -28,7 +30,10 @@ async fn main(_spawner: embassy_executor::Spawner) {
         bytes
     });
     drop(noise);
-    let secret = tom_sensor::identity(&mut FlashStorage::new(p.FLASH), IDENTITY, || for_identity);
+    let stored =
+        tom_sensor::provisioned(&mut FlashStorage::new(p.FLASH), IDENTITY, SETTINGS, || {
+            for_identity
+        });
 
     let bus = Spi::new(p.SPI2, Default::default());
     let select = Output::new(p.GPIO8, Level::High, Default::default());
@@ -44,11 +49,11 @@ async fn main(_spawner: embassy_executor::Spawner) {
     };
 
     let door = Input::new(p.GPIO1, InputConfig::default().with_pull(Pull::Up));
-    if let (Ok(secret), Ok(bus), Ok(pins)) = (secret, bus, pins) {
+    if let (Ok(stored), Ok(bus), Ok(pins)) = (stored, bus, pins) {
         let bus = bus.with_sck(p.GPIO10).with_mosi(p.GPIO7).with_miso(p.GPIO6);
         let Ok(spi) = ExclusiveDevice::new_no_delay(bus, select);
         let chip = Sx126x { spi, pins, config };
-        tom_sensor::board::run(chip, secret, entropy, || door.is_high()).await;
+        tom_sensor::board::run(chip, stored, entropy, || door.is_high()).await;
     }
     esp_hal::system::software_reset();
 }

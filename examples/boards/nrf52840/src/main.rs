@@ -11,6 +11,8 @@ use tom_radio::phy::Sx126x;
 
 /// The page that `memory.x` leaves free.
 const IDENTITY: u32 = 1_020 * 1_024;
+/// Where the file from `tom provision` is flashed.
+const SETTINGS: u32 = 1_016 * 1_024;
 
 bind_interrupts!(struct Irqs {
     TWISPI1 => spim::InterruptHandler<peripherals::TWISPI1>;
@@ -29,7 +31,7 @@ async fn main(_spawner: embassy_executor::Spawner) {
         rng.blocking_fill_bytes(&mut bytes);
         bytes
     };
-    let secret = tom_sensor::identity(&mut Nvmc::new(p.NVMC), IDENTITY, &mut entropy);
+    let stored = tom_sensor::provisioned(&mut Nvmc::new(p.NVMC), IDENTITY, SETTINGS, &mut entropy);
 
     let bus = spim::Spim::new(
         p.TWISPI1,
@@ -56,9 +58,9 @@ async fn main(_spawner: embassy_executor::Spawner) {
     };
 
     let door = Input::new(p.P0_17, Pull::Up);
-    if let (Ok(secret), Ok(pins)) = (secret, pins) {
+    if let (Ok(stored), Ok(pins)) = (stored, pins) {
         let chip = Sx126x { spi, pins, config };
-        tom_sensor::board::run(chip, secret, entropy(), || door.is_high()).await;
+        tom_sensor::board::run(chip, stored, entropy(), || door.is_high()).await;
     }
     cortex_m::peripheral::SCB::sys_reset();
 }

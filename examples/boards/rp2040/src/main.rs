@@ -16,6 +16,8 @@ use tom_radio::phy::Sx127x;
 const FLASH: usize = 2_048 * 1_024;
 /// The page that `memory.x` leaves free.
 const IDENTITY: u32 = 2_044 * 1_024;
+/// Where the file from `tom provision` is flashed.
+const SETTINGS: u32 = 2_040 * 1_024;
 
 /// The RP2040 has no random number generator, only the jitter of its ring oscillator. Those bits are biased and
 /// related, so 65,536 of them are hashed, with a pause after every eight.
@@ -33,7 +35,7 @@ fn entropy() -> [u8; 32] {
 async fn main(_spawner: embassy_executor::Spawner) {
     let p = embassy_rp::init(Default::default());
     let mut flash = Flash::<_, Blocking, FLASH>::new_blocking(p.FLASH);
-    let secret = tom_sensor::identity(&mut flash, IDENTITY, entropy);
+    let stored = tom_sensor::provisioned(&mut flash, IDENTITY, SETTINGS, entropy);
 
     let bus = Spi::new_blocking(p.SPI1, p.PIN_14, p.PIN_15, p.PIN_8, Default::default());
     let Ok(spi) = ExclusiveDevice::new_no_delay(bus, Output::new(p.PIN_16, Level::High));
@@ -50,9 +52,9 @@ async fn main(_spawner: embassy_executor::Spawner) {
     };
 
     let door = Input::new(p.PIN_5, Pull::Up);
-    if let (Ok(secret), Ok(pins)) = (secret, pins) {
+    if let (Ok(stored), Ok(pins)) = (stored, pins) {
         let chip = Sx127x { spi, pins, config };
-        tom_sensor::board::run(chip, secret, entropy(), || door.is_high()).await;
+        tom_sensor::board::run(chip, stored, entropy(), || door.is_high()).await;
     }
     cortex_m::peripheral::SCB::sys_reset();
 }

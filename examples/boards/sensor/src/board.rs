@@ -3,35 +3,13 @@
 use embassy_time::{Delay, Timer};
 use static_cell::ConstStaticCell;
 use tom_core::entropy::Seed;
-use tom_core::radio::Lora;
+use tom_core::storage::Sensor;
 use tom_core::time::Instant;
+use tom_device::{Memory, Page, Start};
 use tom_radio::Clock;
-use tom_radio::like_rnode;
 use tom_radio::phy::{Chip, Phy, Tuning};
 
-use crate::{EVERY, Memory, Sensor};
-
-const REPORT_TO: &str = env!(
-    "TOM_REPORT_TO",
-    "set TOM_REPORT_TO to the address that gets the readings"
-);
-const FREQUENCY: &str = env!(
-    "TOM_FREQUENCY",
-    "set TOM_FREQUENCY to the gateway's frequency in Hz"
-);
-
-const TUNING: Tuning = Tuning {
-    lora: like_rnode(Lora::sf(9)),
-    frequency: match u32::from_str_radix(FREQUENCY, 10) {
-        Ok(hz @ 137_000_000..=1_020_000_000) => hz,
-        _ => panic!("TOM_FREQUENCY must be in Hz, such as 868300000"),
-    },
-    power: 14,
-    busy_above: -80,
-};
-
-/// The sensor learns the time only when it starts. In a week, a crystal of 20 ppm drifts by 12 s.
-const WEEK: embassy_time::Duration = embassy_time::Duration::from_secs(7 * 86_400);
+use crate::{repeater, sensor};
 
 struct Embassy;
 
@@ -47,25 +25,44 @@ impl Clock for Embassy {
     }
 }
 
-/// Reports whether a door is open, as the identity `secret`. `entropy` must be new at every start.
+struct Door<F>(F);
+
+impl<F: FnMut() -> bool> sensor::Hardware for Door<F> {
+    fn read(&mut self) -> &[u8] {
+        if self.0() { b"open" } else { b"closed" }
+    }
+}
+
+/// Reports whether a door is open, or repeats for others. `entropy` must be new at every start.
 ///
-/// After a week, or if the radio fails or the address is wrong, this returns an hour later, and the board should restart. A new mesh
+/// If the radio fails or the page has no channel, this returns an hour later, and the board should restart. A new mesh
 /// does not know the airtime used so far, so an earlier restart could break the duty cycle.
 pub async fn run(
     chip: impl Chip,
-    secret: [u8; 32],
+    (secret, page): ([u8; 32], Option<Page>),
     entropy: [u8; 32],
-    mut is_open: impl FnMut() -> bool,
+    is_open: impl FnMut() -> bool,
 ) {
-    static MEMORY: ConstStaticCell<Memory> = ConstStaticCell::new(Memory::unused());
-    let seed = Seed::new(entropy);
-    if let Ok(radio) = Phy::new(chip, Delay, TUNING).await
-        && let Ok(to) = REPORT_TO.parse()
-        && let Some(memory) = MEMORY.try_take()
-        && let Some(mut sensor) = Sensor::new(memory, radio, Embassy, secret, seed, to)
+    static SENSOR: ConstStaticCell<sensor::Memory> =
+        ConstStaticCell::new(Memory::new(Sensor::new()));
+    static REPEATER: ConstStaticCell<repeater::Memory> =
+        ConstStaticCell::new(Memory::new(Sensor::new()));
+    let start = Start::new(&secret, Seed::new(entropy), Embassy.now());
+    if let Some(page) = page
+        && let Some(channel) = page.channel
+        && let tuning = (Tuning {
+            lora: channel.lora,
+            frequency: channel.frequency,
+            power: channel.power,
+            busy_above: -80,
+        })
+        && let Ok(radio) = Phy::new(chip, Delay, tuning).await
     {
-        let door = || if is_open() { &b"open"[..] } else { b"closed" };
-        let _failed_or_a_week_old = embassy_time::with_timeout(WEEK, sensor.run(door)).await;
+        if cfg!(feature = "repeater") {
+            repeater::run(REPEATER.take(), &start, &page, radio, Embassy).await;
+        } else {
+            sensor::run(SENSOR.take(), &start, &page, radio, Embassy, Door(is_open)).await;
+        }
     }
-    Timer::after_secs(EVERY.as_secs()).await;
+    Timer::after_secs(3_600).await;
 }

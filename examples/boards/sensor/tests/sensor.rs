@@ -9,16 +9,18 @@ use std::pin::{Pin, pin};
 use std::task::{Context, Poll, Waker};
 
 use embedded_storage::nor_flash::{ErrorType, NorFlash, NorFlashErrorKind, ReadNorFlash};
-use tom_core::api::Output;
+use tom_core::api::{Outgoing, Output};
 use tom_core::entropy::Seed;
 use tom_core::identity::{Keys, SoftKeys};
 use tom_core::radio::{Lora, Medium, Mesh, MeshSettings};
-use tom_core::storage::RelayMcu;
+use tom_core::storage::{RelayMcu, Sensor};
 use tom_core::time::{Instant, Span, UnixTime};
 use tom_core::{Node, Settings};
+use tom_device::{Channel, Memory, Start};
 use tom_radio::{Clock, Heard, Radio, Station};
-use tom_sensor::{EVERY, Memory, Sensor, identity};
+use tom_sensor::{identity, provisioned, sensor};
 
+const EVERY: Span = Span::from_secs(3_600);
 const MEDIUM: Medium = Medium::Lora(Lora::sf(9).preamble(18));
 const SENSOR: usize = 0;
 const GATEWAY: usize = 1;
@@ -29,6 +31,9 @@ struct Air {
     alarms: [Cell<Option<Instant>>; 2],
     arrived: [RefCell<VecDeque<Vec<u8>>>; 2],
     readings: Cell<u64>,
+    commands: Cell<u64>,
+    /// The radio sleeps or sends.
+    is_deaf: [Cell<bool>; 2],
 }
 
 #[derive(Clone, Copy)]
@@ -60,15 +65,25 @@ impl Radio for End<'_> {
     }
 
     async fn send(&mut self, packet: &[u8]) -> Result<(), Infallible> {
+        self.0.is_deaf[self.1].set(true);
         self.sleep_until(self.now().plus(MEDIUM.airtime(packet.len())))
             .await;
-        self.0.arrived[1 - self.1]
-            .borrow_mut()
-            .push_back(packet.into());
+        self.0.is_deaf[self.1].set(false);
+        if !self.0.is_deaf[1 - self.1].get() {
+            self.0.arrived[1 - self.1]
+                .borrow_mut()
+                .push_back(packet.into());
+        }
+        Ok(())
+    }
+
+    async fn sleep(&mut self) -> Result<(), Infallible> {
+        self.0.is_deaf[self.1].set(true);
         Ok(())
     }
 
     async fn receive(&mut self, buf: &mut [u8; 255]) -> Result<Heard, Infallible> {
+        self.0.is_deaf[self.1].set(false);
         let next = || self.0.arrived[self.1].borrow_mut().pop_front();
         let packet = poll_fn(|_| next().map_or(Poll::Pending, Poll::Ready)).await;
         let len = packet.len();
@@ -78,12 +93,24 @@ impl Radio for End<'_> {
 
     /// A chip needs eight symbols for this, and then interrupts.
     async fn is_clear(&mut self) -> Result<bool, Infallible> {
+        self.0.is_deaf[self.1].set(false);
         self.sleep_until(self.now().plus(Span::from_millis(33)))
             .await;
         Ok(true)
     }
 }
 
+impl sensor::Hardware for &Air {
+    fn read(&mut self) -> &[u8] {
+        b"open"
+    }
+
+    fn obey(&mut self, _: &[u8]) {
+        self.commands.set(self.commands.get() + 1);
+    }
+}
+
+/// It answers the tenth reading with a command.
 async fn gateway(air: &Air, keys: &SoftKeys) {
     let (now, seed, unix) = (
         air.now.get(),
@@ -107,29 +134,35 @@ async fn gateway(air: &Air, keys: &SoftKeys) {
     };
     loop {
         let reading = station.run(None, |output| match output {
-            Output::Deliver(it) if it.payload == b"open" => Some(it.id),
+            Output::Deliver(it) if it.payload == b"open" => Some((it.id, it.from)),
             _ => None,
         });
-        let id = reading.await.unwrap().unwrap();
+        let (id, from) = reading.await.unwrap().unwrap();
         station.node.confirm(air.now.get(), id).unwrap();
         air.readings.set(air.readings.get() + 1);
+        if air.readings.get() == 10 {
+            station
+                .node
+                .send_message(air.now.get(), Outgoing::new(from, b"lock"))
+                .unwrap();
+        }
     }
 }
 
-/// Runs `app` for a day and two hours, with a gateway that starts this late. Returns the sensor's wake-ups in the
+/// Runs the sensor for a day and two hours, with a gateway that starts this late. Returns the sensor's wake-ups in the
 /// last 24 hours, and all readings that arrived. A wake-up is a timer or an interrupt of the radio.
-fn day(late: Span, app: impl AsyncFnOnce(&mut Sensor<End<'_>, End<'_>>)) -> (u64, u64) {
+fn day(late: Span) -> (u64, u64) {
     let (air, keys) = (&Air::default(), SoftKeys::from_seed([1; 32]));
-    let (end, memory) = (End(air, SENSOR), Box::leak(Box::new(Memory::unused())));
-    let sensor = Sensor::new(
-        memory,
-        end,
-        end,
-        [2; 32],
-        Seed::new([4; 32]),
-        *keys.public(),
+    let (end, memory) = (
+        End(air, SENSOR),
+        Box::leak(Box::new(Memory::new(Sensor::new()))),
     );
-    let mut sensor = sensor.unwrap();
+    let mut page = tom_device::Page::new(*keys.public(), *keys.public());
+    page.channel = Channel::new(868_300_000, 14, &MeshSettings::lora(9).medium(MEDIUM));
+    let start = Start::new(&[2; 32], Seed::new([4; 32]), Instant::ZERO);
+    let sensor = async {
+        sensor::run(memory, &start, &page, end, end, air).await;
+    };
     let gateway = async {
         End(air, GATEWAY)
             .sleep_until(Instant::ZERO.plus(late))
@@ -137,9 +170,9 @@ fn day(late: Span, app: impl AsyncFnOnce(&mut Sensor<End<'_>, End<'_>>)) -> (u64
         air.arrived[GATEWAY].take();
         gateway(air, &keys).await;
     };
-    let mut tasks: [Pin<&mut dyn Future<Output = ()>>; 2] = [pin!(app(&mut sensor)), pin!(gateway)];
+    let mut tasks: [Pin<&mut dyn Future<Output = ()>>; 2] = [pin!(sensor), pin!(gateway)];
     let [from, to] = [2, 26].map(|hours| Instant::ZERO.plus(EVERY.times(hours)));
-    let mut wake_ups = 0;
+    let (mut wake_ups, mut awake_ms) = (0, 0);
     air.alarms.iter().for_each(|it| it.set(Some(Instant::ZERO)));
     while air.now.get() < to {
         // Twice, so that each hears what the other has just sent.
@@ -152,36 +185,23 @@ fn day(late: Span, app: impl AsyncFnOnce(&mut Sensor<End<'_>, End<'_>>)) -> (u64
                 assert!(tasks[who].as_mut().poll(context).is_pending());
             }
         }
-        air.now
-            .set(air.alarms.iter().filter_map(Cell::get).min().unwrap());
+        let next = air.alarms.iter().filter_map(Cell::get).min().unwrap();
+        if !air.is_deaf[SENSOR].get() && air.now.get() >= from.plus(late) {
+            awake_ms += next.since(air.now.get()).as_millis();
+        }
+        air.now.set(next);
     }
+    println!("receiver on for {awake_ms} ms");
+    // After the command it listens for a round trip, in case another follows.
+    let (reading_ms, command_ms) = (500, 16_000);
+    assert!(awake_ms < 24 * reading_ms + command_ms);
+    assert_eq!(air.commands.get(), 1);
     (wake_ups, air.readings.get())
 }
 
 #[test]
-fn a_sensor_that_has_only_joined_never_wakes() {
-    let (wake_ups, _) = day(Span::ZERO, async |sensor| {
-        let Ok(_) = sensor.listen(EVERY.times(99), None).await;
-    });
-    println!("wake-ups in 24 hours, joined and idle: {wake_ups}");
-    assert!(wake_ups <= 3);
-}
-
-#[test]
-fn a_sensor_with_a_session_wakes_once_a_minute() {
-    let (wake_ups, readings) = day(Span::ZERO, async |sensor| {
-        let Ok(_) = sensor.send(|| b"open").await;
-        let Ok(_) = sensor.listen(EVERY.times(99), None).await;
-    });
-    println!("wake-ups in 24 hours, idle with a session: {wake_ups}");
-    assert!(readings == 1 && wake_ups <= 24 * 61);
-}
-
-#[test]
 fn a_reading_an_hour_arrives_and_costs_few_wake_ups() {
-    let (wake_ups, readings) = day(Span::ZERO, async |sensor| {
-        let Ok(_) = sensor.run(|| b"open").await;
-    });
+    let (wake_ups, readings) = day(Span::ZERO);
     println!("wake-ups in 24 hours, a reading an hour: {wake_ups}");
     assert_eq!(readings, 26);
     assert!(wake_ups <= 24 * 70);
@@ -189,14 +209,12 @@ fn a_reading_an_hour_arrives_and_costs_few_wake_ups() {
 
 #[test]
 fn a_sensor_that_starts_before_its_gateway_reports_later() {
-    let (_, readings) = day(EVERY.times(5), async |sensor| {
-        let Ok(_) = sensor.run(|| b"open").await;
-    });
+    let (_, readings) = day(EVERY.times(5));
     assert!(readings >= 20, "{readings}");
 }
 
-/// One page of flash whose power fails after this many written bytes.
-struct Page([u8; 64], usize);
+/// Two pages of flash whose power fails after this many written bytes.
+struct Page([u8; 256], usize);
 
 impl ErrorType for Page {
     type Error = NorFlashErrorKind;
@@ -211,13 +229,13 @@ impl ReadNorFlash for Page {
     }
 
     fn capacity(&self) -> usize {
-        64
+        256
     }
 }
 
 impl NorFlash for Page {
     const WRITE_SIZE: usize = 4;
-    const ERASE_SIZE: usize = 64;
+    const ERASE_SIZE: usize = 128;
 
     fn erase(&mut self, from: u32, to: u32) -> Result<(), Self::Error> {
         self.0[from as usize..to as usize].fill(0xFF);
@@ -236,7 +254,7 @@ impl NorFlash for Page {
 #[test]
 fn an_identity_survives_restarts_and_is_never_half_written() {
     for power in 0..=36 {
-        let mut page = Page([0x55; 64], power);
+        let mut page = Page([0x55; 256], power);
         let first = identity(&mut page, 0, || [1; 32]);
         page.1 = usize::MAX;
         let kept = first.or(Ok([2; 32]));
@@ -244,4 +262,44 @@ fn an_identity_survives_restarts_and_is_never_half_written() {
         assert_eq!(identity(&mut page, 0, || [2; 32]), kept);
         assert_eq!(identity(&mut page, 0, || [3; 32]), kept);
     }
+}
+
+#[test]
+fn a_device_reads_its_settings_and_leaves_its_address_for_the_label() {
+    let address = *SoftKeys::from_seed([1; 32]).public();
+    let mut flash = Page([0xFF; 256], usize::MAX);
+    assert_eq!(
+        provisioned(&mut flash, 128, 0, || [1; 32]),
+        Ok(([1; 32], None))
+    );
+    assert_eq!(flash.0[192..], *format!("{address}\n").as_bytes());
+    let page = tom_device::Page::new(address, address);
+    flash.write(0, &page.to_bytes()).unwrap();
+    assert_eq!(
+        provisioned(&mut flash, 128, 0, || [2; 32]),
+        Ok(([1; 32], Some(page)))
+    );
+}
+
+/// SLP-19. Only this workspace tests the core without its open network.
+#[test]
+fn readings_from_a_wrong_year_do_not_block_the_outbox() {
+    let (keys, to) = (
+        SoftKeys::from_seed([1; 32]),
+        *SoftKeys::from_seed([2; 32]).public(),
+    );
+    let (start, later) = (Instant::ZERO, Instant::ZERO.plus(EVERY));
+    let mut node = Node::with_settings(
+        Sensor::new(),
+        keys,
+        Settings::leaf(),
+        Seed::new([3; 32]),
+        start,
+    )
+    .unwrap();
+    node.clock(start, UnixTime::from_secs(1_900_000_000));
+    while node.send_message(start, Outgoing::new(to, b"open")).is_ok() {}
+    node.clock(start, UnixTime::from_secs(1_800_000_000));
+    node.tick(later);
+    assert_eq!(node.stats().expired, 2);
 }

@@ -72,7 +72,10 @@ impl Station {
 /// Runs the board to its end, and checks that it joined, that both its readings arrived, and that it proved the
 /// stranger's message. A first message takes more of its stack than anything that it sends.
 pub(crate) fn run(image: &OsStr, patience: Duration) -> Result<Board, Box<dyn Error>> {
-    let mut stations = [Station::new(CHANNEL.gateway(true))?, Station::new(CHANNEL)?];
+    let mut stations = [
+        Station::new(CHANNEL.gateway(true).relay(true))?,
+        Station::new(CHANNEL)?,
+    ];
     let gateway = *stations[0].keys.public();
     let mut board = Board::start(image, &gateway, &gateway)?;
     let (start, mut seen) = (std::time::Instant::now(), Vec::new());
@@ -84,12 +87,15 @@ pub(crate) fn run(image: &OsStr, patience: Duration) -> Result<Board, Box<dyn Er
         // A line that breaks says that the board has ended, or is about to.
         let heard = board.receive(Duration::from_millis(10)).unwrap_or_default();
         let now = Instant::from_millis(start.elapsed().as_millis().try_into()?);
-        for station in &mut stations {
+        for at in [0, 1] {
+            let station = stations.get_mut(at).ok_or("no station")?;
             for packet in &heard {
                 let _noise = station.mesh.receive(now, &station.keys, packet, 0);
             }
             if let Some(packet) = station.step(now, &mut seen) {
                 let _ended = board.send(&packet);
+                let other = stations.get_mut(1 - at).ok_or("no station")?;
+                let _noise = other.mesh.receive(now, &other.keys, &packet, 0);
             }
         }
         let [gateway, stranger] = &mut stations;

@@ -1,0 +1,17 @@
+#define configCPU_CLOCK_HZ 25000000
+#define configTICK_RATE_HZ 1000
+#define configTICK_TYPE_WIDTH_IN_BITS TICK_TYPE_WIDTH_32_BITS
+#define configMAX_SYSCALL_INTERRUPT_PRIORITY 160
+
+#define configUSE_PREEMPTION 1
+#define configMAX_PRIORITIES 2
+#define configUSE_IDLE_HOOK 1
+#define configUSE_TICK_HOOK 0
+#define INCLUDE_vTaskDelay 1
+
+/* No heap. */
+#define configSUPPORT_DYNAMIC_ALLOCATION 0
+#define configSUPPORT_STATIC_ALLOCATION 1
+#define configKERNEL_PROVIDED_STATIC_MEMORY 1
+#define configMINIMAL_STACK_SIZE 128
+#define configCHECK_FOR_STACK_OVERFLOW 2
