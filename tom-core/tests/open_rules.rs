@@ -271,11 +271,12 @@ fn a_message_avoids_the_relay_whose_path_has_died_too() {
     for (from, to) in [(1, 2), (2, 1)] {
         village.deafen(from, village.links(from, to)[0], true);
     }
-    for (from, to) in [(0, 1), (1, 0)] {
+    // Only the first has to find out which paths are dead.
+    for (from, to, most_ms) in [(0, 1, 10_000), (1, 0, 300), (0, 1, 300)] {
         let id = village.send(from, to, b"hello");
         assert!(
             village
-                .run_until_delivered(from, id, Span::from_secs(4))
+                .run_until_delivered(from, id, Span::from_millis(most_ms))
                 .is_some()
         );
     }

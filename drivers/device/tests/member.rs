@@ -65,7 +65,8 @@ fn a_flood_of_links_mail_and_noise_makes_a_member_allocate_nothing() {
         }
         lan.run(5_000);
     }
-    assert!(held(&mut lan) > 64);
+    // Twelve of these fill a member's room.
+    assert!(lan.members().any(|node| node.network_status().kept == 12));
     assert!(lan.proves(1, 0, MINUTE));
     lan.run(HOUR);
     assert_eq!(lan.allocations, 0);

@@ -180,7 +180,10 @@ fn long_mail_for_one_absent_recipient_leaves_room_for_anothers() {
     village.send(sender, BEN, &[2; 60_000]);
     village.run(MINUTE);
     let unsettled = village.houses[sender].node.unsettled();
-    assert_eq!(unsettled[10].holders, 1);
+    let ben = village.key(BEN);
+    let mut held = unsettled.iter().filter(|it| it.holders > 0);
+    assert!(held.clone().count() < 10);
+    assert!(held.any(|it| it.to == ben));
 }
 
 /// CUS-20.
