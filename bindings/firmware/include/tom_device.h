@@ -107,7 +107,9 @@ int32_t tom_device_read_page(const uint8_t *bytes, tom_device_page *page);
 int32_t tom_device_start_udp(void *device, size_t len, const tom_device_config *config, uint64_t now_ms);
 int32_t tom_device_start_radio(void *device, size_t len, const tom_device_config *config, uint64_t now_ms);
 
-/* A `lifetime_s` of 0 means the longest. `id` may be NULL. Only on_outcome() tells whether the message arrived. */
+/* A `lifetime_s` of 0 means the longest. `id` may be NULL. Only on_outcome() tells whether the message arrived.
+ * With a flash, it stores the message before it returns, and may call the callbacks. After TOM_DEVICE_STORAGE the
+ * message has its id and waits in RAM; it leaves if the flash recovers. */
 int32_t tom_device_send(void *device, uint64_t now_ms, const uint8_t *to, const uint8_t *payload, size_t len,
                         uint32_t lifetime_s, uint8_t *id);
 

@@ -7,7 +7,7 @@ use tom_core::api::Outgoing;
 use tom_core::identity::PublicKey;
 use tom_core::radio::MEMO_LEN;
 use tom_core::time::{Instant, Span};
-use tom_device::{MAX_PACKET, Page};
+use tom_device::{MAX_PACKET, Page, SendError};
 
 use crate::handle::{Call, Handle};
 use crate::structs::{Code, PageFields, SleepFields, checked_size};
@@ -41,7 +41,7 @@ pub(crate) unsafe extern "C" fn tom_device_send(
 ) -> Code {
     Code::of(|| {
         // SAFETY: the caller's.
-        let call = unsafe { Call::enter(handle) }?;
+        let mut call = unsafe { Call::enter(handle) }?;
         let now = call.advance_to(now_ms)?;
         let to = PublicKey::from_bytes(*to.ok_or(Code::Null)?).map_err(|_| Code::Recipient)?;
         let payload = match len {
@@ -52,13 +52,16 @@ pub(crate) unsafe extern "C" fn tom_device_send(
             _ => unsafe { slice::from_raw_parts(payload, len) },
         };
         let lifetime = (lifetime_s > 0).then(|| Span::from_secs(lifetime_s.into()));
-        let sent = call
-            .device
-            .send(now, Outgoing::new(to, payload).lifetime(lifetime))?;
-        if let Some(id) = id {
+        let message = Outgoing::new(to, payload).lifetime(lifetime);
+        let result = call.device.send(now, message, &mut call.callbacks);
+        if let (Ok(sent) | Err(SendError::NotStored(sent)), Some(id)) = (result, id) {
             id.write(sent.0);
         }
-        Ok(())
+        match result {
+            Ok(_) => Ok(()),
+            Err(SendError::Refused(refusal)) => Err(refusal.into()),
+            Err(_) => Err(Code::Storage),
+        }
     })
 }
 

@@ -3,18 +3,22 @@
 use core::cell::Cell;
 
 use tom_core::api::Outgoing;
-use tom_core::error::Refusal;
 use tom_core::identity::PublicKey;
 use tom_core::radio::MEMO_LEN;
 use tom_core::time::{Instant, UnixTime};
 use tom_core::wire::MessageId;
-use tom_device::Sleep;
+use tom_device::{SendError, Sleep};
 
 use crate::structs::{Callbacks, Code};
 
 /// A device with either link. Behind `dyn`, the linker drops the link that the firmware does not start.
 pub(crate) trait AnyDevice {
-    fn send(&mut self, now: Instant, message: Outgoing<'_>) -> Result<MessageId, Refusal>;
+    fn send(
+        &mut self,
+        now: Instant,
+        message: Outgoing<'_>,
+        callbacks: &mut Callbacks,
+    ) -> Result<MessageId, SendError>;
     fn receive(&mut self, now: Instant, packet: &mut [u8], snr: i8, callbacks: &mut Callbacks);
     fn run(&mut self, now: Instant, callbacks: &mut Callbacks) -> Sleep;
     fn has_storage_failed(&self) -> bool;

@@ -4,7 +4,6 @@ use core::ffi::c_void;
 
 use tom_core::api::Outgoing;
 use tom_core::entropy::Seed;
-use tom_core::error::Refusal;
 use tom_core::identity::PublicKey;
 use tom_core::radio::MEMO_LEN;
 use tom_core::storage::Sensor;
@@ -12,7 +11,7 @@ use tom_core::time::{Instant, UnixTime};
 use tom_core::wire::MessageId;
 #[cfg(not(feature = "records"))]
 use tom_device::Volatile as Records;
-use tom_device::{Link, Memory, Page, Sleep, Start};
+use tom_device::{Link, Memory, Page, SendError, Sleep, Start};
 
 #[cfg(feature = "records")]
 use crate::flash::Records;
@@ -95,8 +94,13 @@ impl Kind for tom_device::Air {
 }
 
 impl<L: Kind> AnyDevice for Device<L> {
-    fn send(&mut self, now: Instant, message: Outgoing<'_>) -> Result<MessageId, Refusal> {
-        self.send(now, message)
+    fn send(
+        &mut self,
+        now: Instant,
+        message: Outgoing<'_>,
+        callbacks: &mut Callbacks,
+    ) -> Result<MessageId, SendError> {
+        self.send(now, message, callbacks)
     }
 
     fn receive(&mut self, now: Instant, packet: &mut [u8], snr: i8, callbacks: &mut Callbacks) {

@@ -263,6 +263,32 @@ fn each_misuse_has_its_code() {
         assert_eq!(tom_device_time(board.memory, 5, None), Code::Null);
         assert_eq!(tom_device_run(ptr::null(), 5, ptr::null_mut()), Code::Null);
     }
+}
+
+/// DRV-30.
+#[test]
+fn an_accepted_message_outlives_a_power_cut_right_after_the_call() {
+    let boards = [Board::new(30), Board::new(31)];
+    assert_eq!(
+        boards[0].start(tom_device_start_udp, 0, |_, _| {}),
+        Code::Ok
+    );
+    assert_eq!(boards[0].send(0, 31, b"21.5 C", 0), Code::Ok);
+    for board in boards {
+        assert_eq!(
+            board.start(tom_device_start_udp, 1_000, |_, _| {}),
+            Code::Ok
+        );
+    }
+    talk(boards, 1_000, 60_000);
+    assert_eq!(boards[1].received.get(), 1);
+}
+
+#[test]
+fn a_message_that_the_flash_refuses_is_not_called_accepted() {
+    let board = Board::new(40);
+    assert_eq!(board.start(tom_device_start_udp, 0, |_, _| {}), Code::Ok);
     board.is_worn.set(true);
-    assert_eq!(board.run(5).0, Code::Storage);
+    assert_eq!(board.send(0, 41, b"21.5 C", 0), Code::Storage);
+    assert_eq!(board.run(0).0, Code::Storage);
 }

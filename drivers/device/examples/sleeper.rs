@@ -89,7 +89,8 @@ async fn main() -> Result<(), Box<dyn Error>> {
         if device.time(clock::now()).is_some()
             && let Ok(line) = lines.try_recv()
         {
-            device.send(clock::now(), Outgoing::new(page.recipient, line.as_bytes()))?;
+            let reading = Outgoing::new(page.recipient, line.as_bytes());
+            device.send(clock::now(), reading, &mut Printer)?;
         }
     }
 }

@@ -5,7 +5,7 @@ use core::mem::MaybeUninit;
 use tom_core::Node;
 use tom_core::api::{Event, Input, MessageState, Outgoing, Output};
 use tom_core::entropy::{Drbg, Seed};
-use tom_core::error::{ConfigError, Refusal};
+use tom_core::error::ConfigError;
 use tom_core::identity::{PublicKey, SoftKeys};
 use tom_core::link::packet::{DATA_HEAD, DATA_OVERHEAD};
 use tom_core::storage::{Leaf, Storage};
@@ -14,7 +14,7 @@ use tom_core::wire::MessageId;
 
 use crate::link::{Link, Turn};
 use crate::replies::{Replies, Reply};
-use crate::{Application, Error, Records, Volatile};
+use crate::{Application, Error, Records, SendError, Volatile};
 
 const MAX_OUTPUT: usize = Leaf::CAPACITIES.max_output();
 /// An output of the node, with room for what a Noise link adds in front and behind.
@@ -178,10 +178,21 @@ impl<'m, T: Storage, L: Link, R: Records> Device<'m, T, L, R> {
         Ok(())
     }
 
-    /// Accepts a message. Until the gateway has told the time, it is refused with [`Refusal::NoClock`].
-    pub fn send(&mut self, now: Instant, message: Outgoing<'_>) -> Result<MessageId, Refusal> {
-        let id = self.node.send_message(now, message)?;
+    /// Accepts a message. With records, it is in the flash when this succeeds, and so outlives a power cut. Spec DRV-30.
+    pub fn send(
+        &mut self,
+        now: Instant,
+        message: Outgoing<'_>,
+        app: &mut dyn Application,
+    ) -> Result<MessageId, SendError> {
+        let id = self
+            .node
+            .send_message(now, message)
+            .map_err(SendError::Refused)?;
         self.link.wake(now);
+        if self.records.cursor().is_some() && !self.drain(now, app) {
+            return Err(SendError::NotStored(id));
+        }
         Ok(id)
     }
 
@@ -230,9 +241,12 @@ impl<'m, T: Storage, L: Link, R: Records> Device<'m, T, L, R> {
         sleep
     }
 
+    /// Carries out all outputs. Returns whether each record among them was saved.
     #[inline(never)]
-    fn drain(&mut self, now: Instant, app: &mut dyn Application) {
-        self.drain_with(now, app, &mut Replies::default());
+    fn drain(&mut self, now: Instant, app: &mut dyn Application) -> bool {
+        let mut replies = Replies::default();
+        self.drain_with(now, app, &mut replies);
+        !replies.has_failed_save
     }
 
     fn drain_with(&mut self, now: Instant, app: &mut dyn Application, replies: &mut Replies) {
@@ -304,6 +318,7 @@ impl<'m, T: Storage, L: Link, R: Records> Device<'m, T, L, R> {
                         StoreHealth::SaveFailed
                     };
                 }
+                replies.has_failed_save |= !ok;
                 reply = Some(Reply::Persisted {
                     key: record.key,
                     version: record.version,

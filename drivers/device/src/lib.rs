@@ -38,7 +38,7 @@ mod replies;
 use core::net::SocketAddr;
 
 use tom_core::api::Incoming;
-use tom_core::error::ConfigError;
+use tom_core::error::{ConfigError, Refusal};
 use tom_core::radio::MeshError;
 use tom_core::wire::MessageId;
 
@@ -87,3 +87,24 @@ impl core::fmt::Display for Error {
 }
 
 impl core::error::Error for Error {}
+
+/// Why a device has not accepted a message.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum SendError {
+    /// Nothing has changed. Until the gateway has told the time, the reason is [`Refusal::NoClock`].
+    Refused(Refusal),
+    /// The flash is full or has failed. The message waits in RAM, and leaves if the flash recovers.
+    NotStored(MessageId),
+}
+
+impl core::fmt::Display for SendError {
+    fn fmt(&self, f: &mut core::fmt::Formatter<'_>) -> core::fmt::Result {
+        match self {
+            Self::Refused(why) => why.fmt(f),
+            Self::NotStored(_) => f.write_str("the message could not be stored"),
+        }
+    }
+}
+
+impl core::error::Error for SendError {}

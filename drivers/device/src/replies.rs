@@ -16,19 +16,22 @@ pub(crate) enum Reply {
 }
 
 #[derive(Default)]
-pub(crate) struct Replies([Option<Reply>; 16]);
+pub(crate) struct Replies {
+    waiting: [Option<Reply>; 16],
+    pub(crate) has_failed_save: bool,
+}
 
 impl Replies {
     /// Returns false if there is no room.
     pub(crate) fn push(&mut self, reply: Reply) -> bool {
-        let free = self.0.iter_mut().find(|entry| entry.is_none());
+        let free = self.waiting.iter_mut().find(|entry| entry.is_none());
         free.map(|entry| *entry = Some(reply)).is_some()
     }
 
     /// Returns whether the node has taken any.
     pub(crate) fn offer(&mut self, turn: &mut Turn<'_, impl Storage>) -> bool {
         let mut has_taken = false;
-        for entry in &mut self.0 {
+        for entry in &mut self.waiting {
             let input = match *entry {
                 Some(Reply::Taken(id)) => Input::Taken(id),
                 Some(Reply::Persisted { key, version, ok }) => {

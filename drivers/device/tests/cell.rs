@@ -168,7 +168,8 @@ impl Cell {
         let gateway = &mut self.stations[GATEWAY];
         let now = Instant::from_millis(self.now - gateway.booted);
         let message = Outgoing::new(address(to), payload);
-        let id = call!(gateway.device.as_mut().unwrap(), send(now, message)).unwrap();
+        let device = gateway.device.as_mut().unwrap();
+        let id = call!(device, send(now, message, &mut gateway.log)).unwrap();
         self.step(GATEWAY);
         id
     }
@@ -265,13 +266,8 @@ impl Cell {
         call!(device, run(now, &mut station.log));
         if station.next_reading <= time {
             let reading = Outgoing::new(address(GATEWAY), b"21.5 C 40%");
-            if let Ok(id) = call!(
-                device,
-                send(
-                    now,
-                    reading.lifetime(Some(Span::from_millis(self.interval)))
-                )
-            ) {
+            let reading = reading.lifetime(Some(Span::from_millis(self.interval)));
+            if let Ok(id) = call!(device, send(now, reading, &mut station.log)) {
                 station.readings.push((station.next_reading, id));
                 station.next_reading +=
                     ((time - station.next_reading) / self.interval + 1) * self.interval;

@@ -6,11 +6,12 @@ use std::net::{Ipv4Addr, SocketAddrV4};
 use tom_core::Node;
 use tom_core::api::Outgoing;
 use tom_core::entropy::{Drbg, Seed};
-use tom_core::error::Refusal;
 use tom_core::storage::{Heap, Sensor};
 use tom_core::time::{Instant, UnixTime};
 use tom_core::wire::MessageId;
-use tom_device::{Device, Member, MemberSettings, Memory, Start, Uplink, UplinkSettings, Volatile};
+use tom_device::{
+    Device, Member, MemberSettings, Memory, SendError, Start, Uplink, UplinkSettings, Volatile,
+};
 
 use crate::common::{EPOCH, Log, address, secret};
 
@@ -116,11 +117,12 @@ impl Lan {
         &mut self,
         from: usize,
         message: Outgoing<'_>,
-    ) -> Result<MessageId, Refusal> {
+    ) -> Result<MessageId, SendError> {
         let now = Instant::from_millis(self.now);
-        let id = match &mut self.hosts[from].device {
-            AnyDevice::Member(device) => device.send(now, message),
-            AnyDevice::Sleeper(device) => device.send(now, message),
+        let host = &mut self.hosts[from];
+        let id = match &mut host.device {
+            AnyDevice::Member(device) => device.send(now, message, &mut host.log),
+            AnyDevice::Sleeper(device) => device.send(now, message, &mut host.log),
             AnyDevice::Off => panic!("{from} is off"),
         };
         self.step(from, None);

@@ -103,7 +103,7 @@ fn run(device: &mut Leaf, board: &mut Board, to: PublicKey) -> Option<()> {
             _ => continue,
         };
         // It is refused until the gateway has told the time.
-        sent += u8::from(device.send(now, Outgoing::new(to, text)).is_ok());
+        sent += u8::from(device.send(now, Outgoing::new(to, text), board).is_ok());
     }
     Some(())
 }

@@ -78,7 +78,7 @@ fn set_up(line: &Line) -> Option<Page> {
 struct Proofs(u8);
 
 impl sensor::Hardware for Proofs {
-    fn read(&mut self) -> &[u8] {
+    fn read<'b>(&mut self, _: &'b mut [u8]) -> &'b [u8] {
         if self.0 == 0 {
             b"a first reading"
         } else {

@@ -28,7 +28,7 @@ impl Clock for Embassy {
 struct Door<F>(F);
 
 impl<F: FnMut() -> bool> sensor::Hardware for Door<F> {
-    fn read(&mut self) -> &[u8] {
+    fn read<'b>(&mut self, _: &'b mut [u8]) -> &'b [u8] {
         if self.0() { b"open" } else { b"closed" }
     }
 }

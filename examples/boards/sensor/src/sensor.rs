@@ -10,8 +10,8 @@ pub type Memory = tom_device::Memory<'static, Sensor, Air>;
 
 /// What the sensor measures and switches.
 pub trait Hardware {
-    /// The next reading.
-    fn read(&mut self) -> &[u8];
+    /// The next reading, which it may write to `buf`.
+    fn read<'b>(&mut self, buf: &'b mut [u8]) -> &'b [u8];
     /// A command from the recipient.
     fn obey(&mut self, _command: &[u8]) {}
     /// A reading has arrived.
@@ -60,8 +60,9 @@ pub async fn run(
     loop {
         let now = clock.now();
         if next <= now && device.time(now).is_some() {
-            let reading = Outgoing::new(recipient, app.hardware.read());
-            let _skipped_if_full = device.send(now, reading.lifetime(Some(lifetime)));
+            let mut buf = [0; 32];
+            let reading = Outgoing::new(recipient, app.hardware.read(&mut buf));
+            let _skipped_if_full = device.send(now, reading.lifetime(Some(lifetime)), app);
             next = now.plus(Span::from_secs(page.interval.into()));
         }
         let until = (next > now).then_some(next);

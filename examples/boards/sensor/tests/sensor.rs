@@ -101,7 +101,7 @@ impl Radio for End<'_> {
 }
 
 impl sensor::Hardware for &Air {
-    fn read(&mut self) -> &[u8] {
+    fn read<'b>(&mut self, _: &'b mut [u8]) -> &'b [u8] {
         b"open"
     }
 
