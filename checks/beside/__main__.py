@@ -77,6 +77,7 @@ def sockets() -> Iterator[Row]:
         Contender("Prns 0.3.7", lambda it: it.start_three(programs.peer("prns")), 500),
         Contender("`tom node`", lambda it: it.start_toms(programs.tom()), 2_000),
         Contender("`tom node --no-store`", lambda it: it.start_toms(programs.tom(), "--no-store"), 2_000),
+        Contender("the crate `tom`", lambda it: it.start_three(programs.library()), 2_000),
         Contender("`tom-smol`", lambda it: it.start_three(programs.own("tom-smol", "example", "beside")), 2_000),
         Contender(f"Reticulum {programs.RNS}", lambda it: it.start_three(*programs.reticulum()), 60, (1, 16)),
         nats(),

@@ -38,6 +38,10 @@ def tom() -> Path:
     return own("tom", "bin", "tom")
 
 
+def library() -> Path:
+    return own("beside-library", "bin", "beside-library")
+
+
 @cache
 def peer(name: str) -> Path:
     output("cargo", "build", "--release", "--quiet", "--locked", "--target-dir", OWN / "peers", cwd=HERE / "peers")

@@ -1,0 +1,97 @@
+//! A, the relay or B with the library inside the program. `checks/beside/nodes.py` says what is asked of it.
+
+use std::cell::Cell;
+use std::collections::BTreeSet;
+use std::net::SocketAddr;
+
+use anyhow::{Context, Result, bail, ensure};
+use futures_util::future::try_join_all;
+use tokio::io::{AsyncBufReadExt, BufReader, Lines, Stdin};
+use tom::{Address, Builder, Client, Connectivity};
+
+const MESSAGE_LEN: usize = 200;
+
+fn on_loopback() -> Builder {
+    Client::builder()
+        .listen(SocketAddr::from(([127, 0, 0, 1], 0)))
+        .connectivity(Connectivity::default().port_mapping(false))
+        .lan(false)
+        .lan_when_alone(false)
+        .open(true)
+}
+
+/// It advertises no address, which keeps its messages on the relay.
+async fn start_behind(relay: &str) -> Result<Client> {
+    let builder = on_loopback().seed(relay.parse()?).advertise(Vec::new());
+    Ok(builder.start().await?)
+}
+
+fn requests() -> Lines<BufReader<Stdin>> {
+    BufReader::new(tokio::io::stdin()).lines()
+}
+
+async fn relay() -> Result<()> {
+    let node = on_loopback().start().await?;
+    println!("{}@{}", node.address(), node.local_addr());
+    requests().next_line().await?;
+    Ok(())
+}
+
+async fn sink(node: Client) -> Result<()> {
+    println!("{}", node.address());
+    let mut requests = requests();
+    let mut messages = node.messages();
+    let mut seen = BTreeSet::new();
+    loop {
+        tokio::select! {
+            Some(message) = messages.next() => {
+                ensure!(message.bytes.len() == MESSAGE_LEN);
+                let number = u32::from_le_bytes(message.bytes[..4].try_into()?);
+                ensure!(seen.insert(number), "message {number} came twice");
+            }
+            request = requests.next_line() => match request? {
+                Some(_) => println!("{}", seen.len()),
+                None => return Ok(()),
+            },
+        }
+    }
+}
+
+async fn source(node: Client, to: Address) -> Result<()> {
+    println!("ready");
+    let mut requests = requests();
+    let next = Cell::new(0);
+    while let Some(request) = requests.next_line().await? {
+        let (window, count) = request.split_once(' ').context("WINDOW COUNT")?;
+        let end = next.get() + count.parse::<u32>()?;
+        let senders = (0..window.parse()?).map(|_| send_until(&node, to, &next, end));
+        try_join_all(senders).await?;
+        let links = node.report().await?.links;
+        ensure!(links.len() == 1, "there is a way past the relay");
+        println!("{count}");
+    }
+    Ok(())
+}
+
+async fn send_until(node: &Client, to: Address, next: &Cell<u32>, end: u32) -> Result<()> {
+    let mut bytes = [0; MESSAGE_LEN];
+    while next.get() < end {
+        let number = next.replace(next.get() + 1);
+        bytes[..4].copy_from_slice(&number.to_le_bytes());
+        let delivery = node.send(to, bytes).await?;
+        ensure!(delivery.is_delivered(), "message {number} has no proof");
+    }
+    Ok(())
+}
+
+#[tokio::main(flavor = "current_thread")]
+async fn main() -> Result<()> {
+    let args: Vec<String> = std::env::args().skip(1).collect();
+    let args: Vec<&str> = args.iter().map(String::as_str).collect();
+    match args[..] {
+        ["relay"] => relay().await,
+        ["sink", relay] => sink(start_behind(relay).await?).await,
+        ["source", relay, to] => source(start_behind(relay).await?, to.parse()?).await,
+        _ => bail!("relay, sink RELAY or source RELAY SINK"),
+    }
+}
