@@ -22,6 +22,9 @@ describe() {
 describe_binary() {
   [ -f "${1:-}" ] || { echo "usage: $0 BINARY, where packages/build made BINARY" >&2; exit 2; }
   describe "${1##*-}" || exit 2
+  # The packages of both builds install as `tom`, so only their files' names differ.
+  # shellcheck disable=SC2034
+  if [[ ${1##*/} == tom-radio-* ]]; then FILE_NAME=tom-radio; else FILE_NAME=tom; fi
   # shellcheck disable=SC2034
   VERSION=$(sed -n 's/^version = "\(.*\)"/\1/p' "$(dirname "${BASH_SOURCE[0]}")/../Cargo.toml")
 }
