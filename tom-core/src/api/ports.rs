@@ -50,7 +50,7 @@ pub struct Unread {
 impl Unread {
     /// That of a named port, or of one sender in it.
     pub(crate) fn of(
-        delivery: &crate::delivery::Tables<'_>,
+        delivery: &crate::delivery::Messages<'_>,
         port: crate::wire::port::Port,
         sender: Option<crate::identity::Handle>,
     ) -> Self {

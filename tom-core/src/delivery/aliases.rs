@@ -4,7 +4,7 @@
 //! was sealed again, or that follows another (ORD-1), as nearly all of a busy sender's do. Each of these has an alias
 //! for as long as it is in the outbox or has a proof entry with its end.
 
-use super::{Found, Message, Proof, Tables};
+use super::{Found, Message, Messages, Proof};
 #[cfg(feature = "heap")]
 use crate::bounded::HeapTable;
 use crate::wire::{MessageId, Reference};
@@ -37,7 +37,7 @@ impl Proof {
     }
 }
 
-impl Tables<'_> {
+impl Messages<'_> {
     /// Finds a message by its id. Only the first half of the id is compared.
     pub(crate) fn find_id(&self, id: MessageId) -> Option<Found> {
         self.find_named(id.reference())
@@ -64,7 +64,7 @@ impl Tables<'_> {
 }
 
 #[cfg(feature = "heap")]
-impl Tables<'_> {
+impl Messages<'_> {
     /// Notes that a message is now kept under the reference of this envelope.
     pub(crate) fn add_alias(&mut self, id: MessageId, envelope: Reference) {
         let name = id.reference();
@@ -93,7 +93,7 @@ impl Tables<'_> {
 }
 
 #[cfg(not(feature = "heap"))]
-impl Tables<'_> {
+impl Messages<'_> {
     pub(crate) const fn add_alias(&mut self, _: MessageId, _: Reference) {}
 
     pub(super) const fn remove_alias(&mut self, _: MessageId, _: Reference) {}

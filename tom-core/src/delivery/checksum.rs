@@ -3,7 +3,7 @@
 //! A sender whose memory was rolled back can give one id to two contents. Acknowledging the second as a duplicate
 //! would be a false proof.
 
-use super::{Receipt, Seen, Tables};
+use super::{Messages, Receipt, Seen};
 use crate::api::DeliveryId;
 use crate::flow::IfHeap;
 use crate::wire::Reference;
@@ -37,7 +37,7 @@ impl Checksum {
     }
 }
 
-impl Tables<'_> {
+impl Messages<'_> {
     /// Whether a message came before. If its id belongs to another content, it gets one of its own.
     #[inline]
     pub(crate) fn identify(&self, receipt: &mut Receipt) -> Seen {

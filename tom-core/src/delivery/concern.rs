@@ -1,7 +1,7 @@
 //! How delivery plugs into the node.
 
 use super::RetryCause;
-use super::{Tables, record as messages};
+use super::{Messages, record as messages};
 use crate::api::RecordKind;
 use crate::concern::Concern;
 use crate::context::Context;
@@ -9,7 +9,7 @@ use crate::egress::{DeliveryJob, Encoded, LinkRef};
 use crate::entropy::Drbg;
 use crate::timer::{Deadlines, Timer};
 
-impl Concern for Tables<'_> {
+impl Concern for Messages<'_> {
     #[inline]
     fn deadlines(&mut self, next: &mut Deadlines) {
         next.add(Timer::Delivery, self.timers.next().map(|(at, _)| at));
@@ -42,7 +42,7 @@ impl Concern for Tables<'_> {
     }
 }
 
-impl Tables<'_> {
+impl Messages<'_> {
     pub(crate) fn encode(
         &mut self,
         cx: &mut Context<'_>,

@@ -1,7 +1,7 @@
 //! Copies of a message that arrived before: acknowledged again, never delivered again. Spec DLV-17.
 
 use super::receive::Receipt;
-use super::{Again, Seen, Tables};
+use super::{Again, Messages, Seen};
 use crate::api::DeliveryId;
 use crate::bounded::Idx;
 use crate::context::{Arrival, Context};
@@ -10,7 +10,7 @@ use crate::error::DropReason;
 use crate::session::ContactRef;
 use crate::wire::{NackCode, Secret};
 
-impl Tables<'_> {
+impl Messages<'_> {
     /// Handles a duplicate 0-RTT message. Repeats its ACK, unless the message is still unconfirmed.
     /// Spec DLV-14, DLV-17.
     pub(crate) fn acknowledge_again(

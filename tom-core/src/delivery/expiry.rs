@@ -1,7 +1,7 @@
 //! Expiry of messages, and of the state that outlives them. Spec: delivery, "States".
 
 use super::persist::{decrypted_key, outbox_key};
-use super::{Purpose, Tables, keep_until};
+use super::{Messages, Purpose, keep_until};
 use crate::api::{Event, MessageState};
 use crate::bounded::Idx;
 use crate::config::MAX_LIFE;
@@ -12,12 +12,12 @@ use crate::session;
 use crate::time::Span;
 use crate::wire::{MAX_ATTEMPT, MessageId};
 
-impl Tables<'_> {
+impl Messages<'_> {
     /// Ends a message that expired without a proof. Spec DLV-3.
     pub(crate) fn expire(
         &mut self,
         cx: &mut Context<'_>,
-        session: &mut session::Tables<'_>,
+        session: &mut session::Sessions<'_>,
         idx: Idx,
     ) {
         let Some(message) = self.end(idx, MessageState::Expired, cx.now) else {

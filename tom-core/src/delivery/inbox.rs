@@ -1,6 +1,6 @@
 //! Messages received: delivered once, acknowledged as often as asked. Spec: delivery, "Receiving".
 
-use super::{Checksum, Tables};
+use super::{Checksum, Messages};
 use crate::api::DeliveryId;
 use crate::bounded::{Chain, Entry, Idx};
 use crate::egress::LinkRef;
@@ -120,7 +120,7 @@ pub(crate) enum Seen {
     Yes,
 }
 
-impl Tables<'_> {
+impl Messages<'_> {
     /// Whether this message of this sender came before, under this or another envelope.
     /// Spec CNT-6, DLV-17.
     pub(crate) fn seen(&self, sender: Handle, id: Reference) -> Seen {

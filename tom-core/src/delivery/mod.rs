@@ -58,7 +58,7 @@ impl OnPort {
 }
 
 /// The concern's tables, lent by the storage for one input.
-pub(crate) struct Tables<'a> {
+pub(crate) struct Messages<'a> {
     pub(crate) outbox: Table<'a, Message>,
     pub(crate) timers: Timers<'a>,
     pub(crate) proofs: Table<'a, Proof>,

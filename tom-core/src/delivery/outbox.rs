@@ -1,6 +1,6 @@
 //! Messages of this node, from acceptance to proof. Spec: delivery, "States".
 
-use super::{OnPort, Tables};
+use super::{Messages, OnPort};
 use crate::api::{MessageState, Policy};
 use crate::bounded::{Chain, Idx};
 use crate::egress::LinkRef;
@@ -187,7 +187,7 @@ pub(crate) enum Found {
     Past(Idx),
 }
 
-impl Tables<'_> {
+impl Messages<'_> {
     /// Which of our envelopes a reference names, if any.
     pub(crate) fn find(&self, reference: Reference) -> Option<Found> {
         if let Some(idx) = self.outbox.find(&reference.0) {

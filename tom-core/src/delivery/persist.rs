@@ -2,7 +2,7 @@
 
 use super::receive::ack;
 use super::transmit::attempts_spent;
-use super::{DecryptedEntry, Found, InboxEntry, Seen, Tables, record as messages};
+use super::{DecryptedEntry, Found, InboxEntry, Messages, Seen, record as messages};
 use crate::api::{DeliveryId, RecordKey, RecordKind};
 use crate::bounded::Idx;
 use crate::context::Context;
@@ -33,11 +33,11 @@ pub(super) const fn decrypted_key(reference: Reference) -> RecordKey {
     }
 }
 
-impl Tables<'_> {
+impl Messages<'_> {
     pub(crate) fn message_record(
         &mut self,
         cx: &Context<'_>,
-        session: &session::Tables<'_>,
+        session: &session::Sessions<'_>,
         idx: Idx,
         id: Reference,
         buf: &mut [u8],
@@ -55,7 +55,7 @@ impl Tables<'_> {
     pub(crate) fn inbox_record(
         &mut self,
         cx: &Context<'_>,
-        session: &session::Tables<'_>,
+        session: &session::Sessions<'_>,
         idx: Idx,
         id: DeliveryId,
         buf: &mut [u8],
@@ -136,7 +136,7 @@ impl Tables<'_> {
     pub(crate) fn inbox_persisted(
         &mut self,
         cx: &mut Context<'_>,
-        routing: &routing::Tables<'_>,
+        routing: &routing::Router<'_>,
         key: [u8; 16],
         version: u32,
         ok: bool,

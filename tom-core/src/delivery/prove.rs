@@ -1,6 +1,6 @@
 //! A valid ACK settles its message, and nothing else does. Spec DLV-1.
 
-use super::{Found, Purpose, Tables};
+use super::{Found, Messages, Purpose};
 use crate::api::MessageState;
 use crate::bounded::{Chain, Idx};
 use crate::egress::LinkRef;
@@ -41,7 +41,7 @@ pub(crate) enum NotProven {
     Repeat,
 }
 
-impl Tables<'_> {
+impl Messages<'_> {
     /// Checks an ACK secret for one of our envelopes, and settles its message. Spec DLV-1, CON-8.
     ///
     /// Fails if the secret is wrong or the message is already settled.

@@ -1,6 +1,6 @@
 //! Receipts that are not proofs: TAKEN, PASSED and read receipts. Spec: delivery, "States".
 
-use super::{Found, Purpose, Tables};
+use super::{Found, Messages, Purpose};
 use crate::api::{Event, MessageState};
 use crate::bounded::Idx;
 use crate::context::{Context, Step};
@@ -11,13 +11,13 @@ use crate::routing;
 use crate::session::ContactRef;
 use crate::wire::{Reference, References};
 
-impl Tables<'_> {
+impl Messages<'_> {
     /// Handles TAKEN. Spec LNK-21.
     #[cfg_attr(not(feature = "heap"), inline(never))]
     pub(crate) fn on_taken(
         &mut self,
         cx: &mut Context<'_>,
-        routing: &routing::Tables<'_>,
+        routing: &routing::Router<'_>,
         at: LinkRef,
         references: References<'_>,
     ) -> Step {

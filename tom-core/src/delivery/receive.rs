@@ -1,7 +1,7 @@
 //! A received message waits until the application confirms it. Then its ACK leaves.
 //! Spec: delivery, "Receiving".
 
-use super::{Checksum, InboxEntry, Tables};
+use super::{Checksum, InboxEntry, Messages};
 use crate::api::{DeliveryId, RecordKey, RecordKind};
 use crate::bounded::Idx;
 use crate::context::{Arrival, Context, Step, Trace};
@@ -26,7 +26,7 @@ pub(crate) struct Receipt {
     pub(crate) checksum: Checksum,
 }
 
-impl Tables<'_> {
+impl Messages<'_> {
     /// Checks for room in the inbox, before anything is decrypted.
     pub(crate) fn room_to_receive(
         &mut self,
@@ -45,7 +45,7 @@ impl Tables<'_> {
     pub(crate) fn store_in_inbox(
         &mut self,
         cx: &mut Context<'_>,
-        session: &mut session::Tables<'_>,
+        session: &mut session::Sessions<'_>,
         receipt: &Receipt,
         body: &[u8],
         trace: &Trace,
@@ -103,7 +103,7 @@ impl Tables<'_> {
     pub(super) fn insert_in_inbox(
         &mut self,
         cx: &mut Context<'_>,
-        session: &mut session::Tables<'_>,
+        session: &mut session::Sessions<'_>,
         entry: InboxEntry,
     ) -> Option<Idx> {
         let (contact, blocks) = (entry.contact, entry.payload.blocks());
@@ -131,7 +131,7 @@ impl Tables<'_> {
     pub(crate) fn prepare_delivery(
         &mut self,
         cx: &Context<'_>,
-        session: &session::Tables<'_>,
+        session: &session::Sessions<'_>,
         idx: Idx,
         id: DeliveryId,
         buf: &mut [u8],
@@ -162,8 +162,8 @@ impl Tables<'_> {
     pub(crate) fn confirm(
         &mut self,
         cx: &mut Context<'_>,
-        session: &mut session::Tables<'_>,
-        routing: &routing::Tables<'_>,
+        session: &mut session::Sessions<'_>,
+        routing: &routing::Router<'_>,
         id: DeliveryId,
     ) -> Step {
         let unknown = Refusal::Misuse(Misuse::UnknownId);
@@ -232,7 +232,7 @@ impl Tables<'_> {
     pub(crate) fn protocol_done(
         &mut self,
         cx: &mut Context<'_>,
-        routing: &routing::Tables<'_>,
+        routing: &routing::Router<'_>,
         receipt: &Receipt,
     ) {
         self.remember_delivered(receipt.contact.handle, receipt.id);
@@ -244,7 +244,7 @@ impl Tables<'_> {
 /// another route suggests that the direct link may not work.
 pub(super) fn ack(
     cx: &mut Context<'_>,
-    routing: &routing::Tables<'_>,
+    routing: &routing::Router<'_>,
     contact: ContactRef,
     from: LinkRef,
     reference: Reference,
@@ -261,7 +261,7 @@ pub(super) fn ack(
 }
 
 /// Acknowledges the envelope that arrived, even if it is not its message's first. Spec DLV-19.
-pub(crate) fn acknowledge(cx: &mut Context<'_>, routing: &routing::Tables<'_>, receipt: &Receipt) {
+pub(crate) fn acknowledge(cx: &mut Context<'_>, routing: &routing::Router<'_>, receipt: &Receipt) {
     let Some(secret) = receipt.secret else { return };
     let Arrival {
         link,

@@ -1,6 +1,6 @@
 //! Messages that are read back after a restart. Spec: driver, "Records".
 
-use super::{DecryptedEntry, InboxEntry, Message, Tables, record as messages};
+use super::{DecryptedEntry, InboxEntry, Message, Messages, record as messages};
 use crate::api::{LinkId, MessageState};
 use crate::bounded::Idx;
 use crate::context::{BAD, Context, Step};
@@ -18,11 +18,11 @@ const NOWHERE: LinkRef = LinkRef {
     id: LinkId(u32::MAX),
 };
 
-impl Tables<'_> {
+impl Messages<'_> {
     pub(crate) fn restore_message(
         &mut self,
         cx: &mut Context<'_>,
-        session: &mut session::Tables<'_>,
+        session: &mut session::Sessions<'_>,
         bytes: &[u8],
         version: u32,
     ) -> Step {
@@ -101,7 +101,7 @@ impl Tables<'_> {
     pub(crate) fn restore_inbox(
         &mut self,
         cx: &mut Context<'_>,
-        session: &mut session::Tables<'_>,
+        session: &mut session::Sessions<'_>,
         bytes: &[u8],
         version: u32,
     ) -> Step {

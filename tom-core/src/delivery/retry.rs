@@ -2,7 +2,7 @@
 //! routing, "Failover".
 
 use super::expiry::end_of;
-use super::{Message, Tables};
+use super::{Message, Messages};
 use crate::api::LinkId;
 use crate::bounded::Idx;
 use crate::context::Context;
@@ -31,7 +31,7 @@ pub(crate) enum RetryCause {
     Silence,
 }
 
-impl Tables<'_> {
+impl Messages<'_> {
     /// Sets a message's timer to fire after `wait`, or at its expiry if that is sooner.
     pub(crate) fn wake_at(&mut self, cx: &Context<'_>, idx: Idx, wait: Span) {
         let Some(message) = self.outbox.get(idx) else {

@@ -10,7 +10,7 @@ use crate::storage::{Capacities, Heap};
 pub(super) use crate::testing::{link, now};
 use crate::wire::{Class, Handle, MessageId, Reference, Secret};
 
-/// Tables small enough to be filled.
+/// Messages small enough to be filled.
 pub(super) fn small() -> Heap {
     Heap::with_capacities(Capacities {
         outbox: 4,

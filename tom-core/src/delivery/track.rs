@@ -1,6 +1,6 @@
 //! The outbox entry of a message that is sealed, or sealed again. Spec: session, "Sealing again".
 
-use super::{Message, OnPort, Proof, Purpose, Tables};
+use super::{Message, Messages, OnPort, Proof, Purpose};
 use crate::api::MessageState;
 use crate::bounded::Idx;
 use crate::context::{Context, Fault, full};
@@ -17,12 +17,12 @@ use crate::wire::{ContentHead, MessageId, port};
 /// The most an envelope adds to a payload: a re-sealed 0-RTT message.
 pub(crate) const SEAL_OVERHEAD: usize = 24 + 96 + 5 + 9;
 
-impl Tables<'_> {
+impl Messages<'_> {
     /// Makes the outbox entry for the envelope in the scratch buffer.
     pub(crate) fn track(
         &mut self,
         cx: &mut Context<'_>,
-        session: &mut session::Tables<'_>,
+        session: &mut session::Sessions<'_>,
         sealed: Sealed,
         request: SealRequest,
         purpose: Purpose,
@@ -121,7 +121,7 @@ impl Tables<'_> {
     pub(crate) fn content_again<C: Suite>(
         &mut self,
         cx: &mut Context<'_>,
-        session: &session::Tables<'_>,
+        session: &session::Sessions<'_>,
         idx: Idx,
     ) -> Option<SealRequest> {
         let message = self.outbox.get(idx)?;
@@ -131,7 +131,7 @@ impl Tables<'_> {
         cx.scratch.complete();
         let buf = cx.scratch.get_mut(..len)?;
         cx.out.pool.copy_out(message.envelope, buf)?;
-        let content = session::Tables::decrypt_own::<C>(buf, &message.recover, &recipient)?;
+        let content = session::Sessions::decrypt_own::<C>(buf, &message.recover, &recipient)?;
         session::take_mark(IfHeap::new(true), buf.get_mut(content.start));
         let content_len = self.rewrap(cx, idx, content)?;
         let message = self.outbox.get(idx)?;
@@ -184,7 +184,7 @@ impl Tables<'_> {
     pub(crate) fn replace(
         &mut self,
         cx: &mut Context<'_>,
-        session: &mut session::Tables<'_>,
+        session: &mut session::Sessions<'_>,
         idx: Idx,
         sealed: Sealed,
         request: SealRequest,

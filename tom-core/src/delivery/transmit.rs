@@ -1,6 +1,6 @@
 //! A message's way out: into a link's queue, then into a frame. Spec: delivery, "Sending".
 
-use super::{Message, Tables};
+use super::{Message, Messages};
 use crate::api::MessageState;
 use crate::bounded::Idx;
 use crate::context::Context;
@@ -18,7 +18,7 @@ pub(crate) fn attempts_spent(attempt: u8) -> bool {
     attempt > MAX_ATTEMPT
 }
 
-impl Tables<'_> {
+impl Messages<'_> {
     /// Notes whether a message waits for a reachability probe.
     pub(crate) fn set_awaits_route(&mut self, idx: Idx, awaits: bool) {
         if let Some(message) = self.outbox.get_mut(idx) {
@@ -71,7 +71,7 @@ impl Tables<'_> {
     pub(crate) fn unstick(
         &mut self,
         cx: &mut Context<'_>,
-        routing: &routing::Tables<'_>,
+        routing: &routing::Router<'_>,
         idx: Idx,
     ) {
         let Some(message) = self.outbox.get(idx) else {
@@ -168,7 +168,7 @@ impl Message {
 /// An alternative to the link that a message is queued on.
 fn other_link(
     cx: &Context<'_>,
-    routing: &routing::Tables<'_>,
+    routing: &routing::Router<'_>,
     message: &Message,
 ) -> Option<LinkRef> {
     if message.direct_only(cx) {

@@ -65,9 +65,9 @@ use pair_keys;
 pub(crate) struct World<'a, K, C> {
     pub(crate) cx: Context<'a>,
     pub(crate) me: Me<'a, K>,
-    pub(crate) session: session::Tables<'a>,
-    pub(crate) delivery: delivery::Tables<'a>,
-    pub(crate) routing: routing::Tables<'a>,
+    pub(crate) session: session::Sessions<'a>,
+    pub(crate) delivery: delivery::Messages<'a>,
+    pub(crate) routing: routing::Router<'a>,
     pub(crate) open: Network<'a>,
     pub(crate) admission: IfHeap<Option<&'a dyn Admission>>,
     pub(crate) suite: PhantomData<C>,

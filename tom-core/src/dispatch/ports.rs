@@ -59,7 +59,7 @@ impl Denial {
 /// Spec PRT-5, PRT-6, PRT-7, PRT-14.
 fn admit(
     admission: &dyn Admission,
-    (out, delivery, contacts): (&Egress<'_>, &delivery::Tables<'_>, &mut Contacts<'_>),
+    (out, delivery, contacts): (&Egress<'_>, &delivery::Messages<'_>, &mut Contacts<'_>),
     from: ContactRef,
     content: &[u8],
     carrier: Carrier,
@@ -116,7 +116,7 @@ fn admit(
 #[inline(always)]
 pub(super) fn admit_in_session(
     admission: Option<&dyn Admission>,
-    tables: (&Egress<'_>, &delivery::Tables<'_>, &mut Contacts<'_>),
+    tables: (&Egress<'_>, &delivery::Messages<'_>, &mut Contacts<'_>),
     (session, n16): (&crate::session::Session, u16),
     content: &[u8],
     lacks_key: &mut IfHeap<Option<ContactRef>>,

@@ -179,9 +179,9 @@ impl Record<'_> {
     #[must_use]
     pub fn end(&self) -> Option<UnixTime> {
         let (kind, bytes) = (self.key.kind, self.bytes);
-        let end = session::Tables::record_end(kind, bytes)
-            .or_else(|| delivery::Tables::record_end(kind, bytes))
-            .or_else(|| routing::Tables::record_end(kind, bytes))
+        let end = session::Sessions::record_end(kind, bytes)
+            .or_else(|| delivery::Messages::record_end(kind, bytes))
+            .or_else(|| routing::Router::record_end(kind, bytes))
             .or_else(|| Network::record_end(kind, bytes))?;
         Some(UnixTime::from_secs(end.saturating_add(MAX_SKEW)))
     }

@@ -116,7 +116,7 @@ pub(crate) struct SendQueue<'b, 'a> {
 impl<'b, 'a> SendQueue<'b, 'a> {
     #[inline(always)]
     pub(crate) fn of(
-        delivery: &'b mut delivery::Tables<'a>,
+        delivery: &'b mut delivery::Messages<'a>,
         contacts: &'b mut Contacts<'_>,
         lane: Lane,
     ) -> Option<Self> {
@@ -156,7 +156,7 @@ impl<'b, 'a> SendQueue<'b, 'a> {
     #[inline]
     pub(crate) fn enter(
         cx: &mut Context<'_>,
-        delivery: &'b mut delivery::Tables<'a>,
+        delivery: &'b mut delivery::Messages<'a>,
         contacts: &'b mut Contacts<'_>,
         idx: Idx,
         old: Option<IfHeap<Position>>,
@@ -177,7 +177,7 @@ impl<'b, 'a> SendQueue<'b, 'a> {
     #[inline]
     pub(crate) fn leave(
         cx: &mut Context<'_>,
-        delivery: &'b mut delivery::Tables<'a>,
+        delivery: &'b mut delivery::Messages<'a>,
         contacts: &'b mut Contacts<'_>,
         at: Lane,
         old: IfHeap<Position>,

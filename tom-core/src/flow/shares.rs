@@ -148,7 +148,7 @@ pub(crate) fn leaves_free(out: &Egress<'_>, len: usize, part: u32) -> bool {
 #[inline]
 pub(crate) fn admits_outgoing(
     out: &Egress<'_>,
-    delivery: &delivery::Tables<'_>,
+    delivery: &delivery::Messages<'_>,
     to: Option<&crate::session::Contact>,
     len: usize,
     stranger: bool,
@@ -181,7 +181,7 @@ pub(crate) fn admits_outgoing(
 #[inline]
 pub(crate) fn admits_incoming(
     out: &Egress<'_>,
-    delivery: &delivery::Tables<'_>,
+    delivery: &delivery::Messages<'_>,
     contacts: &mut Contacts<'_>,
     from: ContactRef,
     len: usize,
@@ -215,7 +215,7 @@ pub(crate) fn admits_incoming(
 /// Whether a sender may add a message for a named port, which has a share of its own. Spec FLW-3, PRT-7.
 pub(crate) fn admits_on_port(
     out: &Egress<'_>,
-    delivery: &delivery::Tables<'_>,
+    delivery: &delivery::Messages<'_>,
     contacts: &Contacts<'_>,
     from: ContactRef,
     len: usize,
@@ -240,7 +240,7 @@ pub(crate) fn admits_on_port(
 /// it. Spec FLW-4.
 pub(crate) fn admits_overtaken(
     out: &Egress<'_>,
-    delivery: &delivery::Tables<'_>,
+    delivery: &delivery::Messages<'_>,
     len: usize,
 ) -> bool {
     Space::of_table(&delivery.inbox).is_some_and(|space| space.admits(0, 1, true))
@@ -250,14 +250,14 @@ pub(crate) fn admits_overtaken(
 
 /// Whether a sender may add to the table of decrypted 0-RTT messages. `None`: it keeps no shares. Spec FLW-6.
 #[inline]
-pub(crate) fn admits_zero_rtt(delivery: &delivery::Tables<'_>, stranger: bool) -> Option<bool> {
+pub(crate) fn admits_zero_rtt(delivery: &delivery::Messages<'_>, stranger: bool) -> Option<bool> {
     Space::of_table(&delivery.decrypted).map(|space| space.admits(0, 1, stranger))
 }
 
 /// Whether a sender has more than a few messages in an inbox that is half full, or a 16th of the blocks. Spec FLW-25.
 pub(crate) fn is_crowding(
     out: &Egress<'_>,
-    delivery: &delivery::Tables<'_>,
+    delivery: &delivery::Messages<'_>,
     from: &crate::session::Contact,
 ) -> bool {
     let usage = from

@@ -74,14 +74,14 @@ impl Maker {
     }
 }
 
-/// Declares a concern's `Store`, which owns its tables and its `State`, and its `Tables`, which borrow them for
+/// Declares a concern's `Store`, which owns its tables and its `State`, and the named type that borrows them for
 /// one input. What it `borrows` belongs to lower concerns, and is passed to `Store::view`.
 macro_rules! store {
     (@heap Table<$entry:ty>) => { $crate::bounded::HeapTable<$entry> };
     (@heap Timers) => { $crate::bounded::HeapTimers };
     (@heap Pool) => { $crate::bounded::HeapPool };
     (
-        tables { $($(#[$doc:meta])* $vis:vis $table:ident: $kind:ident $(<$entry:ty>)?),* $(,)? }
+        struct $view:ident { $($(#[$doc:meta])* $vis:vis $table:ident: $kind:ident $(<$entry:ty>)?),* $(,)? }
         $state_vis:vis state: $state:ty;
         $(borrows { $($lent:ident: $lent_type:ty),* $(,)? })?
     ) => {
@@ -94,7 +94,7 @@ macro_rules! store {
         }
 
         /// The concern's tables, lent for one input.
-        pub(crate) struct Tables<'a> {
+        pub(crate) struct $view<'a> {
             $($(#[$doc])* $vis $table: $crate::bounded::$kind<'a $(, $entry)?>,)*
             $state_vis state: &'a mut $state,
             $($(pub(crate) $lent: $lent_type,)*)?
@@ -102,8 +102,8 @@ macro_rules! store {
 
         impl Store {
             #[inline]
-            pub(crate) fn view<'a>(&'a mut self $($(, $lent: $lent_type)*)?) -> Tables<'a> {
-                Tables { $($table: self.$table.view(),)* state: &mut self.state, $($($lent,)*)? }
+            pub(crate) fn view<'a>(&'a mut self $($(, $lent: $lent_type)*)?) -> $view<'a> {
+                $view { $($table: self.$table.view(),)* state: &mut self.state, $($($lent,)*)? }
             }
 
             pub(crate) fn give_back(&mut self) {

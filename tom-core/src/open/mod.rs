@@ -29,13 +29,21 @@ pub(crate) use network::{Concerns, Network, Node, Stores, assert_disjoint};
 
 use crate::neighbour::{clocks, twins};
 
-/// Gives `$make` the concerns in the order of their ticks, each with its variant of `OpenJob` if it has one.
+/// Gives `$make` the concerns in the order of their ticks, each with its type and any variant of `OpenJob`.
 /// Those after the semicolon have inputs too, but keep their state in the overlay's store or in the links.
 macro_rules! concerns {
-    ($make:ident $(, $optional:ident)*) => {
+    ($make:ident $(, $optional:ident: $view:ident)*) => {
         $make! {
-            overlay: Overlay, gossip: Gossip, notices, custody: Custody, prekeys, traversal,
-            accounts: Accounts, presence, encounters $(, $optional)*;
+            overlay: Overlay => Overlay,
+            gossip: Gossip => Gossip,
+            notices: Notices,
+            custody: Custody => Custody,
+            prekeys: Prekeys,
+            traversal: Traversal,
+            accounts: Accounts => Accounts,
+            presence: Attendance,
+            encounters: Encounters
+            $(, $optional: $view)*;
             super::ring::Store, super::audits::Store, super::compat_0_1::Store,
             super::clocks::Clocks, super::twins::Twins
         }

@@ -31,7 +31,7 @@ macro_rules! nested_pairs {
 }
 
 macro_rules! network {
-    ($($name:ident $(: $job:ident)?),*; $($other:ty),*) => {
+    ($($name:ident: $view:ident $(=> $job:ident)?),*; $($other:ty),*) => {
         /// The memory of each concern that is switched on.
         #[derive(Debug)]
         #[cfg_attr(feature = "sim-suites", derive(Clone))]
@@ -59,12 +59,12 @@ macro_rules! network {
 
         impl Network<'_> {
             $(#[inline]
-            pub(crate) fn $name(&mut self) -> Option<super::$name::Tables<'_>> {
+            pub(crate) fn $name(&mut self) -> Option<super::$name::$view<'_>> {
                 Some(self.0.as_mut()?.$name.as_mut()?.view())
             })*
 
             #[inline]
-            pub(crate) fn ring(&mut self) -> Option<super::ring::Tables<'_>> {
+            pub(crate) fn ring(&mut self) -> Option<super::ring::Ring<'_>> {
                 Some(self.overlay()?.ring)
             }
 
@@ -123,7 +123,7 @@ macro_rules! network {
             }
 
             fn record_end(kind: RecordKind, bytes: &[u8]) -> Option<u64> {
-                None$(.or_else(|| super::$name::Tables::record_end(kind, bytes)))*
+                None$(.or_else(|| super::$name::$view::record_end(kind, bytes)))*
             }
         }
 
@@ -138,7 +138,7 @@ macro_rules! network {
     };
 }
 #[cfg(feature = "hybrid")]
-super::concerns!(network, hybrid);
+super::concerns!(network, hybrid: Pairs);
 #[cfg(not(feature = "hybrid"))]
 super::concerns!(network);
 

@@ -20,7 +20,7 @@ pub(crate) struct State {
 }
 
 store! {
-    tables {}
+    struct Notices {}
     pub(crate) state: State;
 }
 
@@ -35,7 +35,7 @@ impl Store {
     }
 }
 
-impl Concern for Tables<'_> {
+impl Concern for Notices<'_> {
     fn deadlines(&mut self, _: &mut Deadlines) {}
 
     fn streams(&mut self, _: &mut impl FnMut(&mut Drbg)) {}

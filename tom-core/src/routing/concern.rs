@@ -1,6 +1,6 @@
 //! How routing plugs into the node.
 
-use super::{Choice, PROBES_PER_MINUTE, RouteQuery, Tables};
+use super::{Choice, PROBES_PER_MINUTE, RouteQuery, Router};
 use crate::concern::Concern;
 use crate::context::{Context, Step, WORK};
 use crate::egress::{Encoded, FRAME_FLOOR, LinkRef, Queue, RoutingJob, emit};
@@ -14,7 +14,7 @@ use crate::wire::{Frame, Handle, REACH_UNKNOWN, ReachAnswer, ReachAsk};
 const RETURN_LIFE: Span = Span::from_secs(24 * 3600);
 const ROUTE_LIFE: Span = Span::from_secs(6 * 3600);
 
-impl Concern for Tables<'_> {
+impl Concern for Router<'_> {
     #[inline]
     fn deadlines(&mut self, next: &mut Deadlines) {
         next.add(Timer::Probe, self.probe_timers.next().map(|(at, _)| at));
@@ -41,7 +41,7 @@ impl Concern for Tables<'_> {
     }
 }
 
-impl Tables<'_> {
+impl Router<'_> {
     pub(crate) fn encode(
         &mut self,
         cx: &mut Context<'_>,

@@ -1,7 +1,7 @@
 //! The tables of copies being forwarded and of return routes. Spec: routing, "Forwarding" and
 //! "Return routes".
 
-use super::Tables;
+use super::Router;
 use crate::api::LinkId;
 use crate::bounded::{Chain, Entry};
 use crate::egress::LinkRef;
@@ -95,7 +95,7 @@ pub(crate) enum Copy {
     Seen,
 }
 
-impl Tables<'_> {
+impl Router<'_> {
     /// Records a copy in its return route. Evicts the oldest entry if necessary.
     #[inline]
     pub(crate) fn note_copy(&mut self, new: Return, attempt: u8) -> Copy {

@@ -34,7 +34,7 @@ pub(crate) struct RoutingState {
 }
 
 /// The concern's tables, lent by the storage for one input.
-pub(crate) struct Tables<'a> {
+pub(crate) struct Router<'a> {
     pub(crate) routes: Table<'a, Route>,
     pub(crate) probes: Table<'a, Probe>,
     pub(crate) probe_timers: Timers<'a>,

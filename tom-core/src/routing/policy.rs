@@ -1,6 +1,6 @@
 //! Choosing the next hop: a pure function of what is known. Spec: routing, "Choice".
 
-use super::Tables;
+use super::Router;
 use super::routes::{RANK_FAILED, Source};
 use crate::api::LinkId;
 use crate::bounded::Idx;
@@ -44,7 +44,7 @@ pub(crate) struct RouteQuery {
     pub(crate) asked: bool,
 }
 
-impl Tables<'_> {
+impl Router<'_> {
     /// The next hop for an envelope. Spec RTE-2, RTE-39, RTE-1.
     pub(crate) fn choose(&self, out: &Egress<'_>, now: Instant, query: RouteQuery) -> Choice {
         match self.choose_known(out, query) {

@@ -1,6 +1,6 @@
 //! Reachability probes: sending, answering and forwarding them. Spec: routing, "Asking".
 
-use super::{Source, Tables};
+use super::{Router, Source};
 use crate::api::LinkId;
 use crate::bounded::Idx;
 use crate::egress::{Egress, LinkRef, Queue, RoutingJob, relays};
@@ -51,7 +51,7 @@ pub(crate) enum Outcome {
     Ended(Handle),
 }
 
-impl Tables<'_> {
+impl Router<'_> {
     /// Probes all neighbours except `asker`. Returns `false` if none could be asked or the table is
     /// full. Spec RTE-15.
     pub(crate) fn probe(

@@ -1,6 +1,6 @@
 //! Relaying: from an envelope for another node to a frame for the next hop. Spec: routing, "Forwarding".
 
-use super::{Asker, Choice, Copy, Forward, Return, RouteHint, RouteQuery, Tables};
+use super::{Asker, Choice, Copy, Forward, Return, RouteHint, RouteQuery, Router};
 use crate::bounded::Idx;
 use crate::config::CARRIED_BY_ALL;
 use crate::context::{Arrival, Context, Fault, Step, Trace};
@@ -27,7 +27,7 @@ pub(crate) struct AdmittedCopy {
     pub(crate) query: RouteQuery,
 }
 
-impl Tables<'_> {
+impl Router<'_> {
     /// Accepts an envelope for another node, once per attempt, and notes its return route. Spec RTE-5.
     #[inline]
     pub(crate) fn admit(

@@ -1,6 +1,6 @@
 //! Answers that a relay passes back: ACK, NACK, RESP and PASSED. Spec: routing, "Return routes".
 
-use super::Tables;
+use super::Router;
 use crate::context::{Arrival, Context, Step, Trace};
 use crate::crypto;
 use crate::crypto::Suite;
@@ -8,7 +8,7 @@ use crate::egress::{LinkJob, LinkRef, Queue, RoutingJob};
 use crate::error::DropReason;
 use crate::wire::{Head, NackCode, Proof, Reference, set_path};
 
-impl Tables<'_> {
+impl Router<'_> {
     /// Sends the proof of a forwarded envelope along its return route. Spec ENV-21, RTE-11, RTE-13.
     pub(crate) fn pass_proof<C: Suite>(
         &mut self,

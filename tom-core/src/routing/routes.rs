@@ -1,6 +1,6 @@
 //! What is known about reaching a destination.
 
-use super::Tables;
+use super::Router;
 use crate::api::LinkId;
 use crate::egress::LinkRef;
 use crate::policy::smooth;
@@ -58,7 +58,7 @@ pub(crate) const RANK_FAILED: u16 = 128;
 const RANK_PROOF: u16 = 1_024;
 const RANK_MAX: u16 = 8_192;
 
-impl Tables<'_> {
+impl Router<'_> {
     pub(crate) fn route(&self, dst: Handle) -> Option<&Route> {
         self.routes.by_key_with_hint(&dst.0)
     }

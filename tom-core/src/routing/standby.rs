@@ -1,13 +1,13 @@
 //! The relay of a pair that is behind NATs. Spec: traversal, "Relays".
 
 use super::routes::{RANK_FAILED, Via};
-use super::{Source, Tables};
+use super::{Router, Source};
 use crate::api::LinkId;
 use crate::egress::{Egress, LinkRef};
 use crate::time::Span;
 use crate::wire::Handle;
 
-impl Tables<'_> {
+impl Router<'_> {
     fn last_proven(&self, dst: Handle) -> Option<&Via> {
         let vias = self.route(dst)?.vias.iter();
         vias.filter(|via| via.source == Source::Proof)

@@ -3,7 +3,7 @@
 use crate::api::LinkId;
 use crate::egress::{Egress, Link, LinkJob, LinkRef, RoutingJob};
 use crate::identity::{Keys, SoftKeys};
-use crate::routing::Tables;
+use crate::routing::Router;
 use crate::storage::{Capacities, Heap, Parts, Storage};
 pub(super) use crate::testing::{link, now};
 use crate::wire::Handle;
@@ -30,7 +30,7 @@ impl Net {
         Self(heap)
     }
 
-    pub(super) fn parts(&mut self) -> (Tables<'_>, Egress<'_>) {
+    pub(super) fn parts(&mut self) -> (Router<'_>, Egress<'_>) {
         let Parts { routing, out, .. } = self.0.parts();
         (routing, out)
     }

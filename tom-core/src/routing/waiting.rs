@@ -1,13 +1,13 @@
 //! Copies that wait at a relay, for a route or for a blocked link. Spec: routing, "Forwarding".
 
-use super::{Choice, RouteQuery, Tables};
+use super::{Choice, RouteQuery, Router};
 use crate::bounded::Idx;
 use crate::context::Context;
 use crate::egress::{LinkJob, LinkRef, Queue, RoutingJob};
 use crate::error::DropReason;
 use crate::wire::{ENVELOPE_AT, Handle, NackCode, Reference};
 
-impl Tables<'_> {
+impl Router<'_> {
     /// Starts timers for the copies queued on a link that became blocked. Copies on other links
     /// leave with the next drain and need none.
     pub(crate) fn limit_holds(&mut self, cx: &Context<'_>, to: LinkRef) {

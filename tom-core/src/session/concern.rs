@@ -1,6 +1,6 @@
 //! How sessions plug into the node.
 
-use super::{ContactRef, DecryptedData, Tables, record as sessions};
+use super::{ContactRef, DecryptedData, Sessions, record as sessions};
 use crate::api::{Event, RecordKind};
 use crate::concern::Concern;
 use crate::context::{Context, Fault};
@@ -12,7 +12,7 @@ use crate::session;
 use crate::timer::Deadlines;
 use crate::wire::{ENVELOPE_AT, Head, Kind, Sid, Trailers, emit_resp_head, wrap_envelope};
 
-impl Concern for Tables<'_> {
+impl Concern for Sessions<'_> {
     /// Sessions expire during housekeeping.
     fn deadlines(&mut self, _: &mut Deadlines) {}
 
@@ -34,7 +34,7 @@ impl Concern for Tables<'_> {
     }
 }
 
-impl Tables<'_> {
+impl Sessions<'_> {
     pub(crate) fn encode(
         &mut self,
         _: &mut Context<'_>,

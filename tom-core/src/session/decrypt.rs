@@ -7,7 +7,7 @@ use core::ops::Range;
 
 use super::handshake::Offer;
 use super::keys::{Located, Unusable};
-use super::{Contact, ContactRef, Me, PairKeys, Recover, Session, Tables, take_mark};
+use super::{Contact, ContactRef, Me, PairKeys, Recover, Session, Sessions, take_mark};
 use crate::api::ports::Admission;
 use crate::config::Settings;
 use crate::crypto::noise::{NoiseError, PAYLOAD1_AT, Read1};
@@ -64,7 +64,7 @@ impl From<DropReason> for DataRefused {
     }
 }
 
-impl Tables<'_> {
+impl Sessions<'_> {
     /// Decrypts a 0-RTT message in place. Creates the session that it offers, if that is allowed.
     /// Spec ENV-10, ENV-20, SES-3, SES-10.
     ///

@@ -1,7 +1,7 @@
 //! Creates sessions, as responder and as initiator. Spec: session, "Answer".
 
 use super::keys::{RxChain, TxChain};
-use super::{CROSSED, CachedResp, ContactRef, Me, Session, Tables, own_terms};
+use super::{CROSSED, CachedResp, ContactRef, Me, Session, Sessions, own_terms};
 use crate::config::Settings;
 use crate::crypto::noise::{PAYLOAD2_AT, Responder, Split};
 use crate::crypto::{Suite, binding_sids};
@@ -46,7 +46,7 @@ fn is_bound<C: Suite>(config: &Settings, ck: &[u8; 32], peer_dir: u8, peer_sid: 
     config.binds_proofs() && binding_sids::<C>(ck, peer_dir).contains(&peer_sid.0)
 }
 
-impl Tables<'_> {
+impl Sessions<'_> {
     /// Creates the session that a 0-RTT message offered. Returns `None` if that is not possible
     /// now, which does not affect the message. Spec ENT-4, SES-2.
     pub(super) fn answer<C: Suite>(

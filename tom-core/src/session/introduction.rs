@@ -1,6 +1,6 @@
 //! A contact's candidates, and the dials made to them. Spec: routing, "Introduction".
 
-use super::{ContactRef, Tables};
+use super::{ContactRef, Sessions};
 use crate::context::Context;
 use crate::egress::{LocalJob, Prepared};
 use crate::identity::PublicKey;
@@ -12,7 +12,7 @@ pub(crate) const TELL_EVERY: Span = Span::from_secs(60);
 const DIAL_FIRST: u16 = 10;
 const DIAL_MAX: u16 = 600;
 
-impl Tables<'_> {
+impl Sessions<'_> {
     /// Stores the candidates that a contact sent. False: they came too soon. Spec RTE-30, RTE-31.
     pub(crate) fn note_candidates(
         &mut self,

@@ -239,14 +239,14 @@ pub(crate) struct SessionState {
 }
 
 /// The concern's tables, lent by the storage for one input.
-pub(crate) struct Tables<'a> {
+pub(crate) struct Sessions<'a> {
     pub(crate) contacts: Contacts<'a>,
     pub(crate) sessions: Table<'a, Session>,
     pub(crate) pending: Table<'a, Pending>,
     pub(crate) state: &'a mut SessionState,
 }
 
-impl Tables<'_> {
+impl Sessions<'_> {
     /// Whether neither a session nor a pending handshake uses this id. Spec SES-12.
     fn is_free(&self, sid: [u8; 4]) -> bool {
         let in_use = self.sessions.find(&sid).is_some()

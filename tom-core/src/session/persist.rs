@@ -1,6 +1,6 @@
 //! When the records of sessions are written. Spec: driver, "Records".
 
-use super::{ContactRef, Tables};
+use super::{ContactRef, Sessions};
 use crate::api::{RecordKey, RecordKind};
 use crate::context::Context;
 use crate::egress::LocalJob;
@@ -15,7 +15,7 @@ pub(crate) fn session_key(sid: Sid) -> RecordKey {
     }
 }
 
-impl Tables<'_> {
+impl Sessions<'_> {
     /// Queues a session's record, once.
     pub(crate) fn persist(&mut self, cx: &mut Context<'_>, sid: Sid) {
         let Some(idx) = self.sessions.find(&sid.0) else {

@@ -1,7 +1,7 @@
 //! Sessions on durable storage. Spec: driver, "Records".
 
 use super::keys::{RxChain, TxChain};
-use super::{Contact, ContactRef, PARKED, SESSION_GRACE, SESSION_LIFE, Session, Tables};
+use super::{Contact, ContactRef, PARKED, SESSION_GRACE, SESSION_LIFE, Session, Sessions};
 use crate::crypto::{Key, Suite};
 use crate::flow::IfHeap;
 use crate::identity::PublicKey;
@@ -39,7 +39,7 @@ pub(crate) struct Restored {
     pub(crate) known: Known,
 }
 
-impl Tables<'_> {
+impl Sessions<'_> {
     /// Writes a session's record, with the next block of counters reserved in it.
     pub(crate) fn write_session(
         &mut self,

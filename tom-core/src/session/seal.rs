@@ -1,6 +1,6 @@
 //! Seals plaintext into envelopes. Spec: session, "0-RTT" and "Transport".
 
-use super::{ContactRef, Cover, LentKey, Me, Pending, Sealing, Tables, own_terms};
+use super::{ContactRef, Cover, LentKey, Me, Pending, Sealing, Sessions, own_terms};
 use crate::config::{CARRIED_BY_ALL, Settings};
 use crate::crypto::noise::{self, Reopen};
 use crate::crypto::{self, Key, Suite, TAG_LEN};
@@ -102,7 +102,7 @@ impl Recover {
     }
 }
 
-impl Tables<'_> {
+impl Sessions<'_> {
     /// Seals the content at the start of `scratch`, in session where there is one. Spec SES-5.
     ///
     /// Fails without any change if the contact is unknown. Also fails if the envelope would be too

@@ -88,7 +88,7 @@ fn key(name: u8) -> PublicKey {
     *SoftKeys::from_seed([name; 32]).public()
 }
 
-impl Tables<'_> {
+impl Sessions<'_> {
     /// Somebody this node chose to talk to.
     fn chosen(&mut self, of: &PublicKey) -> ContactRef {
         self.contacts.obtain(of, None, true, &mut None).unwrap()
@@ -136,7 +136,7 @@ impl End {
         }
     }
 
-    fn tables(&mut self) -> Tables<'_> {
+    fn tables(&mut self) -> Sessions<'_> {
         self.heap.parts().session
     }
 
@@ -145,7 +145,7 @@ impl End {
     }
 
     /// The tables beside what else a function wants of a node.
-    fn parts(&mut self) -> (Tables<'_>, &Settings, Me<'_, SoftKeys>) {
+    fn parts(&mut self) -> (Sessions<'_>, &Settings, Me<'_, SoftKeys>) {
         let me = Me {
             keys: &self.keys,
             public: self.keys.public(),

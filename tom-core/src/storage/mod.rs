@@ -11,13 +11,13 @@ macro_rules! storage_methods {
         #[cfg_attr(feature = "heap", inline(always))]
         fn parts(&mut self) -> Parts<'_> {
             Parts {
-                session: session::Tables {
+                session: session::Sessions {
                     contacts: Contacts(self.contacts.view()),
                     sessions: self.sessions.view(),
                     pending: self.pending.view(),
                     state: &mut self.states.session,
                 },
-                delivery: delivery::Tables {
+                delivery: delivery::Messages {
                     outbox: self.outbox.view(),
                     timers: self.outbox_timers.view(),
                     proofs: self.proofs.view(),
@@ -29,7 +29,7 @@ macro_rules! storage_methods {
                     #[cfg(feature = "heap")]
                     live_windows: $lend_live_windows(&mut self.live_windows),
                 },
-                routing: routing::Tables {
+                routing: routing::Router {
                     routes: self.routes.view(),
                     probes: self.asks.view(),
                     probe_timers: self.probe_timers.view(),
@@ -152,9 +152,9 @@ fn no_live_windows(_: &mut ()) -> crate::bounded::Lent<'_, crate::flow::LiveWind
 
 /// The views of one node's tables, lent for one input.
 pub struct Parts<'a> {
-    pub(crate) session: session::Tables<'a>,
-    pub(crate) delivery: delivery::Tables<'a>,
-    pub(crate) routing: routing::Tables<'a>,
+    pub(crate) session: session::Sessions<'a>,
+    pub(crate) delivery: delivery::Messages<'a>,
+    pub(crate) routing: routing::Router<'a>,
     pub(crate) out: egress::Egress<'a>,
     pub(crate) scratch: Lent<'a, u8>,
     pub(crate) open: crate::open::Network<'a>,

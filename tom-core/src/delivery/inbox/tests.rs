@@ -5,7 +5,7 @@ use crate::storage::{Heap, Storage};
 const ANNA: Handle = Handle([1; 8]);
 const BERT: Handle = Handle([2; 8]);
 
-fn tables(heap: &mut Heap) -> Tables<'_> {
+fn tables(heap: &mut Heap) -> Messages<'_> {
     heap.parts().delivery
 }
 

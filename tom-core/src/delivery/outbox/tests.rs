@@ -7,17 +7,17 @@ use crate::wire::Handle;
 
 const DAY: u64 = 86_400;
 
-fn tables(heap: &mut Heap) -> Tables<'_> {
+fn tables(heap: &mut Heap) -> Messages<'_> {
     heap.parts().delivery
 }
 
-fn insert(tables: &mut Tables<'_>, message: Message) -> Idx {
+fn insert(tables: &mut Messages<'_>, message: Message) -> Idx {
     tables.add_alias(message.id, message.reference);
     tables.outbox.insert(message).expect("room")
 }
 
 /// Lets a message expire under another envelope than its first.
-fn expire_under(tables: &mut Tables<'_>, envelope: u8, n: u8) {
+fn expire_under(tables: &mut Messages<'_>, envelope: u8, n: u8) {
     let again = Message {
         id: id(n),
         ..message(envelope)
@@ -60,7 +60,7 @@ fn past(found: Option<Found>) -> Option<Idx> {
 }
 
 /// A proof by this reference and secret.
-fn prove(tables: &mut Tables<'_>, reference: u8, n: u8) -> Result<Settled, NotProven> {
+fn prove(tables: &mut Messages<'_>, reference: u8, n: u8) -> Result<Settled, NotProven> {
     let found = tables.find(Reference([reference; 8])).expect("ours");
     tables.prove(&found, &secret(n), now(700))
 }
@@ -201,7 +201,7 @@ fn states_only_advance() {
             for purpose in [Purpose::Application, Purpose::Protocol] {
                 let mut message = message(1);
                 (message.state, message.purpose) = (from, purpose);
-                let tell = Tables::advance(&mut message, to);
+                let tell = Messages::advance(&mut message, to);
                 let later = to > from;
                 assert_eq!(message.state, if later { to } else { from });
                 assert_eq!(tell, later && purpose == Purpose::Application);
@@ -273,7 +273,7 @@ fn the_oldest_proof_makes_room() {
     let mut heap = small();
     let mut tables = tables(&mut heap);
     let room = tables.proofs.capacity();
-    let kept = |tables: &Tables<'_>, n| past(tables.find(Reference([n; 8]))).is_some();
+    let kept = |tables: &Messages<'_>, n| past(tables.find(Reference([n; 8]))).is_some();
     for n in 0..=room as u8 {
         tables.remember(proof(n, n, None));
         assert_eq!(tables.proofs.len(), (u32::from(n) + 1).min(room));

@@ -23,7 +23,9 @@ impl<'a, K: Keys, C: Suite> overlay::Host<'a> for World<'a, K, C> {
     type Suite = C;
 
     #[inline]
-    fn overlay(&mut self) -> Option<(overlay::Tables<'_>, &mut Context<'a>, &routing::Tables<'a>)> {
+    fn overlay(
+        &mut self,
+    ) -> Option<(overlay::Overlay<'_>, &mut Context<'a>, &routing::Router<'a>)> {
         Some((self.open.overlay()?, &mut self.cx, &self.routing))
     }
 

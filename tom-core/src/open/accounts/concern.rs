@@ -1,7 +1,7 @@
 //! How accounts plug into the node.
 
 use super::record::KEY;
-use super::{HOUR, Store, Tables};
+use super::{Accounts, HOUR, Store};
 use crate::api::{Record, RecordKey, RecordKind, Role};
 use crate::concern::{Concern, Inputs, Lend, NewCopy};
 use crate::context::{BAD, Context, Step, Trace};
@@ -15,7 +15,11 @@ use crate::timer::{Deadlines, Timer};
 use crate::wire::open::{RoleFrame, RoleFrameType};
 
 /// The tables of the accounts, and those that they borrow.
-pub(crate) type Borrowed<'t, 'a> = (Tables<'t>, &'t mut Context<'a>, &'t mut routing::Tables<'a>);
+pub(crate) type Borrowed<'t, 'a> = (
+    Accounts<'t>,
+    &'t mut Context<'a>,
+    &'t mut routing::Router<'a>,
+);
 
 /// The node around the accounts.
 pub(crate) trait Host<'a>: Lend<'a, Store> {
@@ -24,7 +28,7 @@ pub(crate) trait Host<'a>: Lend<'a, Store> {
     fn is_chosen(&self, contact: ContactRef) -> bool;
 }
 
-impl Concern for Tables<'_> {
+impl Concern for Accounts<'_> {
     #[inline]
     fn deadlines(&mut self, next: &mut Deadlines) {
         let (role, step) = (self.state.roles.due, self.state.step);
@@ -129,7 +133,7 @@ impl<'a, H: Host<'a>> Inputs<H> for Store {
     }
 }
 
-impl Tables<'_> {
+impl Accounts<'_> {
     pub(crate) fn encode(
         &mut self,
         cx: &mut Context<'_>,

@@ -1,6 +1,6 @@
 //! The accounts themselves: charges, credits, decay and probation. Spec: accounts, "Accounts".
 
-use super::Tables;
+use super::Accounts;
 use super::queue::Tally;
 use crate::api::Role;
 use crate::bounded::Idx;
@@ -119,7 +119,7 @@ impl Payer {
     }
 }
 
-impl Tables<'_> {
+impl Accounts<'_> {
     pub(super) fn node(&self, handle: Handle) -> Option<&Account> {
         self.nodes.by_key(&handle.0)
     }

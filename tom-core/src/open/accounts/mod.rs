@@ -67,7 +67,7 @@ impl LinkState {
 }
 
 store! {
-    tables {
+    struct Accounts {
         nodes: Table<Account>,
         blocks: Table<Account>,
     }

@@ -1,6 +1,6 @@
 //! What a flood is denied: receipts, and answers to its requests. Spec ACC-23, ACC-25 to ACC-27.
 
-use super::Tables;
+use super::Accounts;
 use super::ledger::{Account, Payer};
 use crate::context::Context;
 use crate::egress::LinkRef;
@@ -55,7 +55,7 @@ impl Overload {
     }
 }
 
-fn is_crowded(cx: &Context<'_>, routing: &routing::Tables<'_>) -> bool {
+fn is_crowded(cx: &Context<'_>, routing: &routing::Router<'_>) -> bool {
     // Only a copy that has had to wait has a timer.
     routing.forward_timers.len() >= CROWD && {
         let mut givers = cx.out.links.filter(|link| link.holding > 0);
@@ -63,7 +63,7 @@ fn is_crowded(cx: &Context<'_>, routing: &routing::Tables<'_>) -> bool {
     }
 }
 
-impl Tables<'_> {
+impl Accounts<'_> {
     /// Decides whether a link's requests are answered, also if the link itself has given no copy.
     #[inline]
     pub(super) fn review_muted(&self, cx: &mut Context<'_>, at: LinkRef) {
@@ -83,7 +83,7 @@ impl Tables<'_> {
     pub(super) fn ration(
         &mut self,
         cx: &mut Context<'_>,
-        routing: &routing::Tables<'_>,
+        routing: &routing::Router<'_>,
         from: LinkRef,
         payer: Payer,
     ) {

@@ -2,7 +2,7 @@
 //!
 //! Each choice tallies the waiting copies anew. That costs nothing while there is room.
 
-use super::Tables;
+use super::Accounts;
 use super::ledger::{FULL_WEIGHT, Payer, units};
 use crate::bounded::Idx;
 use crate::concern::NewCopy;
@@ -53,7 +53,7 @@ fn payer_on(cx: &Context<'_>, at: LinkRef) -> Payer {
 /// The waiting copies that `which` selects, oldest first. Answers are nobody's.
 fn waiting<'t>(
     cx: &'t Context<'_>,
-    routing: &'t routing::Tables<'_>,
+    routing: &'t routing::Router<'_>,
     which: impl Fn(&Forward) -> bool + Copy,
 ) -> impl Iterator<Item = (Idx, &'t Forward, Payer)> + Clone {
     let copies = routing
@@ -73,7 +73,7 @@ fn wait(units: u32, weight: u32, waited: u32) -> u32 {
     load(units, weight).saturating_sub(waited.into()) as u32
 }
 
-impl Tables<'_> {
+impl Accounts<'_> {
     /// Fills the tallies. The caller takes them out again.
     fn tally<'t>(&mut self, copies: impl Iterator<Item = (Idx, &'t Forward, Payer)>) {
         for (_, copy, payer) in copies {
@@ -108,7 +108,7 @@ impl Tables<'_> {
     pub(super) fn charge_copy(
         &mut self,
         cx: &mut Context<'_>,
-        routing: &mut routing::Tables<'_>,
+        routing: &mut routing::Router<'_>,
         new: NewCopy,
     ) {
         let payer = self.charge(cx, new.from, new.len);
@@ -126,7 +126,7 @@ impl Tables<'_> {
     pub(crate) fn encode_in_turn(
         &mut self,
         cx: &mut Context<'_>,
-        routing: &mut routing::Tables<'_>,
+        routing: &mut routing::Router<'_>,
         to: LinkRef,
         queue: Queue,
         job: RoutingJob,
@@ -164,7 +164,7 @@ impl Tables<'_> {
     pub(crate) fn give_way(
         &mut self,
         cx: &mut Context<'_>,
-        routing: &mut routing::Tables<'_>,
+        routing: &mut routing::Router<'_>,
         NewCopy { from, dst, len }: NewCopy,
         which: impl Fn(&Forward) -> bool + Copy,
     ) -> bool {
@@ -211,7 +211,7 @@ impl Tables<'_> {
     pub(crate) fn next_copy(
         &mut self,
         cx: &Context<'_>,
-        routing: &mut routing::Tables<'_>,
+        routing: &mut routing::Router<'_>,
         to: LinkRef,
         lane: Queue,
     ) -> Option<Idx> {
@@ -273,7 +273,7 @@ impl Tables<'_> {
     /// A copy has left, so its payer starts to wait again.
     pub(crate) fn end_turn(
         cx: &Context<'_>,
-        routing: &mut routing::Tables<'_>,
+        routing: &mut routing::Router<'_>,
         from: LinkRef,
         to: LinkRef,
         lane: Queue,

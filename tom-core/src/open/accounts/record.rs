@@ -3,7 +3,7 @@
 //! `hour 4 | took 1 | gave 1 | (handle 8 | took 1 | gave 1 | hours 1 | absent 2)*`. An amount is stored as its
 //! number of binary digits.
 
-use super::Tables;
+use super::Accounts;
 use super::ledger::{Account, Amounts, PROBATION};
 use crate::api::{Record, RecordKey, RecordKind};
 use crate::record::{RecordReader, RecordWriter};
@@ -24,7 +24,7 @@ fn amounts(digits: [u8; 2]) -> Amounts {
     Amounts { took, gave }
 }
 
-impl Tables<'_> {
+impl Accounts<'_> {
     pub(super) fn write(&self, out: &mut [u8]) -> Result<usize, TooShort> {
         let mut w = RecordWriter::new(out)?;
         w.put(&self.state.stored.1.to_le_bytes())?

@@ -1,6 +1,6 @@
 //! The role, which names the work that this node was lately given. Spec ACC-15, ACC-16.
 
-use super::Tables;
+use super::Accounts;
 use crate::api::{Event, Role};
 use crate::context::Context;
 use crate::egress::LocalJob;
@@ -17,7 +17,7 @@ pub(super) struct Roles {
     pub(super) due: Option<Instant>,
 }
 
-impl Tables<'_> {
+impl Accounts<'_> {
     pub(crate) fn role(&self) -> Role {
         self.state.roles.told.unwrap_or(Role::Client)
     }

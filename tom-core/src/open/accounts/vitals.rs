@@ -1,6 +1,6 @@
 //! What this node measures, what its neighbours say, and what follows. Spec: accounts, "Score" and "Vital signs".
 
-use super::Tables;
+use super::Accounts;
 use super::ledger::{FULL_WEIGHT, PROBATION};
 use crate::context::Context;
 use crate::egress::{AccountsJob, Link};
@@ -113,7 +113,7 @@ impl Signs {
     }
 }
 
-impl Tables<'_> {
+impl Accounts<'_> {
     /// A message was proven over a relay.
     pub(crate) fn note_proof(&mut self, took: Span, in_session: bool) {
         if took < AWAY {
@@ -171,7 +171,7 @@ impl Tables<'_> {
     }
 
     /// Tells the neighbours, and acts on the signs. Spec ACC-13, ACC-17, ACC-19.
-    pub(crate) fn end_epoch(&mut self, cx: &mut Context<'_>, ring: &mut ring::Tables<'_>) {
+    pub(crate) fn end_epoch(&mut self, cx: &mut Context<'_>, ring: &mut ring::Ring<'_>) {
         let (mut least, mut debtor, mut stayed) = (IN_DEBT, None, 0);
         for at in ring.neighbours.links() {
             let Some((link, neighbour)) = cx.out.link(at).zip(ring.neighbours.get(at)) else {

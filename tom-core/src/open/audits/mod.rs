@@ -36,7 +36,7 @@ pub(crate) fn audit_type(code: u8) -> Option<RoleFrameType> {
 
 /// Spec AUD-1.
 fn send_past(
-    ring: &mut ring::Tables<'_>,
+    ring: &mut ring::Ring<'_>,
     cx: &mut Context<'_>,
     audited: Option<LinkId>,
     target: u64,

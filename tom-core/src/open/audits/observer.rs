@@ -36,7 +36,7 @@ impl Store {
     /// Sends the orders that are due, and marks the neighbours that have failed. Spec AUD-2, AUD-5.
     pub(crate) fn order_audits(
         &mut self,
-        ring: &mut ring::Tables<'_>,
+        ring: &mut ring::Ring<'_>,
         cx: &mut Context<'_>,
         keys: &impl Keys,
     ) {
@@ -84,7 +84,7 @@ impl Store {
     }
 
     /// Spec AUD-3.
-    fn next_audit(ring: &mut ring::Tables<'_>, cx: &Context<'_>, history: &History) -> Instant {
+    fn next_audit(ring: &mut ring::Ring<'_>, cx: &Context<'_>, history: &History) -> Instant {
         let epoch = ring.rules.epoch;
         let failing = history.failures > 0;
         let longest = if failing { epoch.times(6) } else { DAY };
@@ -96,7 +96,7 @@ impl Store {
 
     /// Signs and sends an order, and returns its point.
     fn order(
-        ring: &mut ring::Tables<'_>,
+        ring: &mut ring::Ring<'_>,
         cx: &mut Context<'_>,
         keys: &impl Keys,
         audited: LinkRef,
@@ -121,7 +121,7 @@ impl Store {
     /// Spec AUD-4.
     pub(crate) fn on_verdict(
         &mut self,
-        ring: &mut ring::Tables<'_>,
+        ring: &mut ring::Ring<'_>,
         cx: &Context<'_>,
         over: LinkRef,
         point: u64,

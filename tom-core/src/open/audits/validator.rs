@@ -39,9 +39,9 @@ impl Store {
     /// Returns whether the order is accepted. Spec AUD-7, AUD-8.
     pub(crate) fn on_order<C: Suite>(
         &mut self,
-        ring: &mut ring::Tables<'_>,
+        ring: &mut ring::Ring<'_>,
         cx: &Context<'_>,
-        routing: &routing::Tables<'_>,
+        routing: &routing::Router<'_>,
         at: LinkRef,
         target: u64,
         order: &Order<'_>,
@@ -92,9 +92,9 @@ impl Store {
     /// Takes the next step of the audit under way, or ends it. Spec AUD-9, AUD-10.
     pub(crate) fn validate(
         &mut self,
-        ring: &mut ring::Tables<'_>,
+        ring: &mut ring::Ring<'_>,
         cx: &mut Context<'_>,
-        routing: &routing::Tables<'_>,
+        routing: &routing::Router<'_>,
     ) -> Option<()> {
         let mut audit = self.validator.audit.take()?;
         ring.state.audited = None;

@@ -1,6 +1,6 @@
 //! Asks ever nearer nodes about a handle or a place, as release 0.1 does. Spec BRG-5.
 
-use super::Tables;
+use super::Lookups;
 use crate::bounded::Idx;
 use crate::context::Context;
 use crate::egress::{LinkRef, OverlayJob};
@@ -89,13 +89,13 @@ impl Lookup {
     }
 }
 
-impl Tables<'_> {
+impl Lookups<'_> {
     /// Starts a lookup if any old node is known. One for this node's own handle publishes its record. Spec BRG-6.
     pub(crate) fn look_up(
         &mut self,
-        ring: &mut ring::Tables<'_>,
+        ring: &mut ring::Ring<'_>,
         cx: &Context<'_>,
-        routing: &routing::Tables<'_>,
+        routing: &routing::Router<'_>,
         target: Handle,
         relays: u8,
     ) {
@@ -147,9 +147,9 @@ impl Tables<'_> {
     /// Returns when the lookup is due again. `None`: it has ended.
     pub(crate) fn advance(
         &mut self,
-        peers: &mut peers::Tables<'_>,
+        peers: &mut peers::Peers<'_>,
         cx: &mut Context<'_>,
-        routing: &routing::Tables<'_>,
+        routing: &routing::Router<'_>,
         idx: Idx,
     ) -> Option<Instant> {
         let lookup = self.lookups.get_mut(idx)?;

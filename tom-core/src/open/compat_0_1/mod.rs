@@ -22,7 +22,7 @@ const LOOKUPS: u32 = 16;
 #[derive(Clone, Debug)]
 pub(crate) struct Store(HeapTable<Lookup>);
 
-pub(crate) struct Tables<'a> {
+pub(crate) struct Lookups<'a> {
     pub(crate) lookups: Table<'a, Lookup>,
 }
 
@@ -32,9 +32,9 @@ impl Store {
     }
 
     #[inline]
-    pub(crate) fn view(&mut self) -> Tables<'_> {
+    pub(crate) fn view(&mut self) -> Lookups<'_> {
         let lookups = self.0.view();
-        Tables { lookups }
+        Lookups { lookups }
     }
 
     pub(crate) fn give_back(&mut self) {
@@ -75,7 +75,7 @@ pub(crate) fn visit_old_holders<'a>(host: &mut impl ring::Host<'a>) {
 
 /// Encodes FOUND with the handle's peer record and the serving nodes nearest to it. Spec BRG-2.
 pub(crate) fn found_frame(
-    peers: &peers::Tables<'_>,
+    peers: &peers::Peers<'_>,
     cx: &Context<'_>,
     to: Handle,
     nonce: u32,

@@ -1,6 +1,6 @@
 //! A place with more envelopes than a link, a holder or a recipient takes at once. Spec: flow, "Mail".
 
-use super::{Place, Tables};
+use super::{Custody, Place};
 use crate::bounded::Idx;
 use crate::context::Context;
 use crate::egress::{CustodyJob, Queue};
@@ -69,14 +69,14 @@ impl Place {
     }
 }
 
-pub(super) fn pause_hand_over(custody: &mut Tables<'_>, cx: &Context<'_>, idx: Idx) {
+pub(super) fn pause_hand_over(custody: &mut Custody<'_>, cx: &Context<'_>, idx: Idx) {
     if custody.paces.get(idx).is_none() {
         custody.paces.set(idx, cx.now.plus(HAND_OVER_STEP));
     }
 }
 
 pub(super) fn continue_hand_over(
-    custody: &mut Tables<'_>,
+    custody: &mut Custody<'_>,
     cx: &mut Context<'_>,
     idx: Idx,
 ) -> Option<()> {

@@ -2,7 +2,7 @@
 
 use super::persist::{reference_of, restore};
 use super::timers::run_timers;
-use super::{Store, Tables};
+use super::{Custody, Store};
 use crate::api::{Command, Record, RecordKey, RecordKind};
 use crate::concern::{Concern, Inputs, Lend, UNKNOWN_FRAME};
 use crate::context::{Context, Step};
@@ -16,10 +16,10 @@ use crate::wire::{MessageId, Proof};
 
 /// Custody's tables and those it borrows.
 pub(crate) type Borrowed<'t, 'a> = (
-    Tables<'t>,
+    Custody<'t>,
     &'t mut Context<'a>,
-    &'t mut routing::Tables<'a>,
-    ring::Tables<'t>,
+    &'t mut routing::Router<'a>,
+    ring::Ring<'t>,
 );
 
 /// The node around custody.
@@ -34,7 +34,7 @@ pub(crate) trait Host<'a>: ring::Host<'a> + Lend<'a, Store> {
     fn remember_own(&mut self, id: MessageId, proof: Proof) -> bool;
 }
 
-impl Concern for Tables<'_> {
+impl Concern for Custody<'_> {
     fn deadlines(&mut self, next: &mut Deadlines) {
         next.add(Timer::Custody, self.wake());
     }
@@ -107,7 +107,7 @@ impl<'a, H: Host<'a>> Inputs<H> for Store {
     }
 }
 
-impl Tables<'_> {
+impl Custody<'_> {
     pub(crate) fn encode(
         &mut self,
         cx: &mut Context<'_>,

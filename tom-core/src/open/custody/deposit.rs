@@ -2,7 +2,7 @@
 
 use super::burst::ROUND_STEP;
 use super::persist::{forgets, persist};
-use super::{LETTERS, NewItem, Tables};
+use super::{Custody, LETTERS, NewItem};
 use crate::context::Context;
 use crate::delivery::{Message, SEAL_OVERHEAD};
 use crate::open::accounts::FULL_WEIGHT;
@@ -61,7 +61,7 @@ fn sealed_len(message: &Message) -> u32 {
     message.envelope.len().saturating_add(SEAL_OVERHEAD as u32)
 }
 
-impl Tables<'_> {
+impl Custody<'_> {
     /// Schedules the deposit of a new message, in case no proof comes.
     pub(crate) fn deposit_soon(&mut self, cx: &Context<'_>) {
         let at = cx.now.plus(AFTER);
@@ -187,7 +187,7 @@ impl Tables<'_> {
     pub(crate) fn on_settled(
         &mut self,
         cx: &mut Context<'_>,
-        ring: &mut ring::Tables<'_>,
+        ring: &mut ring::Ring<'_>,
         id: MessageId,
     ) {
         let proof = self.own_deposit(id);
@@ -198,7 +198,7 @@ impl Tables<'_> {
 }
 
 #[cfg(feature = "hybrid")]
-impl Tables<'_> {
+impl Custody<'_> {
     pub(crate) fn has_room_for_letter(&self) -> bool {
         const LONGEST_LETTER: u32 = 1_350;
         self.has_room(LETTERS, LONGEST_LETTER)

@@ -2,7 +2,7 @@
 
 use super::burst::pause_hand_over;
 use super::burst::units;
-use super::{Item, Tables};
+use super::{Custody, Item};
 use crate::bounded::Idx;
 use crate::context::Context;
 use crate::egress::{CustodyJob, Encoded, LinkRef, Queue};
@@ -11,7 +11,7 @@ use crate::wire::{
     ENVELOPE_AT, Handle, MAX_ATTEMPT, MAX_HOPS, Reference, Trailers, set_path, wrap_envelope,
 };
 
-impl Tables<'_> {
+impl Custody<'_> {
     /// Encodes a CHECK for the next envelopes of a place that this link's peer has not been asked about.
     pub(super) fn encode_check(
         &mut self,
@@ -120,7 +120,7 @@ impl Tables<'_> {
 
 /// Writes a CHECK of up to 16 envelopes that lack `bit` in `checked`, and takes their units from `left`.
 pub(super) fn write_check(
-    custody: &mut Tables<'_>,
+    custody: &mut Custody<'_>,
     place: Handle,
     nonce: u32,
     bit: u8,

@@ -4,7 +4,7 @@ use super::persist::{forgets, persist};
 use super::replicate::note_progress;
 use super::routed::is_nearest;
 use super::timers::{SPREAD, TURN};
-use super::{NewItem, Tables};
+use super::{Custody, NewItem};
 use crate::api::Event;
 use crate::concern::UNKNOWN_FRAME;
 use crate::config::MAX_LIFE;
@@ -42,14 +42,14 @@ pub(crate) enum Proven {
     },
 }
 
-impl Tables<'_> {
+impl Custody<'_> {
     /// Handles a frame that came over a link or along the ring. Spec CUS-2.
     pub(crate) fn on_frame(
         &mut self,
         cx: &mut Context<'_>,
-        routing: &routing::Tables<'_>,
-        ring: &mut ring::Tables<'_>,
-        accounts: &mut accounts::Tables<'_>,
+        routing: &routing::Router<'_>,
+        ring: &mut ring::Ring<'_>,
+        accounts: &mut accounts::Accounts<'_>,
         via: Via,
         frame: CustodyFrame<'_>,
     ) -> Step {
@@ -98,7 +98,7 @@ impl Tables<'_> {
     fn on_check(
         &mut self,
         cx: &mut Context<'_>,
-        ring: &mut ring::Tables<'_>,
+        ring: &mut ring::Ring<'_>,
         via: Via,
         nonce: u32,
         references: Checked<'_>,
@@ -146,9 +146,9 @@ impl Tables<'_> {
     pub(crate) fn hold(
         &mut self,
         cx: &mut Context<'_>,
-        routing: &routing::Tables<'_>,
-        ring: &mut ring::Tables<'_>,
-        accounts: &mut accounts::Tables<'_>,
+        routing: &routing::Router<'_>,
+        ring: &mut ring::Ring<'_>,
+        accounts: &mut accounts::Accounts<'_>,
         via: Via,
         bytes: &[u8],
     ) -> Result<Reference, DropReason> {
@@ -200,8 +200,8 @@ impl Tables<'_> {
     fn on_stored(
         &mut self,
         cx: &mut Context<'_>,
-        ring: &mut ring::Tables<'_>,
-        accounts: &mut accounts::Tables<'_>,
+        ring: &mut ring::Ring<'_>,
+        accounts: &mut accounts::Accounts<'_>,
         via: Via,
         stored: Stored,
     ) -> Step {
@@ -275,7 +275,7 @@ impl Tables<'_> {
     pub(crate) fn on_nack(
         &mut self,
         cx: &mut Context<'_>,
-        routing: &mut routing::Tables<'_>,
+        routing: &mut routing::Router<'_>,
         link: LinkRef,
         reference: Reference,
         code: NackCode,
@@ -323,7 +323,7 @@ impl Tables<'_> {
     pub(crate) fn accept_proof(
         &mut self,
         cx: &mut Context<'_>,
-        ring: &mut ring::Tables<'_>,
+        ring: &mut ring::Ring<'_>,
         link: LinkRef,
         proof: Proof,
         place: Handle,

@@ -1,6 +1,6 @@
 //! Held envelopes go to their recipient as soon as there is a route. Spec CUS-7.
 
-use super::Tables;
+use super::Custody;
 use super::timers::TURN;
 use crate::context::Context;
 use crate::egress::{CustodyJob, LinkRef, Queue};
@@ -11,7 +11,7 @@ use crate::wire::Handle;
 /// The first delay before an unproven hand-over is repeated. Spec CUS-7.
 const AGAIN: Span = Span::from_secs(2);
 
-impl Tables<'_> {
+impl Custody<'_> {
     /// Hands over the envelopes for `dst`, now that there is a link or a route to it. Spec CUS-7.
     pub(crate) fn on_route(&mut self, cx: &mut Context<'_>, dst: Handle, at: LinkRef) {
         let mut next = self.places.oldest();

@@ -2,7 +2,7 @@
 
 use super::burst::Pace;
 use super::chain::{ItemList, ListEnds, ListNode};
-use super::{Item, LETTERS, OwnDeposit, Place, SealedTo, Tables, Travel};
+use super::{Custody, Item, LETTERS, OwnDeposit, Place, SealedTo, Travel};
 use crate::bounded::Idx;
 use crate::time::Instant;
 use crate::wire::{Commit, Handle, KID_AT, MessageId, PATH_AT, Proof, Reference, Secret};
@@ -57,7 +57,7 @@ impl Place {
     }
 }
 
-impl Tables<'_> {
+impl Custody<'_> {
     /// Stores an envelope, and calls `gone` for each one that it evicts. Returns `false` and
     /// changes nothing if there is no room. Spec CUS-10.
     pub(crate) fn put(&mut self, new: &NewItem<'_>, gone: impl FnMut(Reference)) -> bool {

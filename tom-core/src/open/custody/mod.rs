@@ -202,7 +202,7 @@ pub(crate) struct State {
 }
 
 store! {
-    tables {
+    struct Custody {
         pub(crate) items: Table<Item>,
         /// When each item expires.
         pub(crate) ends: Timers,
@@ -265,7 +265,7 @@ impl Store {
     }
 }
 
-impl Tables<'_> {
+impl Custody<'_> {
     /// The next deadline.
     pub(crate) fn wake(&self) -> Option<Instant> {
         let timers = [

@@ -2,7 +2,7 @@
 
 use super::concern::Host;
 use super::timers::TURN;
-use super::{NewItem, Restored, Tables, read_record};
+use super::{Custody, NewItem, Restored, read_record};
 use crate::api::{Record, RecordKey, RecordKind};
 use crate::config::{MAX_LIFE, Settings};
 use crate::context::{BAD, Context, Step};
@@ -99,7 +99,7 @@ pub(super) fn restore<'a>(host: &mut impl Host<'a>, record: Record<'_>) -> Step 
     Ok(None)
 }
 
-impl Tables<'_> {
+impl Custody<'_> {
     /// Replaces a delivered envelope by its proof. Returns its place.
     pub(super) fn mark_proven(&mut self, cx: &mut Context<'_>, proof: Proof) -> Option<Handle> {
         let expiry = self.items.by_key(&proof.reference.0)?.expiry;
@@ -114,7 +114,7 @@ impl Tables<'_> {
     fn hold_again(
         &mut self,
         cx: &mut Context<'_>,
-        ring: &mut ring::Tables<'_>,
+        ring: &mut ring::Ring<'_>,
         new: &NewItem<'_>,
     ) -> bool {
         let stored = self.put(new, forgets(cx.config, &mut cx.out));

@@ -2,7 +2,7 @@
 
 use core::iter::successors;
 
-use super::Tables;
+use super::Custody;
 use crate::bounded::Idx;
 use crate::time::Instant;
 use crate::wire::{Handle, MessageId, Proof, Reference, Secret};
@@ -46,7 +46,7 @@ impl Shares {
 
 keyed! { StoredProof, |proof| -> [u8; 8] { proof.reference.0 } }
 
-impl Tables<'_> {
+impl Custody<'_> {
     /// Replaces a delivered envelope by its proof, which stays until `keep_until`. Returns the
     /// place whose holders should be told. Calls `on_evict` for an evicted proof.
     pub(crate) fn replace_with_proof(

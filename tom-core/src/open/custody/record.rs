@@ -1,6 +1,6 @@
 //! Custody's records. Spec: driver, "Records".
 
-use super::{Item, StoredProof, Tables};
+use super::{Custody, Item, StoredProof};
 use crate::config::MAX_LIFE;
 use crate::record::{RecordReader, RecordWriter};
 use crate::wire::{Envelope, Handle, MessageId, Reference, Secret, TooShort};
@@ -22,7 +22,7 @@ pub(crate) enum Restored<'a> {
     },
 }
 
-impl Tables<'_> {
+impl Custody<'_> {
     /// Writes an envelope's record and returns its version and length. Returns `None` if it is gone
     /// or `out` is too short.
     pub(crate) fn write(&self, reference: Reference, out: &mut [u8]) -> Option<(u32, usize)> {

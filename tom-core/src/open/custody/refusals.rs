@@ -2,7 +2,7 @@
 
 use alloc::collections::VecDeque;
 
-use super::{Item, Tables};
+use super::{Custody, Item};
 use crate::context::Context;
 use crate::egress::{Encoded, LinkJob};
 use crate::open::ring::{self, Via};
@@ -58,11 +58,11 @@ impl Refusals {
     }
 }
 
-impl Tables<'_> {
+impl Custody<'_> {
     pub(super) fn tell_refusal(
         &self,
         cx: &mut Context<'_>,
-        ring: &mut ring::Tables<'_>,
+        ring: &mut ring::Ring<'_>,
         via: Via,
         reference: Reference,
     ) {

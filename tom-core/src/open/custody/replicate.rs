@@ -3,7 +3,7 @@
 
 use super::routed::is_nearest;
 use super::routed::route_proofs;
-use super::{ASKED, Tables};
+use super::{ASKED, Custody};
 use crate::bounded::Idx;
 use crate::context::Context;
 use crate::egress::{CustodyJob, LinkRef, Queue};
@@ -19,13 +19,13 @@ const TOLD: usize = 16;
 /// How often a round's CHECK is repeated along the ring. Spec CUS-4.
 const RESENDS: u8 = 3;
 
-impl Tables<'_> {
+impl Custody<'_> {
     /// Sends CHECK and the unannounced proofs of a place to its other holders. Spec CUS-4, CUS-9.
     pub(super) fn ask_holders(
         &mut self,
         cx: &mut Context<'_>,
-        routing: &routing::Tables<'_>,
-        ring: &mut ring::Tables<'_>,
+        routing: &routing::Router<'_>,
+        ring: &mut ring::Ring<'_>,
         place: Handle,
     ) {
         let nonce = ring.draw_nonce();
@@ -80,7 +80,7 @@ impl Tables<'_> {
     pub(crate) fn ask_also(
         &mut self,
         cx: &mut Context<'_>,
-        ring: &mut ring::Tables<'_>,
+        ring: &mut ring::Ring<'_>,
         place: Handle,
         at: LinkRef,
     ) {
@@ -98,12 +98,7 @@ impl Tables<'_> {
         }
     }
 
-    pub(super) fn tell_soon(
-        &mut self,
-        cx: &Context<'_>,
-        ring: &mut ring::Tables<'_>,
-        place: Handle,
-    ) {
+    pub(super) fn tell_soon(&mut self, cx: &Context<'_>, ring: &mut ring::Ring<'_>, place: Handle) {
         let wait = ring.jitter(TELL);
         self.plan_turn(cx, place, wait);
     }
@@ -111,7 +106,7 @@ impl Tables<'_> {
 
 /// Forgets what the holders have shown, unless a large place has only changed by some envelopes. Spec FLW-21.
 fn begin_round(
-    custody: &mut Tables<'_>,
+    custody: &mut Custody<'_>,
     cx: &Context<'_>,
     place: Handle,
     nonce: u32,
@@ -140,7 +135,7 @@ fn begin_round(
 }
 
 /// A large round goes on for as long as holders take envelopes. Spec FLW-21.
-pub(super) fn note_progress(custody: &mut Tables<'_>, cx: &Context<'_>, item: Idx) {
+pub(super) fn note_progress(custody: &mut Custody<'_>, cx: &Context<'_>, item: Idx) {
     let place = custody.items.get(item).map(|item| item.place);
     if let Some(place) = place
         .and_then(|place| custody.place(place))

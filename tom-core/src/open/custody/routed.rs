@@ -2,7 +2,7 @@
 
 use super::burst::{ASK_AGAIN, ROUND_STEP, ROUND_UNITS};
 use super::encode::write_check;
-use super::{ASKED, Tables};
+use super::{ASKED, Custody};
 use crate::bounded::Idx;
 use crate::context::Context;
 use crate::egress::{CustodyJob, Encoded, LinkJob, LinkRef, Queue};
@@ -24,16 +24,16 @@ const RESEND: Span = Span::from_secs(5);
 const RING: u8 = 1;
 
 /// Whether no way leads nearer to a recipient's handle.
-pub(super) fn is_nearest(cx: &Context<'_>, ring: &ring::Tables<'_>, dst: Handle) -> bool {
+pub(super) fn is_nearest(cx: &Context<'_>, ring: &ring::Ring<'_>, dst: Handle) -> bool {
     ring.first_hop(cx, Aim::at(point(dst), 0)).is_none()
 }
 
-impl Tables<'_> {
+impl Custody<'_> {
     /// Sends that member the next CHECKs of a round, and sets the round's timer.
     pub(super) fn route_round(
         &mut self,
         cx: &mut Context<'_>,
-        ring: &mut ring::Tables<'_>,
+        ring: &mut ring::Ring<'_>,
         place: Handle,
     ) -> Option<()> {
         let idx = self.places.find(&place.0)?;
@@ -73,8 +73,8 @@ impl Tables<'_> {
     pub(super) fn resend(
         &mut self,
         cx: &mut Context<'_>,
-        routing: &routing::Tables<'_>,
-        ring: &mut ring::Tables<'_>,
+        routing: &routing::Router<'_>,
+        ring: &mut ring::Ring<'_>,
         idx: Idx,
     ) -> Option<()> {
         self.resends.clear(idx);
@@ -111,7 +111,7 @@ impl Tables<'_> {
     pub(super) fn route_store(
         &self,
         cx: &mut Context<'_>,
-        ring: &mut ring::Tables<'_>,
+        ring: &mut ring::Ring<'_>,
         nonce: u32,
         idx: Idx,
     ) -> Option<()> {
@@ -138,7 +138,7 @@ impl Tables<'_> {
     pub(super) fn tell_stored(
         &self,
         cx: &mut Context<'_>,
-        ring: &mut ring::Tables<'_>,
+        ring: &mut ring::Ring<'_>,
         via: Via,
         nonce: u32,
         reference: Reference,
@@ -156,7 +156,7 @@ impl Tables<'_> {
     pub(crate) fn tell_proof(
         &self,
         cx: &mut Context<'_>,
-        ring: &mut ring::Tables<'_>,
+        ring: &mut ring::Ring<'_>,
         via: Via,
         reference: Reference,
     ) -> bool {
@@ -192,9 +192,9 @@ impl Tables<'_> {
 
 /// Sends proofs to the member nearest to their recipient.
 pub(super) fn route_proofs(
-    custody: &Tables<'_>,
+    custody: &Custody<'_>,
     cx: &mut Context<'_>,
-    ring: &mut ring::Tables<'_>,
+    ring: &mut ring::Ring<'_>,
     dst: Handle,
     proven: &[Reference],
 ) {

@@ -1,7 +1,7 @@
 //! Quotas for the room in custody. Spec CUS-10.
 
 use super::chain::{ItemList, ListEnds};
-use super::{Item, NewItem, Place, Tables};
+use super::{Custody, Item, NewItem, Place};
 use crate::bounded::Idx;
 use crate::config::CARRIED_BY_ALL;
 use crate::open::accounts::{FULL_WEIGHT, load};
@@ -67,7 +67,7 @@ impl Source {
     }
 }
 
-impl Tables<'_> {
+impl Custody<'_> {
     /// Charges an item to its source.
     pub(super) fn credit(&mut self, idx: Idx, new: &NewItem<'_>) {
         let source = match self.sources.find(&new.source.0) {
@@ -201,12 +201,12 @@ impl Tables<'_> {
     }
 }
 
-fn blocks_each(custody: &Tables<'_>) -> u32 {
+fn blocks_each(custody: &Custody<'_>) -> u32 {
     custody.pool.capacity() / custody.items.capacity().max(1)
 }
 
 /// Whether the envelope's recipient has room left for it. Spec CUS-16, FLW-19.
-fn recipient_takes(custody: &Tables<'_>, new: &NewItem<'_>) -> bool {
+fn recipient_takes(custody: &Custody<'_>, new: &NewItem<'_>) -> bool {
     let (Some(place), len) = (custody.place_at(new.place), new.envelope.len() as u32) else {
         return true;
     };

@@ -3,7 +3,7 @@ use std::vec::Vec;
 
 use proptest::prelude::*;
 
-use super::{NewItem, Restored, Store, Tables, custody_end, read_record};
+use super::{Custody, NewItem, Restored, Store, custody_end, read_record};
 use crate::entropy::Seed;
 use crate::testing::now;
 use crate::wire::{Commit, Handle, MessageId, Proof, Reference, Secret};
@@ -43,11 +43,11 @@ fn new(number: u32, source: u32, dst: u32, envelope: &[u8]) -> NewItem<'_> {
     }
 }
 
-fn put(custody: &mut Tables<'_>, new: NewItem<'_>) -> bool {
+fn put(custody: &mut Custody<'_>, new: NewItem<'_>) -> bool {
     custody.put(&new, |_| {})
 }
 
-fn of_source(custody: &Tables<'_>, source: u32) -> usize {
+fn of_source(custody: &Custody<'_>, source: u32) -> usize {
     let items = custody.items.iter();
     items
         .filter(|(_, item)| item.source == handle(source))
@@ -82,7 +82,7 @@ fn one_payer_may_fill_the_room_until_another_takes_its_share_by_weight() {
 #[test]
 fn the_proofs_of_a_place_are_found_when_one_in_their_chain_is_gone() {
     let named = |number| Reference(handle(number).0);
-    let prove = |custody: &mut Tables<'_>, number, place| {
+    let prove = |custody: &mut Custody<'_>, number, place| {
         assert!(put(custody, new(number, 1, place, &[1; 20])));
         custody.replace_with_proof(proof(named(number), Secret([1; 16])), now(9), |_| {});
     };

@@ -2,7 +2,7 @@
 //!
 //! An expiry is first set where its entry is made (`keep.rs`, `proofs.rs`). `deposit.rs` plans deposits.
 
-use super::Tables;
+use super::Custody;
 use super::burst::continue_hand_over;
 use super::concern::Host;
 use super::persist::forgets;
@@ -92,7 +92,7 @@ fn turn<'a>(host: &mut impl Host<'a>, idx: Idx) -> Option<()> {
     Some(())
 }
 
-impl Tables<'_> {
+impl Custody<'_> {
     /// Schedules a place's turn after `wait`, unless one is due sooner.
     pub(super) fn plan_turn(&mut self, cx: &Context<'_>, place: Handle, wait: Span) {
         let at = cx.now.plus(wait);

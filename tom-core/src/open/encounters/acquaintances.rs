@@ -1,6 +1,6 @@
 //! Whom this node meets, and how often. Spec ENC-4, ENC-11.
 
-use super::{Tables, head};
+use super::{Encounters, head};
 use crate::bounded::Entry;
 use crate::time::{Instant, Span};
 use crate::wire::Handle;
@@ -36,7 +36,7 @@ pub(super) struct Acquaintance {
 
 keyed! { Acquaintance, |acquaintance| -> u32 { u32::from_be_bytes(head(acquaintance.handle)) } }
 
-impl Tables<'_> {
+impl Encounters<'_> {
     /// The level of the node whose handle starts with these bytes.
     pub(super) fn level(&self, head: [u8; 4]) -> u8 {
         let known = self.known.by_key(&u32::from_be_bytes(head));

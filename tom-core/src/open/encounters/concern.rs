@@ -1,7 +1,7 @@
 //! How encounters plug into the node: their frames, their timer, and what they need from others.
 
 use super::frames::admit;
-use super::{Store, Tables};
+use super::{Encounters, Store};
 use crate::concern::{Concern, Inputs};
 use crate::context::{Context, Step};
 use crate::egress::LinkRef;
@@ -15,10 +15,10 @@ use crate::wire::open::{EncounterFrame, EncounterFrameType};
 
 /// The tables of encounters and those they borrow.
 pub(crate) type Borrowed<'t, 'a> = (
-    Tables<'t>,
+    Encounters<'t>,
     &'t mut Context<'a>,
-    custody::Tables<'t>,
-    ring::Tables<'t>,
+    custody::Custody<'t>,
+    ring::Ring<'t>,
 );
 
 /// The node around encounters.
@@ -29,7 +29,7 @@ pub(crate) trait Host<'a> {
     fn hold(&mut self, at: LinkRef, envelope: &[u8]) -> Result<Reference, DropReason>;
 }
 
-impl Concern for Tables<'_> {
+impl Concern for Encounters<'_> {
     fn deadlines(&mut self, next: &mut Deadlines) {
         next.add(Timer::Encounters, self.state.round);
     }

@@ -1,6 +1,6 @@
 //! Answers OFFER, WANT and CARRY. Spec ENC-6 to ENC-9.
 
-use super::{Tables, head};
+use super::{Encounters, head};
 use crate::context::{Context, Step};
 use crate::egress::{Encoded, EncounterJob, LinkRef, Queue};
 use crate::error::DropReason;
@@ -32,13 +32,13 @@ pub(super) fn admit(
     allowed.then_some(()).ok_or(DropReason::RateLimited)
 }
 
-impl Tables<'_> {
+impl Encounters<'_> {
     /// Spec ENC-6.
     pub(super) fn on_offer(
         &mut self,
         cx: &mut Context<'_>,
-        custody: &custody::Tables<'_>,
-        ring: &mut ring::Tables<'_>,
+        custody: &custody::Custody<'_>,
+        ring: &mut ring::Ring<'_>,
         at: LinkRef,
         offers: Offers<'_>,
     ) {
@@ -75,7 +75,7 @@ impl Tables<'_> {
     pub(super) fn on_want(
         &mut self,
         cx: &mut Context<'_>,
-        custody: &mut custody::Tables<'_>,
+        custody: &mut custody::Custody<'_>,
         at: LinkRef,
         reference: Reference,
         level: u8,
@@ -109,7 +109,7 @@ impl Tables<'_> {
     pub(super) fn on_carried(
         &mut self,
         cx: &mut Context<'_>,
-        custody: &mut custody::Tables<'_>,
+        custody: &mut custody::Custody<'_>,
         at: LinkRef,
         reference: Reference,
         budget: u8,
@@ -137,7 +137,7 @@ impl Tables<'_> {
     pub(crate) fn encode_job(
         &self,
         cx: &mut Context<'_>,
-        custody: &custody::Tables<'_>,
+        custody: &custody::Custody<'_>,
         at: LinkRef,
         job: EncounterJob,
         space: &mut [u8],

@@ -62,7 +62,7 @@ struct State {
 pub(crate) struct Store(Box<(HeapTable<Acquaintance>, State)>);
 
 /// The concern's tables, lent by the storage for one input.
-pub(crate) struct Tables<'a> {
+pub(crate) struct Encounters<'a> {
     /// In the order in which they were last met.
     known: Table<'a, Acquaintance>,
     state: &'a mut State,
@@ -82,10 +82,10 @@ impl Store {
         [known.usage(TableName::Acquaintances)]
     }
 
-    pub(crate) fn view(&mut self) -> Tables<'_> {
+    pub(crate) fn view(&mut self) -> Encounters<'_> {
         let (known, state) = &mut *self.0;
         let known = known.view();
-        Tables { known, state }
+        Encounters { known, state }
     }
 
     pub(crate) fn give_back(&mut self) {

@@ -1,6 +1,6 @@
 //! When an encounter begins, and what is offered on it. Spec ENC-1, ENC-2, ENC-5.
 
-use super::{Encounter, ROAMS, Tables, head};
+use super::{Encounter, Encounters, ROAMS, head};
 use crate::context::Context;
 use crate::egress::{Encoded, EncounterJob, LinkRef, OfferJob, Queue};
 use crate::open::custody::{self, Item};
@@ -16,12 +16,12 @@ const AGAIN: Span = Span::from_secs(3_600);
 /// Only this many envelopes are offered, the newest.
 const NEWEST: usize = 1_024;
 
-impl Tables<'_> {
+impl Encounters<'_> {
     /// A link has come up. An acquaintance gets its offer in the datagram of the HELLO.
     pub(crate) fn on_link_up(
         &mut self,
         cx: &mut Context<'_>,
-        custody: &mut custody::Tables<'_>,
+        custody: &mut custody::Custody<'_>,
         at: LinkRef,
     ) {
         let link = cx.out.link_mut(at);
@@ -35,7 +35,7 @@ impl Tables<'_> {
     pub(crate) fn on_hello(
         &mut self,
         cx: &mut Context<'_>,
-        custody: &mut custody::Tables<'_>,
+        custody: &mut custody::Custody<'_>,
         at: LinkRef,
         hello: &Hello,
     ) -> bool {
@@ -66,7 +66,7 @@ impl Tables<'_> {
     }
 
     /// Offers the new envelopes on all encounters.
-    pub(crate) fn offer_all(&mut self, cx: &mut Context<'_>, custody: &mut custody::Tables<'_>) {
+    pub(crate) fn offer_all(&mut self, cx: &mut Context<'_>, custody: &mut custody::Custody<'_>) {
         let mut next = cx.out.links.oldest();
         while let Some(idx) = next {
             next = cx.out.links.after(idx);
@@ -78,7 +78,7 @@ impl Tables<'_> {
     }
 
     /// Counts the encounters that last, and lets all counts fade. Spec ENC-4.
-    pub(super) fn round(&mut self, cx: &mut Context<'_>, custody: &mut custody::Tables<'_>) {
+    pub(super) fn round(&mut self, cx: &mut Context<'_>, custody: &mut custody::Custody<'_>) {
         self.fade(cx.now);
         for (_, link) in cx.out.links.iter() {
             if link.open.encounter == Encounter::Agreed {
@@ -94,7 +94,7 @@ impl Tables<'_> {
     fn offer(
         &mut self,
         cx: &mut Context<'_>,
-        custody: &mut custody::Tables<'_>,
+        custody: &mut custody::Custody<'_>,
         at: LinkRef,
         spare: bool,
     ) -> Option<()> {
@@ -112,7 +112,7 @@ impl Tables<'_> {
     }
 
     /// Gives the envelopes that are new in custody a serial number and a budget. Returns the newest number.
-    pub(super) fn number(&mut self, custody: &mut custody::Tables<'_>) -> u32 {
+    pub(super) fn number(&mut self, custody: &mut custody::Custody<'_>) -> u32 {
         let serial = self.state.serial.checked_add(1).unwrap_or(1);
         let mut next = custody.items.newest();
         while let Some(idx) = next
@@ -141,7 +141,7 @@ impl Tables<'_> {
     pub(super) fn encode_offer(
         &self,
         cx: &mut Context<'_>,
-        custody: &custody::Tables<'_>,
+        custody: &custody::Custody<'_>,
         at: LinkRef,
         OfferJob { after, spare, skip }: OfferJob,
         space: &mut [u8],

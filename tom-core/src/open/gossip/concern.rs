@@ -1,6 +1,6 @@
 //! How broadcasts plug into the node.
 
-use super::{Store, Tables};
+use super::{Gossip, Store};
 use crate::api::Command;
 use crate::concern::{Concern, Inputs, Lend, UNKNOWN_FRAME};
 use crate::context::{Context, Step};
@@ -11,7 +11,7 @@ use crate::open::ring;
 use crate::timer::{Deadlines, Timer};
 use crate::wire::open::{GossipFrame, GossipFrameType};
 
-impl Concern for Tables<'_> {
+impl Concern for Gossip<'_> {
     fn deadlines(&mut self, next: &mut Deadlines) {
         next.add(Timer::Gossip, self.wake());
     }
@@ -61,7 +61,7 @@ impl<'a, H: Lend<'a, Store> + ring::Host<'a>> Inputs<H> for Store {
     }
 }
 
-impl Tables<'_> {
+impl Gossip<'_> {
     pub(crate) fn encode(
         &mut self,
         _: &mut Context<'_>,

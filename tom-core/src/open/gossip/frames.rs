@@ -1,14 +1,14 @@
 //! Answers the frames of the broadcast tree. Spec: gossip.
 
 use super::spread::wall_clock;
-use super::{LinkState, Message, Tables, patience};
+use super::{Gossip, LinkState, Message, patience};
 use crate::context::{Context, Step};
 use crate::egress::{GossipJob, LinkRef, LocalJob};
 use crate::error::DropReason;
 use crate::identity::PublicKey;
 use crate::wire::open::{GossipFrame, GossipId, Haves};
 
-impl Tables<'_> {
+impl Gossip<'_> {
     /// A frame of the broadcast tree, from an active neighbour. Spec GSP-1.
     pub(crate) fn on_frame(
         &mut self,

@@ -109,7 +109,7 @@ pub(crate) struct State {
 }
 
 store! {
-    tables {
+    struct Gossip {
         pub(crate) known: Table<Known>,
         pub(crate) cached: Table<Cached>,
         pub(crate) awaited: Table<Awaited>,
@@ -181,7 +181,7 @@ pub(crate) fn patience(rtt: Option<Span>) -> Span {
     rtt.map_or(GRAFT_MAX, |rtt| rtt.times(2).max(GRAFT_MIN).min(GRAFT_MAX))
 }
 
-impl Tables<'_> {
+impl Gossip<'_> {
     /// The next deadline.
     pub(crate) fn wake(&self) -> Option<Instant> {
         let asks = self.timers.next().map(|(at, _)| at);

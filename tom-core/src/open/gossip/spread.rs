@@ -1,6 +1,6 @@
 //! Sends broadcasts on: whole to eager neighbours, as ids to lazy ones. Spec: gossip.
 
-use super::{BATCH, Cached, Clock, LIFE, LinkState, Message, Tables, patience};
+use super::{BATCH, Cached, Clock, Gossip, LIFE, LinkState, Message, patience};
 use crate::context::{Context, Step, WORK};
 use crate::egress::{Encoded, GossipJob, LinkRef, Queue};
 use crate::error::{DropReason, Full, Misuse, Refusal, TableName};
@@ -11,7 +11,7 @@ pub(super) fn wall_clock(cx: &Context<'_>) -> Option<Clock> {
     cx.unix().map(|unix| Clock { unix, skew })
 }
 
-impl Tables<'_> {
+impl Gossip<'_> {
     /// Starts a broadcast from the application. Spec GSP-3, GSP-10.
     pub(crate) fn broadcast(&mut self, cx: &mut Context<'_>, payload: &[u8]) -> Step {
         let now = cx.now;

@@ -15,7 +15,7 @@ fn store(heard: u32) -> Store {
 
 /// Keeps a broadcast that ends at `expiry`, as one of a neighbour's or an own one.
 fn keep(
-    tables: &mut Tables<'_>,
+    tables: &mut Gossip<'_>,
     n: u32,
     expiry: u32,
     from: bool,

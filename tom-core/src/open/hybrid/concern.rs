@@ -1,6 +1,6 @@
 //! How pair keys plug into the node.
 
-use super::{BarePin, Errand, Pair, Store, Tables, record};
+use super::{BarePin, Errand, Pair, Pairs, Store, record};
 use crate::api::{Command, Record, RecordKey, RecordKind};
 use crate::concern::{Concern, Inputs, Lend};
 use crate::context::{BAD, Context, Step};
@@ -16,7 +16,7 @@ pub(crate) trait Host<'a>: Lend<'a, Store> {
     fn run_errands(&mut self);
 }
 
-impl Tables<'_> {
+impl Pairs<'_> {
     /// A pin that finds no room for its keys, as after the table was made smaller, stays a pin.
     fn restore(&mut self, cx: &mut Context<'_>, pair: Pair) -> Option<()> {
         let is_bare = !pair.has_keys() && pair.offer.is_none();
@@ -46,7 +46,7 @@ impl Tables<'_> {
     }
 }
 
-impl Concern for Tables<'_> {
+impl Concern for Pairs<'_> {
     fn deadlines(&mut self, next: &mut Deadlines) {
         next.add(Timer::Delivery, self.next_errand_at());
         next.add(Timer::Delivery, self.state.early.deadline());

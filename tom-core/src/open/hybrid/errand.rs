@@ -1,6 +1,6 @@
 //! Questions and offers that no message's timer causes. They wait for a link. Spec LET-2, HYB-24.
 
-use super::{Tables, pair_id};
+use super::{Pairs, pair_id};
 use crate::identity::PublicKey;
 use crate::time::Instant;
 
@@ -11,7 +11,7 @@ pub(crate) enum Errand {
     Offer,
 }
 
-impl Tables<'_> {
+impl Pairs<'_> {
     /// A pair has one errand at a time. Only the same one, if it is earlier, replaces it.
     pub(crate) fn plan(&mut self, peer: &PublicKey, errand: Errand, at: Instant) {
         if let Some(idx) = self.pairs.find(&pair_id(peer))

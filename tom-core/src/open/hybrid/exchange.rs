@@ -4,7 +4,7 @@
 use zeroize::Zeroizing;
 
 use super::pad::{self, Body, Half, Halves};
-use super::{EXCHANGES, LIFE, Pad, Tables, record};
+use super::{EXCHANGES, LIFE, Pad, Pairs, record};
 use crate::context::Context;
 use crate::crypto::Suite;
 use crate::crypto::kem::{self, CIPHERTEXT_LEN, KEY_LEN};
@@ -89,7 +89,7 @@ impl Answer {
     }
 }
 
-impl Tables<'_> {
+impl Pairs<'_> {
     /// Handles a PAD. One that is not expected gets neither a reply nor an ACK.
     pub(crate) fn on_pad<C: Suite>(
         &mut self,

@@ -6,7 +6,7 @@ use alloc::vec::Vec;
 use zeroize::Zeroizing;
 
 use super::pad::{self, Id, Terms};
-use super::{Ends, Tables};
+use super::{Ends, Pairs};
 use crate::context::Context;
 use crate::crypto::Suite;
 use crate::crypto::kem::{self, CIPHERTEXT_LEN, KEY_LEN};
@@ -102,7 +102,7 @@ impl<'a> Letter<'a> {
     }
 }
 
-impl Tables<'_> {
+impl Pairs<'_> {
     /// Whether mail to a pinned peer lacks a key, and no offer is under way. Spec LET-2.
     pub(crate) fn must_offer(&self, cx: &Context<'_>, peer: &PublicKey) -> bool {
         let Some((pair, unix)) = self.pair(peer).zip(cx.unix()) else {

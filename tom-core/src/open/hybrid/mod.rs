@@ -68,7 +68,7 @@ pub(crate) struct State {
 }
 
 store! {
-    tables {
+    struct Pairs {
         pairs: Table<Pair>,
         exchanges: Table<Exchange>,
         bare_pins: Table<BarePin>,
@@ -121,7 +121,7 @@ fn pair_id(peer: &PublicKey) -> [u8; 16] {
         .unwrap_or_default()
 }
 
-impl Tables<'_> {
+impl Pairs<'_> {
     pub(crate) fn pair(&self, peer: &PublicKey) -> Option<&Pair> {
         self.pairs.by_key(&pair_id(peer))
     }
@@ -157,7 +157,7 @@ impl Tables<'_> {
 }
 
 /// Tries the sender's pair keys, the newest first, and then none. Spec HYB-2.
-impl PairKeys for Option<Tables<'_>> {
+impl PairKeys for Option<Pairs<'_>> {
     fn finish<C: Suite>(
         &mut self,
         first: Read1,

@@ -2,7 +2,7 @@
 //!
 //! Only so many pairs are *kept*. The table is a quarter larger, so a newcomer always gets a key.
 
-use super::{Pair, Tables, pair_id, record};
+use super::{Pair, Pairs, pair_id, record};
 use crate::context::Context;
 use crate::egress::LocalJob;
 use crate::identity::PublicKey;
@@ -17,7 +17,7 @@ pub(crate) struct BarePin {
 
 keyed! { BarePin, |pin| -> [u8; 16] { pair_id(&pin.peer) } }
 
-impl Tables<'_> {
+impl Pairs<'_> {
     pub(crate) fn has_bare_pin(&self, peer: &PublicKey) -> bool {
         self.bare_pins.find(&pair_id(peer)).is_some()
     }

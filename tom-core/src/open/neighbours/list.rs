@@ -1,6 +1,6 @@
 //! The list of neighbours that this node tells them. Spec: ring, "Lists".
 
-use super::Tables;
+use super::Neighbours;
 use crate::context::Context;
 use crate::egress::Link;
 use crate::wire::Handle;
@@ -71,7 +71,7 @@ impl OwnList {
     }
 }
 
-impl Tables<'_> {
+impl Neighbours<'_> {
     /// Has every neighbour sent a LINKS at its next turn.
     pub(crate) fn owe_lists(&mut self) {
         self.table.for_each_mut(|neighbour| neighbour.owed = true);

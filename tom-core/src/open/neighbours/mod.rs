@@ -112,7 +112,7 @@ pub(crate) struct State {
 }
 
 store! {
-    tables { pub(crate) table: Table<Neighbour>, queued: Table<QueuedFrame> }
+    struct Neighbours { pub(crate) table: Table<Neighbour>, queued: Table<QueuedFrame> }
     pub(crate) state: State;
 }
 
@@ -126,7 +126,7 @@ impl Store {
     }
 }
 
-impl Tables<'_> {
+impl Neighbours<'_> {
     pub(crate) fn get(&self, at: LinkRef) -> Option<&Neighbour> {
         self.table.by_key(&at.id.0)
     }

@@ -1,6 +1,6 @@
 //! Finished frames that wait for their links.
 
-use super::Tables;
+use super::Neighbours;
 use crate::bounded::Chain;
 use crate::context::Context;
 use crate::egress::{Egress, Encoded, LinkRef, OverlayJob, Queue};
@@ -20,7 +20,7 @@ pub(crate) struct QueuedFrame {
 
 keyed! { QueuedFrame, |frame| -> u32 { frame.serial } }
 
-impl Tables<'_> {
+impl Neighbours<'_> {
     /// Queues a finished frame. A quarter of the room for relaying is left for copies.
     pub(crate) fn queue_frame(
         &mut self,

@@ -5,7 +5,7 @@ use super::links::{link_down, link_up, tidy};
 use super::old_nodes::{advance_lookups, on_found};
 use super::publish::{publish, sign};
 use super::requests::{on_reply, on_route};
-use super::{Store, Tables};
+use super::{Overlay, Store};
 use crate::api::{Command, Role};
 use crate::concern::{Concern, Inputs, UNKNOWN_FRAME};
 use crate::context::{Context, Step};
@@ -35,7 +35,7 @@ pub(crate) trait Host<'a>: ring::Host<'a> {
     type Suite: Suite;
 
     /// `None`: the node takes no part in the open network.
-    fn overlay(&mut self) -> Option<(Tables<'_>, &mut Context<'a>, &routing::Tables<'a>)>;
+    fn overlay(&mut self) -> Option<(Overlay<'_>, &mut Context<'a>, &routing::Router<'a>)>;
     fn keys(&self) -> &'a Self::Keys;
     /// The prekey to name in this node's peer record.
     fn prekey(&mut self) -> Option<Prekey>;
@@ -63,7 +63,7 @@ pub(crate) trait Host<'a>: ring::Host<'a> {
     fn tidy(&mut self);
 }
 
-impl Concern for Tables<'_> {
+impl Concern for Overlay<'_> {
     fn deadlines(&mut self, next: &mut Deadlines) {
         next.add(Timer::Overlay, self.ring.tasks.next_deadline());
     }

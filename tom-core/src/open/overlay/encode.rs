@@ -1,6 +1,6 @@
 //! Encodes the overlay's frames. Spec: overlay, "Frames".
 
-use super::Tables;
+use super::Overlay;
 use crate::context::Context;
 use crate::egress::{Encoded, FRAME_FLOOR, LinkRef, OverlayJob};
 use crate::open::compat_0_1::found_frame;
@@ -10,7 +10,7 @@ use crate::wire::open::OpenFrame;
 /// cut short.
 const WORTH_IT: usize = 700;
 
-impl Tables<'_> {
+impl Overlay<'_> {
     /// Encodes a frame of the overlay.
     pub(crate) fn encode(
         &mut self,

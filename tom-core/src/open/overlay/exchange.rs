@@ -122,7 +122,7 @@ pub(super) fn on_meet<'a>(
 }
 
 /// Spec OVL-43.
-fn review_presumption(ring: &mut ring::Tables<'_>, cx: &Context<'_>) {
+fn review_presumption(ring: &mut ring::Ring<'_>, cx: &Context<'_>) {
     // Until the second request, the members may not have introduced themselves.
     let has_settled = ring.peers.state.meets_sent > 0;
     let outlook = Outlook {
@@ -138,7 +138,7 @@ fn review_presumption(ring: &mut ring::Tables<'_>, cx: &Context<'_>) {
 }
 
 /// Asks for a stranger's dial, unless one has shown that this node serves. Spec OVL-34.
-pub(super) fn ask_to_be_dialled(ring: &mut ring::Tables<'_>, cx: &mut Context<'_>) {
+pub(super) fn ask_to_be_dialled(ring: &mut ring::Ring<'_>, cx: &mut Context<'_>) {
     let now = cx.now;
     if ring.rules.service == 0 {
         return;

@@ -131,7 +131,7 @@ pub(super) fn tidy<'a>(host: &mut impl Host<'a>) {
 
 /// Notes a new link. A dial from a stranger shows that this node can be dialled. With `introduced`, both ends
 /// dialled at once, which shows nothing about NATs. Spec OVL-12.
-fn note_link(ring: &mut ring::Tables<'_>, cx: &mut Context<'_>, at: LinkRef, introduced: bool) {
+fn note_link(ring: &mut ring::Ring<'_>, cx: &mut Context<'_>, at: LinkRef, introduced: bool) {
     let now = cx.now;
     let Some(link) = cx.out.link_mut(at) else {
         return;
@@ -156,7 +156,7 @@ fn note_link(ring: &mut ring::Tables<'_>, cx: &mut Context<'_>, at: LinkRef, int
 }
 
 /// Takes a position and signs a peer record, if the node has begun to serve.
-pub(super) fn announce_if_serving(ring: &mut ring::Tables<'_>, now: Instant, has_served: bool) {
+pub(super) fn announce_if_serving(ring: &mut ring::Ring<'_>, now: Instant, has_served: bool) {
     if !has_served && ring.peers.serves(now) {
         ring.tasks.schedule(PeriodicTask::Review, now);
         ring.tasks.schedule(PeriodicTask::Sign, now.plus(SETTLE));
@@ -164,7 +164,7 @@ pub(super) fn announce_if_serving(ring: &mut ring::Tables<'_>, now: Instant, has
 }
 
 /// Introduces this node after a link's first HELLO. Spec OVL-21, RNG-17.
-fn welcome(ring: &mut ring::Tables<'_>, cx: &mut Context<'_>, at: LinkRef) {
+fn welcome(ring: &mut ring::Ring<'_>, cx: &mut Context<'_>, at: LinkRef) {
     let Some(link) = cx.out.link(at) else {
         return;
     };

@@ -70,9 +70,9 @@ pub(crate) struct Store {
     rules: NetworkSettings,
 }
 
-pub(crate) struct Tables<'a> {
-    pub(crate) ring: ring::Tables<'a>,
-    pub(crate) compat: compat_0_1::Tables<'a>,
+pub(crate) struct Overlay<'a> {
+    pub(crate) ring: ring::Ring<'a>,
+    pub(crate) compat: compat_0_1::Lookups<'a>,
     audits: &'a mut audits::Store,
 }
 
@@ -100,10 +100,10 @@ impl Store {
     }
 
     #[inline]
-    pub(crate) fn view(&mut self) -> Tables<'_> {
+    pub(crate) fn view(&mut self) -> Overlay<'_> {
         let (peers, neighbours) = (self.peers.view(&self.rules), self.neighbours.view());
         let (tasks, rng) = (&mut self.tasks, &mut self.rng);
-        Tables {
+        Overlay {
             ring: self.ring.view(peers, neighbours, tasks, rng, &self.rules),
             compat: self.compat.view(),
             audits: &mut self.audits,
@@ -118,7 +118,7 @@ impl Store {
     }
 }
 
-impl Tables<'_> {
+impl Overlay<'_> {
     /// All but what custody adds. Spec OVL-20.
     pub(crate) fn status(&self, now: Instant) -> NetworkStatus {
         let ring = &self.ring;

@@ -1,7 +1,7 @@
 //! What follows from the answers of nodes of release 0.1. Spec: bridge.
 
 use super::exchange::learn_all;
-use super::{Host, Tables};
+use super::{Host, Overlay};
 use crate::context::Step;
 use crate::egress::{LinkRef, OverlayJob};
 use crate::error::DropReason;
@@ -57,7 +57,7 @@ pub(super) fn advance_lookups<'a>(host: &mut impl Host<'a>) {
         .overlay()
         .and_then(|(overlay, ..)| overlay.compat.lookups.oldest());
     while let Some((idx, (overlay, cx, routing))) = next.zip(host.overlay()) {
-        let Tables {
+        let Overlay {
             mut ring,
             mut compat,
             ..

@@ -63,14 +63,14 @@ pub(super) fn sign<'a>(host: &mut impl Host<'a>) {
 }
 
 /// Sends our peer record to all active neighbours.
-fn tell_all_neighbours(ring: &ring::Tables<'_>, cx: &mut Context<'_>) {
+fn tell_all_neighbours(ring: &ring::Ring<'_>, cx: &mut Context<'_>) {
     for neighbour in ring.neighbours.values() {
         cx.out.push_control(neighbour.at, OverlayJob::Keep);
     }
 }
 
 /// The relays for our peer record: the homes that serve. Spec OVL-41.
-fn relays(ring: &ring::Tables<'_>) -> heapless::Vec<Relay, MAX_RELAYS> {
+fn relays(ring: &ring::Ring<'_>) -> heapless::Vec<Relay, MAX_RELAYS> {
     let relay = |handle| {
         let peer = ring.peers.get(handle).filter(|peer| peer.serves)?;
         let peer_record = peer.peer_record()?;

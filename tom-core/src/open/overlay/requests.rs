@@ -157,7 +157,7 @@ fn learn_found<'a>(
 
 /// Writes FOUND with the handle's peer record, or else with some whose handles are near it.
 fn peer_records_near(
-    peers: &peers::Tables<'_>,
+    peers: &peers::Peers<'_>,
     cx: &Context<'_>,
     nonce: u32,
     handle: Handle,

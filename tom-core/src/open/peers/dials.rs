@@ -1,6 +1,6 @@
 //! The dials that the overlay asks for. Spec: overlay, "Neighbours".
 
-use super::Tables;
+use super::Peers;
 use crate::context::Context;
 use crate::egress::{LocalJob, Prepared};
 use crate::identity::PublicKey;
@@ -55,7 +55,7 @@ pub(crate) fn short_list(candidates: impl Iterator<Item = Candidate>) -> PackedA
     }))
 }
 
-impl Tables<'_> {
+impl Peers<'_> {
     /// A dial has ended without a link. Spec RNG-13.
     pub(crate) fn note_dial_failed(&mut self, handle: Handle, now: Instant) {
         if let Some(peer) = self.table.by_key_mut(&handle.0) {
@@ -73,7 +73,7 @@ impl Tables<'_> {
     pub(crate) fn dial_peer(
         &mut self,
         cx: &mut Context<'_>,
-        routing: &routing::Tables<'_>,
+        routing: &routing::Router<'_>,
         who: Handle,
         reach: Option<Handle>,
     ) -> bool {
@@ -91,7 +91,7 @@ impl Tables<'_> {
     pub(crate) fn dial_at(
         &mut self,
         cx: &mut Context<'_>,
-        routing: &routing::Tables<'_>,
+        routing: &routing::Router<'_>,
         key: PublicKey,
         packed: &[u8],
         reach: Option<Handle>,

@@ -66,7 +66,7 @@ pub(crate) struct LinkState {
 }
 
 store! {
-    tables { table: Table<Peer>, dials: Table<Dial> }
+    struct Peers { table: Table<Peer>, dials: Table<Dial> }
     pub(crate) state: State;
     borrows { rules: &'a NetworkSettings }
 }

@@ -1,6 +1,6 @@
 //! This node's peer record.
 
-use super::Tables;
+use super::Peers;
 use crate::config::Name;
 use crate::context::Context;
 use crate::identity::{Keys, PublicKey};
@@ -51,7 +51,7 @@ impl PeerRecordFields<'_> {
 /// A neighbour that relays to this node: its key and its candidates.
 pub(crate) type Relay = ([u8; 32], heapless::Vec<Candidate, 2>);
 
-impl Tables<'_> {
+impl Peers<'_> {
     /// Whether a stranger has dialled this node within the last two epochs, or is presumed to. Spec OVL-12, OVL-43.
     pub(crate) fn serves(&self, now: Instant) -> bool {
         let presumed_at = self.state.restart.and_then(|it| it.presumed_at);

@@ -1,6 +1,6 @@
 //! Whether a node serves after a restart, when all who would dial it have just been sent packets. Spec OVL-43.
 
-use super::Tables;
+use super::Peers;
 use super::dials::MAPPED;
 use crate::time::Instant;
 use crate::wire::Handle;
@@ -46,7 +46,7 @@ impl Restart {
     }
 }
 
-impl Tables<'_> {
+impl Peers<'_> {
     pub(crate) fn resume(&mut self, now: Instant, has_served: Option<bool>, met: &[Handle]) {
         for peer in met {
             self.note_contact(*peer, now);

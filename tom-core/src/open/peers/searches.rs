@@ -1,6 +1,6 @@
 //! How often a destination is searched for. Spec OVL-24.
 
-use super::Tables;
+use super::Peers;
 use crate::time::{Instant, Span};
 use crate::wire::Handle;
 
@@ -21,7 +21,7 @@ pub(super) struct RecentSearch {
     known: u32,
 }
 
-impl Tables<'_> {
+impl Peers<'_> {
     /// Records a search for a destination. Returns `false` if the last one is too recent. Spec
     /// OVL-24.
     pub(crate) fn begin_search(&mut self, dst: Handle, now: Instant) -> bool {

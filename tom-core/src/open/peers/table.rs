@@ -1,6 +1,6 @@
 //! The table of peer records: insertion, eviction and selection.
 
-use super::{PHONE, Tables};
+use super::{PHONE, Peers};
 use crate::error::DropReason;
 use crate::identity::PublicKey;
 use crate::time::{Instant, Span};
@@ -100,7 +100,7 @@ fn block(candidates: impl Iterator<Item = Candidate>) -> u64 {
     })
 }
 
-impl Tables<'_> {
+impl Peers<'_> {
     pub(crate) fn get(&self, handle: Handle) -> Option<&Peer> {
         self.table.by_key(&handle.0)
     }

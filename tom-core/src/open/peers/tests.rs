@@ -39,7 +39,7 @@ fn peer_record(keys: &SoftKeys, time: u64, address: [u8; 4]) -> Vec<u8> {
     out[..len].to_vec()
 }
 
-fn put(tables: &mut Tables<'_>, me: Handle, bytes: &[u8]) -> Result<Option<Handle>, DropReason> {
+fn put(tables: &mut Peers<'_>, me: Handle, bytes: &[u8]) -> Result<Option<Handle>, DropReason> {
     let peer_record = Beat::parse(bytes).unwrap();
     tables.insert(&peer_record, me, NOW, SKEW, |peer_record| {
         peer_record.verify::<crate::crypto::Tom1>()

@@ -1,7 +1,7 @@
 //! How prekeys plug into the node. They have records, but no frames and no timers: they are renewed
 //! whenever the peer record is signed.
 
-use super::{Store, Tables};
+use super::{Prekeys, Store};
 use crate::api::{Record, RecordKey, RecordKind};
 use crate::concern::{Concern, Inputs, Lend};
 use crate::context::{BAD, Context, Step};
@@ -19,7 +19,7 @@ pub(crate) trait Host<'a>: Lend<'a, Store> {
     fn prekey_ready(&mut self);
 }
 
-impl Concern for Tables<'_> {
+impl Concern for Prekeys<'_> {
     fn deadlines(&mut self, _: &mut Deadlines) {}
 
     fn streams(&mut self, visit: &mut impl FnMut(&mut Drbg)) {
@@ -60,7 +60,7 @@ impl<'a, H: Host<'a>> Inputs<H> for Store {
     }
 }
 
-impl Tables<'_> {
+impl Prekeys<'_> {
     /// Creates a prekey when one is due, and wipes expired ones. Spec PRE-1, PRE-3.
     pub(crate) fn rotate<C: Suite>(&mut self, cx: &mut Context<'_>, unix: u64) {
         if !cx.config.keeps_records() {

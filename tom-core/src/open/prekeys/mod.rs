@@ -70,7 +70,7 @@ pub(crate) struct State {
 }
 
 store! {
-    tables {
+    struct Prekeys {
         known: Table<Known>,
     }
     pub(crate) state: State;
@@ -97,7 +97,7 @@ impl Store {
     }
 }
 
-impl Tables<'_> {
+impl Prekeys<'_> {
     /// Creates a prekey if the newest is old. Returns its number, so that its record can be
     /// written. Spec PRE-1.
     pub(crate) fn renew<C: Suite>(&mut self, now: Instant, unix: u64) -> Option<u8> {

@@ -1,6 +1,6 @@
 //! Prekeys on durable storage. Spec: driver, "Records".
 
-use super::{LIFE, Own, Tables};
+use super::{LIFE, Own, Prekeys};
 use crate::crypto::{Key, Suite};
 use crate::identity::XPublic;
 use crate::record::{RecordReader, RecordWriter};
@@ -14,7 +14,7 @@ pub(crate) struct Restored {
     secret: Key,
 }
 
-impl Tables<'_> {
+impl Prekeys<'_> {
     /// Writes a prekey's record. Returns `None` if it is gone or `out` is too short.
     pub(crate) fn write(&self, kid: u8, out: &mut [u8]) -> Option<usize> {
         write(self.own(kid)?, out).ok()

@@ -1,7 +1,7 @@
 //! How presence plugs into the node.
 
 use super::entry::{Claims, Entry};
-use super::{HOUR, Store, Tables, day_of, owner, send};
+use super::{Attendance, HOUR, Store, day_of, owner, send};
 use crate::api::{Command, Record, RecordKey, RecordKind};
 use crate::concern::{Concern, Inputs, Lend};
 use crate::context::{BAD, Context, Step};
@@ -18,10 +18,10 @@ use crate::wire::open::{Presence, RoleFrame, RoleFrameType};
 
 /// The tables of presence, and those that it borrows.
 pub(crate) type Borrowed<'t, 'a> = (
-    Tables<'t>,
+    Attendance<'t>,
     &'t mut Context<'a>,
-    &'t routing::Tables<'a>,
-    ring::Tables<'t>,
+    &'t routing::Router<'a>,
+    ring::Ring<'t>,
 );
 
 /// The node around presence.
@@ -29,7 +29,7 @@ pub(crate) trait Host<'a>: overlay::Host<'a> + Lend<'a, Store> {
     fn presence(&mut self) -> Option<Borrowed<'_, 'a>>;
 }
 
-impl Concern for Tables<'_> {
+impl Concern for Attendance<'_> {
     #[inline]
     fn deadlines(&mut self, next: &mut Deadlines) {
         next.add(Timer::Presence, Some(self.state.wake));
@@ -118,7 +118,7 @@ impl<'a, H: Host<'a>> Inputs<H> for Store {
     }
 }
 
-impl Tables<'_> {
+impl Attendance<'_> {
     /// This node's entry for a key, or an empty one.
     pub(super) fn held(&self, key: &[u8; 32]) -> Presence {
         self.entry(key)
@@ -129,7 +129,7 @@ impl Tables<'_> {
     fn on_frame<C: Suite>(
         &mut self,
         cx: &mut Context<'_>,
-        ring: &mut ring::Tables<'_>,
+        ring: &mut ring::Ring<'_>,
         at: LinkRef,
         kind: RoleFrameType,
         body: &[u8],

@@ -39,7 +39,7 @@ struct State {
 }
 
 store! {
-    tables {
+    struct Attendance {
         entries: Table<Entry>,
         readings: Table<Reading>,
     }
@@ -84,7 +84,7 @@ fn day_of(unix: u64) -> u16 {
 /// Sends a frame, unless the other end would not know it. Spec ACC-1.
 fn send(
     cx: &mut Context<'_>,
-    ring: &mut ring::Tables<'_>,
+    ring: &mut ring::Ring<'_>,
     to: LinkRef,
     frame: RoleFrame<'_>,
 ) -> bool {

@@ -1,7 +1,7 @@
 //! A member keeps the entries of the handles near it, in step with its leaf set. Spec: presence, "Observers".
 
 use super::entry::{Entry, KEPT_DAYS, is_recent};
-use super::{DAY_SECS, HOUR, Tables, send};
+use super::{Attendance, DAY_SECS, HOUR, send};
 use crate::api::{Record, RecordKey, RecordKind};
 use crate::context::Context;
 use crate::egress::{LinkRef, LocalJob};
@@ -69,7 +69,7 @@ pub(super) fn entry_end(bytes: &[u8]) -> Option<u64> {
     Some((u64::from(current?.day) + u64::from(KEPT_DAYS) + 1) * DAY_SECS)
 }
 
-impl Tables<'_> {
+impl Attendance<'_> {
     pub(super) fn entry(&self, key: &[u8; 32]) -> Option<&Entry> {
         self.entries
             .by_key(&handle_of(key).0)
@@ -86,7 +86,7 @@ impl Tables<'_> {
     pub(super) fn observe(
         &mut self,
         cx: &mut Context<'_>,
-        ring: &ring::Tables<'_>,
+        ring: &ring::Ring<'_>,
         from: Option<LinkRef>,
         told: &Presence,
         today: u16,
@@ -161,7 +161,7 @@ impl Tables<'_> {
     }
 
     /// Gives each new leaf a place.
-    pub(crate) fn on_leaf_set(&mut self, cx: &Context<'_>, ring: &ring::Tables<'_>) {
+    pub(crate) fn on_leaf_set(&mut self, cx: &Context<'_>, ring: &ring::Ring<'_>) {
         let due = cx
             .now
             .plus(Span::from_millis(ring.rules.epoch.as_millis() / 2));
@@ -184,7 +184,7 @@ impl Tables<'_> {
     }
 
     /// Sends the leaves what they are due. Spec PRS-11.
-    pub(super) fn spread(&mut self, cx: &mut Context<'_>, ring: &mut ring::Tables<'_>) {
+    pub(super) fn spread(&mut self, cx: &mut Context<'_>, ring: &mut ring::Ring<'_>) {
         if cx.now < self.state.observer.pause {
             return self.state.wake_by(self.state.observer.pause);
         }
@@ -224,7 +224,7 @@ impl Tables<'_> {
     }
 
     /// Forgets old entries and old evidence, once an hour. Spec PRS-12.
-    pub(super) fn purge(&mut self, cx: &mut Context<'_>, ring: &ring::Tables<'_>, today: u16) {
+    pub(super) fn purge(&mut self, cx: &mut Context<'_>, ring: &ring::Ring<'_>, today: u16) {
         if self.state.observer.purge <= cx.now {
             self.state.observer.purge = cx.now.plus(HOUR);
             let arc = ring.observed();

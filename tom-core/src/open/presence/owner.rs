@@ -1,7 +1,7 @@
 //! This node's own claim and anchor. Spec: presence, "Owners".
 
 use super::entry::Claims;
-use super::{HOUR, Tables, send};
+use super::{Attendance, HOUR, send};
 use crate::api::{Event, Record, RecordKey, RecordKind};
 use crate::context::{Context, Step};
 use crate::egress::LocalJob;
@@ -115,7 +115,7 @@ impl Owner {
     }
 }
 
-impl Tables<'_> {
+impl Attendance<'_> {
     /// Starts to change the anchor. A state that is not signed yet is replaced. Spec PRS-6.
     pub(crate) fn set_anchor(&mut self, cx: &Context<'_>, state: [u8; 32]) -> Step {
         self.read_anchor(cx, *cx.public)?;
@@ -173,8 +173,8 @@ impl Tables<'_> {
     pub(super) fn claim(
         &mut self,
         cx: &mut Context<'_>,
-        routing: &routing::Tables<'_>,
-        ring: &mut ring::Tables<'_>,
+        routing: &routing::Router<'_>,
+        ring: &mut ring::Ring<'_>,
         keys: &impl Keys,
         today: u16,
     ) {

@@ -1,7 +1,7 @@
 //! Asks the observers of an identity, each over a link of its own. Spec: presence, "Reading".
 
 use super::entry::{Claims, same_anchor};
-use super::{DAY_SECS, READINGS, Tables, send};
+use super::{Attendance, DAY_SECS, READINGS, send};
 use crate::api::Event;
 use crate::context::{Context, Step, full};
 use crate::egress::LinkRef;
@@ -121,8 +121,8 @@ impl Reading {
     fn step(
         &mut self,
         cx: &mut Context<'_>,
-        routing: &routing::Tables<'_>,
-        ring: &mut ring::Tables<'_>,
+        routing: &routing::Router<'_>,
+        ring: &mut ring::Ring<'_>,
     ) -> Option<heapless::Vec<u64, 8>> {
         let (now, target, small) = (cx.now, point(self.key.handle()), ring.is_small());
         if self.started.is_none() && !small {
@@ -193,7 +193,7 @@ impl Reading {
     }
 }
 
-impl Tables<'_> {
+impl Attendance<'_> {
     fn reading(&self, key: &PublicKey) -> Option<&Reading> {
         self.readings.by_key(key.as_bytes())
     }
@@ -261,8 +261,8 @@ impl Tables<'_> {
     pub(super) fn advance_readings(
         &mut self,
         cx: &mut Context<'_>,
-        routing: &routing::Tables<'_>,
-        ring: &mut ring::Tables<'_>,
+        routing: &routing::Router<'_>,
+        ring: &mut ring::Ring<'_>,
         today: u16,
     ) {
         let under_way = self

@@ -1,7 +1,7 @@
 //! Who is accepted as an active neighbour, and who has to go.
 //! Spec: overlay, "Neighbours".
 
-use super::{Host, Tables, gap, note_change, point};
+use super::{Host, Ring, gap, note_change, point};
 use crate::api::LinkId;
 use crate::context::{Context, Step};
 use crate::egress::{LinkRef, OverlayJob};
@@ -94,7 +94,7 @@ fn say(cx: &mut Context<'_>, at: LinkRef, what: Attachment) {
     cx.out.push_control(at, OverlayJob::Neighbour(what));
 }
 
-impl Tables<'_> {
+impl Ring<'_> {
     /// Asks a linked node to become a neighbour, unless it is one or has just been asked. Spec OVL-33.
     pub(super) fn invite(&mut self, cx: &mut Context<'_>, at: LinkRef, what: Attachment) {
         let link = cx.out.link(at);

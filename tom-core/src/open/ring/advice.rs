@@ -1,7 +1,7 @@
 //! What the accounts and the vital signs ask of the ring. Spec ACC-13, ACC-19.
 
 use super::nearest::nearest;
-use super::{Tables, gap, point};
+use super::{Ring, gap, point};
 use crate::context::Context;
 use crate::wire::Handle;
 
@@ -18,7 +18,7 @@ pub(crate) struct Advice {
     pub(crate) debtor: Option<Handle>,
 }
 
-impl Tables<'_> {
+impl Ring<'_> {
     /// Takes the advice for the next epoch.
     pub(crate) fn advise(&mut self, cx: &Context<'_>, advice: Advice) {
         self.state.advice = advice;

@@ -2,7 +2,7 @@
 
 use super::admission::on_neighbour;
 use super::lists::on_links;
-use super::{Store, Tables};
+use super::{Ring, Store};
 use crate::api::LinkId;
 use crate::concern::{Inputs, UNKNOWN_FRAME};
 use crate::context::{Context, Step};
@@ -18,7 +18,7 @@ use crate::wire::open::{OpenFrame, OpenFrameType, RingFrame, RingFrameType};
 use crate::wire::{Handle, Ping, Proof, Reference};
 
 /// The ring's tables, with those of the concerns below it.
-pub(crate) type Borrowed<'t, 'a> = (Tables<'t>, &'t mut Context<'a>, &'t mut routing::Tables<'a>);
+pub(crate) type Borrowed<'t, 'a> = (Ring<'t>, &'t mut Context<'a>, &'t mut routing::Router<'a>);
 
 /// The node around the ring. These calls may come back into the ring, so its tables are borrowed again after each.
 pub(crate) trait Host<'a>: Node<'a> {

@@ -2,7 +2,7 @@
 //!
 //! This is Vivaldi with heights (Dabek et al., 2004): each measured round trip is a spring.
 
-use super::Tables;
+use super::Ring;
 use super::members::Member;
 use super::next_hop::relay_cost;
 use crate::context::Context;
@@ -31,7 +31,7 @@ fn scaled(coordinates: [i16; 3]) -> [i64; 3] {
     coordinates.map(|axis| i64::from(axis) * SCALE)
 }
 
-impl Tables<'_> {
+impl Ring<'_> {
     /// What a link to a member costs, in ms: its round trip, and more if it is not a server.
     pub(super) fn cost(&self, member: &Member) -> u64 {
         let estimate = || {

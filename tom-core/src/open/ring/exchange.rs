@@ -1,13 +1,13 @@
 //! With which neighbours this node exchanges peer records, and when. Spec OVL-8.
 
-use super::Tables;
+use super::Ring;
 use crate::context::Context;
 use crate::egress::{LinkRef, OverlayJob};
 use crate::open::neighbours::{Neighbour, head};
 use crate::open::peers::FEW;
 use crate::wire::Handle;
 
-impl Tables<'_> {
+impl Ring<'_> {
     /// Queues PEERS. `wanted` asks for a sample in return.
     pub(crate) fn send_peers(&mut self, cx: &mut Context<'_>, at: LinkRef, wanted: bool) {
         let salt = self.rng.next_u64() as u32;

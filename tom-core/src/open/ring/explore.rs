@@ -1,6 +1,6 @@
 //! Dials of remembered nodes. They find a first neighbour, and join a ring that has split. Spec RNG-15.
 
-use super::{Requester, Tables, point};
+use super::{Requester, Ring, point};
 use crate::context::Context;
 use crate::egress::{Link, LinkRef};
 use crate::open::peers::scatter;
@@ -32,7 +32,7 @@ pub(super) struct Exploration {
     devastated: bool,
 }
 
-impl Tables<'_> {
+impl Ring<'_> {
     /// A neighbour's link has gone down without BYE.
     pub(crate) fn note_loss(&mut self, cx: &mut Context<'_>) {
         let state = &mut self.state.explore;
@@ -55,7 +55,7 @@ impl Tables<'_> {
         }
     }
 
-    pub(super) fn explore(&mut self, cx: &mut Context<'_>, routing: &routing::Tables<'_>) {
+    pub(super) fn explore(&mut self, cx: &mut Context<'_>, routing: &routing::Router<'_>) {
         let seeks = !self.waits_for_room(cx);
         let alone = seeks && self.neighbours.is_empty();
         let near = &self.state.near;
@@ -104,7 +104,7 @@ impl Tables<'_> {
     fn dial_remembered(
         &mut self,
         cx: &mut Context<'_>,
-        routing: &routing::Tables<'_>,
+        routing: &routing::Router<'_>,
         urgent: bool,
         any: bool,
     ) {

@@ -1,6 +1,6 @@
 //! This node's FINDs, which are repeated until they are answered. Spec OVL-42.
 
-use super::{Aim, Requester, Tables, point};
+use super::{Aim, Requester, Ring, point};
 use crate::api::LinkId;
 use crate::context::Context;
 use crate::time::{Instant, Span};
@@ -25,7 +25,7 @@ pub(super) struct Find {
     denied: bool,
 }
 
-impl Tables<'_> {
+impl Ring<'_> {
     /// Sends FIND along the ring. False: there is nobody to ask.
     pub(crate) fn find_peer_record(
         &mut self,

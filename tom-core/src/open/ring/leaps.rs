@@ -1,13 +1,13 @@
 //! A relay far from the destination spends no hop, so that eight suffice in a large ring. Spec: ring, "Leaps".
 
-use super::{Tables, gap, point};
+use super::{Ring, gap, point};
 use crate::egress::LinkRef;
 use crate::wire::{Handle, Head, MAX_HOPS};
 
 /// A distance of more than so many spacings is far. Spec RNG-36.
 const FAR: u64 = 64;
 
-impl Tables<'_> {
+impl Ring<'_> {
     /// Whether a copy keeps its hop on this link. Spec RNG-36.
     pub(crate) fn is_leap(&self, head: &Head, to: LinkRef) -> bool {
         let Some(distance) = self.far_distance(head, head.dst) else {

@@ -1,7 +1,7 @@
 //! Neighbours tell each other whom they have links to. Spec: ring, "Lists".
 
 use super::members::{Member, confirms};
-use super::{Host, Tables, require_active};
+use super::{Host, Ring, require_active};
 use crate::context::{Context, Step};
 use crate::egress::{Encoded, LinkRef, OverlayJob};
 use crate::error::DropReason;
@@ -84,7 +84,7 @@ pub(super) fn on_links<'a>(
     Ok(None)
 }
 
-impl Tables<'_> {
+impl Ring<'_> {
     /// Spec RNG-17.
     pub(crate) fn send_lists(&mut self, cx: &mut Context<'_>) {
         for at in self.neighbours.links() {

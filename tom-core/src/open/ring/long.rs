@@ -1,6 +1,6 @@
 //! A member's long links, spread over the logarithm of the distance. Spec RNG-11.
 
-use super::{Requester, SMALL, Tables, gap};
+use super::{Requester, Ring, SMALL, gap};
 use crate::context::Context;
 use crate::open::peers::{SERVER, scatter};
 use crate::policy::backoff;
@@ -50,7 +50,7 @@ impl LongLinks {
     }
 }
 
-impl Tables<'_> {
+impl Ring<'_> {
     /// The point at which a slot aims. Slots alternate between the two sides.
     pub(crate) fn target(&self, own: u64, slot: usize) -> u64 {
         let long = &self.state.long;
@@ -70,7 +70,7 @@ impl Tables<'_> {
     pub(super) fn review_long_links(
         &mut self,
         cx: &mut Context<'_>,
-        routing: &routing::Tables<'_>,
+        routing: &routing::Router<'_>,
     ) {
         let Some(own) = self.state.position else {
             return;

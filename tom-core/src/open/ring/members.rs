@@ -1,7 +1,7 @@
 //! The members that this node knows of, and whether it is one itself. Spec: ring, "Members".
 
 use super::nearest::nearest;
-use super::{SMALL, Tables, gap, point};
+use super::{Ring, SMALL, gap, point};
 use crate::context::Context;
 use crate::egress::{Link, LinkRef};
 use crate::identity::handle_of;
@@ -71,7 +71,7 @@ impl Member {
     }
 }
 
-impl Tables<'_> {
+impl Ring<'_> {
     pub(crate) fn member(&self, position: u64) -> Option<&Member> {
         self.members.by_key(&position.to_be_bytes())
     }

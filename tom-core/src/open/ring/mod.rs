@@ -87,11 +87,11 @@ pub(crate) struct State {
 }
 
 store! {
-    tables { members: Table<Member>, requests: Table<PendingRequest> }
+    struct Ring { members: Table<Member>, requests: Table<PendingRequest> }
     pub(crate) state: State;
     borrows {
-        peers: peers::Tables<'a>,
-        neighbours: neighbours::Tables<'a>,
+        peers: peers::Peers<'a>,
+        neighbours: neighbours::Neighbours<'a>,
         tasks: &'a mut Schedule,
         rng: &'a mut Drbg,
         rules: &'a NetworkSettings,
@@ -121,9 +121,9 @@ fn gap(a: u64, b: u64) -> u64 {
     a.wrapping_sub(b).min(b.wrapping_sub(a))
 }
 
-impl Tables<'_> {
+impl Ring<'_> {
     /// Brings the node's links in line with what it knows of the ring.
-    pub(crate) fn review_links(&mut self, cx: &mut Context<'_>, routing: &routing::Tables<'_>) {
+    pub(crate) fn review_links(&mut self, cx: &mut Context<'_>, routing: &routing::Router<'_>) {
         self.take_position(cx);
         self.fit_coordinates(cx);
         self.review_waiting(cx, routing);

@@ -2,7 +2,7 @@
 
 use super::members::Member;
 use super::nearest::around;
-use super::{Requester, Tables, point};
+use super::{Requester, Ring, point};
 use crate::context::Context;
 use crate::egress::Link;
 use crate::identity::PublicKey;
@@ -73,9 +73,9 @@ impl NearLinks {
     }
 }
 
-impl Tables<'_> {
+impl Ring<'_> {
     /// Chooses the homes and the leaf set, and asks for the links that are missing. Spec RNG-7, RNG-8.
-    pub(super) fn choose_near(&mut self, cx: &mut Context<'_>, routing: &routing::Tables<'_>) {
+    pub(super) fn choose_near(&mut self, cx: &mut Context<'_>, routing: &routing::Router<'_>) {
         let old = self.state.near.clone();
         let own = self.state.position;
         let (mut homes, homes_known) = if self.backs_off() {
@@ -280,7 +280,7 @@ impl Tables<'_> {
     pub(crate) fn link_to(
         &mut self,
         cx: &mut Context<'_>,
-        routing: &routing::Tables<'_>,
+        routing: &routing::Router<'_>,
         position: u64,
         what: Attachment,
         dial: bool,
@@ -298,7 +298,7 @@ impl Tables<'_> {
     pub(super) fn dial_member(
         &mut self,
         cx: &mut Context<'_>,
-        routing: &routing::Tables<'_>,
+        routing: &routing::Router<'_>,
         position: u64,
     ) -> bool {
         let Some(member) = self.member(position) else {

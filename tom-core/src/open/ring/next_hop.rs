@@ -1,7 +1,7 @@
 //! The next hop towards a point on the ring. Spec: ring, "Next hop".
 
 use super::silence::is_silent;
-use super::{Tables, gap, point};
+use super::{Ring, gap, point};
 use crate::api::LinkId;
 use crate::context::Context;
 use crate::egress::LinkRef;
@@ -60,7 +60,7 @@ fn log(n: u64) -> u64 {
     u64::from(whole) * 16 + (n << (63 - whole) >> 59 & 15)
 }
 
-impl Tables<'_> {
+impl Ring<'_> {
     /// `None`: the way ends here. Spec RNG-19, RNG-20.
     pub(crate) fn next_hop(&self, cx: &Context<'_>, aim: Aim) -> Option<LinkRef> {
         let usable = self.neighbours.values().filter_map(|neighbour| {

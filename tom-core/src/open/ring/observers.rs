@@ -2,7 +2,7 @@
 
 use super::members::confirms;
 use super::nearest::nearest;
-use super::{Requester, RouteHead, Tables, point};
+use super::{Requester, Ring, RouteHead, point};
 use crate::context::Context;
 use crate::egress::LinkRef;
 use crate::open::neighbours::{Neighbour, sector};
@@ -28,7 +28,7 @@ impl RingArc {
     }
 }
 
-impl Tables<'_> {
+impl Ring<'_> {
     /// The link and the sector of each confirmed member in the leaf set.
     pub(crate) fn leaf_set_links(&self) -> impl Iterator<Item = (LinkRef, u32)> {
         self.leaf_set_neighbours()
@@ -135,7 +135,7 @@ impl Tables<'_> {
     pub(crate) fn reach_member(
         &mut self,
         cx: &mut Context<'_>,
-        routing: &routing::Tables<'_>,
+        routing: &routing::Router<'_>,
         position: u64,
     ) -> Option<LinkRef> {
         let member = self.member(position)?;

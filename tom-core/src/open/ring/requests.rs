@@ -1,7 +1,7 @@
 //! Sends ROUTE and REPLY, and remembers the way back. Spec: ring, "Requests".
 
 use super::nearest::nearest;
-use super::{Aim, Tables, gap, point};
+use super::{Aim, Ring, gap, point};
 use crate::context::Context;
 use crate::egress::{Link, LinkRef};
 use crate::flow::{self, Waiter};
@@ -104,7 +104,7 @@ impl PendingRequest {
     }
 }
 
-impl Tables<'_> {
+impl Ring<'_> {
     /// The first hop of this node's own request. `None`: it ends here. Spec RNG-24.
     pub(crate) fn first_hop(&self, cx: &Context<'_>, aim: Aim) -> Option<LinkRef> {
         let anywhere = aim.anywhere || self.state.position.is_none();

@@ -1,7 +1,7 @@
 //! The next hop of an envelope. Spec: ring, "Messages".
 
 use super::silence::is_silent;
-use super::{Aim, Host, Tables, dial_towards, find_shortcut};
+use super::{Aim, Host, Ring, dial_towards, find_shortcut};
 use crate::context::{Arrival, Context};
 use crate::egress::{Link, LinkRef};
 use crate::routing::{self, Asker, RouteHint, RouteQuery};
@@ -66,7 +66,7 @@ fn is_avoided(cx: &Context<'_>, at: LinkRef) -> bool {
 /// A direct link or a route that is not avoided.
 fn known_hop(
     cx: &Context<'_>,
-    routing: &routing::Tables<'_>,
+    routing: &routing::Router<'_>,
     query: RouteQuery,
 ) -> Option<LinkRef> {
     let best = routing.choose_known(&cx.out, query).ok()?;
@@ -113,12 +113,12 @@ fn seek_beside_ring<'a>(host: &mut impl Host<'a>, query: RouteQuery) -> bool {
     (old || query.attempt >= SHORTCUT_FROM) && find_shortcut(host, query.dst, 2)
 }
 
-impl Tables<'_> {
+impl Ring<'_> {
     /// A direct link, a route that has not failed, `preferred`, or the ring's choice.
     fn choose_hop(
         &mut self,
         cx: &mut Context<'_>,
-        routing: &routing::Tables<'_>,
+        routing: &routing::Router<'_>,
         reference: Reference,
         query: RouteQuery,
         hops: u8,

@@ -1,7 +1,7 @@
 //! A shortcut to a destination: its peer record is fetched, and it or its homes are dialled.
 //! Spec OVL-22 to OVL-24.
 
-use super::{Host, Requester, Tables};
+use super::{Host, Requester, Ring};
 use crate::context::Context;
 use crate::egress::LinkRef;
 use crate::identity::{PublicKey, handle_of};
@@ -71,7 +71,7 @@ pub(crate) fn dial_relays<'a>(
     }
 }
 
-impl Tables<'_> {
+impl Ring<'_> {
     /// Whether a link's peer has a link to `dst`, by its own list or by the record of `dst`.
     pub(crate) fn is_last_relay(&self, cx: &Context<'_>, at: LinkRef, dst: Handle) -> bool {
         let relay = cx.out.link(at).map(|link| link.handle);

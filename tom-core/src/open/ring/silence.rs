@@ -1,6 +1,6 @@
 //! Finds a dead link soon after something was sent over it, long before its transport would. Spec RNG-31.
 
-use super::{Host, Tables};
+use super::{Host, Ring};
 use crate::context::Context;
 use crate::egress::{Link, LinkRef};
 use crate::open::tasks::PeriodicTask;
@@ -30,7 +30,7 @@ pub(super) const fn is_silent(link: &Link) -> bool {
     link.open.ring.silence >= SILENT
 }
 
-impl Tables<'_> {
+impl Ring<'_> {
     /// Something was sent that the other end will answer.
     pub(crate) fn expect_answer(&mut self, cx: &mut Context<'_>, at: LinkRef) {
         if let Some(link) = cx.out.link_mut(at)

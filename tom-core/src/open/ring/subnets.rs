@@ -1,6 +1,6 @@
 //! A sender behind a NAT stays at the home of those that it talks to. Spec: accounts, "Subnets".
 
-use super::Tables;
+use super::Ring;
 use crate::context::Context;
 use crate::egress::LinkRef;
 use crate::identity::handle_of;
@@ -23,7 +23,7 @@ pub(super) struct Subnet {
     used: Instant,
 }
 
-impl Tables<'_> {
+impl Ring<'_> {
     /// A conversation with `dst` runs over its home on this link. If that home is full, returns the one to move to.
     /// Spec ACC-20, ACC-21.
     pub(crate) fn join_subnet(

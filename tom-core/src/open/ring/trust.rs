@@ -1,6 +1,6 @@
 //! Finds neighbours that take messages and do not forward them. Spec: ring, "Relays that drop".
 
-use super::{Host, Requester, Tables, point};
+use super::{Host, Requester, Ring, point};
 use crate::api::LinkId;
 use crate::context::Context;
 use crate::egress::LinkRef;
@@ -45,7 +45,7 @@ pub(crate) fn send_relay_probes<'a>(host: &mut impl Host<'a>) {
     }
 }
 
-impl Tables<'_> {
+impl Ring<'_> {
     /// Counts a lost probe, and returns the recipient of the next one if that is due.
     fn next_relay_probe(&mut self, cx: &mut Context<'_>, at: LinkRef) -> Option<PublicKey> {
         let neighbour = self.neighbours.get(at)?;

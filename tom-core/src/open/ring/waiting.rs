@@ -4,7 +4,7 @@
 use super::members::Member;
 use super::near::Four;
 use super::nearest::around;
-use super::{Requester, Tables, gap, point};
+use super::{Requester, Ring, gap, point};
 use crate::context::Context;
 use crate::egress::LinkRef;
 use crate::open::peers::scatter;
@@ -51,7 +51,7 @@ struct Trial {
     began: Instant,
 }
 
-impl Tables<'_> {
+impl Ring<'_> {
     /// Whether this node has found the ring, and lacks only room in it. More dials would not make any. Spec RNG-34.
     pub(super) fn waits_for_room(&self, cx: &Context<'_>) -> bool {
         self.backs_off() || self.state.waiting.refusals > 0 && !cx.out.links.is_empty()
@@ -77,7 +77,7 @@ impl Tables<'_> {
     pub(crate) fn waiting_link(
         &self,
         cx: &Context<'_>,
-        routing: &routing::Tables<'_>,
+        routing: &routing::Router<'_>,
     ) -> Option<LinkRef> {
         routing.linked_to(cx, self.state.waiting.at?)
     }
@@ -109,7 +109,7 @@ impl Tables<'_> {
     }
 
     /// Decides where this node waits, and whether it still has to. Spec RNG-33.
-    pub(super) fn review_waiting(&mut self, cx: &Context<'_>, routing: &routing::Tables<'_>) {
+    pub(super) fn review_waiting(&mut self, cx: &Context<'_>, routing: &routing::Router<'_>) {
         let now = cx.now;
         if !self.members.any(|member| member.has_no_room(now)) {
             self.state.waiting = Waiting::default();
@@ -150,7 +150,7 @@ impl Tables<'_> {
     pub(super) fn homes_while_backing_off(
         &mut self,
         cx: &mut Context<'_>,
-        routing: &routing::Tables<'_>,
+        routing: &routing::Router<'_>,
     ) -> Four<u64> {
         let wanted = self.homes_wanted();
         let near = self.around_with_full(cx);
@@ -230,7 +230,7 @@ impl Tables<'_> {
     }
 
     /// The member that may be dialled now, although it was full.
-    fn trial(&mut self, cx: &Context<'_>, routing: &routing::Tables<'_>) -> Option<u64> {
+    fn trial(&mut self, cx: &Context<'_>, routing: &routing::Router<'_>) -> Option<u64> {
         let last = self.state.waiting.last_trial;
         if let Some(trial) = last.filter(|trial| cx.now.since(trial.began) < TRIAL_LIFE) {
             return Some(trial.position);
@@ -264,7 +264,7 @@ impl Tables<'_> {
     }
 
     /// Draws one of the members that are in sight or full, for a better home or a second one.
-    fn calm_trial(&mut self, cx: &Context<'_>, routing: &routing::Tables<'_>) -> Option<u64> {
+    fn calm_trial(&mut self, cx: &Context<'_>, routing: &routing::Router<'_>) -> Option<u64> {
         let due = self.state.waiting.next_calm_trial;
         if due.is_some_and(|due| !self.is_due(cx, due)) {
             return None;

@@ -3,7 +3,7 @@
 use core::net::SocketAddr;
 
 use super::search::Search;
-use super::{NatKind, Need, PATIENCE, Path, Phase, Punch, RESP_WAIT, Tables, dials};
+use super::{NatKind, Need, PATIENCE, Path, Phase, Punch, RESP_WAIT, Traversal, dials};
 use crate::api::{Check, SocketId};
 use crate::bounded::Idx;
 use crate::context::Context;
@@ -48,7 +48,7 @@ fn has_global_v6(list: &[Candidate]) -> bool {
     list.iter().any(global)
 }
 
-impl Tables<'_> {
+impl Traversal<'_> {
     /// Advances the punch that is due first.
     pub(super) fn advance(&mut self, cx: &mut Context<'_>) -> Option<Need> {
         let (_, idx) = self.state.next.filter(|(due, _)| *due <= cx.now)?;

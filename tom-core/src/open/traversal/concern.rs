@@ -1,6 +1,6 @@
 //! How traversal plugs into the node. It has a timer and a content, but no link frames and no records.
 
-use super::{Need, Store, Tables};
+use super::{Need, Store, Traversal};
 use crate::concern::{Concern, ContentPattern, Inputs, Lend};
 use crate::context::Context;
 use crate::delivery::Receipt;
@@ -22,7 +22,7 @@ pub(crate) trait Host<'a>: Lend<'a, Store> {
     fn punch_failed(&mut self, peer: &PublicKey, candidates: &CandidateList);
 }
 
-impl Concern for Tables<'_> {
+impl Concern for Traversal<'_> {
     fn deadlines(&mut self, next: &mut Deadlines) {
         next.add(Timer::Punch, self.state.next.map(|(due, _)| due));
     }

@@ -113,7 +113,7 @@ pub(crate) struct LinkState {
 }
 
 store! {
-    tables { punches: Table<Punch> }
+    struct Traversal { punches: Table<Punch> }
     state: Box<State>;
 }
 
@@ -141,7 +141,7 @@ impl Store {
     }
 }
 
-impl Tables<'_> {
+impl Traversal<'_> {
     fn find(&self, peer: &PublicKey) -> Option<(Idx, &Punch)> {
         let idx = self.punches.find(&peer.handle().0)?;
         let punch = self.punches.get(idx).filter(|punch| punch.peer == *peer)?;

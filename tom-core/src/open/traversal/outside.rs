@@ -2,7 +2,7 @@
 
 use core::net::{Ipv4Addr, SocketAddr, SocketAddrV4};
 
-use super::Tables;
+use super::Traversal;
 use crate::api::LinkId;
 use crate::context::Context;
 use crate::egress::{LinkJob, LinkRef};
@@ -66,7 +66,7 @@ pub(super) fn is_public(ip: &Ipv4Addr) -> bool {
     crate::wire::open::address_block(SocketAddr::from((*ip, 0)).into()).is_some()
 }
 
-impl Tables<'_> {
+impl Traversal<'_> {
     /// Notes the address at which a neighbour sees this node. Spec NAT-1, NAT-31, NAT-32.
     pub(crate) fn observe(&mut self, cx: &mut Context<'_>, link: LinkRef, seen: Candidate) {
         let reporter = cx

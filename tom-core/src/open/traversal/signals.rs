@@ -1,6 +1,6 @@
 //! Offers, answers, and what follows a failure. Spec: traversal, "Offer and answer" and "The end of a punch".
 
-use super::{Need, PATIENCE, Phase, Punch, RESP_WAIT, Tables};
+use super::{Need, PATIENCE, Phase, Punch, RESP_WAIT, Traversal};
 use crate::bounded::Idx;
 use crate::context::Context;
 use crate::entropy::Draw;
@@ -17,7 +17,7 @@ const OFFER_EVERY: Span = Span::from_secs(1);
 const BACKOFF_FIRST: Span = Span::from_secs(10);
 const BACKOFF_MAX: Span = Span::from_secs(600);
 
-impl Tables<'_> {
+impl Traversal<'_> {
     /// Replaces the punch with a peer by one whose signal is still to be sent. `None`: there is no room.
     fn begin(&mut self, now: Instant, peer: PublicKey) -> Option<&mut Punch> {
         let earlier = self

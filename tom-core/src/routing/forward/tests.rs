@@ -95,7 +95,7 @@ fn a_way_back_follows_the_newest_attempt() {
     let mut net = Net::new();
     let (mut tables, _) = net.parts();
     tables.note_copy(back(5, 1), 0);
-    let from = |tables: &mut Tables<'_>| {
+    let from = |tables: &mut Router<'_>| {
         let entry = tables.returning_mut(REF).expect("known");
         (entry.first, entry.from)
     };
@@ -159,7 +159,7 @@ fn no_more_ways_back_are_looked_at_than_told() {
 fn copies_waiting_for_a_link_are_counted_up_to_a_bound() {
     let mut net = Net::new();
     let (mut tables, _) = net.parts();
-    let both = |tables: &Tables<'_>, most| {
+    let both = |tables: &Router<'_>, most| {
         let count = |id| tables.forwards_to(LinkId(id), most);
         (count(1), count(2))
     };

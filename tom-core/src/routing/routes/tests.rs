@@ -2,13 +2,13 @@ use std::vec::Vec;
 
 use super::{RANK_FAILED, RANK_MAX, Source, VIAS};
 use crate::api::LinkId;
-use crate::routing::Tables;
+use crate::routing::Router;
 use crate::routing::testing::{DST, Net, link, now};
 use crate::time::Span;
 use crate::wire::Handle;
 
 /// The source and rank of the route over a link.
-fn way(tables: &Tables<'_>, id: u32) -> (Source, u16) {
+fn way(tables: &Router<'_>, id: u32) -> (Source, u16) {
     let route = tables.route(DST).expect("a route");
     let via = route.vias.iter().find(|via| via.link.id == LinkId(id));
     via.map(|via| (via.source, via.rank)).expect("a way")
@@ -154,7 +154,7 @@ fn round_trips_are_smoothed_per_way() {
 }
 
 /// The links that lead to the destination, in their order.
-fn ways(tables: &Tables<'_>, dst: Handle) -> Vec<u32> {
+fn ways(tables: &Router<'_>, dst: Handle) -> Vec<u32> {
     let route = tables.route(dst).expect("a route");
     route.vias.iter().map(|via| via.link.id.0).collect()
 }
@@ -219,7 +219,7 @@ fn lost_link_is_forgotten_for_every_destination() {
 /// RTE-15: any new route ends the quiet period.
 #[test]
 fn a_way_ends_the_quiet() {
-    let quiet = |tables: &Tables<'_>| tables.route(DST).expect("a route").quiet_until;
+    let quiet = |tables: &Router<'_>| tables.route(DST).expect("a route").quiet_until;
     for how in 0..3 {
         let mut net = Net::new();
         let (mut tables, _) = net.parts();

@@ -220,7 +220,7 @@ fn a_fourth_session_pushes_out_nobody_elses() {
 }
 
 /// Fills the table, each session another contact's; says which.
-fn crowd(tables: &mut Tables<'_>) -> Vec<ContactRef> {
+fn crowd(tables: &mut Sessions<'_>) -> Vec<ContactRef> {
     (101..105)
         .map(|name| {
             let at = tables.chosen(&key(name));
@@ -230,7 +230,7 @@ fn crowd(tables: &mut Tables<'_>) -> Vec<ContactRef> {
         .collect()
 }
 
-fn names(tables: &Tables<'_>) -> Vec<u8> {
+fn names(tables: &Sessions<'_>) -> Vec<u8> {
     let sids = tables.sids().into_iter();
     sids.filter(|sid| sid.0 == [sid.0[0]; 4])
         .map(|sid| sid.0[0])
@@ -253,7 +253,7 @@ fn sessions_people_talk_in_are_not_pushed_out_by_others() {
 
 #[test]
 fn a_full_table_gives_up_the_oldest_session_nobody_needs() {
-    type Change = fn(&mut Tables<'_>, ContactRef);
+    type Change = fn(&mut Sessions<'_>, ContactRef);
     let spare: [(Change, bool); 5] = [
         // No longer sent in: one before it or crossed with it.
         (|tables, at| tables.contact(at).send = None, true),

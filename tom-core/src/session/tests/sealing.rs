@@ -25,7 +25,7 @@ fn met() -> (End, End, ContactRef) {
 /// What the sender reads in its own envelope.
 fn reopened(sent: &Sent, recipient: &PublicKey) -> Option<Vec<u8>> {
     let mut bytes = sent.bytes.clone();
-    let content = Tables::decrypt_own::<Tom1>(&mut bytes, &sent.sealed.recover, recipient)?;
+    let content = Sessions::decrypt_own::<Tom1>(&mut bytes, &sent.sealed.recover, recipient)?;
     Some(bytes[content].to_vec())
 }
 
@@ -321,14 +321,14 @@ fn a_sender_reads_its_own_envelopes_and_no_changed_ones() {
         for at in from..sent.bytes.len() {
             let mut bytes = sent.bytes.clone();
             bytes[at] ^= 1;
-            let read = Tables::decrypt_own::<Tom1>(&mut bytes, &sent.sealed.recover, &of);
+            let read = Sessions::decrypt_own::<Tom1>(&mut bytes, &sent.sealed.recover, &of);
             // The counter and the commitment are the sender's own; their copies in the header are not looked at.
             let own = sent.sealed.recover.n().is_some() && (19..29).contains(&at);
             assert_eq!(read.is_some(), own, "{at}");
         }
         for len in 0..sent.bytes.len() {
             let mut bytes = sent.bytes[..len].to_vec();
-            let read = Tables::decrypt_own::<Tom1>(&mut bytes, &sent.sealed.recover, &of);
+            let read = Sessions::decrypt_own::<Tom1>(&mut bytes, &sent.sealed.recover, &of);
             assert_eq!(read, None, "{len}");
         }
     }

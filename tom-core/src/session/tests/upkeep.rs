@@ -131,7 +131,7 @@ fn a_proof_moves_the_floor_and_any_end_frees_a_place() {
     tables.enter(session(1, at));
     let sid = Sid([1; 4]);
     tables.session(sid).unacked = 3;
-    let state = |tables: &mut Tables<'_>| {
+    let state = |tables: &mut Sessions<'_>| {
         let session = tables.session(sid);
         (session.unacked, session.floor)
     };
