@@ -14,7 +14,7 @@ pub use crate::open::traversal::{NatKind, NatStatus};
 #[cfg(feature = "open")]
 pub use crate::open::{overlay::NetworkStatus, peers::PeerInfo};
 
-use crate::api::MessageState;
+use crate::api::{MessageState, Wait};
 use crate::error::TableName;
 use crate::identity::PublicKey;
 use crate::time::{Instant, Short, Span, UnixTime};
@@ -50,6 +50,8 @@ pub struct MessagePath {
     pub reference: Reference,
     /// The message's state.
     pub state: MessageState,
+    /// What the message waits for, or `None` once it has settled.
+    pub wait: Option<Wait>,
     /// The time since the message was accepted or, once it has settled, how long that took.
     pub age: Span,
     /// How many times the message was transmitted.
@@ -101,6 +103,8 @@ pub struct UnsettledMessage {
     pub to: PublicKey,
     /// The message's state.
     pub state: MessageState,
+    /// What the message waits for.
+    pub wait: Wait,
     /// The time since the message was accepted, or read back after a restart.
     pub age: Span,
     /// When the message expires.
@@ -125,6 +129,7 @@ impl UnsettledMessage {
             id,
             to,
             state: MessageState::Pending,
+            wait: Wait::Outbox,
             age,
             end,
             len,

@@ -19,6 +19,7 @@ mod roles;
 mod socket;
 #[cfg(test)]
 mod tests;
+mod wait;
 
 pub use crate::timer::{Deadline, WakeReason};
 pub use event::{Event, MessageState, Role};
@@ -27,3 +28,4 @@ pub use output::{DeliveryId, Incoming, Output, ShortBuffer, Ticket, Transmit, Ve
 pub use protection::{PairStatus, Policy, Protection};
 pub use record::{Record, RecordKey, RecordKind};
 pub use socket::{Check, SocketId};
+pub use wait::Wait;

@@ -1,7 +1,7 @@
 //! Expiry of messages, and of the state that outlives them. Spec: delivery, "States".
 
 use super::persist::{decrypted_key, outbox_key};
-use super::{Messages, Purpose, keep_until};
+use super::{Evidence, Message, Messages, Phase, PhaseEvent, Purpose, keep_until};
 use crate::api::{Event, MessageState};
 use crate::bounded::Idx;
 use crate::config::MAX_LIFE;
@@ -20,7 +20,7 @@ impl Messages<'_> {
         session: &mut session::Sessions<'_>,
         idx: Idx,
     ) {
-        let Some(message) = self.end(idx, MessageState::Expired, cx.now) else {
+        let Some(message) = self.end(idx, Evidence::Expiry, cx.now) else {
             return;
         };
         cx.out.pool.free(message.envelope);
@@ -132,17 +132,16 @@ impl Messages<'_> {
         idx: Idx,
         by: i64,
     ) -> Option<MessageId> {
-        let keeps = cx.config.keeps_records();
         let latest = cx.unix()? + cx.config.max_lifetime().as_secs();
         let message = self.outbox.get_mut(idx)?;
         let end = u64::from(message.expiry).saturating_add_signed(by);
         message.expiry = u32::try_from(end.min(latest)).unwrap_or(u32::MAX);
-        if message.held {
-            // It has no envelope yet, so only its record changes.
-            message.version = message.version.wrapping_add(1);
-            message.durable = !keeps || message.purpose.is_live() || message.purpose.is_exchange();
-        } else {
+        if message.is_sealed() {
+            // The old expiry is sealed into its envelope. Without attempts left, it gets a new one.
             message.attempt = MAX_ATTEMPT + 1;
+        } else if Message::is_stored(message.purpose, cx.config) {
+            message.version = message.version.wrapping_add(1);
+            message.step(PhaseEvent::RecordChanged);
         }
         let id = message.id;
         self.unqueue(cx, idx);
@@ -157,13 +156,13 @@ impl Messages<'_> {
         };
         // Do not count the copies already sent as failures.
         message.sent = None;
-        message.taken = true;
-        message.awaits_route = false;
-        if core::mem::take(&mut message.queued)
-            && let Some(link) = message.link
+        message.note_taken();
+        if message.phase() == Phase::Queued
+            && let Some(link) = message.link()
         {
             cx.out.withdraw(link, message.reference);
         }
+        message.step(PhaseEvent::Withdrawn);
         self.timers.set(idx, cx.now);
     }
 }

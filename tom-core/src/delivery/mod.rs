@@ -6,7 +6,7 @@
 //! application confirms it, and is acknowledged only once it is safe. A duplicate is acknowledged
 //! again, but not delivered again.
 //!
-//! This concern does not choose routes or decrypt incoming envelopes.
+//! Begin with `state.rs`, which has all transitions. This concern does not choose routes or decrypt incoming envelopes.
 
 mod aliases;
 mod checksum;
@@ -22,6 +22,7 @@ mod receive;
 pub(crate) mod record;
 mod restore;
 mod retry;
+mod state;
 mod track;
 mod transmit;
 
@@ -35,6 +36,7 @@ pub(crate) use persist::{OFFER_AGAIN, outbox_key};
 pub(crate) use prove::{NotProven, Settled};
 pub(crate) use receive::{Receipt, acknowledge};
 pub(crate) use retry::RetryCause;
+pub(crate) use state::{Evidence, Phase, PhaseEvent};
 pub(crate) use track::SEAL_OVERHEAD;
 pub(crate) use transmit::{FRAMING, attempts_spent};
 

@@ -1,6 +1,6 @@
 //! Messages of this node, from acceptance to proof. Spec: delivery, "States".
 
-use super::{Messages, OnPort};
+use super::{Evidence, Messages, OnPort, Phase};
 use crate::api::{MessageState, Policy};
 use crate::bounded::{Chain, Idx};
 use crate::egress::LinkRef;
@@ -50,6 +50,23 @@ impl Purpose {
     }
 }
 
+/// The link that a copy was given to.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct OutLink {
+    pub(crate) at: LinkRef,
+    /// Whether the neighbour has answered with TAKEN. If the copy is lost, the link is then not to blame.
+    pub(crate) is_taken: bool,
+}
+
+impl OutLink {
+    pub(super) const fn new(at: LinkRef) -> Self {
+        Self {
+            at,
+            is_taken: false,
+        }
+    }
+}
+
 /// A message that is not settled.
 #[derive(Clone, Debug)]
 pub(crate) struct Message {
@@ -60,7 +77,8 @@ pub(crate) struct Message {
     pub(crate) contact: ContactRef,
     pub(crate) purpose: Purpose,
     pub(crate) state: MessageState,
-    /// The envelope with its initial attempt and hops, or the plaintext while `held`.
+    pub(super) phase: Phase,
+    /// The envelope with its initial attempt and hops, or the plaintext until it is sealed.
     pub(crate) envelope: Chain,
     pub(crate) secret: Secret,
     pub(crate) recover: Recover,
@@ -73,31 +91,24 @@ pub(crate) struct Message {
     pub(crate) attempt: u8,
     /// Transmissions made, over all envelopes.
     pub(crate) sends: u32,
-    /// The link of the last transmission, and when it was handed over.
-    pub(crate) link: Option<LinkRef>,
+    /// Where its latest copy is queued, or has gone.
+    pub(crate) out_link: Option<OutLink>,
+    /// When its last copy left.
     pub(crate) sent: Option<Instant>,
-    /// Whether the neighbour sent TAKEN for the last transmission.
-    pub(crate) taken: bool,
-    /// Whether it is waiting for a route.
-    pub(crate) awaits_route: bool,
     /// Whether the next retry was brought forward.
     pub(crate) hastened: bool,
     /// Counts the first copy and the scheduled retries. Each doubles the wait. Spec DLV-9.
     pub(crate) rounds: u8,
     /// Counts the early retries since the last scheduled one. Spec RTE-36.
     pub(crate) hurried: u8,
-    /// Waiting in a link's queue.
-    pub(crate) queued: bool,
-    /// Whether it is not sealed yet: it waits for the window, or is too long for a 0-RTT message.
-    pub(crate) held: bool,
-    /// Whether its envelope got NO_KEY. The next session or pair key makes it due. Spec HRD-8, HYB-12.
-    pub(crate) refused: bool,
+    /// Whether a NACK has said that the recipient cannot take this envelope. Anybody can forge that, so it changes no
+    /// phase: the envelope keeps its schedule until a new session or pair key can replace it. Spec HRD-8, HYB-12.
+    pub(crate) wants_new_keys: bool,
     /// Whether a read receipt arrived before the proof.
     pub(crate) read: bool,
     /// A state event is queued for the application.
     pub(crate) telling: bool,
-    /// Storage confirmed its record (always true on a volatile node).
-    pub(crate) durable: bool,
+    /// That of its record.
     pub(crate) version: u32,
     pub(crate) accepted: Instant,
     pub(crate) attempts: Transmissions,
@@ -107,6 +118,24 @@ pub(crate) struct Message {
 }
 
 impl Message {
+    #[inline(always)]
+    pub(crate) fn link(&self) -> Option<LinkRef> {
+        self.out_link.map(|link| link.at)
+    }
+
+    /// Its out-link, if that neighbour has answered with TAKEN.
+    #[inline(always)]
+    pub(crate) fn taken_by(&self) -> Option<LinkRef> {
+        let taken = self.out_link.filter(|link| link.is_taken);
+        taken.map(|link| link.at)
+    }
+
+    pub(super) const fn note_taken(&mut self) {
+        if let Some(link) = &mut self.out_link {
+            link.is_taken = true;
+        }
+    }
+
     #[inline(always)]
     pub(crate) const fn lane(&self) -> Lane {
         Lane::new(self.contact, self.purpose)
@@ -196,19 +225,8 @@ impl Messages<'_> {
         self.proofs.find(&reference.0).map(Found::Past)
     }
 
-    /// Advances a message's state. States never go backwards.
-    ///
-    /// Returns whether to notify the application.
-    pub(crate) fn advance(message: &mut Message, state: MessageState) -> bool {
-        if state <= message.state {
-            return false;
-        }
-        message.state = state;
-        message.purpose == Purpose::Application
-    }
-
     /// Ends a message: a proof entry stays, its keys are wiped, and the caller frees the payload.
-    pub(crate) fn end(&mut self, idx: Idx, state: MessageState, now: Instant) -> Option<Ended> {
+    pub(crate) fn end(&mut self, idx: Idx, evidence: Evidence, now: Instant) -> Option<Ended> {
         self.timers.clear(idx);
         let message = self.outbox.get_mut(idx)?;
         let ended = Ended {
@@ -218,7 +236,7 @@ impl Messages<'_> {
             purpose: message.purpose,
             session: message.session,
             n: message.recover.n(),
-            link: message.link,
+            link: message.link(),
             sent: message.sent,
             sends: message.sends,
             envelope: message.envelope,
@@ -231,7 +249,7 @@ impl Messages<'_> {
             id: message.id,
             contact: message.contact,
             purpose: message.purpose,
-            end: Some(state),
+            end: message.state.after(evidence),
             until: keep_until(message.expiry),
             took: now.since(message.accepted),
             in_session: message.session.is_some(),

@@ -2,7 +2,9 @@
 
 use super::receive::ack;
 use super::transmit::attempts_spent;
-use super::{DecryptedEntry, Found, InboxEntry, Messages, Seen, record as messages};
+use super::{
+    DecryptedEntry, Found, InboxEntry, Messages, Phase, PhaseEvent, Seen, record as messages,
+};
 use crate::api::{DeliveryId, RecordKey, RecordKind};
 use crate::bounded::Idx;
 use crate::context::Context;
@@ -120,10 +122,10 @@ impl Messages<'_> {
             return None;
         }
         let message = self.outbox.get_mut(idx)?;
-        if message.version != version || message.durable {
+        if message.version != version || message.phase() != Phase::Storing {
             return None;
         }
-        message.durable = true;
+        message.step(PhaseEvent::Stored);
         if attempts_spent(message.attempt) {
             self.wake_at(cx, idx, Span::ZERO);
             return None;

@@ -1,7 +1,6 @@
 //! A valid ACK settles its message, and nothing else does. Spec DLV-1.
 
-use super::{Found, Messages, Purpose};
-use crate::api::MessageState;
+use super::{Evidence, Found, Messages, Purpose};
 use crate::bounded::{Chain, Idx};
 use crate::egress::LinkRef;
 use crate::flow::{IfHeap, Position};
@@ -58,8 +57,7 @@ impl Messages<'_> {
                 if !bool::from(message.secret.0.ct_eq(&secret.0)) && !planted!(StaleAck) {
                     return Err(NotProven::Wrong);
                 }
-                self.settle(idx, MessageState::Delivered, now)
-                    .ok_or(NotProven::Repeat)
+                self.settle(idx, now).ok_or(NotProven::Repeat)
             }
             Found::Past(idx) => {
                 let proof = self.proofs.get(idx).ok_or(NotProven::Repeat)?;
@@ -69,7 +67,7 @@ impl Messages<'_> {
                 // A proof of any of its envelopes settles the message.
                 match self.find_id(proof.id).ok_or(NotProven::Repeat)? {
                     Found::Live(live) => self
-                        .settle(live, MessageState::Delivered, now)
+                        .settle(live, now)
                         .map(|settled| Settled {
                             current: false,
                             ..settled
@@ -77,8 +75,7 @@ impl Messages<'_> {
                         .ok_or(NotProven::Repeat),
                     Found::Past(_) if planted!(StaleAck) => {
                         let next = self.outbox.oldest().ok_or(NotProven::Repeat)?;
-                        self.settle(next, MessageState::Delivered, now)
-                            .ok_or(NotProven::Repeat)
+                        self.settle(next, now).ok_or(NotProven::Repeat)
                     }
                     Found::Past(last) => self.settle_late(last).ok_or(NotProven::Repeat),
                 }
@@ -89,10 +86,8 @@ impl Messages<'_> {
     /// A proof came for a message that had been reported as expired.
     fn settle_late(&mut self, idx: Idx) -> Option<Settled> {
         let proof = self.proofs.get_mut(idx)?;
-        if proof.end != Some(MessageState::Expired) {
-            return None;
-        }
-        proof.end = Some(MessageState::Delivered);
+        let delivered = proof.end?.after(Evidence::Proof)?;
+        proof.end = Some(delivered);
         Some(Settled {
             id: proof.id,
             contact: proof.contact,
@@ -110,14 +105,9 @@ impl Messages<'_> {
         })
     }
 
-    /// Settles a live message as delivered or read.
-    pub(crate) fn settle(
-        &mut self,
-        idx: Idx,
-        state: MessageState,
-        now: Instant,
-    ) -> Option<Settled> {
-        let ended = self.end(idx, state, now)?;
+    /// Settles a live message whose proof has been checked.
+    pub(crate) fn settle(&mut self, idx: Idx, now: Instant) -> Option<Settled> {
+        let ended = self.end(idx, Evidence::Proof, now)?;
         Some(Settled {
             id: ended.id,
             contact: ended.contact,

@@ -1,6 +1,6 @@
 //! Receipts that are not proofs: TAKEN, PASSED and read receipts. Spec: delivery, "States".
 
-use super::{Found, Messages, Purpose};
+use super::{Evidence, Found, Messages, Purpose};
 use crate::api::{Event, MessageState};
 use crate::bounded::Idx;
 use crate::context::{Context, Step};
@@ -32,11 +32,11 @@ impl Messages<'_> {
             let Some(message) = self.outbox.get_mut(idx) else {
                 continue;
             };
-            if message.link.is_none_or(|last| last.id != at.id) || message.sends == 0 {
+            if message.link().is_none_or(|last| last.id != at.id) || message.sends == 0 {
                 fault = Some(DropReason::ReceiptUnknown);
                 continue;
             }
-            if message.taken {
+            if message.taken_by().is_some() {
                 #[cfg(feature = "heap")]
                 if let Some(peer) = peer {
                     let age = now.since(message.accepted);
@@ -44,7 +44,7 @@ impl Messages<'_> {
                 }
                 continue;
             }
-            message.taken = true;
+            message.note_taken();
             let (rounds, dst) = (u32::from(message.rounds), message.contact.handle);
             let (hastened, patience) = (message.hastened, message.patience(cx));
             let waits = message.position.waits() || message.repair_wait().is_some();
@@ -55,7 +55,7 @@ impl Messages<'_> {
                 continue;
             }
             if peer != Some(dst) {
-                self.tell_state(cx, idx, MessageState::Relayed);
+                self.advance(cx, idx, Evidence::Taken);
             }
             // Do not postpone a retry that was brought forward (DLV-13), or that is due already.
             if hastened || waits {
@@ -85,12 +85,12 @@ impl Messages<'_> {
     pub(crate) fn on_passed(&mut self, cx: &mut Context<'_>, link: LinkRef, idx: Idx) -> Step {
         let now = cx.now;
         let message = self.outbox.get_mut(idx).ok_or(DropReason::ReceiptUnknown)?;
-        if message.link.is_none_or(|last| last.id != link.id) || message.sends == 0 {
+        if message.link().is_none_or(|last| last.id != link.id) || message.sends == 0 {
             return Err(DropReason::ReceiptUnknown.into());
         }
         let sent = message.sent.unwrap_or(now);
         message.attempts.passed(now.since(sent));
-        self.tell_state(cx, idx, MessageState::Passed);
+        self.advance(cx, idx, Evidence::Passed);
         Ok(None)
     }
 
@@ -114,10 +114,13 @@ impl Messages<'_> {
                 let Some(proof) = self.proofs.get_mut(idx) else {
                     return;
                 };
-                if proof.contact != contact || proof.end != Some(MessageState::Delivered) {
+                let read = proof
+                    .end
+                    .and_then(|state| state.after(Evidence::ReadReceipt));
+                if proof.contact != contact || read.is_none() {
                     return;
                 }
-                proof.end = Some(MessageState::Read);
+                proof.end = read;
                 let (id, purpose) = (proof.id, proof.purpose);
                 if purpose == Purpose::Application {
                     cx.out.notify(Event::Message {
@@ -132,11 +135,15 @@ impl Messages<'_> {
 
     /// Advances a message's state and notifies the application. Changes between two polls give one
     /// event.
-    pub(super) fn tell_state(&mut self, cx: &mut Context<'_>, idx: Idx, state: MessageState) {
+    pub(super) fn advance(&mut self, cx: &mut Context<'_>, idx: Idx, evidence: Evidence) {
         let Some(message) = self.outbox.get_mut(idx) else {
             return;
         };
-        if Self::advance(message, state) && !message.telling {
+        let Some(state) = message.state.after(evidence) else {
+            return;
+        };
+        message.state = state;
+        if message.purpose == Purpose::Application && !message.telling {
             let id = message.reference;
             message.telling = cx.out.push_local(LocalJob::State { idx, id });
         }

@@ -1,6 +1,6 @@
 //! Messages that are read back after a restart. Spec: driver, "Records".
 
-use super::{DecryptedEntry, InboxEntry, Message, Messages, record as messages};
+use super::{DecryptedEntry, InboxEntry, Message, Messages, Phase, record as messages};
 use crate::api::{LinkId, MessageState};
 use crate::bounded::Idx;
 use crate::context::{BAD, Context, Step};
@@ -63,19 +63,15 @@ impl Messages<'_> {
             // Relays may remember any of its attempts, so it needs a new envelope.
             attempt: if held { 0 } else { MAX_ATTEMPT + 1 },
             sends: 0,
-            link: None,
+            out_link: None,
             sent: None,
-            taken: false,
-            awaits_route: false,
             hastened: false,
             rounds: 0,
             hurried: 0,
-            queued: false,
-            held: held && !planted!(RestoredHeld),
-            refused: false,
+            wants_new_keys: false,
             read: false,
             telling: false,
-            durable: true,
+            phase: Phase::first(false, !held || planted!(RestoredHeld)),
             version,
             accepted: cx.now,
             attempts: Transmissions::default(),

@@ -2,7 +2,7 @@
 //! routing, "Failover".
 
 use super::expiry::end_of;
-use super::{Message, Messages};
+use super::{Message, Messages, Phase, PhaseEvent};
 use crate::api::LinkId;
 use crate::bounded::Idx;
 use crate::context::Context;
@@ -63,19 +63,22 @@ impl Messages<'_> {
     /// Brings a retry forward to one second after the last copy, unless it is due earlier. If the
     /// first copy's link was lost, the retry is immediate. Spec DLV-13.
     pub(crate) fn hasten(&mut self, cx: &Context<'_>, idx: Idx, cause: RetryCause) {
-        let waiting = self.outbox.get_mut(idx);
-        let Some(message) = waiting.filter(|message| !message.queued && !message.position.waits())
-        else {
+        let Some(message) = self.outbox.get_mut(idx) else {
             return;
         };
+        // Its link or its window decides when it leaves.
+        if message.phase() == Phase::Queued || message.position.waits() {
+            return;
+        }
         message.position.note_lost();
-        let at_once = message.awaits_route || (cause == RetryCause::LinkDown && message.sends == 1);
+        let is_probing = message.phase() == Phase::Probing;
+        let at_once = is_probing || (cause == RetryCause::LinkDown && message.sends == 1);
         let sent = message.sent.filter(|_| !at_once);
         let at = sent.map_or(cx.now, |sent| sent.plus(EVENT_RETRY).max(cx.now));
         if self.timers.get(idx).is_none_or(|due| at < due) {
             // A message that waits for a route was already due.
-            let sooner = cause == RetryCause::Route
-                || (cause != RetryCause::Silence && !message.awaits_route);
+            let sooner =
+                cause == RetryCause::Route || (cause != RetryCause::Silence && !is_probing);
             message.hastened |= message.rounds > 0 && sooner;
             self.timers.set(idx, at);
         }
@@ -84,7 +87,8 @@ impl Messages<'_> {
     /// Retries messages to `dst` after a route was found or the search ended. Spec DLV-12, RTE-32.
     pub(crate) fn retry_for(&mut self, cx: &Context<'_>, dst: Handle, cause: RetryCause) {
         self.retry(cx, cause, |message, _| {
-            message.contact.handle == dst && (message.awaits_route || cause == RetryCause::Route)
+            message.contact.handle == dst
+                && (message.phase() == Phase::Probing || cause == RetryCause::Route)
         });
     }
 
@@ -114,9 +118,9 @@ impl Messages<'_> {
             let leads = |link: &Link| {
                 link.relays || link.handle == message.contact.handle || planted!(NowhereSleeps)
             };
-            let last = message.link.and_then(|last| out.link(last));
+            let last = message.link().and_then(|last| out.link(last));
             let stranded = !last.is_some_and(leads);
-            stranded && !message.awaits_route
+            stranded && message.phase() != Phase::Probing
         });
     }
 
@@ -127,18 +131,18 @@ impl Messages<'_> {
         while let Some(idx) = next {
             next = self.outbox.after(idx);
             if let Some(message) = self.outbox.get_mut(idx)
-                && message.link.is_some_and(|last| last.id == link)
-                && message.queued
+                && message.link().is_some_and(|last| last.id == link)
+                && message.phase() == Phase::Queued
                 && gone
             {
                 // It was due but never left, so send it by another route now.
-                message.queued = false;
+                message.step(PhaseEvent::Withdrawn);
                 self.timers.set(idx, cx.now);
             }
         }
         self.retry(cx, cause, |message, _| {
-            let over = message.link.is_some_and(|last| last.id == link);
-            over && (gone || !message.taken)
+            let over = message.link().is_some_and(|last| last.id == link);
+            over && (gone || message.taken_by().is_none())
         });
     }
 
@@ -149,7 +153,7 @@ impl Messages<'_> {
         while let Some(idx) = next {
             next = self.outbox.after(idx);
             let is_released = self.outbox.get(idx).is_some_and(|message| {
-                let needs_session = message.held || with_refused && message.refused;
+                let needs_session = !message.is_sealed() || with_refused && message.wants_new_keys;
                 needs_session && message.contact == at && !message.position.waits()
             });
             if is_released {

@@ -1,6 +1,6 @@
 //! Entries and tables for the tests of this concern.
 
-use super::{Again, DecryptedEntry, InboxEntry, Message, Purpose};
+use super::{Again, DecryptedEntry, InboxEntry, Message, Phase, Purpose};
 use crate::api::MessageState;
 use crate::bounded::{Chain, Idx};
 use crate::identity::{Keys, PublicKey, SoftKeys};
@@ -61,19 +61,15 @@ pub(super) fn message(n: u8) -> Message {
         expiry: 1_000,
         attempt: 0,
         sends: 0,
-        link: None,
+        out_link: None,
         sent: None,
-        taken: false,
-        awaits_route: false,
         hastened: false,
         rounds: 0,
         hurried: 0,
-        queued: false,
-        held: false,
-        refused: false,
+        wants_new_keys: false,
         read: false,
         telling: false,
-        durable: true,
+        phase: Phase::Held,
         version: 0,
         accepted: now(0),
         attempts: Transmissions::default(),

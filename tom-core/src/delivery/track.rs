@@ -1,6 +1,7 @@
 //! The outbox entry of a message that is sealed, or sealed again. Spec: session, "Sealing again".
 
-use super::{Message, Messages, OnPort, Proof, Purpose};
+use super::outbox::OutLink;
+use super::{Message, Messages, OnPort, Phase, PhaseEvent, Proof, Purpose};
 use crate::api::MessageState;
 use crate::bounded::Idx;
 use crate::context::{Context, Fault, full};
@@ -36,7 +37,8 @@ impl Messages<'_> {
         {
             session.persist(cx, sid);
         }
-        let held = matches!(sealed.recover, Recover::Plain);
+        let is_sealed = !matches!(sealed.recover, Recover::Plain);
+        let needs_record = Message::is_stored(purpose, cx.config);
         let fresh = before.is_none();
         let carried = before.unwrap_or(Carried::fresh(sealed.id, cx.now));
         let message = Message {
@@ -54,19 +56,15 @@ impl Messages<'_> {
             expiry: request.expiry,
             attempt: 0,
             sends: carried.sends,
-            link: carried.link,
+            out_link: carried.link.map(OutLink::new),
             sent: carried.sent,
-            taken: false,
-            awaits_route: false,
             hastened: false,
             rounds: carried.rounds,
             hurried: 0,
-            queued: false,
-            held,
-            refused: false,
+            wants_new_keys: false,
             read: carried.read,
             telling: false,
-            durable: !Message::is_stored(purpose, cx.config),
+            phase: Phase::first(needs_record, is_sealed),
             version: carried.version,
             accepted: carried.accepted,
             attempts: carried.attempts,
@@ -111,7 +109,7 @@ impl Messages<'_> {
             return false;
         }
         message.version = message.version.wrapping_add(1);
-        message.durable = false;
+        message.step(PhaseEvent::RecordChanged);
         let id = message.reference;
         cx.out.push_local(LocalJob::PersistOutbox { idx, id });
         true
@@ -181,6 +179,8 @@ impl Messages<'_> {
         Some(length)
     }
 
+    /// Replaces the entry of a message with one for the envelope in the scratch buffer. Its state stays, and its phase
+    /// begins again.
     pub(crate) fn replace(
         &mut self,
         cx: &mut Context<'_>,
@@ -198,7 +198,7 @@ impl Messages<'_> {
             state: old.state,
             sends: old.sends,
             rounds: old.rounds,
-            link: old.link,
+            link: old.link(),
             sent: old.sent,
             read: old.read,
             // Each envelope gets one version. Offering its record again does not change it.
@@ -209,7 +209,8 @@ impl Messages<'_> {
             port: old.port,
         };
         let proof = Proof::of(old, old.reference, old.secret);
-        let (contact, purpose, held) = (old.contact, old.purpose, old.held);
+        let was_sealed = old.is_sealed();
+        let (contact, purpose) = (old.contact, old.purpose);
         let (sid, envelope, position) = (old.session, old.envelope, old.position);
         // Drop it in place, so that no move leaves a copy of its keys.
         self.outbox.discard(idx);
@@ -219,7 +220,7 @@ impl Messages<'_> {
         }
         cx.out.pool.free(envelope);
         // A message that waited for a session had no envelope to prove.
-        if !held {
+        if was_sealed {
             self.remember(proof);
             cx.stats.resealed += 1;
         }

@@ -1,7 +1,7 @@
 //! A message's way out: into a link's queue, then into a frame. Spec: delivery, "Sending".
 
-use super::{Message, Messages};
-use crate::api::MessageState;
+use super::outbox::OutLink;
+use super::{Evidence, Message, Messages, Phase, PhaseEvent};
 use crate::bounded::Idx;
 use crate::context::Context;
 use crate::egress::{DeliveryJob, Encoded, LinkRef, queue};
@@ -19,13 +19,14 @@ pub(crate) fn attempts_spent(attempt: u8) -> bool {
 }
 
 impl Messages<'_> {
-    /// Notes whether a message waits for a reachability probe.
-    pub(crate) fn set_awaits_route(&mut self, idx: Idx, awaits: bool) {
+    #[inline(always)]
+    pub(crate) fn step(&mut self, idx: Idx, event: PhaseEvent) {
         if let Some(message) = self.outbox.get_mut(idx) {
-            message.awaits_route = awaits;
+            message.step(event);
         }
     }
 
+    /// Queues the next copy on a link, and sets the timer for its TAKEN. If the queue is full, the message tries again.
     pub(crate) fn enqueue(&mut self, cx: &mut Context<'_>, idx: Idx, link: LinkRef) {
         let Some(message) = self.outbox.get_mut(idx) else {
             return;
@@ -38,10 +39,8 @@ impl Messages<'_> {
             self.wake_at(cx, idx, cx.config.taken_wait);
             return;
         }
-        message.queued = true;
-        message.awaits_route = false;
-        message.taken = false;
-        message.link = Some(link);
+        message.step(PhaseEvent::LinkChosen);
+        message.out_link = Some(OutLink::new(link));
         let rounds = u32::from(message.rounds_then());
         let wait = cx.out.link(link).map(|link| match link.speed {
             // Its round trips include waits for airtime, which say nothing about the next one.
@@ -60,7 +59,7 @@ impl Messages<'_> {
             let message = self
                 .outbox
                 .get(idx)
-                .filter(|message| message.link == Some(at) && !message.position.waits());
+                .filter(|message| message.link() == Some(at) && !message.position.waits());
             if let Some(wait) = message.map(|message| message.patience(cx)) {
                 self.wake_at(cx, idx, wait);
             }
@@ -78,7 +77,7 @@ impl Messages<'_> {
             return;
         };
         let blocked = message
-            .link
+            .link()
             .and_then(|at| cx.out.link(at))
             .is_none_or(|l| l.blocked);
         let other = blocked.then(|| other_link(cx, routing, message)).flatten();
@@ -87,8 +86,8 @@ impl Messages<'_> {
             return;
         };
         if let Some(message) = self.outbox.get_mut(idx) {
-            message.queued = false;
-            if let Some(old) = message.link {
+            message.step(PhaseEvent::Withdrawn);
+            if let Some(old) = message.link() {
                 cx.out.withdraw(old, message.reference);
             }
         }
@@ -109,7 +108,9 @@ impl Messages<'_> {
         let Some(message) = self.outbox.get_mut(idx) else {
             return Encoded::Gone;
         };
-        let here = message.queued && message.link == Some(at) && message.reference == reference;
+        let here = message.phase() == Phase::Queued
+            && message.link() == Some(at)
+            && message.reference == reference;
         if !here {
             return Encoded::Gone;
         }
@@ -127,7 +128,7 @@ impl Messages<'_> {
             set_path(envelope, attempt, crate::wire::MAX_HOPS);
         }
         cx.out.pop(at, queue(message.class));
-        message.queued = false;
+        message.step(PhaseEvent::CopyLeft);
         message.attempt = attempt.saturating_add(1);
         if message.sends > 0 {
             cx.stats.retries += 1;
@@ -146,7 +147,7 @@ impl Messages<'_> {
         if let Some(wait) = message.repair_wait() {
             self.wake_at(cx, idx, wait);
         }
-        self.tell_state(cx, idx, MessageState::Sent);
+        self.advance(cx, idx, Evidence::CopyLeft);
         cx.carried(at);
         Encoded::Part(made)
     }
@@ -155,7 +156,7 @@ impl Messages<'_> {
 impl Message {
     /// The least wait for its proof over its out-link. It is zero unless that link is slow.
     pub(crate) fn patience(&self, cx: &Context<'_>) -> Span {
-        let link = self.link.and_then(|at| cx.out.link(at));
+        let link = self.link().and_then(|at| cx.out.link(at));
         link.map_or(Span::ZERO, |link| link.patience(self.envelope.len()))
     }
 
@@ -183,7 +184,7 @@ fn other_link(
     let query = RouteQuery {
         dst: message.contact.handle,
         from: None,
-        last: message.link.map(|link| link.id),
+        last: message.link().map(|link| link.id),
         attempt,
         frame: message.envelope.len() as usize + FRAMING,
         asked: true,
@@ -191,7 +192,7 @@ fn other_link(
     match routing.choose(&cx.out, cx.now, query) {
         Choice::Over(link) => Some(link).filter(|link| {
             let open = cx.out.link(*link).is_some_and(|link| !link.blocked);
-            open && message.link != Some(*link)
+            open && message.link() != Some(*link)
         }),
         Choice::Probe | Choice::Nowhere => None,
     }

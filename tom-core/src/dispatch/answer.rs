@@ -205,7 +205,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             .outbox
             .get_mut(idx)
             .ok_or(DropReason::BadNack)?;
-        if message.sends == 0 || message.link.is_none_or(|last| last.id != link.id) {
+        if message.sends == 0 || message.link().is_none_or(|last| last.id != link.id) {
             return Err(DropReason::BadNack.into());
         }
         message.position.note_lost();

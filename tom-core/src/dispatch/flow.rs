@@ -1,13 +1,13 @@
 //! Messages leave their recipient's queue: `flow` says which, and `session` seals them. Spec: flow.
 
 use super::World;
-use super::launch::REQUEST_EVERY;
 use super::send::Post;
+use super::session_request::REQUEST_EVERY;
 use crate::bounded::Idx;
 use crate::config::{CARRIED_BY_ALL, MAX_LIFE};
 use crate::context::WORK;
 use crate::crypto::Suite;
-use crate::delivery::{OFFER_AGAIN, Purpose, RetryCause, SEAL_OVERHEAD, attempts_spent};
+use crate::delivery::{OFFER_AGAIN, Phase, Purpose, RetryCause, SEAL_OVERHEAD, attempts_spent};
 use crate::egress::LocalJob;
 use crate::flow::{Lane, SendQueue};
 use crate::identity::Keys;
@@ -85,12 +85,9 @@ pub(super) fn let_wait<K, C>(world: &mut World<'_, K, C>, idx: Idx) {
     let Some(message) = world.delivery.outbox.get(idx) else {
         return;
     };
-    let wait = if message.durable {
-        MAX_LIFE
-    } else {
-        OFFER_AGAIN
-    };
-    if !message.durable && world.cx.now.since(message.accepted) >= OFFER_AGAIN {
+    let is_storing = message.phase() == Phase::Storing;
+    let wait = if is_storing { OFFER_AGAIN } else { MAX_LIFE };
+    if is_storing && world.cx.now.since(message.accepted) >= OFFER_AGAIN {
         let id = message.reference;
         world.cx.out.push_local(LocalJob::PersistOutbox { idx, id });
     }
@@ -115,7 +112,7 @@ fn release_first<K: Keys, C: Suite>(world: &mut World<'_, K, C>, lane: Lane) -> 
     let (mut idx, to) = (queue(world, lane)?.first_waiting()?, lane.to);
     let message = world.delivery.outbox.get(idx)?;
     let session = world.session.sending(world.cx.now, world.cx.config, to);
-    let (held, spent) = (message.held, attempts_spent(message.attempt));
+    let (held, spent) = (!message.is_sealed(), attempts_spent(message.attempt));
     let (len, was_in_session) = (message.envelope.len() as usize, message.session.is_some());
     let (seal, sealed) = match session {
         // One that is too long for the session finds that out when it is launched.
@@ -183,7 +180,7 @@ pub(super) fn seek_session<K: Keys, C: Suite>(world: &mut World<'_, K, C>, idx: 
     }
     let now = world.cx.now;
     let message = world.delivery.outbox.get_mut(idx)?;
-    message.refused = true;
+    message.wants_new_keys = true;
     let (at, expiry) = (message.contact, message.expiry);
     let contact = world.session.contacts.get(at)?;
     let has_asked = contact

@@ -1,6 +1,6 @@
 //! A RESP that is overtaken or lost must not keep two nodes apart for a minute. Spec: flow, "A late RESP".
 
-use super::launch::REQUEST_EVERY;
+use super::session_request::REQUEST_EVERY;
 use super::{World, flow};
 use crate::crypto::Suite;
 use crate::delivery::{Purpose, RetryCause, Settled};

@@ -1,27 +1,31 @@
-//! A message's next transmission: it needs a route, and perhaps a session. Spec: delivery, "Sending";
-//! routing, "Choice".
+//! The work that takes a message from one phase to the next. `delivery/state.rs` has the phases.
+//! Spec: delivery, "Sending"; routing, "Choice".
+//!
+//! There are two ways in. `launch` moves a message on that has just gained something, such as its record or its turn.
+//! `on_message_timer` handles one that has waited in vain. Both ask [`Wait`] what it lacks.
 
 use super::door::{Hybrid, Relaying, Traversal};
-use super::send::Post;
 use super::{World, flow};
+use crate::api::Wait;
 use crate::bounded::Idx;
 use crate::config::{MAX_LIFE, MAX_SKEW};
 use crate::context::Step;
 use crate::crypto::Suite;
-use crate::delivery::{FRAMING, OFFER_AGAIN, RetryCause, attempts_spent, end_of};
+use crate::delivery::{
+    FRAMING, OFFER_AGAIN, Phase, PhaseEvent, RetryCause, attempts_spent, end_of,
+};
 use crate::egress::{LinkRef, LocalJob};
 use crate::error::DropReason;
-use crate::flow::SendQueue;
-use crate::identity::{Keys, PublicKey};
+use crate::flow::{Lane, SendQueue};
+use crate::identity::Keys;
 use crate::routing::{Asker, Choice, Outcome, RouteQuery};
-use crate::session::ContactRef;
 use crate::time::Span;
-use crate::wire::ReachAnswer;
+use crate::wire::{Handle, ReachAnswer, Reference};
 
 /// The retry interval of a message that has no usable neighbour.
 const NOWHERE_WAIT: Span = Span::from_secs(30);
-/// An empty 0-RTT message asks for a session at most this often, unless the last got no RESP.
-pub(super) const REQUEST_EVERY: Span = Span::from_secs(60);
+/// The same for one that found no room for a new envelope.
+const NO_ROOM_WAIT: Span = Span::from_secs(60);
 
 /// A small node does not move its expiries with its clock, so one from a wrong year would stay. Spec SLP-19.
 const fn is_misdated(end: u64, unix: u64) -> bool {
@@ -29,108 +33,117 @@ const fn is_misdated(end: u64, unix: u64) -> bool {
 }
 
 impl<K: Keys, C: Suite> World<'_, K, C> {
-    pub(super) fn message_due(&mut self, idx: Idx) {
+    /// Queues a message's next copy, or arranges for what it lacks.
+    pub(super) fn launch(&mut self, idx: Idx) {
+        self.ask_if_due(idx);
+        let Some(message) = self.delivery.outbox.get(idx) else {
+            return;
+        };
+        match message.wait() {
+            Wait::Storage => self.delivery.wake_at(&self.cx, idx, OFFER_AGAIN),
+            Wait::Window => {
+                let lane = message.lane();
+                flow::let_wait(self, idx);
+                flow::wake(self, lane);
+            }
+            Wait::PairKey | Wait::Session => self.seal_held(idx),
+            Wait::Route | Wait::Proof => self.route(idx, false),
+            // A copy is queued already. Nothing in the outbox waits for the outbox.
+            Wait::Link | Wait::Outbox => {}
+        }
+    }
+
+    /// A message's only timer has fired: it has expired, or what it waits for is overdue.
+    pub(super) fn on_message_timer(&mut self, idx: Idx) {
         self.delivery.timers.clear(idx);
         let Some(message) = self.delivery.outbox.get(idx) else {
             return;
         };
         let end = end_of(&self.cx, message.expiry);
-        if self
-            .cx
-            .unix()
-            .is_some_and(|unix| unix > end || is_misdated(end, unix))
-        {
-            self.delivery.expire(&mut self.cx, &mut self.session, idx);
-            return;
+        let is_over = |unix| unix > end || is_misdated(end, unix);
+        if self.cx.unix().is_some_and(is_over) {
+            return self.delivery.expire(&mut self.cx, &mut self.session, idx);
         }
-        if message.position.waits() {
-            let to = message.lane();
-            flow::let_wait(self, idx);
-            return flow::release(self, to);
+        let lane = message.lane();
+        match message.wait() {
+            // A window that opens fires the timer of the first in its queue, even while that is being stored.
+            Wait::Storage if message.position.waits() => self.wait_for_window(idx, lane),
+            Wait::Storage => self.store_again(idx, message.reference),
+            Wait::Window => self.wait_for_window(idx, lane),
+            Wait::PairKey | Wait::Session => {
+                self.ask_if_due(idx);
+                self.seal_held(idx);
+            }
+            Wait::Link => self.delivery.unstick(&mut self.cx, &self.routing, idx),
+            Wait::Route | Wait::Proof => {
+                let is_replaced = message.wants_new_keys && self.move_to_session(idx);
+                if !is_replaced {
+                    self.retry(idx);
+                }
+            }
+            Wait::Outbox => {}
         }
-        if !message.durable {
-            // Storage did not take its record yet: offer it again.
-            let id = message.reference;
-            self.cx.out.push_local(LocalJob::PersistOutbox { idx, id });
-            self.delivery.wake_at(&self.cx, idx, OFFER_AGAIN);
-            return;
-        }
-        if message.queued {
-            self.delivery.unstick(&mut self.cx, &self.routing, idx);
-            return;
-        }
-        if message.held {
-            self.release_held(idx);
-            return;
-        }
-        if message.refused && self.move_to_session(idx) {
-            return;
-        }
+    }
+
+    fn store_again(&mut self, idx: Idx, id: Reference) {
+        self.cx.out.push_local(LocalJob::PersistOutbox { idx, id });
+        self.delivery.wake_at(&self.cx, idx, OFFER_AGAIN);
+    }
+
+    /// Leaves a message to its recipient's queue, which releases as many as fit now.
+    fn wait_for_window(&mut self, idx: Idx, lane: Lane) {
+        flow::let_wait(self, idx);
+        flow::release(self, lane);
+    }
+
+    /// Gives up on the last copy or probe, and sends the next copy.
+    fn retry(&mut self, idx: Idx) {
         let Some(message) = self.delivery.outbox.get(idx) else {
             return;
         };
-        let (contact, attempt, asked) = (message.contact, message.attempt, message.awaits_route);
-        let waited = message.sent.is_some() && !message.awaits_route && attempt > 0;
-        let (last, deaf) = (message.link.filter(|_| waited), !message.taken);
-        let (lane, mut waits) = (message.lane(), false);
+        let lane = message.lane();
+        let attempt = message.attempt;
+        let has_probed = message.phase() == Phase::Probing;
+        // After a probe, the loss has been counted already.
+        let has_lost_copy = message.sent.is_some() && attempt > 0 && !has_probed;
+        let lost_on = message.out_link.filter(|_| has_lost_copy);
+
+        let mut is_window_closed = false;
         if let Some(mut queue) = SendQueue::of(&mut self.delivery, &mut self.session.contacts, lane)
         {
+            // Behind a long queue on the path, the copy is late rather than lost.
             if let Some(until) = queue.on_its_way_until(&self.cx, idx) {
-                return self
-                    .delivery
-                    .wake_at(&self.cx, idx, until.since(self.cx.now));
+                let wait = until.since(self.cx.now);
+                return self.delivery.wake_at(&self.cx, idx, wait);
             }
-            waits = queue.on_timeout(&self.cx, idx);
+            is_window_closed = queue.on_timeout(&self.cx, idx);
         }
-        if let Some(link) = last {
-            self.routing.failed(contact.handle, link, deaf);
+        if let Some(link) = lost_on {
+            self.routing.failed(lane.to.handle, link.at, !link.is_taken);
         }
-        self.delivery.set_awaits_route(idx, false);
-        if waits {
-            flow::let_wait(self, idx);
-            return flow::release(self, lane);
+        self.delivery.step(idx, PhaseEvent::TimerFired);
+
+        if is_window_closed {
+            self.wait_for_window(idx, lane);
+        } else if attempts_spent(attempt) {
+            self.renew_envelope(idx);
+        } else {
+            self.ask_if_due(idx);
+            self.route(idx, has_probed);
         }
-        if attempts_spent(attempt) {
-            if self.reseal(idx) {
-                return;
-            }
-            self.delivery.wake_at(
-                &self.cx,
-                idx,
-                self.cx.config.retry_max.min(Span::from_secs(60)),
-            );
-            return;
-        }
-        self.launch_as(idx, asked);
     }
 
-    /// Queues a message's next transmission, or arranges for it to happen later.
-    pub(super) fn launch(&mut self, idx: Idx) {
-        self.launch_as(idx, false);
+    /// Relays forward each attempt number once, so an envelope that has used them all is replaced. Spec SES-33.
+    fn renew_envelope(&mut self, idx: Idx) {
+        if !self.reseal(idx) {
+            let wait = self.cx.config.retry_max.min(NO_ROOM_WAIT);
+            self.delivery.wake_at(&self.cx, idx, wait);
+        }
     }
 
-    /// Like `launch`. If `asked`, a search for a route has just ended and is not repeated.
-    fn launch_as(&mut self, idx: Idx, asked: bool) {
-        self.ask_if_due(idx);
-        let Some(message) = self.delivery.outbox.get(idx) else {
-            return;
-        };
-        if message.queued {
-            return;
-        }
-        if !message.durable {
-            self.delivery.wake_at(&self.cx, idx, OFFER_AGAIN);
-            return;
-        }
-        if message.position.waits() {
-            let to = message.lane();
-            flow::let_wait(self, idx);
-            return flow::wake(self, to);
-        }
-        if message.held {
-            self.release_held(idx);
-            return;
-        }
+    /// Finds a link for a sealed message. With `has_probed`, the neighbours were just asked, and are not asked again.
+    fn route(&mut self, idx: Idx, has_probed: bool) {
+        // The pair key may have changed since it was sealed. Spec HYB-12.
         if self.holds_back(idx) {
             return;
         }
@@ -138,152 +151,77 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             return;
         };
         if message.direct_only(&self.cx) {
-            self.launch_direct(idx, message.contact);
-            return;
+            return self.launch_direct(idx, message.contact);
         }
-        let dst = message.contact.handle;
-        let query = RouteQuery {
-            dst,
+        let mut query = RouteQuery {
+            dst: message.contact.handle,
             from: None,
-            last: message.link.map(|link| link.id),
+            last: message.link().map(|link| link.id),
             attempt: message.attempt + u8::from(self.fails_over(message)),
             frame: message.envelope.len() as usize + FRAMING,
-            asked,
+            asked: has_probed,
         };
+        // In the open network, the ring knows a way without asking.
         if let Some(link) = self.route_own(idx, query) {
             return self.delivery.enqueue(&mut self.cx, idx, link);
         }
-        let asked = asked || !self.may_probe_reach(dst);
-        let query = RouteQuery { asked, ..query };
+        query.asked = has_probed || !self.may_probe_reach(query.dst);
         let mut choice = self.routing.choose(&self.cx.out, self.cx.now, query);
         if choice == Choice::Probe {
-            let until = self.cx.now.plus(self.cx.config.ask_wait);
-            if self
-                .routing
-                .probe(&mut self.cx.out, self.cx.now, dst, Asker::Here, 2, until)
-            {
-                self.delivery.set_awaits_route(idx, true);
-                self.delivery
-                    .wake_at(&self.cx, idx, self.cx.config.ask_wait.times(2));
+            if self.start_probe(idx, query.dst) {
                 return;
             }
-            choice = self.routing.choose(
-                &self.cx.out,
-                self.cx.now,
-                RouteQuery {
-                    asked: true,
-                    ..query
-                },
-            );
+            query.asked = true;
+            choice = self.routing.choose(&self.cx.out, self.cx.now, query);
         }
         match choice {
             Choice::Over(link) => self.delivery.enqueue(&mut self.cx, idx, link),
-            // A new link wakes the message, so the timer can be long.
             Choice::Probe | Choice::Nowhere if planted!(NowhereSleeps) => {}
+            // A new link wakes the message, so the timer can be long.
             Choice::Probe | Choice::Nowhere => self.delivery.wake_at(&self.cx, idx, NOWHERE_WAIT),
         }
     }
 
-    /// Seals a message that waited for a session, if a session can now carry it.
-    fn release_held(&mut self, idx: Idx) {
-        self.ask_if_due(idx);
+    /// Asks the neighbours who reaches `dst`. Returns false if none can be asked.
+    fn start_probe(&mut self, idx: Idx, dst: Handle) -> bool {
+        let now = self.cx.now;
+        let wait = self.cx.config.ask_wait;
+        let has_started =
+            self.routing
+                .probe(&mut self.cx.out, now, dst, Asker::Here, 2, now.plus(wait));
+        if has_started {
+            self.delivery.step(idx, PhaseEvent::ProbeStarted);
+            // The probe's end wakes the message, so this timer is only a fallback.
+            self.delivery.wake_at(&self.cx, idx, wait.times(2));
+        }
+        has_started
+    }
+
+    /// Seals a held message if its pair key or its session has come, and otherwise asks for a session.
+    fn seal_held(&mut self, idx: Idx) {
         if self.holds_back(idx) {
             return;
         }
         let Some(message) = self.delivery.outbox.get(idx) else {
             return;
         };
-        let (contact, length) = (message.contact, message.envelope.len() as usize + 8);
+        let now = self.cx.now;
         let lane = message.lane();
-        let ready = self
+        // Its content will also name the id that the application was given. Spec CNT-5.
+        let len = message.envelope.len() as usize + size_of::<Reference>();
+        let fits = self
             .session
-            .carries(self.cx.now, self.cx.config, contact, length)
+            .carries(now, self.cx.config, lane.to, len)
             .is_some();
-        if ready && self.reseal(idx) {
+        if fits && self.reseal(idx) {
             return;
         }
-        let now = self.cx.now;
-        let too_long = !ready && self.session.sending(now, self.cx.config, contact).is_some();
-        if let Some(mut queue) = flow::queue(self, lane).filter(|_| too_long) {
+        // One that is too long for the peer must not keep its place in the window from those behind it.
+        let is_too_long = !fits && self.session.sending(now, self.cx.config, lane.to).is_some();
+        if is_too_long && let Some(mut queue) = flow::queue(self, lane) {
             queue.exempt(now, idx);
         }
         self.request_session(idx);
-    }
-
-    /// Gets a session for a held message, and sets that message's timer. Spec DLV-24.
-    pub(super) fn request_session(&mut self, idx: Idx) {
-        let Some(message) = self.delivery.outbox.get(idx) else {
-            return;
-        };
-        let wait = self.request_if_due(message.contact, message.expiry);
-        self.delivery.wake_at(&self.cx, idx, wait);
-    }
-
-    /// Sends an empty 0-RTT message that offers a session, unless one has just left. Returns the time until the next
-    /// may leave. Spec DLV-35.
-    pub(super) fn request_if_due(&mut self, at: ContactRef, expiry: u32) -> Span {
-        let now = self.cx.now;
-        let interval = self.request_interval(at);
-        let Some(contact) = self.session.contacts.get(at) else {
-            return REQUEST_EVERY;
-        };
-        let to = contact.key;
-        let next = contact.requested.map_or(now, |last| last.plus(interval));
-        let due = next <= now;
-        let wait = if due { REQUEST_EVERY } else { next.since(now) };
-        let left = self
-            .cx
-            .unix()
-            .map_or(0, |unix| u64::from(expiry).saturating_sub(unix));
-        // If the existing session's size limit is too low, a new session would not help.
-        let stands = self.session.sending(now, self.cx.config, at).is_some()
-            || flow::reserve_counters(self, at);
-        if !due || left == 0 || stands {
-            return wait;
-        }
-        self.make_room_for_offer(at);
-        self.post_request(
-            at,
-            to,
-            Span::from_secs(left).min(self.cx.config.max_lifetime()),
-        );
-        wait
-    }
-
-    /// Requests a session if a proof came without its RESP. Spec NAT-34.
-    pub(super) fn replace_lost_resp(&mut self, at: ContactRef) {
-        if let Some(contact) = self.session.contacts.get(at)
-            && contact.send.is_none()
-            && contact
-                .requested
-                .is_none_or(|last| self.cx.now.since(last) >= REQUEST_EVERY)
-            && self.session_request(at).is_none()
-        {
-            self.post_request(at, contact.key, REQUEST_EVERY);
-        }
-    }
-
-    fn post_request(&mut self, at: ContactRef, to: PublicKey, lifetime: Span) {
-        let post = Post::session_request(to, lifetime);
-        let asked = match self.session_request(at) {
-            Some(request) => {
-                self.delivery.hasten(&self.cx, request, RetryCause::Route);
-                true
-            }
-            None if !self.ready_to_offer(at) => false,
-            None => {
-                self.post(post).is_ok() || self.cx.config.is_hardened() && self.request_once(at)
-            }
-        };
-        if asked {
-            self.session.contacts.note_request(self.cx.now, at);
-        }
-    }
-
-    /// The unsettled message that already offers this contact a session, if any.
-    pub(super) fn session_request(&self, at: ContactRef) -> Option<Idx> {
-        let mut asked = self.session.pending.iter().filter(|(_, p)| p.contact == at);
-        asked.find_map(|(_, p)| self.delivery.outbox.find(&p.reference.0))
     }
 
     #[cfg_attr(not(feature = "heap"), inline(never))]

@@ -20,6 +20,7 @@ mod records;
 mod renewal;
 mod report;
 mod send;
+mod session_request;
 mod tick;
 
 use core::marker::PhantomData;

@@ -26,7 +26,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         let message = self.delivery.outbox.get(idx).ok_or(DropReason::BadNack)?;
         let (lost, reference, expiry) = (message.session, message.reference, message.expiry);
         // Nobody can lack their own identity key.
-        if lost.is_none() && (message.held || !self.prekey_refused(idx, at)) {
+        if lost.is_none() && (!message.is_sealed() || !self.prekey_refused(idx, at)) {
             return Err(DropReason::BadNack.into());
         }
         let other = self.session.in_use(now, at);
@@ -38,7 +38,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             return Ok(None);
         }
         if let Some(message) = self.delivery.outbox.get_mut(idx) {
-            message.refused = true;
+            message.wants_new_keys = true;
         }
         // A handshake with a lost prekey gets no RESP, and must not stand in for the request.
         let offer = self.session.pending.find(&reference.0);

@@ -24,7 +24,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                 return Ok(None);
             }
             if let Some(idx) = self.delivery.timers.due(self.cx.now) {
-                self.message_due(idx);
+                self.on_message_timer(idx);
             } else if let Some(idx) = self.routing.probe_timers.due(self.cx.now) {
                 let outcome = self.routing.end(&mut self.cx.out, self.cx.now, idx);
                 self.probe_ended(outcome);

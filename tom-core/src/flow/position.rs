@@ -57,7 +57,7 @@ impl Position {
     pub(super) fn sized_for(self, message: &Message) -> Self {
         Self {
             blocks: u16::try_from(message.envelope.blocks()).unwrap_or(u16::MAX),
-            long: !message.held && message.envelope.len() > CARRIED_BY_ALL,
+            long: message.is_sealed() && message.envelope.len() > CARRIED_BY_ALL,
             ..self
         }
     }

@@ -265,7 +265,7 @@ impl<'b, 'a> SendQueue<'b, 'a> {
 
     pub(crate) fn ends_with_held(&self) -> bool {
         let last = self.outbox.get(self.state.last);
-        last.is_some_and(|message| message.held && message.position.waits())
+        last.is_some_and(|message| !message.is_sealed() && message.position.waits())
     }
 
     pub(crate) const fn first_waiting(&self) -> Option<Idx> {
@@ -282,7 +282,7 @@ impl<'b, 'a> SendQueue<'b, 'a> {
         }
         let message = self.outbox.get_mut(idx)?;
         let (sealed, paced) = (
-            !message.held,
+            message.is_sealed(),
             Self::applies_to(cx, message.purpose, message.class),
         );
         let mut position = Position::default().sized_for(message);

@@ -9,7 +9,7 @@ use super::window::Sample;
 use crate::api::MessageState;
 use crate::bounded::Idx;
 use crate::context::Context;
-use crate::delivery::{Message, Settled};
+use crate::delivery::{Message, Phase, Settled};
 use crate::time::{Instant, Span};
 use crate::wire::Reference;
 use crate::wire::port::Port;
@@ -45,7 +45,7 @@ fn is_taken_by_recipient(cx: &Context<'_>, message: &Message) -> bool {
         cx.out
             .link_is(at, |link| link.handle == message.contact.handle)
     };
-    message.taken && message.link.is_some_and(is_direct)
+    message.taken_by().is_some_and(is_direct)
 }
 
 impl SendQueue<'_, '_> {
@@ -127,7 +127,7 @@ impl SendQueue<'_, '_> {
             };
             // After the recipient's TAKEN the proof may be lost, or only late. That is worth a short copy.
             let in_doubt = matches!(position.stage, Stage::Sent | Stage::Arrived)
-                && !message.queued
+                && message.phase() != Phase::Queued
                 && (position.lost || !position.long || !is_taken_by_recipient(cx, message));
             if let Some(sent) = message.sent.filter(|sent| in_doubt && *sent <= left) {
                 let due = sent.plus(
@@ -167,7 +167,7 @@ impl SendQueue<'_, '_> {
             let in_doubt = matches!(
                 position.stage,
                 Stage::Sent | Stage::Arrived | Stage::Waiting
-            ) && !message.queued
+            ) && message.phase() != Phase::Queued
                 && !position.long
                 && message.patience(cx) == Span::ZERO;
             if let Some(due) = message
@@ -306,7 +306,7 @@ impl SendQueue<'_, '_> {
     /// that one's retries find out when there is room again. Spec FLW-10.
     pub(crate) fn on_full(&mut self, now: Instant, idx: Idx) -> Option<()> {
         let (message, position) = self.entry(idx)?;
-        if position.stage != Stage::Sent || message.queued || !self.is_busy() {
+        if position.stage != Stage::Sent || message.phase() == Phase::Queued || !self.is_busy() {
             return None;
         }
         let sent = message.sent.unwrap_or(now);
@@ -328,7 +328,7 @@ impl SendQueue<'_, '_> {
         }
         let mut idx = self.state.first;
         while let Some((message, position)) = self.entry(idx) {
-            if position.stage == Stage::Sent && position.lost && !message.queued {
+            if position.stage == Stage::Sent && position.lost && message.phase() != Phase::Queued {
                 self.wait_again(idx);
             }
             idx = position.after;

@@ -51,7 +51,8 @@ impl Sessions<'_> {
             .sessions
             .find(&sid.0)
             .and_then(|idx| self.sessions.get(idx));
-        let Some(resp) = session.map(|session| session.resp).filter(|resp| resp.live) else {
+        let answered = session.filter(|session| session.handshake.has_resp());
+        let Some(resp) = answered.map(|session| session.resp) else {
             return Encoded::Gone;
         };
         let head = Head::answer(Kind::Resp, resp.expiry);

@@ -247,6 +247,8 @@ impl Sessions<'_> {
         if !session.rx.commit::<C>(n, now) {
             return Err(DropReason::Replay.into());
         }
+        let was_open = session.handshake.is_open();
+        session.handshake = session.handshake.after_data();
         session.resp = super::CachedResp::NONE;
         Ok(DecryptedData {
             contact: session.contact,
@@ -254,7 +256,7 @@ impl Sessions<'_> {
             secret: proven.then_some(secret),
             sid,
             was_always_hybrid,
-            confirmed: !core::mem::replace(&mut session.confirmed, true),
+            confirmed: !was_open,
         })
     }
 

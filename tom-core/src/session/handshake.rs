@@ -1,7 +1,7 @@
 //! Creates sessions, as responder and as initiator. Spec: session, "Answer".
 
 use super::keys::{RxChain, TxChain};
-use super::{CROSSED, CachedResp, ContactRef, Me, Session, Sessions, own_terms};
+use super::{CROSSED, CachedResp, ContactRef, Handshake, Me, Session, Sessions, own_terms};
 use crate::config::Settings;
 use crate::crypto::noise::{PAYLOAD2_AT, Responder, Split};
 use crate::crypto::{Suite, binding_sids};
@@ -60,10 +60,12 @@ impl Sessions<'_> {
     ) -> Option<Sid> {
         // A repeated offer gets the same RESP until the session is confirmed.
         let before = self.sessions.iter().find(|(_, session)| {
-            session.contact == at && !session.initiator && session.peer_sid == offer.sid
+            session.contact == at
+                && !session.handshake.is_initiator()
+                && session.peer_sid == offer.sid
         });
         if let Some((_, session)) = before {
-            return session.resp.live.then_some(session.sid);
+            return session.handshake.has_resp().then_some(session.sid);
         }
         let contact = self.contacts.get(at)?;
         let recent = contact
@@ -74,8 +76,9 @@ impl Sessions<'_> {
         let current = idx.and_then(|idx| self.sessions.get(idx));
         let worn = current.is_some_and(|session| session.rx.is_worn());
         // Its RESP was lost, and a punch waits for it. Spec NAT-35.
-        let lost =
-            config.punches() && offer.explicit && current.is_some_and(|session| session.resp.live);
+        let lost = config.punches()
+            && offer.explicit
+            && current.is_some_and(|session| session.handshake.has_resp());
         let evicted = current.is_none() && evicts_sessions_in_use(config, self.sessions.capacity());
         // Its sender's messages wait for this session. Spec HRD-11.
         let requested = config.refuses_downgrades() && offer.explicit;
@@ -110,7 +113,6 @@ impl Sessions<'_> {
         zeroize::Zeroize::zeroize(&mut e);
         crate::crypto::scrub();
         let resp = CachedResp {
-            live: true,
             reference: offer.reference,
             expiry: offer.expiry,
             sid: offer.sid,
@@ -121,7 +123,7 @@ impl Sessions<'_> {
             now,
             config,
             at,
-            false,
+            Handshake::AFTER_SEAL,
             bound,
             offer.is_hybrid,
             sid,
@@ -186,7 +188,7 @@ impl Sessions<'_> {
             now,
             config,
             at,
-            true,
+            Handshake::AFTER_RESP,
             bound,
             is_hybrid,
             sid,
@@ -246,7 +248,7 @@ impl Sessions<'_> {
         now: Instant,
         config: &Settings,
         at: ContactRef,
-        initiator: bool,
+        handshake: Handshake,
         bound: bool,
         is_hybrid: IfHeap<bool>,
         sid: Sid,
@@ -255,7 +257,7 @@ impl Sessions<'_> {
         split: &Split,
         resp: CachedResp,
     ) -> Option<()> {
-        let (k_tx, k_rx) = if initiator {
+        let (k_tx, k_rx) = if handshake.is_initiator() {
             (&split.k_i2r, &split.k_r2i)
         } else {
             (&split.k_r2i, &split.k_i2r)
@@ -264,8 +266,7 @@ impl Sessions<'_> {
             sid,
             peer_sid,
             contact: at,
-            initiator,
-            confirmed: initiator,
+            handshake,
             bound,
             is_hybrid,
             created: now,
@@ -322,8 +323,8 @@ impl Sessions<'_> {
             && old.tx.peek().saturating_sub(old.floor) >= old.peer.window.messages();
         !renewing
             && !is_out_of_reach
-            && old.initiator != new.initiator
+            && old.handshake.is_initiator() != new.handshake.is_initiator()
             && old.age(new.created) < CROSSED
-            && (old.initiator == (own < &peer))
+            && (old.handshake.is_initiator() == (own < &peer))
     }
 }

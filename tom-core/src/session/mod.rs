@@ -5,7 +5,7 @@
 //! messages need no public-key operation. Crossed handshakes and renewals can give a contact
 //! several sessions for receiving. Only one is used for sending.
 //!
-//! This concern knows nothing about routes or the state of messages.
+//! `state.rs` has the transitions. This concern knows nothing about routes or the state of messages.
 
 mod concern;
 mod contact;
@@ -17,6 +17,7 @@ pub(crate) mod keys;
 mod persist;
 pub(crate) mod record;
 mod seal;
+mod state;
 
 pub(crate) use contact::{Contact, ContactRef, Contacts};
 pub(crate) use cover::{Cover, LentKey, PairKeys, Pairing, Sealing, take_mark};
@@ -37,6 +38,7 @@ use crate::policy::Bucket;
 use crate::time::{Instant, Span};
 use crate::wire::{Handle, MaxEnvelope, Reference, Sid, Terms, Window};
 use keys::{RxChain, TxChain};
+use state::{Handshake, Life};
 
 /// A session sends for at most this long, then a new handshake replaces it.
 pub(crate) const SESSION_LIFE: Span = Span::from_secs(24 * 3600);
@@ -68,9 +70,7 @@ pub(crate) struct Session {
     /// Their id: what our DATA carries.
     pub(crate) peer_sid: Sid,
     pub(crate) contact: ContactRef,
-    pub(crate) initiator: bool,
-    /// The peer has shown that it has the keys.
-    pub(crate) confirmed: bool,
+    pub(crate) handshake: Handshake,
     /// Its proofs depend on their envelopes' content. Spec HRD-2.
     pub(crate) bound: bool,
     /// Its handshake had a pair key. Spec HYB-1.
@@ -91,7 +91,8 @@ pub(crate) struct Session {
     pub(crate) floor_stored: u32,
     /// The peer's session parameters.
     pub(crate) peer: Terms,
-    /// Our RESP, cached until the peer has shown that it arrived.
+    /// Our RESP, while the handshake has one. It is no field of that enum, whose unused bytes could pick up secrets
+    /// from the stack.
     pub(crate) resp: CachedResp,
     /// Counters below this are durable (all of them on a volatile node).
     pub(crate) reserved: u32,
@@ -163,21 +164,18 @@ impl Session {
 
     /// The direction byte of what we send: 0 from the initiator, 1 from the responder.
     pub(crate) fn dir_out(&self) -> u8 {
-        u8::from(!self.initiator)
+        u8::from(!self.handshake.is_initiator())
     }
 
     /// The direction byte of what we receive.
     pub(crate) fn dir_in(&self) -> u8 {
-        u8::from(self.initiator)
+        u8::from(self.handshake.is_initiator())
     }
 }
 
 /// A cached RESP, which is sent again if its 0-RTT message is repeated.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct CachedResp {
-    /// Whether a RESP is cached. An `Option` could pick up secrets from the stack in its unused
-    /// bytes.
-    pub(crate) live: bool,
     pub(crate) reference: Reference,
     pub(crate) expiry: u32,
     /// The initiator's id.
@@ -188,7 +186,6 @@ pub(crate) struct CachedResp {
 impl CachedResp {
     /// No answer is kept.
     pub(crate) const NONE: Self = Self {
-        live: false,
         reference: Reference([0; 8]),
         expiry: 0,
         sid: Sid([0; 4]),
@@ -198,7 +195,7 @@ impl CachedResp {
 
 /// A handshake we started and whose answer is not here yet.
 #[derive(Clone, Debug)]
-pub(crate) struct Pending {
+pub(crate) struct Offered {
     /// The 0-RTT message's reference: the answer names it.
     pub(crate) reference: Reference,
     pub(crate) sid: Sid,
@@ -209,7 +206,7 @@ pub(crate) struct Pending {
     pub(crate) created: Instant,
 }
 
-keyed! { Pending, |pending| -> [u8; 8] { pending.reference.0 } }
+keyed! { Offered, |pending| -> [u8; 8] { pending.reference.0 } }
 
 /// This node's session parameters.
 pub(crate) fn own_terms(config: &Settings) -> Terms {
@@ -242,7 +239,7 @@ pub(crate) struct SessionState {
 pub(crate) struct Sessions<'a> {
     pub(crate) contacts: Contacts<'a>,
     pub(crate) sessions: Table<'a, Session>,
-    pub(crate) pending: Table<'a, Pending>,
+    pub(crate) pending: Table<'a, Offered>,
     pub(crate) state: &'a mut SessionState,
 }
 
@@ -287,15 +284,11 @@ impl Sessions<'_> {
         session.floor.saturating_sub(session.floor_stored) >= session.block() / 2
     }
 
-    /// The session in use with this contact, unless it is due for renewal. Spec SES-27.
+    /// The session in which messages to this contact are sealed.
     pub(crate) fn in_use(&self, now: Instant, at: ContactRef) -> Option<&Session> {
-        let contact = self.contacts.get(at).filter(|contact| !contact.renew)?;
-        let session = self.sessions.get(self.sessions.find(&contact.send?.0)?)?;
-        let is_young = session.age(now) < SESSION_LIFE && !session.tx.is_worn();
-        let has_key = contact.pairing.get().is_some_and(|pairing| pairing.has_key);
-        // Spec HYB-11.
-        let is_too_weak = has_key && !session.is_hybrid.is_set();
-        (is_young && !is_too_weak).then_some(session)
+        let contact = self.contacts.get(at)?;
+        let session = self.sessions.by_key(&contact.send?.0)?;
+        (session.life(contact, now) == Life::InUse).then_some(session)
     }
 
     /// The session that can carry another message to this contact, ignoring its length.
@@ -388,7 +381,7 @@ impl Sessions<'_> {
     }
 
     /// Drops the handshakes that `over` selects. Their RESPs can no longer be read.
-    pub(crate) fn purge_pending(&mut self, mut over: impl FnMut(&Pending) -> bool) {
+    pub(crate) fn purge_pending(&mut self, mut over: impl FnMut(&Offered) -> bool) {
         let mut next = self.pending.oldest();
         while let Some(idx) = next {
             next = self.pending.after(idx);

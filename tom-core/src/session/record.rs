@@ -1,7 +1,9 @@
 //! Sessions on durable storage. Spec: driver, "Records".
 
 use super::keys::{RxChain, TxChain};
-use super::{Contact, ContactRef, PARKED, SESSION_GRACE, SESSION_LIFE, Session, Sessions};
+use super::{
+    Contact, ContactRef, Handshake, PARKED, SESSION_GRACE, SESSION_LIFE, Session, Sessions,
+};
 use crate::crypto::{Key, Suite};
 use crate::flow::IfHeap;
 use crate::identity::PublicKey;
@@ -121,7 +123,9 @@ fn write(
     out: &mut [u8],
 ) -> Result<usize, TooShort> {
     let mut w = RecordWriter::new(out)?;
-    let bits = u8::from(session.initiator) | u8::from(session.confirmed) << 1 | HAS_KNOWN;
+    let bits = u8::from(session.handshake.is_initiator())
+        | u8::from(session.handshake.is_open()) << 1
+        | HAS_KNOWN;
     let bits = bits | if peer.chosen { 0 } else { WITH_STRANGER };
     let bits = bits | if session.bound { BOUND } else { 0 };
     let bits = bits
@@ -196,8 +200,7 @@ pub(crate) fn read<C: Suite>(bytes: &[u8], now: Instant, unix: u64) -> Option<Re
             idx: crate::bounded::Idx::NONE,
             handle: peer.handle(),
         },
-        initiator: bits & 1 != 0,
-        confirmed: bits & 2 != 0,
+        handshake: Handshake::after_restart(bits & 1 != 0, bits & 2 != 0),
         bound: bits & BOUND != 0,
         is_hybrid: IfHeap::new(bits & HYBRID != 0),
         created: now,

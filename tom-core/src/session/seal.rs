@@ -1,6 +1,6 @@
 //! Seals plaintext into envelopes. Spec: session, "0-RTT" and "Transport".
 
-use super::{ContactRef, Cover, LentKey, Me, Pending, Sealing, Sessions, own_terms};
+use super::{ContactRef, Cover, LentKey, Me, Offered, Sealing, Sessions, own_terms};
 use crate::config::{CARRIED_BY_ALL, Settings};
 use crate::crypto::noise::{self, Reopen};
 use crate::crypto::{self, Key, Suite, TAG_LEN};
@@ -362,7 +362,7 @@ impl Sessions<'_> {
         set_commit(scratch, Kind::Seal, Commit(commit)).map_err(|_| too_long)?;
         let id = message_id(scratch.get(..len).ok_or(too_long)?).ok_or(too_long)?;
         if let Some(sid) = offer {
-            let pending = Pending {
+            let pending = Offered {
                 reference: id.reference(),
                 sid,
                 contact: request.contact,

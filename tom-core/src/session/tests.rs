@@ -61,8 +61,7 @@ fn session(sid: u8, contact: ContactRef) -> Session {
         sid: Sid([sid; 4]),
         peer_sid: Sid([sid, 0, 0, sid]),
         contact,
-        initiator: true,
-        confirmed: true,
+        handshake: super::Handshake::AFTER_RESP,
         bound: false,
         created: NOW,
         aged: Span::ZERO,
@@ -277,12 +276,12 @@ fn one_handshake_gives_both_ends_the_same_session() {
     assert_eq!((left.peer_sid, right.peer_sid), (theirs, ours));
     assert_eq!(left.h, right.h);
     assert_eq!(left.ack_root.as_bytes(), right.ack_root.as_bytes());
-    assert!(left.initiator && !right.initiator);
+    assert!(left.handshake.is_initiator() && !right.handshake.is_initiator());
     // The answer proves the responder; the initiator has shown nothing yet.
-    assert!(left.confirmed && !right.confirmed);
+    assert!(left.handshake.is_open() && !right.handshake.is_open());
     assert_eq!((left.dir_out(), left.dir_in()), (0, 1));
     assert_eq!((right.dir_out(), right.dir_in()), (1, 0));
-    assert!(!left.resp.live && right.resp.live);
+    assert!(!left.handshake.has_resp() && right.handshake.has_resp());
 
     for (from, to, sid, text) in [(1, 2, theirs, "there"), (2, 1, ours, "and back")] {
         let (from, to) = if from < to {
@@ -300,7 +299,7 @@ fn one_handshake_gives_both_ends_the_same_session() {
     }
     let mut tables = b.tables();
     let session = tables.session(theirs);
-    assert!(session.confirmed && !session.resp.live);
+    assert!(session.handshake.is_open() && !session.handshake.has_resp());
 }
 
 #[test]

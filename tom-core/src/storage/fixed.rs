@@ -7,7 +7,7 @@ use crate::egress::{Egress, Job, Link};
 use crate::entropy::{Drbg, Seed};
 use crate::error::TableName;
 use crate::routing::{Forward, Probe, Return, Route};
-use crate::session::{Contact, Contacts, Pending, Session};
+use crate::session::{Contact, Contacts, Offered, Session};
 use crate::{delivery, routing, session};
 
 /// A node's tables as arrays. The parameters are the fields of [`Capacities`], in the same order.
@@ -35,7 +35,7 @@ pub struct Fixed<
     links: FixedTable<Link, LINKS>,
     contacts: FixedTable<Contact, CONTACTS>,
     sessions: FixedTable<Session, SESSIONS>,
-    pending: FixedTable<Pending, PENDING>,
+    pending: FixedTable<Offered, PENDING>,
     outbox: FixedTable<Message, OUTBOX>,
     outbox_timers: FixedTimers<OUTBOX>,
     proofs: FixedTable<Proof, PROOFS>,

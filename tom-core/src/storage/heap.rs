@@ -11,7 +11,7 @@ use crate::error::TableName;
 use crate::flow::LiveWindow;
 use crate::open::Network;
 use crate::routing::{Forward, Probe, Return, Route};
-use crate::session::{Contact, Contacts, Pending, Session};
+use crate::session::{Contact, Contacts, Offered, Session};
 use crate::time::Instant;
 use crate::{delivery, routing, session};
 
@@ -33,7 +33,7 @@ pub struct Heap {
     /// One for each contact. They lie apart, since few contacts ever need theirs.
     live_windows: Grown<LiveWindow>,
     sessions: HeapTable<Session>,
-    pending: HeapTable<Pending>,
+    pending: HeapTable<Offered>,
     outbox: HeapTable<Message>,
     outbox_timers: HeapTimers,
     proofs: HeapTable<Proof>,

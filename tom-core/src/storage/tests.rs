@@ -8,7 +8,7 @@ use crate::bounded::{Block, Bucket, Cell, Slot, TimerCell};
 use crate::delivery::{Alias, DecryptedEntry, DeliveredEntry, InboxEntry, Message, Proof};
 use crate::egress::{Job, Link};
 use crate::routing::{Forward, Probe, Return, Route};
-use crate::session::{Contact, Pending, Session};
+use crate::session::{Contact, Offered, Session};
 
 const PAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../spec/src/memory.md");
 const BEGIN: &str = "<!-- generated: memory-table begin -->\n";
@@ -29,7 +29,7 @@ fn tables(limits: &Capacities) -> [(&'static str, usize, u32); 15] {
             limits.contacts,
         ),
         ("Sessions", entry::<Session>(), limits.sessions),
-        ("Pending", entry::<Pending>(), limits.pending),
+        ("Pending", entry::<Offered>(), limits.pending),
         ("Outbox", entry::<Message>() + TIMER + ALIAS, limits.outbox),
         ("Proofs", entry::<Proof>() + ALIAS, limits.proofs),
         ("Inbox", entry::<InboxEntry>(), limits.inbox),

@@ -1,3 +1,4 @@
+use super::Evidence;
 use super::*;
 use crate::crypto::Key;
 use crate::delivery::testing::{contact, id, link, message, now, secret, small};
@@ -23,7 +24,7 @@ fn expire_under(tables: &mut Messages<'_>, envelope: u8, n: u8) {
         ..message(envelope)
     };
     let idx = insert(tables, again);
-    tables.end(idx, MessageState::Expired, now(0));
+    tables.end(idx, Evidence::Expiry, now(0));
 }
 
 /// A proof entry for an envelope of this message.
@@ -193,23 +194,6 @@ fn the_first_half_of_an_id_names_a_message() {
     }
 }
 
-/// States never go backwards, and only the application's messages are reported.
-#[test]
-fn states_only_advance() {
-    for from in MessageState::ALL.iter().copied() {
-        for to in MessageState::ALL.iter().copied() {
-            for purpose in [Purpose::Application, Purpose::Protocol] {
-                let mut message = message(1);
-                (message.state, message.purpose) = (from, purpose);
-                let tell = Messages::advance(&mut message, to);
-                let later = to > from;
-                assert_eq!(message.state, if later { to } else { from });
-                assert_eq!(tell, later && purpose == Purpose::Application);
-            }
-        }
-    }
-}
-
 /// A message in session, sent `sends` times, the last at 500 ms.
 fn sent(n: u8, sends: u32) -> Message {
     Message {
@@ -220,7 +204,7 @@ fn sent(n: u8, sends: u32) -> Message {
         },
         purpose: Purpose::Protocol,
         contact: contact(8),
-        link: Some(link(3)),
+        out_link: Some(super::OutLink::new(link(3))),
         sent: Some(now(500)),
         accepted: now(100),
         sends,
@@ -237,15 +221,13 @@ fn what_ends_leaves_its_proof_entry() {
     let mut message = sent(1, 2);
     message.attempts.add(Handle([6; 8]), true, Span::ZERO);
     let idx = insert(&mut tables, message);
-    let ended = tables
-        .end(idx, MessageState::Expired, now(1_100))
-        .expect("live");
+    let ended = tables.end(idx, Evidence::Expiry, now(1_100)).expect("live");
     assert_eq!((ended.id, ended.n), (id(1), Some(77)));
     assert_eq!(ended.contact, contact(8));
     assert_eq!((ended.purpose, ended.read), (Purpose::Protocol, true));
     assert_eq!((ended.sends, ended.sent), (2, Some(now(500))));
     assert!(tables.outbox.is_empty());
-    assert!(tables.end(idx, MessageState::Expired, now(1_100)).is_none());
+    assert!(tables.end(idx, Evidence::Expiry, now(1_100)).is_none());
 
     let kept = past(tables.find(Reference([1; 8]))).expect("an entry");
     let kept = tables.proofs.get(kept).expect("an entry");

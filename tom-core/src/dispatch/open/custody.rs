@@ -1,6 +1,5 @@
 //! Messages of the outbox go into custody: `session` seals them once more. Spec CUS-3.
 
-use crate::api::MessageState;
 use crate::bounded::Idx;
 use crate::context::Step;
 use crate::crypto::{self, Suite};
@@ -129,9 +128,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         };
         // This may be our own message, whose proof entry was evicted.
         if let Some(Found::Live(live)) = own.and_then(|id| self.delivery.find_id(id))
-            && let Some(settled) = self
-                .delivery
-                .settle(live, MessageState::Delivered, self.cx.now)
+            && let Some(settled) = self.delivery.settle(live, self.cx.now)
         {
             let current = false;
             self.on_settled(Settled { current, ..settled }, Some(link));

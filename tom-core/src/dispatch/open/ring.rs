@@ -93,7 +93,8 @@ impl<K: Keys, C: Suite> Relaying for World<'_, K, C> {
     fn route_own(&mut self, idx: Idx, query: RouteQuery) -> Option<LinkRef> {
         self.cx.config.open.as_ref()?;
         let message = self.delivery.outbox.get(idx)?;
-        let (reference, taken_by) = (message.reference, message.link.filter(|_| message.taken));
+        let reference = message.reference;
+        let taken_by = message.taken_by();
         ring::route_own(self, reference, query, taken_by)
     }
 

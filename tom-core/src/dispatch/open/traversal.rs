@@ -131,12 +131,12 @@ impl<K: Keys, C: Suite> Traversal for World<'_, K, C> {
     fn fails_over(&self, message: &Message) -> bool {
         let dst = message.contact.handle;
         message.attempt == 1
-            && !message.taken
+            && message.taken_by().is_none()
             && self.cx.config.punches()
             && self
                 .routing
                 .linked_to(&self.cx, dst)
-                .is_some_and(|at| message.link == Some(at))
+                .is_some_and(|at| message.link() == Some(at))
             && self.routing.has_route(&self.cx.out, dst)
     }
 }

@@ -4,7 +4,7 @@ use super::burst::ROUND_STEP;
 use super::persist::{forgets, persist};
 use super::{Custody, LETTERS, NewItem};
 use crate::context::Context;
-use crate::delivery::{Message, SEAL_OVERHEAD};
+use crate::delivery::{Message, Phase, SEAL_OVERHEAD};
 use crate::open::accounts::FULL_WEIGHT;
 use crate::open::ring;
 use crate::session::Sealed;
@@ -92,7 +92,7 @@ impl Custody<'_> {
         let len = sealed_len(message);
         if due > cx.now && !self.is_hurried(message) {
             Due::At(due)
-        } else if !message.durable {
+        } else if message.phase() == Phase::Storing {
             Due::At(cx.now.plus(if due > cx.now { STORING } else { AFTER }))
         } else if cx.unix().is_some()
             && (self.has_room(cx.me, len) || self.rival_of(cx, message).is_some())

@@ -4,10 +4,11 @@
 use zeroize::Zeroizing;
 
 use super::pad::{self, Body, Half, Halves};
+use super::state::{Ciphertext, Offer, SentHalves};
 use super::{EXCHANGES, LIFE, Pad, Pairs, record};
 use crate::context::Context;
 use crate::crypto::Suite;
-use crate::crypto::kem::{self, CIPHERTEXT_LEN, KEY_LEN};
+use crate::crypto::kem::{self, KEY_LEN};
 use crate::egress::LocalJob;
 use crate::error::DropReason;
 use crate::identity::PublicKey;
@@ -21,36 +22,18 @@ const STALLED: Span = Span::from_secs(2);
 /// The PAD is not remembered, so that a later copy can find room.
 const NO_ROOM: DropReason = DropReason::RateLimited;
 
-/// An encapsulation key that this node has sent.
-#[derive(Clone)]
-struct Offer {
-    seed: Zeroizing<[u8; 64]>,
-    hash: [u8; 32],
-    made: Instant,
-}
-
-impl core::fmt::Debug for Offer {
-    fn fmt(&self, f: &mut core::fmt::Formatter<'_>) -> core::fmt::Result {
-        f.write_str("Offer(..)")
-    }
-}
-
-/// The two PADs of a reply. Each is `None` once it is proven.
-type Sent = [Option<MessageId>; 2];
-
 #[derive(Clone, Debug)]
 pub(crate) struct Exchange {
     peer: PublicKey,
     is_chosen: bool,
     /// When its last question or half of a key came.
     moved: Instant,
+    /// What has come of the key that this node has asked for.
     their_key: Halves<KEY_LEN>,
-    /// The serial number of the pair key whose ciphertext is on its way.
-    unconfirmed: Option<u8>,
-    ciphertext_pads: Sent,
-    offer: Option<Offer>,
-    key_pads: Sent,
-    their_ciphertext: Halves<CIPHERTEXT_LEN>,
+    ciphertext: Ciphertext,
+    offer: Offer,
+    /// The halves of the last offer. They are repeated until they are proven, even if its ciphertext comes first.
+    offer_halves: SentHalves,
 }
 
 keyed! { Exchange, |exchange| -> [u8; 32] { *exchange.peer.as_bytes() } }
@@ -82,8 +65,8 @@ pub(crate) struct Answer {
 }
 
 impl Answer {
-    fn outdate(&mut self, pads: &mut [Option<MessageId>]) {
-        for id in pads.iter_mut().filter_map(Option::take) {
+    fn outdate(&mut self, pads: impl IntoIterator<Item = Option<MessageId>>) {
+        for id in pads.into_iter().flatten() {
             let _always_fits = self.outdated.push(id);
         }
     }
@@ -117,16 +100,17 @@ impl Pairs<'_> {
     }
 
     fn awaits_answer(&self, now: Instant, peer: &PublicKey) -> bool {
-        self.pair(peer).is_some_and(|pair| pair.awaits_answer(now))
+        self.pair(peer)
+            .is_some_and(|pair| pair.question.awaits_key(now))
     }
 
     pub(crate) fn awaits_ciphertext(&self, now: Instant, peer: &PublicKey) -> bool {
         let exchange = self.exchanges.by_key(peer.as_bytes());
-        let offer = exchange.and_then(|exchange| exchange.offer.as_ref());
-        offer.is_some_and(|offer| now.since(offer.made) < LIFE)
+        let age = exchange.and_then(|exchange| exchange.offer.age(now));
+        age.is_some_and(|age| age < LIFE)
     }
 
-    /// Spec HYB-4, HYB-5.
+    /// Answers with a fresh encapsulation key. `None`: there is no room, or the peer asks too often. Spec HYB-5.
     fn on_question<C: Suite>(
         &mut self,
         cx: &mut Context<'_>,
@@ -137,20 +121,18 @@ impl Pairs<'_> {
         self.obtain(cx, peer, ends.is_chosen)?;
         let keeps = self.promises(cx, peer);
         let exchange = self.exchanges.by_key_mut(peer.as_bytes())?;
-        let earlier = exchange.offer.as_ref();
-        if earlier.is_some_and(|offer| now.since(offer.made) < ANSWER_EVERY) {
+        if exchange
+            .offer
+            .age(now)
+            .is_some_and(|age| age < ANSWER_EVERY)
+        {
             return None;
         }
         let seed = Zeroizing::new(self.state.rng.array());
         let key = kem::encapsulation_key(&seed);
         let hash = C::sha256(&[&key]);
-        exchange.offer = Some(Offer {
-            seed,
-            hash,
-            made: now,
-        });
-        exchange.their_ciphertext = Halves::new();
-        answer.outdate(&mut exchange.key_pads);
+        exchange.offer.make(seed, hash, now);
+        answer.outdate(core::mem::take(&mut exchange.offer_halves));
         answer.reply = Some(Reply {
             pads: pad::key_pads(pad::key_id(&hash), keeps, &key),
             serial: None,
@@ -158,7 +140,7 @@ impl Pairs<'_> {
         Some(())
     }
 
-    /// `None`: the key is refused. Spec HYB-6, HYB-7.
+    /// With its second half, makes the pair key and its ciphertext. `None`: the key is refused. Spec HYB-6, HYB-7.
     fn on_key<C: Suite>(
         &mut self,
         cx: &mut Context<'_>,
@@ -176,12 +158,12 @@ impl Pairs<'_> {
         }
         let random = Zeroizing::new(self.state.rng.array());
         let (ciphertext, shared) = kem::encapsulate(&key, &random)?;
-        answer.outdate(&mut exchange.ciphertext_pads);
+        answer.outdate(exchange.ciphertext.give_up());
         let secret = kem::pair_key::<C>(&shared, [own, peer], &hash, &ciphertext);
         let keeps = self.promises(cx, peer);
         let pair = self.pair_mut(peer)?;
         let serial = pair.add(secret, half.terms, cx.unix()?, cx.now);
-        answer.outdate(core::slice::from_mut(&mut pair.question));
+        answer.outdate([pair.question.close()]);
         self.store(cx, peer);
         let id = pad::ciphertext_id(&hash, &C::sha256(&[&ciphertext]));
         answer.reply = Some(Reply {
@@ -191,7 +173,7 @@ impl Pairs<'_> {
         Some(())
     }
 
-    /// `None`: the half is not expected. Spec HYB-6, HYB-7.
+    /// With its second half, derives the pair key. `None`: the half is not expected. Spec HYB-6, HYB-7.
     fn on_ciphertext<C: Suite>(
         &mut self,
         cx: &mut Context<'_>,
@@ -199,17 +181,13 @@ impl Pairs<'_> {
         half: Half<'_>,
     ) -> Option<()> {
         let exchange = self.exchanges.by_key_mut(peer.as_bytes())?;
-        let offer = exchange.offer.as_ref()?;
-        let is_expected = half.answers(&offer.hash) && cx.now.since(offer.made) < LIFE;
-        if !is_expected || exchange.their_ciphertext.would_replace(half) {
-            return None;
-        }
-        let Some(ciphertext) = exchange.their_ciphertext.add(half) else {
+        let offer = exchange.offer.key_for(half, cx.now)?;
+        let Some(ciphertext) = offer.ciphertext.add(half) else {
             return Some(());
         };
         let shared = kem::decapsulate(&offer.seed, &ciphertext);
         let secret = kem::pair_key::<C>(&shared, [peer, own], &offer.hash, &ciphertext);
-        exchange.offer = None;
+        exchange.offer.wipe();
         let pair = self.obtain(cx, peer, false)?;
         let serial = pair.add(secret, half.terms, cx.unix()?, cx.now);
         // Whoever has made the ciphertext has the key.
@@ -219,15 +197,13 @@ impl Pairs<'_> {
     }
 
     /// Notes the messages that carry a reply. One that found no room is `None`.
-    pub(crate) fn note_reply(&mut self, peer: &PublicKey, reply: &Reply, pads: Sent) {
+    pub(crate) fn note_reply(&mut self, peer: &PublicKey, reply: &Reply, halves: SentHalves) {
         let Some(exchange) = self.exchanges.by_key_mut(peer.as_bytes()) else {
             return;
         };
-        if reply.serial.is_some() {
-            exchange.unconfirmed = reply.serial.filter(|_| !pads.contains(&None));
-            exchange.ciphertext_pads = pads;
-        } else {
-            exchange.key_pads = pads;
+        match reply.serial {
+            Some(serial) => exchange.ciphertext.send(serial, halves),
+            None => exchange.offer_halves = halves,
         }
     }
 
@@ -239,7 +215,10 @@ impl Pairs<'_> {
         peer: &PublicKey,
         id: MessageId,
     ) -> bool {
-        if let Some(pair) = self.pair_mut(peer).filter(|pair| pair.question == Some(id)) {
+        if let Some(pair) = self
+            .pair_mut(peer)
+            .filter(|pair| pair.question.id() == Some(id))
+        {
             pair.note_classical();
             if !pair.is_pinned && core::mem::take(&mut pair.version) > 0 {
                 pair.is_unstored = false;
@@ -250,11 +229,7 @@ impl Pairs<'_> {
         let Some(exchange) = self.exchanges.by_key_mut(peer.as_bytes()) else {
             return false;
         };
-        for pad in &mut exchange.ciphertext_pads {
-            pad.take_if(|pad| *pad == id);
-        }
-        let is_proven = exchange.ciphertext_pads == [None; 2];
-        let Some(serial) = exchange.unconfirmed.take_if(|_| is_proven) else {
+        let Some(serial) = exchange.ciphertext.prove(id) else {
             return false;
         };
         self.confirm(cx, peer, serial);
@@ -282,11 +257,9 @@ impl Pairs<'_> {
             is_chosen: ends.is_chosen,
             moved: now,
             their_key: Halves::new(),
-            unconfirmed: None,
-            ciphertext_pads: Sent::default(),
-            offer: None,
-            key_pads: Sent::default(),
-            their_ciphertext: Halves::new(),
+            ciphertext: Ciphertext::Idle,
+            offer: Offer::Wiped,
+            offer_halves: SentHalves::default(),
         };
         self.exchanges.insert(exchange).map_err(|_| NO_ROOM)?;
         Ok(())
@@ -303,22 +276,24 @@ impl Pairs<'_> {
             return Ok(());
         }
         let stalled = strangers().find(|(_, other)| now.since(other.moved) >= STALLED);
-        let (idx, stalled) = stalled.ok_or(NO_ROOM)?;
-        for mut pads in [stalled.key_pads, stalled.ciphertext_pads] {
-            answer.outdate(&mut pads);
-        }
+        let (idx, _) = stalled.ok_or(NO_ROOM)?;
+        let stalled = self.exchanges.get_mut(idx).ok_or(NO_ROOM)?;
+        answer.outdate(stalled.offer_halves);
+        answer.outdate(stalled.ciphertext.give_up());
         let peer = stalled.peer;
         self.exchanges.discard(idx);
         if let Some(pair) = self.pair_mut(&peer) {
-            answer.outdate(core::slice::from_mut(&mut pair.question));
+            answer.outdate([pair.question.close()]);
         }
         Ok(())
     }
 
     fn end_exchange_if_done(&mut self, now: Instant, peer: &PublicKey) {
         let exchange = self.exchanges.by_key(peer.as_bytes());
-        let is_done = exchange
-            .is_some_and(|exchange| exchange.offer.is_none() && exchange.unconfirmed.is_none());
+        let is_done = exchange.is_some_and(|exchange| {
+            let awaits_proof = matches!(exchange.ciphertext, Ciphertext::Unproven { .. });
+            matches!(exchange.offer, Offer::Wiped) && !awaits_proof
+        });
         if is_done && !self.awaits_answer(now, peer) {
             self.end_exchange(peer);
         }
@@ -337,8 +312,8 @@ impl Pairs<'_> {
             let Some(exchange) = self.exchanges.get_mut(idx) else {
                 continue;
             };
-            if (exchange.offer.as_ref()).is_some_and(|offer| now.since(offer.made) >= LIFE) {
-                exchange.offer = None;
+            if exchange.offer.age(now).is_some_and(|age| age >= LIFE) {
+                exchange.offer.wipe();
             }
             if now.since(exchange.moved) >= LIFE {
                 self.exchanges.discard(idx);

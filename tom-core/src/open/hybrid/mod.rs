@@ -1,8 +1,10 @@
 //! Hybrid encryption: two nodes run ML-KEM in ordinary messages, and mix the result into every handshake.
 //! Spec: hybrid.
 //!
-//! This concern keeps the pair keys and runs the exchange. `dispatch` asks it what each message is sealed under.
+//! This concern keeps the pair keys and runs the exchange, whose transitions are in `state.rs`.
+//! `dispatch` asks it what each message is sealed under.
 
+mod asking;
 mod concern;
 mod early;
 mod errand;
@@ -12,6 +14,7 @@ mod pad;
 mod pair;
 mod record;
 mod room;
+mod state;
 
 pub(crate) use concern::Host;
 pub(crate) use errand::Errand;

@@ -4,25 +4,17 @@ use alloc::boxed::Box;
 
 use super::letter::MailedOffer;
 use super::pad::Terms;
+use super::state::Question;
 use super::{Errand, LIFE, PROMISED_FOR, pair_id};
 use crate::api::{PairStatus, Policy, Protection};
 use crate::crypto::Key;
 use crate::identity::PublicKey;
 use crate::session::LentKey;
 use crate::time::{Instant, Span};
-use crate::wire::MessageId;
 
 pub(super) const MAX_KEYS: usize = 4;
 /// How long a message that prefers a pair key waits for one. Spec HYB-9.
 pub(crate) const PATIENCE: Span = Span::from_secs(5);
-/// A key is replaced after so many seconds, which is before the session that it began. Spec HYB-13.
-const RENEW_AFTER: u64 = 23 * 3_600;
-/// The pauses between two questions that nobody waits for.
-const RENEWAL_PAUSE: Span = Span::from_secs(3_600);
-const SILENCE_PAUSE: Span = Span::from_secs(600);
-/// The first pause between two questions that NO_KEY has caused. It doubles, up to a PAD's lifetime.
-const DOUBT_PAUSE: Span = Span::from_millis(500);
-const MAX_DOUBLINGS: u8 = 7;
 
 #[derive(Clone, Debug)]
 pub(super) struct PairKey {
@@ -92,14 +84,12 @@ pub(crate) struct Pair {
     pub(super) is_kept: bool,
     pub(super) is_pinned: bool,
     /// Whether the peer has acknowledged the last question that it answered.
-    is_classical: bool,
+    pub(super) is_classical: bool,
     /// Whether NO_KEY has come since the last question.
-    is_doubted: bool,
+    pub(super) is_doubted: bool,
     /// How many questions in a row NO_KEY has caused.
-    doubts: u8,
-    asked: Option<Instant>,
-    /// The question that has no answer yet.
-    pub(crate) question: Option<MessageId>,
+    pub(super) doubts: u8,
+    pub(crate) question: Question,
     /// Whether the application has asked for a key ahead of a message.
     pub(crate) is_prepared: bool,
     /// Whether a holder has called mail under the current key unreadable.
@@ -125,8 +115,7 @@ impl Pair {
             is_classical: false,
             is_doubted: false,
             doubts: 0,
-            asked: None,
-            question: None,
+            question: Question::Unasked,
             is_prepared: false,
             is_mail_refused: false,
             offer: None,
@@ -195,13 +184,8 @@ impl Pair {
         Some(unix.saturating_sub(created.into()))
     }
 
-    /// Whether an encapsulation key may still come in answer to this node's last question.
-    pub(super) fn awaits_answer(&self, now: Instant) -> bool {
-        self.question.is_some() && self.asked.is_some_and(|asked| now.since(asked) < LIFE)
-    }
-
-    /// The key to send under. Spec HYB-10.
-    fn current(&self, now: Instant) -> Option<&PairKey> {
+    /// The key to send under: one that the peer is known to have, or else one whose ciphertext is on its way. Spec HYB-10.
+    pub(super) fn current(&self, now: Instant) -> Option<&PairKey> {
         let confirmed = self.keys.iter().rfind(|key| key.is_confirmed);
         confirmed.or_else(|| self.keys.last().filter(|key| now < key.fresh_until))
     }
@@ -249,9 +233,9 @@ impl Pair {
         true
     }
 
-    /// The peer has acknowledged a question. Spec HYB-4.
+    /// The peer has acknowledged a question, which a node that knows the exchange never does. Spec HYB-4.
     pub(super) fn note_classical(&mut self) {
-        self.question = None;
+        self.question.close();
         self.is_classical = true;
         self.is_doubted = false;
         if !self.is_pinned {
@@ -288,7 +272,7 @@ impl Pair {
             Some(_) => return Choice::Classical,
             None => {}
         }
-        let asked_for = self.asked.map(|asked| now.since(asked));
+        let asked_for = self.question.age(now);
         let asked_for = asked_for.filter(|waited| *waited < LIFE);
         let waited = asked_for.unwrap_or_default().as_millis();
         let until = |end: Span| Span::from_millis(end.as_millis().saturating_sub(waited));
@@ -304,44 +288,6 @@ impl Pair {
         } else {
             Choice::Classical
         }
-    }
-
-    /// Whether a question is due for a message. `is_unproven`: its SEAL has long had no proof. Spec HYB-13, HYB-15.
-    pub(crate) fn must_ask(&self, wish: Wish, is_unproven: bool, now: Instant, unix: u64) -> bool {
-        let has_paused = |pause| self.asked.is_none_or(|asked| now.since(asked) >= pause);
-        let Some(key) = self.current(now) else {
-            return match wish.policy {
-                _ if self.is_pinned => has_paused(LIFE),
-                Policy::Require => has_paused(LIFE),
-                Policy::Prefer if wish.is_slow => false,
-                Policy::Prefer if self.is_classical => has_paused(RENEWAL_PAUSE),
-                Policy::Prefer if wish.may_wait => has_paused(LIFE),
-                Policy::Prefer => is_unproven && has_paused(SILENCE_PAUSE),
-                Policy::Any => false,
-            };
-        };
-        if wish.is_slow {
-            return self.is_doubted && has_paused(SILENCE_PAUSE);
-        }
-        let doubt_pause = DOUBT_PAUSE.times(1 << self.doubts).min(LIFE);
-        let is_old = unix.abs_diff(key.created.into()) >= RENEW_AFTER;
-        self.is_doubted && has_paused(doubt_pause)
-            || is_unproven && has_paused(SILENCE_PAUSE)
-            || is_old && has_paused(RENEWAL_PAUSE)
-    }
-
-    /// Notes a question, or a failed attempt at one. Returns the one before it.
-    pub(crate) fn note_question(
-        &mut self,
-        id: Option<MessageId>,
-        now: Instant,
-    ) -> Option<MessageId> {
-        let is_in_a_row = self.asked.is_some_and(|at| now.since(at) < SILENCE_PAUSE);
-        let doubts = if is_in_a_row { self.doubts } else { 0 };
-        self.doubts = (doubts + u8::from(self.is_doubted)).min(MAX_DOUBLINGS);
-        self.is_doubted = false;
-        self.asked = Some(now);
-        core::mem::replace(&mut self.question, id)
     }
 
     pub(crate) fn status(&self, now: Instant) -> PairStatus {

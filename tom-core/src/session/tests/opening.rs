@@ -306,7 +306,7 @@ fn a_commitment_that_does_not_fit_spends_no_counter() {
     let mut tables = b.tables();
     let sid = tables.sids()[0];
     assert_eq!(tables.session(sid).rx.seen(n), keys::Seen::New);
-    assert!(!tables.session(sid).confirmed);
+    assert!(!tables.session(sid).handshake.is_open());
 }
 
 #[test]
@@ -392,7 +392,7 @@ fn a_message_confirms_its_session_once() {
     });
     assert_eq!(confirmed, [true, false]);
     let sid = b.tables().sids()[0];
-    assert!(!b.tables().session(sid).resp.live);
+    assert!(!b.tables().session(sid).handshake.has_resp());
 }
 
 #[test]

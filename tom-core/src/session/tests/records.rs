@@ -82,8 +82,8 @@ fn a_session_comes_back_as_it_was() {
         let back = restored.session;
         assert_eq!((back.sid, back.peer_sid), (live.sid, live.peer_sid));
         assert_eq!(back.contact.handle, peer.handle());
-        assert_eq!(back.initiator, live.initiator);
-        assert_eq!(back.confirmed, live.confirmed);
+        assert_eq!(back.handshake.is_initiator(), live.handshake.is_initiator());
+        assert_eq!(back.handshake.is_open(), live.handshake.is_open());
         assert_eq!(back.peer, live.peer);
         assert_eq!(back.h, live.h);
         assert_eq!(back.ack_root.as_bytes(), live.ack_root.as_bytes());
@@ -93,7 +93,7 @@ fn a_session_comes_back_as_it_was() {
         assert_eq!(back.tx.peek(), 100 + RESERVE);
         // Nothing is under way nor durable yet, and what was refused is not remembered.
         assert_eq!((back.unacked, back.reserved, back.reserving), (0, 0, 0));
-        assert!(!back.resp.live);
+        assert!(!back.handshake.has_resp());
         assert!(!back.persist_queued);
     }
 }
@@ -117,7 +117,10 @@ fn a_confirmed_responder_stays_confirmed() {
     for confirmed in [false, true] {
         let (record, _) = written(&mut b, NOW, theirs);
         let back = read::<Tom1>(&record, BOOT, UNIX).unwrap().session;
-        assert_eq!((back.initiator, back.confirmed), (false, confirmed));
+        assert_eq!(
+            (back.handshake.is_initiator(), back.handshake.is_open()),
+            (false, confirmed)
+        );
         let sent = a.seal(NOW, &key(2), b"hello").unwrap();
         assert!(b.read(NOW, &sent).is_ok());
     }

@@ -58,7 +58,7 @@ fn a_fresh_sid_is_neither_live_nor_pending() {
     live.sid = drawn[0];
     tables.enter(live);
     let initiator = crate::crypto::noise::Initiator::import(&[1; 96]);
-    let pending = Pending {
+    let pending = Offered {
         is_hybrid: IfHeap::default(),
         reference: Reference([1; 8]),
         sid: drawn[1],

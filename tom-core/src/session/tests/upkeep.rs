@@ -2,8 +2,8 @@ use super::*;
 use crate::config::Settings;
 use crate::crypto::noise::Initiator;
 
-fn pending(reference: u8, contact: ContactRef) -> Pending {
-    Pending {
+fn pending(reference: u8, contact: ContactRef) -> Offered {
+    Offered {
         is_hybrid: IfHeap::default(),
         reference: Reference([reference; 8]),
         sid: Sid([reference; 4]),

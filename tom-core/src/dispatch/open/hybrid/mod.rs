@@ -7,7 +7,7 @@ use crate::bounded::Idx;
 use crate::config::CARRIED_BY_ALL;
 use crate::context::{Arrival, Fault, Step, Trace};
 use crate::crypto::{self, Suite};
-use crate::delivery::{Found, OFFER_AGAIN, Purpose, Receipt, RetryCause, Settled};
+use crate::delivery::{Found, OFFER_AGAIN, Phase, Purpose, Receipt, RetryCause, Settled};
 use crate::dispatch::door::Hybrid;
 use crate::dispatch::send::Post;
 use crate::dispatch::{World, flow, ports};
@@ -96,12 +96,12 @@ impl<K: Keys, C: Suite> Hybrid for World<'_, K, C> {
             return false;
         };
         let is_outdated = match choice {
-            Choice::Wait(wait) if message.held => {
+            Choice::Wait(wait) if !message.is_sealed() => {
                 message.cover = message.cover.with(Sealing::AwaitsKey);
                 self.delivery.wake_at(&self.cx, idx, wait);
                 return true;
             }
-            _ if message.held => cover.sealing == Sealing::AwaitsKey,
+            _ if !message.is_sealed() => cover.sealing == Sealing::AwaitsKey,
             Choice::Hybrid(key) => cover.sealing != Sealing::UnderKey(key.serial),
             Choice::Classical => cover.sealing != Sealing::Classical,
             Choice::Wait(_) => true,
@@ -123,7 +123,7 @@ impl<K: Keys, C: Suite> Hybrid for World<'_, K, C> {
         let message = self.delivery.outbox.get(idx)?;
         let cover = message.cover.with_policy()?;
         let at = message.contact;
-        let is_sealed = !message.held;
+        let is_sealed = message.is_sealed();
         let choice = self.choose(at, cover, true);
         let message = self.delivery.outbox.get_mut(idx)?;
         message.cover.get_mut()?.mail_awaits_key = matches!(choice, Choice::Wait(_));
@@ -307,7 +307,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             return false;
         }
         let id = pad.id;
-        let question = self.with_pair(pad.contact, Policy::Any, |pair| pair.question);
+        let question = self.with_pair(pad.contact, Policy::Any, |pair| pair.question.id());
         let is_question = question.flatten() == Some(id);
         if is_question {
             self.withdraw(id);
@@ -474,7 +474,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
     /// Repeats a SEAL as soon as a key is made or confirmed. Spec HYB-12, HYB-15.
     fn repeat_at_next_key(&mut self, idx: Idx) {
         if let Some(message) = self.delivery.outbox.get_mut(idx) {
-            message.refused = true;
+            message.wants_new_keys = true;
         }
     }
 
@@ -514,7 +514,9 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             let sealing = self
                 .outside_hybrid_session(idx)
                 .map(|(_, cover)| cover.sealing);
-            if message.queued && sealing.is_some_and(|old| old != Sealing::UnderKey(serial)) {
+            if message.phase() == Phase::Queued
+                && sealing.is_some_and(|old| old != Sealing::UnderKey(serial))
+            {
                 self.delivery.unqueue(&mut self.cx, idx);
             }
         }
