@@ -55,7 +55,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
     pub(crate) fn vital_signs(&mut self) -> VitalSigns {
         let accounts = self.open.accounts();
         let signs = accounts.map(|accounts| accounts.vital_signs(&self.cx));
-        let size = self.open.ring().map_or(0, |ring| ring.state.size);
+        let size = self.open.ring().map_or(0, |ring| ring.state.place.size);
         let presence = self.open.presence();
         let (observed, evidence) = presence.map_or((0, 0), |presence| presence.counts());
         VitalSigns {

@@ -27,6 +27,7 @@ use crate::open::custody::Host as _;
 use crate::open::encounters::Host as _;
 use crate::open::encounters::{Encounter, ROAMS};
 use crate::open::neighbours::{FEATURES, idlest};
+use crate::open::ring::on_relay_probe_proof;
 use crate::open::{Concerns, Stores, assert_disjoint};
 use crate::time::Instant;
 use crate::wire::{Hello, MessageId, NackCode, Proof, Reference};
@@ -116,7 +117,7 @@ impl<K: Keys, C: Suite> Door for World<'_, K, C> {
 
     fn claims_proof(&mut self, link: LinkRef, proof: Proof) -> Result<bool, DropReason> {
         let ring = self.open.ring();
-        if ring.is_some_and(|mut ring| ring.on_relay_probe_proof(&self.cx, proof)) {
+        if ring.is_some_and(|mut ring| on_relay_probe_proof(&mut ring, &self.cx, proof)) {
             return Ok(true);
         }
         self.prove_held(link, proof)

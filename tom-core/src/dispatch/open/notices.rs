@@ -199,7 +199,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             anywhere: true,
             ..Aim::at_node(sender, 0)
         };
-        let at = self.open.ring()?.first_hop(&self.cx, aim)?;
+        let at = self.open.ring()?.sight().first_hop(&self.cx, aim)?;
         let key = self.session.contacts.get(receipt.contact)?.key;
         self.send_pad_once(at, &key, BACK).map(drop)
     }

@@ -12,6 +12,7 @@ use crate::egress::{Encoded, LinkRef, Queue, RoutingJob};
 use crate::flow::IfHeap;
 use crate::identity::{Keys, PublicKey};
 use crate::open::neighbours::head;
+use crate::open::overlay::Overlay;
 use crate::open::ring::{self, dial_relays, find_shortcut};
 use crate::routing::{Choice, RouteHint, RouteQuery};
 use crate::session::SealRequest;
@@ -31,6 +32,12 @@ impl<'a, K: Keys, C: Suite> ring::Host<'a> for World<'a, K, C> {
         Some((self.open.ring()?, &mut self.cx, &mut self.routing))
     }
 
+    #[inline]
+    fn upkeep(&mut self) -> Option<(&mut ring::Upkeep, ring::Borrowed<'_, 'a>)> {
+        let Overlay { ring, upkeep, .. } = self.open.overlay()?;
+        Some((upkeep, (ring, &mut self.cx, &mut self.routing)))
+    }
+
     fn look_up_among_old_nodes(&mut self, target: Handle, relays: u8) {
         if let Some(mut overlay) = self.open.overlay() {
             let (ring, cx) = (&mut overlay.ring, &self.cx);
@@ -48,7 +55,7 @@ impl<'a, K: Keys, C: Suite> ring::Host<'a> for World<'a, K, C> {
     fn route_found(&mut self, dst: Handle, at: LinkRef) {
         if let Some(ring) = self.open.ring() {
             self.routing
-                .keep_routes(dst, |over| ring.is_last_relay(&self.cx, over, dst));
+                .keep_routes(dst, |over| ring::is_last_relay(&ring, &self.cx, over, dst));
         }
         self.routing.answered(dst, at, 2, self.cx.now);
         self.delivery.retry_for(&self.cx, dst, RetryCause::Route);
@@ -111,7 +118,11 @@ impl<K: Keys, C: Suite> Relaying for World<'_, K, C> {
         });
         if let Some(RouteHint::Over(to)) = hint {
             let head = &arrival.head;
-            if self.open.ring().is_some_and(|ring| ring.is_leap(head, to)) {
+            if self
+                .open
+                .ring()
+                .is_some_and(|ring| ring.sight().is_leap(head, to))
+            {
                 set_path(bytes, head.attempt, head.hop);
             }
             // The copy needs room on a blocked link. Spec ACC-11.
@@ -133,7 +144,7 @@ impl<K: Keys, C: Suite> Relaying for World<'_, K, C> {
             return false;
         };
         let entry = self.routing.returning_mut(reference);
-        entry.is_some_and(|entry| ring.is_leap_back(head, entry.dst))
+        entry.is_some_and(|entry| ring.sight().is_leap_back(head, entry.dst))
     }
 
     #[inline]
@@ -151,7 +162,7 @@ impl<K: Keys, C: Suite> Relaying for World<'_, K, C> {
     fn is_relay_probe(&mut self, at: LinkRef, reference: Reference) -> bool {
         self.open
             .ring()
-            .is_some_and(|ring| ring.is_relay_probe(at, reference))
+            .is_some_and(|ring| ring::is_relay_probe(&ring, at, reference))
     }
 
     fn proven_over_relay(&mut self, settled: &Settled, at: LinkRef) -> bool {
@@ -170,11 +181,14 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
     /// Returns whether two nodes have talked enough for an introduction. If that has brought no link, they meet
     /// at the recipient's home. Spec RNG-23, OVL-22.
     fn shorten_route(&mut self, settled: &Settled, at: LinkRef) -> bool {
-        let Some(mut ring) = self.open.ring() else {
+        let Some(Overlay {
+            mut ring, upkeep, ..
+        }) = self.open.overlay()
+        else {
             return true;
         };
         if ring.is_small() {
-            return settled.session.is_some() || !ring.is_crowded();
+            return settled.session.is_some() || !upkeep.waiting.is_crowded(&ring);
         }
         let dst = settled.contact.handle;
         // The first two session messages leave the introduction time to work.
@@ -182,10 +196,10 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             .session
             .filter(|_| settled.purpose != Purpose::Protocol)
             .map_or(0, |(_, n)| n);
-        if counter > 1 && !ring.is_last_relay(&self.cx, at, dst) {
+        if counter > 1 && !ring::is_last_relay(&ring, &self.cx, at, dst) {
             find_shortcut(self, dst, 1);
         } else if counter >= SUBNET_FROM
-            && let Some(other) = ring.join_subnet(&self.cx, at, dst)
+            && let Some(other) = upkeep.join_subnet(&mut ring, &self.cx, at, dst)
         {
             self.routing.keep_routes(dst, |over| over != at);
             dial_relays(self, dst, |_, relay| relay == other);

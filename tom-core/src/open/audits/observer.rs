@@ -43,7 +43,7 @@ impl Store {
         let (now, epoch) = (cx.now, ring.rules.epoch);
         self.histories
             .retain(|history| now.since(history.seen) < DAY);
-        let leaf_set: heapless::Vec<_, 4> = ring.leaf_set_links().take(4).collect();
+        let leaf_set: heapless::Vec<_, 4> = ring.sight().leaf_set_links().take(4).collect();
         for (at, sector) in leaf_set {
             let audits = &mut self.histories;
             let known = audits.iter().position(|history| history.sector == sector);
@@ -102,13 +102,13 @@ impl Store {
         audited: LinkRef,
     ) -> Option<u64> {
         let position = ring.neighbours.get(audited)?.position?;
-        let member = ring.member(position)?.clone();
+        let member = ring.members.get(position)?.clone();
         let order = Order {
             signature: [0; 64],
             observer: [0; 32],
             time: cx.unix()?.try_into().ok()?,
             // No way leads to a member's own position.
-            back: ring.state.position? ^ 1,
+            back: ring.position()? ^ 1,
             member: member.key,
             locator: member.locator()?,
         }

@@ -58,7 +58,7 @@ impl Store {
             return Err(DropReason::BadBeat);
         }
         let handle = handle_of(&order.member);
-        if ring.state.position.is_none()
+        if ring.position().is_none()
             || ring.is_small()
             || handle == cx.me
             || routing.linked_to(cx, handle).is_some()
@@ -70,8 +70,9 @@ impl Store {
             return Err(DropReason::RateLimited);
         }
         let member = ring
-            .note_hint(cx, at, order.member, order.locator)
-            .and_then(|position| ring.member(position));
+            .members
+            .note_hint(cx, &ring.neighbours, at, order.member, order.locator)
+            .and_then(|position| ring.members.get(position));
         let audit = member
             .filter(|member| member.handle == handle)
             .map(|member| Audit {
@@ -98,7 +99,7 @@ impl Store {
     ) -> Option<()> {
         let mut audit = self.validator.audit.take()?;
         ring.state.audited = None;
-        let member = ring.member(audit.position)?;
+        let member = ring.members.get(audit.position)?;
         let at = routing.linked_to(cx, audit.handle);
         let passed = at
             .and_then(|at| ring.neighbours.get(at))

@@ -54,7 +54,8 @@ impl<'a, H: ring::Host<'a>> Inputs<H> for Store {
         };
         may_request(cx, at)?;
         let known = handle == cx.me || cx.out.link_is(at, |link| link.handle == handle);
-        if known || !ring.find_peer_record(cx, handle, Requester::Bridge(at, nonce, handle)) {
+        let asker = Requester::Bridge(at, nonce, handle);
+        if known || ring.send_find(cx, handle, asker, None).is_none() {
             cx.out.push_control(at, OverlayJob::Found { nonce, handle });
         }
         Ok(None)

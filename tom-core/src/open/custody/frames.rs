@@ -115,7 +115,7 @@ impl Custody<'_> {
         if !allowed {
             return Err(DropReason::RateLimited.into());
         }
-        let in_leaf_set = |link: &Link| ring.leaf_set().contains(&link.handle);
+        let in_leaf_set = |link: &Link| ring.sight().leaf_set().contains(&link.handle);
         let from_leaf_set = matches!(via, Via::Link(at) if cx.out.link_is(at, in_leaf_set));
         let now = cx.now;
         let wait = ring.jitter(TURN);

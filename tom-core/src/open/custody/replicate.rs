@@ -36,10 +36,11 @@ impl Custody<'_> {
         let dst = entry.dst;
         let nearest = is_nearest(cx, ring, dst);
         let along_ring = (!nearest).then_some(Handle::NONE);
-        let leaf_set = ring.leaf_set().into_iter().filter(|_| nearest);
+        let leaf_set = ring.sight().leaf_set().into_iter().filter(|_| nearest);
         let more = ring.more_holders(dst).filter(|_| nearest);
         let debtor = ring.state.advice.debtor.filter(|_| entry.is_sender());
         let homes = ring
+            .sight()
             .homes()
             .into_iter()
             .filter(|_| entry.is_sender() || ring.is_small());

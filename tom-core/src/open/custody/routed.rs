@@ -25,7 +25,7 @@ const RING: u8 = 1;
 
 /// Whether no way leads nearer to a recipient's handle.
 pub(super) fn is_nearest(cx: &Context<'_>, ring: &ring::Ring<'_>, dst: Handle) -> bool {
-    ring.first_hop(cx, Aim::at(point(dst), 0)).is_none()
+    ring.sight().first_hop(cx, Aim::at(point(dst), 0)).is_none()
 }
 
 impl Custody<'_> {
@@ -55,7 +55,8 @@ impl Custody<'_> {
         }
         // A STORE in a ROUTE is dropped if it has to wait.
         let blocked = || {
-            ring.first_hop(cx, aim)
+            ring.sight()
+                .first_hop(cx, aim)
                 .is_some_and(|to| cx.out.link_is(to, |link| link.blocked))
         };
         if !unasked || large && blocked() {
@@ -117,7 +118,9 @@ impl Custody<'_> {
     ) -> Option<()> {
         let item = self.items.get(idx)?;
         let len = STORED_ENVELOPE_AT + item.envelope.len() as usize;
-        let to = ring.first_hop(cx, Aim::at(point(item.dst), ROUTE_HEAD_LEN + len))?;
+        let to = ring
+            .sight()
+            .first_hop(cx, Aim::at(point(item.dst), ROUTE_HEAD_LEN + len))?;
         cx.scratch.complete();
         let copied = self.pool.copy_out(item.envelope, &mut cx.scratch)?;
         let request = ring.draw_nonce();
@@ -128,7 +131,7 @@ impl Custody<'_> {
             &nonce.to_le_bytes(),
             cx.scratch.get(..copied)?,
         ];
-        ring.note_request(cx, request, Requester::Mail, to);
+        ring.requests.note(cx, request, Requester::Mail, to);
         ring.neighbours.queue_frame(&mut cx.out, cx.now, to, &parts);
         cx.scratch.get_mut(..copied)?.fill(0);
         Some(())

@@ -148,11 +148,11 @@ impl<'a, H: Host<'a>> Inputs<H> for Store {
         let &Command::LookUp(handle) = command else {
             return None;
         };
-        let (mut ring, cx, _) = host.ring()?;
+        let (upkeep, (mut ring, cx, _)) = host.upkeep()?;
         if !cx.out.links.any(Link::takes_part) {
             return Some(Err(Refusal::Backpressure.into()));
         }
-        ring.find_peer_record(cx, handle, Requester::Find(handle, 0));
+        upkeep.finds.start(&mut ring, cx, handle, 0);
         host.look_up_among_old_nodes(handle, 0);
         Some(Ok(None))
     }
@@ -218,13 +218,18 @@ fn review<'a>(host: &mut impl Host<'a>) {
     let Some((overlay, cx, routing)) = host.overlay() else {
         return;
     };
-    let (mut ring, audits) = (overlay.ring, overlay.audits);
-    ring.review_links(cx, routing);
+    let Overlay {
+        mut ring,
+        upkeep,
+        audits,
+        ..
+    } = overlay;
+    upkeep.review(&mut ring, cx, routing);
     audits.order_audits(&mut ring, cx, keys);
     audits.validate(&mut ring, cx, routing);
-    let released = ring.release_unneeded(cx);
-    let moved = ring.leaf_set_changed(cx);
-    let member = ring.state.position.is_some();
+    let released = ring::release_unneeded(upkeep, &mut ring, cx);
+    let moved = upkeep.leaf_set_changed(&mut ring, cx);
+    let member = ring.position().is_some();
     host.set_member(member);
     if released {
         note_change(host);
@@ -233,9 +238,8 @@ fn review<'a>(host: &mut impl Host<'a>) {
         host.leaf_set_changed();
     }
     send_relay_probes(host);
-    if let Some((mut ring, cx, _)) = host.ring() {
-        ring.neighbours
-            .update_list(cx, ring.state.position.is_some());
-        ring.send_lists(cx);
+    if let Some((upkeep, (mut ring, cx, _))) = host.upkeep() {
+        ring.neighbours.update_list(cx, ring.position().is_some());
+        ring::send_lists(upkeep, &mut ring, cx);
     }
 }

@@ -4,6 +4,7 @@ use super::Overlay;
 use crate::context::Context;
 use crate::egress::{Encoded, FRAME_FLOOR, LinkRef, OverlayJob};
 use crate::open::compat_0_1::found_frame;
+use crate::open::ring::encode_links;
 use crate::wire::open::OpenFrame;
 
 /// With less room than this, a list of peer records waits for the next datagram instead of being
@@ -37,7 +38,9 @@ impl Overlay<'_> {
             return Encoded::NoRoom;
         };
         let made = match job {
-            OverlayJob::Links { resend } => return ring.encode_links(at, resend, space),
+            OverlayJob::Links { resend } => {
+                return encode_links(self.upkeep, ring, at, resend, space);
+            }
             OverlayJob::QueuedFrame(serial) => {
                 return ring.neighbours.encode_queued(&mut cx.out, serial, space);
             }

@@ -30,7 +30,7 @@ pub(super) fn learn<'a, H: Host<'a>>(
     at: LinkRef,
     peer_record: &Beat<'_>,
 ) -> Result<Option<Handle>, DropReason> {
-    let (mut ring, cx, _) = host.ring().ok_or(DropReason::UnknownFrame)?;
+    let (upkeep, (mut ring, cx, _)) = host.upkeep().ok_or(DropReason::UnknownFrame)?;
     let (now, me, skew) = (cx.now, cx.me, cx.config.skew);
     let Some(unix) = cx.unix() else {
         return Ok(None);
@@ -45,7 +45,7 @@ pub(super) fn learn<'a, H: Host<'a>>(
         })?;
     if let Some(handle) = learnt {
         let newer = ring.peers.signed_at(handle) > known;
-        if handle == from && ring.needs_link(handle) {
+        if handle == from && upkeep.needs_link(&ring, handle) {
             ring.tasks.schedule(PeriodicTask::Sign, now.plus(SETTLE));
         }
         host.learnt(handle, peer_record);
@@ -126,9 +126,9 @@ fn review_presumption(ring: &mut ring::Ring<'_>, cx: &Context<'_>) {
     // Until the second request, the members may not have introduced themselves.
     let has_settled = ring.peers.state.meets_sent > 0;
     let outlook = Outlook {
-        has_no_member: has_settled && ring.state.size == 0,
+        has_no_member: has_settled && ring.state.place.size == 0,
         is_small: ring.is_small(),
-        has_few_strangers: ring.state.size < FEW_STRANGERS,
+        has_few_strangers: ring.state.place.size < FEW_STRANGERS,
     };
     let served = ring.peers.serves(cx.now);
     if let Some(restart) = &mut ring.peers.state.restart {
@@ -171,7 +171,7 @@ pub(super) fn ask_to_be_dialled(ring: &mut ring::Ring<'_>, cx: &mut Context<'_>)
     );
     // Only a small ring needs phones.
     let needed = ring.rules.service != PHONE || ring.is_small();
-    let calm = if needed && ring.state.size < FEW_STRANGERS {
+    let calm = if needed && ring.state.place.size < FEW_STRANGERS {
         ring.rules.epoch
     } else {
         MEET_CALM

@@ -34,7 +34,7 @@ pub(super) fn link_up<'a>(host: &mut impl Host<'a>, at: LinkRef) -> Option<()> {
 
 /// A link is gone. A `successor` to the same peer takes over its role.
 pub(super) fn link_down<'a>(host: &mut impl Host<'a>, gone: &Link, successor: Option<LinkRef>) {
-    let Some((mut ring, cx, _)) = host.ring() else {
+    let Some((upkeep, (mut ring, cx, _))) = host.upkeep() else {
         return;
     };
     ring.peers.note_contact(gone.handle, cx.now);
@@ -48,13 +48,13 @@ pub(super) fn link_down<'a>(host: &mut impl Host<'a>, gone: &Link, successor: Op
         }
         (Some(old), None) => {
             ring.avoid(cx, gone.handle, LOST);
-            ring.note_loss(cx);
+            upkeep.note_loss(&mut ring, cx);
             if old.position.is_some() {
                 host.member_lost();
             }
             return note_change(host);
         }
-        (None, None) if ring.needs_link(gone.handle) => ring.avoid(cx, gone.handle, LOST),
+        (None, None) if upkeep.needs_link(&ring, gone.handle) => ring.avoid(cx, gone.handle, LOST),
         (None, _) => {}
     }
     host.neighbours_changed();
@@ -87,8 +87,8 @@ pub(crate) fn on_hello<'a>(host: &mut impl Host<'a>, at: LinkRef, hello: &Hello,
         // The first neighbour gets this node's peer record at once.
         sign(host);
     }
-    if let Some((mut ring, cx, _)) = host.ring() {
-        welcome(&mut ring, cx, at);
+    if let Some((upkeep, (mut ring, cx, _))) = host.upkeep() {
+        welcome(upkeep, &mut ring, cx, at);
     }
 }
 
@@ -100,7 +100,7 @@ pub(super) fn tidy<'a>(host: &mut impl Host<'a>) {
     let mut soon = Span::from_secs(10);
     let mut next = cx.out.links.oldest();
     while let Some(idx) = next {
-        let Some((ring, cx, routing)) = host.ring() else {
+        let Some((upkeep, (_, cx, routing))) = host.upkeep() else {
             return;
         };
         let crowded = cx.out.links.len() > cx.out.links.capacity() / 4 * 3;
@@ -112,7 +112,7 @@ pub(super) fn tidy<'a>(host: &mut impl Host<'a>) {
         if !link.greeted {
             soon = GREET_AGAIN;
             cx.out.push_control(at, LinkJob::Hello);
-        } else if is_spent(cx, link, crowded) && ring.waiting_link(cx, routing) != Some(at) {
+        } else if is_spent(cx, link, crowded) && upkeep.waiting.link(cx, routing) != Some(at) {
             let keeps_standby = cx.config.punches() && !crowded;
             if !(keeps_standby && routing.is_standby(&cx.out, at.id)) {
                 host.close_link(at.id);
@@ -125,7 +125,7 @@ pub(super) fn tidy<'a>(host: &mut impl Host<'a>) {
     };
     ring.tasks.schedule(PeriodicTask::Tidy, cx.now.plus(soon));
     ring.peers.purge_expired(cx);
-    ring.purge_requests(cx.now);
+    ring.requests.purge(cx.now);
     ring.neighbours.purge_queued(cx);
 }
 
@@ -164,19 +164,21 @@ pub(super) fn announce_if_serving(ring: &mut ring::Ring<'_>, now: Instant, has_s
 }
 
 /// Introduces this node after a link's first HELLO. Spec OVL-21, RNG-17.
-fn welcome(ring: &mut ring::Ring<'_>, cx: &mut Context<'_>, at: LinkRef) {
+fn welcome(upkeep: &ring::Upkeep, ring: &mut ring::Ring<'_>, cx: &mut Context<'_>, at: LinkRef) {
     let Some(link) = cx.out.link(at) else {
         return;
     };
     let (routes, by_driver) = (link.routes(), link.dialed && !link.open.peers.requested);
-    let stranger = link.dialed && link.relays && !ring.needs_link(link.handle);
+    let stranger = link.dialed && link.relays && !upkeep.needs_link(ring, link.handle);
     if routes {
         cx.out.push_control(at, OverlayJob::Keep);
-        if ring.state.position.is_some() {
+        if ring.position().is_some() {
             cx.out.push_control(at, OverlayJob::Links { resend: false });
         }
         if stranger {
-            ring.ask_stranger(cx, at);
+            // It may be in another ring, which its answer would join to this one. Spec RNG-10.
+            let own = ring.position().unwrap_or(ring::point(cx.me));
+            ring.ask_near(cx, own, Some(at), ring::Requester::Near);
         }
     }
     if by_driver && !ring.neighbours.is_empty() && (!routes || ring.peers.knows_few()) {

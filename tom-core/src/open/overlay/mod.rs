@@ -64,6 +64,7 @@ pub(crate) struct Store {
     neighbours: neighbours::Store,
     compat: compat_0_1::Store,
     ring: ring::Store,
+    upkeep: ring::Upkeep,
     audits: audits::Store,
     tasks: Schedule,
     rng: Drbg,
@@ -72,6 +73,7 @@ pub(crate) struct Store {
 
 pub(crate) struct Overlay<'a> {
     pub(crate) ring: ring::Ring<'a>,
+    pub(crate) upkeep: &'a mut ring::Upkeep,
     pub(crate) compat: compat_0_1::Lookups<'a>,
     audits: &'a mut audits::Store,
 }
@@ -86,8 +88,9 @@ impl Store {
             peers: peers::Store::new(rules.peers, &mut make, now),
             neighbours: neighbours::Store::new(&mut make),
             compat: compat_0_1::Store::new(&mut make),
-            // Recorded runs expect the ring to draw its secret after the seeds of all tables.
             ring: ring::Store::new(&mut make),
+            // Recorded runs expect the ring to draw its secret after the seeds of all tables.
+            upkeep: ring::Upkeep::new(make.rng.next_u64()),
             audits: audits::Store::default(),
             tasks,
             rng: make.rng,
@@ -105,6 +108,7 @@ impl Store {
         let (tasks, rng) = (&mut self.tasks, &mut self.rng);
         Overlay {
             ring: self.ring.view(peers, neighbours, tasks, rng, &self.rules),
+            upkeep: &mut self.upkeep,
             compat: self.compat.view(),
             audits: &mut self.audits,
         }
@@ -127,13 +131,13 @@ impl Overlay<'_> {
             peers: ring.peers.len(),
             serves: ring.peers.serves(now),
             was_reached_here: ring.peers.state.was_reached_here,
-            size: ring.state.size,
+            size: ring.state.place.size,
             size_error: if ring.is_small() { 100 } else { 58 },
-            look_ups: ring.unanswered_finds() + self.compat.lookups.len(),
-            position: ring.state.position,
-            homes: ring.homes().len() as u32,
-            subnets: ring.subnets(),
-            no_room: ring.finds_no_room(),
+            look_ups: self.upkeep.finds.unanswered() + self.compat.lookups.len(),
+            position: ring.position(),
+            homes: ring.sight().homes().len() as u32,
+            subnets: self.upkeep.subnets.joined(ring),
+            no_room: self.upkeep.waiting.finds_no_room(ring),
             ..NetworkStatus::default()
         }
     }

@@ -79,7 +79,7 @@ fn relays(ring: &ring::Ring<'_>) -> heapless::Vec<Relay, MAX_RELAYS> {
         let packed = short_list(public.chain(addresses));
         Some((peer_record.key, Candidates::parse(&packed).ok()?.collect()))
     };
-    let mut homes = ring.homes();
+    let mut homes = ring.sight().homes();
     // A server comes first, because a conversation uses the first.
     let is_server = |home: &Handle| ring.peers.service_of(*home) == Some(MAX_SERVICE);
     if let Some(server) = homes.iter().position(is_server) {

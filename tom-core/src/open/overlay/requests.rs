@@ -58,10 +58,10 @@ pub(super) fn on_route<'a>(
         .filter(|to| cx.out.link_is(*to, |link| link.is_active()));
     let knows = node
         .is_some_and(|node| node == cx.me || direct.is_some() && ring.peers.signed_at(node) != 0);
-    let goes_on = hop > 0 && !knows && cx.config.forwards() && !ring.knows_request(nonce);
+    let goes_on = hop > 0 && !knows && cx.config.forwards() && !ring.requests.contains(nonce);
     let direct = direct.filter(|to| *to != at && cx.out.link_is(*to, |link| link.routes()));
-    if goes_on && let Some(to) = direct.or_else(|| ring.next_hop(cx, aim)) {
-        ring.note_request(cx, nonce, Requester::Link(at), to);
+    if goes_on && let Some(to) = direct.or_else(|| ring.sight().next_hop(cx, aim)) {
+        ring.requests.note(cx, nonce, Requester::Link(at), to);
         if ftype != OpenFrameType::Keep.code() && audit_type(ftype).is_none() {
             ring.expect_answer(cx, to);
         }
@@ -96,8 +96,9 @@ pub(super) fn on_reply<'a>(
     head: RouteHead,
     frame: &[u8],
 ) -> Step {
-    let (mut ring, cx, _) = host.ring().ok_or(DropReason::UnknownFrame)?;
+    let (upkeep, (mut ring, cx, _)) = host.upkeep().ok_or(DropReason::UnknownFrame)?;
     let origin = ring
+        .requests
         .match_reply(cx.now, head.nonce, at)
         .ok_or(DropReason::ReachUnknown)?;
     let (ftype, body) = split(frame);
@@ -115,17 +116,18 @@ pub(super) fn on_reply<'a>(
                 return Ok(None);
             }
             for (key, locator) in members {
-                ring.note_hint(cx, at, key, locator);
+                ring.members
+                    .note_hint(cx, &ring.neighbours, at, key, locator);
             }
             if let Requester::Long(slot) = origin {
-                ring.choose_long_link(cx, slot.into());
+                upkeep.choose_long_link(&ring, cx, slot.into());
             }
             ring.review_soon(cx);
         }
         Requester::Find(dst, relays) => {
             let learnt = learn_found(host, at, ftype, body);
-            if let Some((mut ring, ..)) = host.ring() {
-                ring.find_answered(dst);
+            if let Some((upkeep, (ring, ..))) = host.upkeep() {
+                upkeep.finds.on_answer(&ring, dst);
             }
             dial_towards(host, dst, relays);
             learnt?;

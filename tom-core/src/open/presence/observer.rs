@@ -93,6 +93,7 @@ impl Attendance<'_> {
     ) -> Option<()> {
         let handle = handle_of(&told.key);
         let leaf_sector = ring
+            .sight()
             .leaf_set_links()
             .find(|(at, _)| Some(*at) == from)
             .map(|(_, sector)| sector);
@@ -104,7 +105,7 @@ impl Attendance<'_> {
             let day = claims
                 .find(|claim| entitled && is_recent(claim, today))?
                 .day;
-            let arc = ring.observed().filter(|arc| arc.contains(handle))?;
+            let arc = ring.sight().observed().filter(|arc| arc.contains(handle))?;
             self.make_room(cx, arc, source, leaf_sector.is_some(), day)?;
             self.entries
                 .insert(Entry::new(told.key, source, cx.now, today))
@@ -167,9 +168,9 @@ impl Attendance<'_> {
             .plus(Span::from_millis(ring.rules.epoch.as_millis() / 2));
         let places = &mut self.state.observer.leaf_set;
         for place in places.iter_mut() {
-            place.take_if(|(old, _)| ring.leaf_set_links().all(|(at, _)| at != *old));
+            place.take_if(|(old, _)| ring.sight().leaf_set_links().all(|(at, _)| at != *old));
         }
-        for (at, _) in ring.leaf_set_links() {
+        for (at, _) in ring.sight().leaf_set_links() {
             if places.iter().flatten().all(|(old, _)| *old != at)
                 && let Some((n, free)) = places
                     .iter_mut()
@@ -189,7 +190,7 @@ impl Attendance<'_> {
             return self.state.wake_by(self.state.observer.pause);
         }
         self.on_leaf_set(cx, ring);
-        let Some(arc) = ring.observed() else {
+        let Some(arc) = ring.sight().observed() else {
             return;
         };
         for (n, place) in self.state.observer.leaf_set.iter_mut().enumerate() {
@@ -227,7 +228,7 @@ impl Attendance<'_> {
     pub(super) fn purge(&mut self, cx: &mut Context<'_>, ring: &ring::Ring<'_>, today: u16) {
         if self.state.observer.purge <= cx.now {
             self.state.observer.purge = cx.now.plus(HOUR);
-            let arc = ring.observed();
+            let arc = ring.sight().observed();
             self.entries.retain(|entry| {
                 if !cx.out.has_room() {
                     return true;

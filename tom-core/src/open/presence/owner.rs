@@ -186,7 +186,7 @@ impl Attendance<'_> {
             }
             .frame(key);
             self.observe(cx, ring, None, &told, today);
-            let homes = ring.homes();
+            let homes = ring.sight().homes();
             // The observers that were just read get a new anchor too, in case both homes withhold it.
             let others = self
                 .answered(cx.public)

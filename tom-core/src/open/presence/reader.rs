@@ -126,13 +126,13 @@ impl Reading {
     ) -> Option<heapless::Vec<u64, 8>> {
         let (now, target, small) = (cx.now, point(self.key.handle()), ring.is_small());
         if self.started.is_none() && !small {
-            ring.survey(cx, target, None);
-            for (position, handle) in (0..SCOUTS).filter_map(|_| ring.any_member(cx)) {
+            ring::survey(ring, cx, target, None);
+            for (position, handle) in (0..SCOUTS).filter_map(|_| ring.members.draw(ring.rng, now)) {
                 self.add(position, handle, now, true);
             }
         }
         let age = now.since(*self.started.get_or_insert(now));
-        let wanted = ring.observers_of(target, |position| {
+        let wanted = ring.members.observers_of(target, |position| {
             let asked = self.asked.iter().find(|asked| asked.position == position);
             asked.map_or(!self.asked.is_full(), |asked| !asked.is_silent(now))
         });
@@ -142,12 +142,12 @@ impl Reading {
         let all = self.asked.iter_mut();
         for asked in all.filter(|asked| asked.answer.is_none() && !asked.is_silent(now)) {
             if asked.sent.is_none_or(|at| now.since(at) >= AGAIN)
-                && let Some(at) = ring.reach_member(cx, routing, asked.position)
+                && let Some(at) = ring::reach_member(ring, cx, routing, asked.position)
             {
                 if asked.sent.replace(now).is_none() && asked.scout {
-                    ring.survey(cx, target, Some(at));
+                    ring::survey(ring, cx, target, Some(at));
                 }
-                ring.ask_who_is_near(cx, at, target);
+                ring::ask_who_is_near(ring, cx, at, target);
                 send(cx, ring, at, RoleFrame::PresenceAsk(*self.key.as_bytes()));
             }
         }
@@ -290,10 +290,11 @@ impl Attendance<'_> {
                 .asked
                 .retain(|asked| observers.contains(&asked.position));
             // A member that reaches none of the others has not learnt anything.
-            let cut_off =
-                reading.asked.iter().all(|asked| asked.answer.is_none()) && ring.knows_members();
+            let cut_off = reading.asked.iter().all(|asked| asked.answer.is_none())
+                && !ring.members.is_empty();
             let observes = !cut_off
                 && ring
+                    .sight()
                     .observed()
                     .is_some_and(|arc| arc.contains(peer.handle()));
             let own = Some(reading.merge(&held, today)).filter(|_| observes);

@@ -43,6 +43,6 @@ impl Ring<'_> {
         );
         near.into_iter()
             .take(state.advice.more_holders.into())
-            .filter_map(|position| Some(self.member(position)?.handle))
+            .filter_map(|position| Some(self.members.get(position)?.handle))
     }
 }

@@ -2,7 +2,8 @@
 
 use super::admission::on_neighbour;
 use super::lists::on_links;
-use super::{Ring, Store};
+use super::trust::note_proof;
+use super::{Ring, Store, Upkeep};
 use crate::api::LinkId;
 use crate::concern::{Inputs, UNKNOWN_FRAME};
 use crate::context::{Context, Step};
@@ -24,6 +25,8 @@ pub(crate) type Borrowed<'t, 'a> = (Ring<'t>, &'t mut Context<'a>, &'t mut routi
 pub(crate) trait Host<'a>: Node<'a> {
     /// `None`: the node takes no part in the open network.
     fn ring(&mut self) -> Option<Borrowed<'_, 'a>>;
+    /// The same, with the searches for links.
+    fn upkeep(&mut self) -> Option<(&mut Upkeep, Borrowed<'_, 'a>)>;
     /// The active neighbours may have changed.
     fn neighbours_changed(&mut self);
     /// The neighbour on this link relays to `dst`.
@@ -76,7 +79,7 @@ impl<'a, H: Host<'a>> Inputs<H> for Store {
         if let Some((mut ring, cx, _)) = host.ring() {
             let handle = peer.handle();
             ring.peers.note_dial_failed(handle, cx.now);
-            ring.note_unreachable(cx, handle);
+            ring.members.note_unreachable(cx, handle);
             ring.avoid(cx, handle, TRY_AGAIN);
         }
     }
@@ -96,7 +99,7 @@ impl<'a, H: Host<'a>> Inputs<H> for Store {
     #[inline]
     fn on_proof(host: &mut H, at: LinkRef, reference: Reference) {
         if let Some((mut ring, cx, _)) = host.ring() {
-            ring.note_proof(cx, reference, at);
+            note_proof(&mut ring, cx, reference, at);
         }
     }
 }

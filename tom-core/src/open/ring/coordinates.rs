@@ -2,8 +2,7 @@
 //!
 //! This is Vivaldi with heights (Dabek et al., 2004): each measured round trip is a spring.
 
-use super::Ring;
-use super::members::Member;
+use super::members::{Member, Members};
 use super::next_hop::relay_cost;
 use crate::context::Context;
 use crate::open::neighbours::head;
@@ -31,28 +30,32 @@ fn scaled(coordinates: [i16; 3]) -> [i64; 3] {
     coordinates.map(|axis| i64::from(axis) * SCALE)
 }
 
-impl Ring<'_> {
+/// A point in a plane and a height above it, in ms.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Coordinates {
+    own: [i16; 3],
+    /// Those that all neighbours were last told.
+    told: [i16; 3],
+}
+
+impl Coordinates {
+    pub(super) const fn own(&self) -> [i16; 3] {
+        self.own
+    }
+
     /// What a link to a member costs, in ms: its round trip, and more if it is not a server.
     pub(super) fn cost(&self, member: &Member) -> u64 {
         let estimate = || {
-            let (_, length) = between(scaled(self.state.coordinates), scaled(member.coordinates));
+            let (_, length) = between(scaled(self.own), scaled(member.coordinates));
             (length / SCALE).unsigned_abs()
         };
         member.rtt.map_or_else(estimate, Span::as_millis) + relay_cost(member.service == SERVER)
     }
 
-    /// Notes that the neighbours are present, and moves this node to where their round trips put it.
-    pub(super) fn fit_coordinates(&mut self, cx: &Context<'_>) {
-        for neighbour in self.neighbours.values() {
-            let key = neighbour.position.map(u64::to_be_bytes);
-            if let Some(member) = key.and_then(|key| self.members.by_key_mut(&key)) {
-                let rtt = cx.out.link(neighbour.at).and_then(|link| link.rtt);
-                member.rtt = member.rtt.into_iter().chain(rtt).min();
-                member.heard = cx.now;
-            }
-        }
-        let recent = self
-            .members
+    /// Moves this node to where the measured round trips put it.
+    pub(super) fn fit(&mut self, cx: &Context<'_>, members: &Members<'_>) {
+        let recent = members
+            .values()
             .filter(|member| cx.now.since(member.heard) < REMEMBERED);
         let springs: heapless::Vec<_, 32> = recent
             .filter_map(|member| {
@@ -63,7 +66,7 @@ impl Ring<'_> {
             })
             .take(32)
             .collect();
-        let old = self.state.coordinates;
+        let old = self.own;
         // Nodes start at the origin, and the handle gives each its own way out.
         let [x, y, ..] = head(cx.me).to_le_bytes().map(|byte| i64::from(byte) - 128);
         let mut own = if old == [0; 3] {
@@ -86,17 +89,16 @@ impl Ring<'_> {
         }
         let [x, y, height] =
             own.map(|axis| (axis + SCALE / 2).div_euclid(SCALE).clamp(-10_000, 10_000) as i16);
-        let new = [x, y, height.max(1)];
-        let state = &mut *self.state;
-        state.coordinates = new;
-        if state.position.is_some()
-            && new
-                .iter()
-                .zip(state.told)
-                .any(|(new, old)| new.abs_diff(old) > NOTABLE)
-        {
-            state.told = new;
-            self.neighbours.owe_lists();
+        self.own = [x, y, height.max(1)];
+    }
+
+    /// Whether the neighbours should be told of the change since the last time that this was true.
+    pub(super) fn take_news(&mut self) -> bool {
+        let mut axes = self.own.iter().zip(self.told);
+        let is_notable = axes.any(|(new, old)| new.abs_diff(old) > NOTABLE);
+        if is_notable {
+            self.told = self.own;
         }
+        is_notable
     }
 }

@@ -1,11 +1,13 @@
-//! With which neighbours this node exchanges peer records, and when. Spec OVL-8.
+//! How peer records travel: between neighbours, and along the ring. Spec OVL-8.
 
-use super::Ring;
+use super::{Aim, Requester, Ring, point};
+use crate::api::LinkId;
 use crate::context::Context;
 use crate::egress::{LinkRef, OverlayJob};
 use crate::open::neighbours::{Neighbour, head};
 use crate::open::peers::FEW;
-use crate::wire::Handle;
+use crate::wire::open::{MAX_BEAT, OpenFrame};
+use crate::wire::{FRAME_HEAD_LEN, Handle};
 
 impl Ring<'_> {
     /// Queues PEERS. `wanted` asks for a sample in return.
@@ -29,8 +31,41 @@ impl Ring<'_> {
         let known = |listed: &u32| {
             *listed == head(cx.me) || self.peers.values().any(|peer| head(peer.handle) == *listed)
         };
-        if self.peers.knows_few() && self.state.size < FEW.into() && !heads.iter().all(known) {
+        if self.peers.knows_few() && self.state.place.size < FEW.into() && !heads.iter().all(known)
+        {
             self.send_peers(cx, at, true);
+        }
+    }
+
+    /// Sends FIND along the ring once, and returns its link. `None`: there is nobody to ask.
+    pub(crate) fn send_find(
+        &mut self,
+        cx: &mut Context<'_>,
+        handle: Handle,
+        origin: Requester,
+        avoid: Option<LinkId>,
+    ) -> Option<LinkId> {
+        let mut frame = [0; 15];
+        OpenFrame::find(&mut frame, 0, handle).ok()?;
+        let aim = Aim {
+            avoid,
+            anywhere: origin == Requester::Find(handle, 0),
+            ..Aim::at_node(handle, 0)
+        };
+        let to = self.sight().first_hop(cx, aim)?;
+        self.request_over(cx, to, aim.target, origin, &frame)
+            .then_some(to.id)
+    }
+
+    /// Sends a peer record to the member nearest to its handle. Spec OVL-21, BRG-1.
+    pub(crate) fn place_peer_record(&mut self, cx: &mut Context<'_>, handle: Handle) {
+        let mut frame = [0; FRAME_HEAD_LEN + MAX_BEAT];
+        let len = self
+            .peers
+            .peer_record_of(cx.me, handle)
+            .and_then(|peer_record| OpenFrame::keep(&mut frame, peer_record).ok());
+        if let Some(frame) = len.and_then(|len| frame.get(..len)) {
+            self.request(cx, Aim::at(point(handle), 0), Requester::Notice, frame);
         }
     }
 

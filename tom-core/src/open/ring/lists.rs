@@ -1,7 +1,7 @@
 //! Neighbours tell each other whom they have links to. Spec: ring, "Lists".
 
 use super::members::{Member, confirms};
-use super::{Host, Ring, require_active};
+use super::{Host, Ring, Upkeep, require_active};
 use crate::context::{Context, Step};
 use crate::egress::{Encoded, LinkRef, OverlayJob};
 use crate::error::DropReason;
@@ -22,6 +22,7 @@ pub(super) fn on_links<'a>(
     head: &LinksHead<'_>,
     slots: Slots<'_>,
 ) -> Step {
+    // Version 0 has only a locator, which any node may send.
     if head.version != 0 {
         require_active(host, at)?;
     }
@@ -34,9 +35,10 @@ pub(super) fn on_links<'a>(
     }
     let link = cx.out.link(at).ok_or(DropReason::UnknownLink)?;
     let is_member = head.member && link.relays && confirms(cx, link, head.locator);
-    let position = is_member
-        .then(|| ring.note_member(cx, *link.peer.as_bytes(), head.locator, true))
+    let member = is_member
+        .then(|| Member::new(cx, *link.peer.as_bytes(), head.locator))
         .flatten();
+    let position = member.and_then(|member| ring.members.insert(member, &ring.neighbours));
     let until = cx.now.plus(UNCONFIRMED);
     let known = ring
         .neighbours
@@ -45,8 +47,9 @@ pub(super) fn on_links<'a>(
     let routine = known.is_some_and(|neighbour| {
         neighbour.keeps == head.keep && head.since <= neighbour.version && !head.resend
     });
+    // Whatever position others have named for it, this link shows which one is true.
     if known.is_none() {
-        ring.change_member(link.handle, |member| {
+        ring.members.change(link.handle, |member| {
             if Some(member.position) != position {
                 member.avoid = member.avoid.max(until);
             } else if member.failures == 0 && head.version != 0 {
@@ -58,7 +61,7 @@ pub(super) fn on_links<'a>(
         ring.review_soon(cx);
     }
     let trust = position
-        .and_then(|position| ring.member(position))
+        .and_then(|position| ring.members.get(position))
         .map(Member::initial_trust);
     let Some(neighbour) = ring.neighbours.get_mut(at).filter(|_| head.version != 0) else {
         return Ok(None);
@@ -68,7 +71,8 @@ pub(super) fn on_links<'a>(
     {
         neighbour.trust = trust;
     }
-    (neighbour.position, neighbour.server) = (position, head.locator.service == SERVER);
+    neighbour.position = position;
+    neighbour.server = head.locator.service == SERVER;
     let named = slots
         .map(|(_, listed)| listed)
         .filter(|listed| listed.delay != 0);
@@ -84,71 +88,85 @@ pub(super) fn on_links<'a>(
     Ok(None)
 }
 
-impl Ring<'_> {
-    /// Spec RNG-17.
-    pub(crate) fn send_lists(&mut self, cx: &mut Context<'_>) {
-        for at in self.neighbours.links() {
-            let Some((neighbour, link)) = self.neighbours.get(at).zip(cx.out.link(at)) else {
-                continue;
-            };
-            let news = neighbour.sent != self.neighbours.state.list.version
-                || neighbour.sent_keep != self.needs_link(neighbour.handle);
-            if !link.routes() || !(news || neighbour.owed || neighbour.version == 0) {
-                continue;
-            }
-            let prompt =
-                news && (self.is_small() || self.state.near.leaf_set.contains(&neighbour.handle));
+/// Sends LINKS to each neighbour that has news or owes its own list, once its pause is over. Spec RNG-17.
+pub(crate) fn send_lists(upkeep: &Upkeep, ring: &mut Ring<'_>, cx: &mut Context<'_>) {
+    for at in ring.neighbours.links() {
+        let Some((neighbour, link)) = ring.neighbours.get(at).zip(cx.out.link(at)) else {
+            continue;
+        };
+        let has_news = neighbour.sent != ring.neighbours.state.list.version
+            || neighbour.sent_keep != upkeep.needs_link(ring, neighbour.handle);
+        let lacks_its_list = neighbour.version == 0;
+        if !link.routes() || !(has_news || neighbour.owed || lacks_its_list) {
+            continue;
+        }
+        // The last hops of a message depend on the leaf set's lists. Others only shorten ways, and can wait the
+        // longer the older their link is.
+        let is_in_leaf_set =
+            ring.is_small() || ring.state.near.leaf_set.contains(&neighbour.handle);
+        let pause = if has_news && is_in_leaf_set {
+            PROMPT
+        } else {
             let age = neighbour.sent_at.since(link.open.neighbours.since);
-            let wait = if prompt {
-                PROMPT
-            } else {
-                Span::from_millis(age.as_millis() / 4).clamp(PROMPT, CALM)
-            };
-            let (due, lacking) = (neighbour.sent_at.plus(wait), neighbour.version == 0);
-            if self.is_due(cx, due) {
-                cx.out
-                    .push_control(at, OverlayJob::Links { resend: lacking });
-                if let Some(neighbour) = self.neighbours.get_mut(at) {
-                    neighbour.sent_at = cx.now;
-                }
-                if lacking {
-                    self.review_in(cx, wait);
-                }
-            }
+            Span::from_millis(age.as_millis() / 4).clamp(PROMPT, CALM)
+        };
+        let due = neighbour.sent_at.plus(pause);
+        if !ring.is_due(cx, due) {
+            continue;
+        }
+        cx.out.push_control(
+            at,
+            OverlayJob::Links {
+                resend: lacks_its_list,
+            },
+        );
+        if let Some(neighbour) = ring.neighbours.get_mut(at) {
+            neighbour.sent_at = cx.now;
+        }
+        if lacks_its_list {
+            ring.review_in(cx, pause);
         }
     }
+}
 
-    /// Encodes what a neighbour has not been sent. Any other node gets only the locator.
-    pub(crate) fn encode_links(&mut self, at: LinkRef, resend: bool, space: &mut [u8]) -> Encoded {
-        let Some(locator) = self.own_locator() else {
-            return Encoded::Gone;
-        };
-        let list = &self.neighbours.state.list;
-        let to = self.neighbours.get(at);
-        let (since, version) = to.map_or((0, 0), |neighbour| (neighbour.sent, list.version));
-        let keep = to.is_some_and(|neighbour| self.needs_link(neighbour.handle));
-        let member = self.state.position.is_some();
-        let head = LinksHead {
-            member,
-            keep,
-            resend,
-            since,
-            version,
-            locator,
-        };
-        let slots = (0..).zip(&list.slots).filter(|(_, (listed, changed))| {
-            version != 0 && *changed > since && (since != 0 || listed.delay != 0)
-        });
-        let Ok(len) = RingFrame::links(
-            space,
-            &head,
-            slots.map(|(slot, (listed, _))| (slot, *listed)),
-        ) else {
-            return Encoded::NoRoom;
-        };
-        if let Some(neighbour) = self.neighbours.get_mut(at) {
-            (neighbour.sent, neighbour.sent_keep, neighbour.owed) = (version, keep, false);
-        }
-        Encoded::Done(len)
+/// Encodes what a neighbour has not been sent. Any other node gets only the locator.
+pub(crate) fn encode_links(
+    upkeep: &Upkeep,
+    ring: &mut Ring<'_>,
+    at: LinkRef,
+    resend: bool,
+    space: &mut [u8],
+) -> Encoded {
+    let Some(locator) = ring.own_locator() else {
+        return Encoded::Gone;
+    };
+    let list = &ring.neighbours.state.list;
+    let to = ring.neighbours.get(at);
+    let (since, version) = to.map_or((0, 0), |neighbour| (neighbour.sent, list.version));
+    let keep = to.is_some_and(|neighbour| upkeep.needs_link(ring, neighbour.handle));
+    let member = ring.position().is_some();
+    let head = LinksHead {
+        member,
+        keep,
+        resend,
+        since,
+        version,
+        locator,
+    };
+    let slots = (0..).zip(&list.slots).filter(|(_, (listed, changed))| {
+        version != 0 && *changed > since && (since != 0 || listed.delay != 0)
+    });
+    let Ok(len) = RingFrame::links(
+        space,
+        &head,
+        slots.map(|(slot, (listed, _))| (slot, *listed)),
+    ) else {
+        return Encoded::NoRoom;
+    };
+    if let Some(neighbour) = ring.neighbours.get_mut(at) {
+        neighbour.sent = version;
+        neighbour.sent_keep = keep;
+        neighbour.owed = false;
     }
+    Encoded::Done(len)
 }

@@ -1,22 +1,23 @@
-//! The members that this node knows of, and whether it is one itself. Spec: ring, "Members".
+//! The members that this node knows of. Spec: ring, "Members".
 
-use super::nearest::nearest;
-use super::{Ring, SMALL, gap, point};
+use super::near::Four;
+use super::nearest::around;
+use super::point;
+use crate::bounded::{Idx, Table};
 use crate::context::Context;
 use crate::egress::{Link, LinkRef};
+use crate::entropy::Drbg;
 use crate::identity::handle_of;
-use crate::open::neighbours::{SUSPECT, Trust, head, seen_at};
-use crate::open::peers::{PHONE, PackedAddresses, SERVER, own_addresses, pack};
+use crate::open::neighbours::{Neighbours, SUSPECT, Trust, seen_at};
+use crate::open::peers::{PackedAddresses, own_addresses, pack};
 use crate::time::{Instant, Span};
 use crate::wire::open::{Locator, address_block, deciding_block, position_of};
 use crate::wire::{Candidates, Handle};
 
 /// A member counts as present for this long after it was last named.
 const FRESH: Span = Span::from_secs(20);
-/// The size of the ring is estimated from this many members. Spec OVL-20.
-const SAMPLE: usize = 6;
-/// A node with room for fewer links is too small to be a member of a large ring.
-const LEAST_LINKS: u32 = 16;
+/// An eviction chooses among so many of the oldest entries.
+const EVICTION_SAMPLE: usize = 4;
 
 /// A member of the ring. Only a link to it confirms any of this.
 #[derive(Clone, Debug)]
@@ -44,6 +45,30 @@ pub(crate) struct Member {
 keyed! { Member, |member| -> [u8; 8] { member.position.to_be_bytes() } }
 
 impl Member {
+    /// `None`: the key is this node's own.
+    pub(super) fn new(cx: &Context<'_>, key: [u8; 32], locator: Locator<'_>) -> Option<Self> {
+        let handle = handle_of(&key);
+        (handle != cx.me).then(|| Self {
+            position: position_of(handle, locator.addresses),
+            key,
+            handle,
+            addresses: pack(locator.addresses),
+            service: locator.service,
+            coordinates: locator.coordinates,
+            heard: cx.now,
+            rtt: None,
+            avoid: Instant::ZERO,
+            full: Instant::ZERO,
+            no_home_until: Instant::ZERO,
+            failures: 0,
+        })
+    }
+
+    /// Whether it may be asked for a link that this node could do without.
+    pub(super) fn takes_optional_link(&self, now: Instant) -> bool {
+        self.is_candidate(now) && self.full <= now
+    }
+
     pub(super) fn is_candidate(&self, now: Instant) -> bool {
         self.avoid <= now && now.since(self.heard) < FRESH
     }
@@ -57,7 +82,8 @@ impl Member {
     pub(super) fn initial_trust(&self) -> Trust {
         let mut trust = Trust::default();
         if self.failures > 0 {
-            (trust.lost, trust.due) = (SUSPECT, self.avoid);
+            trust.lost = SUSPECT;
+            trust.due = self.avoid;
         }
         trust
     }
@@ -71,182 +97,167 @@ impl Member {
     }
 }
 
-impl Ring<'_> {
-    pub(crate) fn member(&self, position: u64) -> Option<&Member> {
-        self.members.by_key(&position.to_be_bytes())
+/// The table of members, by position.
+pub(crate) struct Members<'a>(Table<'a, Member>);
+
+impl<'a> Members<'a> {
+    pub(super) const fn new(table: Table<'a, Member>) -> Self {
+        Self(table)
     }
 
-    pub(super) fn member_mut(&mut self, position: u64) -> Option<&mut Member> {
-        self.members.by_key_mut(&position.to_be_bytes())
+    pub(crate) fn len(&self) -> u32 {
+        self.0.len()
     }
 
-    /// Notes a member and returns its position. `first_hand`: the member says so itself.
-    pub(super) fn note_member(
-        &mut self,
-        cx: &Context<'_>,
-        key: [u8; 32],
-        locator: Locator<'_>,
-        first_hand: bool,
-    ) -> Option<u64> {
-        let handle = Some(handle_of(&key)).filter(|handle| *handle != cx.me)?;
-        let position = position_of(handle, locator.addresses);
-        if !first_hand && self.neighbours.contains(handle) {
-            return Some(position);
-        }
-        // Hearsay does not replace what a link has shown.
-        if let Some(known) = self
-            .member_mut(position)
-            .filter(|known| !first_hand && known.rtt.is_some())
-            && (known.key != key || known.avoid == Instant::ZERO)
-        {
-            (known.heard, known.coordinates) = (cx.now, locator.coordinates);
-            return Some(position);
-        }
-        let old = self.members.find(&position.to_be_bytes());
-        let old = old
-            .and_then(|idx| self.members.remove(idx))
-            .filter(|old| old.key == key);
-        if self.members.is_full() {
-            // Neighbours stay, and so does the memory of a failure.
-            let spare = |member: &Member| {
-                let mut positions = self.neighbours.values().map(|neighbour| neighbour.position);
-                positions.all(|position| position != Some(member.position))
-            };
-            let spare = self.members.iter().filter(|(_, member)| spare(member));
-            let stalest = spare
-                .take(4)
-                .min_by_key(|(_, member)| member.heard.max(member.avoid).max(member.no_home_until));
-            self.members.discard(stalest?.0);
-        }
-        let old = old.as_ref();
-        let member = Member {
-            position,
-            key,
-            handle,
-            addresses: pack(locator.addresses),
-            service: locator.service,
-            coordinates: locator.coordinates,
-            heard: cx.now,
-            rtt: old.and_then(|old| old.rtt),
-            avoid: old.map_or(Instant::ZERO, |old| old.avoid),
-            full: old.map_or(Instant::ZERO, |old| old.full),
-            no_home_until: old.map_or(Instant::ZERO, |old| old.no_home_until),
-            failures: old.map_or(0, |old| old.failures),
-        };
-        self.members.insert(member).ok().map(|_| position)
+    pub(crate) fn is_empty(&self) -> bool {
+        self.0.is_empty()
     }
 
-    /// Notes a member that was named over a link. Anybody can make up a position without a public address.
-    /// Spec RNG-5.
-    pub(crate) fn note_hint(
-        &mut self,
-        cx: &Context<'_>,
-        over: LinkRef,
-        key: [u8; 32],
-        locator: Locator<'_>,
-    ) -> Option<u64> {
-        let seen = cx.out.link(over).and_then(seen_at);
-        if seen.and_then(address_block).is_some() {
-            deciding_block(locator.addresses)?;
-        }
-        self.note_member(cx, key, locator, false)
+    pub(crate) fn get(&self, position: u64) -> Option<&Member> {
+        self.0.by_key(&position.to_be_bytes())
+    }
+
+    pub(super) fn get_mut(&mut self, position: u64) -> Option<&mut Member> {
+        self.0.by_key_mut(&position.to_be_bytes())
+    }
+
+    pub(super) fn values(&self) -> impl Iterator<Item = &Member> + Clone {
+        self.0.values()
+    }
+
+    /// The positions of those that may be chosen.
+    pub(super) fn eligible(&self, now: Instant) -> impl Iterator<Item = u64> {
+        let candidates = self.0.filter(move |member| member.is_candidate(now));
+        candidates.map(|member| member.position)
+    }
+
+    /// The position and handle of a random one that is not avoided.
+    pub(crate) fn draw(&self, rng: &mut Drbg, now: Instant) -> Option<(u64, Handle)> {
+        let mut all = self.0.filter(|member| member.avoid <= now);
+        let turn = rng.below(all.clone().count() as u64) as usize;
+        all.nth(turn).map(|member| (member.position, member.handle))
     }
 
     /// Changes the entries of a node. It has several if its address has changed.
-    pub(super) fn change_member(&mut self, handle: Handle, change: impl Fn(&mut Member)) {
-        self.members.for_each_mut(|member| {
+    pub(super) fn change(&mut self, handle: Handle, change: impl Fn(&mut Member)) {
+        self.0.for_each_mut(|member| {
             if member.handle == handle {
                 change(member);
             }
         });
     }
 
-    /// Keeps a member from being chosen for a while. Spec RNG-13.
-    pub(crate) fn avoid(&mut self, cx: &Context<'_>, handle: Handle, wait: Span) {
-        let until = cx.now.plus(wait);
-        self.change_member(handle, |member| member.avoid = member.avoid.max(until));
-        self.review_soon(cx);
-    }
-
-    /// Joins or leaves the state. Spec RNG-4.
-    pub(super) fn take_position(&mut self, cx: &Context<'_>) {
-        self.state.size = self.estimate_size(cx.me);
-        let all = own_addresses(cx);
-        let public = |family| {
-            all.iter()
-                .copied()
-                .find(|address| address_block(*address).is_some_and(|[of, ..]| of == family))
-        };
-        let addresses = match [public(4), public(6)] {
-            [None, None] => pack(all.iter().copied()),
-            public => pack(public.into_iter().flatten()),
-        };
-        let weak = self.rules.service == PHONE || cx.out.links.capacity() < LEAST_LINKS;
-        let state = &*self.state;
-        // The two limits differ, so that a weak node does not come and go.
-        let enough = state.position.map_or(SMALL, |_| 4 * SMALL);
-        let joins =
-            self.peers.serves(cx.now) && cx.config.forwards() && !(weak && state.size >= enough);
-        let position = joins.then(|| position_of(cx.me, all.iter().copied()));
-        if position != state.position {
-            self.state.near.restart();
-            self.state.long = Default::default();
-        } else if addresses == state.addresses {
-            return;
+    /// Notes a member that a neighbour has named, and returns its position.
+    pub(crate) fn note_hint(
+        &mut self,
+        cx: &Context<'_>,
+        neighbours: &Neighbours<'_>,
+        over: LinkRef,
+        key: [u8; 32],
+        locator: Locator<'_>,
+    ) -> Option<u64> {
+        // Without a public address, anybody can make up a position. Only a local network may do so. Spec RNG-5.
+        let is_from_internet = cx
+            .out
+            .link(over)
+            .and_then(seen_at)
+            .and_then(address_block)
+            .is_some();
+        if is_from_internet && deciding_block(locator.addresses).is_none() {
+            return None;
         }
-        let tell = position.or(self.state.position).is_some();
-        (self.state.position, self.state.addresses) = (position, addresses);
-        if tell {
-            self.neighbours.owe_lists();
+        let named = Member::new(cx, key, locator)?;
+        // Hearsay does not replace what a link has shown, unless that member has since been avoided: it may have moved.
+        if neighbours.contains(named.handle) {
+            return Some(named.position);
         }
+        if let Some(known) = self.get_mut(named.position)
+            && known.rtt.is_some()
+            && (known.key != key || known.avoid == Instant::ZERO)
+        {
+            known.heard = cx.now;
+            known.coordinates = locator.coordinates;
+            return Some(named.position);
+        }
+        self.insert(named, neighbours)
     }
 
-    pub(super) fn own_locator(&self) -> Option<Locator<'_>> {
-        let state = &*self.state;
-        let addresses = if state.position.is_some() {
-            state.addresses.as_slice()
-        } else {
-            &[0]
-        };
-        Some(Locator {
-            service: self.rules.service.min(SERVER),
-            coordinates: state.coordinates,
-            addresses: Candidates::parse(addresses).ok()?,
-        })
+    /// Adds or updates a member, and returns its position. What this node has found out about it stays.
+    pub(super) fn insert(
+        &mut self,
+        mut member: Member,
+        neighbours: &Neighbours<'_>,
+    ) -> Option<u64> {
+        let position = member.position;
+        if let Some(idx) = self.0.find(&position.to_be_bytes())
+            && let Some(old) = self.0.remove(idx)
+            && old.key == member.key
+        {
+            member.rtt = old.rtt;
+            member.avoid = old.avoid;
+            member.full = old.full;
+            member.no_home_until = old.no_home_until;
+            member.failures = old.failures;
+        }
+        if self.0.is_full() {
+            let stalest = self.stalest(neighbours)?;
+            self.0.discard(stalest);
+        }
+        self.0.insert(member).ok()?;
+        Some(position)
     }
 
-    /// The positions nearest to a point among the neighbours, and in the lists of the homes and the leaf set.
-    pub(super) fn in_sight<const N: usize>(&self, point: u64, me: Handle) -> heapless::Vec<u64, N> {
-        // Other lists have little to add, and any node can make itself a neighbour.
-        let chosen = self
-            .neighbours
-            .filter(|neighbour| self.state.near.holds(neighbour.handle));
-        let listed = chosen
-            .flat_map(|neighbour| neighbour.list.iter().filter_map(|listed| listed.position()));
-        let all = listed.chain(
-            self.neighbours
+    /// The one to evict. Neighbours stay, and so does the memory of a failure or a refusal.
+    fn stalest(&self, neighbours: &Neighbours<'_>) -> Option<Idx> {
+        let is_neighbour = |member: &Member| {
+            neighbours
                 .values()
-                .filter_map(|neighbour| neighbour.position),
-        );
-        nearest(
-            all.filter(|position| *position as u32 != head(me)),
-            |position| gap(position, point),
-        )
+                .any(|it| it.position == Some(member.position))
+        };
+        let useful_until =
+            |member: &Member| member.heard.max(member.avoid).max(member.no_home_until);
+        let spare = self.0.iter().filter(|(_, member)| !is_neighbour(member));
+        let (idx, _) = spare
+            .take(EVICTION_SAMPLE)
+            .min_by_key(|(_, member)| useful_until(member))?;
+        Some(idx)
     }
 
-    /// Positions are uniform, so the k-th nearest of n lies at about k / 2n of the ring. Spec OVL-20.
-    fn estimate_size(&self, me: Handle) -> u64 {
-        let own = self.state.position;
-        let from = own.unwrap_or(point(me));
-        let near = nearest::<SAMPLE>(
-            self.in_sight::<SAMPLE>(from, me).into_iter().chain(own),
-            |position| gap(position, from),
-        );
-        let Some(last) = near.last().filter(|_| near.is_full()) else {
-            return near.len() as u64;
-        };
-        let others = SAMPLE as u64 - u64::from(own.is_some());
-        ((1 << 63) / (gap(*last, from) / (others - 1)).max(1 << 32)).max(SMALL)
+    /// Notes that the neighbours are present, and their round trips.
+    pub(super) fn note_neighbours(&mut self, cx: &Context<'_>, neighbours: &Neighbours<'_>) {
+        for neighbour in neighbours.values() {
+            if let Some(member) = neighbour
+                .position
+                .and_then(|position| self.get_mut(position))
+            {
+                let rtt = cx.out.link(neighbour.at).and_then(|link| link.rtt);
+                member.rtt = member.rtt.into_iter().chain(rtt).min();
+                member.heard = cx.now;
+            }
+        }
+    }
+
+    /// A member has taken this node, or cannot be dialled. Spec RNG-32.
+    pub(super) fn forget_no_room(&mut self, handle: Handle) {
+        self.change(handle, |member| member.no_home_until = Instant::ZERO);
+    }
+
+    /// A dial has failed. If it has left this node without any link, what it knew about room is outdated. Spec RNG-32.
+    pub(super) fn note_unreachable(&mut self, cx: &Context<'_>, handle: Handle) {
+        self.forget_no_room(handle);
+        if cx.out.links.is_empty() {
+            self.0
+                .for_each_mut(|member| member.no_home_until = Instant::ZERO);
+        }
+    }
+
+    /// The members around the handle. A full one keeps its place, since messages for this node still end there.
+    pub(super) fn around_with_full(&self, cx: &Context<'_>) -> Four<u64> {
+        let positions = self
+            .0
+            .filter(|member| member.is_candidate(cx.now) || member.has_no_room(cx.now))
+            .map(|member| member.position);
+        around(point(cx.me), positions)
     }
 }
 
@@ -254,10 +265,13 @@ impl Ring<'_> {
 pub(super) fn confirms(cx: &Context<'_>, link: &Link, locator: Locator<'_>) -> bool {
     let claimed = deciding_block(locator.addresses);
     match (seen_at(link).map(address_block), claimed) {
+        // The link is local, where positions need no public address.
         (Some(None), _) => true,
         (Some(Some(_)), None) => false,
         (Some(Some(seen)), Some(claimed)) if seen.first() == claimed.first() => seen == claimed,
+        // The link uses the other IP family, so it counts only if this node chose to dial it.
         (Some(Some(_)), Some(_)) => link.dialed,
+        // The link has no address to compare.
         (None, _) => link.dialed || deciding_block(own_addresses(cx).into_iter()).is_none(),
     }
 }

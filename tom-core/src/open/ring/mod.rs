@@ -3,99 +3,108 @@
 //! Nodes that strangers can dial are *members*, each at a position that follows from its address. Every node
 //! keeps links to two *homes*, which are members next to its handle. Members also keep a *leaf set* and some
 //! *long links*. Neighbours tell each other their lists of neighbours, so each hop looks two ahead.
+//!
+//! | type | what it owns |
+//! |---|---|
+//! | `Place` | this node's position, and its estimate of the ring's size |
+//! | `Members` | the members that it has heard of |
+//! | `Coordinates` | its estimate of the round trips to them |
+//! | `NearLinks` | its chosen homes and leaf set |
+//! | `PendingRequests` | the ways back for replies |
+//! | `RetriedCopies` | the lost copies that may count against a neighbour |
+//! | `Sight` | nothing: it reads the neighbours' lists, and chooses next hops |
+//! | [`Ring`] | lends all of those, and sends requests and invitations. Other concerns get this |
+//! | [`Upkeep`] | the searches that decide which links the node wants |
 
 mod admission;
 mod advice;
+mod attach;
 mod concern;
 mod coordinates;
 mod exchange;
-mod explore;
-mod find;
 mod leaps;
 mod lists;
-mod long;
 mod members;
 mod near;
 mod nearest;
 mod next_hop;
 mod observers;
+mod pending;
+mod place;
+mod relay_probes;
 mod requests;
 mod route;
 mod shortcuts;
+mod sight;
 mod silence;
-mod subnets;
 mod trust;
-mod waiting;
+mod upkeep;
 
-pub(crate) use admission::require_active;
+pub(crate) use admission::{release_unneeded, require_active};
 pub(crate) use advice::{Advice, RING_RTT};
 pub(crate) use concern::{Borrowed, Host, note_change};
+pub(crate) use lists::{encode_links, send_lists};
 pub(crate) use next_hop::Aim;
-pub(crate) use observers::RingArc;
+pub(crate) use observers::{RingArc, ask_who_is_near, reach_member, survey};
+pub(crate) use relay_probes::{is_relay_probe, on_relay_probe_proof, send_relay_probes};
 pub(crate) use requests::{Requester, RouteHead, Via};
 pub(crate) use route::{route_copy, route_own};
-pub(crate) use shortcuts::{dial_relays, dial_towards, find_shortcut};
+pub(crate) use shortcuts::{dial_relays, dial_towards, find_shortcut, is_last_relay};
 pub(crate) use silence::{LinkState, watch};
-pub(crate) use trust::send_relay_probes;
+pub(crate) use upkeep::Upkeep;
 
+use crate::bounded::HeapTable;
 use crate::config::NetworkSettings;
 use crate::context::Context;
 use crate::entropy::{Draw, Drbg};
 use crate::open::maker::Maker;
-use crate::open::neighbours;
-use crate::open::peers::{self, PackedAddresses};
+use crate::open::neighbours::Neighbours;
+use crate::open::peers::{Peers, SERVER};
 use crate::open::tasks::{PeriodicTask, Schedule};
-use crate::routing;
 use crate::time::{Instant, Span};
 use crate::wire::Handle;
-use members::Member;
-use requests::PendingRequest;
+use crate::wire::open::Locator;
+use members::{Member, Members};
+use pending::{PendingRequest, PendingRequests};
+use sight::Sight;
 
-/// In a ring with fewer members than this, each is in the leaf set of all others. Spec RNG-6.
-const SMALL: u64 = 6;
 /// How many members of the ring are remembered.
 const MEMBERS: u32 = 192;
 /// The most requests whose way back is remembered.
 const PENDING_REQUESTS: u32 = 512;
 
-/// This node's place in the ring.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct State {
-    /// `None`: it is not a member.
-    pub(crate) position: Option<u64>,
-    /// The addresses of its locator.
-    addresses: PackedAddresses,
-    /// The estimated number of members.
-    pub(crate) size: u64,
-    coordinates: [i16; 3],
-    /// The coordinates that all neighbours were last told.
-    told: [i16; 3],
-    /// Aims the long links at points that nobody else can guess. Spec RNG-11.
-    secret: u64,
+    pub(crate) place: place::Place,
+    coordinates: coordinates::Coordinates,
     near: near::NearLinks,
-    waiting: waiting::Waiting,
-    long: long::LongLinks,
-    explore: explore::Exploration,
-    finds: find::Finds,
     retried: trust::RetriedCopies,
     /// The member whose link an audit needs.
     pub(crate) audited: Option<Handle>,
     /// Whether it has asked its holders since it last had no neighbours.
     pub(crate) collected: bool,
-    subnets: subnets::Subnets,
     pub(crate) advice: Advice,
 }
 
-store! {
-    struct Ring { members: Table<Member>, requests: Table<PendingRequest> }
-    pub(crate) state: State;
-    borrows {
-        peers: peers::Peers<'a>,
-        neighbours: neighbours::Neighbours<'a>,
-        tasks: &'a mut Schedule,
-        rng: &'a mut Drbg,
-        rules: &'a NetworkSettings,
-    }
+/// The memory of this concern.
+#[derive(Debug)]
+#[cfg_attr(feature = "sim-suites", derive(Clone))]
+pub(crate) struct Store {
+    members: HeapTable<Member>,
+    requests: HeapTable<PendingRequest>,
+    state: State,
+}
+
+/// What this node knows of the ring, lent for one input.
+pub(crate) struct Ring<'a> {
+    pub(crate) members: Members<'a>,
+    pub(crate) requests: PendingRequests<'a>,
+    pub(crate) state: &'a mut State,
+    pub(crate) peers: Peers<'a>,
+    pub(crate) neighbours: Neighbours<'a>,
+    pub(crate) tasks: &'a mut Schedule,
+    pub(crate) rng: &'a mut Drbg,
+    pub(crate) rules: &'a NetworkSettings,
 }
 
 impl Store {
@@ -103,11 +112,34 @@ impl Store {
         Self {
             members: make.scaled_table(MEMBERS),
             requests: make.scaled_table(PENDING_REQUESTS),
-            state: State {
-                secret: make.rng.next_u64(),
-                ..State::default()
-            },
+            state: State::default(),
         }
+    }
+
+    #[inline]
+    pub(crate) fn view<'a>(
+        &'a mut self,
+        peers: Peers<'a>,
+        neighbours: Neighbours<'a>,
+        tasks: &'a mut Schedule,
+        rng: &'a mut Drbg,
+        rules: &'a NetworkSettings,
+    ) -> Ring<'a> {
+        Ring {
+            members: Members::new(self.members.view()),
+            requests: PendingRequests::new(self.requests.view()),
+            state: &mut self.state,
+            peers,
+            neighbours,
+            tasks,
+            rng,
+            rules,
+        }
+    }
+
+    pub(crate) fn give_back(&mut self) {
+        self.members.give_back();
+        self.requests.give_back();
     }
 }
 
@@ -122,16 +154,31 @@ fn gap(a: u64, b: u64) -> u64 {
 }
 
 impl Ring<'_> {
-    /// Brings the node's links in line with what it knows of the ring.
-    pub(crate) fn review_links(&mut self, cx: &mut Context<'_>, routing: &routing::Router<'_>) {
-        self.take_position(cx);
-        self.fit_coordinates(cx);
-        self.review_waiting(cx, routing);
-        self.choose_near(cx, routing);
-        self.review_long_links(cx, routing);
-        self.explore(cx, routing);
-        self.repeat_finds(cx);
-        self.review_subnets(cx);
+    #[inline]
+    pub(crate) fn sight(&self) -> Sight<'_> {
+        Sight {
+            place: &self.state.place,
+            near: &self.state.near,
+            neighbours: &self.neighbours,
+        }
+    }
+
+    /// `None`: this node is not a member.
+    pub(crate) const fn position(&self) -> Option<u64> {
+        self.state.place.position
+    }
+
+    /// Whether the ring has too few members to choose among. Spec RNG-6.
+    pub(crate) const fn is_small(&self) -> bool {
+        self.state.place.is_small()
+    }
+
+    fn own_locator(&self) -> Option<Locator<'_>> {
+        Some(Locator {
+            service: self.rules.service.min(SERVER),
+            coordinates: self.state.coordinates.own(),
+            addresses: self.state.place.candidates()?,
+        })
     }
 
     /// Plans a review. A node with more neighbours sees more changes, and collects them for longer.
@@ -153,25 +200,6 @@ impl Ring<'_> {
         self.tasks
             .schedule(PeriodicTask::Review, cx.now.plus(wait.max(batch)));
         cx.now.plus(wait)
-    }
-
-    /// Whether the ring has too few members to choose among. Spec RNG-6.
-    pub(crate) const fn is_small(&self) -> bool {
-        self.state.size < SMALL
-    }
-
-    /// The mean distance between adjacent members.
-    fn spacing(&self) -> u64 {
-        u64::MAX / self.state.size.max(SMALL)
-    }
-
-    /// Whether this node needs a link to that one. Spec RNG-12.
-    pub(crate) fn needs_link(&self, handle: Handle) -> bool {
-        let state = &*self.state;
-        state.near.holds(handle)
-            || state.long.holds(handle)
-            || state.audited == Some(handle)
-            || state.subnets.iter().any(|subnet| subnet.home == handle)
     }
 
     /// Draws a nonce for a request.

@@ -1,10 +1,10 @@
 //! The next hop towards a point on the ring. Spec: ring, "Next hop".
 
 use super::silence::is_silent;
-use super::{Ring, gap, point};
+use super::{Sight, gap, point};
 use crate::api::LinkId;
 use crate::context::Context;
-use crate::egress::LinkRef;
+use crate::egress::{Link, LinkRef};
 use crate::open::neighbours::Neighbour;
 use crate::wire::Handle;
 
@@ -14,6 +14,48 @@ const UNMEASURED: u64 = 200;
 const HALVING: u64 = 40;
 /// With fewer hops left than this, progress matters far more than delay.
 const FEW_HOPS: u8 = 5;
+
+/// The unit of a delay in a neighbour's list, in ms.
+const DELAY_UNIT: u64 = 4;
+
+/// The lowest wins. Each field counts only if all before it are equal.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Rank {
+    is_suspect: bool,
+    is_silent: bool,
+    is_avoided: bool,
+    way: Way,
+    is_blocked: bool,
+    is_untested: bool,
+    /// The estimated time to the target, in ms.
+    cost: u64,
+}
+
+/// How a neighbour leads to the target, the best first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Way {
+    /// It has a link to the wanted node.
+    Listed,
+    /// It, or a member that it lists, is nearer to the target.
+    Nearer,
+    LastResort,
+}
+
+/// A node's distances to the target. Each hop lowers this pair, so that no frame goes in a circle.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Progress {
+    /// The least among the node and its neighbours.
+    in_sight: u64,
+    own: u64,
+}
+
+impl Progress {
+    /// That of a node outside the ring, from which any member is a step forward.
+    const NONE: Self = Self {
+        in_sight: u64::MAX,
+        own: u64::MAX,
+    };
+}
 
 /// What the choice depends on.
 #[derive(Clone, Copy, Debug)]
@@ -60,67 +102,90 @@ fn log(n: u64) -> u64 {
     u64::from(whole) * 16 + (n << (63 - whole) >> 59 & 15)
 }
 
-impl Ring<'_> {
-    /// `None`: the way ends here. Spec RNG-19, RNG-20.
-    pub(crate) fn next_hop(&self, cx: &Context<'_>, aim: Aim) -> Option<LinkRef> {
+impl Sight<'_> {
+    /// The best neighbour on the way. `None`: the way ends here. Spec RNG-19, RNG-20.
+    pub(crate) fn next_hop(self, cx: &Context<'_>, aim: Aim) -> Option<LinkRef> {
         let usable = self.neighbours.values().filter_map(|neighbour| {
             let link = cx.out.link(neighbour.at)?;
-            let usable = link.relays
+            let is_usable = link.relays
                 && link.carries(aim.frame)
                 && Some(link.id) != aim.from
                 && neighbour.position != Some(aim.target);
-            usable.then_some((neighbour, link))
+            is_usable.then_some((neighbour, link))
         });
-        // Each hop lowers this pair, so that no frame goes in a circle.
-        let bound = self.state.position.filter(|own| *own != aim.target).map_or(
-            (u64::MAX, u64::MAX),
-            |own| {
-                let alive = usable.clone().filter(|(_, link)| !is_silent(link));
-                let sight = alive
-                    .filter_map(|(neighbour, _)| neighbour.trusted_position())
-                    .map(|position| gap(position, aim.target));
-                let own = gap(own, aim.target);
-                (sight.fold(own, u64::min), own)
-            },
-        );
+        let alive = usable.clone().filter(|(_, link)| !is_silent(link));
+        let positions = alive.filter_map(|(neighbour, _)| neighbour.trusted_position());
+        let bound = self.progress(aim.target, positions);
         let ranked = usable.filter_map(|(neighbour, link)| {
-            let rtt =
-                link.rtt.map_or(UNMEASURED, |rtt| rtt.as_millis()) + relay_cost(neighbour.server);
-            let (step, rest) = match aim.node.and_then(|node| neighbour.names(node)) {
-                // Any node can list any other, so a retry prefers a neighbour that was tested.
-                Some(_)
-                    if aim.avoid.is_some() && neighbour.position.is_none() && !self.is_small() =>
-                {
-                    (2, 0)
-                }
-                Some(listed) => (0, u64::from(listed.delay) * 4),
-                None if neighbour.trust.is_suspect() && !aim.anywhere => return None,
-                None => match self.rest_of_way(neighbour, aim, bound) {
-                    Some(rest) => (1, rest),
-                    None if aim.anywhere => {
-                        (2, self.rest_of_way(neighbour, aim, (u64::MAX, u64::MAX))?)
-                    }
-                    None => return None,
-                },
+            let (way, rest) = self.way_through(neighbour, aim, bound)?;
+            let rtt = link.rtt.map_or(UNMEASURED, |rtt| rtt.as_millis());
+            let rank = Rank {
+                is_suspect: neighbour.trust.is_suspect(),
+                is_silent: is_silent(link),
+                is_avoided: Some(link.id) == aim.avoid,
+                way,
+                is_blocked: link.blocked,
+                is_untested: !neighbour.trust.has_passed(),
+                cost: rtt + relay_cost(neighbour.server) + rest + neighbour.trust.penalty(),
             };
-            let doubts = (
-                neighbour.trust.is_suspect(),
-                is_silent(link),
-                Some(link.id) == aim.avoid,
-            );
-            let (untested, cost) = (
-                !neighbour.trust.has_passed(),
-                rtt + rest + neighbour.trust.penalty(),
-            );
-            Some(((doubts, step, link.blocked, untested, cost), neighbour.at))
+            Some((rank, neighbour.at))
         });
         ranked.min_by_key(|(rank, _)| *rank).map(|(_, at)| at)
     }
 
+    /// The first hop of this node's own request. `None`: it ends here. Spec RNG-24.
+    pub(crate) fn first_hop(self, cx: &Context<'_>, aim: Aim) -> Option<LinkRef> {
+        let anywhere = aim.anywhere || self.place.position.is_none();
+        self.next_hop(cx, Aim { anywhere, ..aim }).or_else(|| {
+            let usable = |link: &Link| anywhere && link.routes() && link.relays;
+            let best = cx.out.links_where(usable).min_by_key(|(_, link)| {
+                let avoided = Some(link.id) == aim.avoid;
+                (avoided, link.open.ring.silence, !link.dialed)
+            });
+            Some(best?.0)
+        })
+    }
+
+    /// How near a frame has come at this node, whose neighbours have these positions.
+    fn progress(self, target: u64, positions: impl Iterator<Item = u64>) -> Progress {
+        let Some(position) = self.place.position.filter(|own| *own != target) else {
+            return Progress::NONE;
+        };
+        let own = gap(position, target);
+        let distances = positions.map(|position| gap(position, target));
+        Progress {
+            in_sight: distances.fold(own, u64::min),
+            own,
+        }
+    }
+
+    /// How a neighbour leads on, and at what further cost in ms. `None`: it does not.
+    fn way_through(self, neighbour: &Neighbour, aim: Aim, bound: Progress) -> Option<(Way, u64)> {
+        if let Some(listed) = aim.node.and_then(|node| neighbour.names(node)) {
+            // Any node can list any other, and only members are tested. So a retry prefers those.
+            let is_retry = aim.avoid.is_some();
+            if is_retry && neighbour.position.is_none() && !self.place.is_small() {
+                return Some((Way::LastResort, 0));
+            }
+            return Some((Way::Listed, u64::from(listed.delay) * DELAY_UNIT));
+        }
+        if neighbour.trust.is_suspect() && !aim.anywhere {
+            return None;
+        }
+        if let Some(rest) = self.rest_of_way(neighbour, aim, bound) {
+            return Some((Way::Nearer, rest));
+        }
+        if !aim.anywhere {
+            return None;
+        }
+        let rest = self.rest_of_way(neighbour, aim, Progress::NONE)?;
+        Some((Way::LastResort, rest))
+    }
+
     /// The estimated cost from a neighbour to the target, in ms. `None`: it does not get below `bound`.
-    fn rest_of_way(&self, neighbour: &Neighbour, aim: Aim, bound: (u64, u64)) -> Option<u64> {
+    fn rest_of_way(self, neighbour: &Neighbour, aim: Aim, bound: Progress) -> Option<u64> {
         let own = gap(neighbour.position?, aim.target);
-        let floor = self.spacing();
+        let floor = self.place.spacing();
         let per_halving = if aim.hops < FEW_HOPS {
             10 * HALVING
         } else {
@@ -133,24 +198,22 @@ impl Ring<'_> {
                 .filter(|position| *position != aim.target)?;
             Some((
                 gap(position, aim.target),
-                u64::from(listed.delay) * 4 + relay_cost(listed.server),
+                u64::from(listed.delay) * DELAY_UNIT + relay_cost(listed.server),
             ))
         });
         let nearer = listed
-            .filter(|(distance, _)| *distance < own.min(bound.0))
+            .filter(|(distance, _)| *distance < own.min(bound.in_sight))
             .map(|(distance, cost)| cost + rest(distance));
-        nearer.min().or(((own, own) < bound).then(|| rest(own)))
+        // If it lists nobody nearer, the way may end at the neighbour itself.
+        let at_neighbour = Progress { in_sight: own, own };
+        let ends_there = (at_neighbour < bound).then(|| rest(own));
+        nearer.min().or(ends_there)
     }
 
     /// The best neighbour whose list names a node.
-    pub(crate) fn naming(&self, cx: &Context<'_>, node: Handle) -> Option<LinkRef> {
+    pub(crate) fn naming(self, cx: &Context<'_>, node: Handle) -> Option<LinkRef> {
         self.next_hop(cx, Aim::at_node(node, 0))
             .filter(|at| self.neighbours.is_named_by(*at, node))
-    }
-
-    /// Whether this node has a whole leaf set, so that a way which ends here has no other continuation.
-    pub(super) fn is_enclosed(&self) -> bool {
-        !self.is_small() && self.leaf_set().is_full()
     }
 }
 

@@ -2,7 +2,7 @@
 
 use super::members::confirms;
 use super::nearest::nearest;
-use super::{Requester, Ring, RouteHead, point};
+use super::{Members, Requester, Ring, RouteHead, Sight, point};
 use crate::context::Context;
 use crate::egress::LinkRef;
 use crate::open::neighbours::{Neighbour, sector};
@@ -28,21 +28,21 @@ impl RingArc {
     }
 }
 
-impl Ring<'_> {
+impl<'a> Sight<'a> {
     /// The link and the sector of each confirmed member in the leaf set.
-    pub(crate) fn leaf_set_links(&self) -> impl Iterator<Item = (LinkRef, u32)> {
+    pub(crate) fn leaf_set_links(self) -> impl Iterator<Item = (LinkRef, u32)> {
         self.leaf_set_neighbours()
             .filter_map(|neighbour| Some((neighbour.at, sector(neighbour.position?))))
     }
 
-    fn leaf_set_neighbours(&self) -> impl Iterator<Item = &Neighbour> {
+    fn leaf_set_neighbours(self) -> impl Iterator<Item = &'a Neighbour> {
         self.neighbours
-            .filter(|neighbour| self.state.near.leaf_set.contains(&neighbour.handle))
+            .filter(move |neighbour| self.near.leaf_set.contains(&neighbour.handle))
     }
 
     /// The handles that this node observes, if it is a member. Spec PRS-7.
-    pub(crate) fn observed(&self) -> Option<RingArc> {
-        let middle = self.state.position?;
+    pub(crate) fn observed(self) -> Option<RingArc> {
+        let middle = self.place.position?;
         let other = |position: &u64| sector(*position) != sector(middle);
         let linked = || {
             self.leaf_set_neighbours()
@@ -71,7 +71,9 @@ impl Ring<'_> {
             after: reach(&|other| other.wrapping_sub(middle)),
         })
     }
+}
 
+impl Members<'_> {
     /// The nearest known members on each side of a point, among those whose positions `which` selects.
     pub(crate) fn observers_of(
         &self,
@@ -79,9 +81,8 @@ impl Ring<'_> {
         which: impl Fn(u64) -> bool,
     ) -> heapless::Vec<(u64, Handle), { 2 * EACH_SIDE }> {
         let all = || {
-            self.members
-                .iter()
-                .map(|(_, member)| member.position)
+            self.values()
+                .map(|member| member.position)
                 .filter(|position| which(*position))
         };
         let after = nearest::<EACH_SIDE>(all(), |position| position.wrapping_sub(target));
@@ -94,58 +95,52 @@ impl Ring<'_> {
         after
             .iter()
             .chain(&before)
-            .filter_map(|position| Some((*position, self.member(*position)?.handle)))
+            .filter_map(|position| Some((*position, self.get(*position)?.handle)))
             .collect()
     }
+}
 
-    pub(crate) fn knows_members(&self) -> bool {
-        !self.members.is_empty()
+/// Sends NEAR for a point and for points around it, so that different members answer.
+pub(crate) fn survey(
+    ring: &mut Ring<'_>,
+    cx: &mut Context<'_>,
+    target: u64,
+    over: Option<LinkRef>,
+) {
+    for offset in [0u64, 2, 2u64.wrapping_neg()] {
+        let over = over.or_else(|| {
+            Some(
+                ring.any_neighbour(|neighbour| neighbour.trusted_position().is_some())?
+                    .0,
+            )
+        });
+        let point = target.wrapping_add(ring.state.place.spacing().wrapping_mul(offset));
+        ring.ask_near(cx, point, over, Requester::Near);
     }
+}
 
-    /// The position and handle of a random member.
-    pub(crate) fn any_member(&mut self, cx: &Context<'_>) -> Option<(u64, Handle)> {
-        let mut all = self.members.filter(|member| member.avoid <= cx.now);
-        let turn = self.rng.below(all.clone().count() as u64) as usize;
-        all.nth(turn).map(|member| (member.position, member.handle))
-    }
+/// Sends a NEAR that the other end answers itself.
+pub(crate) fn ask_who_is_near(ring: &mut Ring<'_>, cx: &mut Context<'_>, at: LinkRef, target: u64) {
+    let nonce = ring.draw_nonce();
+    ring.requests.note(cx, nonce, Requester::Near, at);
+    let head = RouteHead::new(nonce, 0, target);
+    ring.send_wrapped(cx, at, RingFrameType::Route, head, &RingFrame::NEAR);
+}
 
-    /// Sends NEAR for a point and for points around it, so that different members answer.
-    pub(crate) fn survey(&mut self, cx: &mut Context<'_>, target: u64, over: Option<LinkRef>) {
-        for offset in [0u64, 2, 2u64.wrapping_neg()] {
-            let over = over.or_else(|| {
-                Some(
-                    self.any_neighbour(|neighbour| neighbour.trusted_position().is_some())?
-                        .0,
-                )
-            });
-            let point = target.wrapping_add(self.spacing().wrapping_mul(offset));
-            self.ask_near(cx, point, over, Requester::Near);
+/// The link to a member, if it confirms the position. Dials the member if there is no link.
+pub(crate) fn reach_member(
+    ring: &mut Ring<'_>,
+    cx: &mut Context<'_>,
+    routing: &routing::Router<'_>,
+    position: u64,
+) -> Option<LinkRef> {
+    let member = ring.members.get(position)?;
+    let Some(at) = routing.linked_to(cx, member.handle) else {
+        if member.avoid <= cx.now {
+            ring.dial_member(cx, routing, position);
         }
-    }
-
-    /// Sends a NEAR that the other end answers itself.
-    pub(crate) fn ask_who_is_near(&mut self, cx: &mut Context<'_>, at: LinkRef, target: u64) {
-        let nonce = self.draw_nonce();
-        self.note_request(cx, nonce, Requester::Near, at);
-        let head = RouteHead::new(nonce, 0, target);
-        self.send_wrapped(cx, at, RingFrameType::Route, head, &RingFrame::NEAR);
-    }
-
-    /// The link to a member, if it confirms the position. Dials the member if there is no link.
-    pub(crate) fn reach_member(
-        &mut self,
-        cx: &mut Context<'_>,
-        routing: &routing::Router<'_>,
-        position: u64,
-    ) -> Option<LinkRef> {
-        let member = self.member(position)?;
-        let Some(at) = routing.linked_to(cx, member.handle) else {
-            if member.avoid <= cx.now {
-                self.dial_member(cx, routing, position);
-            }
-            return None;
-        };
-        let link = cx.out.link(at)?;
-        (link.routes() && confirms(cx, link, member.locator()?)).then_some(at)
-    }
+        return None;
+    };
+    let link = cx.out.link(at)?;
+    (link.routes() && confirms(cx, link, member.locator()?)).then_some(at)
 }

@@ -1,19 +1,12 @@
-//! Sends ROUTE and REPLY, and remembers the way back. Spec: ring, "Requests".
+//! Sends ROUTE and REPLY. Spec: ring, "Requests".
 
 use super::nearest::nearest;
 use super::{Aim, Ring, gap, point};
 use crate::context::Context;
-use crate::egress::{Link, LinkRef};
-use crate::flow::{self, Waiter};
+use crate::egress::LinkRef;
 use crate::open::neighbours::Neighbour;
-use crate::time::{Instant, Span};
 use crate::wire::open::{MAX_MEMBERS, ROUTE_HEAD_LEN, ROUTE_HOPS, RingFrame, RingFrameType};
 use crate::wire::{Handle, TooShort};
-
-/// How long a request waits for replies. Spec RNG-25.
-const LIFE: Span = Span::from_secs(5);
-/// The most replies to one request. Spec RNG-25.
-const REPLIES: u8 = 16;
 
 /// Who wants the replies to a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -37,7 +30,7 @@ pub(crate) enum Requester {
 }
 
 impl Requester {
-    const fn link(self) -> Option<LinkRef> {
+    pub(super) const fn link(self) -> Option<LinkRef> {
         match self {
             Self::Link(at) | Self::Bridge(at, ..) => Some(at),
             Self::Near
@@ -83,41 +76,7 @@ impl RouteHead {
     }
 }
 
-/// The way back for the replies to a request.
-#[derive(Clone, Debug)]
-pub(crate) struct PendingRequest {
-    nonce: u32,
-    origin: Requester,
-    to: LinkRef,
-    at: Instant,
-    replies: u8,
-}
-
-keyed! { PendingRequest, |request| -> u32 { request.nonce } }
-
-impl PendingRequest {
-    fn waiter(&self, now: Instant) -> Waiter {
-        if self.replies > 0 || self.origin == Requester::Notice || now.since(self.at) >= LIFE {
-            return Waiter::Nobody;
-        }
-        self.origin.link().map_or(Waiter::ThisNode, Waiter::Link)
-    }
-}
-
 impl Ring<'_> {
-    /// The first hop of this node's own request. `None`: it ends here. Spec RNG-24.
-    pub(crate) fn first_hop(&self, cx: &Context<'_>, aim: Aim) -> Option<LinkRef> {
-        let anywhere = aim.anywhere || self.state.position.is_none();
-        self.next_hop(cx, Aim { anywhere, ..aim }).or_else(|| {
-            let usable = |link: &Link| anywhere && link.routes() && link.relays;
-            let best = cx.out.links_where(usable).min_by_key(|(_, link)| {
-                let avoided = Some(link.id) == aim.avoid;
-                (avoided, link.open.ring.silence, !link.dialed)
-            });
-            Some(best?.0)
-        })
-    }
-
     /// Sends a request along the ring. False: it ends here, or there is no room.
     pub(crate) fn request(
         &mut self,
@@ -127,7 +86,7 @@ impl Ring<'_> {
         frame: &[u8],
     ) -> bool {
         let len = ROUTE_HEAD_LEN + frame.len();
-        let to = self.first_hop(cx, Aim { frame: len, ..aim });
+        let to = self.sight().first_hop(cx, Aim { frame: len, ..aim });
         to.is_some_and(|to| self.request_over(cx, to, aim.target, origin, frame))
     }
 
@@ -143,7 +102,7 @@ impl Ring<'_> {
         if origin != Requester::Notice {
             self.expect_answer(cx, to);
         }
-        self.note_request(cx, nonce, origin, to);
+        self.requests.note(cx, nonce, origin, to);
         let head = RouteHead::new(nonce, ROUTE_HOPS, target);
         self.send_wrapped(cx, to, RingFrameType::Route, head, frame)
     }
@@ -160,7 +119,7 @@ impl Ring<'_> {
             anywhere: true,
             ..Aim::at(target, 0)
         };
-        over.or_else(|| self.first_hop(cx, aim))
+        over.or_else(|| self.sight().first_hop(cx, aim))
             .is_some_and(|to| self.request_over(cx, to, target, origin, &RingFrame::NEAR))
     }
 
@@ -186,61 +145,6 @@ impl Ring<'_> {
         })
     }
 
-    /// Remembers where the replies to a request go. The oldest request makes room.
-    pub(crate) fn note_request(
-        &mut self,
-        cx: &Context<'_>,
-        nonce: u32,
-        origin: Requester,
-        to: LinkRef,
-    ) {
-        let at = cx.now;
-        flow::spare_others(cx, &mut self.requests, origin.link(), |old| old.waiter(at));
-        let oldest = self.requests.oldest().filter(|_| self.requests.is_full());
-        if let Some(idx) = self.requests.find(&nonce).or(oldest) {
-            self.requests.discard(idx);
-        }
-        let _room = self.requests.insert(PendingRequest {
-            nonce,
-            origin,
-            to,
-            at,
-            replies: 0,
-        });
-    }
-
-    /// Counts a reply, and returns who wants it. Spec RNG-25.
-    pub(crate) fn match_reply(
-        &mut self,
-        now: Instant,
-        nonce: u32,
-        over: LinkRef,
-    ) -> Option<Requester> {
-        let request = self.requests.by_key_mut(&nonce)?;
-        let most = if matches!(request.origin, Requester::Link(_) | Requester::Mail) {
-            REPLIES
-        } else {
-            1
-        };
-        (request.to == over && request.replies < most && now.since(request.at) < LIFE).then(|| {
-            request.replies += 1;
-            request.origin
-        })
-    }
-
-    pub(crate) fn knows_request(&self, nonce: u32) -> bool {
-        self.requests.find(&nonce).is_some()
-    }
-
-    pub(crate) fn purge_requests(&mut self, now: Instant) {
-        while let Some(idx) = self.requests.oldest()
-            && let Some(request) = self.requests.get(idx)
-            && now.since(request.at) >= LIFE
-        {
-            self.requests.discard(idx);
-        }
-    }
-
     /// Writes MEMBERS with the nearest among this node and the neighbours that it trusts.
     pub(crate) fn members_near(
         &self,
@@ -248,7 +152,7 @@ impl Ring<'_> {
         target: u64,
         out: &mut [u8],
     ) -> Result<usize, TooShort> {
-        let own = self.state.position;
+        let own = self.position();
         let neighbours = self.neighbours.values();
         let all = neighbours
             .filter_map(Neighbour::trusted_position)
@@ -256,7 +160,7 @@ impl Ring<'_> {
         let near = nearest::<MAX_MEMBERS>(all, |position| gap(position, target));
         let entries = near
             .iter()
-            .filter_map(|position| match self.member(*position) {
+            .filter_map(|position| match self.members.get(*position) {
                 Some(member) => Some((member.key, member.locator()?)),
                 None => Some((*cx.public.as_bytes(), self.own_locator()?)),
             });

@@ -1,7 +1,7 @@
 //! The next hop of an envelope. Spec: ring, "Messages".
 
 use super::silence::is_silent;
-use super::{Aim, Host, Ring, dial_towards, find_shortcut};
+use super::{Aim, Host, dial_towards, find_shortcut};
 use crate::context::{Arrival, Context};
 use crate::egress::{Link, LinkRef};
 use crate::routing::{self, Asker, RouteHint, RouteQuery};
@@ -19,7 +19,7 @@ pub(crate) fn route_own<'a>(
     taken_by: Option<LinkRef>,
 ) -> Option<LinkRef> {
     seek_beside_ring(host, query);
-    let (mut ring, cx, routing) = host.ring()?;
+    let (ring, ..) = host.ring()?;
     // A second copy over the same link lets the relays behind it find out which of them lost the first.
     let again = taken_by.filter(|at| {
         query.attempt % 2 == 1
@@ -27,7 +27,7 @@ pub(crate) fn route_own<'a>(
             && ring.neighbours.get(*at).is_some()
             && !ring.neighbours.is_named_by(*at, query.dst)
     });
-    ring.choose_hop(cx, routing, reference, query, MAX_HOPS, again)
+    choose_hop(host, reference, query, MAX_HOPS, again)
 }
 
 /// The next hop of a copy. Spec RNG-21.
@@ -41,15 +41,15 @@ pub(crate) fn route_copy<'a>(
     let from = host.context().out.link(arrival.link);
     let sought = from.is_some_and(|link| link.greeted && !link.takes_part())
         && seek_beside_ring(host, query);
-    let (mut ring, cx, routing) = host.ring()?;
     let hops = arrival.head.hop - 1;
-    if let Some(to) = ring.choose_hop(cx, routing, arrival.reference, query, hops, None) {
+    if let Some(to) = choose_hop(host, arrival.reference, query, hops, None) {
         return Some(RouteHint::Over(to));
     }
+    let (ring, cx, routing) = host.ring()?;
     if routing.linked_to(cx, query.dst).is_some() {
         return None;
     }
-    let waits = ring.is_enclosed() || sought && ring.peers.is_among_old_nodes();
+    let waits = ring.sight().is_enclosed() || sought && ring.peers.is_among_old_nodes();
     if ring.peers.is_old_node(query.dst) {
         // Spec BRG-3.
         dial_towards(host, query.dst, 2);
@@ -113,51 +113,60 @@ fn seek_beside_ring<'a>(host: &mut impl Host<'a>, query: RouteQuery) -> bool {
     (old || query.attempt >= SHORTCUT_FROM) && find_shortcut(host, query.dst, 2)
 }
 
-impl Ring<'_> {
-    /// A direct link, a route that has not failed, `preferred`, or the ring's choice.
-    fn choose_hop(
-        &mut self,
-        cx: &mut Context<'_>,
-        routing: &routing::Router<'_>,
-        reference: Reference,
-        query: RouteQuery,
-        hops: u8,
-        preferred: Option<LinkRef>,
-    ) -> Option<LinkRef> {
-        let last = query.last.filter(|_| query.attempt > 0);
-        let direct = routing.linked_to(cx, query.dst);
-        let known = known_hop(cx, routing, query);
-        let known = known.filter(|at| Some(*at) == direct || !routing.has_failed(query.dst, at.id));
+/// A direct link, a route that has not failed, `preferred`, or the ring's choice, in that order.
+#[inline]
+fn choose_hop<'a>(
+    host: &mut impl Host<'a>,
+    reference: Reference,
+    query: RouteQuery,
+    hops: u8,
+    preferred: Option<LinkRef>,
+) -> Option<LinkRef> {
+    let (upkeep, (mut ring, cx, routing)) = host.upkeep()?;
+    let last = query.last.filter(|_| query.attempt > 0);
+    let direct = routing.linked_to(cx, query.dst);
+    let known = known_hop(cx, routing, query);
+    let known = known.filter(|at| Some(*at) == direct || !routing.has_failed(query.dst, at.id));
+    let is_own = query.from.is_none();
+    let is_usable = |at: &LinkRef| {
+        Some(at.id) != query.from && cx.out.link_is(*at, |link| link.carries(query.frame))
+    };
+    let along_ring = || {
         let aim = Aim {
             from: query.from,
             avoid: last,
             hops,
-            anywhere: query.from.is_none() && !self.is_small(),
+            anywhere: is_own && !ring.is_small(),
             ..Aim::at_node(query.dst, query.frame)
         };
-        let waiting = self.waiting_link(cx, routing).filter(|at| {
-            query.from.is_none() && cx.out.link_is(*at, |link| link.carries(query.frame))
-        });
-        let along_ring = || {
-            self.next_hop(cx, aim)
-                .or(waiting)
-                .filter(|at| !self.is_small() || Some(at.id) != last)
-        };
-        let usable = |link: &Link| Some(link.id) != query.from && link.carries(query.frame);
-        let to = known
-            .or(preferred.filter(|at| Some(*at) != direct))
-            .or_else(along_ring)
-            .or_else(|| direct.filter(|at| self.is_enclosed() && cx.out.link_is(*at, usable)))?;
-        let to = detour(cx, to, query).unwrap_or(to);
-        self.expect_answer(cx, to);
-        // After more attempts, the recipient was probably away.
-        if let Some(lost_on) = last
-            .and_then(|id| cx.out.find(id))
-            .filter(|at| *at != to && Some(*at) != direct)
-        {
-            let blamed = Some(lost_on).filter(|_| query.attempt <= SHORTCUT_FROM);
-            self.note_retry(reference, blamed, query.from);
+        // A node without a home has only the member at which it waits.
+        let waiting = upkeep
+            .waiting
+            .link(cx, routing)
+            .filter(|at| is_own && is_usable(at));
+        let next = ring.sight().next_hop(cx, aim).or(waiting)?;
+        // In a small ring, asking all neighbours is better than the link that has just failed.
+        let is_repeat = ring.is_small() && Some(next.id) == last;
+        (!is_repeat).then_some(next)
+    };
+    // The way ends here, so even a direct link that has failed is worth another try.
+    let at_end_of_way = || direct.filter(|at| ring.sight().is_enclosed() && is_usable(at));
+    let preferred = preferred.filter(|at| Some(*at) != direct);
+    let chosen = known
+        .or(preferred)
+        .or_else(along_ring)
+        .or_else(at_end_of_way)?;
+    let to = detour(cx, chosen, query).unwrap_or(chosen);
+    ring.expect_answer(cx, to);
+
+    let lost_on = last.and_then(|id| cx.out.find(id));
+    if let Some(lost_on) = lost_on.filter(|at| *at != to && Some(*at) != direct) {
+        if query.attempt <= SHORTCUT_FROM {
+            ring.state.retried.note(reference, lost_on, query.from);
+        } else {
+            // After so many attempts, the recipient was probably away.
+            ring.state.retried.forget(reference);
         }
-        Some(to)
     }
+    Some(to)
 }

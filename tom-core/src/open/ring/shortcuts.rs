@@ -1,7 +1,7 @@
 //! A shortcut to a destination: its peer record is fetched, and it or its homes are dialled.
 //! Spec OVL-22 to OVL-24.
 
-use super::{Host, Requester, Ring};
+use super::{Host, Ring};
 use crate::context::Context;
 use crate::egress::LinkRef;
 use crate::identity::{PublicKey, handle_of};
@@ -12,7 +12,7 @@ use crate::wire::open::MAX_RELAYS;
 /// Looks for a shortcut over so many of the destination's relays, unless that was just tried. Returns whether
 /// it did. Spec OVL-22.
 pub(crate) fn find_shortcut<'a>(host: &mut impl Host<'a>, dst: Handle, relays: u8) -> bool {
-    let Some((mut ring, cx, routing)) = host.ring() else {
+    let Some((upkeep, (mut ring, cx, routing))) = host.upkeep() else {
         return false;
     };
     if cx.out.links.is_empty()
@@ -21,7 +21,7 @@ pub(crate) fn find_shortcut<'a>(host: &mut impl Host<'a>, dst: Handle, relays: u
     {
         return false;
     }
-    let asked = ring.find_peer_record(cx, dst, Requester::Find(dst, relays));
+    let asked = upkeep.finds.start(&mut ring, cx, dst, relays);
     let old = ring.peers.is_old_node(dst);
     if old || ring.peers.is_among_old_nodes() || ring.peers.get(dst).is_none() {
         host.look_up_among_old_nodes(dst, relays);
@@ -71,14 +71,11 @@ pub(crate) fn dial_relays<'a>(
     }
 }
 
-impl Ring<'_> {
-    /// Whether a link's peer has a link to `dst`, by its own list or by the record of `dst`.
-    pub(crate) fn is_last_relay(&self, cx: &Context<'_>, at: LinkRef, dst: Handle) -> bool {
-        let relay = cx.out.link(at).map(|link| link.handle);
-        let peer = self.peers.get(dst);
-        let named = peer.and_then(|peer| peer.peer_record()?.relays);
-        let mut named = named.into_iter().flatten();
-        self.neighbours.is_named_by(at, dst)
-            || named.any(|named| Some(handle_of(&named.key)) == relay)
-    }
+/// Whether a link's peer has a link to `dst`, by its own list or by the record of `dst`.
+pub(crate) fn is_last_relay(ring: &Ring<'_>, cx: &Context<'_>, at: LinkRef, dst: Handle) -> bool {
+    let relay = cx.out.link(at).map(|link| link.handle);
+    let peer = ring.peers.get(dst);
+    let named = peer.and_then(|peer| peer.peer_record()?.relays);
+    let mut named = named.into_iter().flatten();
+    ring.neighbours.is_named_by(at, dst) || named.any(|named| Some(handle_of(&named.key)) == relay)
 }

@@ -332,7 +332,7 @@ fn crossed(a: &mut End, b: &mut End, gap: Span, renew: bool) -> [bool; 2] {
         let mut tables = end.tables();
         assert_eq!(tables.contact(contact).sessions, 2);
         let send = tables.contact(contact).send.unwrap();
-        tables.session(send).initiator == began
+        tables.session(send).handshake.is_initiator() == began
     })
 }
 
