@@ -32,7 +32,7 @@ pub(crate) use checksum::Checksum;
 pub(crate) use expiry::end_of;
 pub(crate) use inbox::{Again, DecryptedEntry, DeliveredEntry, InboxEntry, Seen};
 pub(crate) use outbox::{Found, Message, Proof, Purpose, keep_until};
-pub(crate) use persist::{OFFER_AGAIN, outbox_key};
+pub(crate) use persist::{STORE_AGAIN, outbox_key};
 pub(crate) use prove::{NotProven, Settled};
 pub(crate) use receive::{Receipt, acknowledge};
 pub(crate) use retry::RetryCause;

@@ -15,7 +15,7 @@ use crate::wire::{MessageId, Reference};
 use crate::{routing, session};
 
 /// The delay before a record that storage refused is offered again.
-pub(crate) const OFFER_AGAIN: Span = Span::from_secs(5);
+pub(crate) const STORE_AGAIN: Span = Span::from_secs(5);
 
 /// The key of an outgoing message's record. Sealing the message again does not change it. Spec
 /// DRV-19.
@@ -118,7 +118,7 @@ impl Messages<'_> {
             return None;
         };
         if !ok {
-            self.wake_at(cx, idx, OFFER_AGAIN);
+            self.wake_at(cx, idx, STORE_AGAIN);
             return None;
         }
         let message = self.outbox.get_mut(idx)?;

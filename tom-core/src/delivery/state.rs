@@ -4,7 +4,9 @@
 //! back. Its [`Phase`] is what this node does about it: that goes round once for each copy, until a proof or the
 //! expiry takes the message out of the outbox.
 //!
-//! The two functions `after` hold all transitions. `dispatch/launch.rs` does the work of each phase.
+//! The two functions `after` hold all transitions of an entry in the outbox. Two things make a new entry: sealing
+//! (`track.rs`), which keeps the state and is the way out of `Held`, and a restart (`restore.rs`), after which the
+//! message is `Pending` again. `dispatch/launch.rs` does the work of each phase.
 
 use super::Message;
 use crate::api::{MessageState, Wait};
@@ -49,8 +51,6 @@ impl MessageState {
 }
 
 /// How far the next copy of a message has come.
-///
-/// Sealing a message, for the first time or again, makes a new entry in the outbox, which begins at [`Phase::first`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Phase {
     /// Its record is not durable yet. Nothing leaves that a restart could forget.

@@ -138,9 +138,10 @@ pub(super) trait Hybrid {
         request
     }
     /// Asks a message's recipient for a new key, if that is due. It uses the scratch buffer.
-    fn ask_if_due(&mut self, idx: Idx) {}
-    /// True: the message waits for a key, or its envelope was outdated. Its timer is set. Spec HYB-12.
-    fn holds_back(&mut self, idx: Idx) -> bool {
+    fn ask_for_key_if_due(&mut self, idx: Idx) {}
+    /// Checks a message against the current pair key before a copy leaves. It may let the message wait, seal it again,
+    /// or end it if it is a stale question. It then returns true, and `idx` must not be used further. Spec HYB-12.
+    fn apply_pair_key(&mut self, idx: Idx) -> bool {
         false
     }
     /// How long a message cannot go into custody yet. Spec HYB-16.

@@ -7,7 +7,7 @@ use crate::bounded::Idx;
 use crate::config::{CARRIED_BY_ALL, MAX_LIFE};
 use crate::context::WORK;
 use crate::crypto::Suite;
-use crate::delivery::{OFFER_AGAIN, Phase, Purpose, RetryCause, SEAL_OVERHEAD, attempts_spent};
+use crate::delivery::{Phase, Purpose, RetryCause, SEAL_OVERHEAD, STORE_AGAIN, attempts_spent};
 use crate::egress::LocalJob;
 use crate::flow::{Lane, SendQueue};
 use crate::identity::Keys;
@@ -86,8 +86,8 @@ pub(super) fn let_wait<K, C>(world: &mut World<'_, K, C>, idx: Idx) {
         return;
     };
     let is_storing = message.phase() == Phase::Storing;
-    let wait = if is_storing { OFFER_AGAIN } else { MAX_LIFE };
-    if is_storing && world.cx.now.since(message.accepted) >= OFFER_AGAIN {
+    let wait = if is_storing { STORE_AGAIN } else { MAX_LIFE };
+    if is_storing && world.cx.now.since(message.accepted) >= STORE_AGAIN {
         let id = message.reference;
         world.cx.out.push_local(LocalJob::PersistOutbox { idx, id });
     }

@@ -2,7 +2,8 @@
 //! Spec: delivery, "Sending"; routing, "Choice".
 //!
 //! There are two ways in. `launch` moves a message on that has just gained something, such as its record or its turn.
-//! `on_message_timer` handles one that has waited in vain. Both ask [`Wait`] what it lacks.
+//! `on_message_timer` handles one whose wait is over. Events that concern many messages, such as a new route, only
+//! bring their timers forward, which bounds the work of one input. Both ask [`Wait`] what it lacks.
 
 use super::door::{Hybrid, Relaying, Traversal};
 use super::{World, flow};
@@ -12,7 +13,7 @@ use crate::config::{MAX_LIFE, MAX_SKEW};
 use crate::context::Step;
 use crate::crypto::Suite;
 use crate::delivery::{
-    FRAMING, OFFER_AGAIN, Phase, PhaseEvent, RetryCause, attempts_spent, end_of,
+    FRAMING, Phase, PhaseEvent, RetryCause, STORE_AGAIN, attempts_spent, end_of,
 };
 use crate::egress::{LinkRef, LocalJob};
 use crate::error::DropReason;
@@ -26,8 +27,10 @@ use crate::wire::{Handle, ReachAnswer, Reference};
 const NOWHERE_WAIT: Span = Span::from_secs(30);
 /// The same for one that found no room for a new envelope.
 const NO_ROOM_WAIT: Span = Span::from_secs(60);
+/// A probe reaches the neighbours, and theirs. Spec RTE-15.
+const PROBE_HOPS: u8 = 2;
 
-/// A small node does not move its expiries with its clock, so one from a wrong year would stay. Spec SLP-19.
+/// A build without `open` does not move its expiries with its clock, so one from a wrong year would stay. Spec SLP-19.
 const fn is_misdated(end: u64, unix: u64) -> bool {
     cfg!(not(feature = "open")) && end.saturating_sub(unix) > MAX_LIFE.as_secs() + MAX_SKEW
 }
@@ -35,15 +38,16 @@ const fn is_misdated(end: u64, unix: u64) -> bool {
 impl<K: Keys, C: Suite> World<'_, K, C> {
     /// Queues a message's next copy, or arranges for what it lacks.
     pub(super) fn launch(&mut self, idx: Idx) {
-        self.ask_if_due(idx);
+        self.ask_for_key_if_due(idx);
         let Some(message) = self.delivery.outbox.get(idx) else {
             return;
         };
         match message.wait() {
-            Wait::Storage => self.delivery.wake_at(&self.cx, idx, OFFER_AGAIN),
+            Wait::Storage => self.delivery.wake_at(&self.cx, idx, STORE_AGAIN),
             Wait::Window => {
                 let lane = message.lane();
                 flow::let_wait(self, idx);
+                // The queue may be the caller, so it goes on from a timer.
                 flow::wake(self, lane);
             }
             Wait::PairKey | Wait::Session => self.seal_held(idx),
@@ -53,7 +57,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         }
     }
 
-    /// A message's only timer has fired: it has expired, or what it waits for is overdue.
+    /// A message's only timer has fired: it has expired, or what it waits for has come or is overdue.
     pub(super) fn on_message_timer(&mut self, idx: Idx) {
         self.delivery.timers.clear(idx);
         let Some(message) = self.delivery.outbox.get(idx) else {
@@ -71,7 +75,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             Wait::Storage => self.store_again(idx, message.reference),
             Wait::Window => self.wait_for_window(idx, lane),
             Wait::PairKey | Wait::Session => {
-                self.ask_if_due(idx);
+                self.ask_for_key_if_due(idx);
                 self.seal_held(idx);
             }
             Wait::Link => self.delivery.unstick(&mut self.cx, &self.routing, idx),
@@ -87,7 +91,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
 
     fn store_again(&mut self, idx: Idx, id: Reference) {
         self.cx.out.push_local(LocalJob::PersistOutbox { idx, id });
-        self.delivery.wake_at(&self.cx, idx, OFFER_AGAIN);
+        self.delivery.wake_at(&self.cx, idx, STORE_AGAIN);
     }
 
     /// Leaves a message to its recipient's queue, which releases as many as fit now.
@@ -96,7 +100,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         flow::release(self, lane);
     }
 
-    /// Gives up on the last copy or probe, and sends the next copy.
+    /// Sends the next copy of a sealed message. An earlier copy without a proof now counts as lost.
     fn retry(&mut self, idx: Idx) {
         let Some(message) = self.delivery.outbox.get(idx) else {
             return;
@@ -104,7 +108,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         let lane = message.lane();
         let attempt = message.attempt;
         let has_probed = message.phase() == Phase::Probing;
-        // After a probe, the loss has been counted already.
+        // A new envelope has had no copy, whatever `sent` says of the last one. A probe began after the loss was counted.
         let has_lost_copy = message.sent.is_some() && attempt > 0 && !has_probed;
         let lost_on = message.out_link.filter(|_| has_lost_copy);
 
@@ -128,7 +132,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         } else if attempts_spent(attempt) {
             self.renew_envelope(idx);
         } else {
-            self.ask_if_due(idx);
+            self.ask_for_key_if_due(idx);
             self.route(idx, has_probed);
         }
     }
@@ -144,7 +148,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
     /// Finds a link for a sealed message. With `has_probed`, the neighbours were just asked, and are not asked again.
     fn route(&mut self, idx: Idx, has_probed: bool) {
         // The pair key may have changed since it was sealed. Spec HYB-12.
-        if self.holds_back(idx) {
+        let is_dealt_with = self.apply_pair_key(idx);
+        if is_dealt_with {
             return;
         }
         let Some(message) = self.delivery.outbox.get(idx) else {
@@ -153,11 +158,13 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         if message.direct_only(&self.cx) {
             return self.launch_direct(idx, message.contact);
         }
+        // A direct link gets two attempts. If it has not even sent TAKEN, its second is skipped.
+        let skipped_attempts = u8::from(self.fails_over(message));
         let mut query = RouteQuery {
             dst: message.contact.handle,
             from: None,
             last: message.link().map(|link| link.id),
-            attempt: message.attempt + u8::from(self.fails_over(message)),
+            attempt: message.attempt + skipped_attempts,
             frame: message.envelope.len() as usize + FRAMING,
             asked: has_probed,
         };
@@ -165,6 +172,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         if let Some(link) = self.route_own(idx, query) {
             return self.delivery.enqueue(&mut self.cx, idx, link);
         }
+        // A probe that may not or cannot be sent counts as one that has found nothing.
         query.asked = has_probed || !self.may_probe_reach(query.dst);
         let mut choice = self.routing.choose(&self.cx.out, self.cx.now, query);
         if choice == Choice::Probe {
@@ -176,6 +184,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         }
         match choice {
             Choice::Over(link) => self.delivery.enqueue(&mut self.cx, idx, link),
+            // A bug that only the simulator plants, to test itself.
             Choice::Probe | Choice::Nowhere if planted!(NowhereSleeps) => {}
             // A new link wakes the message, so the timer can be long.
             Choice::Probe | Choice::Nowhere => self.delivery.wake_at(&self.cx, idx, NOWHERE_WAIT),
@@ -186,9 +195,14 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
     fn start_probe(&mut self, idx: Idx, dst: Handle) -> bool {
         let now = self.cx.now;
         let wait = self.cx.config.ask_wait;
-        let has_started =
-            self.routing
-                .probe(&mut self.cx.out, now, dst, Asker::Here, 2, now.plus(wait));
+        let has_started = self.routing.probe(
+            &mut self.cx.out,
+            now,
+            dst,
+            Asker::Here,
+            PROBE_HOPS,
+            now.plus(wait),
+        );
         if has_started {
             self.delivery.step(idx, PhaseEvent::ProbeStarted);
             // The probe's end wakes the message, so this timer is only a fallback.
@@ -199,7 +213,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
 
     /// Seals a held message if its pair key or its session has come, and otherwise asks for a session.
     fn seal_held(&mut self, idx: Idx) {
-        if self.holds_back(idx) {
+        let is_dealt_with = self.apply_pair_key(idx);
+        if is_dealt_with {
             return;
         }
         let Some(message) = self.delivery.outbox.get(idx) else {

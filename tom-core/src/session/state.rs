@@ -77,7 +77,8 @@ impl Session {
         if contact.send != Some(self.sid) {
             return Life::Old;
         }
-        // The peer has answered NO_KEY, or a restart has left no counters that it could follow. Spec SES-32.
+        // The peer has answered NO_KEY, or a restart has left no counters that it could follow. NO_KEY may be
+        // forged, so the session is in use again if the peer shows that it still has it. Spec SES-32, FLW-33.
         if contact.renew {
             return Life::Worn;
         }

@@ -46,6 +46,7 @@ impl Concern for Accounts<'_> {
         }
     }
 
+    /// Opens an account for each new neighbour, and sends it VITALS. The call does not say who is new.
     fn on_neighbours(&mut self, cx: &mut Context<'_>) {
         let mut next = cx.out.links.oldest();
         while let Some(idx) = next {
@@ -53,8 +54,9 @@ impl Concern for Accounts<'_> {
             let Some(link) = cx.out.links.get_mut(idx) else {
                 continue;
             };
-            let active = link.is_active();
-            if core::mem::replace(&mut link.open.accounts.has_account, active) || !active {
+            let is_new = link.is_active() && !link.open.accounts.was_active;
+            link.open.accounts.was_active = link.is_active();
+            if !is_new {
                 continue;
             }
             self.open_account(link.handle);

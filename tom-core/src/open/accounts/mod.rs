@@ -51,8 +51,8 @@ struct State {
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct LinkState {
-    /// Whether the accounts know that the link is active.
-    has_account: bool,
+    /// Whether the link was active when the neighbours last changed.
+    was_active: bool,
     /// Whether its copies and requests get no answers, because they are part of a flood.
     pub(crate) muted: bool,
     /// Who paid for its latest envelope.

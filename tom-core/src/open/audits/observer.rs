@@ -62,7 +62,7 @@ impl Store {
                     failures: 0,
                 }
             });
-            if !ring.is_small() && ring.is_due(cx, history.due) {
+            if !ring.is_small() && ring.is_due_or_plan(cx, history.due) {
                 history.awaited = Self::order(ring, cx, keys, at);
                 history.orders = history.orders.saturating_add(1);
                 history.due = Self::next_audit(ring, cx, &history);

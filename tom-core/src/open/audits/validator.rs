@@ -114,7 +114,7 @@ impl Store {
         }
         let refused = at.and_then(|at| cx.out.link(at)?.open.neighbours.refused);
         audit.refused = audit.refused.or(refused);
-        if cx.now < member.avoid || refused != audit.refused || ring.is_due(cx, audit.end) {
+        if cx.now < member.avoid || refused != audit.refused || ring.is_due_or_plan(cx, audit.end) {
             return None;
         }
         self.validator.audit = Some(audit);

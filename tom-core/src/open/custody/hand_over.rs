@@ -14,8 +14,8 @@ const AGAIN: Span = Span::from_secs(2);
 impl Custody<'_> {
     /// Hands over the envelopes for `dst`, now that there is a link or a route to it. Spec CUS-7.
     pub(crate) fn on_route(&mut self, cx: &mut Context<'_>, dst: Handle, at: LinkRef) {
+        // A recipient has one place for each day on which some of its mail expires.
         let mut next = self.places.oldest();
-        let mut found: heapless::Vec<Handle, 2> = heapless::Vec::new();
         while let Some(idx) = next {
             next = self.places.after(idx);
             if let Some(place) = self.places.get_mut(idx)
@@ -23,11 +23,9 @@ impl Custody<'_> {
                 && place.is_holder()
             {
                 place.tries = 0;
-                let _two_days_at_most = found.push(place.place);
+                let name = place.place;
+                self.hand_over(cx, name, at);
             }
-        }
-        for place in found {
-            self.hand_over(cx, place, at);
         }
     }
 

@@ -102,7 +102,7 @@ impl Custody<'_> {
             return false;
         };
         self.ends.set(idx, new.end);
-        self.credit(idx, new);
+        self.charge_source(idx, new);
         if let Some((id, secret)) = new.own {
             let reference = new.reference;
             let proof = Proof { reference, secret };
@@ -155,7 +155,7 @@ impl Custody<'_> {
         self.ends.clear(idx);
         let item = self.items.remove(idx)?;
         self.pool.free(item.envelope);
-        self.debit(idx, &item);
+        self.refund_source(idx, &item);
         if let Some(id) = item.own
             && let Some(mine) = self.mine.find(&id.0)
         {

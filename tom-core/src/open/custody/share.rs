@@ -69,7 +69,7 @@ impl Source {
 
 impl Custody<'_> {
     /// Charges an item to its source.
-    pub(super) fn credit(&mut self, idx: Idx, new: &NewItem<'_>) {
+    pub(super) fn charge_source(&mut self, idx: Idx, new: &NewItem<'_>) {
         let source = match self.sources.find(&new.source.0) {
             Some(source) => source,
             None => match self.sources.insert(Source {
@@ -98,7 +98,7 @@ impl Custody<'_> {
     }
 
     /// Releases the quota of an item that was already removed from the table.
-    pub(super) fn debit(&mut self, idx: Idx, item: &Item) {
+    pub(super) fn refund_source(&mut self, idx: Idx, item: &Item) {
         let Some(source) = self.sources.find(&item.source.0) else {
             return;
         };
@@ -114,6 +114,7 @@ impl Custody<'_> {
             self.heaviest.clear(source);
             self.sources.discard(source);
         } else if item.own.is_none() {
+            // Only others are ranked for eviction.
             self.heaviest.set(source, entry.rank());
         }
     }

@@ -2,7 +2,8 @@
 //!
 //! The asker sends a question, the answerer offers an encapsulation key, and the asker sends a ciphertext for it.
 //! Each of the three has its own machine, because they overlap: two nodes may ask each other at once, and a node may
-//! ask again while its last ciphertext is unproven.
+//! ask again while its last ciphertext is unproven. An exchange that stands still for a minute is dropped with its
+//! offer and its ciphertext. `letter.rs` has the exchange through custody.
 
 use zeroize::Zeroizing;
 

@@ -71,14 +71,15 @@ impl Ring<'_> {
         self.peers.dial_at(cx, routing, key, &packed, None)
     }
 
-    /// Asks a linked node to become a neighbour, unless it is one or has just been asked. Spec OVL-33.
+    /// Sends ASK or NEED to a linked node, unless it is a neighbour or has just been asked. Each review calls it
+    /// again, until a node that never answers counts as having refused. Spec OVL-33.
     pub(super) fn invite(&mut self, cx: &mut Context<'_>, at: LinkRef, what: Attachment) {
         let link = cx.out.link(at);
         let Some(link) = link.filter(|link| link.greeted && !link.is_active()) else {
             return;
         };
         let asked = link.open.neighbours.asked;
-        if asked.is_some_and(|asked| !self.is_due(cx, asked.plus(ANSWER))) {
+        if asked.is_some_and(|asked| !self.is_due_or_plan(cx, asked.plus(ANSWER))) {
             return;
         }
         if link.open.ring.asks >= ASKS || !link.takes_part() {

@@ -111,7 +111,7 @@ pub(crate) fn send_lists(upkeep: &Upkeep, ring: &mut Ring<'_>, cx: &mut Context<
             Span::from_millis(age.as_millis() / 4).clamp(PROMPT, CALM)
         };
         let due = neighbour.sent_at.plus(pause);
-        if !ring.is_due(cx, due) {
+        if !ring.is_due_or_plan(cx, due) {
             continue;
         }
         cx.out.push_control(

@@ -187,7 +187,7 @@ impl Ring<'_> {
     }
 
     /// Whether a moment has come. If not, a review is planned for it.
-    pub(crate) fn is_due(&mut self, cx: &Context<'_>, at: Instant) -> bool {
+    pub(crate) fn is_due_or_plan(&mut self, cx: &Context<'_>, at: Instant) -> bool {
         if cx.now < at {
             self.review_in(cx, at.since(cx.now));
         }

@@ -37,7 +37,7 @@ impl Place {
         }
     }
 
-    /// Follows the node's addresses. Returns whether the neighbours have to be told.
+    /// Joins or leaves the ring, and follows the node's addresses. Returns whether the neighbours have to be told.
     pub(super) fn update(&mut self, cx: &Context<'_>, is_member: bool) -> bool {
         let all = own_addresses(cx);
         let first_public = |family| {
@@ -45,10 +45,12 @@ impl Place {
                 |address: &_| address_block(*address).is_some_and(|[of, ..]| of == family);
             all.iter().copied().find(is_public)
         };
+        // A locator travels in many frames, so it is short. Private addresses serve only a ring in a local network.
         let addresses = match [first_public(4), first_public(6)] {
             [None, None] => pack(all.iter().copied()),
             public => pack(public.into_iter().flatten()),
         };
+        // It follows from the address, since keys are free and would let a node choose its neighbours.
         let position = is_member.then(|| position_of(cx.me, all.iter().copied()));
         let has_moved = position != self.position;
         let has_new_addresses = is_member && addresses != self.addresses;

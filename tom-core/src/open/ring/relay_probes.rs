@@ -45,7 +45,7 @@ fn next_relay_probe(ring: &mut Ring<'_>, cx: &mut Context<'_>, at: LinkRef) -> O
     // A small ring has nobody else to choose, so only a test that has begun goes on.
     let is_under_test = trust.lost > 0 || trust.awaited;
     let is_pointless = ring.is_small() && !is_under_test;
-    if is_pointless || !ring.is_due(cx, trust.due) {
+    if is_pointless || !ring.is_due_or_plan(cx, trust.due) {
         return None;
     }
     if trust.awaited {

@@ -34,7 +34,8 @@ coded! {
 pub enum Attachment {
     /// Asks the receiver to become a neighbour.
     Ask = 1,
-    /// Asks urgently to become neighbours, because the sender has no neighbours. Only a node with a full table refuses.
+    /// Asks urgently to become neighbours, because the sender needs this node as a home or in its leaf set. Only a node
+    /// with a full table refuses.
     Need = 2,
     /// Accepts a request to become neighbours.
     Yes = 3,

@@ -7,7 +7,7 @@ use crate::bounded::Idx;
 use crate::config::CARRIED_BY_ALL;
 use crate::context::{Arrival, Fault, Step, Trace};
 use crate::crypto::{self, Suite};
-use crate::delivery::{Found, OFFER_AGAIN, Phase, Purpose, Receipt, RetryCause, Settled};
+use crate::delivery::{Found, Phase, Purpose, Receipt, RetryCause, STORE_AGAIN, Settled};
 use crate::dispatch::door::Hybrid;
 use crate::dispatch::send::Post;
 use crate::dispatch::{World, flow, ports};
@@ -60,7 +60,7 @@ impl<K: Keys, C: Suite> Hybrid for World<'_, K, C> {
         request
     }
 
-    fn ask_if_due(&mut self, idx: Idx) {
+    fn ask_for_key_if_due(&mut self, idx: Idx) {
         let Some(message) = self.delivery.outbox.get(idx) else {
             return;
         };
@@ -87,7 +87,7 @@ impl<K: Keys, C: Suite> Hybrid for World<'_, K, C> {
         self.ask_for(at, self.wish(cover, false), true);
     }
 
-    fn holds_back(&mut self, idx: Idx) -> bool {
+    fn apply_pair_key(&mut self, idx: Idx) -> bool {
         let Some((at, cover)) = self.outside_hybrid_session(idx) else {
             return self.gives_up_question(idx);
         };
@@ -114,7 +114,7 @@ impl<K: Keys, C: Suite> Hybrid for World<'_, K, C> {
             self.session.drop_pending(offer);
         }
         if !self.reseal(idx) {
-            self.delivery.wake_at(&self.cx, idx, OFFER_AGAIN);
+            self.delivery.wake_at(&self.cx, idx, STORE_AGAIN);
         }
         true
     }
@@ -202,7 +202,7 @@ impl<K: Keys, C: Suite> Hybrid for World<'_, K, C> {
         let message = self.delivery.outbox.get(idx);
         let sent = message.and_then(|message| message.sent).unwrap_or(now);
         let cause = self.with_pair(at, Policy::Any, |pair| pair.on_no_key(serial, sent, now));
-        self.ask_if_due(idx);
+        self.ask_for_key_if_due(idx);
         match cause {
             Some(NoKeyCause::Early { is_confirmed: true }) => {
                 self.delivery.wake_at(&self.cx, idx, Span::ZERO);

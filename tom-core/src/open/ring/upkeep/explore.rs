@@ -94,7 +94,7 @@ impl Exploration {
         };
         // An earlier, calmer plan gives way.
         if let Some(due) = self.due.filter(|due| due.since(cx.now) <= wait.times(2)) {
-            if !ring.is_due(cx, due) {
+            if !ring.is_due_or_plan(cx, due) {
                 return;
             }
             for _ in 0..self.dials(is_urgent, is_cut_off) {

@@ -66,7 +66,7 @@ impl Finds {
     /// Repeats those that are due, if possible over another link.
     pub(super) fn repeat(&mut self, ring: &mut Ring<'_>, cx: &mut Context<'_>) {
         for find in &mut self.0 {
-            if !ring.is_due(cx, find.due) {
+            if !ring.is_due_or_plan(cx, find.due) {
                 continue;
             }
             let origin = Requester::Find(find.handle, find.relays);

@@ -95,7 +95,7 @@ impl LongLinks {
             };
             slot.drop_unusable(ring, cx.now);
             slot.link(ring, cx, routing);
-            if ring.is_due(cx, slot.due.max(self.next)) {
+            if ring.is_due_or_plan(cx, slot.due.max(self.next)) {
                 ring.ask_near(cx, target, None, Requester::Long(number as u8));
                 slot.searches = slot.searches.saturating_add(1);
                 let pause = ring.jitter(slot.pause());

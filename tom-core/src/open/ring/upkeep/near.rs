@@ -119,7 +119,7 @@ impl NearSearch {
     /// Asks a random neighbour who is next to this member. That joins strands of the ring. Spec RNG-10.
     fn check_position(&mut self, ring: &mut Ring<'_>, cx: &mut Context<'_>) {
         let wait = backoff(CHECK_AGAIN, ring.rules.epoch, self.checks);
-        if !ring.is_due(cx, self.last_check.plus(wait)) {
+        if !ring.is_due_or_plan(cx, self.last_check.plus(wait)) {
             return;
         }
         let Some((over, _)) = ring.any_neighbour(|neighbour| neighbour.position.is_some()) else {
@@ -141,7 +141,7 @@ impl NearSearch {
             self.settled = Some(ring.review_in(cx, SETTLED));
             return true;
         }
-        let has_settled = self.settled.is_some_and(|at| ring.is_due(cx, at));
+        let has_settled = self.settled.is_some_and(|at| ring.is_due_or_plan(cx, at));
         if has_settled {
             self.settled = None;
         }
@@ -159,7 +159,7 @@ impl Search {
                 .members
                 .get(*position)
                 .map_or(now, |member| member.avoid);
-            ring.is_due(cx, avoided_until)
+            ring.is_due_or_plan(cx, avoided_until)
         });
         let mut missing = None;
         let mut positions = around(
@@ -196,7 +196,7 @@ impl Search {
             self.tries = self.tries.min(2);
         }
         let pause = |tries| backoff(ASK_AGAIN, Span::from_secs(60), tries);
-        if self.tries > 0 && !ring.is_due(cx, self.last.plus(pause(self.tries))) {
+        if self.tries > 0 && !ring.is_due_or_plan(cx, self.last.plus(pause(self.tries))) {
             return;
         }
         // Different members answer for the two targets.

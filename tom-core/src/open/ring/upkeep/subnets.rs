@@ -67,7 +67,7 @@ impl Subnets {
         self.0.retain(|subnet| {
             cx.out.link(subnet.at).is_some()
                 && !has_refused(ring, cx, subnet.home)
-                && !ring.is_due(cx, subnet.used.plus(IDLE))
+                && !ring.is_due_or_plan(cx, subnet.used.plus(IDLE))
         });
         for subnet in &self.0 {
             ring.invite(cx, subnet.at, Attachment::Ask);

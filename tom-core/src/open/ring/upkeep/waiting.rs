@@ -188,7 +188,7 @@ impl Waiting {
         let all = around(own, listed.iter().chain(near).copied());
         let shows_new_member = all.iter().any(|position| listed.contains(position));
         let has_near_home = near.iter().any(|position| ring.sight().is_home(*position));
-        if (shows_new_member || !has_near_home) && ring.is_due(cx, self.next_search) {
+        if (shows_new_member || !has_near_home) && ring.is_due_or_plan(cx, self.next_search) {
             let over = cx
                 .out
                 .links_where(|link| Some(link.handle) == self.at)
@@ -228,7 +228,7 @@ impl Waiting {
         let position = member.position;
         let wait = backoff(TRIAL_FIRST, TRIAL_CALM, self.urgent_trials);
         let paced = self.last_trial.map(|trial| trial.began.plus(wait));
-        if !ring.is_due(cx, member.avoid.max(paced.unwrap_or_default())) {
+        if !ring.is_due_or_plan(cx, member.avoid.max(paced.unwrap_or_default())) {
             return None;
         }
         self.urgent_trials = self.urgent_trials.saturating_add(1);
@@ -243,7 +243,7 @@ impl Waiting {
         routing: &routing::Router<'_>,
     ) -> Option<u64> {
         let due = self.next_calm_trial;
-        if due.is_some_and(|due| !ring.is_due(cx, due)) {
+        if due.is_some_and(|due| !ring.is_due_or_plan(cx, due)) {
             return None;
         }
         let wait = ring.jitter(TRIAL_CALM);
