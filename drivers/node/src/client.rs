@@ -23,7 +23,7 @@ use crate::builder::Builder;
 use crate::error::Error;
 use crate::event::{ApiEvents, Broadcast, Broadcasts, Events};
 use crate::message::{Inbox, Messages};
-use crate::pump::{Command, Pump, SendRequest};
+use crate::pump::{Command, Pump, SendRequest, Shortcut};
 use crate::sending::{Delivery, Sending};
 use crate::status::{Report, Waiting};
 #[cfg(feature = "local-api")]
@@ -58,6 +58,7 @@ pub(crate) struct Inner {
     pub(crate) patience: Duration,
     pub(crate) has_radio: bool,
     pub(crate) sends: mpsc::Sender<SendRequest>,
+    pub(crate) shortcut: Shortcut,
     pub(crate) commands: mpsc::Sender<Command>,
     pub(crate) inbox: Arc<Inbox>,
     pub(crate) events: broadcast::WeakSender<api::Event>,
@@ -217,7 +218,10 @@ impl Client {
     ) -> impl Future<Output = Result<Sending, Error>> + use<> {
         let since = Instant::now();
         let (reply, answer) = oneshot::channel();
-        let _the_answer_tells = self.inner.sends.send(SendRequest { message, reply }).await;
+        let request = SendRequest { message, reply };
+        if let Some(request) = self.inner.shortcut.send_if_alone(request) {
+            let _the_answer_tells = self.inner.sends.send(request).await;
+        }
         async move {
             let (id, progress) = answer.await.map_err(|_| Error::Stopped)??;
             Ok(Sending {

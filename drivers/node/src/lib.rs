@@ -288,6 +288,7 @@ mod media;
 mod message;
 #[cfg(feature = "names")]
 pub mod names;
+mod progress;
 mod proxy;
 mod pump;
 mod sending;

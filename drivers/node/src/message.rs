@@ -10,6 +10,7 @@ use std::ops::Deref;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
+use futures_util::task::AtomicWaker;
 use tokio::sync::{Notify, mpsc, oneshot};
 use tom_core::api::DeliveryId;
 use tom_core::identity::PublicKey;
@@ -140,7 +141,7 @@ impl fmt::Debug for Message {
 pub(crate) struct Inbox {
     inner: Mutex<Inner>,
     arrived: Notify,
-    pub(crate) wake: Notify,
+    pub(crate) pump: AtomicWaker,
 }
 
 /// A message that the application has confirmed.
@@ -219,7 +220,7 @@ impl Inbox {
 
     pub(crate) fn confirm(&self, id: DeliveryId, gone: Option<oneshot::Sender<()>>) {
         self.lock().confirmed.push(Confirmed { id, gone });
-        self.wake.notify_one();
+        self.pump.wake();
     }
 }
 

@@ -4,12 +4,14 @@
     reason = "the field `state` was released with the closed type"
 )]
 
+use std::future::poll_fn;
 use std::time::Duration;
 
-use tokio::sync::watch;
 use tokio::time::Instant;
 use tom_core::api::{MessageState, Protection};
 use tom_core::wire::MessageId;
+
+use crate::progress::{Interest, Progress, Watcher};
 
 /// A message's progress. There is no state "failed": a proof may still arrive, even after the message has expired.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -40,20 +42,12 @@ impl Delivery {
     }
 }
 
-/// How far a message has come.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Progress {
-    pub(crate) state: MessageState,
-    pub(crate) holders: u8,
-    pub(crate) protection: Option<Protection>,
-}
-
 /// A message under way. If this is dropped, the node still sends it until it is proven or expires.
 #[derive(Debug)]
 pub struct Sending {
     pub(crate) id: MessageId,
     pub(crate) since: Instant,
-    pub(crate) progress: watch::Receiver<Progress>,
+    pub(crate) progress: Watcher,
 }
 
 impl Sending {
@@ -65,7 +59,7 @@ impl Sending {
 
     /// Returns the message's current progress.
     pub fn now(&self) -> Delivery {
-        let Progress { state, holders, .. } = *self.progress.borrow();
+        let Progress { state, holders, .. } = self.progress.get();
         Delivery {
             id: self.id,
             state: state.into(),
@@ -78,20 +72,20 @@ impl Sending {
     /// still be sealed again, and if it has expired without any envelope.
     #[must_use]
     pub fn protection(&self) -> Option<Protection> {
-        self.progress.borrow().protection
+        self.progress.get().protection
     }
 
     /// Waits until the message's progress changes. Returns `None` when it can change no more. Safe to cancel.
     pub async fn further(&mut self) -> Option<Delivery> {
-        self.progress.changed().await.ok()?;
-        Some(self.now())
+        let has_changed = poll_fn(|cx| self.progress.poll(cx, Interest::AnyChange)).await;
+        has_changed.then(|| self.now())
     }
 
     /// Waits until the message is proven or expires, at most for `limit`, and returns its progress. The node goes on
     /// trying afterwards. Safe to cancel.
     pub async fn wait(&mut self, limit: Duration) -> Delivery {
-        let settled = |progress: &Progress| is_settled(progress.state);
-        let _ = tokio::time::timeout(limit, self.progress.wait_for(settled)).await;
+        let settled = poll_fn(|cx| self.progress.poll(cx, Interest::End));
+        let _ = tokio::time::timeout(limit, settled).await;
         self.now()
     }
 }

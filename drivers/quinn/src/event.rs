@@ -3,6 +3,7 @@
 use std::fmt;
 use std::net::SocketAddr;
 use std::sync::Arc;
+use std::task::Context;
 
 use bytes::Bytes;
 
@@ -100,6 +101,13 @@ impl Events {
     /// 0 means that the transport has ended (or that `max` is 0). Safe to cancel: nothing is lost.
     pub async fn recv_many(&mut self, into: &mut Vec<Event>, max: usize) -> usize {
         self.inbox.recv_many(into, max).await
+    }
+
+    /// Appends up to `max` waiting events, and has the task woken when there are more. Returns false if the transport
+    /// has ended.
+    #[doc(hidden)]
+    pub fn take_and_watch(&mut self, cx: &Context<'_>, into: &mut Vec<Event>, max: usize) -> bool {
+        self.inbox.take_and_watch(cx, into, max)
     }
 
     /// Returns the oldest pending event, if any, without waiting.

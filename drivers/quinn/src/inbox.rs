@@ -4,9 +4,13 @@
 //! full, links stop reading QUIC and wait in FIFO order, so that none starves.
 
 use std::collections::VecDeque;
+use std::future::poll_fn;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, PoisonError};
+use std::task::{Context, Poll};
 
-use tokio::sync::{Notify, Semaphore};
+use futures_util::task::AtomicWaker;
+use tokio::sync::Semaphore;
 
 use crate::event::Event;
 
@@ -19,24 +23,20 @@ pub(crate) struct Abandoned;
 
 #[derive(Debug)]
 pub(crate) struct Inbox {
-    state: Mutex<State>,
-    ready: Notify,
+    queue: Mutex<VecDeque<Event>>,
+    ended: AtomicBool,
+    reader: AtomicWaker,
     room: Semaphore,
     capacity: usize,
-}
-
-#[derive(Debug, Default)]
-struct State {
-    queue: VecDeque<Event>,
-    ended: bool,
 }
 
 impl Inbox {
     /// An inbox with room for `capacity` bytes, at most 2^28.
     pub(crate) fn new(capacity: usize) -> Self {
         Self {
-            state: Mutex::default(),
-            ready: Notify::new(),
+            queue: Mutex::default(),
+            ended: AtomicBool::new(false),
+            reader: AtomicWaker::new(),
             room: Semaphore::new(capacity),
             capacity,
         }
@@ -46,8 +46,8 @@ impl Inbox {
     pub(crate) async fn push(&self, event: Event) -> Result<(), Abandoned> {
         let cost = self.cost(&event);
         self.wait_for(cost).await?;
-        self.lock().queue.push_back(event);
-        self.ready.notify_one();
+        self.lock().push_back(event);
+        self.reader.wake();
         Ok(())
     }
 
@@ -65,32 +65,47 @@ impl Inbox {
                 (count, cost) = (count + 1, next);
             }
             self.wait_for(cost).await?;
-            self.lock().queue.extend(burst.drain(..count));
-            self.ready.notify_one();
+            self.lock().extend(burst.drain(..count));
+            self.reader.wake();
         }
         Ok(())
     }
 
     pub(crate) async fn recv_many(&self, into: &mut Vec<Event>, max: usize) -> usize {
-        loop {
-            let taken = self.try_recv_many(into, max);
-            if taken > 0 || max == 0 {
-                return taken;
+        let before = into.len();
+        poll_fn(|cx| {
+            let is_open = self.take_and_watch(cx, into, max);
+            match into.len() - before {
+                0 if is_open && max > 0 => Poll::Pending,
+                taken => Poll::Ready(taken),
             }
-            // Ended is set after the last push: look once more before believing it.
-            if self.lock().ended {
-                return self.try_recv_many(into, max);
-            }
-            self.ready.notified().await;
+        })
+        .await
+    }
+
+    /// Returns false once the last event has been taken.
+    pub(crate) fn take_and_watch(
+        &self,
+        cx: &Context<'_>,
+        into: &mut Vec<Event>,
+        max: usize,
+    ) -> bool {
+        self.reader.register(cx.waker());
+        // The end is set after the last push, so it is read before the queue.
+        let has_ended = self.ended.load(Ordering::Acquire);
+        let may_have_more = self.try_recv_many(into, max) == max;
+        if may_have_more {
+            cx.waker().wake_by_ref();
         }
+        may_have_more || !has_ended
     }
 
     pub(crate) fn try_recv_many(&self, into: &mut Vec<Event>, max: usize) -> usize {
         let before = into.len();
         {
-            let mut state = self.lock();
-            let count = state.queue.len().min(max);
-            into.extend(state.queue.drain(..count));
+            let mut queue = self.lock();
+            let count = queue.len().min(max);
+            into.extend(queue.drain(..count));
         }
         let taken = into.iter().skip(before);
         self.room
@@ -99,21 +114,21 @@ impl Inbox {
     }
 
     pub(crate) fn try_recv(&self) -> Option<Event> {
-        let event = self.lock().queue.pop_front()?;
+        let event = self.lock().pop_front()?;
         self.room.add_permits(self.cost(&event));
         Some(event)
     }
 
     /// Closes the sending side. The reader still gets the queued events.
     pub(crate) fn end(&self) {
-        self.lock().ended = true;
-        self.ready.notify_one();
+        self.ended.store(true, Ordering::Release);
+        self.reader.wake();
     }
 
     /// Closes the reading side and wakes all waiting links.
     pub(crate) fn abandon(&self) {
         self.room.close();
-        self.lock().queue.clear();
+        self.lock().clear();
     }
 
     async fn wait_for(&self, cost: usize) -> Result<(), Abandoned> {
@@ -135,8 +150,8 @@ impl Inbox {
         (bytes + OVERHEAD).min(self.capacity)
     }
 
-    fn lock(&self) -> std::sync::MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    fn lock(&self) -> std::sync::MutexGuard<'_, VecDeque<Event>> {
+        self.queue.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

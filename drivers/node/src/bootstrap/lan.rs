@@ -6,9 +6,12 @@
 //! not work nobody is found, and nothing else changes.
 
 use std::net::{IpAddr, SocketAddr, SocketAddrV6};
+use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
-use mdns_sd::{Receiver, ResolvedService, ScopedIp, ServiceDaemon, ServiceEvent, ServiceInfo};
+use futures_util::StreamExt;
+use futures_util::stream::BoxStream;
+use mdns_sd::{ResolvedService, ScopedIp, ServiceDaemon, ServiceEvent, ServiceInfo};
 use tom_core::identity::PublicKey;
 use tom_host::may_be_dialled;
 
@@ -27,7 +30,7 @@ const MAX_ADDRS: usize = 8;
 /// This node's presence in the local network. It ends on drop.
 pub(crate) struct Lan {
     daemon: ServiceDaemon,
-    found: Receiver<ServiceEvent>,
+    found: BoxStream<'static, ServiceEvent>,
     /// This node is reachable only on this machine, and so are the nodes it finds.
     here: bool,
 }
@@ -51,7 +54,7 @@ impl Lan {
     }
 
     fn with(daemon: ServiceDaemon, here: bool) -> mdns_sd::Result<Self> {
-        let found = daemon.browse(SERVICE)?;
+        let found = daemon.browse(SERVICE)?.into_stream().boxed();
         Ok(Self {
             daemon,
             found,
@@ -59,17 +62,17 @@ impl Lan {
         })
     }
 
-    /// The next node found, which may be this one. Returns `None` when discovery has ended. Safe to cancel.
-    pub(crate) async fn next(&mut self) -> Option<Peer> {
-        loop {
-            let event = self.found.recv_async().await.ok()?;
+    /// The next node found, which may be this one. Returns `None` when discovery has ended.
+    pub(crate) fn poll_next(&mut self, cx: &mut Context<'_>) -> Poll<Option<Peer>> {
+        while let Some(event) = ready!(self.found.poll_next_unpin(cx)) {
             if let ServiceEvent::ServiceResolved(service) = event
                 && let Some(peer) = peer(&service, self.here)
             {
                 tracing::debug!(%peer, "found in the local network");
-                return Some(peer);
+                return Poll::Ready(Some(peer));
             }
         }
+        Poll::Ready(None)
     }
 
     /// Stops, and waits until the goodbye is sent.
@@ -166,7 +169,7 @@ mod tests {
         let other = Identity::from_seed([2; 32]).address();
         let met = async {
             loop {
-                let peer = a.next().await.unwrap();
+                let peer = std::future::poll_fn(|cx| a.poll_next(cx)).await.unwrap();
                 if peer.address == other {
                     return peer;
                 }

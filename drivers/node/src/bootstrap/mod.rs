@@ -18,6 +18,7 @@ mod lan;
 mod lan {
     //! Finds no nodes.
     use std::net::SocketAddr;
+    use std::task::{Context, Poll};
 
     use tom_core::identity::PublicKey;
 
@@ -30,7 +31,7 @@ mod lan {
             None
         }
 
-        pub(crate) async fn next(&mut self) -> Option<Peer> {
+        pub(crate) fn poll_next(&mut self, _: &mut Context<'_>) -> Poll<Option<Peer>> {
             match *self {}
         }
 
@@ -46,6 +47,7 @@ mod seeds;
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
 use std::path::PathBuf;
+use std::task::{Context, Poll};
 
 use tom_core::identity::PublicKey;
 use tom_engine::JoinConfig;
@@ -184,15 +186,14 @@ impl Bootstrap {
         self.lan = Lan::start(own, local, hidden);
     }
 
-    /// The next node found in the local network; waits for ever if discovery is off. Safe to cancel.
-    pub(crate) async fn next_nearby(&mut self) -> Peer {
-        if let Some(lan) = &mut self.lan {
-            match lan.next().await {
-                Some(peer) => return peer,
-                None => self.lan = None,
-            }
+    /// The next node that is found in the local network.
+    pub(crate) fn poll_nearby(&mut self, cx: &mut Context<'_>) -> Poll<Peer> {
+        match self.lan.as_mut().map(|lan| lan.poll_next(cx)) {
+            Some(Poll::Ready(Some(peer))) => return Poll::Ready(peer),
+            Some(Poll::Ready(None)) => self.lan = None,
+            Some(Poll::Pending) | None => {}
         }
-        std::future::pending().await
+        Poll::Pending
     }
 
     pub(crate) async fn leave(self) {

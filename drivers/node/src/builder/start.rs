@@ -88,12 +88,12 @@ impl Builder {
             inbox: pump.inbox.clone(),
             events: pump.events.downgrade(),
             broadcasts: pump.broadcasts.downgrade(),
+            shortcut: pump.spawn(Intake {
+                events,
+                sends: take_sends,
+                commands: take_commands,
+            }),
         });
-        crate::spawn(pump.run(Intake {
-            events,
-            sends: take_sends,
-            commands: take_commands,
-        }));
         let client = Client { inner };
         for peer in &self.peers {
             client.keep(peer).await?;
@@ -119,7 +119,7 @@ impl Builder {
             return Ok((None, Vec::new()));
         };
         let inbox = inbox.clone();
-        let wake = move || inbox.wake.notify_one();
+        let wake = move || inbox.pump.wake();
         let only_decisions = self.only_decisions;
         let open = move || {
             if only_decisions {

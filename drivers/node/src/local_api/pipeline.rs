@@ -28,19 +28,22 @@ enum Step {
     Ended(Sending),
 }
 
+/// Checking an address costs as much as sending a message, so a connection remembers its last one.
+pub(super) type LastRecipient = Option<(String, Address)>;
+
 struct Pipeline<'a> {
     client: &'a Client,
     connection: &'a mut Connection,
     steps: FuturesUnordered<BoxFuture<'static, (u64, Step)>>,
     unaccepted: usize,
-    /// The last recipient. Checking an address costs as much as sending a message.
-    recipient: Option<(String, Address)>,
+    recipient: &'a mut LastRecipient,
 }
 
 /// Serves tagged sends, beginning with `first`. Another request is returned once all of them have their answers.
 pub(super) async fn run(
     client: &Client,
     first: Parsed,
+    recipient: &mut LastRecipient,
     connection: &mut Connection,
 ) -> anyhow::Result<Option<Parsed>> {
     let mut this = Pipeline {
@@ -48,7 +51,7 @@ pub(super) async fn run(
         connection,
         steps: FuturesUnordered::new(),
         unaccepted: 0,
-        recipient: None,
+        recipient,
     };
     let (mut other, mut reads) = (this.take(first).await?, true);
     while !this.steps.is_empty()
@@ -117,7 +120,7 @@ impl Pipeline<'_> {
             Some((text, key)) if *text == to => *key,
             _ => address(&to)?,
         };
-        self.recipient = Some((to, key));
+        *self.recipient = Some((to, key));
         Ok(key)
     }
 

@@ -157,11 +157,13 @@ impl Server {
     ) -> anyhow::Result<()> {
         let begin = |activity| seat.iter().for_each(|seat| seat.begin(activity));
         let mut owned = Owned::default();
+        let mut recipient = None;
         while let Some(line) = connection.next_line().await? {
             let mut request = parse(&line);
             if let Ok(Either::Left(Request::Send { tag: Some(_), .. })) = request {
                 begin(Activity::Request);
-                let Some(other) = pipeline::run(&self.client, request, &mut connection).await?
+                let Some(other) =
+                    pipeline::run(&self.client, request, &mut recipient, &mut connection).await?
                 else {
                     begin(Activity::Idle);
                     continue;

@@ -9,6 +9,7 @@ mod transport;
 
 use std::collections::VecDeque;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::task::{Context, Poll};
 use std::time::Duration;
 
 use tom_core::identity::PublicKey;
@@ -227,19 +228,20 @@ impl Media {
         self.streams.network_changed();
     }
 
-    /// Waits until there is something for [`work`](Self::work) to do. QUIC has a task of its own.
-    pub(crate) async fn ready(&self) {
-        let noise = async {
-            match &self.noise {
-                Some(noise) => noise.ready().await,
-                None => std::future::pending().await,
-            }
-        };
-        tokio::select! {
-            () = noise => {}
-            () = self.quic.bare_ready() => {}
-            () = self.streams.ready() => {}
+    /// Ready when there is something for [`work`](Self::work) to do. QUIC has a task of its own.
+    pub(crate) fn poll_ready(&self, cx: &mut Context<'_>) -> Poll<()> {
+        let has_noise = self
+            .noise
+            .as_ref()
+            .is_some_and(|noise| noise.poll_ready(cx).is_ready());
+        let has_bare = self
+            .quic
+            .get()
+            .is_some_and(|quic| quic.poll_bare_ready(cx).is_ready());
+        if has_noise || has_bare {
+            return Poll::Ready(());
         }
+        self.streams.poll_ready(cx)
     }
 
     /// Gives the engine the packets that have come. Then runs the streams, and appends their events to those of QUIC.

@@ -6,6 +6,7 @@
 use std::collections::VecDeque;
 use std::io::{self, ErrorKind};
 use std::net::SocketAddr;
+use std::task::{Context, Poll};
 
 use tokio::io::Interest;
 use tokio::net::UdpSocket;
@@ -52,15 +53,14 @@ impl NoiseSocket {
         self.socket.local()
     }
 
-    /// Waits until there is something to read, or room again for what is to be sent.
-    pub(super) async fn ready(&self) {
-        let wanted = if self.send_buffer_full {
-            Interest::READABLE | Interest::WRITABLE
+    /// Ready when there is something to read, or room again for what is to be sent.
+    pub(super) fn poll_ready(&self, cx: &mut Context<'_>) -> Poll<()> {
+        let is_ready = |poll| matches!(poll, Poll::Ready(Ok(())));
+        let has_room = self.send_buffer_full && is_ready(self.readiness.poll_send_ready(cx));
+        if has_room || is_ready(self.readiness.poll_recv_ready(cx)) {
+            Poll::Ready(())
         } else {
-            Interest::READABLE
-        };
-        if self.readiness.ready(wanted).await.is_err() {
-            std::future::pending().await
+            Poll::Pending
         }
     }
 

@@ -1,5 +1,7 @@
 //! QUIC, which a node or a whole build may lack.
 
+use std::task::Context;
+
 use tom_quinn::{Event, Events, Transport};
 
 use crate::flavour;
@@ -14,14 +16,6 @@ impl Quic {
         self.0.as_ref().filter(|_| flavour::QUIC)
     }
 
-    /// Waits for a datagram that is not QUIC.
-    pub(super) async fn bare_ready(&self) {
-        match self.get() {
-            Some(quic) => quic.bare_ready().await,
-            None => std::future::pending().await,
-        }
-    }
-
     pub(super) async fn shutdown(self) {
         if let Some(quic) = self.0.filter(|_| flavour::QUIC) {
             quic.shutdown().await;
@@ -34,17 +28,14 @@ impl Quic {
 pub(crate) struct QuicEvents(pub(crate) Option<Events>);
 
 impl QuicEvents {
-    /// Waits for up to `max` events. 0 means that the transport has ended.
-    pub(crate) async fn recv_many(&mut self, into: &mut Vec<Event>, max: usize) -> usize {
-        match &mut self.0 {
-            Some(events) => events.recv_many(into, max).await,
-            None => std::future::pending().await,
-        }
-    }
-
-    pub(crate) fn try_recv_many(&mut self, into: &mut Vec<Event>, max: usize) {
-        if let Some(events) = &mut self.0 {
-            events.try_recv_many(into, max);
-        }
+    /// Takes up to `max` events, and has the task woken when there are more. Returns false if the transport has ended.
+    pub(crate) fn take_and_watch(
+        &mut self,
+        cx: &Context<'_>,
+        into: &mut Vec<Event>,
+        max: usize,
+    ) -> bool {
+        let events = self.0.as_mut();
+        events.is_none_or(|events| events.take_and_watch(cx, into, max))
     }
 }

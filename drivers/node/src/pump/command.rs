@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use tokio::sync::{mpsc, oneshot, watch};
-use tom_core::api::{MessageState, Outgoing};
+use tokio::sync::{mpsc, oneshot};
+use tom_core::api::Outgoing;
 use tom_core::time::Span;
 use tom_core::wire::MessageId;
 use tom_engine::Acceptance;
@@ -13,7 +13,7 @@ use tom_quinn::LinkId;
 use super::Pump;
 use crate::media::Socks;
 use crate::message::Confirmed;
-use crate::sending::Progress;
+use crate::progress::{self, Watcher};
 use crate::status::{LinkStatus, Report};
 use crate::store::Store;
 use crate::{Error, LinkTransport};
@@ -26,8 +26,7 @@ pub(crate) struct SendRequest {
 }
 
 /// Somebody who waits for a message to be accepted.
-pub(crate) type Sender =
-    oneshot::Sender<Result<(MessageId, watch::Receiver<Progress>), RequestError>>;
+pub(crate) type Sender = oneshot::Sender<Result<(MessageId, Watcher), RequestError>>;
 pub(super) type Caller = oneshot::Sender<Result<Reply, RequestError>>;
 
 pub(crate) enum Command {
@@ -63,10 +62,16 @@ impl Command {
 }
 
 impl Pump {
+    /// Whether the application sends one message at a time, and the next can be accepted at once.
+    pub(super) fn expects_lone_message(&self) -> bool {
+        self.last_message_was_alone && self.watched.is_empty() && !self.is_behind()
+    }
+
     pub(super) fn send(&mut self, SendRequest { message, reply }: SendRequest) {
         if reply.is_closed() {
             return;
         }
+        self.last_message_was_alone = self.watched.is_empty();
         let span =
             |life: Duration| Span::from_millis(u64::try_from(life.as_millis()).unwrap_or(u64::MAX));
         let outgoing = Outgoing::new(message.to, &message.bytes)
@@ -93,11 +98,7 @@ impl Pump {
                 return;
             }
         };
-        let (progress, watching) = watch::channel(Progress {
-            state: MessageState::Pending,
-            holders: 0,
-            protection: None,
-        });
+        let (progress, watching) = progress::channel();
         self.watched.insert(id, progress);
         // A message is accepted only once it would survive a crash. Spec DRV-30.
         self.on_durable
@@ -128,7 +129,7 @@ impl Pump {
         self.is_confirming = false;
     }
 
-    pub(super) fn command(&mut self, command: Command, end: &mut Option<oneshot::Sender<()>>) {
+    pub(super) fn command(&mut self, command: Command) {
         // A message among the outputs would count neither for the engine nor for the inbox.
         self.drain();
         match command {
@@ -140,7 +141,7 @@ impl Pump {
                 }
             }
             Command::Run(function) => function(self),
-            Command::Shutdown(reply) => *end = Some(reply),
+            Command::Shutdown(reply) => self.shutdown = Some(reply),
         }
     }
 

@@ -13,6 +13,7 @@ use tom_quinn::{LinkId, SendOutcome};
 use super::{Command, Pump};
 use crate::event::Broadcast;
 use crate::flavour::ROUTER;
+use crate::progress::Reporter;
 use crate::sending::is_settled;
 use crate::{Address, Message, Peer, TcpFallback, bootstrap};
 
@@ -234,9 +235,9 @@ impl Pump {
     pub(super) fn notify(&mut self, event: Event) {
         match &event {
             Event::Message { id, state, .. } if is_settled(state.0) => {
-                if let Some(watched) = self.watched.remove(id) {
+                if let Some(watched) = self.watched.remove(id).filter(Reporter::is_watched) {
                     let path = self.engine.core().message_path(*id);
-                    watched.send_modify(|progress| {
+                    watched.report(|progress| {
                         progress.state = state.0;
                         progress.protection = path.and_then(|path| path.protection);
                     });
@@ -244,12 +245,12 @@ impl Pump {
             }
             Event::Message { id, state, .. } => {
                 if let Some(watched) = self.watched.get(id) {
-                    watched.send_modify(|progress| progress.state = state.0);
+                    watched.report(|progress| progress.state = state.0);
                 }
             }
             Event::Kept { id, holders, .. } => {
                 if let Some(watched) = self.watched.get(id) {
-                    watched.send_modify(|progress| progress.holders = *holders);
+                    watched.report(|progress| progress.holders = *holders);
                 }
             }
             Event::Unreachable { peer, reason, .. } if self.engine.is_kept(&peer.0) => {

@@ -6,7 +6,8 @@
 //!
 //! | file | subject |
 //! |---|---|
-//! | `mod.rs` | the loop |
+//! | `mod.rs` | a round |
+//! | `task.rs` | when a round runs |
 //! | `feed.rs` | the transports' events become inputs |
 //! | `command.rs` | the application's commands become inputs |
 //! | `drain.rs` | outputs become sends, dials and deliveries |
@@ -24,16 +25,15 @@ mod feed;
 mod network;
 mod receipts;
 mod records;
+mod task;
 #[cfg(test)]
 mod tests;
 
 use std::collections::BTreeMap;
-use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 
-use tokio::sync::{broadcast, mpsc, oneshot, watch};
-use tokio::time::{Instant as Moment, MissedTickBehavior, Sleep};
+use tokio::sync::{broadcast, mpsc, oneshot};
 use tom_core::time::Instant;
 use tom_core::wire::MessageId;
 use tom_engine::Transmit;
@@ -44,9 +44,9 @@ use crate::address::Addresses;
 use crate::bootstrap::Bootstrap;
 use crate::builder::identity::IdentityLock;
 use crate::event::Broadcast;
-use crate::media::{Engine, Media, QuicEvents};
-use crate::message::Inbox;
-use crate::sending::Progress;
+use crate::media::{Engine, Media};
+use crate::message::{Confirmed, Inbox};
+use crate::progress::Reporter;
 use crate::store::Store;
 use command::Caller;
 use network::Network;
@@ -55,17 +55,10 @@ use records::{Callback, DueCallbacks};
 
 pub(crate) use addresses::Advertise;
 pub(crate) use command::{Command, SendRequest};
+pub(crate) use task::{Intake, Shortcut};
 
-/// The maximum number of transport events fed before outputs are drained.
-const BATCH: usize = 64;
-/// Commands fed in one round at most.
-const COMMANDS: usize = 256;
 /// Events buffered for a slow stream.
 const EVENTS: usize = 512;
-/// How often wall time is looked at again.
-const MINUTE: Duration = Duration::from_secs(60);
-/// How often this machine's addresses are checked.
-const SECOND: Duration = Duration::from_secs(1);
 
 pub(crate) struct Pump {
     pub(crate) engine: Engine,
@@ -96,18 +89,24 @@ pub(crate) struct Pump {
     /// The last logged offset ahead of the neighbours' clocks, in seconds.
     clock_ahead: i64,
     senders: BTreeMap<RequestId, command::Sender>,
-    watched: BTreeMap<MessageId, watch::Sender<Progress>>,
+    watched: BTreeMap<MessageId, Reporter>,
+    /// Whether no other message was under way when the last one came.
+    last_message_was_alone: bool,
+    /// Who has asked for the end, and waits for it.
+    shutdown: Option<oneshot::Sender<()>>,
     /// Those who wait for a reply. The engine bounds its open requests.
     callers: BTreeMap<RequestId, Caller>,
     /// Of a node that admits only contacts: the file of names, and when it was last changed.
     pub(crate) names: Option<(std::path::PathBuf, Option<std::time::SystemTime>)>,
 }
 
-/// What comes into a pump.
-pub(crate) struct Intake {
-    pub(crate) events: QuicEvents,
-    pub(crate) sends: mpsc::Receiver<SendRequest>,
-    pub(crate) commands: mpsc::Receiver<Command>,
+/// The inputs of one round. The vectors are kept, so that a round allocates none.
+#[derive(Default)]
+struct Inputs {
+    events: Vec<tom_quinn::Event>,
+    confirmed: Vec<Confirmed>,
+    commands: Vec<Command>,
+    sends: Vec<SendRequest>,
 }
 
 impl Pump {
@@ -147,78 +146,45 @@ impl Pump {
             clock_ahead: 0,
             senders: BTreeMap::new(),
             watched: BTreeMap::new(),
+            last_message_was_alone: false,
+            shutdown: None,
             callers: BTreeMap::new(),
             names: None,
         }
     }
 
-    /// Runs until every handle of the node is gone or one asks for the end.
-    pub(crate) async fn run(mut self, mut intake: Intake) {
-        let mut events = Vec::with_capacity(BATCH);
-        let mut sends = Vec::with_capacity(COMMANDS);
-        let mut commands = Vec::with_capacity(COMMANDS);
-        let mut confirmed = Vec::new();
-        let mut minutes = tokio::time::interval(MINUTE);
-        minutes.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        let mut network = tokio::time::interval(SECOND);
-        network.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        let mut alarm = Box::pin(tokio::time::sleep(MINUTE));
-        let mut end = None;
-        let inbox = self.inbox.clone();
-        while end.is_none() {
-            let free = !self.is_behind();
-            tokio::select! {
-                biased;
-                count = intake.events.recv_many(&mut events, BATCH) => if count == 0 { break },
-                count = intake.sends.recv_many(&mut sends, COMMANDS), if free => {
-                    if count == 0 { break }
-                }
-                count = intake.commands.recv_many(&mut commands, COMMANDS) => {
-                    if count == 0 { break }
-                }
-                () = inbox.wake.notified() => {}
-                () = self.media.ready() => {}
-                () = air::Air::ready(&mut self.air) => {}
-                peer = self.bootstrap.next_nearby() => self.engine.found_nearby(clock::now(), peer),
-                () = alarm.as_mut() => {}
-                _ = network.tick() => self.every_second(),
-                _ = minutes.tick() => self.every_minute(),
-            }
-            // Feed all other pending input too, so that its frames share datagrams.
-            intake.events.try_recv_many(&mut events, BATCH);
-            if free {
-                take_waiting(&mut intake.sends, &mut sends);
-            }
-            take_waiting(&mut intake.commands, &mut commands);
-            self.inbox.drain_confirmed(&mut confirmed);
-
-            self.set_now();
-            self.cancel_abandoned_sends();
-            self.engine.pause(self.is_behind());
-            self.feed_media(&mut events);
-            // Messages that waited for a new link leave before newer ones.
-            self.tick_if_due();
-            self.store_answers();
-            self.confirm_all(&mut confirmed);
-            for command in commands.drain(..) {
-                self.command(command, &mut end);
-            }
-            for send in sends.drain(..) {
-                self.send(send);
-            }
-            self.tick_if_due();
-            self.drain();
-            self.send_due_receipts(self.now);
-            self.work_air();
-            self.log_clock_error();
-            self.flush(&mut events);
-            self.run_on_durable();
-            self.arm(&mut alarm);
+    /// Feeds all inputs before it drains the outputs, so that their frames share datagrams.
+    fn round(&mut self, inputs: &mut Inputs) {
+        self.inbox.drain_confirmed(&mut inputs.confirmed);
+        self.set_now();
+        self.cancel_abandoned_sends();
+        self.engine.pause(self.is_behind());
+        self.feed_media(&mut inputs.events);
+        // Messages that waited for a new link leave before newer ones.
+        self.tick_if_due();
+        self.store_answers();
+        self.confirm_all(&mut inputs.confirmed);
+        for command in inputs.commands.drain(..) {
+            self.command(command);
         }
-        self.stop(end).await;
+        for send in inputs.sends.drain(..) {
+            self.send(send);
+        }
+        self.finish_round(&mut inputs.events);
     }
 
-    async fn stop(mut self, end: Option<oneshot::Sender<()>>) {
+    /// Carries out all that follows from a round's inputs. The store comes last, so that all records share a commit.
+    fn finish_round(&mut self, events: &mut Vec<tom_quinn::Event>) {
+        self.tick_if_due();
+        self.drain();
+        self.send_due_receipts(self.now);
+        self.work_air();
+        self.log_clock_error();
+        self.flush(events);
+        self.run_on_durable();
+    }
+
+    async fn stop(mut self) {
         self.send_due_receipts(self.now.plus(receipts::DELAY));
         self.now_durable.run();
         self.air = None;
@@ -234,7 +200,7 @@ impl Pump {
             self.now_durable.run();
         }
         self.identity_lock = IdentityLock::default();
-        if let Some(reply) = end {
+        if let Some(reply) = self.shutdown {
             let _ = reply.send(());
         }
     }
@@ -267,19 +233,13 @@ impl Pump {
         tracing::error!("the engine's deadline does not move; please report it");
     }
 
-    /// Sets the alarm to the engine's deadline. An alarm that is early is left: setting it costs
-    /// more than waking for nothing now and then.
-    fn arm(&self, alarm: &mut Pin<Box<Sleep>>) {
+    fn time_to_deadline(&self) -> Duration {
         let air = self.air.as_ref().and_then(air::Air::deadline);
         let deadlines = [self.engine.deadline(), air, self.receipts.deadline()];
-        let wait = match deadlines.into_iter().flatten().min() {
+        match deadlines.into_iter().flatten().min() {
             // At least a millisecond, so that a deadline that does not move cannot spin.
-            Some(at) => at.since(self.now).as_millis().max(1),
-            None => u64::MAX,
-        };
-        let at = Moment::now() + Duration::from_millis(wait).min(MINUTE);
-        if alarm.is_elapsed() || alarm.deadline() > at {
-            alarm.as_mut().reset(at);
+            Some(at) => Duration::from_millis(at.since(self.now).as_millis().max(1)),
+            None => Duration::MAX,
         }
     }
 
@@ -327,7 +287,7 @@ impl Pump {
         self.set_now();
         self.feed_wall_clock();
         self.bootstrap.save_contacts(None);
-        self.watched.retain(|_, progress| !progress.is_closed());
+        self.watched.retain(|_, progress| progress.is_watched());
     }
 
     fn feed_wall_clock(&mut self) {
@@ -352,13 +312,5 @@ impl Pump {
                 "this machine's clock is {secs} s behind the neighbours'; set it right"
             ),
         }
-    }
-}
-
-fn take_waiting<T>(from: &mut mpsc::Receiver<T>, into: &mut Vec<T>) {
-    while into.len() < COMMANDS
-        && let Ok(item) = from.try_recv()
-    {
-        into.push(item);
     }
 }

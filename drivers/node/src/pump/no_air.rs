@@ -1,5 +1,6 @@
 //! Stands in for `air/` in a build without the feature `radio`.
 
+use std::task::{Context, Poll};
 use std::time::Duration;
 
 use tom_core::time::Instant;
@@ -9,8 +10,8 @@ use tom_engine::Output;
 pub(crate) enum Air {}
 
 impl Air {
-    pub(super) async fn ready(_: &mut Option<Self>) {
-        std::future::pending().await
+    pub(super) fn poll_ready(&mut self, _: &mut Context<'_>) -> Poll<()> {
+        match *self {}
     }
 
     pub(super) fn deadline(&self) -> Option<Instant> {

@@ -70,7 +70,7 @@ struct Stage {
     inbox: Arc<Inbox>,
     messages: Messages,
     held: Vec<Held>,
-    sent: Vec<watch::Receiver<Progress>>,
+    sent: Vec<crate::progress::Watcher>,
     who: Identity,
     transport: Transport,
     events: Events,
@@ -101,11 +101,11 @@ impl Stage {
         );
         // The clock stands still during a step, so a receipt that waits would leave in a later one.
         pump.receipts = Receipts::new(tom_core::time::Span::ZERO);
-        tokio::spawn(pump.run(Intake {
+        pump.spawn(Intake {
             events: crate::media::QuicEvents(Some(events)),
             sends: take_sends,
             commands: take_commands,
-        }));
+        });
         let who = Identity::from_seed(story.neighbour);
         let (transport, events) = bind(&who);
         Self {
@@ -150,7 +150,7 @@ impl Stage {
         }
         let all = self.sent.len();
         self.sent
-            .retain(|progress| progress.borrow().state != MessageState::Delivered);
+            .retain(|progress| progress.get().state != MessageState::Delivered);
         self.came.proven += all - self.sent.len();
     }
 

@@ -4,6 +4,7 @@ use std::net::{IpAddr, SocketAddr};
 use std::ops::RangeInclusive;
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, Weak};
+use std::task::{Context, Poll};
 
 use quinn::udp::Transmit;
 use tom_udp::{LISTENER, SWEEP};
@@ -30,6 +31,18 @@ impl Transport {
         let diverted = &self.shared.sockets.diverted;
         while diverted.waiting().is_empty() {
             diverted.arrived.notified().await;
+        }
+    }
+
+    /// The same for one task that polls.
+    #[doc(hidden)]
+    pub fn poll_bare_ready(&self, cx: &Context<'_>) -> Poll<()> {
+        let diverted = &self.shared.sockets.diverted;
+        diverted.poller.register(cx.waker());
+        if diverted.waiting().is_empty() {
+            Poll::Pending
+        } else {
+            Poll::Ready(())
         }
     }
 

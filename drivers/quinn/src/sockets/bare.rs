@@ -4,6 +4,7 @@ use std::collections::VecDeque;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
 
+use futures_util::task::AtomicWaker;
 use quinn::udp::RecvMeta;
 use tokio::sync::Notify;
 
@@ -32,6 +33,8 @@ pub struct Bare {
 pub(super) struct Diverted {
     pub(super) filter: OnceLock<fn(&[u8]) -> bool>,
     pub(super) arrived: Notify,
+    /// A task that polls, where those of `arrived` wait.
+    pub(super) poller: AtomicWaker,
     waiting: Mutex<VecDeque<Bare>>,
 }
 
@@ -70,6 +73,7 @@ impl Diverted {
                 bytes: bytes.to_vec(),
             });
             self.arrived.notify_one();
+            self.poller.wake();
         }
     }
 }

@@ -23,9 +23,11 @@ use std::collections::BTreeMap;
 use std::io;
 use std::net::SocketAddr;
 use std::sync::Arc;
+use std::task::{Context, Poll};
 use std::time::Duration;
 
-use tokio::sync::{Notify, mpsc};
+use futures_util::task::AtomicWaker;
+use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 use tom_core::entropy::Seed;
 use tom_core::identity::PublicKey;
@@ -71,12 +73,12 @@ enum Note {
 }
 
 #[derive(Clone, Debug)]
-struct Notes(mpsc::Sender<Note>, Arc<Notify>);
+struct Notes(mpsc::Sender<Note>, Arc<AtomicWaker>);
 
 impl Notes {
     async fn send(&self, note: Note) {
         let _node_ended = self.0.send(note).await;
-        self.1.notify_one();
+        self.1.wake();
     }
 }
 
@@ -193,9 +195,12 @@ impl Streams {
         }
     }
 
-    pub(super) async fn ready(&self) {
+    pub(super) fn poll_ready(&self, cx: &mut Context<'_>) -> Poll<()> {
+        self.shared.notes.1.register(cx.waker());
         if self.notes.is_empty() {
-            self.shared.notes.1.notified().await;
+            Poll::Pending
+        } else {
+            Poll::Ready(())
         }
     }
 

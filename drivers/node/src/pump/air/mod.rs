@@ -6,6 +6,7 @@ mod minutes;
 mod modem;
 
 use std::path::{Path, PathBuf};
+use std::task::{Context, Poll};
 use std::time::Duration;
 
 use tom_core::api::LinkId;
@@ -72,12 +73,8 @@ impl Air {
         })
     }
 
-    /// Waits for a packet. Safe to cancel.
-    pub(super) async fn ready(air: &mut Option<Self>) {
-        match air {
-            Some(air) => air.modem.ready().await,
-            None => std::future::pending().await,
-        }
+    pub(super) fn poll_ready(&mut self, cx: &mut Context<'_>) -> Poll<()> {
+        self.modem.poll_ready(cx)
     }
 
     pub(super) fn deadline(&self) -> Option<Instant> {

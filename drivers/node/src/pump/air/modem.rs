@@ -2,6 +2,7 @@
 
 use std::io::ErrorKind;
 use std::path::PathBuf;
+use std::task::{Context, Poll};
 use std::time::Duration;
 
 use tokio::sync::{mpsc, watch};
@@ -79,13 +80,17 @@ impl Modem {
         Ok((modem, mesh))
     }
 
-    /// Waits until [`heard`](Self::heard) has a packet. Safe to cancel.
-    pub(super) async fn ready(&mut self) {
-        if self.next.is_none() {
-            self.next = self.heard.recv().await;
+    /// Ready when [`heard`](Self::heard) has a packet.
+    pub(super) fn poll_ready(&mut self, cx: &mut Context<'_>) -> Poll<()> {
+        if self.next.is_none()
+            && let Poll::Ready(packet) = self.heard.poll_recv(cx)
+        {
+            self.next = packet;
         }
-        if self.next.is_none() {
-            std::future::pending().await
+        if self.next.is_some() {
+            Poll::Ready(())
+        } else {
+            Poll::Pending
         }
     }
 
