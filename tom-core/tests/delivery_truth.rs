@@ -1,12 +1,14 @@
 //! The sender is told the truth: nothing but the recipient's proof makes a message delivered.
 
 use crate::common::wire::{acked, carries, framed, keep_frames, kind, lose_envelopes, reference};
-use crate::common::{Village, Wire};
-use tom_core::api::{Input, MessageState, Outgoing, SendResult, Ticket, Verdict};
+use crate::common::{Disk, Village, Wire};
+use tom_core::Settings;
+use tom_core::api::{Input, LinkEvent, MessageState, Outgoing, SendResult, Ticket, Verdict, Wait};
 use tom_core::error::DropReason;
 use tom_core::time::Span;
 use tom_core::wire::{
-    AckWriter, Body, Envelope, Frame, Head, Kind, NackCode, Proof, Reference, Secret, emit_nack,
+    AckWriter, Body, Envelope, Frame, Head, Kind, MessageId, NackCode, Proof, Reference, Secret,
+    emit_nack,
 };
 
 /// A, a relay, B; the recipient's ACKs never come through.
@@ -30,6 +32,46 @@ fn states_come_in_order_over_a_relay() {
     assert_eq!(states.last(), Some(&MessageState::Delivered));
     let before = states.contains(&MessageState::Relayed) || states.contains(&MessageState::Passed);
     assert!(before, "{states:?}");
+}
+
+fn wait(village: &mut Village, id: MessageId) -> Option<Wait> {
+    village.houses[0].node.message_path(id).unwrap().wait
+}
+
+#[test]
+fn a_message_says_what_it_waits_for_at_each_step() {
+    let mut village = Village::new(1);
+    village.add(Settings::default().durable(true));
+    village.add(Settings::default());
+    village.houses[0].disk = Disk::Slow;
+    village.houses[1].takes = false;
+    let id = village.send(0, 1, b"hello");
+    assert_eq!(wait(&mut village, id), Some(Wait::Storage));
+
+    village.houses[0].disk = Disk::Works;
+    village.flush(0);
+    assert_eq!(wait(&mut village, id), Some(Wait::Route));
+
+    let (link, _) = village.link(0, 1, Wire::default());
+    village.run(Span::from_secs(1));
+    assert_eq!(wait(&mut village, id), Some(Wait::Proof));
+
+    village.input(0, Input::Link(LinkEvent::Blocked { link }));
+    village.run(Span::from_secs(60));
+    assert_eq!(wait(&mut village, id), Some(Wait::Link));
+
+    village.take_all(1);
+    village.run(Span::from_secs(1));
+    assert_eq!(wait(&mut village, id), None);
+}
+
+#[test]
+fn a_long_first_message_waits_for_a_session_and_a_backlog_for_its_window() {
+    let mut village = Village::of(2, 1);
+    let long = village.send(0, 1, &[7; 2_000]);
+    assert_eq!(wait(&mut village, long), Some(Wait::Session));
+    let backlog = [(); 24].map(|()| village.send(0, 1, b"more"));
+    assert_eq!(wait(&mut village, backlog[23]), Some(Wait::Window));
 }
 
 /// DLV-1: what relays say is a state and no proof.

@@ -1,6 +1,6 @@
 //! How two nodes come by a pair key, and what a message does meanwhile.
 
-use tom_core::api::{Input, MessageState, Verdict};
+use tom_core::api::{Input, MessageState, Verdict, Wait};
 use tom_core::error::TableName;
 use tom_core::storage::Capacities;
 use tom_core::wire::message_id;
@@ -100,6 +100,7 @@ fn mail_for_an_absent_stranger_leaves_classically_and_says_so() {
     village.run(MINUTE);
     let id = village.send(ANN, BEN, b"hello");
     assert!(village.houses[ANN].node.unsettled()[0].awaits_key);
+    assert_eq!(village.houses[ANN].node.unsettled()[0].wait, Wait::PairKey);
     village.run(MINUTE);
     assert!(village.houses[ANN].node.unsettled()[0].holders > 0);
     come_back(&mut village, ANN, true);

@@ -58,6 +58,33 @@ fn a_client_that_writes_before_it_reads_gets_both_answers_for_each_tag_and_keeps
     assert_eq!(status(&dir)["waiting"], 0);
 }
 
+/// A lone message takes another way to the engine than a burst does.
+#[test]
+fn lone_messages_and_bursts_keep_their_order() {
+    let [dir, from] = ["in-turns", "in-turns-sender"].map(Dir::new);
+    let node = start(&dir, &[]);
+    let _sender = start(&from, &["--peer", &node.peer]);
+    let mut api = Api::unix(&from);
+    let mut sent = 0;
+    for count in [1, 1, 1, 20, 1, 1, 2, 1] {
+        let line =
+            |tag| tagged(node.address(), &format!("{tag:04}"), 120_000, tag).to_string() + "\n";
+        let lines: String = (sent..sent + count).map(line).collect();
+        api.write(lines.as_bytes());
+        let answers: Vec<_> = (0..2 * count).map(|_| api.next().unwrap()).collect();
+        assert_eq!(answers.last().unwrap()["delivered"], true);
+        sent += count;
+    }
+    let mut reader = Api::unix(&dir);
+    reader.ask(json!({ "do": "listen" }));
+    for tag in 0..sent {
+        assert_eq!(
+            reader.next().unwrap()["message"]["hex"],
+            format!("{tag:04}")
+        );
+    }
+}
+
 #[test]
 fn a_wrong_send_holds_up_no_other_and_another_request_waits_for_all() {
     let dir = Dir::new("mixed-tags");
