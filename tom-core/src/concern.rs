@@ -1,29 +1,8 @@
 //! What every concern offers.
 //!
 //! A concern is one module. It owns its tables and the code that is about them alone, and it implements these
-//! traits, usually in its `concern.rs`. It may borrow the tables of a concern below it:
-//!
-//! | concern | subject | borrows |
-//! |---|---|---|
-//! | `session` | contacts and end-to-end keys | |
-//! | `routing` | next hops, relaying, return routes | |
-//! | `delivery` | outbox, inbox, retries, proofs | `session`, `routing` |
-//! | `flow` | shares of the room, a window for each recipient. Its state is in the entries of the two it borrows | `session`, `delivery` |
-//! | `open::peers` | peer records, dials | `routing` |
-//! | `open::neighbours` | active neighbours, their lists and budgets | |
-//! | `open::ring` | members, the choice of neighbours and of the next hop | `routing`, `peers`, `neighbours` |
-//! | `open::audits` | strangers test the leaf set | `ring` |
-//! | `open::compat_0_1` | lookups among nodes of release 0.1 | `ring` |
-//! | `open::overlay` | the tasks and frames that involve several of the five above | those five |
-//! | `open::notices` | path receipts and return notices | |
-//! | `open::gossip` | broadcasts | `ring` |
-//! | `open::accounts` | who took and gave, fair queueing, role, vital signs | `routing`, `ring` |
-//! | `open::presence` | claims, presence entries, anchors | `routing`, `ring` |
-//! | `open::custody` | envelopes held for offline recipients | `routing`, `ring`, `accounts`; reads a message of `delivery` |
-//! | `open::encounters` | whom the node meets, and which copies they carry | `ring`, `custody` |
-//! | `open::prekeys` | short-lived keys for 0-RTT messages | |
-//! | `open::hybrid` | pair keys from ML-KEM, and their exchange | |
-//! | `open::traversal` | hole punching | |
+//! traits, usually in its `concern.rs`. It may borrow the tables of a concern below it. The book lists them in
+//! "Architecture".
 //!
 //! Anything else goes through `dispatch`: as a return value, or through a `Host` trait that the concern
 //! declares and `dispatch` implements.

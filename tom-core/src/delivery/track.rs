@@ -1,7 +1,7 @@
 //! The outbox entry of a message that is sealed, or sealed again. Spec: session, "Sealing again".
 
 use super::outbox::OutLink;
-use super::{Message, Messages, OnPort, Phase, PhaseEvent, Proof, Purpose};
+use super::{Message, Messages, OnPort, Phase, Proof, Purpose};
 use crate::api::MessageState;
 use crate::bounded::Idx;
 use crate::context::{Context, Fault, full};
@@ -109,7 +109,7 @@ impl Messages<'_> {
             return false;
         }
         message.version = message.version.wrapping_add(1);
-        message.step(PhaseEvent::RecordChanged);
+        message.step(super::PhaseEvent::RecordChanged);
         let id = message.reference;
         cx.out.push_local(LocalJob::PersistOutbox { idx, id });
         true
