@@ -35,7 +35,8 @@ fn states_come_in_order_over_a_relay() {
 }
 
 fn wait(village: &mut Village, id: MessageId) -> Option<Wait> {
-    village.houses[0].node.message_path(id).unwrap().wait
+    let path = village.houses[0].node.message_path(id);
+    path.expect("the message is under way").wait
 }
 
 #[test]

@@ -94,7 +94,7 @@ impl core::error::Error for Error {}
 pub enum SendError {
     /// Nothing has changed. Until the gateway has told the time, the reason is [`Refusal::NoClock`].
     Refused(Refusal),
-    /// The flash is full or has failed. The message waits in RAM, and leaves if the flash recovers.
+    /// The flash is full or has failed. The message may be only in RAM, and leaves if the flash recovers.
     NotStored(MessageId),
 }
 

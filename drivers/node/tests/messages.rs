@@ -4,6 +4,7 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use crate::common::{Dir, Node, fixed_address, run};
+use futures_util::FutureExt;
 use tom::{Client, Identity, MessageState, Outgoing, Peer};
 
 const PATIENCE: Duration = Duration::from_secs(60);
@@ -35,6 +36,23 @@ async fn linked(client: &Client, count: usize) {
         tokio::time::sleep(Duration::from_millis(10)).await;
     }
     panic!("no link");
+}
+
+#[tokio::test]
+async fn a_lone_message_is_accepted_without_a_change_of_task() {
+    let b = client(2, &[]).await;
+    let a = client(1, &[&at(&b)]).await;
+    let mut at_b = b.messages();
+    let absent = Identity::from_seed([3; 32]).address();
+    let _waiting = a.submit(Outgoing::new(absent, "later")).await.unwrap();
+    for _ in 0..2 {
+        let (sent, _) = tokio::join!(a.send(b.address(), "in turn"), at_b.next());
+        assert!(sent.unwrap().is_delivered());
+    }
+    // This runtime has one thread, so the pump's task cannot run meanwhile.
+    let submit = || a.submit(Outgoing::new(b.address(), "now")).now_or_never();
+    assert!(matches!(submit(), Some(Ok(_))));
+    assert!(submit().is_none(), "a burst shares the pump's next round");
 }
 
 #[tokio::test]

@@ -64,14 +64,20 @@ impl Command {
 impl Pump {
     /// Whether the application sends one message at a time, and the next can be accepted at once.
     pub(super) fn expects_lone_message(&self) -> bool {
-        self.last_message_was_alone && self.watched.is_empty() && !self.is_behind()
+        self.last_message_was_alone && self.has_last_message_ended() && !self.is_behind()
+    }
+
+    /// Older messages do not count: one to an absent peer can wait for a day.
+    fn has_last_message_ended(&self) -> bool {
+        self.last_message
+            .is_none_or(|id| !self.watched.contains_key(&id))
     }
 
     pub(super) fn send(&mut self, SendRequest { message, reply }: SendRequest) {
         if reply.is_closed() {
             return;
         }
-        self.last_message_was_alone = self.watched.is_empty();
+        self.last_message_was_alone = self.has_last_message_ended();
         let span =
             |life: Duration| Span::from_millis(u64::try_from(life.as_millis()).unwrap_or(u64::MAX));
         let outgoing = Outgoing::new(message.to, &message.bytes)
@@ -100,6 +106,7 @@ impl Pump {
         };
         let (progress, watching) = progress::channel();
         self.watched.insert(id, progress);
+        self.last_message = Some(id);
         // A message is accepted only once it would survive a crash. Spec DRV-30.
         self.on_durable
             .push(Box::new(move || _ = sender.send(Ok((id, watching)))));

@@ -90,7 +90,8 @@ pub(crate) struct Pump {
     clock_ahead: i64,
     senders: BTreeMap<RequestId, command::Sender>,
     watched: BTreeMap<MessageId, Reporter>,
-    /// Whether no other message was under way when the last one came.
+    last_message: Option<MessageId>,
+    /// Whether the message before it had ended when the last one came.
     last_message_was_alone: bool,
     /// Who has asked for the end, and waits for it.
     shutdown: Option<oneshot::Sender<()>>,
@@ -146,6 +147,7 @@ impl Pump {
             clock_ahead: 0,
             senders: BTreeMap::new(),
             watched: BTreeMap::new(),
+            last_message: None,
             last_message_was_alone: false,
             shutdown: None,
             callers: BTreeMap::new(),
@@ -156,9 +158,7 @@ impl Pump {
     /// Feeds all inputs before it drains the outputs, so that their frames share datagrams.
     fn round(&mut self, inputs: &mut Inputs) {
         self.inbox.drain_confirmed(&mut inputs.confirmed);
-        self.set_now();
-        self.cancel_abandoned_sends();
-        self.engine.pause(self.is_behind());
+        self.begin_round();
         self.feed_media(&mut inputs.events);
         // Messages that waited for a new link leave before newer ones.
         self.tick_if_due();
@@ -171,6 +171,12 @@ impl Pump {
             self.send(send);
         }
         self.finish_round(&mut inputs.events);
+    }
+
+    fn begin_round(&mut self) {
+        self.set_now();
+        self.cancel_abandoned_sends();
+        self.engine.pause(self.is_behind());
     }
 
     /// Carries out all that follows from a round's inputs. The store comes last, so that all records share a commit.

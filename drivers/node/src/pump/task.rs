@@ -116,7 +116,7 @@ impl Task {
         // The sender may run on another runtime, or on none.
         let runtime = self.runtime.clone();
         let _entered = runtime.enter();
-        self.pump.set_now();
+        self.pump.begin_round();
         self.pump.tick_if_due();
         self.pump.send(request);
         self.pump.finish_round(&mut self.inputs.events);
