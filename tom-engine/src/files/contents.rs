@@ -22,6 +22,10 @@ pub(crate) struct Contents {
 }
 
 impl Contents {
+    pub(crate) const fn size(&self) -> u64 {
+        self.size
+    }
+
     /// What a notice offers, or the body of a post.
     pub(crate) fn offered_in(bytes: &[u8]) -> Option<Self> {
         match Notice::parse(bytes)? {

@@ -38,6 +38,21 @@ impl Transfers {
         self.named(id).map(Transfer::describe)
     }
 
+    /// Its state, and the bytes that it has come to.
+    pub(crate) fn progress_of(&self, id: &Hex) -> Option<(State, u64)> {
+        let transfer = self.named(id)?;
+        Some((transfer.state, transfer.bytes_done()))
+    }
+
+    /// The transfer that is bringing these contents into a folder.
+    pub(crate) fn moving_into(&self, folder: &str, contents: &Contents) -> Option<reply::Transfer> {
+        let found = self.all.values().find(|transfer| {
+            let is_arriving = !transfer.is_outgoing() && transfer.state == State::Moving;
+            is_arriving && transfer.path == folder && transfer.contents == *contents
+        });
+        found.map(Transfer::describe)
+    }
+
     /// What notices and pulls call a transfer.
     #[cfg(test)]
     pub(crate) fn number_of(&self, id: &Hex) -> [u8; 8] {

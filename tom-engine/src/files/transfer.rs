@@ -152,7 +152,7 @@ impl Transfer {
     }
 
     /// How many bytes of the contents have been hashed, sent or written.
-    fn bytes_done(&self) -> u64 {
+    pub(super) fn bytes_done(&self) -> u64 {
         if self.state == State::Done {
             return self.contents.size;
         }

@@ -6,6 +6,7 @@ use tom_core::error::Refusal;
 use tom_core::identity::PublicKey;
 use tom_core::wire::port::PortHeader;
 
+use super::files::{Answer, Ask};
 use super::taking::Arrival;
 use super::{Below, Groups};
 use crate::Port;
@@ -89,6 +90,8 @@ impl Groups {
         if let Some(peer) = group.peers.get_mut(&from) {
             peer.note_heard(cx.now());
         }
+        let now = cx.now();
+        let files = &mut self.files;
         match frame {
             // These may come from a newcomer, a former member, or a member of whom this node has yet to hear.
             Frame::Accept { stay, class } => group.on_accept(cx, from, stay, class),
@@ -128,8 +131,19 @@ impl Groups {
             Frame::Owed { post, bits } => group.posts.on_owed(&post, bits),
             Frame::Have { prove, ids } => group.on_have(cx, from, prove, ids),
             Frame::Want(ids) => group.posts.on_want(&from, ids),
-            Frame::Fetch(post) => self.files.on_fetch(cx, below.transfers, group, from, &post),
-            Frame::Gone(post) => self.files.on_gone(cx.now(), &id, &from, &post),
+            Frame::Try(post) => {
+                files
+                    .serving
+                    .on_ask(cx, below.transfers, group, from, post, Ask::Try);
+            }
+            Frame::Fetch(post) => {
+                files
+                    .serving
+                    .on_ask(cx, below.transfers, group, from, post, Ask::Fetch);
+            }
+            Frame::Gone(post) => files.on_answer(now, id, &from, post, Answer::Gone),
+            Frame::Busy(post) => files.on_answer(now, id, &from, post, Answer::Busy),
+            Frame::Soon(post) => files.on_answer(now, id, &from, post, Answer::Soon),
             // It was taken above, since it needs no group.
             Frame::Invite { .. } => {}
         }

@@ -18,7 +18,7 @@
 //! | `writing`, `taking`, `carry`, `receipts`, `peers` | bring a post to each member, and its receipts back |
 //! | `posts`, `held_posts`, `held`, `bits` | hold the posts |
 //! | `agenda`, `serials` | find the posts that need work |
-//! | `files`, `fetch` | post a file, and get one |
+//! | `files/` | post a file, serve it, and get one |
 
 mod addressees;
 mod admins;
@@ -26,7 +26,6 @@ mod agenda;
 mod bits;
 mod carry;
 mod duties;
-mod fetch;
 mod files;
 mod frames;
 mod group;

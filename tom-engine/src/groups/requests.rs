@@ -161,6 +161,6 @@ impl Groups {
     ) -> Result<(), RequestError> {
         let group = self.table.open_named(cx, &request.group)?;
         self.files
-            .begin_fetch(cx.now(), transfers, group, id, request)
+            .begin_fetch(cx.now(), &mut self.rng, transfers, group, id, request)
     }
 }

@@ -42,6 +42,8 @@ struct Host {
     disk: Disk,
     writes: u64,
     disk_hangs: bool,
+    /// In place of the rate that the network has for all.
+    uplink_bytes_per_ms: Option<u64>,
     /// When its uplink will have sent all, in microseconds.
     uplink_free_us: u64,
     received: Vec<Vec<u8>>,
@@ -146,6 +148,7 @@ impl Net {
                 disk,
                 writes,
                 disk_hangs: false,
+                uplink_bytes_per_ms: None,
                 uplink_free_us: 0,
                 received,
                 unread: None,
@@ -279,7 +282,7 @@ impl Net {
                     .filter(|_| self.rng.below(100) >= self.loss_percent)
                 {
                     let mut leaves = self.now;
-                    if let Some(rate) = self.uplink_bytes_per_ms {
+                    if let Some(rate) = host.uplink_bytes_per_ms.or(self.uplink_bytes_per_ms) {
                         let begins_us = host.uplink_free_us.max(1_000 * self.now.as_millis());
                         host.uplink_free_us = begins_us + 1_000 * packet.len() as u64 / rate;
                         leaves = Instant::from_millis(host.uplink_free_us / 1_000);

@@ -42,6 +42,9 @@ mod frame_type {
     pub(super) const FETCH: u8 = 13;
     pub(super) const GONE: u8 = 14;
     pub(super) const DROPPED: u8 = 15;
+    pub(super) const TRY: u8 = 16;
+    pub(super) const BUSY: u8 = 17;
+    pub(super) const SOON: u8 = 18;
 }
 
 /// A post's short id, a member's number and its receipt.
@@ -184,6 +187,9 @@ pub enum Frame<'a> {
     Fetch(ShortId),
     Gone(ShortId),
     Dropped(u32),
+    Try(ShortId),
+    Busy(ShortId),
+    Soon(ShortId),
 }
 
 impl<'a> Frame<'a> {
@@ -248,6 +254,9 @@ impl<'a> Frame<'a> {
             frame_type::FETCH => Self::Fetch(reader.array()?),
             frame_type::GONE => Self::Gone(reader.array()?),
             frame_type::DROPPED => Self::Dropped(read_stay(reader)?),
+            frame_type::TRY => Self::Try(reader.array()?),
+            frame_type::BUSY => Self::Busy(reader.array()?),
+            frame_type::SOON => Self::Soon(reader.array()?),
             _ => return None,
         };
         reader.is_empty().then_some((group, frame))
@@ -302,6 +311,9 @@ impl<'a> Frame<'a> {
             Self::Fetch(post) => put(frame_type::FETCH, &[post]),
             Self::Gone(post) => put(frame_type::GONE, &[post]),
             Self::Dropped(stay) => put(frame_type::DROPPED, &[&stay.to_le_bytes()]),
+            Self::Try(post) => put(frame_type::TRY, &[post]),
+            Self::Busy(post) => put(frame_type::BUSY, &[post]),
+            Self::Soon(post) => put(frame_type::SOON, &[post]),
         }
     }
 }

@@ -6,6 +6,7 @@ use serde_json::{Value, json};
 use super::charters::{charter, hash_of};
 use super::posts::Post;
 use super::*;
+use crate::cases::Expected::Acceptable;
 
 fn framed(sheet: &mut Sheet, ftype: u32, rest: Layout) -> Layout {
     joined(
@@ -98,7 +99,21 @@ pub(super) fn cases(sheet: &mut Sheet) -> Result<()> {
     joining(sheet)?;
     lists(sheet)?;
     views(sheet)?;
-    posts(sheet)
+    posts(sheet)?;
+    sharing(sheet)
+}
+
+/// A port that follows release 0.4 ignores these types.
+fn sharing(sheet: &mut Sheet) -> Result<()> {
+    for (name, ftype) in [("TRY", 16), ("BUSY", 17), ("SOON", 18)] {
+        let id = drawn(sheet, "id", 8);
+        let (bytes, fields) = framed(sheet, ftype, id);
+        let answers = [json!({ "is": fields }), json!({ "refused": true })];
+        sheet.add(name, &["WellFormed"], Acceptable, of(&bytes), &answers)?;
+        cut(sheet, name, &bytes)?;
+        trailing(sheet, name, &bytes)?;
+    }
+    Ok(())
 }
 
 fn layouts(sheet: &mut Sheet) -> Result<()> {
@@ -126,7 +141,7 @@ fn layouts(sheet: &mut Sheet) -> Result<()> {
     bad(sheet, "no bytes", "Cut", &[])?;
     let types = [
         ("type 0", framed(sheet, 0, id.clone())),
-        ("type 16", framed(sheet, 16, id)),
+        ("type 255", framed(sheet, 255, id)),
     ];
     all_bad(sheet, "UnknownType", types)?;
     let flags = [

@@ -171,7 +171,10 @@ impl Player<'_> {
         }
         for node in members {
             let fetch = request::FetchFile::new(self.group_id(), id.clone(), INBOX.into());
-            self.ask(node, fetch, Asked::FetchFile(file))?;
+            let time = self
+                .samples
+                .begin("fetch_time", self.now(), self.for_ever());
+            self.ask(node, fetch, Asked::FetchFile(file, time))?;
             self.expect(Subject::Fetch(file, at), author, node);
         }
         Ok(())

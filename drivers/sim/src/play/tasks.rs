@@ -55,7 +55,7 @@ pub(super) enum Asked {
     /// The offer of a file, or its acceptance.
     Transfer(usize),
     PostFile(usize),
-    FetchFile(usize),
+    FetchFile(usize, samples::Sample),
 }
 
 impl Player<'_> {
@@ -237,8 +237,11 @@ impl Player<'_> {
                 self.on_found(name, sample, &found);
             }
             (Asked::PostFile(file), Ok(Reply::Post(post))) => self.on_file_posted(file, post.id),
-            (Asked::FetchFile(file), Ok(_)) => self.check_done(node, file, node),
-            (Asked::Transfer(file) | Asked::FetchFile(file), Err(RequestError::Input(why)))
+            (Asked::FetchFile(file, time), Ok(_)) => {
+                self.samples.stop(time, self.sim.now());
+                self.check_done(node, file, node);
+            }
+            (Asked::Transfer(file) | Asked::FetchFile(file, _), Err(RequestError::Input(why)))
                 if self.is_hunt() && self.has_filled_a_table(node) && why.contains(NO_ROOM) =>
             {
                 self.files.refused.insert((node, file));

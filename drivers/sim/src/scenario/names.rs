@@ -415,7 +415,7 @@ pub(crate) fn is_open_metric(name: &str) -> bool {
 /// The share of its path's capacity that a file gets.
 pub(crate) const FILE_SHARE: &str = "file_share";
 /// What the applications of whole engines measure. A metric is one of these, a dot, and a statistic.
-const SERIES: [(&str, Measure); 19] = [
+const SERIES: [(&str, Measure); 20] = [
     ("classical", Measure::Ratio),
     ("node_traffic", Measure::Number),
     ("stored", Measure::Number),
@@ -424,6 +424,7 @@ const SERIES: [(&str, Measure); 19] = [
     ("file_speed", Measure::Number),
     (FILE_SHARE, Measure::Ratio),
     ("file_repeated", Measure::Number),
+    ("fetch_time", Measure::Seconds),
     ("call_time", Measure::Seconds),
     ("call_ran", Measure::Ratio),
     ("call_replied", Measure::Ratio),

@@ -120,7 +120,8 @@ fn an_offer_is_taken_only_if_it_agrees_with_the_post_in_name_size_and_files() {
 
 #[test]
 fn members_that_go_away_while_they_fetch_stop_no_other() {
-    let Party { mut net, id } = Party::new(10..16, &[]);
+    let mut party = Party::new(10..16, &[]);
+    let (id, net) = (party.id.clone(), &mut party.net);
     let posts = ["/out/one", "/out/two"].map(|path| {
         net.files.all.insert(path.into(), Some(noise(100_000)));
         let post = request::PostFile::new(id.clone(), path.into());
@@ -138,15 +139,21 @@ fn members_that_go_away_while_they_fetch_stop_no_other() {
             .count()
     };
     for member in 11..15 {
-        let moving = count_moving(&net) + posts.len();
+        // As earlier releases ask, so that they take all eight places.
         for post in &posts {
-            net.begin(member, fetch(member, post));
+            party.forge(member, 10, &Frame::Fetch(*post.0.first_chunk().unwrap()));
+        }
+        let net = &mut party.net;
+        let moving = count_moving(net) + posts.len();
+        for offer in net.transfers(member) {
+            let into = std::format!("/in-{member}");
+            net.begin(member, request::GetFile::new(offer.id, into));
         }
         net.run_until(30, |net| count_moving(net) == moving);
         net.stop(member);
     }
-    net.run(130);
-    net.ok(15, fetch(15, &posts[0]));
+    party.net.run(130);
+    party.net.ok(15, fetch(15, &posts[0]));
 }
 
 #[test]

@@ -10,6 +10,7 @@ mod former_admins;
 mod grants;
 mod group_cost;
 mod group_files;
+mod group_sources;
 mod groups;
 mod guard;
 mod handover;

@@ -12,6 +12,7 @@ from .ids import SHORT, read_id, read_ids, read_view, until_end
 from .roster import ENTRY
 
 INVITE, ACCEPT, DECLINE, LEAVE, SYNC, ENTRIES, POST, RECEIPTS, OWED, HERE, HAVE, WANT, FETCH, GONE, DROPPED = range(1, 16)
+TRY, BUSY, SOON = range(16, 19)
 ROLES = range(5)
 
 Fields = dict[str, object]
@@ -59,6 +60,9 @@ _LAYOUTS: dict[int, Callable[[Reader], Fields]] = {
     FETCH: lambda it: {"id": read_id(it)},
     GONE: lambda it: {"id": read_id(it)},
     DROPPED: lambda it: {"stay": _stay(it)},
+    TRY: lambda it: {"id": read_id(it)},
+    BUSY: lambda it: {"id": read_id(it)},
+    SOON: lambda it: {"id": read_id(it)},
 }
 
 

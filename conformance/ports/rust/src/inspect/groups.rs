@@ -128,6 +128,9 @@ fn group_frame(bytes: &[u8]) -> Option<Value> {
         Frame::Fetch(post) => json!({ "type": 13, "id": hex(&post) }),
         Frame::Gone(post) => json!({ "type": 14, "id": hex(&post) }),
         Frame::Dropped(stay) => json!({ "type": 15, "stay": stay }),
+        Frame::Try(post) => json!({ "type": 16, "id": hex(&post) }),
+        Frame::Busy(post) => json!({ "type": 17, "id": hex(&post) }),
+        Frame::Soon(post) => json!({ "type": 18, "id": hex(&post) }),
     };
     fields["group"] = hex(&id).into();
     Some(fields)
