@@ -127,7 +127,8 @@ class Book:
 
 
 def check_chapters(book: Book, cases: list[Case]) -> Iterator[str]:
-    for page in sorted({path.stem for path in (SPEC / "src").glob("*.md")} - {"SUMMARY", "index", *FRONT, *BACK, *book.chapters}):
+    listed_pages = {"SUMMARY", "index", "white-paper", *FRONT, *BACK, *book.chapters}
+    for page in sorted({path.stem for path in (SPEC / "src").glob("*.md")} - listed_pages):
         yield f"{page}.md is in no part"
     tables = source("conformance").read_text().partition("## Profiles\n")[2].partition("\n#")[0]
     addons = set(re.findall(r"^\| `(\w+)` \|", tables, re.M)) - set(PROFILES)
@@ -180,7 +181,7 @@ def check_porting(book: Book, cases: list[Case]) -> Iterator[str]:
 
 
 def summary(book: Book) -> str:
-    lines = ["# Summary", "", "[ToM](index.md)"]
+    lines = ["# Summary", "", "[ToM](index.md)", "[White paper](white-paper.md)"]
     lines += ["", "# Manual", "", *(f"- [{page.title}]({page.page}.md)" for page in book.manual)]
     lines += ["", "# Specification", "", *(f"- [{title}]({page}.md)" for page, title in FRONT.items())]
     for part in book.parts:
