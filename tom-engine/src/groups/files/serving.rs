@@ -3,7 +3,7 @@
 use alloc::vec::Vec;
 
 use tom_core::identity::PublicKey;
-use tom_core::time::Instant;
+use tom_core::time::{Instant, Span};
 
 use super::{Ask, STALLED_AFTER};
 use crate::api::{Hex, TransferState as State};
@@ -20,6 +20,34 @@ const MAX_SERVED: usize = 8;
 const MAX_SERVED_PER_MEMBER: usize = 2;
 /// The fewer transfers share the uplink, the sooner their members are sources too. One alone would leave it idle at times.
 const BUSY_WITH: usize = 2;
+/// The transfers are measured for this long before one more is tried.
+const MEASURED_FOR: Span = Span::from_secs(30);
+
+/// Finds out whether the uplink limits the transfers. If their members do, they must not keep others waiting.
+#[derive(Debug, Default)]
+struct Uplink {
+    /// When the last transfer began, and the bytes that all have sent since.
+    since: Instant,
+    bytes: u64,
+    /// The bytes per second before that transfer, if it was one more.
+    rate_before: u64,
+}
+
+impl Uplink {
+    /// Returns whether one more transfer may begin: yes, unless the last one has brought little.
+    fn try_one_more(&mut self, now: Instant) -> bool {
+        let measured = now.since(self.since);
+        if measured < MEASURED_FOR {
+            return false;
+        }
+        let rate = self.bytes / measured.as_secs();
+        let has_grown = rate > self.rate_before + self.rate_before / 4;
+        if has_grown {
+            self.rate_before = rate;
+        }
+        has_grown
+    }
+}
 
 /// A transfer that a member has asked for.
 #[derive(Debug)]
@@ -36,13 +64,16 @@ struct Served {
 
 impl Served {
     /// Returns whether the transfer is still under way.
-    fn watch(&mut self, cx: &mut dyn Context, transfers: &Transfers) -> bool {
+    fn watch(&mut self, cx: &mut dyn Context, transfers: &Transfers, uplink: &mut Uplink) -> bool {
         let Some((state, done)) = transfers.progress_of(&self.transfer) else {
             return false;
         };
         if self.state == State::Hashing && state == State::Failed {
             // The copy has been moved or changed.
             tell_live(cx, &self.group, self.member, &Frame::Gone(self.post));
+        }
+        if self.state == State::Moving {
+            uplink.bytes = uplink.bytes.saturating_add(done.saturating_sub(self.done));
         }
         if (state, done) != (self.state, self.done) {
             self.state = state;
@@ -57,6 +88,7 @@ impl Served {
 pub(in crate::groups) struct Serving {
     /// The one that was asked for longest ago comes first.
     served: Vec<Served>,
+    uplink: Uplink,
 }
 
 impl Serving {
@@ -95,11 +127,13 @@ impl Serving {
             let served = self.served.remove(place);
             self.served.push(served);
             Frame::Soon(post)
-        } else if can_wait && self.is_busy(cx.now()) {
+        } else if can_wait && !self.admits(cx.now(), &member) {
             Frame::Busy(post)
         } else if self.make_room(transfers, &member)
             && let Ok(transfer) = transfers.offer_posted(cx, member, path, contents)
         {
+            self.uplink.since = cx.now();
+            self.uplink.bytes = 0;
             self.served.push(Served {
                 member,
                 group: group.id,
@@ -118,13 +152,23 @@ impl Serving {
 
     /// Notes which transfers have moved, and forgets those that have ended.
     pub(super) fn watch(&mut self, cx: &mut dyn Context, transfers: &Transfers) {
-        self.served.retain_mut(|served| served.watch(cx, transfers));
+        let count = self.served.len();
+        self.served
+            .retain_mut(|served| served.watch(cx, transfers, &mut self.uplink));
+        if self.served.len() < count {
+            self.uplink.rate_before = 0;
+        }
     }
 
-    /// A transfer that has stalled does not count, or two members that go away would stop all others.
-    fn is_busy(&self, now: Instant) -> bool {
+    /// Decides on a member that can wait. A stalled transfer does not count, since its member may have gone.
+    fn admits(&mut self, now: Instant, member: &PublicKey) -> bool {
         let is_moving = |served: &&Served| now.since(served.moved) < STALLED_AFTER;
-        self.served.iter().filter(is_moving).count() >= BUSY_WITH
+        let moving = self.served.iter().filter(is_moving);
+        if moving.clone().count() < BUSY_WITH {
+            return true;
+        }
+        let for_member = moving.filter(|served| served.member == *member).count();
+        for_member < MAX_SERVED_PER_MEMBER && self.uplink.try_one_more(now)
     }
 
     /// Cancels a transfer if there are too many: its member may have gone, and will ask again if not. Returns whether

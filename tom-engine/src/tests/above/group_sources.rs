@@ -71,15 +71,21 @@ fn members_that_fetch_in_turn_spare_the_author() {
 
 #[test]
 fn a_member_waits_while_its_only_source_is_busy() {
-    let mut club = Club::new(14);
+    let mut club = Club::new(15);
     club.limit_uplink(AUTHOR, 30);
     let first = [11, 12].map(|member| (member, club.begin(member)));
     club.party.net.run(5);
     let third = club.begin(13);
-    club.party.net.run(75);
-    assert!(!club.party.net.has_reply(13, third));
+    club.party.net.run(20);
     assert!(club.party.net.transfers(13).is_empty());
-    for (member, request) in first.into_iter().chain([(13, third)]) {
+    // The first two might be slow themselves, so a third is tried. It shows that the uplink is full.
+    club.party.net.run(15);
+    assert_eq!(club.party.net.transfers(13).len(), 1);
+    let fourth = club.begin(14);
+    club.party.net.run(70);
+    assert!(!club.party.net.has_reply(14, fourth));
+    assert!(club.party.net.transfers(14).is_empty());
+    for (member, request) in first.into_iter().chain([(13, third), (14, fourth)]) {
         club.finish(member, request);
     }
 }
