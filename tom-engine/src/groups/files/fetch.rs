@@ -90,7 +90,7 @@ impl Fetch {
     }
 
     pub(super) fn on_answer(&mut self, now: Instant, member: &PublicKey, answer: Answer) {
-        if !self.sources.has_asked(member) {
+        if !self.sources.may_answer(member) {
             return;
         }
         self.sources.note_answer(member, answer);

@@ -102,6 +102,12 @@ impl Sources {
             .is_some_and(|source| source.finding != Finding::Unasked)
     }
 
+    /// One that has lost its copy is no longer heard, or BUSY and GONE in turn would keep a search going for ever.
+    pub(super) fn may_answer(&self, key: &PublicKey) -> bool {
+        self.get(key)
+            .is_some_and(|source| !matches!(source.finding, Finding::Unasked | Finding::Lost))
+    }
+
     /// The author, unless it has left the group or is this node.
     pub(super) fn author(&self) -> Option<PublicKey> {
         self.get(&self.author).map(|source| source.key)

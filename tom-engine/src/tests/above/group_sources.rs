@@ -167,3 +167,16 @@ fn a_second_request_follows_the_transfer_of_the_first() {
     assert_eq!(club.fetch(12), address(11));
     assert_eq!(club.party.net.transfers(12).len(), 1);
 }
+
+#[test]
+fn a_member_that_says_busy_and_gone_in_turn_keeps_nobody_waiting() {
+    let mut club = Club::new(13);
+    club.party.net.stop(AUTHOR);
+    let request = club.begin(11);
+    for _ in 0..10 {
+        club.party.net.run(10);
+        club.forge(12, 11, Frame::Busy);
+        club.forge(12, 11, Frame::Gone);
+    }
+    assert!(club.party.net.has_reply(11, request));
+}
