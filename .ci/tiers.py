@@ -16,7 +16,7 @@ from schedule import Job, Queue, Result, Schedule, exit_on_signals
 
 DURATIONS = Path(".ci/durations.txt")
 QUICK = "format spec sizes rooms schedule python added"
-CASE_FOLDERS = (".", "everyday", "guards", "proxy", "simulator")
+CASE_FOLDERS = (".", "everyday", "guards", "presence", "proxy", "simulator")
 WEB_SMOKE_IN_NODE = ("node", "sdk")
 WEB_SMOKE_IN_BROWSER = ("demo", "history", "phone", "packages")
 # The checks of earlier releases that use a package, and the step that builds it.

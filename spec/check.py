@@ -18,7 +18,7 @@ ROOT = SPEC.parent
 PREFIX = {"conventions": "CON", "identity": "IDN", "link": "LNK", "link-noise": "NLK", "envelope": "ENV", "content": "CNT", "session": "SES",
           "delivery": "DLV", "routing": "RTE", "driver": "DRV", "entropy": "ENT", "drops": "DRP", "memory": "MEM", "flow": "FLW", "congestion": "BBR", "order": "ORD", "hardening": "HRD",
           "conformance": "CNF", "overlay": "OVL", "ring": "RNG", "bridge": "BRG",
-          "accounts": "ACC", "presence": "PRS", "audits": "AUD", "gossip": "GSP",
+          "accounts": "ACC", "presence": "PRS", "audits": "AUD", "merit": "MRT", "pacing": "PAC", "gossip": "GSP",
           "link-quic": "QLK", "custody": "CUS", "prekeys": "PRE", "hybrid": "HYB", "letters": "LET", "traversal": "NAT", "radio": "RAD", "sleep": "SLP",
           "encounters": "ENC", "ports": "PRT", "streams": "STR", "services": "SRV", "files": "FIL",
           "groups": "GRP", "topics": "TOP", "web": "WEB"}

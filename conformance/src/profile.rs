@@ -147,10 +147,12 @@ pub enum Extension {
     Letters,
     /// A gateway and a relay for sleepers.
     Sleep,
+    /// Who validates, short visits, the score and health.
+    Merit,
 }
 
 impl Extension {
-    pub(crate) const ALL: [Self; 10] = [
+    pub(crate) const ALL: [Self; 11] = [
         Self::Traversal,
         Self::Ring,
         Self::Roles,
@@ -161,6 +163,7 @@ impl Extension {
         Self::Hybrid,
         Self::Letters,
         Self::Sleep,
+        Self::Merit,
     ];
 
     /// Its name.
@@ -177,6 +180,7 @@ impl Extension {
             Self::Hybrid => "hybrid",
             Self::Letters => "letters",
             Self::Sleep => "sleep",
+            Self::Merit => "merit",
         }
     }
 
@@ -227,7 +231,7 @@ impl FromStr for Selection {
             wanted: wanted.map_err(|why: String| {
                 why.replace(
                     "custody",
-                    "custody, traversal, ring, roles, encounters, ports, groups, hardening, hybrid, letters, sleep",
+                    "custody, traversal, ring, roles, encounters, ports, groups, hardening, hybrid, letters, sleep, merit",
                 )
             })?,
             extensions: names.split('+').filter_map(Extension::named).collect(),

@@ -248,6 +248,10 @@ pub struct Settings {
     #[cfg(feature = "named-draws")]
     #[doc(hidden)]
     pub hardened: bool,
+    /// Whether the node follows the chapter on merit. The add-on `roles` describes one that does not.
+    #[cfg(feature = "named-draws")]
+    #[doc(hidden)]
+    pub merit: bool,
 }
 
 impl Default for Settings {
@@ -279,6 +283,8 @@ impl Default for Settings {
             windows: true,
             #[cfg(feature = "named-draws")]
             hardened: true,
+            #[cfg(feature = "named-draws")]
+            merit: true,
         }
     }
 }
@@ -353,6 +359,15 @@ impl Settings {
     pub(crate) const fn is_hardened(&self) -> bool {
         #[cfg(feature = "named-draws")]
         return self.hardened;
+        #[cfg(not(feature = "named-draws"))]
+        true
+    }
+
+    /// Whether the node follows the chapter on merit. Only a conformance port can switch that off.
+    #[cfg(feature = "open")]
+    pub(crate) const fn has_merit(&self) -> bool {
+        #[cfg(feature = "named-draws")]
+        return self.merit;
         #[cfg(not(feature = "named-draws"))]
         true
     }

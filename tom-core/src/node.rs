@@ -211,6 +211,14 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
         Ok(output)
     }
 
+    /// False if [`Self::poll_output`] would return nothing. It is much cheaper, and an engine asks after every step.
+    #[doc(hidden)]
+    #[inline]
+    pub fn may_have_output(&mut self) -> bool {
+        // The driver kit has to see the poll that finds nothing.
+        cfg!(feature = "driver-check") || self.storage.parts().out.waits()
+    }
+
     /// The buffer length that suffices for every output, in bytes.
     #[must_use]
     pub fn max_output(&self) -> usize {

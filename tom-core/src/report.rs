@@ -10,6 +10,8 @@ pub use crate::open::accounts::{Score, VitalSigns};
 #[cfg(feature = "open")]
 pub use crate::open::presence::AnchorReport;
 #[cfg(feature = "open")]
+pub use crate::open::ring::Health;
+#[cfg(feature = "open")]
 pub use crate::open::traversal::{NatKind, NatStatus};
 #[cfg(feature = "open")]
 pub use crate::open::{overlay::NetworkStatus, peers::PeerInfo};

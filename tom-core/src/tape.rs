@@ -130,6 +130,9 @@ pub enum OwnedInput {
     /// [`Command::Unprepare`].
     #[doc(hidden)]
     Unprepare(PublicKey),
+    /// [`Command::Pause`].
+    #[doc(hidden)]
+    Pause(PublicKey, u32),
 }
 
 impl OwnedInput {
@@ -154,6 +157,7 @@ impl OwnedInput {
             Input::Command(Command::Pin(peer)) => Self::Pin(*peer),
             Input::Command(Command::Prepare(peer)) => Self::Prepare(*peer),
             Input::Command(Command::Unprepare(peer)) => Self::Unprepare(*peer),
+            Input::Command(Command::Pause(peer, seconds)) => Self::Pause(*peer, *seconds),
             Input::Command(Command::Deposit) => Self::Deposit,
             Input::Command(Command::Resume(served, met)) => Self::Resume(*served, met.to_vec()),
             Input::Command(Command::ExpectPauses(link)) => Self::ExpectPauses(*link),
@@ -288,6 +292,7 @@ impl OwnedInput {
             Self::Pin(peer) => Input::Command(Command::Pin(peer)),
             Self::Prepare(peer) => Input::Command(Command::Prepare(peer)),
             Self::Unprepare(peer) => Input::Command(Command::Unprepare(peer)),
+            Self::Pause(peer, seconds) => Input::Command(Command::Pause(peer, seconds)),
             Self::Deposit => Input::Command(Command::Deposit),
             Self::Resume(served, ref met) => Input::Command(Command::Resume(served, met)),
             Self::ExpectPauses(link) => Input::Command(Command::ExpectPauses(link)),

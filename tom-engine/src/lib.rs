@@ -98,6 +98,7 @@ mod messenger;
 pub mod noise;
 mod order;
 mod output;
+mod pacing;
 #[cfg(tom_planted)]
 #[doc(hidden)]
 pub mod planted;

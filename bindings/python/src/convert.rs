@@ -59,6 +59,7 @@ pub(crate) fn score(py: Python<'_>, score: tom::Score) -> Object {
             score.balance,
             score.standing,
             score.probation,
+            score.relay_standing,
         ),
     )
 }

@@ -14,8 +14,12 @@ const COUNTED: u32 = 2_048;
 
 fn main() {
     // No file is opened.
-    let with_store = || Builder::default().store("store");
-    let without_store = || Builder::default().store_only_decisions("store");
+    let with_store = || Builder::default().slow_strangers(true).store("store");
+    let without_store = || {
+        Builder::default()
+            .slow_strangers(true)
+            .store_only_decisions("store")
+    };
     let mut networks = [
         ("node", Network::new(with_store)),
         ("node_no_store", Network::new(without_store)),

@@ -73,7 +73,7 @@ impl Neighbours<'_> {
                 self.show(json!({ "is": "dial", "pk": it["pk"], "candidates": it["candidates"] }));
             } else if it["is"] == "transmit" {
                 for (ftype, body) in split_frames(&unhex(&it["bytes"]).unwrap_or_default()) {
-                    if let Some(answer) = self.answer(ftype, body) {
+                    if let Some(answer) = self.answer(&it["link"], ftype, body) {
                         let input = json!({ "is": "datagram", "link": it["link"] });
                         self.inputs.push_back(with(input, of(&answer)));
                     }
@@ -82,7 +82,7 @@ impl Neighbours<'_> {
         }
     }
 
-    fn answer(&mut self, ftype: u8, body: &[u8]) -> Option<Vec<u8>> {
+    fn answer(&mut self, link: &Value, ftype: u8, body: &[u8]) -> Option<Vec<u8>> {
         match (ftype, body) {
             (PING, [nonce @ .., 0]) => Some(frame(PING, &cat![nonce, [1]])),
             (ENVELOPE, _) => {
@@ -96,18 +96,23 @@ impl Neighbours<'_> {
                 self.show(json!({ "is": "named", "pk": named["pk"] }));
                 None
             }
-            (ROUTE, _) => self.routed(&hex(body.get(5..13)?), body.get(13..)?),
+            (ROUTE, _) => self.routed(link, &hex(body.get(5..13)?), body.get(13..)?),
             _ => None,
         }
     }
 
-    fn routed(&mut self, target: &str, inner: &[u8]) -> Option<Vec<u8>> {
+    fn routed(&mut self, link: &Value, target: &str, inner: &[u8]) -> Option<Vec<u8>> {
         match split_frames(inner).next()? {
             (AUDIT, order) => {
                 let is = inspect("order", &of(order)).ok()?;
                 let (back, pk) = (order.get(100..108)?, hex(order.get(108..140)?));
                 let valid = is["valid"] == true && is["point"] == target;
-                self.show(json!({ "is": "order", "pk": pk, "back": hex(back), "valid": valid }));
+                let mut event =
+                    json!({ "is": "order", "pk": pk, "back": hex(back), "valid": valid });
+                if self.pause["orderLinks"] == true {
+                    event["link"] = link.clone();
+                }
+                self.show(event);
                 let passed = u8::from(self.pause["verdicts"][pk].as_bool()?);
                 let verdict = frame(AUDITED, &cat![unhex(&is["point"]).ok()?, [passed]]);
                 Some(frame(ROUTE, &cat![order.get(..4)?, [9], back, verdict]))

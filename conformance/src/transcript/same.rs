@@ -29,9 +29,11 @@ const NAMED: [&str; 11] = [
 fn is_named(output: &Value, field: &str) -> bool {
     let more = match output["is"].as_str() {
         Some("role") => "role",
-        Some("score") => "given taken balance standing probation role",
+        Some("score") => {
+            "given taken balance standing probation role relayStanding delivered passed failed"
+        }
         Some("anchorSet") => "version",
-        Some("anchorRead") => "version first days answered agree evidence",
+        Some("anchorRead") => "version first days answered agree evidence confirmed",
         Some(_) | None => "",
     };
     NAMED.contains(&field) || more.split_whitespace().any(|it| it == field)

@@ -63,6 +63,7 @@ pub struct Builder {
     phone: bool,
     server: bool,
     contacts_only: bool,
+    slows_strangers: bool,
     hybrid_only: bool,
     quic: bool,
     noise: Option<SocketAddr>,
@@ -120,6 +121,7 @@ impl Default for Builder {
             phone: false,
             server: false,
             contacts_only: false,
+            slows_strangers: false,
             hybrid_only: false,
             quic: true,
             noise: None,
@@ -302,6 +304,14 @@ impl Builder {
     #[must_use]
     pub fn contacts_only(mut self, on: bool) -> Self {
         self.contacts_only = on;
+        self
+    }
+
+    /// Whether a stranger's messages are taken the more slowly, the more of them are unread. Default: no, since a
+    /// program may collect from strangers. The request [`SlowStrangers`](crate::api::request::SlowStrangers) has more.
+    #[must_use]
+    pub fn slow_strangers(mut self, on: bool) -> Self {
+        self.slows_strangers = on;
         self
     }
 

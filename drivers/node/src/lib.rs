@@ -319,7 +319,8 @@ pub use tom_core::api::{Policy, Protection};
 pub use tom_core::error::{DropReason, Refusal};
 pub use tom_core::identity::{AddressError, Handle, PublicKey as Address};
 pub use tom_core::report::{
-    AnchorReport, MessagePath, NatKind, NatStatus, NetworkStatus, PeerInfo, Score, VitalSigns,
+    AnchorReport, Health, MessagePath, NatKind, NatStatus, NetworkStatus, PeerInfo, Score,
+    VitalSigns,
 };
 pub use tom_core::storage::Capacities;
 pub use tom_core::wire::open::Claim;

@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-const STEPS: [&str; 9] = [
+const STEPS: [&str; 10] = [
     "relayed",
     "acked",
     "read",
@@ -12,6 +12,7 @@ const STEPS: [&str; 9] = [
     "direct",
     "tamper_refused",
     "group",
+    "fairness",
 ];
 /// So many steps come early enough to be sabotaged in every run of the tests.
 const EARLY_STEPS: usize = 2;
@@ -38,7 +39,11 @@ fn all_promises_hold() {
         let step = &report["steps"][name];
         assert_eq!(step["ok"], true, "{name}: {step:#}");
         assert!(step["ms"].as_f64().unwrap() > 0.0, "{name}");
-        let limit_ms = if name == "group" { 20_000.0 } else { 4_000.0 };
+        let limit_ms = if matches!(name, "group" | "fairness") {
+            20_000.0
+        } else {
+            4_000.0
+        };
         assert!(step["ms"].as_f64().unwrap() < limit_ms, "{name}: {step:#}");
         let ids = step["message_ids"].as_array().unwrap();
         // A post has a shorter id than a message.
@@ -87,7 +92,7 @@ fn a_sabotaged_step_fails_at_that_step() {
 }
 
 #[test]
-#[ignore = "runs the demo seven times"]
+#[ignore = "runs the demo eight times"]
 fn a_sabotaged_later_step_fails_at_that_step() {
     sabotage(EARLY_STEPS..STEPS.len());
 }

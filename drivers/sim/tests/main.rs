@@ -9,6 +9,7 @@ mod faults;
 mod hunt;
 mod own_application;
 mod paths;
+mod relays;
 mod restores;
 mod results;
 mod settings;

@@ -51,7 +51,7 @@ function wire(model: Model): void {
 async function start(history: History, { profile, invite, secret }: Arrival): Promise<void> {
   // A wrong invite stops a newcomer, but must not lock out somebody who has joined before.
   const required = invite && !loadProfile() ? [invite] : [];
-  const tom = await connect(required, { ...profile, secret, onStall });
+  const tom = await connect(required, { ...profile, secret, onStall, slowStrangers: true });
   saveProfile(profile);
   const model = new Model(tom, history, { draw, announce, withdraw });
   tom.onEvent(({ event }) => event === "bug" && tom.status().catch(showFailure));

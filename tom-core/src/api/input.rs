@@ -195,6 +195,9 @@ pub enum Command<'a> {
     /// Take back [`Self::Prepare`], because the peer has been blocked. Spec HYB-24.
     #[doc(hidden)]
     Unprepare(PublicKey),
+    /// Tell a sender for how many seconds it is refused, or with 0 that it may go on. Spec PAC-5, PAC-6.
+    #[doc(hidden)]
+    Pause(PublicKey, u32),
 }
 
 impl Command<'_> {
@@ -213,7 +216,7 @@ variant_codes! {
     Command<'_>:
     Send = 1, Read = 2, Candidates = 3, LookUp = 4, Gossip = 5, Recall = 6, SetAnchor = 7,
     ReadAnchor = 8, ReportGap = 9, Near = 10, Unpin = 11, Pin = 12, Prepare = 13, Deposit = 14,
-    Resume = 15, ExpectPauses = 16, Unprepare = 17,
+    Resume = 15, ExpectPauses = 16, Unprepare = 17, Pause = 18,
 }
 
 /// One message to send.

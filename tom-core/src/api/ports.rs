@@ -1,6 +1,6 @@
 //! What `tom-engine` needs for ports. It is no part of the promised interface. Spec: ports.
 
-use crate::identity::PublicKey;
+use crate::identity::{Handle, PublicKey};
 use crate::wire::port::PortHeader;
 
 /// Decides who may write to which port. Its answers are inputs like any other. Spec PRT-6.
@@ -17,6 +17,12 @@ pub trait Admission {
     fn requires_hybrid(&self, _port: crate::wire::port::Port) -> bool {
         false
     }
+
+    /// A new message for port 0 has entered the inbox. Spec PAC-1.
+    fn note_message(&self, _from: &PublicKey, _handle: Handle) {}
+
+    /// A friend refuses this node's messages for so many seconds, or with 0 takes them again. Spec PAC-7.
+    fn note_pause(&self, _by: &PublicKey, _seconds: u32) {}
 }
 
 /// A message that waits for admission.
@@ -25,6 +31,8 @@ pub trait Admission {
 pub struct Arriving<'a> {
     /// Its sender.
     pub from: &'a PublicKey,
+    /// That node's handle.
+    pub handle: Handle,
     /// Whether the application has written to that node.
     pub is_friend: bool,
     /// The default for BYTES.
@@ -52,7 +60,7 @@ impl Unread {
     pub(crate) fn of(
         delivery: &crate::delivery::Messages<'_>,
         port: crate::wire::port::Port,
-        sender: Option<crate::identity::Handle>,
+        sender: Option<Handle>,
     ) -> Self {
         let entries = delivery.inbox.values().filter(|entry| {
             entry
@@ -137,6 +145,14 @@ impl<S: crate::storage::Storage, K: crate::identity::Keys, C: crate::crypto::Sui
             return None;
         };
         let header = delivery.outbox.get(index)?.port.header();
+        Some(header.unwrap_or_default().port)
+    }
+
+    /// The port of a received, unconfirmed message.
+    #[doc(hidden)]
+    pub fn port_of_received(&mut self, id: super::DeliveryId) -> Option<crate::wire::port::Port> {
+        let inbox = self.world().delivery.inbox;
+        let header = inbox.by_key(&id.to_bytes())?.port.header();
         Some(header.unwrap_or_default().port)
     }
 

@@ -17,7 +17,7 @@ numbered! {
         Prekey = 6,
         /// The accounts of neighbours.
         Accounts = 7,
-        /// What this node, as an observer, knows about an identity that has an anchor.
+        /// What this node, as an observer, knows about an identity that has an anchor or was seen on two days.
         Presence = 8,
         /// This node's own anchor.
         Anchor = 9,

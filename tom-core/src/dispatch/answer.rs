@@ -100,10 +100,10 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                 let rtt = settled.round_trip.filter(|_| same);
                 self.routing.proven(dst, link, rtt, self.cx.now);
                 // Otherwise every stranger who asks would learn this node's addresses. Spec HYB-3.
-                if !is_quiet(&self.session.contacts, settled.contact)
-                    && !settled.purpose.is_exchange()
-                    && self.proven_over_relay(&settled, link)
-                {
+                let may_introduce = !settled.purpose.is_exchange();
+                if is_quiet(&self.session.contacts, settled.contact) {
+                    self.proven_quietly(&settled, link);
+                } else if may_introduce && self.proven_over_relay(&settled, link) {
                     self.introduce(settled.contact);
                 }
             }

@@ -97,6 +97,10 @@ pub(super) trait Relaying {
     fn is_relay_probe(&mut self, at: LinkRef, reference: Reference) -> bool {
         false
     }
+    /// The inbox has taken so many bytes, perhaps from a relay.
+    fn note_received(&mut self, receipt: &Receipt, len: usize) {}
+    /// A quiet message was proven over a relay. Spec MRT-6.
+    fn proven_quietly(&mut self, settled: &Settled, at: LinkRef) {}
     /// A message was proven over a relay. False: it is too early for an introduction. Spec RNG-23.
     fn proven_over_relay(&mut self, settled: &Settled, at: LinkRef) -> bool {
         true

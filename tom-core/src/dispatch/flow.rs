@@ -10,7 +10,7 @@ use crate::crypto::Suite;
 use crate::delivery::{Phase, Purpose, RetryCause, SEAL_OVERHEAD, STORE_AGAIN, attempts_spent};
 use crate::egress::LocalJob;
 use crate::flow::{Lane, SendQueue};
-use crate::identity::Keys;
+use crate::identity::{Keys, PublicKey};
 use crate::session::{ContactRef, SealRequest};
 use crate::time::Span;
 use crate::wire::{Class, ContentKind};
@@ -237,10 +237,20 @@ pub(super) fn reserve_counters<K, C>(world: &mut World<'_, K, C>, with: ContactR
 #[inline]
 pub(super) fn resume_sender<K: Keys, C: Suite>(world: &mut World<'_, K, C>) -> Option<()> {
     let sender = world.cx.out.state.rooms.get_mut()?.take_resumed()?;
+    let to = world.session.contacts.0.get(sender)?.key;
+    notify_sender(world, to, BACK)
+}
+
+/// A notice is only a hint: without it, the sender's own retries find out.
+pub(super) fn notify_sender<K: Keys, C: Suite>(
+    world: &mut World<'_, K, C>,
+    to: PublicKey,
+    body: &[u8],
+) -> Option<()> {
     let notice = Post {
-        to: world.session.contacts.0.get(sender)?.key,
+        to,
         kind: ContentKind::Pad,
-        body: BACK,
+        body,
         class: Class::Control,
         trace: false,
         lifetime: NOTICE_LIFETIME,

@@ -151,6 +151,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             | Command::Near(..)
             | Command::Prepare(_)
             | Command::Unprepare(_)
+            | Command::Pause(..)
             | Command::Deposit
             | Command::Resume(..)
             | Command::ExpectPauses(_)

@@ -86,6 +86,7 @@ fn admit(
         of_port: unread(None),
         of_sender: unread(Some(from.handle)),
         from: &contact.key,
+        handle: from.handle,
         is_friend: contact.chosen,
         header,
         bytes,
@@ -162,6 +163,17 @@ pub(super) fn admit_zero_rtt<K: Keys, C: Suite>(
         world.ask_sender(from);
     }
     Err(denial.reason())
+}
+
+/// Tells the admission of a message that has entered the inbox.
+#[inline(always)]
+pub(super) fn note_message<K, C>(world: &World<'_, K, C>, receipt: &delivery::Receipt) {
+    if let Some(admission) = admission(world)
+        && receipt.port.header().unwrap_or_default().port == Port::default()
+        && let Some(contact) = world.session.contacts.get(receipt.contact)
+    {
+        admission.note_message(&contact.key, receipt.contact.handle);
+    }
 }
 
 /// Answers a copy that was not admitted. TAKEN keeps its sender from blaming the link.

@@ -2,7 +2,7 @@
 
 use core::ops::Range;
 
-use super::door::{Hybrid, Prekeys};
+use super::door::{Hybrid, Prekeys, Relaying};
 use super::{World, pair_keys, ports};
 use crate::api::Policy;
 use crate::concern::Inputs;
@@ -313,6 +313,18 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         })
     }
 
+    #[inline(always)]
+    fn store_in_inbox(&mut self, receipt: &Receipt, body: &[u8], trace: &Trace) -> Step {
+        let step =
+            self.delivery
+                .store_in_inbox(&mut self.cx, &mut self.session, receipt, body, trace);
+        if step.is_ok() {
+            ports::note_message(self, receipt);
+            self.note_received(receipt, body.len());
+        }
+        step
+    }
+
     /// Passes a decrypted message to the application or to a concern, by its content type.
     fn dispatch_content(
         &mut self,
@@ -323,24 +335,12 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
     ) -> Step {
         let content = bytes.get(content).ok_or(DropReason::BadContent)?;
         if let Some(port) = ports::parse(self, content) {
-            return self.delivery.store_in_inbox(
-                &mut self.cx,
-                &mut self.session,
-                receipt,
-                port?.body,
-                trace,
-            );
+            return self.store_in_inbox(receipt, port?.body, trace);
         }
         let parsed = Content::parse(content)?;
         match parsed.body {
             ContentBody::Bytes(body) => {
-                let step = self.delivery.store_in_inbox(
-                    &mut self.cx,
-                    &mut self.session,
-                    receipt,
-                    body,
-                    trace,
-                );
+                let step = self.store_in_inbox(receipt, body, trace);
                 if step.is_ok() {
                     Concerns::on_message_received(self, receipt, body, trace);
                 }

@@ -193,6 +193,7 @@ impl History {
                 | Command::Pin(_)
                 | Command::Prepare(_)
                 | Command::Unprepare(_)
+                | Command::Pause(..)
                 | Command::Deposit
                 | Command::Resume(..)
                 | Command::ExpectPauses(_),
@@ -322,6 +323,7 @@ fn offer(input: &Input<'_>) -> Offer {
             | Command::Pin(_)
             | Command::Prepare(_)
             | Command::Unprepare(_)
+            | Command::Pause(..)
             | Command::Deposit
             | Command::Resume(..)
             | Command::ExpectPauses(_),

@@ -321,8 +321,15 @@ impl SendQueue<'_, '_> {
         Some(())
     }
 
+    /// The recipient says that it takes nothing until then.
+    #[cfg(feature = "open")]
+    pub(crate) const fn note_pause(&mut self, ends: Instant) {
+        self.state.pause_ends = Some(ends);
+    }
+
     /// The recipient says that it has room again. Spec FLW-5.
     pub(crate) fn resume(&mut self, now: Instant) {
+        self.state.pause_ends = self.state.pause_ends.map(|at| at.min(now));
         if !self.is_busy() {
             return;
         }
@@ -365,7 +372,12 @@ impl SendQueue<'_, '_> {
         let is_young = |(message, _): (&Message, _)| {
             cx.now.since(message.accepted) < usual_delay(cx).times(10)
         };
-        (proofs_come && self.is_busy())
+        let is_paused = self
+            .state
+            .pause_ends
+            .is_some_and(|at| cx.now.since(at) < STALLED);
+        is_paused
+            || (proofs_come && self.is_busy())
             || self.entry(first).is_some_and(is_young)
             || (first_copy && self.on_its_way_until(cx, first).is_some())
     }

@@ -187,6 +187,22 @@ impl Router<'_> {
         );
     }
 
+    /// Ranks a route so far above the others that the proofs still under way on those change nothing. Spec RNG-40.
+    #[cfg(feature = "open")]
+    pub(crate) fn prefer(&mut self, dst: Handle, link: LinkRef) {
+        let Some(route) = self.route_mut(dst) else {
+            return;
+        };
+        for via in &mut route.vias {
+            via.rank = via.rank.min(RANK_PROOF);
+            if via.link == link {
+                via.rank = RANK_MAX;
+                // Otherwise any proven route would still come first.
+                via.source = Source::Proof;
+            }
+        }
+    }
+
     /// Records that an attempt over this link brought no proof in time. `deaf` means that the
     /// neighbour did not even take it. Spec RTE-22.
     pub(crate) fn failed(&mut self, dst: Handle, link: LinkRef, deaf: bool) {

@@ -56,6 +56,7 @@ impl Request {
             | Self::Anchor(_)
             | Self::Ports(_)
             | Self::Blocked(_)
+            | Self::SlowStrangers(_)
             | Self::Contacts(_)
             | Self::SafetyNumber(_)
             | Self::Serve(_)

@@ -16,7 +16,8 @@ pub use super::services::{
     Accepted, Called, Chunk, Connected, Granted, OpenedPort, Provider, Served, Transfer,
 };
 pub use super::status::{
-    Counters, DropCount, LinkStatus, Network, Queue, Queues, Score, Status, Table, VitalSigns,
+    Counters, DropCount, LinkStatus, Network, Queue, Queues, Score, Slowed, Status, Table,
+    VitalSigns,
 };
 use super::{Address, Hex, Id, Protection, RequestError, State};
 
@@ -309,7 +310,7 @@ replies! {
     AnchorChange {
         /// The new anchor's version, or null if no observer answered. The node then keeps trying while it runs.
         version: Option<u32>,
-        /// Whether an observer has shown that it holds the new anchor.
+        /// Whether most of the observers that answered hold the new anchor. This node does not count.
         confirmed: bool,
     }
 }

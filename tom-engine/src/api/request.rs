@@ -131,6 +131,12 @@ requests! {
     }
     /// Lists the blocked addresses.
     "blocked" Blocked -> Vec<Address> {}
+    /// Sets whether a stranger's messages are taken ever more slowly. Contacts and named ports are never slowed. It is on in `tom node` and off in a library, at each start.
+    "slow_strangers" SlowStrangers -> reply::Done {
+        /// Whether to slow strangers.
+        on: bool,
+        [/** Whether the messages that a program has taken count too, as they should if a person has to read them. Over the local API this ends with the connection. */ taken: bool],
+    }
     /// Lists the contacts: those whom the user has written to, offered a file, invited to a group or joined.
     [skip] "contacts" Contacts -> Vec<reply::Contact> {}
     /// Returns the digits that two people compare, to be sure that each has the other's address. Nothing is sent or stored.

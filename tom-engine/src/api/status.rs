@@ -99,6 +99,19 @@ replies! {
         tables: Vec<Table>,
         /// The messages that wait in the store because the tables are full. Null if the node stores no messages.
         queues: Option<Queues>,
+        /// The strangers whose messages this node is taking slowly, at most 64.
+        slowed: Vec<Slowed>,
+        /// The recipients that say that they are taking this node's messages slowly, at most 64.
+        slowed_by: Vec<Address>,
+    }
+    /// A stranger who has written so much that its messages have to wait.
+    Slowed {
+        /// The stranger's address.
+        address: Address,
+        /// The number of its messages that count against it. The figure halves every 11 hours.
+        debt: u32,
+        /// The time that each further message takes, in milliseconds.
+        interval_ms: u64,
     }
     /// The messages that wait in the store because the node's tables are full.
     Queues {
@@ -145,11 +158,23 @@ replies! {
         balance: i8,
         /// The share that the node's neighbours give it when they are short of room, in percent.
         standing_percent: Option<u8>,
+        /// That share at the neighbour that has carried most for the node. Heavy use lowers this one first.
+        relay_standing_percent: Option<u8>,
         /// Whether most neighbours still treat the node as a newcomer, and charge it together with its block of IP addresses.
         probation: bool,
     }
     /// The health of the open network, as this node or its neighbours measure it.
     VitalSigns {
+        /// The number of test messages that the node has sent through relays: the latest 32 of the past three hours. A ring of fewer than six members has none.
+        probes: u8,
+        /// The percentage of those that were proven in time.
+        delivered_percent: Option<u8>,
+        /// The median time until one of those was proven, in milliseconds.
+        probe_delay_ms: Option<u64>,
+        /// The audits that the node has ordered since its start, and that the relay has passed.
+        audits_passed: u32,
+        /// Those that the relay has failed.
+        audits_failed: u32,
         /// The percentage of messages that were proven promptly.
         prompt_percent: Option<u8>,
         /// The median time until a message is proven, in milliseconds.
@@ -221,6 +246,7 @@ impl From<report::Score> for Score {
             taken_bytes: u64::from(score.taken) * ACCOUNT_UNIT,
             balance: score.balance,
             standing_percent: score.standing,
+            relay_standing_percent: score.relay_standing,
             probation: score.probation,
         }
     }
@@ -229,6 +255,11 @@ impl From<report::Score> for Score {
 impl From<report::VitalSigns> for VitalSigns {
     fn from(signs: report::VitalSigns) -> Self {
         Self {
+            probes: signs.health.probes,
+            delivered_percent: signs.health.delivered,
+            probe_delay_ms: signs.health.delay.map(Span::as_millis),
+            audits_passed: signs.health.audits_passed,
+            audits_failed: signs.health.audits_failed,
             prompt_percent: signs.prompt,
             delay_ms: signs.delay.map(Span::as_millis),
             lost_percent: signs.lost,

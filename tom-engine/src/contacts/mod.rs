@@ -35,8 +35,9 @@ pub(crate) struct ContactList {
     /// A node without ports has no guard, and so needs no list.
     is_kept: bool,
     is_stored: bool,
-    /// Those whom the user has named, if the node takes only contacts.
-    named: Option<BTreeSet<PublicKey>>,
+    /// Those whom the user has named, as far as the driver has said.
+    named: BTreeSet<PublicKey>,
+    is_exclusive: bool,
     /// Those whom the settings join, until all records are restored.
     joined: Vec<PublicKey>,
     /// `None` once the node has started, or the store has shown that it has a list.
@@ -54,15 +55,15 @@ impl ContactList {
             acts: 0,
             is_kept: config.ports,
             is_stored: config.stores_contacts,
-            named: None,
+            named: BTreeSet::new(),
+            is_exclusive: false,
             joined: config.join.friends.iter().copied().collect(),
             earlier: Some(earlier),
         }
     }
 
     pub(crate) fn has(&self, peer: &PublicKey) -> bool {
-        let is_named = |named: &BTreeSet<PublicKey>| named.contains(peer);
-        self.made.contains_key(peer) || self.named.as_ref().is_some_and(is_named)
+        self.made.contains_key(peer) || self.named.contains(peer)
     }
 
     /// Leaves out the node itself, which [`Self::begin`] may have added.
@@ -76,7 +77,7 @@ impl ContactList {
 
     /// Whether the node takes only contacts.
     pub(crate) const fn is_exclusive(&self) -> bool {
-        self.named.is_some()
+        self.is_exclusive
     }
 
     /// Returns the one that has made room.
@@ -91,9 +92,12 @@ impl ContactList {
         Some(oldest)
     }
 
-    /// With `Some`, the node takes only contacts, and these are among them.
-    pub(crate) fn admit_only(&mut self, named: Option<Vec<PublicKey>>) {
-        self.named = named.map(BTreeSet::from_iter);
+    pub(crate) const fn set_exclusive(&mut self, is_exclusive: bool) {
+        self.is_exclusive = is_exclusive;
+    }
+
+    pub(crate) fn set_named(&mut self, named: Vec<PublicKey>) {
+        self.named = BTreeSet::from_iter(named);
     }
 
     /// Call this only for what the user has asked for, with the address that the user has given. Returns whether

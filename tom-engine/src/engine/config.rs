@@ -46,6 +46,9 @@ pub struct Config {
     pub ports: bool,
     /// Whether the driver answers [`Output::File`](crate::Output::File). If not, offers of files find a closed port.
     pub files: bool,
+    /// Whether a stranger's messages are taken the more slowly, the more of them are unread. The request
+    /// [`SlowStrangers`](crate::api::request::SlowStrangers) changes this. Default: no.
+    pub slows_strangers: bool,
 }
 
 impl Default for Config {
@@ -66,6 +69,7 @@ impl Default for Config {
             spool: None,
             ports: true,
             files: false,
+            slows_strangers: false,
         }
     }
 }

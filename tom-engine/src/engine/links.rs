@@ -109,6 +109,9 @@ impl<K: Keys> Engine<K> {
         let doorman = Doorman {
             guard,
             shares: messenger.shares,
+            now: messenger.base.now,
+            pacing: (&mut messenger.pacing).into(),
+            is_kept: &|peer| messenger.network.is_kept(peer),
             rooms,
         };
         let admission = messenger.has_ports.then_some::<&dyn Admission>(&doorman);

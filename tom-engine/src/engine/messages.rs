@@ -97,7 +97,13 @@ impl<K: Keys> Engine<K> {
     pub fn confirm(&mut self, now: Instant, id: DeliveryId) -> Result<(), Refusal> {
         self.advance(now);
         watched!(self.watch => confirmed(id));
-        self.messenger.confirm(id)
+        let messenger = &mut self.messenger;
+        let is_charged = messenger.is_charged(id);
+        messenger.confirm(id)?;
+        if is_charged {
+            messenger.pacing.note_taken(messenger.base.now, id.sender);
+        }
+        Ok(())
     }
 
     /// The messages under way, oldest first, and then those that wait in the store. Their ages include earlier runs.

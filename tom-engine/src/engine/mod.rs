@@ -109,6 +109,7 @@ impl<K: Keys> Engine<K> {
         {
             self.messenger.news.is_due = true;
         }
+        self.messenger.send_pause_notices(&self.rooms.ports);
         self.messenger.tick();
     }
 

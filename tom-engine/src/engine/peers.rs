@@ -86,6 +86,14 @@ impl<K: Keys> Engine<K> {
     /// From now on, accepts messages and file offers only from contacts: the nodes that this one has written to or
     /// joined, those that a port allows, and those in `named`. With `None` it accepts them from everybody again.
     pub fn admit_only_contacts(&mut self, named: Option<Vec<PublicKey>>) {
-        self.messenger.contacts.admit_only(named);
+        self.messenger.contacts.set_exclusive(named.is_some());
+        self.name_contacts(named.unwrap_or_default());
+    }
+
+    /// Sets those whom the user has named, and who are therefore contacts. Spec PRT-13.
+    #[doc(hidden)]
+    pub fn name_contacts(&mut self, named: Vec<PublicKey>) {
+        self.messenger.contacts.set_named(named);
+        self.messenger.forgive_contacts();
     }
 }

@@ -202,6 +202,10 @@ impl<K: Keys> Engine<K> {
                 Handled::OK
             }
             Request::Blocked(_) => Now(Reply::Blocked(rooms.ports.list_blocked())),
+            Request::SlowStrangers(request) => {
+                messenger.slow_strangers(&request);
+                Handled::OK
+            }
 
             // Streams. The compiler drops all from here on from a router's build.
             _ if !HAS_STREAMS => {

@@ -54,14 +54,15 @@ impl Setup {
         Self::volatile().with_store(true)
     }
 
-    /// The node that `tom node` runs: a durable one with files, host names, a spool and larger tables. It searches for
-    /// the ports of symmetric NATs, so its driver opens [further sockets](crate::Output::Check).
+    /// The node that `tom node` runs: a durable one with files, host names, a spool and larger tables. It slows
+    /// strangers, and searches for the ports of symmetric NATs, so its driver opens [further sockets](crate::Output::Check).
     #[must_use]
     pub fn native() -> Self {
         let mut setup = Self::durable();
         setup.settings.traversal = Some(TraversalSettings::default());
         setup.capacities = NATIVE_CAPACITIES;
         setup.config.files = true;
+        setup.config.slows_strangers = true;
         setup.config.resolver = true;
         setup.config.spool = Some(SpoolLimits::default());
         setup

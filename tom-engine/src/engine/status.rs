@@ -62,6 +62,8 @@ impl<K: Keys> Engine<K> {
             drops,
             tables,
             queues,
+            slowed: self.messenger.pacing.slowed(base.now),
+            slowed_by: self.messenger.pacing.slowed_by(base.now),
         }
     }
 }

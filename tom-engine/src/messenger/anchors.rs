@@ -179,7 +179,7 @@ impl<K: Keys> Messenger<K> {
                     continue;
                 }
                 let confirmed =
-                    report.agree > 0 && (report.version, report.state) == (*version, *state);
+                    report.confirmed && (report.version, report.state) == (*version, *state);
                 change = Some(AnchorChange {
                     version: Some(*version),
                     confirmed,

@@ -79,6 +79,8 @@ impl<K: Keys> Context for Messenger<K> {
     fn make_contact(&mut self, peer: PublicKey) {
         if self.contacts.make(peer, &mut self.base.outputs) {
             self.note_pin(peer);
+            self.pacing
+                .forgive(self.base.now, &|sender| *sender == peer);
         }
     }
 

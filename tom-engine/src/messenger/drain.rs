@@ -18,8 +18,15 @@ impl<K: Keys> Messenger<K> {
         while self.take_core_output() {}
     }
 
-    /// Returns false if there is none. Nothing below may drain the core, since its buffer is lent out.
+    /// Returns false if there is none.
+    #[inline]
     pub(super) fn take_core_output(&mut self) -> bool {
+        self.base.node.may_have_output() && self.poll_core()
+    }
+
+    /// Nothing below may drain the core, since its buffer is lent out.
+    #[inline(never)]
+    fn poll_core(&mut self) -> bool {
         if self.scratch.len() < self.base.node.max_output() {
             self.scratch = vec![0; self.base.node.max_output()].into();
         }
@@ -113,7 +120,12 @@ impl<K: Keys> Messenger<K> {
             late: false,
             restored: self.records.is_restoring(),
         };
-        self.arrivals.arrive(base.now, arrived, message.has_orig);
+        if arrived.restored {
+            let age = Span::from_secs(time.as_secs().saturating_sub(arrived.written.as_secs()));
+            self.charge_restored(&arrived.from, arrived.port, age);
+        }
+        self.arrivals
+            .arrive(self.base.now, arrived, message.has_orig);
     }
 
     /// Passes on the next message whose turn it is. Returns false if there is none.

@@ -10,6 +10,7 @@
 //! | `send.rs`, `spool.rs`, `backlog.rs` | a message on its way to the core, those that wait in the store, and those that wait for room |
 //! | `records.rs`, `confirmed.rs` | restoring, and the confirmations that wait for the store |
 //! | `links.rs` | links that come and go |
+//! | `pacing.rs` | strangers are slowed |
 //! | `pins.rs` | the pins that a backup keeps, and keys that are fetched ahead |
 //! | `deposit.rs` | mail goes to holders before the node stops |
 //! | `requests.rs`, `anchors.rs` | the requests about messages, peers and anchors |
@@ -22,6 +23,7 @@ mod context;
 mod deposit;
 mod drain;
 mod links;
+mod pacing;
 mod pins;
 mod records;
 mod requests;
@@ -47,6 +49,7 @@ use crate::contacts::ContactList;
 use crate::context::{Live, News};
 use crate::links::Network;
 use crate::order::{Arrivals, Numbering};
+use crate::pacing::Pacing;
 use crate::ports::Shares;
 use crate::spool::MaybeSpool;
 use anchors::Anchors;
@@ -63,6 +66,7 @@ pub(crate) struct Messenger<K: Keys> {
     pub(crate) contacts: ContactList,
     pub(crate) has_ports: bool,
     pub(crate) shares: Shares,
+    pub(crate) pacing: Pacing,
     pub(crate) spool: MaybeSpool,
     pub(crate) backlog: Backlog,
     pub(crate) live: Live,
@@ -102,6 +106,7 @@ impl<K: Keys> Messenger<K> {
             has_ports: config.ports,
             shares: Shares::new(inbox, outbox, blocks),
             spool: MaybeSpool::new(config.spool.filter(|_| is_durable)),
+            pacing: Pacing::new(config.slows_strangers, now),
             backlog: Backlog::default(),
             live: Live::new(outbox, blocks),
             news: News::default(),
@@ -189,6 +194,7 @@ impl<K: Keys> Messenger<K> {
             self.base.upkeep_at,
             self.arrivals.deadline(),
             self.spool.deadline(),
+            self.pacing.deadline(),
             self.backlog.deadline(),
             self.deposits.deadline(),
             self.base.outputs.writes.deadline(),

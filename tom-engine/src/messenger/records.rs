@@ -190,6 +190,7 @@ impl<K: Keys> Messenger<K> {
     /// No record may be restored from now on. Spec DRV-16.
     pub(crate) fn end_restoring(&mut self) {
         if self.records.restoring.take().is_some() {
+            self.forgive_contacts();
             for answer in core::mem::take(&mut self.records.deferred) {
                 let _not_deferred_again = self.feed_or_defer(answer);
             }

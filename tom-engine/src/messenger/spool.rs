@@ -95,7 +95,8 @@ impl<K: Keys> Messenger<K> {
             }
             Direction::Outgoing => spool.restore_outgoing(clock, id, head, age)?,
             Direction::Incoming => {
-                let port = spool.restore_incoming(clock.now, id, head)?;
+                let (from, port) = spool.restore_incoming(clock.now, id, head)?;
+                self.charge_restored(&from, port, age);
                 // The core may have it too.
                 if self.records.note_spooled(id) {
                     self.arrivals

@@ -1,12 +1,16 @@
 //! Answers the core: which door a message is for, and whether its port has room. Spec: ports, "Admission".
 
+use core::cell::RefCell;
+
 use tom_core::api::ports::{Admission, Admit, Arriving};
-use tom_core::identity::PublicKey;
+use tom_core::identity::{Handle, PublicKey};
+use tom_core::time::Instant;
 use tom_core::wire::port::PortHeader;
 
 use super::Rooms;
 use crate::api::OwnPort;
 use crate::guard::{Door, Guard};
+use crate::pacing::Pacing;
 use crate::ports::Shares;
 use crate::{HAS_STREAMS, Port};
 
@@ -14,6 +18,11 @@ use crate::{HAS_STREAMS, Port};
 pub(crate) struct Doorman<'a> {
     pub(crate) guard: Guard<'a>,
     pub(crate) shares: Shares,
+    pub(crate) now: Instant,
+    /// It has to hear of each message before the next one of the same datagram is judged.
+    pub(crate) pacing: RefCell<&'a mut Pacing>,
+    /// Whether the user keeps a link to a peer.
+    pub(crate) is_kept: &'a dyn Fn(&PublicKey) -> bool,
     pub(crate) rooms: &'a Rooms,
 }
 
@@ -29,6 +38,7 @@ impl Admission for Doorman<'_> {
             return self.admit_frame(message, own);
         }
         match self.guard.ask(message.from, Door::Message(port)) {
+            Ok(_) if port == Port::default() && self.is_paused(message) => Admit::Full,
             // The core shares out the default port itself.
             Ok(_) if port == Port::default() => Admit::Yes,
             Ok(pass) => self.shares.admit(message, !pass.is_stranger),
@@ -43,9 +53,28 @@ impl Admission for Doorman<'_> {
     fn requires_hybrid(&self, port: tom_core::wire::port::Port) -> bool {
         self.guard.ports.requires_hybrid(Port(port))
     }
+
+    fn note_message(&self, from: &PublicKey, handle: Handle) {
+        if self.is_stranger(from) {
+            self.pacing.borrow_mut().charge(self.now, from, handle);
+        }
+    }
+
+    fn note_pause(&self, by: &PublicKey, seconds: u32) {
+        self.pacing.borrow_mut().note_pause(self.now, by, seconds);
+    }
 }
 
 impl Doorman<'_> {
+    fn is_stranger(&self, peer: &PublicKey) -> bool {
+        !self.guard.contacts.has(peer) && !(self.is_kept)(peer)
+    }
+
+    /// Spec PAC-5.
+    fn is_paused(&self, message: &Arriving<'_>) -> bool {
+        self.is_stranger(message.from) && !self.pacing.borrow_mut().admits(self.now, message.handle)
+    }
+
     /// A frame for one of the engine's own ports. The guard is asked again for an OPEN, a post and a publication.
     fn admit_frame(&self, message: &Arriving<'_>, port: OwnPort) -> Admit {
         let Self { guard, rooms, .. } = self;

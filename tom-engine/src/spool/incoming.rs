@@ -112,18 +112,18 @@ impl Spool {
         is_released
     }
 
-    /// Returns the message's port.
+    /// Returns the message's sender and port.
     pub(crate) fn restore_incoming(
         &mut self,
         now: Instant,
         id: [u8; 16],
         head: &[u8],
-    ) -> Result<Port, BadRecord> {
+    ) -> Result<(PublicKey, Port), BadRecord> {
         let head = Head::read(head, None).ok_or(BadRecord)?;
         self.incoming
             .push(head.party, head.port, entry(id, head.len, now));
         self.may_move = true;
-        Ok(head.port)
+        Ok((head.party, head.port))
     }
 
     /// The last message of each queue of which nothing has been read back, by the id that keeps its order.
@@ -147,6 +147,12 @@ impl Spool {
             Some(message) => Loaded::Message(message),
             None => Loaded::Lost,
         }
+    }
+
+    /// The port of a message that has been read back.
+    pub(crate) fn port_of(&self, id: DeliveryId) -> Option<Port> {
+        let (at, _) = self.incoming.find_ahead(&id.to_bytes())?;
+        Some(self.incoming.queues[at].port)
     }
 
     /// `None` if no such message has been read back.

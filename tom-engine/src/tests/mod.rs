@@ -8,6 +8,7 @@ mod mail;
 #[path = "../../../tom-core/tests/network.rs"]
 pub(crate) mod network;
 mod order;
+mod pacing;
 mod requests;
 mod restarts;
 mod setup;

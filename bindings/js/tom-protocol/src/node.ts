@@ -36,6 +36,8 @@ export interface NodeOptions {
   direct?: boolean;
   /** If true, the node sends and takes only messages with post-quantum encryption. Otherwise it prefers that. */
   hybridOnly?: boolean;
+  /** If true, the more a stranger writes, the more slowly its messages are taken. Use it if a person reads them. */
+  slowStrangers?: boolean;
   /** In Node.js, the `IP:PORT` of the node's UDP socket. Default: all addresses, and any port. */
   listen?: string;
   /** Where `tom.wasm` is, if not next to the code. */
@@ -76,7 +78,13 @@ export class Node {
   static async start(options: NodeOptions = {}): Promise<Node> {
     // Copied as bytes, each letter would become 0, and anybody could guess the identity.
     if (typeof options.secret === "string") throw new RequestError("a secret has 32 bytes, in a Uint8Array", true);
-    checkKinds(options, { name: "string", direct: "boolean", hybridOnly: "boolean", listen: "string" });
+    checkKinds(options, {
+      name: "string",
+      direct: "boolean",
+      hybridOnly: "boolean",
+      slowStrangers: "boolean",
+      listen: "string",
+    });
     const { exports } = await WebAssembly.instantiate(await platform.compile(options.wasm));
     const node = new Node(new Engine(exports), options);
     try {
@@ -93,6 +101,7 @@ export class Node {
       node.#isDraining = true;
       node.#network = await platform.openNetwork(node.#feed, options.listen);
       node.#isDraining = false;
+      if (options.slowStrangers) await node.request({ do: "slow_strangers", on: true, taken: true });
       node.#address = (await node.request({ do: "status" })).address;
       return node;
     } catch (error) {

@@ -16,7 +16,8 @@ import {
 } from "tom-protocol";
 import { wrongArgument } from "./arguments.js";
 
-export interface Options extends Pick<NodeOptions, "name" | "direct" | "hybridOnly" | "listen" | "wasm"> {
+export interface Options
+  extends Pick<NodeOptions, "name" | "direct" | "hybridOnly" | "slowStrangers" | "listen" | "wasm"> {
   /**
    * Where identity, contacts and messages are kept: a database's name in a browser, else a folder. With null nothing
    * is. Default: "tom" in a browser, else null. All tabs of an origin with the same `data` are one node.

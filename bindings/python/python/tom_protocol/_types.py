@@ -59,6 +59,8 @@ class Score:
     """The share, in percent, that neighbours give the node when they are short of room."""
     probation: bool
     """Whether most neighbours still charge the node together with its address block."""
+    relay_standing: int | None = None
+    """The standing at the neighbour that has carried most for the node."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -66,7 +66,7 @@ class Claim(TypedDict):
 
 class AnchorChange(TypedDict):
     """What became of a new anchor."""
-    confirmed: bool  # Whether an observer has shown that it holds the new anchor.
+    confirmed: bool  # Whether most of the observers that answered hold the new anchor. This node does not count.
     version: int | None  # The new anchor's version, or null if no observer answered. The node then keeps trying while it runs.
 
 _Anchor = TypedDict("_Anchor", {
@@ -769,6 +769,18 @@ class SetAnchorRequest(_SetAnchorRequest, total=False):
 
 SetAnchorAnswer: TypeAlias = Anchor
 
+_SlowStrangersRequest = TypedDict("_SlowStrangersRequest", {
+    "do": Literal["slow_strangers"],
+    "on": bool,  # Whether to slow strangers.
+})
+
+class SlowStrangersRequest(_SlowStrangersRequest, total=False):
+    """Sets whether a stranger's messages are taken ever more slowly. Contacts and named ports are never slowed. It is
+    on in `tom node` and off in a library, at each start."""
+    taken: bool  # Whether the messages that a program has taken count too, as they should if a person has to read them. Over the local API this ends with the connection.
+
+SlowStrangersAnswer: TypeAlias = Done
+
 class StatusRequest(TypedDict):
     """Returns the node's address, links, role, score and counters."""
     do: Literal["status"]
@@ -842,8 +854,15 @@ class Score(TypedDict):
     balance: int  # The node's balance, from -100 if it only takes to 100 if it only gives.
     given_bytes: int  # The bytes that the node has forwarded or held for others. The figure halves every 11 hours.
     probation: bool  # Whether most neighbours still treat the node as a newcomer, and charge it together with its block of IP addresses.
+    relay_standing_percent: int | None  # That share at the neighbour that has carried most for the node. Heavy use lowers this one first.
     standing_percent: int | None  # The share that the node's neighbours give it when they are short of room, in percent.
     taken_bytes: int  # The bytes that others have forwarded or held for the node.
+
+class Slowed(TypedDict):
+    """A stranger who has written so much that its messages have to wait."""
+    address: Address  # The stranger's address.
+    debt: int  # The number of its messages that count against it. The figure halves every 11 hours.
+    interval_ms: int  # The time that each further message takes, in milliseconds.
 
 class Table(TypedDict):
     """How full one of the node's tables is."""
@@ -854,11 +873,16 @@ class Table(TypedDict):
 
 class VitalSigns(TypedDict):
     """The health of the open network, as this node or its neighbours measure it."""
+    audits_failed: int  # Those that the relay has failed.
+    audits_passed: int  # The audits that the node has ordered since its start, and that the relay has passed.
     delay_ms: int | None  # The median time until a message is proven, in milliseconds.
+    delivered_percent: int | None  # The percentage of those that were proven in time.
     evidence: int  # The number of observed identities that have signed two states of an anchor as one version.
     lost_percent: int | None  # The percentage of neighbours that are lost in an epoch.
     neighbours_balance: int | None  # The median balance of the node's neighbours, from -100 to 100.
     observed: int  # The number of identities that this node observes.
+    probe_delay_ms: int | None  # The median time until one of those was proven, in milliseconds.
+    probes: int  # The number of test messages that the node has sent through relays: the latest 32 of the past three hours. A ring of fewer than six members has none.
     prompt_percent: int | None  # The percentage of messages that were proven promptly.
 
 class Status(TypedDict):
@@ -876,6 +900,8 @@ class Status(TypedDict):
     queues: Queues | None  # The messages that wait in the store because the tables are full. Null if the node stores no messages.
     role: Role  # The work that the open network has recently given the node.
     score: Score  # How much work the node has done for others, and they for it.
+    slowed: list[Slowed]  # The strangers whose messages this node is taking slowly, at most 64.
+    slowed_by: list[Address]  # The recipients that say that they are taking this node's messages slowly, at most 64.
     tables: list[Table]  # How full each of the node's tables is.
     twin: Address | None  # The neighbour that reported a second node with this identity.
     uptime_s: int  # The seconds since the node started.
@@ -1234,6 +1260,7 @@ Request: TypeAlias = (
     | ServicesRequest
     | SetAdminRequest
     | SetAnchorRequest
+    | SlowStrangersRequest
     | StatusRequest
     | StreamCloseRequest
     | StreamReadRequest

@@ -10,7 +10,7 @@ from .nodeport import NodePort
 from .radio import Station
 
 # The add-ons are among them.
-PROFILES = ["codec", "leaf", "relay", "full", "stream", "open", "custody", "traversal", "ring", "roles", "radio", "sleep", "encounters", "ports", "groups", "hardening"]
+PROFILES = ["codec", "leaf", "relay", "full", "stream", "open", "custody", "traversal", "ring", "roles", "radio", "sleep", "encounters", "ports", "groups", "hardening", "merit"]
 if HAS_ML_KEM:
     PROFILES += ["hybrid", "letters"]
 

@@ -36,8 +36,9 @@ def _config(request: Request) -> Config:
     unknown = sorted(set(limits) - set(CAPACITIES))
     if unknown:
         raise Unsupported(f"no capacity for {', '.join(unknown)}")
-    # The cases of all other chapters describe a node that is not hardened.
+    # The cases of all other chapters describe a node that follows neither "Hardening" nor "Merit".
     given: dict[str, Any] = {"hardened": asked.get("hardened") is True, "copied": asked.get("copied") is True}
+    given["merit"] = asked.get("merit") is True
     for theirs, mine in (("skew", "skew"), ("durable", "durable"), ("maxFrame", "max_frame"), ("maxEnvelope", "most")):
         if asked.get(theirs) is not None:
             given[mine] = asked[theirs]
@@ -78,9 +79,9 @@ class NodePort:
             entropy = _entropy(request.get("entropy"))
             node.begin(request["now"], entropy)
             reply = self._feed(node, given)
-            out = [_output(it) for it in node.finish() if self._reports_roles or not isinstance(it, outputs.RoleIs)]
+            out = [_output(it, node.config.merit) for it in node.finish() if self._reports_roles or not isinstance(it, outputs.RoleIs)]
             if given["is"] == "score" and node.company is not None:
-                out.append(roles.score(node.company))
+                out.append(roles.score(node.company, node.config.merit))
         except Starved as starved:
             return {"starved": starved.which}
         drops = sorted(int(reason) for reason in node.drops)
@@ -187,7 +188,7 @@ _INPUTS: dict[str, Any] = {
 }
 
 
-def _output(out: outputs.Output) -> Reply:
+def _output(out: outputs.Output, merit: bool) -> Reply:
     if isinstance(out, outputs.Transmit):
         return {"is": "transmit", "link": out.link, "bytes": out.data.hex(), "ticket": out.ticket}
     if isinstance(out, outputs.Dial):
@@ -221,7 +222,7 @@ def _output(out: outputs.Output) -> Reply:
     if isinstance(out, outputs.SessionIs):
         return {"is": "session", "pk": out.pk.hex()}
     if isinstance(out, roles.Event):
-        return roles.event_out(out)
+        return roles.event_out(out, merit)
     if isinstance(out, outputs.Persist):
         return {"is": "persist", "kind": out.kind, "key": out.key.hex(), "version": out.version}
     return {"is": "forget", "kind": out.kind, "key": out.key.hex()}

@@ -84,11 +84,16 @@ def order(request: Fields) -> Fields:
     return {"point": it.point.hex(), "valid": _is_valid(it.observer, it.covered(), it.signature)}
 
 
-def score(company: Company) -> Fields:
-    return {"is": "score", "role": company.roles.role.name.lower()} | _plain(company.signs.score())
+def score(company: Company, merit: bool) -> Fields:
+    fields: Fields = {"is": "score", "role": company.roles.role.name.lower()} | _plain(company.signs.score())
+    if merit:
+        fields["relayStanding"] = company.signs.relay_standing()
+        fields |= _plain(company.health.figures(), "probes", "delay")
+    return fields
 
 
-def event_out(event: Event) -> Fields:
+def event_out(event: Event, merit: bool) -> Fields:
     if isinstance(event, AnchorRead):
-        return {"is": "anchorRead"} | _plain(event) | {"evidence": bool(event.evidence)}
+        fields = _plain(event) if merit else _plain(event, "confirmed")
+        return {"is": "anchorRead"} | fields | {"evidence": bool(event.evidence)}
     return {"is": "role" if isinstance(event, RoleIs) else "anchorSet"} | _plain(event)

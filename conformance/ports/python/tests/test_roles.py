@@ -20,10 +20,12 @@ from tom.audits.wire import Audit, Audited
 from tom.conventions import H
 from tom.drops import Reason, Refused
 from tom.identity import Identity
+from tom.memory import FULL, Config, Open
 from tom.neighbour import Link
-from tom.outputs import AnchorRead
+from tom.node import Node
+from tom.outputs import AnchorRead, Persist
 from tom.presence import observer, reading
-from tom.presence.entry import merged
+from tom.presence.entry import Entry, merged
 from tom.presence.wire import DAY, Claim, Presence, Question
 from tom.ring.wire import Route
 
@@ -159,6 +161,34 @@ class Durable(unittest.TestCase):
         self.assertEqual(sent("a"), {(1, ONE)})
 
 
+class Merit(unittest.TestCase):
+    def setUp(self) -> None:
+        self.node = Node(Identity(ONE), Config(FULL, durable=True, open=Open(2, 8)), 0, UNIX)
+
+    def after_crash(self) -> Node:
+        for out in self.node.finish():
+            if isinstance(out, Persist):
+                self.node.records.persisted(out.kind, out.key, out.version, True)
+        restarted = Node(self.node.me, self.node.config, 0, UNIX)
+        restarted.records.restore(self.node.records.snapshot())
+        return restarted
+
+    def test_an_entry_without_an_anchor_is_stored_from_its_second_day(self) -> None:
+        """MRT-4."""
+        table = self.node.open().observer
+        first = Claim(TODAY - 1, 0, bytes(32))
+        table.entries[OTHER] = Entry(OTHER, first, first.day, 0)
+        for day, stored_days in ((TODAY - 1, 0), (TODAY, 2)):
+            table.learn(stranger(0), Presence(OTHER, claims=(Claim(day, 0, bytes(32)),)), day)
+            self.assertEqual(self.after_crash().open().observer.answer(OTHER).days, stored_days)
+
+    def test_exact_totals_are_stored_once_they_have_grown_by_a_16th_and_4096_units(self) -> None:
+        """MRT-9."""
+        for units, stored in ((4_000, 0), (800, 4_800), (4_395, 4_800), (2, 9_197)):
+            self.node.open().ledger.carried(units * ledger.UNIT)
+            self.assertEqual(self.after_crash().open().ledger.own.gave, stored)
+
+
 class Ring(unittest.TestCase):
     """The tests share one ring, because it takes a second to grow."""
 
@@ -174,7 +204,7 @@ class Ring(unittest.TestCase):
             owner.company.owner.version = 0  # as after a restore from a backup
             owner.step(lambda: owner.company.owner.set_anchor(ONE))
             owner.crowd.run(8_000)
-            self.assertEqual(read(reader, owner), AnchorRead(owner.me.pk, version, ONE, (), 8, 8, TODAY, 1))
+            self.assertEqual(read(reader, owner), AnchorRead(owner.me.pk, version, ONE, (), 8, 8, TODAY, 1, True))
         second = Presence(owner.me.pk, claims=(Claim(TODAY, 2, OTHER).signed(owner.me),))
         owner.step(lambda: owner.node.put(owner.company.near()[0], 0, second))
         self.assertEqual([it.state for it in read(reader, owner).evidence], [ONE, OTHER])

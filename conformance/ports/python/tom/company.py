@@ -35,6 +35,7 @@ from .presence.owner import Owner
 from .presence.reading import Readings
 from .presence.wire import Presence, Question
 from .ring import wire
+from .ring.health import Health
 from .ring.hops import Hops
 from .ring.lists import Lists, Told, View
 from .ring.members import GONE, UNREACHABLE, Members
@@ -74,6 +75,7 @@ class Bond:
     told: Told = field(default_factory=Told)
     probe: Probe = field(default_factory=Probe)
     vitals: Vitals | None = None  # the latest that it sent
+    told_standing: int = 0  # in the latest VITALS that it was sent (MRT-7)
     visit: bool = False  # dialled for a purpose of this chapter
     roams: bool = False  # this end says so in its HELLO (ENC-1)
     used: int | None = None  # when it last carried an envelope
@@ -115,6 +117,7 @@ class Company:
         self.hops = Hops(node, self)
         self.requests = Requests(node, self)
         self.trust = Trust(node, self)
+        self.health = Health(node, self)
         self.silence = Silence(node, self)
         self.bridge = Bridge(node, self)
         self.tree = Tree(node)
@@ -153,7 +156,7 @@ class Company:
         self.waiting.review()
         for part in (self.standing, self.subnets, self.orders, self.circle, self.lists, self.repair, self.trust):
             part.review()
-        for duty in (self.observer, self.readings, self.validator, self.roles):
+        for duty in (self.observer, self.owner, self.readings, self.validator, self.roles):
             duty.review()
         if self.absent is not None:
             self.absent.keeping.review()

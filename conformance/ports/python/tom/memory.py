@@ -66,6 +66,7 @@ class Config:
     open: Open | None = None
     traversal: Traversal | None = None
     hardened: bool = True  # it follows the chapter "Hardening"
+    merit: bool = True  # it follows the chapter "Merit"
     copied: bool = False  # its driver knows that the records it reads back are a copy (HRD-6)
 
     def room(self, table: str) -> int:

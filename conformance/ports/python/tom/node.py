@@ -293,6 +293,8 @@ class Node:
             self._stepped_at = self.now
         if not self._time_stepped() and self._stepped_at is not None and self.now - self._stepped_at < SETTLED:
             self._greet_all()  # CON-17; and the HELLO of then may be lost
+        if self.company is not None:
+            self.company.owner.review()  # its claim may have waited for wall time (MRT-3)
         self.outbox.clock()
 
     def hear_time(self, k: Link, hello: link.Hello) -> None:

@@ -116,6 +116,7 @@ class AnchorRead:
     agree: int
     first: int
     days: int
+    confirmed: bool  # MRT-5
 
 
 @dataclass(frozen=True)

@@ -60,6 +60,7 @@ impl Seat {
         let mut config = settings(ask)?;
         config.windows = ask.object("config")?.is_set("windows")?;
         config.hardened = ask.object("config")?.is_set("hardened")?;
+        config.merit = ask.object("config")?.is_set("merit")?;
         let limits = limits(ask.object("config")?, Capacities::desktop())?;
         let identity = ask.array("seed")?;
         let open = ask.object("config")?.maybe("open");

@@ -41,6 +41,7 @@ pub(super) fn all() -> Result<Vec<(String, Transcript)>> {
         roles::accounts::STORIES,
         roles::presence::STORIES,
         roles::audits::STORIES,
+        roles::merit::STORIES,
         traversal::signals::STORIES,
         traversal::checks::STORIES,
         traversal::relays::STORIES,

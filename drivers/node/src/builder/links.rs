@@ -76,6 +76,7 @@ impl Builder {
         setup.capacities = self.capacities;
         let config = &mut setup.config;
         config.join = join;
+        config.slows_strangers = self.slows_strangers;
         // Its sockets send many packets in one call.
         config.noise = self.has_noise().then(noise::Config::default);
         config.transport = self.has_quic().then(|| self.transport_config());
@@ -135,7 +136,11 @@ mod tests {
 
     #[test]
     fn the_default_node_is_the_native_recipe_apart_from_its_io() {
-        let mut own = Builder::default().store("store").into_setup().unwrap();
+        let mut own = Builder::default()
+            .store("store")
+            .slow_strangers(true)
+            .into_setup()
+            .unwrap();
         let native = Setup::native();
         own.config.transport = None;
         own.config.noise.as_mut().unwrap().segments = 1;

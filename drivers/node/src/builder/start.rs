@@ -71,8 +71,9 @@ impl Builder {
         pump.addresses
             .allow_mapping(self.maps_ports(), pump.bootstrap.expects_callers());
         if self.contacts_only {
-            pump.admit_only_contacts(self.sources.data.as_deref());
+            pump.engine.admit_only_contacts(Some(Vec::new()));
         }
+        pump.use_names_in(self.sources.data.as_deref());
         pump.restore(&records);
         pump.advertise();
         if let Some(seeds) = pump.bootstrap.changed_seeds() {

@@ -19,6 +19,8 @@ pub(super) struct Owned {
     services: BTreeMap<String, Farewell>,
     streams: BTreeMap<u64, Farewell>,
     subscriptions: Vec<(Hex, Farewell)>,
+    /// Stops counting taken messages against strangers.
+    pacing: Option<Farewell>,
 }
 
 impl Owned {
@@ -40,6 +42,7 @@ impl Owned {
                 .for_each(Farewell::cancel),
             Request::Subscribe(_) => return self.subscribe(client, request).await,
             Request::Unsubscribe(unsubscribe) => self.release(&unsubscribe.topic)?,
+            Request::SlowStrangers(slow) => self.note_pacing(client, slow),
             Request::Submit(submit) => waits = submit.wait_ms > 0,
             Request::Posts(posts) => waits = posts.wait,
             Request::Publications(publications) => waits = publications.wait,
@@ -94,6 +97,16 @@ impl Owned {
             && let Some((_, oldest)) = self.streams.pop_first()
         {
             oldest.cancel();
+        }
+    }
+
+    /// A bot that runs after a chat program has ended must not slow its senders.
+    fn note_pacing(&mut self, client: &Client, slow: &request::SlowStrangers) {
+        if let Some(earlier) = self.pacing.take() {
+            earlier.cancel();
+        }
+        if slow.on && slow.taken {
+            self.pacing = Some(Farewell::new(client, request::SlowStrangers::new(true)));
         }
     }
 

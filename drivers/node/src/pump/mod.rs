@@ -97,7 +97,7 @@ pub(crate) struct Pump {
     shutdown: Option<oneshot::Sender<()>>,
     /// Those who wait for a reply. The engine bounds its open requests.
     callers: BTreeMap<RequestId, Caller>,
-    /// Of a node that admits only contacts: the file of names, and when it was last changed.
+    /// The file of names, and when it was last changed.
     pub(crate) names: Option<(std::path::PathBuf, Option<std::time::SystemTime>)>,
 }
 
@@ -267,8 +267,7 @@ impl Pump {
         }
     }
 
-    pub(crate) fn admit_only_contacts(&mut self, data: Option<&std::path::Path>) {
-        self.engine.admit_only_contacts(Some(Vec::new()));
+    pub(crate) fn use_names_in(&mut self, data: Option<&std::path::Path>) {
         self.names = data.map(|dir| (dir.join("names"), None));
         self.follow_names();
     }
@@ -284,7 +283,7 @@ impl Pump {
             && let Ok(names) = crate::names::Names::open(&*path)
         {
             self.engine
-                .admit_only_contacts(Some(names.iter().map(|(_, address)| *address).collect()));
+                .name_contacts(names.iter().map(|(_, address)| *address).collect());
         }
     }
 

@@ -283,6 +283,7 @@ fn every_request_and_its_answers_match_the_schema() {
     api.ask(json!({ "do": "encryption", "address": SOMEBODY }));
     api.ask(json!({ "do": "prepare", "address": SOMEBODY }));
     api.ask(json!({ "do": "deposit" }));
+    api.ask(json!({ "do": "slow_strangers", "on": true }));
     api.ask(json!({ "do": "unpin", "address": SOMEBODY }));
 
     let mut owner = Api::tcp(&home_dir);

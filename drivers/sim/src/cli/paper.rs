@@ -8,12 +8,13 @@ use super::output::Output;
 use super::say;
 use super::sweep::seeds;
 use crate::oracle::data_dir;
+use crate::paper::relays::Relays;
 use crate::paper::{Claim, Extent, Growth, Part, Seeds, Table, roles, rows};
 
 #[derive(Debug, clap::Args)]
 pub(super) struct Args {
     /// Measure only these claims
-    #[arg(value_parser = claim, value_name = "look-up|crash|churn|size|broadcast|crowd|load|attack|cities|away|month|roles")]
+    #[arg(value_parser = claim, value_name = "look-up|crash|churn|size|broadcast|crowd|load|attack|cities|away|month|roles|relays")]
     claims: Vec<Topic>,
     /// The seeds of each row, both ends included
     #[arg(long, value_parser = seeds, default_value = "1..5", value_name = "A..B")]
@@ -30,7 +31,7 @@ pub(super) struct Args {
     /// Measure the size claim with these numbers of nodes
     #[arg(long, value_delimiter = ',', value_name = "N,..")]
     sizes: Vec<u32>,
-    /// Plot the size claim into this SVG file
+    /// Plot the claim size, or else relays, into this SVG file
     #[arg(long, value_name = "FILE")]
     plot: Option<PathBuf>,
     /// Run only these experiments of the roles claim
@@ -45,19 +46,24 @@ pub(super) struct Args {
 enum Topic {
     Claim(Claim),
     Roles,
+    Relays,
 }
 
 impl Topic {
     const SIZE: Self = Self::Claim(Claim::Size);
 
     fn all() -> impl Iterator<Item = Self> {
-        Claim::ALL.into_iter().map(Self::Claim).chain([Self::Roles])
+        Claim::ALL
+            .into_iter()
+            .map(Self::Claim)
+            .chain([Self::Roles, Self::Relays])
     }
 
     fn name(self) -> &'static str {
         match self {
             Self::Claim(claim) => claim.name(),
             Self::Roles => "roles",
+            Self::Relays => "relays",
         }
     }
 }
@@ -65,7 +71,7 @@ impl Topic {
 fn claim(name: &str) -> Result<Topic, String> {
     let known = Topic::all().find(|claim| claim.name() == name);
     known.ok_or_else(|| {
-        "one of look-up, crash, churn, size, broadcast, crowd, load, attack, cities, away, month, roles"
+        "one of look-up, crash, churn, size, broadcast, crowd, load, attack, cities, away, month, roles, relays"
             .to_owned()
     })
 }
@@ -81,8 +87,8 @@ pub(super) fn run(args: &Args) -> anyhow::Result<u8> {
     } else {
         Extent::Usual
     };
-    if args.plot.is_some() && !claims.contains(&Topic::SIZE) {
-        bail!("only `size` is drawn: name it too, or leave --plot out");
+    if args.plot.is_some() && !claims.contains(&Topic::SIZE) && !claims.contains(&Topic::Relays) {
+        bail!("only `size` is drawn, or else `relays`: name one too, or leave --plot out");
     }
     if args.parts.len() + args.sizes.len() > 0 && !claims.contains(&Topic::SIZE) {
         bail!("--parts and --sizes apply to `size` only: name it too, or leave them out");
@@ -94,6 +100,12 @@ pub(super) fn run(args: &Args) -> anyhow::Result<u8> {
     let mut plot = None;
     for claim in claims {
         say::error(&format!("{} ...", claim.name()));
+        if claim == Topic::Relays {
+            let relays = Relays::measure(&args.seeds)?;
+            plot = plot.or(args.plot.as_ref().map(|path| (path, relays.plot())));
+            table.extend(relays.rows());
+            continue;
+        }
         let Topic::Claim(claim) = claim else {
             table.extend(roles::rows(&args.only, &args.seeds)?);
             continue;

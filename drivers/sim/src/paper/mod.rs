@@ -4,9 +4,11 @@ mod away;
 mod broadcast;
 mod busy;
 mod claims;
+mod engines;
 mod hall;
 mod play;
 mod plot;
+pub(crate) mod relays;
 pub(crate) mod roles;
 mod size;
 

@@ -17,6 +17,8 @@ pub(super) struct Point {
 pub(super) struct Panel {
     /// What is drawn, with its unit.
     pub(super) title: &'static str,
+    /// What the horizontal axis counts.
+    pub(super) across: &'static str,
     /// In the order of the groups, each from few nodes to many.
     pub(super) lines: Vec<Vec<Point>>,
 }
@@ -170,7 +172,12 @@ fn draw(out: &mut String, groups: &[Group], panel: &Panel, left: f64, wide: f64)
         let name = number(f64::from(nodes), 0);
         text(out, (axes.x(nodes), BOTTOM + 18.0), "middle", &name);
     }
-    text(out, (left + wide / 2.0, BOTTOM + 38.0), "middle", "nodes");
+    text(
+        out,
+        (left + wide / 2.0, BOTTOM + 38.0),
+        "middle",
+        panel.across,
+    );
     for (group, line) in groups.iter().zip(&panel.lines) {
         curve(out, &axes, group, line);
     }

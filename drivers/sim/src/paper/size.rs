@@ -241,6 +241,7 @@ impl Growth {
         };
         let panels = [DELAY, BYTES].map(|measure| Panel {
             title: measure.what,
+            across: "nodes",
             lines: of(measure.metric).flat_map(Curve::lines).collect(),
         });
         let pair = |(colour, curve): (usize, &Curve)| {

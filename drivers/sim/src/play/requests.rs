@@ -101,6 +101,7 @@ const MAKERS: [Maker; Request::NAMES.len()] = [
     |a| r::Block::new(a.peer).into(),
     |a| r::Unblock::new(a.peer).into(),
     |_| r::Blocked::new().into(),
+|_| r::SlowStrangers::new(true).into(),
     |_| r::Contacts::new().into(),
     |a| r::SafetyNumber::new(a.peer).into(),
     |a| r::Serve::new(a.name).public(true).list(a.coin).into(),

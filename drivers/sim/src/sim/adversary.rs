@@ -86,6 +86,11 @@ impl Sim {
         self.install_adversary(node);
     }
 
+    /// Lets an experiment see and change a running node's datagrams, until the node stops.
+    pub(crate) fn tamper(&mut self, node: u32, tamperer: Box<dyn Tamperer>) -> Result<(), Error> {
+        self.feed(node, |engine, _| engine.tamper(tamperer))
+    }
+
     pub(super) fn install_adversary(&mut self, node: u32) {
         let host = self.host_mut(node);
         if let (Some(engine), Some(filter)) = (&mut host.engine, &host.filter) {

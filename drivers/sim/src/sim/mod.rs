@@ -54,7 +54,7 @@ use crate::engine::{EitherQueue, Key, Queue};
 use crate::net::latency::Table;
 use crate::net::path::Path;
 use crate::run::QueueKind;
-use crate::scenario::model::{Latency, Nat, Topology};
+use crate::scenario::model::{Bandwidth, Latency, Nat, Topology};
 use crate::time::{Span, Time};
 use driver::Job;
 pub use event::{Error, Event};
@@ -123,14 +123,21 @@ impl Sim {
     /// An empty network, in which a packet takes 5 to 150 ms and none is lost.
     #[must_use]
     pub fn new(seed: u64) -> Self {
+        Self::with_bandwidths(seed, &[])
+    }
+
+    /// The same, with limits for the first nodes.
+    pub(crate) fn with_bandwidths(seed: u64, bandwidths: &[Bandwidth]) -> Self {
         let topology = Topology {
             latency: Latency::Plane {
                 across: Span::from_millis(150),
                 least: Span::from_millis(5),
             },
+            nodes: bandwidths.len() as u32,
             ..Topology::default()
         };
-        let path = Path::new(&topology, seed, &Table::None, &mut |_| None);
+        let mut bandwidth = |node: u32| bandwidths.get(node as usize).copied();
+        let path = Path::new(&topology, seed, &Table::None, &mut bandwidth);
         let path = path.expect("a plane needs no table");
         Self::on(seed, path, Lanes::default(), QueueKind::Wheel)
     }

@@ -12,6 +12,8 @@ const TWIN =
 const LOST_ENCRYPTION =
   "This person had post-quantum encryption and now answers without it, so your messages wait. Ask them why: they may " +
   "have gone back to an older release.";
+const SLOWED = "This stranger has written a lot, so their messages are taken slowly. That ends if you answer.";
+const SLOWED_BY = "You have written a lot to somebody who has never answered, so your messages are taken slowly.";
 const OBSTACLES = {
   strangers:
     "People whom you have never answered have filled their share of the history, so their next messages wait. " +
@@ -57,6 +59,10 @@ export function drawNotices(model: Model): void {
     const unpin = () => model.tom.request({ do: "unpin", address: model.open }).then(model.refresh);
     notices.push(notice("pin", LOST_ENCRYPTION, "warning", button("Send without it", unpin)));
   }
+  // The node may run in a tab of an earlier release.
+  const { slowed = [], slowed_by = [] } = model.status;
+  if (slowed.some(({ address }) => address === model.open)) notices.push(notice("slowed", SLOWED, ""));
+  if (slowed_by.includes(model.open)) notices.push(notice("slowed-by", SLOWED_BY, ""));
   if (model.isOffline) {
     const why = navigator.onLine && button("Why?", () => showNetwork(model));
     notices.push(notice("offline", "Offline. What you write waits, and leaves when there is a link.", "", why));

@@ -7,7 +7,6 @@ use crate::dispatch::World;
 use crate::egress::LinkRef;
 use crate::identity::Keys;
 use crate::open::accounts::{self, Score, VitalSigns};
-use crate::session::ContactRef;
 use crate::wire::Handle;
 
 impl<'a, K: Keys, C: Suite> accounts::Host<'a> for World<'a, K, C> {
@@ -15,15 +14,10 @@ impl<'a, K: Keys, C: Suite> accounts::Host<'a> for World<'a, K, C> {
     fn accounts(&mut self) -> Option<accounts::Borrowed<'_, 'a>> {
         Some((self.open.accounts()?, &mut self.cx, &mut self.routing))
     }
-
-    fn is_chosen(&self, contact: ContactRef) -> bool {
-        let contact = self.session.contacts.get(contact);
-        contact.is_some_and(|contact| contact.chosen)
-    }
 }
 
 impl<K: Keys, C: Suite> World<'_, K, C> {
-    /// A relay has returned the proof of this node's message. Spec ACC-4, ACC-18.
+    /// A relay has returned the proof of this node's message. Spec ACC-4.
     pub(super) fn credit_proof(&mut self, settled: &Settled, at: LinkRef) -> Option<()> {
         let (mut accounts, link) = (self.open.accounts()?, self.cx.out.link(at)?);
         let by = if settled.link == Some(at) {
@@ -31,11 +25,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         } else {
             Handle::NONE
         };
-        accounts.credit(by, settled.envelope?.len() as usize);
-        accounts.note_proof(
-            self.cx.now.since(settled.accepted),
-            settled.session.is_some(),
-        );
+        accounts.credit(&self.cx, by, settled.envelope?.len() as usize);
         Some(())
     }
 
@@ -58,7 +48,12 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         let size = self.open.ring().map_or(0, |ring| ring.state.place.size);
         let presence = self.open.presence();
         let (observed, evidence) = presence.map_or((0, 0), |presence| presence.counts());
+        let health = self
+            .open
+            .ring()
+            .map(|ring| ring.state.health.report(self.cx.now));
         VitalSigns {
+            health: health.unwrap_or_default(),
             size,
             observed,
             evidence,

@@ -1,14 +1,14 @@
-//! Tells the sender of a message which relays it passed, that this node is back, or what is missing.
-//! Spec: content, "Path receipt"; custody, "Coming back"; order, "Gap notices".
+//! Tells the sender of a message which relays it passed, that this node is back, what is missing, or that it has to wait.
+//! Spec: content, "Path receipt"; custody, "Coming back"; order, "Gap notices"; pacing, "Pauses".
 
 use crate::api::Command;
 use crate::concern::{ContentPattern, Inputs};
 use crate::context::{Step, Trace};
 use crate::crypto::Suite;
 use crate::delivery::{Found, Purpose, Receipt, RetryCause};
-use crate::dispatch::World;
 use crate::dispatch::flow::{self, BACK};
 use crate::dispatch::send::Post;
+use crate::dispatch::{World, ports};
 use crate::flow::{Lane, SendQueue};
 use crate::identity::{Keys, PublicKey};
 use crate::open::notices;
@@ -20,6 +20,7 @@ use crate::wire::{self, Class, ContentKind, MAX_TRACE_LEN, MessageId, Reference}
 /// The first bytes of a PAD that is a path receipt.
 const PATH: &[u8] = b"path";
 const GAP: &[u8] = b"gap:";
+const SLOW: &[u8] = b"slow";
 /// A gap notice is of no use once the recipient has stopped waiting.
 const GAP_LIFETIME: Span = Span::from_secs(5);
 const MAX_GAP_NOTICES: usize = 16;
@@ -42,9 +43,17 @@ impl<K: Keys, C: Suite> Inputs<World<'_, K, C>> for notices::Store {
             kind: ContentKind::Pad,
             prefix: GAP,
         },
+        ContentPattern {
+            kind: ContentKind::Pad,
+            prefix: SLOW,
+        },
     ];
 
     fn command(world: &mut World<'_, K, C>, command: &Command<'_>) -> Option<Step> {
+        if let Command::Pause(to, seconds) = *command {
+            report_pause(world, to, seconds);
+            return Some(Ok(None));
+        }
         let Command::ReportGap {
             from,
             before,
@@ -59,6 +68,7 @@ impl<K: Keys, C: Suite> Inputs<World<'_, K, C>> for notices::Store {
     fn content(world: &mut World<'_, K, C>, receipt: &Receipt, _: ContentKind, pad: &[u8]) -> bool {
         world.note_path_receipt(receipt.contact, pad);
         on_gap_notice(world, receipt, pad);
+        on_pause_notice(world, receipt, pad);
         if pad == BACK {
             let (sender, now) = (receipt.contact.handle, world.cx.now);
             if let Some(mut queue) = flow::queue(world, Lane::ordinary(receipt.contact)) {
@@ -123,6 +133,36 @@ fn report_gap<K: Keys, C: Suite>(
         purpose: Purpose::Protocol,
     };
     world.post(notice).map(|_| None)
+}
+
+/// Spec PAC-5, PAC-6.
+fn report_pause<K: Keys, C: Suite>(world: &mut World<'_, K, C>, to: PublicKey, seconds: u32) {
+    if !has_room_for_notice(world, &to) {
+        return;
+    }
+    let mut pause = heapless::Vec::<u8, MAX_LEN>::new();
+    for part in [SLOW, &seconds.to_le_bytes()] {
+        let _fits = pause.extend_from_slice(part);
+    }
+    let body = if seconds == 0 { BACK } else { &pause };
+    flow::notify_sender(world, to, body);
+}
+
+/// Spec PAC-7, PAC-8.
+fn on_pause_notice<K, C>(world: &mut World<'_, K, C>, receipt: &Receipt, pad: &[u8]) -> Option<()> {
+    let seconds = match pad {
+        BACK => 0,
+        _ => u32::from_le_bytes(pad.strip_prefix(SLOW)?.try_into().ok()?),
+    };
+    if seconds > 0 {
+        let ends = world.cx.now.plus(Span::from_secs(seconds.into()));
+        flow::queue(world, Lane::ordinary(receipt.contact))?.note_pause(ends);
+    }
+    let sender = world.session.contacts.get(receipt.contact)?;
+    if sender.chosen {
+        ports::admission(world)?.note_pause(&sender.key, seconds);
+    }
+    Some(())
 }
 
 /// Spec ORD-8.

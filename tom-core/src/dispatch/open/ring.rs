@@ -5,17 +5,18 @@ use crate::bounded::Idx;
 use crate::concern::{Concern, NewCopy};
 use crate::context::Arrival;
 use crate::crypto::Suite;
-use crate::delivery::{Purpose, RetryCause, Settled};
+use crate::delivery::{Purpose, Receipt, RetryCause, Settled};
 use crate::dispatch::door::Relaying;
 use crate::dispatch::{World, each_concern};
 use crate::egress::{Encoded, LinkRef, Queue, RoutingJob};
-use crate::flow::IfHeap;
+use crate::flow::{IfHeap, is_quiet};
 use crate::identity::{Keys, PublicKey};
 use crate::open::neighbours::head;
 use crate::open::overlay::Overlay;
 use crate::open::ring::{self, dial_relays, find_shortcut};
 use crate::routing::{Choice, RouteHint, RouteQuery};
 use crate::session::SealRequest;
+use crate::wire::port::PortHeader;
 use crate::wire::{
     Class, ContentHead, ContentKind, ENVELOPE_AT, Handle, Head, MAX_HOPS, Proof, Reference,
     Trailers, set_path, wrap_envelope,
@@ -23,6 +24,8 @@ use crate::wire::{
 
 /// From this session counter on, a conversation is worth a lasting link. Spec ACC-20.
 const SUBNET_FROM: u32 = 8;
+/// From this one on, its recipient may have found a nearer relay. Spec RNG-40.
+const FOLLOW_FROM: u32 = 4;
 /// The lifetime of a probe in seconds. Its recipient has to remember it for that long.
 const RELAY_PROBE_LIFE: u64 = 60;
 
@@ -58,6 +61,11 @@ impl<'a, K: Keys, C: Suite> ring::Host<'a> for World<'a, K, C> {
                 .keep_routes(dst, |over| ring::is_last_relay(&ring, &self.cx, over, dst));
         }
         self.routing.answered(dst, at, 2, self.cx.now);
+        if let Some((upkeep, (ring, cx, routing))) = self.upkeep()
+            && upkeep.conversations.moves_to(&ring, cx, dst, at)
+        {
+            routing.prefer(dst, at);
+        }
         self.delivery.retry_for(&self.cx, dst, RetryCause::Route);
         if let Some(mut custody) = self.open.custody() {
             custody.on_route(&mut self.cx, dst, at);
@@ -165,8 +173,24 @@ impl<K: Keys, C: Suite> Relaying for World<'_, K, C> {
             .is_some_and(|ring| ring::is_relay_probe(&ring, at, reference))
     }
 
-    fn proven_over_relay(&mut self, settled: &Settled, at: LinkRef) -> bool {
+    #[inline]
+    fn note_received(&mut self, receipt: &Receipt, len: usize) {
+        if self.cx.config.open.is_some() {
+            self.note_relayed(receipt, len);
+        }
+    }
+
+    fn proven_quietly(&mut self, settled: &Settled, at: LinkRef) {
         self.credit_proof(settled, at);
+    }
+
+    fn proven_over_relay(&mut self, settled: &Settled, at: LinkRef) -> bool {
+        if self.credit_proof(settled, at).is_some()
+            && let Some(mut accounts) = self.open.accounts()
+        {
+            let took = self.cx.now.since(settled.accepted);
+            accounts.note_proof(took, settled.session.is_some());
+        }
         self.shorten_route(settled, at)
     }
 
@@ -178,6 +202,28 @@ impl<K: Keys, C: Suite> Relaying for World<'_, K, C> {
 }
 
 impl<K: Keys, C: Suite> World<'_, K, C> {
+    /// A stranger's message counts for nothing, or anybody could earn credit and steer this node's links.
+    /// Spec ACC-4, MRT-6, RNG-39.
+    fn note_relayed(&mut self, receipt: &Receipt, len: usize) -> Option<()> {
+        let sender = receipt.contact;
+        let relay = self.cx.out.link(receipt.arrival.link)?.handle;
+        if relay == sender.handle || !self.session.contacts.get(sender)?.chosen {
+            return None;
+        }
+        self.open.accounts()?.credit(&self.cx, relay, len);
+        let is_conversation = receipt.in_session
+            && !receipt.port.has(PortHeader::LIVE)
+            && !is_quiet(&self.session.contacts, sender)
+            && self.routing.linked_to(&self.cx, sender.handle).is_none();
+        if is_conversation && self.cx.config.has_windows() {
+            let Overlay {
+                mut ring, upkeep, ..
+            } = self.open.overlay()?;
+            upkeep.relay.note_message(&mut ring, &self.cx);
+        }
+        Some(())
+    }
+
     /// Returns whether two nodes have talked enough for an introduction. If that has brought no link, they meet
     /// at the recipient's home. Spec RNG-23, OVL-22.
     fn shorten_route(&mut self, settled: &Settled, at: LinkRef) -> bool {
@@ -198,7 +244,17 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             .map_or(0, |(_, n)| n);
         if counter > 1 && !ring::is_last_relay(&ring, &self.cx, at, dst) {
             find_shortcut(self, dst, 1);
-        } else if counter >= SUBNET_FROM
+            return true;
+        }
+        if counter >= FOLLOW_FROM
+            && settled.purpose == Purpose::Application
+            && self.cx.config.has_windows()
+            && self.routing.linked_to(&self.cx, dst).is_none()
+            && upkeep.conversations.is_due(dst, self.cx.now)
+        {
+            upkeep.finds.start(&mut ring, &mut self.cx, dst, 1);
+        }
+        if counter >= SUBNET_FROM
             && let Some(other) = upkeep.join_subnet(&mut ring, &self.cx, at, dst)
         {
             self.routing.keep_routes(dst, |over| over != at);

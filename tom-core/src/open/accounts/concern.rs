@@ -4,13 +4,11 @@ use super::record::KEY;
 use super::{Accounts, HOUR, Store};
 use crate::api::{Record, RecordKey, RecordKind, Role};
 use crate::concern::{Concern, Inputs, Lend, NewCopy};
-use crate::context::{BAD, Context, Step, Trace};
-use crate::delivery::Receipt;
-use crate::egress::{AccountsJob, Encoded, LinkRef, LocalJob};
+use crate::context::{BAD, Context, Step};
+use crate::egress::{AccountsJob, Encoded, LinkRef};
 use crate::entropy::Drbg;
 use crate::error::{DropReason, Refusal};
 use crate::routing;
-use crate::session::ContactRef;
 use crate::timer::{Deadlines, Timer};
 use crate::wire::open::{RoleFrame, RoleFrameType};
 
@@ -24,8 +22,6 @@ pub(crate) type Borrowed<'t, 'a> = (
 /// The node around the accounts.
 pub(crate) trait Host<'a>: Lend<'a, Store> {
     fn accounts(&mut self) -> Option<Borrowed<'_, 'a>>;
-    /// Whether this node's application has written to a contact.
-    fn is_chosen(&self, contact: ContactRef) -> bool;
 }
 
 impl Concern for Accounts<'_> {
@@ -34,6 +30,7 @@ impl Concern for Accounts<'_> {
         let (role, step) = (self.state.roles.due, self.state.step);
         let due = role.map_or(step, |role| role.min(step));
         next.add(Timer::Accounts, Some(due));
+        next.add(Timer::Accounts, self.state.review.due);
     }
 
     fn streams(&mut self, visit: &mut impl FnMut(&mut Drbg)) {
@@ -60,6 +57,7 @@ impl Concern for Accounts<'_> {
                 continue;
             }
             self.open_account(link.handle);
+            link.open.accounts.is_past_probation = self.established(link.handle).is_some();
             let at = LinkRef { idx, id: link.id };
             if link.has_roles() {
                 cx.out.push_control(at, AccountsJob);
@@ -102,19 +100,6 @@ impl<'a, H: Host<'a>> Inputs<H> for Store {
         }
     }
 
-    /// A message's relay earns if this node chose the sender. Spec ACC-4.
-    #[inline]
-    fn on_message_received(host: &mut H, receipt: &Receipt, body: &[u8], _: &Trace) {
-        if host.accounts().is_some()
-            && host.is_chosen(receipt.contact)
-            && let Some((mut accounts, cx, _)) = host.accounts()
-            && let Some(link) = cx.out.link(receipt.arrival.link)
-            && link.handle != receipt.contact.handle
-        {
-            accounts.credit(link.handle, body.len());
-        }
-    }
-
     fn tick(host: &mut H) {
         if let (Some(store), cx) = host.lend()
             && cx.out.has_room()
@@ -143,31 +128,36 @@ impl Accounts<'_> {
         _: AccountsJob,
         space: &mut [u8],
     ) -> Encoded {
-        cx.out.link(at).map_or(Encoded::Gone, |link| {
-            RoleFrame::Vitals(self.vitals_for(link))
-                .emit(space)
-                .map_or(Encoded::NoRoom, Encoded::Done)
-        })
+        let Some(link) = cx.out.link(at) else {
+            return Encoded::Gone;
+        };
+        let vitals = self.vitals_for(link);
+        if let Some(account) = self.node_mut(link.handle) {
+            account.told_standing = vitals.standing;
+        }
+        RoleFrame::Vitals(vitals)
+            .emit(space)
+            .map_or(Encoded::NoRoom, Encoded::Done)
     }
 
     fn tick(&mut self, cx: &mut Context<'_>) {
         if self.state.roles.due.is_some_and(|due| due <= cx.now) {
             self.review_role(cx);
         }
+        self.review_if_due(cx);
         if cx.now < self.state.step {
             return;
         }
         let hours = 1 + cx.now.since(self.state.step).as_secs() / HOUR.as_secs();
         self.state.step = self.state.step.plus(HOUR.times(hours));
-        let worth_storing = !self.nodes.is_empty() && cx.config.keeps_records();
+        let worth_storing = !self.nodes.is_empty();
         self.pass_hours(cx, hours);
         self.state.signs.age(hours);
-        if let Some(unix) = cx.unix().filter(|_| worth_storing) {
-            self.state.stored = (
-                self.state.stored.0.saturating_add(1),
-                (unix / HOUR.as_secs()) as u32,
-            );
-            cx.out.push_local(LocalJob::Persist(KEY));
+        cx.out.links.for_each_mut(|link| {
+            link.open.accounts.is_past_probation = self.established(link.handle).is_some();
+        });
+        if worth_storing {
+            self.store(cx);
         }
     }
 }

@@ -50,6 +50,10 @@ impl Amounts {
             .clamp(1, full) as u32
     }
 
+    pub(super) fn sum(self) -> u64 {
+        u64::from(self.took) + u64::from(self.gave)
+    }
+
     /// Spec ACC-14.
     pub(super) fn balance(self) -> i8 {
         let (gave, took) = (i64::from(self.gave), i64::from(self.took));
@@ -73,6 +77,8 @@ pub(super) struct Account {
     pub(super) linked: bool,
     /// Its latest VITALS.
     pub(super) said: Option<Vitals>,
+    /// The standing in the latest VITALS that it was sent.
+    pub(super) told_standing: u8,
     /// When its latest copy came, and whether that one goes first.
     pub(super) latest: Option<Instant>,
     pub(super) sparse: bool,
@@ -207,6 +213,7 @@ impl Accounts<'_> {
 
     /// Charges an envelope to the node on its in-link, and returns its payer. Spec ACC-3.
     pub(crate) fn charge(&mut self, cx: &mut Context<'_>, at: LinkRef, len: usize) -> Payer {
+        self.plan_review(cx, units(len));
         let Some(link) = cx.out.link_mut(at) else {
             return Payer::Nobody;
         };
@@ -235,7 +242,13 @@ impl Accounts<'_> {
     }
 
     /// Another node has carried an envelope for this one. Spec ACC-4.
-    pub(crate) fn credit(&mut self, by: Handle, len: usize) {
+    pub(crate) fn credit(&mut self, cx: &Context<'_>, by: Handle, len: usize) {
+        self.add_credit(by, len);
+        // No neighbour's standing falls by this.
+        self.plan_review(cx, 0);
+    }
+
+    pub(super) fn add_credit(&mut self, by: Handle, len: usize) {
         self.state.own.took = self.state.own.took.saturating_add(units(len));
         if let Some(relay) = self.node_mut(by) {
             relay.amounts.gave = relay.amounts.gave.saturating_add(units(len));

@@ -7,6 +7,7 @@ mod ledger;
 mod overload;
 mod queue;
 mod record;
+mod review;
 mod role;
 #[cfg(test)]
 mod tests;
@@ -43,6 +44,7 @@ struct State {
     /// The payer of copies whose in-link is gone.
     nobody: Account,
     overload: overload::Overload,
+    review: review::Review,
     roles: role::Roles,
     signs: vitals::Signs,
     /// The version of the stored record, and the Unix hour of its amounts.
@@ -53,6 +55,8 @@ struct State {
 pub(crate) struct LinkState {
     /// Whether the link was active when the neighbours last changed.
     was_active: bool,
+    /// It is kept current only for an active link.
+    pub(crate) is_past_probation: bool,
     /// Whether its copies and requests get no answers, because they are part of a flood.
     pub(crate) muted: bool,
     /// Who paid for its latest envelope.
@@ -88,6 +92,7 @@ impl Store {
                 own: Amounts::default(),
                 nobody: Account::default(),
                 overload: overload::Overload::NONE,
+                review: review::Review::default(),
                 roles: role::Roles::default(),
                 signs: vitals::Signs::default(),
                 stored: (0, 0),

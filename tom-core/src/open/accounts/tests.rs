@@ -113,6 +113,6 @@ fn an_amount_saturates() {
     let mut store = full();
     let mut accounts = store.view();
     accounts.node_mut(handle(0)).unwrap().amounts.gave = u32::MAX - 1;
-    accounts.credit(handle(0), 1_200);
+    accounts.add_credit(handle(0), 1_200);
     assert_eq!(accounts.node(handle(0)).unwrap().amounts.gave, u32::MAX);
 }

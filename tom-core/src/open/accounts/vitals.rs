@@ -37,6 +37,8 @@ pub struct Score {
     /// The share, in percent, that the node's neighbours give it when they are short of room. It is `None` until a
     /// neighbour has reported a share.
     pub standing: Option<u8>,
+    /// That share at the neighbour that has carried most for the node. Heavy use lowers this one first.
+    pub relay_standing: Option<u8>,
     /// Whether most neighbours still charge the node together with its address block, as they do for the first day.
     pub probation: bool,
 }
@@ -46,6 +48,8 @@ pub struct Score {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct VitalSigns {
+    /// What this node's own tests of relays show.
+    pub health: ring::Health,
     /// The percentage of relayed messages that were proven within 5 s, among those proven within a minute.
     pub prompt: Option<u8>,
     /// The median time until a relayed 0-RTT message is proven.
@@ -211,6 +215,15 @@ impl Accounts<'_> {
         );
     }
 
+    /// Spec MRT-8.
+    fn relay_standing(&self, cx: &Context<'_>) -> Option<u8> {
+        let neighbours = cx.out.links.filter(Link::is_active);
+        let accounts = neighbours.filter_map(|link| self.node(link.handle));
+        let relays = accounts.filter(|account| account.amounts.gave > 0);
+        let busiest = relays.max_by_key(|account| account.amounts.gave)?;
+        Some(busiest.said?.standing)
+    }
+
     /// Spec ACC-14.
     pub(crate) fn score(&self, cx: &Context<'_>) -> Score {
         let own = self.state.own;
@@ -219,6 +232,7 @@ impl Accounts<'_> {
             taken: own.took,
             balance: own.balance(),
             standing: self.said(cx, |vitals| Some(vitals.standing)),
+            relay_standing: self.relay_standing(cx),
             probation: self
                 .said(cx, |vitals| Some(vitals.probation))
                 .unwrap_or(false),

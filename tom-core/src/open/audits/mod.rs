@@ -8,6 +8,7 @@ use crate::concern::Inputs;
 use crate::context::{Context, Step};
 use crate::egress::LinkRef;
 use crate::error::DropReason;
+use crate::open::neighbours::Neighbour;
 use crate::open::ring::{self, Requester};
 use crate::wire::open::{RoleFrame, RoleFrameType};
 
@@ -34,7 +35,7 @@ pub(crate) fn audit_type(code: u8) -> Option<RoleFrameType> {
         .filter(|kind| matches!(kind, RoleFrameType::Audit | RoleFrameType::Audited))
 }
 
-/// Spec AUD-1.
+/// Spec AUD-1, MRT-1.
 fn send_past(
     ring: &mut ring::Ring<'_>,
     cx: &mut Context<'_>,
@@ -42,10 +43,18 @@ fn send_past(
     target: u64,
     frame: RoleFrame<'_>,
 ) {
-    // By its list, one neighbour could attract all orders and forge their verdicts.
-    if let Some((to, _)) = ring.any_neighbour(|neighbour| {
+    let is_usable = |neighbour: &Neighbour| {
         Some(neighbour.at.id) != audited && neighbour.trusted_position().is_some()
-    }) {
+    };
+    let is_established =
+        |neighbour: &Neighbour| is_usable(neighbour) && neighbour.is_established(cx);
+    // The hop is random, since one neighbour could attract all orders by its list, and forge their verdicts.
+    let first_hop = if ring.neighbours.values().any(is_established) {
+        ring.any_neighbour(is_established)
+    } else {
+        ring.any_neighbour(is_usable)
+    };
+    if let Some((to, _)) = first_hop {
         ring.request_over(cx, to, target, Requester::Notice, &frame.to_bytes());
     }
 }

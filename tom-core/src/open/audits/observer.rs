@@ -134,6 +134,7 @@ impl Store {
             history.awaited == Some(point) && !(passed && bearer == Some(history.sector))
         });
         let mut history = audits.remove(n.ok_or(DropReason::ReachUnknown)?);
+        ring.state.health.note_verdict(passed);
         (history.orders, history.failures) = if passed {
             (0, 0)
         } else {

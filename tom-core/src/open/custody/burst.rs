@@ -1,10 +1,12 @@
 //! A place with more envelopes than a link, a holder or a recipient takes at once. Spec: flow, "Mail".
 
+use super::timers::TURN;
 use super::{Custody, Place};
 use crate::bounded::Idx;
 use crate::context::Context;
 use crate::egress::{CustodyJob, Queue};
-use crate::time::Span;
+use crate::policy::backoff;
+use crate::time::{Instant, Span};
 
 /// An envelope counts as one unit, and one more for each so many bytes.
 const UNIT_BYTES: u32 = 8_192;
@@ -17,6 +19,7 @@ pub(super) const ASK_AGAIN: Span = Span::from_secs(1);
 const HAND_OVER_FIRST: u32 = 48;
 const HAND_OVER_UNITS: u32 = 16;
 const HAND_OVER_STEP: Span = Span::from_millis(80);
+const FIRST_REST: Span = Span::from_secs(1);
 
 pub(super) const fn units(len: u32) -> u32 {
     1 + len / UNIT_BYTES
@@ -59,6 +62,24 @@ impl Pace {
             self.left = HAND_OVER_UNITS;
         }
         old.paced && old.moved
+    }
+}
+
+/// An envelope that found no room is left out of the next hand-overs. Otherwise a recipient that takes one message a
+/// minute would decrypt all the others again and again, and the mail behind them would wait. Spec FLW-36.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Rest {
+    refusals: u32,
+    pub(super) until: Instant,
+}
+
+impl Rest {
+    pub(super) fn note_refusal(&mut self, now: Instant) {
+        // One hand-over counts once, however many NACKs come.
+        if self.until <= now {
+            self.until = now.plus(backoff(FIRST_REST, TURN, 2 * self.refusals + 1));
+            self.refusals += 1;
+        }
     }
 }
 

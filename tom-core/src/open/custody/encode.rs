@@ -83,7 +83,10 @@ impl Custody<'_> {
         let link = cx.out.link(at);
         let carried = |len: u32| link.is_some_and(|link| link.carries(ENVELOPE_AT + len as usize));
         let due = |item: &&Item| {
-            item.own.is_none() && item.handed != round && carried(item.envelope.len())
+            item.own.is_none()
+                && item.handed != round
+                && item.rest.until <= cx.now
+                && carried(item.envelope.len())
         };
         let next = self.items_of(name).find(due);
         let Some((reference, envelope)) = next.map(|item| (item.reference, item.envelope)) else {

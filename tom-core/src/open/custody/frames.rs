@@ -257,7 +257,7 @@ impl Custody<'_> {
         }
         item.held |= bit;
         if let Some(holder) = item.own.and(from) {
-            accounts.credit(holder, envelope.len() as usize);
+            accounts.credit(cx, holder, envelope.len() as usize);
         }
         let holders = u8::try_from(item.held.count_ones()).unwrap_or(0);
         let is_readable = |id: &MessageId| self.mine.by_key(&id.0).is_some_and(|it| !it.is_refused);
@@ -291,6 +291,12 @@ impl Custody<'_> {
         }
         if code == NackCode::NoKey && cx.config.policy().is_some() {
             self.state.refusals.note(item);
+        }
+        if code == NackCode::Full
+            && cx.config.has_windows()
+            && let Some(item) = self.items.by_key_mut(&reference.0)
+        {
+            item.rest.note_refusal(cx.now);
         }
         if from != Some(dst) {
             let deaf = code == NackCode::NoRoute;

@@ -5,7 +5,7 @@ use super::timers::TURN;
 use crate::context::Context;
 use crate::egress::{CustodyJob, LinkRef, Queue};
 use crate::policy::backoff;
-use crate::time::Span;
+use crate::time::{Instant, Span};
 use crate::wire::Handle;
 
 /// The first delay before an unproven hand-over is repeated. Spec CUS-7.
@@ -24,8 +24,20 @@ impl Custody<'_> {
             {
                 place.tries = 0;
                 let name = place.place;
+                if cx.out.link_is(at, |link| link.handle == dst) {
+                    self.end_rests(name);
+                }
                 self.hand_over(cx, name, at);
             }
+        }
+    }
+
+    /// A relay may have forged the refusals, and the recipient may have restarted since. Spec FLW-36.
+    fn end_rests(&mut self, place: Handle) {
+        let mut next = self.first_of(place);
+        while let Some(item) = self.items.get_mut(next) {
+            item.rest.until = Instant::ZERO;
+            next = item.after();
         }
     }
 

@@ -1,6 +1,7 @@
 //! Stores and removes envelopes. Spec CUS-6, CUS-11.
 
 use super::burst::Pace;
+use super::burst::Rest;
 use super::chain::{ItemList, ListEnds, ListNode};
 use super::{Custody, Item, LETTERS, OwnDeposit, Place, SealedTo, Travel};
 use crate::bounded::Idx;
@@ -93,6 +94,7 @@ impl Custody<'_> {
             given: 0,
             told: 0,
             handed: 0,
+            rest: Rest::default(),
             travel: Travel::default(),
             in_place: ListNode::default(),
             in_source: ListNode::default(),

@@ -79,6 +79,7 @@ pub(crate) struct Item {
     pub(crate) told: u8,
     /// The last round of hand-over that included it.
     pub(crate) handed: u32,
+    rest: burst::Rest,
     pub(crate) travel: Travel,
     /// Its links in the lists of its place and its source.
     in_place: ListNode,

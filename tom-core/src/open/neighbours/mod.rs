@@ -13,6 +13,7 @@ pub(crate) use link::{
 pub(crate) use list::{head, sector};
 pub(crate) use trust::{SUSPECT, Trust};
 
+use crate::context::Context;
 use crate::egress::LinkRef;
 use crate::open::maker::Maker;
 use crate::time::Instant;
@@ -73,6 +74,15 @@ impl Neighbour {
     /// Its position, unless it is suspected of dropping messages. Spec RNG-28.
     pub(crate) fn trusted_position(&self) -> Option<u64> {
         self.position.filter(|_| !self.trust.is_suspect())
+    }
+
+    /// Whether it is a member that has been there for a day and behaves. Spec: merit, "Who validates".
+    pub(crate) fn is_established(&self, cx: &Context<'_>) -> bool {
+        cx.config.has_merit()
+            && self.trusted_position().is_some()
+            && cx
+                .out
+                .link_is(self.at, |link| link.open.accounts.is_past_probation)
     }
 
     /// The slot of its list that names a node.

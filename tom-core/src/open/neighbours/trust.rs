@@ -14,6 +14,7 @@ pub(crate) struct Trust {
     /// The proof that the latest probe is to bring.
     pub(crate) proof: Option<Proof>,
     pub(crate) awaited: bool,
+    pub(crate) sent: Instant,
     /// When that probe is lost, or the next one is due.
     pub(crate) due: Instant,
     /// The probes lost in a row.

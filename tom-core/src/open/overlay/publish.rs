@@ -80,9 +80,11 @@ fn relays(ring: &ring::Ring<'_>) -> heapless::Vec<Relay, MAX_RELAYS> {
         Some((peer_record.key, Candidates::parse(&packed).ok()?.collect()))
     };
     let mut homes = ring.sight().homes();
-    // A server comes first, because a conversation uses the first.
+    // A conversation uses the first. That is a server, unless a nearer relay has been found.
     let is_server = |home: &Handle| ring.peers.service_of(*home) == Some(MAX_SERVICE);
-    if let Some(server) = homes.iter().position(is_server) {
+    if ring.state.nearer_relay.is_none()
+        && let Some(server) = homes.iter().position(is_server)
+    {
         homes.swap(0, server);
     }
     homes.into_iter().filter_map(relay).take(2).collect()

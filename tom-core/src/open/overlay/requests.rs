@@ -14,6 +14,7 @@ use crate::open::ring::{Aim, Requester, RouteHead, Via, dial_towards};
 use crate::wire::open::CustodyFrameType;
 use crate::wire::open::{
     FoundWriter, OpenFrame, OpenFrameType, ROUTE_HEAD_LEN, RingFrame, RingFrameType, RoleFrame,
+    RoleFrameType,
 };
 use crate::wire::{FRAME_HEAD_LEN, Handle, TooShort};
 
@@ -47,7 +48,10 @@ pub(super) fn on_route<'a>(
     }
     let (nonce, hop, target) = (head.nonce, head.hop, head.point);
     let node = (ftype == OpenFrameType::Find.code()).then_some(Handle(target.to_be_bytes()));
+    let is_order = audit_type(ftype) == Some(RoleFrameType::Audit);
+    let only_established = is_order && ring.neighbours.values().any(|it| it.is_established(cx));
     let aim = Aim {
+        only_established,
         node,
         from: Some(at.id),
         hops: hop,

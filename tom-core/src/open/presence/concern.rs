@@ -37,6 +37,13 @@ impl Concern for Attendance<'_> {
 
     fn streams(&mut self, _: &mut impl FnMut(&mut Drbg)) {}
 
+    fn on_neighbours(&mut self, cx: &mut Context<'_>) {
+        if let Some(unix) = cx.unix().filter(|_| cx.config.has_merit()) {
+            self.state.visit.plan(cx.now, day_of(unix));
+            self.state.wake_for_visit();
+        }
+    }
+
     fn write_record(&mut self, key: RecordKey, buf: &mut [u8]) -> Option<(u32, usize)> {
         if key == owner::KEY {
             return self.state.owner.write(buf);
@@ -154,6 +161,10 @@ impl Attendance<'_> {
             }
         }
         if told.key == *cx.public.as_bytes() {
+            let today = day_of(unix);
+            if told.claims.iter().flatten().any(|claim| claim.day == today) {
+                self.state.visit.note_recorded(today);
+            }
             self.state.owner.on_shown(cx, &told);
             self.state.wake_by(self.state.owner.due());
         }

@@ -8,6 +8,7 @@ mod entry;
 mod observer;
 mod owner;
 mod reader;
+mod visit;
 
 pub(crate) use concern::{Borrowed, Host};
 pub use reader::AnchorReport;
@@ -33,6 +34,7 @@ const DAY_SECS: u64 = 86_400;
 #[derive(Clone, Debug)]
 struct State {
     owner: owner::Owner,
+    visit: visit::Visit,
     observer: observer::Observer,
     /// When anything is next due.
     wake: Instant,
@@ -57,6 +59,7 @@ impl Store {
             readings: make.scaled_table(READINGS),
             state: State {
                 owner: owner::Owner::new(wake),
+                visit: visit::Visit::default(),
                 observer: observer::Observer::default(),
                 wake,
             },
@@ -72,6 +75,12 @@ impl Store {
 }
 
 impl State {
+    fn wake_for_visit(&mut self) {
+        if let Some(due) = self.visit.due {
+            self.wake_by(due);
+        }
+    }
+
     fn wake_by(&mut self, at: Instant) {
         self.wake = self.wake.min(at);
     }

@@ -36,9 +36,12 @@ fn record_key(handle: Handle) -> RecordKey {
     }
 }
 
-/// Has an entry stored if it has an anchor. Spec PRS-12.
+/// Has an entry stored if it has an anchor, or a history that its owner's next claim would not bring back.
+/// Spec PRS-12, MRT-4.
 fn persist(cx: &mut Context<'_>, entry: &mut Entry) {
-    if cx.config.keeps_records() && entry.claims.current.is_some_and(|claim| claim.version > 0) {
+    let has_anchor = entry.claims.current.is_some_and(|claim| claim.version > 0);
+    let has_history = entry.days > 1 && cx.config.has_merit();
+    if cx.config.keeps_records() && (has_anchor || has_history) {
         entry.stored = entry.stored.saturating_add(1);
         cx.out
             .push_local(LocalJob::Persist(record_key(entry.handle)));

@@ -178,7 +178,8 @@ impl Attendance<'_> {
         keys: &impl Keys,
         today: u16,
     ) {
-        if self.state.owner.due <= cx.now {
+        let is_visit_due = self.state.visit.due.is_some_and(|due| due <= cx.now);
+        if self.state.owner.due <= cx.now || is_visit_due {
             let (key, (version, state)) = (*cx.public.as_bytes(), self.state.owner.anchor);
             let told = Claims {
                 current: Some(Claim::sign(keys, today, version, state)),
@@ -198,6 +199,11 @@ impl Attendance<'_> {
                         && send(cx, ring, at, RoleFrame::PresenceAsk(key));
                 }
             }
+            if cx.config.has_merit() {
+                self.state
+                    .visit
+                    .note_claim(cx.now, today, !homes.is_empty());
+            }
             let owner = &mut self.state.owner;
             owner.tries = owner.tries.map(|tries| tries.saturating_add(1));
             let calm = ring.jitter(if sent { HOUR } else { ring.rules.epoch });
@@ -208,5 +214,6 @@ impl Attendance<'_> {
             );
         }
         self.state.wake_by(self.state.owner.due);
+        self.state.wake_for_visit();
     }
 }

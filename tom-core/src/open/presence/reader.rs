@@ -47,6 +47,8 @@ pub struct AnchorReport {
     pub answered: u8,
     /// How many of the observers that answered hold the reported version and state.
     pub agree: u8,
+    /// Whether there is an anchor, and most of those who answered hold it. Its owner does not count.
+    pub confirmed: bool,
     /// Two claims of one version with different states. Anybody can check them with [`Claim::is_signed`].
     pub evidence: Option<[Claim; 2]>,
 }
@@ -161,8 +163,21 @@ impl Reading {
         (complete || age >= LONGEST).then(|| wanted.iter().map(|(position, _)| *position).collect())
     }
 
+    /// An owner is no witness of its own anchor. Spec MRT-5.
+    fn is_confirmed(&self, version: u32, me: Handle, own: Option<Answer>) -> bool {
+        let owner = self.key.handle();
+        let others = self.asked.iter().filter(|asked| asked.handle != owner);
+        let witnesses = others
+            .filter_map(|asked| asked.answer)
+            .chain(own.filter(|_| me != owner));
+        let holders = witnesses
+            .clone()
+            .filter(|answer| answer.holds == Some(version));
+        version > 0 && 2 * holders.count() > witnesses.count()
+    }
+
     /// Spec PRS-14.
-    fn conclude(&self, own: Option<Answer>) -> AnchorReport {
+    fn conclude(&self, me: Handle, own: Option<Answer>) -> AnchorReport {
         let answers = self.asked.iter().filter_map(|asked| asked.answer);
         let answers = answers.chain(own);
         let entries = answers.clone().filter(|answer| answer.days > 0);
@@ -188,6 +203,7 @@ impl Reading {
             agree: answers
                 .filter(|answer| answer.holds == Some(version))
                 .count() as u8,
+            confirmed: self.is_confirmed(version, me, own),
             evidence: self.claims.evidence,
         }
     }
@@ -298,7 +314,7 @@ impl Attendance<'_> {
                     .observed()
                     .is_some_and(|arc| arc.contains(peer.handle()));
             let own = Some(reading.merge(&held, today)).filter(|_| observes);
-            let report = *reading.report.insert(reading.conclude(own));
+            let report = *reading.report.insert(reading.conclude(cx.me, own));
             cx.out.notify(Event::AnchorRead { peer });
             for asked in reading.asked.iter().filter(|asked| {
                 report.evidence.is_some() && asked.answer.is_some_and(|answer| !answer.has_evidence)

@@ -12,6 +12,7 @@
 //! | `NearLinks` | its chosen homes and leaf set |
 //! | `PendingRequests` | the ways back for replies |
 //! | `RetriedCopies` | the lost copies that may count against a neighbour |
+//! | `HealthLog` | the outcomes of its latest probes and audits |
 //! | `Sight` | nothing: it reads the neighbours' lists, and chooses next hops |
 //! | [`Ring`] | lends all of those, and sends requests and invitations. Other concerns get this |
 //! | [`Upkeep`] | the searches that decide which links the node wants |
@@ -22,6 +23,7 @@ mod attach;
 mod concern;
 mod coordinates;
 mod exchange;
+mod health;
 mod leaps;
 mod lists;
 mod members;
@@ -43,6 +45,7 @@ mod upkeep;
 pub(crate) use admission::{release_unneeded, require_active};
 pub(crate) use advice::{Advice, RING_RTT};
 pub(crate) use concern::{Borrowed, Host, note_change};
+pub use health::Health;
 pub(crate) use lists::{encode_links, send_lists};
 pub(crate) use next_hop::Aim;
 pub(crate) use observers::{RingArc, ask_who_is_near, reach_member, survey};
@@ -79,6 +82,9 @@ pub(crate) struct State {
     coordinates: coordinates::Coordinates,
     near: near::NearLinks,
     retried: trust::RetriedCopies,
+    pub(crate) health: health::HealthLog,
+    /// The member that carries conversations in place of the homes. Spec RNG-39.
+    pub(crate) nearer_relay: Option<Handle>,
     /// The member whose link an audit needs.
     pub(crate) audited: Option<Handle>,
     /// Whether it has asked its holders since it last had no neighbours.

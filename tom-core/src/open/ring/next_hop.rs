@@ -73,6 +73,8 @@ pub(crate) struct Aim {
     pub(crate) frame: usize,
     /// Whether a neighbour that is no nearer will do as a last resort.
     pub(crate) anywhere: bool,
+    /// Whether the way ends rather than lead over a newcomer. Spec MRT-2.
+    pub(crate) only_established: bool,
 }
 
 impl Aim {
@@ -85,6 +87,7 @@ impl Aim {
             hops: u8::MAX,
             frame,
             anywhere: false,
+            only_established: false,
         }
     }
 
@@ -117,6 +120,9 @@ impl Sight<'_> {
         let positions = alive.filter_map(|(neighbour, _)| neighbour.trusted_position());
         let bound = self.progress(aim.target, positions);
         let ranked = usable.filter_map(|(neighbour, link)| {
+            if aim.only_established && !neighbour.is_established(cx) {
+                return None;
+            }
             let (way, rest) = self.way_through(neighbour, aim, bound)?;
             let rtt = link.rtt.map_or(UNMEASURED, |rtt| rtt.as_millis());
             let rank = Rank {

@@ -32,6 +32,7 @@ pub(crate) fn send_relay_probes<'a>(host: &mut impl Host<'a>) {
             if let Some(neighbour) = ring.neighbours.get_mut(at) {
                 neighbour.trust.proof = Some(proof);
                 neighbour.trust.awaited = true;
+                neighbour.trust.sent = cx.now;
             }
         }
     }
@@ -51,6 +52,7 @@ fn next_relay_probe(ring: &mut Ring<'_>, cx: &mut Context<'_>, at: LinkRef) -> O
     if trust.awaited {
         trust.awaited = false;
         trust.lost += 1;
+        ring.state.health.note_probe(cx.now, None);
     }
     if trust.lost >= FAILED {
         fail(ring, cx, at, FIRST_FAILURE);
@@ -99,6 +101,10 @@ pub(crate) fn on_relay_probe_proof(ring: &mut Ring<'_>, cx: &Context<'_>, proof:
     // A proof may come twice, and only the first shows anything.
     if !probed.trust.awaited && probed.trust.lost == 0 {
         return true;
+    }
+    if probed.trust.awaited {
+        let delay = cx.now.since(probed.trust.sent);
+        ring.state.health.note_probe(cx.now, Some(delay));
     }
     let (at, handle) = (probed.at, probed.handle);
     let due = cx.now.plus(ring.jitter(HOUR));

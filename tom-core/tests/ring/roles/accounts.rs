@@ -129,7 +129,7 @@ fn a_restart_keeps_a_debt_and_time_switched_off_pays_it() {
         stage.hours(1);
         stage.restart(away);
         assert_eq!(stage.used(TableName::AddressBlocks), 0);
-        assert_eq!(stage.node.score().given == 32, away == 0);
+        assert_eq!(stage.node.score().given == 45, away == 0);
         let told = stage.vitals(90);
         assert_eq!((told.standing, told.probation), (standing, false));
     }
@@ -147,6 +147,20 @@ fn accounts_that_could_not_be_written_are_written_an_hour_later() {
         stage.give(CLIENT, 50, 1);
         assert_eq!(stage.copies().len(), 1);
     }
+}
+
+/// MRT-9.
+#[test]
+fn a_crash_in_the_first_hour_hardly_changes_the_balance() {
+    let mut stage = alone(durable()).in_ring();
+    for _ in 0..30 {
+        stage.give(CLIENT, 50, 100);
+        stage.run(100);
+        stage.clear();
+    }
+    assert_eq!(stage.node.score().balance, 42);
+    stage.restart(0);
+    assert!(stage.node.score().balance >= 38);
 }
 
 /// ACC-6.

@@ -339,7 +339,7 @@ fn a_full_table_evicts_only_older_entries_of_one_day() {
 
 /// PRS-12.
 #[test]
-fn only_an_entry_with_an_anchor_outlives_a_restart() {
+fn on_its_first_day_only_an_entry_with_an_anchor_outlives_a_restart() {
     let mut stage = alone(durable()).in_ring();
     let two_faced = entry(OWNER, &[1, 2].map(|state| claim(OWNER, TODAY, 1, state)));
     stage.show(1, two_faced);
@@ -367,4 +367,17 @@ fn an_entry_that_could_not_be_written_is_served_and_written_at_its_next_change()
             usize::from(works)
         );
     }
+}
+
+/// MRT-4.
+#[test]
+fn an_entry_of_two_days_outlives_a_restart() {
+    let mut stage = alone(durable()).in_ring();
+    stage.show(1, present(OWNER));
+    stage.skip(DAY);
+    stage.show(1, entry(OWNER, &[claim(OWNER, TODAY + 1, 0, 0)]));
+    stage.restart(HOUR);
+    stage.join_as_client(CLIENT);
+    let held = stage.held(OWNER);
+    assert_eq!((held.first, held.days), (TODAY, 2));
 }

@@ -22,6 +22,7 @@ NODE_WEIGHT, BLOCK_WEIGHT, IN_DEBT = 4_096, 256, 3_840
 NODE_GRACE, BLOCK_GRACE = 65_536, 4_096  # the units that halve a weight
 PROBATION, NEW_LIFE, LIFE = 24, 48, 60 * 24  # hours (ACC-6, ACC-8)
 NODES, BLOCKS, STORED = 256, 1_024, 64
+UNSTORED = 4_096  # units that a crash may lose, beyond a 16th (MRT-9)
 
 
 def units(size: int) -> int:
@@ -76,6 +77,7 @@ class Ledger:
         self.blocks: dict[bytes, int] = {}  # what each took
         self.debtors: list[bytes] = []  # the key of ACC-13, if there is one
         self._stepped = node.now
+        self._stored_sum = 0  # of its own totals
         company.chores.soon(self._step, HOUR)
         company.chores.soon(self._choose_debtor, EPOCH_MS)
 
@@ -107,17 +109,20 @@ class Ledger:
         remember(self.blocks, block_of(k), plus(self.blocks.get(block_of(k), 0), size), BLOCKS)
         if account := self.accounts.get(k.pk):
             account.took = plus(account.took, size)
+        self._company.signs.standings_changed()
 
     def credit(self, k: Link, size: int) -> None:
         """The node on this link carried something for this one (ACC-4)."""
         self.own.took = plus(self.own.took, size)
         if account := self.accounts.get(k.pk):
             account.gave = plus(account.gave, size)
+        self._store_if_grown()
 
     def carried(self, size: int) -> None:
         """This node carried something for another."""
         self.own.gave = plus(self.own.gave, size)
         self._company.roles.worked(Role.RELAY)
+        self._store_if_grown()
 
     # Time
 
@@ -139,7 +144,8 @@ class Ledger:
                 waiting.setdefault(block_of(k), []).append(account)
         for accounts in waiting.values():
             max(accounts, key=lambda it: it.hours).hours += 1  # ACC-6
-        self._node.records.save_accounts(self._record())
+        self._company.signs.standings_changed()  # the end of probation changes the payer
+        self._store()
 
     def _age(self, hours: int) -> None:
         for it in (self.own, *self.accounts.values()):
@@ -152,6 +158,16 @@ class Ledger:
                 del self.accounts[pk]
 
     # Restart (ACC-9)
+
+    def _store(self) -> None:
+        self._stored_sum = self.own.took + self.own.gave
+        self._node.records.save_accounts(self._record())
+
+    def _store_if_grown(self) -> None:
+        """MRT-9."""
+        growth = self.own.took + self.own.gave - self._stored_sum
+        if self._node.config.merit and growth >= self._stored_sum // 16 + UNSTORED:
+            self._store()
 
     def _record(self) -> dict[str, Any]:
         def rough(amount: int) -> int:
@@ -166,3 +182,4 @@ class Ledger:
         self.accounts = {bytes.fromhex(pk): Account(*map(int, rest)) for pk, *rest in record["accounts"]}
         if self._node.unix is not None and record["unix"] is not None:
             self._age(max(0, self._node.unix - record["unix"]) * MS // HOUR)
+        self._stored_sum = self.own.took + self.own.gave  # after the decay, which the next restart would apply too

@@ -21,6 +21,7 @@ SIGNS = "prompt", "delay", "lost"
 SAMPLES, AGED, TO_SEND, TO_USE = 32, 4, 4, 16  # ACC-18, ACC-19
 PROMPT, DELAY_UNIT = 5_000, 16
 RING_TRIP = 400  # RNG-22
+FALL_CHECK = 750  # one check sees a fall and the next tells it, which is within 0.5 s to 2 s (MRT-7)
 
 
 @dataclass(frozen=True)
@@ -38,6 +39,7 @@ class Signs:
         self._company = company
         self._samples: dict[str, deque[int]] = {sign: deque(maxlen=SAMPLES) for sign in SIGNS}
         self._members_lost = 0  # in this epoch
+        self._fallen: list[Link] = []  # at the last check
         self.round_trip, self.is_slow, self.more_holders = RING_TRIP, False, 0  # the effects of ACC-19
         company.chores.soon(self._each_epoch, EPOCH_MS)
         company.chores.soon(self._each_hour, HOUR)
@@ -47,13 +49,43 @@ class Signs:
         ledger = self._company.ledger
         return Score(ledger.own.gave, ledger.own.took, ledger.balance, self._heard("standing"), bool(self._heard("probation")))
 
+    def relay_standing(self) -> int | None:
+        """MRT-8."""
+        company = self._company
+        accounts = company.ledger.accounts
+        relays = [k for k in company.near() if k.pk in accounts and accounts[k.pk].gave]
+        if not relays:
+            return None
+        relay = max(relays, key=lambda k: accounts[k.pk].gave)
+        said = company.bonds[relay.number].vitals
+        return None if said is None else said.standing
+
     # Neighbours (ACC-17)
 
     def tell(self, k: Link) -> None:
         if self._company.bonds[k.number].accounts:
             ledger = self._company.ledger
             payer = ledger.payer(k)
+            self._company.bonds[k.number].told_standing = payer.standing
             self._node.put(k, FIRST, Vitals(payer.probation, payer.standing, ledger.balance, *map(self._measured, SIGNS)))
+
+    def standings_changed(self) -> None:
+        if self._node.config.merit:
+            self._company.chores.soon(self._check_falls, FALL_CHECK)
+
+    def _check_falls(self) -> None:
+        """MRT-7. It checks all neighbours, because those on probation share the standing of their block."""
+        company = self._company
+        for k in company.near():
+            if k in self._fallen:
+                self.tell(k)
+        self._fallen = [k for k in company.near() if self._has_fallen(k)]
+        if self._fallen:
+            company.chores.soon(self._check_falls, FALL_CHECK)
+
+    def _has_fallen(self, k: Link) -> bool:
+        bond = self._company.bonds[k.number]
+        return bond.accounts and 4 * self._company.ledger.payer(k).standing <= 3 * bond.told_standing
 
     def on_vitals(self, k: Link, frame: Vitals) -> None:
         bond = self._company.bonds[k.number]

@@ -66,6 +66,7 @@ class Observer:
             frame.check(node.unix, node.config.skew)
             self.learn(k, frame, node.unix // DAY)
             company.owner.shown(frame)
+            company.owner.witnessed(frame)
             company.readings.on_answer(k, frame)
 
     def learn(self, k: Link | None, frame: Presence, today: int) -> None:

@@ -17,6 +17,7 @@ if TYPE_CHECKING:
     from ..node import Node
 
 REPEAT = 2_000  # PRS-4
+SETTLE, CLAIM_AGAIN = 15_000, 20_000  # MRT-3. The first claim waits, since homes change while a node joins
 LAST_VERSION = 2**32 - 1
 
 
@@ -29,6 +30,10 @@ class Owner:
         self._read_from: list[Link] | None = None  # the observers, while that state is being stored
         self._writes = 0
         self._pause: int | None = None  # until an answer holds the version
+        self._has_home = False
+        self._witnessed_day = -1  # of the latest own claim that another node has shown
+        self._claimed_day = -1
+        self._claim_pause = CLAIM_AGAIN
         company.chores.soon(self._announce, EPOCH_MS + company.jitter(EPOCH_MS))
 
     def set_anchor(self, state: bytes) -> None:
@@ -93,8 +98,44 @@ class Owner:
             return
         today = node.unix // DAY
         frame = Presence(node.me.pk, claims=(Claim(today, self.version, self.state).signed(node.me),))
-        homes = [k for k in company.standing.linked(company.standing.homes) if company.bonds[k.number].accounts]
-        for k in dict.fromkeys((*homes, *observers)):
+        for k in dict.fromkeys((*self._homes(), *observers)):
             node.put(k, FIRST, frame)
             node.put(k, FIRST, Question(node.me.pk))
         company.observer.learn(None, frame, today)
+        if self._lacks_witness():
+            self._repeat_later(today)
+
+    def _homes(self) -> list[Link]:
+        company = self._company
+        return [k for k in company.standing.linked(company.standing.homes) if company.bonds[k.number].accounts]
+
+    # Short visits (MRT-3)
+
+    def review(self) -> None:
+        had_home = self._has_home
+        # Without wall time there is no claim, so a home counts as found only once the time is known.
+        self._has_home = self._node.unix is not None and bool(self._homes())
+        if self._has_home and not had_home and self._lacks_witness():
+            self._claim_pause = CLAIM_AGAIN
+            self._company.chores.soon(self._seek_witness, SETTLE)
+
+    def witnessed(self, frame: Presence) -> None:
+        """Unlike `shown`, this never gets a member's own entry, which does not prove that anybody has seen it."""
+        if frame.pk == self._node.me.pk:
+            for claim in frame.claims:
+                self._witnessed_day = max(self._witnessed_day, claim.day)
+
+    def _lacks_witness(self) -> bool:
+        node = self._node
+        return node.config.merit and node.unix is not None and self._witnessed_day < node.unix // DAY
+
+    def _seek_witness(self) -> None:
+        if self._lacks_witness():
+            self._announce()
+
+    def _repeat_later(self, today: int) -> None:
+        if today != self._claimed_day:
+            self._claimed_day = today
+            self._claim_pause = CLAIM_AGAIN
+        self._company.chores.postpone(self._seek_witness, self._claim_pause)
+        self._claim_pause = min(2 * self._claim_pause, HOUR)

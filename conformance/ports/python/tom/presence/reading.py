@@ -130,22 +130,28 @@ class Readings:
         node, company = self._node, self._company
         heard = {asked.link: asked.answer for asked in it.asked.values() if asked.link and asked.answer}
         answers = list(heard.values())
+        witnesses = [answer for k, answer in heard.items() if k.pk != it.pk]  # MRT-5
         if company.observer.observes(it.pk) and (answers or not company.members.known):
-            answers.append(company.observer.answer(it.pk))
+            own = company.observer.answer(it.pk)
+            answers.append(own)
+            if it.pk != node.me.pk:
+                witnesses.append(own)
         result = Presence(it.pk, claims=merged((claim for one in answers for claim in one.claims), (node.unix or 0) // DAY))
         for k, answer in heard.items():
             if result.claims[1:] and not answer.claims[1:]:
                 node.put(k, FIRST, result)
-        node.emit(_report(result, answers))
+        node.emit(_report(result, answers, witnesses))
         if it.pk == node.me.pk:
             company.owner.shown(result)
             is_enough = bool(result.claims) or 2 * len(answers) >= max(1, len(it.asked))  # PRS-6
             company.owner.has_read(is_enough, list(heard))
 
 
-def _report(result: Presence, answers: list[Presence]) -> AnchorRead:
+def _report(result: Presence, answers: list[Presence], witnesses: list[Presence]) -> AnchorRead:
     anchor = result.claims[0].anchor if result.claims else (0, bytes(32))
     entries = [it for it in answers if it.claims]
     agree = sum(it.claims[0].anchor == anchor for it in entries)
     first, days = median_low([it.first for it in entries] or [0]), median_low([it.days for it in entries] or [0])
-    return AnchorRead(result.pk, *anchor, result.claims[1:], len(answers), agree, first, days)
+    holders = sum(it.claims[0].anchor == anchor for it in witnesses if it.claims)
+    confirmed = anchor[0] > 0 and 2 * holders > len(witnesses)
+    return AnchorRead(result.pk, *anchor, result.claims[1:], len(answers), agree, first, days, confirmed)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable
 from typing import TYPE_CHECKING
 
 from ..neighbour import Link
@@ -33,8 +33,11 @@ class Hops:
         self._node = node
         self._company = company
 
-    def next(self, q: Query, wants_node: bool, any_member: bool = False) -> Link | None:
-        """RNG-19, RNG-20. None if the way ends here. Within a step, this port takes the best sight."""
+    def next(self, q: Query, wants_node: bool, any_member: bool = False, among: Collection[Link] = ()) -> Link | None:
+        """RNG-19, RNG-20. None if the way ends here. Within a step, this port takes the best sight.
+
+        `among`, unless it is empty, limits the choice but not this node's own sight (MRT-2).
+        """
         company, target = self._company, point(q.handle)
         is_suspect, is_silent = company.trust.is_suspect, company.silence.is_silent
         near = [k for k in self._node.routes.candidates(q) if company.bonds[k.number].near and company.routes(k)]
@@ -44,6 +47,8 @@ class Hops:
             own = _sight(target, company.members.position, usable)
         ranked = []
         for k in near:
+            if among and k not in among:
+                continue
             view = company.view(k)
             sight = _sight(target, view.position, view.positions)
             if wants_node and view.names(q.handle):

@@ -8,7 +8,7 @@ from functools import partial
 from typing import TYPE_CHECKING
 
 from .. import custody, link, overlay
-from ..audits.wire import Audit, Audited
+from ..audits.wire import AUDIT, Audit, Audited
 from ..codec import AnyFrame
 from ..drops import Drop, Reason
 from ..memory import remember
@@ -68,11 +68,13 @@ class Requests:
         return k
 
     def send_around(self, avoided: Link, target: bytes, frame: Audit | Audited) -> None:
-        """AUD-1."""
+        """AUD-1, MRT-1."""
         company = self._company
         members = [k for k in company.near() if company.view(k).position and company.routes(k) and k.pk != avoided.pk]
-        if trusted := [k for k in members if not company.trust.is_suspect(k)]:
-            self.send(target, frame, via=company.any_of(trusted))
+        trusted = [k for k in members if not company.trust.is_suspect(k)]
+        established = [k for k in company.trust.established() if k in trusted]
+        if trusted:
+            self.send(target, frame, via=company.any_of(established or trusted))
 
     def near(self, aim: int, via: Link | None = None, then: Callable[[], None] = lambda: None, hop: int = MAX_HOP) -> None:
         """Learns the members near a point."""
@@ -114,6 +116,8 @@ class Requests:
 
     def _next(self, q: Query, ftype: int) -> Link | None:
         company = self._company
+        if ftype == AUDIT:
+            return company.hops.next(q, False, among=company.trust.established())
         if ftype == overlay.FIND:
             owner = next((k for k in self._node.routes.direct(q) if company.bonds[k.number].near), None)
             if q.handle == self._node.me.handle or (owner and q.handle in company.beats.known):

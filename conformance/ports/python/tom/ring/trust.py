@@ -43,6 +43,7 @@ class Probe:
 
     due: int = 0
     sealed: handshake.Sealed | None = None  # in flight
+    began: int = 0  # when that one left
     sent: int | None = None  # until TAKEN
     pause: int = PROOF_WAIT  # while no recipient is known
 
@@ -57,6 +58,14 @@ class Trust:
 
     def is_suspect(self, k: Link) -> bool:
         return (k.pk in self._records and self._records[k.pk].suspect) or self._company.orders.is_suspect(k)
+
+    def established(self) -> list[Link]:
+        """The neighbours that audits prefer (MRT-1, MRT-2). A node without merit prefers none."""
+        company = self._company
+        if not self._node.config.merit:
+            return []
+        members = [k for k in company.near() if company.view(k).position]
+        return [k for k in members if not company.ledger.payer(k).probation and not self.is_suspect(k)]
 
     def has_passed(self, k: Link) -> bool:
         return self._company.members.small or (k.pk in self._records and self._records[k.pk].passed)
@@ -91,6 +100,7 @@ class Trust:
             bond.probe.due = min(bond.probe.due, self._node.now + PROOF_WAIT + self._company.jitter(MINUTE))
 
     def _lost(self, k: Link) -> None:
+        self._company.health.probe_ended(None)
         record = self._record(k.pk)
         record.lost += 1
         if record.lost >= FAILED:
@@ -111,6 +121,7 @@ class Trust:
         payload = content.SealPayload(node.me.sign_bit, None, node.config.traits, bytes([content.PAD | content.ASKS_ACK]))
         to, expiry = company.any_of(keys), node.unix + node.config.skew + 60
         probe.sealed = handshake.seal(node.me, to, node.entropy.ephemeral(), payload, expiry=expiry, class_=NORMAL)
+        probe.began = node.now
         probe.sent, probe.due = node.now, node.now + max(PROOF_WAIT, 4 * (k.round_trip or 0))
         node.put(k, ENVELOPES, link.EnvelopeFrame(probe.sealed.env.raw))
         company.silence.expect(k)
@@ -132,6 +143,7 @@ class Trust:
             if sealed is not None and sealed.env.ref == ref:
                 if not same_secret(secret, sealed.ack_secret):
                     raise Drop(Reason.BAD_PROOF)
+                self._company.health.probe_ended(self._node.now - bond.probe.began)
                 bond.probe = Probe(self._node.now + HOUR)
                 record = self._record(self._node.links[number].pk)
                 record.lost, record.passed, record.suspect, record.has_failed = 0, True, False, False

@@ -13,20 +13,32 @@ use crate::{Not, fields};
 impl Seat {
     pub(super) fn score(&mut self) -> Value {
         let it = self.node.score();
-        json!({
+        let mut score = json!({
             "is": "score", "given": it.given, "taken": it.taken, "balance": it.balance,
             "standing": it.standing, "probation": it.probation, "role": self.node.role().name(),
-        })
+        });
+        if self.config.merit {
+            let health = self.node.vital_signs().health;
+            score["relayStanding"] = json!(it.relay_standing);
+            score["delivered"] = json!(health.delivered);
+            score["passed"] = json!(health.audits_passed);
+            score["failed"] = json!(health.audits_failed);
+        }
+        score
     }
 
     fn anchor(&mut self, of: &PublicKey) -> Option<Value> {
         let it = self.node.anchor(of)?;
         let first = it.known_since.map_or(0, |since| since.as_secs() / 86_400);
-        Some(json!({
+        let mut report = json!({
             "is": "anchorRead", "pk": hex(of.as_bytes()), "version": it.version,
             "state": hex(&it.state), "first": first, "days": it.days,
             "answered": it.answered, "agree": it.agree, "evidence": it.evidence.is_some(),
-        }))
+        });
+        if self.config.merit {
+            report["confirmed"] = it.confirmed.into();
+        }
+        Some(report)
     }
 
     pub(super) fn drain(&mut self) -> Result<Vec<Value>, Not> {

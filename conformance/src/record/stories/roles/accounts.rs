@@ -26,14 +26,14 @@ const IPS: [&str; 5] = [
 
 impl Script {
     /// Clients at the first addresses of [`IPS`] become neighbours, from link 1 on.
-    fn clients(&mut self, count: u32) -> Result<()> {
+    pub(super) fn clients(&mut self, count: u32) -> Result<()> {
         (1..=count)
             .zip(IPS)
             .try_for_each(|(link, ip)| self.enters(link, CLIENT, ip).map(drop))
     }
 
     /// The first byte of each VITALS that left over links 1 to 4.
-    fn standings(&self) -> Vec<u8> {
+    pub(super) fn standings(&self) -> Vec<u8> {
         let all = (1..=4).flat_map(|link| self.frames(link, VITALS));
         all.map(|it| it[0]).collect()
     }

@@ -27,7 +27,12 @@ impl Script {
     }
 
     /// A stranger's order, signed `age` seconds ago, and its point.
-    fn order(&mut self, member: &Peer, back: u64, age: i32) -> Result<(Vec<u8>, Vec<u8>)> {
+    pub(super) fn order(
+        &mut self,
+        member: &Peer,
+        back: u64,
+        age: i32,
+    ) -> Result<(Vec<u8>, Vec<u8>)> {
         let time = unix_at(self.now).wrapping_add_signed(-age).to_le_bytes();
         let rest = cat![time, back.to_be_bytes(), member.key()?, locator(IP)?];
         let body = self.peer()?.order(&rest)?;

@@ -17,7 +17,7 @@ const BOTH: &[u8] = &[PRESENCE_ASK, PRESENCE];
 type Claim = (u16, u32, u8);
 
 /// The body of a PRESENCE!. `seen` has `first` and `days`.
-fn entry(owner: &Peer, seen: [u16; 2], claims: &[Claim]) -> Result<Vec<u8>> {
+pub(super) fn entry(owner: &Peer, seen: [u16; 2], claims: &[Claim]) -> Result<Vec<u8>> {
     let seen = seen.map(u16::to_le_bytes).concat();
     let mut body = cat![owner.key()?, seen, [claims.len() as u8]];
     for (day, version, state) in claims {
@@ -35,7 +35,7 @@ impl Script {
         self.pause(1_000, &[]).map(|()| owner)
     }
 
-    fn members(&mut self, links: std::ops::RangeInclusive<u32>) -> Result<()> {
+    pub(super) fn members(&mut self, links: std::ops::RangeInclusive<u32>) -> Result<()> {
         for link in links {
             self.enters(link, MEMBER, "")?;
         }
@@ -47,7 +47,7 @@ impl Script {
     }
 
     /// An entry arrives, and the node has 4 s to act on it.
-    fn shows(&mut self, link: u32, entry: &[u8]) -> Result<()> {
+    pub(super) fn shows(&mut self, link: u32, entry: &[u8]) -> Result<()> {
         let input = input::datagram(link, &frame(PRESENCE, entry));
         self.pause_after(input, 4_000, json!({}))
     }
@@ -64,7 +64,7 @@ impl Script {
     }
 
     /// Fails unless the node has sent this claim to its home, and asked for it back.
-    fn claimed(&self, claim: Claim) -> Result<()> {
+    pub(super) fn claimed(&self, claim: Claim) -> Result<()> {
         ensure!(self.frames(1, PRESENCE) == [entry(&self.me, [0; 2], &[claim])?]);
         ensure!(self.frames(1, PRESENCE_ASK) == [self.me.key()?]);
         Ok(())

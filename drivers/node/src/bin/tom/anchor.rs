@@ -12,7 +12,7 @@ use super::{COULD_NOT, Common, DONE, NOT_PROVEN, say, who};
     after_help = "An anchor is 32 bytes of your choice, such as a hash, with a version. It is public. About eight \
                   nodes, the observers, hold it until its owner has been offline for 40 days. The running node \
                   asks them, and may be one of them.\n\nExit code 1: no observer answered. Exit code 3, with \
-                  --set: no observer has shown the new anchor yet."
+                  --set: most of the other observers have not shown the new anchor yet."
 )]
 pub(crate) struct AnchorArgs {
     /// Whose anchor: an address, or a name from `tom names` or `tom peers` [default: this node's]
@@ -64,7 +64,7 @@ fn change(set: &AnchorChange) -> String {
     match set.version {
         Some(version) if set.confirmed => format!("set        as version {version}"),
         Some(version) => {
-            format!("set        signed as version {version}, but the observers do not show it yet")
+            format!("set        signed as version {version}, but too few other nodes show it yet")
         }
         None => format!("set        not yet; {tries} while it runs"),
     }

@@ -162,6 +162,7 @@ impl Join {
         builder = builder
             .connectivity(self.restrictions.connectivity())
             .contacts_only(self.contacts_only)
+            .slow_strangers(true)
             .hybrid_only(self.hybrid_only);
         builder = if self.no_store {
             builder.store_only_decisions(store(dir))

@@ -11,7 +11,7 @@ use anyhow::Context;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 use tom::local_api::{Clients, accepted};
-use tom::{Client, Report, Role, VitalSigns};
+use tom::{Client, Health, Report, Role, VitalSigns};
 
 /// The time and size limits of a request.
 const PATIENCE: Duration = Duration::from_secs(5);
@@ -122,6 +122,7 @@ fn text(status: &Report) -> String {
     score(&mut out, status);
     queues(&mut out, status);
     vital_signs(&mut out, &status.vital_signs);
+    health(&mut out, &status.vital_signs.health);
     let gauges = [
         ("links", "Live links", status.links.len() as u64),
         (
@@ -262,6 +263,13 @@ fn score(out: &mut String, status: &Report) {
     gauge(out, "balance", help, Some(status.score.balance));
     let help = "This node's share when its neighbours are short of room";
     gauge(out, "standing_percent", help, status.score.standing);
+    let help = "That share at the relay that this node uses most";
+    gauge(
+        out,
+        "relay_standing_percent",
+        help,
+        status.score.relay_standing,
+    );
     let help = "Subnets that this node has joined";
     gauge(out, "subnets", help, Some(status.vitals.subnets));
 }
@@ -287,6 +295,24 @@ fn vital_signs(out: &mut String, signs: &VitalSigns) {
     gauge(out, "observed", help, Some(signs.observed));
     let help = "Observed identities that signed two states of one version";
     gauge(out, "evidence", help, Some(signs.evidence));
+}
+
+fn health(out: &mut String, health: &Health) {
+    let help = "Recent probes of relays";
+    gauge(out, "probes", help, Some(health.probes));
+    let help = "Those that were proven in time";
+    gauge(out, "probes_delivered_percent", help, health.delivered);
+    let help = "Median time until a probe is proven";
+    let delay = health
+        .delay
+        .map(|span| Duration::from_millis(span.as_millis()).as_secs_f64());
+    gauge(out, "probe_delay_seconds", help, delay);
+    let verdicts = [
+        ("{verdict=\"passed\"}", health.audits_passed),
+        ("{verdict=\"failed\"}", health.audits_failed),
+    ];
+    let help = "Verdicts on the audits that this node has ordered";
+    family(out, "audits_total", "counter", help, verdicts);
 }
 
 /// A value that is not known yet has no sample.

@@ -16,6 +16,7 @@ use super::{Common, DONE, say};
 
 /// A queue that is this full gets a warning, while there is still time to act.
 const NEARLY_FULL_PERCENT: u32 = 75;
+const HOUR_MS: u64 = 3_600_000;
 
 pub(crate) async fn run(common: &Common) -> anyhow::Result<u8> {
     let dir = common.dir()?;
@@ -94,6 +95,14 @@ fn lines(status: &Status, names: &Directory) -> Vec<String> {
         lines.extend(ring(network));
     }
     lines.extend(roles::lines(status));
+    for stranger in &status.slowed {
+        lines.push(format!(
+            "slowed     a stranger with {} messages, to {} an hour; answer or name them to end that: {}",
+            stranger.debt,
+            HOUR_MS / stranger.interval_ms.max(1),
+            names.full_name(&stranger.address.to_string()),
+        ));
+    }
     if network.kept > 0 {
         lines.push(format!(
             "custody    {} messages, {} bytes, for others who are away",
@@ -182,6 +191,11 @@ fn warnings(status: &Status) -> Vec<String> {
     if let Some(queues) = &status.queues {
         lines.extend(nearly_full(&queues.outgoing, "outbox", "for"));
         lines.extend(nearly_full(&queues.incoming, "inbox", "from"));
+    }
+    for recipient in &status.slowed_by {
+        lines.push(format!(
+            "pace       it has written much as a stranger, and is slowed by {recipient}"
+        ));
     }
     lines.extend(super::proxy::warning(status));
     lines.extend(clock(status));

@@ -4,6 +4,8 @@ mod anchor;
 mod flood;
 mod lab;
 mod members;
+mod merit;
+mod sprinkler;
 mod star;
 mod storage;
 mod taker;
@@ -31,6 +33,10 @@ pub(crate) enum Experiment {
     Days,
     Privacy,
     Tables,
+    Sprinkler,
+    NewKeys,
+    Validators,
+    Health,
 }
 
 impl Experiment {
@@ -50,6 +56,10 @@ impl Experiment {
             Self::Days => anchor::days(seed),
             Self::Privacy => storage::privacy(seed),
             Self::Tables => storage::tables(seed),
+            Self::Sprinkler => sprinkler::one_key(seed),
+            Self::NewKeys => sprinkler::new_keys(seed),
+            Self::Validators => merit::validators(seed),
+            Self::Health => merit::health(seed),
         }
     }
 }

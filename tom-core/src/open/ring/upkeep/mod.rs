@@ -3,10 +3,12 @@
 //! Each part owns the state of one kind of link or search. It gets the [`Ring`] as an argument, and the ring never
 //! calls back. All run in a *review*, which any change plans; a part that waits plans one for the end of its wait.
 
+mod conversations;
 mod explore;
 mod find;
 mod long;
 mod near;
+mod relay;
 mod subnets;
 mod waiting;
 
@@ -28,6 +30,8 @@ pub(crate) struct Upkeep {
     pub(crate) waiting: waiting::Waiting,
     pub(crate) subnets: subnets::Subnets,
     pub(crate) finds: find::Finds,
+    pub(crate) relay: relay::RelaySearch,
+    pub(crate) conversations: conversations::Conversations,
 }
 
 impl Upkeep {
@@ -53,7 +57,8 @@ impl Upkeep {
             ring.neighbours.owe_lists();
         }
         self.waiting.review(ring, cx, routing);
-        self.near.review(ring, cx, routing, &mut self.waiting);
+        self.near
+            .review(ring, cx, routing, &mut self.waiting, &mut self.relay);
         self.long.review(ring, cx, routing);
         self.exploration.review(ring, cx, routing, &self.waiting);
         self.finds.repeat(ring, cx);

@@ -1,5 +1,6 @@
 //! Chooses the homes and the leaf set, and looks for the members that they need. Spec: ring, "Links".
 
+use super::relay::RelaySearch;
 use super::waiting::Waiting;
 use crate::context::Context;
 use crate::egress::Link;
@@ -71,6 +72,7 @@ impl NearSearch {
         cx: &mut Context<'_>,
         routing: &Router<'_>,
         waiting: &mut Waiting,
+        relay: &mut RelaySearch,
     ) {
         let mut for_homes = if waiting.backs_off() {
             Found {
@@ -86,9 +88,12 @@ impl NearSearch {
         };
         sort_homes(ring, &mut for_homes.positions, &for_leaf_set.positions);
         let mut server = None;
+        let mut nearer = None;
         if !waiting.backs_off() {
             for_homes.positions.truncate(homes_wanted(ring));
-            if let Some(position) = extra_server(ring, cx.now, &for_homes.positions) {
+            let mut positions = for_homes.positions.clone();
+            if let Some(position) = extra_server(ring, cx.now, &positions) {
+                let _room = positions.insert(0, position);
                 server = ring.link_to(
                     cx,
                     routing,
@@ -97,11 +102,15 @@ impl NearSearch {
                     for_homes.is_worth_dials,
                 );
             }
+            if let Some(position) = relay.review(ring, cx, routing, &positions) {
+                nearer = ring.link_to(cx, routing, position, Attachment::Ask, true);
+            }
         }
+        ring.state.nearer_relay = nearer;
         let mut homes = for_homes.link(ring, cx, routing);
         let leaf_set = for_leaf_set.link(ring, cx, routing);
-        if let Some(server) = server {
-            let _room = homes.insert(0, server);
+        for extra in [server, nearer].into_iter().flatten() {
+            let _room = homes.insert(0, extra);
         }
         // While members are scarce, any relay is better than no home.
         if leaf_set.len() < HOMES {

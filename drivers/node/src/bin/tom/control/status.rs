@@ -2,7 +2,7 @@
 //!
 //! A field is an `Option` where the command has to tell that a node of an earlier release lacks it.
 
-use tom::api::reply::{Counters, Queues, Score};
+use tom::api::reply::{Counters, Queues, Score, Slowed};
 
 use super::readable;
 
@@ -29,6 +29,9 @@ readable! {
         clock_ahead_s: i64,
         role: Option<String>,
         score: Score,
+        vital_signs: VitalSigns,
+        slowed: Vec<Slowed>,
+        slowed_by: Vec<String>,
         network: Network,
         counters: Counters,
         drops: Vec<DropCount>,
@@ -58,6 +61,14 @@ readable! {
         size_error_percent: u64,
         kept: u64,
         kept_bytes: u64,
+    }
+    VitalSigns {
+        probes: Option<u64>,
+        delivered_percent: Option<u64>,
+        probe_delay_ms: Option<u64>,
+        lost_percent: Option<u64>,
+        audits_passed: u64,
+        audits_failed: u64,
     }
     DropCount {
         number: u8,

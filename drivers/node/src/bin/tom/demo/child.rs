@@ -56,6 +56,24 @@ pub(crate) struct Sent {
 impl Child {
     /// Starts a node with these arguments and waits until it says that it is ready.
     pub(crate) async fn start(stage: &Stage, name: &str, args: &[&str]) -> anyhow::Result<Self> {
+        Self::launch(stage, name, &["--log", "trace", "node", "--closed"], args).await
+    }
+
+    /// The same for a node of the open network. It finds no node but the seeds in its arguments.
+    pub(crate) async fn start_open(
+        stage: &Stage,
+        name: &str,
+        args: &[&str],
+    ) -> anyhow::Result<Self> {
+        Self::launch(stage, name, &["node", "--no-lan"], args).await
+    }
+
+    async fn launch(
+        stage: &Stage,
+        name: &str,
+        command: &[&str],
+        args: &[&str],
+    ) -> anyhow::Result<Self> {
         let dir = stage.root.join(name);
         tom::private_dir(&dir)?;
         let log = std::fs::File::create(dir.join("log"))?;
@@ -63,15 +81,9 @@ impl Child {
         let mut process = Command::new(&stage.exe)
             .arg("--data")
             .arg(&dir)
-            .args([
-                "--json",
-                "--log",
-                "trace",
-                "node",
-                "--with-parent",
-                "--closed",
-            ])
-            .args(["--listen", "127.0.0.1:0"])
+            .arg("--json")
+            .args(command)
+            .args(["--with-parent", "--listen", "127.0.0.1:0"])
             .args(args)
             .env_remove("TOM_DATA")
             .stdin(its_stdin)
@@ -125,7 +137,7 @@ impl Child {
         self.in_time(self.open().await?.tell(&request)).await
     }
 
-    async fn status(&self) -> anyhow::Result<Status> {
+    pub(crate) async fn status(&self) -> anyhow::Result<Status> {
         self.in_time(self.open().await?.status()).await
     }
 

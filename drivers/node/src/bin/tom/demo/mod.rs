@@ -12,13 +12,14 @@
 //! | `memory.rs` | the search for plaintext in another process |
 //! | `cable.rs` | a wire that can be cut |
 //! | `report.rs` | what is printed |
-//! | `relayed.rs`, `hops.rs`, `failover.rs`, `direct.rs`, `tamper.rs`, `group.rs` | the steps |
+//! | `relayed.rs`, `hops.rs`, `failover.rs`, `direct.rs`, `tamper.rs`, `group.rs`, `fairness.rs` | the steps |
 
 pub(crate) mod cable;
 mod child;
 mod direct;
 mod ears;
 mod failover;
+mod fairness;
 mod group;
 mod hops;
 mod memory;
@@ -66,11 +67,12 @@ pub(crate) enum Step {
     Direct,
     TamperRefused,
     Group,
+    Fairness,
 }
 
 impl Step {
     /// All of them.
-    pub(crate) const ALL: [Self; 9] = [
+    pub(crate) const ALL: [Self; 10] = [
         Self::Relayed,
         Self::Acked,
         Self::Read,
@@ -80,6 +82,7 @@ impl Step {
         Self::Direct,
         Self::TamperRefused,
         Self::Group,
+        Self::Fairness,
     ];
 
     /// Its name in the report.
@@ -94,6 +97,7 @@ impl Step {
             Self::Direct => "direct",
             Self::TamperRefused => "tamper_refused",
             Self::Group => "group",
+            Self::Fairness => "fairness",
         }
     }
 }
@@ -187,6 +191,8 @@ async fn play(stage: &Stage, report: &mut Report) -> anyhow::Result<()> {
     report.show(Step::TamperRefused, tamper::play(stage).await?);
     report.start(Step::Group);
     report.show(Step::Group, group::play(stage).await?);
+    report.start(Step::Fairness);
+    report.show(Step::Fairness, fairness::play(stage).await?);
     Ok(())
 }
 

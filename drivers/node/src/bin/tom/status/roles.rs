@@ -3,7 +3,7 @@
 use tom::Role;
 use tom::api::reply::Score;
 
-use crate::control::status::Status;
+use crate::control::status::{Status, VitalSigns};
 
 /// A node of release 0.1 reports none of this.
 pub(super) fn lines(status: &Status) -> Vec<String> {
@@ -15,6 +15,9 @@ pub(super) fn lines(status: &Status) -> Vec<String> {
         format!("balance    {}", balance(&status.score)),
         format!("standing   {}", standing(&status.score)),
     ];
+    if status.network.neighbours > 0 {
+        lines.extend(health(&status.vital_signs));
+    }
     let count = status.network.subnets;
     if count > 0 {
         lines.push(format!(
@@ -54,7 +57,34 @@ fn standing(score: &Score) -> String {
     } else {
         "a full"
     };
-    format!("it gets {percent} % of {share} share when its neighbours are short of room")
+    let general =
+        format!("it gets {percent} % of {share} share when its neighbours are short of room");
+    match score.relay_standing_percent {
+        Some(at_relay) if at_relay != percent => {
+            format!("{at_relay} % at the relay that it uses most; elsewhere {general}")
+        }
+        _ => general,
+    }
+}
+
+/// A node of release 0.4 or earlier reports no probes.
+fn health(signs: &VitalSigns) -> Option<String> {
+    let probes = signs.probes?;
+    let Some(percent) = signs.delivered_percent else {
+        return Some("health     unknown: relays are probed once the ring has six members".into());
+    };
+    let mut parts = vec![format!("{percent} % of {probes} recent probes delivered")];
+    if let Some(ms) = signs.probe_delay_ms {
+        parts.push(format!("median {ms} ms"));
+    }
+    if let Some(lost) = signs.lost_percent {
+        parts.push(format!("{lost} % of members lost"));
+    }
+    let audits = signs.audits_passed.saturating_add(signs.audits_failed);
+    if audits > 0 {
+        parts.push(format!("{} of {audits} audits passed", signs.audits_passed));
+    }
+    Some(format!("health     {}", parts.join("; ")))
 }
 
 #[cfg(test)]
@@ -74,9 +104,11 @@ mod tests {
         let mut taker = tom::Score::default();
         taker.balance = -60;
         taker.standing = Some(40);
+        taker.relay_standing = Some(2);
         let status = json!({ "role": "client", "score": Score::from(taker) });
         let lines = lines(&read(&status).unwrap());
         assert!(lines[1].ends_with("-60 (from -100 to 100): it takes more than it gives"));
         assert!(lines[2].contains("40 % of a full share"));
+        assert!(lines[2].starts_with("standing   2 % at the relay"));
     }
 }

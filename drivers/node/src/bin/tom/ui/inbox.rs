@@ -3,6 +3,7 @@
 use std::collections::VecDeque;
 
 use anyhow::ensure;
+use tom::api::request::SlowStrangers;
 
 use super::model::Model;
 use crate::control::replies::{Message, Version};
@@ -29,6 +30,8 @@ impl Inbox {
         let mut node = model.host.talk().await?;
         let version = node.ask::<Version>(&Request::Version).await;
         let confirms_any = version.is_ok_and(|version| version.api >= API_WITH_SINGLE_CONFIRMATION);
+        // A person has to read what this program takes.
+        let _earlier_releases_refuse = node.call(SlowStrangers::new(true).taken(true)).await;
         if node.listen(None, MAX_UNCONFIRMED).await? {
             model.complain(say::OTHER_LISTENER);
         }

@@ -1,0 +1,53 @@
+//! Tells the [pacing](crate::pacing) who is a stranger, and what became of its messages.
+
+use tom_core::api::{Command, DeliveryId};
+use tom_core::config::MAX_LIFE;
+use tom_core::identity::{Keys, PublicKey};
+use tom_core::time::Span;
+
+use super::Messenger;
+use crate::Port;
+use crate::api::request::SlowStrangers;
+use crate::pacing::Counted;
+use crate::ports::Ports;
+
+impl<K: Keys> Messenger<K> {
+    pub(crate) fn slow_strangers(&mut self, request: &SlowStrangers) {
+        let counted = match (request.on, request.taken) {
+            (false, _) => Counted::None,
+            (true, false) => Counted::Unread,
+            (true, true) => Counted::All,
+        };
+        self.pacing.count(self.base.now, counted);
+    }
+
+    pub(crate) fn forgive_contacts(&mut self) {
+        let is_known = |peer: &PublicKey| self.contacts.has(peer) || self.network.is_kept(peer);
+        self.pacing.forgive(self.base.now, &is_known);
+    }
+
+    /// The contacts are not restored yet, so they are forgiven afterwards. Spec PAC-1.
+    pub(super) fn charge_restored(&mut self, from: &PublicKey, port: Port, age: Span) {
+        if port == Port::default() && age < MAX_LIFE {
+            self.pacing.charge(self.base.now, from, from.handle());
+        }
+    }
+
+    /// Whether taking this message lowers a debt. One on a named port must not buy any for port 0.
+    pub(crate) fn is_charged(&mut self, id: DeliveryId) -> bool {
+        if !self.pacing.knows(id.sender) {
+            return false;
+        }
+        let in_core = self.base.node.port_of_received(id).map(Port);
+        in_core.or_else(|| self.spool.get()?.port_of(id)) == Some(Port::default())
+    }
+
+    pub(crate) fn send_pause_notices(&mut self, ports: &Ports) {
+        for (sender, seconds) in self.pacing.tick(self.base.now) {
+            // A notice would show that this node is there. Spec PRT-14.
+            if !ports.is_blocked(&sender) {
+                let _only_a_hint = self.command(Command::Pause(sender, seconds));
+            }
+        }
+    }
+}
