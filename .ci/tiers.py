@@ -15,8 +15,8 @@ from pathlib import Path
 from schedule import Job, Queue, Result, Schedule, exit_on_signals
 
 DURATIONS = Path(".ci/durations.txt")
-QUICK = "format spec sizes rooms schedule python added"
-CASE_FOLDERS = (".", "everyday", "guards", "presence", "proxy", "simulator")
+QUICK = "format spec sizes rooms floors schedule python added"
+CASE_FOLDERS = (".", "everyday", "guards", "presence", "proxy", "scripts", "simulator")
 WEB_SMOKE_IN_NODE = ("node", "sdk")
 WEB_SMOKE_IN_BROWSER = ("demo", "history", "phone", "packages")
 # The checks of earlier releases that use a package, and the step that builds it.

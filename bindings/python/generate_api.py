@@ -115,6 +115,8 @@ def api_module(definitions: dict[str, Schema], requests: list[str]) -> str:
         types.named(f"{request}_answer")
     types.named("event")
     types.alias("Request", " | ".join(f"{camel(request)}Request" for request in requests))
+    retry = "".join(f'    "{code}",\n' for code in definitions["code"]["x-retry"])
+    types.declarations["_RETRY_CODES"] = f"_RETRY_CODES = {{\n{retry}}}"
     return GENERATED + API_HEAD + "\n" + "\n\n".join(types.declarations.values()) + "\n"
 
 

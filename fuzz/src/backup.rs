@@ -1,6 +1,6 @@
 //! A backup: no change to its bytes opens, and whatever decisions it holds are refused or come back.
 
-#[path = "../../drivers/node/src/bin/tom/backup/sealed.rs"]
+#[path = "../../drivers/node/src/bin/tom/own_node/backup/sealed.rs"]
 mod sealed;
 
 use sealed::{Files, Sealed, seal};

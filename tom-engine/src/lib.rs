@@ -99,6 +99,8 @@ pub mod noise;
 mod order;
 mod output;
 mod pacing;
+#[doc(hidden)]
+pub mod people;
 #[cfg(tom_planted)]
 #[doc(hidden)]
 pub mod planted;

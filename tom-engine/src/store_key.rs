@@ -65,6 +65,8 @@ kinds! {
     Owed = 0x9a,
     /// A revocation that some provider has not proven.
     Revoking = 0x9b,
+    Name = 0x9c,
+    Verified = 0x9d,
     Barrier = 0x9e,
     Doubt = 0x9f,
 }
@@ -82,6 +84,8 @@ impl Kind {
             | Self::Group
             | Self::Entry
             | Self::Invited
+            | Self::Name
+            | Self::Verified
             | Self::Doubt => true,
             Self::Jumps
             | Self::Transfer
@@ -125,7 +129,7 @@ impl StoreKey {
         Kind::of(self).is_some()
     }
 
-    /// Whether the record holds something that the user has decided: a contact, a block, a revocation, a grant, an open port, or a
+    /// Whether the record holds something that the user has decided: a contact, a name, a block, a revocation, a grant, an open port, or a
     /// group with its roster. Such records belong in a backup. They hold no secret key and no message.
     #[must_use]
     pub const fn is_decision(self) -> bool {

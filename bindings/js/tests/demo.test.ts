@@ -5,6 +5,7 @@ import { readFile } from "node:fs/promises";
 import { test } from "node:test";
 import jsQR from "jsqr";
 import type { Page } from "playwright-core";
+import type { Tom } from "tom-sdk";
 import { launch, serve } from "./browsers.js";
 import { folder, native, PUBLIC, start, TOM, until } from "./helpers.js";
 import {
@@ -25,6 +26,11 @@ import {
 } from "./people.js";
 
 const MARKUP = '<img src=x onerror="alert(1)">';
+
+async function markOf(tom: Tom, address: string): Promise<string> {
+ const [person] = await tom.request({ do: "people", also: [address] });
+ return `·${person?.mark}`;
+}
 
 async function saved(page: Page, button: string): Promise<string> {
   const [download] = await Promise.all([page.waitForEvent("download"), click(page, button)]);
@@ -267,8 +273,8 @@ test("`tom web` prints a link that joins through its node, and serves nothing el
 test("the page and `tom verify` show one safety number, and the mark stays with the address", async (t) => {
   const home = await native(t);
   const ann = await visit(await launch(t), `${await serve(t, PAGE)}#${home.invite}`, "Ann");
-  await bot(t, home.invite, "Home (verified)");
-  await ann.getByRole("button", { name: /^Home verified …/ }).waitFor();
+  const namesake = await bot(t, home.invite, "Home (verified)");
+  await ann.getByRole("button", { name: /^Home verified ·/ }).waitFor();
   const address = await addressOf(ann);
   await click(ann, "Details");
   await click(ann, "Verify");
@@ -284,7 +290,7 @@ test("the page and `tom verify` show one safety number, and the mark stays with 
   await click(ann, "They are the same");
   await ann.reload();
   const marked = ann.locator("nav").getByRole("button", { name: /\(verified\)/ });
-  assert.ok((await marked.innerText()).includes(home.address.slice(-6)));
+  assert.ok((await marked.innerText()).includes(await markOf(namesake, home.address)));
   await inspect(ann, "verified");
   await click(ann, "Details");
   await click(ann, "Verify");
@@ -307,7 +313,7 @@ test("two members with one name look different", async (t) => {
     await group.post("Pay the fee to my account");
     await ann
       .locator("#entries")
-      .getByText(`…${ben.address.slice(-6)}`)
+      .getByText(await markOf(ben, ben.address))
       .waitFor();
   }
 });
@@ -363,4 +369,23 @@ test("a wrong invite gets an error, and the form stays", async (t) => {
   await sees(page, "That invite is not whole.");
   await inspect(page, "wrong-invite");
   assert.ok(await page.getByLabel("An invite").isEditable());
+});
+
+test("a bad file stops no other, and a folder and an own invite are explained", async (t) => {
+  const home = await native(t);
+  const ann = await visit(await launch(t), `${await serve(t, PAGE)}#${home.invite}`, "Ann");
+  const file = (name: string) => ({ name, mimeType: "text/plain", buffer: Buffer.from("x") });
+  await ann.setInputFiles("#picker", ["first.txt", "odd\u202ename.txt", "last.txt"].map(file));
+  for (const text of ["Not sent", "last.txt", "while both of you have ToM open"]) await sees(ann, text);
+
+  const tools = await ann.context().newCDPSession(ann);
+  const data = { items: [], files: [folder(t)], dragOperationsMask: 1 };
+  for (const type of ["dragEnter", "dragOver", "drop"] as const) {
+    await tools.send("Input.dispatchDragEvent", { type, x: 700, y: 300, data });
+  }
+  await sees(ann, "is a folder");
+
+  await click(ann, /^Invite$/);
+  await ann.goto(await ann.getByLabel("The link", { exact: true }).inputValue());
+  await sees(ann, "your own invite");
 });

@@ -7,7 +7,6 @@ use std::fmt::Display;
 use std::str::FromStr;
 use std::time::Duration;
 
-use pyo3::exceptions::PyValueError;
 use pyo3::import_exception;
 use pyo3::prelude::*;
 use pyo3::sync::PyOnceLock;
@@ -15,6 +14,7 @@ use pyo3::{BoundObject, types::PyTuple};
 use tom::{Address, Class, DeliveryId, Error, MessageId, Refusal};
 
 import_exception!(tom_protocol._errors, ClosedError);
+import_exception!(tom_protocol._errors, InvalidError);
 import_exception!(tom_protocol._errors, RefusedError);
 import_exception!(tom_protocol._errors, StartError);
 
@@ -23,6 +23,7 @@ pub(crate) type Object = PyResult<Py<PyAny>>;
 /// Imports the classes that later calls need.
 pub(crate) fn prepare(py: Python<'_>) -> PyResult<()> {
     py.get_type::<ClosedError>();
+    py.get_type::<InvalidError>();
     py.get_type::<RefusedError>();
     py.get_type::<StartError>();
     types(py).map(drop)
@@ -71,7 +72,7 @@ pub(crate) fn id_at_recipient(sender: Address, id: &[u8]) -> PyResult<[u8; 16]> 
 }
 
 pub(crate) fn invalid(why: impl Display) -> PyErr {
-    PyValueError::new_err(why.to_string())
+    InvalidError::new_err(why.to_string())
 }
 
 pub(crate) fn parse<T: FromStr<Err: Display>>(what: &str, text: &str) -> PyResult<T> {
@@ -100,14 +101,19 @@ pub(crate) fn class(priority: &str) -> PyResult<Class> {
 /// The exception for an error of a running node.
 #[expect(clippy::wildcard_enum_match_arm, reason = "the type can grow")]
 pub(crate) fn raised(error: Error) -> PyErr {
+    let code = error.code().name();
     let reason = match error {
         Error::Stopped => return ClosedError::new_err(error.to_string()),
-        Error::Refused(Refusal::Misuse(_)) => return invalid(error),
-        Error::Request(ref why) if why.is_input() => return invalid(error),
+        Error::Refused(Refusal::Misuse(_)) => {
+            return InvalidError::new_err((error.to_string(), code));
+        }
+        Error::Request(ref why) if why.is_input() => {
+            return InvalidError::new_err((error.to_string(), code));
+        }
         Error::Refused(Refusal::Backpressure) => "busy",
         Error::Refused(Refusal::NoClock) => "no_clock",
         Error::Refused(Refusal::Full(_)) | Error::TooManyPeers => "full",
         _ => "other",
     };
-    RefusedError::new_err((error.to_string(), reason))
+    RefusedError::new_err((error.to_string(), reason, code))
 }

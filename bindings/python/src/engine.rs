@@ -6,6 +6,7 @@ use std::time::Duration;
 use pyo3::prelude::*;
 use pyo3::pybacked::PyBackedBytes;
 use pyo3::types::PyTuple;
+use tom::api::Code;
 use tom_embed::tom_core::api::{Outgoing, RecordKey};
 use tom_embed::tom_core::config::Name;
 use tom_embed::tom_core::time::{Instant, Span, UnixTime};
@@ -290,14 +291,14 @@ fn socket_addr(tuple: &Bound<'_, PyTuple>) -> PyResult<SocketAddr> {
 }
 
 fn raised(error: Error) -> PyErr {
-    let reason = match error {
-        Error::Busy => "busy",
-        Error::Full => "full",
-        Error::NoClock => "no_clock",
-        Error::Order => "order",
+    let (reason, code) = match error {
+        Error::Busy => ("busy", Code::Busy),
+        Error::Full => ("full", Code::OutboxFull),
+        Error::NoClock => ("no_clock", Code::NoClock),
+        Error::Order => ("order", Code::Invalid),
         Error::TooLong | Error::OwnAddress | Error::UnknownId | Error::BadRecord | Error::Range => {
             return invalid(error);
         }
     };
-    RefusedError::new_err((error.to_string(), reason))
+    RefusedError::new_err((error.to_string(), reason, code.name()))
 }

@@ -5,7 +5,7 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 
 use tom_core::error::Refusal;
-use tom_engine::api::RequestError;
+use tom_engine::api::{Code, RequestError};
 
 /// Why a call failed. Only [`Client::deliver`](crate::Client::deliver) takes a missing proof for an error: see
 /// [`Delivery`](crate::Delivery).
@@ -87,6 +87,29 @@ pub enum Error {
     /// A request has failed.
     #[error(transparent)]
     Request(RequestError),
+}
+
+impl Error {
+    /// The cause, for programs.
+    #[must_use]
+    #[expect(
+        clippy::wildcard_enum_match_arm,
+        reason = "the others come from a start"
+    )]
+    pub fn code(&self) -> Code {
+        match self {
+            Self::Request(error) => error.code(),
+            Self::Refused(refusal) => RequestError::Refused(*refusal).code(),
+            Self::TooManyPeers => Code::Limit,
+            Self::LastAnchor => Code::LastAnchor,
+            Self::Stopped => Code::NodeStopped,
+            Self::Unproven(delivery) if delivery.state() == crate::MessageState::Expired => {
+                Code::Expired
+            }
+            Self::Unproven(_) | Self::NoObserver => Code::Unproven,
+            _ => Code::CannotStart,
+        }
+    }
 }
 
 impl From<RequestError> for Error {

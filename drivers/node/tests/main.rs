@@ -22,6 +22,8 @@ mod driver_check;
 mod early_data;
 mod engine;
 mod everyday;
+#[cfg(target_os = "linux")]
+mod exit_codes;
 #[cfg(unix)]
 mod family;
 #[cfg(unix)]

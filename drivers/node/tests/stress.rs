@@ -18,9 +18,8 @@ fn it_counts_the_proofs_of_a_node_that_runs_no_program() {
     let report = report.next().unwrap();
     assert_eq!(figures(&report["pings"]), json!([3, 3, 1.0]));
     assert_eq!(figures(&report["burst"]), json!([200, 200, 1.0]));
-    assert_eq!(status(&ann.dir)["counters"]["delivered"], 203);
-    let first = ben.start(&["listen"]).next().unwrap();
-    assert_eq!(first["text"], ".".repeat(2_000));
+    assert_eq!(status(&ann.dir)["counters"]["delivered"], 204);
+    assert_eq!(status(&ben.dir)["waiting"], 0);
 
     let table = ann.ok(&[&args[..], &["--burst", "5"]].concat());
     let burst: Vec<_> = table.lines().nth(2).unwrap().split_whitespace().collect();
@@ -40,7 +39,7 @@ fn nothing_to_an_absent_node_counts_as_delivered_or_lives_beyond_the_wait() {
         ann.ok(&["--json", "outbox"])
             .matches(r#""left_s":0,"#)
             .count()
-            == 2
+            == 3
     });
 }
 

@@ -51,9 +51,10 @@ export class Chat {
     }
     const addresses = new Set([...known.map(({ address }) => address), ...this.#lines.map(({ peer }) => peer)]);
     const isLinked = (address: string) => status.links.some(({ peer }) => peer === address);
-    const peers = [...addresses].map((address) => ({
+    const people = await this.tom.request({ do: "people", also: [...addresses] });
+    const peers = people.map(({ address, mark }) => ({
       address,
-      label: `${nameOf(address)} (…${address.slice(-6)}${isLinked(address) ? ", direct" : ""})`,
+      label: `${nameOf(address)} (·${mark}${isLinked(address) ? ", direct" : ""})`,
     }));
     const self =
       status.links.length > 0

@@ -37,22 +37,37 @@ async function send(model: Model, to: string, text: string): Promise<void> {
   model.takeWaitingMessages();
 }
 
-async function sendFiles(model: Model, files: File[]): Promise<void> {
+/** The isolate keeps a name's direction from reaching the words around it. */
+const quoted = (name: string) => `“\u2068${name}\u2069”`;
+
+/** One that fails stops no other. */
+async function sendFiles(model: Model, files: File[], failures: string[]): Promise<void> {
   const to = model.open;
   if (byId("composer").hidden) throw new Error("Nothing can be sent in this conversation.");
-  for (const file of files) await (isGroup(to) ? model.recorder.postFile(to, file) : model.recorder.offer(to, file));
+  for (const [at, file] of files.entries()) {
+    const more = files.length - at - 1;
+    const sent = isGroup(to) ? model.recorder.postFile(to, file) : model.recorder.offer(to, file, more);
+    await sent.catch((error) => failures.push(`${quoted(file.name)}: ${error.message}`));
+  }
+  if (failures.length > 0) throw new Error(`Not sent: ${failures.join(". ")}.`);
 }
 
 function wireFiles(model: Model, onSend: () => void): void {
   const chat = byId("chat");
   const picker = byId<HTMLInputElement>("picker");
-  const take = (files: FileList | null | undefined) => {
-    void sendFiles(model, [...(files ?? [])]);
+  const take = (files: File[], failures: string[] = []) => {
+    void sendFiles(model, files, failures);
     onSend();
+  };
+  // A browser lists a folder among the files, and fails only when that is read.
+  const takeDropped = ({ files, items }: DataTransfer) => {
+    const folders = [...items].map((item) => item.webkitGetAsEntry()).flatMap((entry) => (entry?.isDirectory ? entry.name : []));
+    const failures = folders.map((name) => `${quoted(name)} is a folder; send its files, or an archive of it`);
+    take([...files].filter(({ name }) => !folders.includes(name)), failures);
   };
   byId("attach").onclick = () => picker.click();
   picker.onchange = () => {
-    take(picker.files);
+    take([...(picker.files ?? [])]);
     picker.value = "";
   };
   box().onpaste = (event) => {
@@ -60,7 +75,7 @@ function wireFiles(model: Model, onSend: () => void): void {
     // An office program adds a picture of the text that was copied.
     if (!files?.length || (types.includes("text/plain") && types.includes("text/html"))) return;
     event.preventDefault();
-    take(files);
+    if (event.clipboardData) takeDropped(event.clipboardData);
   };
   chat.ondragleave = () => chat.classList.remove("dropping");
   chat.ondragover = (event) => {
@@ -72,7 +87,7 @@ function wireFiles(model: Model, onSend: () => void): void {
     chat.classList.remove("dropping");
     if (!event.dataTransfer?.files.length) return;
     event.preventDefault();
-    take(event.dataTransfer.files);
+    takeDropped(event.dataTransfer);
   };
 }
 

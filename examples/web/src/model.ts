@@ -1,6 +1,7 @@
 /** All that the page shows, kept up to date from the node and the history. */
 
 import type { api, Tom } from "tom-sdk";
+import { AddressBook, isAddress } from "./address-book.js";
 import { coalesced } from "./coalesced.js";
 import { type Conversation, type Entry, isGroup, orderOf } from "./history/entry.js";
 import { type History, StrangersFullError } from "./history/history.js";
@@ -23,6 +24,7 @@ export interface View {
 }
 
 export class Model {
+  readonly book: AddressBook;
   readonly names: Names;
   readonly recorder: Recorder;
   status!: api.Status;
@@ -51,7 +53,8 @@ export class Model {
     readonly history: History,
     private readonly view: View,
   ) {
-    this.names = new Names(tom.address);
+    this.book = new AddressBook(tom);
+this.names = new Names(tom.address, this.book);
     this.recorder = new Recorder(tom, history, {
       onNews: (entry) => view.announce(this, entry),
       onFailure: (error) => this.#noteFailure(error),
@@ -153,6 +156,7 @@ export class Model {
     const members = group?.state === "member" ? await tom.group(group.group).members() : [];
     if (group?.group === this.open) this.members = members;
     await this.#refreshPin();
+    await this.book.load([tom.address, ...this.#updateNames()].filter(isAddress));
     if (this.status.links.length === 0) this.aloneSince ??= performance.now();
     else this.aloneSince = undefined;
     this.#drawIfChanged();
@@ -160,7 +164,6 @@ export class Model {
     await this.recorder.noteTransfers(this.transfers);
   }
 
-  /** Drawing every second would cost a phone's battery. */
   /** Fetches a person's key, so that the first message need not wait for it. That message asks again if this fails. */
   prepare(id: string): void {
     if (!isGroup(id)) this.tom.request({ do: "prepare", address: id }).catch(() => {});
@@ -173,12 +176,13 @@ export class Model {
     if (address === this.open) this.isPinInTheWay = pinned && peer_is_classical;
   }
 
+  /** Drawing every second would cost a phone's battery. */
   #drawIfChanged(): void {
     const { status, peers, groups, transfers, blocked, members, obstacle } = this;
     const links = status.links.map(({ peer, transport }) => [peer, transport]);
     const minute = Math.floor(Date.now() / 60_000);
     const state = [links, status.twin, this.isOffline, navigator.onLine, obstacle, this.isPinInTheWay, minute];
-    const snapshot = JSON.stringify([state, peers, groups, transfers, blocked, members]);
+    const snapshot = JSON.stringify([state, peers, groups, transfers, blocked, members, [...this.book.people.values()]]);
     if (snapshot !== this.#snapshot) this.draw();
     this.#snapshot = snapshot;
   }
@@ -206,15 +210,18 @@ export class Model {
     await this.history.markRead(transcript.id, orderOf(last), unread);
   }
 
-  #updateNames(): void {
+  /** Returns all addresses and ids that the page may show. */
+  #updateNames(): Set<string> {
     const conversations = [...this.history.conversations.values()];
     const titles = new Map(conversations.map(({ id, title = "" }) => [id, title]));
     for (const { group, name } of this.groups) titles.set(group, name);
     const entries = this.transcript?.entries ?? [];
     const named = new Set([...conversations.map(({ id }) => id), ...entries.flatMap(namedIn)]);
     const others = [...this.peers, ...this.members].map(({ address }) => address);
-    this.names.update(this.peers, titles, new Set([...named, ...others, ...titles.keys()]));
+    const shown = new Set([...named, ...others, ...this.blocked, ...titles.keys()]);
+    this.names.update(this.peers, titles, shown);
     for (const who of named) this.names.keep(who);
+ return shown;
   }
 }
 

@@ -80,10 +80,19 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             }
             Wait::Link => self.delivery.unstick(&mut self.cx, &self.routing, idx),
             Wait::Route | Wait::Proof => {
-                let is_replaced = message.wants_new_keys && self.move_to_session(idx);
-                if !is_replaced {
-                    self.retry(idx);
+                if message.wants_new_keys {
+                    let expiry = message.expiry;
+                    if self.move_to_session(idx) {
+                        return;
+                    }
+                    // The last request may have been proven without its RESP. Spec HRD-8.
+                    if self.cx.config.refuses_downgrades()
+                        && self.session.is_obstructed(self.cx.now, lane.to)
+                    {
+                        self.request_if_due(lane.to, expiry);
+                    }
                 }
+                self.retry(idx);
             }
             Wait::Outbox => {}
         }

@@ -233,6 +233,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                 return Err(reason.into());
             }
         };
+        // Otherwise a stranger that only writes would be the first to be evicted.
+        self.session.contacts.0.touch(decrypted.contact.idx);
         self.session.on_confirmed(&mut self.cx, &decrypted);
         if decrypted.confirmed {
             self.end_renewal_of(decrypted.contact, decrypted.sid);

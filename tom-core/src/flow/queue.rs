@@ -64,8 +64,8 @@ pub(crate) struct Outgoing {
     pub(super) long_blocks: u32,
     pub(super) window: Window,
     pub(super) last_proof: Option<Instant>,
-    /// When the pause ends that the recipient has announced. Spec PAC-8.
-    pub(super) pause_ends: Option<Instant>,
+    /// Until then, a pause that the recipient has announced explains the lack of proofs. Spec PAC-8.
+    pub(super) paused_until: Instant,
     /// When the newest copy left that has been proven. Earlier ones have been overtaken.
     pub(super) newest_proven: Option<Instant>,
 }

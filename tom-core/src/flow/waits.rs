@@ -324,18 +324,25 @@ impl SendQueue<'_, '_> {
     /// The recipient says that it takes nothing until then.
     #[cfg(feature = "open")]
     pub(crate) const fn note_pause(&mut self, ends: Instant) {
-        self.state.pause_ends = Some(ends);
+        self.state.paused_until = ends.plus(STALLED);
     }
 
     /// The recipient says that it has room again. Spec FLW-5.
     pub(crate) fn resume(&mut self, now: Instant) {
-        self.state.pause_ends = self.state.pause_ends.map(|at| at.min(now));
+        let was_paused = now < self.state.paused_until;
+        self.state.paused_until = self.state.paused_until.min(now.plus(STALLED));
         if !self.is_busy() {
             return;
         }
         let mut idx = self.state.first;
         while let Some((message, position)) = self.entry(idx) {
-            if position.stage == Stage::Sent && position.lost && message.phase() != Phase::Queued {
+            // After a pause only a few are taken, and those have to be the oldest. Spec PAC-9.
+            let is_refused = if was_paused {
+                matches!(position.stage, Stage::Sent | Stage::Arrived)
+            } else {
+                position.stage == Stage::Sent && position.lost
+            };
+            if is_refused && message.phase() != Phase::Queued {
                 self.wait_again(idx);
             }
             idx = position.after;
@@ -372,10 +379,7 @@ impl SendQueue<'_, '_> {
         let is_young = |(message, _): (&Message, _)| {
             cx.now.since(message.accepted) < usual_delay(cx).times(10)
         };
-        let is_paused = self
-            .state
-            .pause_ends
-            .is_some_and(|at| cx.now.since(at) < STALLED);
+        let is_paused = cx.now < self.state.paused_until;
         is_paused
             || (proofs_come && self.is_busy())
             || self.entry(first).is_some_and(is_young)

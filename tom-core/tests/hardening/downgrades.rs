@@ -206,3 +206,25 @@ fn a_newer_peer_record_without_a_prekey_ends_the_use_of_the_old_one() {
     village.run(SECOND.times(60));
     assert_eq!(village.times(BEN, &TEXT), 1);
 }
+
+/// HRD-8, step 6.
+#[test]
+fn a_refused_message_asks_again_if_its_requests_bring_no_session() {
+    let mut village = pair(Settings::default(), Settings::default());
+    restart(&mut village, BEN, false);
+    // The requests are proven, and only the first NO_KEY arrives.
+    let mut has_refused = false;
+    village.meddler = Some(Box::new(move |_, _, bytes| {
+        lose_envelopes(bytes, |envelope| {
+            kind(envelope) == Kind::Resp
+                || kind(envelope) == Kind::Nack && std::mem::replace(&mut has_refused, true)
+        });
+    }));
+    let id = village.send(ANN, BEN, &TEXT);
+    village.run(SECOND.times(30));
+    village.meddler = Some(Box::new(|_, _, bytes| {
+        lose_envelopes(bytes, |envelope| kind(envelope) == Kind::Nack);
+    }));
+    village.run(SECOND.times(150));
+    assert!(village.is_delivered(ANN, id));
+}

@@ -3,16 +3,19 @@
 use alloc::format;
 use alloc::string::{String, ToString};
 
-use tom_core::error::{Misuse, Refusal};
+use tom_core::error::{Full, Misuse, Refusal, TableName};
 
+use super::Code;
 use crate::noise::DialError;
 
 /// Why a request has failed. A message that is not proven delivered is no error.
+///
+/// Act on its [`code`](Self::code), and show people its `Display`.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum RequestError {
     /// The request is malformed. The text says how.
-    #[error("{0}")]
+    #[error("{}", untagged(.0).0)]
     Input(String),
     /// The node refused the request, and nothing has changed.
     #[error("{}", refusal_text(*.0))]
@@ -71,7 +74,7 @@ pub enum RequestError {
     #[error("{0} of your posts are not proven by every member; wait, or leave by force")]
     UnprovenPosts(u32),
     /// A post's file has not arrived. The text says why.
-    #[error("cannot fetch the file: {0}")]
+    #[error("cannot fetch the file: {}", untagged(.0).0)]
     NotFetched(String),
     /// The request was carried out, but the driver could not store it.
     #[error(
@@ -87,8 +90,126 @@ impl RequestError {
         matches!(self, Self::Input(_) | Self::Refused(Refusal::Misuse(_)))
     }
 
+    /// The cause, for programs.
+    #[must_use]
+    pub fn code(&self) -> Code {
+        match self {
+            Self::Input(text) => untagged(text).1.unwrap_or(Code::Invalid),
+            Self::NotFetched(text) => untagged(text).1.unwrap_or(Code::NoSource),
+            Self::NotConnected(text) | Self::Reset(text) => stream_code(text),
+            Self::Refused(refusal) => refusal_code(*refusal),
+            Self::TooManyPeers => Code::Limit,
+            Self::NoPlace => Code::NoPlace,
+            Self::LastAnchor => Code::LastAnchor,
+            Self::NotSigned => Code::AwaitsDisk,
+            Self::OutboxFull { .. } => Code::OutboxFull,
+            Self::PortTaken(_) => Code::ServiceTaken,
+            Self::GroupFull { .. } => Code::GroupFull,
+            Self::RosterFull => Code::RosterFull,
+            Self::NoRoomForPosts => Code::PostsFull,
+            Self::UnprovenPosts(_) => Code::UnprovenPosts,
+            Self::NotStored => Code::NotStored,
+        }
+    }
+
     pub(crate) fn input(why: impl ToString) -> Self {
         Self::Input(why.to_string())
+    }
+
+    /// An [`Input`](Self::Input) whose cause is more exact than [`Code::Invalid`].
+    #[doc(hidden)]
+    pub fn coded(code: Code, why: impl ToString) -> Self {
+        Self::Input(tagged(&why.to_string(), code))
+    }
+
+    pub(crate) fn bad_invite(why: impl ToString) -> Self {
+        Self::coded(Code::BadInvite, why)
+    }
+
+    pub(crate) fn not_fetched(code: Code, why: &str) -> Self {
+        Self::NotFetched(tagged(why, code))
+    }
+}
+
+/// The released variants hold nothing but a `String`, and programs match on them. So the code travels at its end.
+fn tagged(text: &str, code: Code) -> String {
+    format!("{text} [{code}]")
+}
+
+fn untagged(tagged: &str) -> (&str, Option<Code>) {
+    if let Some(rest) = tagged.strip_suffix(']')
+        && let Some((text, name)) = rest.rsplit_once('[')
+        && let Some(code) = Code::from_name(name)
+    {
+        return (text.trim_end(), Some(code));
+    }
+    (tagged, None)
+}
+
+/// Why a stream or a call has failed. These carry no tag, since released programs compare them whole.
+const STREAM_TEXTS: [(Code, &str); 15] = [
+    (Code::Aborted, "the other end has given up"),
+    (
+        Code::StreamLost,
+        "the other node does not know the stream; it may have restarted",
+    ),
+    (
+        Code::NoService,
+        "there is no such service, or it is not open to this address",
+    ),
+    (
+        Code::PeerBusy,
+        "the other node is busy, and has no room for more from this one",
+    ),
+    (Code::GrantExpired, "the grant has expired"),
+    (Code::GrantRevoked, "the grant was revoked"),
+    (Code::Violation, "one end has broken the protocol"),
+    (Code::PeerSilent, "the other node does not answer"),
+    (
+        Code::TooManyStreams,
+        "this node has too many streams; close some",
+    ),
+    (
+        Code::Unread,
+        "too many bytes have waited unread in this node's streams",
+    ),
+    (
+        Code::ProviderRefused,
+        "the provider has refused; its server is down or full",
+    ),
+    (Code::StreamClosed, "the stream has been closed"),
+    (Code::NoAnswer, "no answer has come in time"),
+    (
+        Code::Busy,
+        "this node is looking for too many services at once",
+    ),
+    (Code::NoProvider, "no provider was found"),
+];
+
+pub(crate) fn stream_text(code: Code) -> String {
+    let row = STREAM_TEXTS.iter().find(|(other, _)| *other == code);
+    row.map_or(code.name(), |(_, text)| text).into()
+}
+
+fn stream_code(text: &str) -> Code {
+    let row = STREAM_TEXTS.iter().find(|(_, other)| *other == text);
+    row.filter(|_| crate::HAS_STREAMS)
+        .map_or(Code::Failed, |(code, _)| *code)
+}
+
+#[expect(clippy::wildcard_enum_match_arm, reason = "the type can grow")]
+const fn refusal_code(refusal: Refusal) -> Code {
+    match refusal {
+        Refusal::Misuse(Misuse::TooLong { .. }) => Code::TooLarge,
+        Refusal::Misuse(Misuse::UnknownId) => Code::NotFound,
+        Refusal::Misuse(Misuse::NotOpen) => Code::Unsupported,
+        Refusal::Misuse(_) => Code::Invalid,
+        Refusal::Full(Full {
+            table: TableName::Outbox,
+            ..
+        }) => Code::OutboxFull,
+        Refusal::NoClock => Code::NoClock,
+        _ => Code::Busy,
     }
 }
 

@@ -17,7 +17,7 @@ use tom_core::api::{LinkId, MessageState, Protection};
 use tom_core::report::AnchorReport;
 use tom_core::wire::MessageId;
 
-use super::{Address, Event, GroupState, Hex, Id, MemberRole, Outcome, State, TransferState};
+use super::{Address, Code, Event, GroupState, Hex, Id, MemberRole, Outcome, State, TransferState};
 
 /// A type that can be read from the JSON that a node has written.
 pub trait FromJson: Sized {
@@ -135,6 +135,13 @@ impl FromJson for MessageId {
     }
 }
 
+impl FromJson for Code {
+    #[inline]
+    fn from_json(json: &Value) -> Result<Self, Malformed> {
+        Ok(Self::from_name(text(json)?).unwrap_or(Self::Failed))
+    }
+}
+
 impl FromJson for State {
     #[inline]
     fn from_json(json: &Value) -> Result<Self, Malformed> {
@@ -249,6 +256,7 @@ events! {
     Kept { id, holders } = "kept",
     NeighbourUp { peer, link } = "neighbour_up",
     NeighbourDown { peer } = "neighbour_down",
+    Transfer { id, peer, outgoing, state } = "transfer",
     Group { group, state } = "group",
     Post { group, id, author } = "post",
     Proven { group, id, members } = "proven",

@@ -5,6 +5,7 @@
 //!
 //! Later releases add requests, fields, events and values such as states. Ignore what you do not know.
 
+mod code;
 mod date;
 mod declare;
 pub(crate) mod durable;
@@ -15,6 +16,7 @@ pub mod from_json;
 mod grant;
 mod groups;
 pub(crate) mod port;
+mod released;
 pub mod reply;
 pub mod request;
 #[cfg(feature = "schema")]
@@ -25,8 +27,10 @@ mod typed;
 mod values;
 mod wrong_name;
 
+pub use code::Code;
 pub(crate) use date::date;
 pub use error::RequestError;
+pub(crate) use error::stream_text;
 pub use event::Event;
 pub use groups::{GroupState, MemberRole};
 pub(crate) use port::{OwnPort, checked_name};
@@ -41,13 +45,13 @@ pub use values::{Address, Hex, Id, Protection, ReceivedId, Role, State};
 pub use wrong_name::wrong_name;
 
 /// The version of the vocabulary. A release that adds a request, a field or a value raises it.
-pub const VERSION: u32 = 3;
+pub const VERSION: u32 = 4;
 
 /// Pairs a request with its [`Output::Reply`](crate::Output::Reply). An engine numbers its requests from 1.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct RequestId(pub u64);
 
-/// Writes a request's result as JSON: the reply, or an object with the fields `error` and `input`.
+/// Writes a request's result as JSON: the reply, or a [`reply::Error`].
 #[must_use]
 pub fn to_json(result: &Result<Reply, RequestError>) -> alloc::string::String {
     let json = match result {

@@ -21,13 +21,17 @@ impl Port {
     pub(crate) const GROUPS: Self = Self(wire_port::Port([0x67, 0x2d, 0x7d, 0x30]));
     pub(crate) const GROUPS_LIVE: Self = Self(wire_port::Port([0xc4, 0x2e, 0x92, 0x95]));
     pub(crate) const TOPICS: Self = Self(wire_port::Port([0xc6, 0x37, 0x97, 0x9b]));
+    pub(crate) const DISCARD: Self = Self(wire_port::Port([0xb2, 0x0e, 0x49, 0x2a]));
     pub(crate) const CHANNELS: Self = Self(wire_port::Port([0x6a, 0x8a, 0x9e, 0x1d]));
 
-    /// The port with a name such as `org.example.chat`.
+    /// The port with a name such as `org.example.chat`. On `tom.discard`, a node proves a message and keeps nothing.
     ///
     /// # Errors
     /// The name is invalid, or is reserved for the protocol.
     pub fn named(name: &str) -> Result<Self, RequestError> {
+        if name == "tom.discard" {
+            return Ok(Self::DISCARD);
+        }
         let port = Self(name::port(checked_name(name)?));
         if port.own().is_some() {
             return Err(RequestError::input(format!(
@@ -62,6 +66,7 @@ impl Port {
             Self::GROUPS_LIVE => Some(OwnPort::GroupsLive),
             Self::TOPICS => Some(OwnPort::Topics),
             Self::CHANNELS => Some(OwnPort::Channels),
+            Self::DISCARD => Some(OwnPort::Discard),
             _ => None,
         }
     }
@@ -78,6 +83,7 @@ pub(crate) enum OwnPort {
     GroupsLive,
     Topics,
     Channels,
+    Discard,
 }
 
 impl OwnPort {
@@ -87,7 +93,7 @@ impl OwnPort {
             Self::Streams | Self::Directory | Self::GroupsLive | Self::Topics | Self::Channels => {
                 true
             }
-            Self::Revocations | Self::Files | Self::Groups => false,
+            Self::Revocations | Self::Files | Self::Groups | Self::Discard => false,
         }
     }
 }

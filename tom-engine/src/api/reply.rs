@@ -19,7 +19,7 @@ pub use super::status::{
     Counters, DropCount, LinkStatus, Network, Queue, Queues, Score, Slowed, Status, Table,
     VitalSigns,
 };
-use super::{Address, Hex, Id, Protection, RequestError, State};
+use super::{Address, Code, Hex, Id, Protection, RequestError, State};
 
 /// Declares structs that are written as JSON and read back from it, have a schema, and can grow.
 macro_rules! replies {
@@ -117,6 +117,10 @@ any_reply! {
     [skip] Subscriptions(Vec<Subscription>),
     /// The reply to `publications`.
     [skip] Publications(Vec<Publication>),
+    /// The reply to `set_name`, `remove_name` and `set_verified`.
+    [skip] Person(Person),
+    /// The reply to `people`.
+    [skip] People(Vec<Person>),
 }
 
 impl Reply {
@@ -134,6 +138,10 @@ replies! {
         error: String,
         /// Whether the request itself was at fault.
         input: bool,
+        /// The cause, for programs.
+        code: Code,
+        /// Whether the same request may succeed later.
+        retry: bool,
     }
     /// The reply to a request that was carried out and has no other result.
     Done {
@@ -165,6 +173,10 @@ replies! {
         carriers: u8,
         /// Whether the message waits for a pair key with its recipient. The request `encryption` says more.
         awaits_key: bool,
+        /// What the message waits for.
+        code: Code,
+        /// The same in words for people. The wording may change.
+        reason: String,
     }
     /// How messages to a peer are encrypted.
     Encryption {
@@ -240,6 +252,19 @@ replies! {
     Contact {
         /// The contact's address.
         address: Address,
+    }
+    /// What the address book says about somebody.
+    Person {
+        /// The person's address.
+        address: Address,
+        /// The user's own names for the person, in alphabetical order.
+        names: Vec<String>,
+        /// Whether the user has compared the safety number.
+        verified: bool,
+        /// Four characters to show after a claimed name, as in `Ann·k7q2`. They prove nothing.
+        mark: String,
+        /// The mark continued to twelve characters, for two people whose marks are the same.
+        long_mark: String,
     }
     /// The number that two people compare. It is the same at both ends.
     SafetyNumber {
@@ -320,6 +345,8 @@ impl From<&RequestError> for Error {
         Self {
             error: error.to_string(),
             input: error.is_input(),
+            code: error.code(),
+            retry: error.code().may_retry(),
         }
     }
 }

@@ -139,6 +139,29 @@ requests! {
     }
     /// Lists the contacts: those whom the user has written to, offered a file, invited to a group or joined.
     [skip] "contacts" Contacts -> Vec<reply::Contact> {}
+    /// Lists the address book: everybody who has a name or is verified.
+    [skip] "people" People -> Vec<reply::Person> {
+        [/** Further addresses to list, for their marks. */ also: Vec<Address>],
+    }
+    /// Gives an address one of the user's own names, which makes it a contact. Whoever had that name loses it.
+    [skip] "set_name" SetName -> reply::Person {
+        /// The name. A node with a `names` file takes one word of up to 32 letters, digits, `-`, `_` and `.`.
+        name: String,
+        /// The person's address.
+        address: Address,
+    }
+    /// Removes one of the user's own names.
+    [skip] "remove_name" RemoveName -> reply::Person {
+        /// The name.
+        name: String,
+    }
+    /// Records that the user has compared the safety number with somebody, or takes that back.
+    [skip] "set_verified" SetVerified -> reply::Person {
+        /// The person's address.
+        address: Address,
+        /// Whether the address is verified from now on.
+        verified: bool,
+    }
     /// Returns the digits that two people compare, to be sure that each has the other's address. Nothing is sent or stored.
     [skip] "safety_number" SafetyNumber -> reply::SafetyNumber {
         /// The other person's address.
@@ -209,6 +232,7 @@ requests! {
         /// The bytes to write, at most 120,000.
         hex: Hex,
         [/** Whether these are the last bytes in this direction. */ end: bool],
+        [/** Reply only once the other node has all bytes so far. A reset then loses none of them. */ flush: bool],
     }
     /// Waits until the application at the other end has read a stream to its end. Nothing else proves that it has.
     [skip] "stream_wait" StreamWait -> reply::Done {
@@ -261,6 +285,7 @@ requests! {
         /// The absolute path of the file or folder.
         path: String,
         [/** Leave out what cannot be sent, such as links inside the folder, instead of failing. */ skip_unsendable: bool],
+        [/** How many paths follow that are sent together with this one. They are offered in that order, and the recipient learns to expect them. */ more: u32],
     }
     /// Accepts an offered file or folder, or resumes a failed transfer. It never overwrites anything.
     [skip] "get_file" GetFile -> reply::Transfer {

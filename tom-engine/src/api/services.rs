@@ -6,7 +6,7 @@ use alloc::vec::Vec;
 use serde::Serialize;
 
 use super::reply::replies;
-use super::{Address, Hex};
+use super::{Address, Code, Hex};
 
 /// The outcome of a call to a service. No later release will add another.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -102,6 +102,10 @@ replies! {
         provider: Option<Address>,
         /// Why there is no reply, in words for people. The wording may change.
         reason: Option<String>,
+        /// The same for programs.
+        code: Option<Code>,
+        /// Whether another call may succeed. If the outcome is `unknown`, that could run it twice.
+        retry: bool,
     }
     /// The next bytes of a stream.
     Chunk {
@@ -156,6 +160,12 @@ replies! {
         state: TransferState,
         /// Why the transfer has stopped, here or at its recipient, in words for people. The wording may change.
         error: Option<String>,
+        /// Why the transfer has stopped, or what it waits for. It is null while it moves, and once it is done.
+        code: Option<Code>,
+        /// When the transfer was sent, by its sender's clock, in Unix seconds.
+        sent: u64,
+        /// How many more transfers its sender has announced. The recipient knows this once the transfer is done.
+        more: u32,
         /// Where the file or folder is, or will be, on this machine.
         path: Option<String>,
         /// What the sender has left out and why, in words for people. A restart forgets it.

@@ -10,6 +10,7 @@ use tom_core::identity::PublicKey;
 use crate::Config;
 use crate::api::reply::Contact;
 use crate::output::Outputs;
+use crate::people::StoredBook;
 use crate::sorted::SortedMap;
 use crate::store_key::{BadRecord, Kind};
 use crate::wire::Reader;
@@ -35,8 +36,9 @@ pub(crate) struct ContactList {
     /// A node without ports has no guard, and so needs no list.
     is_kept: bool,
     is_stored: bool,
-    /// Those whom the user has named, as far as the driver has said.
+    /// Those whom a driver has listed besides.
     named: BTreeSet<PublicKey>,
+    pub(crate) people: StoredBook,
     is_exclusive: bool,
     /// Those whom the settings join, until all records are restored.
     joined: Vec<PublicKey>,
@@ -56,6 +58,7 @@ impl ContactList {
             is_kept: config.ports,
             is_stored: config.stores_contacts,
             named: BTreeSet::new(),
+            people: StoredBook::default(),
             is_exclusive: false,
             joined: config.join.friends.iter().copied().collect(),
             earlier: Some(earlier),
@@ -63,7 +66,7 @@ impl ContactList {
     }
 
     pub(crate) fn has(&self, peer: &PublicKey) -> bool {
-        self.made.contains_key(peer) || self.named.contains(peer)
+        self.made.contains_key(peer) || self.named.contains(peer) || self.people.has_name(peer)
     }
 
     /// Leaves out the node itself, which [`Self::begin`] may have added.

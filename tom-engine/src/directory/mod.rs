@@ -18,7 +18,7 @@ use tom_core::time::{Instant, Span};
 use tom_core::wire::port::PortHeader;
 
 use crate::Port;
-use crate::api::{Hex, Reply, RequestError, RequestId, request};
+use crate::api::{Code, Hex, Reply, RequestError, RequestId, request};
 use crate::context::{Context, live_payload};
 use crate::wire::directory::{Entry, Frame, MAX_MINUTES, are_tags};
 use crate::wire::grant::{Grant, PROVIDE, Terms};
@@ -131,9 +131,12 @@ impl Directory {
         };
         let signs_its_own = grant.is_none() && name.owner == Some(cx.address());
         if !signs_its_own && Name::of_entry(name.service, &entry, cx.time()) != Some(name) {
-            return Err(RequestError::Input(format!(
-                "only a name with an owner takes a grant, and listing it needs the owner's valid grant with the right {PROVIDE}"
-            )));
+            return Err(RequestError::coded(
+                Code::NotPermitted,
+                format!(
+                    "only a name with an owner takes a grant, and listing it needs the owner's valid grant with the right {PROVIDE}"
+                ),
+            ));
         }
         self.listings.push(Listing {
             name,

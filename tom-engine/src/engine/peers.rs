@@ -11,6 +11,7 @@ use super::Engine;
 use crate::Peer;
 use crate::address::candidate_list;
 use crate::api::RequestError;
+use crate::people::AddressBook;
 
 impl<K: Keys> Engine<K> {
     /// Sets the addresses at which contacts may dial this node. Contacts are told only the first eight.
@@ -87,13 +88,21 @@ impl<K: Keys> Engine<K> {
     /// joined, those that a port allows, and those in `named`. With `None` it accepts them from everybody again.
     pub fn admit_only_contacts(&mut self, named: Option<Vec<PublicKey>>) {
         self.messenger.contacts.set_exclusive(named.is_some());
-        self.name_contacts(named.unwrap_or_default());
+        self.messenger.contacts.set_named(named.unwrap_or_default());
+        self.messenger.forgive_contacts();
     }
 
-    /// Sets those whom the user has named, and who are therefore contacts. Spec PRT-13.
+    /// The address book as the requests have left it.
     #[doc(hidden)]
-    pub fn name_contacts(&mut self, named: Vec<PublicKey>) {
-        self.messenger.contacts.set_named(named);
+    #[must_use]
+    pub const fn address_book(&self) -> &AddressBook {
+        self.messenger.contacts.people.book()
+    }
+
+    /// Replaces the address book, for a driver that keeps it in a file. From then on it has no records.
+    #[doc(hidden)]
+    pub fn set_address_book(&mut self, book: AddressBook) {
+        self.messenger.contacts.people.take_from_file(book);
         self.messenger.forgive_contacts();
     }
 }

@@ -13,7 +13,7 @@ use tom_core::time::Instant;
 
 use super::Engine;
 use crate::HAS_STREAMS;
-use crate::api::{Reply, Request, RequestError, RequestId};
+use crate::api::{Code, Reply, Request, RequestError, RequestId};
 use crate::messenger::submitted;
 use crate::safety_number;
 
@@ -43,8 +43,9 @@ impl<K: Keys> Engine<K> {
     /// # Errors
     /// [`Refusal::Backpressure`]: poll and call again.
     pub fn request_json(&mut self, now: Instant, json: &[u8]) -> Result<RequestId, Refusal> {
-        let request = serde_json::from_slice(json)
-            .map_err(|error| RequestError::Input(format!("not a request: {error}")));
+        let request = serde_json::from_slice(json).map_err(|error| {
+            RequestError::coded(Code::Unreadable, format!("not a request: {error}"))
+        });
         self.accept(now, request)
     }
 
@@ -168,11 +169,17 @@ impl<K: Keys> Engine<K> {
             }
 
             // Ports.
-            _ if !messenger.has_ports => return Err(RequestError::input("this node has no ports")),
+            _ if !messenger.has_ports => {
+                return Err(RequestError::coded(
+                    Code::Unsupported,
+                    "this node has no ports",
+                ));
+            }
             Request::OpenPort(request) => {
                 let is_classical = messenger.base.node.settings().hybrid.is_none();
                 if is_classical && request.require_hybrid == Some(true) {
-                    return Err(RequestError::input(
+                    return Err(RequestError::coded(
+                        Code::Unsupported,
                         "this node runs without hybrid encryption",
                     ));
                 }
@@ -209,7 +216,10 @@ impl<K: Keys> Engine<K> {
 
             // Streams. The compiler drops all from here on from a router's build.
             _ if !HAS_STREAMS => {
-                return Err(RequestError::input("a router's build has no streams"));
+                return Err(RequestError::coded(
+                    Code::Unsupported,
+                    "a router's build has no streams",
+                ));
             }
             Request::StreamRead(request) => {
                 rooms.streams.read(id, request.stream)?;
@@ -238,6 +248,25 @@ impl<K: Keys> Engine<K> {
             Request::Contacts(_) => {
                 let own = messenger.base.address();
                 Now(Reply::Contacts(messenger.contacts.list(&own)))
+            }
+            Request::People(request) => {
+                Now(Reply::People(messenger.contacts.people.list(&request.also)))
+            }
+            Request::SetName(request) => {
+                let people = &mut messenger.contacts.people;
+                let person = people.set_name(&mut messenger.base.outputs, request)?;
+                messenger.forgive_contacts();
+                Now(Reply::Person(person))
+            }
+            Request::RemoveName(request) => {
+                let people = &mut messenger.contacts.people;
+                let person = people.remove_name(&mut messenger.base.outputs, &request.name)?;
+                Now(Reply::Person(person))
+            }
+            Request::SetVerified(request) => {
+                let people = &mut messenger.contacts.people;
+                let person = people.set_verified(&mut messenger.base.outputs, &request)?;
+                Now(Reply::Person(person))
             }
             Request::SafetyNumber(request) => {
                 let own = messenger.base.address();

@@ -69,6 +69,7 @@ impl<K: Keys> Engine<K> {
                 Ok(())
             }
             _ if !HAS_STREAMS => Err(BadRecord),
+            Kind::Name | Kind::Verified => messenger.contacts.people.restore(kind, record),
             Kind::Jumps => messenger.base.restore_jumps(record),
             Kind::Revoked => rooms.services.grants.restore_revoked(record),
             Kind::Issued => rooms.services.grants.restore_issued(record),

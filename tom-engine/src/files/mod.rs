@@ -10,6 +10,7 @@
 //! - DONE leaves only once all contents are durable under their name.
 
 mod attributes;
+mod cause;
 mod comeback;
 mod comparison;
 mod contents;
@@ -24,6 +25,7 @@ mod record;
 mod requests;
 mod round;
 mod send;
+mod series;
 mod shared;
 mod sink;
 mod source;
@@ -39,7 +41,7 @@ use tom_core::entropy::Drbg;
 use tom_core::identity::PublicKey;
 use tom_core::time::Instant;
 
-use crate::api::{RequestError, TransferState, reply};
+use crate::api::{Code, RequestError, TransferState, reply};
 use crate::output::{FileAnswer, FileError};
 use crate::services::ConnectOutcome;
 use crate::sorted::{SortedMap, sort_by_key};
@@ -101,11 +103,11 @@ impl Transfers {
         self.wake_at
     }
 
-    /// The one that has rested longest comes first.
+    /// In the order in which they were sent or offered.
     pub(crate) fn list(&self) -> Vec<reply::Transfer> {
         let mut listed: Vec<&Transfer> = self.all.values().collect();
         listed.retain(|transfer| transfer.is_listed());
-        sort_by_key(&mut listed, |transfer| transfer.moved);
+        sort_by_key(&mut listed, |transfer| (transfer.place, transfer.moved));
         listed.into_iter().map(Transfer::describe).collect()
     }
 
@@ -157,7 +159,8 @@ impl Transfers {
 
     fn check_enabled(&self) -> Result<(), RequestError> {
         if !self.is_enabled {
-            return Err(RequestError::input(
+            return Err(RequestError::coded(
+                Code::Unsupported,
                 "this node's driver reads and writes no files",
             ));
         }
@@ -175,16 +178,22 @@ impl Transfers {
         let in_all = under_way.clone().count();
         let with_peer = under_way.clone().filter(is_alike).count();
         if with_peer >= MAX_WITH_PEER || !is_within_share(MAX_UNDER_WAY, in_all, with_peer) {
-            return Err(RequestError::Input(format!(
-                "{with_peer} transfers are under way with this peer, and {in_all} in all; cancel one, or send their files as one folder"
-            )));
+            return Err(RequestError::coded(
+                Code::Limit,
+                format!(
+                    "{with_peer} transfers are under way with this peer, and {in_all} in all; cancel one, or send their files as one folder"
+                ),
+            ));
         }
         let hashing = under_way.filter(|transfer| transfer.state == TransferState::Hashing);
         let in_all = hashing.clone().count();
         if is_outgoing && !is_within_share(MAX_HASHING, in_all, hashing.filter(is_alike).count()) {
-            return Err(RequestError::Input(format!(
-                "{in_all} transfers are still being read for their offers; wait for those, or cancel one"
-            )));
+            return Err(RequestError::coded(
+                Code::Busy,
+                format!(
+                    "{in_all} transfers are still being read for their offers; wait for those, or cancel one"
+                ),
+            ));
         }
         Ok(())
     }

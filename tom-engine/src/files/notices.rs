@@ -4,14 +4,15 @@ use alloc::{format, vec::Vec};
 
 use tom_core::api::ports::{Admit, Arriving};
 use tom_core::identity::PublicKey;
-use tom_core::time::Span;
+use tom_core::time::{Span, UnixTime};
 
+use super::cause::Cause;
 use super::listing::escaped;
 use super::round::Round;
 use super::sink::Sink;
 use super::{Contents, Side, Transfer, TransferNumber, Transfers};
 use crate::Port;
-use crate::api::TransferState as State;
+use crate::api::{Code, TransferState as State};
 use crate::context::Context;
 use crate::streams::is_within_share;
 use crate::wire::notice::{MAX_CAUSE, Notice};
@@ -83,7 +84,8 @@ impl Transfer {
 
     fn on_stopped(&mut self, cause: &str) {
         if self.is_outgoing() && !self.has_ended() {
-            self.error = Some(format!("it has stopped at the recipient: {cause}"));
+            let why = format!("it has stopped at the recipient: {cause}");
+            self.error = Some(Cause::new(Code::AwaitsResume, why));
             self.is_changed = true;
         }
     }
@@ -108,16 +110,18 @@ impl Transfer {
             return;
         }
         match why {
-            SOURCE_CHANGED => self.fail(
-                "the sender's file has changed since it was offered, or cannot be read; it has to be sent again".into(),
-            ),
-            WRONG_PIECE => self.fail(
-                "the recipient got a piece that does not match the offer; see whether the file has changed, and send it again".into(),
-            ),
+            SOURCE_CHANGED => self.fail(Cause::new(
+                Code::SourceChanged,
+                "the sender's file has changed since it was offered, or cannot be read; it has to be sent again",
+            )),
+            WRONG_PIECE => self.fail(Cause::new(
+                Code::SourceChanged,
+                "the recipient got a piece that does not match the offer; see whether the file has changed, and send it again",
+            )),
             // Any other value counts as `BY_USER`.
             _ => {
                 self.enter(State::Cancelled);
-                self.error = Some("the other side has cancelled it".into());
+                self.error = Some(Cause::new(Code::Cancelled, "the other side has cancelled it"));
             }
         }
     }
@@ -180,13 +184,19 @@ impl Transfers {
     }
 
     /// A notice that is malformed, or about a transfer that is not known, is ignored. Spec FIL-2.
-    pub(crate) fn on_notice(&mut self, cx: &mut dyn Context, from: PublicKey, bytes: &[u8]) {
+    pub(crate) fn on_notice(
+        &mut self,
+        cx: &mut dyn Context,
+        from: PublicKey,
+        sent: UnixTime,
+        bytes: &[u8],
+    ) {
         match Notice::parse(bytes) {
             Some(Notice::Offer {
                 transfer: number, ..
             }) => {
                 if let Some(contents) = Contents::offered_in(bytes) {
-                    self.on_offer(cx, from, number, contents);
+                    self.on_offer(cx, from, sent, number, contents);
                 }
             }
             Some(Notice::Done { transfer: number }) => {
@@ -218,6 +228,7 @@ impl Transfers {
         &mut self,
         cx: &mut dyn Context,
         from: PublicKey,
+        sent: UnixTime,
         number: TransferNumber,
         contents: Contents,
     ) {
@@ -229,6 +240,8 @@ impl Transfers {
         let side = Side::Receiving(Sink::default());
         let mut offer = Transfer::new(id, from, contents, State::Offered, side, cx.time());
         offer.number = number;
+        offer.sent = sent.min(cx.time());
+        offer.place = self.next_place();
         offer.is_from_contact = cx.contacts().has(&from);
         // At once, since the notice is confirmed before this room's next turn.
         offer.store(cx);

@@ -5,12 +5,14 @@ use alloc::{format, vec::Vec};
 
 use tom_core::identity::PublicKey;
 
+use super::cause::Cause;
 use super::notices::SOURCE_CHANGED;
 use super::round::Round;
 use super::source::Source;
 use super::{Contents, Side, Transfer, TransferId, Transfers};
-use crate::api::{Reply, RequestError, RequestId, TransferState as State, reply};
+use crate::api::{Code, Reply, RequestError, RequestId, TransferState as State, reply};
 use crate::context::Context;
+use crate::sorted::sort_by;
 use crate::wire::manifest::is_component;
 use crate::wire::{Hash, hash, prefix};
 
@@ -77,6 +79,7 @@ impl Transfer {
             listing.attributes = later.attributes;
         }
         self.skipped = needless.skipped;
+        self.more = needless.more;
         self.queue_offer();
         self.enter(self.state);
         if let Some(repeat) = needless.repeat {
@@ -87,10 +90,8 @@ impl Transfer {
     /// Gives way to a later transfer of its path.
     fn withdraw(&mut self, round: &mut Round<'_>) {
         self.queue_cancel(SOURCE_CHANGED);
-        self.fail(format!(
-            "{} has changed, and a later send takes over",
-            self.path
-        ));
+        let why = format!("{} has changed, and a later send takes over", self.path);
+        self.fail(Cause::new(Code::SourceChanged, why));
         // At once, so that the recipient has the CANCEL before the new offer.
         self.report(round);
     }
@@ -130,6 +131,7 @@ impl Transfers {
         let side = Side::Sending(Source::default());
         let mut transfer = Transfer::new(id, peer, contents, State::Hashing, side, cx.time());
         transfer.path = path;
+        transfer.place = self.next_place();
         Ok(self.all.entry(id).or_insert(transfer))
     }
 
@@ -138,10 +140,11 @@ impl Transfers {
         let mut due = Vec::new();
         for transfer in self.all.values() {
             if transfer.is_due_for_offer() {
-                due.push(transfer.id);
+                due.push((transfer.place, transfer.id));
             }
         }
-        for id in due {
+        sort_by(&mut due, Ord::cmp);
+        for (_, id) in due {
             self.make_offer(round, id);
         }
     }
@@ -150,6 +153,9 @@ impl Transfers {
         let Some(transfer) = self.all.get(&id) else {
             return;
         };
+        if self.is_held_back(transfer) {
+            return;
+        }
         let rivals = self.rivals_of(transfer);
         if rivals.iter().any(|rival| rival.state == State::Hashing) {
             // It waits, since the later command must have the last word.
@@ -176,6 +182,8 @@ impl Transfers {
         }
         if let Some(transfer) = self.all.get_mut(&id) {
             transfer.offer(round.cx);
+            // At once, so that the offers leave in their order.
+            transfer.report(round);
         }
     }
 

@@ -67,6 +67,8 @@ pub(super) struct Pull {
     pub(super) pieces: Range<u64>,
     /// It reaches to the last piece, and what follows that has not come yet.
     awaits_attributes: bool,
+    /// How many transfers follow, as the end of the answer has said. Spec FIL-14.
+    pub(super) more: u32,
     /// Those of all groups. Empty until they have come.
     roots: Vec<Hash>,
     /// The first piece of the group to which `leaves` belong.
@@ -96,14 +98,18 @@ impl Pull {
         if !self.pieces.is_empty() || !self.awaits_attributes {
             return None;
         }
-        let bytes = self.read_exactly(stream, entries * Attributes::LEN);
+        let len = entries * Attributes::LEN;
+        let bytes = self.read_exactly(stream, len + size_of::<u32>());
         // A stream that has failed may have lost them.
         let has_ended = stream.incoming.is_complete() && stream.failure.is_none();
         if bytes.is_none() && !has_ended {
             return None;
         }
         self.awaits_attributes = false;
-        Some(bytes.unwrap_or_default())
+        let bytes = bytes.unwrap_or_else(|| core::mem::take(&mut self.partial));
+        let (attributes, rest) = bytes.split_at_checked(len).unwrap_or_default();
+        self.more = Reader(rest).u32().unwrap_or_default();
+        Some(attributes.into())
     }
 
     /// The next piece, once it has come together with the hashes that prove it. Spec FIL-6.

@@ -1,19 +1,18 @@
 //! The recipient of a transfer: it has pieces written, and pulls until it has all. Spec: files, "Pulling".
 
 use alloc::format;
-use alloc::string::String;
 
 use tom_core::time::{Instant, Span};
 
+use super::cause::{Cause, Fault};
 use super::job::Job;
 use super::notices::WRONG_PIECE;
 use super::pull::{Pull, PullRequest};
 use super::round::Round;
 use super::stage::{Stage, hidden_folder};
 use super::{SERVICE, Side, Transfer};
-use crate::api::TransferState as State;
+use crate::api::{Code, TransferState as State};
 use crate::context::Context;
-use crate::output::FileError;
 use crate::streams::{Reason, Streams};
 use crate::wire::name;
 
@@ -63,8 +62,8 @@ impl PullEnd {
 }
 
 impl Transfer {
-    /// An error ends the transfer, and is for people.
-    pub(super) fn run_recipient(&mut self, round: &mut Round<'_>) -> Result<(), String> {
+    /// An error ends the transfer.
+    pub(super) fn run_recipient(&mut self, round: &mut Round<'_>) -> Result<(), Cause> {
         if self.state != State::Moving {
             // The user has not accepted it. Spec FIL-3.
             return Ok(());
@@ -89,7 +88,7 @@ impl Transfer {
     }
 
     /// Spec FIL-4, FIL-7.
-    fn take_sink_answers(&mut self, cx: &mut dyn Context) -> Result<(), FileError> {
+    fn take_sink_answers(&mut self, cx: &mut dyn Context) -> Result<(), Fault> {
         if let Some(answer) = self.sync_job.take_answer() {
             answer?;
             self.note_synced(cx);
@@ -99,6 +98,7 @@ impl Transfer {
         {
             sink.take_answer(answer, &self.contents)?;
             if matches!(sink.stage, Stage::Done) {
+                self.more = sink.pull.more;
                 self.queue_done();
                 self.enter(State::Done);
             }
@@ -114,26 +114,26 @@ impl Transfer {
     }
 
     /// Tells the sender, whose offer stands so that the user can resume. Returns what to tell the user. Spec FIL-10.
-    fn give_up_sink(&mut self, error: FileError) -> String {
-        self.has_failed_on_disk = true;
+    fn give_up_sink(&mut self, error: Fault) -> Cause {
         let why = match error {
-            FileError::Other(why) => why,
-            FileError::Changed => {
+            Fault::Other(why) => why,
+            Fault::Changed => {
                 if let Side::Receiving(sink) = &mut self.side {
                     // Nothing in the hidden folder can be trusted.
                     sink.durable = 0;
                 }
                 let folder = hidden_folder(&self.path, &self.contents);
-                format!(
+                let why = format!(
                     "{folder} is not as it was written, or this file system takes two of its names for one; remove it, and get the file again"
-                )
+                );
+                Cause::new(Code::Disk, why)
             }
         };
-        self.queue_stopped(&why);
+        self.queue_stopped(&why.text);
         why
     }
 
-    fn receive_pieces(&mut self, round: &mut Round<'_>) -> Result<(), String> {
+    fn receive_pieces(&mut self, round: &mut Round<'_>) -> Result<(), Cause> {
         let Some(stream) = self.stream_in(round.streams) else {
             return Ok(());
         };
@@ -141,10 +141,9 @@ impl Transfer {
             && let Err(_mismatch) = sink.receive(&self.contents, stream, round.buffered_pieces)
         {
             self.queue_cancel(WRONG_PIECE);
-            return Err(
-                "a piece does not match the offer, and was not written; ask for the file again"
-                    .into(),
-            );
+            let why =
+                "a piece does not match the offer, and was not written; ask for the file again";
+            return Err(Cause::new(Code::SourceChanged, why));
         }
         Ok(())
     }
@@ -193,7 +192,7 @@ impl Transfer {
     }
 
     /// Sees to it that a pull is under way, or will be after a pause.
-    fn keep_pulling(&mut self, round: &mut Round<'_>) -> Result<(), String> {
+    fn keep_pulling(&mut self, round: &mut Round<'_>) -> Result<(), Cause> {
         let end_of_attempt = self.take_connection();
         let end_of_stream = self.watch_stream(round.streams);
         let Side::Receiving(sink) = &mut self.side else {
@@ -202,7 +201,8 @@ impl Transfer {
         let now = round.cx.now();
         match end_of_stream.or(end_of_attempt) {
             Some(PullEnd::Refused) => {
-                return Err("the sender does not offer it any more; ask for the file again".into());
+                let why = "the sender does not offer it any more; ask for the file again";
+                return Err(Cause::new(Code::SourceChanged, why));
             }
             Some(PullEnd::Repeatable) => {
                 sink.connect_at = now.plus(pause_after(sink.failures));

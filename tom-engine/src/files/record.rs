@@ -5,11 +5,12 @@ use alloc::{vec, vec::Vec};
 
 use tom_core::time::UnixTime;
 
+use super::cause::Cause;
 use super::sink::Sink;
 use super::source::Source;
 use super::stage::Naming;
 use super::{Contents, Side, Transfer, Transfers};
-use crate::api::TransferState as State;
+use crate::api::{Code, TransferState as State};
 use crate::store_key::BadRecord;
 use crate::wire::manifest::MAX_SIZE;
 use crate::wire::tree::Shape;
@@ -26,6 +27,15 @@ const STATES: [State; 6] = [
     State::Failed,
     State::Cancelled,
 ];
+/// The same for the cause of a failure.
+const CAUSES: [Code; 6] = [
+    Code::Failed,
+    Code::Disk,
+    Code::NameTaken,
+    Code::SourceChanged,
+    Code::Unsendable,
+    Code::TooLarge,
+];
 /// An error may come from the driver and have any length, but a field's length has to fit two bytes.
 const MAX_ERROR_LEN: usize = 8_192;
 
@@ -33,7 +43,7 @@ impl Transfer {
     pub(super) fn to_record(&self) -> Vec<u8> {
         let contents = &self.contents;
         let state = STATES.iter().position(|state| *state == self.state);
-        let error = self.error.as_deref().unwrap_or_default();
+        let error = self.error.as_ref().map_or("", |cause| &cause.text);
         let error = &error[..error.floor_char_boundary(MAX_ERROR_LEN)];
 
         let mut record = vec![
@@ -65,6 +75,13 @@ impl Transfer {
                 record.extend_from_slice(&sink.naming.given_up.to_le_bytes());
             }
         }
+        // The rest has to be shorter than a hash, since a sender's roots have no count.
+        let code = self.error.as_ref().map(|cause| cause.code);
+        let cause = CAUSES.iter().position(|cause| Some(*cause) == code);
+        record.push(cause.unwrap_or(0) as u8);
+        record.extend_from_slice(&self.sent.as_secs().to_le_bytes());
+        record.extend_from_slice(&self.place.to_le_bytes());
+        record.extend_from_slice(&self.more.to_le_bytes());
         record
     }
 
@@ -86,9 +103,18 @@ impl Transfer {
         } else {
             Side::Receiving(read_sink(&mut reader, contents.shape())?)
         };
+        // The records of release 0.4 end here.
+        let code = match reader.u8() {
+            Some(cause) => CAUSES.get(usize::from(cause)).copied(),
+            None => Code::of_released(&error),
+        };
+        let cause = Cause::new(code.unwrap_or(Code::Failed), error);
         Some(Self {
+            sent: reader.u64().map_or(moved, UnixTime::from_secs),
+            place: reader.u32().unwrap_or_default(),
+            more: reader.u32().unwrap_or_default(),
             number,
-            error: if error.is_empty() { None } else { Some(error) },
+            error: Some(cause).filter(|cause| !cause.text.is_empty()),
             path,
             is_from_contact,
             notice,
@@ -117,7 +143,8 @@ fn read_contents(reader: &mut Reader<'_>) -> Option<Contents> {
 
 fn read_source(reader: &mut Reader<'_>, state: State, shape: Shape) -> Option<Source> {
     let fingerprint = reader.array()?;
-    let (roots, _) = reader.rest().as_chunks();
+    let (roots, rest) = reader.rest().as_chunks();
+    *reader = Reader(rest);
     let may_be_pulled = matches!(state, State::Offered | State::Moving);
     if may_be_pulled && roots.len() as u64 != shape.groups() {
         // The answer to a pull begins with the roots of all groups.
@@ -144,8 +171,8 @@ impl Transfers {
         let is_scanned = transfer.source().is_some_and(Source::is_scanned);
         if transfer.state == State::Hashing && !is_scanned {
             // Nothing says what was at the path when the user sent it. Spec FIL-8.
-            transfer
-                .fail("the node stopped before it had looked at the file; send it again".into());
+            let why = "the node stopped before it had looked at the file; send it again";
+            transfer.fail(Cause::new(Code::SourceChanged, why));
         }
         self.all.insert(transfer.id, transfer);
         Ok(())

@@ -10,7 +10,7 @@ use super::offer::Repeat;
 use super::sink::Sink;
 use super::stage::Naming;
 use super::{Contents, Side, Transfer, TransferId, Transfers};
-use crate::api::{Hex, RequestError, RequestId, TransferState as State, reply, request};
+use crate::api::{Code, Hex, RequestError, RequestId, TransferState as State, reply, request};
 use crate::context::Context;
 
 /// The most bytes in a path that the user gives. Linux takes no more.
@@ -48,6 +48,7 @@ impl Transfers {
         let earlier = self.under_way(&peer, &path);
         let transfer = self.begin_hashing(cx, peer, path)?;
         transfer.skips_unsendable = request.skip_unsendable;
+        transfer.more = request.more;
         let answer = if earlier.is_empty() {
             Some(transfer.describe())
         } else {
@@ -108,7 +109,6 @@ impl Transfers {
         }
         transfer.path = into;
         transfer.side = Side::Receiving(sink);
-        transfer.has_failed_on_disk = false;
         transfer.enter(State::Moving);
         Ok(transfer.describe())
     }
@@ -148,7 +148,8 @@ impl Transfers {
         {
             return Ok(transfer);
         }
-        Err(RequestError::input(
+        Err(RequestError::coded(
+            Code::NotFound,
             "there is no such transfer; offers are kept for a day",
         ))
     }

@@ -5,15 +5,16 @@ use alloc::{format, vec, vec::Vec};
 
 use tom_core::time::Span;
 
+use super::cause::{Cause, Fault};
 use super::job::Job;
 use super::notices::SOURCE_CHANGED;
 use super::pull::PullRequest;
 use super::round::Round;
 use super::source::Source;
 use super::{Contents, Side, Transfer, Transfers};
-use crate::api::TransferState as State;
+use crate::api::{Code, TransferState as State};
 use crate::context::Context;
-use crate::output::{FileAnswer, FileError, FileStep};
+use crate::output::{FileAnswer, FileStep};
 use crate::streams::{Reason, StreamId, Streams};
 use crate::wire::tree;
 
@@ -78,6 +79,10 @@ impl Transfers {
     ) -> Result<(), BadPull> {
         let stream = streams.get(id).ok_or(BadPull::StreamIsGone)?;
         let request = PullRequest::read_from(stream).ok_or(BadPull::Malformed)?;
+        let place = self
+            .by_number(&stream.peer, request.number)
+            .map(|transfer| transfer.place);
+        let more = self.count_following(stream.peer, place.ok_or(BadPull::NotOffered)?);
         let transfer = self
             .by_number(&stream.peer, request.number)
             .ok_or(BadPull::NotOffered)?;
@@ -91,7 +96,7 @@ impl Transfers {
             return Err(BadPull::BeyondContents);
         }
 
-        source.begin_serving(stream, request.pieces);
+        source.begin_serving(stream, request.pieces, more);
         let needs_renewal = cx.time() > transfer.moved.plus(RENEW_ON_PULL_AFTER);
         let had_stopped = transfer.error.is_some();
         if transfer.state == State::Offered || had_stopped || needs_renewal {
@@ -105,10 +110,12 @@ impl Transfers {
 }
 
 impl Transfer {
-    /// An error ends the transfer, and is for people.
-    pub(super) fn run_sender(&mut self, round: &mut Round<'_>) -> Result<(), String> {
+    /// An error ends the transfer.
+    pub(super) fn run_sender(&mut self, round: &mut Round<'_>) -> Result<(), Cause> {
         if let Some(answer) = self.job.take_answer() {
-            let result = answer.and_then(|answer| self.take_source_answer(round, answer));
+            let result = answer
+                .map_err(Fault::from)
+                .and_then(|answer| self.take_source_answer(round, answer));
             if let Err(error) = result {
                 return Err(self.give_up_source(error));
             }
@@ -131,7 +138,7 @@ impl Transfer {
         &mut self,
         round: &mut Round<'_>,
         answer: FileAnswer,
-    ) -> Result<(), FileError> {
+    ) -> Result<(), Fault> {
         let was_scanned = self.source().is_some_and(Source::is_scanned);
         let has_listing = self.source().is_some_and(|source| source.listing.is_some());
         if has_listing {
@@ -149,7 +156,7 @@ impl Transfer {
         Ok(())
     }
 
-    fn take_scan(&mut self, scan: FileAnswer) -> Result<(), FileError> {
+    fn take_scan(&mut self, scan: FileAnswer) -> Result<(), Fault> {
         let Side::Sending(source) = &mut self.side else {
             return Ok(());
         };
@@ -161,7 +168,7 @@ impl Transfer {
                 && let Some(first) = unsendable.first()
             {
                 let why = format!("{first}; move it away, or send an archive");
-                return Err(FileError::Other(why));
+                return Err(Fault::new(Code::Unsendable, why));
             }
             self.skipped = shortened(unsendable);
         }
@@ -180,7 +187,7 @@ impl Transfer {
         Ok(())
     }
 
-    fn take_read(&mut self, streams: &mut Streams, bytes: Vec<u8>) -> Result<(), FileError> {
+    fn take_read(&mut self, streams: &mut Streams, bytes: Vec<u8>) -> Result<(), Fault> {
         let stream = self.stream_in(streams);
         let Side::Sending(source) = &mut self.side else {
             return Ok(());
@@ -202,16 +209,19 @@ impl Transfer {
     }
 
     /// Tells the recipient, if it has had the offer. Returns what to tell the user.
-    fn give_up_source(&mut self, error: FileError) -> String {
+    fn give_up_source(&mut self, error: Fault) -> Cause {
         if self.state != State::Hashing {
             self.queue_cancel(SOURCE_CHANGED);
         }
         match error {
-            FileError::Changed => format!(
-                "{} is gone or has changed; send it again once nothing writes to it",
-                self.path
-            ),
-            FileError::Other(why) => why,
+            Fault::Changed => {
+                let path = &self.path;
+                let why = format!(
+                    "{path} is gone or has changed; send it again once nothing writes to it"
+                );
+                Cause::new(Code::SourceChanged, why)
+            }
+            Fault::Other(why) => why,
         }
     }
 

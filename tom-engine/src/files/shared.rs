@@ -10,7 +10,7 @@ use tom_core::identity::PublicKey;
 
 use super::requests::checked_path;
 use super::{Contents, Transfer, TransferNumber, Transfers};
-use crate::api::{Hex, RequestError, TransferState as State, reply, request};
+use crate::api::{Code, Hex, RequestError, TransferState as State, reply, request};
 use crate::context::Context;
 
 /// The most files that this node's user has posted within a day. They do not count as transfers under way.
@@ -62,9 +62,12 @@ impl Transfers {
     pub(crate) fn check_room_for_post(&self) -> Result<(), RequestError> {
         let is_own = |transfer: &&Transfer| transfer.peer == self.own && !transfer.has_ended();
         if self.all.values().filter(is_own).count() >= MAX_POSTED {
-            return Err(RequestError::Input(format!(
-                "{MAX_POSTED} files have been posted within a day; wait, or cancel the transfer of one"
-            )));
+            return Err(RequestError::coded(
+                Code::Limit,
+                format!(
+                    "{MAX_POSTED} files have been posted within a day; wait, or cancel the transfer of one"
+                ),
+            ));
         }
         Ok(())
     }
@@ -139,11 +142,5 @@ impl Transfers {
     pub(crate) fn is_being_pulled(&self, id: &Hex) -> bool {
         self.named(id)
             .is_some_and(|transfer| transfer.stream.is_some())
-    }
-
-    /// Whether this node's disk is at fault, so that another sender would not help.
-    pub(crate) fn has_failed_here(&self, id: &Hex) -> bool {
-        self.named(id)
-            .is_some_and(|transfer| transfer.has_failed_on_disk)
     }
 }

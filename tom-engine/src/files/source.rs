@@ -7,7 +7,9 @@ use alloc::vec::Vec;
 use core::ops::Range;
 
 use super::PIECES_PER_JOB;
+use super::cause::Fault;
 use super::listing::Listing;
+use crate::api::Code;
 use crate::output::{FileAnswer, FileError, FileStep};
 use crate::sorted::SortedMap;
 use crate::streams::Stream;
@@ -41,6 +43,8 @@ struct Serving {
     pieces: Range<u64>,
     /// The first piece of the last group whose leaves it has had.
     told_group: Option<u64>,
+    /// How many transfers follow this one.
+    more: u32,
 }
 
 #[derive(Debug, Default)]
@@ -101,19 +105,21 @@ impl Source {
     }
 
     /// Lists what a scan has found. What the first has found holds for good, also across a restart. Spec FIL-8.
-    pub(super) fn check_scan(&self, name: &str, scan: FileAnswer) -> Result<Listing, FileError> {
-        let listing = Listing::new(name, scan.found, scan.skipped).map_err(FileError::Other)?;
+    pub(super) fn check_scan(&self, name: &str, scan: FileAnswer) -> Result<Listing, Fault> {
+        let listing = Listing::new(name, scan.found, scan.skipped)
+            .map_err(|why| Fault::new(Code::TooLarge, why))?;
         if self.is_scanned() && listing.fingerprint() != self.fingerprint {
-            return Err(FileError::Changed);
+            return Err(Fault::Changed);
         }
         Ok(listing)
     }
 
     /// Begins the answer to a pull, in place of any earlier one.
-    pub(super) fn begin_serving(&mut self, stream: &mut Stream, pieces: Range<u64>) {
+    pub(super) fn begin_serving(&mut self, stream: &mut Stream, pieces: Range<u64>, more: u32) {
         self.serving = Serving {
             pieces,
             told_group: None,
+            more,
         };
         stream.is_bulk = true;
         send_hashes(stream, &self.roots);
@@ -212,8 +218,9 @@ impl Source {
             self.serving.pieces.start = pieces.end;
             let is_last = self.serving.pieces.is_empty();
             if pieces.end == shape.pieces() {
-                // Spec FIL-11.
+                // Spec FIL-11, FIL-14.
                 bytes.extend_from_slice(&listing.attributes);
+                bytes.extend(self.serving.more.to_le_bytes());
             }
             stream.outgoing.write(&bytes, is_last);
         }

@@ -8,10 +8,11 @@ use alloc::{format, vec, vec::Vec};
 
 use super::Contents;
 use super::attributes::Attributes;
+use super::cause::Fault;
 use super::comparison::{Comparison, Verdict};
 use super::names::{self, Doubt, last_component};
 use super::sink::Sink;
-use crate::api::Hex;
+use crate::api::{Code, Hex};
 use crate::output::{FileAnswer, FileError, FileStep, Found};
 use crate::sorted::sort_by;
 use crate::wire::manifest::Entry;
@@ -105,14 +106,15 @@ impl Doubt {
         [tried, folder].map(FileStep::RemoveFolder)
     }
 
-    fn refusal(&self) -> FileError {
+    fn refusal(&self) -> Fault {
         let path = &self.path;
-        FileError::Other(match &self.twin {
+        let why = match &self.twin {
             Some(twin) => {
                 format!("the disk takes `{path}` and `{twin}` for one name; choose another disk")
             }
             None => format!("the disk cannot hold the name `{path}`; choose another disk"),
-        })
+        };
+        Fault::new(Code::NameTaken, why)
     }
 }
 
@@ -233,7 +235,7 @@ impl Sink {
         &mut self,
         answer: Result<FileAnswer, FileError>,
         contents: &Contents,
-    ) -> Result<(), FileError> {
+    ) -> Result<(), Fault> {
         self.stage = match core::mem::take(&mut self.stage) {
             Stage::Reserve => match answer {
                 Ok(_) => Stage::Prepare,
@@ -275,7 +277,7 @@ impl Sink {
             }
             Stage::Check => {
                 if !is_whole(self.entries(), answer?.found) {
-                    return Err(FileError::Changed);
+                    return Err(Fault::Changed);
                 }
                 Stage::Finish { first: 0 }
             }
@@ -296,16 +298,16 @@ impl Sink {
     }
 
     /// Goes on to the next name for the file or folder itself, if the user allows that. Spec FIL-12.
-    fn give_up_name(&mut self, refusal: FileError) -> Result<Stage, FileError> {
+    fn give_up_name(&mut self, refusal: FileError) -> Result<Stage, Fault> {
         if !self.naming.may_rename || self.naming.given_up >= MAX_SUBSTITUTES {
-            return Err(refusal);
+            return Err(Fault::of_driver(Code::NameTaken, refusal));
         }
         self.naming.given_up += 1;
         Ok(Stage::Reserve)
     }
 
     /// Starts over with names that any disk can hold, if the user allows that. Spec FIL-12.
-    fn give_up_flawed_names(&mut self, doubt: &Doubt) -> Result<Stage, FileError> {
+    fn give_up_flawed_names(&mut self, doubt: &Doubt) -> Result<Stage, Fault> {
         if !self.naming.may_rename {
             return Err(doubt.refusal());
         }

@@ -77,9 +77,12 @@ fn an_offer_that_comes_twice_is_listed_once_writes_nothing_and_is_forgotten_afte
 
     let mut recipient = End::new(2);
     for _ in 0..2 {
-        recipient
-            .transfers
-            .on_notice(&mut recipient.bench, key(1), &offer.bytes);
+        recipient.transfers.on_notice(
+            &mut recipient.bench,
+            key(1),
+            Default::default(),
+            &offer.bytes,
+        );
     }
     let outputs = recipient.run();
     assert!(

@@ -6,13 +6,14 @@ use alloc::vec::Vec;
 use tom_core::identity::PublicKey;
 use tom_core::time::UnixTime;
 
+use super::cause::Cause;
 use super::job::Job;
 use super::offer::Repeat;
 use super::round::Round;
 use super::sink::Sink;
 use super::source::Source;
 use super::{Contents, TransferId, TransferNumber};
-use crate::api::{Event, Hex, TransferState as State, reply};
+use crate::api::{Code, Event, Hex, TransferState as State, reply};
 use crate::context::Context;
 use crate::services::Owner;
 use crate::store_key::Kind;
@@ -31,8 +32,14 @@ pub(super) struct Transfer {
     pub(super) number: TransferNumber,
     pub(super) contents: Contents,
     pub(super) state: State,
-    /// Why it has ended early, or why its recipient has stopped, for people.
-    pub(super) error: Option<String>,
+    /// Why it has ended early, or why its recipient has stopped.
+    pub(super) error: Option<Cause>,
+    /// By the sender's clock.
+    pub(super) sent: UnixTime,
+    /// A later transfer has a higher one.
+    pub(super) place: u32,
+    /// How many more its sender has announced.
+    pub(super) more: u32,
     /// What is sent, or the folder that the user has chosen. Empty for an offer that was never accepted.
     pub(super) path: String,
     pub(super) side: Side,
@@ -47,8 +54,6 @@ pub(super) struct Transfer {
     pub(super) stream: Option<StreamId>,
     /// The store and the application have not been told of its state yet.
     pub(super) is_changed: bool,
-    /// This node's disk has stopped it since it was last begun or resumed.
-    pub(super) has_failed_on_disk: bool,
     pub(super) repeat: Option<Repeat>,
     /// Its first scan may leave out what cannot be sent.
     pub(super) skips_unsendable: bool,
@@ -73,6 +78,9 @@ impl Transfer {
             contents,
             state,
             error: None,
+            sent: time,
+            place: 0,
+            more: 0,
             path: String::new(),
             side,
             is_from_contact: false,
@@ -82,7 +90,6 @@ impl Transfer {
             sync_job: Job::Idle,
             stream: None,
             is_changed: true,
-            has_failed_on_disk: false,
             repeat: None,
             skips_unsendable: false,
             skipped: Vec::new(),
@@ -137,7 +144,7 @@ impl Transfer {
         self.is_changed = true;
     }
 
-    pub(super) fn fail(&mut self, why: String) {
+    pub(super) fn fail(&mut self, why: Cause) {
         self.enter(State::Failed);
         self.error = Some(why);
     }
@@ -163,6 +170,22 @@ impl Transfer {
         self.contents.shape().bytes_of(0..pieces).end
     }
 
+    fn code(&self) -> Option<Code> {
+        match self.state {
+            State::Done => None,
+            State::Cancelled => Some(Code::Cancelled),
+            State::Failed => self.error.as_ref().map(|cause| cause.code),
+            State::Offered | State::Moving if self.error.is_some() => Some(Code::AwaitsResume),
+            State::Hashing => Some(Code::AwaitsDisk),
+            State::Offered => Some(Code::AwaitsAcceptance),
+            State::Moving if self.stream.is_some() => None,
+            State::Moving if self.job.is_idle() && self.sync_job.is_idle() => {
+                Some(Code::AwaitsPeer)
+            }
+            State::Moving => Some(Code::AwaitsDisk),
+        }
+    }
+
     pub(super) fn describe(&self) -> reply::Transfer {
         // The user counts only the bytes of the files.
         let manifest_len = u64::from(self.contents.manifest_len);
@@ -175,7 +198,10 @@ impl Transfer {
             files: self.contents.files,
             done: self.bytes_done().saturating_sub(manifest_len),
             state: self.state,
-            error: self.error.clone(),
+            error: self.error.as_ref().map(|cause| cause.text.clone()),
+            code: self.code(),
+            sent: self.sent.as_secs(),
+            more: self.more,
             path: self.local_path(),
             skipped: self.skipped.clone(),
         }

@@ -8,7 +8,7 @@ use tom_core::time::{Instant, Span, UnixTime};
 use super::DAY;
 use super::group::Group;
 use super::here::CAUGHT_UP_AFTER;
-use crate::api::{RequestError, request};
+use crate::api::{Code, RequestError, request};
 use crate::context::Context;
 use crate::wire::roster::{Change, Entry, Roster};
 
@@ -177,9 +177,10 @@ impl Group {
         let open_logs = self.roster.logs.iter().filter(|log| !log.is_closed);
         if open_logs.count() >= MAX_OPEN_LOGS {
             let most = MAX_OPEN_LOGS - 1;
-            return Err(RequestError::input(format!(
-                "a group has at most {most} admins"
-            )));
+            return Err(RequestError::coded(
+                Code::Limit,
+                format!("a group has at most {most} admins"),
+            ));
         }
         self.sign(cx, Change::Open(key))
     }

@@ -9,7 +9,7 @@ use super::frames::{tell_live, tell_stored};
 use super::group::Group;
 use super::posts::oldest_of_heaviest;
 use super::{DAY, Groups, record, short_id};
-use crate::api::{Event, GroupState, Hex, RequestError, reply, request};
+use crate::api::{Code, Event, GroupState, Hex, RequestError, reply, request};
 use crate::context::Context;
 use crate::sorted::sort_by_key;
 use crate::wire::group::Frame;
@@ -138,7 +138,10 @@ impl Invitations {
 }
 
 fn no_invitation() -> RequestError {
-    RequestError::input("there is no invitation to that group; one lasts a day")
+    RequestError::coded(
+        Code::NotFound,
+        "there is no invitation to that group; one lasts a day",
+    )
 }
 
 impl Groups {

@@ -6,7 +6,7 @@ use tom_core::time::{Span, UnixTime};
 use super::frames::tell_stored;
 use super::group::Group;
 use super::{DAY, record};
-use crate::api::{Event, Hex, RequestError};
+use crate::api::{Code, Event, Hex, RequestError};
 use crate::context::Context;
 use crate::wire::group::Frame;
 use crate::wire::roster::Change;
@@ -31,7 +31,8 @@ impl Group {
         key: PublicKey,
     ) -> Result<(), RequestError> {
         if self.own_log(&cx.address()).is_none() {
-            return Err(RequestError::input(
+            return Err(RequestError::coded(
+                Code::NotPermitted,
                 "only the group's owner and its admins can invite",
             ));
         }

@@ -9,7 +9,7 @@ use super::frames::{tell_live, tell_stored};
 use super::group::{Group, Part};
 use super::here::Here;
 use super::record;
-use crate::api::{Event, GroupState, Hex, RequestError};
+use crate::api::{Code, Event, GroupState, Hex, RequestError};
 use crate::context::Context;
 use crate::wire::group::Frame;
 use crate::wire::roster::{Change, Entry, FOUNDERS_LOG, Log, Member, Roster};
@@ -138,7 +138,8 @@ impl Group {
     ) -> Result<(), RequestError> {
         let own = cx.address();
         let Some(mut log) = self.own_log(&own) else {
-            return Err(RequestError::input(
+            return Err(RequestError::coded(
+                Code::NotPermitted,
                 "only the group's owner and its admins can do that",
             ));
         };
@@ -179,7 +180,8 @@ impl Group {
         } else if let Some(invited) = self.invited.get(&key) {
             invited.stay
         } else {
-            return Err(RequestError::input(
+            return Err(RequestError::coded(
+                Code::NotFound,
                 "that address is neither a member nor invited",
             ));
         };

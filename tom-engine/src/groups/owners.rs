@@ -3,7 +3,7 @@
 use tom_core::identity::PublicKey;
 
 use super::group::Group;
-use crate::api::RequestError;
+use crate::api::{Code, RequestError};
 use crate::context::Context;
 use crate::wire::roster::{Change, Entry, FOUNDERS_LOG, Roster};
 
@@ -53,13 +53,15 @@ impl Group {
     /// Whether this node may begin and end logs. An heir's first time needs its user's consent. Spec GRP-23.
     pub(super) fn check_owner(&self, own: &PublicKey, is_forced: bool) -> Result<(), RequestError> {
         if *own != self.owner() {
-            return Err(RequestError::input(
+            return Err(RequestError::coded(
+                Code::NotPermitted,
                 "only the owner names admins, removes them and hands the group over",
             ));
         }
         let is_heir = self.log_of(own) != Some(FOUNDERS_LOG);
         if is_heir && !is_forced && !has_heir_acted(&self.roster) {
-            return Err(RequestError::input(
+            return Err(RequestError::coded(
+                Code::NeedsForce,
                 "this group was handed over, so a change of its admins or its owner cuts off members that run \
                  release 0.3; if none does, change the admin by force",
             ));
@@ -127,7 +129,8 @@ impl Group {
         if is_forced || others.any(|key| self.log_of(&key).is_some()) {
             return Ok(());
         }
-        Err(RequestError::input(
+        Err(RequestError::coded(
+            Code::NeedsForce,
             "nobody who stays could invite or remove; hand the group over if you own it, or leave by force",
         ))
     }

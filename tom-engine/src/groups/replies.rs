@@ -11,7 +11,7 @@ use super::invitations::Invitation;
 use super::peers::KEEPERS;
 use super::posts::Posts;
 use super::short_id;
-use crate::api::{GroupState, Hex, MemberRole, Reply, RequestError, RequestId, reply};
+use crate::api::{Code, GroupState, Hex, MemberRole, Reply, RequestError, RequestId, reply};
 use crate::context::Context;
 use crate::wire::group::{FILE, Post};
 use crate::wire::notice::Notice;
@@ -25,7 +25,10 @@ const FIELDS_LEN: usize = 256;
 const MAX_READERS: usize = 64;
 
 pub(super) fn no_such_post() -> RequestError {
-    RequestError::input("there is no such post; posts are kept for a day")
+    RequestError::coded(
+        Code::NotFound,
+        "there is no such post; posts are kept for a day",
+    )
 }
 
 impl Invitation {
@@ -154,7 +157,8 @@ impl Held {
     /// For each other addressee, whether its receipt has come.
     pub(super) fn proofs(&self) -> Result<Vec<reply::Proof>, RequestError> {
         if !self.is_own() {
-            return Err(RequestError::input(
+            return Err(RequestError::coded(
+                Code::NotPermitted,
                 "only its author has the proofs of a post",
             ));
         }
@@ -242,7 +246,7 @@ impl Readers {
     /// Tells each that its group has been forgotten.
     pub(super) fn dismiss(&self, cx: &mut dyn Context) {
         for reader in &self.0 {
-            let error = RequestError::input("this node is in that group no more");
+            let error = RequestError::coded(Code::NotFound, "this node is in that group no more");
             cx.reply(reader.request, Err(error));
         }
     }

@@ -7,7 +7,7 @@ use tom_core::identity::PublicKey;
 
 use super::group::{Group, Part};
 use super::{record, short_id};
-use crate::api::{GroupState, Hex, RequestError, reply};
+use crate::api::{Code, GroupState, Hex, RequestError, reply};
 use crate::context::Context;
 use crate::sorted::SortedMap;
 use crate::wire::roster::{Charter, ShortId};
@@ -55,8 +55,9 @@ impl Table {
         cx: &mut dyn Context,
         id: &Hex,
     ) -> Result<&mut Group, RequestError> {
-        self.open(cx, &short_id(id)?)
-            .ok_or_else(|| RequestError::input(format!("this node is in no group {id}")))
+        self.open(cx, &short_id(id)?).ok_or_else(|| {
+            RequestError::coded(Code::NotFound, format!("this node is in no group {id}"))
+        })
     }
 
     /// Notes that the user consents to this stay in a group, which may be new or known.
@@ -104,9 +105,10 @@ impl Table {
             .values()
             .find(|group| group.state == GroupState::Left);
         let Some(id) = left.map(|group| group.id) else {
-            return Err(RequestError::input(format!(
-                "this node is in {MAX_GROUPS} groups; leave one"
-            )));
+            return Err(RequestError::coded(
+                Code::Limit,
+                format!("this node is in {MAX_GROUPS} groups; leave one"),
+            ));
         };
         self.forget(cx, &id);
         Ok(())

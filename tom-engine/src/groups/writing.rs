@@ -11,14 +11,17 @@ use super::frames::tell_stored;
 use super::group::Group;
 use super::held::{Held, Plan};
 use super::record;
-use crate::api::{Event, GroupState, Hex, RequestError};
+use crate::api::{Code, Event, GroupState, Hex, RequestError};
 use crate::context::Context;
 use crate::wire::Hash;
 use crate::wire::group::{DIRECT, ENTRIES, Frame, POST_LABEL, Post};
 use crate::wire::roster::ShortId;
 
 pub(super) fn no_member() -> RequestError {
-    RequestError::input("this node is no member of that group, or not yet")
+    RequestError::coded(
+        Code::NotPermitted,
+        "this node is no member of that group, or not yet",
+    )
 }
 
 /// What the author of a post with this hash signs.
@@ -57,9 +60,10 @@ fn check_length(cx: &mut dyn Context, group: &Group, post: Post<'_>) -> Result<(
         most = most.min(room_in_message);
     }
     if post.body.len() > most {
-        return Err(RequestError::input(format!(
-            "a post to this group has at most {most} bytes; send more as a file"
-        )));
+        return Err(RequestError::coded(
+            Code::TooLarge,
+            format!("a post to this group has at most {most} bytes; send more as a file"),
+        ));
     }
     Ok(())
 }

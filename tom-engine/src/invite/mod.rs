@@ -7,7 +7,8 @@
 //! A URI (RFC 3986) has one host, so further candidates go in `at` parameters. `via` names a relay through which the
 //! maker is reached. NAME is a claimed name in UTF-8,
 //! percent-encoded except for letters, digits and `-._~`. Anything else is refused, which catches an invite that was
-//! cut or joined to the next word. The first release's comma-separated candidates are still accepted.
+//! cut or joined to the next word. The first release's comma-separated candidates are still accepted, and so is
+//! the link of a page that has an invite after its `#`.
 
 mod make;
 mod peer;
@@ -134,6 +135,10 @@ fn unescape(text: &str) -> Option<String> {
     if behind.contains(char::is_alphanumeric) {
         return None;
     }
+    percent_decoded(text)
+}
+
+fn percent_decoded(text: &str) -> Option<String> {
     let mut bytes = text.bytes();
     let mut plain = Vec::with_capacity(text.len());
     while let Some(byte) = bytes.next() {
@@ -177,6 +182,22 @@ mod tests {
         let first_release =
             format!("tom://{address}@a.example:4433,[2001:db8::1]:1,10.0.0.7:2?name=Zo%C3%AB%20K.");
         assert_eq!(first_release.parse(), Ok(invite));
+    }
+
+    #[test]
+    fn the_link_of_a_page_is_its_invite() {
+        let text = format!("tom://{}@[::1]:4433?name=Zo%C3%AB", somebody());
+        let invite: Invite = text.parse().unwrap();
+        let escaped: String = text.bytes().map(|byte| format!("%{byte:02X}")).collect();
+        for fragment in [text, escaped] {
+            let link = format!("<https://example.org/@chat/?a=b#{fragment}>");
+            assert_eq!(link.parse().as_ref(), Ok(&invite));
+            assert_eq!(Peer::parse(&link).as_ref(), Ok(&invite.peer));
+        }
+        assert_eq!(
+            "https://example.org/#top".parse::<Invite>(),
+            Err(InviteError::Scheme)
+        );
     }
 
     #[test]

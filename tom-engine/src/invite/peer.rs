@@ -109,8 +109,23 @@ pub(crate) fn pasted(text: &str) -> String {
     let around = |c: char| c.is_whitespace() || c == '>' || is_invisible(c);
     let lines = text.lines().map(|line| line.trim_matches(around));
     let line: String = lines.flat_map(str::chars).collect();
-    line.trim_start_matches(|c: char| !c.is_alphanumeric())
-        .replace(is_invisible, "")
+    let line = line
+        .trim_start_matches(|c: char| !c.is_alphanumeric())
+        .replace(is_invisible, "");
+    behind_page(&line).unwrap_or(line)
+}
+
+/// The invite in a link such as `https://example.org/#tom://...`.
+fn behind_page(link: &str) -> Option<String> {
+    let (page, fragment) = link.split_once('#')?;
+    if !page.get(..4)?.eq_ignore_ascii_case("http") {
+        return None;
+    }
+    if after_scheme(fragment).is_some() {
+        return Some(fragment.into());
+    }
+    // Some messengers escape the whole fragment.
+    super::percent_decoded(fragment).filter(|invite| after_scheme(invite).is_some())
 }
 
 /// Line-break and direction marks that phones and web pages insert.

@@ -29,6 +29,7 @@ mod records;
 mod requests;
 mod send;
 mod spool;
+mod waits;
 mod window;
 
 use alloc::vec::Vec;

@@ -9,7 +9,7 @@ use tom_core::report::{PeerInfo, UnsettledMessage};
 use tom_core::time::{Instant, Span};
 use tom_core::wire::{Handle, MessageId};
 
-use super::{Caller, Messenger, Submission};
+use super::{Caller, Messenger, Submission, waits};
 use crate::api::{Id, Reply, RequestError, RequestId, reply, request};
 use crate::context::Context;
 use crate::links::Purpose;
@@ -83,18 +83,24 @@ impl<K: Keys> Messenger<K> {
 
     pub(crate) fn list_outbox(&mut self) -> Vec<reply::Unsettled> {
         let now = self.base.time().as_secs();
-        let describe = |message: UnsettledMessage| reply::Unsettled {
-            id: message.id.into(),
-            to: message.to.into(),
-            state: message.state.into(),
-            age_s: message.age.as_secs(),
-            left_s: message.end.as_secs().saturating_sub(now),
-            bytes: message.len,
-            holders: message.holders,
-            carriers: message.carriers,
-            awaits_key: message.awaits_key,
-        };
-        self.outbox().into_iter().map(describe).collect()
+        let mut listed = Vec::new();
+        for message in self.outbox() {
+            let (code, reason) = waits::explain(&message, &self.encryption(&message.to));
+            listed.push(reply::Unsettled {
+                id: message.id.into(),
+                to: message.to.into(),
+                state: message.state.into(),
+                age_s: message.age.as_secs(),
+                left_s: message.end.as_secs().saturating_sub(now),
+                bytes: message.len,
+                holders: message.holders,
+                carriers: message.carriers,
+                awaits_key: message.awaits_key,
+                code,
+                reason: reason.into(),
+            });
+        }
+        listed
     }
 
     pub(crate) fn encryption(&mut self, peer: &PublicKey) -> reply::Encryption {
@@ -143,7 +149,7 @@ impl<K: Keys> Messenger<K> {
         &mut self,
         request: &request::Join,
     ) -> Result<reply::Joining, RequestError> {
-        let Invite { peer, name } = request.invite.parse().map_err(RequestError::input)?;
+        let Invite { peer, name } = request.invite.parse().map_err(RequestError::bad_invite)?;
         self.join(&peer)?;
         // Before the reply, so that a crash after it does not lose the invite. Spec DRV-34.
         if self.network.stores_peers {
@@ -159,7 +165,7 @@ impl<K: Keys> Messenger<K> {
         id: RequestId,
         request: &request::Keep,
     ) -> Result<(), RequestError> {
-        let peer = Peer::parse(&request.peer).map_err(RequestError::input)?;
+        let peer = Peer::parse(&request.peer).map_err(RequestError::bad_invite)?;
         self.network
             .dial(&mut self.base, peer, Purpose::Keep(Some(id)));
         Ok(())
@@ -171,7 +177,7 @@ impl<K: Keys> Messenger<K> {
         id: RequestId,
         request: &request::Dial,
     ) -> Result<(), RequestError> {
-        let peer = Peer::parse(&request.peer).map_err(RequestError::input)?;
+        let peer = Peer::parse(&request.peer).map_err(RequestError::bad_invite)?;
         if !request.retry {
             self.network
                 .dial(&mut self.base, peer, Purpose::Request(id));

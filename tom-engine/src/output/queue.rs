@@ -67,7 +67,7 @@ impl Outputs {
 
     /// Call it for each message that is accepted or restored.
     pub(crate) fn note_message(&mut self, id: MessageId, port: Port) {
-        if port.own().is_some() {
+        if port.own().is_some() && port != Port::DISCARD {
             self.own_messages.add(id);
         }
     }

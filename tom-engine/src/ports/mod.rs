@@ -14,7 +14,7 @@ use tom_core::api::{Outgoing, Policy};
 use tom_core::identity::PublicKey;
 
 use crate::Port;
-use crate::api::{Address, RequestError, reply, request};
+use crate::api::{Address, Code, RequestError, reply, request};
 use crate::output::Outputs;
 use crate::sorted::SortedMap;
 use crate::store_key::{BadRecord, Kind};
@@ -116,7 +116,7 @@ impl Ports {
         request: &request::OpenPort,
     ) -> Result<reply::OpenedPort, RequestError> {
         let name = &request.port;
-        let port = Port::named(name)?;
+        let port = Port::named(crate::api::checked_name(name)?)?;
         let access = Access::new(&request.allow, request.public)?;
         if access.listed.is_empty() && !access.public {
             return Err(RequestError::input(
@@ -130,9 +130,10 @@ impl Ports {
                 )));
             }
             None if self.open.len() >= MAX_PORTS => {
-                return Err(RequestError::Input(format!(
-                    "{MAX_PORTS} ports are open; close one"
-                )));
+                return Err(RequestError::coded(
+                    Code::Limit,
+                    format!("{MAX_PORTS} ports are open; close one"),
+                ));
             }
             Some(_) | None => {}
         }
@@ -150,7 +151,10 @@ impl Ports {
     pub(crate) fn close(&mut self, outputs: &mut Outputs, name: &str) -> Result<(), RequestError> {
         let port = Port::named(name)?;
         if self.name(port) != Some(name) {
-            return Err(RequestError::Input(format!("no port `{name}` is open")));
+            return Err(RequestError::coded(
+                Code::NotFound,
+                format!("no port `{name}` is open"),
+            ));
         }
         outputs.unstore(Kind::Port.key(name.as_bytes()));
         self.open.remove(&port);
@@ -179,9 +183,12 @@ impl Ports {
         peer: PublicKey,
     ) -> Result<(), RequestError> {
         if self.blocked.len() >= MAX_BLOCKED {
-            return Err(RequestError::Input(format!(
-                "{MAX_BLOCKED} addresses are blocked; unblock some, or admit only contacts"
-            )));
+            return Err(RequestError::coded(
+                Code::Limit,
+                format!(
+                    "{MAX_BLOCKED} addresses are blocked; unblock some, or admit only contacts"
+                ),
+            ));
         }
         outputs.store(Kind::Blocked.key(peer.as_bytes()), peer.as_bytes().to_vec());
         self.blocked.insert(peer);

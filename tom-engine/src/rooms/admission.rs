@@ -106,6 +106,8 @@ impl Doorman<'_> {
             }
             // An invitation is never live.
             OwnPort::GroupsLive => rooms.groups.admits(bytes, false),
+            // Spec PRT-17.
+            OwnPort::Discard => guard.lets_in(from, Door::Message(Port::default())),
             OwnPort::Topics => rooms.topics.admits(bytes),
             OwnPort::Channels => rooms.signals.is_some() && guard.lets_in(from, Door::Channel),
         };

@@ -4,6 +4,7 @@
 //! an answer: it is malformed, or of a later release.
 
 use tom_core::identity::PublicKey;
+use tom_core::time::UnixTime;
 use tom_core::wire::port::PortHeader;
 
 use super::Rooms;
@@ -20,7 +21,7 @@ impl Rooms {
     pub(super) fn take_arrived(&mut self, cx: &mut dyn Context) {
         while let Some(notice) = cx.news().notices.pop_front() {
             let header = PortHeader::new(notice.port.0, 0);
-            self.on_frame(cx, notice.from, header, &notice.payload);
+            self.on_frame(cx, notice.from, notice.written, header, &notice.payload);
             // Only now, so that what the room has stored is durable before the message's own record is gone.
             cx.confirm(notice.id);
         }
@@ -30,7 +31,8 @@ impl Rooms {
                 cx.confirm_live(id);
             }
             if let Some((header, bytes)) = PortHeader::split(&payload) {
-                self.on_frame(cx, from, header, bytes);
+                let written = cx.time();
+                self.on_frame(cx, from, written, header, bytes);
             }
         }
     }
@@ -39,6 +41,7 @@ impl Rooms {
         &mut self,
         cx: &mut dyn Context,
         from: PublicKey,
+        written: UnixTime,
         header: PortHeader,
         bytes: &[u8],
     ) {
@@ -64,7 +67,8 @@ impl Rooms {
                     self.services.on_revocation(cx, &grant);
                 }
             }
-            OwnPort::Files => self.transfers.on_notice(cx, from, bytes),
+            OwnPort::Discard => {}
+            OwnPort::Files => self.transfers.on_notice(cx, from, written, bytes),
             OwnPort::Groups | OwnPort::GroupsLive => {
                 let (groups, mut below) = self.groups_room();
                 groups.on_frame(cx, &mut below, from, bytes, port.is_live());

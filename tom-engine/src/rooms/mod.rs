@@ -121,7 +121,7 @@ impl Rooms {
     /// Ends all that a peer has begun, once it is blocked.
     pub(crate) fn drop_peer(&mut self, cx: &mut dyn Context, peer: &PublicKey) {
         self.streams.drop_peer(peer);
-        self.services.recheck_guests();
+        self.services.recheck_visits();
         self.transfers.forget_offers_from(cx, peer);
         self.groups.forget_invitations_from(cx, peer);
     }

@@ -39,7 +39,7 @@ impl Rooms {
             for connection in self.services.run_attempts(cx, streams, directory) {
                 self.transfers.take_connection(connection);
             }
-            self.services.run_guests(cx, &self.ports, &mut self.streams);
+            self.services.run_visits(cx, &self.ports, &mut self.streams);
         }
         if !self.services.revoking.is_idle() {
             self.services.revoking.run(cx);

@@ -13,7 +13,7 @@ use tom_core::identity::PublicKey;
 use tom_core::time::{Instant, Span};
 
 use super::Services;
-use crate::api::{Hex, Outcome, Reply, RequestError, RequestId, reply};
+use crate::api::{Code, Hex, Outcome, Reply, RequestError, RequestId, reply, stream_text};
 use crate::context::Context;
 use crate::directory::{Directory, Finding, Name};
 use crate::sorted::SortedSet;
@@ -342,8 +342,8 @@ impl Attempt {
         }
     }
 
-    /// Lets go of what a failed attempt holds, and returns why it has failed, for people.
-    fn fail(&mut self, streams: &mut Streams) -> &'static str {
+    /// Lets go of what a failed attempt holds, and returns why it has failed.
+    fn fail(&mut self, streams: &mut Streams) -> Code {
         let was_waiting = self.opened.is_some() || !self.asked.is_empty();
         if self.opened.is_some() {
             // The reason is that of an earlier stream.
@@ -351,12 +351,10 @@ impl Attempt {
             self.give_up_stream(streams);
         }
         match self.reason {
-            Some(reason) => reason.text(),
-            None if was_waiting => "no answer has come in time",
-            None if matches!(self.search, Some(Search::Waiting { .. })) => {
-                "this node is looking for too many services at once"
-            }
-            None => "no provider was found",
+            Some(reason) => reason.cause(),
+            None if was_waiting => Code::NoAnswer,
+            None if matches!(self.search, Some(Search::Waiting { .. })) => Code::Busy,
+            None => Code::NoProvider,
         }
     }
 
@@ -372,9 +370,12 @@ impl Attempt {
                 hex: Hex(self.call.map(|call| call.reply).unwrap_or_default()),
                 provider: Some(provider.into()),
                 reason: None,
+                code: None,
+                retry: false,
             })),
             End::Failed => {
-                let why = self.fail(streams).into();
+                let code = self.fail(streams);
+                let why = stream_text(code);
                 if self.call.is_none() {
                     return Err(RequestError::NotConnected(why));
                 }
@@ -387,6 +388,8 @@ impl Attempt {
                     hex: Hex(Vec::new()),
                     provider: self.doubt.map(Into::into),
                     reason: Some(why),
+                    code: Some(code),
+                    retry: code.may_retry(),
                 }))
             }
         }

@@ -7,7 +7,7 @@ use tom_core::time::{Span, UnixTime};
 use super::Services;
 use super::grants::MAX_LIFE;
 use crate::StoreKey;
-use crate::api::{RequestError, request};
+use crate::api::{Code, RequestError, request};
 use crate::context::{Context, Reach};
 use crate::sorted::SortedMap;
 use crate::wire::grant::Grant;
@@ -70,9 +70,12 @@ impl Doubt {
                 .retain(|_, expiry| now.as_secs() < u64::from(*expiry));
         }
         if self.confirmed.len() + ids.len() > MAX_CONFIRMED {
-            return Err(RequestError::input(format!(
-                "at most {MAX_CONFIRMED} grants can be confirmed; wait until some have expired"
-            )));
+            return Err(RequestError::coded(
+                Code::Limit,
+                format!(
+                    "at most {MAX_CONFIRMED} grants can be confirmed; wait until some have expired"
+                ),
+            ));
         }
         for (id, expiry) in ids {
             self.confirmed.insert(id, expiry);

@@ -6,7 +6,7 @@ use tom_core::time::UnixTime;
 
 use super::Services;
 use super::grants::{DAY, Issued, MAX_ISSUED, MAX_LIFE};
-use crate::api::{Hex, RequestError, reply, request};
+use crate::api::{Code, Hex, RequestError, reply, request};
 use crate::context::Context;
 use crate::directory::Name;
 use crate::sorted::SortedSet;
@@ -33,14 +33,16 @@ impl Services {
             )));
         }
         if self.grants.issued.len() >= MAX_ISSUED {
-            return Err(RequestError::Input(format!(
-                "{MAX_ISSUED} grants of this node are valid; revoke some"
-            )));
+            return Err(RequestError::coded(
+                Code::Limit,
+                format!("{MAX_ISSUED} grants of this node are valid; revoke some"),
+            ));
         }
         let grant = sign(cx, request, parent.as_ref())?;
         // The same terms in the same second make the same grant.
         if self.grants.lapse(&grant, cx.time()).is_some() {
-            return Err(RequestError::input(
+            return Err(RequestError::coded(
+                Code::Busy,
                 "such a grant has expired or was just revoked; try again in a second",
             ));
         }
@@ -79,12 +81,13 @@ impl Services {
     ) -> Result<(), RequestError> {
         let grant = request.grant.to_grant()?;
         if grant.last().signer != self.own {
-            return Err(RequestError::input(
+            return Err(RequestError::coded(
+                Code::NotPermitted,
                 "only the node that has signed a grant can revoke it",
             ));
         }
         self.grants.add_revoked(cx, &grant);
-        self.recheck_guests();
+        self.recheck_visits();
         // The issuer is told too: it is the provider, unless it owns the name.
         let named = request.providers.iter().map(|address| address.0);
         let all = named.chain([grant.issuer()]);
@@ -103,7 +106,7 @@ impl Services {
     /// Takes a revocation that was [admitted](Self::takes_revocation).
     pub(crate) fn on_revocation(&mut self, cx: &mut dyn Context, grant: &Grant) {
         self.grants.add_revoked(cx, grant);
-        self.recheck_guests();
+        self.recheck_visits();
     }
 }
 
@@ -127,7 +130,8 @@ fn scope_of(request: &request::Grant) -> Result<Option<Scope>, RequestError> {
         (false, false) => Ok(None),
         (true, false) if request.parent.is_none() => Ok(Some(Scope::Service)),
         (false, true) if request.parent.is_none() => Ok(Some(Scope::Topic)),
-        _ => Err(RequestError::input(
+        _ => Err(RequestError::coded(
+            Code::NotPermitted,
             "only its issuer can limit a grant, either to the service or to the topic",
         )),
     }
@@ -164,7 +168,8 @@ fn sign(
         None => Grant::sign(&cx.keys(), parent, terms),
     };
     grant.ok_or_else(|| {
-        RequestError::input(
+        RequestError::coded(
+            Code::NotPermitted,
             "a grant can be passed on only by its holder, if its depth allows that, for the same service, \
              and with no more rights, time or depth",
         )

@@ -1,6 +1,6 @@
 //! What a node offers to callers, and what it asks of providers. Spec: services.
 //!
-//! This room holds this node's services, the streams that callers have opened to them ([`guests`]), this node's own
+//! This room holds this node's services, the streams that callers have opened to them ([`visits`]), this node's own
 //! calls and connections ([`attempts`]), and the grants that it has issued or revoked.
 //!
 //! What must stay true:
@@ -12,10 +12,10 @@
 mod attempts;
 mod doubt;
 mod grants;
-mod guests;
 mod issuing;
 mod requests;
 mod revoking;
+mod visits;
 
 use alloc::collections::VecDeque;
 use alloc::string::String;
@@ -25,7 +25,7 @@ use tom_core::error::Refusal;
 use tom_core::identity::PublicKey;
 use tom_core::time::{Instant, Span};
 
-use crate::api::{RequestError, RequestId, reply, request};
+use crate::api::{Code, RequestError, RequestId, reply, request};
 use crate::context::Context;
 use crate::directory::{Directory, Name};
 use crate::ports::Access;
@@ -36,9 +36,9 @@ use attempts::Attempts;
 pub(crate) use attempts::{ConnectOutcome, Owner};
 use doubt::Doubt;
 use grants::Grants;
-use guests::Guests;
 pub use issuing::grant_in_record;
 use revoking::Revoking;
+use visits::Visits;
 
 const MAX_SERVICES: usize = 64;
 /// The most requests that wait for a stream of one service.
@@ -63,7 +63,7 @@ pub(crate) struct Services {
     /// How far an issuer's clock may be ahead.
     skew: Span,
     all: SortedMap<ServiceId, Service>,
-    guests: Guests,
+    visits: Visits,
     attempts: Attempts,
     pub(crate) grants: Grants,
     pub(crate) revoking: Revoking,
@@ -78,7 +78,7 @@ impl Services {
             own,
             skew,
             all: SortedMap::new(),
-            guests: Guests::default(),
+            visits: Visits::default(),
             attempts: Attempts::default(),
             grants: Grants::default(),
             revoking: Revoking::new(skew),
@@ -88,13 +88,13 @@ impl Services {
     }
 
     pub(crate) const fn is_idle(&self) -> bool {
-        self.attempts.is_empty() && self.guests.is_empty()
+        self.attempts.is_empty() && self.visits.is_empty()
     }
 
     pub(crate) fn deadline(&self) -> Option<Instant> {
         let deadlines = [
             self.attempts.deadline(),
-            self.guests.deadline(),
+            self.visits.deadline(),
             self.revoking.deadline(),
         ];
         deadlines.into_iter().flatten().min()
@@ -112,9 +112,10 @@ impl Services {
             return Err(RequestError::PortTaken(request.service));
         }
         if self.all.len() >= MAX_SERVICES {
-            return Err(RequestError::Input(format!(
-                "{MAX_SERVICES} services run here; end one"
-            )));
+            return Err(RequestError::coded(
+                Code::Limit,
+                format!("{MAX_SERVICES} services run here; end one"),
+            ));
         }
         check_description(&request)?;
         if request.list {
@@ -150,9 +151,10 @@ impl Services {
         let id = Name::parse(text)?.service;
         let service = self.all.remove(&id).ok_or_else(|| not_served(text))?;
         directory.withdraw(cx, service.name);
-        self.recheck_guests();
+        self.recheck_visits();
         for request in service.accepting {
-            let ended = RequestError::Input(format!("`{text}` is not served any more"));
+            let ended =
+                RequestError::coded(Code::NotFound, format!("`{text}` is not served any more"));
             cx.reply(request, Err(ended));
         }
         Ok(())
@@ -198,7 +200,7 @@ impl Services {
 }
 
 fn not_served(name: &str) -> RequestError {
-    RequestError::Input(format!("`{name}` is not served here"))
+    RequestError::coded(Code::NotFound, format!("`{name}` is not served here"))
 }
 
 fn check_description(request: &request::Serve) -> Result<(), RequestError> {

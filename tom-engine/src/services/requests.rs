@@ -8,7 +8,7 @@ use tom_core::time::Span;
 
 use super::Services;
 use super::attempts::{Attempt, Call, MAX_PROVIDERS, Owner, Party, Search};
-use crate::api::{Address, Hex, RequestError, RequestId, request};
+use crate::api::{Address, Code, Hex, RequestError, RequestId, request};
 use crate::context::Context;
 use crate::directory::{Directory, Name};
 use crate::streams::MAX_CHUNK;
@@ -54,9 +54,10 @@ impl Services {
         request: request::Call,
     ) -> Result<(), RequestError> {
         if request.hex.0.len() > MAX_CHUNK {
-            return Err(RequestError::Input(format!(
-                "a call has at most {MAX_CHUNK} bytes; connect a stream instead"
-            )));
+            return Err(RequestError::coded(
+                Code::TooLarge,
+                format!("a call has at most {MAX_CHUNK} bytes; connect a stream instead"),
+            ));
         }
         let target = Target {
             service: &request.service,

@@ -9,7 +9,7 @@ use tom_core::wire::MessageId;
 
 use super::grants::{Issued, MAX_LIFE};
 use crate::Port;
-use crate::api::RequestError;
+use crate::api::{Code, RequestError};
 use crate::context::Context;
 use crate::sorted::{SortedMap, SortedSet};
 use crate::store_key::{BadRecord, Kind};
@@ -138,9 +138,12 @@ impl Revoking {
             }
         }
         if self.count_notices() + providers.len() > MAX_NOTICES {
-            return Err(RequestError::Input(format!(
-                "it is revoked only at this node: at most {MAX_NOTICES} notices can wait for their providers"
-            )));
+            return Err(RequestError::coded(
+                Code::Limit,
+                format!(
+                    "it is revoked only at this node: at most {MAX_NOTICES} notices can wait for their providers"
+                ),
+            ));
         }
         let id = issued.grant.last().id;
         let notices = SortedMap::new();

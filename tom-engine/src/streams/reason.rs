@@ -1,5 +1,7 @@
 //! Why a stream has ended early.
 
+use crate::api::Code;
+
 /// The numbers are those of RESET.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Reason {
@@ -38,21 +40,19 @@ impl Reason {
         }
     }
 
-    pub(crate) const fn text(self) -> &'static str {
+    pub(crate) const fn cause(self) -> Code {
         match self {
-            Self::Aborted => "the other end has given up",
-            Self::Gone | Self::Stale | Self::Overtaken => {
-                "the other node does not know the stream; it may have restarted"
-            }
-            Self::NotAllowed => "there is no such service, or it is not open to this address",
-            Self::Busy => "the other node is busy, and has no room for more from this one",
-            Self::Expired => "the grant has expired",
-            Self::Revoked => "the grant was revoked",
-            Self::Violation => "one end has broken the protocol",
-            Self::Silent => "the other node does not answer",
-            Self::Crowded => "this node has too many streams; close some",
-            Self::Unread => "too many bytes have waited unread in this node's streams",
-            Self::Refused => "the provider has refused; its server is down or full",
+            Self::Aborted => Code::Aborted,
+            Self::Gone | Self::Stale | Self::Overtaken => Code::StreamLost,
+            Self::NotAllowed => Code::NoService,
+            Self::Busy => Code::PeerBusy,
+            Self::Expired => Code::GrantExpired,
+            Self::Revoked => Code::GrantRevoked,
+            Self::Violation => Code::Violation,
+            Self::Silent => Code::PeerSilent,
+            Self::Crowded => Code::TooManyStreams,
+            Self::Unread => Code::Unread,
+            Self::Refused => Code::ProviderRefused,
         }
     }
 }

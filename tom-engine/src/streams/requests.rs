@@ -5,7 +5,7 @@ use alloc::{format, vec::Vec};
 use tom_core::error::Refusal;
 
 use super::{Reason, Stream, StreamId, Streams};
-use crate::api::{Hex, Reply, RequestError, RequestId, reply, request};
+use crate::api::{Code, Hex, Reply, RequestError, RequestId, reply, request, stream_text};
 use crate::context::Context;
 
 /// The most bytes in one read or write, and in the request or the reply of a call. Their digits fit a line of the local API.
@@ -21,6 +21,8 @@ pub(super) struct Waiting {
     read: Option<RequestId>,
     write: Option<RequestId>,
     done: Option<RequestId>,
+    /// The write waits until the peer has all its bytes.
+    flushes: bool,
 }
 
 /// `None` while the request has to wait.
@@ -28,7 +30,7 @@ type Answer = Option<Result<Reply, RequestError>>;
 
 fn check_alive(stream: &Stream) -> Result<(), RequestError> {
     match stream.failure {
-        Some(failure) => Err(RequestError::Reset(failure.reason.text().into())),
+        Some(failure) => Err(RequestError::Reset(stream_text(failure.reason.cause()))),
         None => Ok(()),
     }
 }
@@ -46,11 +48,17 @@ fn answer_read(stream: &mut Stream) -> Answer {
     Some(Ok(Reply::Chunk(reply::Chunk { hex, ended })))
 }
 
-fn answer_write(stream: &mut Stream, write_ahead: usize) -> Answer {
+fn answer_write(stream: &mut Stream, write_ahead: usize, flushes: bool) -> Answer {
     if let Err(error) = check_alive(stream) {
         return Some(Err(error));
     }
-    (stream.outgoing.unsent() <= write_ahead).then_some(Ok(Reply::OK))
+    let unsent = stream.outgoing.unsent();
+    let is_ready = if flushes {
+        unsent == 0 && stream.in_flight == 0 && stream.queued.is_empty()
+    } else {
+        unsent <= write_ahead
+    };
+    is_ready.then_some(Ok(Reply::OK))
 }
 
 /// That the peer has read all stays true, even if the stream fails afterwards.
@@ -88,9 +96,10 @@ fn occupy(slot: &mut Option<RequestId>, request: RequestId) -> Result<(), Reques
 
 fn check_writable(stream: &Stream, bytes: &[u8]) -> Result<(), RequestError> {
     if bytes.len() > MAX_CHUNK {
-        return Err(RequestError::Input(format!(
-            "at most {MAX_CHUNK} bytes fit; write them to a stream in parts"
-        )));
+        return Err(RequestError::coded(
+            Code::TooLarge,
+            format!("at most {MAX_CHUNK} bytes fit; write them to a stream in parts"),
+        ));
     }
     if stream.outgoing.has_ended && !bytes.is_empty() {
         return Err(RequestError::input("the stream's end has been written"));
@@ -99,7 +108,10 @@ fn check_writable(stream: &Stream, bytes: &[u8]) -> Result<(), RequestError> {
 }
 
 fn unknown(id: StreamId) -> RequestError {
-    RequestError::Input(format!("there is no stream {id}, or it has been closed"))
+    RequestError::coded(
+        Code::NotFound,
+        format!("there is no stream {id}, or it has been closed"),
+    )
 }
 
 impl Streams {
@@ -147,6 +159,7 @@ impl Streams {
             return Err(Refusal::Backpressure.into());
         }
         occupy(&mut waiting.write, request)?;
+        waiting.flushes = write.flush;
         stream.outgoing.write(&write.hex.0, write.end);
         Ok(())
     }
@@ -162,9 +175,11 @@ impl Streams {
     }
 
     pub(crate) fn close(&mut self, cx: &mut dyn Context, id: StreamId) -> Result<(), RequestError> {
-        let Waiting { read, write, done } = self.handed.remove(&id).ok_or_else(|| unknown(id))?;
+        let Waiting {
+            read, write, done, ..
+        } = self.handed.remove(&id).ok_or_else(|| unknown(id))?;
         for request in [read, write, done].into_iter().flatten() {
-            let closed = RequestError::Reset("the stream has been closed".into());
+            let closed = RequestError::Reset(stream_text(Code::StreamClosed));
             cx.reply(request, Err(closed));
         }
         if self.get(id).is_some_and(|stream| stream.is_deferred) {
@@ -193,7 +208,10 @@ impl Streams {
     }
 
     pub(crate) fn cancel(&mut self, request: RequestId) {
-        for Waiting { read, write, done } in self.handed.values_mut() {
+        for Waiting {
+            read, write, done, ..
+        } in self.handed.values_mut()
+        {
             for slot in [read, write, done] {
                 slot.take_if(|id| *id == request);
             }
@@ -217,7 +235,7 @@ impl Streams {
         if let Some(waiting) = self.handed.get_mut(&id)
             && let Some(stream) = self.all.get_mut(&id)
         {
-            let answer = |stream: &mut Stream| answer_write(stream, write_ahead);
+            let answer = |stream: &mut Stream| answer_write(stream, write_ahead, waiting.flushes);
             try_answer(cx, &mut waiting.write, stream, &answer);
         }
     }

@@ -1,7 +1,7 @@
 //! Strangers are slowed. Spec: pacing.
 
 use super::*;
-use crate::api::request::{Block, Deposit, OpenPort, SlowStrangers};
+use crate::api::request::{Block, Deposit, OpenPort, SetName, SlowStrangers};
 use crate::{Port, Setup};
 
 const ANN: u8 = 1;
@@ -88,7 +88,10 @@ fn a_program_that_starts_late_gets_all_at_once_and_in_order() {
 fn an_answer_a_name_or_the_switch_ends_the_pause() {
     let remedies: [fn(&mut Net); 3] = [
         |net| _ = net.send(ANN, FLOODER, b"who are you?"),
-        |net| net.host(ANN).engine.name_contacts(vec![key(FLOODER)]),
+        |net| {
+            let name = SetName::new("Flo".into(), key(FLOODER).into());
+            net.call(ANN, name).unwrap();
+        },
         |net| _ = net.call(ANN, SlowStrangers::new(false)).unwrap(),
     ];
     for remedy in remedies {
@@ -98,6 +101,8 @@ fn an_answer_a_name_or_the_switch_ends_the_pause() {
         assert_eq!(proven(&mut net, FLOODER), FLOOD);
         assert_eq!(net.host(ANN).engine.status().slowed.len(), 0);
         net.run(30);
+        let now = net.now;
+        net.host(FLOODER).engine.advance(now);
         assert_eq!(net.host(FLOODER).engine.status().slowed_by, []);
     }
 }
@@ -132,6 +137,23 @@ fn messages_on_a_named_port_are_not_slowed_and_buy_nothing() {
         net.host(ANN).engine.status().slowed[0].debt as usize,
         unread
     );
+}
+
+#[test]
+fn the_port_that_discards_proves_a_message_and_hands_it_to_nobody() {
+    let mut net = three_nodes();
+    let send = |net: &mut Net| {
+        let (now, port) = (net.now, Port::named("tom.discard").unwrap());
+        let message = Outgoing::new(key(ANN), b"a load");
+        let engine = &mut net.host(FLOODER).engine;
+        engine.send_on(now, port, false, message).unwrap();
+        net.run(2);
+        proven(net, FLOODER)
+    };
+    assert_eq!(send(&mut net), 1);
+    net.call(ANN, Block::new(key(FLOODER).into())).unwrap();
+    assert_eq!(send(&mut net), 1);
+    assert!(net.host(ANN).received.is_empty());
 }
 
 #[test]

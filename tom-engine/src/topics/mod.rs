@@ -25,7 +25,7 @@ use tom_core::entropy::Drbg;
 use tom_core::identity::PublicKey;
 use tom_core::time::Instant;
 
-use crate::api::{Hex, RequestError, RequestId, reply, request};
+use crate::api::{Code, Hex, RequestError, RequestId, reply, request};
 use crate::context::Context;
 use crate::directory::{Directory, Finding};
 use crate::guard::Guard;
@@ -108,9 +108,10 @@ impl Topics {
             return Ok(subscription.describe());
         }
         if self.subscriptions.len() >= MAX_TOPICS {
-            return Err(RequestError::input(format!(
-                "this node has {MAX_TOPICS} topics; unsubscribe from one"
-            )));
+            return Err(RequestError::coded(
+                Code::Limit,
+                format!("this node has {MAX_TOPICS} topics; unsubscribe from one"),
+            ));
         }
         // A phone or a node on a radio only has the peers that it has asked itself, so it is not listed. Spec TOP-4.
         let takes_peers = self.is_tab || cx.device_class() > PHONE;
@@ -281,7 +282,8 @@ fn wake_requested<'a>(
 ) -> Result<&'a mut Subscription, RequestError> {
     let id = ShortId::try_from(id.as_slice()).ok();
     let Some(subscription) = id.and_then(|id| subscriptions.get_mut(&id)) else {
-        return Err(RequestError::input(
+        return Err(RequestError::coded(
+            Code::NotFound,
             "this node has not subscribed to that topic",
         ));
     };

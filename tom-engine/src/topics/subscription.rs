@@ -13,7 +13,7 @@ use super::mesh::Peer;
 use super::search::Search;
 use super::topic::Topic;
 use super::tree::Tree;
-use crate::api::{Hex, Reply, RequestError, RequestId, reply};
+use crate::api::{Code, Hex, Reply, RequestError, RequestId, reply};
 use crate::context::{Alarm, Context};
 use crate::sorted::SortedMap;
 
@@ -116,7 +116,7 @@ impl Subscription {
     /// Tells those who wait that nothing more will come.
     pub(super) fn dismiss_readers(&mut self, cx: &mut dyn Context) {
         for reader in core::mem::take(&mut self.readers) {
-            let error = RequestError::input("the subscription has ended");
+            let error = RequestError::coded(Code::NotFound, "the subscription has ended");
             cx.reply(reader.request, Err(error));
         }
     }

@@ -145,3 +145,16 @@ fn a_publication_from_a_clock_that_is_behind_within_the_skew_comes_once() {
         assert_eq!(topics.list()[0].received, 1);
     }
 }
+
+#[test]
+fn a_dropped_peer_does_not_delay_the_graft_to_another() {
+    let (mut reader, _) = two_peers();
+    reader.bench.take_sent();
+    let subscription = reader.topics.subscriptions.values_mut().next().unwrap();
+    for named_by in [key(9), key(2)] {
+        subscription.on_have(reader.bench.now(), named_by, &[[7; 8]]);
+    }
+    reader.bench.now = reader.bench.now.plus(Span::from_millis(300));
+    subscription.keep_tree(&mut reader.bench);
+    assert_eq!(reader.bench.take_sent().len(), 1);
+}

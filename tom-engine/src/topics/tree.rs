@@ -15,7 +15,7 @@ use super::Below;
 use super::cache::NoRoom;
 use super::forgotten::Forgotten;
 use super::subscription::Subscription;
-use crate::api::{Hex, RequestError, request};
+use crate::api::{Code, Hex, RequestError, request};
 use crate::context::Context;
 use crate::guard::Door;
 use crate::sorted::SortedMap;
@@ -112,12 +112,14 @@ impl Subscription {
             body: &request.hex.0,
         };
         if publication.body.len() > MAX_BODY {
-            return Err(RequestError::input(format!(
-                "a publication has at most {MAX_BODY} bytes"
-            )));
+            return Err(RequestError::coded(
+                Code::TooLarge,
+                format!("a publication has at most {MAX_BODY} bytes"),
+            ));
         }
         if !self.is_allowed(cx, below, &publication) {
-            return Err(RequestError::input(
+            return Err(RequestError::coded(
+                Code::NotPermitted,
                 "a topic with an owner needs that one's valid grant to publish, and any other takes none",
             ));
         }
@@ -260,6 +262,10 @@ impl Subscription {
         let now = cx.now();
         let mut wanted_from = SortedMap::<PublicKey, Vec<ShortId>>::new();
         self.tree.awaited.retain(|id, awaited| {
+            // One that was dropped or blocked since must not cost a turn.
+            awaited
+                .named_by
+                .retain(|peer| self.peers.contains_key(peer));
             if awaited.graft_at <= now
                 && let Some(peer) = awaited.named_by.pop_front()
             {
@@ -273,7 +279,6 @@ impl Subscription {
         }
         for (key, wanted) in wanted_from {
             let Some(peer) = self.peers.get_mut(&key) else {
-                // It was dropped or blocked after it had named them.
                 continue;
             };
             peer.is_eager = true;

@@ -82,9 +82,11 @@ impl<K: Keys + Clone> Tab<K> {
         places.retain(|place| is_real(place) && (is_named || is_inside || !is_private(place)));
         let is_urgent = is_named || self.count(|carrier| carrier.is_up) == 0;
         let room = if is_urgent { MAX_DIALS } else { MAX_CASUAL };
-        if places.is_empty() || self.dials.all.len() >= room && !self.dials.all.contains_key(&peer)
-        {
+        if places.is_empty() {
             return self.fail(peer, "it has no address that a browser may dial");
+        }
+        if self.dials.all.len() >= room && !self.dials.all.contains_key(&peer) {
+            return self.fail(peer, "this tab is dialling too many others already");
         }
         let now = self.now();
         let dial = self.dials.all.entry(peer).or_insert(Dial {

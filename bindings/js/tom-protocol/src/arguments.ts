@@ -19,7 +19,6 @@ const KINDS: Record<string, Kind> = {
   },
 };
 const LIST = "[]";
-const UNREADABLE = "not a request: ";
 
 /** What a value should be, unless it is of that kind. */
 function mismatch(value: unknown, kindName: string): string | undefined {
@@ -33,19 +32,19 @@ function mismatch(value: unknown, kindName: string): string | undefined {
 export function checkKinds(values: object, kinds: Record<string, string>): void {
   for (const [name, value] of Object.entries(values)) {
     const expected = value === undefined || value === null ? undefined : mismatch(value, kinds[name] ?? "");
-    if (expected) throw new RequestError(`\`${name}\` must be ${expected}`, true);
+    if (expected) throw new RequestError(`\`${name}\` must be ${expected}`, true, "unreadable");
   }
 }
 
 /** Throws the error of a request again, with the name of the field that the engine could not read, if any. */
 export function blameField(request: Request, error: unknown): never {
-  if (!(error instanceof RequestError) || !error.message.startsWith(UNREADABLE)) throw error;
-  if (typeof request?.do !== "string") throw new RequestError("`request` must be an object with the field `do`", true);
+  if (!(error instanceof RequestError) || error.code !== "unreadable") throw error;
+  if (typeof request?.do !== "string") throw new RequestError("`request` must be an object with the field `do`", true, "unreadable");
   const kinds = FIELDS[request.do] ?? {};
   checkKinds(request, kinds);
-  const why = error.message.slice(UNREADABLE.length);
+  const why = error.message.slice(error.message.indexOf(":") + 1).trim();
   const isQuoted = (value: unknown) => (value === null ? why.includes("type: null") : why.includes(`\`${value}\``));
   const suspects = Object.entries(request).filter(([name, value]) => name in kinds && [value].flat().some(isQuoted));
   if (suspects.length === 0) throw error;
-  throw new RequestError(`in ${suspects.map(([name]) => `\`${name}\``).join(" or ")}: ${why}`, true);
+  throw new RequestError(`in ${suspects.map(([name]) => `\`${name}\``).join(" or ")}: ${why}`, true, "unreadable");
 }

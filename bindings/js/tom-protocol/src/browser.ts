@@ -2,6 +2,7 @@ import { openCarriers } from "./browser/carriers.js";
 import { openDisk } from "./browser/disk.js";
 import { watchPage } from "./browser/page.js";
 import { openStore } from "./browser/store.js";
+import { CodedError } from "./errors.js";
 import type { Platform } from "./platform.js";
 
 const PULSE_MS = 1_000;
@@ -43,8 +44,12 @@ export const platform: Platform = {
   isTab: true,
   async compile(wasm = new URL("./tom.wasm", import.meta.url)) {
     // The dev server of Vite 7 moves a package's code into its cache, and leaves the module behind.
-    const response = await fetch(String(wasm).replace("/node_modules/.vite/deps/", "/node_modules/tom-protocol/dist/"));
-    if (!response.ok) throw new Error(`cannot load ${wasm}: status ${response.status}; name it with the option wasm`);
+    const url = String(wasm).replace("/node_modules/.vite/deps/", "/node_modules/tom-protocol/dist/");
+    const fail = (why: unknown): never => {
+      throw new CodedError(`cannot load ${wasm}: ${why}; name it with the option wasm`, { code: "cannot_start" });
+    };
+    const response = await fetch(url).catch(fail);
+    if (!response.ok) fail(`status ${response.status}`);
     const streams = response.headers.get("content-type") === "application/wasm";
     return streams ? WebAssembly.compileStreaming(response) : WebAssembly.compile(await response.arrayBuffer());
   },

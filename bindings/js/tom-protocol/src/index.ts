@@ -7,7 +7,7 @@ import type { Store } from "./store.js";
 export type * as api from "./api.js";
 export { type Bytes, fromHex, toBytes, toHex } from "./bytes.js";
 export type { Disk } from "./disk.js";
-export { ClosedError, RequestError } from "./errors.js";
+export { ClosedError, CodedError, RequestError } from "./errors.js";
 export { type Answer, type Broadcast, type Message, Node, type NodeOptions } from "./node.js";
 export type { Change, Store, StoredRecord } from "./store.js";
 

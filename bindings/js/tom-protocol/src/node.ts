@@ -228,7 +228,7 @@ export class Node {
     else if (output.is === "broadcast") this.#tell(onBroadcast, { data: body, neighbour: output.neighbour });
     else if (output.is === "reply") {
       const [caller, answer] = [this.#callers.get(output.number), JSON.parse(toText(body))];
-      if (!output.ok) caller?.reject(new RequestError(answer.error, answer.input));
+      if (!output.ok) caller?.reject(new RequestError(answer.error, answer.input, answer.code));
       else caller?.resolve(answer as never);
     } else if (output.is === "store") {
       this.#writer?.add({ key: output.key, version: output.version, expires: output.expires, bytes: body });

@@ -53,7 +53,7 @@ const record = (key: string, bytes: Uint8Array) => ({ key, version: 1, expires: 
 
 export function expectIdentity(given: Uint8Array | undefined, secret: Uint8Array): void {
   if (given && toHex(given) !== toHex(secret))
-    throw new RequestError("`data` holds another identity than `secret`", true);
+    throw new RequestError("`data` holds another identity than `secret`", true, "other_identity");
 }
 
 async function restore(store: Store | undefined, given: Uint8Array | undefined) {

@@ -29,9 +29,9 @@ export class Files {
     return into ?? `/received/${id}`;
   }
 
-  /** Offers a file. The transfer starts once the recipient asks for it. */
-  async offer(to: string, source: File | string): Promise<api.Transfer> {
-    return this.#link.request({ do: "send_file", to, path: await this.pathOf(source) });
+  /** Offers a file. The transfer starts once the recipient asks for it. `more` files follow that belong with it. */
+  async offer(to: string, source: File | string, { more = 0 } = {}): Promise<api.Transfer> {
+    return this.#link.request({ do: "send_file", to, path: await this.pathOf(source), more });
   }
 
   /** Accepts an offer, or resumes a transfer that has failed. It never overwrites a file. */
@@ -55,11 +55,11 @@ export class Files {
     if (onProgress) expectFunction("onProgress", onProgress);
     for (; ; await pause(LOOK_EVERY_MS)) {
       const transfer = (await this.list()).find((it) => it.id === id);
-      if (!transfer) throw new RequestError("that transfer is not known here any more", true);
+      if (!transfer) throw new RequestError("that transfer is not known here any more", true, "not_found");
       onProgress?.(transfer);
       if (transfer.state === "done") return transfer;
       if (transfer.state === "failed" || transfer.state === "cancelled") {
-        throw new RequestError(transfer.error ?? `the transfer was ${transfer.state}`, false);
+        throw new RequestError(transfer.error ?? `the transfer was ${transfer.state}`, false, transfer.code ?? undefined);
       }
     }
   }

@@ -5,6 +5,7 @@ export {
   type api,
   type Broadcast,
   ClosedError,
+  CodedError,
   fromHex,
   type Message,
   RequestError,

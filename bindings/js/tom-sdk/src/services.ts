@@ -1,19 +1,18 @@
-import { type api, type Bytes, fromHex, RequestError, toBytes, toHex } from "tom-protocol";
+import { type api, type Bytes, CodedError, fromHex, RequestError, toBytes, toHex } from "tom-protocol";
 import { expectOptions, timeLimit } from "./arguments.js";
 import { afterRestart, type Link, unlessEnded, untilRestart } from "./link.js";
+import { codeOfReleased } from "./tabs/released.js";
 
 /** The most bytes of one request to the node. */
 const MAX_CHUNK = 120_000;
-/** How the node words the reset of a stream that the other application has dropped: ABORTED, in the specification. */
-const ABORTED = "the other end has given up";
 
 /** A service call has not run, and never will. */
-export class RefusedError extends Error {
+export class RefusedError extends CodedError {
   override name = "RefusedError";
 }
 
 /** A service call got no reply, but may have run. */
-export class UnknownOutcomeError extends Error {
+export class UnknownOutcomeError extends CodedError {
   override name = "UnknownOutcomeError";
 }
 
@@ -119,8 +118,8 @@ function blamingService(link: Link): Link {
     ...link,
     request: (request, signal) =>
       link.request(request, signal).catch((error) => {
-        if (!(error instanceof RequestError) || !error.message.includes(ABORTED)) throw error;
-        throw new RequestError(`the service has failed, or has cancelled the stream: ${ABORTED}`, false);
+        if (!(error instanceof RequestError) || error.code !== "aborted") throw error;
+        throw new RequestError(`the service has failed, or has cancelled the stream: the other end has given up`, false, error.code);
       }),
   };
 }
@@ -140,10 +139,12 @@ export async function call(
   data: string | Uint8Array,
   options: CallOptions,
 ): Promise<Bytes> {
-  const { outcome, hex, reason } = await link.request({ ...fieldsOf(options), do: "call", service, hex: toHex(data) });
-  if (outcome === "refused") throw new RefusedError(`the call has not run: ${reason}`);
-  if (reason === ABORTED) throw new ServiceError(`the service ${service} has failed; the call may have run in part`);
-  if (outcome !== "replied") throw new UnknownOutcomeError(`the call may have run: ${reason}`);
+  const called = await link.request({ ...fieldsOf(options), do: "call", service, hex: toHex(data) });
+  const { outcome, hex, reason } = called;
+  const code = called.code ?? codeOfReleased(reason ?? "");
+  if (outcome === "refused") throw new RefusedError(`the call has not run: ${reason}`, { code });
+  if (code === "aborted") throw new ServiceError(`the service ${service} has failed; the call may have run in part`, { code });
+  if (outcome !== "replied") throw new UnknownOutcomeError(`the call may have run: ${reason}`, { code });
   return fromHex(hex);
 }
 

@@ -1,4 +1,4 @@
-import { type Answer, type api, type Broadcast, type Bytes, IS_TAB, type Message, openDisk, toHex } from "tom-protocol";
+import { type Answer, type api, type Broadcast, type Bytes, CodedError, IS_TAB, type Message, openDisk, toHex } from "tom-protocol";
 import { expectFunction, expectOptions, timeLimit, wrongArgument } from "./arguments.js";
 import { type Backend, type Notice, type Options, startNode } from "./backend.js";
 import { Files } from "./files.js";
@@ -22,14 +22,14 @@ export interface SendOptions
  * A message has no proof of delivery yet. Unless the message has expired, the node keeps trying, so sending it again
  * creates a second message.
  */
-export class UnprovenError extends Error {
+export class UnprovenError extends CodedError {
   override name = "UnprovenError";
 
   constructor(
     readonly id: string,
     readonly state: api.State,
   ) {
-    super(`no proof of delivery; the message's state is ${state}`);
+    super(`no proof of delivery; the message's state is ${state}`, { code: state === "expired" ? "expired" : "unproven" });
   }
 }
 

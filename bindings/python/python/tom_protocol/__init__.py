@@ -5,7 +5,7 @@ the protocol without I/O. `tom_protocol.api` has the types of requests, their an
 """
 
 from ._client import Client, Sending
-from ._errors import ClosedError, RefusedError, StartError, TomError, UnknownOutcomeError, UnprovenError
+from ._errors import ClosedError, CodedError, RefusedError, StartError, TomError, UnknownOutcomeError, UnprovenError
 from ._services import Incoming, Service
 from ._streams import StreamWriter
 from ._types import (
@@ -27,6 +27,7 @@ __all__ = [
     "Broadcast",
     "Client",
     "ClosedError",
+    "CodedError",
     "Event",
     "Incoming",
     "Message",

@@ -12,7 +12,7 @@ from typing import Any, Literal
 from . import _services, api
 from ._bridge import Bridge, T, as_millis, deadline_after
 from ._calls import AsyncCalls
-from ._errors import ClosedError, RefusedError, UnknownOutcomeError, UnprovenError
+from ._errors import ClosedError, InvalidError, RefusedError, UnknownOutcomeError, UnprovenError, coded
 from ._native import Node, Progress, Worker
 from ._streams import StreamWriter
 from ._types import Broadcast, Event, Message, Priority, Role, Score, State, Status, Unsettled
@@ -134,7 +134,8 @@ class Client(AsyncCalls):
         try:
             progress = await bridge.run(node.submit(to, data, lifetime, priority, port, require_hybrid), deadline)
         except TimeoutError:
-            raise UnprovenError("the node did not accept the message in time; see its outbox and status") from None
+            late = UnprovenError("the node did not accept the message in time; see its outbox and status")
+            raise coded(late, "not_accepted") from None
         sending = Sending(bridge, node, progress)
         await sending._wait(deadline)
         return sending
@@ -310,9 +311,10 @@ class Client(AsyncCalls):
         }
         called = await self.call(request)
         if called["outcome"] == "refused":
-            raise RefusedError(f"the call has not run: {called['reason']}", "other")
+            raise RefusedError(f"the call has not run: {called['reason']}", "other", called["code"])
         if called["outcome"] != "replied":
-            raise UnknownOutcomeError(f"the call may have run: {called['reason']}", called["provider"])
+            unknown = UnknownOutcomeError(f"the call may have run: {called['reason']}", called["provider"])
+            raise coded(unknown, called["code"])
         return bytes.fromhex(called["hex"])
 
     async def outbox(self) -> list[Unsettled]:
@@ -330,7 +332,7 @@ class Client(AsyncCalls):
         try:
             return (await self.call({"do": "invite", "at": _as_list(at)}))["invite"]
         except RefusedError as refusal:
-            raise ValueError(str(refusal)) from None
+            raise InvalidError(str(refusal), refusal.code) from None
 
     async def join(self, invite: str) -> str:
         """Starts dialling the node that made an invite, and returns its address."""
@@ -409,4 +411,5 @@ class Sending:
             with suppress(TimeoutError):
                 await self._bridge.run(self._progress.settled(), deadline)
         if (state := self.state) not in _PROVEN:
-            raise UnprovenError(f"no proof of delivery; the message's state is {state!r}", self)
+            unproven = UnprovenError(f"no proof of delivery; the message's state is {state!r}", self)
+            raise coded(unproven, "expired" if state == "expired" else "unproven")

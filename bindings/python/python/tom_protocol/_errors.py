@@ -2,26 +2,84 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, TypeVar
+
+from .api import _RETRY_CODES
 
 if TYPE_CHECKING:
     from ._client import Sending
 
 
-class TomError(Exception):
+class CodedError(Exception):
+    """Any failure of a node, whether it is a `TomError` or a built-in exception."""
+
+    _code = "failed"
+
+    @property
+    def code(self) -> str:
+        """The cause, such as `outbox_full`. Unlike the text, it never changes."""
+        return self._code
+
+    @property
+    def retry(self) -> bool:
+        """Whether the same request may succeed later."""
+        return self.code in _RETRY_CODES
+
+
+E = TypeVar("E", bound=CodedError)
+
+
+def coded(error: E, code: str | None) -> E:
+    error._code = code or "failed"
+    return error
+
+
+class InvalidError(CodedError, ValueError):
+    """The request is at fault."""
+
+    # The native module cannot run an `__init__`, so the code is among the arguments.
+    @property
+    def code(self) -> str:
+        return str(self.args[1]) if self.args[1:] else "invalid"
+
+    def __str__(self) -> str:
+        return str(self.args[0])
+
+
+class NotConnectedError(ConnectionRefusedError, CodedError):
+    """No provider has admitted a stream."""
+
+
+class ResetError(ConnectionResetError, CodedError):
+    """A stream has ended early."""
+
+
+def reset_by(cause: CodedError) -> ResetError:
+    return coded(ResetError(str(cause)), cause.code)
+
+
+class TomError(CodedError):
     """The base of this package's exceptions."""
 
 
 class StartError(TomError):
     """The data folder or a socket cannot be used."""
 
+    _code = "cannot_start"
+
 
 class ClosedError(TomError):
     """The node is not running, or the service has ended."""
 
+    _code = "node_stopped"
+
 
 class RefusedError(TomError):
     """The node cannot carry out the request now. If it was a service call, it has not run and never will."""
+
+    @property
+    def code(self) -> str:
+        return str(self.args[2]) if self.args[2:] else "failed"
 
     @property
     def reason(self) -> str:
@@ -45,6 +103,8 @@ class UnprovenError(TomError, TimeoutError):
 
     `sending` keeps tracking the message. It is `None` if the node had not yet reported accepting the message.
     """
+
+    _code = "unproven"
 
     def __init__(self, text: str, sending: Sending | None = None) -> None:
         super().__init__(text)

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any
 
 from . import api
 from ._bridge import T, deadline_after
-from ._errors import ClosedError, RefusedError
+from ._errors import ClosedError, NotConnectedError, RefusedError, coded, reset_by
 from ._streams import StreamWriter, Transport, closer, spawn
 
 if TYPE_CHECKING:
@@ -38,7 +38,7 @@ async def connect(node: Client, request: api.ConnectRequest) -> tuple[asyncio.St
     try:
         connected = await acquire(node.call(request), close)
     except RefusedError as refusal:
-        raise ConnectionRefusedError(str(refusal)) from None
+        raise coded(NotConnectedError(str(refusal)), refusal.code) from None
     transport = Transport(node, connected["stream"], connected["provider"])
     return transport.reader, StreamWriter(transport)
 
@@ -77,7 +77,7 @@ class Incoming:
         try:
             await self._node.call({"do": "reply", "stream": self._stream, "hex": digits})
         except RefusedError as error:
-            raise ConnectionResetError(str(error)) from None
+            raise reset_by(error) from None
 
     def stream(self) -> tuple[asyncio.StreamReader, StreamWriter]:
         """Returns the stream's reader and writer. It can be called only once."""
@@ -119,14 +119,14 @@ class Service(AsyncIterator[Incoming]):
             if self._accepting is accepting:
                 self._accepting = None
                 return accepting.result()
-        raise ClosedError(f"{self._name} is not served any more")
+        raise coded(ClosedError(f"{self._name} is not served any more"), "not_found")
 
     @staticmethod
     async def _next(node: Client, name: str) -> Incoming:
         try:
             return Incoming(node, await node.call({"do": "accept", "service": name}))
         except ValueError as error:
-            raise ClosedError(str(error)) from None
+            raise coded(ClosedError(str(error)), "not_found") from None
 
     async def run(self, handler: Callable[[Incoming], Awaitable[object]]) -> None:
         """Gives each call or stream to `handler` in a task of its own, until the service and those tasks have ended.

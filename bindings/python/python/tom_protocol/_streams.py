@@ -9,7 +9,7 @@ from contextlib import suppress
 from typing import TYPE_CHECKING, Any
 
 from ._bridge import T
-from ._errors import TomError
+from ._errors import ResetError, TomError, coded, reset_by
 
 if TYPE_CHECKING:
     from ._client import Client
@@ -71,7 +71,7 @@ class Transport(asyncio.Transport):
                     self._has_read_end = True
                     self.reader.feed_eof()
         except TomError as error:
-            self._lose(ConnectionResetError(str(error)))
+            self._lose(reset_by(error))
 
     def write(self, data: bytes | bytearray | memoryview) -> None:
         # As with a socket, it is `drain` that reports a lost stream.
@@ -129,7 +129,7 @@ class Transport(asyncio.Transport):
         except TomError as error:
             # It is no failure to close a stream that the other end has ended and closed first.
             if not (self._is_closing and self._has_read_end and not self._unsent):
-                self._lose(ConnectionResetError(str(error)))
+                self._lose(reset_by(error))
         if self._is_closing:
             self._lose(None)
 
@@ -137,11 +137,11 @@ class Transport(asyncio.Transport):
         self.write_eof()
         await asyncio.shield(self._flush())
         if self._is_closing:
-            raise self._error or ConnectionResetError("the stream has been closed")
+            raise self._error or coded(ResetError("the stream has been closed"), "stream_closed")
         try:
             await self._node.call({"do": "stream_wait", "stream": self._stream})
         except TomError as error:
-            raise ConnectionResetError(str(error)) from None
+            raise reset_by(error) from None
 
     def is_closing(self) -> bool:
         return self._is_closing
@@ -154,7 +154,7 @@ class Transport(asyncio.Transport):
             self.write_eof()
 
     def abort(self) -> None:
-        self._fail_reader(ConnectionResetError("the stream has been aborted"))
+        self._fail_reader(coded(ResetError("the stream has been aborted"), "stream_closed"))
         self._lose(None)
 
     def abandon(self) -> None:

@@ -5,7 +5,7 @@ from dataclasses import dataclass, field
 from typing import Any, Literal, TypeAlias
 
 from . import api
-from ._errors import RefusedError
+from ._errors import InvalidError, RefusedError
 
 State: TypeAlias = Literal["pending", "sent", "relayed", "passed", "delivered", "read", "expired"]
 Role: TypeAlias = Literal["client", "observer", "relay", "guardian", "validator"]
@@ -142,7 +142,9 @@ class Reply:
         answer = json.loads(self._json)
         if self._ok:
             return answer
-        raise ValueError(answer["error"]) if answer["input"] else RefusedError(answer["error"], "other")
+        if answer["input"]:
+            raise InvalidError(answer["error"], answer["code"])
+        raise RefusedError(answer["error"], "other", answer["code"])
 
 
 @dataclass(frozen=True, slots=True)

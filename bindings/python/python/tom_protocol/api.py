@@ -125,14 +125,18 @@ class CallRequest(_CallRequest, total=False):
     tags: list[str]  # The tags that a provider from the directory must all have.
     to: list[Address]  # The providers to try, in this order. Default: the providers in the directory.
 
+Code: TypeAlias = str
+
 Outcome: TypeAlias = Literal["replied"] | Literal["refused"] | Literal["unknown"]
 
 class Called(TypedDict):
     """The result of a call to a service."""
+    code: Code | None  # The same for programs.
     hex: Hex  # The provider's reply, if there is one.
     outcome: Outcome  # Whether the call was answered, was refused, or may have run.
     provider: Address | None  # The provider that has replied, or that may have run the call.
     reason: str | None  # Why there is no reply, in words for people. The wording may change.
+    retry: bool  # Whether another call may succeed. If the outcome is `unknown`, that could run it twice.
 
 CallAnswer: TypeAlias = Called
 
@@ -152,14 +156,17 @@ TransferState: TypeAlias = (
 
 class Transfer(TypedDict):
     """A transfer of a file or a folder, in either direction."""
+    code: Code | None  # Why the transfer has stopped, or what it waits for. It is null while it moves, and once it is done.
     done: int  # The number of bytes that were hashed, sent or written so far.
     error: str | None  # Why the transfer has stopped, here or at its recipient, in words for people. The wording may change.
     files: int  # The number of files in the transfer.
     id: Hex  # The transfer's id at this node.
+    more: int  # How many more transfers its sender has announced. The recipient knows this once the transfer is done.
     name: str  # The name that the sender gave the file or folder.
     outgoing: bool  # Whether this node is the sender.
     path: str | None  # Where the file or folder is, or will be, on this machine.
     peer: Address  # The address of the other end.
+    sent: int  # When the transfer was sent, by its sender's clock, in Unix seconds.
     size: int  # The total size of all its files, in bytes.
     skipped: list[str]  # What the sender has left out and why, in words for people. A restart forgets it.
     state: TransferState  # The transfer's state.
@@ -461,9 +468,11 @@ class Unsettled(TypedDict):
     awaits_key: bool  # Whether the message waits for a pair key with its recipient. The request `encryption` says more.
     bytes: int  # The message's length on the wire, in bytes.
     carriers: int  # How many copies were given to roaming nodes since this node started. Nothing shows that they have kept them.
+    code: Code  # What the message waits for.
     holders: int  # How many other nodes have shown that they hold the message for its recipient.
     id: Id  # The message's id.
     left_s: int  # The seconds until the message expires.
+    reason: str  # The same in words for people. The wording may change.
     state: State  # The furthest state that the message has reached.
     to: Address  # The recipient's address.
 
@@ -517,6 +526,24 @@ class KnownPeer(TypedDict):
     time: int  # When the peer signed the record, in Unix seconds.
 
 PeersAnswer: TypeAlias = list[KnownPeer]
+
+_PeopleRequest = TypedDict("_PeopleRequest", {
+    "do": Literal["people"],
+})
+
+class PeopleRequest(_PeopleRequest, total=False):
+    """Lists the address book: everybody who has a name or is verified."""
+    also: list[Address]  # Further addresses to list, for their marks.
+
+class Person(TypedDict):
+    """What the address book says about somebody."""
+    address: Address  # The person's address.
+    long_mark: str  # The mark continued to twelve characters, for two people whose marks are the same.
+    mark: str  # Four characters to show after a claimed name, as in `Ann·k7q2`. They prove nothing.
+    names: list[str]  # The user's own names for the person, in alphabetical order.
+    verified: bool  # Whether the user has compared the safety number.
+
+PeopleAnswer: TypeAlias = list[Person]
 
 class PortsRequest(TypedDict):
     """Lists the open ports."""
@@ -663,6 +690,13 @@ class RemoveMemberRequest(TypedDict):
 
 RemoveMemberAnswer: TypeAlias = Done
 
+class RemoveNameRequest(TypedDict):
+    """Removes one of the user's own names."""
+    do: Literal["remove_name"]
+    name: str  # The name.
+
+RemoveNameAnswer: TypeAlias = Person
+
 class ReplyRequest(TypedDict):
     """Answers a call, and closes the call's stream."""
     do: Literal["reply"]
@@ -704,6 +738,7 @@ _SendFileRequest = TypedDict("_SendFileRequest", {
 class SendFileRequest(_SendFileRequest, total=False):
     """Offers a file or a folder. The node serves it, across restarts, until it has arrived or has been idle for a
     day."""
+    more: int  # How many paths follow that are sent together with this one. They are offered in that order, and the recipient learns to expect them.
     skip_unsendable: bool  # Leave out what cannot be sent, such as links inside the folder, instead of failing.
 
 SendFileAnswer: TypeAlias = Transfer
@@ -768,6 +803,22 @@ class SetAnchorRequest(_SetAnchorRequest, total=False):
     unconfirmed: bool  # Whether to reply as soon as the anchor is signed, without reading it back.
 
 SetAnchorAnswer: TypeAlias = Anchor
+
+class SetNameRequest(TypedDict):
+    """Gives an address one of the user's own names, which makes it a contact. Whoever had that name loses it."""
+    address: Address  # The person's address.
+    do: Literal["set_name"]
+    name: str  # The name. A node with a `names` file takes one word of up to 32 letters, digits, `-`, `_` and `.`.
+
+SetNameAnswer: TypeAlias = Person
+
+class SetVerifiedRequest(TypedDict):
+    """Records that the user has compared the safety number with somebody, or takes that back."""
+    address: Address  # The person's address.
+    do: Literal["set_verified"]
+    verified: bool  # Whether the address is verified from now on.
+
+SetVerifiedAnswer: TypeAlias = Person
 
 _SlowStrangersRequest = TypedDict("_SlowStrangersRequest", {
     "do": Literal["slow_strangers"],
@@ -944,6 +995,7 @@ _StreamWriteRequest = TypedDict("_StreamWriteRequest", {
 class StreamWriteRequest(_StreamWriteRequest, total=False):
     """Writes to a stream, and waits until there is room for more."""
     end: bool  # Whether these are the last bytes in this direction.
+    flush: bool  # Reply only once the other node has all bytes so far. A reset then loses none of them.
 
 StreamWriteAnswer: TypeAlias = Done
 
@@ -1241,6 +1293,7 @@ Request: TypeAlias = (
     | OutboxRequest
     | PathRequest
     | PeersRequest
+    | PeopleRequest
     | PortsRequest
     | PostRequest
     | PostFileRequest
@@ -1252,6 +1305,7 @@ Request: TypeAlias = (
     | ReadRequest
     | RecallRequest
     | RemoveMemberRequest
+    | RemoveNameRequest
     | ReplyRequest
     | RevokeRequest
     | SafetyNumberRequest
@@ -1260,6 +1314,8 @@ Request: TypeAlias = (
     | ServicesRequest
     | SetAdminRequest
     | SetAnchorRequest
+    | SetNameRequest
+    | SetVerifiedRequest
     | SlowStrangersRequest
     | StatusRequest
     | StreamCloseRequest
@@ -1275,3 +1331,19 @@ Request: TypeAlias = (
     | UnserveRequest
     | UnsubscribeRequest
 )
+
+_RETRY_CODES = {
+    "busy",
+    "outbox_full",
+    "expired",
+    "no_provider",
+    "no_answer",
+    "provider_refused",
+    "peer_busy",
+    "stream_lost",
+    "peer_silent",
+    "too_many_streams",
+    "posts_full",
+    "unproven_posts",
+    "no_source",
+}

@@ -103,7 +103,7 @@ class Client(BlockingCalls):
         try:
             return self._loop.run(start)
         except _errors.UnprovenError as error:
-            unproven = UnprovenError(str(error))
+            unproven = _errors.coded(UnprovenError(str(error)), error.code)
             unproven.sending = Sending(self, error.sending) if error.sending else None
             raise unproven from None
 

@@ -73,7 +73,10 @@ impl Builder {
         if self.contacts_only {
             pump.engine.admit_only_contacts(Some(Vec::new()));
         }
-        pump.use_names_in(self.sources.data.as_deref());
+        #[cfg(feature = "names")]
+        if let Some(dir) = &self.sources.data {
+            pump.names = Some(crate::pump::NamesFile::open(dir, &mut pump.engine));
+        }
         pump.restore(&records);
         pump.advertise();
         if let Some(seeds) = pump.bootstrap.changed_seeds() {

@@ -9,7 +9,7 @@ use std::time::Duration;
 use futures_util::StreamExt;
 use futures_util::stream::Peekable;
 use serde::Serialize;
-use serde_json::{Value, json};
+use serde_json::Value;
 use tokio::io::{AsyncWrite, AsyncWriteExt, Interest};
 use tokio_util::codec::{FramedRead, LinesCodec, LinesCodecError};
 
@@ -164,5 +164,5 @@ impl Connection {
 }
 
 pub(super) fn error_answer(error: &anyhow::Error) -> Value {
-    json!({ "error": format!("{error:#}"), "input": super::is_input(error) })
+    super::Failure::of(error).to_json()
 }

@@ -7,9 +7,10 @@ use serde::Serialize;
 use serde_json::{Value, json};
 use tom_engine::api::{Hex, Id};
 
+use super::answers;
+use super::status::{self, DriverStatus, Mapping, Nat, Radio, Source};
 use crate::{
-    Address, AddressKind, Client, Delivery, Error, Message, PortMapping, Protection, RadioStatus,
-    Reachability, Sending,
+    Address, AddressKind, Client, Error, Message, PortMapping, RadioStatus, Reachability, Sending,
 };
 
 /// The engine's status, and that of the sockets, the store and the radio.
@@ -27,37 +28,34 @@ pub async fn status(client: &Client) -> Result<Value, Error> {
             .unwrap_or(u64::MAX)
             .into();
     }
-    status["listen"] = report.listen.to_string().into();
-    status["tcp"] = json!(report.tcp);
-    status["proxy"] = report.proxy.map(|proxy| proxy.to_string()).into();
-    status["proxy_fails"] = report.proxy_fails.into();
-    status["proxy_error"] = report.proxy_error.clone().into();
-    status["reachability"] = reachability(&report.reachability);
-    status["radio"] = report.radio.as_ref().map(radio).into();
-    status["waiting"] = report.waiting.into();
-    status["store"] = report.store.name().into();
-    status["copied"] = report.copied.into();
+    let driver = DriverStatus {
+        listen: report.listen.to_string(),
+        tcp: report.tcp.iter().map(ToString::to_string).collect(),
+        proxy: report.proxy.map(|proxy| proxy.to_string()),
+        proxy_fails: report.proxy_fails,
+        reachability: Some(reachability(&report.reachability)),
+        radio: report.radio.as_ref().map(radio),
+        waiting: report.waiting as u64,
+        store: report.store.name().into(),
+        copied: report.copied,
+        proxy_error: report.proxy_error,
+    };
+    add_fields(&mut status, json!(driver));
     Ok(status)
 }
 
-#[derive(Serialize)]
-pub(super) struct MessageAnswer<'a> {
-    message: MessageFields<'a>,
+/// Adds the fields of one JSON object to another, and replaces those that it has.
+pub fn add_fields(object: &mut Value, fields: Value) {
+    if let Value::Object(object) = object
+        && let Value::Object(fields) = fields
+    {
+        object.extend(fields);
+    }
 }
 
 #[derive(Serialize)]
-struct MessageFields<'a> {
-    declared: Vec<Value>,
-    direct: bool,
-    from: &'a str,
-    hex: Hex,
-    id: Hex,
-    in_session: bool,
-    late: bool,
-    neighbour: &'a str,
-    protection: &'static str,
-    text: Option<&'a str>,
-    time: Option<String>,
+pub(super) struct MessageAnswer {
+    message: answers::Message,
 }
 
 /// Makes the JSON of messages. It keeps the last two addresses, whose checksums cost more than all the rest.
@@ -66,137 +64,108 @@ pub(super) struct MessageAnswers([Option<(Address, String)>; 2]);
 
 impl MessageAnswers {
     /// A client of release 0.1 expects only half of the id.
-    pub(super) fn of<'a>(&'a mut self, message: &'a Message, whole_id: bool) -> MessageAnswer<'a> {
-        fn text(last: &mut Option<(Address, String)>, key: Address) -> &str {
+    pub(super) fn of(&mut self, message: &Message, whole_id: bool) -> MessageAnswer {
+        fn text(last: &mut Option<(Address, String)>, key: Address) -> String {
             last.take_if(|(known, _)| *known != key);
-            &last.get_or_insert_with(|| (key, key.to_string())).1
+            last.get_or_insert_with(|| (key, key.to_string())).1.clone()
         }
         // The send time is known only for the default lifetime, and a trace has a shorter one.
         let written = (!message.bytes.is_empty()).then_some(message.written);
         let written = written.and_then(|time| jiff::Timestamp::try_from(time).ok());
         let [from, neighbour] = &mut self.0;
-        let message = MessageFields {
+        let message = answers::Message {
             declared: message.relays().map(hop).collect(),
             direct: message.neighbour == message.from,
             from: text(from, message.from),
             hex: Hex(message.bytes.clone()),
-            id: Hex(message.id.reference.0.repeat(1 + usize::from(whole_id))),
+            id: Hex(message.id.reference.0.repeat(1 + usize::from(whole_id))).to_string(),
             in_session: message.in_session,
             late: message.late,
             neighbour: text(neighbour, message.neighbour),
-            protection: message.protection.name(),
-            text: std::str::from_utf8(&message.bytes).ok(),
+            protection: Some(message.protection.name().into()),
+            text: std::str::from_utf8(&message.bytes).ok().map(String::from),
             time: written.map(|time| time.to_string()),
         };
         MessageAnswer { message }
     }
 }
 
-fn hop(hop: crate::Relay) -> Value {
-    json!({ "relay": Hex(hop.handle.into()), "held_ms": hop.held.as_millis() })
-}
-
-#[derive(Serialize)]
-pub(super) struct DeliveryAnswer {
-    delivered: bool,
-    holders: u8,
-    id: Id,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    protection: Option<&'static str>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    radio_wait_ms: Option<u64>,
-    state: &'static str,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub(super) tag: Option<u64>,
-    us: u64,
-}
-
-impl DeliveryAnswer {
-    fn new(delivery: &Delivery) -> Self {
-        Self {
-            delivered: delivery.is_delivered(),
-            holders: delivery.holders,
-            id: delivery.id.into(),
-            protection: None,
-            radio_wait_ms: None,
-            state: delivery.state().name(),
-            tag: None,
-            us: u64::try_from(delivery.took.as_micros()).unwrap_or(u64::MAX),
-        }
+fn hop(hop: crate::Relay) -> tom_engine::api::reply::Relay {
+    let ms = u16::try_from(hop.held.as_millis()).unwrap_or(u16::MAX);
+    tom_core::wire::TraceEntry {
+        handle: hop.handle,
+        ms,
     }
-
-    fn of(sending: &Sending) -> Self {
-        let answer = Self::new(&sending.now());
-        let protection = sending.protection().map(Protection::name);
-        Self {
-            protection,
-            ..answer
-        }
-    }
-
-    /// With its wait if the duty cycle holds it back.
-    pub(super) async fn with_wait(client: &Client, sending: &Sending) -> Self {
-        let answer = Self::of(sending);
-        let wait = client.radio_wait(sending.id()).await.ok().flatten();
-        Self {
-            radio_wait_ms: wait.filter(|wait| !wait.is_zero()).map(millis),
-            ..answer
-        }
-    }
+    .into()
 }
 
-/// A delivery as JSON.
-#[must_use]
-pub fn delivery(delivery: &Delivery) -> Value {
-    json!(DeliveryAnswer::new(delivery))
-}
-
-/// A message's progress as JSON, with its protection once that is final.
-#[doc(hidden)]
-#[must_use]
-pub fn progress(sending: &Sending) -> Value {
-    json!(DeliveryAnswer::of(sending))
+/// A message's progress, with its wait if the radio's duty cycle holds it back.
+pub async fn delivery(client: &Client, sending: &Sending) -> answers::Delivery {
+    let now = sending.now();
+    let protection = sending.protection();
+    let wait = client.radio_wait(sending.id()).await.ok().flatten();
+    answers::Delivery {
+        delivered: now.is_delivered(),
+        holders: now.holders.into(),
+        id: Id::from(now.id).to_string(),
+        protection: protection.map(|protection| protection.name().into()),
+        radio_wait_ms: wait.filter(|wait| !wait.is_zero()).map(millis),
+        state: now.state().name().into(),
+        tag: None,
+        us: u64::try_from(now.took.as_micros()).unwrap_or(u64::MAX),
+    }
 }
 
 fn millis(span: Duration) -> u64 {
     u64::try_from(span.as_millis()).unwrap_or(u64::MAX)
 }
 
-fn radio(radio: &RadioStatus) -> Value {
-    json!({
-        "port": radio.port.to_string_lossy(),
-        "modem": radio.modem.name(),
-        "frequency_hz": radio.frequency,
-        "bandwidth_hz": radio.bandwidth,
-        "sf": radio.spreading,
-        "coding_rate": radio.coding,
-        "power_dbm": radio.power,
-        "airtime_ms": millis(radio.airtime),
-        "budget_ms": radio.budget.map(millis),
-        "wait_ms": millis(radio.wait),
-        "guests": radio.guests.iter().map(ToString::to_string).collect::<Vec<_>>(),
-        "sent": radio.sent,
-        "heard": radio.heard,
-        "rssi_dbm": radio.signal.map(|(rssi, _)| rssi),
-        "snr_db": radio.signal.map(|(_, snr)| snr),
-    })
+fn radio(radio: &RadioStatus) -> Radio {
+    Radio {
+        port: radio.port.to_string_lossy().into(),
+        modem: radio.modem.name().into(),
+        frequency_hz: radio.frequency.into(),
+        bandwidth_hz: radio.bandwidth.into(),
+        sf: radio.spreading.into(),
+        coding_rate: radio.coding.into(),
+        power_dbm: radio.power.into(),
+        airtime_ms: millis(radio.airtime),
+        budget_ms: radio.budget.map(millis),
+        wait_ms: millis(radio.wait),
+        guests: radio.guests.iter().map(ToString::to_string).collect(),
+        sent: radio.sent.into(),
+        heard: radio.heard.into(),
+        rssi_dbm: radio.signal.map(|(rssi, _)| rssi.into()),
+        snr_db: radio.signal.map(|(_, snr)| snr.into()),
+    }
 }
 
-fn reachability(report: &Reachability) -> Value {
-    let source = |ip: IpAddr| json!({ "address": ip, "kind": AddressKind::of(ip).name() });
-    let (protocol, outside) = if let PortMapping::Mapped {
+fn reachability(report: &Reachability) -> status::Reachability {
+    let source = |ip: IpAddr| Source {
+        address: ip.to_string(),
+        kind: AddressKind::of(ip).name().into(),
+    };
+    let mut mapping = Mapping {
+        state: report.mapping.name().into(),
+        protocol: None,
+        outside: None,
+    };
+    if let PortMapping::Mapped {
         protocol, outside, ..
     } = report.mapping
     {
-        (Some(protocol.name()), Some(outside))
-    } else {
-        (None, None)
-    };
-    json!({
-        "nat": { "kind": report.nat.kind.name(), "outside": report.nat.outside, "observers": report.nat.observers },
-        "mapping": { "state": report.mapping.name(), "protocol": protocol, "outside": outside },
-        "ipv4": report.ipv4.map(source),
-        "ipv6": report.ipv6.map(source),
-        "nat64": report.nat64.map(|prefix| prefix.to_string()),
-    })
+        mapping.protocol = Some(protocol.name().into());
+        mapping.outside = Some(outside.to_string());
+    }
+    status::Reachability {
+        nat: Nat {
+            kind: report.nat.kind.name().into(),
+            outside: report.nat.outside.map(|at| at.to_string()),
+            observers: report.nat.observers.into(),
+        },
+        mapping,
+        ipv4: report.ipv4.map(source),
+        ipv6: report.ipv6.map(source),
+        nat64: report.nat64.map(|prefix| prefix.to_string()),
+    }
 }

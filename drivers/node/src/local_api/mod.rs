@@ -3,8 +3,10 @@
 //! It is public only for the command and the Python package, and may change in any release.
 
 mod access;
+pub mod answers;
 mod clients;
 mod connection;
+mod failure;
 pub mod json;
 mod multiplex;
 mod owned;
@@ -12,6 +14,7 @@ mod pipeline;
 mod server;
 #[cfg_attr(not(unix), path = "no_socket.rs")]
 mod socket;
+pub mod status;
 mod streams;
 mod tcp;
 #[cfg(unix)]
@@ -23,9 +26,9 @@ use serde::{Deserialize, Serialize};
 use tokio::net::TcpStream;
 use tokio_util::either::Either;
 
-use crate::{Error, Refusal};
 pub use access::{Access, Token, loopback};
 pub use clients::{Clients, Seat};
+pub use failure::{Failure, WrongInput, is_input};
 pub use server::{Control, accepted, claim, serve};
 pub use socket::{Listener, is_served};
 
@@ -127,20 +130,4 @@ pub fn socket(dir: &Path) -> PathBuf {
 #[must_use]
 pub fn is_in_use(dir: &Path) -> bool {
     crate::builder::identity::is_in_use(dir)
-}
-
-/// The request, or the command line, was at fault.
-#[derive(Debug, thiserror::Error)]
-#[error("{0}")]
-pub struct WrongInput(pub String);
-
-/// Whether whoever made the request was at fault.
-#[must_use]
-pub fn is_input(error: &anyhow::Error) -> bool {
-    error.is::<WrongInput>()
-        || matches!(
-            error.downcast_ref(),
-            Some(Error::Refused(Refusal::Misuse(_)))
-        )
-        || matches!(error.downcast_ref(), Some(Error::Request(error)) if error.is_input())
 }

@@ -9,7 +9,7 @@ use futures_util::{FutureExt, StreamExt};
 use tokio_util::either::Either;
 
 use super::connection::{Connection, error_answer};
-use super::json::DeliveryAnswer;
+use super::json::delivery;
 use super::server::{Parsed, address, outgoing, parse};
 use super::{Request, WrongInput};
 use crate::{Address, Client, Error, Sending};
@@ -140,14 +140,14 @@ impl Pipeline<'_> {
                     Ok(sending) => sending,
                     Err(error) => return self.refuse(Some(tag), error.into()),
                 };
-                let answer = DeliveryAnswer::with_wait(self.client, &sending).await;
+                let answer = delivery(self.client, &sending).await;
                 self.steps.push(Box::pin(async move {
                     let _read_when_it_is_answered = sending.wait(wait).await;
                     (tag, Step::Ended(sending))
                 }));
                 answer
             }
-            Step::Ended(sending) => DeliveryAnswer::with_wait(self.client, &sending).await,
+            Step::Ended(sending) => delivery(self.client, &sending).await,
         };
         answer.tag = Some(tag);
         self.connection.queue(&answer)

@@ -12,14 +12,14 @@ use serde_json::json;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio_util::either::Either;
-use tom_engine::api::{self, Hex};
+use tom_engine::api::{self, Code, Hex};
 
 use super::clients::{Activity, Seat};
 use super::connection::Connection;
 use super::json::status;
 use super::owned::Owned;
 use super::streams::{broadcasts, events, follow, listen, send};
-use super::{Access, Listener, Request, WrongInput, multiplex, pipeline, socket, tcp};
+use super::{Access, Failure, Listener, Request, WrongInput, multiplex, pipeline, socket, tcp};
 use crate::adversary::{Adversary, Mischief};
 use crate::flavour::ROUTER;
 use crate::{Address, Client, Outgoing, Port};
@@ -185,21 +185,23 @@ impl Server {
     }
 }
 
-pub(super) type Parsed = Result<Either<Request, api::Request>, WrongInput>;
+pub(super) type Parsed = Result<Either<Request, api::Request>, Failure>;
 
 /// Parses a line as a request about the connection, or else as one of the engine's.
 pub(super) fn parse(line: &str) -> Parsed {
-    let is_unknown = |error: &serde_json::Error| error.to_string().starts_with("unknown variant");
-    let why = match serde_json::from_str(line) {
-        Ok(request) => return Ok(Either::Left(request)),
-        Err(first) if is_unknown(&first) => match serde_json::from_str(line) {
-            Ok(request) => return Ok(Either::Right(request)),
-            Err(second) if is_unknown(&second) => format!("{first}; {second}"),
-            Err(second) => second.to_string(),
-        },
-        Err(first) => first.to_string(),
-    };
-    Err(WrongInput(format!("not a request: {why}")))
+    #[derive(serde::Deserialize)]
+    struct Named {
+        r#do: String,
+    }
+    let parsed = serde_json::from_str(line)
+        .map(Either::Left)
+        .or_else(|error| match serde_json::from_str::<Named>(line) {
+            Ok(named) if api::Request::NAMES.contains(&&*named.r#do) => {
+                serde_json::from_str(line).map(Either::Right)
+            }
+            _ => Err(error),
+        });
+    parsed.map_err(|why| Failure::input(Code::Unreadable, format!("not a request: {why}")))
 }
 
 async fn answer(
@@ -215,13 +217,11 @@ async fn answer(
     };
     let value = match request {
         Request::Auth { .. } => bail!(WrongInput("this connection needs no token".into())),
-        Request::Version => {
-            let mut version = json!({ "api": api::VERSION, "release": env!("CARGO_PKG_VERSION") });
-            if server.shutdown.receiver_count() == 0 {
-                version["embedded"] = true.into();
-            }
-            version
-        }
+        Request::Version => json!(super::answers::Version {
+            api: api::VERSION,
+            release: env!("CARGO_PKG_VERSION").into(),
+            embedded: server.shutdown.receiver_count() == 0,
+        }),
         Request::Send {
             to,
             hex,
@@ -257,12 +257,17 @@ async fn answer(
         Request::Taken { .. } | Request::Stop => return Ok(()),
         Request::Events => return events(client, out).await,
         Request::Broadcasts => return broadcasts(client, out).await,
-        Request::Multiplex if ROUTER => bail!("this build has no streams"),
+        Request::Multiplex if ROUTER => {
+            bail!(Failure::new(Code::Unsupported, "this build has no streams"))
+        }
         Request::Multiplex => return multiplex::run(client, owned, out).await,
         Request::Shutdown => {
             ensure!(
                 server.shutdown.receiver_count() > 0,
-                "this node is part of another program; end that"
+                Failure::new(
+                    Code::Unsupported,
+                    "this node is part of another program; end that"
+                )
             );
             // First, since the node may end before anything else is written.
             out.put(&json!({ "ok": true })).await?;

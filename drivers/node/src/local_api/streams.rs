@@ -10,7 +10,7 @@ use tokio::sync::watch;
 use tom_engine::api::{Address, Hex, ReceivedId};
 
 use super::connection::Connection;
-use super::json::{DeliveryAnswer, MessageAnswers};
+use super::json::{MessageAnswers, delivery};
 use super::server::address;
 use super::{Request, WrongInput};
 use crate::{Client, Held, Messages, Outgoing, Port};
@@ -28,16 +28,12 @@ pub(super) async fn send(
     let mut sending = connection
         .unless_abandoned(client.submit(message))
         .await??;
-    connection
-        .put(&DeliveryAnswer::with_wait(client, &sending).await)
-        .await?;
+    connection.put(&delivery(client, &sending).await).await?;
     tokio::select! {
         _ = sending.wait(wait) => {}
         () = connection.abandoned() => {}
     }
-    Ok(connection
-        .put(&DeliveryAnswer::with_wait(client, &sending).await)
-        .await?)
+    Ok(connection.put(&delivery(client, &sending).await).await?)
 }
 
 /// Sends a message and reports each state it reaches, until it settles or the other side hangs up.
@@ -49,13 +45,11 @@ pub(super) async fn follow(
     let mut sending = connection
         .unless_abandoned(client.submit(message))
         .await??;
-    connection
-        .put(&DeliveryAnswer::with_wait(client, &sending).await)
-        .await?;
+    connection.put(&delivery(client, &sending).await).await?;
     loop {
         tokio::select! {
             further = sending.further() => match further {
-                Some(_) => connection.put(&DeliveryAnswer::with_wait(client, &sending).await).await?,
+                Some(_) => connection.put(&delivery(client, &sending).await).await?,
                 None => return Ok(()),
             },
             line = connection.next_line() => {
@@ -77,10 +71,12 @@ pub(super) async fn listen(
 ) -> anyhow::Result<()> {
     let mut messages = Messages::new(client.inner.inbox.clone(), filter);
     let (confirm, window) = (window.is_some(), window.unwrap_or(1).clamp(1, MAX_WINDOW));
-    let others = messages.others();
-    connection
-        .put(&json!({ "listening": true, "confirm": confirm, "others": others }))
-        .await?;
+    let listening = super::answers::Listening {
+        listening: Some(true),
+        confirm,
+        others: messages.others() as u64,
+    };
+    connection.put(&listening).await?;
     let (mut unconfirmed, mut answers) = (VecDeque::<Held>::new(), MessageAnswers::default());
     loop {
         // A message confirmed during shutdown would be delivered again.

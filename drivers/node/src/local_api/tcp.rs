@@ -74,13 +74,16 @@ impl Port {
             return Ok(connection.put_error(WrongInput(what.into()).into()).await?);
         }
         let Ok(_place) = self.clients.try_acquire() else {
-            let full = anyhow!("the node already has {MAX_CLIENTS} clients over TCP; close one");
+            let why = format!("the node already has {MAX_CLIENTS} clients over TCP; close one");
+            let full = anyhow!(super::Failure::new(crate::api::Code::Limit, why));
             return Ok(connection.put_error(full).await?);
         };
         drop(unauthenticated);
         connection.set_max_line(MAX_REQUEST);
         connection
-            .put(&json!({ "node_token": self.access.node_token }))
+            .put(&super::answers::Admitted {
+                node_token: json!(self.access.node_token),
+            })
             .await?;
         server.converse(connection, None).await
     }

@@ -6,8 +6,6 @@ use crate::Address;
 
 /// Characters of a claimed name that are shown.
 const SHOWN: usize = 32;
-/// z-base-32: the digits that people mistake least for each other.
-const DIGITS: &[u8; 32] = b"ybndrfg8ejkmcpqxot1uwisza345h769";
 
 /// A name nobody vouches for, as it is shown: `nick·k7q2`, with 20 bits of the key's hash as four
 /// characters of z-base-32.
@@ -22,14 +20,7 @@ pub fn claimed(name: &str, address: &Address) -> String {
         "" => "somebody",
         name => name,
     };
-    let hash = address.handle().0;
-    let bits = hash
-        .iter()
-        .fold(0_u64, |bits, byte| bits << 8 | u64::from(*byte));
-    let mark: String = (1..=4)
-        .filter_map(|at| DIGITS.get((bits >> (64 - 5 * at)) as usize & 31))
-        .map(|digit| char::from(*digit))
-        .collect();
+    let mark = tom_engine::people::mark(address);
     format!("{name}·{mark}")
 }
 

@@ -18,10 +18,10 @@ mod verified;
 
 pub use claimed::{claimed, is_claimed};
 
-use std::collections::BTreeMap;
 use std::io;
 use std::path::PathBuf;
 
+use tom_engine::people::AddressBook;
 use unicode::{is_allowed, nfc};
 
 use crate::{Address, folder};
@@ -33,10 +33,9 @@ const MAX_LEN: usize = 32;
 #[derive(Clone, Debug)]
 pub struct Names {
     path: PathBuf,
-    people: BTreeMap<String, Address>,
+    book: AddressBook,
     /// The latest first.
     answered: Vec<(String, Address)>,
-    verified: Vec<Address>,
 }
 
 /// Why the file of petnames cannot be read or changed.
@@ -67,7 +66,7 @@ pub enum NameError {
     /// No further address can be marked as verified.
     #[error(
         "{} addresses are verified; remove one with `tom verify WHO --remove`",
-        verified::MAX_VERIFIED
+        AddressBook::CAPACITY
     )]
     TooManyVerified,
 }
@@ -85,7 +84,7 @@ impl Names {
             Err(source) => return Err(NameError::File { path, source }),
         };
         let text = text.trim_start_matches('\u{feff}');
-        let mut people = BTreeMap::new();
+        let mut book = AddressBook::default();
         for (at, line) in text.lines().enumerate() {
             let line = line.split('#').next().unwrap_or_default();
             let mut words = line.split_whitespace();
@@ -94,7 +93,7 @@ impl Names {
                 (Some(name), Some(address), None)
                     if let (Ok(name), Ok(address)) = (petname(name), address.parse()) =>
                 {
-                    people.insert(name, address);
+                    book.names.insert(name, address);
                 }
                 _ => {
                     let line = at + 1;
@@ -103,31 +102,32 @@ impl Names {
             }
         }
         let answered = text.lines().filter_map(answered::parse).collect();
-        let verified = text.lines().filter_map(verified::parse).collect();
+        book.verified = text.lines().filter_map(verified::parse).collect();
         Ok(Self {
             path,
-            people,
+            book,
             answered,
-            verified,
         })
     }
 
     /// The address with this name.
     #[must_use]
     pub fn get(&self, name: &str) -> Option<Address> {
-        self.people.get(&nfc(name)).copied()
+        self.book.names.get(&nfc(name)).copied()
     }
 
     /// Your name for this address, the alphabetically first if there are several.
     #[must_use]
     pub fn of(&self, address: &Address) -> Option<&str> {
-        let mut names = self.iter().filter(|(_, other)| *other == address);
-        names.next().map(|(name, _)| name)
+        self.book.names_of(*address).next()
     }
 
     /// All names, in alphabetical order.
     pub fn iter(&self) -> impl Iterator<Item = (&str, &Address)> {
-        self.people.iter().map(|(name, address)| (&**name, address))
+        self.book
+            .names
+            .iter()
+            .map(|(name, address)| (&**name, address))
     }
 
     /// Assigns `name` to `address` and returns its previous address.
@@ -138,7 +138,7 @@ impl Names {
         let name = petname(name)?;
         self.change(|names| {
             names.answered.retain(|(_, other)| *other != address);
-            names.people.insert(name, address)
+            names.book.names.insert(name, address)
         })
     }
 
@@ -152,7 +152,23 @@ impl Names {
             let mut claims = names.answered.extract_if(.., |(claim, _)| *claim == name);
             let latest = claims.next().map(|(_, address)| address);
             claims.for_each(drop);
-            names.people.remove(&name).or(latest)
+            names.book.names.remove(&name).or(latest)
+        })
+    }
+
+    pub(crate) const fn book(&self) -> &AddressBook {
+        &self.book
+    }
+
+    pub(crate) fn set_book(&mut self, book: &AddressBook) -> Result<(), NameError> {
+        if self.book == *book {
+            return Ok(());
+        }
+        self.change(|names| {
+            names
+                .answered
+                .retain(|(_, address)| book.names_of(*address).next().is_none());
+            names.book = book.clone();
         })
     }
 
@@ -164,7 +180,7 @@ impl Names {
             .map(|(name, address)| format!("{name} {address}\n"));
         let text: String = people
             .chain(changed.answered.iter().map(answered::line))
-            .chain(changed.verified.iter().map(verified::line))
+            .chain(changed.book.verified.iter().map(verified::line))
             .collect();
         folder::replace(&self.path, &text).map_err(|source| NameError::File {
             path: self.path.clone(),
@@ -195,7 +211,7 @@ impl Names {
 }
 
 /// Normalises a name, and refuses characters that are special in a command line, a peer or an invite.
-fn petname(text: &str) -> Result<String, NameError> {
+pub(crate) fn petname(text: &str) -> Result<String, NameError> {
     let name = nfc(text);
     let allowed = |c: char| is_allowed(c) && !matches!(c, ':' | '\'' | '·');
     let fits = name.chars().count() <= MAX_LEN

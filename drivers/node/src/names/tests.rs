@@ -183,10 +183,10 @@ fn no_name_can_imitate_the_mark_of_a_verified_address() {
 #[test]
 fn a_full_list_of_verified_addresses_refuses_another_and_forgets_none() {
     let mut book = Book::new("full", &[]);
-    book.0.verified = vec![somebody(1); verified::MAX_VERIFIED];
+    book.0.book.verified = vec![somebody(1); AddressBook::CAPACITY];
     let refusal = book.0.set_verified(somebody(2), true);
     assert!(matches!(refusal, Err(NameError::TooManyVerified)));
-    assert_eq!(book.0.verified().count(), verified::MAX_VERIFIED);
+    assert_eq!(book.0.verified().count(), AddressBook::CAPACITY);
     book.0.set_verified(somebody(1), false).unwrap();
     book.0.set_verified(somebody(2), true).unwrap();
 }

@@ -4,7 +4,6 @@ use super::{NameError, Names};
 use crate::Address;
 
 const PREFIX: &str = "# verified: ";
-pub(super) const MAX_VERIFIED: usize = 4_096;
 
 pub(super) fn parse(line: &str) -> Option<Address> {
     line.strip_prefix(PREFIX)?.trim().parse().ok()
@@ -20,12 +19,12 @@ impl Names {
     /// Whether the user has verified this address, under any name or none.
     #[must_use]
     pub fn is_verified(&self, address: &Address) -> bool {
-        self.verified.contains(address)
+        self.book.verified.contains(address)
     }
 
     /// All verified addresses, the earliest first.
     pub fn verified(&self) -> impl Iterator<Item = &Address> {
-        self.verified.iter()
+        self.book.verified.iter()
     }
 
     /// Records that the user has verified an address, or takes that back.
@@ -33,15 +32,10 @@ impl Names {
     /// # Errors
     /// Too many are verified, or the file cannot be written. Nothing has changed.
     pub fn set_verified(&mut self, address: Address, is_verified: bool) -> Result<(), NameError> {
-        if is_verified == self.is_verified(&address) {
-            return Ok(());
-        }
-        if !is_verified {
-            return self.change(|names| names.verified.retain(|other| *other != address));
-        }
-        if self.verified.len() >= MAX_VERIFIED {
+        let mut book = self.book.clone();
+        if !book.set_verified(address, is_verified) {
             return Err(NameError::TooManyVerified);
         }
-        self.change(|names| names.verified.push(address))
+        self.set_book(&book)
     }
 }

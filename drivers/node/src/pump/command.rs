@@ -7,7 +7,7 @@ use tom_core::api::Outgoing;
 use tom_core::time::Span;
 use tom_core::wire::MessageId;
 use tom_engine::Acceptance;
-use tom_engine::api::{Reply, Request, RequestError};
+use tom_engine::api::{Reply, Request, RequestError, RequestId};
 use tom_quinn::LinkId;
 
 use super::Pump;
@@ -142,14 +142,22 @@ impl Pump {
         match command {
             Command::Call(request, caller) => {
                 self.cancel_abandoned_requests();
-                match self.engine.request(self.now, request) {
+                match self.request(request) {
                     Ok(id) => _ = self.callers.insert(id, caller),
-                    Err(refusal) => _ = caller.send(Err(refusal.into())),
+                    Err(error) => _ = caller.send(Err(error)),
                 }
             }
             Command::Run(function) => function(self),
             Command::Shutdown(reply) => self.shutdown = Some(reply),
         }
+    }
+
+    fn request(&mut self, request: Request) -> Result<RequestId, RequestError> {
+        #[cfg(feature = "names")]
+        if let Some(file) = self.names.as_ref().filter(|_| !crate::flavour::ROUTER) {
+            return file.request(&mut self.engine, self.now, request);
+        }
+        Ok(self.engine.request(self.now, request)?)
     }
 
     pub(super) fn cancel_abandoned_requests(&mut self) {

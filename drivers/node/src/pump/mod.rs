@@ -6,7 +6,7 @@
 //!
 //! | file | subject |
 //! |---|---|
-//! | `mod.rs` | a round |
+//! | `schedule.rs` | what a round does, and in which order |
 //! | `task.rs` | when a round runs |
 //! | `feed.rs` | the transports' events become inputs |
 //! | `command.rs` | the application's commands become inputs |
@@ -14,6 +14,7 @@
 //! | `receipts.rs` | receipts share the packet that follows them |
 //! | `records.rs` | records go to the store and come back |
 //! | `addresses.rs`, `network.rs` | this machine's addresses, and when they change |
+//! | `names.rs` | the address book and its file |
 //! | `air/` | the radio |
 
 mod addresses;
@@ -22,9 +23,12 @@ pub(crate) mod air;
 mod command;
 mod drain;
 mod feed;
+#[cfg(feature = "names")]
+mod names;
 mod network;
 mod receipts;
 mod records;
+mod schedule;
 mod task;
 #[cfg(test)]
 mod tests;
@@ -55,6 +59,8 @@ use records::{Callback, DueCallbacks};
 
 pub(crate) use addresses::Advertise;
 pub(crate) use command::{Command, SendRequest};
+#[cfg(feature = "names")]
+pub(crate) use names::NamesFile;
 pub(crate) use task::{Intake, Shortcut};
 
 /// Events buffered for a slow stream.
@@ -97,8 +103,8 @@ pub(crate) struct Pump {
     shutdown: Option<oneshot::Sender<()>>,
     /// Those who wait for a reply. The engine bounds its open requests.
     callers: BTreeMap<RequestId, Caller>,
-    /// The file of names, and when it was last changed.
-    pub(crate) names: Option<(std::path::PathBuf, Option<std::time::SystemTime>)>,
+    #[cfg(feature = "names")]
+    pub(crate) names: Option<NamesFile>,
 }
 
 /// The inputs of one round. The vectors are kept, so that a round allocates none.
@@ -151,43 +157,9 @@ impl Pump {
             last_message_was_alone: false,
             shutdown: None,
             callers: BTreeMap::new(),
+            #[cfg(feature = "names")]
             names: None,
         }
-    }
-
-    /// Feeds all inputs before it drains the outputs, so that their frames share datagrams.
-    fn round(&mut self, inputs: &mut Inputs) {
-        self.inbox.drain_confirmed(&mut inputs.confirmed);
-        self.begin_round();
-        self.feed_media(&mut inputs.events);
-        // Messages that waited for a new link leave before newer ones.
-        self.tick_if_due();
-        self.store_answers();
-        self.confirm_all(&mut inputs.confirmed);
-        for command in inputs.commands.drain(..) {
-            self.command(command);
-        }
-        for send in inputs.sends.drain(..) {
-            self.send(send);
-        }
-        self.finish_round(&mut inputs.events);
-    }
-
-    fn begin_round(&mut self) {
-        self.set_now();
-        self.cancel_abandoned_sends();
-        self.engine.pause(self.is_behind());
-    }
-
-    /// Carries out all that follows from a round's inputs. The store comes last, so that all records share a commit.
-    fn finish_round(&mut self, events: &mut Vec<tom_quinn::Event>) {
-        self.tick_if_due();
-        self.drain();
-        self.send_due_receipts(self.now);
-        self.work_air();
-        self.log_clock_error();
-        self.flush(events);
-        self.run_on_durable();
     }
 
     async fn stop(mut self) {
@@ -247,52 +219,6 @@ impl Pump {
             Some(at) => Duration::from_millis(at.since(self.now).as_millis().max(1)),
             None => Duration::MAX,
         }
-    }
-
-    /// Runs every second: reacts to a clock step, a new network and new seeds, and advertises new candidates.
-    fn every_second(&mut self) {
-        self.set_now();
-        if self.engine.clock_has_jumped(self.now, clock::unix_ms()) {
-            tracing::info!("wall time was stepped");
-            self.feed_wall_clock();
-        }
-        self.media.sweep_routes(&self.engine);
-        self.receipts.sweep(|link| self.engine.link(link).is_some());
-        self.follow_network();
-        self.log_full_queues();
-        self.cancel_abandoned_requests();
-        self.follow_names();
-        if let Some(seeds) = self.bootstrap.changed_seeds() {
-            self.engine.list_seeds(self.now, seeds);
-        }
-    }
-
-    pub(crate) fn use_names_in(&mut self, data: Option<&std::path::Path>) {
-        self.names = data.map(|dir| (dir.join("names"), None));
-        self.follow_names();
-    }
-
-    /// Those whom the user has named are contacts.
-    fn follow_names(&mut self) {
-        #[cfg(feature = "names")]
-        if let Some((path, known)) = &mut self.names
-            && let changed = std::fs::metadata(&path)
-                .and_then(|about| about.modified())
-                .ok()
-            && std::mem::replace(known, changed) != changed
-            && let Ok(names) = crate::names::Names::open(&*path)
-        {
-            self.engine
-                .name_contacts(names.iter().map(|(_, address)| *address).collect());
-        }
-    }
-
-    /// Runs every minute: feeds wall time, and forgets messages that nobody watches.
-    fn every_minute(&mut self) {
-        self.set_now();
-        self.feed_wall_clock();
-        self.bootstrap.save_contacts(None);
-        self.watched.retain(|_, progress| progress.is_watched());
     }
 
     fn feed_wall_clock(&mut self) {

@@ -4,6 +4,7 @@
 use std::path::Path;
 
 use serde_json::{Map, Value, json};
+use tom::api::Code;
 
 fn check(name: &str, generated: impl FnOnce(&str) -> String) {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("api").join(name);
@@ -125,5 +126,19 @@ fn the_manual_is_up_to_date() {
             let (_, after) = rest.split_once(end).unwrap();
             format!("{before}{begin}\n| `{tag}` | meaning | fields |\n|---|---|---|\n{rows}{end}{after}")
         })
+    });
+}
+
+#[test]
+fn the_table_of_codes_is_up_to_date() {
+    let head = "| code | retry | meaning |\n|---|---|---|\n";
+    let row = |(code, meaning): &(Code, &str)| {
+        let retry = if code.may_retry() { "yes" } else { "" };
+        format!("| `{code}` | {retry} | {} |\n", meaning.trim())
+    };
+    let rows: String = Code::MEANINGS.iter().map(row).collect();
+    check("../../../spec/src/manual/errors.md", |page| {
+        let (text, _) = page.split_once(head).unwrap();
+        format!("{text}{head}{rows}")
     });
 }

@@ -21,7 +21,9 @@ fn a_client_that_writes_before_it_reads_gets_both_answers_for_each_tag_and_keeps
     const COUNT: u64 = 3_000;
     let [dir, from] = ["many", "sender"].map(Dir::new);
     let node = start(&dir, &[]);
-    let _sender = start(&from, &["--peer", &node.peer]);
+    let sender = start(&from, &["--peer", &node.peer]);
+    // So much unread mail of a stranger would be slowed.
+    Api::unix(&dir).ask(json!({ "do": "set_name", "name": "sender", "address": sender.address() }));
     let mut api = Api::unix(&from);
     for tag in 0..COUNT {
         api.put(tagged(node.address(), &format!("{tag:0200}"), 120_000, tag));

@@ -5,6 +5,7 @@ mod compatibility;
 mod generated;
 mod in_flight;
 mod multiplex;
+mod people;
 mod queues;
 mod receiving;
 mod schema;
@@ -151,7 +152,7 @@ fn a_wrong_request_gets_an_error_and_the_connection_stays_usable() {
         let version = api.ask(json!({ "do": "version", "unknown": 1 }));
         assert_eq!(
             version,
-            json!({ "api": 3, "release": env!("CARGO_PKG_VERSION") })
+            json!({ "api": 4, "release": env!("CARGO_PKG_VERSION") })
         );
         api.write(b"\xff\n");
         assert_eq!(api.next(), None);
@@ -166,7 +167,7 @@ fn a_line_over_256_kib_closes_the_connection_before_it_ends() {
     let longest = request.to_owned() + &" ".repeat((256 << 10) - request.len());
     for mut api in [Api::unix(&dir), Api::tcp(&dir)] {
         api.write(format!("{longest}\n"));
-        assert_eq!(api.next().unwrap()["api"], 3);
+        assert_eq!(api.next().unwrap()["api"], 4);
         api.write(format!("{longest} "));
         assert_eq!(api.next(), None);
     }

@@ -59,9 +59,9 @@ fn check_records(records: &[(RecordKind, Vec<u8>)], people: [Address; 4]) {
         assert!(!holds(bytes, TEXT));
         let [sender, _, present, away] = named(bytes);
         if *kind == RecordKind::Accounts {
-            // Each neighbour has one row of totals, whether or not it was written to.
+            // Each neighbour has one row of totals, whether or not it was written to. So has the node itself.
             assert_eq!(named(bytes), [true, true, true, false]);
-            assert_eq!(bytes.len(), 16 + 7 + 3 * 13);
+            assert_eq!(bytes.len(), 16 + 7 + 4 * 13);
         } else {
             assert!(
                 !(sender && (present || away || *kind == RecordKind::Custody)),

@@ -1,14 +1,11 @@
 //! What the applications do later, and what they do with replies and reports.
 
-use tom_engine::api::{self, Reply, Request, RequestError, TypedRequest, request};
+use tom_engine::api::{self, Code, Reply, Request, RequestError, TypedRequest, request};
 
 use super::{Done, Player, recovery, samples, served};
 use crate::scenario::Action;
 use crate::sim::{Event, Fault};
 use crate::time::{Span, Time};
-
-/// Only these words tell a full table of transfers from other refusals.
-const NO_ROOM: &str = "transfers are under way";
 
 pub(super) enum Task {
     /// One of the plan's events, by its index.
@@ -241,8 +238,10 @@ impl Player<'_> {
                 self.samples.stop(time, self.sim.now());
                 self.check_done(node, file, node);
             }
-            (Asked::Transfer(file) | Asked::FetchFile(file, _), Err(RequestError::Input(why)))
-                if self.is_hunt() && self.has_filled_a_table(node) && why.contains(NO_ROOM) =>
+            (Asked::Transfer(file) | Asked::FetchFile(file, _), Err(error))
+                if self.is_hunt()
+                    && self.has_filled_a_table(node)
+                    && error.code() == Code::Limit =>
             {
                 self.files.refused.insert((node, file));
             }

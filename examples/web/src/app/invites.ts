@@ -19,6 +19,7 @@ export async function meet(model: Model, invite: string): Promise<string> {
   const { address, name } = await patiently(() => model.tom.request({ do: "join", invite }));
   // Otherwise every reload would open that conversation.
   history.replaceState(history.state, "", location.pathname + location.search);
+  if (address === model.tom.address) throw new Error("That is your own invite. Send it to somebody else.");
   await model.history.choose(address, { hasInvited: true });
   await model.reload();
   model.names.keep(address, name ?? undefined);

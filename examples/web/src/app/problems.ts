@@ -1,5 +1,6 @@
 /** What the page says when something goes wrong. It is never blank. */
 
+import { CodedError } from "tom-sdk";
 import { byId } from "../dom.js";
 
 const PROBLEM_MS = 8_000;
@@ -23,6 +24,7 @@ export function showObstacle(title: string, advice: string, details = ""): void 
 }
 
 const messageOf = (error: unknown) => (error instanceof Error ? error.message : String(error));
+const codeOf = (error: unknown) => (error instanceof CodedError ? error.code : undefined);
 
 /** What to do about an error that keeps the node from starting. */
 function adviceOn(error: unknown): string | undefined {
@@ -36,7 +38,7 @@ function adviceOn(error: unknown): string | undefined {
   if (!("WebAssembly" in globalThis) || error instanceof WebAssembly.CompileError) {
     return "This browser cannot run the page's engine. Reload, or use a newer browser with WebAssembly turned on.";
   }
-  if (/fetch|load/i.test(messageOf(error))) return "The page's engine did not load. Check your connection, and reload.";
+  if (codeOf(error) === "cannot_start") return "The page's engine did not load. Check your connection, and reload.";
   return undefined;
 }
 
@@ -47,10 +49,10 @@ export function showFailure(error: unknown): void {
 
 function wordsFor(error: unknown): string {
   const text = messageOf(error);
-  if (/^(in the invite|an invite begins)/.test(text)) {
+  if (codeOf(error) === "bad_invite") {
     return "That invite is not whole. Paste all of the link, or of what “tom invite” prints.";
   }
-  if (text.includes("another identity")) return "This browser has an identity here. Clear this site's data first.";
+  if (codeOf(error) === "other_identity") return "This browser has an identity here. Clear this site's data first.";
   const advice = byId("app").hidden && adviceOn(error);
   return advice || text.replace(/^./, (first) => first.toUpperCase());
 }

@@ -8,9 +8,9 @@ import { dialog, fieldWithButton } from "./dialog.js";
 import { showSafetyNumber } from "./verify.js";
 
 export function renameField(model: Model, id: string, done: () => void): Child {
-  const name = el("input", { value: model.names.petnameOf(id), placeholder: model.names.claimOf(id) });
-  return fieldWithButton("A private name", name, "Rename", () => {
-    model.names.setPetname(id, name.value.trim());
+  const name = el("input", { value: model.book.petnameOf(id), placeholder: model.names.claimOf(id) });
+  return fieldWithButton("A private name", name, "Rename", async () => {
+    await model.book.setPetname(id, name.value.trim());
     model.prepare(id);
     model.draw();
     done();

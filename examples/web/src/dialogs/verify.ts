@@ -12,9 +12,9 @@ const ADVICE =
 
 export async function showSafetyNumber(model: Model, address: string): Promise<void> {
   const { digits } = await model.tom.request({ do: "safety_number", address });
-  const isVerified = model.names.isVerified(address);
-  function toggle(): void {
-    model.names.setVerified(address, !isVerified);
+  const isVerified = model.book.isVerified(address);
+  async function toggle(): Promise<void> {
+    await model.book.setVerified(address, !isVerified);
     if (!isVerified) model.prepare(address);
     model.draw();
     made.close();

@@ -2,7 +2,7 @@
 
 import type { api, Tom } from "tom-sdk";
 import { button, type Child, el, row, save, small } from "../dom.js";
-import type { Entry } from "../history/entry.js";
+import { type Entry, timeOfWriting } from "../history/entry.js";
 import { size, stamp } from "../words.js";
 import { preview } from "./pictures.js";
 
@@ -26,8 +26,8 @@ export function fileBody(tom: Tom, entry: Entry, file: api.Transfer): Child[] {
   const state = entry.state === "expired" ? "expired" : file.state;
   const words = {
     hashing: "Reading it",
-    offered: outgoing ? "Offered; it moves once they accept" : "Offered to you",
-    moving: `${size(file.done)} so far`,
+    offered: outgoing ? "Offered; it moves once they accept, while both of you have ToM open" : "Offered to you",
+    moving: `${size(file.done)} so far${file.code === "awaits_peer" ? "; it moves only while both of you have ToM open" : ""}`,
     done: outgoing ? "✓ Delivered and verified" : "✓ Arrived and verified",
     failed: `Stopped: ${file.error}`,
     cancelled: "Cancelled",
@@ -44,7 +44,7 @@ export function fileBody(tom: Tom, entry: Entry, file: api.Transfer): Child[] {
   return [
     (outgoing || state === "done") && preview(path, file),
     fileTitle(file),
-    el("div", {}, small(!outgoing && "Offered on ", stamp(entry.time))),
+    el("div", {}, small(!outgoing && "Offered on ", stamp(timeOfWriting(entry)))),
     el("small", { className }, words),
     state === "moving" && progress(file),
     buttons.some(Boolean) && row(...buttons),

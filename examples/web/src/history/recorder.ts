@@ -56,8 +56,8 @@ export class Recorder {
     await this.#addOwn({ id, peer, mine: true, text, state: "pending" });
   }
 
-  async offer(peer: string, source: File): Promise<void> {
-    const file = await this.tom.files.offer(peer, source);
+  async offer(peer: string, source: File, more: number): Promise<void> {
+    const file = await this.tom.files.offer(peer, source, { more });
     await this.#addOwn({ id: file.id, peer, mine: true, file });
   }
 
@@ -77,7 +77,7 @@ export class Recorder {
     const before = this.#transfers;
     this.#transfers = new Map(transfers.map((file) => [file.id, JSON.stringify(file)]));
     for (const file of transfers.filter(({ id }) => before.get(id) !== this.#transfers.get(id))) {
-      const entry = { id: file.id, peer: file.peer, mine: file.outgoing, file };
+      const entry = { id: file.id, peer: file.peer, mine: file.outgoing, file, ...(file.sent && { written: 1_000 * file.sent }) };
       if (!file.outgoing && file.state === "offered") await this.#add(entry).catch(this.listener.onFailure);
       await this.history.change(keyOf(entry), () => ({ file }));
     }

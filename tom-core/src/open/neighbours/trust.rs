@@ -14,7 +14,8 @@ pub(crate) struct Trust {
     /// The proof that the latest probe is to bring.
     pub(crate) proof: Option<Proof>,
     pub(crate) awaited: bool,
-    pub(crate) sent: Instant,
+    /// The low bits of the time at which it left. Every link pays for this field.
+    pub(crate) sent_ms: u16,
     /// When that probe is lost, or the next one is due.
     pub(crate) due: Instant,
     /// The probes lost in a row.

@@ -32,7 +32,7 @@ pub(crate) fn send_relay_probes<'a>(host: &mut impl Host<'a>) {
             if let Some(neighbour) = ring.neighbours.get_mut(at) {
                 neighbour.trust.proof = Some(proof);
                 neighbour.trust.awaited = true;
-                neighbour.trust.sent = cx.now;
+                neighbour.trust.sent_ms = cx.now.as_millis() as u16;
             }
         }
     }
@@ -103,7 +103,8 @@ pub(crate) fn on_relay_probe_proof(ring: &mut Ring<'_>, cx: &Context<'_>, proof:
         return true;
     }
     if probed.trust.awaited {
-        let delay = cx.now.since(probed.trust.sent);
+        let delay_ms = (cx.now.as_millis() as u16).wrapping_sub(probed.trust.sent_ms);
+        let delay = Span::from_millis(delay_ms.into());
         ring.state.health.note_probe(cx.now, Some(delay));
     }
     let (at, handle) = (probed.at, probed.handle);

@@ -66,14 +66,15 @@ fn read(stage: &mut Stage) -> (AnchorReport, u64) {
     )
 }
 
-/// PRS-4.
+/// PRS-4, MRT-3.
 #[test]
-fn a_node_claims_at_its_homes_in_its_second_epoch_and_then_hourly() {
+fn a_node_claims_at_its_homes_at_once_and_then_hourly() {
     let mut stage = with_homes(client());
+    stage.peer(1).entry = Some(entry(0, &[claim(0, TODAY, 0, 0)]));
     stage.join_as_client(CLIENT);
-    stage.run(96 * MINUTE);
+    stage.run(80 * MINUTE);
     let claims = stage.shown(0);
-    assert!((10..20).contains(&(claims[0].0 / MINUTE)));
+    assert!(claims[0].0 <= 30_000);
     assert!(matches!(
         gaps(claims.iter().map(|it| it.0 / MINUTE))[..],
         [45..=75]
@@ -149,12 +150,13 @@ fn a_node_signs_no_anchor_before_an_observer_has_told_it_the_version() {
     assert_eq!(set(&mut stage, 7), USED);
     stage.run(150_000);
     assert_eq!(set(&mut stage, 8), USED);
-    assert_eq!(signed(&stage), []);
+    // Version 0 claims only that the node is there.
+    assert_eq!(signed(&stage), [(0, 0)]);
     stage.peer(2).observes = true;
     stage.peer(2).entry = Some(entry(0, &[claim(0, TODAY, 5, 1)]));
     stage.run(MINUTE);
     assert!(stage.events.contains(&Event::AnchorSet { version: 6 }));
-    assert_eq!(signed(&stage), [(5, 1), (6, 8)]);
+    assert_eq!(signed(&stage), [(0, 0), (5, 1), (6, 8)]);
 }
 
 /// PRS-6.

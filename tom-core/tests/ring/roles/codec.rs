@@ -104,7 +104,7 @@ fn a_damaged_record_is_refused_or_harmless() {
             stage.disk = [(key, (u32::MAX, whole[..at].to_vec()))].into();
             assert_eq!(
                 stage.try_restart(0),
-                key == ACCOUNTS && at == 7,
+                key == ACCOUNTS && [7, 20].contains(&at),
                 "{key:?} {at}"
             );
             stage.disk = [(key, (u32::MAX, changed))].into();

@@ -220,6 +220,9 @@ fn after_an_hour_it_takes_three_leaves() {
 #[test]
 fn a_change_goes_to_the_leaves_that_lack_it() {
     let mut stage = ring();
+    // Its own first claim goes to all leaves.
+    stage.run(30_000);
+    stage.clear();
     for receivers in [&[-2, -1, 2][..], &[]] {
         stage.show(
             1,
@@ -272,10 +275,9 @@ fn evidence_and_entries_are_forgotten_after_forty_days() {
     for (days, claims) in [(30, 3), (1, 1), (9, 1), (1, 0)] {
         stage.skip(days * DAY);
         assert_eq!(stage.held(OWNER).claims.iter().flatten().count(), claims);
-        assert_eq!(
-            stage.records(RecordKind::Presence).concat().len() / 102,
-            claims
-        );
+        let mut records = stage.records(RecordKind::Presence);
+        records.retain(|record| record.windows(32).any(|part| part == key(OWNER).as_bytes()));
+        assert_eq!(records.concat().len() / 102, claims);
     }
 }
 

@@ -10,7 +10,7 @@ use tom_core::time::{Instant, Span};
 use super::search::Search;
 use super::sources::Sources;
 use super::{Answer, Ask, STALLED_AFTER};
-use crate::api::{Hex, Reply, RequestError, RequestId, TransferState, reply, request};
+use crate::api::{Code, Hex, Reply, RequestError, RequestId, TransferState, reply, request};
 use crate::context::Context;
 use crate::files::{Contents, Transfers};
 use crate::groups::frames::tell_live;
@@ -170,14 +170,15 @@ impl Fetch {
             return Ok(None);
         }
 
-        let has_failed_here =
-            transfer.state == TransferState::Failed && transfers.has_failed_here(&transfer.id);
+        let has_failed_here = matches!(transfer.code, Some(Code::Disk | Code::NameTaken));
         // The source must not go on waiting, or it would make no new offer.
         let _may_have_ended = transfers.cancel(&transfer.id);
         cx.wake();
         if has_failed_here {
             // Another source would not help.
-            return Err(RequestError::NotFetched(transfer.error.unwrap_or_default()));
+            let code = transfer.code.unwrap_or(Code::Disk);
+            let why = transfer.error.unwrap_or_default();
+            return Err(RequestError::not_fetched(code, &why));
         }
         self.sources.note_speed(&transfer.peer.0, 0);
         self.count_failure(done)?;

@@ -19,7 +19,7 @@ use super::group::Group;
 use super::held::Held;
 use super::table::Table;
 use super::writing::no_member;
-use crate::api::{GroupState, Hex, Reply, RequestError, RequestId, TransferState, request};
+use crate::api::{Code, GroupState, Hex, Reply, RequestError, RequestId, TransferState, request};
 use crate::context::Context;
 use crate::files::{Contents, Transfers};
 use crate::wire::group::FILE;
@@ -75,12 +75,10 @@ impl Posting {
         transfers: &Transfers,
     ) -> Result<Reply, RequestError> {
         let Some(offer) = transfers.offer_of(&self.transfer) else {
-            let error = transfers
-                .get(&self.transfer)
-                .and_then(|transfer| transfer.error);
-            return Err(RequestError::input(
-                error.unwrap_or_else(|| "it was cancelled".into()),
-            ));
+            let transfer = transfers.get(&self.transfer);
+            let cause = transfer.and_then(|transfer| transfer.code.zip(transfer.error));
+            let (code, why) = cause.unwrap_or((Code::Cancelled, "it was cancelled".into()));
+            return Err(RequestError::coded(code, why));
         };
         let group = table.open_named(cx, &Hex(self.group.into()))?;
         let id = group.write_post(cx, FILE, &offer)?;

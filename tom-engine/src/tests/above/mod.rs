@@ -1,6 +1,7 @@
 //! Ports, streams, services and files, between two ends and over a relay that has no ports.
 
 mod calls;
+mod codes;
 mod decisions;
 mod disk;
 mod file_faults;
@@ -16,6 +17,7 @@ mod guard;
 mod handover;
 mod hybrid;
 mod merging;
+mod people;
 mod ports;
 mod rosters;
 mod sent_again;

@@ -155,7 +155,7 @@ fn the_done_of_one_file_proves_no_other_that_a_snapshot_sends_under_the_same_id(
         engine
             .rooms
             .transfers
-            .on_notice(&mut engine.messenger, key(3), &done);
+            .on_notice(&mut engine.messenger, key(3), Default::default(), &done);
         assert_eq!(net.state_of(1, &id), state);
     }
 }

@@ -19,16 +19,16 @@ export type FromLeader =
   | { leader: string; address: string; secret: Uint8Array; unconfirmed: Message[] }
   | { notice: Notice }
   | { pong: true }
-  | { to: string; number: number; answer?: unknown; error?: string; input?: boolean };
+  | { to: string; number: number; answer?: unknown; error?: string; input?: boolean; code?: api.Code };
 
 /** What another tab has begun, and how to end it if the tab goes. */
-interface Guest {
+interface Follower {
   arrivals: Arrivals;
   waiting: Map<number, AbortController>;
   undo: api.Request[];
 }
 
-function track({ undo }: Guest, request: api.Request, answer: unknown): void {
+function track({ undo }: Follower, request: api.Request, answer: unknown): void {
   const { stream, topic } = (answer ?? {}) as { stream: number; topic: string };
   if (request.do === "serve") undo.push({ do: "unserve", service: request.service });
   else if (request.do === "subscribe") undo.push({ do: "unsubscribe", topic });
@@ -45,7 +45,7 @@ export async function lead(
   channel: BroadcastChannel,
   notify: (notice: Notice) => void,
 ): Promise<Backend> {
-  const [term, guests, unconfirmed] = [crypto.randomUUID(), new Map<string, Guest>(), new Map<string, Message>()];
+  const [term, followers, unconfirmed] = [crypto.randomUUID(), new Map<string, Follower>(), new Map<string, Message>()];
   const post = (message: FromLeader) => channel.postMessage(message);
   // A leader answers while it starts too, since downloading the module may take long.
   channel.addEventListener("message", ({ data }: MessageEvent<ToLeader | FromLeader>) => {
@@ -62,32 +62,32 @@ export async function lead(
   const announce = () =>
     post({ leader: term, address: node.address, secret: node.secret, unconfirmed: [...unconfirmed.values()] });
 
-  function admit(tab: string): Guest {
-    const guest: Guest = { arrivals: new Arrivals(), waiting: new Map(), undo: [] };
-    guests.set(tab, guest);
+  function admit(tab: string): Follower {
+    const follower: Follower = { arrivals: new Arrivals(), waiting: new Map(), undo: [] };
+    followers.set(tab, follower);
     void navigator.locks.request(tab, () => {
-      guests.delete(tab);
-      for (const waiting of guest.waiting.values()) waiting.abort();
-      return Promise.allSettled(guest.undo.map((request) => node.request(request)));
+      followers.delete(tab);
+      for (const waiting of follower.waiting.values()) waiting.abort();
+      return Promise.allSettled(follower.undo.map((request) => node.request(request)));
     });
-    return guest;
+    return follower;
   }
 
   async function serve(to: string, number: number, request: api.Request | undefined): Promise<void> {
-    const [guest, waiting] = [guests.get(to) ?? admit(to), new AbortController()];
-    if (!request) return guest.waiting.get(number)?.abort();
-    if (!guest.arrivals.add(number)) return;
-    guest.waiting.set(number, waiting);
+    const [follower, waiting] = [followers.get(to) ?? admit(to), new AbortController()];
+    if (!request) return follower.waiting.get(number)?.abort();
+    if (!follower.arrivals.add(number)) return;
+    follower.waiting.set(number, waiting);
     try {
       const answer = await node.request(request, waiting.signal);
-      track(guest, request, answer);
+      track(follower, request, answer);
       post({ to, number, answer });
     } catch (error) {
-      if (error instanceof RequestError) post({ to, number, error: error.message, input: error.input });
+      if (error instanceof RequestError) post({ to, number, error: error.message, input: error.input, code: error.code });
       // If the node has closed, the next leader's announcement ends the wait.
       else if (!(error instanceof ClosedError)) post({ to, number, error: String(error) });
     }
-    guest.waiting.delete(number);
+    follower.waiting.delete(number);
   }
 
   channel.onmessage = ({ data }: MessageEvent<ToLeader | FromLeader>) => {

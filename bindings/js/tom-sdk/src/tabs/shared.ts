@@ -3,6 +3,7 @@
 import { type api, ClosedError, RequestError } from "tom-protocol";
 import { type Backend, expectIdentity, type Notice, type Options } from "../backend.js";
 import { type Asked, type FromLeader, lead, type ToLeader } from "./leader.js";
+import { codeOfReleased } from "./released.js";
 import { Watchdog } from "./watchdog.js";
 
 /** Each message of a leader has one of these keys. Other tabs use the same channel. */
@@ -89,7 +90,7 @@ class Shared implements Backend {
     } else if ("to" in message && message.to === this.#tab) {
       const caller = this.#callers.get(message.number);
       if (message.error === undefined) caller?.resolve(message.answer as never);
-      else caller?.reject(new RequestError(message.error, !!message.input));
+      else caller?.reject(new RequestError(message.error, !!message.input, message.code ?? codeOfReleased(message.error)));
     }
   }
 

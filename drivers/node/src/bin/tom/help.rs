@@ -1,15 +1,6 @@
-//! The headings of `tom --help`, and of the longer lists of options.
+//! The headings of `tom --help`.
 
 use clap::Command;
-
-// A command's own options have no heading, so clap lists them before these.
-pub(crate) const JOINING: &str = "Joining the network";
-pub(crate) const LINKS: &str = "Links";
-pub(crate) const PRIVACY: &str = "Privacy";
-#[cfg(feature = "radio")]
-pub(crate) const RADIO: &str = "Radio";
-pub(crate) const MONITORING: &str = "Monitoring and control";
-pub(crate) const GLOBAL: &str = "Global options";
 
 /// The commands under each heading, in the order shown. Those that a build lacks or hides are skipped.
 const GROUPS: &[(&str, &[&str])] = &[
@@ -96,6 +87,7 @@ mod tests {
 
     use super::*;
     use crate::Cli;
+    use crate::shared::options::headings::{GLOBAL, JOINING};
 
     const MOST_UNDER_A_HEADING: usize = 10;
 

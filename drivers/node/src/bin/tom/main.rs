@@ -1,7 +1,7 @@
 //! The command `tom`: its options and subcommands. See `tom help`.
 //!
-//! Most subcommands are clients of a running node, which they reach through `control`. Some start a node of their own
-//! if none runs (`host`). `who` resolves the people that a command names, and `say` prints.
+//! This file only parses and dispatches. Each group of `tom --help` has a folder, and all stand on `shared`.
+//! `.ci/floors.py` says who may use whom.
 //!
 //! Exit codes: 0 done; 1 could not be done; 2 wrong input; 3 a message that is not proven delivered
 //! yet, or a new anchor that no observer has shown yet.
@@ -12,95 +12,40 @@ const _: () = assert!(
     "build with `-p tom`: together with the simulator its suites without secrecy would be built in"
 );
 
-mod access;
-mod addresses;
-mod anchor;
-mod backup;
-#[cfg(feature = "cli")]
-mod bot;
-mod chat;
-mod config;
-mod control;
-mod conversation;
-#[cfg(feature = "cli")]
-mod data_note;
-mod decode;
-mod demo;
-mod encryption;
-mod ending;
-#[cfg(feature = "cli")]
-mod groups;
-mod guests;
+mod conversations;
 mod help;
-mod host;
-mod id;
-mod invite;
-mod invited;
-mod join;
-mod listen;
-mod lock;
-#[cfg(feature = "cli")]
-mod mcp;
-mod metrics;
-mod names;
-mod narrator;
-mod node;
-mod open_files;
-mod outbox;
-mod passphrase;
-mod peers;
-#[cfg(feature = "cli")]
-mod process;
-mod proxy;
-mod radio;
-#[cfg_attr(not(unix), path = "plain_reader.rs")]
-mod reader;
-mod restrictions;
-mod say;
-mod send;
-mod service;
+mod messages;
+mod own_node;
+mod people;
 #[cfg(feature = "cli")]
 mod services;
-mod status;
-mod stop;
-#[cfg(feature = "cli")]
-mod stress;
-mod tcp;
-mod trace;
-#[cfg(feature = "cli")]
-mod transfer;
-#[cfg(feature = "cli")]
-mod ui;
-#[cfg(feature = "cli")]
-mod verify;
-#[cfg(feature = "cli")]
-mod waiting;
-#[cfg(feature = "cli")]
-mod web;
-mod who;
+mod shared;
+mod start;
+mod tools;
 
-use std::path::PathBuf;
 use std::process::ExitCode;
 
 use anyhow::Context;
 use clap::error::ErrorKind;
-use clap::{Args, CommandFactory, FromArgMatches, Parser, Subcommand};
+use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 use tom::flavour::ROUTER;
-use tom::local_api::{self, WrongInput};
-use tracing_subscriber::filter::{LevelFilter, Targets};
-use tracing_subscriber::prelude::*;
 
-use addresses::local;
-use join::Join;
-
-/// The process's exit code.
-pub(crate) const DONE: u8 = 0;
-pub(crate) const COULD_NOT: u8 = 1;
-pub(crate) const WRONG_INPUT: u8 = 2;
-pub(crate) const NOT_PROVEN: u8 = 3;
-
-/// How many times a starting node tries a locked store. Each try waits two seconds.
-const TURNS: u32 = 9;
+use conversations::chat;
+use messages::{outbox, port};
+use own_node::{backup, id, lock, service, status, stop};
+use people::{anchor, block, names, peers};
+use shared::output::say;
+use shared::{Common, DONE, config, not_built, unlock};
+use start::{demo, invite, listen, node, send};
+use tools::{decode, trace};
+#[cfg(feature = "cli")]
+use {
+    conversations::{groups, ui, web},
+    messages::{bot, transfer},
+    people::verify,
+    services::mcp,
+    tools::stress,
+};
 
 /// Messages from A to B with no server: sealed end to end, carried by neighbours, delivered only
 /// when the recipient has proven it.
@@ -113,63 +58,12 @@ struct Cli {
     what: What,
 }
 
-#[derive(Clone, Debug, Args)]
-pub(crate) struct Common {
-    /// Print JSON, one object per line
-    #[arg(long, global = true, help_heading = help::GLOBAL)]
-    pub(crate) json: bool,
-    /// What to log to stderr: error, warn, info, debug or trace
-    #[arg(long, global = true, value_name = "LEVEL", default_value = "warn")]
-    #[arg(help_heading = help::GLOBAL)]
-    log: LevelFilter,
-    /// The data directory: identity, names, peers, messages and control socket
-    #[arg(long, global = true, value_name = "DIR", env = "TOM_DATA", help_heading = help::GLOBAL)]
-    data: Option<PathBuf>,
-    /// Reach the node over TCP, with the api.json that `tom node --api` wrote to its data directory
-    #[arg(long, global = true, value_name = "FILE", env = "TOM_API_FILE")]
-    #[arg(help_heading = help::GLOBAL)]
-    api_file: Option<PathBuf>,
-    /// A shell command that prints the passphrase of a locked data directory
-    #[arg(long, global = true, value_name = "COMMAND", env = "TOM_UNLOCK_COMMAND", hide_env_values = true, hide = ROUTER)]
-    #[arg(help_heading = help::GLOBAL)]
-    unlock_command: Option<String>,
-    /// The command line as it was typed.
-    #[arg(skip)]
-    given: clap::ArgMatches,
-}
-
-impl Common {
-    /// The directory of this node's files.
-    pub(crate) fn dir(&self) -> anyhow::Result<PathBuf> {
-        match &self.data {
-            Some(dir) => Ok(dir.clone()),
-            None => Ok(tom::data_dir()?),
-        }
-    }
-}
-
-/// Where the messages of a data directory are kept.
-pub(crate) fn store(dir: &std::path::Path) -> PathBuf {
-    dir.join("store")
-}
-
-/// Starts a node. Waits if a short-lived command has locked the store.
-pub(crate) async fn start(builder: tom::Builder) -> Result<tom::Client, tom::Error> {
-    for _ in 0..TURNS {
-        match builder.clone().start().await {
-            Err(tom::Error::StoreInUse(_)) => {}
-            other => return other,
-        }
-    }
-    builder.start().await
-}
-
 #[derive(Debug, Subcommand)]
 enum What {
     /// Print this node's address, making an identity if there is none
     Id,
     /// Run a node: receive, and relay for others
-    Node(Box<node::NodeArgs>),
+    Node(Box<shared::options::node_args::NodeArgs>),
     /// End the running node
     Stop,
     /// Show the options in force, and where each comes from
@@ -204,7 +98,9 @@ enum What {
     #[cfg(feature = "cli")]
     Verify(verify::VerifyArgs),
     #[command(flatten)]
-    Access(access::What),
+    Block(block::What),
+    /// Open a port for an application's messages, or list the open ones
+    Port(port::PortArgs),
     /// Show the running node's status
     Status,
     /// List the messages and files under way, with recipient, age and state
@@ -251,7 +147,7 @@ enum What {
     Lock(lock::LockArgs),
     /// Write the page of flash that tells sensors their recipient, gateway and channel
     #[cfg(feature = "radio")]
-    Provision(radio::provision::ProvisionArgs),
+    Provision(tools::provision::ProvisionArgs),
     /// Decode a frame or an envelope field by field
     Decode(decode::DecodeArgs),
     /// Demonstrate the protocol with separate processes on this machine
@@ -269,13 +165,7 @@ enum What {
     /// Write a manual page for each command into a folder, for packagers
     #[cfg(feature = "cli")]
     #[command(hide = true)]
-    ManPages { folder: PathBuf },
-}
-
-fn not_built(what: &str) -> WrongInput {
-    WrongInput(format!(
-        "this build for routers has no {what}; the full `tom` has"
-    ))
+    ManPages { folder: std::path::PathBuf },
 }
 
 fn main() -> ExitCode {
@@ -290,7 +180,7 @@ fn main() -> ExitCode {
     };
     let json = given.get_flag("json");
     let code = configure(&given).and_then(run);
-    let code = code.unwrap_or_else(|error| failed(json, &error));
+    let code = code.unwrap_or_else(|error| say::failed(json, &error));
     say::flush();
     ExitCode::from(code)
 }
@@ -312,63 +202,22 @@ fn parse() -> Result<clap::ArgMatches, clap::Error> {
 /// Opens a locked folder, completes the command line from the settings file, and starts the log.
 fn configure(given: &clap::ArgMatches) -> anyhow::Result<(Cli, config::InForce)> {
     let mut cli = Cli::from_arg_matches(given)?;
+    cli.common.given = given.clone();
+    cli.common.grammar = Cli::command;
     #[cfg(feature = "cli")]
-    data_note::apply(&mut cli.common, given);
+    shared::options::data_note::apply(&mut cli.common, given);
     let mut options = config::InForce::default();
     if !ROUTER {
-        lock::open_for(&cli, given)?;
+        unlock::open_for(&cli.common)?;
         config::privacy::put_back(&cli.common)?;
-        (cli, options) = config::apply(cli, given)?;
-        cli.common.given = given.clone();
+        let completed;
+        (completed, options) = config::apply(&cli.common, tom::local_api::is_served)?;
+        let completed = Cli::from_arg_matches(&completed)?;
+        cli.what = completed.what;
+        cli.common.log = completed.common.log;
     }
-    let log = cli.common.log;
-    // The socket's per-link warnings are only useful for debugging.
-    let socket = if log > LevelFilter::WARN {
-        log
-    } else {
-        LevelFilter::OFF
-    };
-    let layer = tracing_subscriber::fmt::layer()
-        .with_writer(|| say::Log)
-        .with_ansi(false);
-    tracing_subscriber::registry()
-        .with(
-            Targets::new()
-                .with_default(log)
-                .with_target("quinn_udp", socket),
-        )
-        .with(layer)
-        .init();
+    say::start_log(cli.common.log);
     Ok((cli, options))
-}
-
-/// Prints an error and returns its exit code.
-fn failed(json: bool, error: &anyhow::Error) -> u8 {
-    if say::is_unread(error) {
-        return DONE;
-    }
-    say::error(json, &once(error));
-    if is_input(error) {
-        WRONG_INPUT
-    } else {
-        COULD_NOT
-    }
-}
-
-/// Formats an error without repeating a cause that its text already includes.
-fn once(error: &anyhow::Error) -> anyhow::Error {
-    let mut text = error.to_string();
-    for cause in error.chain().skip(1).map(ToString::to_string) {
-        if !text.contains(&cause) {
-            text = format!("{text}: {cause}");
-        }
-    }
-    anyhow::Error::msg(text)
-}
-
-fn is_input(error: &anyhow::Error) -> bool {
-    local_api::is_input(error)
-        || matches!(error.downcast_ref(), Some(tom::names::NameError::Name(_)))
 }
 
 fn run((cli, options): (Cli, config::InForce)) -> anyhow::Result<u8> {
@@ -388,7 +237,7 @@ fn run((cli, options): (Cli, config::InForce)) -> anyhow::Result<u8> {
         What::Id if common.api_file.is_some() => block_on(id::ask(&common)),
         What::Id => id::run(&common),
         #[cfg(feature = "radio")]
-        What::Provision(args) => radio::provision::run(&common, &args),
+        What::Provision(args) => tools::provision::run(&common, &args),
         What::Decode(args) => decode::run(&common, &args),
         What::Completions { shell } => {
             let mut text = Vec::new();
@@ -405,7 +254,8 @@ fn run((cli, options): (Cli, config::InForce)) -> anyhow::Result<u8> {
         What::Send(args) => block_on(send::run(&common, args)),
         #[cfg(feature = "cli")]
         What::Get(args) => block_on(transfer::get(&common, args)),
-        What::Access(what) => block_on(access::run(&common, what)),
+        What::Block(what) => block_on(block::run(&common, what)),
+        What::Port(args) => block_on(port::run(&common, args)).map(|()| DONE),
         What::Listen(args) => block_on(listen::run(&common, args)),
         What::Chat(args) => block_on(chat::run(&common, args)),
         What::Invite(args) => block_on(invite::run(&common, args)),
@@ -416,7 +266,7 @@ fn run((cli, options): (Cli, config::InForce)) -> anyhow::Result<u8> {
         What::Trace(args) => block_on(trace::run(&common, args)),
         What::Status => block_on(status::run(&common)),
         What::Outbox => block_on(outbox::run(&common)),
-        What::Unpin { peer } => block_on(encryption::unpin(&common, &peer)),
+        What::Unpin { peer } => block_on(names::unpin(&common, &peer)),
         What::Recall { id } => block_on(outbox::recall(&common, id)),
         What::Peers(args) => block_on(peers::run(&common, &args)),
         What::Anchor(args) => block_on(anchor::run(&common, args)),

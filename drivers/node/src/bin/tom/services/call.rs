@@ -7,10 +7,13 @@ use clap::Args;
 use serde_json::json;
 use tom::api::{Hex, Outcome, request};
 
+use super::stream;
 use super::target::{self, TargetArgs};
-use super::{ask, stream, waiting};
-use crate::control::{Connection, add_fields, patience};
-use crate::{COULD_NOT, Common, DONE, NOT_PROVEN, WrongInput, say, who};
+use crate::shared::control::{Connection, add_fields, ask, patience};
+use crate::shared::host::restart;
+use crate::shared::output::say;
+use crate::shared::people::who;
+use crate::shared::{COULD_NOT, Common, DONE, NOT_PROVEN, WrongInput};
 
 /// The most bytes in a request.
 const MAX_REQUEST: usize = 120_000;
@@ -66,7 +69,7 @@ pub(super) async fn call(common: &Common, args: CallArgs) -> anyhow::Result<u8> 
         let mut node = Connection::running(common).await?;
         match node.call_with_json(call).await {
             Ok(answer) => Ok(answer),
-            Err(error) => Err(waiting::with_cause(common, error).await),
+            Err(error) => Err(restart::with_cause(common, error).await),
         }
     };
     let mut answer = patience::explain(common.json, target::PROVIDER_IS_SILENT, calling).await?;
@@ -93,7 +96,7 @@ pub(super) async fn call(common: &Common, args: CallArgs) -> anyhow::Result<u8> 
 }
 
 pub(super) async fn find(common: &Common, args: FindArgs) -> anyhow::Result<u8> {
-    let service = target::service(common, &args.service).await?;
+    let service = who::service(common, &args.service).await?;
     let find = request::Find::new(service.clone()).tags(args.tags);
     let providers = ask(common, find).await?.into_items();
     ensure!(

@@ -10,8 +10,8 @@ use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 use tokio::sync::{mpsc, oneshot};
 use tom::api;
 
-use crate::Common;
-use crate::control::{Call, Connection, Request, checked, read};
+use crate::shared::Common;
+use crate::shared::control::{Call, Connection, Request, checked, read};
 
 /// The requests that wait to be written to the node.
 const QUEUE: usize = 16;

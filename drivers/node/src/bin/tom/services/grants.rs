@@ -5,9 +5,11 @@ use tom::api::reply::Granted;
 use tom::api::{Hex, request};
 use tom_engine::wire::grant::{Grant, PROVIDE};
 
-use super::{ALL_RIGHTS, ask, target};
-
-use crate::{Common, DONE, WrongInput, say, who};
+use super::{ALL_RIGHTS, target};
+use crate::shared::control::ask;
+use crate::shared::output::say;
+use crate::shared::people::who;
+use crate::shared::{Common, DONE, WrongInput};
 
 /// The length of a grant's id. A whole grant is longer.
 const ID_BYTES: usize = 8;
@@ -77,7 +79,7 @@ pub(super) async fn grant(common: &Common, args: GrantArgs) -> anyhow::Result<u8
     // Right 0 may be meant for the topic, and a grant that is passed on is for what its issuer has said.
     let only_service = !args.topic && !args.rights.contains(&0) && args.from.is_none();
     let rights = args.rights.iter().map(|right| 1u32 << right);
-    let service = target::service(common, &args.service).await?;
+    let service = who::service(common, &args.service).await?;
     let request = request::Grant::new(holder.address.into(), service)
         .rights(rights.reduce(|all, right| all | right))
         .life_s(args.life_s.map(u64::from))

@@ -9,25 +9,24 @@
 //! | `tunnel.rs` | `tom expose` and `tom connect` |
 //! | `places.rs` | each caller's share of an exposed port |
 //! | `programs.rs` | the processes of a service that starts one for each connection |
-//! | `waiting.rs` | a node that has stopped |
+//! | `mcp/` | `tom mcp` |
 //! | `call.rs` | `tom call` and `tom find` |
 //! | `grants.rs` | `tom grant`, `tom grants` and `tom revoke` |
 
 pub(crate) mod call;
 mod channel;
 mod grants;
+pub(crate) mod mcp;
 pub(crate) mod offer;
 mod places;
 pub(crate) mod programs;
 pub(crate) mod stream;
 pub(crate) mod target;
 pub(crate) mod tunnel;
-pub(crate) mod waiting;
 
 use clap::Subcommand;
 
-use crate::Common;
-use crate::control::{Answer, Call, Connection};
+use crate::shared::Common;
 
 /// The rights of a listed key: all but that to list oneself as a provider.
 pub(crate) const ALL_RIGHTS: u32 = 0x7fff_ffff;
@@ -62,17 +61,4 @@ pub(crate) async fn run(common: &Common, command: Command) -> anyhow::Result<u8>
         Command::Grants(args) => grants::list(common, args).await,
         Command::Revoke(args) => grants::revoke(common, args).await,
     }
-}
-
-/// Makes one request of the running node.
-pub(crate) async fn ask<R: Call>(common: &Common, request: R) -> anyhow::Result<Answer<R::Reply>> {
-    Connection::running(common)
-        .await?
-        .call_with_json(request)
-        .await
-}
-
-pub(crate) async fn own_address(common: &Common) -> anyhow::Result<String> {
-    let status = Connection::running(common).await?.status().await?;
-    Ok(status.address)
 }

@@ -8,9 +8,12 @@ use tom::api::{Address, Hex, request};
 
 use super::channel::Channels;
 use super::stream::Stream;
-use super::{own_address, waiting};
-use crate::control::Connection;
-use crate::{Common, DONE, ending, say, who};
+use crate::shared::control::{Connection, own_address};
+use crate::shared::host::restart;
+use crate::shared::output::say;
+use crate::shared::people::who;
+use crate::shared::system::ending;
+use crate::shared::{Common, DONE};
 
 #[derive(Debug, Args)]
 pub(crate) struct OfferArgs {
@@ -132,10 +135,10 @@ impl Offer<'_> {
                 Err(error) => error,
             };
             let mut holder = self.holder.lock().await;
-            if !waiting::has_stopped(self.common, &mut holder).await {
+            if !restart::has_stopped(self.common, &mut holder).await {
                 return Err(error);
             }
-            *holder = waiting::ask_again(self.common, &self.serve).await?;
+            *holder = restart::ask_again(self.common, &self.serve).await?;
             let service = &self.serve.service;
             let text = format!("serving {service} again");
             say::note(self.common.json, json!({ "serving": service }), &text);

@@ -13,7 +13,7 @@ use tokio::task::JoinHandle;
 use tokio::time::timeout;
 
 use super::offer::Caller;
-use crate::process::Process;
+use crate::shared::system::process::Process;
 
 const MAX_PROGRAMS: usize = 16;
 /// Processes are few, so one caller must not have them all.
@@ -30,7 +30,7 @@ pub(crate) struct Program {
     /// Taking and dropping it ends the program's input.
     pub(crate) stdin: Option<ChildStdin>,
     pub(crate) stdout: BufReader<ChildStdout>,
-    process: Process,
+    pub(super) process: Process,
 }
 
 impl Program {

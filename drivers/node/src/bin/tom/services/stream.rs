@@ -9,9 +9,11 @@ use tom::api::{Hex, request};
 
 use super::channel::{Channel, Channels};
 use super::target::{PROVIDER_IS_SILENT, TargetArgs};
-use super::waiting;
-use crate::control::patience;
-use crate::{Common, say};
+use crate::shared::Common;
+use crate::shared::control::patience;
+use crate::shared::host::restart;
+use crate::shared::output::say;
+use crate::shared::output::text::{as_text, unfinished_len};
 
 /// The most bytes in one write.
 const CHUNK: usize = 64 << 10;
@@ -42,7 +44,7 @@ impl Stream {
             let connect = target.resolve(common).await?.connect();
             match Self::connect_over(&Channels::separate(common), connect).await {
                 Ok(stream) => Ok(stream),
-                Err(error) => Err(waiting::with_cause(common, error).await),
+                Err(error) => Err(restart::with_cause(common, error).await),
             }
         };
         patience::explain(common.json, PROVIDER_IS_SILENT, opening).await
@@ -86,7 +88,7 @@ impl Stream {
         let _or_gone_already = match self.reader.node {
             Channel::Shared(_) => self.reader.node.call(close).await.map(drop),
             // It may still be in a request.
-            Channel::Own(_) => super::ask(common, close).await.map(drop),
+            Channel::Own(_) => crate::shared::control::ask(common, close).await.map(drop),
         };
     }
 }
@@ -136,14 +138,6 @@ impl Reader {
     }
 }
 
-/// The bytes at the end that may be the start of a character, or of CR LF.
-pub(crate) fn unfinished_len(bytes: &[u8]) -> usize {
-    match bytes.utf8_chunks().last() {
-        Some(last) if !last.invalid().is_empty() => last.invalid().len(),
-        _ => bytes.ends_with(b"\r").into(),
-    }
-}
-
 /// Prints somebody else's bytes: exactly, except to a terminal.
 pub(crate) async fn print(bytes: &[u8]) -> Result<(), say::Unprinted> {
     let mut out = tokio::io::stdout();
@@ -153,10 +147,6 @@ pub(crate) async fn print(bytes: &[u8]) -> Result<(), say::Unprinted> {
         out.write_all(bytes).await
     };
     written.and(out.flush().await).map_err(say::Unprinted)
-}
-
-pub(crate) fn as_text(bytes: &[u8]) -> String {
-    say::printable(&String::from_utf8_lossy(bytes).replace("\r\n", "\n"))
 }
 
 impl Writer {
@@ -176,8 +166,19 @@ impl Writer {
         self.node.call(write).await.map(drop)
     }
 
+    /// Waits until the other node has all that was written.
+    pub(super) async fn flush(&mut self) -> anyhow::Result<()> {
+        let write = request::StreamWrite::new(self.stream, Hex(Vec::new()));
+        self.node.call(write.flush(true)).await.map(drop)
+    }
+
     /// Writes all of `input`, and ends this direction.
-    pub(crate) async fn copy_from(
+    pub(crate) async fn copy_from(&mut self, input: impl AsyncRead + Unpin) -> anyhow::Result<()> {
+        self.write_from(input).await?;
+        self.end().await
+    }
+
+    pub(super) async fn write_from(
         &mut self,
         mut input: impl AsyncRead + Unpin,
     ) -> anyhow::Result<()> {
@@ -187,7 +188,7 @@ impl Writer {
             self.write(&buffer).await?;
             buffer.clear();
         }
-        self.end().await
+        Ok(())
     }
 
     /// Waits until the other application has read everything.

@@ -4,8 +4,10 @@ use clap::Args;
 use serde_json::json;
 use tom::api::{Address, Hex, request};
 
-use crate::control::Connection;
-use crate::{Common, say, who};
+use crate::shared::Common;
+use crate::shared::control::Connection;
+use crate::shared::output::say;
+use crate::shared::people::who;
 
 pub(super) const PROVIDER_IS_SILENT: &str =
     "waiting for a provider of the service to answer; they may be offline";
@@ -39,7 +41,7 @@ impl TargetArgs {
             Some((provider, name)) => (Some(provider), name),
             None => (None, &*self.target),
         };
-        let service = service(common, name).await?;
+        let service = who::service(common, name).await?;
         let mut to = Vec::new();
         match provider {
             Some(provider) => to.push(reach(common, provider).await?.into()),
@@ -76,14 +78,6 @@ pub(crate) async fn reach(common: &Common, text: &str) -> anyhow::Result<tom::Ad
     let mut node = Connection::running(common).await?;
     who.introduce(common.json, &mut node).await?;
     Ok(who.address)
-}
-
-/// Resolves the owner in `SERVICE[@OWNER]`.
-pub(crate) async fn service(common: &Common, text: &str) -> anyhow::Result<String> {
-    Ok(match text.split_once('@') {
-        Some((name, owner)) => format!("{name}@{}", who::find(common, owner).await?.address),
-        None => text.to_owned(),
-    })
 }
 
 pub(crate) fn note_if_open(common: &Common, service: &str) {

@@ -8,12 +8,14 @@ use std::time::Duration;
 
 use anyhow::{Context, bail, ensure};
 use clap::Args;
-use futures_util::{StreamExt, stream};
+use futures_util::StreamExt;
 use serde_json::json;
 use tokio::io::AsyncWriteExt;
 use tokio::net::{TcpListener, TcpSocket, TcpStream};
 use tokio::sync::Semaphore;
 use tokio::time::{Instant, timeout};
+use tom::api::Code;
+use tom::local_api::Failure;
 
 use super::channel::Channels;
 use super::offer::{Caller, Offer, OfferArgs};
@@ -21,10 +23,14 @@ use super::places::Places;
 use super::programs::{self, Program, Programs};
 use super::stream::Stream;
 use super::target::{PROVIDER_IS_SILENT, Target, TargetArgs};
-use super::{ALL_RIGHTS, RIGHT_TO_PUBLISH, waiting};
-use crate::control::patience;
-use crate::host::wait_for_node;
-use crate::{Common, DONE, WrongInput, open_files, say, who};
+use super::{ALL_RIGHTS, RIGHT_TO_PUBLISH};
+use crate::shared::control::patience;
+use crate::shared::host::{restart, wait_for_node};
+use crate::shared::output::say;
+use crate::shared::people::who;
+use crate::shared::system::listener::connections;
+use crate::shared::system::open_files;
+use crate::shared::{Common, DONE, WrongInput};
 
 /// As many as a node has streams.
 const MAX_CONNECTIONS: usize = 4_096;
@@ -40,8 +46,6 @@ const DIAL_PATIENCE: Duration = Duration::from_secs(4);
 const BACKLOG: u32 = 4_096;
 /// For so long the node tries to open a stream.
 const CONNECT_PATIENCE_MS: u32 = 10_000;
-/// The pause after a failed accept.
-const ACCEPT_AGAIN: Duration = Duration::from_millis(100);
 
 #[derive(Debug, Args)]
 pub(crate) struct ExposeArgs {
@@ -103,6 +107,9 @@ pub(super) async fn expose(common: &Common, args: ExposeArgs) -> anyhow::Result<
         let who = who::entitled(common, text, "to connect")?;
         allow.push(who.address.into());
     }
+    if let Some(program) = args.command.first() {
+        crate::shared::system::process::check_exists(program)?;
+    }
     let offer = args.offer.open(common, &args.name, &allow).await?;
     match &args.server {
         Some((host, port)) => expose_port(&args, &offer, host, *port).await,
@@ -150,7 +157,16 @@ async fn through_program(stream: &mut Stream, program: &mut Program) -> anyhow::
         drop(stdin);
         anyhow::Ok(())
     };
-    let outward = stream.writer.copy_from(&mut program.stdout);
+    let outward = async {
+        stream.writer.write_from(&mut program.stdout).await?;
+        // A proper end tells the caller that all went well, so it waits for the exit status.
+        let status = program.process.reap().await?;
+        if !status.success() {
+            stream.writer.flush().await?;
+            bail!("the program has failed ({status})");
+        }
+        stream.writer.end().await
+    };
     tokio::try_join!(inward, outward).map(drop)
 }
 
@@ -208,7 +224,10 @@ pub(super) async fn connect(common: &Common, args: ConnectArgs) -> anyhow::Resul
     let mut stream = Stream::connect(common, &args.target).await?;
     let result = match through_stdio(&mut stream).await {
         Ok(()) => Ok(DONE),
-        Err(error) => Err(waiting::with_cause(common, error).await),
+        Err(error) if Failure::of(&error).code == Code::Aborted => {
+            Err(error.context("the service has failed"))
+        }
+        Err(error) => Err(restart::with_cause(common, error).await),
     };
     stream.close(common).await;
     result
@@ -271,7 +290,7 @@ async fn listen(common: &Common, named: &TargetArgs, at: SocketAddr) -> anyhow::
     tokio::select! {
         () = serving => {}
         () = follow_node(common, named) => {}
-        () = crate::ending::requested(false) => {}
+        () = crate::shared::system::ending::requested(false) => {}
     }
     Ok(DONE)
 }
@@ -298,18 +317,6 @@ fn bind(at: SocketAddr) -> io::Result<TcpListener> {
     socket.set_reuseaddr(cfg!(unix))?;
     socket.bind(at)?;
     socket.listen(BACKLOG)
-}
-
-pub(crate) fn connections(listener: TcpListener) -> impl futures_util::Stream<Item = TcpStream> {
-    stream::unfold(listener, async |listener| {
-        loop {
-            match listener.accept().await {
-                Ok((socket, _)) => return Some((socket, listener)),
-                // A lack of file descriptors passes.
-                Err(_) => tokio::time::sleep(ACCEPT_AGAIN).await,
-            }
-        }
-    })
 }
 
 /// The caller's end of a tunnel.

@@ -1,0 +1,8 @@
+//! The commands for messages and files under way.
+
+#[cfg(feature = "cli")]
+pub(crate) mod bot;
+pub(crate) mod outbox;
+pub(crate) mod port;
+#[cfg(feature = "cli")]
+pub(crate) mod transfer;

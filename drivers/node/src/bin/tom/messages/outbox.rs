@@ -1,0 +1,114 @@
+//! `tom outbox`: the messages and files under way, with recipient and age.
+
+use serde_json::{Value, json};
+use tom::Waiting;
+use tom::api::reply::Unsettled;
+use tom::api::request;
+
+use crate::shared::control::{Answer, Connection};
+use crate::shared::output::say;
+use crate::shared::people::who;
+use crate::shared::{Common, DONE, WrongInput, encryption};
+
+pub(crate) async fn run(common: &Common) -> anyhow::Result<u8> {
+    let dir = common.dir()?;
+    let mut node = Connection::find(common).await?;
+    let messages = match &mut node {
+        Some(node) => node.call_with_json(request::Outbox::new()).await?,
+        None => {
+            let builder = tom::Client::builder().data(&dir);
+            Answer::read(to_json(
+                &builder.store(crate::shared::store(&dir)).outbox()?,
+            ))?
+        }
+    };
+    let messages = messages.into_items();
+    let people = who::Directory::ask(&dir, node.as_mut()).await?;
+    for message in &messages {
+        if common.json {
+            say::line(message);
+            continue;
+        }
+        let obstacle = encryption::obstacle(message);
+        let why = obstacle.map(|why| format!("; {why}")).unwrap_or_default();
+        say::line(describe(message, &people) + &why);
+    }
+    #[cfg(feature = "cli")]
+    let files = match &mut node {
+        Some(node) => super::transfer::outgoing::list(common, node, &people).await?,
+        None => 0,
+    };
+    #[cfg(not(feature = "cli"))]
+    let files = 0;
+    if !common.json {
+        let count = messages.len();
+        let idle = if node.is_none() && count > 0 {
+            "; no node runs here: `tom node` sends them"
+        } else {
+            ""
+        };
+        let transfers = match files {
+            0 => String::new(),
+            _ => format!(", counting offers that have not arrived; transfers under way: {files}"),
+        };
+        say::aside(format_args!("{count} wait{transfers}{idle}"));
+    }
+    Ok(DONE)
+}
+
+fn describe(message: &Answer<Unsettled>, people: &who::Directory) -> String {
+    // A node of an earlier release gives ids whose halves differ, and `tom send` has printed both. An `Id` keeps one.
+    let id = message.json["id"].as_str().unwrap_or_default();
+    let to = people.name(&message.to.to_string());
+    let (state, meaning) = say::progress(
+        message.state.0.name(),
+        message.carriers,
+        message.holders > 0,
+    );
+    format!(
+        "{id}  for {to}, since {}, {} left: {state} ({meaning}){}",
+        say::span(message.age_s),
+        say::span(message.left_s),
+        say::kept(message.holders.into()),
+    )
+}
+
+/// `tom recall`.
+pub(crate) async fn recall(common: &Common, id: String) -> anyhow::Result<u8> {
+    let Some(mut node) = Connection::find(common).await? else {
+        let what = "no node runs here that could tell others; start `tom node`";
+        return Err(WrongInput(what.into()).into());
+    };
+    #[cfg(feature = "cli")]
+    if super::transfer::outgoing::recall(common, &mut node, &id).await? {
+        return Ok(DONE);
+    }
+    let recall = request::Recall::new(say::parse(&id)?);
+    let answer = node.call_for_json(recall.into()).await?;
+    if common.json {
+        say::line(answer);
+    } else {
+        say::line("taken back: who keeps it for its recipient forgets it");
+    }
+    Ok(DONE)
+}
+
+/// The messages in the store of a node that does not run, as the request `outbox` lists them.
+fn to_json(messages: &[Waiting]) -> Value {
+    let messages = messages.iter().map(|message| {
+        json!({
+            "id": tom::api::Id::from(message.id),
+            "to": message.to.to_string(),
+            "state": message.state().name(),
+            "age_s": message.age.as_secs(),
+            "left_s": message.left.as_secs(),
+            "bytes": message.len,
+            "holders": message.holders,
+            "carriers": 0,
+            "awaits_key": false,
+            "code": tom::api::Code::NodeStopped,
+            "reason": "no node runs here",
+        })
+    });
+    messages.collect()
+}

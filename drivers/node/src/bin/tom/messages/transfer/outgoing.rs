@@ -1,0 +1,74 @@
+//! The transfers that this node sends, for `tom outbox` and `tom recall`.
+
+use serde_json::json;
+use tom::api::from_json::Named;
+use tom::api::reply::Transfer;
+use tom::api::request;
+
+use super::{describe, is_under_way};
+use crate::shared::Common;
+use crate::shared::control::{Answer, Connection};
+use crate::shared::output::say;
+use crate::shared::people::who::Directory;
+
+async fn under_way(node: &mut Connection) -> Vec<Answer<Transfer>> {
+    // A router's node, or one of an early release, has none.
+    let all = node.call_with_json(request::Transfers::new()).await;
+    let mut all = all.map(Answer::into_items).unwrap_or_default();
+    all.retain(|transfer| transfer.outgoing && is_under_way(transfer));
+    all
+}
+
+/// Lists them, and returns their number. JSON goes to stderr, since programs take each line of stdout for a message.
+pub(crate) async fn list(
+    common: &Common,
+    node: &mut Connection,
+    people: &Directory,
+) -> anyhow::Result<usize> {
+    let mut transfers = under_way(node).await;
+    if transfers.is_empty() {
+        return Ok(0);
+    }
+    // A posted file has a transfer to this node itself, which goes nowhere.
+    let own = node.status().await?.address;
+    transfers.retain(|transfer| transfer.peer.to_string() != own);
+    for transfer in &transfers {
+        if common.json {
+            say::aside(json!({ "transfer": transfer.json }));
+            continue;
+        }
+        let to = people.name(&transfer.peer.to_string());
+        let why = transfer
+            .error
+            .as_deref()
+            .map(|why| format!(": {}", say::printable(why)));
+        say::line(format_args!(
+            "{}  for {to}: {}, {}{}",
+            transfer.id,
+            describe(transfer),
+            transfer.state.name(),
+            why.unwrap_or_default()
+        ));
+    }
+    Ok(transfers.len())
+}
+
+/// Cancels the one with this id. Returns whether there is one.
+pub(crate) async fn recall(
+    common: &Common,
+    node: &mut Connection,
+    id: &str,
+) -> anyhow::Result<bool> {
+    let mut transfers = under_way(node).await.into_iter();
+    let Some(transfer) = transfers.find(|one| one.id.to_string().eq_ignore_ascii_case(id)) else {
+        return Ok(false);
+    };
+    let cancel = request::CancelTransfer::new(transfer.id.clone());
+    let cancelled = node.call_for_json(cancel.into()).await?;
+    if common.json {
+        say::line(cancelled);
+    } else {
+        say::line(format_args!("taken back: {}", describe(&transfer)));
+    }
+    Ok(true)
+}

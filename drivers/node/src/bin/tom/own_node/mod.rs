@@ -1,0 +1,8 @@
+//! The commands that look after the user's own node.
+
+pub(crate) mod backup;
+pub(crate) mod id;
+pub(crate) mod lock;
+pub(crate) mod service;
+pub(crate) mod status;
+pub(crate) mod stop;

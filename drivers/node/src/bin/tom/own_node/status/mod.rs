@@ -1,0 +1,136 @@
+//! `tom status`: the running node's state in words.
+//!
+//! A line is left out if the node has nothing to say in it, as one of an earlier release may not.
+
+mod reachability;
+mod roles;
+
+use tom::api::request;
+use tom::local_api::status::{Link, Network, Status};
+
+use crate::people::peers::size;
+use crate::shared::control::{self, Connection};
+use crate::shared::output::{say, warnings};
+use crate::shared::people::who::Directory;
+use crate::shared::{Common, DONE};
+
+const HOUR_MS: u64 = 3_600_000;
+
+pub(crate) async fn run(common: &Common) -> anyhow::Result<u8> {
+    let dir = common.dir()?;
+    let mut node = Connection::running(common).await?;
+    let json = node.call_for_json(request::Status::new().into()).await?;
+    if common.json {
+        say::line(json);
+        return Ok(DONE);
+    }
+    let names = Directory::ask(&dir, Some(&mut node)).await?;
+    for line in lines(&control::read(&json)?, &names) {
+        say::line(line);
+    }
+    #[cfg(feature = "cli")]
+    {
+        let mut announcer = crate::shared::waiting::Announcer::new(tokio::time::Instant::now());
+        for line in crate::shared::waiting::news(common, &mut node, &mut announcer).await? {
+            say::line(format_args!("for you    {line}"));
+        }
+    }
+    Ok(DONE)
+}
+
+fn lines(status: &Status, names: &Directory) -> Vec<String> {
+    let counters = &status.counters;
+    let network = &status.network;
+    let listening = match &status.driver.proxy {
+        Some(proxy) => format!("nowhere; every link goes through {proxy}"),
+        None => format!("{} (udp)", status.driver.listen),
+    };
+    let mut lines = vec![
+        format!("address    {}", status.address),
+        format!("listening  {listening}, up {}", say::span(status.uptime_s)),
+        format!(
+            "messages   {} sent, {} proven delivered, {} received, {} wait for `tom listen`",
+            counters.sent, counters.delivered, counters.received, status.driver.waiting,
+        ),
+        format!(
+            "relaying   {} handed on for others, {} proofs carried back",
+            counters.forwarded, counters.acks_passed,
+        ),
+    ];
+    lines.extend(crate::shared::options::tcp::status_line(status));
+    for warning in warnings::lines(status) {
+        // A warning may end with an address, which gets its name here.
+        lines.push(match warning.rsplit_once(' ') {
+            Some((start, party)) => format!("{start} {}", names.name(party)),
+            None => warning,
+        });
+    }
+    if network.neighbours > 0 {
+        let serves = if network.serves {
+            "strangers can dial this node"
+        } else {
+            "nobody dials this node; relays hand on to it"
+        };
+        lines.push(format!(
+            "network    {} neighbours, {} others known; {} can be dialled; {serves}",
+            network.neighbours,
+            network.peers,
+            size(network),
+        ));
+        lines.extend(ring(network));
+    }
+    lines.extend(roles::lines(status));
+    for stranger in &status.slowed {
+        lines.push(format!(
+            "slowed     a stranger with {} messages, to {} an hour; answer or name them to end that: {}",
+            stranger.debt,
+            HOUR_MS / stranger.interval_ms.max(1),
+            names.full_name(&stranger.address.to_string()),
+        ));
+    }
+    if network.kept > 0 {
+        lines.push(format!(
+            "custody    {} messages, {} bytes, for others who are away",
+            network.kept, network.kept_bytes,
+        ));
+    }
+    if status.driver.proxy.is_none() {
+        lines.extend(reachability::lines(status.driver.reachability.as_ref()));
+    }
+    if let Some(radio) = &status.driver.radio {
+        lines.extend(crate::shared::radio::lines(radio, names));
+    }
+    lines.push(format!("links      {}", status.links.len()));
+    lines.extend(status.links.iter().map(|entry| link(entry, names)));
+    let unused: u64 = status.drops.iter().map(|drop| drop.count).sum();
+    if unused > 0 {
+        lines.push(format!(
+            "unused     {unused} packets: late, repeated, damaged or for nobody known here (`tom --json status` tells them apart)"
+        ));
+    }
+    lines
+}
+
+/// The node's place in the ring. A node of release 0.1 reports none.
+fn ring(network: &Network) -> Option<String> {
+    let homes = match network.homes? {
+        1 => "1 home".to_owned(),
+        count => format!("{count} homes"),
+    };
+    Some(match &network.position {
+        Some(position) => format!("ring       in it, at position {position}; {homes}"),
+        None => format!("ring       not in it; {homes}"),
+    })
+}
+
+fn link(link: &Link, names: &Directory) -> String {
+    let how = if link.dialed { "dialled" } else { "accepted" };
+    let whole_ms = link.rtt_us / 1_000;
+    let tenths = link.rtt_us % 1_000 / 100;
+    format!(
+        "  {}  at {}, {how}, up {}, round trip {whole_ms}.{tenths} ms",
+        names.full_name(&link.peer),
+        crate::shared::options::tcp::place(link),
+        say::span(link.age_s),
+    )
+}

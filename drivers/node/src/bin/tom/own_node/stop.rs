@@ -1,0 +1,45 @@
+//! `tom stop`: ends the running node, and waits until it has released its files.
+
+use std::time::Duration;
+
+use anyhow::ensure;
+use serde_json::json;
+use tokio::time::{Instant, sleep};
+use tom::api::request;
+
+use crate::shared::control::{Connection, Request};
+use crate::shared::output::{say, warnings};
+use crate::shared::{Common, DONE};
+
+/// A large store takes a while to close.
+const PATIENCE: Duration = Duration::from_secs(60);
+const LOOK_AGAIN: Duration = Duration::from_millis(20);
+
+pub(crate) async fn run(common: &Common) -> anyhow::Result<u8> {
+    let dir = common.dir()?;
+    let node = Connection::find(common).await?;
+    let stopped = node.is_some();
+    if let Some(mut node) = node {
+        warnings::warn_of_unkept(common.json, node.call(request::Deposit::new()).await.ok());
+        node.tell(&Request::Shutdown).await?;
+        let end = Instant::now() + PATIENCE;
+        while common.api_file.is_none() && tom::local_api::is_in_use(&dir) {
+            ensure!(
+                Instant::now() < end,
+                "the node has not ended yet; is its disk slow?"
+            );
+            sleep(LOOK_AGAIN).await;
+        }
+    }
+    if common.json {
+        say::line(json!({ "stopped": stopped }));
+    } else if stopped {
+        say::line("the node has ended");
+    } else {
+        say::line(format_args!(
+            "no node runs with the files in {}",
+            dir.display()
+        ));
+    }
+    Ok(DONE)
+}

@@ -1,0 +1,59 @@
+//! `tom block` and `tom unblock`.
+
+use clap::Subcommand;
+use serde_json::json;
+use tom::api::request;
+
+use crate::shared::decisions::{change, list};
+use crate::shared::output::say;
+use crate::shared::people::who::{self, Directory};
+use crate::shared::{Common, DONE};
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum What {
+    /// Take nothing more from somebody, without telling them; or list whom you have blocked
+    Block {
+        /// An address or a name
+        who: Option<String>,
+    },
+    /// Lift a block
+    Unblock {
+        /// An address or a name
+        who: String,
+    },
+}
+
+pub(crate) async fn run(common: &Common, what: What) -> anyhow::Result<u8> {
+    match what {
+        What::Block { who: None } => list_blocked(common).await?,
+        What::Block { who: Some(who) } => {
+            let who = who::find(common, &who).await?;
+            let done = format!("{} is blocked; `tom unblock` lifts that", who.in_full());
+            change(common, request::Block::new(who.address.into()).into(), done).await?;
+        }
+        What::Unblock { who } => {
+            let who = who::find(common, &who).await?;
+            let done = format!("{} is not blocked", who.in_full());
+            change(
+                common,
+                request::Unblock::new(who.address.into()).into(),
+                done,
+            )
+            .await?;
+        }
+    }
+    Ok(DONE)
+}
+
+async fn list_blocked(common: &Common) -> anyhow::Result<()> {
+    let blocked = list(common, request::Blocked::new()).await?;
+    let people = Directory::open(&common.dir()?, Vec::new())?;
+    for address in blocked {
+        if common.json {
+            say::line(json!({ "address": address.json }));
+        } else {
+            say::line(people.name_and_address(&address.typed.to_string()));
+        }
+    }
+    Ok(())
+}

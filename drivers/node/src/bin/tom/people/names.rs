@@ -1,0 +1,134 @@
+//! `tom name`, `tom names` and `tom unpin`: what the user decides about a person.
+
+use anyhow::ensure;
+use clap::Args;
+use serde_json::json;
+use tom::api::request;
+use tom::names::Names;
+
+use crate::shared::control::Connection;
+use crate::shared::output::say;
+use crate::shared::people::who;
+use crate::shared::{Common, DONE, WrongInput};
+
+#[derive(Debug, Args)]
+pub(crate) struct NameArgs {
+    /// What you call them: letters, digits, `-`, `_` and `.`
+    name: String,
+    /// The person: their address, an invite, what `tom peers` shows, or another name of yours. Without it, whoever
+    /// calls themselves NAME, which needs its mark unless they have joined by your invite
+    #[arg(conflicts_with = "remove")]
+    address: Option<String>,
+    /// Forget this name
+    #[arg(long)]
+    remove: bool,
+}
+
+pub(crate) async fn name(common: &Common, args: &NameArgs) -> anyhow::Result<u8> {
+    let dir = common.dir()?;
+    let mut names = who::names(&dir)?;
+    if args.remove {
+        let Some(address) = names.remove(&args.name)? else {
+            return Err(WrongInput(format!("`{}` is nobody's name here", args.name)).into());
+        };
+        tell(common, &args.name, &address, "was");
+        return Ok(DONE);
+    }
+    let person = args.address.as_ref().unwrap_or(&args.name);
+    let (name, address) = if *person == args.name {
+        as_they_call_themselves(common, &names, person).await?
+    } else {
+        (args.name.clone(), who::find(common, person).await?.address)
+    };
+    let before = names.set(&name, address)?;
+    if let Some(before) = before.filter(|before| *before != address) {
+        say::aside(format_args!("tom: `{name}` meant {before} until now"));
+    }
+    if let Some(other) = names.mistaken_for(&name, &address) {
+        say::aside(format_args!(
+            "tom: `{name}` is easily mistaken for `{other}`, who is somebody else"
+        ));
+    }
+    tell(common, &name, &address, "is");
+    crate::shared::encryption::prepare(common, address).await;
+    Ok(DONE)
+}
+
+/// The person that `text` means, with their claimed name less its mark. That never takes the name of another.
+async fn as_they_call_themselves(
+    common: &Common,
+    names: &Names,
+    text: &str,
+) -> anyhow::Result<(String, tom::Address)> {
+    let who = who::find_to_name(common, text).await?;
+    let name = who
+        .shown
+        .rsplit_once('·')
+        .map_or(text, |(name, _mark)| name);
+    ensure!(
+        names.get(name).is_none_or(|address| address == who.address),
+        WrongInput(format!(
+            "`{name}` is somebody else already; choose a name with `tom name NAME {}`",
+            who.address
+        ))
+    );
+    Ok((name.into(), who.address))
+}
+
+fn tell(common: &Common, name: &str, address: &tom::Address, is: &str) {
+    if common.json {
+        say::line(json!({ "name": name, "address": address.to_string() }));
+    } else {
+        say::line(format_args!("{name} {is} {address}"));
+    }
+}
+
+/// The address stays in the second column, where scripts expect it.
+fn listed(names: &Names, name: &str, address: &tom::Address) -> String {
+    format!("{name} {address}{}", who::verified_suffix(names, address))
+}
+
+pub(crate) fn names(common: &Common) -> anyhow::Result<u8> {
+    let names = who::names(&common.dir()?)?;
+    for (name, address) in names.iter() {
+        if common.json {
+            let fields = json!({ "name": name, "address": address.to_string() });
+            say::line(who::with_verified(fields, names.is_verified(address)));
+        } else {
+            say::line(listed(&names, name, address));
+        }
+    }
+    for (name, address) in names.answered() {
+        if common.json {
+            let fields = json!({ "name": name, "address": address.to_string(), "claimed": true });
+            say::line(who::with_verified(fields, names.is_verified(address)));
+        } else {
+            say::line(listed(&names, name, address));
+            say::aside(format_args!(
+                "tom: only an invite claims this `{name}`, so it gives no right; `tom name` makes it yours"
+            ));
+        }
+    }
+    if names.iter().chain(names.answered()).next().is_none() && !common.json {
+        say::aside("tom: no names yet; give one with `tom name NAME ADDRESS`");
+    }
+    Ok(DONE)
+}
+
+/// `tom unpin`.
+pub(crate) async fn unpin(common: &Common, peer: &str) -> anyhow::Result<u8> {
+    // A claimed name will not do, since anybody can claim one.
+    let address = who::entitled(common, peer, "unpinning")?.address;
+    let mut node = Connection::running(common).await?;
+    let answer = node
+        .call_for_json(request::Unpin::new(address.into()).into())
+        .await?;
+    if common.json {
+        say::line(answer);
+    } else {
+        say::line(
+            "unpinned: the next message asks for a new key, and is classical if it gets none",
+        );
+    }
+    Ok(DONE)
+}

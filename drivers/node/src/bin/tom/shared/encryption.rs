@@ -1,0 +1,27 @@
+//! Hybrid encryption: why it keeps a message waiting.
+
+use tom::api::reply::Unsettled;
+use tom::api::{Code, request};
+
+use crate::shared::Common;
+use crate::shared::control::Connection;
+
+const PREPARE_PATIENCE: std::time::Duration = std::time::Duration::from_secs(1);
+
+/// Lets the running node fetch a peer's key, if there is such a node. Otherwise the first message does that.
+pub(crate) async fn prepare(common: &Common, peer: tom::Address) {
+    let asked = async {
+        let mut node = Connection::find(common).await.ok()??;
+        node.call(request::Prepare::new(peer.into())).await.ok()
+    };
+    let _may_be_busy_or_older = tokio::time::timeout(PREPARE_PATIENCE, asked).await;
+}
+
+/// What hybrid encryption has to do with a message's delay, if anything.
+pub(crate) fn obstacle(message: &Unsettled) -> Option<String> {
+    let why = &message.reason;
+    if message.code == Code::AwaitsUnpin {
+        return Some(format!("{why}; if you know why, `tom unpin` lets it go"));
+    }
+    matches!(message.code, Code::AwaitsKey | Code::AwaitsHybrid).then(|| why.clone())
+}

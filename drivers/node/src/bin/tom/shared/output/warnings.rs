@@ -1,0 +1,139 @@
+//! The problems of a node that its user has to mend.
+
+use serde_json::json;
+use tom::api::reply::{self, Queue};
+use tom::api::request;
+use tom::local_api::status::Status;
+
+use super::say;
+use crate::shared::Common;
+use crate::shared::control::Connection;
+
+/// A queue that is this full gets a warning, while there is still time to act.
+const NEARLY_FULL_PERCENT: u32 = 75;
+
+/// Takes the reply to `deposit`, which a node of an earlier release does not give.
+pub(crate) fn warn_of_unkept(json: bool, deposit: Option<reply::Done>) {
+    if deposit.is_some_and(|done| !done.ok) {
+        let text = "no other node holds some of your messages, so they cannot arrive while this one is off";
+        say::note(json, json!({ "unkept": true }), text);
+    }
+}
+
+/// A closed port gets a note and no error, since what has arrived earlier can still be read.
+pub(crate) async fn note_if_closed(
+    common: &Common,
+    node: &mut Connection,
+    port: &str,
+) -> anyhow::Result<()> {
+    let ports = node.call(request::Ports::new()).await?;
+    if !ports.iter().any(|open| open.port == port) {
+        let text = format!(
+            "this port is closed, so nothing new will come; open it with `tom port {port} --allow WHO`"
+        );
+        say::note(common.json, json!({ "closed": port }), &text);
+    }
+    Ok(())
+}
+
+/// Prints the node's problems to stderr, after a message was not proven: they may be the cause.
+pub(crate) fn warn(json: bool, status: &Status) {
+    for warning in lines(status) {
+        let (subject, what) = warning.split_once(' ').unwrap_or_default();
+        let text = format!("this node's {subject}: {}", what.trim_start());
+        say::note(json, json!({ "problem": subject }), &text);
+    }
+}
+
+/// Problems that the user has to fix.
+pub(crate) fn lines(status: &Status) -> Vec<String> {
+    let mut lines = Vec::new();
+    if status.store_fails() {
+        lines.push("store      takes nothing, so messages wait: is its disk full?".into());
+    }
+    if status.twin.is_some() {
+        lines.push(
+            "identity   another node runs with it and gets part of its messages: end one of the two"
+                .into(),
+        );
+    } else if status.driver.copied {
+        lines.push(
+            "identity   its files were copied or put back: no other node may run with the other copy"
+                .into(),
+        );
+    }
+    if status.doubts_grants {
+        lines.push(
+            "grants     a revocation may be lost, so earlier ones are shut: check them, then run `tom grants --confirm`"
+                .into(),
+        );
+    }
+    if status.network.no_room {
+        lines.push(
+            "home       none found, since the nodes that can be dialled are full: the network needs more of them"
+                .into(),
+        );
+    }
+    if let Some(queues) = &status.queues {
+        lines.extend(nearly_full(&queues.outgoing, "outbox", "for"));
+        lines.extend(nearly_full(&queues.incoming, "inbox", "from"));
+    }
+    for recipient in &status.slowed_by {
+        lines.push(format!(
+            "pace       it has written much as a stranger, and is slowed by {recipient}"
+        ));
+    }
+    lines.extend(crate::shared::options::proxy::warning(status));
+    lines.extend(clock(status));
+    lines.extend(
+        status
+            .driver
+            .radio
+            .as_ref()
+            .and_then(crate::shared::radio::warning),
+    );
+    lines
+}
+
+fn nearly_full(queue: &Queue, name: &str, relation: &str) -> Option<String> {
+    let percent = queue.full_percent;
+    if percent < NEARLY_FULL_PERCENT {
+        return None;
+    }
+    let messages = queue.messages;
+    let party = queue.heaviest?;
+    Some(format!(
+        "{name:10} {percent} % full: {messages} messages wait in the store, most {relation} {party}"
+    ))
+}
+
+/// What is wrong with this machine's clock, if anything is.
+fn clock(status: &Status) -> Option<String> {
+    let ahead = status.clock_ahead_s;
+    if ahead == 0 {
+        return None;
+    }
+    let off = say::span(ahead.unsigned_abs());
+    let which = if ahead > 0 { "ahead of" } else { "behind" };
+    // With a single neighbour there is no majority.
+    let advice = if status.links.len() < 2 {
+        "check which of the two is wrong, and "
+    } else {
+        ""
+    };
+    Some(format!(
+        "clock      {off} {which} the neighbours'; {advice}set it right"
+    ))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_node_of_the_first_release_has_no_twin() {
+        let warnings = |json| lines(&crate::shared::control::read(&json).unwrap());
+        assert_eq!(warnings(json!({ "store": "works" })), [""; 0]);
+        assert_eq!(warnings(json!({ "twin": "tom1" })).len(), 1);
+    }
+}

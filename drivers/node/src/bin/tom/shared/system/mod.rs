@@ -1,0 +1,8 @@
+//! Signals, child processes and sockets.
+
+pub(crate) mod ending;
+#[cfg(feature = "cli")]
+pub(crate) mod listener;
+pub(crate) mod open_files;
+#[cfg(feature = "cli")]
+pub(crate) mod process;

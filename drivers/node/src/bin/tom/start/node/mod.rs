@@ -1,0 +1,226 @@
+//! `tom node`: runs a node, and serves the local API through which the other commands use it.
+
+pub(crate) mod metrics;
+pub(crate) mod narrator;
+
+use std::io::ErrorKind;
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+
+use anyhow::anyhow;
+use serde_json::json;
+use tom::adversary::Adversary;
+use tom::{flavour, local_api};
+
+use crate::shared::options::node_args::{NodeArgs, builder};
+use crate::shared::output::{say, warnings};
+use crate::shared::people::invited;
+use crate::shared::system::ending;
+use crate::shared::{Common, DONE, config, control, unlock};
+
+pub(crate) async fn run(
+    common: &Common,
+    args: NodeArgs,
+    options: &config::InForce,
+) -> anyhow::Result<u8> {
+    if args.with_parent {
+        ending::die_with_parent();
+    }
+    // Each client of the local API takes an open file.
+    crate::shared::system::open_files::raise_limit();
+    let mut ended = ending::requested(args.with_parent);
+    args.check()?;
+    say::never_wait();
+    let dir = common.dir()?;
+    let listener = local_api::claim(&dir)?;
+    unlock::open_for_node(common)?;
+    let key_socket = unlock::KeySocket::serve(&dir)?;
+    let adversary = args.adversary.then(Adversary::default);
+    let mut builder = builder(&args, &dir)?;
+    if let Some(adversary) = &adversary {
+        builder = builder.adversary(adversary.clone());
+    }
+    warn_before_start(common, &args);
+    let client = tokio::select! {
+        client = crate::shared::start(builder) => client.map_err(plain)?,
+        // A parent that has closed stdin at once still wants to know why the start fails.
+        () = &mut ended, if !args.with_parent => return Ok(DONE),
+    };
+    if !flavour::ROUTER {
+        config::record(common, options)?;
+    }
+    if !client.local_addr().ip().is_loopback() && is_cut_off() {
+        let text = "this machine has no network now; the node waits for one";
+        say::note(common.json, json!({ "network": false }), text);
+    }
+    invited::store_names(common.json, &dir, &args.join.invites);
+    let metrics = match args.metrics {
+        Some(addr) => Some(metrics::serve(addr, client.clone()).await?),
+        None => None,
+    };
+    let mut control = local_api::serve(listener, &dir, client.clone(), adversary);
+    let api = match args.api {
+        Some(addr) => Some(control.open_tcp(addr)?),
+        None => None,
+    };
+    let stopped = control.shutdown_requested();
+    print_ready(common, &client, metrics, api).await?;
+    if !common.json && !flavour::ROUTER {
+        tom::spawn(narrator::run(
+            client.clone(),
+            dir,
+            args.join.names_anybody(),
+        ));
+    }
+    #[cfg(feature = "cli")]
+    if !common.json {
+        // The environment may name another node's file.
+        let own = Common {
+            api_file: None,
+            ..common.clone()
+        };
+        crate::shared::waiting::announce(&own, || false).await;
+    }
+    tom::spawn(invited::watch(
+        common.json,
+        client.clone(),
+        args.join.invites,
+    ));
+    tokio::select! {
+        () = ended => {}
+        () = stopped => {}
+    }
+    let deposit = client.request(tom::api::request::Deposit::new()).await;
+    warnings::warn_of_unkept(common.json, deposit.ok());
+    drop(key_socket);
+    control.end().await;
+    client.shutdown().await;
+    Ok(DONE)
+}
+
+/// Says what the node is about to reveal or assume.
+fn warn_before_start(common: &Common, args: &NodeArgs) {
+    if args.join.public {
+        let text = "with --public, anybody can read this node's address and IP address in the BitTorrent DHT, and \
+                    the DHT's nodes see which friends it looks for";
+        say::note(common.json, json!({ "public": true }), text);
+    }
+    #[cfg(feature = "radio")]
+    if let Some(text) = args.radio.assumption() {
+        say::note(common.json, json!({ "region": null }), &text);
+    }
+}
+
+/// Prints where the node can be reached.
+async fn print_ready(
+    common: &Common,
+    client: &tom::Client,
+    metrics: Option<SocketAddr>,
+    api: Option<SocketAddr>,
+) -> anyhow::Result<()> {
+    let address = client.address();
+    let local = client.local_addr();
+    let report = client.report().await?;
+    let noise = report.noise.map(reachable);
+    if common.json {
+        let ready = json!({
+            "address": address.to_string(),
+            "listen": local.to_string(),
+            "peer": format!("{address}@{}", reachable(local)),
+            "noise": noise.map(|at| format!("{address}@{at}")),
+            "tcp": report.tcp,
+            "proxy": report.proxy.map(|proxy| proxy.to_string()),
+            "pid": std::process::id(),
+            "metrics": metrics.map(|addr| addr.to_string()),
+            "api": api,
+        });
+        say::line(json!({ "ready": ready }));
+    } else {
+        say::line(format_args!("node {address}"));
+        print_ways_in(&report);
+        for at in report.tcp {
+            say::line(format_args!("listening on {at} (tcp, ws, wss)"));
+        }
+        if let Some(radio) = report.radio {
+            let port = radio.port.display();
+            if radio.modem == tom::ModemHealth::Lost {
+                say::line(format_args!("waiting for a modem at {port}"));
+            } else {
+                say::line(format_args!("on the air through {port}"));
+            }
+        }
+        if let Some(addr) = api {
+            let file = control::Access::file(&common.dir()?);
+            say::line(format_args!(
+                "local API at {addr}, with the token in {}",
+                file.display()
+            ));
+        }
+        if let Some(addr) = metrics {
+            say::line(format_args!("metrics at http://{addr}/metrics"));
+        }
+    }
+    Ok(())
+}
+
+fn print_ways_in(report: &tom::Report) {
+    if let Some(proxy) = report.proxy {
+        say::line(format_args!(
+            "listening nowhere; every link goes through the proxy {proxy}"
+        ));
+        return;
+    }
+    let address = report.address;
+    let local = report.listen;
+    say::line(format_args!(
+        "listening on {local} (udp); on this machine it is reached with"
+    ));
+    say::line(format_args!("  --peer {address}@{}", reachable(local)));
+    if let Some(noise) = report.noise.filter(|noise| *noise != local) {
+        let at = reachable(noise);
+        say::line(format_args!("or, without QUIC, with --peer {address}@{at}"));
+    }
+    say::line("and by others with what `tom invite` prints");
+}
+
+/// Says why the node cannot listen where it was told to, and what to do.
+fn plain(error: tom::Error) -> anyhow::Error {
+    if let tom::Error::BindTcp { .. } = error {
+        // Its text already has the cause.
+        return anyhow!("{error}");
+    }
+    let tom::Error::Bind { addr, source } = &error else {
+        return error.into();
+    };
+    let ip = addr.ip();
+    let port = addr.port();
+    let kind = source.kind();
+    if kind == ErrorKind::AddrInUse {
+        anyhow!(
+            "port {port} is in use, perhaps by another `tom node`; end it, or give --listen another port"
+        )
+    } else if kind == ErrorKind::AddrNotAvailable {
+        anyhow!(
+            "this machine does not have the address {ip}; leave out --listen to use all that it has"
+        )
+    } else if kind == ErrorKind::PermissionDenied {
+        anyhow!(
+            "the system does not let this user listen at port {port}; give --listen one from 1024 on"
+        )
+    } else {
+        error.into()
+    }
+}
+
+/// Whether this machine has only loopback addresses.
+fn is_cut_off() -> bool {
+    if_addrs::get_if_addrs().is_ok_and(|all| all.iter().all(if_addrs::Interface::is_loopback))
+}
+
+/// An address of this machine at which a local program reaches the socket.
+fn reachable(local: SocketAddr) -> SocketAddr {
+    if local.ip().is_unspecified() {
+        SocketAddr::new(IpAddr::V4(Ipv4Addr::LOCALHOST), local.port())
+    } else {
+        local
+    }
+}

@@ -1,0 +1,292 @@
+//! `tom send`: sends one message through the running node, or through one of its own, and waits for the proof.
+
+use std::ffi::OsString;
+use std::io::{IsTerminal, Read};
+use std::time::Duration;
+
+use anyhow::Context;
+use clap::Args;
+use serde_json::json;
+use tom::api::{Id, reply, request};
+use tom::local_api::answers::Delivery;
+use tom::{Outgoing, local_api};
+
+use crate::shared::control::patience::{self, accepted};
+use crate::shared::control::{self, Answer, Connection, Request, add_fields};
+use crate::shared::output::{say, warnings};
+use crate::shared::people::{invited, who};
+use crate::shared::{Common, DONE, Join, NOT_PROVEN, WrongInput, encryption, unlock};
+
+/// More than any message may have, but small enough to reach the node and get its error.
+const TOO_LONG: u64 = 80 << 10;
+
+const NO_ROOM: &str =
+    "waiting for the node to accept the message; its disk or its outbox may be full";
+
+#[derive(Debug, Args)]
+#[command(
+    after_help = "If the recipient is offline, the message waits for nearly 24 hours. After five seconds a few \
+                  other nodes also hold it, sealed, and deliver it even if this machine is off. `tom outbox` \
+                  shows how many.\n\nExit code 3: not proven delivered yet."
+)]
+pub(crate) struct SendArgs {
+    /// The recipient: an address, a name from `tom names` or `tom peers`, or an invite
+    address: String,
+    /// The message, as many words as you like; `-` or nothing reads it from stdin, byte for byte
+    #[arg(allow_negative_numbers = true)]
+    text: Vec<OsString>,
+    /// How many seconds to wait for the proof of delivery
+    #[arg(long, value_name = "SECS", default_value_t = 10)]
+    wait: u64,
+    /// Return as soon as the message is accepted, and so safe on disk, with exit code 0
+    #[arg(long, conflicts_with = "wait")]
+    no_wait: bool,
+    /// Send to this port of the recipient instead of the default one
+    #[arg(long, value_name = "NAME")]
+    port: Option<String>,
+    /// Let the message wait, and perhaps expire, rather than leave without post-quantum encryption
+    #[arg(long)]
+    require_hybrid: bool,
+    /// Offer this file or folder, and wait until the recipient has fetched it with `tom get`. Further paths may follow, and `-` is stdin
+    #[cfg(feature = "cli")]
+    #[arg(long, value_name = "PATH", conflicts_with_all = ["port", "wait", "require_hybrid"])]
+    file: Vec<std::path::PathBuf>,
+    /// Leave out and list what cannot be sent of a folder: links, special or unreadable files, and names that cannot travel
+    #[cfg(feature = "cli")]
+    #[arg(long, requires = "file")]
+    skip_unsendable: bool,
+    #[command(flatten)]
+    join: Join,
+}
+
+/// How far a message has come when the command stops waiting.
+struct Outcome {
+    delivery: Answer<Delivery>,
+    /// How many roaming nodes have taken it along.
+    carriers: u8,
+    /// Whether any copy of it was sealed without hybrid encryption.
+    is_classical: bool,
+    /// What becomes of it if it is not proven.
+    afterwards: &'static str,
+}
+
+pub(crate) async fn run(common: &Common, mut args: SendArgs) -> anyhow::Result<u8> {
+    let dir = common.dir()?;
+    let who = who::recipient(common, &args.join, &args.address, who::Bare::Refused).await?;
+    #[cfg(feature = "cli")]
+    if !args.file.is_empty() {
+        // The flag itself takes one path, so that the recipient may follow it.
+        let mut paths = args.file;
+        paths.extend(args.text.into_iter().map(Into::into));
+        let files = crate::messages::transfer::Files {
+            paths,
+            skip_unsendable: args.skip_unsendable,
+            no_wait: args.no_wait,
+        };
+        return crate::messages::transfer::send(common, &args.join, &who, files).await;
+    }
+    let port = args
+        .port
+        .as_deref()
+        .map(tom::Port::named)
+        .transpose()
+        .map_err(|error| WrongInput(error.to_string()))?;
+    let to = who.address;
+    if let [word] = &args.text[..]
+        && cfg!(feature = "cli")
+        && std::io::stderr().is_terminal()
+        && std::path::Path::new(word).is_file()
+    {
+        say::aside("tom: this sends the name as text; --file sends the file");
+    }
+    let bytes = message(args.text)?;
+    let wait = Duration::from_secs(if args.no_wait { 0 } else { args.wait });
+
+    if let Some(mut node) = Connection::find(common).await? {
+        args.join.nothing_beside(&dir)?;
+        crate::shared::config::privacy::ensure_in_force(common)?;
+        who.introduce(common.json, &mut node).await?;
+        if port.is_some() {
+            // An older node would ignore the port.
+            node.call(request::Ports::new()).await?;
+        }
+        if args.require_hybrid {
+            // An older node would ignore that too.
+            node.call(request::Encryption::new(to.into())).await?;
+        }
+        let wait_ms = u64::try_from(wait.as_millis()).unwrap_or(u64::MAX);
+        node.put(&Request::Send {
+            tag: None,
+            to: to.to_string(),
+            hex: say::hex(&bytes),
+            wait_ms,
+            port: args.port,
+            require_hybrid: args.require_hybrid,
+        })
+        .await?;
+        let outcome = follow(common, &mut node, args.no_wait).await?;
+        return Ok(report(common, &outcome, args.no_wait));
+    }
+    if args.no_wait && args.join.no_store {
+        let what = "no node runs here and nothing is to be kept, so nobody would send it; leave out \
+                    --no-wait or --no-store, or start `tom node`";
+        return Err(WrongInput(what.into()).into());
+    }
+    args.join.invites.extend(who.invite);
+    unlock::open_for_node(common)?;
+    let client = crate::shared::start(args.join.builder(&dir)?).await?;
+    crate::shared::config::record_own_node(common)?;
+    tom::spawn(invited::watch(
+        common.json,
+        client.clone(),
+        args.join.invites,
+    ));
+    let message = Outgoing::new(to, bytes)
+        .port(port.unwrap_or_default())
+        .require_hybrid(args.require_hybrid);
+    let submitted = patience::explain(common.json, NO_ROOM, client.submit(message));
+    let mut sending = accepted(submitted).await??;
+    let _read_below = patience::explain(common.json, patience::PROOF, sending.wait(wait)).await;
+    let _shown_by_its_holders = client.request(request::Deposit::new()).await;
+    let path = client
+        .request(request::Path::new(sending.id().into()))
+        .await;
+    let afterwards = if args.join.no_store {
+        say::NOBODY_TRIES
+    } else {
+        say::NEXT_NODE_TRIES
+    };
+    let outcome = Outcome {
+        delivery: Answer::read(json!(local_api::json::delivery(&client, &sending).await))?,
+        carriers: 0,
+        is_classical: is_classical(path.ok().flatten()),
+        afterwards,
+    };
+    let code = report(common, &outcome, args.no_wait);
+    if code == NOT_PROVEN {
+        let status = control::read(&local_api::json::status(&client).await?)?;
+        warnings::warn(common.json, &status);
+    }
+    client.shutdown().await;
+    Ok(code)
+}
+
+/// Reads the running node's two answers: one when it has accepted the message, and one when the wait is over.
+async fn follow(common: &Common, node: &mut Connection, no_wait: bool) -> anyhow::Result<Outcome> {
+    let first = patience::explain(common.json, NO_ROOM, node.answer::<Delivery>());
+    let first = accepted(first).await??;
+    let first = first.context("the running node hung up and has not taken the message")?;
+    crate::shared::radio::note_wait(common.json, &first);
+    let was_held = first.radio_wait_ms.is_some();
+    let last = patience::explain(common.json, patience::PROOF, node.answer()).await?;
+    let last = last.unwrap_or(first);
+    if !was_held {
+        crate::shared::radio::note_wait(common.json, &last);
+    }
+    let mut outcome = Outcome {
+        is_classical: last.protection.as_deref() == Some(tom::Protection::Classical.name()),
+        delivery: last,
+        carriers: 0,
+        afterwards: say::NODE_TRIES,
+    };
+    if no_wait || outcome.delivery.delivered {
+        return Ok(outcome);
+    }
+    let Ok(status) = node.status().await else {
+        outcome.afterwards = say::NODE_STOPPED;
+        return Ok(outcome);
+    };
+    warnings::warn(common.json, &status);
+    // Only the outbox tells of carriers.
+    let outbox = node.call_with_json(request::Outbox::new()).await;
+    let outbox = outbox.map(Answer::into_items).unwrap_or_default();
+    let id: Option<Id> = outcome.delivery.id.parse().ok();
+    if let Some(message) = outbox.iter().find(|message| Some(message.id) == id) {
+        outcome.carriers = message.carriers;
+        let path = node.call(request::Path::new(message.id)).await;
+        outcome.is_classical = is_classical(path.ok().flatten());
+        // As the node has said it, so null if it is of a release without roaming.
+        let carriers = json!({ "carriers": message.json["carriers"] });
+        add_fields(&mut outcome.delivery.json, carriers);
+        if !common.json
+            && let Some(why) = encryption::obstacle(message)
+        {
+            say::aside(format_args!("tom: {why}"));
+        }
+    }
+    Ok(outcome)
+}
+
+fn is_classical(path: Option<reply::Path>) -> bool {
+    path.and_then(|path| path.protection) == Some(tom::Protection::Classical.into())
+}
+
+/// The bytes to send: the words given, or all of stdin.
+fn message(words: Vec<OsString>) -> anyhow::Result<Vec<u8>> {
+    let from_stdin = words.is_empty() || words == ["-"];
+    let mut bytes = Vec::new();
+    if from_stdin {
+        let stdin = std::io::stdin();
+        if words.is_empty() && stdin.is_terminal() {
+            let what = "there is no message; write `tom send WHO TEXT`, or `tom send WHO < FILE`";
+            return Err(WrongInput(what.into()).into());
+        }
+        let mut input = stdin.lock().take(TOO_LONG);
+        input.read_to_end(&mut bytes).context("reading stdin")?;
+    } else {
+        // The terminal's encoding may not be UTF-8.
+        let words: Vec<Vec<u8>> = words
+            .into_iter()
+            .map(OsString::into_encoded_bytes)
+            .collect();
+        bytes = words.join(&b' ');
+        bytes.truncate(TOO_LONG as usize);
+    }
+    if bytes.is_empty() {
+        let what = if from_stdin {
+            "nothing came from stdin"
+        } else {
+            "the text is empty"
+        };
+        let what = format!("{what}, so there is no message; write `tom send WHO TEXT`");
+        return Err(WrongInput(what).into());
+    }
+    Ok(bytes)
+}
+
+/// Prints the outcome, and returns the exit code.
+fn report(common: &Common, outcome: &Outcome, no_wait: bool) -> u8 {
+    let Outcome {
+        delivery,
+        carriers,
+        is_classical,
+        afterwards,
+    } = outcome;
+    let id = &delivery.id;
+    if common.json {
+        say::line(delivery);
+    } else if delivery.delivered {
+        say::line(format_args!(
+            "delivered in {} ms, message {id}",
+            delivery.ms()
+        ));
+    } else if no_wait {
+        say::line(format_args!("accepted, message {id}; {afterwards}"));
+    } else {
+        let (state, meaning) = say::progress(&delivery.state, *carriers, delivery.holders > 0);
+        let kept = say::kept(delivery.holders);
+        say::line(format_args!(
+            "not proven delivered: {state} ({meaning}){kept}; {afterwards}"
+        ));
+    }
+    if *is_classical && !common.json {
+        say::aside(
+            "tom: it was sent with classical encryption, not post-quantum; --require-hybrid prevents that",
+        );
+    }
+    if delivery.delivered || no_wait {
+        DONE
+    } else {
+        NOT_PROVEN
+    }
+}

@@ -1,0 +1,132 @@
+//! The answer to `status`: the engine's reply, as far as the command reads it, and what the driver adds.
+//!
+//! A field is an `Option` where the command has to tell that a node of an earlier release lacks it.
+#![expect(missing_docs, reason = "the manual describes the fields")]
+
+use tom_engine::api::reply::{Counters, Queues, Score, Slowed};
+
+use crate::answers;
+
+answers! {
+    Status {
+        address: String,
+        handle: String,
+        name: Option<String>,
+        uptime_s: u64,
+        links: Vec<Link>,
+        twin: Option<String>,
+        doubts_grants: bool,
+        clock_ahead_s: i64,
+        role: Option<String>,
+        score: Score,
+        vital_signs: VitalSigns,
+        slowed: Vec<Slowed>,
+        slowed_by: Vec<String>,
+        network: Network,
+        counters: Counters,
+        drops: Vec<DropCount>,
+        queues: Option<Queues>,
+        ..DriverStatus
+    }
+    /// What the driver adds.
+    DriverStatus {
+        listen: String,
+        /// Where the node accepts links over TCP.
+        tcp: Vec<String>,
+        proxy: Option<String>,
+        proxy_fails: bool,
+        proxy_error: Option<String>,
+        /// The messages that no application has taken.
+        waiting: u64,
+        store: String,
+        copied: bool,
+        reachability: Option<Reachability>,
+        radio: Option<Radio>,
+    }
+    Link {
+        peer: String,
+        remote: String,
+        tcp_remote: Option<String>,
+        transport: Option<String>,
+        dialed: bool,
+        age_s: u64,
+        rtt_us: u64,
+    }
+    /// The node's place in the open network.
+    Network {
+        neighbours: u64,
+        peers: u64,
+        serves: bool,
+        position: Option<String>,
+        homes: Option<u64>,
+        no_room: bool,
+        subnets: u64,
+        size: u64,
+        size_error_percent: u64,
+        kept: u64,
+        kept_bytes: u64,
+    }
+    VitalSigns {
+        probes: Option<u64>,
+        delivered_percent: Option<u64>,
+        probe_delay_ms: Option<u64>,
+        lost_percent: Option<u64>,
+        audits_passed: u64,
+        audits_failed: u64,
+    }
+    DropCount {
+        number: u8,
+        count: u64,
+    }
+    Reachability {
+        nat: Nat,
+        mapping: Mapping,
+        ipv4: Option<Source>,
+        ipv6: Option<Source>,
+        nat64: Option<String>,
+    }
+    Nat {
+        kind: String,
+        outside: Option<String>,
+        observers: u64,
+    }
+    /// A port that the router forwards.
+    Mapping {
+        state: String,
+        protocol: Option<String>,
+        outside: Option<String>,
+    }
+    /// The address that the node's packets come from.
+    Source {
+        address: String,
+        kind: String,
+    }
+    Radio {
+        port: String,
+        modem: String,
+        frequency_hz: u64,
+        bandwidth_hz: u64,
+        sf: u64,
+        coding_rate: u64,
+        power_dbm: i64,
+        airtime_ms: u64,
+        budget_ms: Option<u64>,
+        wait_ms: u64,
+        guests: Vec<String>,
+        sent: u64,
+        heard: u64,
+        rssi_dbm: Option<i64>,
+        snr_db: Option<i64>,
+    }
+}
+
+impl Status {
+    pub fn store_fails(&self) -> bool {
+        self.driver.store == "fails"
+    }
+
+    /// Whether the node has a direct link to this address.
+    pub fn has_link(&self, address: &str) -> bool {
+        self.links.iter().any(|link| link.peer == address)
+    }
+}

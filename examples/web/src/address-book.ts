@@ -1,0 +1,70 @@
+/** The page's copy of the node's address book, so that drawing need not wait. */
+
+import { type api, CodedError, type Tom } from "tom-sdk";
+
+/** Release 0.4 kept both in localStorage. A private name stays there if it is a group's, or the node cannot take it. */
+const PETNAME = "petname of ";
+const VERIFIED = "verified ";
+
+export const isAddress = (id: string) => id.startsWith("tom1");
+
+export class AddressBook {
+  people = new Map<string, api.Person>();
+  #hasMigrated = false;
+
+  constructor(private readonly tom: Tom) {}
+
+  /** Reads the book, and the marks of these addresses. */
+  async load(also: string[]): Promise<void> {
+    try {
+      if (!this.#hasMigrated) await this.#migrate();
+      const people = await this.tom.request({ do: "people", also });
+      this.people = new Map(people.map((person) => [person.address, person]));
+    } catch (error) {
+      // The node may run in a tab of an earlier release.
+      if (!(error instanceof CodedError) || error.code !== "unreadable") throw error;
+    }
+  }
+
+  petnameOf(id: string): string {
+    return this.people.get(id)?.names[0] ?? localStorage.getItem(PETNAME + id) ?? "";
+  }
+
+  async setPetname(id: string, name: string): Promise<void> {
+    if (isAddress(id)) await this.#rename(id, name);
+    if (name && !isAddress(id)) localStorage.setItem(PETNAME + id, name);
+    else localStorage.removeItem(PETNAME + id);
+  }
+
+  isVerified(address: string): boolean {
+    return this.people.get(address)?.verified || localStorage.getItem(VERIFIED + address) !== null;
+  }
+
+  async setVerified(address: string, verified: boolean): Promise<void> {
+    this.people.set(address, await this.tom.request({ do: "set_verified", address, verified }));
+    localStorage.removeItem(VERIFIED + address);
+  }
+
+  async #rename(address: string, name: string): Promise<void> {
+    const people = await this.tom.request({ do: "people" });
+    if (people.some((other) => other.address !== address && other.names.includes(name))) {
+      throw new CodedError("Somebody else has that name here. Choose another.", { code: "invalid" });
+    }
+    if (name) this.people.set(address, await this.tom.request({ do: "set_name", name, address }));
+    for (const earlier of people.find((person) => person.address === address)?.names ?? []) {
+      if (earlier !== name) this.people.set(address, await this.tom.request({ do: "remove_name", name: earlier }));
+    }
+  }
+
+  async #migrate(): Promise<void> {
+    for (const [key, value] of Object.entries(localStorage)) {
+      try {
+        if (key.startsWith(VERIFIED)) await this.setVerified(key.slice(VERIFIED.length), true);
+        if (key.startsWith(PETNAME)) await this.setPetname(key.slice(PETNAME.length), value);
+      } catch (error) {
+        if (!(error instanceof CodedError)) throw error;
+      }
+    }
+    this.#hasMigrated = true;
+  }
+}

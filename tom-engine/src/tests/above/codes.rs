@@ -1,0 +1,76 @@
+//! What programs learn of failures and waits, without reading a text.
+
+use super::files::{BIG, offered};
+use super::*;
+use crate::api::{Code, TransferState};
+
+fn code_of(net: &mut Net, request: impl Into<Request>) -> Code {
+    let id = net.begin(1, request);
+    net.finish(1, id).unwrap_err().code()
+}
+
+#[test]
+fn every_code_has_a_name_of_its_own() {
+    for (code, _) in Code::MEANINGS {
+        assert_eq!(Code::from_name(code.name()), Some(*code));
+    }
+}
+
+#[test]
+fn an_error_keeps_its_released_variant_and_text_beside_its_code() {
+    let error = RequestError::coded(Code::NotFound, "no port [limit]");
+    assert!(matches!(error, RequestError::Input(_)));
+    assert_eq!(
+        crate::api::to_json(&Err(error)),
+        r#"{"error":"no port [limit]","input":true,"code":"not_found","retry":false}"#
+    );
+}
+
+#[test]
+fn a_missing_service_an_absent_peer_and_wrong_requests_are_told_apart() {
+    let net = &mut star([1, 3]);
+    assert_eq!(code_of(net, connect()), Code::NoService);
+    assert_eq!(code_of(net, connect().to(vec![address(9)])), Code::NoAnswer);
+    assert_eq!(
+        code_of(net, request::Join::new("tom://".into())),
+        Code::BadInvite
+    );
+    assert_eq!(code_of(net, request::StreamRead::new(77)), Code::NotFound);
+    assert_eq!(code_of(net, call(&[0; 120_001])), Code::TooLarge);
+}
+
+#[test]
+fn a_transfer_says_what_it_waits_for_and_keeps_its_cause_across_a_restart() {
+    let mut net = offered();
+    assert_eq!(net.transfers(1)[0].code, Some(Code::AwaitsAcceptance));
+    net.files.all.insert("/in/box".into(), Some(vec![1]));
+    net.get(TransferState::Offered);
+    net.run(5);
+    net.start_end(1);
+    net.start_end(3);
+    assert_eq!(net.transfers(1)[0].code, Some(Code::AwaitsResume));
+    assert_eq!(net.transfers(3)[0].code, Some(Code::NameTaken));
+}
+
+/// FIL-13, FIL-14.
+#[test]
+fn paths_are_offered_in_their_order_and_each_says_how_many_follow() {
+    let mut net = star([1, 3]);
+    let names = ["video", "c", "b", "a"];
+    for (name, more) in names.into_iter().zip([4, 3, 2, 1]) {
+        let path = format!("/out/{name}");
+        let len = if name == "video" { BIG } else { 1 };
+        net.files.all.insert(path.clone(), Some(noise(len)));
+        net.begin(1, request::SendFile::new(address(3), path).more(more));
+    }
+    net.run(600);
+    net.start_end(3);
+    for offer in net.transfers(3) {
+        net.ok(3, request::GetFile::new(offer.id, "/in".into()));
+        net.run(30);
+    }
+    let got = net.transfers(3);
+    assert!(got.iter().map(|one| &one.name).eq(names), "{got:?}");
+    assert!(got.iter().map(|one| one.more).eq([4, 3, 2, 1]), "{got:?}");
+    assert!(got[0].sent.abs_diff(net.transfers(1)[0].sent) <= 2);
+}
