@@ -10,26 +10,30 @@ import secrets
 import signal
 import sys
 import threading
+from dataclasses import replace
 from itertools import chain
 from pathlib import Path
 from typing import Any
 
+from tom.company import Company
 from tom.drops import Refused
 from tom.envelope import NORMAL
 from tom.identity import Identity, address_of, pk_of_address
-from tom.memory import FULL, Config, Open
+from tom.memory import POLICIES, Config
 from tom.message import DELIVERED, EXPIRED, READ
 from tom.outputs import Deliver
 
+from . import echo
 from .clock import moment
 from .driver import Place
+from .settings import DEFAULT, HAS_ML_KEM
 from .store import Store
 from .udp import Udp
 
-WANTED, MOST = 2, 16  # homes, and neighbours
-ROOM = 1_024  # messages kept for others
 EXIT = {DELIVERED: 0, READ: 0, EXPIRED: 1}  # of `send`; 2 is misuse
 NOT_PROVEN = 3
+CALL_EXIT = {"replied": 0, "refused": 1, "unknown": NOT_PROVEN}
+LOOK = 0.5  # seconds between two looks at the node's state
 
 
 def place_of(text: str) -> Place:
@@ -78,7 +82,7 @@ class Speaker:
     def message(self, deliver: Deliver) -> None:
         sender, text = address_of(deliver.sender), deliver.payload.decode(errors="replace")
         fields = {"from": sender, "id": deliver.message.hex(), "payload": deliver.payload.hex(), "text": text}
-        self.say("message", f"{sender}: {text}", session=deliver.session, **fields)
+        self.say("message", f"{sender}: {text}\n  ({deliver.protection})", session=deliver.session, protection=deliver.protection, **fields)
         self.writer = self.writer or deliver.sender
         self.changed.set()
 
@@ -140,7 +144,56 @@ async def _chat(udp: Udp, speaker: Speaker, to: bytes | None, wait: float) -> in
     return code
 
 
+async def _call(udp: Udp, speaker: Speaker, asked: argparse.Namespace) -> int:
+    request, deadline = asked.text.encode().hex(), int(asked.wait * 1_000)
+    answer = await udp.request(do="call", service=asked.service, to=[asked.to], hex=request, grant=asked.grant, deadline_ms=deadline)
+    if "error" in answer:
+        raise Refused(answer["error"])
+    text = bytes.fromhex(answer["hex"]).decode(errors="replace")
+    speaker.say("called", f"{answer['outcome']}: {answer['reason'] or text}", text=text, **answer)
+    return CALL_EXIT[answer["outcome"]]
+
+
+async def _watch(udp: Udp, speaker: Speaker) -> None:
+    """Says when the node's place in the ring changes, and who slows it (PAC-7)."""
+    company, flow = udp.driver.node.company, udp.driver.node.flow
+    place: dict[str, Any] = {"position": None, "leaves": []}
+    slowing: list[bytes] = []
+    while True:
+        await asyncio.sleep(LOOK)
+        if company is not None and place != (new := _place(company)):
+            place = new
+            line = f"in the ring at {place['position']}, beside {len(place['leaves'])} members"
+            speaker.say("ring", line if place["position"] else "not in the ring", **place)
+        if flow is not None and slowing != flow.pauses.slowed_by():
+            slowing = flow.pauses.slowed_by()
+            addresses = [address_of(pk) for pk in slowing]
+            speaker.say("slowed", f"slowed by {', '.join(addresses) or 'nobody'}", by=addresses)
+
+
+def _place(company: Company) -> dict[str, Any]:
+    position = company.members.position
+    leaves = sorted(address_of(link.pk) for link in company.standing.linked(company.standing.leaves))
+    return {"position": None if position is None else f"{position:016x}", "leaves": leaves}
+
+
+def _config(asked: argparse.Namespace, store: Store | None) -> Config:
+    if not HAS_ML_KEM and asked.hybrid in POLICIES:
+        raise Refused("hybrid encryption needs the package kyber-py")
+    if not HAS_ML_KEM and asked.hybrid is None:
+        print("warning: without the package kyber-py, all encryption is classical", file=sys.stderr)
+    return replace(
+        DEFAULT,
+        durable=store is not None,
+        copied=store is not None and store.is_copy(),
+        open=None if asked.closed else DEFAULT.open,
+        hybrid=None if asked.hybrid == "off" else asked.hybrid or DEFAULT.hybrid,
+    )
+
+
 async def _work(udp: Udp, speaker: Speaker, asked: argparse.Namespace) -> int:
+    if asked.do == "call":
+        return await _call(udp, speaker, asked)
     if asked.do == "send":
         return await _send(udp, speaker, pk_of_address(asked.to), asked.text, asked.lifetime, asked.wait)
     if asked.do == "chat":
@@ -151,11 +204,11 @@ async def _work(udp: Udp, speaker: Speaker, asked: argparse.Namespace) -> int:
 async def run(asked: argparse.Namespace) -> int:
     speaker = Speaker(asked.json)
     me = Identity(secrets.token_bytes(32) if asked.seed_file is None else seed_of(asked.seed_file))
-    part = None if asked.closed else Open(WANTED, MOST, custody=ROOM, prekeys=True)
     store = None if asked.store is None else Store(asked.store, me.pk)
-    copied = store is not None and store.is_copy()
-    config = Config(FULL, durable=store is not None, open=part, copied=copied)
-    udp = Udp(me, config, secrets.token_bytes(32), asked.listen, speaker, store)
+    udp = Udp(me, _config(asked, store), secrets.token_bytes(32), asked.listen, speaker, store)
+    beside = [asyncio.create_task(_watch(udp, speaker))]
+    if asked.echo:
+        beside.append(asyncio.create_task(echo.serve(udp)))
     try:
         address, place = address_of(me.pk), f"[{udp.place[0]}]" if ":" in udp.place[0] else udp.place[0]
         speaker.say("ready", f"{address}@{place}:{udp.place[1]}", address=address, ip=udp.place[0], port=udp.place[1])
@@ -170,6 +223,8 @@ async def run(asked: argparse.Namespace) -> int:
     except asyncio.CancelledError:
         return 0 if asked.do == "listen" else NOT_PROVEN
     finally:
+        for task in beside:
+            task.cancel()
         udp.driver.leave(moment())
         udp.close()
         if store is not None:
@@ -184,6 +239,8 @@ def _parser() -> argparse.ArgumentParser:
     parser.add_argument("--peer", type=peer_of, action="append", default=[], metavar="tom1...@IP:PORT", help="a neighbour")
     parser.add_argument("--closed", action="store_true", help="no neighbours but those named, or who dial")
     parser.add_argument("--json", action="store_true", help="a JSON object a line")
+    parser.add_argument("--hybrid", choices=[*POLICIES, "off"], help="the policy of hybrid encryption; prefer")
+    parser.add_argument("--echo", action="store_true", help="offer everybody the service `echo`")
     do = parser.add_subparsers(dest="do", required=True)
     send = do.add_parser("send", help="send a text, and wait for the proof")
     send.add_argument("to", metavar="TO", help="tom1...")
@@ -193,6 +250,12 @@ def _parser() -> argparse.ArgumentParser:
     chat = do.add_parser("chat", help="each line of the input is a message, which waits for the proof of the one before")
     chat.add_argument("to", metavar="TO", nargs="?", help="tom1...; without it, whoever writes first")
     chat.add_argument("--wait", type=float, default=60, metavar="S", help="how long to wait for each proof")
+    call = do.add_parser("call", help="send a request to a service, and print its reply")
+    call.add_argument("to", metavar="TO", help="tom1...")
+    call.add_argument("service", metavar="SERVICE")
+    call.add_argument("text", metavar="TEXT")
+    call.add_argument("--grant", metavar="HEX", help="a grant that admits this node")
+    call.add_argument("--wait", type=int, default=10, metavar="S", help="how long to wait for the reply")
     do.add_parser("listen", help="print what comes")
     return parser
 

@@ -7,6 +7,7 @@ from collections.abc import Callable
 from ipaddress import ip_address
 from typing import Any, Protocol, TypeVar
 
+from tom.api.request import Fields
 from tom.candidates import Candidate, from_text
 from tom.drops import Drop, Reason, Refused
 from tom.entropy import Fresh, Stream
@@ -28,8 +29,10 @@ from tom.outputs import (
     Heard,
     KeptBy,
     NoPrekey,
+    NotKept,
     Output,
     Persist,
+    Reply,
     RoleIs,
     SessionIs,
     StateIs,
@@ -106,6 +109,8 @@ class Driver:
         self._numbers: dict[bytes, int] = {}  # of the links that are up; none is used twice (DRV-11)
         self._peers: dict[int, bytes] = {}
         self._links = 0
+        self._requests = 0
+        self._askers: dict[int, Callable[[Fields], None]] = {}  # the node bounds the requests that wait
         self._outputs: deque[Output] = deque()
         self._events: deque[events.Event] = deque()
         self._storage = storage
@@ -128,14 +133,20 @@ class Driver:
         """Where this node can be dialled."""
         self._do(at, lambda node: node.candidates(tuple(from_text(*place) for place in places)))
 
-    def send(self, at: Moment, to: bytes, payload: bytes, lifetime: int | None, class_: int) -> bytes:
+    def send(self, at: Moment, to: bytes, payload: bytes, lifetime: int | None, class_: int, port: str | None = None) -> bytes:
         """The id of the message. The application hears that it is pending when it is accepted; `Refused` where it never is."""
 
         def accept(node: Node) -> bytes:
-            self._new.append(node.send(to, payload, lifetime, class_))
+            self._new.append(node.send(to, payload, lifetime, class_, port))
             return self._new[-1]
 
         return self._do(at, accept)
+
+    def request(self, at: Moment, fields: Fields, on_reply: Callable[[Fields], None]) -> None:
+        self._requests += 1
+        number = self._requests
+        self._askers[number] = on_reply
+        self._do(at, lambda node: node.api.request(number, fields))
 
     def leave(self, at: Moment) -> None:
         """The last call: neighbours need not wait for silence to tell them (NLK-48)."""
@@ -236,6 +247,10 @@ class Driver:
             self._application.state(output.message, output.state)
         elif isinstance(output, KeptBy):
             self._application.kept(output.message, output.holders)
+        elif isinstance(output, NotKept):
+            self._application.kept(output.message, 0)
+        elif isinstance(output, Reply):
+            self._askers.pop(output.number)(output.fields)
         elif isinstance(output, NoPrekey):
             self._application.no_prekey(output.pk)
         elif isinstance(output, TwinOf):

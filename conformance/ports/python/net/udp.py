@@ -6,6 +6,7 @@ import asyncio
 import secrets
 import socket
 
+from tom.api.request import Fields
 from tom.candidates import from_text
 from tom.identity import Identity
 from tom.memory import Config
@@ -67,6 +68,13 @@ class Udp:
         at = self.driver.deadline(now)
         sleep = LONGEST_SLEEP if at is None else min(max(0, at - now), LONGEST_SLEEP)
         self._timer = self._loop.call_later(sleep / 1_000, self._tick)
+
+    async def request(self, **fields: object) -> Fields:
+        """A request of the local API, and its answer."""
+        answers = asyncio.Queue[Fields]()
+        self.driver.request(moment(), fields, answers.put_nowait)
+        self.wake()
+        return await answers.get()
 
     def _tick(self) -> None:
         self.driver.tick(moment())

@@ -12,11 +12,11 @@ from tom.drops import Drop, Refused
 from tom.envelope import NORMAL
 from tom.identity import Identity
 from tom.link import MAX_FRAME
-from tom.memory import CAPACITIES, FULL, LEAF, RELAY, Config, Entropy, Open, Starved, Traversal
+from tom.memory import CAPACITIES, FULL, LEAF, POLICIES, RELAY, Config, Entropy, Open, Starved, Traversal
 from tom.node import Node
 
 from . import roles
-from .inspect import Unsupported
+from .inspect import HAS_ML_KEM, Unsupported
 from .traversal import address
 
 Request = dict[str, Any]
@@ -38,7 +38,12 @@ def _config(request: Request) -> Config:
         raise Unsupported(f"no capacity for {', '.join(unknown)}")
     # The cases of all other chapters describe a node that follows neither "Hardening" nor "Merit".
     given: dict[str, Any] = {"hardened": asked.get("hardened") is True, "copied": asked.get("copied") is True}
-    given["merit"] = asked.get("merit") is True
+    for switch in ("merit", "letters", "windows", "order", "ports", "sheds"):
+        given[switch] = asked.get(switch) is True
+    if asked.get("hybrid") is not None:
+        if asked["hybrid"] not in POLICIES or not HAS_ML_KEM:
+            raise Unsupported(f"hybrid {asked['hybrid']!r}")
+        given["hybrid"] = asked["hybrid"]
     for theirs, mine in (("skew", "skew"), ("durable", "durable"), ("maxFrame", "max_frame"), ("maxEnvelope", "most")):
         if asked.get(theirs) is not None:
             given[mine] = asked[theirs]
@@ -79,7 +84,7 @@ class NodePort:
             entropy = _entropy(request.get("entropy"))
             node.begin(request["now"], entropy)
             reply = self._feed(node, given)
-            out = [_output(it, node.config.merit) for it in node.finish() if self._reports_roles or not isinstance(it, outputs.RoleIs)]
+            out = [_output(it, node.config) for it in node.finish() if self._reports(it)]
             if given["is"] == "score" and node.company is not None:
                 out.append(roles.score(node.company, node.config.merit))
         except Starved as starved:
@@ -90,6 +95,10 @@ class NodePort:
         if entropy.drew:
             reply["drew"] = entropy.drew
         return reply | {"out": out, "wake": node.deadline()}
+
+    def _reports(self, out: outputs.Output) -> bool:
+        """The runner has no word for FLW-27."""
+        return self._reports_roles if isinstance(out, outputs.RoleIs) else not isinstance(out, outputs.NotKept)
 
     @staticmethod
     def _feed(node: Node, given: Request) -> Reply:
@@ -161,8 +170,32 @@ def _nothing(_node: Node, _given: Request) -> None:
     """Time passed; what is due ran already."""
 
 
+def _send(node: Node, given: Request) -> bytes:
+    to, payload, class_ = _hex(given, "to"), _hex(given, "payload"), given.get("class", NORMAL)
+    return node.send(to, payload, given.get("lifetime"), class_, given.get("port"), given.get("requireHybrid") is True)
+
+
+def _deliver(out: outputs.Deliver, config: Config) -> Reply:
+    fields: Reply = {
+        "is": "deliver",
+        "from": out.sender.hex(),
+        "message": out.message.hex(),
+        "payload": out.payload.hex(),
+        "session": out.session,
+        "direct": out.direct,
+    }
+    if config.hybrid is not None:
+        fields["protection"] = out.protection
+    if config.order:
+        fields["late"] = out.late
+    if config.ports:
+        fields["port"] = out.port
+    return fields
+
+
 _INPUTS: dict[str, Any] = {
     "tick": _nothing,
+    "request": lambda node, g: node.api.request(g["number"], g["request"]),
     "up": lambda node, g: node.up(
         g["link"], _hex(g, "pk"), g.get("maxFrame") or MAX_FRAME, bool(g.get("dialed")), _address(g.get("observed"))
     ),
@@ -175,7 +208,7 @@ _INPUTS: dict[str, Any] = {
     "writable": lambda node, g: node.blocked(g["link"], False),
     "dialFailed": lambda node, g: node.dial_failed(_hex(g, "pk")),
     "datagram": lambda node, g: node.datagram(g["link"], _hex(g, "bytes")),
-    "send": lambda node, g: node.send(_hex(g, "to"), _hex(g, "payload"), g.get("lifetime"), g.get("class", NORMAL)),
+    "send": _send,
     "say": lambda node, g: node.say(_hex(g, "payload")),
     "setAnchor": lambda node, g: node.open().owner.set_anchor(_hex(g, "state")),
     "readAnchor": lambda node, g: node.open().readings.begin(_hex(g, "pk")),
@@ -188,7 +221,7 @@ _INPUTS: dict[str, Any] = {
 }
 
 
-def _output(out: outputs.Output, merit: bool) -> Reply:
+def _output(out: outputs.Output, config: Config) -> Reply:
     if isinstance(out, outputs.Transmit):
         return {"is": "transmit", "link": out.link, "bytes": out.data.hex(), "ticket": out.ticket}
     if isinstance(out, outputs.Dial):
@@ -201,14 +234,9 @@ def _output(out: outputs.Output, merit: bool) -> Reply:
     if isinstance(out, outputs.Close):
         return {"is": "close", "link": out.link}
     if isinstance(out, outputs.Deliver):
-        return {
-            "is": "deliver",
-            "from": out.sender.hex(),
-            "message": out.message.hex(),
-            "payload": out.payload.hex(),
-            "session": out.session,
-            "direct": out.direct,
-        }
+        return _deliver(out, config)
+    if isinstance(out, outputs.Reply):
+        return {"is": "reply", "number": out.number, "reply": out.fields}
     if isinstance(out, outputs.Heard):
         return {"is": "heard", "from": out.neighbour.hex(), "payload": out.payload.hex()}
     if isinstance(out, outputs.StateIs):
@@ -222,7 +250,8 @@ def _output(out: outputs.Output, merit: bool) -> Reply:
     if isinstance(out, outputs.SessionIs):
         return {"is": "session", "pk": out.pk.hex()}
     if isinstance(out, roles.Event):
-        return roles.event_out(out, merit)
+        return roles.event_out(out, config.merit)
     if isinstance(out, outputs.Persist):
         return {"is": "persist", "kind": out.kind, "key": out.key.hex(), "version": out.version}
+    assert isinstance(out, outputs.Forget)
     return {"is": "forget", "kind": out.kind, "key": out.key.hex()}

@@ -50,6 +50,7 @@ class Station:
         self.place: Place = (f"198.51.{n}.1", 4_711)
         self.got: list[str] = []
         self.in_session: list[bool] = []
+        self.protections: list[str] = []
         self.states: dict[bytes, str] = {}
         self.holders: dict[bytes, int] = {}
         self.links: list[tuple[bytes, bool]] = []
@@ -79,6 +80,7 @@ class Station:
     def message(self, deliver: Deliver) -> None:
         self.got.append(deliver.payload.decode())
         self.in_session.append(deliver.session)
+        self.protections.append(deliver.protection)
 
     def state(self, id_: bytes, state: str) -> None:
         self.states[id_] = state

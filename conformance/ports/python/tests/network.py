@@ -11,6 +11,7 @@ from typing import Any
 import helpers  # noqa: F401  puts the packages on the path
 
 from runner.main import Port
+from tom.identity import address_of
 
 Fields = dict[str, Any]
 UNIX = 1_800_000_000
@@ -26,11 +27,12 @@ class Pool:
     def __init__(self, name: str, is_open: bool) -> None:
         self._name = name
         self._made = 0
+        self.offered = OFFERED
         self._lists: dict[str, list[str]] = {what: [] for what in SIZES if is_open or what not in ("find", "prekey")}
 
     def offer(self) -> dict[str, list[str]]:
         for what, values in self._lists.items():
-            while len(values) < OFFERED:
+            while len(values) < self.offered:
                 self._made += 1
                 values.append(hashlib.sha256(f"{self._name}/{self._made}".encode()).hexdigest()[: 2 * SIZES[what]])
         return self._lists
@@ -63,6 +65,7 @@ class Host:
         self.without: list[str] = []  # who had a prekey, and something went to the identity key
         self.twins: list[str] = []  # neighbours that know of another node with this one's key
         self.drops: list[int] = []
+        self.replies: list[Fields] = []  # by number; empty until it has come
         self.links: dict[int, tuple[Host, int]] = {}
         self.wake: int | None = None
         self.blob: str | None = None
@@ -97,6 +100,9 @@ class Host:
                 self.net.later(0, lambda: self.take(out))
         elif kind == "state":
             self.states.setdefault(out["message"], []).append(out["state"])
+        elif kind == "reply":
+            assert not self.replies[out["number"]], "a second reply"
+            self.replies[out["number"]].update(out["reply"])
         elif kind == "session":
             self.sessions.append(out["pk"])
         elif kind == "dial":
@@ -119,11 +125,21 @@ class Host:
             self.step("read", **{"from": out["from"], "message": out["message"]})
         return reply
 
-    def send(self, to: Host, payload: str = "hello", lifetime: int | None = None, class_: int = 2) -> str:
+    def send(self, to: Host, payload: str = "hello", lifetime: int | None = None, class_: int = 2, **more: Any) -> str:
         fields = {"payload": payload.encode().hex(), "lifetime": lifetime, "class": class_}
-        reply = self.step("send", to=to.pk, **fields)
+        reply = self.step("send", to=to.pk, **fields, **more)
         assert reply["verdict"] == "accepted", reply
         return str(reply["message"])
+
+    @property
+    def address(self) -> str:
+        return address_of(bytes.fromhex(self.pk))
+
+    def request(self, do: str, **fields: Any) -> Fields:
+        """Its reply, which is filled in when it comes."""
+        self.replies.append({})
+        self.step("request", number=len(self.replies) - 1, request={"do": do} | fields)
+        return self.replies[-1]
 
     def texts(self) -> list[str]:
         return [bytes.fromhex(d["payload"]).decode() for d in self.delivered]

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 from . import custody
 from .custody import Stored
 from .keeping import Keeping
-from .message import DELIVERED, READ, Message
+from .message import DELIVERED, READ, Message, Waits
 from .neighbour import Link
 from .outbox import UNPROVEN
 from .outputs import KeptBy
@@ -48,12 +48,22 @@ class Absent:
             if m.deposit is None and patience is not None and m.since + patience > node.now:
                 m.keep_at = m.since + patience  # CUS-3
                 continue
+            if m.deposit is None and (start := self._custody_from(m)) > node.now:
+                m.keep_at = start
+                continue
             if m.deposit is None and not node.outbox.deposit(m):
                 m.keep_at = None
                 continue
             places.setdefault(custody.place_of(m.handle, m.expiry), []).append(m)
         for messages in places.values():
             self._have_kept(messages)
+
+    def _custody_from(self, m: Message) -> int:
+        """When to look again at a message that a missing key or flow control keeps from the holders."""
+        node = self._node
+        if node.hybrid is not None and node.hybrid.keeps_from_custody(m):
+            return max(m.due or 0, node.now + 1) if m.waits is Waits.KEY else node.now + FIRST_AGAIN
+        return node.now if node.flow is None else node.flow.custody_from(m)
 
     def _have_kept(self, messages: list[Message]) -> None:
         envelopes = [m.deposit.env for m in messages if m.deposit is not None]
@@ -64,7 +74,7 @@ class Absent:
     def _found(self, ref: bytes, holder: bytes) -> None:
         """One more holder: no proof of delivery, and no state."""
         found = self._node.outbox.envelope(ref)
-        if found is not None and holder not in found[0].holders:
+        if found is not None and not found[1].unreadable and holder not in found[0].holders:
             found[0].holders.add(holder)
             self._node.emit(KeptBy(found[0].id, len(found[0].holders)))
 
@@ -83,6 +93,9 @@ class Absent:
                 m.keep_at, m.keep_pause = max(self._node.now + BACK, m.since + UNPROVEN), FIRST_AGAIN
 
     def _come_back(self) -> None:
+        if self._node.config.letters:
+            self.keeping.spread_own()  # LET-1
+            self._company.chores.soon(self.keeping.spread_own, FIRST_AGAIN)
         self._company.bridge.fetch_mail()
         self._company.chores.soon(self._company.bridge.fetch_mail, FIRST_AGAIN)
 

@@ -42,7 +42,7 @@ class Answers:
         last = self._answered.get(opened.sender)
         if last is not None and node.now - last < MINUTE and not self._worn_out(opened.sender):
             is_owed = node.config.hardened and _is_empty_pad(payload)  # HRD-11
-            if not is_owed and not self._lost_its_resp(opened.sender, payload):
+            if not is_owed and not self._lacks_session(opened) and not self._lost_its_resp(opened.sender, payload):
                 return
         if not node.sessions.room():
             return
@@ -55,12 +55,20 @@ class Answers:
         if session is None:
             return
         session.resp, session.seal_ref = env.raw, opened.env.ref
+        session.hybrid = opened.under is not None
         session.bound = self._binds(opened.state.ck, binding.INITIATOR, payload.sid)
         node.renewals.end(opened.sender)
         self._answered[opened.sender] = node.now
         node.records.save_session(session)
         node.send_answer(k, env.raw)
         node.outbox.session_stands(session)
+
+    def _lacks_session(self, opened: Opened) -> bool:
+        """The recent one was evicted (FLW-17), or is classical while this one is hybrid (HYB-11)."""
+        session = self._node.sessions.current(opened.sender)
+        if session is None:
+            return self._node.config.windows
+        return opened.under is not None and not session.hybrid
 
     def _own_sid(self, opened: Opened) -> bytes:
         node = self._node
@@ -129,6 +137,7 @@ class Answers:
         session = node.sessions.add(pending.peer, True, sids, keys, payload.traits, node.now)
         if session is not None:
             session.seal_ref = body.ref
+            session.hybrid = pending.hybrid
             session.bound = self._binds(pending.state.ck, binding.RESPONDER, payload.sid)
             node.renewals.end(pending.peer)
             node.records.save_session(session)
@@ -147,10 +156,18 @@ class Answers:
                 raise Drop(Reason.BAD_NACK)  # its message has ended
             return False
         m, sealed = found
+        if sealed is m.deposit and body.code == NO_KEY and node.hybrid is not None and node.config.letters:
+            node.hybrid.mail.unreadable(m, sealed)
+            return True
         if m.now is not sealed or sealed.under_way_on != k.number:
             raise Drop(Reason.BAD_NACK)
+        m.flight.nacked = True
         if body.code == NO_KEY:
-            if node.config.hardened:
+            if node.hybrid is not None and node.hybrid.on_no_key(m, sealed):
+                return True
+            if self._was_too_old(m, sealed):
+                node.outbox.seal_again(m)
+            elif node.config.hardened:
                 node.renewals.on_no_key(m, sealed)
             else:
                 self._no_key(m, sealed)
@@ -159,11 +176,25 @@ class Answers:
         if k.pk != m.to:
             node.routes.lost(m.handle, k.number, taken=body.code != NACK_NO_ROUTE)
         session = node.sessions.usable(m.to, node.now)
-        if body.code == FULL and sealed.session is None and session is not None and session.open_window():
+        wants_session = body.code == FULL and sealed.session is None and not m.of_exchange
+        if wants_session and session is not None and session.open_window():
             node.outbox.seal_again(m)
-        elif m.last_link == k.number:
+            return True
+        flow = node.flow_of(m)
+        if flow is not None and wants_session:
+            flow.handshakes.seal_refused(m)
+        if flow is not None and body.code == FULL:
+            flow.on_full(m)
+        if m.last_link == k.number:
             node.outbox.schedule.nacked(m, k)
         return True
+
+    def _was_too_old(self, m: Message, sealed: Sealed) -> bool:
+        """FLW-18."""
+        session = sealed.session
+        if self._node.flow is None or session is None:
+            return False
+        return session.proven > sealed.n and self._node.outbox.sealer.carrier(m) is session
 
     def _no_key(self, m: Message, sealed: Sealed) -> None:
         """One renewal per peer and 10 s; within them what went in another session, or to a prekey that is no more, is

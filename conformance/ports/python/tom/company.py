@@ -289,6 +289,8 @@ class Company:
             raise Drop(Reason.WRONG_LINK)  # ENC-2
         bond = self.bonds[k.number]
         budget = bond.budget(frame)
+        if isinstance(frame, wire.Route) and self._node.relay.sheds(k):
+            raise Drop(Reason.RATE_LIMITED)
         if budget is not None and not budget.take(self._node.now):
             raise Drop(Reason.RATE_LIMITED)
         if isinstance(frame, wire.Frame):

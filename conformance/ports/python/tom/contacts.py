@@ -21,6 +21,9 @@ class Contacts:
     def sends_to(self, pk: bytes) -> None:
         self._sent_to.add(pk)
 
+    def is_friend(self, pk: bytes) -> bool:
+        return pk in self._sent_to
+
     def is_chosen(self, pk: bytes) -> bool:
         """Whether a relay earns by its messages (ACC-4)."""
         return pk in self._sent_to or pk in self.restored
@@ -29,7 +32,8 @@ class Contacts:
         """False where there is no room. A stranger unused for longest goes; for a message of this node's own anybody
         with nothing under way. Those with open messages stay."""
         if pk not in self._used and len(self._used) >= self._node.config.room("contacts"):
-            idle = [other for other in self._used if not self._busy(other, own)]
+            few_strangers = self._node.config.windows and 4 * len(self._sent_to) > 3 * len(self._used)  # FLW-35
+            idle = [other for other in self._used if not self._busy(other, own or few_strangers)]
             if not idle:
                 return False
             gone = min(idle, key=lambda other: self._used[other])

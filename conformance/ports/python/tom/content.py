@@ -11,6 +11,8 @@ from .drops import Drop, Reason, Refused
 PAD, BYTES, READ, CANDIDATES = 0, 1, 2, 3
 ASKS_ACK = 0x80
 HAS_ORIG = 0x40
+MARK = 0x20  # HYB-26
+TYPE = 0x3F
 
 MAX_ENV = (1_200, 4_096, 16_384, 65_535)
 WINDOWS = (128, 1_024)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import hashlib
 import hmac
+from collections.abc import Iterable
 
 from cryptography.exceptions import InvalidTag
 from cryptography.hazmat.primitives.ciphers.aead import ChaCha20Poly1305
@@ -59,3 +60,7 @@ def REKEY(key: bytes) -> bytes:
 def same_secret(a: bytes, b: bytes) -> bool:
     """Secrets are compared in constant time (CON-8)."""
     return hmac.compare_digest(a, b)
+
+
+def earliest(times: Iterable[int | None]) -> int | None:
+    return min((it for it in times if it is not None), default=None)

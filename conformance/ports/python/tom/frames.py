@@ -76,7 +76,7 @@ class Frames:
             if node.company is not None:
                 node.company.own.changed()
         elif isinstance(frame, link.Ping) and not frame.reply:  # LNK-29
-            if not k.pings.take(node.now):
+            if node.relay.sheds(k) or not k.pings.take(node.now):
                 raise Drop(Reason.RATE_LIMITED)
             node.put(k, FIRST, link.Ping(frame.nonce, True))
             if node.punches is not None:
@@ -135,6 +135,14 @@ class Frames:
             self._copy(k, env, body, frame)
         return True
 
+    def again(self, k: Link, env: Envelope) -> None:
+        """A SEAL that has waited for its key (HYB-25)."""
+        try:
+            if self._node.links.get(k.number) is k:
+                self._envelope(k, link.EnvelopeFrame(env.raw))
+        except Drop as drop:
+            self._node.drop(drop.reason)
+
     def _ends_custody(self, k: Link, body: NackBody) -> bool:
         company = self._node.company
         if body.code != NO_KEY or company is None or company.absent is None:
@@ -170,6 +178,10 @@ class Frames:
     def routed_ack(self, k: Link, frame: link.EnvelopeFrame) -> None:
         """An ENVELOPE inside ROUTE or REPLY (RNG-24)."""
         env = envelope.parse(frame.envelope)
+        if isinstance(env.body, NackBody) and self._node.config.letters:
+            if not self._node.answers.on_nack(k, env, env.body):  # LET-5
+                raise Drop(Reason.NACK_UNKNOWN)
+            return
         if not isinstance(env.body, AckBody):
             raise Drop(Reason.UNKNOWN_FRAME)
         self._ack(k, env, env.body)

@@ -15,6 +15,14 @@ from .identity import Identity, agree, handle_of, pk_of, x_pk_of, x_public
 from .noise import SymmetricState
 
 
+class Unreadable(Drop):
+    """A SEAL that names its sender, but whose payload no key decrypts (HYB-2)."""
+
+    def __init__(self, x_sender: bytes) -> None:
+        super().__init__(Reason.BAD_SEAL)
+        self.x_sender = x_sender
+
+
 @dataclass(frozen=True)
 class Keys:
     """What both ends hold after message 2 (Transport)."""
@@ -110,7 +118,7 @@ def seal(
 
 def _decrypt_payload(
     before: SymmetricState, ss: bytes, pair_keys: Sequence[bytes], sealed: bytes
-) -> tuple[SymmetricState, bytes, int | None]:
+) -> tuple[SymmetricState, bytes, int | None] | None:
     """Tries each pair key and then none (HYB-2). Returns the state after the payload, the payload, and the key's place."""
     for place, pair_key in enumerate([*pair_keys, None]):
         state = before.copy()
@@ -118,10 +126,15 @@ def _decrypt_payload(
         plain = state.decrypt(sealed)
         if plain is not None:
             return state, plain, None if pair_key is None else place
-    raise Drop(Reason.BAD_SEAL)
+    return None
 
 
-def open_seal(me: Identity, env: Envelope, prekey: bytes | None = None, pair_keys: Sequence[bytes] = ()) -> Opened:
+def open_seal(
+    me: Identity,
+    env: Envelope,
+    prekey: bytes | None = None,
+    pair_keys: Sequence[bytes] | Callable[[bytes], Sequence[bytes]] = (),  # or what finds them by the sender's X25519 key
+) -> Opened:
     """Handshake, commitment, sender's key, in the order of SES-6; header, life, kid, whose secret `prekey` is, and windows
     are the caller's."""
     body = env.body
@@ -135,7 +148,11 @@ def open_seal(me: Identity, env: Envelope, prekey: bytes | None = None, pair_key
     x_sender = state.decrypt(body.noise[32:80])
     if x_sender is None:
         raise Drop(Reason.BAD_SEAL)
-    state, plain, under = _decrypt_payload(state, agree(x_sk, x_sender), pair_keys, body.noise[80:])  # ss
+    ss = agree(x_sk, x_sender)
+    decrypted = _decrypt_payload(state, ss, pair_keys(x_sender) if callable(pair_keys) else pair_keys, body.noise[80:])
+    if decrypted is None:
+        raise Unreadable(x_sender)
+    state, plain, under = decrypted
     secret = _ack_secret(state)
     if body.commit is not None and not same_secret(body.commit, commit_of(env.expiry, env.dst, secret)):
         raise Drop(Reason.BAD_COMMIT)  # ENV-20

@@ -6,13 +6,16 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 
 from . import content, handshake, transport
+from .above import ports
+from .admission import Admission, Arrival
 from .content import Content
 from .conventions import LIFE, MS, same_secret
 from .delivered import Delivered, Key, Was
 from .drops import Drop, Reason
 from .envelope import NO_KEY, DataBody, Envelope, SealBody, commit_of
+from .flow import notices, numbers
 from .identity import handle_of
-from .memory import Bucket
+from .memory import Bucket, remember
 from .neighbour import Link
 from .outputs import Deliver, SessionIs
 from .sessions import Session
@@ -45,6 +48,10 @@ class Waiting:
     acknowledged: bool = False  # it is safe (DLV-15)
     silent: bool = False  # the envelope whose `ref` is its id asks for no ACK
     spent: list[tuple[bytes, int]] = field(default_factory=list)  # (sid, n) it came under
+    hybrid: bool = False
+    port: str | None = None
+    follows: bool = False  # ORD-3
+    expiry: int = 0
 
 
 @dataclass
@@ -70,6 +77,8 @@ class Inbox:
 
     def __post_init__(self) -> None:
         self.delivered = Delivered(self.node.config.room("delivered"))
+        self._live: dict[Key, None] = {}  # acknowledged refs, kept apart so that a stream evicts no message's id
+        self._admission = Admission(self.node)
 
     # One-shots, in the order of SES-6
 
@@ -77,6 +86,7 @@ class Inbox:
         node, ref = self.node, env.ref
         before = self.opened.get(ref)
         if before is not None:  # acknowledged again if it was, handed out never (DLV-17)
+            self._admission.check_sender(k, ref, before.sender)
             node.receipt(k, ref)
             node.answers.repeat(k, ref)
             if before.acknowledged:
@@ -84,22 +94,14 @@ class Inbox:
             else:
                 self._came_again(k, ref)
             raise Drop(Reason.ALREADY_OPENED)
-        if len(self.waiting) >= node.config.room("inbox"):
+        if node.flow is None and len(self.waiting) >= node.config.room("inbox"):
             raise Drop(Reason.INBOX_FULL)
-        if len(self.opened) >= node.config.room("opened"):
+        if node.flow is None and node.hybrid is None and len(self.opened) >= node.config.room("opened"):  # FLW-6, HYB-28
             raise Drop(Reason.OPENED_FULL)
         if not (k.seals.take(node.now) and self.budget.take(node.now)):
             raise Drop(Reason.SEAL_BUDGET)
-        prekey = node.prekeys.secret(body.kid) if body.kid else None
-        if body.kid and prekey is None:
-            self._no_key(k, env)
-            raise Drop(Reason.UNKNOWN_KID)  # PRE-6
-        try:
-            opened = handshake.open_seal(node.me, env, prekey)  # one that fails leaves nothing behind (SES-10)
-        except Drop as drop:
-            if body.kid and drop.reason is Reason.BAD_SEAL:
-                self._no_key(k, env)  # PRE-8
-            raise
+        opened = self._open(k, env, body)
+        self._admission.check_sender(k, ref, opened.sender)
         if not node.contacts.know(opened.sender):
             raise Drop(Reason.CONTACTS_FULL)
         payload: content.SealPayload | None = None
@@ -109,21 +111,46 @@ class Inbox:
             pass  # authentic all the same: it is opened, and of no use (CNT-3)
         if payload is not None:
             node.answers.answer(k, opened, payload)
-        mine = sum(o.sender == opened.sender for o in self.opened.values())
-        if mine >= node.config.room("opened") // 4:
-            raise Drop(Reason.OPENED_FULL)  # its quota (SES-7, SES-8)
+        plain = b"" if payload is None else payload.content
+        arrival = Arrival(k, ref, opened.sender, plain, hybrid=opened.under is not None, in_session=False)
+        due = Due(ref, opened.ack_secret, env.expiry, k.number)
+        self._admission.check(arrival)
+        if not self._can_remember(opened.sender):
+            if not self._admission.is_of_exchange(arrival):
+                raise Drop(Reason.OPENED_FULL)
+            self._use(arrival, self._admission.parse(arrival), due)  # HYB-28
+            return
         entry = self.opened[ref] = OneShot(opened.sender, opened.ack_secret, env.expiry, node.now)
         try:
-            if payload is None:
-                raise Drop(Reason.BAD_CONTENT)
-            c = content.parse(payload.content)
-            entry.id = c.orig or ref if c.type == content.BYTES else b""
-            self._use(k, env, c, opened.sender, Due(ref, opened.ack_secret, env.expiry, k.number), None)
+            self._use(arrival, self._admission.parse(arrival), due)
         except Drop as drop:
             entry.useful &= drop.reason is Reason.ALREADY_DELIVERED
             raise
         finally:
             node.records.save_opened(ref, entry)  # follows the inbox record (DRV-18)
+
+    def _open(self, k: Link, env: Envelope, body: SealBody) -> handshake.Opened:
+        """One that fails leaves nothing behind (SES-10)."""
+        node, hybrid = self.node, self.node.hybrid
+        prekey = node.prekeys.secret(body.kid) if body.kid else None
+        if body.kid and prekey is None:
+            self.no_key(k, env)
+            raise Drop(Reason.UNKNOWN_KID)  # PRE-6
+        try:
+            return handshake.open_seal(node.me, env, prekey, () if hybrid is None else hybrid.secrets_for)
+        except Drop as drop:
+            if hybrid is not None and isinstance(drop, handshake.Unreadable) and hybrid.withholds_no_key(k, env, drop.x_sender):
+                raise
+            if drop.reason is Reason.BAD_SEAL and (body.kid or hybrid is not None):
+                self.no_key(k, env)  # PRE-8, HYB-2
+            raise
+
+    def _can_remember(self, sender: bytes) -> bool:
+        """SES-8, FLW-6."""
+        room = self.node.config.room("opened")
+        reserved = 0 if self.node.flow is None or self.node.contacts.is_friend(sender) else room // 8
+        mine = sum(o.sender == sender for o in self.opened.values())
+        return mine < room // 4 and len(self.opened) < room - reserved
 
     # Data, in the order of SES-26
 
@@ -131,41 +158,47 @@ class Inbox:
         node = self.node
         session = node.sessions.by_sid.get(body.sid)
         if session is None:
-            self._no_key(k, env)
+            if node.flow is None or not node.flow.handshakes.overtook_resp(body.sid):
+                self.no_key(k, env)
             raise Drop(Reason.UNKNOWN_SESSION)  # SES-31
+        self._admission.check_sender(k, env.ref, session.peer)
         try:
             n = session.window.locate(body.n16)
         except Replayed as replay:
             if self._foreign(env, body, session, replay.n):
-                self._no_key(k, env)
+                self.no_key(k, env)
                 raise Drop(Reason.UNKNOWN_SESSION) from None  # SES-31
             self._replayed(k, env, body, session, replay.n)
             raise
         except Drop:  # TooOld, TooFarAhead
-            self._no_key(k, env)  # one of the two goes on from old records (SES-36)
+            self.no_key(k, env)  # one of the two goes on from old records (SES-36)
             raise
-        if len(self.waiting) >= node.config.room("inbox"):
+        if node.flow is None and len(self.waiting) >= node.config.room("inbox"):
             raise Drop(Reason.INBOX_FULL)  # before the tag, so the counter is not spent
         try:
             plain = transport.open_data(env, body, session.window.key(n), n, node.me.pk, session.bound)
         except Drop:
             if session.bound or (session.heard and not self._foreign(env, body, session, n)):
                 if node.config.hardened:
-                    self._no_key(k, env)  # HRD-4
+                    self.no_key(k, env)  # HRD-4
                 raise
-            self._no_key(k, env)
+            self.no_key(k, env)
             raise Drop(Reason.UNKNOWN_SESSION) from None
         secret = self._secret(session, n, body)
         transport.check_commit(env, body, secret)
+        fills_gap = n < (session.window.top or 0)
+        arrival = Arrival(k, env.ref, session.peer, plain, session.hybrid, in_session=True, fills_gap=fills_gap)
+        self._admission.check(arrival)
         session.window.accept(n, node.now)
         if not session.heard:
             session.heard, session.resp = True, None  # SES-14
             if not session.initiator:
                 self.node.emit(SessionIs(session.peer))
+                node.renewals.shown(session, node.now)
         due = Due(env.ref, secret, env.expiry, k.number, session.sid_in, n)
-        self._use(k, env, content.parse(plain), session.peer, due, session)
+        self._use(arrival, self._admission.parse(arrival), due)
 
-    def _no_key(self, k: Link, env: Envelope) -> None:
+    def no_key(self, k: Link, env: Envelope) -> None:
         """At most once per in-link and second, with bursts of up to 8 (SES-31)."""
         if k.no_keys.take(self.node.now):
             self.node.nack(k, env.ref, env.expiry, NO_KEY)
@@ -190,7 +223,7 @@ class Inbox:
         if body.commit is None:
             return
         if acknowledged is None:
-            self._no_key(k, env)
+            self.no_key(k, env)
         elif acknowledged:
             self.node.acknowledge([k.number], env.ref, self._secret(session, n, body), env.expiry)
 
@@ -201,7 +234,7 @@ class Inbox:
             return waits.acknowledged and not waits.silent
         if any(d.ref == key[1] for w in self.waiting.values() if not w.acknowledged for d in w.acks):
             return False
-        return self.delivered.acknowledged(key)
+        return key in self._live or self.delivered.acknowledged(key)
 
     def _came_again(self, k: Link, ref: bytes) -> None:
         """The first ACK leaves over the in-link of the newest copy (DLV-21)."""
@@ -210,19 +243,61 @@ class Inbox:
 
     # Contents
 
-    def _use(self, k: Link, env: Envelope, c: Content, sender: bytes, due: Due, session: Session | None) -> None:
-        if c.type == content.BYTES:
-            self._bytes(k, env, c, sender, due, session)
+    def _use(self, arrival: Arrival, c: Content, due: Due) -> None:
+        k, sender = arrival.link, arrival.sender
+        if c.type in (content.BYTES, ports.PORT):
+            self._admission.check_protection(arrival, c)
+            if ports.number_of(c) in ports.OF_THE_NODE:
+                self._for_services(arrival, c, due)
+            else:
+                self._bytes(arrival, c, due)
             return
         self.node.receipt(k, due.ref)
         if c.type == content.READ:
             self.node.outbox.on_read(sender, c.refs)
-        elif c.type == content.CANDIDATES and session is not None:
+        elif c.type == content.CANDIDATES and arrival.in_session:
             self.node.meeting.on_content(k, sender, c)  # in a one-shot it is acknowledged and no more
-        self._settle(due, sender, c.asks_ack)
+        is_welcome = c.type != content.PAD or self._pad(arrival, c.body)
+        self._settle(due, sender, c.asks_ack and is_welcome)
 
-    def _bytes(self, k: Link, env: Envelope, c: Content, sender: bytes, due: Due, session: Session | None) -> None:
-        key = (handle_of(sender), c.orig or due.ref)
+    def _pad(self, arrival: Arrival, body: bytes) -> bool:
+        """Whether it may be acknowledged."""
+        node = self.node
+        if node.flow is not None:
+            notices.hear(node.flow, arrival.sender, body)
+        return node.hybrid is None or arrival.in_session or node.hybrid.on_pad(arrival.link, arrival.sender, body)
+
+    def _for_services(self, arrival: Arrival, c: Content, due: Due) -> None:
+        """Neither a frame nor a revocation does anything when it comes again, so their ids are not remembered."""
+        services, sender, data = self.node.services, arrival.sender, ports.bytes_of(c)
+        assert services is not None  # all others do not know a PORT
+        self.node.receipt(arrival.link, due.ref)
+        self._credit(arrival, data)
+        if ports.number_of(c) == ports.REVOCATIONS:
+            services.rights.revoke(sender, data, lambda: self._settle(due, sender, c.asks_ack))
+            return
+        if c.asks_ack:
+            remember(self._live, (handle_of(sender), due.ref), None, self.node.config.room("delivered"))
+        self._settle(due, sender, c.asks_ack)  # PRT-3
+        services.on_frame(sender, data, bool(ports.flags_of(c) & ports.SESSION))
+
+    def _credit(self, arrival: Arrival, payload: bytes) -> None:
+        """ACC-4, MRT-6."""
+        node = self.node
+        if node.company is not None and arrival.link.pk != arrival.sender and node.contacts.is_chosen(arrival.sender):
+            node.company.ledger.credit(arrival.link, len(payload))
+
+    def id_of(self, arrival: Arrival, c: Content) -> bytes:
+        """CNT-6, HRD-7."""
+        if c.orig is None or self.node.order is None:
+            return c.orig or arrival.ref
+        return self.node.order.id_of(arrival.sender, c.orig, c.body)
+
+    def _bytes(self, arrival: Arrival, c: Content, due: Due) -> None:
+        k, sender = arrival.link, arrival.sender
+        key = (handle_of(sender), self.id_of(arrival, c))
+        if not arrival.in_session:
+            self.opened[due.ref].id = key[1]
         waits = self.waiting.get(key)
         if waits is not None and not waits.acknowledged and len(waits.acks) >= 2:
             self._refuse(due, sender)
@@ -239,12 +314,16 @@ class Inbox:
         if waits is not None or self.delivered.message(key):
             self._settle(due, sender, c.asks_ack)
             raise Drop(Reason.ALREADY_DELIVERED)
-        entry = Waiting(sender, key[1], c.body, session is not None, k.pk == sender, [due] if c.asks_ack else [])
+        entry = Waiting(sender, key[1], ports.bytes_of(c), arrival.in_session, k.pk == sender, [due] if c.asks_ack else [])
+        door = self.node.door(ports.number_of(c))
+        entry.port = None if door is None else door.name
+        entry.hybrid = arrival.hybrid and not arrival.is_marked  # HYB-21
+        entry.follows = numbers.follows(entry.id, due.ref)
+        entry.expiry = due.expiry
         if due.sid is not None:
             entry.spent.append((due.sid, due.n))
         self.waiting[key] = entry
-        if self.node.company is not None and not entry.direct and self.node.contacts.is_chosen(sender):
-            self.node.company.ledger.credit(k, len(c.body))
+        self._credit(arrival, entry.body)
         if not c.asks_ack:
             self._refuse(due, sender)
         if self.node.config.durable:
@@ -252,7 +331,13 @@ class Inbox:
         self.deliver(entry)  # waits for no record
 
     def deliver(self, w: Waiting) -> None:
-        self.node.emit(Deliver(w.sender, w.id, w.body, w.in_session, w.direct))
+        if self.node.order is None:
+            self.hand_over(w)
+        else:
+            self.node.order.arrive(w)
+
+    def hand_over(self, w: Waiting, late: bool = False) -> None:
+        self.node.emit(Deliver(w.sender, w.id, w.body, w.in_session, w.direct, w.hybrid, late, w.port))
 
     def _refuse(self, due: Due, sender: bytes) -> None:
         """No copy of it is acknowledged either (CNT-4, DLV-26)."""
@@ -270,7 +355,7 @@ class Inbox:
             self._refuse(due, sender)
             return
         key = (handle_of(sender), due.ref)
-        if due.sid is not None and key not in self.waiting:
+        if due.sid is not None and key not in self.waiting and key not in self._live:
             self.delivered.add(key, Was.ENVELOPE)
         if due.ref in self.opened and due.sid is None:
             self.opened[due.ref].acknowledged = True
@@ -298,6 +383,8 @@ class Inbox:
         del self.waiting[key]
         self.delivered.add(key, Was.SILENT if w.silent else Was.MESSAGE)
         self.node.records.forget_waiting(w)
+        if self.node.flow is not None:
+            self.node.flow.shares.taken(w.sender)
 
     def time_stepped(self) -> None:
         for ref, one in self.opened.items():

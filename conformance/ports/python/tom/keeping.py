@@ -12,7 +12,8 @@ from .accounts.ledger import BLOCK_WEIGHT, Payer
 from .conventions import LIFE, LIFE_MS, same_secret
 from .custody import NOT_HERE, Check, Store, Stored
 from .drops import Drop, Reason
-from .envelope import MAX_HOP, AckBody, Envelope, SealBody, commit_of, encode, parse, with_path
+from .envelope import MAX_HOP, NO_KEY, AckBody, Envelope, NackBody, SealBody, commit_of, encode, parse, with_path
+from .memory import remember
 from .neighbour import FIRST, Link, Outgoing, queue_of
 from .ring.requests import Answer
 from .rounds import Rounds
@@ -23,6 +24,8 @@ if TYPE_CHECKING:
     from .node import Node
 
 PER_RECIPIENT, BYTES_PER_RECIPIENT = 256, 65_536
+OWN = b"own"  # the giver of this node's letters
+UNREADABLE, UNREADABLE_PER_RECIPIENT = 1_024, 64  # LET-5
 FIRST_PAUSE, LONGEST_PAUSE = 2_000, 600_000  # CUS-7
 AGAIN = 600_000  # CUS-9, give or take a quarter
 SPREAD, MOVE, MOVE_EACH, MOVE_AGAIN = 500, 5_000, 250, 30_000  # CUS-9
@@ -63,17 +66,35 @@ class Keeping:
         self.kept: dict[bytes, Kept] = {}  # by ref, the oldest first
         self.proven: dict[bytes, Proven] = {}
         self._looks: dict[bytes, int] = {}  # by place: when its next round runs
+        self._unreadable: dict[bytes, tuple[bytes, int]] = {}  # recipient and expiry, by ref
+
+    # Letters (LET-1)
+
+    def has_room_for_own(self) -> bool:
+        """CUS-10."""
+        return len(self.kept) < self._room and sum(it.giver == OWN for it in self.kept.values()) < self._room // 2
+
+    def hold_own(self, env: Envelope) -> None:
+        it = self.kept[env.ref] = Kept(env, OWN, self._node.now, due=self._node.now)
+        self._node.records.save_kept(env.ref, it)
+        self._looks[it.place] = self._node.now
+
+    def spread_own(self) -> None:
+        for it in self.kept.values():
+            if it.giver == OWN:
+                self._look_within(it.place, 0)
 
     # What others ask
 
     def on_request(self, k: Link, frame: Check | Store, routed: Answer | None = None) -> None:
         """`routed` answers a request that came in a ROUTE."""
         refs = self._on_check(k, frame) if isinstance(frame, Check) else self._on_store(k, frame, routed is not None)
+        answer: Answer = routed or (lambda it: self._node.put(k, FIRST, it))
         for ref in refs:
-            if routed is None:
-                self._node.put(k, FIRST, self._answer(frame.nonce, ref))
-            else:
-                routed(self._answer(frame.nonce, ref))
+            if isinstance(frame, Check) and ref in self._unreadable and ref not in self.proven:
+                _, expiry = self._unreadable[ref]
+                answer(link.EnvelopeFrame(encode(Envelope(NackBody(ref, NO_KEY, 0), expiry))))  # LET-5
+            answer(self._answer(frame.nonce, ref))
 
     def _on_check(self, k: Link, frame: Check) -> tuple[bytes, ...]:
         for it in (self.kept[ref] for ref in frame.refs if ref in self.kept):
@@ -138,7 +159,7 @@ class Keeping:
         def load(it: Kept) -> Fraction:
             return Fraction(shares[it.giver], it.payer.weight if it.payer else BLOCK_WEIGHT)
 
-        lost = max(reversed(self.kept.values()), key=load, default=None)
+        lost = max((it for it in reversed(self.kept.values()) if it.giver != OWN), key=load, default=None)
         if lost is None or lost in own or load(lost) <= Fraction(len(own) + 1, payer.weight):
             return False
         self._wipe(lost.env.ref)
@@ -221,12 +242,20 @@ class Keeping:
     def on_no_key(self, k: Link, ref: bytes) -> bool:
         """Whether it ended the keeping of an envelope whose prekey is gone (PRE-6)."""
         it = self.kept.get(ref)
+        if it is not None and it.tries and self._node.config.letters:
+            self._note_unreadable(it.env)
         if it is None or k.handle != it.env.dst:
             return False
         if k.speed:
             return False  # on the air, anybody can speak for the recipient
         self._wipe(ref)
         return True
+
+    def _note_unreadable(self, env: Envelope) -> None:
+        unix = self._node.unix or 0
+        self._unreadable = {ref: (dst, expiry) for ref, (dst, expiry) in self._unreadable.items() if unix < expiry}
+        if sum(dst == env.dst for dst, _ in self._unreadable.values()) < UNREADABLE_PER_RECIPIENT:
+            remember(self._unreadable, env.ref, (env.dst, env.expiry), UNREADABLE)
 
     def _wipe(self, ref: bytes, forget: bool = True) -> None:
         it = self.kept.pop(ref)
@@ -291,7 +320,7 @@ class Keeping:
         here = [it.env for it in self.kept.values() if it.place == place]
         self._looks[place] = self._node.now + self._again()
         if self._node.unix is not None:
-            self._rounds.begin(here, self._found, is_sender=False)
+            self._rounds.begin(here, self._found, is_sender=any(self.kept[env.ref].giver == OWN for env in here))
             if self._company.bridge.is_old(here[0].dst) and not self._node.routes.leads(here[0].dst):
                 self._company.shortcuts.seek(here[0].dst, 2)  # BRG-8
 

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING
 from . import candidates, content
 from .candidates import Candidate
 from .drops import Drop, Reason, Refused
+from .identity import handle_of
 from .neighbour import Link
 from .outputs import Dial
 
@@ -86,7 +87,7 @@ class Meeting:
 
     def proven_over_relay(self, pk: bytes) -> None:
         """RTE-26, and RTE-27: so it dials when it holds a list already."""
-        if not self._met(pk):
+        if not self._met(pk) and not self._node.is_quiet(handle_of(pk)):
             self._send(pk)
             self._dial(pk, self._peer(pk))
 
@@ -105,7 +106,7 @@ class Meeting:
     def send_list(self, pk: bytes, listed: bytes) -> bool:
         """Returns False if there is no usable session or no room."""
         node = self._node
-        if node.unix is None or not self.has_session(pk):
+        if node.unix is None or not self.has_session(pk) or node.is_quiet(handle_of(pk)):
             return False
         try:
             node.outbox.control(pk, content.CANDIDATES, listed, node.unix + LIFE_S, session_only=True)  # stale soon
@@ -114,6 +115,8 @@ class Meeting:
         return True
 
     def on_content(self, k: Link, pk: bytes, c: content.Content) -> None:
+        if self._node.is_quiet(handle_of(pk)):
+            return
         punches = self._node.punches
         if punches is None or not punches.on_list(k, pk, c.body, c.candidates):
             self.on_list(pk, c.candidates)

@@ -14,6 +14,8 @@ K = TypeVar("K")
 V = TypeVar("V")
 
 LEAF, RELAY, FULL = link.LEAF, link.RELAY, link.FULL_NODE
+ANY, PREFER, REQUIRE = POLICIES = ("any", "prefer", "require")  # HYB-9
+BLOCK_ROOM = 49_152  # what shares divide, in the outbox and again in the inbox
 
 # Capacities where nobody asks for smaller ones (MEM-1). Jobs and blocks are not tables here: outputs
 # are drained with each input, and Python has its own memory.
@@ -68,6 +70,12 @@ class Config:
     hardened: bool = True  # it follows the chapter "Hardening"
     merit: bool = True  # it follows the chapter "Merit"
     copied: bool = False  # its driver knows that the records it reads back are a copy (HRD-6)
+    hybrid: str | None = None  # its policy; None: it is classical
+    letters: bool = False
+    windows: bool = False  # it keeps windows and shares, and heeds pause notices
+    order: bool = False
+    ports: bool = False  # with streams and services
+    sheds: bool = False  # under a flood it leaves PINGs and requests unanswered (ACC-26, ACC-27)
 
     def room(self, table: str) -> int:
         return self.limits.get(table, CAPACITIES[table])
@@ -109,6 +117,11 @@ def remember(table: dict[K, V], key: K, value: V, most: int, spared: Container[K
     table[key] = value
     if len(table) > most:
         del table[next(it for it in table if it not in spared)]
+
+
+def blocks_of(body: bytes) -> int:
+    """Of 256 bytes, with a little for what is around it."""
+    return -(-(len(body) + 54) // 256)
 
 
 class Bucket:
@@ -154,6 +167,10 @@ class Entropy:
 
     def ephemeral(self) -> bytes:
         return self._draw("e")
+
+    def kem_seed(self) -> bytes:
+        """The `d ‖ z` of an encapsulation key."""
+        return self._draw("e") + self._draw("e")
 
     def sid(self) -> bytes:
         return self._draw("sid")

@@ -2,11 +2,15 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from dataclasses import dataclass, field
 from enum import Enum
 
+from .above import ports
+from .beat import Prekey
 from .content import PAD, Content
-from .envelope import Envelope
+from .envelope import SMALL_ENVELOPE, Envelope
+from .memory import ANY, blocks_of
 from .sessions import Session
 
 PENDING, SENT, RELAYED, PASSED, DELIVERED, READ, EXPIRED = (
@@ -40,6 +44,27 @@ class Waits(Enum):
     SESSION = 3  # held as content (DLV-24)
     DISK = 4
     CLOCK = 5  # to be sealed again (CON-11)
+    KEY = 6  # held as content (HYB-9)
+    WINDOW = 7  # held as content (FLW-7)
+    RETRY = 8  # for the window too, but with its envelope (FLW-10)
+
+
+HELD = (Waits.SESSION, Waits.KEY, Waits.WINDOW)
+
+
+@dataclass
+class Flight:
+    """What flow control knows of a message."""
+
+    place: int = 0  # in its queue
+    admitted: bool = False
+    aside: bool = False  # it no longer counts as in flight (FLW-14, PRT-10)
+    overtaken: bool = False  # its last copy
+    nacked: bool = False  # its last copy
+    behind_gap: bool = False  # ORD-8
+    long_blocks: int = 0  # in flight when it left (FLW-12)
+    quick_wait: int = 0  # FLW-13
+    report_at: int | None = None  # FLW-27
 
 
 @dataclass
@@ -60,6 +85,13 @@ class Sealed:
     n: int = 0
     kept: bool = False  # made for others to keep, so its proof may come from anywhere (CUS-3)
     copies: dict[int, Copy] = field(default_factory=dict)  # by link
+    under: bytes | None = None  # the name of a SEAL's pair key
+    prekey: Prekey | None = None  # of one for custody that was sealed since the start (LET-5)
+    unreadable: bool = False  # it got NO_KEY
+
+    @property
+    def hybrid(self) -> bool:
+        return self.under is not None or (self.session is not None and self.session.hybrid)
 
     @property
     def under_way_on(self) -> int | None:
@@ -67,7 +99,7 @@ class Sealed:
         return max(self.copies, key=lambda number: self.copies[number].attempt, default=None)
 
 
-@dataclass
+@dataclass(eq=False)
 class Message:
     to: bytes
     handle: bytes
@@ -104,11 +136,46 @@ class Message:
     deposit: Sealed | None = None  # the envelope that they keep
     holders: set[bytes] = field(default_factory=set)
     barrier: set[tuple[int, bytes, int]] = field(default_factory=set)  # records to be durable first
+    policy: str = ANY
+    had_classical: bool = False  # HYB-21
+    of_exchange: bool = False  # HYB-3
+    on_proof: Callable[[], None] | None = None
+    flight: Flight = field(default_factory=Flight)
 
     @property
     def now(self) -> Sealed | None:
         """The envelope under way."""
-        return self.sealed[-1] if self.sealed and self.waits is not Waits.SESSION else None
+        return self.sealed[-1] if self.sealed and self.waits not in HELD else None
+
+    @property
+    def port(self) -> bytes | None:
+        return ports.number_of(self.content)
+
+    @property
+    def is_live(self) -> bool:
+        return bool(ports.flags_of(self.content) & ports.LIVE)
+
+    @property
+    def is_for_named_port(self) -> bool:
+        return self.port is not None and not self.is_live
+
+    @property
+    def is_stored(self) -> bool:
+        """PRT-3, HYB-3."""
+        return not (self.is_live or self.of_exchange)
+
+    @property
+    def is_out(self) -> bool:
+        """A copy has left, and its wait runs."""
+        return self.begun and self.waits is Waits.NOTHING and self.due is not None
+
+    @property
+    def is_long(self) -> bool:
+        return bool(self.sealed) and len(self.sealed[-1].env.raw) > SMALL_ENVELOPE
+
+    @property
+    def blocks(self) -> int:
+        return blocks_of(self.content.body)
 
     @property
     def is_empty_pad(self) -> bool:

@@ -3,22 +3,27 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import NoReturn
+from typing import TYPE_CHECKING, NoReturn
 
 from . import content, gossip, link
+from .above import ports
 from .answers import Answers
+from .api.desk import Api
 from .asking import Asks
 from .candidates import Candidate
 from .company import Company
 from .contacts import Contacts
 from .conventions import LAST_SECOND, LIFE, MS
+from .doors import Door, Doors, application_port
 from .drops import Drop, Reason, Refused
 from .envelope import MAX_PAIRS, AckBody, Envelope, NackBody, encode, made
+from .flow.order import Order
+from .flow.sender import Flow
 from .frames import Frames
-from .identity import Identity, check_pk
+from .identity import Identity, check_pk, handle_of
 from .inbox import Inbox
 from .meeting import Meeting
-from .memory import Config, Entropy
+from .memory import ANY, REQUIRE, Config, Entropy
 from .message import Message, Sealed
 from .neighbour import FIRST, Link, Outgoing
 from .outbox import Outbox
@@ -28,13 +33,24 @@ from .records import Records
 from .relay import Relay
 from .renewals import Renewals
 from .routing import Routes
+from .services.services import Services
 from .sessions import Sessions
 from .traversal.punches import Punches
 from .twins import Twins
 from .walltime import SETTLED, WallTime
 
+if TYPE_CHECKING:
+    from .hybrid.policy import Hybrid
+
+PASSES = 8  # over what is due, in one step; the rest waits for a Tick
 WAITING_ANSWERS = 256  # on a link that takes nothing (MEM-3); what is lost is repeated when its cause is (DLV-14)
 TICKETS = 4_096  # copies whose Sent is still of interest; an older one costs time only (DRV-10)
+
+
+def _hybrid(node: Node) -> Hybrid:
+    from .hybrid.policy import Hybrid  # here, because a classical node runs without the package for ML-KEM
+
+    return Hybrid(node)
 
 
 class Node:
@@ -62,6 +78,16 @@ class Node:
         self.records = Records(self)
         self.sessions.dropped = self.records.forget_session
         self.frames = Frames(self)
+        self.hybrid = None if config.hybrid is None else _hybrid(self)
+        self.flow = Flow(self) if config.windows else None
+        self.order = Order(self) if config.order else None
+        self.doors = Doors(self) if config.ports else None
+        self.services = Services(self) if config.ports else None
+        self.api = Api(self)
+        self._layers = [it for it in (self.hybrid, self.order, self.services, self.flow) if it is not None]
+        self.sessions.is_friend = self.contacts.is_friend
+        if self.hybrid is not None:
+            self.sessions.bars_classical = self.hybrid.bars_classical
         self._links_seen = 0
         self._stepped_at: int | None = None  # its time, or its driver's clock
         self._ticket = 0
@@ -71,6 +97,26 @@ class Node:
         self._acks: dict[tuple[int, int | None], dict[bytes, tuple[bytes, int]]] = {}
         self._receipts: dict[int, dict[bytes, None]] = {}
         self.drops: list[Reason] = []
+
+    # What the optional parts decide
+
+    def flow_of(self, m: Message) -> Flow | None:
+        """None if the message is in no queue (FLW-7)."""
+        return self.flow if m.visible or m.is_live else None
+
+    def door(self, port: bytes | None) -> Door | None:
+        return None if self.doors is None else self.doors.ports.get(port)
+
+    def blocks(self, pk: bytes) -> bool:
+        return self.doors is not None and pk in self.doors.blocked
+
+    def is_quiet(self, handle: bytes) -> bool:
+        """PRT-4."""
+        return self.doors is not None and self.doors.is_quiet(handle)
+
+    def requires_hybrid(self, port: bytes | None) -> bool:
+        door = self.door(port)
+        return self.config.hybrid == REQUIRE or (door is not None and door.require_hybrid)
 
     # Time
 
@@ -101,8 +147,11 @@ class Node:
 
     def finish(self) -> list[Output]:
         """What is due runs after the input, and all outputs are drained."""
-        self._run()
-        self._flush()
+        for _ in range(PASSES):
+            self._run()
+            self._flush()
+            if not self._layers or self.deadline() != self.now:  # a layer may make something due in the one below
+                break
         out, self._out = self._out, []
         return out
 
@@ -113,6 +162,8 @@ class Node:
         self.relay.purge()
         self.renewals.run()
         self._run_due()
+        for layer in self._layers:
+            layer.run()
         self.relay.run()
         self.prekeys.run()
         self.twins.run()
@@ -133,7 +184,7 @@ class Node:
         """When to feed Tick."""
         times = [self.outbox.schedule.deadline(), self.asks.deadline(), self.relay.deadline(), self.renewals.deadline()]
         times += [self.records.deadline(), self.outbox.deadline(), self.prekeys.deadline(), self.twins.deadline()]
-        times += [part.deadline() for part in (self.company, self.punches) if part is not None]
+        times += [part.deadline() for part in (self.company, self.punches, *self._layers) if part is not None]
         end = self.outbox.next_end()
         if end is not None:
             times.append(self.moment(end))
@@ -163,6 +214,8 @@ class Node:
         self.meeting.link_up(k)
         self._one_of_two(k)
         self.twins.link_up(k)
+        if self.hybrid is not None:
+            self.hybrid.link_up(k)
         self.outbox.schedule.link_up()
         self.new_way(k.handle)
 
@@ -234,7 +287,9 @@ class Node:
         """Whether anything of it was used (or nothing was there to use)."""
         return self.frames.datagram(self._link(number), data)
 
-    def send(self, to: bytes, payload: bytes, lifetime: int | None, class_: int) -> bytes:
+    def send(
+        self, to: bytes, payload: bytes, lifetime: int | None, class_: int, port: str | None = None, require_hybrid: bool = False
+    ) -> bytes:
         """The id of the message accepted."""
         check_pk(to)
         longest = self.longest_expiry()
@@ -247,11 +302,26 @@ class Node:
         expiry = longest if lifetime is None else self.unix + lifetime // MS
         if not self.unix < expiry <= longest:
             raise Refused("lifetime")  # ENV-22
+        m = Message(to, handle_of(to), self._content(port, payload), class_, expiry, True)
+        m.policy = REQUIRE if require_hybrid or self.requires_hybrid(m.port) else self.config.hybrid or ANY
+        if m.policy == REQUIRE and self.hybrid is None:
+            raise Refused("this node is classical")
         if not self.contacts.know(to, own=True):
             raise Refused("no room for another contact")
-        id_ = self.outbox.send(to, payload, expiry, class_).id
+        self.outbox.send(m)
         self.contacts.sends_to(to)
-        return id_
+        if self.hybrid is not None:
+            self.hybrid.pairs.enter(to)  # it is no stranger any more (HYB-17)
+        if self.doors is not None:
+            self.doors.set_quiet(to, False)
+        return m.id
+
+    def _content(self, port: str | None, payload: bytes) -> content.Content:
+        if port is None:
+            return content.Content(content.BYTES, body=payload)
+        if self.doors is None:
+            raise Refused("this node has no ports")
+        return ports.content_of(0, application_port(port), payload)
 
     def read(self, sender: bytes, message: bytes) -> None:
         expiry = self.longest_expiry()

@@ -9,6 +9,7 @@ from .content import Content
 from .conventions import LIFE_MS, same_secret
 from .drops import Drop, Reason, Refused
 from .envelope import CONTROL, MAX_ENVELOPE, NORMAL, SMALL_ENVELOPE
+from .flow.numbers import following_none
 from .identity import handle_of
 from .message import DELIVERED, READ, Message, Sealed, Settled, Waits
 from .neighbour import Link, queue_of
@@ -24,6 +25,7 @@ if TYPE_CHECKING:
 GIVEN_UP_AFTER = 60_000  # SES-11
 BARE_PAD_LIFE = 60  # HRD-13
 AROUND_PAYLOAD = 139  # DLV-45
+ENVELOPES = 256  # of one message, whose proofs still count
 UNPROVEN = 5_000  # then others are to keep it (CUS-3)
 LATE = 24 * 3_600  # a proof may come so long past expiry (DLV-4)
 
@@ -41,14 +43,27 @@ class Outbox:
     def to_handle(self, handle: bytes) -> list[Message]:
         return [m for m in self.messages.values() if m.handle == handle]
 
+    def to_peer(self, pk: bytes) -> list[Message]:
+        return [m for m in self.messages.values() if m.to == pk]
+
     # Accepting
 
-    def send(self, to: bytes, payload: bytes, expiry: int, class_: int) -> Message:
-        session = self._node.sessions.current(to)
+    def send(self, m: Message) -> Message:
+        """A message of the application."""
+        node = self._node
+        session = node.sessions.current(m.to)
         theirs = session.traits.max_env if session is not None else MAX_ENVELOPE
-        check_length(len(payload), min(self._node.config.max_env, theirs))
-        self._check_links(len(payload))
-        m = self.accept(Message(to, handle_of(to), Content(content.BYTES, body=payload), class_, expiry, True))
+        check_length(len(m.content.body), min(node.config.max_env, theirs))
+        self._check_links(len(m.content.body))
+        if node.doors is not None and m.port is not None:
+            node.doors.check_outbox(m)
+        if node.flow is not None:
+            node.flow.shares.check_outbox(m)
+        if node.order is not None:
+            m.id = node.order.numbers.id_for(m)
+        self.accept(m)
+        if node.order is not None:
+            node.order.numbers.written(m)
         self._to_be_kept(m)
         return m
 
@@ -75,9 +90,31 @@ class Outbox:
             return False
         m.deposit.kept = True
         self._refs[m.deposit.ref] = (m, m.deposit)
+        needs_mark = not m.deposit.hybrid and not m.had_classical
+        m.had_classical |= needs_mark
+        if needs_mark and m.now is not None and m.now.hybrid:
+            self.seal_again(m)  # HYB-26
         if self._node.config.durable:
             self._node.records.save_message(m)  # nothing waits for it: without it a proof is lost at most
         return True
+
+    def deposit_anew(self, m: Message) -> None:
+        """Its envelope for custody is outdated, or what kept it from having one has changed."""
+        company = self._node.company
+        if not m.keeps or company is None or company.absent is None:
+            return
+        if m.deposit is not None:
+            company.absent.ended(m)
+            m.sealed.insert(0, m.deposit)  # its proof still counts
+            self._trim(m)
+        m.deposit = None
+        m.holders = set()
+        m.keep_at = max(self._node.now, m.since + UNPROVEN)
+
+    def _trim(self, m: Message) -> None:
+        """A peer can cause new keys, and so new envelopes, without end."""
+        while len(m.sealed) > ENVELOPES:
+            self._refs.pop(m.sealed.pop(0).ref, None)
 
     def discard_deposits(self, m: Message) -> bool:
         """Whether it had envelopes for custody; their secrets prove nothing from now on (HRD-6)."""
@@ -97,6 +134,25 @@ class Outbox:
         m = Message(to, handle_of(to), Content(type_, body=body), class_, expiry, False, session_only)
         return self.accept(m)
 
+    def notice(self, to: bytes, body: bytes, life: int) -> None:
+        """A PAD that only saves time, and so is left out where there is no room."""
+        unix = self._node.unix
+        if unix is not None and not self._node.blocks(to):
+            self.offer(Message(to, handle_of(to), Content(content.PAD, body=body), CONTROL, unix + life, False))
+
+    def offer(self, m: Message) -> bool:
+        """Whether it was accepted."""
+        try:
+            self.accept(m)
+        except Refused:
+            return False
+        return True
+
+    def recall(self, m: Message) -> None:
+        """One of the protocol's own is no longer repeated."""
+        if self.messages.get(m.id) is m:
+            self._end(m)
+
     def accept(self, m: Message) -> Message:
         """Accepted when there is room for it; a refusal changes nothing."""
         room = self._node.config.room("outbox") - len(self.messages)
@@ -106,17 +162,24 @@ class Outbox:
         if not self.sealer.seal(m):
             if m.session_only or room < 2:  # DLV-25: the PAD needs room too
                 raise Refused("no room for what asks for a session")
-            m.id = self._node.entropy.id()
+            m.id = m.id or self._draw_id()
         self.messages[m.id] = m
+        if flow := self._node.flow_of(m):
+            flow.add(m)
         self._sealed(m)
         if m.waits is Waits.SESSION:
             self.ask_for_session(m)
         return m
 
+    def _draw_id(self) -> bytes:
+        id_ = self._node.entropy.id()
+        return id_ if self._node.order is None else following_none(id_)
+
     def _sealed(self, m: Message) -> None:
+        self._trim(m)
         if m.now is not None:
             self._refs[m.now.ref] = (m, m.now)
-        if self._node.config.durable:
+        if self._node.config.durable and m.is_stored:
             m.barrier.add(self._node.records.save_message(m))
         self.schedule.dispatch(m)
 
@@ -133,16 +196,23 @@ class Outbox:
         session = node.sessions.usable(m.to, now)
         if session is not None and not self.sealer.opens(session, m):
             return again  # another would open no more
-        last = self._padded.get(m.to)
-        if last is not None and now - last < PAD_EVERY:
-            return last + PAD_EVERY
+        if node.hybrid is not None and node.hybrid.holds_until(m) is not None:
+            return again  # the request would be classical (HYB-12)
         offers = [self._refs[p.ref] for p in node.sessions.pending.values() if p.peer == m.to and p.ref in self._refs]
         under_way = [owner for owner, sealed in offers if owner.now is sealed]
+        has_room = len(self.messages) < node.config.room("outbox")
+        eager = node.flow.handshakes if node.flow is not None and has_room and not under_way else None  # FLW-34
+        pause = PAD_EVERY if eager is None else eager.pause(m.to)
+        last = self._padded.get(m.to)
+        if last is not None and now - last < pause:
+            return last + pause
+        if eager is not None:
+            eager.make_room(m.to)
         if under_way:
             self.schedule.hasten(under_way[0])
         elif not self.may_offer(m.to):
             return again
-        elif len(self.messages) < node.config.room("outbox"):
+        elif has_room:
             self.control(m.to, content.PAD, b"", m.expiry)
         elif node.config.hardened:
             self._send_bare_pad(m, node.unix + BARE_PAD_LIFE)
@@ -150,6 +220,13 @@ class Outbox:
             return again
         self._padded[m.to] = now
         return again
+
+    def take_request(self, peer: bytes) -> bool:
+        """Starts the minute of DLV-35, unless it runs."""
+        if peer in self._padded:
+            return False
+        self._padded[peer] = self._node.now
+        return True
 
     def allow_request(self, peer: bytes) -> None:
         """The next request for a session does not wait for the minute to end (HRD-10)."""
@@ -171,13 +248,15 @@ class Outbox:
         in_flight = any(m.now is not None and m.now.ref in offers for m in self.messages.values())
         if not in_flight and self.may_offer(peer) and len(self.messages) < node.config.room("outbox"):
             self._padded[peer] = node.now
-            self.control(peer, content.PAD, b"", node.unix + 60)
+            self.notice(peer, b"", 60)
 
     # Sealing again
 
     def seal_again(self, m: Message, renew: bool = False) -> None:
         """A new envelope under the same id and expiry, its attempts from 0 (SES-33)."""
         node = self._node
+        if m.id not in self.messages:
+            return  # recalled since its caller listed it
         old = m.now
         if old is not None:
             if old.session is not None:
@@ -192,13 +271,13 @@ class Outbox:
             self._sealed(m)
         elif m.session_only:
             self._end(m)  # never as a one-shot (CNT-9), and a new list will be fresher
-        else:
+        elif m.waits is Waits.SESSION:
             self.ask_for_session(m)
 
     def prekey_known(self, pk: bytes) -> None:
         """Seals again each SEAL for this recipient that has not left yet (PRE-13)."""
         for m in list(self.messages.values()):
-            if self.sealer.asks_for_renewal(m):
+            if m.of_exchange or self.sealer.asks_for_renewal(m):
                 continue
             if m.to == pk and m.now is not None and m.now.session is None and not m.now.copies:
                 self._node.sessions.pending.pop(m.now.ref, None)
@@ -206,8 +285,10 @@ class Outbox:
 
     def session_stands(self, session: Session) -> None:
         """What waited for a session is sealed in it, in the order it came."""
+        if self._node.flow is not None:
+            self._node.flow.handshakes.session_stands(session.peer)
         for m in list(self.messages.values()):
-            if m.to != session.peer:
+            if m.to != session.peer or m.waits is Waits.WINDOW:
                 continue
             if m.waits is Waits.SESSION or (m.wants_session and self.sealer.carrier(m) is not None):
                 self.seal_again(m)
@@ -237,9 +318,15 @@ class Outbox:
             self._node.routes.proven(m.handle, k.number)
             if m.alone and m.sends == 1 and m.last_link == k.number:
                 self._node.routes.measured(m.handle, k.number, self._node.now - m.left_at)
+        if flow := self._node.flow_of(m):
+            flow.proven(m)
         self._end(m, "proof")
         if sealed.session is not None:
+            if sealed.copies:
+                self._node.renewals.shown(sealed.session, max(copy.left_at for copy in sealed.copies.values()))
             self.session_stands(sealed.session)  # its window is open again
+        elif self._node.flow is not None:
+            self._node.flow.handshakes.seal_proven(m)
         company = self._node.company
         if over_relay and company is not None:
             company.trust.copy_proven(k, ref)
@@ -247,9 +334,11 @@ class Outbox:
                 company.ledger.credit(k, len(sealed.env.raw))
             if m.visible:
                 company.signs.proven(self._node.now - m.since, sealed.session is not None)
-            if m.visible and sealed.session is not None:
+            if (m.visible or m.is_live) and sealed.session is not None:
                 company.shortcuts.proven(m.handle, k, sealed.n)
                 company.subnets.proven(m.handle, k, sealed.n)
+        if m.of_exchange:
+            return  # HYB-3
         if over_relay and (company is None or company.waiting.is_among_few() or sealed.session is not None):  # RNG-23
             self._node.meeting.proven_over_relay(m.to)
 
@@ -313,6 +402,8 @@ class Outbox:
         for k in self._node.links.values():
             k.withdraw(m)
         self.messages.pop(m.id, None)
+        if flow := self._node.flow_of(m):
+            flow.remove(m)
         company = self._node.company
         if company is not None and company.absent is not None:
             company.absent.ended(m)
@@ -322,12 +413,15 @@ class Outbox:
             self._refs.pop(sealed.ref, None)
             if sealed.session is not None:
                 sealed.session.settle(sealed.n, proven=False)
-            self.settled[sealed.ref] = s
+            if not m.is_live:  # a stream would flush the table
+                self.settled[sealed.ref] = s
         while len(self.settled) > self._node.config.room("proofs"):
             del self.settled[next(iter(self.settled))]
         if self._node.config.durable:
             self._node.records.forget_message(m)
         self._apply_read(s)
+        if m.state == DELIVERED and m.on_proof is not None:
+            m.on_proof()
 
     def _tell(self, visible: bool, id_: bytes, state: str) -> None:
         if visible:
@@ -344,6 +438,8 @@ class Outbox:
     def restored(self, m: Message) -> None:
         m.since = self._node.now
         self.messages[m.id] = m
+        if flow := self._node.flow_of(m):
+            flow.add(m)
         self._node.contacts.know(m.to, own=True)
         if m.visible:
             self._node.contacts.sends_to(m.to)
@@ -354,7 +450,9 @@ class Outbox:
     def resume(self, m: Message) -> None:
         """After a restart it is sealed again in the first step, since relays may remember any of its attempts (SES-33), or
         waits for a session again."""
-        if m.waits is Waits.SESSION:
+        if m.waits in (Waits.KEY, Waits.WINDOW):
+            m.due = self._node.now
+        elif m.waits is Waits.SESSION:
             self.ask_for_session(m)
         else:
             m.waits, m.attempt, m.due = Waits.NOTHING, LAST_ATTEMPT, self._node.now

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
+from typing import Any
 
 from .candidates import Candidate
 from .presence.wire import Claim
@@ -51,6 +52,28 @@ class Deliver:
     payload: bytes
     session: bool
     direct: bool
+    hybrid: bool = False  # HYB-21
+    late: bool = False  # ORD-6
+    port: str | None = None
+
+    @property
+    def protection(self) -> str:
+        return "hybrid" if self.hybrid else "classical"
+
+
+@dataclass(frozen=True)
+class Reply:
+    """The one answer to a request of the application."""
+
+    number: int
+    fields: dict[str, Any]
+
+
+@dataclass(frozen=True)
+class NotKept:
+    """A message has neither a proof nor a holder (FLW-27)."""
+
+    message: bytes
 
 
 @dataclass(frozen=True)
@@ -132,5 +155,5 @@ class Forget:
     key: bytes
 
 
-Event = Deliver | Heard | StateIs | KeptBy | NoPrekey | TwinOf | SessionIs | RoleIs | AnchorSet | AnchorRead
+Event = Deliver | Reply | NotKept | Heard | StateIs | KeptBy | NoPrekey | TwinOf | SessionIs | RoleIs | AnchorSet | AnchorRead
 Output = Transmit | Dial | Check | Connect | Close | Event | Persist | Forget

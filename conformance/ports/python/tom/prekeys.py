@@ -128,6 +128,12 @@ class Prekeys:
             self._node.emit(NoPrekey(pk))
         return None
 
+    def give_up_before(self, pk: bytes, created: int) -> None:
+        """LET-1."""
+        it = self._theirs.get(pk)
+        if it is not None and it.prekey.created < created:
+            it.gone = True
+
     def refused(self, pk: bytes, kid: int) -> None:
         """NACK NO_KEY; a newer one may have been told meanwhile."""
         it = self._theirs.get(pk)

@@ -7,10 +7,12 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
-from . import stored
+from . import doors, stored
 from .conventions import MS
 from .delivered import Was
+from .drops import Refused
 from .identity import handle_of
+from .memory import REQUIRE
 from .inbox import OneShot, Waiting
 from .keeping import Kept, Proven
 from .message import Message
@@ -22,7 +24,7 @@ from .sessions import BLOCK, GONE_MS, Session
 if TYPE_CHECKING:
     from .node import Node
 
-SESSION, OUTBOX, INBOX, OPENED, CUSTODY, PREKEY, ACCOUNTS, PRESENCE, ANCHOR = range(1, 10)
+SESSION, OUTBOX, INBOX, OPENED, CUSTODY, PREKEY, ACCOUNTS, PRESENCE, ANCHOR, PAIR, DECISION = range(1, 12)
 KEY = 16  # bytes that name a record
 GONE = 1 << 62  # in place of a version: nothing waits for what is gone
 OFFERED_AGAIN = 10_000  # not at once, but within a minute (DRV-15)
@@ -101,6 +103,8 @@ class Records:
 
     def save_message(self, m: Message) -> Version:
         """One record under one key, however often it is sealed again (DRV-19)."""
+        if not m.is_stored:
+            return OUTBOX, m.id, GONE
         return self._save(OUTBOX, m.id, stored.message_out(m))
 
     def forget_message(self, m: Message) -> None:
@@ -176,6 +180,16 @@ class Records:
         """It is signed only once it is durable (PRS-6)."""
         self._when(self._save(ANCHOR, _key(b""), [version, state.hex()]) if self._on else None, then)
 
+    def save_pair(self, pk: bytes, value: stored.Fields) -> None:
+        if self._on:
+            self._save(PAIR, pk[:KEY], value)
+
+    def forget_pair(self, pk: bytes) -> None:
+        self._forget(PAIR, pk[:KEY])
+
+    def save_decision(self, name: bytes, value: stored.Fields, then: Callable[[], None] = lambda: None) -> None:
+        self._when(self._save(DECISION, _key(name), value) if self._on else None, then)
+
     # Feedback
 
     def persisted(self, kind: int, key: bytes, version: int, ok: bool) -> None:
@@ -231,11 +245,13 @@ class Records:
             where = (kind, bytes.fromhex(key))
             try:
                 self._restore(kind, where[1], value)
-            except (KeyError, ValueError, TypeError, IndexError):
+            except (KeyError, ValueError, TypeError, IndexError, Refused):
                 continue
             self._version += 1
             self._records[where] = Record(self._version, durable=self._version)
             self.disk[where] = value
+        for w in self._node.inbox.waiting.values():
+            self._node.inbox.deliver(w)  # only now is it known which messages they may follow
         if self._node.config.hardened:
             if self._node.config.copied:
                 self._distrust()
@@ -268,11 +284,15 @@ class Records:
                 was = Was.SILENT if id_ in value.get("silent", []) else Was.MESSAGE
                 node.inbox.delivered.add((handle_of(session.peer), bytes.fromhex(id_)), was)
         elif kind == OUTBOX:
-            node.outbox.restored(stored.message_in(value, node.sessions.by_sid))
+            m = stored.message_in(value, node.sessions.by_sid)
+            if m.policy == REQUIRE and node.hybrid is None:
+                raise ValueError("it must not leave classically")
+            if m.visible and node.requires_hybrid(None):
+                m.policy = REQUIRE
+            node.outbox.restored(m)
         elif kind == INBOX:
             w = stored.waiting_in(value)
             node.inbox.waiting[handle_of(w.sender), w.id] = w
-            node.inbox.deliver(w)
         elif kind == OPENED:
             o = node.inbox.opened[key[:8]] = stored.opened_in(value, node.now, node.unix)
             if o.id and (handle_of(o.sender), o.id) not in node.inbox.waiting:
@@ -290,3 +310,9 @@ class Records:
             node.company.observer.entries[entry.pk] = entry
         elif kind == ANCHOR and node.company is not None:
             node.company.owner.restore(int(value[0]), bytes.fromhex(value[1]))
+        elif kind == PAIR and node.hybrid is not None:
+            node.hybrid.pairs.restore(value)
+        elif kind == DECISION and node.doors is not None and key == _key(doors.RECORD):
+            node.doors.restore(value)
+        elif kind == DECISION and node.services is not None:
+            node.services.rights.restore(value)

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING
 from .drops import Drop, Reason
 from .envelope import SealBody
 from .message import Message, Sealed
+from .sessions import Session
 
 if TYPE_CHECKING:
     from .node import Node
@@ -67,6 +68,9 @@ class Renewals:
 
     def _start(self, peer: bytes) -> None:
         self._peers.add(peer)
+        in_use = self._node.sessions.usable(peer, self._node.now)
+        if in_use is not None:
+            in_use.refused_at = self._node.now
         for session in self._node.sessions.of(peer):
             if not session.refused:
                 session.refused = True
@@ -89,6 +93,18 @@ class Renewals:
             if session.refused and session is node.sessions.current(session.peer):
                 peers.add(session.peer)
         self._peers = {peer for peer in peers if node.sessions.usable(peer, node.now) is None}
+
+    def shown(self, session: Session, since: int) -> None:
+        """The peer had this session at that time or later, so an earlier NACK was wrong (FLW-33)."""
+        node = self._node
+        if node.flow is None or session.refused_at is None or since <= session.refused_at or not self.under_way(session.peer):
+            return
+        session.refused = False
+        session.refused_at = None
+        session.dead = False
+        self.end(session.peer)
+        node.records.save_session(session)
+        node.outbox.session_stands(session)
 
     def end(self, peer: bytes) -> None:
         """A new session is established."""

@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING
 
 from . import link
 from .envelope import MAX_HOP, with_path
-from .message import Copy, Message, Sealed, Waits
+from .message import HELD, Copy, Message, Sealed, Waits
 from .neighbour import Link, Outgoing, queue_of, smoothed
 from .routing import Query, Verdict
 
@@ -37,6 +37,9 @@ class Schedule:
         m.due = None
         if m.barrier:
             m.waits = Waits.DISK
+            return
+        if self._node.hybrid is not None and self._node.hybrid.is_outdated(m, now):
+            self._node.outbox.seal_again(m)  # HYB-12
             return
         if m.visible and not self._node.config.relayed:
             self._direct_only(m, now)
@@ -115,6 +118,8 @@ class Schedule:
         m.sends += 1
         now.copies[k.number] = Copy(m.attempt, self._node.now)
         m.hastened = m.early = m.renewed = False
+        if flow := self._node.flow_of(m):
+            flow.left(m)
         if self._node.company is not None:
             self._node.company.trust.copy_left(k, now.ref, m.attempt)
 
@@ -140,7 +145,8 @@ class Schedule:
             return  # it leaves now
         if m.visible and not self._node.config.relayed:
             return  # NAT-29
-        q = Query(m.handle, len(now.env.raw), max(2, m.attempt), m.to, k.number)
+        attempt = m.attempt + 2 if self._node.config.windows else max(2, m.attempt)
+        q = Query(m.handle, len(now.env.raw), attempt, m.to, k.number)
         other = self._node.routes.choose(q, may_ask=False)
         if isinstance(other, Link) and other is not k and not other.blocked:
             k.withdraw(m)
@@ -182,6 +188,11 @@ class Schedule:
             at = max(self._node.now, m.left_at + HASTENED_AFTER)
             if at < m.due:
                 m.due, m.hastened = at, True
+
+    def at_once(self, m: Message) -> None:
+        """Without the pause of DLV-13."""
+        if m.is_out:
+            m.due, m.hastened = self._node.now, True
 
     def nacked(self, m: Message, k: Link) -> None:
         """A NACK is a hint of a neighbour that may lie: it hurries no more often than there are others to try (RTE-36)."""
@@ -260,20 +271,26 @@ class Schedule:
                 self._still_queued(m, m.now)
         due = [m for m in self._node.outbox.messages.values() if m.due is not None and m.due <= by]
         for m in sorted(due, key=lambda m: m.due or 0):  # in the order it became due
-            if m.waits is Waits.SESSION:
+            if m.id not in self._node.outbox.messages:
+                continue  # an earlier one has caused its recall
+            if m.waits in HELD:
                 self._node.outbox.seal_again(m)  # there may be a session by now; else it is asked for
             elif m.waits is Waits.LINK:
                 self.dispatch(m)
             elif m.due is not None and m.due <= by:
-                self._next(m)
+                flow = self._node.flow_of(m)
+                if flow is None or not flow.defers(m):
+                    self.retry(m)
 
-    def _next(self, m: Message) -> None:
+    def retry(self, m: Message) -> None:
         """The wait is over without a proof: that neighbour ranks lower (RTE-22), and the next attempt leaves."""
         k = self._node.links.get(m.last_link) if m.last_link is not None else None
         if k is not None and k.pk != m.to:
             copy = m.now.copies.get(k.number) if m.now is not None else None
             self._node.routes.lost(m.handle, k.number, taken=copy is not None and copy.taken)
         m.early = m.hastened
+        if self._node.hybrid is not None:
+            self._node.hybrid.repeats(m)
         self.advance(m)
 
     def advance(self, m: Message) -> None:

@@ -6,9 +6,12 @@ from functools import partial
 from typing import TYPE_CHECKING
 
 from . import binding, content, envelope, handshake, transport
+from .above import ports
 from .content import Content, SealPayload
 from .drops import Refused
+from .hybrid.pairs import Key
 from .identity import handle_of
+from .memory import REQUIRE
 from .message import Message, Sealed, Waits
 from .sessions import BLOCK, Pending, Session
 
@@ -26,11 +29,16 @@ class Sealer:
         """Puts a new envelope on the message. False: it is held as content until a session carries it (DLV-24).
         With `renew` it is a one-shot that offers a sid, whatever sessions there are (SES-32)."""
         node = self._node
-        plain = self._plain(m)
+        if m.of_exchange:
+            env, secret = self._classical(m.to, self._plain(m), m.expiry, envelope.MAX_HOP)
+            return self._put(m, Sealed(env, env.ref, secret))
+        if self._must_wait(m):
+            return False
+        plain = self._marked(m, None if node.hybrid is None else node.hybrid.current(m.to))
         session = None if renew else self.carrier(m)
         if session is not None:
             return self._put(m, self._data(m, session, plain))
-        if m.session_only or self._would_downgrade(m):
+        if m.session_only or ports.flags_of(m.content) & ports.SESSION or self._would_downgrade(m):  # PRT-5
             return self._hold(m)
         if m.visible and not node.config.relayed:
             return self._hold(m)  # NAT-29
@@ -38,10 +46,32 @@ class Sealer:
             return self._hold(m)
         return self._put(m, self._one_shot(m, plain))
 
+    def _must_wait(self, m: Message) -> bool:
+        """Holds it if it lacks a key (HYB-9) or room in the window (FLW-7)."""
+        hybrid, flow = self._node.hybrid, self._node.flow_of(m)
+        until = None if hybrid is None else hybrid.holds_until(m)
+        if until is not None:
+            m.waits, m.due = Waits.KEY, until
+            m.flight.admitted = False
+            return True
+        if flow is not None and not flow.admits(m):
+            m.waits = Waits.WINDOW
+            return True
+        return False
+
+    def _marked(self, m: Message, key: Key | None) -> bytes:
+        """HYB-26."""
+        plain = self._plain(m)
+        if key is None or not key.reads_mark or not m.had_classical or not m.visible:
+            return plain
+        return bytes([plain[0] | content.MARK]) + plain[1:]
+
     def carrier(self, m: Message) -> Session | None:
         """The session that can carry the message now."""
         session = self._node.sessions.usable(m.to, self._node.now)
-        if session is not None and session.open_window() and self.opens(session, m):
+        if session is None or m.of_exchange or (m.policy == REQUIRE and not session.hybrid):
+            return None
+        if session.open_window() and self.opens(session, m):
             return session
         return None
 
@@ -67,6 +97,7 @@ class Sealer:
 
     def _put(self, m: Message, sealed: Sealed) -> bool:
         m.sealed.append(sealed)
+        m.had_classical |= not sealed.hybrid
         m.id = m.id or sealed.env.msg_id
         m.waits = Waits.NOTHING
         m.attempt = 0
@@ -76,6 +107,9 @@ class Sealer:
     def _hold(self, m: Message) -> bool:
         m.wants_session |= self._node.renewals.under_way(m.to)
         m.waits = Waits.SESSION
+        session = self._node.sessions.usable(m.to, self._node.now)
+        if session is not None and not self.opens(session, m):
+            m.flight.admitted = False  # FLW-8
         return False
 
     def _data(self, m: Message, session: Session, plain: bytes) -> Sealed:
@@ -110,17 +144,40 @@ class Sealer:
         """The same content as a one-shot that offers no session, for others to keep (CUS-3). None: its recipient has
         said that it opens less."""
         node = self._node
-        plain = content.encode(Content(m.content.type, True, m.id[:8], m.content.body))
+        key = None
+        if node.hybrid is not None and node.hybrid.pairs.get(m.to).for_mail(node.now) is not None:
+            key = node.hybrid.key_for_seal(m.to)  # HYB-16
+        plain = self._marked(m, key)
         session = node.sessions.current(m.to)
         if session is not None and SEAL_OVER - 4 + len(plain) > session.traits.max_env:
             return None
         payload = SealPayload(node.me.sign_bit, None, node.config.traits, plain)
         ephemeral, prekey = node.entropy.ephemeral(), node.prekeys.to_seal_to(m.to, m.expiry)
-        hedged = node.config.hardened
         sealed = handshake.seal(
-            node.me, m.to, ephemeral, payload, expiry=m.expiry, class_=m.class_, hop=0, prekey=prekey, hedged=hedged
+            node.me,
+            m.to,
+            ephemeral,
+            payload,
+            expiry=m.expiry,
+            class_=m.class_,
+            hop=0,
+            prekey=prekey,
+            pair_key=None if key is None else key.secret,
+            hedged=node.config.hardened,
         )
-        return Sealed(sealed.env, sealed.env.ref, sealed.ack_secret)
+        return Sealed(sealed.env, sealed.env.ref, sealed.ack_secret, under=None if key is None else key.name, prekey=prekey)
+
+    def letter(self, to: bytes, body: bytes, expiry: int) -> envelope.Envelope:
+        env, _ = self._classical(to, content.encode(Content(content.PAD, True, None, body)), expiry, hop=0)
+        return env
+
+    def _classical(self, to: bytes, plain: bytes, expiry: int, hop: int) -> tuple[envelope.Envelope, bytes]:
+        """A SEAL to the identity key that offers no session, and its secret (HYB-3, LET-1)."""
+        node = self._node
+        payload = SealPayload(node.me.sign_bit, None, node.config.traits, plain)
+        ephemeral, hedged = node.entropy.ephemeral(), node.config.hardened
+        sealed = handshake.seal(node.me, to, ephemeral, payload, expiry=expiry, class_=envelope.CONTROL, hop=hop, hedged=hedged)
+        return sealed.env, sealed.ack_secret
 
     def bare_pad(self, to: bytes, expiry: int) -> Sealed:
         """A request for a session that asks for no ACK, and so needs no place in the outbox (HRD-13)."""
@@ -131,17 +188,18 @@ class Sealer:
     def _one_shot(self, m: Message, plain: bytes) -> Sealed:
         node = self._node
         offers = node.outbox.may_offer(m.to)  # SES-11
+        key = None if node.hybrid is None else node.hybrid.key_for_seal(m.to)
         try:
-            sealed = self._handshake(m, plain, offers)
+            sealed = self._handshake(m, plain, key, offers)
         except binding.NoFreeSid:
-            sealed = self._handshake(m, plain, offers=False)
+            sealed = self._handshake(m, plain, key, offers=False)
         if sealed.sid is not None:
             node.sessions.offer(
-                Pending(m.to, sealed.env.ref, m.expiry, sealed.sid, sealed.ephemeral, sealed.state, node.now)
+                Pending(m.to, sealed.env.ref, m.expiry, sealed.sid, sealed.ephemeral, sealed.state, node.now, key is not None)
             )
-        return Sealed(sealed.env, sealed.env.ref, sealed.ack_secret)
+        return Sealed(sealed.env, sealed.env.ref, sealed.ack_secret, under=None if key is None else key.name)
 
-    def _handshake(self, m: Message, plain: bytes, offers: bool) -> handshake.Sealed:
+    def _handshake(self, m: Message, plain: bytes, key: Key | None, offers: bool) -> handshake.Sealed:
         node = self._node
         sid, choose_sid = None, None
         if offers and node.config.hardened:
@@ -161,6 +219,7 @@ class Sealer:
             class_=m.class_,
             prekey=prekey,
             hedged=node.config.hardened,
+            pair_key=None if key is None else key.secret,
             choose_sid=choose_sid,
         )
 

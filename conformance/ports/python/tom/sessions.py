@@ -18,6 +18,7 @@ GONE_MS = 48 * 3_600_000  # SES-28
 LAST_N = 2**20
 CROSSED_MS = 120_000
 PER_PEER = 3
+EVICTS_FROM = 64  # FLW-17
 BLOCK = 64  # counters reserved ahead (SES-20)
 
 
@@ -32,6 +33,7 @@ class Pending:
     ephemeral: bytes
     state: SymmetricState
     made: int
+    hybrid: bool = False
 
 
 @dataclass
@@ -58,6 +60,8 @@ class Session:
     seal_ref: bytes = b""
     bound: bool = False  # its proofs depend on the ciphertext (HRD-2)
     refused: bool = False  # NO_KEY started a renewal at a hardened node (HRD-8)
+    refused_at: int | None = None  # when, if it was in use until then (FLW-33)
+    hybrid: bool = False  # HYB-1
 
     @property
     def send_dir(self) -> int:
@@ -96,6 +100,8 @@ class Sessions:
         self._me = me
         self._order = 0
         self.dropped: Callable[[Session], None] = lambda session: None  # hears of each that is wiped
+        self.bars_classical: Callable[[bytes], bool] = lambda peer: False  # HYB-11
+        self.is_friend: Callable[[bytes], bool] = lambda peer: False
         self.by_sid: dict[bytes, Session] = {}
         self.pending: dict[bytes, Pending] = {}  # by ref
 
@@ -107,6 +113,8 @@ class Sessions:
         mine = sorted(self.of(peer), key=lambda s: s.order)
         if not mine:
             return None
+        if any(s.hybrid and not s.dead for s in mine):
+            mine = [s for s in mine if s.hybrid]  # HYB-11
         newest = mine[-1]
         for other in mine[:-1]:
             crossed = other.initiator != newest.initiator and newest.made - other.made <= CROSSED_MS
@@ -117,7 +125,9 @@ class Sessions:
     def usable(self, peer: bytes, now: int) -> Session | None:
         """The current one if it needs no new handshake; its window may be full all the same."""
         session = self.current(peer)
-        return None if session is None or session.expired(now) else session
+        if session is None or session.expired(now):
+            return None
+        return session if session.hybrid or not self.bars_classical(peer) else None
 
     def taken_sid(self, sid: bytes) -> bool:
         """SES-12."""
@@ -157,7 +167,13 @@ class Sessions:
 
     def _victim(self) -> Session | None:
         """The oldest that nobody is sent to in."""
+        if self._config.windows and len(self.by_sid) >= EVICTS_FROM:
+            return min(self.by_sid.values(), key=self._worth)
         return next((s for s in self.by_sid.values() if self.current(s.peer) is not s or not s.unsettled), None)
+
+    def _worth(self, session: Session) -> tuple[bool, bool, bool]:
+        """FLW-17."""
+        return self.current(session.peer) is session, self.is_friend(session.peer), bool(session.unsettled)
 
     def _push_out(self) -> bool:
         victim = self._victim()

@@ -58,6 +58,8 @@ class Shortcuts:
 
     def seek(self, dst: bytes, relays: int) -> None:
         """OVL-24."""
+        if self._node.is_quiet(dst):
+            return
         now, known, last = self._node.now, self._company.beats.known.get(dst), self._sought.get(dst)
         signed, wait = known.beat.time if known else 0, FIRST_WAIT
         if last is not None:

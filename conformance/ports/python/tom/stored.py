@@ -10,7 +10,8 @@ from .envelope import parse
 from .identity import handle_of
 from .inbox import OneShot, Waiting
 from .keeping import Kept, Proven
-from .message import Message, Sealed, Waits
+from .memory import ANY
+from .message import HELD, Message, Sealed, Waits
 from .prekeys import Own
 from .presence.entry import Entry
 from .presence.wire import Claim
@@ -34,6 +35,7 @@ def session_out(s: Session, made_unix: int, known: list[tuple[bytes, bool]]) -> 
         "order": s.order,
         "dead": s.dead,
         "bound": s.bound,
+        "hybrid": s.hybrid,
         "refused": s.refused,
         "heard": s.heard,
         "seal_ref": s.seal_ref.hex() if s.heard else "",  # answered no more (SES-14); before that the RESP is not kept
@@ -73,6 +75,7 @@ def session_in(f: Fields, made: int, now: int, parked: int) -> Session:
         proven_saved=proven,
         dead=f["dead"],
         bound=f.get("bound", False),
+        hybrid=f.get("hybrid", False),
         refused=f.get("refused", False),
         heard=f["heard"],
         seal_ref=bytes.fromhex(f["seal_ref"]),
@@ -92,7 +95,11 @@ def message_out(m: Message) -> Fields:
         "visible": m.visible,
         "session_only": m.session_only,
         "id": m.id.hex(),
-        "held": m.waits is Waits.SESSION,
+        "held": m.waits in HELD,
+        "waits": m.waits.name,
+        "policy": m.policy,
+        "had_classical": m.had_classical,
+        "deposit_under": m.deposit.under.hex() if m.deposit and m.deposit.under else "",
         "wants_session": m.wants_session,
         "state": m.state,
         "sends": m.sends,
@@ -115,7 +122,9 @@ def message_in(f: Fields, sessions: dict[bytes, Session]) -> Message:
         state=f["state"],
         sends=f["sends"],
         wants_session=f.get("wants_session", False),
-        waits=Waits.SESSION if f["held"] else Waits.LINK,
+        waits=Waits[f.get("waits", "SESSION")] if f["held"] else Waits.LINK,
+        policy=f.get("policy", ANY),
+        had_classical=f.get("had_classical", True),
     )
     for raw, secret, sid, n in f["sealed"]:
         env = parse(bytes.fromhex(raw))
@@ -124,6 +133,7 @@ def message_in(f: Fields, sessions: dict[bytes, Session]) -> Message:
     if f["deposit"] is not None:
         env = parse(bytes.fromhex(f["deposit"][0]))
         m.deposit = Sealed(env, env.ref, bytes.fromhex(f["deposit"][1]), kept=True)
+        m.deposit.under = bytes.fromhex(f.get("deposit_under", "")) or None
     if m.now is not None and m.now.session is not None:
         m.now.session.unsettled.add(m.now.n)
     return m
@@ -137,6 +147,7 @@ def waiting_out(w: Waiting) -> Fields:
         "session": w.in_session,
         "direct": w.direct,
         "silent": w.silent,
+        "above": [w.hybrid, w.port, w.follows, w.expiry],
         "spent": [[sid.hex(), n] for sid, n in w.spent],
     }
 
@@ -145,7 +156,7 @@ def waiting_in(f: Fields) -> Waiting:
     """Its record is durable, so it is safe: a copy is acknowledged again."""
     sender, id_, body = (bytes.fromhex(f[name]) for name in ("sender", "id", "body"))
     spent = [(bytes.fromhex(sid), int(n)) for sid, n in f["spent"]]
-    return Waiting(sender, id_, body, f["session"], f["direct"], [], True, f.get("silent", False), spent)
+    return Waiting(sender, id_, body, f["session"], f["direct"], [], True, f.get("silent", False), spent, *f.get("above", []))
 
 
 def opened_out(o: OneShot, now: int, unix: int | None) -> Fields:

@@ -4,12 +4,14 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from ..conventions import un_le
+from ..conventions import le, un_le
 from ..reader import Reader
 from .strict import exactly, require, rest
 
 ASK, TOKEN, OPEN, SEGMENT, CREDIT, RESET = TYPES = range(1, 7)
 OFFSETS = 2**62
+ABORTED, GONE, STALE, OVERTAKEN, NOT_ALLOWED, BUSY, EXPIRED, REVOKED, VIOLATION = range(9)
+REASONS = ("aborted", "gone", "stale", "overtaken", "not allowed", "busy", "expired", "revoked", "violation")
 
 
 @dataclass(frozen=True)
@@ -54,6 +56,10 @@ class Reset:
     reason: int
     age: int
 
+    @property
+    def words(self) -> str:
+        return REASONS[self.reason if self.reason < len(REASONS) else ABORTED]
+
 
 Frame = Ask | Token | Open | Segment | Credit | Reset
 
@@ -79,3 +85,17 @@ def parse(data: bytes) -> Frame:
         segment = Segment(first, _flag(reader), reader.take(8), rest(reader))
         require(un_le(segment.offset) + len(segment.bytes) < OFFSETS, "beyond the last offset")
         return segment
+
+
+def encode(frame: Frame) -> bytes:
+    if isinstance(frame, Ask):
+        return bytes([ASK]) + frame.nonce
+    if isinstance(frame, Token):
+        return bytes([TOKEN]) + frame.nonce + frame.token
+    if isinstance(frame, Open):
+        return bytes([OPEN]) + frame.stream + frame.service + bytes([frame.call]) + le(frame.patience, 4) + frame.grant
+    if isinstance(frame, Segment):
+        return bytes([SEGMENT]) + frame.stream + bytes([frame.end]) + frame.offset + frame.bytes
+    if isinstance(frame, Credit):
+        return bytes([CREDIT]) + frame.stream + bytes([frame.done]) + frame.limit
+    return bytes([RESET]) + frame.stream + bytes([frame.unseen, frame.reason]) + le(frame.age, 4)

@@ -8,6 +8,7 @@ from .ledger import BLOCKS, Payer
 
 OVERLOAD, DENSE = 2_000, 2_000  # ACC-23
 SPARSE = 10_000  # ACC-25
+CROWD = 32  # ACC-27
 
 
 class Overload:
@@ -15,6 +16,23 @@ class Overload:
         self._losses = Bucket(256, MINUTE // 600)
         self._until = 0
         self.last_copy: dict[bytes, int] = {}  # by block
+        self._dense_until: dict[bytes, int] = {}  # by block
+        self._crowded_until = 0
+        self._blind_until = 0  # so long it cannot tell which blocks flood
+
+    def count_crowd(self, waiting: int, links: int, now: int) -> None:
+        """ACC-27."""
+        if waiting < CROWD or links < CROWD:
+            return
+        if now >= self._crowded_until:
+            self._blind_until = now + OVERLOAD
+        self._crowded_until = now + OVERLOAD
+        self._until = now + OVERLOAD
+
+    def sheds(self, payer: Payer, now: int) -> bool:
+        """ACC-26, ACC-27."""
+        floods = now < self._until and now < self._dense_until.get(payer.name, 0)
+        return payer.probation and (floods or now < self._blind_until)
 
     def lost(self, now: int) -> None:
         if not self._losses.take(now):
@@ -25,6 +43,8 @@ class Overload:
         pause = now - self.last_copy.get(payer.name, -SPARSE)
         if payer.probation:
             remember(self.last_copy, payer.name, now, BLOCKS)
+        if payer.probation and pause < DENSE:
+            remember(self._dense_until, payer.name, now + DENSE, BLOCKS)
         applies = payer.probation and now < self._until
         k.floods = applies and pause < DENSE
         return applies and pause >= SPARSE

@@ -1,1 +1,1 @@
-"""The codecs and the cryptography of the chapters "Hybrid encryption" and "Letters"."""
+"""The chapters "Hybrid encryption" and "Letters"."""

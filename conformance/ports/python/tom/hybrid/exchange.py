@@ -1,7 +1,7 @@
 """From a key and a ciphertext to the pair key (chapter "Hybrid encryption", HYB-5 to HYB-7).
 
 ML-KEM is that of `kyber-py`, because `cryptography` takes no given randomness for an encapsulation.
-It does not run in constant time, so it suits test vectors and no node.
+It does not run in constant time, so it suits no node whose secrets matter.
 """
 
 from __future__ import annotations

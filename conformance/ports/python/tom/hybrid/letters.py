@@ -40,6 +40,10 @@ class Letter:
     def keeps(self) -> bool:
         return bool(self.flags & KEEPS)
 
+    @property
+    def reads_mark(self) -> bool:
+        return bool(self.flags & READS_MARK)
+
     def encode(self) -> bytes:
         return self.label + self.id + bytes([self.flags]) + le(self.prekey, PREKEY_SIZE) + self.data
 

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 
 from ..drops import Refused
 
-QUESTIONS = (b"kem?", b"kem!")
+QUESTION, DEMAND = QUESTIONS = (b"kem?", b"kem!")
 KEY = b"kem>"
 CIPHERTEXT = b"kem<"
 HALF_SIZES = {KEY: 592, CIPHERTEXT: 544}
@@ -18,6 +18,7 @@ HALF_AT = FLAGS_AT + 1
 
 SECOND = 0x01
 KEEPS = 0x02
+READS_MARK = 0x04
 
 
 @dataclass(frozen=True)
@@ -27,9 +28,10 @@ class Half:
     second: bool
     keeps: bool
     data: bytes
+    reads_mark: bool = False
 
     def encode(self) -> bytes:
-        flags = (SECOND if self.second else 0) | (KEEPS if self.keeps else 0)
+        flags = (SECOND if self.second else 0) | (KEEPS if self.keeps else 0) | (READS_MARK if self.reads_mark else 0)
         return self.label + self.id + bytes([flags]) + self.data
 
 
@@ -55,7 +57,7 @@ def parse_half(body: bytes) -> Half | None:
     if label not in HALF_SIZES or len(body) != HALF_AT + HALF_SIZES[label]:
         return None
     flags = body[FLAGS_AT]
-    return Half(label, body[ID_AT:FLAGS_AT], second=bool(flags & SECOND), keeps=bool(flags & KEEPS), data=body[HALF_AT:])
+    return Half(label, body[ID_AT:FLAGS_AT], bool(flags & SECOND), bool(flags & KEEPS), body[HALF_AT:], bool(flags & READS_MARK))
 
 
 def join(label: bytes, earlier: Half | None, later: Half | None) -> Whole:
@@ -66,3 +68,7 @@ def join(label: bytes, earlier: Half | None, later: Half | None) -> Whole:
         raise Refused("not the two halves of one whole")
     data = earlier.data + later.data if later.second else later.data + earlier.data
     return Whole(label, later.id, later.keeps, data)
+
+
+def is_of_exchange(body: bytes) -> bool:
+    return body in QUESTIONS or parse_half(body) is not None

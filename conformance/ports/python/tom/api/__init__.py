@@ -1,0 +1,1 @@
+"""Requests of the application, in the vocabulary of the local API."""
