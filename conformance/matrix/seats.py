@@ -55,6 +55,14 @@ class Process:
                 raise Missing(f"{self._process.args}: no {pattern[:200]!r} in {[line[:200] for line in self._lines]}")
             return found()[0]
 
+    def lines(self) -> list[str]:
+        with self._news:
+            return list(self._lines)
+
+    def kill(self) -> None:
+        self._process.kill()
+        self._process.wait()
+
     def type(self, line: str) -> None:
         """A line of input."""
         assert self._process.stdin is not None
