@@ -44,7 +44,11 @@ class Services(Whole):
     def setUp(self) -> None:
         super().setUp()
         self.ann, self.ben = self.pair()
-        self.ben.request("serve", service="echo", public=True)
+        self.serve(public=True)
+
+    def serve(self, service: str = "echo", **fields: Any) -> None:
+        self.ben.request("unserve", service=service)
+        self.assertEqual(self.ben.request("serve", service=service, **fields), {"ok": True})
 
     def awaited(self, reply: Fields) -> Fields:
         for _ in range(3_000):
@@ -74,9 +78,9 @@ class Services(Whole):
         self.assertEqual((self.ann.wake, self.ben.wake), (None, None))
 
     def test_only_listed_callers_are_let_in(self) -> None:
-        self.ben.request("serve", service="echo")
+        self.serve()
         self.assertEqual(self.awaited(self.call())["outcome"], "refused")
-        self.ben.request("serve", service="echo", allow=[self.ann.address])
+        self.serve(allow=[self.ann.address])
         self.assertEqual(self.echoed()["outcome"], "replied")
 
     def test_a_call_that_was_taken_but_not_answered_is_unknown(self) -> None:
@@ -86,14 +90,14 @@ class Services(Whole):
     def test_a_stale_token_is_replaced(self) -> None:
         self.echoed()
         self.restart(self.ben, self.ann)
-        self.ben.request("serve", service="echo", public=True)
+        self.serve(public=True)
         self.assertEqual(self.echoed()["outcome"], "replied")
 
     def test_a_silent_provider_is_passed_over(self) -> None:
         self.assertEqual(self.echoed(to=[self.host("cat").address, self.ben.address])["provider"], self.ben.address)
 
     def test_a_grant_admits_until_it_expires(self) -> None:
-        self.ben.request("serve", service="echo")
+        self.serve()
         grant = self.ben.request("grant", service="echo", holder=self.ann.address, life_s=5)["grant"]
         near, _ = self.connect(grant=grant)
         self.assertIn("expired", self.awaited(self.ann.request("stream_read", stream=near))["error"])
@@ -101,7 +105,7 @@ class Services(Whole):
     def test_an_owner_revokes_its_grant_at_the_provider(self) -> None:
         owner = self.host("owner")
         self.net.join(owner, self.ben)
-        self.ben.request("serve", service=f"echo@{owner.address}")
+        self.serve(f"echo@{owner.address}")
         grant = owner.request("grant", service="echo", holder=self.ann.address)["grant"]
         self.assertEqual(self.echoed(grant=grant)["outcome"], "replied")
         owner.request("revoke", grant=grant, providers=[self.ben.address])
@@ -130,7 +134,7 @@ class Services(Whole):
         self.assertIn("error", self.ben.request("stream_read", stream=far))
 
     def test_a_deferred_service_can_refuse(self) -> None:
-        self.ben.request("serve", service="echo", public=True, deferred=True)
+        self.serve(public=True, deferred=True)
         connected = self.ann.request("connect", service="echo", to=[self.ben.address])
         self.ben.request("stream_close", stream=self.awaited(self.ben.request("accept", service="echo"))["stream"])
         self.assertEqual(self.awaited(connected)["error"], "aborted")

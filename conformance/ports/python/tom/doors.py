@@ -58,7 +58,8 @@ class Doors:
         self._save()
 
     def close(self, name: str) -> None:
-        self.ports.pop(application_port(name), None)
+        require(application_port(name) in self.ports, "no such port is open")
+        del self.ports[port_of(name)]
         self._save()
 
     def block(self, pk: bytes) -> None:

@@ -91,7 +91,9 @@ class Records:
         if self._on and self._node.unix is not None:
             s.proven_saved = s.proven
             made = self._node.unix - (self._node.now - s.made) // MS
-            self._save(SESSION, _key(s.sid_in), stored.session_out(s, made, self._node.inbox.delivered.newest_of(s.peer)))
+            value = stored.session_out(s, made, self._node.inbox.delivered.newest_of(s.peer))
+            value["friend"] = self._node.config.windows and self._node.contacts.is_friend(s.peer)
+            self._save(SESSION, _key(s.sid_in), value)
 
     def save_proven(self, s: Session) -> None:
         """A restart counts from what was proven (SES-27). The record may lag, but by less than ends the session."""
@@ -280,6 +282,8 @@ class Records:
             session = stored.session_in(value, node.now - age, node.now, node.config.parked_epochs)
             node.sessions.restored(session)
             node.contacts.restored.add(session.peer)
+            if value.get("friend") and node.contacts.know(session.peer):
+                node.contacts.sends_to(session.peer)
             for id_ in value.get("known", []):
                 was = Was.SILENT if id_ in value.get("silent", []) else Was.MESSAGE
                 node.inbox.delivered.add((handle_of(session.peer), bytes.fromhex(id_)), was)

@@ -34,7 +34,10 @@ def serve(node: Node, request: Request) -> Fields:
     name, owner = request.service()
     require(not request.flag("list"), "this node has no directory")
     door = Door(name, request.addresses("allow"), request.flag("public"))
-    present(node.services).provider.serve(Service(door, owner or node.me.pk, request.flag("deferred")))
+    provider = present(node.services).provider
+    if provider.serves(service_of(name)):
+        raise Failed("that is served here already")
+    provider.serve(Service(door, owner or node.me.pk, request.flag("deferred")))
     return OK
 
 
@@ -45,6 +48,7 @@ def unserve(node: Node, request: Request) -> Fields:
 
 def accept(node: Node, request: Request) -> Later:
     provider, id_ = present(node.services).provider, _service_id(request)
+    require(provider.serves(id_), "no such service")
 
     def later() -> Fields | None:
         stream = provider.accept(id_)

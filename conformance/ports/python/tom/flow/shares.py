@@ -38,8 +38,19 @@ class Shares:
         has_entry = _fits(size, size - len(used) - 1, len(own), is_modest, fills_gap)
         return has_entry and _fits(BLOCK_ROOM, BLOCK_ROOM - sum(used) - blocks, sum(own), is_modest, fills_gap)
 
+    def _has_answered(self, pk: bytes) -> bool:
+        node = self._node
+        pair = None if node.hybrid is None else node.hybrid.pairs.get(pk)
+        if pair is not None and (pair.keys or pair.pinned or pair.classical):
+            return True
+        return node.routes.direct_link(pk) is not None or bool(node.sessions.of(pk))
+
     def check_outbox(self, message: Message) -> None:
         messages = self._node.outbox.messages.values()
+        size = min(self._node.config.room("outbox"), self._node.config.room("contacts"))
+        others = {it.to for it in messages} - {message.to}
+        if size >= SHARED_FROM and len(others) >= 3 * size // 4 and not self._has_answered(message.to):
+            raise Refused("too many recipients have not answered")  # HYB-28
         own = [it.blocks for it in messages if it.to == message.to and it.visible and message.port is None]  # PRT-8
         if not self._has_room("outbox", message.to, [it.blocks for it in messages], own, message.blocks):
             raise Refused("the recipient's share of the outbox is full")

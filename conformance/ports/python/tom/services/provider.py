@@ -47,11 +47,15 @@ class Provider:
     def serve(self, service: Service) -> None:
         id_ = service_of(service.door.name)
         require(not service.door.name.startswith("tom."), "names that begin with tom. belong to the protocol")
-        require(id_ in self._services or len(self._services) < SERVICES, "too many services")
+        require(len(self._services) < SERVICES, "too many services")
         self._services[id_] = service
 
+    def serves(self, id_: bytes) -> bool:
+        return id_ in self._services
+
     def unserve(self, id_: bytes) -> None:
-        self._services.pop(id_, None)
+        require(self.serves(id_), "no such service")
+        del self._services[id_]
         for stream in self._waiting(id_):
             stream.abort(NOT_ALLOWED)
 
@@ -63,7 +67,7 @@ class Provider:
 
     def accept(self, id_: bytes) -> Stream | None:
         """SRV-2, SRV-20."""
-        require(id_ in self._services, "no such service")
+        require(self.serves(id_), "no such service")
         ready = [it for it in self._waiting(id_) if not it.opening.call or it.incoming.is_whole]
         if not ready:
             return None

@@ -105,6 +105,12 @@ class Stream:
     def _is_flushed(self) -> bool:
         return self.outgoing.end_sent and not (self._unwritten or self._unproven or self._credit_is_due())
 
+    def _is_deadlocked(self) -> bool:
+        """Each end lacks credit. If both have closed, they would keep each other alive for ever."""
+        incoming, outgoing = self.incoming, self.outgoing
+        peer_waits = incoming.read_to + incoming.readable == incoming.limit and not incoming.is_whole
+        return peer_waits and outgoing.offset == outgoing.limit and bool(outgoing.unsent) and not self._unproven
+
     # What leaves
 
     def _write(self, frame: Frame) -> bool:
@@ -176,6 +182,9 @@ class Stream:
             self._write_again()
         if now >= self._nudge_at():
             self._nudged_at = now
+            if self.closed and self._is_deadlocked():
+                self.abort()
+                return
             self._owes_credit |= self.arrived  # one that overtook the OPEN would get GONE
         if self._credit_is_due():
             self._write_credit()
