@@ -131,6 +131,19 @@ test("a call's time limit has both names, and running into it is no failure of t
   await assert.rejects(ann.call("none", "hi", { to, timeout_ms: 300 }), RefusedError);
 });
 
+test("a failed call has a code, and says whether to retry", async (t) => {
+  const ann = await node(t);
+  const ben = await node(t, [await ann.invite()]);
+  const to = [ann.address];
+  await assert.rejects(ben.call("echo", "hi", { to, timeout_ms }), { code: "no_service", retry: false });
+  await ann.serve("echo", { onCall: ({ text }) => text });
+  const { grant } = await ann.request({ do: "grant", service: "echo", holder: ben.address });
+  await ann.request({ do: "revoke", grant });
+  await assert.rejects(ben.call("echo", "hi", { to, grant, timeout_ms }), { code: "grant_revoked", retry: false });
+  await ann.close();
+  await assert.rejects(ben.call("echo", "hi", { to, timeout_ms: 100 }), { code: "no_answer", retry: true });
+});
+
 test("a wrong argument is named", async (t) => {
   const tom = await node(t);
   const to = tom.address;
