@@ -131,7 +131,7 @@ def check_chapters(book: Book, cases: list[Case]) -> Iterator[str]:
     for page in sorted({path.stem for path in (SPEC / "src").glob("*.md")} - listed_pages):
         yield f"{page}.md is in no part"
     tables = source("conformance").read_text().partition("## Profiles\n")[2].partition("\n#")[0]
-    addons = set(re.findall(r"^\| `(\w+)` \|", tables, re.M)) - set(PROFILES)
+    addons = set(re.findall(r"^\| `(\w+)(?:-codec)?` \|", tables, re.M)) - set(PROFILES)
     for addon in sorted(addons ^ {chapter.addon for chapter in book.chapters.values() if chapter.addon}):
         yield f"the add-on {addon} needs both a chapter and a row in conformance.md"
     for chapter in book.chapters.values():

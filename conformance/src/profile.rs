@@ -184,8 +184,29 @@ impl Extension {
         }
     }
 
+    /// The name in reports. It says "codec" if no case asks for a node.
+    const fn full_name(self) -> &'static str {
+        match self {
+            Self::Encounters => "encounters-codec",
+            Self::Ports => "ports-codec",
+            Self::Groups => "groups-codec",
+            Self::Hybrid => "hybrid-codec",
+            Self::Letters => "letters-codec",
+            Self::Traversal
+            | Self::Ring
+            | Self::Roles
+            | Self::Hardening
+            | Self::Sleep
+            | Self::Merit => self.name(),
+        }
+    }
+
+    pub(crate) fn is_named(self, name: &str) -> bool {
+        name == self.name() || name == self.full_name()
+    }
+
     fn named(name: &str) -> Option<Self> {
-        Self::ALL.into_iter().find(|it| it.name() == name)
+        Self::ALL.into_iter().find(|it| it.is_named(name))
     }
 
     /// The extension of a case with this `specRef`.
@@ -215,7 +236,7 @@ impl fmt::Display for Selection {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let mut names = vec![self.wanted.profile.name()];
         names.extend(self.wanted.addons.iter().map(|it| it.name()));
-        names.extend(self.extensions.iter().map(|it| it.name()));
+        names.extend(self.extensions.iter().map(|it| it.full_name()));
         write!(f, "{}@{VERSION}", names.join("+"))
     }
 }
@@ -229,10 +250,8 @@ impl FromStr for Selection {
         let wanted = format!("{}@{version}", Vec::from_iter(older).join("+")).parse();
         Ok(Self {
             wanted: wanted.map_err(|why: String| {
-                why.replace(
-                    "custody",
-                    "custody, traversal, ring, roles, encounters, ports, groups, hardening, hybrid, letters, sleep, merit",
-                )
+                let newer = Extension::ALL.map(Extension::full_name).join(", ");
+                why.replace("custody", &format!("custody, {newer}"))
             })?,
             extensions: names.split('+').filter_map(Extension::named).collect(),
         })

@@ -80,7 +80,8 @@ impl Hello {
         let named = |addon: &str| self.profiles.iter().any(|name| name == addon);
         known.any(|known: Profile| known >= profile)
             && addon.is_none_or(|it| named(it.name()))
-            && Extension::of(spec_ref).is_none_or(|it| named(it.name()))
+            && Extension::of(spec_ref)
+                .is_none_or(|it| self.profiles.iter().any(|name| it.is_named(name)))
     }
 }
 

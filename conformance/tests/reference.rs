@@ -11,7 +11,7 @@ fn suite(arguments: &[&str]) -> Output {
 }
 
 #[test]
-fn the_reference_is_green_and_its_results_can_be_drawn() {
+fn the_reference_is_green_only_in_a_whole_run_and_its_results_can_be_drawn() {
     let directory = tempfile::tempdir().unwrap();
     let out = directory.path().display().to_string();
     let ran = suite(&[
@@ -26,7 +26,12 @@ fn the_reference_is_green_and_its_results_can_be_drawn() {
     ]);
     let told = String::from_utf8_lossy(&ran.stdout).into_owned();
     assert!(ran.status.success(), "{told}");
-    assert!(told.contains("green"), "{told}");
+    assert!(
+        told.contains("incomplete") && !told.contains("green"),
+        "{told}"
+    );
+    let whole = suite(&["run", "--port", &reference()]);
+    assert!(String::from_utf8_lossy(&whole.stdout).contains("codec@0.1: green"));
     for name in [
         "results.json",
         "results.md",

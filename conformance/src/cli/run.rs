@@ -9,10 +9,10 @@ use anyhow::{Context, Result};
 use super::outcome::{failures, play};
 use crate::files;
 use crate::judge::Status;
-use crate::profile::Selection;
+use crate::profile::{Profile, Selection};
 use crate::record::soak;
-use crate::report;
-use crate::run::Plan;
+use crate::report::{self, Verdict};
+use crate::run::{Hello, Plan};
 
 #[derive(Debug, clap::Args)]
 pub(super) struct Args {
@@ -58,6 +58,16 @@ fn known(path: Option<&Path>) -> Result<BTreeSet<String>> {
     Ok(names.filter(|name| !name.is_empty()).collect())
 }
 
+/// A port may answer `unsupported` to all that it does not claim.
+fn claims(port: &Hello, selection: &Selection) -> bool {
+    let profile = selection.wanted.profile;
+    let mut addons = selection.wanted.addons.iter();
+    let mut extensions = selection.extensions.iter();
+    port.claims(profile, None, "")
+        && addons.all(|addon| port.claims(profile, Some(*addon), ""))
+        && extensions.all(|it| port.profiles.iter().any(|name| it.is_named(name)))
+}
+
 pub(super) fn run(args: &Args) -> Result<u8> {
     let loaded = args.sources.load()?;
     let plan = Plan {
@@ -79,18 +89,22 @@ pub(super) fn run(args: &Args) -> Result<u8> {
         soak::run(&plan, &args.profile.extensions, args.seed, &mut results);
     }
     print!("{}", failures(&results, &loaded, args.show));
-    println!("{}", report::markdown(&results));
+    let lacks_soak = args.no_soak && plan.profile.profile > Profile::Codec;
+    let left_out = lacks_soak || args.only.is_some() || !claims(&results.port, &args.profile);
+    let verdict = Verdict::of(&results, left_out);
+    let table = report::markdown_with(&results, verdict);
+    println!("{table}");
     if let Some(out) = &args.out {
         std::fs::create_dir_all(out).with_context(|| out.display().to_string())?;
         let passed = results.count(Status::Pass);
         let badge = serde_json::json!({
             "schemaVersion": 1, "label": format!("ToM {}", results.profile),
             "message": format!("{passed} of {}", results.cases.len()),
-            "color": if results.is_green() { "brightgreen" } else { "red" },
+            "color": verdict.badge_colour(),
         });
         for (name, text) in [
             ("results.json", serde_json::to_string_pretty(&results)?),
-            ("results.md", report::markdown(&results)),
+            ("results.md", table),
             ("results.xml", report::junit(&results)),
             ("results.html", report::page(std::slice::from_ref(&results))),
             ("badge.json", badge.to_string()),

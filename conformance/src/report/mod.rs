@@ -17,8 +17,43 @@ use crate::run::Results;
 
 pub use junit::junit;
 pub use page::page;
-pub(crate) use text::failures_with;
 pub use text::{failures, markdown};
+pub(crate) use text::{failures_with, markdown_with};
+
+/// What a run says of a port.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Verdict {
+    Green,
+    /// Nothing failed, but cases were left out.
+    Incomplete,
+    Red,
+}
+
+impl Verdict {
+    pub(crate) fn of(results: &Results, left_out: bool) -> Self {
+        match (results.is_green(), left_out) {
+            (false, _) => Self::Red,
+            (true, true) => Self::Incomplete,
+            (true, false) => Self::Green,
+        }
+    }
+
+    pub(crate) const fn word(self) -> &'static str {
+        match self {
+            Self::Green => "green",
+            Self::Incomplete => "incomplete, without a failure",
+            Self::Red => "RED",
+        }
+    }
+
+    pub(crate) const fn badge_colour(self) -> &'static str {
+        match self {
+            Self::Green => "brightgreen",
+            Self::Incomplete => "yellow",
+            Self::Red => "red",
+        }
+    }
+}
 
 /// How the cases of one area came out.
 pub(crate) type Row = BTreeMap<Status, usize>;

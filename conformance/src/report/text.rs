@@ -2,13 +2,17 @@
 
 use std::fmt::Write as _;
 
-use super::by_area;
+use super::{Verdict, by_area};
 use crate::judge::{Diff, Status};
 use crate::run::{Outcome, Results};
 
 /// A table: areas by statuses.
 #[must_use]
 pub fn markdown(results: &Results) -> String {
+    markdown_with(results, Verdict::of(results, false))
+}
+
+pub(crate) fn markdown_with(results: &Results, verdict: Verdict) -> String {
     let mut out = String::new();
     let port = &results.port;
     let _ = writeln!(
@@ -18,7 +22,7 @@ pub fn markdown(results: &Results) -> String {
         port.version,
         port.language,
         results.profile,
-        if results.is_green() { "green" } else { "RED" },
+        verdict.word(),
         results.took_ms
     );
     let used: Vec<Status> = Status::ALL

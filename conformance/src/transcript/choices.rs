@@ -25,14 +25,20 @@ enum Choice {
     NoEarlyRetry,
     WaitsForConfirmation,
     RemembersTwoNeighbours,
+    KeepsThePause,
+    RedialsOnlyAtProofs,
+    ReadsTheWholeDatagram,
 }
 
 impl Choice {
-    const ALL: [Self; 4] = [
+    const ALL: [Self; 7] = [
         Self::NoTimeFromNeighbours,
         Self::NoEarlyRetry,
         Self::WaitsForConfirmation,
         Self::RemembersTwoNeighbours,
+        Self::KeepsThePause,
+        Self::RedialsOnlyAtProofs,
+        Self::ReadsTheWholeDatagram,
     ];
 
     const fn description(self) -> &'static str {
@@ -41,6 +47,9 @@ impl Choice {
             Self::NoEarlyRetry => "makes no early retry after a NACK (RTE-36)",
             Self::WaitsForConfirmation => "sends only in confirmed sessions (SES-35)",
             Self::RemembersTwoNeighbours => "remembers two neighbours for a destination (RTE-59)",
+            Self::KeepsThePause => "ends a pause in probing only when a link goes down (RTE-53)",
+            Self::RedialsOnlyAtProofs => "repeats a failed dial only at a proof (RTE-28)",
+            Self::ReadsTheWholeDatagram => "takes a late RESP behind its ACK (SES-39)",
         }
     }
 
@@ -56,6 +65,21 @@ impl Choice {
             }
             Self::WaitsForConfirmation => sends_unconfirmed(steps),
             Self::RemembersTwoNeighbours => links > FEWEST_ROUTES,
+            Self::KeepsThePause => {
+                let probes = steps.iter().filter(|step| has_probe(&step.out));
+                probes.count() > 1 && steps.last().is_some_and(|step| has_probe(&step.out))
+            }
+            Self::RedialsOnlyAtProofs => {
+                let mut inputs = steps.iter().filter_map(Step::node_input);
+                let dials_a_list = |step: &Step| {
+                    step.out.event("dial").is_some() && !arrived(step, DATA).is_empty()
+                };
+                inputs.any(|input| input["is"] == "dialFailed")
+                    && steps.last().is_some_and(dials_a_list)
+            }
+            Self::ReadsTheWholeDatagram => steps.last().is_some_and(|step| {
+                step.drops.contains(&RESP_UNKNOWN) && !arrived(step, ACK).is_empty()
+            }),
         }
     }
 
@@ -65,6 +89,9 @@ impl Choice {
             Self::NoEarlyRetry => trial.makes_no_early_retry(),
             Self::WaitsForConfirmation => trial.waits_for_confirmation(),
             Self::RemembersTwoNeighbours => trial.remembers_two_neighbours(),
+            Self::KeepsThePause => trial.keeps_the_pause(),
+            Self::RedialsOnlyAtProofs => trial.redials_only_at_proofs(),
+            Self::ReadsTheWholeDatagram => trial.reads_the_whole_datagram(),
         }
     }
 }
@@ -115,14 +142,19 @@ fn arrived(step: &Step, kind: u8) -> Vec<Vec<u8>> {
 
 /// The envelopes of one kind that a step put out over any link.
 fn left(out: &Outputs, kind: u8) -> Vec<Vec<u8>> {
-    let links = out
-        .frames
-        .iter()
-        .filter_map(|frame| frame.split(':').next()?.parse().ok());
-    let links: BTreeSet<u32> = links.collect();
-    links
-        .into_iter()
-        .flat_map(|link| out.envelopes(link, kind))
+    let links = used_links(out).into_iter();
+    links.flat_map(|link| out.envelopes(link, kind)).collect()
+}
+
+fn has_probe(out: &Outputs) -> bool {
+    let mut links = used_links(out).into_iter();
+    links.any(|link| !out.bodies(link, REACH_ASK).is_empty())
+}
+
+fn used_links(out: &Outputs) -> BTreeSet<u32> {
+    let frames = out.frames.iter();
+    frames
+        .filter_map(|frame| frame.split(':').next()?.parse().ok())
         .collect()
 }
 
@@ -260,5 +292,81 @@ impl<S: Seat> Trial<'_, S> {
             probes.push(!self.tick_after(wait)?.bodies(1, REACH_ASK).is_empty());
         }
         Ok(!probes[0] && probes.contains(&true))
+    }
+
+    /// A probe finds nothing, and then the destination links to the node but proves nothing.
+    fn keeps_the_pause(&mut self) -> Tried<S, bool> {
+        self.reset(Some(UNIX))?;
+        self.connect(1)?;
+        self.connect(2)?;
+        let peer = crafted(self.rng.peer())?;
+        if !has_probe(&self.send(&peer)?) {
+            return Ok(false);
+        }
+        self.tick_after(2_000)?;
+        self.input(&input::up(3, &peer.pk, MAX_FRAME, false))?;
+        self.datagram(3, &hello(1, MAX_FRAME, Some(UNIX), 0))?;
+        self.send(&peer)?;
+        for _ in 0..20 {
+            if has_probe(&self.tick_after(500)?) {
+                return Ok(false);
+            }
+        }
+        Ok(true)
+    }
+
+    /// The node writes to a new peer behind its only neighbour.
+    fn first_message(&mut self) -> Tried<S, (Peer, Sealed)> {
+        self.connect(1)?;
+        let peer = crafted(self.rng.peer())?;
+        let copy = left(&self.send(&peer)?, SEAL).pop().unwrap_or_default();
+        let seal = crafted(peer.decrypt(copy))?;
+        Ok((peer, seal))
+    }
+
+    fn redials_only_at_proofs(&mut self) -> Tried<S, bool> {
+        const LIST: [u8; 10] = [0x03, 1, 4, 6, 192, 0, 2, 2, 0x39, 0x30];
+        let node = self.reset(Some(UNIX))?;
+        let (peer, seal) = self.first_message()?;
+        let (resp, session) = crafted(peer.respond(&mut self.rng, &seal, 1_200))?;
+        self.datagram(1, &cat![framed(&resp), framed(&seal.ack())])?;
+        let mut dials = Vec::new();
+        for counter in 0..2 {
+            let list = crafted(session.data(&node, counter, &LIST, UNIX + 600))?;
+            dials.push(self.datagram(1, &framed(&list))?.event("dial").is_some());
+            self.input(&json!({ "is": "dialFailed", "pk": peer.pk }))?;
+            self.tick_after(61_000)?;
+        }
+        Ok(dials == [true, false])
+    }
+
+    fn reads_the_whole_datagram(&mut self) -> Tried<S, bool> {
+        self.reset(Some(UNIX))?;
+        let (peer, seal) = self.first_message()?;
+        let (resp, _) = crafted(peer.respond(&mut self.rng, &seal, 1_200))?;
+        self.tick_after(61_000)?;
+        let out = self.datagram(1, &cat![framed(&seal.ack()), framed(&resp)])?;
+        Ok(out.event("session").is_some())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Otherwise a choice would excuse the faults of every port.
+    #[test]
+    fn the_reference_ends_each_trial_and_takes_no_choice() {
+        for choice in Choice::ALL {
+            let mut trial = Trial {
+                seat: &mut crate::record::Player::reference(),
+                rng: seeded("trial", 0),
+                profile: crate::profile::Profile::Full,
+                now: START,
+                wake: None,
+            };
+            let taken = choice.is_taken(&mut trial);
+            assert!(matches!(taken, Ok(false)), "{}", choice.description());
+        }
     }
 }

@@ -39,6 +39,7 @@ pub(super) fn all() -> Result<Vec<(String, Transcript)>> {
         ring::requests::STORIES,
         ring::messages::STORIES,
         roles::accounts::STORIES,
+        roles::effects::STORIES,
         roles::presence::STORIES,
         roles::audits::STORIES,
         roles::merit::STORIES,

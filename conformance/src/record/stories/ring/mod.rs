@@ -63,7 +63,7 @@ fn find(handle: &[u8]) -> Vec<u8> {
 }
 
 /// A FOUND with one peer record.
-fn found(record: &[u8]) -> Vec<u8> {
+pub(super) fn found(record: &[u8]) -> Vec<u8> {
     frame(FOUND, &cat![[0, 0, 0, 0, 1], record, [0]])
 }
 

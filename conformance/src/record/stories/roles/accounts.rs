@@ -44,7 +44,7 @@ impl Script {
     }
 
     /// A destination whose link is blocked.
-    fn blocked_peer(&mut self, link: u32) -> Result<Peer> {
+    pub(super) fn blocked_peer(&mut self, link: u32) -> Result<Peer> {
         let peer = self.connect(link)?;
         self.link_is(link, "blocked").map(|()| peer)
     }

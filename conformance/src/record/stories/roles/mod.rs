@@ -2,6 +2,7 @@
 
 pub(super) mod accounts;
 pub(super) mod audits;
+pub(super) mod effects;
 pub(super) mod merit;
 pub(super) mod presence;
 

@@ -1,0 +1,77 @@
+#!/usr/bin/env python3
+"""Checks the suite with variants of this port: it has to fail each fault, and to allow each choice of the book."""
+
+import argparse
+import shlex
+import shutil
+import subprocess
+import sys
+import tempfile
+from dataclasses import dataclass
+from pathlib import Path
+
+HERE = Path(__file__).resolve().parent
+CONFORMANCE = HERE.parent.parent
+
+
+@dataclass(frozen=True)
+class Variant:
+    transcript: str
+    file: str
+    old: str
+    new: str
+
+
+FAULTS = [
+    Variant("roles-subnet", "accounts/subnets.py", "company.circle.ask(k, ASK)", "self.leave(k.pk)"),
+    Variant("roles-delay-of-neighbours", "accounts/vitals.py", "self._act()", "company.changed()"),
+    Variant("roles-overload", "accounts/overload.py", "applies = payer.probation", "applies = False"),
+    Variant("roles-many-blocks", "accounts/sharing.py", "ALL_BLOCKS = 1_024", "ALL_BLOCKS = 2**40"),
+    Variant("roles-debtor-holds-mail", "rounds.py", "self._company.ledger.debtors", "[]"),
+]
+
+CHOICES = [
+    Variant("direct-link-ends-the-pause", "asking.py", " and not self._node.routes.known(handle):\n            return False", ":\n            return False"),
+    Variant(
+        "list-is-answered-and-dialled",
+        "meeting.py",
+        "        self._dial(pk, peer)\n\n    def _dial",
+        "        if not peer.next_dial: self._dial(pk, peer)\n\n    def _dial",
+    ),
+    Variant("ack-before-the-resp", "answers.py", "node.outbox.give_up_handshakes()", "pass"),
+]
+
+
+def report(suite: str, variant: Variant, folder: Path) -> str:
+    port = shutil.copytree(HERE, folder / "port")
+    source = port / "tom" / variant.file
+    text = source.read_text("utf-8")
+    if text.count(variant.old) != 1:
+        sys.exit(f"{variant} no longer fits its file")
+    source.write_text(text.replace(variant.old, variant.new), "utf-8")
+    command = [suite, "run", "--port", shlex.join([sys.executable, str(port / "port.py")]), "--patience", "60000"]
+    command += ["--profile", "full+open+custody+ring+roles", "--only", variant.transcript]
+    # Loading all cases would take longer than the run. The runner needs one file of vectors.
+    for kind, name in ("vectors", "prekeys"), ("transcripts", f"{variant.transcript}.node"):
+        (folder / kind).mkdir()
+        shutil.copy(CONFORMANCE / kind / f"{name}.json", folder / kind)
+        command += [f"--{kind}", str(folder / kind)]
+    return subprocess.run(command, stdout=subprocess.PIPE, text=True, check=False).stdout
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("suite", help="the program tom-conformance")
+    suite = parser.parse_args().suite
+    for status, variants in ("NON-STRICT", CHOICES), ("FAIL", FAULTS):
+        for variant in variants:
+            with tempfile.TemporaryDirectory() as folder:
+                said = report(suite, variant, Path(folder))
+            has_crashed = "expected an answer" in said
+            if not said.startswith(f"{status} {variant.transcript}") or has_crashed:
+                sys.exit(f"{variant} is not {status}:\n{said}")
+    print(f"{len(FAULTS)} faults are reported, and {len(CHOICES)} choices are allowed")
+
+
+if __name__ == "__main__":
+    main()
