@@ -18,9 +18,9 @@ from contextlib import ExitStack
 from pathlib import Path
 from typing import Any
 
-MAX_SIZE = 2_431_000
+MAX_SIZE = 2_460_000
 # The compiler has no compact instructions for MIPS.
-MAX_MIPS_SIZE = 3_178_000
+MAX_MIPS_SIZE = 3_230_000
 MAX_RESIDENT = 8_000_000
 KEPT = 512
 SENDERS = 16

@@ -28,8 +28,8 @@ import {
 const MARKUP = '<img src=x onerror="alert(1)">';
 
 async function markOf(tom: Tom, address: string): Promise<string> {
- const [person] = await tom.request({ do: "people", also: [address] });
- return `·${person?.mark}`;
+  const [person] = await tom.request({ do: "people", also: [address] });
+  return `·${person?.mark}`;
 }
 
 async function saved(page: Page, button: string): Promise<string> {
@@ -379,7 +379,7 @@ test("a bad file stops no other, and a folder and an own invite are explained", 
   for (const text of ["Not sent", "last.txt", "while both of you have ToM open"]) await sees(ann, text);
 
   const tools = await ann.context().newCDPSession(ann);
-  const data = { items: [], files: [folder(t)], dragOperationsMask: 1 };
+  const data = { items: [], files: [folder()], dragOperationsMask: 1 };
   for (const type of ["dragEnter", "dragOver", "drop"] as const) {
     await tools.send("Input.dispatchDragEvent", { type, x: 700, y: 300, data });
   }

@@ -1,4 +1,5 @@
 #!/bin/bash
+# shellcheck disable=SC2317  # `eventually` calls the functions
 # A new key of release 0.3 writes 1,000 messages to Ann, who reads nothing. Then she gives it a name.
 # Right: under 700 are taken, `tom status` says who is slowed, and the name lets the rest in.
 # shellcheck source=../lib.sh

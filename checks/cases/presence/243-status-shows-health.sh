@@ -1,4 +1,5 @@
 #!/bin/bash
+# shellcheck disable=SC2317  # `eventually` calls the functions
 # Eight nodes form a ring, and nobody sends anything.
 # Right: `tom status` says how many probes of relays arrive.
 # shellcheck source=../lib.sh

@@ -1,4 +1,5 @@
 #!/bin/bash
+# shellcheck disable=SC2317  # `eventually` calls the functions
 # Ann's only peer is a node that nobody can dial, so she is her own only observer.
 # Right: her own answer does not confirm her anchor, and `tom anchor --set` ends with 3.
 # shellcheck source=../lib.sh

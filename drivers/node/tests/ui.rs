@@ -3,10 +3,11 @@
 mod everyday;
 
 use rustix::process::{Pid, Signal, kill_process};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::chat::terminal::Terminal;
 use crate::common::{SOMEBODY, status, wait_for, wait_for_link};
+use crate::local_api::Api;
 use crate::services::{Person, pair};
 
 fn window(person: &Person, flags: &[&str]) -> Option<Terminal> {
@@ -38,6 +39,18 @@ impl Terminal {
 
 fn says(from: &Person, to: &Person, text: &str) {
     from.ok(&["send", "--wait", "60", to.node.address(), text]);
+}
+
+/// Sends 300 messages, and waits for their proofs.
+fn floods(from: &Person, to: &Person) {
+    let mut api = Api::unix(&from.dir);
+    for _ in 0..300 {
+        let answer = api.ask(json!({ "do": "submit", "to": to.node.address(), "hex": "2e" }));
+        assert!(answer["error"].is_null(), "{answer}");
+    }
+    wait_for("their proofs", || {
+        api.ask(json!({ "do": "outbox" })) == json!([])
+    });
 }
 
 fn heard(person: &Person) -> Value {
@@ -199,10 +212,7 @@ fn without_a_history_a_strangers_unread_messages_hold_up_nobody() {
         return;
     };
     let cat = Person::new("cat", &["--seed", &ann.node.peer]);
-    let flood = [
-        "--pings", "0", "--burst", "300", "--size", "1", "--wait", "60",
-    ];
-    cat.ok(&[&["stress", ann.node.address()][..], &flood].concat());
+    floods(&cat, &ann);
     ui.sees(&["(300)"]);
     says(&ben, &ann, "from a friend");
     ui.sees(&["ben", "(1)"]);

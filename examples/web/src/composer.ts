@@ -61,9 +61,14 @@ function wireFiles(model: Model, onSend: () => void): void {
   };
   // A browser lists a folder among the files, and fails only when that is read.
   const takeDropped = ({ files, items }: DataTransfer) => {
-    const folders = [...items].map((item) => item.webkitGetAsEntry()).flatMap((entry) => (entry?.isDirectory ? entry.name : []));
+    const folders = [...items]
+      .map((item) => item.webkitGetAsEntry())
+      .flatMap((entry) => (entry?.isDirectory ? entry.name : []));
     const failures = folders.map((name) => `${quoted(name)} is a folder; send its files, or an archive of it`);
-    take([...files].filter(({ name }) => !folders.includes(name)), failures);
+    take(
+      [...files].filter(({ name }) => !folders.includes(name)),
+      failures,
+    );
   };
   byId("attach").onclick = () => picker.click();
   picker.onchange = () => {

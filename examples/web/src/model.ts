@@ -54,7 +54,7 @@ export class Model {
     private readonly view: View,
   ) {
     this.book = new AddressBook(tom);
-this.names = new Names(tom.address, this.book);
+    this.names = new Names(tom.address, this.book);
     this.recorder = new Recorder(tom, history, {
       onNews: (entry) => view.announce(this, entry),
       onFailure: (error) => this.#noteFailure(error),
@@ -182,7 +182,15 @@ this.names = new Names(tom.address, this.book);
     const links = status.links.map(({ peer, transport }) => [peer, transport]);
     const minute = Math.floor(Date.now() / 60_000);
     const state = [links, status.twin, this.isOffline, navigator.onLine, obstacle, this.isPinInTheWay, minute];
-    const snapshot = JSON.stringify([state, peers, groups, transfers, blocked, members, [...this.book.people.values()]]);
+    const snapshot = JSON.stringify([
+      state,
+      peers,
+      groups,
+      transfers,
+      blocked,
+      members,
+      [...this.book.people.values()],
+    ]);
     if (snapshot !== this.#snapshot) this.draw();
     this.#snapshot = snapshot;
   }
@@ -221,7 +229,7 @@ this.names = new Names(tom.address, this.book);
     const shown = new Set([...named, ...others, ...this.blocked, ...titles.keys()]);
     this.names.update(this.peers, titles, shown);
     for (const who of named) this.names.keep(who);
- return shown;
+    return shown;
   }
 }
 

@@ -15,7 +15,10 @@ export class Names {
   #groups = new Map<string, string>();
   #sharedMarks = new Set<string>();
 
-  constructor(private readonly own: string, private readonly book: AddressBook) {}
+  constructor(
+    private readonly own: string,
+    private readonly book: AddressBook,
+  ) {}
 
   /** `shown` has all addresses and ids that the page may show. */
   update(peers: api.KnownPeer[], groups: Map<string, string>, shown: Set<string>): void {

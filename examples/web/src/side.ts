@@ -32,7 +32,9 @@ export function drawSide(model: Model): void {
   const alone = model.isOffline ? "offline" : "connecting…";
   const links = status.links.length > 0 ? `online, ${count(status.links.length, "link")}` : alone;
   const mark = small(names.markOf(tom.address));
-  update(byId("me"), [["card", card(tom.address, status.name ?? "You", [mark], `${links}, as tom1…${tom.address.slice(-6)}`)]]);
+  update(byId("me"), [
+    ["card", card(tom.address, status.name ?? "You", [mark], `${links}, as tom1…${tom.address.slice(-6)}`)],
+  ]);
 
   const latest = conversations.map((conversation) => {
     const { id, time, unread } = conversation;

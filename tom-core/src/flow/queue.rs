@@ -64,8 +64,6 @@ pub(crate) struct Outgoing {
     pub(super) long_blocks: u32,
     pub(super) window: Window,
     pub(super) last_proof: Option<Instant>,
-    /// Until then, a pause that the recipient has announced explains the lack of proofs. Spec PAC-8.
-    pub(super) paused_until: Instant,
     /// When the newest copy left that has been proven. Earlier ones have been overtaken.
     pub(super) newest_proven: Option<Instant>,
 }
@@ -113,6 +111,8 @@ pub(crate) struct SendQueue<'b, 'a> {
     pub(super) timers: &'b mut Timers<'a>,
     /// Only the queue of live messages has one.
     pub(super) live: Option<&'b mut LiveWindow>,
+    /// It says nothing of live messages.
+    pub(super) paused_until: &'b mut Instant,
 }
 
 impl<'b, 'a> SendQueue<'b, 'a> {
@@ -149,6 +149,7 @@ impl<'b, 'a> SendQueue<'b, 'a> {
                 &mut flow.outgoing
             },
             live,
+            paused_until: &mut flow.paused_until,
             outbox: &mut delivery.outbox,
             timers: &mut delivery.timers,
         })

@@ -324,13 +324,13 @@ impl SendQueue<'_, '_> {
     /// The recipient says that it takes nothing until then.
     #[cfg(feature = "open")]
     pub(crate) const fn note_pause(&mut self, ends: Instant) {
-        self.state.paused_until = ends.plus(STALLED);
+        *self.paused_until = ends.plus(STALLED);
     }
 
     /// The recipient says that it has room again. Spec FLW-5.
     pub(crate) fn resume(&mut self, now: Instant) {
-        let was_paused = now < self.state.paused_until;
-        self.state.paused_until = self.state.paused_until.min(now.plus(STALLED));
+        let was_paused = now < *self.paused_until;
+        *self.paused_until = (*self.paused_until).min(now.plus(STALLED));
         if !self.is_busy() {
             return;
         }
@@ -379,7 +379,7 @@ impl SendQueue<'_, '_> {
         let is_young = |(message, _): (&Message, _)| {
             cx.now.since(message.accepted) < usual_delay(cx).times(10)
         };
-        let is_paused = cx.now < self.state.paused_until;
+        let is_paused = self.live.is_none() && cx.now < *self.paused_until;
         is_paused
             || (proofs_come && self.is_busy())
             || self.entry(first).is_some_and(is_young)

@@ -19,7 +19,7 @@ use crate::wire::notice::{MAX_CAUSE, Notice};
 
 /// The most unanswered offers. Neither a few senders nor all strangers together can take all of the room.
 const MAX_OFFERS: usize = 256;
-const MAX_OFFERS_OF_SENDER: usize = 16;
+pub(super) const MAX_OFFERS_OF_SENDER: usize = 16;
 const MAX_OFFERS_OF_STRANGERS: usize = 64;
 /// A notice that has found no room in the outbox is tried again after this long.
 const RETRY_AFTER: Span = Span::from_secs(5);
@@ -62,7 +62,7 @@ impl Transfer {
 
     /// Sends the notice that is queued, if there is one.
     pub(super) fn send_notice(&mut self, round: &mut Round<'_>) {
-        if self.notice.is_empty() {
+        if self.notice.is_empty() || (self.awaits_room && self.state == State::Offered) {
             return;
         }
         let sent = round.cx.send_notice(self.peer, Port::FILES, &self.notice);

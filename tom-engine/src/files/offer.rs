@@ -137,6 +137,7 @@ impl Transfers {
 
     /// Offers what has been hashed, and answers the requests that have waited for that.
     pub(super) fn make_offers(&mut self, round: &mut Round<'_>) {
+        self.release_offers(round);
         let mut due = Vec::new();
         for transfer in self.all.values() {
             if transfer.is_due_for_offer() {
@@ -174,6 +175,7 @@ impl Transfers {
             }
             return;
         }
+        let awaits_room = self.would_be_refused(transfer);
         let outdated: Vec<TransferId> = rivals.iter().map(|rival| rival.id).collect();
         for rival in outdated {
             if let Some(rival) = self.all.get_mut(&rival) {
@@ -181,6 +183,7 @@ impl Transfers {
             }
         }
         if let Some(transfer) = self.all.get_mut(&id) {
+            transfer.awaits_room = awaits_room;
             transfer.offer(round.cx);
             // At once, so that the offers leave in their order.
             transfer.report(round);

@@ -54,6 +54,8 @@ pub(super) struct Transfer {
     pub(super) stream: Option<StreamId>,
     /// The store and the application have not been told of its state yet.
     pub(super) is_changed: bool,
+    /// Whether its offer waits until the recipient has answered earlier ones.
+    pub(super) awaits_room: bool,
     pub(super) repeat: Option<Repeat>,
     /// Its first scan may leave out what cannot be sent.
     pub(super) skips_unsendable: bool,
@@ -90,6 +92,7 @@ impl Transfer {
             sync_job: Job::Idle,
             stream: None,
             is_changed: true,
+            awaits_room: false,
             repeat: None,
             skips_unsendable: false,
             skipped: Vec::new(),

@@ -44,6 +44,9 @@ impl<K: Keys> Messenger<K> {
 
     pub(crate) fn send_pause_notices(&mut self, ports: &Ports) {
         for (sender, seconds) in self.pacing.tick(self.base.now) {
+            let party = Port::default().party(sender.handle());
+            self.arrivals
+                .note_pause(self.base.now, party, Span::from_secs(seconds.into()));
             // A notice would show that this node is there. Spec PRT-14.
             if !ports.is_blocked(&sender) {
                 let _only_a_hint = self.command(Command::Pause(sender, seconds));

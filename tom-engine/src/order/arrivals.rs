@@ -48,7 +48,7 @@ struct Sender {
     tips: [Option<Number>; TIPS],
     /// The newest message that was handed over after a gap, and when it was written.
     skipped_to: Option<(Number, u64)>,
-    /// When the last one was handed over.
+    /// When the last one was handed over, or when its pause ends.
     moved: Instant,
     /// In the order of writing, as far as that is known.
     held: VecDeque<Held>,
@@ -87,7 +87,7 @@ impl Sender {
 
     fn hand_over(&mut self, now: Instant, message: Message, out: &mut VecDeque<Message>) {
         self.note_handed(Number::of(message.id.reference));
-        self.moved = now;
+        self.moved = self.moved.max(now);
         out.push_back(message);
     }
 
@@ -218,7 +218,13 @@ impl Arrivals {
     /// Notes that a message has come from the store. What is missing may wait for the room that this frees. Spec ORD-5.
     pub(crate) fn note_read_back(&mut self, now: Instant, id: DeliveryId) {
         let at = self.find(id.sender, now);
-        self.senders[at].moved = now;
+        self.senders[at].moved = self.senders[at].moved.max(now);
+    }
+
+    /// What is missing cannot come before the end of its sender's pause. Spec PAC-5.
+    pub(crate) fn note_pause(&mut self, now: Instant, sender: Handle, pause: Span) {
+        let at = self.find(sender, now);
+        self.senders[at].moved = now.plus(pause);
     }
 
     /// Takes a message from the core. One that is `restored` may be older than those that were confirmed.

@@ -39,7 +39,8 @@ export function checkKinds(values: object, kinds: Record<string, string>): void 
 /** Throws the error of a request again, with the name of the field that the engine could not read, if any. */
 export function blameField(request: Request, error: unknown): never {
   if (!(error instanceof RequestError) || error.code !== "unreadable") throw error;
-  if (typeof request?.do !== "string") throw new RequestError("`request` must be an object with the field `do`", true, "unreadable");
+  if (typeof request?.do !== "string")
+    throw new RequestError("`request` must be an object with the field `do`", true, "unreadable");
   const kinds = FIELDS[request.do] ?? {};
   checkKinds(request, kinds);
   const why = error.message.slice(error.message.indexOf(":") + 1).trim();

@@ -59,7 +59,11 @@ export class Files {
       onProgress?.(transfer);
       if (transfer.state === "done") return transfer;
       if (transfer.state === "failed" || transfer.state === "cancelled") {
-        throw new RequestError(transfer.error ?? `the transfer was ${transfer.state}`, false, transfer.code ?? undefined);
+        throw new RequestError(
+          transfer.error ?? `the transfer was ${transfer.state}`,
+          false,
+          transfer.code ?? undefined,
+        );
       }
     }
   }

@@ -45,10 +45,12 @@ export class Group {
       state = groups.find(({ group }) => group === accepted.group)?.state;
     }
     if (state === "member") return;
-    if (state !== "joining") throw new RequestError("the invitation has been withdrawn, or has expired", false, "not_found");
+    if (state !== "joining")
+      throw new RequestError("the invitation has been withdrawn, or has expired", false, "not_found");
     throw new RequestError(
       "the inviter has not answered yet; the acceptance stands, and the event `group` tells when you can post",
-      false, "awaits_peer",
+      false,
+      "awaits_peer",
     );
   }
 

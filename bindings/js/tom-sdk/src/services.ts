@@ -119,7 +119,11 @@ function blamingService(link: Link): Link {
     request: (request, signal) =>
       link.request(request, signal).catch((error) => {
         if (!(error instanceof RequestError) || error.code !== "aborted") throw error;
-        throw new RequestError(`the service has failed, or has cancelled the stream: the other end has given up`, false, error.code);
+        throw new RequestError(
+          `the service has failed, or has cancelled the stream: the other end has given up`,
+          false,
+          error.code,
+        );
       }),
   };
 }
@@ -143,7 +147,8 @@ export async function call(
   const { outcome, hex, reason } = called;
   const code = called.code ?? codeOfReleased(reason ?? "");
   if (outcome === "refused") throw new RefusedError(`the call has not run: ${reason}`, { code });
-  if (code === "aborted") throw new ServiceError(`the service ${service} has failed; the call may have run in part`, { code });
+  if (code === "aborted")
+    throw new ServiceError(`the service ${service} has failed; the call may have run in part`, { code });
   if (outcome !== "replied") throw new UnknownOutcomeError(`the call may have run: ${reason}`, { code });
   return fromHex(hex);
 }

@@ -1,4 +1,14 @@
-import { type Answer, type api, type Broadcast, type Bytes, CodedError, IS_TAB, type Message, openDisk, toHex } from "tom-protocol";
+import {
+  type Answer,
+  type api,
+  type Broadcast,
+  type Bytes,
+  CodedError,
+  IS_TAB,
+  type Message,
+  openDisk,
+  toHex,
+} from "tom-protocol";
 import { expectFunction, expectOptions, timeLimit, wrongArgument } from "./arguments.js";
 import { type Backend, type Notice, type Options, startNode } from "./backend.js";
 import { Files } from "./files.js";
@@ -29,7 +39,9 @@ export class UnprovenError extends CodedError {
     readonly id: string,
     readonly state: api.State,
   ) {
-    super(`no proof of delivery; the message's state is ${state}`, { code: state === "expired" ? "expired" : "unproven" });
+    super(`no proof of delivery; the message's state is ${state}`, {
+      code: state === "expired" ? "expired" : "unproven",
+    });
   }
 }
 

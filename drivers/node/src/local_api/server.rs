@@ -185,6 +185,22 @@ impl Server {
     }
 }
 
+/// The names of the variants of [`Request`].
+const OWN_REQUESTS: [&str; 12] = [
+    "auth",
+    "broadcasts",
+    "events",
+    "follow",
+    "listen",
+    "misbehave",
+    "multiplex",
+    "send",
+    "shutdown",
+    "stop",
+    "taken",
+    "version",
+];
+
 pub(super) type Parsed = Result<Either<Request, api::Request>, Failure>;
 
 /// Parses a line as a request about the connection, or else as one of the engine's.
@@ -193,15 +209,24 @@ pub(super) fn parse(line: &str) -> Parsed {
     struct Named {
         r#do: String,
     }
-    let parsed = serde_json::from_str(line)
-        .map(Either::Left)
-        .or_else(|error| match serde_json::from_str::<Named>(line) {
-            Ok(named) if api::Request::NAMES.contains(&&*named.r#do) => {
-                serde_json::from_str(line).map(Either::Right)
-            }
-            _ => Err(error),
-        });
-    parsed.map_err(|why| Failure::input(Code::Unreadable, format!("not a request: {why}")))
+    let as_own = match serde_json::from_str(line) {
+        Ok(request) => return Ok(Either::Left(request)),
+        Err(error) => error,
+    };
+    let as_engines = match serde_json::from_str(line) {
+        Ok(request) => return Ok(Either::Right(request)),
+        Err(error) => error,
+    };
+    let why = match serde_json::from_str::<Named>(line) {
+        Ok(named) if api::Request::NAMES.contains(&&*named.r#do) => as_engines.to_string(),
+        // Each error lists the names of its kind.
+        Ok(named) if !OWN_REQUESTS.contains(&&*named.r#do) => format!("{as_own}; {as_engines}"),
+        _ => as_own.to_string(),
+    };
+    Err(Failure::input(
+        Code::Unreadable,
+        format!("not a request: {why}"),
+    ))
 }
 
 async fn answer(

@@ -46,7 +46,7 @@ fn send(to: &str, hex: &str, wait_ms: u64) -> Value {
 trait Socket: Read + Write {}
 impl<T: Read + Write> Socket for T {}
 
-struct Api {
+pub(crate) struct Api {
     socket: BufReader<Box<dyn Socket>>,
     /// Each request with the answers that followed it.
     log: Vec<(Value, Vec<Value>)>,
@@ -60,7 +60,7 @@ impl Api {
         }
     }
 
-    fn unix(dir: &Dir) -> Self {
+    pub(crate) fn unix(dir: &Dir) -> Self {
         let socket = UnixStream::connect(dir.path().join("control")).unwrap();
         socket.set_read_timeout(PATIENCE).unwrap();
         socket.set_write_timeout(PATIENCE).unwrap();
@@ -110,7 +110,7 @@ impl Api {
     }
 
     /// Returns the first answer.
-    fn ask(&mut self, request: Value) -> Value {
+    pub(crate) fn ask(&mut self, request: Value) -> Value {
         self.put(request);
         self.next().unwrap()
     }

@@ -99,6 +99,10 @@ fn ask_about_ports_and_grants(api: &mut Api) {
         json!({ "do": "block", "address": SOMEBODY }),
         json!({ "do": "blocked" }),
         json!({ "do": "contacts" }),
+        json!({ "do": "set_name", "name": "Somebody", "address": SOMEBODY }),
+        json!({ "do": "set_verified", "address": SOMEBODY, "verified": true }),
+        json!({ "do": "people" }),
+        json!({ "do": "remove_name", "name": "Somebody" }),
         json!({ "do": "safety_number", "address": SOMEBODY }),
         json!({ "do": "unblock", "address": SOMEBODY }),
     ] {

@@ -1,6 +1,6 @@
 //! `tom ui` as somebody uses it who has no other window.
 
-use super::{heard, says, window};
+use super::{floods, heard, says, window};
 use crate::common::{LOCAL, Node, SOMEBODY, fixed_address, wait_for, wait_for_link};
 use crate::services::{Person, pair};
 
@@ -154,10 +154,7 @@ fn a_strangers_flood_behind_an_unread_message_holds_back_no_contact() {
     says(&ben, &ann, "first");
     ui.sees(&["ben", "(1)"]);
     let cat = Person::new("cat", &["--seed", &ann.node.peer]);
-    let flood = [
-        "--pings", "0", "--burst", "300", "--size", "1", "--wait", "60",
-    ];
-    cat.ok(&[&["stress", ann.node.address()][..], &flood].concat());
+    floods(&cat, &ann);
     says(&ben, &ann, "second");
     ui.sees(&["ben", "(2)"]);
     drop(ui);

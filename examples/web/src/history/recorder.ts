@@ -77,7 +77,13 @@ export class Recorder {
     const before = this.#transfers;
     this.#transfers = new Map(transfers.map((file) => [file.id, JSON.stringify(file)]));
     for (const file of transfers.filter(({ id }) => before.get(id) !== this.#transfers.get(id))) {
-      const entry = { id: file.id, peer: file.peer, mine: file.outgoing, file, ...(file.sent && { written: 1_000 * file.sent }) };
+      const entry = {
+        id: file.id,
+        peer: file.peer,
+        mine: file.outgoing,
+        file,
+        ...(file.sent && { written: 1_000 * file.sent }),
+      };
       if (!file.outgoing && file.state === "offered") await this.#add(entry).catch(this.listener.onFailure);
       await this.history.change(keyOf(entry), () => ({ file }));
     }

@@ -51,13 +51,17 @@ impl Concern for Accounts<'_> {
             let Some(link) = cx.out.links.get_mut(idx) else {
                 continue;
             };
-            let is_new = link.is_active() && !link.open.accounts.was_active;
-            link.open.accounts.was_active = link.is_active();
-            if !is_new {
+            if !link.is_active() {
+                link.open.accounts.seniority = None;
+                continue;
+            }
+            if link.open.accounts.seniority.is_some() {
                 continue;
             }
             self.open_account(link.handle);
-            link.open.accounts.is_past_probation = self.established(link.handle).is_some();
+            link.open.accounts.seniority = Some(super::Seniority {
+                is_past_probation: self.established(link.handle).is_some(),
+            });
             let at = LinkRef { idx, id: link.id };
             if link.has_roles() {
                 cx.out.push_control(at, AccountsJob);
@@ -154,7 +158,9 @@ impl Accounts<'_> {
         self.pass_hours(cx, hours);
         self.state.signs.age(hours);
         cx.out.links.for_each_mut(|link| {
-            link.open.accounts.is_past_probation = self.established(link.handle).is_some();
+            if let Some(seniority) = &mut link.open.accounts.seniority {
+                seniority.is_past_probation = self.established(link.handle).is_some();
+            }
         });
         if worth_storing {
             self.store(cx);

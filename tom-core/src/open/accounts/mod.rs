@@ -53,17 +53,24 @@ struct State {
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct LinkState {
-    /// Whether the link was active when the neighbours last changed.
-    was_active: bool,
-    /// It is kept current only for an active link.
-    pub(crate) is_past_probation: bool,
+    /// `None` unless the link was active when the neighbours last changed.
+    seniority: Option<Seniority>,
     /// Whether its copies and requests get no answers, because they are part of a flood.
     pub(crate) muted: bool,
     /// Who paid for its latest envelope.
     payer: Payer,
 }
 
+#[derive(Clone, Copy, Debug)]
+struct Seniority {
+    is_past_probation: bool,
+}
+
 impl LinkState {
+    pub(crate) fn is_past_probation(&self) -> bool {
+        self.seniority.is_some_and(|it| it.is_past_probation)
+    }
+
     /// Whether the node was past its probation when it gave its latest envelope.
     pub(crate) const fn pays_itself(&self) -> bool {
         matches!(self.payer, Payer::Node(_))

@@ -82,7 +82,7 @@ impl Neighbour {
             && self.trusted_position().is_some()
             && cx
                 .out
-                .link_is(self.at, |link| link.open.accounts.is_past_probation)
+                .link_is(self.at, |link| link.open.accounts.is_past_probation())
     }
 
     /// The slot of its list that names a node.

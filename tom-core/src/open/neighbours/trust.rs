@@ -14,7 +14,7 @@ pub(crate) struct Trust {
     /// The proof that the latest probe is to bring.
     pub(crate) proof: Option<Proof>,
     pub(crate) awaited: bool,
-    /// The low bits of the time at which it left. Every link pays for this field.
+    /// The low bits of the time at which it left.
     pub(crate) sent_ms: u16,
     /// When that probe is lost, or the next one is due.
     pub(crate) due: Instant,

@@ -74,3 +74,23 @@ fn paths_are_offered_in_their_order_and_each_says_how_many_follow() {
     assert!(got.iter().map(|one| one.more).eq([4, 3, 2, 1]), "{got:?}");
     assert!(got[0].sent.abs_diff(net.transfers(1)[0].sent) <= 2);
 }
+
+#[test]
+fn more_paths_than_the_recipient_has_room_for_follow_at_once_and_in_order() {
+    let mut net = star([1, 3]);
+    for number in 0..30 {
+        let path = format!("/out/{number}");
+        net.files.all.insert(path.clone(), Some(noise(1)));
+        net.begin(
+            1,
+            request::SendFile::new(address(3), path).more(29 - number),
+        );
+    }
+    net.run(600);
+    for offer in net.transfers(3) {
+        net.ok(3, request::GetFile::new(offer.id, "/in".into()));
+    }
+    net.run(3);
+    let names = Vec::from_iter(net.transfers(3).into_iter().map(|one| one.name));
+    assert_eq!(names, Vec::from_iter((0..30).map(|n| n.to_string())));
+}

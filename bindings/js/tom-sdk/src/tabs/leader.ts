@@ -83,7 +83,8 @@ export async function lead(
       track(follower, request, answer);
       post({ to, number, answer });
     } catch (error) {
-      if (error instanceof RequestError) post({ to, number, error: error.message, input: error.input, code: error.code });
+      if (error instanceof RequestError)
+        post({ to, number, error: error.message, input: error.input, code: error.code });
       // If the node has closed, the next leader's announcement ends the wait.
       else if (!(error instanceof ClosedError)) post({ to, number, error: String(error) });
     }

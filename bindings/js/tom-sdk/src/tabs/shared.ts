@@ -90,7 +90,8 @@ class Shared implements Backend {
     } else if ("to" in message && message.to === this.#tab) {
       const caller = this.#callers.get(message.number);
       if (message.error === undefined) caller?.resolve(message.answer as never);
-      else caller?.reject(new RequestError(message.error, !!message.input, message.code ?? codeOfReleased(message.error)));
+      else
+        caller?.reject(new RequestError(message.error, !!message.input, message.code ?? codeOfReleased(message.error)));
     }
   }
 

@@ -107,9 +107,6 @@ pub(super) async fn expose(common: &Common, args: ExposeArgs) -> anyhow::Result<
         let who = who::entitled(common, text, "to connect")?;
         allow.push(who.address.into());
     }
-    if let Some(program) = args.command.first() {
-        crate::shared::system::process::check_exists(program)?;
-    }
     let offer = args.offer.open(common, &args.name, &allow).await?;
     match &args.server {
         Some((host, port)) => expose_port(&args, &offer, host, *port).await,

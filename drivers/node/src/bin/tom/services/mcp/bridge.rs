@@ -68,9 +68,6 @@ pub(super) async fn serve(common: &Common, args: &ServeArgs) -> anyhow::Result<u
         people,
         rights: args.rights.clone(),
     };
-    if let Some(program) = args.command.first() {
-        crate::shared::system::process::check_exists(program)?;
-    }
     let offer = args.offer.open(common, &args.name, &allow).await?;
     let programs = Programs::new(&args.command);
     let serving = offer.run(programs::MAX_STREAMS, async |caller, stream| {

@@ -146,7 +146,8 @@ impl Client<'_> {
                 print(&line).await?;
             }
             let session = session.borrow();
-            if session.has_unanswered() {
+            // In MCP, a client that ends its input asks the server to stop.
+            if session.has_unanswered() && !session.has_input_ended {
                 return Err(anyhow!("the server has ended"));
             }
             Ok(())
