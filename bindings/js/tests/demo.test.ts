@@ -97,7 +97,7 @@ test("three people use the page", async (t) => {
   const cleo = await visit(browser, link, "Cleo", { onWelcome: hideAddress });
 
   await t.test("an invite opens the conversation with its maker", async () => {
-    for (const page of [ben, cleo]) await sees(page, /^Ann …\w+ has invited you/);
+    for (const page of [ben, cleo]) await sees(page, /^Ann ·\w+ has invited you/);
   });
 
   await t.test("a message shows its true state, and unfolds into its path", async () => {
@@ -117,7 +117,7 @@ test("three people use the page", async (t) => {
     assert.match(
       await pathOf(ann),
       // Ben's tab relays too. Cleo hides her address, so only Home has a link to her.
-      /^You sent it through \W(\w+)\W.*? (?=\1 )(Ben …\w+ relay.*?)?Home …\w+ relay.*Cleo …\w+ proved it/,
+      /^You sent it through \W(\w+)\W.*? (?=\1 )(Ben ·\w+ relay.*?)?Home ·\w+ relay.*Cleo ·\w+ proved it/,
     );
     await ann.getByRole("button", { name: /^Ben.*online/ }).waitFor();
     await sees(ann, "A closed page gets its mail when you next open it");
@@ -125,7 +125,7 @@ test("three people use the page", async (t) => {
     await click(ann, "No thanks");
     await inspect(ann, "chat");
     await unfold(cleo);
-    assert.match(await pathOf(cleo), /^Ann …\w+ sealed it for you (Ben …\w+ relay.*?)?Home …\w+ relay.*You got it/);
+    assert.match(await pathOf(cleo), /^Ann ·\w+ sealed it for you (Ben ·\w+ relay.*?)?Home ·\w+ relay.*You got it/);
     await click(ann, /^Ann/);
     await sees(ann, "Relayed for others");
     await inspect(ann, "network");

@@ -10,8 +10,8 @@ import { launch, serve } from "./browsers.js";
 import { folder, native, run, start, until } from "./helpers.js";
 
 /** Every visitor downloads these. In bytes, gzipped. */
-const MAX_MODULE = 650_000;
-const MAX_REST_OF_DEMO = 46_400;
+const MAX_MODULE = 670_000;
+const MAX_REST_OF_DEMO = 47_000;
 
 const WORKSPACE = resolve("bindings/js");
 

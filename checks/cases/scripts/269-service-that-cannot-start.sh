@@ -21,10 +21,11 @@ unit_starts() {
 
 echo 'a long passphrase' >secret
 t ann lock --passphrase-file secret >/dev/null
-install_unit ann --listen 127.0.0.1:0 --no-lan --unlock-command 'cat secret'
-unit_starts || verdict 1 "an unlock command with a relative path gives no unit that starts"
+install_unit ann --listen 127.0.0.1:0 --no-lan --unlock-command "cat $W/secret"
+unit_starts || verdict 1 "a sound unit does not start"
 
 rm "$UNIT"
+install_unit ann --unlock-command 'cat secret' && verdict 1 "a path is accepted that the service would not find"
 start ann --no-lan --unlock-command 'cat secret'
 install_unit ann --unlock-command 'echo wrong' && verdict 1 "a wrong unlock command is accepted beside a running node"
 install_unit ben --proxy socks5h://127.0.0.1:1080 --tcp && verdict 1 "--proxy is accepted with --tcp"

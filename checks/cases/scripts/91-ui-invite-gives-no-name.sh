@@ -11,4 +11,4 @@ PIDS+=("$("${terminal[@]}" display-message -p '#{pid}')")
 eventually prints │ "${terminal[@]}" capture-pane -p || verdict 2 "tom ui does not start"
 "${terminal[@]}" send-keys "/open $(t ann invite 2>/dev/null)" Enter
 eventually t ben send Ann hello
-verdict $? "Ben's names: $(t ben name)"
+verdict $? "Ben's names: $(t ben names)"
