@@ -14,7 +14,7 @@ for port in "${ports[@]}"; do
 done
 
 reasons() {
-  for port in "${ports[@]}"; do t "$port" status | sed -n "/^proxy/s/$port//gp"; done
+  for port in "${ports[@]}"; do t "$port" status | grep ^proxy | sed "s/$port//g"; done
 }
 end=$((SECONDS + 2 * PATIENCE))
 # The web server never answers, so its node needs this long to give up.
