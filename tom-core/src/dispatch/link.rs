@@ -193,10 +193,6 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         let forwards = hello.profile.forwards();
         let changes_role = self.cx.out.link_is(at, |link| link.relays != forwards);
         let first = neighbour::on_hello(&mut self.cx, at, &hello)?;
-        if changes_role && !forwards && !first {
-            // A leaf drops what is for others. Spec RTE-8.
-            self.routing.forget_routes(at.id, false);
-        }
         // Any other HELLO opens no way, and would let a neighbour have the outbox searched at will. Spec DLV-28.
         if first || changes_role {
             self.delivery.retry_stranded(&self.cx);

@@ -82,7 +82,9 @@ impl Router<'_> {
             route
                 .vias
                 .iter()
-                .filter(|via| usable(via.link).is_some() && !avoid(via.link.id))
+                // A neighbour may have become a leaf, which drops what is for others. Spec RTE-8.
+                .filter(|via| usable(via.link).is_some_and(|link| link.relays))
+                .filter(|via| !avoid(via.link.id))
                 // After two attempts, a failed route is no better than an untried neighbour.
                 .filter(|via| query.attempt < 2 || via.rank > RANK_FAILED)
                 .max_by_key(|via| (via.source == Source::Proof, via.rank))

@@ -186,7 +186,7 @@ impl Router<'_> {
                 via.link.id != not
                     && via.source == Source::Proof
                     && now.since(via.at) <= VOUCH
-                    && out.link(via.link).is_some()
+                    && out.link(via.link).is_some_and(|link| link.relays)
             })
             .map(|via| via.distance.max(1).saturating_add(1))
             .min()

@@ -110,18 +110,13 @@ impl Router<'_> {
 
     /// Removes all routes over a link. This scans the whole table.
     pub(crate) fn link_down(&mut self, link: LinkId) {
-        self.forget_routes(link, true);
-    }
-
-    /// Forgets the routes through a neighbour, and with `is_gone` the one to it too.
-    pub(crate) fn forget_routes(&mut self, link: LinkId, is_gone: bool) {
         let mut next = self.routes.oldest();
         while let Some(idx) = next {
             next = self.routes.after(idx);
             let Some(route) = self.routes.get_mut(idx) else {
                 continue;
             };
-            if is_gone && route.direct.is_some_and(|direct| direct.id == link) {
+            if route.direct.is_some_and(|direct| direct.id == link) {
                 route.direct = None;
             }
             route.vias.retain(|via| via.link.id != link);

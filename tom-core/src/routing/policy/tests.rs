@@ -71,6 +71,16 @@ fn what_is_surer_comes_first() {
     assert_eq!(over(&mut net, FIRST), Some(4));
 }
 
+#[test]
+fn a_route_over_a_neighbour_that_has_become_a_leaf_is_passed_over() {
+    let mut net = Net::with([1, 2]);
+    proven(&mut net, [1]);
+    answered(&mut net, [2]);
+    let leaf = net.at(1);
+    net.parts().1.link_mut(leaf).expect("a link").relays = false;
+    assert_eq!(over(&mut net, FIRST), Some(2));
+}
+
 /// A proof outranks any rank; of equals the one known last comes first.
 #[test]
 fn a_proven_way_comes_before_a_better_ranked_answer() {
