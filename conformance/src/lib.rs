@@ -11,10 +11,12 @@
 //! | `generate` | generates the vectors |
 //! | `transcript` | reads, replays and shrinks transcripts |
 //! | `record` | records the transcripts |
+//! | `behaviour` | judges what a node does among scripted peers, and among real nodes |
 //! | `mutants` | broken variants of the reference, and what noticed each |
 //! | `musts` | how each rule of the book is tested |
 //! | `profile` | what a port can claim |
 
+mod behaviour;
 pub mod cases;
 pub mod cli;
 mod craft;

@@ -149,10 +149,16 @@ pub enum Extension {
     Sleep,
     /// Who validates, short visits, the score and health.
     Merit,
+    /// A node that exchanges pair keys, with pins and policies.
+    HybridNode,
+    /// A node that keeps windows and order.
+    FlowNode,
+    /// A node with ports, streams and calls.
+    PortsNode,
 }
 
 impl Extension {
-    pub(crate) const ALL: [Self; 11] = [
+    pub(crate) const ALL: [Self; 14] = [
         Self::Traversal,
         Self::Ring,
         Self::Roles,
@@ -164,6 +170,9 @@ impl Extension {
         Self::Letters,
         Self::Sleep,
         Self::Merit,
+        Self::HybridNode,
+        Self::FlowNode,
+        Self::PortsNode,
     ];
 
     /// Its name.
@@ -181,6 +190,9 @@ impl Extension {
             Self::Letters => "letters",
             Self::Sleep => "sleep",
             Self::Merit => "merit",
+            Self::HybridNode => "hybrid-node",
+            Self::FlowNode => "flow-node",
+            Self::PortsNode => "ports-node",
         }
     }
 
@@ -197,7 +209,10 @@ impl Extension {
             | Self::Roles
             | Self::Hardening
             | Self::Sleep
-            | Self::Merit => self.name(),
+            | Self::Merit
+            | Self::HybridNode
+            | Self::FlowNode
+            | Self::PortsNode => self.name(),
         }
     }
 

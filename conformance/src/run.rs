@@ -48,7 +48,7 @@ impl<'a> Plan<'a> {
     }
 
     /// Whether `only` selects a case with this name or comment.
-    fn names(&self, text: &str) -> bool {
+    pub(crate) fn names(&self, text: &str) -> bool {
         self.only.is_none_or(|only| text.contains(only))
     }
 
@@ -74,6 +74,16 @@ pub struct Hello {
 }
 
 impl Hello {
+    /// A port may answer `unsupported` to all that it does not claim.
+    pub(crate) fn claims_all(&self, selection: &Selection) -> bool {
+        let profile = selection.wanted.profile;
+        let mut addons = selection.wanted.addons.iter();
+        let mut extensions = selection.extensions.iter();
+        self.claims(profile, None, "")
+            && addons.all(|addon| self.claims(profile, Some(*addon), ""))
+            && extensions.all(|it| self.profiles.iter().any(|name| it.is_named(name)))
+    }
+
     /// Whether it claims to do this.
     pub(crate) fn claims(&self, profile: Profile, addon: Option<Addon>, spec_ref: &str) -> bool {
         let mut known = self.profiles.iter().filter_map(|name| name.parse().ok());

@@ -41,6 +41,12 @@ pub(super) fn run(args: &Args) -> Result<u8> {
     for (path, transcript) in &transcripts {
         all.push((files::stem(path), &transcript.rules));
     }
+    let in_code = crate::behaviour::cited();
+    all.extend(
+        in_code
+            .iter()
+            .map(|(case, rules)| (case.clone(), &rules[..])),
+    );
     for (mutant, by) in known.mutants.values().flatten() {
         let there = all.iter().any(|(case, _)| case == by);
         ensure!(

@@ -7,12 +7,12 @@ use std::time::Duration;
 use anyhow::{Context, Result};
 
 use super::outcome::{failures, play};
-use crate::files;
 use crate::judge::Status;
 use crate::profile::{Profile, Selection};
 use crate::record::soak;
 use crate::report::{self, Verdict};
-use crate::run::{Hello, Plan};
+use crate::run::Plan;
+use crate::{behaviour, files};
 
 #[derive(Debug, clap::Args)]
 pub(super) struct Args {
@@ -42,10 +42,10 @@ pub(super) struct Args {
     /// Show at most this many failures
     #[arg(long, default_value_t = 10)]
     show: usize,
-    /// Decides the keys, messages and losses of the soak tests
+    /// Decides the keys, messages and losses of dialogues, networks and soak tests
     #[arg(long, default_value_t = 0)]
     seed: u64,
-    /// Leave out the soak tests, which take most of the time
+    /// Leave out the networks and soak tests, which take most of the time
     #[arg(long)]
     no_soak: bool,
 }
@@ -56,16 +56,6 @@ fn known(path: Option<&Path>) -> Result<BTreeSet<String>> {
     let names = text.lines().filter_map(|line| line.split('#').next());
     let names = names.map(|name| name.trim().to_owned());
     Ok(names.filter(|name| !name.is_empty()).collect())
-}
-
-/// A port may answer `unsupported` to all that it does not claim.
-fn claims(port: &Hello, selection: &Selection) -> bool {
-    let profile = selection.wanted.profile;
-    let mut addons = selection.wanted.addons.iter();
-    let mut extensions = selection.extensions.iter();
-    port.claims(profile, None, "")
-        && addons.all(|addon| port.claims(profile, Some(*addon), ""))
-        && extensions.all(|it| port.profiles.iter().any(|name| it.is_named(name)))
 }
 
 pub(super) fn run(args: &Args) -> Result<u8> {
@@ -85,12 +75,14 @@ pub(super) fn run(args: &Args) -> Result<u8> {
             return Ok(3);
         }
     };
+    behaviour::run_dialogues(&plan, &args.profile, args.seed, &mut results);
     if !args.no_soak {
+        behaviour::run_networks(&plan, &args.profile, args.seed, &mut results);
         soak::run(&plan, &args.profile.extensions, args.seed, &mut results);
     }
     print!("{}", failures(&results, &loaded, args.show));
     let lacks_soak = args.no_soak && plan.profile.profile > Profile::Codec;
-    let left_out = lacks_soak || args.only.is_some() || !claims(&results.port, &args.profile);
+    let left_out = lacks_soak || args.only.is_some() || !results.port.claims_all(&args.profile);
     let verdict = Verdict::of(&results, left_out);
     let table = report::markdown_with(&results, verdict);
     println!("{table}");

@@ -124,12 +124,13 @@ impl Peer {
             json!({ "sid": draw.hex(4), "persists": false, "window": 128, "maxEnvelope": 1_200 });
         ask["fields"] = with(usual, changes);
         ask["ephemeral"] = draw.hex(32).into();
-        let (keys, sid) = (inspect("answer", &ask)?, seal.fields["sid"].clone());
-        Ok((unhex(&keys["bytes"])?, Session { keys, dir: 1, sid }))
+        let keys = inspect("answer", &ask)?;
+        Ok((unhex(&keys["bytes"])?, Session::responded(seal, keys)))
     }
 }
 
 /// A SEAL or DATA, and what is needed to answer it.
+#[derive(Clone)]
 pub(crate) struct Sealed {
     pub(crate) bytes: Vec<u8>,
     pub(crate) secret: Vec<u8>,
@@ -189,6 +190,12 @@ impl Session {
         let keys = inspect("answered", &seal.answered_by(resp))?;
         let sid = keys["payload"]["sid"].clone();
         Ok(Self { keys, dir: 0, sid })
+    }
+
+    /// The session that the node's SEAL starts, given the result of `answer`.
+    pub(crate) fn responded(seal: &Sealed, keys: Value) -> Self {
+        let sid = seal.fields["sid"].clone();
+        Self { keys, dir: 1, sid }
     }
 
     fn direction(&self, dir: usize, to: &Peer) -> Value {

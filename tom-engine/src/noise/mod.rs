@@ -4,7 +4,9 @@
 //! driver feeds it to the engine like any other link.
 
 mod endpoint;
-pub(crate) mod fragments;
+// The conformance suite runs the links of another implementation with these.
+#[doc(hidden)]
+pub mod fragments;
 pub(crate) mod greetings;
 mod stream;
 

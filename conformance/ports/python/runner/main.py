@@ -11,8 +11,9 @@ from .radio import Station
 
 # The add-ons are among them.
 PROFILES = ["codec", "leaf", "relay", "full", "stream", "open", "custody", "traversal", "ring", "roles", "radio", "sleep", "encounters", "ports", "groups", "hardening", "merit"]
+PROFILES += ["flow-node", "ports-node"]
 if HAS_ML_KEM:
-    PROFILES += ["hybrid", "letters"]
+    PROFILES += ["hybrid", "letters", "hybrid-node"]
 
 Request = dict[str, Any]
 Reply = dict[str, Any]

@@ -38,12 +38,14 @@ def _config(request: Request) -> Config:
         raise Unsupported(f"no capacity for {', '.join(unknown)}")
     # The cases of all other chapters describe a node that follows neither "Hardening" nor "Merit".
     given: dict[str, Any] = {"hardened": asked.get("hardened") is True, "copied": asked.get("copied") is True}
-    for switch in ("merit", "letters", "windows", "order", "ports", "sheds"):
+    for switch in ("merit", "windows", "order", "ports"):
         given[switch] = asked.get(switch) is True
+    given["sheds"] = given["windows"]
     if asked.get("hybrid") is not None:
         if asked["hybrid"] not in POLICIES or not HAS_ML_KEM:
             raise Unsupported(f"hybrid {asked['hybrid']!r}")
         given["hybrid"] = asked["hybrid"]
+        given["letters"] = True
     for theirs, mine in (("skew", "skew"), ("durable", "durable"), ("maxFrame", "max_frame"), ("maxEnvelope", "most")):
         if asked.get(theirs) is not None:
             given[mine] = asked[theirs]

@@ -10,6 +10,7 @@
 //! | `parts` | the verdict on a partly used datagram |
 //! | `radio` | a mesh, for the add-on of that name |
 //! | `traversal` | the add-on for NAT traversal |
+//! | `whole` | an engine, step by step |
 
 mod ask;
 mod encode;
@@ -19,6 +20,8 @@ mod node;
 mod parts;
 mod radio;
 mod traversal;
+#[cfg(feature = "engine")]
+mod whole;
 
 use serde_json::{Value, json};
 
@@ -51,6 +54,8 @@ type Answer = Result<Value, Not>;
 #[derive(Debug, Default)]
 pub struct Port {
     seat: Option<Seat>,
+    #[cfg(feature = "engine")]
+    whole: Option<Box<whole::Whole>>,
     station: Option<radio::Station>,
 }
 
@@ -80,7 +85,30 @@ impl Port {
         seat.ok_or_else(|| Not::Unclear("there was no reset".to_owned()))
     }
 
+    /// `None` unless the request is for a whole node.
+    #[cfg(feature = "engine")]
+    fn reply_as_whole(&mut self, ask: Ask<'_>) -> Result<Option<Value>, Not> {
+        Ok(match (ask.text("do")?, &mut self.whole) {
+            ("reset", place) if whole::Whole::is_asked_for(ask)? => {
+                self.seat = None;
+                Some(place.insert(Box::new(whole::Whole::reset(ask)?)).public())
+            }
+            ("reset", place) => {
+                *place = None;
+                None
+            }
+            ("step", Some(whole)) => Some(whole.step(ask)?),
+            ("snapshot", Some(whole)) => Some(whole.snapshot()),
+            ("restore", Some(whole)) => Some(whole.restore(ask)?),
+            _ => None,
+        })
+    }
+
     fn reply(&mut self, ask: &Ask<'_>) -> Answer {
+        #[cfg(feature = "engine")]
+        if let Some(answer) = self.reply_as_whole(*ask)? {
+            return Ok(answer);
+        }
         match ask.text("do")? {
             "hello" => Ok(json!({
                 "name": "tom-core",
@@ -113,7 +141,13 @@ impl Port {
 /// The profiles and add-ons that it claims.
 fn profiles() -> Vec<&'static str> {
     let of_core = "codec leaf relay full stream open custody traversal ring roles radio encounters hardening hybrid letters sleep merit";
-    let of_engine = cfg!(feature = "engine").then_some(["ports", "groups"]);
+    let of_engine = cfg!(feature = "engine").then_some([
+        "ports",
+        "groups",
+        "hybrid-node",
+        "flow-node",
+        "ports-node",
+    ]);
     of_core
         .split(' ')
         .chain(of_engine.into_iter().flatten())

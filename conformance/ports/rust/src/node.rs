@@ -1,7 +1,7 @@
 //! A node whose clock, entropy, links and disk the runner controls. Spec: conformance, "step".
 
 mod outputs;
-mod setup;
+pub(crate) mod setup;
 
 use std::collections::BTreeMap;
 
@@ -47,7 +47,7 @@ impl std::fmt::Debug for Seat {
     }
 }
 
-fn at(ask: Ask<'_>) -> Result<Instant, Not> {
+pub(crate) fn at(ask: Ask<'_>) -> Result<Instant, Not> {
     Ok(Instant::from_millis(ask.number("now")?))
 }
 
@@ -170,11 +170,7 @@ impl Seat {
             "blocked" => Input::Link(LinkEvent::Blocked { link: link()? }),
             "writable" => Input::Link(LinkEvent::Writable { link: link()? }),
             "dialFailed" => Input::Link(LinkEvent::DialFailed { peer: peer("pk")? }),
-            "speed" => Input::Speed {
-                link: link()?,
-                bytes_per_second: ask.number("bytesPerSecond")?,
-                round_trip: Span::from_millis(ask.number("roundTrip")?),
-            },
+            "speed" => speed(ask)?,
             "datagram" => return Ok(self.datagram(now, ask.bytes("bytes")?, link()?)),
             "send" => {
                 bytes = ask.bytes("payload")?;
@@ -312,12 +308,20 @@ fn node(
     node.map_err(|error| Not::Unclear(error.to_string()))
 }
 
+pub(crate) fn speed(ask: Ask<'_>) -> Result<Input<'static>, Not> {
+    Ok(Input::Speed {
+        link: LinkId(ask.number("link")?),
+        bytes_per_second: ask.number("bytesPerSecond")?,
+        round_trip: Span::from_millis(ask.number("roundTrip")?),
+    })
+}
+
 /// A public key that passes IDN-1.
-fn key(ask: Ask<'_>, name: &str) -> Result<PublicKey, Not> {
+pub(crate) fn key(ask: Ask<'_>, name: &str) -> Result<PublicKey, Not> {
     PublicKey::from_bytes(ask.array(name)?).map_err(|_| unclear(name, "is no key"))
 }
 
-fn delivery(ask: Ask<'_>, from: &PublicKey) -> Result<DeliveryId, Not> {
+pub(crate) fn delivery(ask: Ask<'_>, from: &PublicKey) -> Result<DeliveryId, Not> {
     Ok(DeliveryId {
         sender: from.handle(),
         reference: Reference(ask.array("message")?),

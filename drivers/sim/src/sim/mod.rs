@@ -29,6 +29,7 @@ mod duties;
 mod event;
 mod fault;
 mod files;
+mod foreign;
 mod host;
 mod lanes;
 mod ledger;
@@ -42,6 +43,7 @@ mod state;
 mod tap;
 
 use std::collections::{BTreeMap, VecDeque};
+use std::net::SocketAddr;
 
 use tom_core::identity::{Handle, SoftKeys};
 use tom_engine::api::Address;
@@ -112,6 +114,9 @@ pub struct Sim {
     later_ms: u64,
     events: VecDeque<(u32, Event)>,
     violations: VecDeque<Violation>,
+    /// The machine that has no engine, and what has reached it.
+    foreign: Option<u32>,
+    foreign_packets: VecDeque<(SocketAddr, Vec<u8>)>,
     pub(crate) network: Network,
     pub(crate) files: Files,
     pub(crate) ledger: Ledger,
@@ -158,6 +163,8 @@ impl Sim {
             later_ms: 0,
             events: VecDeque::new(),
             violations: VecDeque::new(),
+            foreign: None,
+            foreign_packets: VecDeque::new(),
             network: Network::new(path, lanes),
             files: Files::default(),
             ledger: Ledger::default(),
@@ -193,8 +200,12 @@ impl Sim {
 
     /// Adds a node that is down.
     pub(crate) fn add_machine(&mut self, machine: Machine) -> u32 {
-        let node = self.node_count();
         let keys = SoftKeys::from_seed(self.identities.array());
+        self.add_host(keys, machine)
+    }
+
+    fn add_host(&mut self, keys: SoftKeys, machine: Machine) -> u32 {
+        let node = self.node_count();
         let host = Host::new(keys, self.network.new_address(node), machine);
         self.numbers.insert(host.address().handle(), node);
         self.hosts.push(host);

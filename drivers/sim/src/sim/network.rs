@@ -126,7 +126,9 @@ impl Sim {
         let node = packet.receiver;
         let mut bytes = Vec::new();
         self.network.payloads.take(packet.bytes, &mut bytes);
-        if !self.runs(node) || !self.host(node).sockets.is_at(packet.to) {
+        let is_foreign = self.foreign == Some(node);
+        let listens = is_foreign || self.runs(node);
+        if !listens || !self.host(node).sockets.is_at(packet.to) {
             return self.lose(packet.sender, node, Why::Asleep);
         }
         let sockets = &mut self.hosts[node as usize].sockets;
@@ -136,6 +138,9 @@ impl Sim {
         else {
             return self.lose(packet.sender, node, Why::Nat);
         };
+        if is_foreign {
+            return self.foreign_packets.push_back((packet.from, bytes));
+        }
         self.hash.event(node, key, Hashed::Packet as u32, &bytes);
         self.tap.last_packet = Some(packet);
         let _lost_if_refused = self.feed(node, |engine, now| {

@@ -8,6 +8,7 @@ use tom_engine::api::{Reply, Request, RequestError, RequestId, TypedRequest, req
 
 use super::ledger::Draft;
 use super::{Error, Event, Sim};
+use crate::check::Told;
 use crate::scenario::model::Nat;
 use crate::time::{Span, Time};
 use crate::trace::Fact;
@@ -207,7 +208,13 @@ impl Sim {
             to: told.to,
             reference: id.reference(),
         };
-        let from = told.from;
+        let Told {
+            number, from, to, ..
+        } = *told;
+        // Nothing here sees it arrive, so its proof is taken on trust.
+        if self.foreign == Some(to) {
+            self.ledger.truth.safe(number, self.now);
+        }
         self.note(from, fact);
     }
 }

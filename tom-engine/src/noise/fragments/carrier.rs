@@ -8,7 +8,7 @@ use super::wire::FRAGMENT_HEAD;
 use crate::noise::{Endpoint, Sending};
 
 /// Carries each datagram in one packet.
-pub(crate) trait Carrier {
+pub trait Carrier {
     /// The bytes of a long datagram in one fragment.
     fn fragment_len(&self) -> usize;
     /// The longest datagram that leaves whole.

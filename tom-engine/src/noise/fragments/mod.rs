@@ -17,7 +17,7 @@ use super::{Config, Sending};
 use crate::links::MAX_FRAME;
 use crate::sorted::SortedMap;
 use burst::Burst;
-use carrier::Carrier;
+pub use carrier::Carrier;
 use wire::{Control, FEATURE, FRAGMENT_HEAD, Fragment, MAX_FRAGMENTS, edit_hellos, is_control};
 
 /// The long datagrams under way on one link, in each direction. Spec NLK-47.
@@ -35,7 +35,7 @@ const MAX_TIMEOUTS: u8 = 8;
 
 /// What a datagram from the endpoint means for the core.
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) enum Received {
+pub enum Received {
     AsItCame,
     Datagram(Vec<u8>),
     /// The peer has closed the link.
@@ -85,7 +85,7 @@ impl Inbound {
 }
 
 #[derive(Debug, Default)]
-pub(crate) struct Fragments {
+pub struct Fragments {
     links: SortedMap<LinkId, LinkState>,
     outbound: SortedMap<(LinkId, u16), Outbound>,
     inbound: SortedMap<(LinkId, u16), Inbound>,
@@ -134,7 +134,7 @@ impl Outbound {
 
 impl Fragments {
     /// Returns the link's MTU and its longest frame.
-    pub(crate) fn link_up(&mut self, link: LinkId, config: &Config) -> (usize, usize) {
+    pub fn link_up(&mut self, link: LinkId, config: &Config) -> (usize, usize) {
         let state = LinkState {
             supported: None,
             next_id: 0,
@@ -148,7 +148,7 @@ impl Fragments {
         (config.mtu() - 1, longest.max(config.max_frame()))
     }
 
-    pub(crate) fn link_down(&mut self, link: LinkId) {
+    pub fn link_down(&mut self, link: LinkId) {
         self.links.remove(&link);
         self.outbound.retain(|(other, _), _| *other != link);
         self.inbound.retain(|(other, _), _| *other != link);
@@ -158,12 +158,12 @@ impl Fragments {
         of_link(&self.outbound, link).count() >= WINDOW
     }
 
-    pub(crate) fn take_unblocked(&mut self) -> Option<LinkId> {
+    pub fn take_unblocked(&mut self) -> Option<LinkId> {
         self.unblocked.pop()
     }
 
     /// Spec NLK-48.
-    pub(crate) fn say_closed(&self, now: Instant, link: LinkId, carrier: &mut impl Carrier) {
+    pub fn say_closed(&self, now: Instant, link: LinkId, carrier: &mut impl Carrier) {
         if self
             .links
             .get(&link)
@@ -173,7 +173,7 @@ impl Fragments {
         }
     }
 
-    pub(crate) fn send(
+    pub fn send(
         &mut self,
         now: Instant,
         link: LinkId,
@@ -218,7 +218,7 @@ impl Fragments {
         }
     }
 
-    pub(crate) fn receive(
+    pub fn receive(
         &mut self,
         now: Instant,
         link: LinkId,
@@ -379,12 +379,12 @@ impl Fragments {
         self.outbound.remove(&key);
     }
 
-    pub(crate) fn deadline(&self) -> Option<Instant> {
+    pub fn deadline(&self) -> Option<Instant> {
         self.outbound.values().map(|outbound| outbound.due).min()
     }
 
     /// Repeats unanswered questions.
-    pub(crate) fn tick(&mut self, now: Instant, carrier: &mut impl Carrier) {
+    pub fn tick(&mut self, now: Instant, carrier: &mut impl Carrier) {
         while let Some((&key, outbound)) = self
             .outbound
             .iter_mut()

@@ -150,13 +150,14 @@ class Flow:
                 self._park(message)
 
     def on_return(self, pk: bytes) -> None:
-        """FLW-5."""
-        self.pauses.end(pk)
+        """FLW-5, PAC-9."""
         queue = self.queue(pk, is_live=False)
+        starts_over = pk in self.pauses.slowed_by() and queue.is_busy()
+        self.pauses.end(pk)
         queue.refused = False
         queue.window.size = max(queue.window.size, FIRST)
         for message in [it for it in queue.messages if it.is_out]:
-            if not message.flight.nacked:
+            if not (message.flight.nacked or starts_over):
                 self._node.outbox.schedule.hasten(message)
                 continue
             message.hastened = True

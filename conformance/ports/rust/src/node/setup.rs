@@ -8,7 +8,7 @@ use tom_core::time::Span;
 use crate::Not;
 use crate::ask::{Ask, unclear};
 
-pub(super) fn settings(ask: Ask<'_>) -> Result<Settings, Not> {
+pub(crate) fn settings(ask: Ask<'_>) -> Result<Settings, Not> {
     let profile = match ask.text("profile")? {
         "leaf" => Profile::Leaf,
         "relay" => Profile::Relay,
@@ -48,7 +48,7 @@ fn open(asked: Ask<'_>) -> Result<Option<NetworkSettings>, Not> {
     ))
 }
 
-pub(super) fn limits(ask: Ask<'_>, mut limits: Capacities) -> Result<Capacities, Not> {
+pub(crate) fn limits(ask: Ask<'_>, mut limits: Capacities) -> Result<Capacities, Not> {
     let Some(asked) = ask.maybe("limits") else {
         return Ok(limits);
     };

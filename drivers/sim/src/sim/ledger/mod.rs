@@ -237,6 +237,12 @@ fn delivery_id(sender: Handle, id: MessageId) -> DeliveryId {
 
 impl Sim {
     pub(super) fn enter_delivery(&mut self, node: u32, message: &Message) {
+        if self
+            .foreign
+            .is_some_and(|it| self.host(it).address() == message.from)
+        {
+            return;
+        }
         let recipient = (node, self.host(node).starts);
         let is_direct = message.neighbour == message.from;
         let ledger = &mut self.ledger;

@@ -1,0 +1,352 @@
+//! The node calls a service. Spec: streams and services.
+
+use std::collections::BTreeSet;
+
+use anyhow::Result;
+use serde_json::{Value, json};
+
+use super::ports::{self, LIVE, QUIET, SESSION};
+use super::stream_frames::*;
+use super::{ANN, BEN, Dialogue, Heard};
+use crate::behaviour::{Case, SECOND, check};
+use crate::craft::{hex, with};
+
+pub(super) const CASES: &[Case<Dialogue>] = cases! { "caller", "full+ports-node";
+    calls_are_numbered_from_the_token: "SRV-3 SRV-5 STR-2 STR-3 STR-5 STR-9",
+    token_that_was_lost_earlier_is_replaced: "STR-3 STR-5 STR-7",
+    call_that_may_have_run_is_unknown: "SRV-3 SRV-4 SRV-5 STR-7",
+    half_a_reply_is_unknown: "SRV-3",
+    silence_is_unknown: "SRV-3 SRV-4 SRV-5",
+    idempotent_call_goes_on: "SRV-3 SRV-5",
+    call_that_has_not_run_is_refused: "SRV-3 SRV-22",
+    providers_are_asked_in_turn: "SRV-3 SRV-5",
+    busy_provider_is_tried_again: "SRV-21 STR-19",
+    unanswered_opens_are_limited: "SRV-21 STR-19",
+    overtaken_call_opens_again: "STR-10",
+    step_of_the_clock_ends_a_token: "STR-17",
+};
+
+const DEADLINE: u64 = 20 * SECOND;
+/// The second stream under this token wraps round.
+const FIRST_TOKEN: u64 = u64::MAX;
+const SECOND_TOKEN: u64 = 5_000;
+
+fn call_request(d: &Dialogue, providers: &[usize]) -> Result<Value> {
+    let to: Vec<_> = providers
+        .iter()
+        .map(|peer| d.address(*peer))
+        .collect::<Result<_>>()?;
+    Ok(
+        json!({ "do": "call", "service": SERVICE, "to": to, "hex": hex(b"request"), "deadline_ms": DEADLINE }),
+    )
+}
+
+/// Lets time pass, in which these providers answer each ASK.
+fn give_tokens(d: &mut Dialogue, providers: &[usize], given: u64, ms: u64) -> Result<()> {
+    let end = d.node.now + ms;
+    while d.node.now < end {
+        for &peer in providers {
+            if let Some(ask) = d.frames(peer, ASK)?.pop() {
+                d.say(peer, &token(ask.nonce(), given))?;
+            }
+        }
+        d.wait(50)?;
+    }
+    Ok(())
+}
+
+/// Starts a call, which Ann gets. Returns the request's number and the stream.
+fn call(d: &mut Dialogue, providers: &[usize], options: Value) -> Result<(u64, u64)> {
+    let number = d.request(with(call_request(d, providers)?, options))?;
+    // A node may ask its providers in any order.
+    for _ in 0..20 {
+        give_tokens(d, &[ANN], FIRST_TOKEN, 50)?;
+        if let Some(open) = d.frames(ANN, OPEN)?.pop() {
+            return Ok((number, open.stream()));
+        }
+    }
+    Ok((number, d.frame("SRV-5", ANN, OPEN)?.stream()))
+}
+
+fn start(d: &mut Dialogue, providers: &[usize]) -> Result<(u64, u64)> {
+    ports::start(d, Value::Null)?;
+    call(d, providers, Value::Null)
+}
+
+/// Waits for a call's deadline, and returns whether it was opened anywhere else than on this stream.
+fn is_opened_again(d: &mut Dialogue, stream: u64) -> Result<bool> {
+    give_tokens(d, &[ANN, BEN], SECOND_TOKEN, DEADLINE + SECOND)?;
+    let at_ann = d.frames(ANN, OPEN)?.iter().any(|it| it.stream() != stream);
+    Ok(at_ann || !d.frames(BEN, OPEN)?.is_empty())
+}
+
+fn calls_are_numbered_from_the_token(d: &mut Dialogue) -> Result<()> {
+    ports::start(d, Value::Null)?;
+    let number = d.request(call_request(d, &[ANN])?)?;
+    let ask = d.frame("STR-3", ANN, ASK)?;
+    check(
+        "STR-2",
+        ask.port_flags() == LIVE | QUIET | SESSION,
+        "a quiet ASK with `session`",
+    )?;
+    d.say(ANN, &token(!ask.nonce(), 7))?;
+    d.wait(2 * SECOND)?;
+    d.say(ANN, &token(ask.nonce(), FIRST_TOKEN))?;
+    let open = d.frame("STR-5", ANN, OPEN)?;
+    check(
+        "STR-5",
+        open.stream() == FIRST_TOKEN,
+        "the token of its own nonce as the first stream",
+    )?;
+    check(
+        "STR-9",
+        (17_000..18_000).contains(&open.patience()),
+        "the time to the deadline as `patience`",
+    )?;
+    d.say(ANN, &segment(FIRST_TOKEN, 2, b"ply", END))?;
+    check(
+        "SRV-3",
+        d.node.reply(number).is_null(),
+        "no outcome before the whole reply",
+    )?;
+    d.say(ANN, &segment(FIRST_TOKEN, 0, b"re", MORE))?;
+    let reply = d.node.reply(number);
+    check(
+        "SRV-3",
+        reply["outcome"] == "replied" && reply["hex"] == hex(b"reply"),
+        "the reply",
+    )?;
+    d.wait(5 * SECOND)?;
+    d.say(ANN, &token(ask.nonce(), FIRST_TOKEN))?;
+    check(
+        "STR-5",
+        call(d, &[ANN], Value::Null)?.1 == 0,
+        "the next number, modulo 2^64",
+    )?;
+    d.restart_after(SECOND)?;
+    d.frames(ANN, ASK)?;
+    d.request(call_request(d, &[ANN])?)?;
+    check(
+        "STR-3",
+        d.frame("STR-3", ANN, ASK)?.nonce() != ask.nonce(),
+        "a fresh nonce after a restart",
+    )
+}
+
+fn token_that_was_lost_earlier_is_replaced(d: &mut Dialogue) -> Result<()> {
+    ports::start(d, Value::Null)?;
+    d.request(call_request(d, &[ANN])?)?;
+    let first = d.frame("STR-3", ANN, ASK)?.nonce();
+    d.say(ANN, &token(first, FIRST_TOKEN))?;
+    d.frames(ANN, OPEN)?;
+    d.say(ANN, &reset(FIRST_TOKEN, STALE, SEEN, 60_000))?;
+    d.wait(SECOND)?;
+    let second = d.frame("STR-7", ANN, ASK)?.nonce();
+    check(
+        "STR-7",
+        d.frames(ANN, OPEN)?.is_empty(),
+        "no OPEN under a stale token",
+    )?;
+    d.say(ANN, &token(second, SECOND_TOKEN))?;
+    let n = u64::from(second == first);
+    check(
+        "STR-5",
+        d.frame("STR-7", ANN, OPEN)?.stream() == SECOND_TOKEN + n,
+        "the count to go on under one nonce",
+    )
+}
+
+fn call_that_may_have_run_is_unknown(d: &mut Dialogue) -> Result<()> {
+    ports::start(d, Value::Null)?;
+    for (rule, reason) in [
+        ("STR-7", STALE),
+        ("SRV-4", GONE),
+        ("SRV-4", ABORTED),
+        ("SRV-4", BUSY),
+        ("SRV-4", REVOKED),
+    ] {
+        let (number, stream) = call(d, &[ANN, BEN], Value::Null)?;
+        d.wait(3 * SECOND)?;
+        d.say(ANN, &reset(stream, reason, SEEN, 2_900))?;
+        check(
+            rule,
+            !is_opened_again(d, stream)?,
+            "no second OPEN after a RESET without `unseen`",
+        )?;
+        check(
+            "SRV-3",
+            d.node.reply(number)["outcome"] == "unknown",
+            "the outcome `unknown`",
+        )?;
+        d.restart_after(SECOND)?;
+    }
+    Ok(())
+}
+
+fn half_a_reply_is_unknown(d: &mut Dialogue) -> Result<()> {
+    let (number, stream) = start(d, &[ANN])?;
+    d.say(ANN, &segment(stream, 0, b"re", MORE))?;
+    d.say(ANN, &reset(stream, ABORTED, SEEN, 0))?;
+    d.wait(DEADLINE)?;
+    check(
+        "SRV-3",
+        d.node.reply(number)["outcome"] == "unknown",
+        "the outcome `unknown`",
+    )
+}
+
+/// Proves the ASK, and nothing of the stream.
+fn falls_silent(heard: &Heard) -> bool {
+    heard.body.get(5).is_none_or(|kind| *kind == ASK)
+}
+
+fn silence_is_unknown(d: &mut Dialogue) -> Result<()> {
+    ports::start(d, Value::Null)?;
+    d.peers[ANN].proves = falls_silent;
+    let (number, stream) = call(d, &[ANN, BEN], Value::Null)?;
+    check("SRV-4", !is_opened_again(d, stream)?, "no second OPEN")?;
+    check(
+        "SRV-3",
+        d.node.reply(number)["outcome"] == "unknown",
+        "the outcome `unknown` at the deadline",
+    )
+}
+
+fn idempotent_call_goes_on(d: &mut Dialogue) -> Result<()> {
+    ports::start(d, Value::Null)?;
+    d.peers[ANN].proves = falls_silent;
+    let (number, _) = call(d, &[ANN, BEN], json!({ "idempotent": true }))?;
+    give_tokens(d, &[BEN], SECOND_TOKEN, 2 * SECOND)?;
+    let stream = d.frame("SRV-5", BEN, OPEN)?.stream();
+    d.say(BEN, &reset(stream, NOT_ALLOWED, UNSEEN, 0))?;
+    d.wait(DEADLINE)?;
+    check(
+        "SRV-3",
+        d.node.reply(number)["outcome"] == "unknown",
+        "`unknown`, since the first OPEN may have run",
+    )
+}
+
+fn call_that_has_not_run_is_refused(d: &mut Dialogue) -> Result<()> {
+    let (number, stream) = start(d, &[ANN, BEN])?;
+    d.say(ANN, &reset(stream, ABORTED, UNSEEN, 0))?;
+    give_tokens(d, &[BEN], SECOND_TOKEN, SECOND)?;
+    let stream = d.frame("SRV-22", BEN, OPEN)?.stream();
+    d.say(BEN, &reset(stream, NOT_ALLOWED, UNSEEN, 0))?;
+    d.wait(DEADLINE)?;
+    check(
+        "SRV-3",
+        d.node.reply(number)["outcome"] == "refused",
+        "the outcome `refused`",
+    )
+}
+
+fn providers_are_asked_in_turn(d: &mut Dialogue) -> Result<()> {
+    ports::start(d, Value::Null)?;
+    let number = d.request(call_request(d, &[ANN, BEN])?)?;
+    d.wait(600)?;
+    let times = [
+        d.frame("SRV-5", ANN, ASK)?.0.at,
+        d.frame("SRV-5", BEN, ASK)?.0.at,
+    ];
+    check(
+        "SRV-5",
+        times[0].abs_diff(times[1]) >= 400,
+        "500 ms between the two ASKs",
+    )?;
+    d.wait(DEADLINE)?;
+    check(
+        "SRV-3",
+        d.node.reply(number)["outcome"] == "refused",
+        "`refused`, since nothing was opened",
+    )?;
+    let (_, stream) = call(d, &[ANN], Value::Null)?;
+    d.say(ANN, &segment(stream, 0, b"", END))?;
+    d.wait(5 * SECOND)?;
+    d.frames(BEN, ASK)?;
+    d.request(call_request(d, &[ANN, BEN])?)?;
+    give_tokens(d, &[BEN], SECOND_TOKEN, SECOND)?;
+    check(
+        "SRV-5",
+        d.frames(ANN, OPEN)?.is_empty(),
+        "no OPEN for a provider that has been silent for 2 s",
+    )?;
+    d.frame("SRV-5", BEN, OPEN).map(drop)
+}
+
+fn busy_provider_is_tried_again(d: &mut Dialogue) -> Result<()> {
+    let (number, stream) = start(d, &[ANN])?;
+    let refused_at = d.node.now;
+    d.say(ANN, &reset(stream, BUSY, UNSEEN, 0))?;
+    give_tokens(d, &[ANN], FIRST_TOKEN, 5 * SECOND)?;
+    let again = d.frame("SRV-21", ANN, OPEN)?;
+    check("STR-19", again.0.at > refused_at, "a pause after BUSY")?;
+    d.say(ANN, &segment(again.stream(), 0, b"reply", END))?;
+    check(
+        "SRV-21",
+        d.node.reply(number)["outcome"] == "replied",
+        "the reply",
+    )
+}
+
+fn unanswered_opens_are_limited(d: &mut Dialogue) -> Result<()> {
+    start(d, &[ANN])?;
+    d.peers[ANN].proves = falls_silent;
+    for _ in 0..100 {
+        d.node.request(call_request(d, &[ANN])?)?;
+    }
+    d.wait(SECOND)?;
+    let opened = BTreeSet::from_iter(d.frames(ANN, OPEN)?.iter().map(Frame::stream));
+    check(
+        "STR-19",
+        opened.len() < 100,
+        "a limit on the OPENs without a proof",
+    )?;
+    check(
+        "SRV-21",
+        d.node.outputs("reply").next().is_none(),
+        "the other calls to wait",
+    )
+}
+
+fn overtaken_call_opens_again(d: &mut Dialogue) -> Result<()> {
+    let (_, stream) = start(d, &[ANN])?;
+    // A caller that waits for CREDIT is never overtaken.
+    if d.frames(ANN, SEGMENT)?.is_empty() {
+        return Ok(());
+    }
+    d.peers[ANN].proves = falls_silent;
+    d.say(ANN, &reset(stream, OVERTAKEN, UNSEEN, 0))?;
+    give_tokens(d, &[ANN], FIRST_TOKEN, SECOND)?;
+    let again = d.frame("STR-10", ANN, OPEN)?.stream();
+    check(
+        "STR-10",
+        again != stream && d.frames(ANN, SEGMENT)?.is_empty(),
+        "a new stream that waits for its answer",
+    )?;
+    d.peers[ANN].proves = |_| true;
+    d.say(ANN, &credit(again, FIRST_LIMIT))?;
+    d.wait(3 * SECOND)?;
+    check(
+        "STR-10",
+        d.frames(ANN, SEGMENT)?
+            .iter()
+            .flat_map(Frame::bytes)
+            .eq(b"request"),
+        "the request again",
+    )
+}
+
+fn step_of_the_clock_ends_a_token(d: &mut Dialogue) -> Result<()> {
+    let (_, stream) = start(d, &[ANN])?;
+    d.say(ANN, &segment(stream, 0, b"reply", END))?;
+    d.node
+        .feed(json!({ "is": "clock", "unix": d.node.unix() + 10 }))?;
+    d.request(call_request(d, &[ANN])?)?;
+    check(
+        "STR-17",
+        d.frames(ANN, OPEN)?.is_empty(),
+        "no OPEN under the old token",
+    )?;
+    d.frame("STR-17", ANN, ASK).map(drop)
+}

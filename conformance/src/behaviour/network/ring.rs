@@ -1,0 +1,469 @@
+//! The port is a client or a member of the ring. Spec: overlay and ring.
+
+use std::collections::BTreeSet;
+
+use anyhow::Result;
+use serde_json::{Value, json};
+use tom_engine::Invite;
+use tom_engine::api::request;
+use tom_sim::scenario::Behaviour;
+use tom_sim::sim::Fault;
+
+use super::wiretap::{ASK, BYE, NEED};
+use super::{BEHIND_NAT, CLIENTS, EPOCH, MEMBERS, Network, PORT, PUBLIC, open};
+use crate::behaviour::{Case, DAY, MINUTE, SECOND, check, require};
+use crate::craft::{FIND, KEEP, LINKS, MEET, NEAR, PING, hex, inspect};
+use crate::profile::Profile;
+
+pub(super) const CASES: &[Case<Network>] = cases! { "network", "full+open+ring";
+    client_is_reached_through_its_homes: "OVL-4 OVL-12 OVL-21 OVL-41 RNG-4 RNG-7 RNG-9 RNG-21 RNG-31",
+    client_follows_a_growing_ring: "OVL-15 RNG-7 RNG-9 RNG-12 RNG-21",
+    client_takes_a_shortcut: "OVL-22 OVL-42 RNG-21",
+    client_comes_back_after_outages: "RNG-7 RNG-15",
+    client_avoids_homes_that_fail: "RNG-13 RNG-29",
+    member_does_its_upkeep: "OVL-4 OVL-12 OVL-21 OVL-34 RNG-4 RNG-7 RNG-8 RNG-10 RNG-12 RNG-15 RNG-17 RNG-21",
+    member_keeps_long_links: "RNG-11",
+    member_does_its_share: "OVL-31 OVL-35 RNG-8 RNG-12 RNG-16 RNG-17 RNG-19",
+    member_comes_back_after_outages: "OVL-4 OVL-21 OVL-34 RNG-15",
+    member_joins_two_rings: "RNG-10",
+    member_lists_no_black_hole: "RNG-8 RNG-28",
+};
+
+fn homes(n: &Network) -> Result<BTreeSet<u32>> {
+    Ok(&n.possible_homes()? & &n.neighbours())
+}
+
+fn has_homes_within(n: &mut Network, limit: u64) -> Result<bool> {
+    let possible = n.possible_homes()?;
+    n.node
+        .note(&format!("the members around its handle are {possible:?}"));
+    n.within(limit, |n| (&possible & &n.neighbours()).len() >= 2)
+}
+
+fn has_leaf_set_within(n: &mut Network, limit: u64) -> Result<bool> {
+    let leaf_set = n.leaf_set()?;
+    n.node
+        .note(&format!("the members around its position are {leaf_set:?}"));
+    n.within(limit, |n| leaf_set.is_subset(&n.neighbours()))
+}
+
+/// The last peer record that the port has sent along the ring.
+fn published(n: &Network) -> Result<Value> {
+    let keep = n.wiretap.routed(KEEP, n.handle(PORT)?).next_back();
+    let keep = require(
+        "OVL-21",
+        keep,
+        "its peer record along the ring, in each epoch and after each change",
+    )?;
+    let record = inspect(
+        "beat",
+        &json!({ "bytes": hex(&keep.body), "unix": n.node.unix(), "skew": 0 }),
+    );
+    require(
+        "OVL-4",
+        record.ok(),
+        "a peer record that is valid and fresh",
+    )
+}
+
+fn names_its_relays(n: &Network) -> Result<bool> {
+    let neighbours: Vec<_> = n
+        .neighbours()
+        .into_iter()
+        .map(|it| n.pk(it))
+        .collect::<Result<_>>()?;
+    let record = published(n)?;
+    let relays = record["relays"].as_array().cloned().unwrap_or_default();
+    let is_neighbour = |relay: &Value| neighbours.iter().any(|pk| relay["pk"] == *pk);
+    Ok(!relays.is_empty() && relays.iter().all(is_neighbour))
+}
+
+/// The slots for a node, in the lists that the port's other neighbours have.
+fn slots(n: &Network, node: u32) -> Result<Vec<&Value>> {
+    let head = hex(&n.handle(node)?.to_be_bytes()[..4]);
+    let others = n.neighbours().into_iter().filter(|it| *it != node);
+    let lists = others.filter_map(|it| n.wiretap.lists.get(&it));
+    Ok(lists
+        .flat_map(|list| list.values())
+        .filter(|slot| slot["head"] == head)
+        .collect())
+}
+
+fn crash_all(n: &mut Network, nodes: &BTreeSet<u32>) -> Result<()> {
+    nodes
+        .iter()
+        .try_for_each(|node| n.inject(Fault::Crash(*node)))
+}
+
+fn client_is_reached_through_its_homes(n: &mut Network) -> Result<()> {
+    n.start(open(Value::Null), BEHIND_NAT)?;
+    check("RNG-7", has_homes_within(n, 0)?, "two homes")?;
+    check(
+        "RNG-7",
+        (&homes(n)? & &n.wiretap.told(NEED)).len() >= 2,
+        "NEED to both",
+    )?;
+    check(
+        "OVL-12",
+        published(n)?["serves"] == false,
+        "a node behind a NAT not to say that it serves",
+    )?;
+    check(
+        "RNG-4",
+        !n.wiretap.is_member,
+        "a node behind a NAT not to be a member",
+    )?;
+    check(
+        "OVL-41",
+        names_its_relays(n)?,
+        "its homes in its peer record",
+    )?;
+    n.meet_strangers("RNG-21")?;
+    let lost = homes(n)?;
+    n.wiretap.sent.clear();
+    crash_all(n, &lost)?;
+    let stranger = n.stranger()?;
+    let mail = n.send(PORT, stranger)?;
+    n.wait(20 * SECOND)?;
+    let has_noticed = !n.wiretap.recipients(PING).is_empty() && !lost.is_subset(&n.linked());
+    check("RNG-31", has_noticed, "a silent link to be closed")?;
+    check("RNG-9", has_homes_within(n, 3 * MINUTE)?, "two new homes")?;
+    n.expect_proof("RNG-21", &[mail], 2 * MINUTE)?;
+    n.wait(2 * MINUTE)?;
+    check(
+        "OVL-41",
+        names_its_relays(n)?,
+        "its new homes in its peer record",
+    )?;
+    n.meet_strangers("RNG-7")
+}
+
+fn client_follows_a_growing_ring(n: &mut Network) -> Result<()> {
+    n.add_port(Profile::Full, open(Value::Null), BEHIND_NAT)?;
+    n.grow(4, 2)?;
+    n.inject(Fault::Start(PORT))?;
+    n.wait(MINUTE)?;
+    n.meet_strangers("RNG-21")?;
+    n.grow(MEMBERS, 4)?;
+    check(
+        "RNG-9",
+        has_homes_within(n, 2 * MINUTE)?,
+        "homes that move as the ring grows",
+    )?;
+    n.meet_strangers("RNG-7")?;
+    n.wiretap.parted.clear();
+    n.wait(EPOCH)?;
+    check(
+        "RNG-12",
+        homes(n)?.is_disjoint(&n.wiretap.parted),
+        "no BYE with a home",
+    )?;
+    let possible = n.possible_homes()?;
+    check(
+        "RNG-12",
+        n.neighbours().is_subset(&possible),
+        "BYE to the former homes",
+    )?;
+    check(
+        "OVL-15",
+        (&n.wiretap.told(BYE) & &(&n.linked() - &possible)).len() <= 1,
+        "idle links to be closed",
+    )
+}
+
+fn client_takes_a_shortcut(n: &mut Network) -> Result<()> {
+    n.start(open(Value::Null), BEHIND_NAT)?;
+    let mut is_sought = false;
+    for _ in 0..3 {
+        let friend = n.stranger()?;
+        for _ in 0..6 {
+            n.deliver("RNG-21", PORT, friend)?;
+            n.wait(SECOND)?;
+        }
+        let status = n.sim.ask_at_once(friend, request::Status::new())?;
+        let relays =
+            BTreeSet::from_iter(status.links.iter().filter_map(|it| n.sim.node_at(it.peer)));
+        check(
+            "OVL-22",
+            !relays.is_disjoint(&n.linked()),
+            "a link to a relay of its friend",
+        )?;
+        is_sought |= n.wiretap.routed(FIND, n.handle(friend)?).next().is_some();
+    }
+    check("OVL-22", is_sought, "a FIND")?;
+    let absent = n.stranger()?;
+    n.inject(Fault::Crash(absent))?;
+    n.wait(MINUTE)?;
+    n.wiretap.loses = vec![FIND];
+    n.send(PORT, absent)?;
+    let handle = n.handle(absent)?;
+    n.within(MINUTE, |n| n.wiretap.routed(FIND, handle).next().is_some())?;
+    n.wait(5 * SECOND)?;
+    check(
+        "OVL-42",
+        n.wiretap.routed(FIND, handle).count() >= 3,
+        "a lost FIND to be repeated every 2 s",
+    )
+}
+
+fn client_comes_back_after_outages(n: &mut Network) -> Result<()> {
+    n.start(open(Value::Null), BEHIND_NAT)?;
+    let former = homes(n)?;
+    n.inject(Fault::Partition(vec![PORT]))?;
+    n.wait(5 * MINUTE)?;
+    crash_all(n, &former)?;
+    n.wait(5 * MINUTE)?;
+    n.inject(Fault::Heal)?;
+    check(
+        "RNG-15",
+        has_homes_within(n, 3 * MINUTE)?,
+        "homes after an outage of ten minutes",
+    )?;
+    n.wait(30 * SECOND)?;
+    n.meet_strangers("RNG-15")?;
+    n.inject(Fault::Crash(PORT))?;
+    n.pause(3 * DAY)?;
+    n.wait(2 * MINUTE)?;
+    n.inject(Fault::Start(PORT))?;
+    check(
+        "RNG-7",
+        has_homes_within(n, MINUTE)?,
+        "homes after three days",
+    )?;
+    n.wait(30 * SECOND)?;
+    n.meet_strangers("RNG-7")
+}
+
+fn client_avoids_homes_that_fail(n: &mut Network) -> Result<()> {
+    n.start(open(Value::Null), BEHIND_NAT)?;
+    let unreachable = BTreeSet::from_iter(homes(n)?.into_iter().take(2));
+    for home in &unreachable {
+        n.inject(Fault::Cut(PORT, *home))?;
+    }
+    n.members.retain(|it| !unreachable.contains(it));
+    check(
+        "RNG-13",
+        has_homes_within(n, 3 * MINUTE)?,
+        "other homes than those that it cannot dial",
+    )?;
+    n.inject(Fault::Crash(PORT))?;
+    for home in &unreachable {
+        n.inject(Fault::Repair(PORT, *home))?;
+        n.inject(Fault::Turn(*home, Some(Behaviour::BlackHole)))?;
+    }
+    n.inject(Fault::Start(PORT))?;
+    n.wait(MINUTE)?;
+    check(
+        "RNG-29",
+        has_homes_within(n, 4 * MINUTE)?,
+        "other homes than those that drop its relay probes",
+    )
+}
+
+fn member_does_its_upkeep(n: &mut Network) -> Result<()> {
+    n.start(open(Value::Null), PUBLIC)?;
+    check(
+        "OVL-34",
+        published(n)?["serves"] == true,
+        "a public node to find out that it serves",
+    )?;
+    check(
+        "RNG-4",
+        n.wiretap.is_member,
+        "a node that serves to be a member",
+    )?;
+    check("RNG-8", has_leaf_set_within(n, 0)?, "links to its leaf set")?;
+    check("RNG-7", has_homes_within(n, 0)?, "two homes")?;
+    n.meet_strangers("RNG-21")?;
+    n.wait(EPOCH)?;
+    n.wiretap.sent.clear();
+    n.wiretap.parted.clear();
+    n.wiretap.dials = 0;
+    let before = n.neighbours();
+    n.wait(EPOCH)?;
+    check(
+        "RNG-15",
+        n.wiretap.dials > 0,
+        "a dial of a remembered node in each epoch",
+    )?;
+    let lasting = &before & &n.neighbours();
+    check(
+        "RNG-12",
+        (&n.leaf_set()? | &homes(n)?).is_disjoint(&n.wiretap.parted),
+        "no BYE for a link that is needed",
+    )?;
+    check(
+        "RNG-17",
+        lasting.is_subset(&n.wiretap.recipients(LINKS)),
+        "LINKS in each epoch",
+    )?;
+    check(
+        "OVL-21",
+        lasting.is_subset(&n.wiretap.recipients(KEEP)),
+        "its peer record for its neighbours in each epoch",
+    )?;
+    check(
+        "OVL-12",
+        published(n)?["serves"] == true,
+        "a member to stay one",
+    )?;
+    check(
+        "RNG-10",
+        n.wiretap.routed(NEAR, n.position(PORT)?).next().is_some(),
+        "NEAR for its own position in each epoch",
+    )?;
+    n.meet_strangers("RNG-21")
+}
+
+fn member_keeps_long_links(n: &mut Network) -> Result<()> {
+    n.start(open(Value::Null), PUBLIC)?;
+    // In so small a ring, both aims may fall on members that are neighbours anyway.
+    for _ in 0..6 {
+        n.wait(MINUTE)?;
+        let far = &(&n.neighbours() - &n.leaf_set()?) - &n.possible_homes()?;
+        if !n.wiretap.told(ASK).is_disjoint(&far) {
+            return Ok(());
+        }
+        n.inject(Fault::Crash(PORT))?;
+        n.sim.inject(Fault::Move(PORT))?;
+        n.wiretap.sent.clear();
+        n.inject(Fault::Start(PORT))?;
+        n.wait(2 * MINUTE)?;
+    }
+    check(
+        "RNG-11",
+        false,
+        "a long link from at least one of six positions",
+    )
+}
+
+fn member_does_its_share(n: &mut Network) -> Result<()> {
+    n.start(open(Value::Null), PUBLIC)?;
+    let identity = n.identity_at_port()?;
+    let guest = n.sim.add_node_as(super::keys_of(&identity)?, BEHIND_NAT)?;
+    for other in 1..guest {
+        n.sim.inject(Fault::Cut(guest, other))?;
+    }
+    n.wiretap.sent.clear();
+    let invite = Invite::new(n.sim.peer(PORT)?, None);
+    n.sim
+        .ask_at_once(guest, request::Join::new(invite.to_string()))?;
+    n.wait(40 * SECOND)?;
+    check(
+        "OVL-31",
+        n.neighbours().contains(&guest),
+        "a YES for a newcomer that needs a home",
+    )?;
+    check(
+        "OVL-35",
+        n.wiretap.recipients(MEET).iter().any(|it| *it != guest),
+        "its MEET to be passed on",
+    )?;
+    check(
+        "RNG-17",
+        slots(n, guest)?.len() >= n.neighbours().len() - 2,
+        "the neighbours to hear of it",
+    )?;
+    for _ in 0..3 {
+        let (sender, recipient) = (n.stranger()?, n.stranger()?);
+        n.deliver("RNG-19", sender, guest)?;
+        n.deliver("RNG-19", guest, recipient)?;
+    }
+    n.wait(6 * MINUTE)?;
+    check(
+        "RNG-12",
+        !n.wiretap.told(BYE).contains(&guest),
+        "no BYE for a node that needs its home",
+    )?;
+    let lost = n.leaf_set()?;
+    crash_all(n, &lost)?;
+    check(
+        "RNG-8",
+        has_leaf_set_within(n, 3 * MINUTE)?,
+        "a new leaf set",
+    )?;
+    n.wait(2 * MINUTE)?;
+    for node in lost {
+        check(
+            "RNG-16",
+            slots(n, node)?.is_empty(),
+            "no lost neighbour in its list",
+        )?;
+    }
+    let sender = n.stranger()?;
+    n.deliver("RNG-19", sender, guest)
+}
+
+fn member_comes_back_after_outages(n: &mut Network) -> Result<()> {
+    n.start(open(Value::Null), PUBLIC)?;
+    let half = (0..n.sim.node_count()).step_by(2).collect();
+    for (side, limit) in [(vec![PORT], 3 * MINUTE), (half, EPOCH)] {
+        n.inject(Fault::Partition(side))?;
+        n.wait(4 * MINUTE)?;
+        n.inject(Fault::Heal)?;
+        check(
+            "RNG-15",
+            has_leaf_set_within(n, limit)?,
+            "its place after a partition",
+        )?;
+        n.wait(2 * MINUTE)?;
+        n.meet_strangers("RNG-15")?;
+    }
+    n.inject(Fault::Move(PORT))?;
+    check(
+        "OVL-34",
+        has_leaf_set_within(n, EPOCH)?,
+        "a new place at a new address",
+    )?;
+    n.wait(MINUTE)?;
+    let address = super::candidate(n.sim.socket(PORT));
+    check(
+        "OVL-21",
+        published(n)?["addresses"][0] == address,
+        "the new address in its peer record",
+    )?;
+    n.meet_strangers("OVL-21")
+}
+
+fn member_joins_two_rings(n: &mut Network) -> Result<()> {
+    n.add_port(Profile::Full, open(Value::Null), PUBLIC)?;
+    n.grow(MEMBERS / 2, 1)?;
+    n.inject(Fault::Start(PORT))?;
+    n.wait(MINUTE)?;
+    let first_ring = std::mem::take(&mut n.members);
+    n.grow(MEMBERS / 2, 1)?;
+    n.dial_entrance()?;
+    n.wait(10 * SECOND)?;
+    let has_asked = n
+        .wiretap
+        .routed(NEAR, n.position(PORT)?)
+        .any(|it| n.members.contains(&it.to));
+    check(
+        "RNG-10",
+        has_asked,
+        "NEAR over a link that it has dialled without needing it",
+    )?;
+    n.members.extend(first_ring);
+    check(
+        "RNG-10",
+        has_leaf_set_within(n, EPOCH)?,
+        "its place in the joined ring",
+    )
+}
+
+fn member_lists_no_black_hole(n: &mut Network) -> Result<()> {
+    n.add_port(Profile::Full, open(Value::Null), PUBLIC)?;
+    n.grow(MEMBERS, CLIENTS)?;
+    let hole = require("RNG-8", n.leaf_set()?.pop_first(), "a ring")?;
+    n.inject(Fault::Turn(hole, Some(Behaviour::BlackHole)))?;
+    n.inject(Fault::Start(PORT))?;
+    n.wait(3 * MINUTE)?;
+    let is_suspect = slots(n, hole)?
+        .iter()
+        .all(|slot| slot["sector"] == "00000000");
+    check(
+        "RNG-28",
+        is_suspect,
+        "no sector in its list for a member that drops relay probes",
+    )
+}
