@@ -152,8 +152,9 @@ impl Router<'_> {
 
     /// Whether a destination has a route that has not failed recently.
     pub(crate) fn has_route(&self, out: &Egress<'_>, dst: Handle) -> bool {
-        let leads =
-            |via: &super::routes::Via| via.rank > RANK_FAILED && out.link(via.link).is_some();
+        let leads = |via: &super::routes::Via| {
+            via.rank > RANK_FAILED && out.link_is(via.link, |link| link.relays)
+        };
         self.route(dst)
             .is_some_and(|route| route.vias.iter().any(leads))
     }

@@ -96,7 +96,7 @@ impl Contacts<'_> {
     }
 
     pub(crate) fn find(&self, key: &PublicKey) -> Option<ContactRef> {
-        let idx = self.0.find(key.as_bytes())?;
+        let idx = self.0.find_recent(key.as_bytes())?;
         Some(ContactRef {
             idx,
             handle: self.0.get(idx)?.handle,

@@ -70,8 +70,8 @@ impl<K: Keys> Engine<K> {
 
     fn next_output(&mut self) -> Option<Output> {
         loop {
-            if let Some(output) = self.messenger.base.outputs.pop(self.messenger.base.now) {
-                return Some(output);
+            if self.messenger.base.outputs.has_any() {
+                return self.messenger.base.outputs.pop(self.messenger.base.now);
             }
             // The rooms wait until the messenger is done, so that one round sees all that has happened. The barrier comes
             // last, since it has to follow every record.

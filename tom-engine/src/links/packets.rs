@@ -195,6 +195,17 @@ impl<K: Keys> Network<K> {
         self.noise.as_ref()?.deadline()
     }
 
+    #[inline]
+    pub(crate) fn may_have_noise_event(&self) -> bool {
+        self.noise.as_ref().is_some_and(|noise| {
+            let is_unblocked = noise
+                .fragments
+                .as_ref()
+                .is_some_and(Fragments::has_unblocked);
+            is_unblocked || noise.endpoint.has_event() || !noise.closed.is_empty()
+        })
+    }
+
     pub(crate) fn next_noise_event(&mut self, now: Instant) -> Option<crate::LinkEvent> {
         self.noise.as_mut()?.event(now)
     }

@@ -136,8 +136,9 @@ impl<K: Keys> Messenger<K> {
     /// Does the next thing that may bring an output, and returns false if there is none. What has arrived comes
     /// before what the core has to say, so that the application frees the inbox early.
     pub(crate) fn step(&mut self) -> bool {
-        self.take_arrived()
-            || self.take_noise_events()
+        // A message takes some twenty steps, and in most there is nothing of the first two kinds.
+        (self.arrivals.has_ready() && self.take_arrived())
+            || (self.network.may_have_noise_event() && self.take_noise_events())
             || self.take_redelivered()
             || self.take_core_output()
             || self.move_spooled()

@@ -261,6 +261,11 @@ impl Arrivals {
         self.senders[at].skip_gaps_before(now, Number::of(id.reference), &mut self.ready);
     }
 
+    #[inline]
+    pub(crate) fn has_ready(&self) -> bool {
+        !self.ready.is_empty()
+    }
+
     pub(crate) fn take_ready(&mut self) -> Option<Message> {
         self.ready.pop_front()
     }

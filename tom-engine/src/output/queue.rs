@@ -50,13 +50,19 @@ impl Outputs {
         if let Some(event) = self.writes.take_event() {
             return Some(Output::Event(event));
         }
-        let output = self.queue.pop_front()?;
-        if let Output::Store { key, version, .. } = output {
+        let output = self.queue.front()?;
+        if let Output::Store { key, version, .. } = *output {
             self.writes.note_store(now, key, version);
-        } else if let Output::Forget(key) = output {
+        } else if let Output::Forget(key) = *output {
             self.writes.note_forget(key);
         }
-        Some(output)
+        self.queue.pop_front()
+    }
+
+    /// Much cheaper than a [`pop`](Self::pop) that finds nothing.
+    #[inline]
+    pub(crate) fn has_any(&self) -> bool {
+        !self.queue.is_empty() || self.writes.has_event()
     }
 
     pub(crate) fn emit(&mut self, event: Event) {

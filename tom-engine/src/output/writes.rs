@@ -110,14 +110,19 @@ impl Writes {
         }
     }
 
+    #[inline]
+    pub(super) const fn has_event(&self) -> bool {
+        let fails = self.driver_fails || self.has_failed || self.stuck > 0;
+        fails != self.is_reported
+    }
+
     /// The event that the application has not had yet.
     pub(super) const fn take_event(&mut self) -> Option<Event> {
-        let fails = self.driver_fails || self.has_failed || self.stuck > 0;
-        if fails == self.is_reported {
+        if !self.has_event() {
             return None;
         }
-        self.is_reported = fails;
-        Some(if fails {
+        self.is_reported = !self.is_reported;
+        Some(if self.is_reported {
             Event::StoreFails
         } else {
             Event::StoreWorks

@@ -99,6 +99,9 @@ fn seek_beside_ring<'a>(host: &mut impl Host<'a>, query: RouteQuery) -> bool {
     let Some((ring, cx, routing)) = host.ring() else {
         return false;
     };
+    // The choice of a hop looks this route up several times.
+    #[cfg(feature = "heap")]
+    routing.routes.set_hint(&query.dst.0);
     if routing.reaches(cx, query.dst) {
         return false;
     }

@@ -257,6 +257,10 @@ impl<K: Keys> Endpoint<K> {
         self.settle(at, false);
     }
 
+    pub(crate) fn has_event(&self) -> bool {
+        !self.events.is_empty()
+    }
+
     /// Returns the oldest pending event. Call it until it returns `None`.
     pub fn event(&mut self) -> Option<Event> {
         self.events.pop_front()

@@ -158,6 +158,11 @@ impl Fragments {
         of_link(&self.outbound, link).count() >= WINDOW
     }
 
+    #[inline]
+    pub(crate) const fn has_unblocked(&self) -> bool {
+        !self.unblocked.is_empty()
+    }
+
     pub fn take_unblocked(&mut self) -> Option<LinkId> {
         self.unblocked.pop()
     }
