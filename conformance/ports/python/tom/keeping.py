@@ -24,6 +24,7 @@ if TYPE_CHECKING:
     from .node import Node
 
 PER_RECIPIENT, BYTES_PER_RECIPIENT = 256, 65_536
+SHORT, LONG_BYTES_PER_RECIPIENT = 1_200, 131_072  # CUS-16
 OWN = b"own"  # the giver of this node's letters
 UNREADABLE, UNREADABLE_PER_RECIPIENT = 1_024, 64  # LET-5
 FIRST_PAUSE, LONGEST_PAUSE = 2_000, 600_000  # CUS-7
@@ -142,10 +143,13 @@ class Keeping:
 
     def _makes_room(self, payer: Payer, env: Envelope) -> bool:
         """CUS-10: what an envelope says never counts, but for whom it is."""
-        same = [len(it.env.raw) for it in self.kept.values() if it.env.dst == env.dst]
+        place = custody.place_of(env.dst, env.expiry)
+        same = [len(it.env.raw) for it in self.kept.values() if it.place == place]
         if len(same) >= PER_RECIPIENT:
             return False
-        if sum(same) + len(env.raw) > BYTES_PER_RECIPIENT:
+        is_long = len(env.raw) > SHORT
+        used = sum(size for size in same if (size > SHORT) == is_long)
+        if used + len(env.raw) > (LONG_BYTES_PER_RECIPIENT if is_long else BYTES_PER_RECIPIENT):
             return False
         return len(self.kept) < self._room or self._evict_for(payer)
 

@@ -13,8 +13,9 @@ pub(super) const CASES: &[Case<Dialogue>] = cases! { "accounts", "full+open+cust
     light_user_goes_first_and_keeps_its_room: "ACC-11 ACC-12 MEM-10",
     copies_without_room_count: "ACC-3 ACC-17",
     relaying_for_the_node_pays_a_debt: "ACC-4 ACC-17",
+    backlog_gives_way_to_a_lone_copy: "ACC-11",
     turns_go_by_bytes: "ACC-12",
-    account_outlives_a_restart_and_fades: "ACC-5 ACC-6 ACC-7 ACC-8 ACC-9 ACC-17",
+    account_outlives_a_restart_and_fades: "ACC-3 ACC-5 ACC-6 ACC-8 ACC-9 ACC-11 ACC-17 ACC-23 ACC-24",
     standing_takes_one_voice_from_each_block: "ACC-14",
 };
 
@@ -26,7 +27,7 @@ pub(super) const OVERLOAD_CASES: &[Case<Dialogue>] = cases! { "accounts", "full+
 
 /// Those of the open network and of accounts.
 const FEATURES: u32 = 0b1_0001;
-const NEED: u8 = 2;
+pub(super) const NEED: u8 = 2;
 const PROBATION: u8 = 0x80;
 /// The peer for which all copies are.
 const RECIPIENT: usize = 0;
@@ -235,6 +236,27 @@ fn relaying_for_the_node_pays_a_debt(d: &mut Dialogue) -> Result<()> {
     )
 }
 
+fn backlog_gives_way_to_a_lone_copy(d: &mut Dialogue) -> Result<()> {
+    start(d, json!({ "limits": { "forwards": 16 } }))?;
+    let payer = add_neighbour(d, "11.0.1.1")?;
+    for host in 1..=3 {
+        let blocked = add_neighbour(d, &format!("11.1.{host}.1"))?;
+        d.link_is(blocked, "blocked")?;
+        let dst = d.peers[blocked].identity.handle.clone();
+        for _ in 0..4 {
+            let copy = envelope(d, DATA, payer, &dst, SHORT);
+            d.datagram(payer, &framed(&copy))?;
+        }
+    }
+    d.link_is(RECIPIENT, "blocked")?;
+    forward(d, payer, 1, SHORT)?;
+    check(
+        "ACC-11",
+        drain(d)? == [payer],
+        "a payer to lose a copy where it has most",
+    )
+}
+
 fn turns_go_by_bytes(d: &mut Dialogue) -> Result<()> {
     start(d, Value::Null)?;
     let long = add_neighbour(d, "11.0.1.1")?;
@@ -251,8 +273,46 @@ fn turns_go_by_bytes(d: &mut Dialogue) -> Result<()> {
     )
 }
 
+/// A neighbour that has passed its probation sends beside 24 blocks.
+fn withstand_a_flood(d: &mut Dialogue, elder: usize) -> Result<()> {
+    let before = d.peers.len();
+    d.link_is(RECIPIENT, "blocked")?;
+    for block in 0..24 {
+        let stranger = d.add_peer(&format!("11.1.{block}.1"), FEATURES)?;
+        forward(d, stranger, 1, SHORT)?;
+    }
+    forward(d, elder, 24, SHORT)?;
+    let mut givers = drain(d)?;
+    givers.truncate(25);
+    check(
+        "ACC-24",
+        (18..=22).contains(&count(&givers, elder)),
+        "four turns in five for a node, beside all blocks",
+    )?;
+    d.link_is(RECIPIENT, "blocked")?;
+    forward(d, before, 400, SHORT)?;
+    forward(d, elder, 3, SHORT)?;
+    d.wait(MOMENT)?;
+    d.bodies(elder, TAKEN);
+    forward(d, elder, 1, SHORT)?;
+    check(
+        "ACC-11",
+        count(&drain(d)?, elder) == 4,
+        "room for a node beside a flood",
+    )?;
+    d.wait(MOMENT)?;
+    check(
+        "ACC-23",
+        !d.bodies(elder, TAKEN).is_empty(),
+        "TAKEN for a node, also at an overloaded relay",
+    )?;
+    (before..d.peers.len()).try_for_each(|stranger| d.link_is(stranger, "down"))?;
+    d.peers.truncate(before);
+    Ok(())
+}
+
 fn account_outlives_a_restart_and_fades(d: &mut Dialogue) -> Result<()> {
-    start(d, Value::Null)?;
+    start(d, json!({ "limits": { "forwards": 256 } }))?;
     let elder = add_neighbour(d, "11.0.1.1")?;
     let passer_by = d.add_peer("11.0.2.1", FEATURES)?;
     d.wait(HOUR + MINUTE)?;
@@ -265,17 +325,18 @@ fn account_outlives_a_restart_and_fades(d: &mut Dialogue) -> Result<()> {
         accounts(d, [elder, younger, passer_by])? == expected,
         "one neighbour of a block to pass probation in a day",
     )?;
-    d.link_is(RECIPIENT, "blocked")?;
-    forward(d, younger, 12, SHORT)?;
-    forward(d, elder, 12, SHORT)?;
-    let mut givers = drain(d)?;
-    givers.truncate(12);
+    d.link_is(elder, "down")?;
+    d.wait(2 * HOUR)?;
+    d.link(elder)?;
+    d.datagram(elder, &frame(NEIGHBOUR, &[NEED]))?;
+    withstand_a_flood(d, elder)?;
+    forward(d, elder, 160, LONG)?;
+    let [own, of_block] = accounts(d, [elder, younger])?;
     check(
-        "ACC-7",
-        count(&givers, elder) >= 10,
-        "a node to weigh 16 times as much as a block",
+        "ACC-3",
+        own < 50 && of_block < PROBATION | 10,
+        "a copy to count against its node and its block",
     )?;
-    forward(d, elder, 140, LONG)?;
     d.wait(HOUR)?;
     restart_after(d, SECOND)?;
     check(

@@ -24,6 +24,9 @@ pub(super) const CASES: &[Case<Dialogue>] = cases! { "caller", "full+ports-node"
     unanswered_opens_are_limited: "SRV-21 STR-19",
     overtaken_call_opens_again: "STR-10",
     step_of_the_clock_ends_a_token: "STR-17",
+    late_stale_counts_from_the_first_open: "SRV-5 STR-7",
+    idempotent_call_stays_with_a_slow_provider: "SRV-3 SRV-5",
+    stream_goes_on_to_the_next_provider: "SRV-5 STR-8 STR-12",
 };
 
 const DEADLINE: u64 = 20 * SECOND;
@@ -349,4 +352,58 @@ fn step_of_the_clock_ends_a_token(d: &mut Dialogue) -> Result<()> {
         "no OPEN under the old token",
     )?;
     d.frame("STR-17", ANN, ASK).map(drop)
+}
+
+fn late_stale_counts_from_the_first_open(d: &mut Dialogue) -> Result<()> {
+    ports::start(d, Value::Null)?;
+    d.peers[ANN].proves = falls_silent;
+    let (_, stream) = call(d, &[ANN], json!({ "deadline_ms": 100 * SECOND }))?;
+    d.wait(64 * SECOND)?;
+    d.peers[ANN].proves = |_| true;
+    d.say(ANN, &reset(stream, STALE, SEEN, 64_700))?;
+    check(
+        "STR-7",
+        !is_opened_again(d, stream)?,
+        "no second OPEN unless `age` is a 64th above the first one's",
+    )
+}
+
+fn idempotent_call_stays_with_a_slow_provider(d: &mut Dialogue) -> Result<()> {
+    ports::start(d, Value::Null)?;
+    let (number, stream) = call(d, &[ANN, BEN], json!({ "idempotent": true }))?;
+    give_tokens(d, &[BEN], SECOND_TOKEN, 2 * SECOND)?;
+    check(
+        "SRV-5",
+        d.frames(BEN, OPEN)?.is_empty(),
+        "no second provider while the first sends proofs",
+    )?;
+    d.say(ANN, &segment(stream, 0, b"reply", END))?;
+    check(
+        "SRV-3",
+        d.node.reply(number)["outcome"] == "replied",
+        "the reply",
+    )
+}
+
+fn stream_goes_on_to_the_next_provider(d: &mut Dialogue) -> Result<()> {
+    ports::start(d, Value::Null)?;
+    d.peers[ANN].proves = falls_silent;
+    let to = [d.address(ANN)?, d.address(BEN)?];
+    let number = d.request(json!({ "do": "connect", "service": SERVICE, "to": to }))?;
+    give_tokens(d, &[ANN], FIRST_TOKEN, SECOND)?;
+    give_tokens(d, &[BEN], SECOND_TOKEN, SECOND)?;
+    let stream = d.frame("SRV-5", BEN, OPEN)?.stream();
+    check(
+        "STR-8",
+        d.node.reply(number).is_null(),
+        "no stream before a CREDIT",
+    )?;
+    d.say(BEN, &credit(stream, FIRST_LIMIT))?;
+    let handle = d.node.reply(number)["stream"].clone();
+    d.ask(json!({ "do": "stream_write", "stream": handle, "hex": hex(b"bytes") }))?;
+    check(
+        "STR-12",
+        d.frame("STR-12", BEN, SEGMENT)?.bytes() == b"bytes",
+        "the bytes at the provider that has answered",
+    )
 }

@@ -3,6 +3,7 @@
 use anyhow::Result;
 use serde_json::{Value, json};
 
+use super::custody::checked_within;
 use super::{ANN, ASKS, BEN, BYTES, Dialogue, Heard, MARK, MOMENT, bytes, pad};
 use crate::behaviour::{Case, DAY, HOUR, MINUTE, SECOND, check, require};
 use crate::craft::*;
@@ -31,6 +32,15 @@ pub(super) const CASES: &[Case<Dialogue>] = cases! { "hybrid", "full+hybrid-node
     hybrid_handshake_follows_a_classical_one: "HYB-11",
     prepare_fetches_a_key: "HYB-6 HYB-10 HYB-24",
     slow_link_is_spared: "HYB-19",
+    policy_and_mark_outlive_a_restart: "HYB-9 HYB-26",
+    peer_that_knows_no_mark_gets_none: "HYB-9 HYB-12 HYB-26",
+    unconfirmed_key_lapses: "HYB-3 HYB-6 HYB-9 HYB-10 HYB-15",
+    new_key_takes_mail_out_of_a_queue: "HYB-4 HYB-5 HYB-12",
+    each_asker_has_its_own_secret: "HYB-4 HYB-5 HYB-6 HYB-18",
+};
+
+pub(super) const CUSTODY_CASES: &[Case<Dialogue>] = cases! { "hybrid", "full+open+custody+ring+hybrid-node";
+    pin_replaces_classical_mail: "CUS-3 HYB-12",
 };
 
 /// Where a half has its flags, and two of them.
@@ -302,6 +312,13 @@ fn classical_peer_causes_no_wait(d: &mut Dialogue) -> Result<()> {
         "HYB-9",
         came_under(d, None) && questions(d).len() == 1,
         "one question an hour",
+    )?;
+    d.wait(11 * MINUTE)?;
+    d.send(ANN, b"third")?;
+    check(
+        "HYB-9",
+        questions(d).len() == 1,
+        "another question after an hour, also in a session",
     )
 }
 
@@ -655,7 +672,10 @@ fn hybrid_handshake_follows_a_classical_one(d: &mut Dialogue) -> Result<()> {
 
 fn prepare_fetches_a_key(d: &mut Dialogue) -> Result<()> {
     start(d, "prefer")?;
+    d.link_is(ANN, "down")?;
     d.ask_about(ANN, "prepare")?;
+    d.wait(5 * MINUTE)?;
+    d.link(ANN)?;
     d.wait(SECOND)?;
     check("HYB-24", questions(d).len() == 1, "a question")?;
     let (key, _) = answer_question(d, KEEPS)?;
@@ -668,6 +688,23 @@ fn prepare_fetches_a_key(d: &mut Dialogue) -> Result<()> {
     )
 }
 
+fn pin_replaces_classical_mail(d: &mut Dialogue) -> Result<()> {
+    d.start(json!({ "hybrid": "prefer", "open": { "wanted": 5, "most": 16, "custody": 64 } }))?;
+    let home = super::open::add_client(d, "11.0.2.1")?;
+    d.peers[ANN].responds = false;
+    d.peers[ANN].proves = |it| it.is_pad(b"kem>");
+    d.send(ANN, b"secret")?;
+    let classical = checked_within(d, home, 2 * MINUTE)?;
+    check("CUS-3", !classical.is_empty(), "mail for its home")?;
+    exchange(d, KEEPS)?;
+    let hybrid = checked_within(d, home, 2 * MINUTE)?;
+    check(
+        "HYB-12",
+        !hybrid.is_empty() && hybrid.is_disjoint(&classical),
+        "another envelope for the holders",
+    )
+}
+
 fn slow_link_is_spared(d: &mut Dialogue) -> Result<()> {
     start(d, "prefer")?;
     d.link_is(BEN, "down")?;
@@ -676,10 +713,136 @@ fn slow_link_is_spared(d: &mut Dialogue) -> Result<()> {
         .feed(json!({ "is": "speed", "link": link, "bytesPerSecond": 100, "roundTrip": 5_000 }))?;
     let question = d.seal(ANN, &pad(b"kem?"), None)?;
     check("HYB-19", d.is_proven(&question), "an ACK for a question")?;
+    d.seal(ANN, &pad(b"kem!"), None)?;
+    check(
+        "HYB-19",
+        !d.take(ANN, |it| it.is_pad(b"kem>")).is_empty(),
+        "a key for a peer that insists",
+    )?;
     d.send(ANN, b"first")?;
     check(
         "HYB-19",
         came_under(d, None) && questions(d).is_empty(),
         "a classical message at once",
+    )
+}
+
+fn policy_and_mark_outlive_a_restart(d: &mut Dialogue) -> Result<()> {
+    start(d, "prefer")?;
+    d.peers[ANN].responds = false;
+    d.peers[ANN].proves = |_| false;
+    d.send(ANN, b"plain")?;
+    d.submit(ANN, b"secret", json!({ "requireHybrid": true }))?;
+    d.wait(10 * SECOND)?;
+    d.link_is(ANN, "down")?;
+    d.restart_after(SECOND)?;
+    d.wait(20 * SECOND)?;
+    check(
+        "HYB-9",
+        d.messages(ANN).iter().all(|it| it.body == b"plain"),
+        "a message to keep its policy",
+    )?;
+    d.peers[ANN].responds = true;
+    d.peers[ANN].proves = |it| it.is_pad(b"kem>");
+    exchange(d, KEEPS | READS_MARK)?;
+    d.wait(2 * MINUTE)?;
+    d.restart_after(SECOND)?;
+    d.wait(MINUTE)?;
+    let hybrid = d.take(ANN, |it| it.what == BYTES && it.key.is_some());
+    let is_true = !hybrid.is_empty()
+        && hybrid
+            .iter()
+            .all(|it| it.is_marked == (it.body == b"plain"));
+    check(
+        "HYB-26",
+        is_true,
+        "the mark on each copy of the message that has left classically, and on no other",
+    )
+}
+
+fn peer_that_knows_no_mark_gets_none(d: &mut Dialogue) -> Result<()> {
+    start(d, "prefer")?;
+    d.peers[ANN].proves = |it| it.is_pad(b"kem>");
+    d.send(ANN, b"first")?;
+    d.wait(25 * MINUTE)?;
+    check(
+        "HYB-9",
+        questions(d).len() > 1,
+        "further questions for a message without a proof",
+    )?;
+    exchange(d, KEEPS)?;
+    d.wait(HOUR)?;
+    let last = require("HYB-12", d.messages(ANN).pop(), "a message")?;
+    check(
+        "HYB-26",
+        last.key.is_some() && !last.is_marked,
+        "a hybrid copy without the mark",
+    )
+}
+
+fn unconfirmed_key_lapses(d: &mut Dialogue) -> Result<()> {
+    start(d, "prefer")?;
+    d.peers[ANN].responds = false;
+    d.peers[ANN].proves = |it| it.what == BYTES;
+    d.send(ANN, b"first")?;
+    let question = require("HYB-9", questions(d).pop(), "a question")?;
+    d.refuse(ANN, &question, NO_KEY)?;
+    check(
+        "HYB-15",
+        d.messages(ANN).is_empty(),
+        "NO_KEY for a question to be ignored",
+    )?;
+    let (_, [abandoned, _]) = make_key(d, KEEPS)?;
+    d.seal(ANN, &abandoned, None)?;
+    answer_question(d, KEEPS)?;
+    d.wait(5 * SECOND)?;
+    check(
+        "HYB-3",
+        !d.take(ANN, |it| it.is_pad(b"kem<")).is_empty(),
+        "lost halves to be repeated",
+    )?;
+    d.wait(MINUTE)?;
+    d.messages(ANN);
+    d.send(ANN, b"second")?;
+    check(
+        "HYB-10",
+        d.messages(ANN).is_empty(),
+        "no message under a key that is unconfirmed after 60 s",
+    )
+}
+
+fn new_key_takes_mail_out_of_a_queue(d: &mut Dialogue) -> Result<()> {
+    start(d, "any")?;
+    let offer = get_offer(d, b"kem?", KEEPS)?;
+    d.link_is(ANN, "blocked")?;
+    d.send(ANN, b"secret")?;
+    for half in &offer.ciphertext {
+        d.seal(ANN, half, None)?;
+    }
+    d.link_is(ANN, "writable")?;
+    d.wait(5 * SECOND)?;
+    check(
+        "HYB-12",
+        came_under(d, Some(&offer.key)),
+        "only a hybrid copy",
+    )
+}
+
+fn each_asker_has_its_own_secret(d: &mut Dialogue) -> Result<()> {
+    start(d, "prefer")?;
+    let offer = get_offer(d, b"kem?", KEEPS)?;
+    d.seal(BEN, &pad(b"kem?"), None)?;
+    check(
+        "HYB-18",
+        d.take(BEN, |it| it.is_pad(b"kem>")).len() == 2,
+        "a key for a second asker",
+    )?;
+    d.wait(50 * SECOND)?;
+    finish(d, &offer)?;
+    let replay = d.seal(ANN, &offer.ciphertext[0], None)?;
+    check(
+        "HYB-5",
+        !d.is_proven(&replay),
+        "a secret to serve for one ciphertext",
     )
 }

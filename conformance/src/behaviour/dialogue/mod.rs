@@ -3,6 +3,7 @@
 
 mod accounts;
 mod caller;
+mod custody;
 mod flow;
 mod grants;
 mod hybrid;
@@ -53,14 +54,18 @@ pub(super) struct Dialogue {
     /// What the peers answer by themselves: when it arrives, and the input.
     answers: VecDeque<(u64, Value)>,
     last_link: u32,
+    /// Whether new links count as dialled by the node.
+    is_dialling: bool,
 }
 
 impl Setting for Dialogue {
     const CASES: &[&[Case<Self>]] = &[
         open::CASES,
+        custody::CASES,
         accounts::CASES,
         accounts::OVERLOAD_CASES,
         hybrid::CASES,
+        hybrid::CUSTODY_CASES,
         flow::CASES,
         order::CASES,
         ports::CASES,
@@ -76,6 +81,7 @@ impl Setting for Dialogue {
             peers: Vec::new(),
             answers: VecDeque::new(),
             last_link: 0,
+            is_dialling: false,
         }
     }
 
@@ -108,7 +114,7 @@ impl Dialogue {
         self.last_link += 1;
         let it = &mut self.peers[peer];
         it.link = self.last_link;
-        let mut up = input::up(it.link, &it.identity.pk, MAX_FRAME, false);
+        let mut up = input::up(it.link, &it.identity.pk, MAX_FRAME, self.is_dialling);
         up["observed"] = addresses(&it.ip)[0].take();
         let profile = if it.features == 0 { 1 } else { 3 };
         let greeting = hello(profile, MAX_FRAME, None, it.features);
@@ -251,6 +257,12 @@ impl Dialogue {
     /// The same for the application's messages on port 0.
     fn messages(&mut self, peer: usize) -> Vec<Heard> {
         self.take(peer, |it| it.what == BYTES)
+    }
+
+    /// Removes the link frames of one type that a peer has got, and returns their bodies.
+    fn bodies(&mut self, peer: usize, ftype: u8) -> Vec<Vec<u8>> {
+        let frames = self.peers[peer].frames.extract_if(.., |it| it.0 == ftype);
+        frames.map(|(_, body)| body).collect()
     }
 
     /// The node's application sends a message. No time passes.

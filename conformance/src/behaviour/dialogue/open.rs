@@ -1,26 +1,33 @@
-//! Prekeys, and the limits of a node in the open network. Spec: overlay, custody and prekeys.
+//! Peer records, lists, prekeys and limits of a node in the open network. Spec: overlay, ring and prekeys.
 
 use anyhow::Result;
 use serde_json::{Value, json};
 
-use super::accounts::{add_neighbour, envelope};
+use super::accounts::{NEED, add_neighbour};
 use super::{ANN, Dialogue, bytes};
 use crate::behaviour::{Case, HOUR, MINUTE, SECOND, check, require};
 use crate::craft::*;
 use crate::profile::Profile;
 
 pub(super) const CASES: &[Case<Dialogue>] = cases! { "open", "full+open+custody+ring";
-    prekeys_follow_each_other: "OVL-21 PRE-6 PRE-8 PRE-10",
-    prekey_from_the_future_is_not_announced: "OVL-21 PRE-11",
-    one_recipient_has_limited_room: "CUS-16",
+    lists_are_mended_and_kept_true: "RNG-17 RNG-18",
+    only_a_stranger_shows_that_it_serves: "OVL-12 OVL-21",
+    prekeys_follow_each_other: "PRE-6 PRE-8 PRE-10",
+    prekey_from_the_future_is_not_announced: "PRE-11",
     neighbour_gets_limited_answers: "OVL-8",
     closed_peer_gets_no_open_frames: "OVL-40",
+    link_lasts_while_it_is_needed: "RNG-12 RNG-16 RNG-31",
+    lost_meet_is_repeated: "OVL-34",
 };
 
 /// Those of the open network and of the ring.
 const ROUTES: u32 = 0b1001;
+const BYE: u8 = 5;
+// Flags of a LINKS.
+const KEEPS_LINK: u8 = 2;
+const RESEND: u8 = 4;
 
-fn start(d: &mut Dialogue) -> Result<()> {
+pub(super) fn start(d: &mut Dialogue) -> Result<()> {
     let open = json!({ "wanted": 5, "most": 16, "custody": 4_096, "prekeys": true });
     d.node
         .start(Profile::Full, json!({ "durable": true, "open": open }))
@@ -31,16 +38,123 @@ fn prekey(d: &mut Dialogue) -> Result<Value> {
     d.wait(5 * SECOND)?;
     let peer = d.add_peer("11.0.9.1", ROUTES)?;
     d.wait(2 * SECOND)?;
+    Ok(record(d, peer)?["prekey"].take())
+}
+
+/// The node's last peer record that a peer has got.
+fn record(d: &Dialogue, peer: usize) -> Result<Value> {
     let keep = d.peers[peer]
         .frames
         .iter()
         .rfind(|(ftype, _)| *ftype == KEEP);
     let (_, record) = require("OVL-21", keep, "its peer record after the first HELLO")?;
-    let record = inspect(
+    inspect(
         "beat",
         &json!({ "bytes": hex(record), "unix": d.node.unix(), "skew": 300 }),
+    )
+}
+
+/// A LINKS without slots, of a computer that needs its link and is no member.
+fn links(flags: u8, since: u32, version: u32) -> Vec<u8> {
+    let locator = [3, 0, 0, 0, 0, 0, 0, 0];
+    frame(
+        LINKS,
+        &cat![
+            [KEEPS_LINK | flags],
+            since.to_le_bytes(),
+            version.to_le_bytes(),
+            locator,
+            [0]
+        ],
+    )
+}
+
+pub(super) fn add_client(d: &mut Dialogue, ip: &str) -> Result<usize> {
+    let peer = d.add_peer(ip, ROUTES)?;
+    d.datagram(peer, &cat![frame(NEIGHBOUR, &[NEED]), links(0, 0, 1)])?;
+    Ok(peer)
+}
+
+/// The LINKS that Ann gets by the time that any change has to be told.
+fn next_lists(d: &mut Dialogue) -> Result<Vec<Value>> {
+    d.wait(26 * SECOND)?;
+    let lists = d.peers[ANN]
+        .frames
+        .drain(..)
+        .filter(|(ftype, _)| *ftype == LINKS);
+    let decode = |(_, body): (u8, Vec<u8>)| {
+        Ok(inspect("openDatagram", &of(&frame(LINKS, &body)))?["frames"][0].take())
+    };
+    lists.map(decode).collect()
+}
+
+fn lists_are_mended_and_kept_true(d: &mut Dialogue) -> Result<()> {
+    start(d)?;
+    add_client(d, "11.0.0.1")?;
+    let leaver = add_client(d, "11.0.1.1")?;
+    next_lists(d)?;
+    d.datagram(ANN, &links(RESEND, 1, 1))?;
+    let is_whole = |it: &Value| it["since"] == 0 && it["version"] != 0;
+    add_client(d, "11.0.2.1")?;
+    check(
+        "RNG-18",
+        next_lists(d)?.iter().any(is_whole),
+        "its whole list after `resend`",
     )?;
-    Ok(record["prekey"].clone())
+    d.datagram(ANN, &links(0, 5, 6))?;
+    check(
+        "RNG-18",
+        next_lists(d)?.iter().any(|it| it["resend"] == true),
+        "`resend` after a lost LINKS",
+    )?;
+    d.link_is(leaver, "down")?;
+    let empties = |it: &Value| {
+        it["slots"]
+            .as_array()
+            .into_iter()
+            .flatten()
+            .any(|slot| slot["delay"] == 0)
+    };
+    let is_told = next_lists(d)?.iter().any(|it| empties(it) || is_whole(it));
+    check(
+        "RNG-17",
+        is_told,
+        "the slot of a lost neighbour to be emptied",
+    )
+}
+
+fn only_a_stranger_shows_that_it_serves(d: &mut Dialogue) -> Result<()> {
+    start(d)?;
+    d.node
+        .feed(json!({ "is": "candidates", "candidates": addresses("11.0.9.1") }))?;
+    d.is_dialling = true;
+    add_client(d, "11.0.0.1")?;
+    let known = add_client(d, "11.0.1.1")?;
+    d.is_dialling = false;
+    d.wait(10 * MINUTE)?;
+    d.link_is(known, "down")?;
+    d.wait(MINUTE)?;
+    d.link(known)?;
+    d.wait(MINUTE)?;
+    check(
+        "OVL-12",
+        record(d, ANN)?["serves"] == false,
+        "the dial of a recent neighbour to prove nothing",
+    )?;
+    let stranger = add_client(d, "11.0.2.1")?;
+    d.wait(MINUTE)?;
+    check(
+        "OVL-12",
+        record(d, ANN)?["serves"] == true,
+        "a stranger's dial to count",
+    )?;
+    d.link_is(stranger, "down")?;
+    d.wait(35 * MINUTE)?;
+    check(
+        "OVL-12",
+        record(d, ANN)?["serves"] == false,
+        "that evidence to lapse",
+    )
 }
 
 fn seal_to(d: &mut Dialogue, prekey: &Value) -> Result<Sealed> {
@@ -94,22 +208,6 @@ fn prekey_from_the_future_is_not_announced(d: &mut Dialogue) -> Result<()> {
     )
 }
 
-fn one_recipient_has_limited_room(d: &mut Dialogue) -> Result<()> {
-    start(d)?;
-    add_neighbour(d, "11.0.0.1")?;
-    for _ in 0..80 {
-        let mail = envelope(d, SEAL, ANN, &[7; 8], 1_024);
-        d.datagram(ANN, &frame(STORE, &cat![[0; 4], mail]))?;
-    }
-    let is_kept = |(ftype, body): &&(u8, Vec<u8>)| *ftype == STORED && !body.ends_with(&[0; 8]);
-    let kept = d.peers[ANN].frames.iter().filter(is_kept).count();
-    check(
-        "CUS-16",
-        (62..=64).contains(&kept),
-        "64 kB of short envelopes for one recipient",
-    )
-}
-
 fn neighbour_gets_limited_answers(d: &mut Dialogue) -> Result<()> {
     start(d)?;
     add_neighbour(d, "11.0.0.1")?;
@@ -138,4 +236,59 @@ fn closed_peer_gets_no_open_frames(d: &mut Dialogue) -> Result<()> {
         .iter()
         .all(|(ftype, _)| *ftype < NEIGHBOUR);
     check("OVL-40", is_spared, "only frames that every node knows")
+}
+
+fn link_lasts_while_it_is_needed(d: &mut Dialogue) -> Result<()> {
+    start(d)?;
+    // The first two stand in as its homes.
+    add_client(d, "11.0.0.1")?;
+    add_client(d, "11.0.1.1")?;
+    let leaf = d.add_peer("11.0.2.1", 0)?;
+    let head = hex(&d.peers[leaf].identity.handle[..4]);
+    let is_listed = next_lists(d)?
+        .iter()
+        .any(|it| it["slots"].to_string().contains(&head));
+    check(
+        "RNG-16",
+        is_listed,
+        "a node outside the open network in its list",
+    )?;
+    let guest = add_client(d, "11.0.3.1")?;
+    d.wait(15 * MINUTE)?;
+    check(
+        "RNG-12",
+        !d.bodies(guest, NEIGHBOUR).contains(&vec![BYE]),
+        "no BYE while the neighbour needs the link",
+    )?;
+    for _ in 0..30 {
+        d.datagram(guest, &ping(1))?;
+        d.wait(SECOND)?;
+    }
+    check(
+        "RNG-31",
+        d.bodies(guest, PING).len() == 30,
+        "an answer to a PING every second",
+    )
+}
+
+fn lost_meet_is_repeated(d: &mut Dialogue) -> Result<()> {
+    start(d)?;
+    d.is_dialling = true;
+    add_client(d, "11.0.0.1")?;
+    for ip in ["11.0.8.1", "11.0.9.1"] {
+        d.node
+            .feed(json!({ "is": "candidates", "candidates": addresses(ip) }))?;
+        d.wait(2 * MINUTE)?;
+        check(
+            "OVL-34",
+            d.bodies(ANN, MEET).len() >= 4,
+            "four MEETs for each new address",
+        )?;
+    }
+    d.wait(75 * MINUTE)?;
+    check(
+        "OVL-34",
+        !d.bodies(ANN, MEET).is_empty(),
+        "a MEET at least hourly",
+    )
 }

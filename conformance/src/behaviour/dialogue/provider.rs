@@ -27,6 +27,8 @@ pub(super) const CASES: &[Case<Dialogue>] = cases! { "provider", "full+ports-nod
     streams_take_turns: "STR-8 STR-18",
     callers_take_turns: "SRV-20 STR-2 STR-4",
     deferred_service_may_refuse: "SRV-22",
+    callers_are_kept_apart: "SRV-8 STR-2 STR-4 STR-9 STR-12",
+    taken_stream_outlasts_its_patience: "STR-9 STR-11 STR-12",
 };
 
 /// Has the node serve with these options, and returns Ann's token.
@@ -476,10 +478,10 @@ fn stream_goes_on_after_an_outage(d: &mut Dialogue) -> Result<()> {
 
 fn streams_take_turns(d: &mut Dialogue) -> Result<()> {
     let token = start(d)?;
-    let streams = [token, token.wrapping_add(1)];
-    let handles = [connect(d, streams[0])?, connect(d, streams[1])?];
-    for stream in streams {
-        d.say(ANN, &credit(stream, 1 << 20))?;
+    let mut handles = Vec::new();
+    for n in 0..5 {
+        handles.push(connect(d, token.wrapping_add(n))?);
+        d.say(ANN, &credit(token.wrapping_add(n), 1 << 20))?;
     }
     for handle in handles {
         d.node.request(
@@ -488,11 +490,17 @@ fn streams_take_turns(d: &mut Dialogue) -> Result<()> {
     }
     d.wait(5 * SECOND)?;
     let segments = d.frames(ANN, SEGMENT)?;
-    let turns = segments.chunk_by(|a, b| a.stream() == b.stream()).count();
+    let first_half = &segments[..segments.len() / 2];
+    let turns = |n| {
+        first_half
+            .iter()
+            .filter(|it| it.stream() == token.wrapping_add(n))
+            .count()
+    };
     check(
         "STR-18",
-        turns > 10,
-        "two streams to take turns frame by frame",
+        (0..5).all(|n| turns(n) >= 15),
+        "five streams to take turns",
     )
 }
 
@@ -526,5 +534,67 @@ fn deferred_service_may_refuse(d: &mut Dialogue) -> Result<()> {
         "SRV-22",
         d.frame("SRV-22", ANN, RESET)?.verdict() == (ABORTED, UNSEEN),
         "ABORTED with `unseen`",
+    )
+}
+
+fn callers_are_kept_apart(d: &mut Dialogue) -> Result<()> {
+    let stream = start(d)?;
+    d.say(ANN, &open(stream, STREAM, 0)?)?;
+    d.seal(BEN, &on_port(STREAMS, LIVE | QUIET, &ask(1))?, None)?;
+    let answer = d.frame("STR-4", BEN, TOKEN)?;
+    check(
+        "STR-2",
+        answer.port_flags() == LIVE | QUIET,
+        "a TOKEN without `session` for such an ASK",
+    )?;
+    d.say(BEN, &segment(stream, 0, b"ben", END))?;
+    d.say(BEN, &reset(stream, ABORTED, SEEN, 0))?;
+    d.say(ANN, &open(stream, STREAM, 0)?)?;
+    d.say(ANN, &segment(stream, 0, b"ann", MORE))?;
+    d.wait(3 * MINUTE)?;
+    let handle = d.ask(accept())?["stream"].clone();
+    check(
+        "STR-9",
+        d.reason(ANN)?.is_none(),
+        "a stream without `patience` to wait",
+    )?;
+    check(
+        "STR-12",
+        read(d, &handle)?["hex"] == hex(b"ann"),
+        "only its own caller's bytes",
+    )?;
+    d.ask_about(ANN, "block")?;
+    check(
+        "SRV-8",
+        read(d, &handle)?["error"].is_string(),
+        "a block to end the stream",
+    )
+}
+
+fn taken_stream_outlasts_its_patience(d: &mut Dialogue) -> Result<()> {
+    let stream = start(d)?;
+    d.say(ANN, &open(stream, STREAM, 2_000)?)?;
+    let handle = d.ask(accept())?["stream"].clone();
+    d.wait(5 * SECOND)?;
+    check(
+        "STR-9",
+        d.reason(ANN)?.is_none(),
+        "no RESET for a stream that the application has",
+    )?;
+    d.ask(
+        json!({ "do": "stream_write", "stream": handle, "hex": hex(&[7; FIRST_LIMIT as usize]) }),
+    )?;
+    reach(d)?;
+    write(d, &handle, b"")?;
+    check(
+        "STR-11",
+        d.frame("STR-11", ANN, SEGMENT)?.has_flag(),
+        "an end at the limit, which needs no credit",
+    )?;
+    d.say(ANN, &segment(stream, 0, b"still", END))?;
+    check(
+        "STR-12",
+        read(d, &handle)?["hex"] == hex(b"still"),
+        "the other direction to go on",
     )
 }

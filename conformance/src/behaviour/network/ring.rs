@@ -12,7 +12,7 @@ use tom_sim::sim::Fault;
 use super::wiretap::{ASK, BYE, NEED};
 use super::{BEHIND_NAT, CLIENTS, EPOCH, MEMBERS, Network, PORT, PUBLIC, open};
 use crate::behaviour::{Case, DAY, MINUTE, SECOND, check, require};
-use crate::craft::{FIND, KEEP, LINKS, MEET, NEAR, PING, hex, inspect};
+use crate::craft::*;
 use crate::profile::Profile;
 
 pub(super) const CASES: &[Case<Network>] = cases! { "network", "full+open+ring";
@@ -23,7 +23,7 @@ pub(super) const CASES: &[Case<Network>] = cases! { "network", "full+open+ring";
     client_avoids_homes_that_fail: "RNG-13 RNG-29",
     member_does_its_upkeep: "OVL-4 OVL-12 OVL-21 OVL-34 RNG-4 RNG-7 RNG-8 RNG-10 RNG-12 RNG-15 RNG-17 RNG-21",
     member_keeps_long_links: "RNG-11",
-    member_does_its_share: "OVL-31 OVL-35 RNG-8 RNG-12 RNG-16 RNG-17 RNG-19",
+    member_does_its_share: "OVL-31 OVL-35 RNG-7 RNG-8 RNG-12 RNG-16 RNG-17 RNG-19 RNG-21",
     member_comes_back_after_outages: "OVL-4 OVL-21 OVL-34 RNG-15",
     member_joins_two_rings: "RNG-10",
     member_lists_no_black_hole: "RNG-8 RNG-28",
@@ -87,6 +87,16 @@ fn slots(n: &Network, node: u32) -> Result<Vec<&Value>> {
         .flat_map(|list| list.values())
         .filter(|slot| slot["head"] == head)
         .collect())
+}
+
+/// A neighbour hands the port a DATA for this handle. Returns all of it but the header.
+fn give_copy(n: &mut Network, dst: &[u8]) -> Result<Vec<u8>> {
+    let link = n.links.iter().flat_map(|links| links.peers.keys()).next();
+    let link = require("RNG-7", link, "a link")?.0;
+    let body = n.node.rng.bytes(64);
+    let copy = cat![header(DATA, P, 7, n.node.unix() + 60, dst), body];
+    n.node.feed(input::datagram(link, &framed(&copy)))?;
+    Ok(body)
 }
 
 fn crash_all(n: &mut Network, nodes: &BTreeSet<u32>) -> Result<()> {
@@ -348,7 +358,17 @@ fn member_does_its_share(n: &mut Network) -> Result<()> {
     let invite = Invite::new(n.sim.peer(PORT)?, None);
     n.sim
         .ask_at_once(guest, request::Join::new(invite.to_string()))?;
+    let early = give_copy(n, &identity.handle)?;
     n.wait(40 * SECOND)?;
+    let is_passed_on = n
+        .wiretap
+        .all(ENVELOPE)
+        .any(|it| it.to == guest && it.body.ends_with(&early));
+    check(
+        "RNG-21",
+        is_passed_on,
+        "a copy at the end of its way to wait for its recipient's link",
+    )?;
     check(
         "OVL-31",
         n.neighbours().contains(&guest),
@@ -397,7 +417,15 @@ fn member_does_its_share(n: &mut Network) -> Result<()> {
 fn member_comes_back_after_outages(n: &mut Network) -> Result<()> {
     n.start(open(Value::Null), PUBLIC)?;
     let half = (0..n.sim.node_count()).step_by(2).collect();
-    for (side, limit) in [(vec![PORT], 3 * MINUTE), (half, EPOCH)] {
+    let with_one = [PORT]
+        .into_iter()
+        .chain(n.leaf_set()?.pop_first())
+        .collect();
+    for (side, limit) in [
+        (vec![PORT], 3 * MINUTE),
+        (with_one, 3 * MINUTE),
+        (half, EPOCH),
+    ] {
         n.inject(Fault::Partition(side))?;
         n.wait(4 * MINUTE)?;
         n.inject(Fault::Heal)?;

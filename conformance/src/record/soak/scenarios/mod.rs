@@ -202,14 +202,14 @@ pub(super) fn all() -> Vec<Scenario> {
     ]
 }
 
-/// The settings of the node in `tom`.
-fn real_node() -> Value {
+/// A core as an engine sets it up, but classical and closed. The networks of `behaviour` have whole nodes.
+fn full_core() -> Value {
     json!({ "hardened": true, "windows": true })
 }
 
 /// Adds a full node that has dialled the port.
 fn add_neighbour(trial: &mut Trial) -> Result<usize> {
-    let peer = trial.add("peer", Full, real_node())?;
+    let peer = trial.add("peer", Full, full_core())?;
     trial.village.join(peer, PORT)?;
     trial.wait(SECOND)?;
     Ok(peer)

@@ -5,16 +5,16 @@ use serde_json::json;
 
 use super::super::ledger::Due::{AfterRecovery, InSession, Within};
 use super::super::trial::{DAY, HOUR, MINUTE, PORT, SECOND, Trial};
-use super::{PROMPT, add_neighbour, establish, real_node};
+use super::{PROMPT, add_neighbour, establish, full_core};
 use crate::craft::with;
 use crate::profile::Profile::{Full, Leaf};
 
 pub(super) fn restarts(trial: &mut Trial) -> Result<()> {
-    let volatile = trial.add("peer", Full, real_node())?;
+    let volatile = trial.add("peer", Full, full_core())?;
     let durable = trial.add(
         "durable peer",
         Full,
-        with(real_node(), json!({ "durable": true })),
+        with(full_core(), json!({ "durable": true })),
     )?;
     for peer in [volatile, durable] {
         trial.village.join(PORT, peer)?;

@@ -5,13 +5,13 @@ use serde_json::json;
 
 use super::super::ledger::Due::{AfterRecovery, InSession, Within};
 use super::super::trial::{LONGEST_PAYLOAD, MINUTE, PORT, SECOND, Trial};
-use super::{PROMPT, establish, real_node};
+use super::{PROMPT, establish, full_core};
 use crate::profile::Profile::{Full, Leaf, Relay};
 
 pub(super) fn failover(trial: &mut Trial) -> Result<()> {
-    let peer = trial.add("peer", Full, real_node())?;
+    let peer = trial.add("peer", Full, full_core())?;
     let relays = [
-        trial.add("relay 1", Full, real_node())?,
+        trial.add("relay 1", Full, full_core())?,
         trial.add("relay 2", Relay, json!({}))?,
     ];
     for relay in relays {
@@ -53,7 +53,7 @@ pub(super) fn failover(trial: &mut Trial) -> Result<()> {
 }
 
 pub(super) fn many_peers(trial: &mut Trial) -> Result<()> {
-    let relay = trial.add("relay", Full, real_node())?;
+    let relay = trial.add("relay", Full, full_core())?;
     trial.village.join(PORT, relay)?;
     let mut peers = Vec::new();
     for number in 0..12 {
@@ -81,7 +81,7 @@ pub(super) fn many_peers(trial: &mut Trial) -> Result<()> {
 }
 
 pub(super) fn forwarding(trial: &mut Trial) -> Result<()> {
-    let full = trial.add("full node", Full, real_node())?;
+    let full = trial.add("full node", Full, full_core())?;
     let leaf = trial.add("leaf", Leaf, json!({}))?;
     connect(trial, PORT, [full, leaf])?;
     establish(trial, full, leaf)?;
