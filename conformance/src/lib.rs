@@ -11,6 +11,7 @@
 //! | `generate` | generates the vectors |
 //! | `transcript` | reads, replays and shrinks transcripts |
 //! | `record` | records the transcripts |
+//! | `device` | tests a running node over its Noise link |
 //! | `mutants` | broken variants of the reference, and what noticed each |
 //! | `musts` | how each rule of the book is tested |
 //! | `profile` | what a port can claim |
@@ -18,6 +19,7 @@
 pub mod cases;
 pub mod cli;
 mod craft;
+mod device;
 mod files;
 pub mod generate;
 pub mod judge;

@@ -1,7 +1,9 @@
 //! The command line.
 //!
-//! Exit codes: 0 success; 1 something failed; 2 bad input; 3 the port does not answer `hello`.
+//! Exit codes: 0 success; 1 something failed; 2 bad input; 3 the port does not answer `hello`, or
+//! the device no handshake.
 
+mod device;
 mod diff;
 mod explain;
 mod generate;
@@ -40,6 +42,8 @@ enum What {
     Watch(watch::Args),
     /// Compare a port with the reference in random networks
     Wander(wander::Args),
+    /// Test a running node over its Noise link
+    Device(device::Args),
     /// Show a vector or a transcript, and the rules it cites
     Explain(explain::Args),
     /// Compare two results
@@ -99,6 +103,7 @@ pub fn main() -> ExitCode {
         What::Run(args) => run::run(&args),
         What::Watch(args) => watch::run(&args),
         What::Wander(args) => wander::run(&args),
+        What::Device(args) => device::run(&args),
         What::Explain(args) => explain::run(&args),
         What::Diff(args) => diff::run(&args),
         What::NewPort(args) => new_port::run(&args),
