@@ -196,7 +196,7 @@ class Links(unittest.TestCase):
                 self.assertEqual((self.w.links("a"), self.w.links("b")), ([Up], [Up]))
 
     def test_nobody_there(self) -> None:
-        """NLK-4, NLK-19: the same INIT four times more, then a new one, every second one without a time."""
+        """NLK-4, NLK-19: the same INIT four times, then a new one, every second one without a time."""
         seen = []
         self.w.fate = lambda a, b, raw: []
         self.a.dial(self.w.now, B.pk, ("b",))
@@ -207,7 +207,7 @@ class Links(unittest.TestCase):
                 seen.append(raw)
         times = [agreement.read_init(B, Init(raw)).t_ms for raw in seen]
         self.assertEqual(times, [UNIX_MS + begun, 0])
-        self.assertEqual([raw for _, _, _, raw in self.w.sent][:5], seen[:1] * 5)
+        self.assertEqual([raw for _, _, _, raw in self.w.sent][:5], seen[:1] * 4 + seen[1:])
         pauses = [b[0] - a[0] for a, b in zip(self.w.sent, self.w.sent[1:])]
         for n, pause in enumerate(pauses):
             self.assertTrue(1_000 << n <= pause <= (1_000 << n) * 9 / 8 + 1, pauses)

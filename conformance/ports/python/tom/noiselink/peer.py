@@ -38,7 +38,7 @@ class Handshake:
     to: tuple[Address, ...]
     next: int
     anew: bool  # silence made it begin: what was there is lost
-    again: int = 0
+    sent: int = 1
     cookies: int = 0
     stamping: Stamping | None = None
 
@@ -261,8 +261,8 @@ class Peer:
                 return
             own.raw, own.stamping = init2.encode(), None
             self._knock(now, own)
-        elif now >= own.next and own.again < TIMES:
-            own.again += 1
+        elif now >= own.next and own.sent < TIMES:
+            own.sent += 1
             self._knock(now, own)
         elif now >= own.next:
             self._begin(now, own.anew)

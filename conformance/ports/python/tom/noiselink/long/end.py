@@ -59,7 +59,9 @@ class LongEnd:
         self._sort(now)
 
     def deadline(self, now: int) -> int | None:
-        times = (self._end.deadline(now), *(link.sender.deadline() for link in self._links.values()))
+        times = [self._end.deadline(now)]
+        for link in self._links.values():
+            times += [link.sender.deadline(), link.greeting.deadline()]
         return min((max(now, t) for t in times if t is not None), default=None)
 
     def run(self, now: int) -> None:
@@ -67,6 +69,7 @@ class LongEnd:
         self._sort(now)
         for pk, link in self._links.items():
             link.sender.run(now)
+            link.greeting.run(now)
             self._flush(now, pk, link)
         self._sort(now)
 

@@ -9,10 +9,11 @@ from ... import link as frames
 from ...drops import Drop
 from ...link import MIN_FRAME, Hello
 from . import wire
+from .greeting import Greeting
 from .receiver import Receiver
 from .sender import Sender
 
-OFFERS = 128  # a bit of HELLO's features
+OPEN, OFFERS = 1, 128  # bits of HELLO's features
 
 
 class Link:
@@ -24,11 +25,14 @@ class Link:
         self._peer_offers: bool | None = None  # as its first HELLO says
         self._receiver = Receiver()
         self.sender = Sender(packet, self._out.append)
+        self.greeting = Greeting(self._out.append)
         self.down = False  # the peer has closed it
 
     def send(self, now: int, datagram: bytes) -> bool:
         """False if the link does not accept it."""
         datagram = _edit_hellos(datagram, lambda hello: replace(hello, features=hello.features | OFFERS))
+        if _greets_closed(datagram):
+            self.greeting.sent(now, datagram)
         if len(datagram) > self._packet and self._peer_offers:
             return self.sender.send(now, datagram)
         if len(datagram) > max(self._packet, MIN_FRAME):
@@ -40,7 +44,7 @@ class Link:
         """The datagram for the node, or no bytes."""
         if datagram.startswith(wire.OWN):
             datagram = self._on_own(now, datagram)
-        return b"" if datagram.startswith(wire.OWN) else _edit_hellos(datagram, self._on_hello)
+        return b"" if datagram.startswith(wire.OWN) else _edit_hellos(datagram, lambda hello: self._on_hello(now, hello))
 
     def close(self) -> None:
         if self._peer_offers is not False:
@@ -65,7 +69,8 @@ class Link:
             self.down = True
         return b""
 
-    def _on_hello(self, hello: Hello) -> Hello:
+    def _on_hello(self, now: int, hello: Hello) -> Hello:
+        self.greeting.heard(now)
         if self._peer_offers is None:
             self._peer_offers = bool(hello.features & OFFERS)
         max_frame = hello.max_frame if self._peer_offers else min(hello.max_frame, self._packet)
@@ -84,6 +89,15 @@ def _edit_hellos(datagram: bytes, edit: Callable[[Hello], Hello]) -> bytes:
         edited += datagram[at:end] if hello is None else frames.encode(edit(hello))
         at = end
     return bytes(edited) + datagram[at:]
+
+
+def _greets_closed(datagram: bytes) -> bool:
+    """Whether it starts with the HELLO of a node outside the open network."""
+    first = next(iter(frames.split(datagram)), None)
+    if not isinstance(first, tuple) or first[0] != frames.HELLO:
+        return False
+    hello = _hello(first[1])
+    return hello is not None and not hello.features & OPEN
 
 
 def _hello(body: bytes) -> Hello | None:

@@ -1,10 +1,10 @@
-"""Sends the long datagrams of one link in rounds (NLK-46, NLK-47). The times are those of the chapter's table."""
+"""Sends the long datagrams of one link in rounds (NLK-46, NLK-47, NLK-49). The times are those of the chapter's table."""
 
 from __future__ import annotations
 
 from collections import deque
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 from ...link import MAX_FRAME
 from .wire import FRAGMENT_HEAD, MOST_FRAGMENTS, Fragment, Missing
@@ -14,6 +14,7 @@ WAITING = 16  # datagrams behind those; the node retries what is refused
 FIRST_TIMEOUT, SHORTEST_TIMEOUT, LONGEST_TIMEOUT = 500, 100, 4_000
 TIMEOUTS = 8
 ROUNDS = 64
+SMALLEST_BURST = 4
 IDS = 1 << 16
 
 
@@ -23,6 +24,7 @@ class Unfinished:
     parts: list[bytes]  # all of them to the end: a receiver may drop what it had (NLK-47)
     round: int = 0
     asks: int = 0  # the index of the round's last fragment
+    sent: list[int] = field(default_factory=list)  # the indices of the round
     began: int = 0  # the round
     timeout: int = 0
     due: int = 0
@@ -39,6 +41,7 @@ class Sender:
         self._size = packet - FRAGMENT_HEAD
         self._put = put
         self._next_id = 0
+        self._burst = MOST_FRAGMENTS
         self._timeout = FIRST_TIMEOUT
         self._unfinished: dict[int, Unfinished] = {}
         self._waiting: deque[bytes] = deque()
@@ -68,11 +71,18 @@ class Sender:
             return
         if missing.round == it.round:
             self._timeout = min(max(2 * (now - it.began), SHORTEST_TIMEOUT), LONGEST_TIMEOUT)
+            self._adapt_burst(len(it.sent), len(set(named) & set(it.sent)))
         if named and it.round + 1 < ROUNDS:
             it.round += 1
             self._send_round(now, it, named)
         else:
             self._finish(now, it)
+
+    def _adapt_burst(self, sent: int, lost: int) -> None:
+        if lost > 2 and 4 * lost > sent:
+            self._burst = max(sent - lost, SMALLEST_BURST)
+        elif sent >= self._burst:
+            self._burst = min(self._burst + 1 + self._burst // 16, MOST_FRAGMENTS)
 
     def deadline(self) -> int | None:
         return min((it.due for it in self._unfinished.values()), default=None)
@@ -99,7 +109,8 @@ class Sender:
             self._send_round(now, it, list(range(len(it.parts))))
 
     def _send_round(self, now: int, it: Unfinished, indices: list[int]) -> None:
-        it.asks, it.began, it.timeouts = indices[-1], now, 0
+        it.sent = indices[: self._burst]
+        it.asks, it.began, it.timeouts = it.sent[-1], now, 0
         it.timeout, it.due = self._timeout, now + self._timeout
-        for index in indices:
+        for index in it.sent:
             self._put(it.fragment(index))
