@@ -71,6 +71,12 @@ need_port_venv() {
   need_venv "$VENV" -r conformance/ports/python/requirements.txt
 }
 
+need_c_leaf_tools() {
+  need_packages make make
+  need_packages pkg-config pkg-config
+  pkg-config --exists libsodium || install_packages libsodium-dev
+}
+
 # Sets SIM to an optimised simulator. One build serves the sweeps, the planted bugs and the simulator's Python module.
 # The bugs are off until a run selects one.
 need_optimised_sim() {

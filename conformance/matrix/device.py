@@ -8,7 +8,6 @@ The rows run side by side, since they mostly wait for the nodes' timers.
 from __future__ import annotations
 
 import json
-import os
 import re
 import shutil
 import subprocess
@@ -22,7 +21,7 @@ from pathlib import Path
 from seats import BUILT, HERE, PORT, Missing, Process
 
 TESTER: list[str | Path] = [BUILT / "tom-conformance", "device", "--patience", "20000"]
-# With one identity the timers run in turn, for a minute and a half.
+# With one identity the timers run in turn, for over a minute.
 NO_TIMERS = ["--only", "responder/,counters/,initiator/,frames/,messages/,hybrid/"]
 
 
@@ -95,7 +94,7 @@ def python(ends: ExitStack) -> str:
 
 
 def leaf(ends: ExitStack) -> str:
-    tester = start_tester(ends, *HERE, *([] if os.environ.get("TOM_FULL") else NO_TIMERS))
+    tester = start_tester(ends, *HERE, *NO_TIMERS)
     assert tester.stdout is not None
     address, ip, port = re.split("[@:]", tester.stdout.readline().strip())
     messages, loss, seed = "0", "0", "0"

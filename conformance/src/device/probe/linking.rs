@@ -3,7 +3,7 @@
 use anyhow::{Context, Result, ensure};
 
 use super::{LONG_FRAMES, Probe};
-use crate::craft::Peer;
+use crate::craft::{HELLO, Peer};
 use crate::device::clock::{SECOND, now, unix_ms};
 use crate::device::handshake::{DeviceInit, INIT, OwnInit, is_cookie_for, is_resp_to, stamped};
 use crate::device::session::{PER_KEY, Session, WORN};
@@ -20,6 +20,14 @@ impl<'a> Probe<'a> {
             // The device's own dial may have won. Spec NLK-20.
             let init = probe.inits().pop().ok_or(error)?;
             probe.accept(&init)?;
+            probe.sessions.clear();
+            probe.handshake()?;
+        }
+        // Soon after a session that it started, a device may take this one for crossed, and keep its link.
+        if probe
+            .watch(SECOND, |it| it.bodies(HELLO).next().map(drop))?
+            .is_none()
+        {
             probe.sessions.clear();
             probe.handshake()?;
         }
