@@ -149,10 +149,12 @@ pub enum Extension {
     Sleep,
     /// Who validates, short visits, the score and health.
     Merit,
+    /// A sleeper's own side.
+    Sleeper,
 }
 
 impl Extension {
-    pub(crate) const ALL: [Self; 11] = [
+    pub(crate) const ALL: [Self; 12] = [
         Self::Traversal,
         Self::Ring,
         Self::Roles,
@@ -164,6 +166,7 @@ impl Extension {
         Self::Letters,
         Self::Sleep,
         Self::Merit,
+        Self::Sleeper,
     ];
 
     /// Its name.
@@ -181,6 +184,7 @@ impl Extension {
             Self::Letters => "letters",
             Self::Sleep => "sleep",
             Self::Merit => "merit",
+            Self::Sleeper => "sleeper",
         }
     }
 
@@ -197,6 +201,7 @@ impl Extension {
             | Self::Roles
             | Self::Hardening
             | Self::Sleep
+            | Self::Sleeper
             | Self::Merit => self.name(),
         }
     }
@@ -213,6 +218,7 @@ impl Extension {
     #[must_use]
     pub fn of(spec_ref: &str) -> Option<Self> {
         match spec_ref.split_once(".md")?.0 {
+            "conformance" if spec_ref.ends_with("#sleeper") => Some(Self::Sleeper),
             "bridge" => Some(Self::Ring),
             "accounts" | "presence" | "audits" => Some(Self::Roles),
             "streams" | "services" | "files" => Some(Self::Ports),
