@@ -132,6 +132,7 @@ def check_chapters(book: Book, cases: list[Case]) -> Iterator[str]:
         yield f"{page}.md is in no part"
     tables = source("conformance").read_text().partition("## Profiles\n")[2].partition("\n#")[0]
     addons = set(re.findall(r"^\| `(\w+)(?:-codec)?` \|", tables, re.M)) - set(PROFILES)
+    addons -= {name for chapter in book.chapters.values() for name in re.findall(r"the add-on `(\w+)` instead", chapter.note)}
     for addon in sorted(addons ^ {chapter.addon for chapter in book.chapters.values() if chapter.addon}):
         yield f"the add-on {addon} needs both a chapter and a row in conformance.md"
     for chapter in book.chapters.values():

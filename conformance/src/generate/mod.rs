@@ -88,6 +88,7 @@ const FILES: &[(&str, &str, Generator)] = &[
         "gateways and relays for sleepers",
         radio::sleep::cases,
     ),
+    ("sleeper", "sleepers", radio::sleeper::cases),
 ];
 
 /// Generates all vector files, each with its name.

@@ -112,7 +112,7 @@ impl Port {
 
 /// The profiles and add-ons that it claims.
 fn profiles() -> Vec<&'static str> {
-    let of_core = "codec leaf relay full stream open custody traversal ring roles radio encounters hardening hybrid letters sleep merit";
+    let of_core = "codec leaf relay full stream open custody traversal ring roles radio encounters hardening hybrid letters sleep sleeper merit";
     let of_engine = cfg!(feature = "engine").then_some(["ports", "groups"]);
     of_core
         .split(' ')

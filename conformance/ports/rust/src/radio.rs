@@ -1,17 +1,22 @@
 //! A mesh whose clock, radio and node the runner controls. Spec: conformance, "Radio".
 
+mod sleeper;
+mod steps;
+
 use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
 use tom_core::api::{Input, LinkEvent, LinkId};
 use tom_core::crypto::Tom1;
 use tom_core::entropy::Seed;
-use tom_core::identity::{Keys, SoftKeys};
+use tom_core::identity::{Keys, PublicKey, SoftKeys};
 use tom_core::radio::{LargeMesh, Lora, Medium, MeshSettings};
 use tom_core::time::{Instant, UnixTime};
 
 use crate::ask::{Ask, hex, unclear};
 use crate::{Answer, Not, fields};
+use sleeper::Rejoins;
+pub(crate) use steps::play;
 
 /// The channel's link.
 const LINK: LinkId = LinkId(1);
@@ -37,6 +42,7 @@ fn settings(ask: Ask<'_>) -> Result<MeshSettings, Not> {
         .relay(flag("relay")?)
         .join(flag("join")?)
         .gateway(flag("gateway")?)
+        .sleeps(flag("sleeps")?)
         .link(LINK))
 }
 
@@ -51,6 +57,7 @@ pub(crate) struct Station {
     keys: SoftKeys,
     /// The key of the guest on each link but the channel's.
     guests: BTreeMap<u32, String>,
+    rejoins: Option<Rejoins>,
 }
 
 impl std::fmt::Debug for Station {
@@ -69,8 +76,16 @@ impl Station {
         if let Some(unix) = ask.maybe_number("unix")? {
             mesh.clock(now, UnixTime::from_secs(unix));
         }
-        let guests = BTreeMap::new();
-        Ok(Self { mesh, keys, guests })
+        if let Some(gateway) = ask.optional("pinned", Ask::array)? {
+            let gateway = PublicKey::from_bytes(gateway).map_err(|_| Not::Refused)?;
+            mesh.pin_gateway(&keys, &gateway);
+        }
+        Ok(Self {
+            mesh,
+            keys,
+            guests: BTreeMap::new(),
+            rejoins: Rejoins::new(ask)?,
+        })
     }
 
     /// Feeds the packet or the datagram of a request, if it has one. Returns the first drop reason.
@@ -82,9 +97,14 @@ impl Station {
             self.mesh
                 .transmit(now, link.map_or(LINK, LinkId), &datagram);
         }
-        let Some(packet) = ask.optional("packet", Ask::bytes)? else {
+        let Some(mut packet) = ask.optional("packet", Ask::bytes)? else {
             return Ok(None);
         };
+        if let Some(rejoins) = &self.rejoins
+            && ask.optional("answers", Ask::truth)? == Some(true)
+        {
+            rejoins.answer(&mut packet)?;
+        }
         let snr = ask.optional("snr", Ask::signed)?.unwrap_or(0);
         let received = self.mesh.receive(now, &self.keys, &packet, snr);
         Ok(received.err().map(|reason| reason.code()))
@@ -135,7 +155,9 @@ impl Station {
         let mut all = Vec::new();
         for input in self.inputs()? {
             let ask = Ask::new(&input);
-            let guest = self.guests.get(&ask.number("link")?);
+            let guest = ask
+                .maybe_number("link")?
+                .and_then(|link| self.guests.get(&link));
             let mut show = |is: &str, names: &[&str], of: &Value| {
                 let mut shown = json!({ "is": is, "guest": guest });
                 for name in names {
@@ -145,6 +167,7 @@ impl Station {
             };
             match ask.text("is")? {
                 "up" => show("up", &["pk"], &input),
+                "clock" => show("clock", &["unix"], &input),
                 "speed" => show("speed", &["roundTrip"], &input),
                 "datagram" => {
                     let datagram = fields::datagram(&ask.bytes("bytes")?);
@@ -200,56 +223,4 @@ fn shown(input: &Input<'_>) -> Option<Value> {
 /// What a new mesh gives its node.
 pub(crate) fn channel(ask: Ask<'_>) -> Answer {
     Ok(json!({ "node": Station::new(ask)?.given()? }))
-}
-
-/// Plays the steps of a request to a new mesh.
-pub(crate) fn play(ask: Ask<'_>) -> Answer {
-    let (mut station, medium) = (Station::new(ask)?, lora(ask.object("medium")?)?);
-    station.inputs()?;
-    let (mut now, mut steps) = (0_u64, Vec::new());
-    for step in ask.list("steps")? {
-        let drop = station.feed(Instant::from_millis(now), step)?;
-        let (mut node, mut air) = (station.given()?, Vec::new());
-        let end = now.saturating_add(step.number("ms")?);
-        let enough = step.maybe_number("records")?.unwrap_or(usize::MAX);
-        while now < end && air.len() < enough {
-            let packet = station.speak(Instant::from_millis(now), false);
-            node.extend(station.given()?);
-            if let Some(packet) = packet {
-                air.extend(records(&packet));
-                now += medium.airtime(packet.len()).as_millis();
-            } else {
-                let wake = station.mesh.deadline().map_or(end, Instant::as_millis);
-                now = wake.clamp(now + 1, end);
-            }
-        }
-        air.sort();
-        steps.push(json!({ "drop": drop, "node": node, "air": air }));
-    }
-    Ok(json!({ "steps": steps }))
-}
-
-/// The records of a packet, each after its `to`, without what a mesh may choose.
-fn records(packet: &[u8]) -> Vec<String> {
-    let (to, mut rest) = (&packet[3..5], &packet[5..]);
-    let mut all = Vec::new();
-    while let Some((&len, more)) = rest.split_first() {
-        let mut record = more[..len.into()].to_vec();
-        rest = &more[len.into()..];
-        match record[0] {
-            0x0A => {
-                all.extend(record[1..].chunks(2).map(|id| format!("ffff0a{}", hex(id))));
-                continue;
-            }
-            0x11 | 0x13 if to != [0xFF; 2] => {
-                record[0] += 0x10;
-                record.drain(7..15);
-            }
-            0x41 => record[3..7].fill(0),
-            0x42 => record[3..11].fill(0),
-            _ => {}
-        }
-        all.push(hex(to) + &hex(&record));
-    }
-    all
 }

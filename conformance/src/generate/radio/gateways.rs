@@ -10,7 +10,7 @@ use crate::craft::*;
 use crate::generate::sheet::Sheet;
 
 /// As a reply shows it: without its random bytes.
-const CALL: [u8; 7] = [0x41, 0, 8, 0, 0, 0, 0];
+pub(super) const CALL: [u8; 7] = [0x41, 0, 8, 0, 0, 0, 0];
 
 pub(super) fn beacon(gateway: &Peer, unix: u32, run: u8) -> Result<Vec<u8>> {
     Ok(cat![

@@ -3,6 +3,7 @@
 mod gateways;
 mod play;
 pub(super) mod sleep;
+pub(super) mod sleeper;
 mod ways;
 
 use anyhow::Result;

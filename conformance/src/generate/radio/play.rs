@@ -150,6 +150,23 @@ impl Play {
         self.last(|step, seen| step["records"] = seen["air"].as_array().map(Vec::len).into())
     }
 
+    /// Only records with these tags are shown.
+    pub(super) fn watching(self, tags: &[u8]) -> Self {
+        self.and(json!({ "watch": hex(tags) }))
+    }
+
+    /// The step asks a question, which has this answer at its end.
+    pub(super) fn shows(self, name: &str, question: impl Into<Value>, answer: bool) -> Self {
+        self.last(|step, seen| {
+            step[name] = question.into();
+            seen[name] = answer.into();
+        })
+    }
+
+    pub(super) fn listens(self, is_on: bool) -> Self {
+        self.shows("listens", true, is_on)
+    }
+
     pub(super) fn drops(self, reason: u8) -> Self {
         self.last(|_, seen| seen["drop"] = reason.into())
     }

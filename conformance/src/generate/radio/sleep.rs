@@ -10,32 +10,37 @@ use crate::craft::*;
 use crate::generate::sheet::Sheet;
 use crate::profile::Addon::Radio;
 
-const AWAKE: u8 = 0x0C;
-const MAIL: u8 = 0x0D;
-const STRANGER: u8 = 0x0E;
+pub(super) const AWAKE: u8 = 0x0C;
+pub(super) const MAIL: u8 = 0x0D;
+pub(super) const STRANGER: u8 = 0x0E;
 /// The gateway's time after its first step.
 const NOW: u32 = UNIX + 60;
 
-struct Sensor {
-    peer: Peer,
-    gateway: Peer,
+pub(super) struct Sensor {
+    pub(super) peer: Peer,
+    pub(super) gateway: Peer,
 }
 
 impl Sensor {
-    fn mark(&self, tag: u8) -> Vec<u8> {
+    pub(super) fn mark(&self, tag: u8) -> Vec<u8> {
         cat![[tag], self.peer.handle[..2]]
     }
 
-    fn mac(&self, tag: u8, unix: u32, flags: u8, nonce: &[u8]) -> Result<Vec<u8>> {
+    /// K of SLP-3.
+    pub(super) fn key(&self) -> Result<[u8; 32]> {
         let secret = agreed(&self.peer, &self.gateway)?;
-        let key = Tom1::hmac(
+        Ok(Tom1::hmac(
             &secret,
             &[b"tom-guest", &self.peer.key()?, &self.gateway.key()?],
-        );
+        ))
+    }
+
+    fn mac(&self, tag: u8, unix: u32, flags: u8, nonce: &[u8]) -> Result<Vec<u8>> {
+        let key = self.key()?;
         Ok(Tom1::hmac(&key, &[&[tag], &unix.to_le_bytes(), &[flags], nonce])[..8].to_vec())
     }
 
-    fn rejoin(&self, unix: u32) -> Result<Vec<u8>> {
+    pub(super) fn rejoin(&self, unix: u32) -> Result<Vec<u8>> {
         let (nonce, sleeps) = (b"a nonce!", 1);
         let mac = self.mac(0x44, unix, sleeps, nonce)?;
         Ok(cat![
