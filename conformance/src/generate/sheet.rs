@@ -8,7 +8,7 @@ use serde_json::{Map, Value, json};
 use tom_port::Port;
 
 use super::stories::Story;
-use crate::cases::Expected::{Invalid, Valid};
+use crate::cases::Expected::{Acceptable, Invalid, Valid};
 use crate::cases::{Case, Expected, File, Group};
 use crate::craft::*;
 use crate::profile::{Addon, Profile};
@@ -154,6 +154,16 @@ impl Sheet {
             expect: allowed.remove(0),
             also: allowed,
         });
+        Ok(())
+    }
+
+    /// Allows the case with this comment a second answer: the one that an earlier release asked for.
+    pub(super) fn also(&mut self, comment: &str, answer: Value) -> Result<()> {
+        let group = self.file.test_groups.last_mut().context("no group")?;
+        let case = group.tests.iter_mut().find(|case| case.comment == comment);
+        let case = case.with_context(|| format!("no case is called {comment}"))?;
+        case.result = Acceptable;
+        case.also.push(serde_json::from_value(answer)?);
         Ok(())
     }
 

@@ -4,6 +4,8 @@
 //! a short trial shows whether it chooses otherwise. So a port that chooses like the reference is
 //! compared to the end.
 
+mod released;
+
 use std::collections::BTreeSet;
 
 use rand_chacha::ChaCha8Rng;
@@ -12,6 +14,7 @@ use serde_json::{Map, Value, json};
 use super::play::{Seat, Stuck, ask, step};
 use super::{Outputs, Step, Transcript};
 use crate::craft::*;
+use released::{BLOCK, DAY, MINUTE, counter};
 
 /// How many neighbours a node without an allocator remembers for each destination. Spec RTE-59.
 const FEWEST_ROUTES: usize = 2;
@@ -28,10 +31,17 @@ enum Choice {
     KeepsThePause,
     RedialsOnlyAtProofs,
     ReadsTheWholeDatagram,
+    ClosesGapsEarly,
+    WipesSessionsEarly,
+    FreesTheQuotaLate,
+    RenewsOnceAMinute,
+    ReservesAtTheFirstData,
+    IgnoresTwins,
+    TellsNoTime,
 }
 
 impl Choice {
-    const ALL: [Self; 7] = [
+    const ALL: [Self; 14] = [
         Self::NoTimeFromNeighbours,
         Self::NoEarlyRetry,
         Self::WaitsForConfirmation,
@@ -39,6 +49,13 @@ impl Choice {
         Self::KeepsThePause,
         Self::RedialsOnlyAtProofs,
         Self::ReadsTheWholeDatagram,
+        Self::ClosesGapsEarly,
+        Self::WipesSessionsEarly,
+        Self::FreesTheQuotaLate,
+        Self::RenewsOnceAMinute,
+        Self::ReservesAtTheFirstData,
+        Self::IgnoresTwins,
+        Self::TellsNoTime,
     ];
 
     const fn description(self) -> &'static str {
@@ -50,6 +67,13 @@ impl Choice {
             Self::KeepsThePause => "ends a pause in probing only when a link goes down (RTE-53)",
             Self::RedialsOnlyAtProofs => "repeats a failed dial only at a proof (RTE-28)",
             Self::ReadsTheWholeDatagram => "takes a late RESP behind its ACK (SES-39)",
+            Self::ClosesGapsEarly => "keeps an epoch with gaps for less than a day (SES-25)",
+            Self::WipesSessionsEarly => "wipes an old session before 48 h (SES-28)",
+            Self::FreesTheQuotaLate => "frees a quota only after the next input (SES-7)",
+            Self::RenewsOnceAMinute => "renews at most once a minute (SES-44)",
+            Self::ReservesAtTheFirstData => "reserves counters at its first DATA (SES-20)",
+            Self::IgnoresTwins => "ignores twins (LNK-33, LNK-34)",
+            Self::TellsNoTime => "is a leaf whose HELLO has no time (CON-15)",
         }
     }
 
@@ -57,6 +81,19 @@ impl Choice {
     fn came_up(self, reset: &Map<String, Value>, steps: &[Step]) -> bool {
         let inputs = steps.iter().filter_map(Step::node_input);
         let links = inputs.filter(|input| input["is"] == "up").count();
+        let age = steps
+            .last()
+            .map_or(0, |step| step.now.saturating_sub(START));
+        let gets = |kind| {
+            steps
+                .last()
+                .is_some_and(|step| !arrived(step, kind).is_empty())
+        };
+        let has_event = |name| {
+            steps
+                .last()
+                .is_some_and(|step| step.out.event(name).is_some())
+        };
         match self {
             Self::NoTimeFromNeighbours => reset.get("unix").is_none_or(Value::is_null),
             Self::NoEarlyRetry => {
@@ -80,6 +117,33 @@ impl Choice {
             Self::ReadsTheWholeDatagram => steps.last().is_some_and(|step| {
                 step.drops.contains(&RESP_UNKNOWN) && !arrived(step, ACK).is_empty()
             }),
+            Self::ClosesGapsEarly => gets(DATA) && age >= MINUTE,
+            Self::WipesSessionsEarly => {
+                let sessions = steps.iter().filter_map(|step| step.out.event("session"));
+                age > DAY || gets(DATA) && age >= MINUTE && sessions.count() > 1
+            }
+            Self::FreesTheQuotaLate => {
+                gets(SEAL)
+                    && age >= MINUTE
+                    && steps.iter().any(|step| step.drops.contains(&OPENED_FULL))
+            }
+            Self::RenewsOnceAMinute => {
+                let recent = steps.iter().filter(|step| step.now + MINUTE > START + age);
+                gets(NACK) && recent.flat_map(|step| arrived(step, NACK)).count() > 1
+            }
+            Self::ReservesAtTheFirstData => {
+                steps.iter().find_map(|step| counter(&step.out)) == Some(BLOCK)
+            }
+            Self::IgnoresTwins => {
+                has_event("twin")
+                    || links > 1
+                        && steps
+                            .last()
+                            .is_some_and(|step| !step.out.bodies(1, PING).is_empty())
+            }
+            Self::TellsNoTime => {
+                has_event("hello") && reset.get("profile").is_some_and(|it| it == "leaf")
+            }
         }
     }
 
@@ -92,6 +156,13 @@ impl Choice {
             Self::KeepsThePause => trial.keeps_the_pause(),
             Self::RedialsOnlyAtProofs => trial.redials_only_at_proofs(),
             Self::ReadsTheWholeDatagram => trial.reads_the_whole_datagram(),
+            Self::ClosesGapsEarly => trial.closes_gaps_early(),
+            Self::WipesSessionsEarly => trial.wipes_sessions_early(),
+            Self::FreesTheQuotaLate => trial.frees_the_quota_late(),
+            Self::RenewsOnceAMinute => trial.renews_once_a_minute(),
+            Self::ReservesAtTheFirstData => trial.reserves_at_the_first_data(),
+            Self::IgnoresTwins => trial.ignores_twins(),
+            Self::TellsNoTime => trial.tells_no_time(),
         }
     }
 }
@@ -208,10 +279,13 @@ impl<S: Seat> Trial<'_, S> {
         Ok(node)
     }
 
-    fn input(&mut self, input: &Value) -> Tried<S, Outputs> {
+    fn entropy(&mut self) -> Value {
         let mut values = |len| self.rng.hex_list(2, len);
-        let entropy =
-            json!({ "e": values(32), "sid": values(4), "id": values(16), "nonce": values(4) });
+        json!({ "e": values(32), "sid": values(4), "id": values(16), "nonce": values(4) })
+    }
+
+    fn input(&mut self, input: &Value) -> Tried<S, Outputs> {
+        let entropy = self.entropy();
         let done = step(self.seat, self.now, &entropy, input)?;
         self.wake = done.wake;
         Ok(done.out)

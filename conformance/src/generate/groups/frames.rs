@@ -133,6 +133,9 @@ fn layouts(sheet: &mut Sheet) -> Result<()> {
         ("DROPPED", framed(sheet, 15, number("stay", 4, 1))),
     ];
     all_exact(sheet, exact)?;
+    for newer in ["GONE", "DROPPED"] {
+        sheet.also(newer, json!({ "refused": true }))?;
+    }
     let others = [
         ("OWED", owed(sheet, 3)),
         ("HAVE with prove", have(sheet, 1, 1)),

@@ -205,14 +205,7 @@ impl Script {
         self.case(sheet, comment, "Merged", heads, members)
     }
 
-    pub(super) fn case(
-        &self,
-        sheet: &mut Sheet,
-        comment: &str,
-        flag: &str,
-        heads: &[Place],
-        members: &[Member],
-    ) -> Result<()> {
+    pub(super) fn answer(&self, heads: &[Place], members: &[Member]) -> Value {
         let (group, mut members) = (charters::hash_of(&self.charter), members.to_vec());
         members.sort_unstable();
         let mut rank = Vec::from_iter(0..members.len());
@@ -227,6 +220,17 @@ impl Script {
             "refused": self.refused, "heads": short_ids(heads),
             "members": Vec::from_iter(members), "rank": rank,
         });
+        json!({ "is": is })
+    }
+
+    pub(super) fn case(
+        &self,
+        sheet: &mut Sheet,
+        comment: &str,
+        flag: &str,
+        heads: &[Place],
+        members: &[Member],
+    ) -> Result<()> {
         let result = if self.refused.is_empty() {
             Valid
         } else {
@@ -237,7 +241,7 @@ impl Script {
             &[flag],
             result,
             self.request(),
-            &[json!({ "is": is })],
+            &[self.answer(heads, members)],
         )
     }
 }

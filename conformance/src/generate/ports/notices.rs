@@ -93,6 +93,7 @@ fn causes(sheet: &mut Sheet) -> Result<()> {
     ] {
         let notice = stopped(sheet, cause);
         good(sheet, comment, flag, notice)?;
+        sheet.also(comment, json!({ "refused": true }))?;
     }
     for (comment, cause) in [
         ("a cause of 1,025 bytes", &[b'x'; 1_025][..]),
