@@ -28,6 +28,8 @@ FAULTS = [
     Variant("roles-overload", "accounts/overload.py", "applies = payer.probation", "applies = False"),
     Variant("roles-many-blocks", "accounts/sharing.py", "ALL_BLOCKS = 1_024", "ALL_BLOCKS = 2**40"),
     Variant("roles-debtor-holds-mail", "rounds.py", "self._company.ledger.debtors", "[]"),
+    Variant("gap-of-two-hours", "window.py", "PARKED_MS = 24 * 3_600_000", "PARKED_MS = 0"),
+    Variant("after-a-day", "sessions.py", "GONE_MS = 48", "GONE_MS = 24"),
 ]
 
 CHOICES = [
@@ -39,6 +41,9 @@ CHOICES = [
         "        if not peer.next_dial: self._dial(pk, peer)\n\n    def _dial",
     ),
     Variant("ack-before-the-resp", "answers.py", "node.outbox.give_up_handshakes()", "pass"),
+    Variant("gap-of-two-hours", "window.py", "PARKED_MS = 24", "PARKED_MS = 1"),
+    Variant("initiator-renews-after-a-day", "sessions.py", "GONE_MS = 48", "GONE_MS = 25"),
+    Variant("hello-of-a-leaf", "node.py", "self.unix, features))", "None, features))"),
 ]
 
 
