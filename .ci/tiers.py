@@ -82,7 +82,7 @@ def merge_tier() -> list[Job]:
         *jobs("tools deny book", Queue.WAITING),
         *jobs(f"{QUICK} paths lints docs build tests"),
         *browser_jobs(),
-        *(Job(f"conformance {part}") for part in ("rust", "c", "skeletons")),
+        *(Job(f"conformance {part}") for part in ("rust", "c", "skeletons", "released_leaves")),
         *jobs("c", after="c_build"),
         *jobs("javascript", after="javascript_build"),
         # These use the core that a browser leaves.

@@ -16,7 +16,7 @@ from pathlib import Path
 from tool.layout import ROOT, SPEC
 from tool.marked import Marked
 
-FRONT = {"README": "About this specification", "porting": "Port a leaf"}
+FRONT = {"README": "About this specification", "porting": "Port a leaf", "porting-member": "Port a member"}
 # About this implementation, and no part of the specification.
 BACK = {"architecture": "Architecture"}
 PROFILES = ["codec", "leaf", "relay", "full"]
@@ -79,7 +79,8 @@ class Chapter:
     @property
     def needed_for(self) -> str:
         profile = self.profile and f"[profile](conformance.md#profiles) `{self.profile}` and above."
-        addon = self.addon and f"[add-on](conformance.md#profiles) `{self.addon}`."
+        names = " or ".join(f"`{name}`" for name in self.addon.split())
+        addon = names and f"[add-on](conformance.md#profiles) {names}."
         return " ".join(filter(None, [profile, addon, self.note]))
 
 
@@ -131,8 +132,8 @@ def check_chapters(book: Book, cases: list[Case]) -> Iterator[str]:
     for page in sorted({path.stem for path in (SPEC / "src").glob("*.md")} - listed_pages):
         yield f"{page}.md is in no part"
     tables = source("conformance").read_text().partition("## Profiles\n")[2].partition("\n#")[0]
-    addons = set(re.findall(r"^\| `(\w+)(?:-codec)?` \|", tables, re.M)) - set(PROFILES)
-    for addon in sorted(addons ^ {chapter.addon for chapter in book.chapters.values() if chapter.addon}):
+    addons = set(re.findall(r"^\| `([a-z-]+)` \|", tables, re.M)) - set(PROFILES)
+    for addon in sorted(addons ^ {name for chapter in book.chapters.values() for name in chapter.addon.split()}):
         yield f"the add-on {addon} needs both a chapter and a row in conformance.md"
     for chapter in book.chapters.values():
         if bool(chapter.rules) != bool(chapter.needed_for):
@@ -198,7 +199,8 @@ def contents(book: Book) -> Iterator[str]:
         for chapter in part.chapters:
             cells = [f"[{chapter.title}]({chapter.page}.md)", chapter.subject]
             if has_rules:
-                needs = f"`{chapter.profile}`" if chapter.profile else f"`+{chapter.addon}`" if chapter.addon else "optional"
+                addons = ", ".join(f"`+{name}`" for name in chapter.addon.split())
+                needs = f"`{chapter.profile}`" if chapter.profile else addons or "optional"
                 cells += [needs, f"`{chapter.rules[0].id[:3]}`"]
             yield f"| {' | '.join(cells)} |"
     yield ""

@@ -12,6 +12,7 @@
 //! | `transcript` | reads, replays and shrinks transcripts |
 //! | `record` | records the transcripts |
 //! | `behaviour` | judges what a node does among scripted peers, and among real nodes |
+//! | `device` | tests a running node over its Noise link |
 //! | `mutants` | broken variants of the reference, and what noticed each |
 //! | `musts` | how each rule of the book is tested |
 //! | `profile` | what a port can claim |
@@ -20,6 +21,7 @@ mod behaviour;
 pub mod cases;
 pub mod cli;
 mod craft;
+mod device;
 mod files;
 pub mod generate;
 pub mod judge;

@@ -149,6 +149,8 @@ pub enum Extension {
     Sleep,
     /// Who validates, short visits, the score and health.
     Merit,
+    /// A sleeper's own side.
+    Sleeper,
     /// A node that exchanges pair keys, with pins and policies.
     HybridNode,
     /// A node that keeps windows and order.
@@ -158,7 +160,7 @@ pub enum Extension {
 }
 
 impl Extension {
-    pub(crate) const ALL: [Self; 14] = [
+    pub(crate) const ALL: [Self; 15] = [
         Self::Traversal,
         Self::Ring,
         Self::Roles,
@@ -170,6 +172,7 @@ impl Extension {
         Self::Letters,
         Self::Sleep,
         Self::Merit,
+        Self::Sleeper,
         Self::HybridNode,
         Self::FlowNode,
         Self::PortsNode,
@@ -190,6 +193,7 @@ impl Extension {
             Self::Letters => "letters",
             Self::Sleep => "sleep",
             Self::Merit => "merit",
+            Self::Sleeper => "sleeper",
             Self::HybridNode => "hybrid-node",
             Self::FlowNode => "flow-node",
             Self::PortsNode => "ports-node",
@@ -209,6 +213,7 @@ impl Extension {
             | Self::Roles
             | Self::Hardening
             | Self::Sleep
+            | Self::Sleeper
             | Self::Merit
             | Self::HybridNode
             | Self::FlowNode
@@ -228,6 +233,7 @@ impl Extension {
     #[must_use]
     pub fn of(spec_ref: &str) -> Option<Self> {
         match spec_ref.split_once(".md")?.0 {
+            "conformance" if spec_ref.ends_with("#sleeper") => Some(Self::Sleeper),
             "bridge" => Some(Self::Ring),
             "accounts" | "presence" | "audits" => Some(Self::Roles),
             "streams" | "services" | "files" => Some(Self::Ports),

@@ -7,16 +7,18 @@ import shutil
 import subprocess
 import sys
 import tempfile
+import tomllib
 from dataclasses import dataclass
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
 CONFORMANCE = HERE.parent.parent
+PROFILE = "full+open+custody+ring+roles+hybrid-node+flow-node+ports-node"
 
 
 @dataclass(frozen=True)
 class Variant:
-    transcript: str
+    case: str
     file: str
     old: str
     new: str
@@ -28,6 +30,8 @@ FAULTS = [
     Variant("roles-overload", "accounts/overload.py", "applies = payer.probation", "applies = False"),
     Variant("roles-many-blocks", "accounts/sharing.py", "ALL_BLOCKS = 1_024", "ALL_BLOCKS = 2**40"),
     Variant("roles-debtor-holds-mail", "rounds.py", "self._company.ledger.debtors", "[]"),
+    Variant("gap-of-two-hours", "window.py", "PARKED_MS = 24 * 3_600_000", "PARKED_MS = 0"),
+    Variant("after-a-day", "sessions.py", "GONE_MS = 48", "GONE_MS = 24"),
 ]
 
 CHOICES = [
@@ -39,6 +43,9 @@ CHOICES = [
         "        if not peer.next_dial: self._dial(pk, peer)\n\n    def _dial",
     ),
     Variant("ack-before-the-resp", "answers.py", "node.outbox.give_up_handshakes()", "pass"),
+    Variant("gap-of-two-hours", "window.py", "PARKED_MS = 24", "PARKED_MS = 1"),
+    Variant("initiator-renews-after-a-day", "sessions.py", "GONE_MS = 48", "GONE_MS = 25"),
+    Variant("hello-of-a-leaf", "node.py", "self.unix, features))", "None, features))"),
 ]
 
 
@@ -50,27 +57,43 @@ def report(suite: str, variant: Variant, folder: Path) -> str:
         sys.exit(f"{variant} no longer fits its file")
     source.write_text(text.replace(variant.old, variant.new), "utf-8")
     command = [suite, "run", "--port", shlex.join([sys.executable, str(port / "port.py")]), "--patience", "60000"]
-    command += ["--profile", "full+open+custody+ring+roles", "--only", variant.transcript]
+    command += ["--profile", PROFILE, "--only", variant.case]
     # Loading all cases would take longer than the run. The runner needs one file of vectors.
-    for kind, name in ("vectors", "prekeys"), ("transcripts", f"{variant.transcript}.node"):
+    for kind, name in ("vectors", "prekeys"), ("transcripts", f"{variant.case}.node"):
         (folder / kind).mkdir()
-        shutil.copy(CONFORMANCE / kind / f"{name}.json", folder / kind)
+        # Dialogues and networks have no file.
+        for path in (CONFORMANCE / kind).glob(f"{name}.json"):
+            shutil.copy(path, folder / kind)
         command += [f"--{kind}", str(folder / kind)]
     return subprocess.run(command, stdout=subprocess.PIPE, text=True, check=False).stdout
+
+
+def planted() -> list[Variant]:
+    faults = tomllib.loads((HERE / "faults.toml").read_text("utf-8"))["fault"]
+    return [Variant(it["case"], it["file"], it["old"], it["new"]) for it in faults]
+
+
+def gets(status: str, suite: str, variant: Variant) -> bool:
+    with tempfile.TemporaryDirectory() as folder:
+        said = report(suite, variant, Path(folder))
+    has_crashed = "expected an answer\n" in said
+    if said.startswith(f"{status} {variant.case}") and not has_crashed:
+        return True
+    print(f"{variant} is not {status}:\n{said}", file=sys.stderr)
+    return False
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("suite", help="the program tom-conformance")
-    suite = parser.parse_args().suite
-    for status, variants in ("NON-STRICT", CHOICES), ("FAIL", FAULTS):
-        for variant in variants:
-            with tempfile.TemporaryDirectory() as folder:
-                said = report(suite, variant, Path(folder))
-            has_crashed = "expected an answer" in said
-            if not said.startswith(f"{status} {variant.transcript}") or has_crashed:
-                sys.exit(f"{variant} is not {status}:\n{said}")
-    print(f"{len(FAULTS)} faults are reported, and {len(CHOICES)} choices are allowed")
+    parser.add_argument("--planted", action="store_true", help="also try those of faults.toml, which takes minutes")
+    options = parser.parse_args()
+    faults = FAULTS + planted() if options.planted else FAULTS
+    results = [gets("NON-STRICT", options.suite, choice) for choice in CHOICES]
+    results += [gets("FAIL", options.suite, fault) for fault in faults]
+    if not all(results):
+        sys.exit(1)
+    print(f"{len(faults)} faults are reported, and {len(CHOICES)} choices are allowed")
 
 
 if __name__ == "__main__":

@@ -3,7 +3,7 @@
 use anyhow::{Context, Result, ensure};
 
 use crate::files;
-use crate::musts::{Known, outside, rules, table};
+use crate::musts::{Known, Rule, outside, rules, table};
 use crate::mutants;
 use crate::run::name;
 
@@ -12,6 +12,19 @@ pub(super) struct Args {
     /// Write the table
     #[arg(long)]
     bless: bool,
+}
+
+/// Each rule without a case or a mutant has to say why.
+fn explained(rules: &[Rule], known: &Known) -> Result<()> {
+    let mut ids = Vec::from_iter(rules.iter().map(|rule| rule.id.as_str()));
+    ids.retain(|id| !known.mutants.contains_key(*id) && !known.named.contains_key(*id));
+    ids.retain(|id| known.outside.iter().all(|it| it.why_no_case(id).is_none()));
+    ensure!(
+        ids.is_empty(),
+        "outside.toml does not say why these have no case: {}",
+        ids.join(", ")
+    );
+    Ok(())
 }
 
 pub(super) fn run(args: &Args) -> Result<u8> {
@@ -41,7 +54,7 @@ pub(super) fn run(args: &Args) -> Result<u8> {
     for (path, transcript) in &transcripts {
         all.push((files::stem(path), &transcript.rules));
     }
-    let in_code = crate::behaviour::cited();
+    let in_code = [crate::behaviour::cited(), crate::device::cited()].concat();
     all.extend(
         in_code
             .iter()
@@ -60,7 +73,8 @@ pub(super) fn run(args: &Args) -> Result<u8> {
             of.push(case.clone());
         }
     }
-    let drawn = match table(&rules(&root.join("spec/src"))?, &known) {
+    let rules = rules(&root.join("spec/src"))?;
+    let drawn = match explained(&rules, &known).and_then(|()| table(&rules, &known)) {
         Ok(drawn) => drawn,
         Err(error) => {
             eprintln!("tom-conformance: {error:#}");

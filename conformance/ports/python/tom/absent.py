@@ -76,7 +76,8 @@ class Absent:
         found = self._node.outbox.envelope(ref)
         if found is not None and not found[1].unreadable and holder not in found[0].holders:
             found[0].holders.add(holder)
-            self._node.emit(KeptBy(found[0].id, len(found[0].holders)))
+            if found[0].visible:
+                self._node.emit(KeptBy(found[0].id, len(found[0].holders)))
 
     def ended(self, m: Message) -> None:
         """Its holders hear of the proof."""

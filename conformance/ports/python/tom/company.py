@@ -210,6 +210,8 @@ class Company:
         if k.encounter:
             self._greeted_on_encounter(k, first)
             return
+        if first and self.absent is not None:
+            self.absent.keeping.way_to(k.handle)
         if not hello.features & PART:
             return
         bond.part, bond.routes = True, bool(hello.features & ROUTES)
@@ -224,8 +226,6 @@ class Company:
             k.pings = Bucket(8, MINUTE // 60)  # RNG-31
             self.lists.greeted(k)
             self.repair.greeted(k)
-        if self.absent is not None:
-            self.absent.keeping.way_to(k.handle)
 
     def _greeted_on_encounter(self, k: Link, first: bool) -> None:
         """The other end stays outside the open network (ENC-2)."""

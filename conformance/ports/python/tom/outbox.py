@@ -77,7 +77,8 @@ class Outbox:
 
     def _to_be_kept(self, m: Message) -> None:
         company = self._node.company
-        if m.visible and self._node.config.relayed and company is not None and company.absent is not None:
+        is_mail = m.visible or m.content.type == content.READ
+        if is_mail and self._node.config.relayed and company is not None and company.absent is not None:
             m.keeps, m.keep_at = True, self._node.now + UNPROVEN
 
     def deposit(self, m: Message) -> bool:
@@ -132,7 +133,9 @@ class Outbox:
         """READ, CANDIDATES and PAD: they ask for an ACK, so that they are retried; no application sees a state."""
         class_ = NORMAL if type_ == content.READ else CONTROL
         m = Message(to, handle_of(to), Content(type_, body=body), class_, expiry, False, session_only)
-        return self.accept(m)
+        self.accept(m)
+        self._to_be_kept(m)
+        return m
 
     def notice(self, to: bytes, body: bytes, life: int) -> None:
         """A PAD that only saves time, and so is left out where there is no room."""

@@ -17,6 +17,7 @@ pub(super) const CASES: &[Case<Dialogue>] = cases! { "accounts", "full+open+cust
     turns_go_by_bytes: "ACC-12",
     account_outlives_a_restart_and_fades: "ACC-3 ACC-5 ACC-6 ACC-8 ACC-9 ACC-11 ACC-17 ACC-23 ACC-24",
     standing_takes_one_voice_from_each_block: "ACC-14",
+    lone_copy_leaves_before_a_backlog: "ACC-12",
 };
 
 pub(super) const OVERLOAD_CASES: &[Case<Dialogue>] = cases! { "accounts", "full+open+custody+ring+roles+flow-node";
@@ -444,5 +445,21 @@ fn crowded_relay_answers_no_newcomer(d: &mut Dialogue) -> Result<()> {
         "ACC-27",
         gets_an_answer(d, bystander)?,
         "an answer after 2 s",
+    )
+}
+
+fn lone_copy_leaves_before_a_backlog(d: &mut Dialogue) -> Result<()> {
+    const LONE: usize = 9;
+    start(d, Value::Null)?;
+    let payer = add_neighbour(d, "11.0.1.1")?;
+    d.link_is(RECIPIENT, "blocked")?;
+    forward(d, payer, 8, SHORT)?;
+    // The recipient is the only way to anybody else.
+    let copy = envelope(d, DATA, LONE, &[7; 8], SHORT);
+    d.datagram(payer, &framed(&copy))?;
+    check(
+        "ACC-12",
+        drain(d)?.first() == Some(&LONE),
+        "first the destination for which a payer has fewest",
     )
 }

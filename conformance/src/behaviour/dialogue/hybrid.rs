@@ -41,6 +41,7 @@ pub(super) const CASES: &[Case<Dialogue>] = cases! { "hybrid", "full+hybrid-node
 
 pub(super) const CUSTODY_CASES: &[Case<Dialogue>] = cases! { "hybrid", "full+open+custody+ring+hybrid-node";
     pin_replaces_classical_mail: "CUS-3 HYB-12",
+    mail_waits_for_its_key_to_be_confirmed: "HYB-16",
 };
 
 /// Where a half has its flags, and two of them.
@@ -688,10 +689,33 @@ fn prepare_fetches_a_key(d: &mut Dialogue) -> Result<()> {
     )
 }
 
-fn pin_replaces_classical_mail(d: &mut Dialogue) -> Result<()> {
+/// Starts a node of the open network, and returns its home.
+fn start_with_home(d: &mut Dialogue) -> Result<usize> {
     d.start(json!({ "hybrid": "prefer", "open": { "wanted": 5, "most": 16, "custody": 64 } }))?;
-    let home = super::open::add_client(d, "11.0.2.1")?;
     d.peers[ANN].responds = false;
+    super::open::add_client(d, "11.0.2.1")
+}
+
+fn mail_waits_for_its_key_to_be_confirmed(d: &mut Dialogue) -> Result<()> {
+    let home = start_with_home(d)?;
+    d.peers[ANN].proves = |_| false;
+    d.send(ANN, b"secret")?;
+    let (_, halves) = answer_question(d, KEEPS)?;
+    check(
+        "HYB-16",
+        checked_within(d, home, 20 * SECOND)?.is_empty(),
+        "no custody while the key is unconfirmed",
+    )?;
+    d.prove(ANN, &halves)?;
+    check(
+        "HYB-16",
+        !checked_within(d, home, MINUTE)?.is_empty(),
+        "custody afterwards",
+    )
+}
+
+fn pin_replaces_classical_mail(d: &mut Dialogue) -> Result<()> {
+    let home = start_with_home(d)?;
     d.peers[ANN].proves = |it| it.is_pad(b"kem>");
     d.send(ANN, b"secret")?;
     let classical = checked_within(d, home, 2 * MINUTE)?;

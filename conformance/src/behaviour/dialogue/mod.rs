@@ -166,8 +166,10 @@ impl Dialogue {
                     .push_back((arrival, json!({ "is": "dialFailed", "pk": output["pk"] })));
             }
             let peer = self.peers.iter_mut().find(|it| output["link"] == it.link);
-            if let Some(peer) = peer.filter(|_| output["is"] == "transmit") {
-                peer.receive(&mut self.node, &unhex(&output["bytes"])?)?;
+            match peer {
+                Some(peer) if output["is"] == "close" => peer.was_closed = true,
+                Some(peer) => peer.receive(&mut self.node, &unhex(&output["bytes"])?)?,
+                None => {}
             }
         }
         for peer in &mut self.peers {

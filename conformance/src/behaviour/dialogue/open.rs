@@ -3,7 +3,7 @@
 use anyhow::Result;
 use serde_json::{Value, json};
 
-use super::accounts::{NEED, add_neighbour};
+use super::accounts::{NEED, add_neighbour, envelope};
 use super::{ANN, Dialogue, bytes};
 use crate::behaviour::{Case, HOUR, MINUTE, SECOND, check, require};
 use crate::craft::*;
@@ -18,6 +18,7 @@ pub(super) const CASES: &[Case<Dialogue>] = cases! { "open", "full+open+custody+
     closed_peer_gets_no_open_frames: "OVL-40",
     link_lasts_while_it_is_needed: "RNG-12 RNG-16 RNG-31",
     lost_meet_is_repeated: "OVL-34",
+    dead_link_is_closed_under_steady_traffic: "RNG-31",
 };
 
 /// Those of the open network and of the ring.
@@ -290,5 +291,29 @@ fn lost_meet_is_repeated(d: &mut Dialogue) -> Result<()> {
         "OVL-34",
         !d.bodies(ANN, MEET).is_empty(),
         "a MEET at least hourly",
+    )
+}
+
+fn dead_link_is_closed_under_steady_traffic(d: &mut Dialogue) -> Result<()> {
+    start(d)?;
+    add_client(d, "11.0.0.1")?;
+    let (dead, alive) = (add_client(d, "11.0.1.1")?, add_client(d, "11.0.2.1")?);
+    d.wait(MINUTE)?;
+    d.peers[dead].answers_pings = false;
+    for peer in [dead, alive].repeat(24) {
+        let dst = d.peers[peer].identity.handle.clone();
+        let copy = envelope(d, DATA, ANN, &dst, 64);
+        d.datagram(ANN, &framed(&copy))?;
+        d.wait(250)?;
+    }
+    check(
+        "RNG-31",
+        d.peers[dead].was_closed,
+        "a link to be closed after 8 s of silence",
+    )?;
+    check(
+        "RNG-31",
+        !d.peers[alive].was_closed,
+        "a link that answers PINGs to stay",
     )
 }

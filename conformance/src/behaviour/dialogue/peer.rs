@@ -67,6 +67,9 @@ pub(super) struct ScriptedPeer {
     pub(super) proves: fn(&Heard) -> bool,
     /// Whether its RESPs reach the node.
     pub(super) responds: bool,
+    pub(super) answers_pings: bool,
+    /// Whether the node has closed a link to it.
+    pub(super) was_closed: bool,
     pub(super) heard: Vec<Heard>,
     /// The type and body of each frame that is not an envelope for this peer.
     pub(super) frames: Vec<(u8, Vec<u8>)>,
@@ -93,6 +96,8 @@ impl ScriptedPeer {
             link: 0,
             proves: |heard| !heard.is_question(),
             responds: true,
+            answers_pings: true,
+            was_closed: false,
             heard: Vec::new(),
             frames: Vec::new(),
             proofs: BTreeSet::new(),
@@ -176,7 +181,9 @@ impl ScriptedPeer {
             let envelope = (SEAL..=NACK).find_map(|kind| unframed(body, kind));
             match (ftype, envelope, body) {
                 (ENVELOPE, Some(envelope), _) => self.on_envelope(node, envelope)?,
-                (PING, _, [nonce @ .., 0]) => self.answers.push(frame(PING, &cat![nonce, [1]])),
+                (PING, _, [nonce @ .., 0]) if self.answers_pings => {
+                    self.answers.push(frame(PING, &cat![nonce, [1]]))
+                }
                 _ => self.frames.push((ftype, body.to_vec())),
             }
         }

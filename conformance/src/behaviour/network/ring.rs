@@ -9,7 +9,7 @@ use tom_engine::api::request;
 use tom_sim::scenario::Behaviour;
 use tom_sim::sim::Fault;
 
-use super::wiretap::{ASK, BYE, NEED};
+use super::wiretap::{ASK, BYE, NEED, Sent};
 use super::{BEHIND_NAT, CLIENTS, EPOCH, MEMBERS, Network, PORT, PUBLIC, open};
 use crate::behaviour::{Case, DAY, MINUTE, SECOND, check, require};
 use crate::craft::*;
@@ -27,6 +27,7 @@ pub(super) const CASES: &[Case<Network>] = cases! { "network", "full+open+ring";
     member_comes_back_after_outages: "OVL-4 OVL-21 OVL-34 RNG-15",
     member_joins_two_rings: "RNG-10",
     member_lists_no_black_hole: "RNG-8 RNG-28",
+    member_varies_the_way_of_a_retry: "RNG-7 RNG-20",
 };
 
 fn homes(n: &Network) -> Result<BTreeSet<u32>> {
@@ -90,12 +91,16 @@ fn slots(n: &Network, node: u32) -> Result<Vec<&Value>> {
 }
 
 /// A neighbour hands the port a DATA for this handle. Returns all of it but the header.
-fn give_copy(n: &mut Network, dst: &[u8]) -> Result<Vec<u8>> {
+fn give_copy(n: &mut Network, dst: &[u8], attempts: u8) -> Result<Vec<u8>> {
     let link = n.links.iter().flat_map(|links| links.peers.keys()).next();
     let link = require("RNG-7", link, "a link")?.0;
     let body = n.node.rng.bytes(64);
     let copy = cat![header(DATA, P, 7, n.node.unix() + 60, dst), body];
-    n.node.feed(input::datagram(link, &framed(&copy)))?;
+    for number in 0..attempts {
+        n.node
+            .feed(input::datagram(link, &framed(&attempt(&copy, number))))?;
+    }
+    n.settle()?;
     Ok(body)
 }
 
@@ -358,8 +363,12 @@ fn member_does_its_share(n: &mut Network) -> Result<()> {
     let invite = Invite::new(n.sim.peer(PORT)?, None);
     n.sim
         .ask_at_once(guest, request::Join::new(invite.to_string()))?;
-    let early = give_copy(n, &identity.handle)?;
+    let early = give_copy(n, &identity.handle, 1)?;
     n.wait(40 * SECOND)?;
+    let names_recipient = |it: &Sent| {
+        n.handle(it.to)
+            .is_ok_and(|by| it.body.starts_with(&by.to_be_bytes()))
+    };
     let is_passed_on = n
         .wiretap
         .all(ENVELOPE)
@@ -376,7 +385,7 @@ fn member_does_its_share(n: &mut Network) -> Result<()> {
     )?;
     check(
         "OVL-35",
-        n.wiretap.recipients(MEET).iter().any(|it| *it != guest),
+        n.wiretap.all(MEET).any(names_recipient),
         "its MEET to be passed on",
     )?;
     check(
@@ -485,13 +494,39 @@ fn member_lists_no_black_hole(n: &mut Network) -> Result<()> {
     let hole = require("RNG-8", n.leaf_set()?.pop_first(), "a ring")?;
     n.inject(Fault::Turn(hole, Some(Behaviour::BlackHole)))?;
     n.inject(Fault::Start(PORT))?;
-    n.wait(3 * MINUTE)?;
-    let is_suspect = slots(n, hole)?
-        .iter()
-        .all(|slot| slot["sector"] == "00000000");
+    n.within(3 * MINUTE, |n| n.neighbours().contains(&hole))?;
+    n.wait(50 * SECOND)?;
+    let has_sector = |n: &Network| {
+        slots(n, hole).is_ok_and(|all| all.iter().any(|slot| slot["sector"] != "00000000"))
+    };
     check(
         "RNG-28",
-        is_suspect,
+        !has_sector(n),
         "no sector in its list for a member that drops relay probes",
+    )?;
+    n.inject(Fault::Turn(hole, None))?;
+    check(
+        "RNG-28",
+        n.within(EPOCH, has_sector)?,
+        "that sector again once the member relays",
+    )
+}
+
+fn member_varies_the_way_of_a_retry(n: &mut Network) -> Result<()> {
+    n.start(open(Value::Null), PUBLIC)?;
+    let mut varied = 0;
+    for _ in 0..16 {
+        let dst = n.node.rng.bytes(8);
+        let body = give_copy(n, &dst, 2)?;
+        let copies = n
+            .wiretap
+            .all(ENVELOPE)
+            .filter(|it| it.body.ends_with(&body));
+        varied += u32::from(BTreeSet::from_iter(copies.map(|it| it.to)).len() == 2);
+    }
+    check(
+        "RNG-20",
+        varied >= 4,
+        "another next hop for a second attempt, where there is one",
     )
 }
