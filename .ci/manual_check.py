@@ -21,7 +21,7 @@ POLLED = ("tom peers", "tom get", "tom group accept club")
 # It prints nothing when it is ready.
 SILENT = "tom sub "
 # The pages with `sh` blocks, which build or install, and the step that runs those.
-OTHER_STEPS = {"c": "c", "javascript": "web", "routers": "routers"}
+OTHER_STEPS = {"c": "c", "javascript": "web", "routers": "routers", "sensors": "sensor"}
 
 
 def read(page: Path) -> str:

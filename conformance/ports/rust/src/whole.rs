@@ -19,8 +19,9 @@ use crate::ask::{Ask, hex, unclear};
 use crate::node::{at, delivery, key, setup};
 use crate::{Answer, Not};
 
-/// The version and the bytes of each record.
-type Records = BTreeMap<StoreKey, (u32, Vec<u8>)>;
+/// A version and its bytes.
+type Record = (u32, Vec<u8>);
+type Records = BTreeMap<StoreKey, Record>;
 
 pub(crate) struct Whole {
     engine: Engine<SoftKeys>,
@@ -90,7 +91,7 @@ impl Whole {
     }
 
     pub(crate) fn restore(&mut self, ask: Ask<'_>) -> Answer {
-        let records: Vec<([u8; 17], (u32, Vec<u8>))> = serde_json::from_slice(&ask.bytes("blob")?)
+        let records: Vec<([u8; 17], Record)> = serde_json::from_slice(&ask.bytes("blob")?)
             .map_err(|_| unclear("blob", "is none of this port's"))?;
         // A `reset` has put the seeds back to the first.
         let label = format!("start at {}", at(ask)?.as_millis());

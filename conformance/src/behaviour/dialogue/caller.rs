@@ -1,4 +1,4 @@
-//! The node calls a service. Spec: streams and services.
+//! The node calls a service. Spec: streams.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,4 @@
-//! Peer records, lists, prekeys and limits of a node in the open network. Spec: overlay, ring and prekeys.
+//! Peer records, lists, prekeys and limits of a node in the open network. Spec: overlay.
 
 use anyhow::Result;
 use serde_json::{Value, json};

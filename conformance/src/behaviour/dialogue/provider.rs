@@ -1,4 +1,4 @@
-//! The node offers a service. Spec: streams and services.
+//! The node offers a service. Spec: streams.
 
 use anyhow::Result;
 use serde_json::{Value, json};

@@ -1,4 +1,4 @@
-//! The port is a client or a member of the ring. Spec: overlay and ring.
+//! The port is a client or a member of the ring. Spec: ring.
 
 use std::collections::BTreeSet;
 

@@ -49,7 +49,7 @@ pub(crate) struct StressArgs {
     /// How many to send after that, as fast as they are proven
     #[arg(long, value_name = "N", default_value_t = 200, value_parser = value_parser!(u32).range(..=1_000_000))]
     burst: u32,
-    /// The bytes in each message; `tom listen` at the recipient prints those that are not empty
+    /// The bytes in each message
     #[arg(long, value_name = "BYTES", default_value_t = 0)]
     size: u16,
     /// How many seconds to wait for each proof
