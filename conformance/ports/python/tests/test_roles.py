@@ -173,12 +173,12 @@ class Merit(unittest.TestCase):
         restarted.records.restore(self.node.records.snapshot())
         return restarted
 
-    def test_an_entry_without_an_anchor_is_stored_from_its_second_day(self) -> None:
+    def test_an_entry_outlives_a_crash_from_its_first_day_on(self) -> None:
         """MRT-4."""
         table = self.node.open().observer
         first = Claim(TODAY - 1, 0, bytes(32))
         table.entries[OTHER] = Entry(OTHER, first, first.day, 0)
-        for day, stored_days in ((TODAY - 1, 0), (TODAY, 2)):
+        for day, stored_days in ((TODAY - 1, 1), (TODAY, 2)):
             table.learn(stranger(0), Presence(OTHER, claims=(Claim(day, 0, bytes(32)),)), day)
             self.assertEqual(self.after_crash().open().observer.answer(OTHER).days, stored_days)
 

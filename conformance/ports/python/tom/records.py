@@ -171,8 +171,7 @@ class Records:
             self._save(ACCOUNTS, _key(b""), value)
 
     def save_presence(self, it: Entry) -> None:
-        has_returned = self._node.config.merit and it.days >= 2  # MRT-4
-        if self._on and (it.claim.version or has_returned):  # PRS-12
+        if self._on and (it.claim.version or self._node.config.merit):  # PRS-12, MRT-4
             self._save(PRESENCE, it.pk[:KEY], stored.presence_out(it))
 
     def forget_presence(self, pk: bytes) -> None:

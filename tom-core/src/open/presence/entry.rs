@@ -110,6 +110,10 @@ impl Entry {
         }
     }
 
+    pub(super) fn age(&self, now: Instant) -> crate::time::Span {
+        now.since(self.made)
+    }
+
     pub(super) fn frame(&self) -> Presence {
         Presence {
             first: self.first,
@@ -141,7 +145,7 @@ impl Entry {
                     days: told.days,
                 },
             );
-            let vouchers = if now.since(self.made) < HOUR { 2 } else { 3 };
+            let vouchers = if self.age(now) < HOUR { 2 } else { 3 };
             let vouched = |by: &dyn Fn(&Vote) -> bool| {
                 self.votes.iter().filter(|vote| by(vote)).count() >= vouchers
             };

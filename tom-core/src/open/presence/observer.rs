@@ -40,7 +40,9 @@ fn record_key(handle: Handle) -> RecordKey {
 /// Spec PRS-12, MRT-4.
 fn persist(cx: &mut Context<'_>, entry: &mut Entry) {
     let has_anchor = entry.claims.current.is_some_and(|claim| claim.version > 0);
-    let has_history = entry.days > 1 && cx.config.has_merit();
+    // An observer that is off every night would otherwise never count a second day.
+    let has_lasted = entry.days > 1 || entry.stored > 0 || entry.age(cx.now) >= HOUR;
+    let has_history = has_lasted && cx.config.has_merit();
     if cx.config.keeps_records() && (has_anchor || has_history) {
         entry.stored = entry.stored.saturating_add(1);
         cx.out
@@ -243,7 +245,9 @@ impl Attendance<'_> {
                 let stays = entry.astray <= HOURS && current.as_ref().is_some_and(recent);
                 if !stays {
                     forget(cx, entry);
-                } else if evidence.take_if(|pair| !pair.iter().all(recent)).is_some() {
+                } else if evidence.take_if(|pair| !pair.iter().all(recent)).is_some()
+                    || entry.stored == 0
+                {
                     persist(cx, entry);
                 }
                 stays

@@ -373,6 +373,20 @@ fn an_entry_that_could_not_be_written_is_served_and_written_at_its_next_change()
 
 /// MRT-4.
 #[test]
+fn an_observer_that_is_off_at_night_remembers_the_first_day() {
+    let mut stage = alone(durable()).in_ring();
+    stage.show(1, present(OWNER));
+    stage.skip(HOUR);
+    stage.skip(HOUR);
+    stage.skip(HOUR);
+    stage.restart(DAY);
+    stage.join_as_client(CLIENT);
+    let held = stage.held(OWNER);
+    assert_eq!((held.first, held.days), (TODAY, 1));
+}
+
+/// MRT-4.
+#[test]
 fn an_entry_of_two_days_outlives_a_restart() {
     let mut stage = alone(durable()).in_ring();
     stage.show(1, present(OWNER));
