@@ -53,11 +53,15 @@ fn sender_leaves_mail_and_learns_of_its_delivery(n: &mut Network) -> Result<()> 
     ];
     n.wait(7 * SECOND)?;
     n.wiretap.loses.clear();
+    n.wiretap.sent.clear();
     n.wait(20 * SECOND)?;
     check(
         "CUS-4",
-        !n.holders()?.is_empty(),
-        "holders, although the first CHECK was lost",
+        n.wiretap
+            .routed(CHECK, n.handle(recipient)?)
+            .next()
+            .is_some(),
+        "a lost CHECK along the ring to be repeated",
     )?;
     n.wait(MINUTE)?;
     let holders = n.holders()?;
