@@ -1,12 +1,12 @@
 //! Held envelopes outlive a restart. Spec: driver, "Records".
 
 use super::concern::Host;
+use super::proofs::proof_expiry;
 use super::timers::TURN;
 use super::{Custody, NewItem, Restored, read_record};
 use crate::api::{Record, RecordKey, RecordKind};
 use crate::config::{MAX_LIFE, Settings};
 use crate::context::{BAD, Context, Step};
-use crate::delivery::keep_until;
 use crate::egress::{Egress, LocalJob};
 use crate::open::accounts::{BLOCK_WEIGHT, FULL_WEIGHT};
 use crate::open::ring;
@@ -47,13 +47,14 @@ pub(super) fn restore<'a>(host: &mut impl Host<'a>, record: Record<'_>) -> Step 
             place,
             expiry,
             secret,
+            is_own,
         } => {
-            let until = proof_end(cx, expiry);
-
+            let until = proof_end(cx, expiry, is_own);
+            let proof = Proof { reference, secret };
             store.is_some_and(|store| {
                 store
                     .view()
-                    .restore_proof(reference, place, expiry, secret, until)
+                    .restore_proof(proof, place, expiry, is_own, until)
             })
         }
         Restored::Held {
@@ -102,8 +103,8 @@ pub(super) fn restore<'a>(host: &mut impl Host<'a>, record: Record<'_>) -> Step 
 impl Custody<'_> {
     /// Replaces a delivered envelope by its proof. Returns its place.
     pub(super) fn mark_proven(&mut self, cx: &mut Context<'_>, proof: Proof) -> Option<Handle> {
-        let expiry = self.items.by_key(&proof.reference.0)?.expiry;
-        let until = proof_end(cx, expiry);
+        let item = self.items.by_key(&proof.reference.0)?;
+        let until = proof_end(cx, item.expiry, item.own.is_some());
         let gone = forgets(cx.config, &mut cx.out);
         let place = self.replace_with_proof(proof, until, gone)?;
         persist(cx, proof.reference);
@@ -130,8 +131,7 @@ pub(crate) fn persist(cx: &mut Context<'_>, reference: Reference) {
     }
 }
 
-/// When the proof of an envelope with this expiry is no longer needed. Spec CUS-8.
-fn proof_end(cx: &Context<'_>, expiry: u32) -> Instant {
-    let end = cx.clock.when(keep_until(expiry));
+fn proof_end(cx: &Context<'_>, expiry: u32, is_own: bool) -> Instant {
+    let end = cx.clock.when(proof_expiry(expiry, is_own));
     end.unwrap_or(cx.now.plus(MAX_LIFE).plus(MAX_LIFE))
 }

@@ -4,6 +4,7 @@ use core::iter::successors;
 
 use super::Custody;
 use crate::bounded::Idx;
+use crate::config::{MAX_LIFE, MAX_SKEW};
 use crate::time::Instant;
 use crate::wire::{Handle, MessageId, Proof, Reference, Secret};
 
@@ -14,12 +15,20 @@ pub(crate) struct StoredProof {
     pub(super) place: Handle,
     pub(crate) expiry: u32,
     pub(crate) secret: Secret,
+    pub(super) is_own: bool,
     /// Whether the other holders know about it.
     announced: bool,
     /// The previous proof of its place. That slot may have been reused since.
     prev_in_place: Idx,
     /// Who gave the envelope.
     payer: Handle,
+}
+
+/// When a proof is no longer needed, in Unix seconds. It waits a day for a sender that is away. At the sender, it only
+/// has to outlast the copies, on any clock. Spec CUS-8.
+pub(super) fn proof_expiry(expiry: u32, is_own: bool) -> u64 {
+    let grace = if is_own { MAX_SKEW } else { MAX_LIFE.as_secs() };
+    u64::from(expiry) + grace
 }
 
 /// Payers are counted in so many groups.
@@ -58,6 +67,7 @@ impl Custody<'_> {
         let idx = self.items.find(&reference.0)?;
         let item = self.items.get(idx)?;
         let (place, expiry, payer) = (item.place, item.expiry, item.source);
+        let is_own = item.own.is_some();
         let at = self.places.find(&place.0).unwrap_or(Idx::NONE);
         let prev_in_place = self.places.get_mut(at).map_or(Idx::NONE, |place| {
             place.unannounced += 1;
@@ -74,6 +84,7 @@ impl Custody<'_> {
             place,
             expiry,
             secret,
+            is_own,
             announced: false,
             prev_in_place,
             payer,
@@ -88,10 +99,10 @@ impl Custody<'_> {
     /// Restores a proof. Returns `false` if there is no room.
     pub(crate) fn restore_proof(
         &mut self,
-        reference: Reference,
+        Proof { reference, secret }: Proof,
         place: Handle,
         expiry: u32,
-        secret: Secret,
+        is_own: bool,
         keep_until: Instant,
     ) -> bool {
         let proof = StoredProof {
@@ -99,6 +110,7 @@ impl Custody<'_> {
             place,
             expiry,
             secret,
+            is_own,
             announced: true,
             prev_in_place: Idx::NONE,
             payer: Handle::NONE,

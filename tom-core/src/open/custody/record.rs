@@ -1,9 +1,12 @@
 //! Custody's records. Spec: driver, "Records".
 
+use super::proofs::proof_expiry;
 use super::{Custody, Item, StoredProof};
-use crate::config::MAX_LIFE;
 use crate::record::{RecordReader, RecordWriter};
 use crate::wire::{Envelope, Handle, MessageId, Reference, Secret, TooShort};
+
+const PROOF: u8 = 2;
+const OWN_PROOF: u8 = 3;
 
 /// The contents of a custody record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -19,6 +22,7 @@ pub(crate) enum Restored<'a> {
         place: Handle,
         expiry: u32,
         secret: Secret,
+        is_own: bool,
     },
 }
 
@@ -49,18 +53,18 @@ impl Custody<'_> {
 
 fn write_done(done: &StoredProof, out: &mut [u8]) -> Result<usize, TooShort> {
     let mut w = RecordWriter::new(out)?;
-    w.put(&[2])?
+    let tag = if done.is_own { OWN_PROOF } else { PROOF };
+    w.put(&[tag])?
         .put(&done.place.0)?
         .put(&done.expiry.to_le_bytes())?
         .put(&done.secret.0)?;
     Ok(w.finish())
 }
 
-/// When a custody record expires, in Unix seconds. A proof outlives its envelope by a day. Spec
-/// CUS-8.
+/// When a custody record expires, in Unix seconds.
 pub(crate) fn custody_end(bytes: &[u8]) -> Option<u64> {
     match read(bytes)? {
-        Restored::Done { expiry, .. } => Some(u64::from(expiry).saturating_add(MAX_LIFE.as_secs())),
+        Restored::Done { expiry, is_own, .. } => Some(proof_expiry(expiry, is_own)),
         Restored::Held { envelope, .. } => Some(Envelope::parse(envelope).ok()?.head.expiry.into()),
     }
 }
@@ -71,11 +75,12 @@ pub(crate) fn read(bytes: &[u8]) -> Option<Restored<'_>> {
     let own = match r.u8()? {
         0 => None,
         1 => Some((MessageId(r.array()?), Secret(r.array()?))),
-        2 => {
+        tag @ (PROOF | OWN_PROOF) => {
             let done = Restored::Done {
                 place: Handle(r.array()?),
                 expiry: r.u32()?,
                 secret: Secret(r.array()?),
+                is_own: tag == OWN_PROOF,
             };
             return r.rest().is_empty().then_some(done);
         }

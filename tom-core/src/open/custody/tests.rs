@@ -286,18 +286,21 @@ fn what_is_kept_comes_back_from_its_record() {
             None
         );
     }
-    let (reference, secret) = (given.reference, Secret([8; 16]));
-    custody.replace_with_proof(proof(reference, secret), now(9), |_| {});
-    let (version, len) = custody.write(reference, &mut record).unwrap();
-    let (place, expiry) = (given.place, given.expiry);
-    let read = Restored::Done {
-        place,
-        expiry,
-        secret,
-    };
-    assert_eq!((version, read_record(&record[..len])), (2, Some(read)));
-    assert_eq!(custody_end(&record[..len]), Some(1_000 + 86_400));
-    assert_eq!(read_record(&record[..len - 1]), None);
+    for (number, is_own, grace) in [(1, false, 86_400), (2, true, 3_600)] {
+        let (reference, secret) = (named(number), Secret([8; 16]));
+        custody.replace_with_proof(proof(reference, secret), now(9), |_| {});
+        let (version, len) = custody.write(reference, &mut record).unwrap();
+        let (place, expiry) = (given.place, given.expiry);
+        let read = Restored::Done {
+            place,
+            expiry,
+            secret,
+            is_own,
+        };
+        assert_eq!((version, read_record(&record[..len])), (2, Some(read)));
+        assert_eq!(custody_end(&record[..len]), Some(1_000 + grace));
+        assert_eq!(read_record(&record[..len - 1]), None);
+    }
 }
 
 #[derive(Clone, Debug)]
