@@ -343,6 +343,23 @@ pub(crate) fn counted(plan: &Plan<'_>, claimed: bool, name: &str, status: Status
     }
 }
 
+fn sets_limits(transcript: &Transcript) -> bool {
+    let config = transcript.reset.get("config");
+    let limits = config.and_then(|config| config["limits"].as_object());
+    limits.is_some_and(|limits| !limits.is_empty())
+}
+
+/// Whether the port has declined a transcript that applies to any node of its profile, such as one of the open network.
+pub(crate) fn has_declined(results: &Results, transcripts: &[(PathBuf, Transcript)]) -> bool {
+    let applicable: BTreeSet<String> = transcripts
+        .iter()
+        .filter(|(_, transcript)| !sets_limits(transcript))
+        .map(|(path, _)| stem(path))
+        .collect();
+    let mut cases = results.cases.iter();
+    cases.any(|it| it.status == Status::Unsupported && applicable.contains(&it.case))
+}
+
 fn course(seat: &mut Seat<'_>, hello: &Hello, path: &Path, transcript: &Transcript) -> Outcome {
     let name = stem(path);
     let (status, diff) = put(seat, |seat| {
@@ -354,10 +371,8 @@ fn course(seat: &mut Seat<'_>, hello: &Hello, path: &Path, transcript: &Transcri
     // Nodes of the open network belong to no profile, nor do those with given capacities.
     let Transcript { profile, addon, .. } = *transcript;
     let open = addon.is_some_and(|it| it != Addon::Radio);
-    let config = transcript.reset.get("config");
-    let limits = config.and_then(|config| config["limits"].as_object());
-    let sets_limits = limits.is_some_and(|limits| !limits.is_empty());
-    let claimed = hello.claims(profile, addon, &transcript.spec_ref) && !open && !sets_limits;
+    let claimed =
+        hello.claims(profile, addon, &transcript.spec_ref) && !open && !sets_limits(transcript);
     let area = addon.map_or(profile.name(), Addon::name);
     let area = Extension::of(&transcript.spec_ref).map_or(area, Extension::name);
     Outcome {
@@ -370,3 +385,6 @@ fn course(seat: &mut Seat<'_>, hello: &Hello, path: &Path, transcript: &Transcri
         diff,
     }
 }
+
+#[cfg(test)]
+mod tests;

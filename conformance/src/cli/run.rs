@@ -11,7 +11,7 @@ use crate::judge::Status;
 use crate::profile::{Profile, Selection};
 use crate::record::soak;
 use crate::report::{self, Verdict};
-use crate::run::Plan;
+use crate::run::{Plan, has_declined};
 use crate::{behaviour, files};
 
 #[derive(Debug, clap::Args)]
@@ -82,7 +82,10 @@ pub(super) fn run(args: &Args) -> Result<u8> {
     }
     print!("{}", failures(&results, &loaded, args.show));
     let lacks_soak = args.no_soak && plan.profile.profile > Profile::Codec;
-    let left_out = lacks_soak || args.only.is_some() || !results.port.claims_all(&args.profile);
+    let (_, transcripts) = &loaded;
+    let port_falls_short =
+        !results.port.claims_all(&args.profile) || has_declined(&results, transcripts);
+    let left_out = lacks_soak || args.only.is_some() || port_falls_short;
     let verdict = Verdict::of(&results, left_out);
     let table = report::markdown_with(&results, verdict);
     println!("{table}");

@@ -4,6 +4,7 @@ mod draw;
 mod drops;
 pub(crate) mod input;
 mod layout;
+pub(crate) mod neighbour;
 mod peer;
 pub(crate) mod punch;
 

@@ -5,6 +5,7 @@ use serde_json::{Value, json};
 
 use super::{Dialogue, MOMENT, bytes};
 use crate::behaviour::{Case, HOUR, MINUTE, SECOND, check, require};
+use crate::craft::neighbour::NEED;
 use crate::craft::*;
 use crate::profile::Profile;
 
@@ -28,7 +29,6 @@ pub(super) const OVERLOAD_CASES: &[Case<Dialogue>] = cases! { "accounts", "full+
 
 /// Those of the open network and of accounts.
 const FEATURES: u32 = 0b1_0001;
-pub(super) const NEED: u8 = 2;
 const PROBATION: u8 = 0x80;
 /// The peer for which all copies are.
 const RECIPIENT: usize = 0;

@@ -3,9 +3,10 @@
 use anyhow::Result;
 use serde_json::{Value, json};
 
-use super::accounts::{NEED, add_neighbour, envelope};
+use super::accounts::{add_neighbour, envelope};
 use super::{ANN, Dialogue, bytes};
 use crate::behaviour::{Case, HOUR, MINUTE, SECOND, check, require};
+use crate::craft::neighbour::{BYE, NEED};
 use crate::craft::*;
 use crate::profile::Profile;
 
@@ -23,7 +24,6 @@ pub(super) const CASES: &[Case<Dialogue>] = cases! { "open", "full+open+custody+
 
 /// Those of the open network and of the ring.
 const ROUTES: u32 = 0b1001;
-const BYE: u8 = 5;
 // Flags of a LINKS.
 const KEEPS_LINK: u8 = 2;
 const RESEND: u8 = 4;

@@ -9,9 +9,10 @@ use tom_engine::api::request;
 use tom_sim::scenario::Behaviour;
 use tom_sim::sim::Fault;
 
-use super::wiretap::{ASK, BYE, NEED, Sent};
+use super::wiretap::Sent;
 use super::{BEHIND_NAT, CLIENTS, EPOCH, MEMBERS, Network, PORT, PUBLIC, open};
 use crate::behaviour::{Case, DAY, MINUTE, SECOND, check, require};
+use crate::craft::neighbour::{ASK, BYE, NEED};
 use crate::craft::*;
 use crate::profile::Profile;
 

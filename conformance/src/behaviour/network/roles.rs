@@ -6,9 +6,9 @@ use anyhow::Result;
 use tom_sim::sim::Fault;
 
 use super::custody::deposit_at_port;
-use super::wiretap::ASK;
 use super::{BEHIND_NAT, EPOCH, Network, PORT, PUBLIC, with_custody};
 use crate::behaviour::{Case, MINUTE, SECOND, check};
+use crate::craft::neighbour::ASK;
 use crate::craft::{CHECK, ENVELOPE, SEAL, VITALS, unframed};
 
 pub(super) const CASES: &[Case<Network>] = cases! { "network", "full+open+custody+ring+roles";

@@ -4,13 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 
+use crate::craft::neighbour::{ASK, BYE, YES};
 use crate::craft::*;
-
-// What a NEIGHBOUR says.
-pub(super) const ASK: u8 = 1;
-pub(super) const NEED: u8 = 2;
-const YES: u8 = 3;
-pub(super) const BYE: u8 = 5;
 
 /// A frame that the port has sent.
 pub(super) struct Sent {

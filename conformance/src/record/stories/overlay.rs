@@ -4,15 +4,10 @@ use anyhow::{Context, Result, ensure};
 use serde_json::json;
 
 use super::Story;
+pub(super) use crate::craft::neighbour::{ASK, BYE, NEED, NO, YES};
 use crate::craft::*;
 use crate::profile::Profile::Full;
 use crate::record::script::Script;
-
-pub(super) const ASK: u8 = 1;
-pub(super) const NEED: u8 = 2;
-pub(super) const YES: u8 = 3;
-pub(super) const NO: u8 = 4;
-const BYE: u8 = 5;
 
 /// Settings: the node wants one neighbour, or two.
 pub(super) const ONE: &str = r#"{ "wanted": 1, "most": 3, "class": 0 }"#;
