@@ -59,10 +59,12 @@ fn its_own_node_reports_no_delivery_without_a_proof_and_ends_with_stdin() {
         mcp.result("status", json!({}))["outbox"][0]["id"],
         sent["id"]
     );
-    assert_eq!(
-        mcp.call("send", json!({ "to": "nobody", "text": "hi" }))["result"]["isError"],
-        true
-    );
+    for (to, code) in [(json!("nobody"), "invalid"), (json!(7), "unreadable")] {
+        let refused = mcp.call("send", json!({ "to": to, "text": "hi" }));
+        assert_eq!(refused["result"]["isError"], true);
+        let cause = json!({ "code": code, "retry": false });
+        assert_eq!(refused["result"]["content"][1]["text"], cause.to_string());
+    }
     assert_eq!(mcp.call("send_file", json!({}))["error"]["code"], -32602);
     drop(mcp.process.stdin.take());
     assert_eq!(mcp.exit_code(), Some(0));

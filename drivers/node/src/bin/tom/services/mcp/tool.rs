@@ -11,6 +11,8 @@ use schemars::{JsonSchema, Schema};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
+use tom::api::Code;
+use tom::local_api::Failure;
 
 use super::server::Server;
 
@@ -55,7 +57,8 @@ pub(super) fn entry<T: Tool>() -> Entry {
             .with_annotations(hints),
         run: |server, arguments| {
             let run = async {
-                let tool: T = serde_json::from_value(without_nulls(arguments))?;
+                let tool: T = serde_json::from_value(without_nulls(arguments))
+                    .map_err(|error| Failure::input(Code::Unreadable, error.to_string()))?;
                 Ok(without_nulls(serde_json::to_value(
                     tool.run(server).await?,
                 )?))
