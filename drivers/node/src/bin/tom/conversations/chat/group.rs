@@ -68,10 +68,7 @@ pub(super) async fn run(common: &Common, given: &str, wait_s: u64) -> anyhow::Re
     };
     let lines = chat.typed;
     let unproven = chat.open.len() + chat.lost;
-    let left = screen.close().saturating_sub(lines);
-    if left > 0 {
-        say::line(format_args!("your last lines were not sent: {left}"));
-    }
+    screen.close(lines);
     if unproven > 0 && common.json {
         say::line(json!({ "lines": lines, "unproven": unproven }));
     } else if unproven > 0 {
@@ -162,10 +159,7 @@ impl Chat<'_> {
                     self.check(&id).await?;
                 }
             }
-            Update::Proven(_)
-            | Update::Group { .. }
-            | Update::Message { .. }
-            | Update::StoreFails => {}
+            Update::Proven(_) | Update::Group { .. } | Update::Message { .. } => {}
         }
         Ok(())
     }

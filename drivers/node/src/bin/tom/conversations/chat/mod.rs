@@ -100,10 +100,7 @@ pub(crate) async fn run(common: &Common, args: ChatArgs) -> anyhow::Result<u8> {
     lines.sent += unanswered;
     lines.lost += unanswered;
     drop(post);
-    let left = screen.close().saturating_sub(lines.sent);
-    if left > 0 {
-        say::line(format_args!("your last lines were not sent: {left}"));
-    }
+    screen.close(lines.sent);
     let afterwards = ended.is_ok().then(|| host.afterwards());
     let code = sum_up(common.json, &screen, &lines, afterwards);
     if code == NOT_PROVEN {
@@ -205,7 +202,7 @@ impl Chat<'_> {
         match update {
             Some(Update::Message { id, progress }) => self.advance(&id, progress),
             Some(Update::Missed) => self.lines.doubt(),
-            Some(Update::Proven(_) | Update::Group { .. } | Update::StoreFails) | None => {}
+            Some(Update::Proven(_) | Update::Group { .. }) | None => {}
         }
     }
 

@@ -138,17 +138,20 @@ impl Screen {
         }
     }
 
-    /// Restores the terminal and returns the number of lines typed.
-    pub(super) fn close(&mut self) -> u64 {
+    /// Restores the terminal, and says so if more lines were typed than `sent`.
+    pub(super) fn close(&mut self, sent: u64) {
         let Self::Edited(editor) = self else {
-            return 0;
+            return;
         };
         editor.stop.store(true, Ordering::Relaxed);
         // The editor never returns from a terminal that has hung up.
         let _ended_or_stuck = editor.ended.recv_timeout(CLOSING);
         let mut desk = lock(&editor.desk);
         desk.over = true;
-        desk.typed
+        let left = desk.typed.saturating_sub(sent);
+        if left > 0 {
+            say::line(format_args!("your last lines were not sent: {left}"));
+        }
     }
 }
 

@@ -15,8 +15,6 @@ pub(crate) enum Update {
     Group { id: String, has_left: bool },
     /// The node has skipped events, so any state may be stale.
     Missed,
-    /// The node cannot write its store, so messages wait.
-    StoreFails,
 }
 
 impl Update {
@@ -47,7 +45,6 @@ impl Update {
                 has_left: state == GroupState::Left,
             },
             Event::Missed { .. } => Self::Missed,
-            Event::StoreFails => Self::StoreFails,
             _ => return None,
         })
     }

@@ -19,11 +19,9 @@ use std::io::{self, Read};
 use anyhow::{Context, ensure};
 use clap::Subcommand;
 use tom::api::Hex;
+use tom_engine::wire::group::MAX_BODY;
 
 use crate::shared::{Common, WrongInput};
-
-/// The most bytes in a post or a publication.
-const MAX_BODY: usize = 16_384;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
@@ -101,13 +99,13 @@ pub(crate) fn body(bytes: Vec<u8>) -> anyhow::Result<Hex> {
     Ok(Hex(bytes))
 }
 
-/// The same for an argument, where `-` stands for stdin.
-fn given_body(text: String) -> anyhow::Result<Hex> {
+/// The bytes of an argument, where `-` stands for stdin. That is read only until it exceeds `limit`.
+pub(crate) fn given_bytes(text: String, limit: usize) -> anyhow::Result<Vec<u8>> {
     let mut bytes = text.into_bytes();
     if bytes == b"-" {
         bytes.clear();
-        let mut input = io::stdin().take(MAX_BODY as u64 + 1);
+        let mut input = io::stdin().take(limit as u64 + 1);
         input.read_to_end(&mut bytes).context("reading stdin")?;
     }
-    body(bytes)
+    Ok(bytes)
 }

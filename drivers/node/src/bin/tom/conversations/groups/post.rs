@@ -21,6 +21,7 @@ use crate::shared::output::say;
 use crate::shared::people::who;
 use crate::shared::{Common, DONE, NOT_PROVEN};
 
+const MAX_NAMES: usize = 3;
 const EXIT_CODES: &str = "Exit code 3: not every member has proven the post, or there is no other member. The node \
     goes on trying for a day, so do not post it again.";
 
@@ -94,7 +95,8 @@ pub(super) async fn post(common: &Common, args: PostArgs) -> anyhow::Result<u8> 
     let post = if let Some(path) = &args.file {
         post_file(common, &mut group, path, args.skip_unsendable).await?
     } else {
-        let hex = super::given_body(args.text.join(" "))?;
+        let text = super::given_bytes(args.text.join(" "), super::MAX_BODY)?;
+        let hex = super::body(text)?;
         group.ask(|id| request::Post::new(id, hex)).await?
     };
     let is_expired = false;
@@ -136,14 +138,9 @@ pub(super) async fn proofs(common: &Common, args: ProofsArgs) -> anyhow::Result<
 }
 
 /// The names of the first few, and how many more there are.
-fn some_of(people: &who::Directory, members: &[&Proof]) -> String {
-    const NAMED: usize = 3;
-    let names: Vec<String> = members
-        .iter()
-        .take(NAMED)
-        .map(|member| people.name(&member.address.to_string()))
-        .collect();
-    match members.len() - names.len() {
+pub(crate) fn some_of<T>(all: &[T], most: usize, name: impl Fn(&T) -> String) -> String {
+    let names: Vec<String> = all.iter().take(most).map(name).collect();
+    match all.len() - names.len() {
         0 => names.join(", "),
         more => format!("{} and {more} more", names.join(", ")),
     }
@@ -170,10 +167,9 @@ async fn report(
     let mut proofs = group.proofs(post, wait.min(patience::USUAL_WAIT)).await?;
     let missing: Vec<&Proof> = proofs.iter().filter(|proof| !proof.proven).collect();
     if !missing.is_empty() && wait > patience::USUAL_WAIT {
-        let reason = format!(
-            "waiting for a proof from {}, who may be offline",
-            some_of(&people, &missing)
-        );
+        let name = |proof: &&Proof| people.name(&proof.address.to_string());
+        let names = some_of(&missing, MAX_NAMES, name);
+        let reason = format!("waiting for a proof from {names}, who may be offline");
         patience::say_once(common.json, &reason);
         // The node has the post. An error would invite posting it again.
         if let Ok(later) = group.proofs(post, end - Instant::now()).await {

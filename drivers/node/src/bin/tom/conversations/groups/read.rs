@@ -68,7 +68,8 @@ pub(crate) struct ReadPost {
 impl ReadPost {
     fn new(mut post: Answer<Post>, is_late: bool) -> Self {
         let time = with_local_offset(written(&post));
-        let added = json!({ "late": is_late, "text": text_of(&post), "time": time });
+        let text = utf8(&post.hex).filter(|_| post.file.is_none());
+        let added = json!({ "late": is_late, "text": text, "time": time });
         add_fields(&mut post.json, added);
         Self { post, is_late }
     }
@@ -134,11 +135,6 @@ impl Cursor {
 /// The bytes of a post or a publication, if they are text.
 pub(crate) fn utf8(bytes: &Hex) -> Option<&str> {
     str::from_utf8(&bytes.0).ok()
-}
-
-/// A post's text, unless it has a file or its bytes are no text.
-pub(crate) fn text_of(post: &Post) -> Option<&str> {
-    utf8(&post.hex).filter(|_| post.file.is_none())
 }
 
 /// The bytes of a post or a publication after its `head`. Only the head's end, which is `:` before a text, tells what

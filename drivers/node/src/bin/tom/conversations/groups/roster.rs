@@ -10,7 +10,7 @@ use tom::api::{Code, Event, GroupState, Hex, MemberRole, reply, request};
 
 use super::named::{Group, GroupArg, Purpose};
 use crate::shared::control::changes::Changes;
-use crate::shared::control::{Answer, Connection, patience};
+use crate::shared::control::{Answer, Connection, ask, patience};
 use crate::shared::output::say;
 use crate::shared::people::who;
 use crate::shared::{Common, DONE, NOT_PROVEN};
@@ -80,13 +80,9 @@ fn tell<T>(common: &Common, answer: &Answer<T>, words: impl std::fmt::Display) -
 }
 
 pub(super) async fn create(common: &Common, name: String) -> anyhow::Result<u8> {
-    let mut node = Connection::running(common).await?;
-    let group = node.call_with_json(request::CreateGroup::new(name)).await?;
-    Ok(tell(
-        common,
-        &group,
-        format_args!("{}  {}", group.group, group.name),
-    ))
+    let group = ask(common, request::CreateGroup::new(name)).await?;
+    let words = format!("{}  {}", group.group, group.name);
+    Ok(tell(common, &group, words))
 }
 
 pub(super) async fn list(common: &Common) -> anyhow::Result<u8> {
@@ -190,7 +186,7 @@ pub(super) async fn invite(common: &Common, args: InviteArgs) -> anyhow::Result<
         let invited = format!("invited {}", who.shown);
         if let Err(error) = invite_one(common, &mut group, who, &invited).await {
             let error = error.context(format!("{} is not invited", who.shown));
-            code = crate::shared::output::say::failed(common.json, &error);
+            code = say::failed(common.json, &error);
         }
     }
     Ok(code)

@@ -146,7 +146,8 @@ impl Topic {
 }
 
 pub(super) async fn publish(common: &Common, args: PubArgs) -> anyhow::Result<u8> {
-    let hex = super::given_body(args.text)?;
+    let text = super::given_bytes(args.text, super::MAX_BODY)?;
+    let hex = super::body(text)?;
     let mut topic = args.topic.join(common).await?;
     let wait = Duration::from_secs(args.wait.into());
     let publishing = topic.publish(hex, args.grant, wait);

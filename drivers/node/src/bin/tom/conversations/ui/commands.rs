@@ -226,8 +226,7 @@ impl Model<'_> {
 
     fn invitation(&self) -> Option<Hex> {
         let group = self.group(&self.view.open)?;
-        self.open_group()
-            .filter(|_| group.state == GroupState::Invited)
+        (group.state == GroupState::Invited).then(|| group.group.clone())
     }
 
     /// The selected file, or else the last one. It has to be one that `fits`, and that is neither done nor cancelled.

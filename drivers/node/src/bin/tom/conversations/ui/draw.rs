@@ -268,14 +268,10 @@ fn entries(frame: &mut Frame<'_>, model: &mut Model<'_>, area: Rect) -> Vec<Key>
 fn draft(frame: &mut Frame<'_>, model: &mut Model<'_>, area: Rect) {
     let draft = model.draft();
     let width = usize::from(area.width);
-    let shown = |c| {
-        if c == '\n' {
-            '↵'
-        } else if c == '\t' {
-            ' '
-        } else {
-            harmless(c)
-        }
+    let shown = |c| match c {
+        '\n' => '↵',
+        '\t' => ' ',
+        _ => harmless(c),
     };
     let chars = draft.value().chars().map(shown);
     let before = chars.clone().take(draft.cursor());

@@ -5,6 +5,7 @@ use tom::api::TransferState;
 
 use super::model::Model;
 use crate::conversations::conversation::{Entry, POST_LIFE_SECS, is_person};
+use crate::conversations::groups::post::some_of;
 use crate::shared::output::{say, text};
 use crate::shared::waiting::{Item, quoted};
 
@@ -96,13 +97,5 @@ fn unfinished_files<'a>(model: &'a Model<'_>) -> Vec<&'a str> {
 }
 
 fn list(names: &[&str]) -> String {
-    let first: Vec<String> = names
-        .iter()
-        .take(MAX_NAMES)
-        .map(|name| quoted(name))
-        .collect();
-    match names.len() - first.len() {
-        0 => first.join(", "),
-        more => format!("{} and {more} more", first.join(", ")),
-    }
+    some_of(names, MAX_NAMES, |name| quoted(name))
 }

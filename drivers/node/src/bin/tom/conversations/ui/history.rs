@@ -217,22 +217,20 @@ impl History {
 
     /// Whether so much of contacts is unread that further messages should stay with the node.
     pub(super) fn is_crowded(&self, strangers: &BTreeSet<String>) -> bool {
-        let kept = self
-            .entries
-            .iter()
-            .filter(|entry| entry.must_stay(strangers));
-        kept.map(Entry::weight).sum::<usize>() >= MAX_BYTES / 2
+        self.weight_that_stays(strangers) >= MAX_BYTES / 2
+    }
+
+    fn weight_that_stays(&self, strangers: &BTreeSet<String>) -> usize {
+        let entries = self.entries.iter();
+        let staying = entries.filter(|entry| entry.must_stay(strangers));
+        staying.map(Entry::weight).sum()
     }
 
     /// Drops the oldest entries of the longest conversations, until strangers and all together are within their room.
     /// Returns how many of them were unread.
     pub(super) fn trim(&mut self, strangers: &BTreeSet<String>) -> usize {
         let is_of_stranger = |entry: &Entry| strangers.contains(&entry.chat);
-        let staying = self
-            .entries
-            .iter()
-            .filter(|entry| entry.must_stay(strangers));
-        let room = MAX_BYTES.saturating_sub(staying.map(Entry::weight).sum());
+        let room = MAX_BYTES.saturating_sub(self.weight_that_stays(strangers));
         self.shrink(MAX_BYTES_OF_STRANGERS, is_of_stranger)
             + self.shrink(room, |entry| !entry.must_stay(strangers))
     }

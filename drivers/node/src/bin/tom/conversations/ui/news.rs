@@ -227,8 +227,8 @@ impl Model<'_> {
                 }
             }
             Update::Proven(post) => self.read_proofs(&post).await?,
-            // The next refresh reads the status, and the groups with their posts.
-            Update::Group { .. } | Update::StoreFails => {}
+            // The next refresh reads the groups with their posts.
+            Update::Group { .. } => {}
             Update::Missed => self.catch_up().await?,
         }
         Ok(())

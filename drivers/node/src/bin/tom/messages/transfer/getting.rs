@@ -8,7 +8,6 @@ use anyhow::ensure;
 use clap::Args;
 use serde_json::json;
 use tokio::time::Instant;
-use tom::api::from_json::Named;
 use tom::api::reply::Transfer;
 use tom::api::{Code, Hex, TransferState, request};
 
@@ -71,15 +70,11 @@ async fn list(common: &Common) -> anyhow::Result<u8> {
         }
         let way = if transfer.outgoing { "to" } else { "from" };
         let peer = people.full_name(&transfer.peer.to_string());
-        let why = match &transfer.error {
-            Some(why) => format!(": {}", say::printable(why)),
-            None => String::new(),
-        };
         say::line(format_args!(
-            "{}  {} {way} {peer}, {}{why}",
+            "{}  {} {way} {peer}, {}",
             transfer.id,
             describe(transfer),
-            transfer.state.name()
+            super::state_of(transfer)
         ));
     }
     if !common.json {

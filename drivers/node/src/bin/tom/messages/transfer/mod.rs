@@ -20,6 +20,7 @@ use std::time::Duration;
 
 use anyhow::bail;
 use indicatif::DecimalBytes;
+use tom::api::from_json::Named;
 use tom::api::reply::Transfer;
 use tom::api::{Code, TransferState};
 use tom::local_api::Failure;
@@ -81,6 +82,15 @@ fn describe(transfer: &Transfer) -> String {
     match transfer.files {
         1 => format!("{name} ({size})"),
         files => format!("{name} ({files} files, {size})"),
+    }
+}
+
+/// Its state, and its error if it has one.
+fn state_of(transfer: &Transfer) -> String {
+    let state = transfer.state.name();
+    match &transfer.error {
+        Some(why) => format!("{state}: {}", say::printable(why)),
+        None => state.to_owned(),
     }
 }
 

@@ -1,11 +1,10 @@
 //! The transfers that this node sends, for `tom outbox` and `tom recall`.
 
 use serde_json::json;
-use tom::api::from_json::Named;
 use tom::api::reply::Transfer;
 use tom::api::request;
 
-use super::{describe, is_under_way};
+use super::{describe, is_under_way, state_of};
 use crate::shared::Common;
 use crate::shared::control::{Answer, Connection};
 use crate::shared::output::say;
@@ -38,16 +37,11 @@ pub(crate) async fn list(
             continue;
         }
         let to = people.name(&transfer.peer.to_string());
-        let why = transfer
-            .error
-            .as_deref()
-            .map(|why| format!(": {}", say::printable(why)));
         say::line(format_args!(
-            "{}  for {to}: {}, {}{}",
+            "{}  for {to}: {}, {}",
             transfer.id,
             describe(transfer),
-            transfer.state.name(),
-            why.unwrap_or_default()
+            state_of(transfer)
         ));
     }
     Ok(transfers.len())
