@@ -1,14 +1,15 @@
 //! `tom call` and `tom find`: one request to a service, and the directory's list of its providers.
 
-use std::io::{self, IsTerminal, Read};
+use std::io::{self, IsTerminal};
 
-use anyhow::{Context, ensure};
+use anyhow::ensure;
 use clap::Args;
 use serde_json::json;
 use tom::api::{Hex, Outcome, request};
 
 use super::stream;
 use super::target::{self, TargetArgs};
+use crate::conversations::groups::given_bytes;
 use crate::shared::control::{Connection, add_fields, ask, patience};
 use crate::shared::host::restart;
 use crate::shared::output::say;
@@ -54,16 +55,10 @@ pub(crate) fn request_hex(bytes: Vec<u8>) -> anyhow::Result<Hex> {
 }
 
 pub(super) async fn call(common: &Common, args: CallArgs) -> anyhow::Result<u8> {
-    let mut bytes = args.text.unwrap_or_default().into_bytes();
-    if bytes == b"-" {
-        bytes.clear();
-        let mut input = io::stdin().take(MAX_REQUEST as u64 + 1);
-        input.read_to_end(&mut bytes).context("reading stdin")?;
-    }
+    let bytes = given_bytes(args.text.unwrap_or_default(), MAX_REQUEST)?;
     let calling = async {
-        let target = args.target.resolve(common).await?;
-        let call = target
-            .call(request_hex(bytes)?)
+        let call = args.target.call(common, bytes).await?;
+        let call = call
             .deadline_ms(Some(args.wait * 1_000))
             .idempotent(args.idempotent);
         let mut node = Connection::running(common).await?;

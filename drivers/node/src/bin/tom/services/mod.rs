@@ -30,8 +30,6 @@ use crate::shared::Common;
 
 /// The rights of a listed key: all but that to list oneself as a provider.
 pub(crate) const ALL_RIGHTS: u32 = 0x7fff_ffff;
-/// Right 0, which `tom pub` takes too.
-pub(crate) const RIGHT_TO_PUBLISH: u32 = 1;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {

@@ -41,7 +41,7 @@ pub(crate) struct Writer {
 impl Stream {
     pub(crate) async fn connect(common: &Common, target: &TargetArgs) -> anyhow::Result<Self> {
         let opening = async {
-            let connect = target.resolve(common).await?.connect();
+            let connect = target.resolve(common).await?;
             match Self::connect_over(&Channels::separate(common), connect).await {
                 Ok(stream) => Ok(stream),
                 Err(error) => Err(restart::with_cause(common, error).await),

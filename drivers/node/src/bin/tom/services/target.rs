@@ -2,8 +2,9 @@
 
 use clap::Args;
 use serde_json::json;
-use tom::api::{Address, Hex, request};
+use tom::api::{Hex, request};
 
+use super::call::request_hex;
 use crate::shared::Common;
 use crate::shared::control::Connection;
 use crate::shared::output::say;
@@ -24,18 +25,9 @@ pub(crate) struct TargetArgs {
     pub(crate) tags: Vec<String>,
 }
 
-/// A service, and where to look for it.
-#[derive(Debug)]
-pub(crate) struct Target {
-    service: String,
-    /// Empty if the directory is to choose.
-    to: Vec<Address>,
-    tags: Vec<String>,
-    grant: Option<Hex>,
-}
-
 impl TargetArgs {
-    pub(crate) async fn resolve(&self, common: &Common) -> anyhow::Result<Target> {
+    /// The request that connects to the service. It names no provider if the directory is to choose.
+    pub(crate) async fn resolve(&self, common: &Common) -> anyhow::Result<request::Connect> {
         // An invite has slashes too, and a service has none.
         let (provider, name) = match self.target.rsplit_once('/') {
             Some((provider, name)) => (Some(provider), name),
@@ -47,28 +39,21 @@ impl TargetArgs {
             Some(provider) => to.push(reach(common, provider).await?.into()),
             None => note_if_open(common, &service),
         }
-        Ok(Target {
-            service,
-            to,
-            tags: self.tags.clone(),
-            grant: self.grant.clone(),
-        })
-    }
-}
-
-impl Target {
-    pub(crate) fn connect(&self) -> request::Connect {
-        request::Connect::new(self.service.clone())
-            .to(self.to.clone())
+        Ok(request::Connect::new(service)
+            .to(to)
             .tags(self.tags.clone())
-            .grant(self.grant.clone())
+            .grant(self.grant.clone()))
     }
 
-    pub(crate) fn call(self, hex: Hex) -> request::Call {
-        request::Call::new(self.service, hex)
-            .to(self.to)
-            .tags(self.tags)
-            .grant(self.grant)
+    /// The same for a call.
+    pub(crate) async fn call(
+        self,
+        common: &Common,
+        body: Vec<u8>,
+    ) -> anyhow::Result<request::Call> {
+        let target = self.resolve(common).await?;
+        let call = request::Call::new(target.service, request_hex(body)?);
+        Ok(call.to(target.to).tags(target.tags).grant(target.grant))
     }
 }
 

@@ -14,16 +14,17 @@ use tokio::io::AsyncWriteExt;
 use tokio::net::{TcpListener, TcpSocket, TcpStream};
 use tokio::sync::Semaphore;
 use tokio::time::{Instant, timeout};
-use tom::api::Code;
+use tom::api::{Code, request};
 use tom::local_api::Failure;
+use tom_engine::wire::grant::PUBLISH;
 
+use super::ALL_RIGHTS;
 use super::channel::Channels;
 use super::offer::{Caller, Offer, OfferArgs};
 use super::places::Places;
 use super::programs::{self, Program, Programs};
 use super::stream::Stream;
-use super::target::{PROVIDER_IS_SILENT, Target, TargetArgs};
-use super::{ALL_RIGHTS, RIGHT_TO_PUBLISH};
+use super::target::{PROVIDER_IS_SILENT, TargetArgs};
 use crate::shared::control::patience;
 use crate::shared::host::{restart, wait_for_node};
 use crate::shared::output::say;
@@ -120,7 +121,7 @@ async fn check_rights(
     caller: &Caller,
     stream: &mut Stream,
 ) -> anyhow::Result<()> {
-    if args.offer.anybody || caller.rights & ALL_RIGHTS & !RIGHT_TO_PUBLISH != 0 {
+    if args.offer.anybody || caller.rights & ALL_RIGHTS & !PUBLISH != 0 {
         return Ok(());
     }
     // A refusal would blame the server.
@@ -276,7 +277,7 @@ async fn listen(common: &Common, named: &TargetArgs, at: SocketAddr) -> anyhow::
     };
     let tunnel = Tunnel {
         common,
-        target: &target,
+        target,
         channels,
         capacity,
         accepted: Cell::new(0),
@@ -319,7 +320,7 @@ fn bind(at: SocketAddr) -> io::Result<TcpListener> {
 /// The caller's end of a tunnel.
 struct Tunnel<'a> {
     common: &'a Common,
-    target: &'a Target,
+    target: request::Connect,
     channels: Channels<'a>,
     capacity: usize,
     /// The TCP connections that it has, and those among them that have their stream.
@@ -359,7 +360,7 @@ impl Tunnel<'_> {
         let mut has_told = false;
         loop {
             let began = Instant::now();
-            let connect = self.target.connect().deadline_ms(Some(CONNECT_PATIENCE_MS));
+            let connect = self.target.clone().deadline_ms(Some(CONNECT_PATIENCE_MS));
             let error = match Stream::connect_over(&self.channels, connect).await {
                 Ok(stream) => return Ok(stream),
                 Err(error) => error,

@@ -136,8 +136,7 @@ impl Tool for CallService {
             grant,
             tags: self.tags,
         };
-        let target = target.resolve(&server.common).await?;
-        let request = target.call(request_hex(self.text.into_bytes())?);
+        let request = target.call(&server.common, self.text.into_bytes()).await?;
         call(&server.common, request, self.wait_s.unwrap_or(USUAL_WAIT_S)).await
     }
 }

@@ -343,17 +343,8 @@ impl Tool for ChangeGroup {
     type Output = AllGroups;
 
     async fn run(self, server: &Server) -> anyhow::Result<AllGroups> {
-        let purpose = match self.action {
-            Action::Accept => Purpose::Accept,
-            Action::Decline => Purpose::Decline,
-            Action::Create
-            | Action::Invite
-            | Action::Remove
-            | Action::Promote
-            | Action::Demote
-            | Action::Leave => Purpose::Use,
-        };
-        let group = async || {
+        use Purpose::{Accept, Decline, Use};
+        let group = async |purpose| {
             let group = Group::open_to(purpose, &server.common, &self.group).await?;
             anyhow::Ok(group.id)
         };
@@ -366,13 +357,13 @@ impl Tool for ChangeGroup {
         };
         let request: Request = match self.action {
             Action::Create => request::CreateGroup::new(self.group.clone()).into(),
-            Action::Invite => request::InviteMember::new(group().await?, who().await?).into(),
-            Action::Accept => request::AcceptInvitation::new(group().await?).into(),
-            Action::Decline => request::DeclineInvitation::new(group().await?).into(),
-            Action::Remove => request::RemoveMember::new(group().await?, who().await?).into(),
-            Action::Promote => request::SetAdmin::new(group().await?, who().await?, true).into(),
-            Action::Demote => request::SetAdmin::new(group().await?, who().await?, false).into(),
-            Action::Leave => request::LeaveGroup::new(group().await?).into(),
+            Action::Invite => request::InviteMember::new(group(Use).await?, who().await?).into(),
+            Action::Accept => request::AcceptInvitation::new(group(Accept).await?).into(),
+            Action::Decline => request::DeclineInvitation::new(group(Decline).await?).into(),
+            Action::Remove => request::RemoveMember::new(group(Use).await?, who().await?).into(),
+            Action::Promote => request::SetAdmin::new(group(Use).await?, who().await?, true).into(),
+            Action::Demote => request::SetAdmin::new(group(Use).await?, who().await?, false).into(),
+            Action::Leave => request::LeaveGroup::new(group(Use).await?).into(),
         };
         let mut node = Connection::running(&server.common).await?;
         node.call_for_json(request).await?;

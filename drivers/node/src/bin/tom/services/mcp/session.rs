@@ -2,9 +2,7 @@
 
 use std::collections::VecDeque;
 
-use serde_json::Value;
-
-use super::json::Container;
+use super::json::{self, Container};
 use super::rpc;
 
 /// The latest requests that get an error if the connection breaks.
@@ -92,7 +90,7 @@ impl Session {
 
 /// A server may write a string with other escapes than the client.
 fn is_same_id(one: &str, other: &str) -> bool {
-    let text = |id| serde_json::from_str(id).ok().filter(Value::is_string);
+    let text = |id: &str| json::text(id.as_bytes());
     one == other || text(one).is_some_and(|one| Some(one) == text(other))
 }
 
