@@ -6,7 +6,7 @@ use std::process::Stdio;
 use std::sync::Arc;
 use std::time::Duration;
 
-use anyhow::{Context, anyhow};
+use anyhow::Context;
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 use tokio::net::UdpSocket;
 use tokio::process::{Child as Process, ChildStdin, Command};
@@ -42,15 +42,8 @@ impl Cable {
             .kill_on_drop(true)
             .spawn()
             .context("cannot start a process")?;
-        let out = process
-            .stdout
-            .take()
-            .ok_or_else(|| anyhow!("a child has no stdout"))?;
-        let stdin = process
-            .stdin
-            .take()
-            .ok_or_else(|| anyhow!("a child has no stdin"))?;
-        let place = first_line(out, name).await?;
+        let stdin = process.stdin.take().context("a child has no stdin")?;
+        let place = first_line(&mut process, name).await?;
         Ok(Self {
             process,
             stdin,

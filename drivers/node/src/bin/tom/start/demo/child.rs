@@ -92,11 +92,7 @@ impl Child {
             .kill_on_drop(true)
             .spawn()
             .context("cannot start a process")?;
-        let out = process
-            .stdout
-            .take()
-            .ok_or_else(|| anyhow!("a child has no stdout"))?;
-        let line = first_line(out, name).await?;
+        let line = first_line(&mut process, name).await?;
         let FirstLine { ready } =
             serde_json::from_str(&line).with_context(|| format!("{name} printed no address"))?;
         Ok(Self {
@@ -279,10 +275,8 @@ async fn next_delivery(
 }
 
 /// The first line a child prints.
-pub(crate) async fn first_line(
-    out: tokio::process::ChildStdout,
-    name: &str,
-) -> anyhow::Result<String> {
+pub(crate) async fn first_line(process: &mut Process, name: &str) -> anyhow::Result<String> {
+    let out = process.stdout.take().context("a child has no stdout")?;
     let mut lines = BufReader::new(out).lines();
     let line = tokio::time::timeout(PATIENCE, lines.next_line())
         .await

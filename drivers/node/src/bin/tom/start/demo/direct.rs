@@ -100,25 +100,6 @@ async fn bypass(
         Ok((c.counters().await?.forwarded == before).then_some(before))
     })
     .await?;
-    let slowest = send_directly(a, b, hears, ids).await?;
-    let after = c.counters().await?.forwarded;
-    must(after == before, || {
-        format!(
-            "C handed on {} envelopes during the direct messages",
-            after - before
-        )
-    })?;
-
-    Ok((before, after, slowest))
-}
-
-/// Sends messages that must cross no relay, and returns the time of the slowest.
-async fn send_directly(
-    a: &Child,
-    b: &Child,
-    hears: &super::ears::Ears,
-    ids: &mut Vec<String>,
-) -> anyhow::Result<Duration> {
     let mut slowest = Duration::ZERO;
     for n in 0..MESSAGES {
         let text = format!("direct {:x}", super::random()?);
@@ -133,5 +114,13 @@ async fn send_directly(
         slowest = slowest.max(sent.took);
         ids.push(sent.id);
     }
-    Ok(slowest)
+    let after = c.counters().await?.forwarded;
+    must(after == before, || {
+        format!(
+            "C handed on {} envelopes during the direct messages",
+            after - before
+        )
+    })?;
+
+    Ok((before, after, slowest))
 }

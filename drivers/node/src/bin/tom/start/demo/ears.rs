@@ -1,35 +1,27 @@
 //! Records a child's incoming messages and the states of its outgoing ones.
 
-use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use anyhow::anyhow;
-use tokio::sync::Notify;
+use anyhow::Context;
+use tokio::sync::watch;
 use tokio::time::Instant;
 use tom::api::{Event, Id};
+use tom::local_api::answers::Message;
 
 use super::PATIENCE;
 use crate::shared::control::{Connection, Request};
 
+type Log<T> = watch::Sender<Vec<(Instant, T)>>;
+
 /// A log of timestamped items. Recording stops on drop.
 #[derive(Debug)]
 struct Noted<T> {
-    inner: Arc<Inner<T>>,
+    log: Log<T>,
     task: tokio::task::AbortHandle,
 }
 
-#[derive(Debug)]
-struct Inner<T> {
-    list: Mutex<Vec<(Instant, T)>>,
-    more: Notify,
-}
-
-impl<T> Inner<T> {
-    fn note(&self, item: T) {
-        let mut list = self.list.lock().unwrap_or_else(PoisonError::into_inner);
-        list.push((Instant::now(), item));
-        self.more.notify_waiters();
-    }
+fn note<T>(log: &Log<T>, item: T) {
+    log.send_modify(|list| list.push((Instant::now(), item)));
 }
 
 impl<T> Drop for Noted<T> {
@@ -38,58 +30,33 @@ impl<T> Drop for Noted<T> {
     }
 }
 
-impl<T: Clone + Send + 'static> Noted<T> {
+impl<T: Clone> Noted<T> {
     /// Runs `record` in a task. It ends with an error when the child does, and what is noted by then stays.
-    fn start<F>(record: impl FnOnce(Arc<Inner<T>>) -> F) -> Self
+    fn start<F>(record: impl FnOnce(Log<T>) -> F) -> Self
     where
         F: Future<Output = anyhow::Result<()>> + Send + 'static,
     {
-        let inner = Arc::new(Inner {
-            list: Mutex::new(Vec::new()),
-            more: Notify::new(),
-        });
-        let task = tokio::spawn(record(inner.clone())).abort_handle();
-        Self { inner, task }
+        let log = Log::default();
+        let task = tokio::spawn(record(log.clone())).abort_handle();
+        Self { log, task }
     }
 
     fn all(&self) -> Vec<(Instant, T)> {
-        self.inner
-            .list
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-            .clone()
+        self.log.borrow().clone()
     }
 
     async fn wait(&self, limit: Duration, wanted: impl Fn(&T) -> bool) -> Option<(Instant, T)> {
-        let look = async {
-            loop {
-                // Enabled before the look, so that an item which comes in between still wakes this.
-                let more = self.inner.more.notified();
-                tokio::pin!(more);
-                more.as_mut().enable();
-                if let Some(found) = self.all().into_iter().find(|(_, item)| wanted(item)) {
-                    return found;
-                }
-                more.await;
-            }
-        };
-        tokio::time::timeout(limit, look).await.ok()
+        let find = |list: &[(Instant, T)]| list.iter().find(|(_, item)| wanted(item)).cloned();
+        let mut log = self.log.subscribe();
+        let noted = log.wait_for(|list| find(list).is_some());
+        let list = tokio::time::timeout(limit, noted).await.ok()?.ok()?;
+        find(&list)
     }
-}
-
-/// A message that a child's application received.
-#[derive(Clone, Debug)]
-pub(crate) struct Heard {
-    pub(crate) from: String,
-    pub(crate) text: String,
-    pub(crate) id: String,
-    pub(crate) neighbour: String,
-    pub(crate) in_session: bool,
 }
 
 /// The messages a child's application receives.
 #[derive(Debug)]
-pub(crate) struct Ears(Noted<Heard>);
+pub(crate) struct Ears(Noted<Message>);
 
 impl Ears {
     pub(crate) async fn open(mut connection: Connection) -> anyhow::Result<Self> {
@@ -97,14 +64,8 @@ impl Ears {
         connection.listen(None, 1).await?;
         Ok(Self(Noted::start(|log| async move {
             while let Some(message) = connection.next_messages().await?.pop() {
-                if let Some(text) = message.text.as_deref() {
-                    log.note(Heard {
-                        from: message.from.clone(),
-                        text: text.to_owned(),
-                        id: message.id.clone(),
-                        neighbour: message.neighbour.clone(),
-                        in_session: message.in_session,
-                    });
+                if message.text.is_some() {
+                    note(&log, message.typed);
                 }
                 connection.confirm(1).await?;
             }
@@ -113,15 +74,15 @@ impl Ears {
     }
 
     /// Waits for the message with this text.
-    pub(crate) async fn hear(&self, text: &str) -> anyhow::Result<(Instant, Heard)> {
+    pub(crate) async fn hear(&self, text: &str) -> anyhow::Result<(Instant, Message)> {
         self.0
-            .wait(PATIENCE, |heard| heard.text == text)
+            .wait(PATIENCE, |heard| heard.text.as_deref() == Some(text))
             .await
-            .ok_or_else(|| anyhow!("the message did not arrive within {} s", PATIENCE.as_secs()))
+            .with_context(|| format!("the message did not arrive within {} s", PATIENCE.as_secs()))
     }
 
     /// All messages received so far.
-    pub(crate) fn all(&self) -> Vec<Heard> {
+    pub(crate) fn all(&self) -> Vec<Message> {
         self.0.all().into_iter().map(|(_, heard)| heard).collect()
     }
 }
@@ -137,7 +98,7 @@ impl States {
         Ok(Self(Noted::start(|log| async move {
             while let Some(event) = connection.next_event().await? {
                 if let Event::Message { id, state, .. } = event {
-                    log.note((Id::from(id).to_string(), state.to_string()));
+                    note(&log, (Id::from(id).to_string(), state.to_string()));
                 }
             }
             Ok(())
@@ -151,16 +112,12 @@ impl States {
         state: &str,
         limit: Duration,
     ) -> anyhow::Result<Instant> {
+        let secs = limit.as_secs();
         self.0
             .wait(limit, |(of, reached)| of == id && reached == state)
             .await
             .map(|(at, _)| at)
-            .ok_or_else(|| {
-                anyhow!(
-                    "the message did not become {state} within {} s",
-                    limit.as_secs()
-                )
-            })
+            .with_context(|| format!("the message did not become {state} within {secs} s"))
     }
 
     /// The states a message went through so far.

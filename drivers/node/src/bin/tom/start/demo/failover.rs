@@ -1,11 +1,11 @@
 //! Step `failover`: in mid-conversation the relay that carries it dies, freezes, then lies.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use anyhow::anyhow;
 use serde_json::{Value, json};
+use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, MissedTickBehavior};
 use tom::Address;
@@ -27,51 +27,43 @@ const SETTLE: Duration = Duration::from_millis(300);
 /// Three are lost, and one is left.
 const RELAYS: usize = 4;
 
-/// What is known of one message.
+/// A message whose wait for the proof is over.
 #[derive(Clone, Debug)]
 struct Line {
     begun: Instant,
-    ended: Option<(Instant, Sent)>,
+    ended: Instant,
+    sent: Sent,
 }
 
-type Lines = Arc<Mutex<BTreeMap<u32, Line>>>;
+type Lines = watch::Sender<BTreeMap<u32, Line>>;
 
 pub(crate) async fn play(stage: &Stage) -> anyhow::Result<Shown> {
     let (a, b, mut relays) = start(stage).await?;
     let hears = b.ears().await?;
 
-    let lines = Lines::default();
-    let talk = Talk::begin(&a, b.address, lines.clone()).await?;
+    let talk = Talk::begin(&a, b.address);
     talk.delivered_since(Instant::now(), PATIENCE).await?;
 
     let mut gaps = Vec::new();
     let mut stopped = None;
     for loss in ["killed", "stopped", "swallowing"] {
         tokio::time::sleep(SETTLE).await;
-        let at = carrier(&a, &lines, &relays).await?;
+        let at = carrier(&a, &talk.lines, &relays).await?;
         let begin = Instant::now();
-        let victim = relays.get_mut(at).ok_or_else(|| anyhow!("no such relay"))?;
         match loss {
             "killed" => {
-                if let Some(mut child) = victim.take() {
-                    child.kill().await?;
-                }
+                relays.remove(at).kill().await?;
                 if stage.breaks(Step::Failover) {
                     // Dropping a child kills it.
-                    relays.fill_with(|| None);
+                    relays.clear();
                 }
             }
             "stopped" => {
-                let child = victim.take().ok_or_else(|| anyhow!("it is gone already"))?;
+                let child = relays.remove(at);
                 child.stop()?;
                 stopped = Some(child);
             }
-            _ => {
-                let child = victim
-                    .as_ref()
-                    .ok_or_else(|| anyhow!("it is gone already"))?;
-                child.misbehave("swallow").await?;
-            }
+            _ => relays[at].misbehave("swallow").await?,
         }
         let patience = stage.patience(Step::Failover);
         let gap = talk.delivered_since(begin, patience).await.map_err(|_| {
@@ -92,20 +84,14 @@ pub(crate) async fn play(stage: &Stage) -> anyhow::Result<Shown> {
 }
 
 /// Starts A, B and four relays between them.
-async fn start(stage: &Stage) -> anyhow::Result<(Child, Child, Vec<Option<Child>>)> {
-    let mut relays: Vec<Option<Child>> = Vec::new();
-    let mut args = vec!["--advertise".to_owned(), "none".to_owned()];
+async fn start(stage: &Stage) -> anyhow::Result<(Child, Child, Vec<Child>)> {
+    let mut relays = Vec::new();
     for n in 0..RELAYS {
-        let relay = Child::start(
-            stage,
-            &format!("fail-{n}"),
-            &["--advertise", "none", "--adversary"],
-        )
-        .await?;
-        args.extend(["--peer".to_owned(), relay.peer.clone()]);
-        relays.push(Some(relay));
+        let args = ["--advertise", "none", "--adversary"];
+        relays.push(Child::start(stage, &format!("fail-{n}"), &args).await?);
     }
-    let args: Vec<&str> = args.iter().map(String::as_str).collect();
+    let mut args = vec!["--advertise", "none"];
+    args.extend(relays.iter().flat_map(|relay| ["--peer", &relay.peer]));
     let a = Child::start(stage, "fail-a", &args).await?;
     let b = Child::start(stage, "fail-b", &args).await?;
     a.linked(RELAYS).await?;
@@ -121,12 +107,7 @@ fn report(gaps: &[(&str, Duration)], ids: Vec<String>, count: usize) -> Shown {
         .collect();
     let facts: serde_json::Map<String, Value> = gaps
         .iter()
-        .map(|(loss, gap)| {
-            (
-                (*loss).to_owned(),
-                json!(u64::try_from(gap.as_millis()).unwrap_or(0)),
-            )
-        })
+        .map(|(loss, gap)| ((*loss).to_owned(), json!(gap.as_millis())))
         .collect();
     let shown = shown(worst, ids)
         .line(format!(
@@ -152,9 +133,7 @@ async fn check(
     hears: &super::ears::Ears,
 ) -> anyhow::Result<Vec<String>> {
     let mut ids = Vec::new();
-    for (number, line) in ended {
-        let sent = line.ended.as_ref().map(|(_, sent)| sent);
-        let sent = sent.ok_or_else(|| anyhow!("message {number} has no end"))?;
+    for (number, Line { sent, .. }) in ended {
         must(sent.delivered, || {
             format!("message {number} is {} and not proven", sent.state)
         })?;
@@ -166,7 +145,7 @@ async fn check(
     .await?;
     // Copies that are late would come now.
     tokio::time::sleep(SETTLE).await;
-    let mut seen: BTreeMap<String, u32> = BTreeMap::new();
+    let mut seen: BTreeMap<_, u32> = BTreeMap::new();
     for heard in hears.all() {
         *seen.entry(heard.text).or_default() += 1;
     }
@@ -186,31 +165,19 @@ async fn check(
 }
 
 /// The relay that carried the message delivered last.
-async fn carrier(a: &Child, lines: &Lines, relays: &[Option<Child>]) -> anyhow::Result<usize> {
-    until(
-        "finding the relay that carries the conversation",
-        || async {
-            let last = {
-                let lines = lines.lock().unwrap_or_else(PoisonError::into_inner);
-                let ended = lines.values().filter_map(|line| line.ended.as_ref());
-                ended
-                    .max_by_key(|(at, _)| *at)
-                    .map(|(_, sent)| sent.id.clone())
-            };
-            let Some(id) = last else { return Ok(None) };
-            let path = a
-                .call(request::Path::new(crate::shared::output::say::parse(&id)?))
-                .await?;
-            let Some(attempt) = path.and_then(|mut path| path.attempts.pop()) else {
-                return Ok(None);
-            };
-            let has_carried =
-                |relay: &Child| relay.address.handle().to_string() == attempt.neighbour;
-            Ok(relays
-                .iter()
-                .position(|relay| relay.as_ref().is_some_and(has_carried)))
-        },
-    )
+async fn carrier(a: &Child, lines: &Lines, relays: &[Child]) -> anyhow::Result<usize> {
+    let what = "finding the relay that carries the conversation";
+    until(what, || async {
+        let last = lines.borrow().values().max_by_key(|it| it.ended).cloned();
+        let Some(last) = last else { return Ok(None) };
+        let id = crate::shared::output::say::parse(&last.sent.id)?;
+        let path = a.call(request::Path::new(id)).await?;
+        let Some(attempt) = path.and_then(|mut path| path.attempts.pop()) else {
+            return Ok(None);
+        };
+        let has_carried = |relay: &Child| relay.address.handle().to_string() == attempt.neighbour;
+        Ok(relays.iter().position(has_carried))
+    })
     .await
 }
 
@@ -228,7 +195,8 @@ impl Drop for Talk {
 }
 
 impl Talk {
-    async fn begin(a: &Child, to: Address, lines: Lines) -> anyhow::Result<Self> {
+    fn begin(a: &Child, to: Address) -> Self {
+        let lines = Lines::default();
         let (stop, mut stopped) = tokio::sync::oneshot::channel();
         let dir = a.dir.clone();
         let into = lines.clone();
@@ -247,10 +215,6 @@ impl Talk {
                     ended.map_err(|error| anyhow!("a sender failed: {error}"))??;
                 }
                 let begun = Instant::now();
-                let line = Line { begun, ended: None };
-                into.lock()
-                    .unwrap_or_else(PoisonError::into_inner)
-                    .insert(number, line);
                 let dir = dir.clone();
                 let into = into.clone();
                 open.spawn(async move {
@@ -259,10 +223,8 @@ impl Talk {
                         .ok_or_else(|| anyhow!("A is gone"))?;
                     let text = format!("line {number}");
                     let sent = send_over(&mut connection, to, &text, PATIENCE).await?;
-                    let mut lines = into.lock().unwrap_or_else(PoisonError::into_inner);
-                    if let Some(line) = lines.get_mut(&number) {
-                        line.ended = Some((Instant::now(), sent));
-                    }
+                    let ended = Instant::now();
+                    into.send_modify(|lines| _ = lines.insert(number, Line { begun, ended, sent }));
                     anyhow::Ok(())
                 });
             }
@@ -271,26 +233,21 @@ impl Talk {
             }
             Ok(())
         });
-        Ok(Self {
+        Self {
             lines,
             task,
             stop: Some(stop),
-        })
+        }
     }
 
     /// Waits for the first message begun after `since` to be proven; says how long after.
     async fn delivered_since(&self, since: Instant, limit: Duration) -> anyhow::Result<Duration> {
         within(limit, "a delivery", || async {
-            let lines = self.lines.lock().unwrap_or_else(PoisonError::into_inner);
+            let lines = self.lines.borrow();
             let ends = lines
                 .values()
-                .filter(|line| line.begun >= since)
-                .filter_map(|line| {
-                    line.ended
-                        .as_ref()
-                        .filter(|(_, sent)| sent.delivered)
-                        .map(|(at, _)| *at)
-                });
+                .filter(|line| line.begun >= since && line.sent.delivered)
+                .map(|line| line.ended);
             Ok(ends.min().map(|at| at - since))
         })
         .await
@@ -305,10 +262,6 @@ impl Talk {
             .await
             .map_err(|_| anyhow!("the conversation does not end"))?
             .map_err(|error| anyhow!("the conversation failed: {error}"))??;
-        Ok(self
-            .lines
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-            .clone())
+        Ok(self.lines.borrow().clone())
     }
 }

@@ -12,7 +12,7 @@ const MOST: usize = 8;
 pub(crate) async fn play(stage: &Stage) -> anyhow::Result<Shown> {
     // A - 1 - 2 - ... - 8 - 9 - beyond, and B beside 8.
     let mut chain = chain(stage).await?;
-    let peer = |at: usize| chain.get(at).map_or("", |child| child.peer.as_str());
+    let peer = |at: usize| chain[at].peer.as_str();
     let a = Child::start(stage, "hops-a", &["--advertise", "none", "--peer", peer(0)]).await?;
     let b = Child::start(
         stage,
@@ -26,10 +26,8 @@ pub(crate) async fn play(stage: &Stage) -> anyhow::Result<Shown> {
         // The eighth also has B.
         child.linked(if at + 1 == MOST { 3 } else { 2 }).await?;
     }
-    if stage.breaks(Step::Hops)
-        && let Some(middle) = chain.get_mut(MOST / 2 - 1)
-    {
-        middle.kill().await?;
+    if stage.breaks(Step::Hops) {
+        chain[MOST / 2 - 1].kill().await?;
     }
 
     let b_hears = b.ears().await?;
@@ -55,19 +53,15 @@ pub(crate) async fn play(stage: &Stage) -> anyhow::Result<Shown> {
     must(!too_far.delivered, || {
         "a message crossed nine relays".into()
     })?;
-    let ninth = chain.last();
+    let number = DropReason::NoHops.code();
     let drops = until("the ninth relay's drop", || async {
-        let count = match ninth {
-            Some(ninth) => ninth.drops(DropReason::NoHops.code()).await?,
-            None => 0,
-        };
+        let count = chain[MOST].drops(number).await?;
         Ok((count > 0).then_some(count))
     })
     .await?;
     must(beyond_hears.all().is_empty(), || {
         "a message arrived over nine relays".into()
     })?;
-    let number = DropReason::NoHops.code();
     Ok(shown(sent.took, vec![sent.id, too_far.id])
         .line(format!("{MOST} relays in a row, there and back"))
         .line(format!(
@@ -82,10 +76,9 @@ pub(crate) async fn play(stage: &Stage) -> anyhow::Result<Shown> {
 async fn chain(stage: &Stage) -> anyhow::Result<Vec<Child>> {
     let mut chain: Vec<Child> = Vec::new();
     for n in 1..=MOST + 1 {
-        let before = chain.last().map(|child| child.peer.clone());
         let mut args = vec!["--advertise", "none"];
-        if let Some(before) = &before {
-            args.extend(["--peer", before]);
+        if let Some(before) = chain.last() {
+            args.extend(["--peer", &before.peer]);
         }
         chain.push(Child::start(stage, &format!("hop-{n}"), &args).await?);
     }

@@ -1,7 +1,7 @@
 //! The search for plaintext in another process: its memory, its files, its log.
 
 use std::fs;
-use std::io::BufRead;
+use std::io::{BufRead, Read, Seek, SeekFrom};
 use std::path::Path;
 
 use anyhow::Context;
@@ -76,22 +76,13 @@ fn readable(line: &str) -> Option<(u64, u64)> {
     ))
 }
 
-#[cfg(unix)]
-fn read_at(memory: &fs::File, at: u64, len: usize) -> Option<Vec<u8>> {
-    use std::os::unix::fs::FileExt;
+fn read_at(mut memory: &fs::File, at: u64, len: usize) -> Option<Vec<u8>> {
+    memory.seek(SeekFrom::Start(at)).ok()?;
     let mut chunk = vec![0; len];
     // Some regions the kernel maps refuse to be read; nothing of the process is in them.
-    let read = memory
-        .read_at(&mut chunk, at)
-        .ok()
-        .filter(|read| *read > 0)?;
+    let read = memory.read(&mut chunk).ok().filter(|read| *read > 0)?;
     chunk.truncate(read);
     Some(chunk)
-}
-
-#[cfg(not(unix))]
-fn read_at(_memory: &fs::File, _at: u64, _len: usize) -> Option<Vec<u8>> {
-    None
 }
 
 /// Searches all files below a directory.

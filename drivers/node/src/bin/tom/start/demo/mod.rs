@@ -30,7 +30,7 @@ mod tamper;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use anyhow::{Context, anyhow};
+use anyhow::{Context, anyhow, bail};
 use clap::{Args, ValueEnum};
 use tokio::time::Instant;
 
@@ -71,34 +71,10 @@ pub(crate) enum Step {
 }
 
 impl Step {
-    /// All of them.
-    pub(crate) const ALL: [Self; 10] = [
-        Self::Relayed,
-        Self::Acked,
-        Self::Read,
-        Self::Replied,
-        Self::Hops,
-        Self::Failover,
-        Self::Direct,
-        Self::TamperRefused,
-        Self::Group,
-        Self::Fairness,
-    ];
-
     /// Its name in the report.
-    pub(crate) const fn name(self) -> &'static str {
-        match self {
-            Self::Relayed => "relayed",
-            Self::Acked => "acked",
-            Self::Read => "read",
-            Self::Replied => "replied",
-            Self::Hops => "hops",
-            Self::Failover => "failover",
-            Self::Direct => "direct",
-            Self::TamperRefused => "tamper_refused",
-            Self::Group => "group",
-            Self::Fairness => "fairness",
-        }
+    pub(crate) fn name(self) -> String {
+        let value = self.to_possible_value().unwrap_or_default();
+        value.get_name().into()
     }
 }
 
@@ -171,27 +147,17 @@ pub(crate) async fn run(common: &Common, args: DemoArgs) -> anyhow::Result<u8> {
 /// Plays the steps; the first that fails ends it. Children end when their world is dropped.
 async fn play(stage: &Stage, report: &mut Report) -> anyhow::Result<()> {
     {
-        report.start(Step::Relayed);
         let mut world = relayed::World::build(stage).await?;
         report.show(Step::Relayed, world.relayed(stage).await?);
-        report.start(Step::Acked);
         report.show(Step::Acked, world.acked(stage).await?);
-        report.start(Step::Read);
         report.show(Step::Read, world.read(stage).await?);
-        report.start(Step::Replied);
         report.show(Step::Replied, world.replied(stage).await?);
     }
-    report.start(Step::Hops);
     report.show(Step::Hops, hops::play(stage).await?);
-    report.start(Step::Failover);
     report.show(Step::Failover, failover::play(stage).await?);
-    report.start(Step::Direct);
     report.show(Step::Direct, direct::play(stage).await?);
-    report.start(Step::TamperRefused);
     report.show(Step::TamperRefused, tamper::play(stage).await?);
-    report.start(Step::Group);
     report.show(Step::Group, group::play(stage).await?);
-    report.start(Step::Fairness);
     report.show(Step::Fairness, fairness::play(stage).await?);
     Ok(())
 }
@@ -202,32 +168,26 @@ pub(crate) fn must(holds: bool, what: impl FnOnce() -> String) -> anyhow::Result
 }
 
 /// Polls until `look` finds something or the time limit passes.
-pub(crate) async fn until<T, F>(what: &str, look: impl FnMut() -> F) -> anyhow::Result<T>
-where
-    F: Future<Output = anyhow::Result<Option<T>>>,
-{
+pub(crate) async fn until<T>(
+    what: &str,
+    look: impl AsyncFn() -> anyhow::Result<Option<T>>,
+) -> anyhow::Result<T> {
     within(PATIENCE, what, look).await
 }
 
 /// Like [`until`], with another time limit.
-pub(crate) async fn within<T, F>(
+pub(crate) async fn within<T>(
     limit: Duration,
     what: &str,
-    mut look: impl FnMut() -> F,
-) -> anyhow::Result<T>
-where
-    F: Future<Output = anyhow::Result<Option<T>>>,
-{
+    look: impl AsyncFn() -> anyhow::Result<Option<T>>,
+) -> anyhow::Result<T> {
     let end = Instant::now() + limit;
     loop {
         if let Some(found) = look().await? {
             return Ok(found);
         }
         if Instant::now() > end {
-            return Err(anyhow!(
-                "{what} did not happen within {} s",
-                limit.as_secs()
-            ));
+            bail!("{what} did not happen within {} s", limit.as_secs());
         }
         tokio::time::sleep(LOOK_AGAIN).await;
     }

@@ -1,6 +1,6 @@
 //! Steps `relayed`, `acked`, `read`, `replied`: a message crosses a relay and is answered.
 
-use anyhow::anyhow;
+use anyhow::Context;
 use serde_json::json;
 use tokio::time::Instant;
 use tom::api::request;
@@ -36,11 +36,10 @@ impl World {
             relays
                 .push(Child::start(stage, &format!("relay-{n}"), &["--advertise", "none"]).await?);
         }
-        let reaches_b = relays.get(c).ok_or_else(|| anyhow!("no C"))?.peer.clone();
         // With a store, B would prove a message before its application has it.
         let mut b_args = vec!["--advertise", "none", "--no-store"];
         if !stage.breaks(Step::Relayed) {
-            b_args.extend(["--peer", &reaches_b]);
+            b_args.extend(["--peer", &relays[c].peer]);
         }
         let b = Child::start(stage, "b", &b_args).await?;
         let mut peers: Vec<String> = relays.iter().map(|relay| relay.peer.clone()).collect();
@@ -67,14 +66,8 @@ impl World {
         })
     }
 
-    fn c(&self) -> anyhow::Result<&Child> {
-        self.relays.get(self.c).ok_or_else(|| anyhow!("no C"))
-    }
-
     fn b_hears(&self) -> anyhow::Result<&Ears> {
-        self.b_hears
-            .as_ref()
-            .ok_or_else(|| anyhow!("nobody listens at B"))
+        self.b_hears.as_ref().context("nobody listens at B")
     }
 
     /// A to B over a relay A was not told about, which learns nothing of what it carries.
@@ -87,7 +80,7 @@ impl World {
             format!("no proof came; the message is {}", sent.state)
         })?;
         let (at, heard) = self.b_hears()?.hear(&canary).await?;
-        let c = self.c()?;
+        let c = &self.relays[self.c];
         must(heard.from == self.a.address.to_string(), || {
             "B saw another sender than A".into()
         })?;
@@ -104,7 +97,7 @@ impl World {
 
     /// Checks that the plaintext is neither in C's memory nor in its files.
     async fn search_relay(&self, canary: &str, shown: Shown) -> anyhow::Result<Shown> {
-        let c = self.c()?;
+        let c = &self.relays[self.c];
         let plain = vec![
             canary.as_bytes().to_vec(),
             say::hex(canary.as_bytes()).into_bytes(),
@@ -212,7 +205,7 @@ impl World {
     /// B answers, in the session that A's first message began.
     pub(crate) async fn replied(&mut self, stage: &Stage) -> anyhow::Result<Shown> {
         if stage.breaks(Step::Replied) {
-            self.c()?.stop()?;
+            self.relays[self.c].stop()?;
         }
         let text = "yes, and back";
         let begin = Instant::now();

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use clap::ValueEnum;
 use serde_json::{Map, Value, json};
 
 use super::Step;
@@ -43,7 +44,6 @@ pub(crate) struct Report {
     json: bool,
     steps: Map<String, Value>,
     held: usize,
-    current: Option<Step>,
 }
 
 impl Report {
@@ -52,7 +52,6 @@ impl Report {
             json,
             steps: Map::new(),
             held: 0,
-            current: None,
         }
     }
 
@@ -71,13 +70,7 @@ impl Report {
         say::line("");
     }
 
-    /// Starts a step. Until it is reported, any error counts as its failure.
-    pub(crate) fn start(&mut self, step: Step) {
-        self.current = Some(step);
-    }
-
     pub(crate) fn show(&mut self, step: Step, shown: Shown) {
-        self.current = None;
         self.held += 1;
         if !self.json {
             let mut lines = shown.lines.iter();
@@ -108,35 +101,28 @@ impl Report {
         value.insert("ok".into(), json!(true));
         value.insert("ms".into(), ms(shown.took));
         value.insert("message_ids".into(), json!(shown.ids));
-        self.steps.insert(step.name().into(), Value::Object(value));
+        self.steps.insert(step.name(), Value::Object(value));
     }
 
     pub(crate) fn all_ok(&self) -> bool {
-        self.held == Step::ALL.len()
+        self.held == Step::value_variants().len()
     }
 
     pub(crate) fn end(&mut self, took: Duration, error: Option<anyhow::Error>) {
         let why = error.map(|error| format!("{error:#}"));
-        let failed = self.current.or_else(|| {
-            let open = |step: &&Step| !self.steps.contains_key(step.name());
-            why.as_ref()
-                .and_then(|_| Step::ALL.iter().find(open).copied())
-        });
-        for step in Step::ALL {
-            if self.steps.contains_key(step.name()) {
-                continue;
-            }
+        // The steps are played in their order, so an error is that of the first one not shown.
+        let open = &Step::value_variants()[self.held..];
+        let failed = open.first();
+        for step in open {
             let value = if failed == Some(step) {
                 json!({ "ok": false, "ms": null, "message_ids": [], "error": why })
             } else {
                 json!({ "ok": false, "ms": null, "message_ids": [], "skipped": true })
             };
-            self.steps.insert(step.name().into(), value);
+            self.steps.insert(step.name(), value);
         }
         if self.json {
-            let ordered: Map<String, Value> = std::mem::take(&mut self.steps);
-            let all = self.held == Step::ALL.len();
-            return say::line(json!({ "ok": all, "ms": ms(took), "steps": ordered }));
+            return say::line(json!({ "ok": self.all_ok(), "ms": ms(took), "steps": self.steps }));
         }
         let why = why.unwrap_or_default();
         if let Some(step) = failed {
@@ -151,7 +137,7 @@ impl Report {
             say::line(format_args!(
                 "{} of {} promises held, in {took}; the first that did not ended the demo.",
                 self.held,
-                Step::ALL.len()
+                Step::value_variants().len()
             ));
         }
     }
