@@ -15,7 +15,7 @@ use tom::flavour::ROUTER;
 
 use crate::shared::options::node_args::{NodeArgs, builder};
 use crate::shared::output::say;
-use crate::shared::{Common, DONE, WrongInput, unlock};
+use crate::shared::{Common, DONE, WrongInput, config, unlock};
 
 const UNIT: &str = "tom.service";
 const LOOK_AGAIN: Duration = Duration::from_millis(250);
@@ -193,10 +193,7 @@ fn command(dir: &Path, given: &ArgMatches) -> anyhow::Result<Vec<String>> {
     for arg in NodeArgs::augment_args(clap::Command::new("node")).get_arguments() {
         let id = arg.get_id().as_str();
         let name = arg.get_long().unwrap_or_default();
-        if given
-            .value_source(id)
-            .is_none_or(|source| source == ValueSource::DefaultValue)
-        {
+        if !config::is_given(given, arg) {
             continue;
         }
         if !arg.get_action().takes_values() {

@@ -60,7 +60,7 @@ async fn as_they_call_themselves(
     names: &Names,
     text: &str,
 ) -> anyhow::Result<(String, tom::Address)> {
-    let who = who::find_to_name(common, text).await?;
+    let who = who::find_among(common, text, who::Bare::ToName).await?;
     let name = who
         .shown
         .rsplit_once('·')

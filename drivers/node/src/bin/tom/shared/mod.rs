@@ -14,7 +14,7 @@ pub(crate) mod unlock;
 #[cfg(feature = "cli")]
 pub(crate) mod waiting;
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use clap::Args;
 use tom::flavour::ROUTER;
@@ -72,7 +72,7 @@ impl Common {
 }
 
 /// Where the messages of a data directory are kept.
-pub(crate) fn store(dir: &std::path::Path) -> PathBuf {
+pub(crate) fn store(dir: &Path) -> PathBuf {
     dir.join("store")
 }
 
@@ -85,6 +85,14 @@ pub(crate) async fn start(builder: tom::Builder) -> Result<tom::Client, tom::Err
         }
     }
     builder.start().await
+}
+
+/// Turns the failure to do `what` with a file into an error that says what may help.
+pub(crate) fn failed(what: &str, path: &Path) -> impl Fn(std::io::Error) -> anyhow::Error {
+    move |error| {
+        let remedy = tom_host::remedy(&error);
+        anyhow::anyhow!("cannot {what} {}: {error}; {remedy}", path.display())
+    }
 }
 
 pub(crate) fn not_built(what: &str) -> WrongInput {

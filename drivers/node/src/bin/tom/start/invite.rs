@@ -101,13 +101,12 @@ fn link(invite: &Invite, page: Option<&str>) -> String {
 
 /// The QR code of an invite. Capital letters take less room in it, and an address may have them.
 fn code(invite: &Invite, page: Option<&str>) -> Result<QrCode, QrError> {
-    let link = link(invite, page);
-    if page.is_some() {
-        // A page may compare the link's text with what it has stored.
-        return QrCode::with_error_correction_level(link, EcLevel::L);
+    let mut link = link(invite, page);
+    // A page may compare the link's text with what it has stored.
+    if page.is_none() {
+        let address = invite.peer.address.to_string();
+        link = link.replacen(&address, &address.to_uppercase(), 1);
     }
-    let address = invite.peer.address.to_string();
-    let link = link.replacen(&address, &address.to_uppercase(), 1);
     QrCode::with_error_correction_level(link, EcLevel::L)
 }
 

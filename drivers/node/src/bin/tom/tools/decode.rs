@@ -147,24 +147,13 @@ fn to_json(field: &Field) -> Json {
 }
 
 fn to_line(field: &Field) -> String {
-    let Field {
-        depth,
-        name,
-        range,
-        text,
-        bad,
-        ..
-    } = field;
-    let indent = "  ".repeat(*depth);
-    let label = format!("{indent}{name}");
-    if *bad {
-        let what = if range.is_empty() {
-            "bytes are missing here"
-        } else {
-            "first bad byte"
-        };
-        return format!("{:>5}  {label:<24} {text}: {what}", range.start);
+    let label = "  ".repeat(field.depth) + field.name;
+    let line = format!("{:>5}  {label:<24} {}", field.range.start, field.text);
+    if !field.bad {
+        line.trim_end().to_owned()
+    } else if field.range.is_empty() {
+        format!("{line}: bytes are missing here")
+    } else {
+        format!("{line}: first bad byte")
     }
-    let line = format!("{:>5}  {label:<24} {text}", range.start);
-    line.trim_end().to_owned()
 }

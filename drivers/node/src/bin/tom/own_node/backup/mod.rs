@@ -7,7 +7,7 @@ mod sealed;
 use std::io::{self, Read, Write};
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context, anyhow, bail, ensure};
+use anyhow::{Context, bail, ensure};
 use clap::Args;
 use serde_json::json;
 use zeroize::Zeroizing;
@@ -15,7 +15,7 @@ use zeroize::Zeroizing;
 use super::lock;
 use crate::shared::output::say;
 use crate::shared::unlock::passphrase::Passphrase;
-use crate::shared::{Common, DONE, WrongInput, config, store, unlock};
+use crate::shared::{Common, DONE, WrongInput, config, failed, store, unlock};
 use sealed::{Files, Key, Salt, Sealed};
 
 /// There is room for as many full rosters as a node can have.
@@ -50,16 +50,6 @@ pub(crate) struct BackupArgs {
     /// TOM_PASSPHRASE works too
     #[arg(long, value_name = "FILE")]
     passphrase_file: Option<PathBuf>,
-}
-
-fn failed(what: &str, path: &Path) -> impl Fn(io::Error) -> anyhow::Error {
-    move |error| {
-        anyhow!(
-            "cannot {what} {}: {error}; {}",
-            path.display(),
-            tom_host::remedy(&error)
-        )
-    }
 }
 
 impl BackupArgs {

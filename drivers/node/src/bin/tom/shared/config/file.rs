@@ -1,14 +1,14 @@
 //! The file `config.toml`. Its keys are the options of `tom node`, which also checks its values.
 
 use std::io;
+use std::io::ErrorKind::{NotADirectory, NotFound};
 use std::path::{Path, PathBuf};
 
-use anyhow::anyhow;
 use clap::{Arg, ArgAction, Command};
 use toml::de::{DeTable, DeValue};
 
 use super::{FILE, long};
-use crate::shared::WrongInput;
+use crate::shared::{WrongInput, failed};
 
 const HEAD: &str = "# The options of `tom node`. Remove the # before one to set it, and restart the node.\n\
                     # Flags override this file, and `tom config` shows what is in force.\n";
@@ -55,7 +55,7 @@ fn has_key(line: &str, key: &str) -> bool {
     name.is_some_and(|name| plain_key(name) == key)
 }
 
-fn options(command: &Command) -> impl Iterator<Item = &Arg> {
+pub(super) fn options(command: &Command) -> impl Iterator<Item = &Arg> {
     command.get_arguments().filter(|arg| !arg.is_hide_set())
 }
 
@@ -119,19 +119,8 @@ impl ConfigFile {
         let file = Self::missing(dir);
         match tom::folder::read(&file.path) {
             Ok(bytes) => Ok(Self::parse(dir, &bytes)?),
-            Err(error)
-                if matches!(
-                    error.kind(),
-                    io::ErrorKind::NotFound | io::ErrorKind::NotADirectory
-                ) =>
-            {
-                Ok(file)
-            }
-            Err(error) => {
-                let path = file.path.display();
-                let remedy = tom_host::remedy(&error);
-                Err(anyhow!("cannot read {path}: {error}; {remedy}"))
-            }
+            Err(error) if matches!(error.kind(), NotFound | NotADirectory) => Ok(file),
+            Err(error) => Err(failed("read", &file.path)(error)),
         }
     }
 

@@ -52,7 +52,7 @@ fn node_command() -> Command {
     NodeArgs::augment_args(Command::new("node")).args(log.cloned())
 }
 
-fn is_given(matches: &ArgMatches, arg: &Arg) -> bool {
+pub(crate) fn is_given(matches: &ArgMatches, arg: &Arg) -> bool {
     let source = matches.value_source(arg.get_id().as_str());
     source.is_some_and(|source| source != ValueSource::DefaultValue)
 }
@@ -134,9 +134,7 @@ fn applies(entry: &Entry, command: &Command, given: &ArgMatches, json: bool) -> 
 
 /// The options of `tom node` that have a value, in this or any other command.
 fn of_this_command(matches: &ArgMatches, entries: &[Entry]) -> Vec<Setting> {
-    let command = node_command();
-    let shown = command.get_arguments().filter(|arg| !arg.is_hide_set());
-    shown
+    file::options(&node_command())
         .filter_map(|arg| setting(arg, matches, entries))
         .collect()
 }

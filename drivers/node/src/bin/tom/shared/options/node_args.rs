@@ -101,7 +101,7 @@ impl NodeArgs {
             ));
         }
         #[cfg(feature = "radio")]
-        self.radio.check()?;
+        self.radio.channel.check()?;
         Ok(())
     }
 }
@@ -121,7 +121,10 @@ pub(crate) fn builder(args: &NodeArgs, dir: &std::path::Path) -> anyhow::Result<
         builder = builder.noise(next_to(args.join.listen));
     }
     for listen in &args.tcp {
-        builder = tcp::listen(builder, *listen);
+        builder = match listen {
+            tcp::Listen::Auto => builder.offer_tcp(true),
+            tcp::Listen::At(addr) => builder.listen_tcp(*addr),
+        };
     }
     builder = builder.phone(args.phone).server(args.server);
     builder = builder.roaming(args.roaming);

@@ -2,8 +2,8 @@
 
 use std::net::SocketAddr;
 
+use tom::TcpFallback;
 use tom::local_api::status::{Link, Status};
-use tom::{Builder, TcpFallback};
 
 /// The value of `--tcp` without an address.
 pub(crate) const AUTO: &str = "auto";
@@ -25,13 +25,6 @@ impl std::str::FromStr for Listen {
             AUTO => Ok(Self::Auto),
             _ => super::addresses::local(text).map(Self::At),
         }
-    }
-}
-
-pub(crate) fn listen(builder: Builder, listen: Listen) -> Builder {
-    match listen {
-        Listen::Auto => builder.offer_tcp(true),
-        Listen::At(addr) => builder.listen_tcp(addr),
     }
 }
 

@@ -57,19 +57,18 @@ fn name(json: bool, dir: &Path, invite: &Invite, how: Use) -> anyhow::Result<()>
     let shown = claimed(theirs, &address);
     let name = petname(&shown);
     let other = names.mistaken_for(&name, &address);
-    if let Some(other) = other.or_else(|| names.mistaken_for(theirs, &address)) {
-        let text = format!(
+    let mut fields = json!({ "address": address.to_string() });
+    let text = if let Some(other) = other.or_else(|| names.mistaken_for(theirs, &address)) {
+        fields["looks_like"] = json!(other);
+        format!(
             "whoever made this invite calls themselves {shown}, which looks like your `{other}`, who is somebody \
              else; name them with `tom name NAME {address}`"
-        );
-        note(
-            json,
-            json!({ "looks_like": other, "address": address.to_string() }),
-            &text,
-        );
+        )
     } else if how == Use::Answers && names.set_answered(&name, address).is_ok() {
+        fields["name"] = json!(name);
+        fields["claimed"] = json!(true);
         let mut claims = names.answered();
-        let text = if claims.any(|(claim, other)| claim == name && *other != address) {
+        if claims.any(|(claim, other)| claim == name && *other != address) {
             format!(
                 "another invite has claimed the name `{name}` too, so it means nobody until you say \
                  `tom name {name} ADDRESS`; this one is of {address}"
@@ -79,23 +78,14 @@ fn name(json: bool, dir: &Path, invite: &Invite, how: Use) -> anyhow::Result<()>
                 "whoever made this invite calls themselves {shown}: `tom chat {name}`. If you know them, make the \
                  name yours with `tom name {name} {address}`"
             )
-        };
-        note(
-            json,
-            json!({ "name": name, "address": address.to_string(), "claimed": true }),
-            &text,
-        );
+        }
     } else if how == Use::Joins && names.set(&name, address).is_ok() {
-        let text = format!("whoever made this invite is `{name}` here: `tom chat {name}`");
-        note(
-            json,
-            json!({ "name": name, "address": address.to_string() }),
-            &text,
-        );
+        fields["name"] = json!(name);
+        format!("whoever made this invite is `{name}` here: `tom chat {name}`")
     } else {
-        let text = format!("{shown} made this invite; name them with `tom name NAME {address}`");
-        note(json, json!({ "address": address.to_string() }), &text);
-    }
+        format!("{shown} made this invite; name them with `tom name NAME {address}`")
+    };
+    note(json, fields, &text);
     Ok(())
 }
 

@@ -237,11 +237,6 @@ pub(crate) async fn find(common: &Common, text: &str) -> anyhow::Result<Who> {
     find_among(common, text, Bare::Refused).await
 }
 
-/// Resolves somebody who is to be named as they call themselves.
-pub(crate) async fn find_to_name(common: &Common, text: &str) -> anyhow::Result<Who> {
-    find_among(common, text, Bare::ToName).await
-}
-
 /// Resolves somebody by what the user alone controls: an address, or a name that the user has given or joined by.
 /// Returns `None` for a claimed name, with or without its mark.
 pub(crate) fn certain(dir: &Path, text: &str) -> anyhow::Result<Option<Who>> {
@@ -257,8 +252,9 @@ pub(crate) fn certain(dir: &Path, text: &str) -> anyhow::Result<Option<Who>> {
 pub(crate) fn entitled(common: &Common, text: &str, right: &str) -> anyhow::Result<Who> {
     let dir = common.dir()?;
     let Some(who) = certain(&dir, text)? else {
-        let near = names(&dir)?.near(text).join(" or ");
-        let claimant = find_offline(&dir, text, Bare::Refused);
+        let names = names(&dir)?;
+        let near = names.near(text).join(" or ");
+        let claimant = find_offline(&dir, &names, text);
         let advice = if let Ok(Who { address, .. }) = claimant {
             format!("if {address} is their address, name it with `tom name NAME {address}`")
         } else if near.is_empty() {
@@ -303,7 +299,8 @@ pub(crate) enum Bare {
     Told,
 }
 
-async fn find_among(common: &Common, text: &str, bare: Bare) -> anyhow::Result<Who> {
+/// Resolves a person, and treats a claimed name without its mark as `bare` says.
+pub(crate) async fn find_among(common: &Common, text: &str, bare: Bare) -> anyhow::Result<Who> {
     let dir = &common.dir()?;
     let names = names(dir)?;
     if let Some(mut who) = known(dir, &names, text)? {
@@ -336,8 +333,8 @@ async fn find_among(common: &Common, text: &str, bare: Bare) -> anyhow::Result<W
 }
 
 /// Resolves a claimed name among those that were shown earlier.
-fn find_offline(dir: &Path, text: &str, bare: Bare) -> anyhow::Result<Who> {
-    claiming(dir, &names(dir)?, text, &shown(dir, Vec::new()), bare)
+fn find_offline(dir: &Path, names: &Names, text: &str) -> anyhow::Result<Who> {
+    claiming(dir, names, text, &shown(dir, Vec::new()), Bare::Refused)
 }
 
 /// Resolves a peer for a node that is about to start: an invite, or `ADDRESS@HOST:PORT`, where a name may stand for
@@ -349,7 +346,7 @@ pub(crate) fn peer(dir: &Path, text: &str) -> anyhow::Result<Peer> {
             let names = names(dir)?;
             let who = match known(dir, &names, who)? {
                 Some(who) => who,
-                None => find_offline(dir, who, Bare::Refused)?,
+                None => find_offline(dir, &names, who)?,
             };
             let peer = format!("{}@{place}", who.address).parse();
             peer.map_err(wrong)
@@ -443,20 +440,17 @@ fn claiming(
 ) -> anyhow::Result<Who> {
     let text = text.trim();
     // A name with its mark comes first, then a likely typing error in a petname, and a bare claim last.
-    let among = |is_meant: &dyn Fn(&Other) -> bool| -> Vec<&Other> {
-        others.iter().filter(|other| is_meant(other)).collect()
-    };
     let answered: Vec<Other> = names
         .answered()
         .map(|(name, address)| (*address, name.to_owned()))
         .collect();
     let is_marked = |(address, name): &Other| is_claimed(text, name, address);
     let is_answered = |other: &&Other| other.1 == text || is_marked(other);
-    let mut found = among(&is_marked);
+    let mut found: Vec<&Other> = others.iter().filter(|other| is_marked(other)).collect();
     found.extend(answered.iter().filter(is_answered));
     found.dedup_by_key(|(address, _)| *address);
     if found.is_empty() {
-        found = among(&|(_, name)| name == text);
+        found = others.iter().filter(|(_, name)| name == text).collect();
         let mut near: Vec<String> = names.near(text).into_iter().map(str::to_owned).collect();
         if !near.is_empty() && bare != Bare::ToName {
             if let [(address, name)] = found[..] {

@@ -21,7 +21,7 @@ pub(crate) struct RadioArgs {
     #[arg(long, value_name = "PORT", help_heading = headings::RADIO)]
     radio: Option<PathBuf>,
     #[command(flatten)]
-    channel: ChannelArgs,
+    pub(crate) channel: ChannelArgs,
 }
 
 // Each command that has these has a `--radio` of its own.
@@ -110,10 +110,6 @@ impl ChannelArgs {
 }
 
 impl RadioArgs {
-    pub(crate) fn check(&self) -> Result<(), WrongInput> {
-        self.channel.check()
-    }
-
     pub(crate) fn assumption(&self) -> Option<String> {
         self.radio.as_ref().and_then(|_| self.channel.assumption())
     }

@@ -5,7 +5,7 @@ use std::ops::Range;
 use clap::ValueEnum;
 use tom::RNodeSettings;
 
-use super::{THOUSANDTHS, decimal};
+use super::{MILLIONTHS, THOUSANDTHS, decimal};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 #[value(rename_all = "UPPER")]
@@ -26,8 +26,7 @@ pub(super) enum Region {
 
 /// A range of frequencies with one set of limits.
 struct Band {
-    low_khz: u32,
-    high_khz: u32,
+    hz: Range<u32>,
     max_power_dbm: u8,
     /// In thousandths of any hour.
     max_duty: u16,
@@ -36,20 +35,15 @@ struct Band {
 impl Band {
     const fn new(khz: Range<u32>, max_power_dbm: u8, max_duty: u16) -> Self {
         Self {
-            low_khz: khz.start,
-            high_khz: khz.end,
+            hz: 1_000 * khz.start..1_000 * khz.end,
             max_power_dbm,
             max_duty,
         }
     }
 
-    const fn hz(&self) -> Range<u32> {
-        1_000 * self.low_khz..1_000 * self.high_khz
-    }
-
     fn in_words(&self) -> String {
-        let low = decimal(self.low_khz.into(), THOUSANDTHS);
-        let high = decimal(self.high_khz.into(), THOUSANDTHS);
+        let low = decimal(self.hz.start.into(), MILLIONTHS);
+        let high = decimal(self.hz.end.into(), MILLIONTHS);
         format!("{low} to {high} MHz")
     }
 }
@@ -151,7 +145,7 @@ impl Region {
 
     fn band(self, frequency: u32) -> Option<&'static Band> {
         let mut bands = self.rules().bands.iter();
-        bands.find(|band| band.hz().contains(&frequency))
+        bands.find(|band| band.hz.contains(&frequency))
     }
 
     /// Says which rule these settings break.
@@ -163,8 +157,8 @@ impl Region {
             return Err(format!("{name} allows only {}", bands.join(", ")));
         };
         // The channel lies evenly around its frequency, so the nearer edge of the band limits it.
-        let room_below = settings.frequency - band.hz().start;
-        let room_above = band.hz().end - settings.frequency;
+        let room_below = settings.frequency - band.hz.start;
+        let room_above = band.hz.end - settings.frequency;
         let widest = 2 * room_below.min(room_above);
         let limit = if settings.bandwidth > widest {
             format!(

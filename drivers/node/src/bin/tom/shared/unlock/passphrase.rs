@@ -14,8 +14,8 @@ use serde_json::json;
 use unicode_normalization::UnicodeNormalization;
 use zeroize::Zeroizing;
 
-use crate::shared::WrongInput;
 use crate::shared::output::say;
+use crate::shared::{WrongInput, failed};
 
 pub(crate) const VARIABLE: &str = "TOM_PASSPHRASE";
 /// Neither a backup nor a locked folder names these, so they can never change.
@@ -51,10 +51,7 @@ impl Passphrase {
         } else {
             std::fs::File::open(file).and_then(read_line)
         };
-        let text = text.map_err(|error| {
-            let remedy = tom_host::remedy(&error);
-            anyhow!("cannot read {}: {error}; {remedy}", file.display())
-        })?;
+        let text = text.map_err(failed("read", file))?;
         Self::first_line_of(&text)
     }
 

@@ -136,7 +136,7 @@ fn text(status: &Report) -> String {
         ),
     ];
     for (name, help, value) in gauges {
-        family(&mut out, name, "gauge", help, [("", value)]);
+        gauge(&mut out, name, help, Some(value));
     }
     let drops = tom::DropReason::ALL.iter().map(|reason| {
         (
@@ -262,15 +262,7 @@ fn vital_signs(out: &mut String, signs: &VitalSigns) {
     let help = "Relayed messages proven within 5 s, of those proven within a minute";
     gauge(out, "prompt_percent", help, signs.prompt);
     let help = "Median time until a first message is proven";
-    let delay = signs
-        .delay
-        .map(|span| Duration::from_millis(span.as_millis()));
-    gauge(
-        out,
-        "delay_seconds",
-        help,
-        delay.map(|delay| delay.as_secs_f64()),
-    );
+    gauge(out, "delay_seconds", help, signs.delay.map(seconds));
     let help = "Neighbouring members that are lost per epoch";
     gauge(out, "lost_percent", help, signs.lost);
     let help = "Median balance of the neighbours";
@@ -287,16 +279,17 @@ fn health(out: &mut String, health: &Health) {
     let help = "Those that were proven in time";
     gauge(out, "probes_delivered_percent", help, health.delivered);
     let help = "Median time until a probe is proven";
-    let delay = health
-        .delay
-        .map(|span| Duration::from_millis(span.as_millis()).as_secs_f64());
-    gauge(out, "probe_delay_seconds", help, delay);
+    gauge(out, "probe_delay_seconds", help, health.delay.map(seconds));
     let verdicts = [
         ("{verdict=\"passed\"}", health.audits_passed),
         ("{verdict=\"failed\"}", health.audits_failed),
     ];
     let help = "Verdicts on the audits that this node has ordered";
     family(out, "audits_total", "counter", help, verdicts);
+}
+
+fn seconds(span: tom_core::time::Span) -> f64 {
+    Duration::from_millis(span.as_millis()).as_secs_f64()
 }
 
 /// A value that is not known yet has no sample.
