@@ -9,7 +9,6 @@ use std::time::Duration;
 use futures_util::StreamExt;
 use futures_util::stream::Peekable;
 use serde::Serialize;
-use serde_json::Value;
 use tokio::io::{AsyncWrite, AsyncWriteExt, Interest};
 use tokio_util::codec::{FramedRead, LinesCodec, LinesCodecError};
 
@@ -109,6 +108,14 @@ impl Connection {
         Ok(())
     }
 
+    pub(super) fn queue_error(&mut self, tag: Option<u64>, error: anyhow::Error) -> io::Result<()> {
+        let mut answer = super::Failure::of(&error).to_json();
+        if let Some(tag) = tag {
+            answer["tag"] = tag.into();
+        }
+        self.queue(&answer)
+    }
+
     pub(super) fn has_batch(&self) -> bool {
         self.queued.len() >= BATCH
     }
@@ -151,7 +158,8 @@ impl Connection {
     }
 
     pub(super) async fn put_error(&mut self, error: anyhow::Error) -> io::Result<()> {
-        self.put(&error_answer(&error)).await
+        self.queue_error(None, error)?;
+        self.flush().await
     }
 
     pub(super) async fn shutdown(&mut self) -> io::Result<()> {
@@ -161,8 +169,4 @@ impl Connection {
     fn stream(&mut self) -> &mut Stream {
         self.lines.get_mut().get_mut()
     }
-}
-
-pub(super) fn error_answer(error: &anyhow::Error) -> Value {
-    super::Failure::of(error).to_json()
 }

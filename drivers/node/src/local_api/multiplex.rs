@@ -8,7 +8,7 @@ use serde_json::json;
 use tom_engine::api::{Reply, Request};
 
 use super::WrongInput;
-use super::connection::{Connection, error_answer};
+use super::connection::Connection;
 use super::owned::Owned;
 use crate::Client;
 
@@ -42,18 +42,18 @@ pub(super) async fn run(
                     owned.note_streams(client, ended, &reply);
                     connection.queue(&Answer { tag, reply })?;
                 }
-                Err(error) => refuse(connection, Some(tag), anyhow::Error::from(error))?,
+                Err(error) => connection.queue_error(Some(tag), anyhow::Error::from(error))?,
             },
             line = connection.next_line() => {
                 let Some(line) = line? else { return Ok(()) };
                 let Ok(Tagged { tag }) = serde_json::from_str(&line) else {
                     let wrong = WrongInput("after `multiplex`, each request needs a `tag`".into());
-                    refuse(connection, None, wrong.into())?;
+                    connection.queue_error(None, wrong.into())?;
                     continue;
                 };
                 match parse(&line, waiting.len()) {
                     Ok(request) => waiting.push(carry_out(client, tag, request)),
-                    Err(error) => refuse(connection, Some(tag), error)?,
+                    Err(error) => connection.queue_error(Some(tag), error)?,
                 }
             }
         }
@@ -98,18 +98,6 @@ fn parse(line: &str, waiting: usize) -> anyhow::Result<Request> {
         "{MAX_WAITING} requests of this connection are waiting already"
     );
     Ok(request)
-}
-
-fn refuse(
-    connection: &mut Connection,
-    tag: Option<u64>,
-    error: anyhow::Error,
-) -> std::io::Result<()> {
-    let mut answer = error_answer(&error);
-    if let Some(tag) = tag {
-        answer["tag"] = tag.into();
-    }
-    connection.queue(&answer)
 }
 
 #[cfg(test)]

@@ -8,7 +8,7 @@ use futures_util::stream::FuturesUnordered;
 use futures_util::{FutureExt, StreamExt};
 use tokio_util::either::Either;
 
-use super::connection::{Connection, error_answer};
+use super::connection::Connection;
 use super::json::delivery;
 use super::server::{Parsed, address, outgoing, parse};
 use super::{Request, WrongInput};
@@ -92,10 +92,8 @@ impl Pipeline<'_> {
             })) => match self.recipient(to).and_then(|to| outgoing(to, &hex, port)) {
                 Ok(message) => {
                     let message = message.require_hybrid(require_hybrid);
-                    let (size, wait) = (
-                        message.bytes.len() + OVERHEAD,
-                        Duration::from_millis(wait_ms),
-                    );
+                    let size = message.bytes.len() + OVERHEAD;
+                    let wait = Duration::from_millis(wait_ms);
                     let accepted = self
                         .connection
                         .unless_abandoned(self.client.enqueue(message))
@@ -107,9 +105,9 @@ impl Pipeline<'_> {
                             .boxed(),
                     );
                 }
-                Err(wrong) => self.refuse(Some(tag), wrong.into())?,
+                Err(wrong) => self.connection.queue_error(Some(tag), wrong.into())?,
             },
-            Err(wrong) => self.refuse(None, wrong.into())?,
+            Err(wrong) => self.connection.queue_error(None, wrong.into())?,
             other => return Ok(Some(other)),
         }
         Ok(None)
@@ -124,21 +122,13 @@ impl Pipeline<'_> {
         Ok(key)
     }
 
-    fn refuse(&mut self, tag: Option<u64>, error: anyhow::Error) -> std::io::Result<()> {
-        let mut answer = error_answer(&error);
-        if let Some(tag) = tag {
-            answer["tag"] = tag.into();
-        }
-        self.connection.queue(&answer)
-    }
-
     async fn answer(&mut self, tag: u64, step: Step) -> std::io::Result<()> {
         let mut answer = match step {
             Step::Accepted { result, size, wait } => {
                 self.unaccepted -= size;
                 let mut sending = match result {
                     Ok(sending) => sending,
-                    Err(error) => return self.refuse(Some(tag), error.into()),
+                    Err(error) => return self.connection.queue_error(Some(tag), error.into()),
                 };
                 let answer = delivery(self.client, &sending).await;
                 self.steps.push(Box::pin(async move {

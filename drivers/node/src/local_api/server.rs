@@ -276,8 +276,10 @@ async fn answer(
             window,
             port,
         } => {
-            let (filter, window) = (filter(port, from)?, confirm.then_some(window.unwrap_or(1)));
-            return listen(client, filter, window, server.ends.subscribe(), out).await;
+            let port = named_port(port)?;
+            let from = from.as_deref().map(address).transpose()?;
+            let window = confirm.then_some(window.unwrap_or(1));
+            return listen(client, (port, from), window, server.ends.subscribe(), out).await;
         }
         Request::Taken { .. } | Request::Stop => return Ok(()),
         Request::Events => return events(client, out).await,
@@ -341,17 +343,10 @@ fn mischief(how: &str) -> Result<Mischief, WrongInput> {
     }
 }
 
-fn port(name: Option<String>) -> Result<Port, WrongInput> {
+fn named_port(name: Option<String>) -> Result<Port, WrongInput> {
     let port = name.as_deref().map(Port::named).transpose();
     port.map(Option::unwrap_or_default)
         .map_err(|error| WrongInput(error.to_string()))
-}
-
-fn filter(
-    name: Option<String>,
-    from: Option<String>,
-) -> Result<(Port, Option<Address>), WrongInput> {
-    Ok((port(name)?, from.as_deref().map(address).transpose()?))
 }
 
 pub(super) fn outgoing(
@@ -360,5 +355,5 @@ pub(super) fn outgoing(
     name: Option<String>,
 ) -> Result<Outgoing, WrongInput> {
     let Hex(bytes) = hex.parse().map_err(WrongInput)?;
-    Ok(Outgoing::new(to, bytes).port(port(name)?))
+    Ok(Outgoing::new(to, bytes).port(named_port(name)?))
 }

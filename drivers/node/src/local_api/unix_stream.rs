@@ -3,7 +3,7 @@
 //! A socket that is watched for room wakes its thread whenever the client reads an answer. This one is watched for room
 //! only while it is full.
 
-use std::io::{self, ErrorKind, Read};
+use std::io::{self, ErrorKind, Read, Write};
 use std::net::Shutdown;
 use std::os::unix::net;
 use std::pin::Pin;
@@ -59,7 +59,7 @@ impl UnixStream {
     fn poll_write_when_ready(&self, cx: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
         loop {
             let mut readiness = ready!(self.socket()?.poll_write_ready(cx))?;
-            if let Ok(written) = readiness.try_io(|socket| write(socket.get_ref(), bytes)) {
+            if let Ok(written) = readiness.try_io(|socket| socket.get_ref().write(bytes)) {
                 return Poll::Ready(written);
             }
         }
@@ -72,10 +72,6 @@ impl UnixStream {
 )]
 fn watch(socket: net::UnixStream, interest: Interest) -> io::Result<AsyncFd<net::UnixStream>> {
     AsyncFd::with_interest(socket, interest)
-}
-
-fn write(mut socket: &net::UnixStream, bytes: &[u8]) -> io::Result<usize> {
-    io::Write::write(&mut socket, bytes)
 }
 
 impl AsyncRead for UnixStream {
@@ -108,7 +104,7 @@ impl AsyncWrite for UnixStream {
         bytes: &[u8],
     ) -> Poll<io::Result<usize>> {
         if !self.interest.is_writable() {
-            match write(self.socket()?.get_ref(), bytes) {
+            match self.socket()?.get_ref().write(bytes) {
                 Err(error) if error.kind() == ErrorKind::WouldBlock => self.watch_for(BOTH, cx)?,
                 written => return Poll::Ready(written),
             }
