@@ -1,6 +1,12 @@
-//! A lock on a file.
+//! Locks on mutexes and on files.
 
 use std::fs::{File, TryLockError};
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+/// Locks a mutex, even if an earlier holder has panicked.
+pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
 
 /// A file that is locked, unless its file system has no locks.
 #[derive(Debug)]

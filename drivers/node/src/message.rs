@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 use std::fmt;
 use std::ops::Deref;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use futures_util::task::AtomicWaker;
@@ -22,6 +22,7 @@ use tom_host::clock;
 
 use crate::Hop;
 use crate::error::Error;
+use crate::lock::lock;
 use crate::pump::Command;
 
 /// A decrypted and authenticated message.
@@ -185,12 +186,8 @@ impl Inner {
 }
 
 impl Inbox {
-    fn lock(&self) -> MutexGuard<'_, Inner> {
-        self.inner.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     pub(crate) fn put(&self, message: Message) {
-        let mut inner = self.lock();
+        let mut inner = lock(&self.inner);
         inner.arrived += 1;
         let at = inner.arrived;
         inner.waiting.insert(at, message);
@@ -200,12 +197,12 @@ impl Inbox {
 
     /// The messages confirmed since the last call.
     pub(crate) fn drain_confirmed(&self, into: &mut Vec<Confirmed>) {
-        into.append(&mut self.lock().confirmed);
+        into.append(&mut lock(&self.inner).confirmed);
     }
 
     /// The number of unconfirmed messages, without expired traces.
     pub(crate) fn waiting(&self) -> usize {
-        let inner = self.lock();
+        let inner = lock(&self.inner);
         let waiting = inner
             .waiting
             .values()
@@ -214,12 +211,12 @@ impl Inbox {
     }
 
     pub(crate) fn close(&self) {
-        self.lock().closed = true;
+        lock(&self.inner).closed = true;
         self.arrived.notify_waiters();
     }
 
     pub(crate) fn confirm(&self, id: DeliveryId, gone: Option<oneshot::Sender<()>>) {
-        self.lock().confirmed.push(Confirmed { id, gone });
+        lock(&self.inner).confirmed.push(Confirmed { id, gone });
         self.pump.wake();
     }
 }
@@ -240,7 +237,7 @@ struct Stream {
 
 impl Drop for Stream {
     fn drop(&mut self) {
-        let mut inner = self.inbox.lock();
+        let mut inner = lock(&self.inbox.inner);
         if let Some(count) = inner.streams.get_mut(&self.filter) {
             *count -= 1;
             if *count == 0 {
@@ -254,7 +251,7 @@ impl Drop for Stream {
 
 impl Messages {
     pub(crate) fn new(inbox: Arc<Inbox>, filter: Filter) -> Self {
-        *inbox.lock().streams.entry(filter).or_default() += 1;
+        *lock(&inbox.inner).streams.entry(filter).or_default() += 1;
         let stream = Arc::new(Stream { filter, inbox });
         Self { stream }
     }
@@ -262,7 +259,7 @@ impl Messages {
     /// How many other streams share these messages. Clones of this stream do not count.
     #[must_use]
     pub fn others(&self) -> usize {
-        let inner = self.stream.inbox.lock();
+        let inner = lock(&self.stream.inbox.inner);
         let all = inner.streams.get(&self.stream.filter);
         all.map_or(0, |count| count.saturating_sub(1))
     }
@@ -283,7 +280,7 @@ impl Messages {
             // Register before checking, so that no arrival is missed.
             arrived.as_mut().enable();
             {
-                let mut inner = inbox.lock();
+                let mut inner = lock(&inbox.inner);
                 if let Some((at, message)) = inner.next(self.stream.filter) {
                     return Some(Held {
                         message: Some(message),
@@ -350,7 +347,7 @@ impl Deref for Held {
 
 impl Drop for Held {
     fn drop(&mut self) {
-        let mut inner = self.inbox.lock();
+        let mut inner = lock(&self.inbox.inner);
         inner.held -= 1;
         if let Some(message) = self.message.take() {
             inner.waiting.insert(self.at, message);

@@ -2,10 +2,12 @@
 //!
 //! Most senders wait only for the end. A `watch` channel would wake them for each state on the way there.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::task::{Context, Poll, Waker};
 
 use tom_core::api::{MessageState, Protection};
+
+use crate::lock::lock;
 
 /// How far a message has come.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -50,10 +52,6 @@ pub(crate) fn channel() -> (Reporter, Watcher) {
         waiter: None,
     }));
     (Reporter(shared.clone()), Watcher(shared))
-}
-
-fn lock(shared: &Mutex<Shared>) -> MutexGuard<'_, Shared> {
-    shared.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 impl Reporter {

@@ -13,6 +13,7 @@ use futures_util::StreamExt;
 use futures_util::stream::BoxStream;
 use mdns_sd::{ResolvedService, ScopedIp, ServiceDaemon, ServiceEvent, ServiceInfo};
 use tom_core::identity::PublicKey;
+use tom_engine::api::Hex;
 use tom_host::may_be_dialled;
 
 use crate::Peer;
@@ -91,7 +92,7 @@ impl Drop for Lan {
 
 /// Builds a node's announcement.
 fn announcement(own: PublicKey, local: SocketAddr) -> mdns_sd::Result<ServiceInfo> {
-    let name: String = own.handle().0.iter().map(|b| format!("{b:02x}")).collect();
+    let name = Hex(own.handle().0.into()).to_string();
     let host = format!("{name}.local.");
     let txt = [(ADDRESS, own.to_string())];
     let bound = (!local.ip().is_unspecified()).then_some(local.ip());

@@ -112,7 +112,8 @@ pub(crate) struct Bootstrap {
     lan: Option<Lan>,
     /// A file that exists once the node has made an invite.
     invited: Option<PathBuf>,
-    expects_callers: bool,
+    /// Whether others will dial this node before it has dialled anybody.
+    pub(crate) expects_callers: bool,
     #[cfg(feature = "dht")]
     dht: tokio::task::JoinSet<()>,
 }
@@ -152,12 +153,6 @@ impl Bootstrap {
         };
         join.hosts = sources.hosts.into_iter().map(with_port).collect();
         (bootstrap, join)
-    }
-
-    /// Whether others will dial this node before it has dialled anybody.
-    #[cfg(feature = "port-mapping")]
-    pub(crate) const fn expects_callers(&self) -> bool {
-        self.expects_callers
     }
 
     /// Remembers that there is an invite, which has to work after a restart too.

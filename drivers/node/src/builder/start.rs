@@ -69,7 +69,7 @@ impl Builder {
         }
         #[cfg(feature = "port-mapping")]
         pump.addresses
-            .allow_mapping(self.maps_ports(), pump.bootstrap.expects_callers());
+            .allow_mapping(self.maps_ports(), pump.bootstrap.expects_callers);
         if self.contacts_only {
             pump.engine.admit_only_contacts(Some(Vec::new()));
         }
@@ -151,13 +151,12 @@ impl Builder {
         let mut engine = built.map_err(|why| Error::Settings(format!("{why:?}")))?;
         #[cfg(feature = "tape")]
         if let Some((path, size)) = &self.tape {
-            engine.record(Box::new(record(
-                path,
-                *size,
-                &self.settings,
-                &self.capacities,
-                now,
-            )?));
+            let header =
+                tom_tape::Recorder::header_for(&self.settings, &self.capacities, clock::unix());
+            let first = tom_tape::FirstLine::new(header, self.settings.traversal);
+            let ring = tom_tape::Ring::create_with(path, *size, first)
+                .map_err(|why| Error::Settings(format!("the tape {}: {why}", path.display())))?;
+            engine.record(Box::new(crate::tape::Taping::new(ring, now)));
         }
         Ok(engine)
     }
@@ -290,19 +289,4 @@ fn open(builder: &Builder) -> Result<Option<NetworkSettings>, Error> {
         None => None,
     };
     Ok(Some(builder.network_settings().name(name)))
-}
-
-#[cfg(feature = "tape")]
-fn record(
-    path: &std::path::Path,
-    size: usize,
-    settings: &crate::Settings,
-    capacities: &crate::Capacities,
-    now: Instant,
-) -> Result<crate::tape::Taping, Error> {
-    let header = tom_tape::Recorder::header_for(settings, capacities, clock::unix());
-    let first = tom_tape::FirstLine::new(header, settings.traversal);
-    let ring = tom_tape::Ring::create_with(path, size, first)
-        .map_err(|why| Error::Settings(format!("the tape {}: {why}", path.display())))?;
-    Ok(crate::tape::Taping::new(ring, now))
 }

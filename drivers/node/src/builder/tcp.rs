@@ -2,7 +2,7 @@
 
 use std::net::SocketAddr;
 
-use tom_host::{Identity, Translator, clock};
+use tom_host::{Identity, Translator};
 
 use super::Builder;
 use crate::error::Error;
@@ -42,21 +42,6 @@ impl Builder {
     }
 }
 
-fn streams(
-    identity: &Identity,
-    fallback: TcpFallback,
-    translator: &Translator,
-) -> Result<Streams, Error> {
-    let (identity, seed) = (identity.clone(), tom_host::seed()?);
-    Ok(Streams::new(
-        identity,
-        fallback,
-        translator.clone(),
-        &seed,
-        clock::now(),
-    ))
-}
-
 impl TcpSettings {
     pub(super) fn listens(&self) -> bool {
         self.offer || !self.listen.is_empty()
@@ -71,7 +56,7 @@ impl TcpSettings {
         if self.listens() {
             return Err(Error::Settings("a node without QUIC offers no TCP".into()));
         }
-        streams(identity, TcpFallback::Off, translator)
+        Streams::new(identity, TcpFallback::Off, translator)
     }
 
     /// Opens the listeners. `udp` is where QUIC listens.
@@ -81,7 +66,7 @@ impl TcpSettings {
         udp: SocketAddr,
         translator: &Translator,
     ) -> Result<Streams, Error> {
-        let mut streams = streams(identity, self.fallback, translator)?;
+        let mut streams = Streams::new(identity, self.fallback, translator)?;
         let mut listen = |addr| {
             streams
                 .listen(addr)

@@ -4,11 +4,12 @@
 //! says which keys are its own, so a folder that has been locked anew meanwhile never gets old ones.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::Mutex;
 
 use tom_core::crypto::{Key, Suite, Tom1};
 use tom_host::Identity;
 
+use crate::lock::lock;
 use crate::store::cipher::Cipher;
 
 /// Identifies a folder's keys without revealing them.
@@ -31,10 +32,6 @@ pub(super) struct NodeKeys {
     pub(super) identity: Identity,
 }
 
-fn opened() -> MutexGuard<'static, BTreeMap<KeyId, Keys>> {
-    OPENED.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 impl Keys {
     pub(super) fn derive(folder_key: &Key, identity: Identity) -> Self {
         let derive = |label: &[u8]| Key::new(Tom1::hmac(folder_key.as_bytes(), &[label]));
@@ -52,12 +49,12 @@ impl Keys {
     }
 
     pub(super) fn find(id: &KeyId) -> Option<Self> {
-        opened().get(id).cloned()
+        lock(&OPENED).get(id).cloned()
     }
 
     /// Keeps them until the process ends, unless it has more of this folder already.
     pub(super) fn keep(self) {
-        let mut opened = opened();
+        let mut opened = lock(&OPENED);
         if self.node.is_some() || !opened.contains_key(&self.id()) {
             opened.insert(self.id(), self);
         }

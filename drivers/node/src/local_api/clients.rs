@@ -1,10 +1,12 @@
 //! The connections of one local socket. Their number is bounded, and a newcomer is always served.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 
 use futures_util::FutureExt;
 use futures_util::future::BoxFuture;
 use tokio::task::AbortHandle;
+
+use crate::lock::lock;
 
 /// What a connection does.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -82,10 +84,6 @@ pub struct Clients {
 pub struct Seat {
     number: u64,
     table: Arc<Mutex<Table>>,
-}
-
-fn lock(table: &Mutex<Table>) -> MutexGuard<'_, Table> {
-    table.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 impl Clients {

@@ -177,20 +177,16 @@ impl Pump {
                 age: since(link.since),
                 rtt: self.media.rtt(id),
             };
-            (
-                status,
-                LinkTransport {
-                    kind: link.transport,
-                    ..self.media.transport(id)
-                },
-            )
+            let transport = LinkTransport {
+                kind: link.transport,
+                ..self.media.transport(id)
+            };
+            (status, transport)
         });
         let (links, transports) = links.unzip();
-        let (candidates, twin, store) = (
-            self.engine.candidates().to_vec(),
-            self.engine.twin(),
-            self.store_state(),
-        );
+        let candidates = self.engine.candidates().to_vec();
+        let twin = self.engine.twin();
+        let store = self.store_state();
         let uptime = since(self.engine.started());
         let (queues, unread) = (self.engine.queues(), self.engine.unread_in_store());
         let core = self.engine.core();

@@ -30,7 +30,9 @@ impl Pump {
         let event = match event {
             Event::Received { link, bytes } => {
                 self.notice_early(link);
-                return self.received(link, bytes);
+                let mut bytes = Vec::from(bytes);
+                self.engine.datagram(self.now, LinkId(link.0), &mut bytes);
+                return;
             }
             Event::Up {
                 link,
@@ -93,10 +95,5 @@ impl Pump {
             self.engine
                 .link_event(self.now, LinkEvent::Early(LinkId(link.0), early));
         }
-    }
-
-    fn received(&mut self, link: tom_quinn::LinkId, bytes: bytes::Bytes) {
-        let mut bytes = Vec::from(bytes);
-        self.engine.datagram(self.now, LinkId(link.0), &mut bytes);
     }
 }

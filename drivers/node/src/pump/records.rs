@@ -1,12 +1,13 @@
 //! Restores the store's records, and tells the engine what has become durable. Spec: driver, "Records".
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 
 use tom_core::api::{RecordKey, RecordKind};
 use tom_core::time::{Span, UnixTime};
 use tom_engine::StoreKey;
 
 use super::Pump;
+use crate::lock::lock;
 use crate::status::StoreHealth;
 use crate::store::{Answer, Kept, Store};
 
@@ -17,12 +18,8 @@ pub(super) type Callback = Box<dyn FnOnce() + Send>;
 pub(super) struct DueCallbacks(Arc<Mutex<Vec<Callback>>>);
 
 impl DueCallbacks {
-    fn lock(&self) -> MutexGuard<'_, Vec<Callback>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     pub(super) fn run(&self) {
-        for callback in self.lock().drain(..) {
+        for callback in lock(&self.0).drain(..) {
             callback();
         }
     }
@@ -44,16 +41,9 @@ impl Pump {
             for key in store.take_confirmed() {
                 let _never_refused = self.engine.restore(now, key, 1, &[], Span::ZERO);
             }
-            let refused = all.iter().filter(|(key, kept)| {
-                let restored = self.engine.restore(
-                    now,
-                    (*key).into(),
-                    kept.version,
-                    &kept.bytes,
-                    kept.age(then),
-                );
-                restored.is_err()
-            });
+            let refused = all
+                .iter()
+                .filter(|(key, kept)| !kept.restore(&mut self.engine, (*key).into(), now, then));
             if let refused @ 1.. = refused.count() + store.restore_spooled(&mut self.engine, now) {
                 // They stay where they are: a node with larger tables can read them.
                 tracing::warn!("{refused} records of the store were not read back");
@@ -138,7 +128,7 @@ impl Pump {
             let callbacks = std::mem::take(&mut self.on_durable);
             if let Some(store) = self.store.as_ref().filter(|_| self.stores_messages()) {
                 let now_durable = self.now_durable.clone();
-                return store.then(move || now_durable.lock().extend(callbacks));
+                return store.then(move || lock(&now_durable.0).extend(callbacks));
             }
             for callback in callbacks {
                 callback();

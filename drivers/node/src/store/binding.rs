@@ -118,11 +118,7 @@ pub(crate) fn convert(store: &Path, owner: &PublicKey, form: Form) -> Result<(),
     if has_form(store, owner, form) {
         return Ok(());
     }
-    let location = Location {
-        path: store.into(),
-        owner: *owner,
-        has_file: store.exists(),
-    };
+    let location = Location::as_found(store, *owner);
     let mut files = Files::open(&location)?;
     files.warn(store);
     let mut changes = BTreeMap::new();

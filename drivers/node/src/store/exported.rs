@@ -22,11 +22,8 @@ fn is_for_the_engine(key: Key) -> bool {
 
 fn export(folder: &Path) -> Value {
     let identity = fs::read_to_string(folder.join("identity")).unwrap();
-    let location = Location {
-        path: folder.join("store"),
-        owner: Identity::parse(&identity).unwrap().address(),
-        has_file: true,
-    };
+    let owner = Identity::parse(&identity).unwrap().address();
+    let location = Location::with_file(&folder.join("store"), owner);
     let all = Files::open(&location).unwrap().read().unwrap();
     let records: Vec<_> = all
         .into_iter()

@@ -34,6 +34,24 @@ pub(super) struct Location {
     pub(super) has_file: bool,
 }
 
+impl Location {
+    pub(super) fn with_file(path: &Path, owner: PublicKey) -> Self {
+        Self {
+            path: path.into(),
+            owner,
+            has_file: true,
+        }
+    }
+
+    /// With the store's own file only if that exists.
+    pub(super) fn as_found(path: &Path, owner: PublicKey) -> Self {
+        Self {
+            has_file: path.exists(),
+            ..Self::with_file(path, owner)
+        }
+    }
+}
+
 enum First {
     File(Box<File>),
     /// Only the store's lock.

@@ -172,9 +172,6 @@ impl Keys {
 
     /// Forgets the key that is not in use.
     pub(super) fn forget_other(&mut self) -> io::Result<()> {
-        if !self.has_other() {
-            return Ok(());
-        }
         self.key(1 - self.used).fill(0);
         self.write()
     }

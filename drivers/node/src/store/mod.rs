@@ -85,11 +85,7 @@ impl Store {
         owner: PublicKey,
         wake: impl Fn() + Send + Sync + 'static,
     ) -> Result<(Self, Vec<(RecordKey, Kept)>), Error> {
-        let location = Location {
-            path: path.into(),
-            owner,
-            has_file: true,
-        };
+        let location = Location::with_file(path, owner);
         let (store, records) = Self::open_at(location, wake)?;
         store.forget(StoreKey(PUT_BACK));
         Ok((store, records))
@@ -102,11 +98,7 @@ impl Store {
         owner: PublicKey,
         wake: impl Fn() + Send + Sync + 'static,
     ) -> Result<Self, Error> {
-        let location = Location {
-            path: path.into(),
-            owner,
-            has_file: path.exists(),
-        };
+        let location = Location::as_found(path, owner);
         let (mut store, _) = Self::open_at(location, wake)?;
         store.confirmed.clear();
         store.spooled.retain(|(key, _)| decisions::is_decision(key));
@@ -212,19 +204,9 @@ impl Store {
         now: Instant,
     ) -> usize {
         let (then, spooled) = (self.time(), std::mem::take(&mut self.spooled));
-        let mut restore = |(key, kept): &(Key, Kept)| {
-            engine.restore(
-                now,
-                StoreKey(*key),
-                kept.version,
-                &kept.bytes,
-                kept.age(then),
-            )
-        };
-        spooled
-            .iter()
-            .filter(|record| restore(record).is_err())
-            .count()
+        let is_refused =
+            |(key, kept): &(Key, Kept)| !kept.restore(engine, StoreKey(*key), now, then);
+        spooled.into_iter().filter(is_refused).count()
     }
 
     /// Reads a record once all changes so far are flushed and durable.
@@ -307,6 +289,20 @@ impl Store {
     }
 }
 
+impl Kept {
+    /// Gives it to an engine, with its age at `then`. Returns false if the engine refuses it.
+    pub(crate) fn restore<K: Keys>(
+        &self,
+        engine: &mut Engine<K>,
+        key: StoreKey,
+        now: Instant,
+        then: UnixTime,
+    ) -> bool {
+        let restored = engine.restore(now, key, self.version, &self.bytes, self.age(then));
+        restored.is_ok()
+    }
+}
+
 impl Drop for Store {
     fn drop(&mut self) {
         self.queue.end();
@@ -317,6 +313,6 @@ impl Drop for Store {
 }
 
 #[cfg(test)]
-mod testing;
+pub(crate) mod testing;
 #[cfg(test)]
 mod tests;

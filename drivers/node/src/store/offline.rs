@@ -19,11 +19,7 @@ pub(crate) fn outbox(
     identity: Identity,
     capacities: Capacities,
 ) -> Result<Vec<Waiting>, Error> {
-    let location = Location {
-        path: path.into(),
-        owner: identity.address(),
-        has_file: true,
-    };
+    let location = Location::with_file(path, identity.address());
     let (mut store, kept) = Store::open_at(location, || {})?;
     store.keep_put_back();
     let (now, unix) = (clock::now(), store.time());
@@ -39,13 +35,7 @@ pub(crate) fn outbox(
         .iter()
         .filter(|(key, _)| key.kind == RecordKind::Outbox)
     {
-        let _not_listed = engine.restore(
-            now,
-            (*key).into(),
-            kept.version,
-            &kept.bytes,
-            kept.age(unix),
-        );
+        let _not_listed = kept.restore(&mut engine, (*key).into(), now, unix);
         while engine.poll().is_some() {}
     }
     store.restore_spooled(&mut engine, now);

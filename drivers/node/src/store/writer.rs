@@ -12,6 +12,7 @@ use tom_host::clock;
 
 use super::files::{Files, Location};
 use super::record::{Change, Kept, Key};
+use crate::lock::lock;
 
 /// The number of queued changes at which the node pauses its input.
 const MOST: usize = 65_536;
@@ -145,12 +146,8 @@ impl Queue {
         }
     }
 
-    fn lock(&self) -> MutexGuard<'_, Inner> {
-        self.inner.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     pub(super) fn change(&self, key: Key, change: Change) {
-        let mut inner = self.lock();
+        let mut inner = lock(&self.inner);
         let is_awaited = RecordKey::from_bytes(key).is_some() || StoreKey(key).is_above();
         match &change {
             Some(kept) if is_awaited => {
@@ -165,13 +162,13 @@ impl Queue {
 
     /// Queues a record of the core that may linger. It is answered like the others, and in their order.
     pub(super) fn put_lazily(&self, key: Key, kept: Kept) {
-        let batch = &mut self.lock().batch;
+        let batch = &mut lock(&self.inner).batch;
         batch.puts.push((key, kept.version));
         batch.changes.insert(key, Some(kept));
     }
 
     pub(super) fn flush(&self) {
-        let mut inner = self.lock();
+        let mut inner = lock(&self.inner);
         if inner.wanted.is_some_and(|wants| wants(&inner.batch)) {
             inner.wanted = None;
             drop(inner);
@@ -180,28 +177,28 @@ impl Queue {
     }
 
     pub(super) fn then(&self, callback: Callback) {
-        self.lock().batch.then.push(callback);
+        lock(&self.inner).batch.then.push(callback);
     }
 
     pub(super) fn load(&self, key: Key) {
-        self.lock().batch.loads.push((key, None));
+        lock(&self.inner).batch.loads.push((key, None));
     }
 
     pub(super) fn take_loaded(&self) -> Vec<Loaded> {
-        std::mem::take(&mut self.lock().loaded)
+        std::mem::take(&mut lock(&self.inner).loaded)
     }
 
     pub(super) fn answers(&self, into: &mut Vec<Answer>) {
-        into.append(&mut self.lock().answers);
+        into.append(&mut lock(&self.inner).answers);
     }
 
     pub(super) fn is_behind(&self) -> bool {
-        let batch = &self.lock().batch;
+        let batch = &lock(&self.inner).batch;
         batch.changes.len().max(batch.puts.len()) >= MOST
     }
 
     pub(super) fn end(&self) {
-        self.lock().ending = true;
+        lock(&self.inner).ending = true;
         self.work.notify_one();
     }
 
@@ -215,7 +212,7 @@ impl Queue {
         while let Some(mut batch) = self.next(file.as_ref().map(|file| rest(file, renew_at))) {
             let was_clean = file.as_ref().is_some_and(is_clean);
             let written = write(file.take(), location, &mut batch);
-            let mut inner = self.lock();
+            let mut inner = lock(&self.inner);
             inner.answers.extend(batch.take_answers(written.is_ok()));
             match written {
                 Ok(mut open) => {
@@ -262,7 +259,7 @@ impl Queue {
         let mut inner = match rest {
             Some(rest) => {
                 // Changes that may linger often follow a commit. They need not wake the thread to start their wait.
-                let mut inner = self.wait(self.lock(), LINGER.min(rest), Batch::is_awaited);
+                let mut inner = self.wait(lock(&self.inner), LINGER.min(rest), Batch::is_awaited);
                 if inner.batch.is_empty() {
                     inner = self.wait(inner, rest.saturating_sub(LINGER), |batch| {
                         !batch.is_empty()
@@ -273,7 +270,7 @@ impl Queue {
                 }
                 inner
             }
-            None => self.wait(self.lock(), TRY_AGAIN, |_| false),
+            None => self.wait(lock(&self.inner), TRY_AGAIN, |_| false),
         };
         let batch = std::mem::take(&mut inner.batch);
         (!inner.ending || !batch.is_empty()).then_some(batch)
@@ -352,7 +349,7 @@ impl Batch {
 
 impl fmt::Debug for Queue {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let waiting = self.lock().batch.changes.len();
+        let waiting = lock(&self.inner).batch.changes.len();
         f.debug_struct("Queue")
             .field("waiting", &waiting)
             .finish_non_exhaustive()

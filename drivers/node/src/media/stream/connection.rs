@@ -3,7 +3,7 @@
 use std::future::poll_fn;
 use std::io::{self, ErrorKind};
 use std::net::{SocketAddr, UdpSocket};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
@@ -22,6 +22,7 @@ use tom_quinn::{DownReason, Event, LinkId, SendOutcome};
 
 use super::wire::Wire;
 use super::{Note, Notes};
+use crate::lock::lock;
 use crate::media::{MAX_FRAME, TransportKind};
 
 /// The time from the first TCP packet to an authenticated peer.
@@ -48,15 +49,12 @@ impl Local {
 }
 
 fn io_error(error: StreamError) -> io::Error {
-    let timed_out = error == StreamError::TimedOut;
-    io::Error::new(
-        if timed_out {
-            ErrorKind::TimedOut
-        } else {
-            ErrorKind::ConnectionAborted
-        },
-        error,
-    )
+    let kind = if error == StreamError::TimedOut {
+        ErrorKind::TimedOut
+    } else {
+        ErrorKind::ConnectionAborted
+    };
+    io::Error::new(kind, error)
 }
 
 /// What the pump asks of a connection.
@@ -80,15 +78,12 @@ pub(super) struct Queue {
 impl Queue {
     pub(super) fn new() -> (Self, mpsc::UnboundedReceiver<Order>) {
         let (orders, receiver) = mpsc::unbounded_channel();
-        let room = Arc::new(Semaphore::new(QUEUE_BYTES));
-        (
-            Self {
-                orders,
-                room,
-                blocked: false,
-            },
-            receiver,
-        )
+        let queue = Self {
+            orders,
+            room: Arc::new(Semaphore::new(QUEUE_BYTES)),
+            blocked: false,
+        };
+        (queue, receiver)
     }
 
     pub(super) fn send(&mut self, bytes: &[u8]) -> SendOutcome {
@@ -193,13 +188,7 @@ impl Io {
     }
 
     fn receive(&mut self, now: Instant, packet: &mut [u8]) -> Result<Option<Bytes>, StreamError> {
-        let mut gate = self
-            .local
-            .gate
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner);
-        let admit = gate.admit(now, self.source.as_bytes(), packet);
-        drop(gate);
+        let admit = lock(&self.local.gate).admit(now, self.source.as_bytes(), packet);
         Ok(self
             .link
             .receive(now, admit)?
@@ -244,16 +233,13 @@ impl Connection {
             clock::now(),
             clock::unix_ms(),
         );
-        let (link, source) = (link.map_err(io_error)?, ends.remote.to_string());
-        let (mut io, mut asked) = (
-            Io {
-                wire,
-                link,
-                local,
-                source,
-            },
-            None,
-        );
+        let mut io = Io {
+            wire,
+            link: link.map_err(io_error)?,
+            local,
+            source: ends.remote.to_string(),
+        };
+        let mut asked = None;
         loop {
             let first = io.step().await?;
             let rtt = asked.get_or_insert_with(Moment::now).elapsed();

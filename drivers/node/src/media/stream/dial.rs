@@ -19,7 +19,7 @@ pub(super) const MAX_TARGETS: usize = 6;
 const NEXT_TARGET: Duration = Duration::from_millis(150);
 /// The head start of a framing over the next one.
 const NEXT_FRAMING: Duration = Duration::from_millis(350);
-pub(super) const FRAMINGS: [TransportKind; 3] = [
+const FRAMINGS: [TransportKind; 3] = [
     TransportKind::Tcp,
     TransportKind::SecureWebSocket,
     TransportKind::WebSocket,
@@ -70,40 +70,39 @@ pub(super) async fn run(
     let attempt = |Target { tcp, udp }| async move {
         let host = hosts.iter().find(|(addr, _)| addr.ip() == udp.ip());
         let host = host.map(|(_, host)| host.as_str());
-        Ok((at(shared, peer, tcp, host).await?, udp))
+        let route = shared.translator.outbound(tcp);
+        let to = route.ok_or(ErrorKind::NetworkUnreachable)?;
+        let connect = || TcpStream::connect(to);
+        let connection = link_at(shared, peer, tcp, host, connect, NEXT_FRAMING).await?;
+        Ok((connection, udp))
     };
-    timeout(
-        HANDSHAKE,
-        race(targets.into_iter().map(attempt), NEXT_TARGET),
-    )
-    .await?
+    let attempts = targets.into_iter().map(attempt);
+    timeout(HANDSHAKE, race(attempts, NEXT_TARGET)).await?
 }
 
 /// A port that does not answer costs one connection. Only an open one is tried with each framing.
-async fn at(
+pub(super) async fn link_at<F: Future<Output = io::Result<TcpStream>>>(
     shared: &Shared,
     peer: PublicKey,
     remote: SocketAddr,
     host: Option<&str>,
+    connect: impl Fn() -> F + Copy,
+    stagger: Duration,
 ) -> io::Result<Box<Connection>> {
-    let to = shared
-        .translator
-        .outbound(remote)
-        .ok_or(ErrorKind::NetworkUnreachable)?;
-    let mut first = Some(TcpStream::connect(to).await?);
+    let mut first = Some(connect().await?);
     let attempts = FRAMINGS.into_iter().map(|kind| {
         let open = first.take();
         async move {
             let tcp = match open {
                 Some(tcp) => tcp,
-                None => TcpStream::connect(to).await?,
+                None => connect().await?,
             };
             let ends = Ends::prepare(&tcp, remote)?;
             let wire = wire::open(tcp, remote, host, kind).await?;
             Connection::handshake(shared.local.clone(), Some(peer), (wire, kind), ends).await
         }
     });
-    race(attempts, NEXT_FRAMING).await
+    race(attempts, stagger).await
 }
 
 /// Starts the next attempt after each `stagger` or failure, as in RFC 8305. Returns the first success.

@@ -2,7 +2,7 @@
 
 use std::io::{self, ErrorKind};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
-use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::sync::{Arc, Mutex, Weak};
 use std::time::Duration;
 
 use tokio::net::{TcpListener, TcpSocket};
@@ -13,6 +13,7 @@ use tom_quinn::Browsers;
 use super::connection::{Connection, Ends, HANDSHAKE};
 use super::wire::{self, Wire};
 use super::{Note, Shared};
+use crate::lock::lock;
 use crate::media::TransportKind;
 
 /// Accepted connections on all listeners: half of the usual limit on open files.
@@ -35,7 +36,7 @@ impl Quota {
             IpAddr::V6(ip) => Ipv6Addr::from_bits(ip.to_bits() >> 64 << 64).into(),
             ip @ IpAddr::V4(_) => ip,
         });
-        let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut all = lock(&self.0);
         all.retain(|permit| permit.strong_count() > 0);
         let same = all
             .iter()

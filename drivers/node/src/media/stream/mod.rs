@@ -6,7 +6,7 @@
 //!
 //! | file | subject |
 //! |---|---|
-//! | `dial.rs`, `socks.rs`, `listen.rs` | how a connection comes about |
+//! | `dial.rs`, `socks/`, `listen.rs` | how a connection comes about |
 //! | `wire.rs`, `tls.rs` | the framings |
 //! | `connection.rs` | the task that runs the Noise link of a connection |
 
@@ -29,17 +29,16 @@ use std::time::Duration;
 use futures_util::task::AtomicWaker;
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
-use tom_core::entropy::Seed;
 use tom_core::identity::PublicKey;
-use tom_core::time::{Instant, UnixTime};
+use tom_core::time::UnixTime;
 use tom_engine::wire::web::certificate;
 use tom_engine::{TcpFallback, TransportKind};
 use tom_host::{Identity, Translator, clock};
 use tom_quinn::{DialError, DownReason, Event, LinkId, SendOutcome, Transport};
 
 use super::{LinkTransport, NOWHERE};
-use crate::Proxy;
 use crate::bootstrap::BY_NAME;
+use crate::{Error, Proxy};
 use connection::{Connection, Local, Queue};
 use listen::{Permit, Quota};
 pub(crate) use socks::Socks;
@@ -120,18 +119,16 @@ pub(crate) struct Streams {
 
 impl Streams {
     pub(crate) fn new(
-        identity: Identity,
+        identity: &Identity,
         scope: TcpFallback,
-        translator: Translator,
-        seed: &Seed,
-        now: Instant,
-    ) -> Self {
+        translator: &Translator,
+    ) -> Result<Self, Error> {
         let (sender, notes) = mpsc::channel(NOTES);
-        Self {
+        Ok(Self {
             own: identity.address(),
             shared: Arc::new(Shared {
-                local: Local::new(identity, seed, now),
-                translator,
+                local: Local::new(identity.clone(), &tom_host::seed()?, clock::now()),
+                translator: translator.clone(),
                 quota: Quota::default(),
                 notes: Notes(sender, Arc::default()),
             }),
@@ -145,7 +142,7 @@ impl Streams {
             listening: Vec::new(),
             openers: JoinSet::new(),
             connections: JoinSet::new(),
-        }
+        })
     }
 
     /// Makes every dial go through this proxy.

@@ -4,6 +4,7 @@ use bytes::{Bytes, BytesMut};
 use futures_util::{SinkExt, StreamExt};
 use tokio::net::TcpStream;
 use tokio_util::codec::Decoder;
+use tom_core::entropy::Seed;
 
 use super::connection::{Ends, Order, QUEUE_BYTES};
 use super::listen::{MAX_CONNECTIONS, MAX_PER_SOURCE};
@@ -12,19 +13,12 @@ use super::*;
 use crate::media::TransportKind::{SecureWebSocket, Tcp, WebSocket};
 
 const HERE: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::LOCALHOST), 0);
-const START: Instant = Instant::ZERO;
 
 impl Streams {
     /// For tests of other parts: it neither listens nor dials.
     pub(crate) fn unused() -> Self {
-        let (identity, seed) = (Identity::from_seed([1; 32]), Seed::new([1; 32]));
-        Self::new(
-            identity,
-            TcpFallback::Off,
-            Translator::default(),
-            &seed,
-            START,
-        )
+        let identity = Identity::from_seed([1; 32]);
+        Self::new(&identity, TcpFallback::Off, &Translator::default()).unwrap()
     }
 }
 

@@ -11,7 +11,7 @@ const FILE: &str = "airtime";
 #[derive(Debug)]
 pub(super) struct Ledger {
     path: PathBuf,
-    minutes: Minutes,
+    pub(super) minutes: Minutes,
     has_failed: bool,
 }
 
@@ -24,11 +24,6 @@ impl Ledger {
             minutes,
             has_failed: false,
         }
-    }
-
-    /// How long ago each minute ended, and its airtime.
-    pub(super) fn entries(&self, unix_ms: u64) -> impl Iterator<Item = (Span, Span)> {
-        self.minutes.entries(unix_ms)
     }
 
     /// Books a packet that is about to leave.

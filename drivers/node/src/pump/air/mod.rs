@@ -52,7 +52,7 @@ impl Air {
             .map(|data| Ledger::open(data, clock::unix_ms()));
         let earlier: Vec<_> = ledger
             .iter()
-            .flat_map(|ledger| ledger.entries(clock::unix_ms()))
+            .flat_map(|ledger| ledger.minutes.entries(clock::unix_ms()))
             .collect();
         let (modem, mesh) = Modem::open(port.clone(), settings, waits, ledger).await?;
         let mesh = mesh.gateway(true).join(true).link(LinkId(RADIO_LINKS));

@@ -4,8 +4,8 @@ mod handshake;
 
 use std::io;
 use std::net::SocketAddr;
+use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use tokio::net::TcpStream;
@@ -13,10 +13,11 @@ use tokio::time::timeout;
 use tom_core::identity::PublicKey;
 use tom_engine::api::Hex;
 
-use super::connection::{Connection, Ends};
-use super::dial::{FRAMINGS, MAX_TARGETS, is_harmless, race};
-use super::{HTTPS, Shared, wire};
+use super::connection::Connection;
+use super::dial::{MAX_TARGETS, is_harmless, link_at, race};
+use super::{HTTPS, Shared};
 use crate::bootstrap::BY_NAME;
+use crate::lock::lock;
 use crate::{AddressKind, Proxy};
 
 /// The time for a whole dial. Tor itself gives up after this long.
@@ -100,17 +101,11 @@ impl Socks {
 
     /// Why it has not made the last connection that it was asked for.
     pub(crate) fn last_error(&self) -> Option<String> {
-        self.last_error
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-            .clone()
+        lock(&self.last_error).clone()
     }
 
     fn set_last_error(&self, error: Option<&io::Error>) {
-        *self
-            .last_error
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner) = error.map(ToString::to_string);
+        *lock(&self.last_error) = error.map(ToString::to_string);
     }
 
     /// Returns the connection and the candidate that led to it, or the reason for the user.
@@ -121,7 +116,9 @@ impl Socks {
         targets: Vec<Target>,
     ) -> Result<(Box<Connection>, SocketAddr), String> {
         let attempt = |target: Target| async move {
-            let connection = self.link_at(shared, peer, &target).await?;
+            let host = target.host.as_deref();
+            let connect = || self.connect(&target);
+            let connection = link_at(shared, peer, target.tcp, host, connect, NEXT_FRAMING).await?;
             Ok((connection, target.candidate))
         };
         let raced = timeout(DIAL, race(targets.into_iter().map(attempt), NEXT_TARGET)).await;
@@ -138,29 +135,6 @@ impl Socks {
                 )
             }
         })
-    }
-
-    /// A port that does not answer costs one connection. Only an open one is tried with each framing.
-    async fn link_at(
-        &self,
-        shared: &Shared,
-        peer: PublicKey,
-        target: &Target,
-    ) -> io::Result<Box<Connection>> {
-        let mut first = Some(self.connect(target).await?);
-        let attempts = FRAMINGS.into_iter().map(|kind| {
-            let open = first.take();
-            async move {
-                let tcp = match open {
-                    Some(tcp) => tcp,
-                    None => self.connect(target).await?,
-                };
-                let ends = Ends::prepare(&tcp, target.tcp)?;
-                let wire = wire::open(tcp, target.tcp, target.host.as_deref(), kind).await?;
-                Connection::handshake(shared.local.clone(), Some(peer), (wire, kind), ends).await
-            }
-        });
-        race(attempts, NEXT_FRAMING).await
     }
 
     async fn connect(&self, target: &Target) -> io::Result<TcpStream> {
