@@ -113,6 +113,7 @@ impl Cache {
 mod tests {
     use super::*;
     use crate::Identity;
+    use crate::store::testing::Place;
 
     fn somebody(n: u8) -> Address {
         Identity::from_seed([n; 32]).address()
@@ -122,89 +123,74 @@ mod tests {
         vec![SocketAddr::from(([192, 0, 2, 7], port))]
     }
 
-    struct File(PathBuf);
-
-    impl File {
-        fn new(name: &str) -> Self {
-            let name = format!("tom-cache-{}-{name}", std::process::id());
-            Self(std::env::temp_dir().join(name))
-        }
-    }
-
-    impl Drop for File {
-        fn drop(&mut self) {
-            let _ = std::fs::remove_file(&self.0);
-        }
-    }
-
     #[test]
     fn it_is_read_back_and_only_its_owner_can() {
-        let file = File::new("back");
-        let mut cache = Cache::open(&file.0);
+        let file = Place::new("cache-back");
+        let mut cache = Cache::open(file.path());
         let two = vec![at(1)[0], "[2001:db8::1]:2".parse().unwrap()];
         cache.remember(&[(somebody(1), two), (somebody(2), Vec::new())]);
         cache.save().unwrap();
         #[cfg(unix)]
         {
             use std::os::unix::fs::PermissionsExt;
-            let mode = file.0.metadata().unwrap().permissions().mode();
+            let mode = file.path().metadata().unwrap().permissions().mode();
             assert_eq!(mode & 0o777, 0o600);
         }
-        let again = Cache::open(&file.0);
+        let again = Cache::open(file.path());
         assert_eq!(again.peers(), cache.peers());
         assert_eq!(again.peers().len(), 1, "without an address nobody is found");
     }
 
     #[test]
     fn a_byte_that_is_no_text_costs_only_its_line() {
-        let file = File::new("damaged");
-        let mut cache = Cache::open(&file.0);
+        let file = Place::new("cache-damaged");
+        let mut cache = Cache::open(file.path());
         cache.remember(&[(somebody(1), at(1)), (somebody(2), at(2))]);
         cache.save().unwrap();
-        let mut bytes = std::fs::read(&file.0).unwrap();
+        let mut bytes = std::fs::read(file.path()).unwrap();
         let in_last_line = bytes.len() - 30;
         bytes[in_last_line] ^= 0x80;
-        std::fs::write(&file.0, bytes).unwrap();
-        assert_eq!(Cache::open(&file.0).peers(), &cache.peers()[..1]);
+        std::fs::write(file.path(), bytes).unwrap();
+        assert_eq!(Cache::open(file.path()).peers(), &cache.peers()[..1]);
     }
 
     #[test]
     fn behind_a_proxy_earlier_private_addresses_go_and_old_releases_find_nobody() {
-        let file = File::new("proxied");
+        let file = Place::new("cache-proxied");
         let private = SocketAddr::from(([192, 168, 1, 1], 4433));
-        let mut direct = Cache::open(&file.0);
+        let mut direct = Cache::open(file.path());
         direct.remember(&[
             (somebody(1), vec![private, at(1)[0]]),
             (somebody(2), vec![private]),
         ]);
         direct.save().unwrap();
 
-        let mut proxied = Cache::open_behind_proxy(file.0.clone());
+        let mut proxied = Cache::open_behind_proxy(file.path().into());
         assert_eq!(proxied.peers(), [Peer::at(somebody(1), &at(1))]);
         proxied.save().unwrap();
-        assert_eq!(Contacts::parse(&read(&file.0)).peers(), []);
+        assert_eq!(Contacts::parse(&read(file.path())).peers(), []);
 
         // The engine now remembers a private address only if the user has named it.
         proxied.remember(&[(somebody(3), vec![private])]);
         proxied.save().unwrap();
         assert_eq!(
-            Cache::open_behind_proxy(file.0.clone()).peers(),
+            Cache::open_behind_proxy(file.path().into()).peers(),
             proxied.peers()
         );
-        assert_eq!(Cache::open(&file.0).peers(), proxied.peers());
+        assert_eq!(Cache::open(file.path()).peers(), proxied.peers());
     }
 
     #[test]
     fn what_has_not_changed_is_not_written() {
-        let file = File::new("same");
-        let mut cache = Cache::open(&file.0);
+        let file = Place::new("cache-same");
+        let mut cache = Cache::open(file.path());
         cache.save().unwrap();
-        assert!(!file.0.exists());
+        assert!(!file.path().exists());
         cache.remember(&[(somebody(1), at(1))]);
         cache.save().unwrap();
-        std::fs::remove_file(&file.0).unwrap();
+        std::fs::remove_file(file.path()).unwrap();
         cache.remember(&[(somebody(1), at(1))]);
         cache.save().unwrap();
-        assert!(!file.0.exists());
+        assert!(!file.path().exists());
     }
 }

@@ -1,47 +1,36 @@
 use super::*;
 use crate::Identity;
+use crate::store::testing::Place;
 
 fn somebody(n: u8) -> Address {
     Identity::from_seed([n; 32]).address()
 }
 
-/// Names in a file that is removed at the end.
-struct Book(Names);
-
-impl Book {
-    fn new(about: &str, names: &[&str]) -> Self {
-        let file = format!("tom-names-{}-{about}", std::process::id());
-        let path = std::env::temp_dir().join(file);
-        let _ = std::fs::remove_file(&path);
-        let mut book = Self(Names::open(path).unwrap());
-        for (n, name) in (1..).zip(names) {
-            book.0.set(name, somebody(n)).unwrap();
-        }
-        book
+/// Names in a file that is removed with the place.
+fn book_with(about: &str, names: &[&str]) -> (Names, Place) {
+    let place = Place::new(&format!("names-{about}"));
+    let mut book = Names::open(place.path()).unwrap();
+    for (n, name) in (1..).zip(names) {
+        book.set(name, somebody(n)).unwrap();
     }
-}
-
-impl Drop for Book {
-    fn drop(&mut self) {
-        let _ = std::fs::remove_file(&self.0.path);
-    }
+    (book, place)
 }
 
 #[test]
 fn names_are_kept_changed_and_forgotten() {
-    let mut book = Book::new("kept", &["bob", "Zoë"]);
+    let (mut book, _place) = book_with("kept", &["bob", "Zoë"]);
     // The same letter, written in two parts.
-    assert_eq!(book.0.get("Zoe\u{308}"), Some(somebody(2)));
-    assert_eq!(book.0.of(&somebody(1)), Some("bob"));
-    assert_eq!(book.0.set("bob", somebody(3)).unwrap(), Some(somebody(1)));
-    assert_eq!(book.0.remove("Zoë").unwrap(), Some(somebody(2)));
-    let again = Names::open(&book.0.path).unwrap();
+    assert_eq!(book.get("Zoe\u{308}"), Some(somebody(2)));
+    assert_eq!(book.of(&somebody(1)), Some("bob"));
+    assert_eq!(book.set("bob", somebody(3)).unwrap(), Some(somebody(1)));
+    assert_eq!(book.remove("Zoë").unwrap(), Some(somebody(2)));
+    let again = Names::open(&book.path).unwrap();
     assert_eq!(again.iter().collect::<Vec<_>>(), [("bob", &somebody(3))]);
 }
 
 #[test]
 fn what_could_be_something_else_is_no_name() {
-    let mut book = Book::new("refused", &[]);
+    let (mut book, _place) = book_with("refused", &[]);
     let long = "a".repeat(33);
     for name in [
         "",
@@ -58,35 +47,35 @@ fn what_could_be_something_else_is_no_name() {
         "a,b",
         &long,
     ] {
-        let refused = book.0.set(name, somebody(1));
+        let refused = book.set(name, somebody(1));
         assert!(matches!(refused, Err(NameError::Name(_))), "{name:?}");
     }
     for name in ["anna-2", "Анна", "安娜", "अन्ना", "a.b_c"] {
-        assert!(book.0.set(name, somebody(1)).is_ok(), "{name:?}");
+        assert!(book.set(name, somebody(1)).is_ok(), "{name:?}");
     }
 }
 
 #[test]
 fn a_damaged_file_is_told_and_not_overwritten() {
-    let book = Book::new("damaged", &["bob"]);
+    let (book, _place) = book_with("damaged", &["bob"]);
     let text = format!("# people\nbob {}\nanna tom1x\n", somebody(1));
-    std::fs::write(&book.0.path, &text).unwrap();
-    let error = Names::open(&book.0.path).unwrap_err();
+    std::fs::write(&book.path, &text).unwrap();
+    let error = Names::open(&book.path).unwrap_err();
     assert!(error.to_string().contains("line 3"), "{error}");
-    assert_eq!(std::fs::read_to_string(&book.0.path).unwrap(), text);
+    assert_eq!(std::fs::read_to_string(&book.path).unwrap(), text);
 }
 
 #[test]
 fn near_misses_are_found() {
-    let book = Book::new("near", &["Barbara", "bob", "rob"]);
-    assert_eq!(book.0.near("barbra"), ["Barbara"]);
-    assert_eq!(book.0.near("bop"), ["bob"]);
-    assert!(book.0.near("nonsense").is_empty());
+    let (book, _place) = book_with("near", &["Barbara", "bob", "rob"]);
+    assert_eq!(book.near("barbra"), ["Barbara"]);
+    assert_eq!(book.near("bop"), ["bob"]);
+    assert!(book.near("nonsense").is_empty());
 }
 
 #[test]
 fn a_name_that_looks_like_somebody_you_know_is_flagged() {
-    let book = Book::new("looks", &["paul", "Anna", "bob"]);
+    let (book, _place) = book_with("looks", &["paul", "Anna", "bob"]);
     let stranger = somebody(9);
     // In order: a capital I, Cyrillic letters, full width, a gap, other case, a digit.
     for (name, whom) in [
@@ -97,15 +86,11 @@ fn a_name_that_looks_like_somebody_you_know_is_flagged() {
         ("ANNA", "Anna"),
         ("b0b", "bob"),
     ] {
-        let found = book.0.mistaken_for(name, &stranger);
+        let found = book.mistaken_for(name, &stranger);
         assert_eq!(found, Some(whom), "{name}");
     }
-    assert_eq!(book.0.mistaken_for("carla", &stranger), None);
-    assert_eq!(
-        book.0.mistaken_for("paul", &somebody(1)),
-        None,
-        "it is them"
-    );
+    assert_eq!(book.mistaken_for("carla", &stranger), None);
+    assert_eq!(book.mistaken_for("paul", &somebody(1)), None, "it is them");
 }
 
 #[test]
@@ -137,10 +122,10 @@ fn a_claimed_name_is_known_again_however_its_dot_is_typed() {
 
 #[test]
 fn the_name_in_an_answered_invite_is_kept_but_is_no_petname() {
-    let mut book = Book::new("answered", &["Ben"]);
-    book.0.set_answered("Ann", somebody(2)).unwrap();
-    book.0.set_answered("Ann", somebody(3)).unwrap();
-    let mut names = Names::open(&book.0.path).unwrap();
+    let (mut book, _place) = book_with("answered", &["Ben"]);
+    book.set_answered("Ann", somebody(2)).unwrap();
+    book.set_answered("Ann", somebody(3)).unwrap();
+    let mut names = Names::open(&book.path).unwrap();
     assert_eq!((names.get("Ann"), names.of(&somebody(2))), (None, None));
     assert_eq!(names.answered().count(), 2);
     names.set("Ann", somebody(2)).unwrap();
@@ -149,31 +134,31 @@ fn the_name_in_an_answered_invite_is_kept_but_is_no_petname() {
 
 #[test]
 fn answered_invites_have_a_limit_and_displace_no_petname() {
-    let mut book = Book::new("many-answered", &["Ben"]);
+    let (mut book, _place) = book_with("many-answered", &["Ben"]);
     let oldest = ("Oldest".to_owned(), somebody(2));
-    book.0.answered = vec![("Ann".to_owned(), somebody(3)); answered::MAX_ANSWERED - 1];
-    book.0.answered.push(oldest.clone());
-    book.0.set_answered("Cat", somebody(4)).unwrap();
-    assert_eq!(book.0.answered.len(), answered::MAX_ANSWERED);
-    assert!(!book.0.answered.contains(&oldest));
-    assert_eq!(book.0.get("Ben"), Some(somebody(1)));
+    book.answered = vec![("Ann".to_owned(), somebody(3)); answered::MAX_ANSWERED - 1];
+    book.answered.push(oldest.clone());
+    book.set_answered("Cat", somebody(4)).unwrap();
+    assert_eq!(book.answered.len(), answered::MAX_ANSWERED);
+    assert!(!book.answered.contains(&oldest));
+    assert_eq!(book.get("Ben"), Some(somebody(1)));
 }
 
 #[test]
 fn a_verification_stays_with_the_address_when_its_name_goes_to_another() {
-    let mut book = Book::new("verified", &["ann"]);
-    book.0.set_verified(somebody(1), true).unwrap();
-    book.0.set("ann", somebody(2)).unwrap();
-    let names = Names::open(&book.0.path).unwrap();
+    let (mut book, _place) = book_with("verified", &["ann"]);
+    book.set_verified(somebody(1), true).unwrap();
+    book.set("ann", somebody(2)).unwrap();
+    let names = Names::open(&book.path).unwrap();
     assert!(names.is_verified(&somebody(1)));
     assert!(!names.is_verified(&somebody(2)));
 }
 
 #[test]
 fn no_name_can_imitate_the_mark_of_a_verified_address() {
-    let mut book = Book::new("imitation", &[]);
+    let (mut book, _place) = book_with("imitation", &[]);
     for name in ["ann (verified)", "ann（verified）", "ann❨verified❩", "ann✓"] {
-        assert!(book.0.set(name, somebody(1)).is_err(), "{name}");
+        assert!(book.set(name, somebody(1)).is_err(), "{name}");
         let shown = claimed(name, &somebody(1));
         let is_plain = |c: char| c.is_ascii_alphanumeric() || " ·".contains(c);
         assert!(shown.chars().all(is_plain), "{shown}");
@@ -182,11 +167,11 @@ fn no_name_can_imitate_the_mark_of_a_verified_address() {
 
 #[test]
 fn a_full_list_of_verified_addresses_refuses_another_and_forgets_none() {
-    let mut book = Book::new("full", &[]);
-    book.0.book.verified = vec![somebody(1); AddressBook::CAPACITY];
-    let refusal = book.0.set_verified(somebody(2), true);
+    let (mut book, _place) = book_with("full", &[]);
+    book.book.verified = vec![somebody(1); AddressBook::CAPACITY];
+    let refusal = book.set_verified(somebody(2), true);
     assert!(matches!(refusal, Err(NameError::TooManyVerified)));
-    assert_eq!(book.0.verified().count(), AddressBook::CAPACITY);
-    book.0.set_verified(somebody(1), false).unwrap();
-    book.0.set_verified(somebody(2), true).unwrap();
+    assert_eq!(book.verified().count(), AddressBook::CAPACITY);
+    book.set_verified(somebody(1), false).unwrap();
+    book.set_verified(somebody(2), true).unwrap();
 }

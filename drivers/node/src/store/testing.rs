@@ -11,10 +11,10 @@ use tom_host::beside;
 use super::record::{Kept, Key};
 
 /// A file in a directory of its own, which is removed on drop.
-pub(super) struct Place(PathBuf);
+pub(crate) struct Place(PathBuf);
 
 impl Place {
-    pub(super) fn new(name: &str) -> Self {
+    pub(crate) fn new(name: &str) -> Self {
         Self::under(&std::env::temp_dir(), name)
     }
 
@@ -43,7 +43,7 @@ impl Place {
         copy
     }
 
-    pub(super) fn path(&self) -> &Path {
+    pub(crate) fn path(&self) -> &Path {
         &self.0
     }
 
@@ -78,6 +78,10 @@ impl Drop for Place {
     }
 }
 
+pub(super) fn owner() -> crate::Address {
+    crate::Identity::from_seed([1; 32]).address()
+}
+
 /// A store as the first release wrote it.
 pub(super) fn first_release(place: &Place, secret: &[u8]) -> BTreeMap<Key, Kept> {
     let about = TableDefinition::<&str, &[u8]>::new("tom-store");
@@ -91,13 +95,7 @@ pub(super) fn first_release(place: &Place, secret: &[u8]) -> BTreeMap<Key, Kept>
             .insert("version", 1_u64.to_le_bytes().as_slice())
             .unwrap();
         about
-            .insert(
-                "owner",
-                crate::Identity::from_seed([1; 32])
-                    .address()
-                    .as_bytes()
-                    .as_slice(),
-            )
+            .insert("owner", owner().as_bytes().as_slice())
             .unwrap();
         let mut records = write.open_table(records).unwrap();
         let key = [7; 17];

@@ -5,17 +5,15 @@ use std::time::Duration;
 
 use tom_core::api::RecordKind;
 
-use super::testing::Place;
+use super::testing::{Place, owner};
 use super::*;
-use crate::Identity;
 
 fn open(place: &Place) -> (Store, Vec<(RecordKey, Kept)>, mpsc::Receiver<()>) {
     let (wake, woken) = mpsc::channel();
-    let owner = Identity::from_seed([1; 32]).address();
     let wake = move || {
         let _nobody_waits = wake.send(());
     };
-    let (store, left) = Store::open(place.path(), owner, wake).unwrap();
+    let (store, left) = Store::open(place.path(), owner(), wake).unwrap();
     (store, left, woken)
 }
 

@@ -1,8 +1,7 @@
 #![allow(clippy::unwrap_used, reason = "a test may fail loudly")]
 
-use super::super::testing::Place;
+use super::super::testing::{Place, owner};
 use super::*;
-use crate::Identity;
 
 const DAY: u64 = 24 * 3_600;
 
@@ -36,7 +35,6 @@ fn after_a_start_of_the_machine_time_does_not_go_back() {
 #[cfg(target_os = "linux")]
 fn records_end_by_the_clock_they_were_written_by() {
     let place = Place::new("clock");
-    let owner = Identity::from_seed([1; 32]).address();
     let then = clock::unix().as_secs() - 2 * DAY;
     let key = |id| {
         let mut key = [id; 17];
@@ -44,11 +42,11 @@ fn records_end_by_the_clock_they_were_written_by() {
         key
     };
     let end = |secs| Some(UnixTime::from_secs(then + secs));
-    let (mut store, _) = Store::open(place.path(), owner, || {}).unwrap();
+    let (mut store, _) = Store::open(place.path(), owner(), || {}).unwrap();
     store.set_time(UnixTime::from_secs(then));
     store.write(key(1), 1, end(DAY), "lives by that clock");
     drop(store);
-    let (mut store, left) = Store::open(place.path(), owner, || {}).unwrap();
+    let (mut store, left) = Store::open(place.path(), owner(), || {}).unwrap();
     assert_eq!(left.len(), 1);
     assert!(near(store.time(), then));
     // The clock is set right, and the record written anew.
@@ -56,7 +54,7 @@ fn records_end_by_the_clock_they_were_written_by() {
     store.write(key(1), 2, end(3 * DAY), "lives by this one");
     store.write(key(2), 1, end(DAY), "has ended");
     drop(store);
-    let (_store, left) = Store::open(place.path(), owner, || {}).unwrap();
+    let (_store, left) = Store::open(place.path(), owner(), || {}).unwrap();
     assert_eq!(left.len(), 1);
     assert_eq!(left[0].1.version, 2);
 }

@@ -20,8 +20,7 @@ use tom_core::time::UnixTime;
 use super::super::earlier;
 use super::super::file::File;
 use super::super::record::{Change, Kept, Key};
-use super::super::testing::{Place, first_release};
-use crate::Identity;
+use super::super::testing::{Place, first_release, owner};
 
 const SECTOR: usize = 512;
 /// The outcomes that are tried for each cut.
@@ -138,7 +137,7 @@ impl Disk {
 }
 
 fn open(place: &Place) -> File {
-    File::open_or_make(place.path(), &Identity::from_seed([1; 32]).address()).unwrap()
+    File::open_or_make(place.path(), &owner()).unwrap()
 }
 
 /// Each image opens with one of these contents, and takes a further commit.

@@ -3,14 +3,9 @@
 use redb::{Database, ReadableDatabase, TableDefinition};
 
 use super::*;
-use crate::Identity;
-use crate::store::testing::{Place, first_release};
+use crate::store::testing::{Place, first_release, owner};
 
 const NOW: UnixTime = UnixTime::from_secs(2_000_000_000);
-
-fn owner() -> PublicKey {
-    Identity::from_seed([1; 32]).address()
-}
 
 fn kept(place: u64, bytes: &[u8]) -> Kept {
     Kept {
@@ -249,7 +244,7 @@ fn a_store_is_its_owners_alone() {
     assert!(refusal(place.path()).contains("chmod 600"));
     place.set_mode(0o600);
     drop(File::open_or_make(place.path(), &owner()).unwrap());
-    let other = Identity::from_seed([2; 32]).address();
+    let other = crate::Identity::from_seed([2; 32]).address();
     let error = File::open_or_make(place.path(), &other).err().unwrap();
     let error = error.to_string();
     assert!(error.contains("another identity"), "{error}");

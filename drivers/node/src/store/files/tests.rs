@@ -8,8 +8,7 @@ use tom_engine::StoreKey;
 use tom_host::beside;
 
 use super::*;
-use crate::Identity;
-use crate::store::testing::Place;
+use crate::store::testing::{Place, owner};
 use crate::store::{Store, export_decisions, import_decisions};
 
 const BLOCK: Key = [0x90; 17];
@@ -22,7 +21,7 @@ const SECOND: &str = ".decisions";
 fn location(place: &Place, has_file: bool) -> Location {
     Location {
         path: place.path().into(),
-        owner: Identity::from_seed([1; 32]).address(),
+        owner: owner(),
         has_file,
     }
 }
@@ -244,12 +243,11 @@ fn exported_decisions_come_back_without_messages_and_in_doubt() {
 #[test]
 fn a_node_that_stores_only_decisions_leaves_the_news_of_a_copy_to_the_next() {
     let place = Place::new("only-decisions");
-    let owner = location(&place, true).owner;
     with_history(&location(&place, true)).close();
     let copy = place.copy("only-decisions-copy");
-    drop(Store::open_for_decisions(copy.path(), owner, || {}).unwrap());
+    drop(Store::open_for_decisions(copy.path(), owner(), || {}).unwrap());
     for is_news in [true, false] {
-        let (store, left) = Store::open(copy.path(), owner, || {}).unwrap();
+        let (store, left) = Store::open(copy.path(), owner(), || {}).unwrap();
         assert_eq!((store.was_copied(), left.len()), (is_news, MESSAGES.len()));
     }
 }

@@ -6,6 +6,7 @@ use super::super::super::cipher::Cipher;
 use super::super::super::files::{Files, Location};
 use super::super::super::log::head::{Head, VERSION};
 use super::*;
+use crate::Identity;
 use crate::folder::{self, LockedIdentity, PassphraseKey, SEALED_FILES};
 
 const TEXT: &str = "words that only the owner may read\n";
@@ -22,11 +23,7 @@ fn dir(place: &Place) -> &Path {
 }
 
 fn open_store(place: &Place, identity: &Identity) -> Files {
-    let location = Location {
-        path: place.path().into(),
-        owner: identity.address(),
-        has_file: true,
-    };
+    let location = Location::with_file(place.path(), identity.address());
     Files::open(&location).unwrap()
 }
 
