@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 
-use crate::craft::neighbour::{ASK, BYE, YES};
+use crate::craft::neighbour::{BYE, YES};
 use crate::craft::*;
 
 /// A frame that the port has sent.

@@ -287,7 +287,7 @@ fn what_is_kept_comes_back_from_its_record() {
         );
     }
     for (number, is_own, grace) in [(1, false, 86_400), (2, true, 3_600)] {
-        let (reference, secret) = (named(number), Secret([8; 16]));
+        let (reference, secret) = (Reference(handle(number).0), Secret([8; 16]));
         custody.replace_with_proof(proof(reference, secret), now(9), |_| {});
         let (version, len) = custody.write(reference, &mut record).unwrap();
         let (place, expiry) = (given.place, given.expiry);
