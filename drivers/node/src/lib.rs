@@ -132,13 +132,13 @@
 //! address.
 //!
 //! ```no_run
-//! # async fn example(node: tom::Client, guest: tom::Address) -> Result<(), tom::Error> {
+//! # async fn example(node: tom::Client, caller: tom::Address) -> Result<(), tom::Error> {
 //! use tom::api::request::{Block, Grant, Revoke};
 //!
-//! let granted = node.request(Grant::new(guest.into(), "upper".into()).life_s(Some(3_600))).await?;
+//! let granted = node.request(Grant::new(caller.into(), "upper".into()).life_s(Some(3_600))).await?;
 //! println!("give this with each call: {}", granted.grant);
 //! node.request(Revoke::new(granted.grant)).await?;
-//! node.request(Block::new(guest.into())).await?;
+//! node.request(Block::new(caller.into())).await?;
 //! # Ok(()) }
 //! ```
 //!

@@ -187,7 +187,7 @@ pub struct RadioStatus {
     pub coding: u8,
     /// The power in dBm.
     pub power: u8,
-    /// How long this node has transmitted in the last hour, since its start.
+    /// How long this node has transmitted in the last hour.
     pub airtime: Duration,
     /// How long the node may transmit in any hour, or `None` if there is no limit.
     pub budget: Option<Duration>,

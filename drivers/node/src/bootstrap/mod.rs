@@ -157,10 +157,9 @@ impl Bootstrap {
 
     /// Remembers that there is an invite, which has to work after a restart too.
     pub(crate) fn note_invite(&mut self) {
-        if !std::mem::replace(&mut self.expects_callers, true)
-            && let Some(file) = &self.invited
-        {
-            let _only_this_run = tom_host::replace(file, "");
+        self.expects_callers = true;
+        if let Some(file) = self.invited.take().filter(|file| !file.exists()) {
+            let _only_this_run = tom_host::replace(&file, "");
         }
     }
 

@@ -226,7 +226,7 @@ impl Streams {
         if found.is_empty() {
             return;
         }
-        if self.hosts.len() >= MAX_HOSTS {
+        if self.hosts.len() >= MAX_HOSTS && !self.hosts.contains_key(&peer) {
             self.hosts.pop_first();
         }
         self.hosts.insert(peer, found);

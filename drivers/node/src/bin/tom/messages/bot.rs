@@ -10,7 +10,7 @@ use futures_util::future::try_join_all;
 use serde_json::json;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::time::Instant;
-use tom::api::{Hex, request};
+use tom::api::{Code, Hex, request};
 use tom::local_api::Failure;
 use tom::local_api::answers::Message;
 
@@ -90,11 +90,8 @@ pub(crate) async fn run(common: &Common, args: BotArgs) -> anyhow::Result<u8> {
     let ended = ending::requested(false);
     let address = witness.status().await?.address;
     say::never_wait();
-    if common.json {
-        say::line(json!({ "answering": address }));
-    } else {
-        say::line(format_args!("answering as {address}; end with Ctrl-C"));
-    }
+    let text = format!("answering as {address}; end with Ctrl-C");
+    common.report(json!({ "answering": address }), text);
     let result = tokio::select! {
         result = serve_all(common, &args, &host, &senders, &mut listeners, witness) => result,
         () = ended => Ok(()),
@@ -214,8 +211,11 @@ async fn answer(args: &BotArgs, host: &Host, message: &Message) -> anyhow::Resul
     let mut node = host.talk().await?;
     node.put(&submit).await?;
     let accepted = node.answer_or_error().await?.context(say::node_stopped())?;
-    let failure = Failure::from_json(&accepted);
-    Ok(failure.map_or(outcome, |error| format!("no answer: {error}")))
+    match Failure::from_json(&accepted) {
+        Some(failure) if failure.code == Code::NodeStopped => Err(failure.into()),
+        Some(failure) => Ok(format!("no answer: {failure}")),
+        None => Ok(outcome),
+    }
 }
 
 async fn output_of(

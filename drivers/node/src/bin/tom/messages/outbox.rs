@@ -25,13 +25,9 @@ pub(crate) async fn run(common: &Common) -> anyhow::Result<u8> {
     let messages = messages.into_items();
     let people = who::Directory::ask(&dir, node.as_mut()).await?;
     for message in &messages {
-        if common.json {
-            say::line(message);
-            continue;
-        }
         let obstacle = encryption::obstacle(message);
         let why = obstacle.map(|why| format!("; {why}")).unwrap_or_default();
-        say::line(describe(message, &people) + &why);
+        common.report(message, describe(message, &people) + &why);
     }
     #[cfg(feature = "cli")]
     let files = match &mut node {
@@ -85,11 +81,8 @@ pub(crate) async fn recall(common: &Common, id: String) -> anyhow::Result<u8> {
     }
     let recall = request::Recall::new(say::parse(&id)?);
     let answer = node.call_for_json(recall.into()).await?;
-    if common.json {
-        say::line(answer);
-    } else {
-        say::line("taken back: who keeps it for its recipient forgets it");
-    }
+    let text = "taken back: who keeps it for its recipient forgets it";
+    common.report(answer, text);
     Ok(DONE)
 }
 

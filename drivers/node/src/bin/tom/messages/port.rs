@@ -4,7 +4,6 @@ use clap::Args;
 use tom::api::{Address, request};
 
 use crate::shared::decisions::{ask, change, list};
-use crate::shared::output::say;
 use crate::shared::people::who::{self, Directory};
 use crate::shared::{Common, WrongInput};
 
@@ -59,10 +58,6 @@ async fn list_ports(common: &Common) -> anyhow::Result<()> {
     let people = Directory::open(&common.dir()?, Vec::new())?;
     let name = |address: &Address| people.name_and_address(&address.to_string());
     for open in ports {
-        if common.json {
-            say::line(open);
-            continue;
-        }
         let mut allowed: Vec<String> = open.allow.iter().map(name).collect();
         if open.public {
             allowed.push("anybody".into());
@@ -72,11 +67,8 @@ async fn list_ports(common: &Common) -> anyhow::Result<()> {
         } else {
             ""
         };
-        say::line(format_args!(
-            "{}  open to {}{only}",
-            open.port,
-            allowed.join(", ")
-        ));
+        let text = format!("{}  open to {}{only}", open.port, allowed.join(", "));
+        common.report(open, text);
     }
     Ok(())
 }

@@ -3,7 +3,6 @@
 use serde_json::json;
 
 use crate::shared::control::Connection;
-use crate::shared::output::say;
 use crate::shared::{Common, DONE, unlock};
 
 pub(crate) fn run(common: &Common) -> anyhow::Result<u8> {
@@ -13,15 +12,12 @@ pub(crate) fn run(common: &Common) -> anyhow::Result<u8> {
         Some(locked) => locked.address(),
         None => tom::Identity::load_or_create(&file)?.address(),
     };
-    if common.json {
-        say::line(json!({
-            "address": address.to_string(),
-            "handle": address.handle().to_string(),
-            "file": file.display().to_string(),
-        }));
-    } else {
-        say::line(address);
-    }
+    let json = json!({
+        "address": address.to_string(),
+        "handle": address.handle().to_string(),
+        "file": file.display().to_string(),
+    });
+    common.report(json, address);
     Ok(DONE)
 }
 
@@ -29,10 +25,7 @@ pub(crate) fn run(common: &Common) -> anyhow::Result<u8> {
 pub(crate) async fn ask(common: &Common) -> anyhow::Result<u8> {
     let mut node = Connection::running(common).await?;
     let status = node.status().await?;
-    if common.json {
-        say::line(json!({ "address": status.address, "handle": status.handle, "file": null }));
-    } else {
-        say::line(status.address);
-    }
+    let json = json!({ "address": status.address, "handle": status.handle, "file": null });
+    common.report(json, status.address);
     Ok(DONE)
 }

@@ -165,10 +165,7 @@ fn print(common: &Common, path: &Path) -> anyhow::Result<u8> {
 }
 
 fn report(common: &Common, is_locked: bool, state: &str) -> u8 {
-    if common.json {
-        say::line(json!({ "locked": is_locked }));
-    } else {
-        say::line(format_args!("the data folder {state}"));
-    }
+    let text = format!("the data folder {state}");
+    common.report(json!({ "locked": is_locked }), text);
     DONE
 }

@@ -167,11 +167,8 @@ fn uninstall(common: &Common) -> anyhow::Result<u8> {
 }
 
 fn tell(common: &Common, what: &str, file: &Path) {
-    if common.json {
-        say::line(json!({ "service": what, "file": file }));
-    } else {
-        say::line(format_args!("{what} {}", file.display()));
-    }
+    let text = format!("{what} {}", file.display());
+    common.report(json!({ "service": what, "file": file }), text);
 }
 
 /// The `tom node` command line with these options, independent of the working directory.

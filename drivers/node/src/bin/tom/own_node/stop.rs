@@ -8,7 +8,7 @@ use tokio::time::{Instant, sleep};
 use tom::api::request;
 
 use crate::shared::control::{Connection, Request};
-use crate::shared::output::{say, warnings};
+use crate::shared::output::warnings;
 use crate::shared::{Common, DONE};
 
 /// A large store takes a while to close.
@@ -31,15 +31,11 @@ pub(crate) async fn run(common: &Common) -> anyhow::Result<u8> {
             sleep(LOOK_AGAIN).await;
         }
     }
-    if common.json {
-        say::line(json!({ "stopped": stopped }));
-    } else if stopped {
-        say::line("the node has ended");
+    let text = if stopped {
+        "the node has ended".to_owned()
     } else {
-        say::line(format_args!(
-            "no node runs with the files in {}",
-            dir.display()
-        ));
-    }
+        format!("no node runs with the files in {}", dir.display())
+    };
+    common.report(json!({ "stopped": stopped }), text);
     Ok(DONE)
 }

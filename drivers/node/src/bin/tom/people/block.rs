@@ -5,7 +5,6 @@ use serde_json::json;
 use tom::api::request;
 
 use crate::shared::decisions::{change, list};
-use crate::shared::output::say;
 use crate::shared::people::who::{self, Directory};
 use crate::shared::{Common, DONE};
 
@@ -49,11 +48,8 @@ async fn list_blocked(common: &Common) -> anyhow::Result<()> {
     let blocked = list(common, request::Blocked::new()).await?;
     let people = Directory::open(&common.dir()?, Vec::new())?;
     for address in blocked {
-        if common.json {
-            say::line(json!({ "address": address.json }));
-        } else {
-            say::line(people.name_and_address(&address.typed.to_string()));
-        }
+        let text = people.name_and_address(&address.typed.to_string());
+        common.report(json!({ "address": address.json }), text);
     }
     Ok(())
 }

@@ -76,11 +76,9 @@ async fn as_they_call_themselves(
 }
 
 fn tell(common: &Common, name: &str, address: &tom::Address, is: &str) {
-    if common.json {
-        say::line(json!({ "name": name, "address": address.to_string() }));
-    } else {
-        say::line(format_args!("{name} {is} {address}"));
-    }
+    let json = json!({ "name": name, "address": address.to_string() });
+    let text = format!("{name} {is} {address}");
+    common.report(json, text);
 }
 
 /// The address stays in the second column, where scripts expect it.
@@ -91,12 +89,9 @@ fn listed(names: &Names, name: &str, address: &tom::Address) -> String {
 pub(crate) fn names(common: &Common) -> anyhow::Result<u8> {
     let names = who::names(&common.dir()?)?;
     for (name, address) in names.iter() {
-        if common.json {
-            let fields = json!({ "name": name, "address": address.to_string() });
-            say::line(who::with_verified(fields, names.is_verified(address)));
-        } else {
-            say::line(listed(&names, name, address));
-        }
+        let fields = json!({ "name": name, "address": address.to_string() });
+        let json = who::with_verified(fields, names.is_verified(address));
+        common.report(json, listed(&names, name, address));
     }
     for (name, address) in names.answered() {
         if common.json {
@@ -123,12 +118,7 @@ pub(crate) async fn unpin(common: &Common, peer: &str) -> anyhow::Result<u8> {
     let answer = node
         .call_for_json(request::Unpin::new(address.into()).into())
         .await?;
-    if common.json {
-        say::line(answer);
-    } else {
-        say::line(
-            "unpinned: the next message asks for a new key, and is classical if it gets none",
-        );
-    }
+    let text = "unpinned: the next message asks for a new key, and is classical if it gets none";
+    common.report(answer, text);
     Ok(DONE)
 }

@@ -53,21 +53,17 @@ pub(crate) async fn run(common: &Common, args: &PeersArgs) -> anyhow::Result<u8>
             continue;
         }
         let address = peer.address.0;
-        if common.json {
-            say::line(who::with_verified(peer.json, names.is_verified(&address)));
-            continue;
-        }
         let name = match names.of(&address) {
             Some(petname) => petname.to_owned(),
             None => claimed(&peer.name, &address),
         };
         let protection = peer.protection.map(|protection| format!("  {protection}"));
         let called = name + who::verified_suffix(&names, &address);
-        say::line(format_args!(
-            "{called:24} {:16} {address}{}",
-            presence(&peer, &status),
-            protection.unwrap_or_default()
-        ));
+        let presence = presence(&peer, &status);
+        let protection = protection.unwrap_or_default();
+        let json = who::with_verified(peer.json, names.is_verified(&address));
+        let text = format!("{called:24} {presence:16} {address}{protection}");
+        common.report(json, text);
     }
     if !common.json {
         let size = size(&status.network);

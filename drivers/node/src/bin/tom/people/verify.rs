@@ -127,13 +127,9 @@ async fn decide(common: &Common, who: &Who, is_verified: bool) -> anyhow::Result
         crate::shared::encryption::prepare(common, who.address).await;
     }
     let person = who.in_full().replace(who::VERIFIED, "");
-    if common.json {
-        say::line(json!({ "address": who.address.to_string(), "verified": is_verified }));
-    } else if is_verified {
-        say::line(format_args!("{person} is verified"));
-    } else {
-        say::line(format_args!("{person} is not verified"));
-    }
+    let json = json!({ "address": who.address.to_string(), "verified": is_verified });
+    let is = if is_verified { "is" } else { "is not" };
+    common.report(json, format!("{person} {is} verified"));
     Ok(DONE)
 }
 
@@ -144,11 +140,9 @@ fn list(common: &Common) -> anyhow::Result<u8> {
     for address in names.verified() {
         let name = names.of(address);
         let address = address.to_string();
-        if common.json {
-            say::line(json!({ "name": name, "address": address, "verified": true }));
-        } else {
-            say::line(people.name_and_address(&address));
-        }
+        let json = json!({ "name": name, "address": address, "verified": true });
+        let text = people.name_and_address(&address);
+        common.report(json, text);
     }
     if names.verified().next().is_none() && !common.json {
         say::aside("tom: nobody is verified yet; compare digits with `tom verify NAME`");

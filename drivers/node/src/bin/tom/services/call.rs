@@ -102,13 +102,9 @@ pub(super) async fn find(common: &Common, args: FindArgs) -> anyhow::Result<u8> 
     target::note_if_open(common, &service);
     let people = who::Directory::open(&common.dir()?, Vec::new())?;
     for provider in providers {
-        if common.json {
-            say::line(provider);
-            continue;
-        }
         let name = people.full_name(&provider.address.to_string());
         let line = format!("{name}  {}", provider.tags.join(","));
-        say::line(say::printable(line.trim_end()));
+        common.report(provider, say::printable(line.trim_end()));
     }
     Ok(DONE)
 }

@@ -152,10 +152,6 @@ pub(super) async fn list(common: &Common, args: ListArgs) -> anyhow::Result<u8> 
         .await?
         .into_items()
     {
-        if common.json {
-            say::line(grant);
-            continue;
-        }
         let Granted { id, service, .. } = &grant.typed;
         let holder = people.name_and_address(&grant.holder.to_string());
         let untold = grant.revoking_at.iter();
@@ -169,10 +165,8 @@ pub(super) async fn list(common: &Common, args: ListArgs) -> anyhow::Result<u8> 
         } else {
             String::new()
         };
-        say::line(format_args!(
-            "{id}  {service}  {holder}  {}{state}",
-            terms(&grant)
-        ));
+        let text = format!("{id}  {service}  {holder}  {}{state}", terms(&grant));
+        common.report(grant, text);
     }
     Ok(DONE)
 }

@@ -82,11 +82,8 @@ impl OfferArgs {
             "those you have allowed or given a grant"
         };
         say::never_wait();
-        if common.json {
-            say::line(json!({ "serving": service, "target": target }));
-        } else {
-            say::line(format_args!("serving {target} to {whom}; end with Ctrl-C"));
-        }
+        let text = format!("serving {target} to {whom}; end with Ctrl-C");
+        common.report(json!({ "serving": service, "target": target }), text);
         Ok(Offer {
             common,
             serve,

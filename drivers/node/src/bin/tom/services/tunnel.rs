@@ -265,11 +265,8 @@ async fn listen(common: &Common, named: &TargetArgs, at: SocketAddr) -> anyhow::
     let listener = bind(at).with_context(|| format!("cannot listen on {at}"))?;
     let at = listener.local_addr()?;
     say::never_wait();
-    if common.json {
-        say::line(json!({ "listening": at }));
-    } else {
-        say::line(format_args!("listening on {at}; end with Ctrl-C"));
-    }
+    let text = format!("listening on {at}; end with Ctrl-C");
+    common.report(json!({ "listening": at }), text);
     let capacity = if channels.are_shared() {
         capacity()
     } else {

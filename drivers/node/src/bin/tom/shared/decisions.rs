@@ -18,11 +18,7 @@ pub(crate) async fn ask(common: &Common, request: Request) -> anyhow::Result<ser
 
 pub(crate) async fn change(common: &Common, request: Request, done: String) -> anyhow::Result<()> {
     let answer = ask(common, request).await?;
-    if common.json {
-        say::line(answer);
-    } else {
-        say::line(done);
-    }
+    common.report(answer, done);
     Ok(())
 }
 

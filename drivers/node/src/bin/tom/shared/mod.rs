@@ -14,6 +14,7 @@ pub(crate) mod unlock;
 #[cfg(feature = "cli")]
 pub(crate) mod waiting;
 
+use std::fmt::Display;
 use std::path::{Path, PathBuf};
 
 use clap::Args;
@@ -62,6 +63,15 @@ pub(crate) struct Common {
 }
 
 impl Common {
+    /// Prints a result in the form that was asked for.
+    pub(crate) fn report(&self, json: impl Display, text: impl Display) {
+        if self.json {
+            output::say::line(json);
+        } else {
+            output::say::line(text);
+        }
+    }
+
     /// The directory of this node's files.
     pub(crate) fn dir(&self) -> anyhow::Result<PathBuf> {
         match &self.data {

@@ -6,7 +6,8 @@ use anyhow::Context;
 use clap::Args;
 use serde_json::json;
 use tokio::time::Instant;
-use tom::api::request;
+use tom::api::{Code, request};
+use tom::local_api::Failure;
 use tom::local_api::answers::Message;
 
 use crate::shared::control::{Answer, Connection, add_fields, patience};
@@ -129,8 +130,8 @@ async fn print(
             reader.read(lines.join("\n")).await?;
         }
         let confirmed = node.confirm(messages.len()).await;
-        confirmed
-            .context("the node has stopped, and will hand over what was last printed once more")?;
+        let text = "the node has stopped, and will hand over what was last printed once more";
+        confirmed.context(Failure::new(Code::NodeStopped, text))?;
         left -= lines.len() as u64;
         // With --read there is one message at a time. One that was not printed gets no receipt.
         if args.read

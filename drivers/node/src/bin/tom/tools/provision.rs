@@ -67,11 +67,9 @@ pub(crate) fn run(common: &Common, args: &ProvisionArgs) -> anyhow::Result<u8> {
         return Err(WrongInput(format!("{file} exists, and is no page; name another file")).into());
     }
     std::fs::write(&args.file, page.to_bytes()).with_context(|| format!("cannot write {file}"))?;
-    if common.json {
-        say::line(json!({ "file": file.to_string(), "bytes": Page::LEN }));
-    } else {
-        say::line(format!("wrote {} bytes to {file}", Page::LEN));
-    }
+    let json = json!({ "file": file.to_string(), "bytes": Page::LEN });
+    let text = format!("wrote {} bytes to {file}", Page::LEN);
+    common.report(json, text);
     Ok(DONE)
 }
 

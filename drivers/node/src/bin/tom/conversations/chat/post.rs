@@ -149,7 +149,7 @@ impl Post {
     pub(super) fn check(&self) -> anyhow::Result<()> {
         let is_stuck =
             !self.unaccepted.is_empty() && self.waits_since.elapsed() >= patience::ACCEPTED;
-        anyhow::ensure!(!is_stuck, patience::NOT_ACCEPTED);
+        anyhow::ensure!(!is_stuck, patience::not_accepted());
         Ok(())
     }
 

@@ -226,10 +226,7 @@ pub(super) async fn get(common: &Common, args: GetArgs) -> anyhow::Result<u8> {
     };
     let advice = ". With --rename it gets another name instead";
     let fetched = fetched.map_err(|error| say::advise(error, Code::NameTaken, advice))?;
-    if common.json {
-        say::line(fetched);
-    } else {
-        say::line(say::printable(fetched.path.as_deref().unwrap_or_default()));
-    }
+    let text = say::printable(fetched.path.as_deref().unwrap_or_default());
+    common.report(fetched, text);
     Ok(DONE)
 }

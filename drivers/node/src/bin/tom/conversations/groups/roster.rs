@@ -71,11 +71,7 @@ pub(crate) struct LeaveArgs {
 
 /// Prints the node's answer with `--json`, and otherwise these words.
 fn tell<T>(common: &Common, answer: &Answer<T>, words: impl std::fmt::Display) -> u8 {
-    if common.json {
-        say::line(answer);
-    } else {
-        say::line(words);
-    }
+    common.report(answer, words);
     DONE
 }
 
@@ -106,11 +102,7 @@ pub(super) async fn list(common: &Common) -> anyhow::Result<u8> {
         };
         // The name comes last, so that it cannot imitate another column.
         let name = say::printable(&group.name);
-        tell(
-            common,
-            group,
-            format_args!("{}  {part}  {name}", group.group),
-        );
+        common.report(group, format!("{}  {part}  {name}", group.group));
     }
     if !common.json {
         say_dropped(&mut node, &all, &people).await?;

@@ -155,13 +155,11 @@ pub(super) async fn publish(common: &Common, args: PubArgs) -> anyhow::Result<u8
         Ok(peers) => peers,
         Err(error) => return Err(restart::with_cause(common, error).await),
     };
-    if common.json {
-        say::line(json!({ "topic": topic.id, "peers": peers }));
-    } else if peers == 0 {
-        say::line("published, but no other node that subscribes was found");
-    } else {
-        say::line("published; nothing proves that it arrives");
-    }
+    let text = match peers {
+        0 => "published, but no other node that subscribes was found",
+        _ => "published; nothing proves that it arrives",
+    };
+    common.report(json!({ "topic": topic.id, "peers": peers }), text);
     Ok(if peers == 0 { NOT_PROVEN } else { DONE })
 }
 

@@ -64,18 +64,12 @@ async fn list(common: &Common) -> anyhow::Result<u8> {
     let all = all?;
     let people = Directory::open(&common.dir()?, Vec::new())?;
     for transfer in &all {
-        if common.json {
-            say::line(people.json_about(&transfer.peer, &transfer.json));
-            continue;
-        }
         let way = if transfer.outgoing { "to" } else { "from" };
         let peer = people.full_name(&transfer.peer.to_string());
-        say::line(format_args!(
-            "{}  {} {way} {peer}, {}",
-            transfer.id,
-            describe(transfer),
-            super::state_of(transfer)
-        ));
+        let what = describe(transfer);
+        let state = super::state_of(transfer);
+        let text = format!("{}  {what} {way} {peer}, {state}", transfer.id);
+        common.report(people.json_about(&transfer.peer, &transfer.json), text);
     }
     if !common.json {
         let idle = if is_offline {

@@ -59,10 +59,6 @@ pub(crate) async fn recall(
     };
     let cancel = request::CancelTransfer::new(transfer.id.clone());
     let cancelled = node.call_for_json(cancel.into()).await?;
-    if common.json {
-        say::line(cancelled);
-    } else {
-        say::line(format_args!("taken back: {}", describe(&transfer)));
-    }
+    common.report(cancelled, format!("taken back: {}", describe(&transfer)));
     Ok(true)
 }

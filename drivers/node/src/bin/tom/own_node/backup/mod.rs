@@ -126,17 +126,10 @@ pub(crate) fn save(common: &Common, args: &BackupArgs) -> anyhow::Result<u8> {
     let decisions = tom::store::export_decisions(&store(&dir), &identity.address())?;
     files.insert(DECISIONS.into(), say::hex(&decisions));
     write_new(&args.file, &seal(&files, &passphrase)?)?;
-    if common.json {
-        say::line(
-            json!({ "address": identity.address().to_string(), "file": args.file.to_string_lossy() }),
-        );
-    } else {
-        say::line(format_args!(
-            "saved {} in {}",
-            identity.address(),
-            args.file.display()
-        ));
-    }
+    let json =
+        json!({ "address": identity.address().to_string(), "file": args.file.to_string_lossy() });
+    let text = format!("saved {} in {}", identity.address(), args.file.display());
+    common.report(json, text);
     Ok(DONE)
 }
 
@@ -228,13 +221,9 @@ pub(crate) fn restore(common: &Common, args: &BackupArgs) -> anyhow::Result<u8> 
          revoked, and run `tom grants --confirm`"
     );
     say::note(common.json, json!({ "doubts_grants": true }), &text);
-    if common.json {
-        say::line(json!({ "address": address.to_string() }));
-    } else {
-        say::line(format_args!(
-            "restored {address}; run `tom stop` on the old machine, then `tom node` here"
-        ));
-    }
+    let text =
+        format!("restored {address}; run `tom stop` on the old machine, then `tom node` here");
+    common.report(json!({ "address": address.to_string() }), text);
     Ok(DONE)
 }
 

@@ -125,10 +125,13 @@ pub(crate) async fn unless_silent(
 /// Extra time for the node to accept a message. After that, its disk or its outbox must be full.
 pub(crate) const ACCEPTED: Duration = Duration::from_secs(10);
 
-pub(crate) const NOT_ACCEPTED: &str = "the node has not accepted the message in 10 s: its disk or its outbox is full; \
-    make room, see `tom outbox`, and then look there before you send it again";
+pub(crate) fn not_accepted() -> Failure {
+    let text = "the node has not accepted the message in 10 s: its disk or its outbox is full; \
+        make room, see `tom outbox`, and then look there before you send it again";
+    Failure::new(Code::NotAccepted, text)
+}
 
 pub(crate) async fn accepted<T>(answer: impl Future<Output = T>) -> anyhow::Result<T> {
     let answer = tokio::time::timeout(ACCEPTED, answer).await;
-    answer.with_context(|| Failure::new(Code::NotAccepted, NOT_ACCEPTED))
+    answer.with_context(not_accepted)
 }

@@ -3,7 +3,7 @@
 #[cfg(feature = "cli")]
 pub(crate) mod restart;
 
-use anyhow::{Context, anyhow};
+use anyhow::Context;
 #[cfg(feature = "cli")]
 use serde_json::json;
 use tom::Client;
@@ -107,9 +107,8 @@ impl Host {
 
     /// Opens a control connection.
     pub(crate) async fn talk(&self) -> anyhow::Result<Connection> {
-        Connection::find(&self.common)
-            .await?
-            .ok_or_else(|| anyhow!("the node has ended; start it again with `tom node`"))
+        let node = Connection::find(&self.common).await?;
+        node.with_context(say::node_stopped)
     }
 
     /// Connects to the node, and waits for it if it has stopped. Starting one here would keep a service from coming back.
