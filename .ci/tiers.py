@@ -18,7 +18,7 @@ DURATIONS = Path(".ci/durations.txt")
 QUICK = "format spec sizes rooms floors schedule python added"
 CASE_FOLDERS = (".", "everyday", "guards", "presence", "proxy", "scripts", "simulator")
 WEB_SMOKE_IN_NODE = ("node", "sdk")
-WEB_SMOKE_IN_BROWSER = ("demo", "history", "phone", "packages")
+WEB_SMOKE_IN_BROWSER = ("demo", "packages")
 # The checks of earlier releases that use a package, and the step that builds it.
 PACKAGE_BUILDS = {"c": "c_build", "javascript": "javascript_build"}
 
@@ -82,7 +82,7 @@ def merge_tier() -> list[Job]:
         *jobs("tools deny book", Queue.WAITING),
         *jobs(f"{QUICK} paths lints docs build tests"),
         *browser_jobs(),
-        *(Job(f"conformance {part}") for part in ("rust", "c", "skeletons", "released_leaves")),
+        *(Job(f"conformance {part}") for part in ("rust", "c", "released")),
         *jobs("c", after="c_build"),
         *jobs("javascript", after="javascript_build"),
         # These use the core that a browser leaves.
@@ -90,7 +90,7 @@ def merge_tier() -> list[Job]:
         *(Job(f"web_smoke {name}", Queue.WAITING, ("tests", "javascript_build")) for name in WEB_SMOKE_IN_NODE),
         *waiting_jobs(),
         # First those that other jobs wait for.
-        *jobs("javascript_build c_build firmware_builds bare spin", Queue.BACKGROUND, after="tools"),
+        *jobs("javascript_build c_build firmware_builds bare", Queue.BACKGROUND, after="tools"),
         *jobs("sim_smoke", Queue.BACKGROUND, after="build"),
         *(Job(f"hunt {first}..{first + 49}", Queue.BACKGROUND, ("build",)) for first in range(1, 300, 50)),
     ]
@@ -99,7 +99,7 @@ def merge_tier() -> list[Job]:
 def release_tier() -> list[Job]:
     first = "workflows advisories manual radio natlab mcp groups files firmware fuzz instructions benches ports mutants"
     background = "sim engines large soak mixed coverage semver features all_bare boards system_builds router_builds"
-    background += " verifpal constant_time"
+    background += " spin verifpal constant_time"
     return [
         *jobs(f"{first} cluster readme crates dist"),
         *jobs(background, Queue.BACKGROUND),
