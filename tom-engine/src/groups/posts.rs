@@ -4,7 +4,7 @@ use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
 use alloc::vec::Vec;
 
 use tom_core::identity::PublicKey;
-use tom_core::time::Span;
+use tom_core::time::{Instant, Span};
 
 use super::addressees::Addressees;
 use super::agenda::Agenda;
@@ -42,8 +42,8 @@ pub(super) struct Posts {
     /// The highest clock and the highest place that any post has had.
     pub(super) last_clock: u64,
     pub(super) last_place: u64,
-    /// Whether the group was read from the store, which may have lost posts that a reader has seen.
-    pub(super) is_restored: bool,
+    /// When the group was read from the store, which may have lost posts that a reader has seen.
+    pub(super) restored_at: Option<Instant>,
     /// What the other groups leave of the budget. The table sets it whenever it hands the group out.
     pub(super) allowance: usize,
     /// What these posts take of the budget: together, and for each author.

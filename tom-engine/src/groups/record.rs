@@ -246,7 +246,7 @@ impl Groups {
         match (kind, group) {
             (Kind::Group, _) => {
                 let mut group = read_group(reader).ok_or(BadRecord)?;
-                group.posts.is_restored = true;
+                group.posts.restored_at = Some(cx.now());
                 self.table.all.insert(id.group, Box::new(group));
             }
             (Kind::Invitation, _) => {

@@ -165,9 +165,11 @@ impl Group {
         }
         // Places follow the clock, so that they also rise across a restart after which no post is left.
         let mut place = cx.unix_ms();
-        if core::mem::take(&mut self.posts.is_restored) {
-            // The clock of the last run may have been ahead.
-            place += cx.settings().skew.as_millis();
+        if let Some(restored_at) = self.posts.restored_at.take() {
+            // The clock of the last run may have been ahead. This lead counts from the start, so that it has worn off
+            // by the time that the next run has to overtake it.
+            let uptime = cx.now().since(restored_at).as_millis();
+            place += cx.settings().skew.as_millis().saturating_sub(uptime);
         }
         held.place = place.max(self.posts.last_place + 1);
         let held = self.posts.insert(held);
