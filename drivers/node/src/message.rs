@@ -7,6 +7,7 @@
 use std::collections::BTreeMap;
 use std::fmt;
 use std::ops::Deref;
+use std::panic::AssertUnwindSafe;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
@@ -142,7 +143,7 @@ impl fmt::Debug for Message {
 pub(crate) struct Inbox {
     inner: Mutex<Inner>,
     arrived: Notify,
-    pub(crate) pump: AtomicWaker,
+    pub(crate) pump: AssertUnwindSafe<AtomicWaker>,
 }
 
 /// A message that the application has confirmed.

@@ -9,6 +9,12 @@ use tom::{Client, Identity, MessageState, Outgoing, Peer};
 
 const PATIENCE: Duration = Duration::from_secs(60);
 
+// Released programs may take these across `catch_unwind`.
+const _: () = {
+    const fn is_unwind_safe<T: std::panic::UnwindSafe + std::panic::RefUnwindSafe>() {}
+    is_unwind_safe::<(Client, tom::Messages, tom::Stream, tom_quinn::Events)>();
+};
+
 async fn client(seed: u8, peers: &[&Peer]) -> Client {
     let mut builder = Client::builder()
         .patience(PATIENCE)

@@ -5,6 +5,7 @@
 
 use std::collections::VecDeque;
 use std::future::poll_fn;
+use std::panic::AssertUnwindSafe;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, PoisonError};
 use std::task::{Context, Poll};
@@ -25,7 +26,7 @@ pub(crate) struct Abandoned;
 pub(crate) struct Inbox {
     queue: Mutex<VecDeque<Event>>,
     ended: AtomicBool,
-    reader: AtomicWaker,
+    reader: AssertUnwindSafe<AtomicWaker>,
     room: Semaphore,
     capacity: usize,
 }
@@ -36,7 +37,7 @@ impl Inbox {
         Self {
             queue: Mutex::default(),
             ended: AtomicBool::new(false),
-            reader: AtomicWaker::new(),
+            reader: AssertUnwindSafe::default(),
             room: Semaphore::new(capacity),
             capacity,
         }
