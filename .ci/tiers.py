@@ -60,6 +60,8 @@ def browser_jobs() -> list[Job]:
 
 def waiting_jobs() -> list[Job]:
     found = [waiting(step) for step in ("examples", "demo", "api", "wheel", "nat_smoke")]
+    # In the main queue it would run last, and leave a core idle.
+    found.append(waiting("conformance released"))
     found.append(waiting("matrix", "javascript_build"))
     found += [waiting(step, "firmware_builds") for step in ("footprint", "sensor")]
     for release, check in compat_checks():
@@ -82,7 +84,7 @@ def merge_tier() -> list[Job]:
         *jobs("tools deny book", Queue.WAITING),
         *jobs(f"{QUICK} paths lints docs build tests"),
         *browser_jobs(),
-        *(Job(f"conformance {part}") for part in ("rust", "c", "released")),
+        *(Job(f"conformance {part}") for part in ("rust", "c")),
         *jobs("c", after="c_build"),
         *jobs("javascript", after="javascript_build"),
         # These use the core that a browser leaves.
