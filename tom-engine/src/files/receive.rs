@@ -18,6 +18,8 @@ use crate::wire::name;
 
 /// An attempt to reach the sender is given up after this long. Another follows.
 const CONNECT_PATIENCE: Span = Span::from_secs(10);
+/// A refused pull waits this long for the sender's CANCEL, which has the cause. Spec FIL-7.
+const CANCEL_PATIENCE: Span = Span::from_secs(10);
 /// A sender that comes back in silence is found within about this time, however long it was away.
 const LONGEST_PAUSE: Span = Span::from_secs(300);
 
@@ -200,17 +202,18 @@ impl Transfer {
         };
         let now = round.cx.now();
         match end_of_stream.or(end_of_attempt) {
-            Some(PullEnd::Refused) => {
-                let why = "the sender does not offer it any more; ask for the file again";
-                return Err(Cause::new(Code::SourceChanged, why));
-            }
+            Some(PullEnd::Refused) => sink.fail_at = Some(now.plus(CANCEL_PATIENCE)),
             Some(PullEnd::Repeatable) => {
                 sink.connect_at = now.plus(pause_after(sink.failures));
                 sink.failures += 1;
             }
             Some(PullEnd::NoRoom) | None => {}
         }
-        if self.stream.is_some() || sink.is_connecting {
+        if has_come(round, sink.fail_at) {
+            let why = "the sender does not offer it any more; ask for the file again";
+            return Err(Cause::new(Code::SourceChanged, why));
+        }
+        if self.stream.is_some() || sink.is_connecting || sink.fail_at.is_some() {
             return Ok(());
         }
         let last_heard = round.streams.tokens.last_heard(&self.peer);

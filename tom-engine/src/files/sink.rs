@@ -64,6 +64,8 @@ pub(super) struct Sink {
     pub(super) unanswered_since: Option<Instant>,
     /// The pulls and attempts that have ended since a piece last came.
     pub(super) failures: u64,
+    /// When it stops waiting to hear why the sender has refused a pull.
+    pub(super) fail_at: Option<Instant>,
 }
 
 impl Sink {

@@ -43,6 +43,8 @@ struct Host {
     disk: Disk,
     writes: u64,
     disk_hangs: bool,
+    /// The writes that have come while it hung.
+    hung_writes: Vec<(StoreKey, u32, Vec<u8>)>,
     /// In place of the rate that the network has for all.
     uplink_bytes_per_ms: Option<u64>,
     /// When its uplink will have sent all, in microseconds.
@@ -149,6 +151,7 @@ impl Net {
                 disk,
                 writes,
                 disk_hangs: false,
+                hung_writes: Vec::new(),
                 uplink_bytes_per_ms: None,
                 uplink_free_us: 0,
                 received,
@@ -313,21 +316,12 @@ impl Host {
                 },
                 Output::Event(event) => self.events.push(event),
                 Output::Reply { id, result } => assert!(self.replies.insert(id, result).is_none()),
-                Output::Store { .. } if self.disk_hangs => {}
                 Output::Store {
                     key,
                     version,
                     bytes,
                     ..
-                } => {
-                    self.writes += 1;
-                    let place = self
-                        .disk
-                        .get(&key)
-                        .map_or(self.writes, |(place, ..)| *place);
-                    self.disk.insert(key, (place, version, bytes.to_vec()));
-                    self.engine.stored(now, key, version, true).unwrap();
-                }
+                } => self.write(now, key, version, bytes.to_vec()),
                 Output::Forget(key) => _ = self.disk.remove(&key),
                 Output::Load(_) if self.disk_hangs => {}
                 Output::Load(key) => {
@@ -336,6 +330,27 @@ impl Host {
                 }
                 other => self.others.push(other),
             }
+        }
+    }
+
+    fn write(&mut self, now: Instant, key: StoreKey, version: u32, bytes: Vec<u8>) {
+        if self.disk_hangs {
+            self.hung_writes.push((key, version, bytes));
+            return;
+        }
+        self.writes += 1;
+        let place = self
+            .disk
+            .get(&key)
+            .map_or(self.writes, |(place, ..)| *place);
+        self.disk.insert(key, (place, version, bytes));
+        self.engine.stored(now, key, version, true).unwrap();
+    }
+
+    fn resume_disk(&mut self, now: Instant) {
+        self.disk_hangs = false;
+        for (key, version, bytes) in core::mem::take(&mut self.hung_writes) {
+            self.write(now, key, version, bytes);
         }
     }
 

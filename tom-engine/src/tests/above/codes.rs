@@ -52,6 +52,37 @@ fn a_transfer_says_what_it_waits_for_and_keeps_its_cause_across_a_restart() {
     assert_eq!(net.transfers(3)[0].code, Some(Code::NameTaken));
 }
 
+/// Node 3 pulls a transfer that node 1 has cancelled. The CANCEL still waits for the disk of node 1.
+fn pull_before_the_cancel_comes() -> Net {
+    let mut net = offered();
+    net.run(5);
+    net.host(1).disk_hangs = true;
+    let id = net.transfers(1).remove(0).id;
+    net.begin(1, request::CancelTransfer::new(id));
+    net.get(TransferState::Offered);
+    net.run(3);
+    net
+}
+
+/// FIL-7.
+#[test]
+fn a_refused_pull_ends_with_the_cause_of_a_cancel_that_it_has_overtaken() {
+    let mut net = pull_before_the_cancel_comes();
+    assert_eq!(net.transfers(3)[0].code, Some(Code::AwaitsPeer));
+    let now = net.now;
+    net.host(1).resume_disk(now);
+    net.run(1);
+    assert_eq!(net.transfers(3)[0].code, Some(Code::Cancelled));
+}
+
+/// FIL-7.
+#[test]
+fn a_refused_pull_fails_if_no_cancel_comes() {
+    let mut net = pull_before_the_cancel_comes();
+    net.run(8);
+    assert_eq!(net.transfers(3)[0].code, Some(Code::SourceChanged));
+}
+
 /// FIL-13, FIL-14.
 #[test]
 fn paths_are_offered_in_their_order_and_each_says_how_many_follow() {
