@@ -114,6 +114,7 @@ impl<K: Keys + Clone> Tab<K> {
                 if let Ok(Some(bytes)) = datagram {
                     self.named.read(bytes);
                     self.engine.datagram(now, id, bytes);
+                    self.look_up_named();
                 }
             }
             Report::Full => carrier.is_full = true,

@@ -21,6 +21,8 @@ use crate::wire::web::signal::{Candidate, Description, Nonce, Signal};
 
 /// A tab with fewer asks strangers.
 const WANTED: usize = 3;
+/// Strangers are asked this long after the first link, since their channels would slow the tab's discovery of peers.
+const TIME_TO_JOIN: Span = Span::from_secs(3);
 /// The channels at a time, and twice as many are begun in a period. Strangers get half of each.
 const MAX_CHANNELS: usize = 32;
 const MAX_BEGUN_PER_PEER: usize = 8;
@@ -52,6 +54,7 @@ pub(super) struct Channels {
     asked: SortedMap<PublicKey, Asked>,
     /// Those of the last period.
     begun: VecDeque<(Instant, PublicKey)>,
+    first_linked: Option<Instant>,
 }
 
 impl Channels {
@@ -93,6 +96,10 @@ impl<K: Keys + Clone> Tab<K> {
         let friends = friends.filter(|key| self.may_ask(key)).take(WANTED);
         for friend in friends.collect::<Vec<_>>() {
             self.ask(friend);
+        }
+        let first_linked = *self.channels.first_linked.get_or_insert(now);
+        if now.since(first_linked) < TIME_TO_JOIN {
+            return;
         }
         let mut strangers: Vec<_> = tabs.iter().map(|peer| peer.key).collect();
         strangers.retain(|key| self.may_ask(key));

@@ -182,6 +182,7 @@ impl<K: Keys + Clone> Tab<K> {
             self.look_at = self.now().plus(INTERVAL);
             self.tick_carriers();
             self.continue_dials();
+            self.named.begin_second();
             self.look_up_named();
             self.ask_for_channels();
         }

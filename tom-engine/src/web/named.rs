@@ -13,13 +13,21 @@ use crate::sorted::SortedSet;
 /// A tab that has this many peer records looks for no more.
 const ENOUGH: usize = 32;
 /// Each answer has up to four records, and a link carries only this many (OVL-8).
-const LOOKUPS_AT_ONCE: usize = 3;
+const LOOKUPS_PER_SECOND: usize = 3;
 
-/// The first bytes of the handles that lists have named, in the order in which they came.
 #[derive(Debug, Default)]
-pub(super) struct Named(VecDeque<[u8; 4]>);
+pub(super) struct Named {
+    /// The first bytes of the handles that lists have named, in the order in which they came.
+    heads: VecDeque<[u8; 4]>,
+    /// Those of this second.
+    lookups: usize,
+}
 
 impl Named {
+    pub(super) const fn begin_second(&mut self) {
+        self.lookups = 0;
+    }
+
     pub(super) fn read(&mut self, datagram: &[u8]) {
         let mut frames = Frames::new(datagram);
         while let [kind, _, _, behind @ ..] = frames.rest() {
@@ -30,8 +38,8 @@ impl Named {
             {
                 for (_, listed) in slots.filter(|(_, listed)| listed.delay != 0) {
                     let head = listed.head.to_be_bytes();
-                    if self.0.len() < ENOUGH && !self.0.contains(&head) {
-                        self.0.push_back(head);
+                    if self.heads.len() < ENOUGH && !self.heads.contains(&head) {
+                        self.heads.push_back(head);
                     }
                 }
             }
@@ -41,7 +49,7 @@ impl Named {
 
 impl<K: Keys + Clone> Tab<K> {
     pub(super) fn look_up_named(&mut self) {
-        if self.named.0.is_empty() {
+        if self.named.heads.is_empty() || self.named.lookups >= LOOKUPS_PER_SECOND {
             return;
         }
         let peers = self.engine.core().known_peers();
@@ -51,13 +59,14 @@ impl<K: Keys + Clone> Tab<K> {
             .filter_map(|key| key.handle().0.first_chunk::<4>().copied())
             .collect();
         self.named
-            .0
+            .heads
             .retain(|head| peers.len() < ENOUGH && !known.contains(head));
-        for _ in 0..LOOKUPS_AT_ONCE {
-            if let Some([a, b, c, d]) = self.named.0.pop_front() {
-                let nearest = Handle([a, b, c, d, 0, 0, 0, 0]);
-                let _refused = self.engine.messenger.command(Command::LookUp(nearest));
-            }
+        while self.named.lookups < LOOKUPS_PER_SECOND
+            && let Some([a, b, c, d]) = self.named.heads.pop_front()
+        {
+            self.named.lookups += 1;
+            let nearest = Handle([a, b, c, d, 0, 0, 0, 0]);
+            let _refused = self.engine.messenger.command(Command::LookUp(nearest));
         }
     }
 }

@@ -95,9 +95,19 @@ fn fifteen_tabs_know_each_other_within_three_seconds_and_talk_on_without_the_nat
 }
 
 #[test]
+fn a_tab_that_has_just_joined_makes_channels_to_friends_first() {
+    let mut web = Web::with_tabs(2..5, true);
+    web.send(2, 3, b"hello");
+    web.run(2);
+    assert!(web.is_linked(2, 3));
+    assert_eq!(web.channels(4), 0);
+    web.run_until(4, |web| web.channels(4) == 2);
+}
+
+#[test]
 fn a_tab_relays_for_one_that_has_lost_its_native_node() {
     let mut web = Web::with_tabs(2..4, true);
-    web.run_until(3, |web| web.is_linked(2, 3) && web.is_linked(3, 2));
+    web.run_until(6, |web| web.is_linked(2, 3) && web.is_linked(3, 2));
     assert_eq!(web.opened[2].2, format!("stun:{}", addr(NATIVE)));
     web.cut_off.push(2);
     web.cut(2, Some(NATIVE));
@@ -117,7 +127,7 @@ fn a_reloaded_tab_gets_a_new_channel_although_its_old_one_seems_up() {
     web.run(10);
     web.wires.retain(|from, to| from.0 != 2 && to.0 != 2);
     web.join(2, true);
-    web.run_until(3, |web| web.is_linked(2, 3));
+    web.run_until(6, |web| web.is_linked(2, 3));
     web.proves(1, 3, 2);
     assert_eq!(web.channels(3), 1);
 }
@@ -271,7 +281,7 @@ fn an_offer_that_nobody_asked_for_makes_no_connection() {
 #[test]
 fn a_channel_that_proves_another_key_is_closed() {
     let mut web = Web::with_tabs(2..4, true);
-    web.run_until(3, |web| web.opened.len() == 4);
+    web.run_until(6, |web| web.opened.len() == 4);
     let offerer = web.opened[2].0;
     let carriers = web.tabs.get_mut(&offerer).unwrap().carriers.values_mut();
     carriers.filter(|it| it.is_channel()).for_each(|it| {
