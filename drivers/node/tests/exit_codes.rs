@@ -111,6 +111,15 @@ fn no_command_that_falls_short_ends_with_0() {
 }
 
 #[test]
+fn with_json_a_warning_on_stderr_is_json_too() {
+    let ann = Person::new("json-notes", &[]);
+    ann.ok(&["name", "ben", ann.node.address()]);
+    let (code, _, said) = ann.dir.run(&["--json", "name", "ben", SOMEBODY]);
+    let warning: serde_json::Value = serde_json::from_str(&said).unwrap();
+    assert!(code == 0 && warning["note"].is_string(), "{code}: {said}");
+}
+
+#[test]
 fn every_command_has_its_row() {
     for (asked, prefix) in [(&["--help"][..], ""), (&["group", "--help"], "group ")] {
         let (_, help, _) = run(asked);

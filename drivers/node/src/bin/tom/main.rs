@@ -178,9 +178,9 @@ fn main() -> ExitCode {
             return ExitCode::SUCCESS;
         }
     };
-    let json = given.get_flag("json");
+    say::set_json(given.get_flag("json"));
     let code = configure(&given).and_then(run);
-    let code = code.unwrap_or_else(|error| say::failed(json, &error));
+    let code = code.unwrap_or_else(|error| say::failed(&error));
     say::flush();
     ExitCode::from(code)
 }

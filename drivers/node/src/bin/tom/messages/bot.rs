@@ -84,7 +84,7 @@ pub(crate) async fn run(common: &Common, args: BotArgs) -> anyhow::Result<u8> {
     let host = Host::alone(common, &args.join).await?;
     let mut witness = host.talk().await?;
     if let Some(port) = &args.port {
-        warnings::note_if_closed(common, &mut witness, port).await?;
+        warnings::note_if_closed(&mut witness, port).await?;
     }
     let mut listeners = listen(&args, &host, &senders).await?;
     let ended = ending::requested(false);

@@ -46,10 +46,10 @@ pub(crate) struct LockArgs {
 }
 
 impl LockArgs {
-    fn new_passphrase(&self, json: bool) -> anyhow::Result<Passphrase> {
+    fn new_passphrase(&self) -> anyhow::Result<Passphrase> {
         match (&self.new_passphrase_file, &self.new_unlock_command) {
             (Some(file), _) => Passphrase::from_file(file),
-            (None, Some(command)) => Passphrase::from_command(command, json),
+            (None, Some(command)) => Passphrase::from_command(command),
             (None, None) => {
                 let instead = "--new-passphrase-file or --new-unlock-command";
                 unlock::ensure_terminal("this needs the new passphrase", instead)?;
@@ -93,7 +93,7 @@ pub(crate) fn run(common: &Common, args: &LockArgs) -> anyhow::Result<u8> {
     config::privacy::put_back(common)?;
     if args.import {
         folder::import(&dir)?;
-        name_foreign_files(common, &dir)?;
+        name_foreign_files(&dir)?;
         return Ok(report(common, true, "is locked, with what was added to it"));
     }
     if args.undo {
@@ -102,11 +102,11 @@ pub(crate) fn run(common: &Common, args: &LockArgs) -> anyhow::Result<u8> {
     }
     folder::verify(&dir)?;
     if args.change {
-        let new = with_new_salt(common, &args.new_passphrase(common.json)?)?;
+        let new = with_new_salt(&args.new_passphrase()?)?;
         folder::change_passphrase(&dir, &key, &new)?;
         return Ok(report(common, true, "is locked with the new passphrase"));
     }
-    name_foreign_files(common, &dir)?;
+    name_foreign_files(&dir)?;
     Ok(report(common, true, "is locked already"))
 }
 
@@ -117,7 +117,7 @@ pub(crate) fn lock(
     restored: Option<Zeroizing<String>>,
 ) -> anyhow::Result<()> {
     let dir = common.dir()?;
-    let key = with_new_salt(common, passphrase)?;
+    let key = with_new_salt(passphrase)?;
     let result = match restored {
         Some(identity) => folder::lock_restored(&dir, &key, identity),
         None => folder::lock(&dir, &key),
@@ -127,21 +127,21 @@ pub(crate) fn lock(
     } else {
         result?;
     }
-    name_foreign_files(common, &dir)
+    name_foreign_files(&dir)
 }
 
-fn with_new_salt(common: &Common, passphrase: &Passphrase) -> anyhow::Result<PassphraseKey> {
-    passphrase.warn_if_untypable(common.json);
+fn with_new_salt(passphrase: &Passphrase) -> anyhow::Result<PassphraseKey> {
+    passphrase.warn_if_untypable();
     let salt = tom_host::random()?;
     Ok(PassphraseKey::new(salt, &*passphrase.derive_key(&salt)?))
 }
 
-fn name_foreign_files(common: &Common, dir: &Path) -> anyhow::Result<()> {
+fn name_foreign_files(dir: &Path) -> anyhow::Result<()> {
     let names = folder::foreign_files(dir)?;
     if !names.is_empty() {
         let list = say::printable(&names.join(", "));
         let text = format!("the lock does not cover these files in the folder: {list}");
-        say::note(common.json, json!({ "not_locked": names }), &text);
+        say::note(json!({ "not_locked": names }), &text);
     }
     Ok(())
 }

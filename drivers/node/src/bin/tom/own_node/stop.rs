@@ -20,7 +20,7 @@ pub(crate) async fn run(common: &Common) -> anyhow::Result<u8> {
     let node = Connection::find(common).await?;
     let stopped = node.is_some();
     if let Some(mut node) = node {
-        warnings::warn_of_unkept(common.json, node.call(request::Deposit::new()).await.ok());
+        warnings::warn_of_unkept(node.call(request::Deposit::new()).await.ok());
         node.tell(&Request::Shutdown).await?;
         let end = Instant::now() + PATIENCE;
         while common.api_file.is_none() && tom::local_api::is_in_use(&dir) {

@@ -113,7 +113,7 @@ fn show(who: &Who, digits: &str, wants_qr: bool) -> anyhow::Result<()> {
 }
 
 fn ask(question: &str) -> io::Result<bool> {
-    say::aside(question);
+    say::to_stderr(question);
     let mut answer = String::new();
     io::stdin().read_line(&mut answer)?;
     Ok(matches!(answer.trim().to_lowercase().as_str(), "y" | "yes"))

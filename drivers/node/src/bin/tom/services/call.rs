@@ -67,7 +67,7 @@ pub(super) async fn call(common: &Common, args: CallArgs) -> anyhow::Result<u8> 
             Err(error) => Err(restart::with_cause(common, error).await),
         }
     };
-    let mut answer = patience::explain(common.json, target::PROVIDER_IS_SILENT, calling).await?;
+    let mut answer = patience::explain(target::PROVIDER_IS_SILENT, calling).await?;
     let reply = &answer.typed.hex.0;
     let (code, meaning) = match answer.outcome {
         Outcome::Replied => (DONE, ""),
@@ -99,7 +99,7 @@ pub(super) async fn find(common: &Common, args: FindArgs) -> anyhow::Result<u8> 
         "no provider of `{}` was found",
         args.service
     );
-    target::note_if_open(common, &service);
+    target::note_if_open(&service);
     let people = who::Directory::open(&common.dir()?, Vec::new())?;
     for provider in providers {
         let name = people.full_name(&provider.address.to_string());

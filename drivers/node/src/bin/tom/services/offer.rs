@@ -138,7 +138,7 @@ impl Offer<'_> {
             *holder = restart::ask_again(self.common, &self.serve).await?;
             let service = &self.serve.service;
             let text = format!("serving {service} again");
-            say::note(self.common.json, json!({ "serving": service }), &text);
+            say::note(json!({ "serving": service }), &text);
         }
     }
 
@@ -170,6 +170,6 @@ impl Offer<'_> {
             people.full_name(&caller.address)
         });
         let text = say::printable(&format!("{name} {what}"));
-        say::note(self.common.json, json!({ "caller": caller.address }), &text);
+        say::note(json!({ "caller": caller.address }), &text);
     }
 }

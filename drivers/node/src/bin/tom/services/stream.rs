@@ -47,7 +47,7 @@ impl Stream {
                 Err(error) => Err(restart::with_cause(common, error).await),
             }
         };
-        patience::explain(common.json, PROVIDER_IS_SILENT, opening).await
+        patience::explain(PROVIDER_IS_SILENT, opening).await
     }
 
     pub(super) async fn connect_over(

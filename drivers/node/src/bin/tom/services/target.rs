@@ -37,7 +37,7 @@ impl TargetArgs {
         let mut to = Vec::new();
         match provider {
             Some(provider) => to.push(reach(common, provider).await?.into()),
-            None => note_if_open(common, &service),
+            None => note_if_open(&service),
         }
         Ok(request::Connect::new(service)
             .to(to)
@@ -61,15 +61,15 @@ impl TargetArgs {
 pub(crate) async fn reach(common: &Common, text: &str) -> anyhow::Result<tom::Address> {
     let who = who::find(common, text).await?;
     let mut node = Connection::running(common).await?;
-    who.introduce(common.json, &mut node).await?;
+    who.introduce(&mut node).await?;
     Ok(who.address)
 }
 
-pub(crate) fn note_if_open(common: &Common, service: &str) {
+pub(crate) fn note_if_open(service: &str) {
     if !service.contains('@') {
         let text = format!(
             "anybody can offer `{service}`; to choose who answers, write WHO/{service} or {service}@OWNER"
         );
-        say::note(common.json, json!({ "open_name": service }), &text);
+        say::note(json!({ "open_name": service }), &text);
     }
 }

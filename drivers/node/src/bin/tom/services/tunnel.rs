@@ -298,7 +298,7 @@ async fn follow_node(common: &Common, target: &TargetArgs) {
         node = wait_for_node(common).await;
         // The new node has to be told where the maker of an invite is.
         if let Err(error) = target.resolve(common).await {
-            say::error(common.json, &error);
+            say::error(&error);
         }
     }
 }
@@ -333,7 +333,7 @@ impl Tunnel<'_> {
         }
         if let Err(error) = self.forward(&mut socket).await {
             reset(&socket);
-            say::error(self.common.json, &error);
+            say::error(&error);
         }
         self.accepted.update(|count| count - 1);
     }
@@ -341,7 +341,7 @@ impl Tunnel<'_> {
     async fn forward(&self, socket: &mut TcpStream) -> anyhow::Result<()> {
         // Other connections show that the provider is there.
         let mut stream = if self.connected.get() == 0 {
-            patience::explain(self.common.json, PROVIDER_IS_SILENT, self.connect()).await?
+            patience::explain(PROVIDER_IS_SILENT, self.connect()).await?
         } else {
             self.connect().await?
         };
@@ -376,7 +376,7 @@ impl Tunnel<'_> {
     fn note_wait(&self, why: &str) {
         let text = format!("new connections wait: {why}");
         let fields = json!({ "connections": self.connected.get() });
-        say::note(self.common.json, fields, &text);
+        say::note(fields, &text);
     }
 }
 

@@ -55,7 +55,7 @@ pub(crate) async fn run(common: &Common, args: ListenArgs) -> anyhow::Result<u8>
     }
     let mut node = host.talk().await?;
     if let Some(port) = &args.port {
-        warnings::note_if_closed(common, &mut node, port).await?;
+        warnings::note_if_closed(&mut node, port).await?;
         node.port = Some(port.clone());
     }
     let count = args.count.and_then(|count| usize::try_from(count).ok());
@@ -106,7 +106,7 @@ async fn print(
         if unprinted.is_empty() {
             let next = async {
                 if std::mem::take(&mut is_first) {
-                    patience::explain(common.json, NO_MESSAGE, node.next_messages()).await
+                    patience::explain(NO_MESSAGE, node.next_messages()).await
                 } else {
                     node.next_messages().await
                 }

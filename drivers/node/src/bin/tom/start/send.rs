@@ -105,7 +105,7 @@ pub(crate) async fn run(common: &Common, mut args: SendArgs) -> anyhow::Result<u
     if let Some(mut node) = Connection::find(common).await? {
         args.join.nothing_beside(&dir)?;
         crate::shared::config::privacy::ensure_in_force(common)?;
-        who.introduce(common.json, &mut node).await?;
+        who.introduce(&mut node).await?;
         if port.is_some() {
             // An older node would ignore the port.
             node.call(request::Ports::new()).await?;
@@ -136,17 +136,13 @@ pub(crate) async fn run(common: &Common, mut args: SendArgs) -> anyhow::Result<u
     unlock::open_for_node(common)?;
     let client = crate::shared::start(args.join.builder(&dir)?).await?;
     crate::shared::config::record_own_node(common)?;
-    tom::spawn(invited::watch(
-        common.json,
-        client.clone(),
-        args.join.invites,
-    ));
+    tom::spawn(invited::watch(client.clone(), args.join.invites));
     let message = Outgoing::new(to, bytes)
         .port(port.unwrap_or_default())
         .require_hybrid(args.require_hybrid);
-    let submitted = patience::explain(common.json, NO_ROOM, client.submit(message));
+    let submitted = patience::explain(NO_ROOM, client.submit(message));
     let mut sending = accepted(submitted).await??;
-    let _read_below = patience::explain(common.json, patience::PROOF, sending.wait(wait)).await;
+    let _read_below = patience::explain(patience::PROOF, sending.wait(wait)).await;
     let _shown_by_its_holders = client.request(request::Deposit::new()).await;
     let path = client
         .request(request::Path::new(sending.id().into()))
@@ -165,7 +161,7 @@ pub(crate) async fn run(common: &Common, mut args: SendArgs) -> anyhow::Result<u
     let code = report(common, &outcome, args.no_wait);
     if code == NOT_PROVEN {
         let status = control::read(&local_api::json::status(&client).await?)?;
-        warnings::warn(common.json, &status);
+        warnings::warn(&status);
     }
     client.shutdown().await;
     Ok(code)
@@ -173,15 +169,15 @@ pub(crate) async fn run(common: &Common, mut args: SendArgs) -> anyhow::Result<u
 
 /// Reads the running node's two answers: one when it has accepted the message, and one when the wait is over.
 async fn follow(common: &Common, node: &mut Connection, no_wait: bool) -> anyhow::Result<Outcome> {
-    let first = patience::explain(common.json, NO_ROOM, node.answer::<Delivery>());
+    let first = patience::explain(NO_ROOM, node.answer::<Delivery>());
     let first = accepted(first).await??;
     let first = first.context("the running node hung up and has not taken the message")?;
-    crate::shared::radio::note_wait(common.json, &first);
+    crate::shared::radio::note_wait(&first);
     let was_held = first.radio_wait_ms.is_some();
-    let last = patience::explain(common.json, patience::PROOF, node.answer()).await?;
+    let last = patience::explain(patience::PROOF, node.answer()).await?;
     let last = last.unwrap_or(first);
     if !was_held {
-        crate::shared::radio::note_wait(common.json, &last);
+        crate::shared::radio::note_wait(&last);
     }
     let mut outcome = Outcome {
         is_classical: last.protection.as_deref() == Some(tom::Protection::Classical.name()),
@@ -196,7 +192,7 @@ async fn follow(common: &Common, node: &mut Connection, no_wait: bool) -> anyhow
         outcome.afterwards = say::NODE_STOPPED;
         return Ok(outcome);
     };
-    warnings::warn(common.json, &status);
+    warnings::warn(&status);
     // Only the outbox tells of carriers.
     let outbox = node.call_with_json(request::Outbox::new()).await;
     let outbox = outbox.map(Answer::into_items).unwrap_or_default();

@@ -57,7 +57,7 @@ pub(crate) fn run(common: &Common, args: &ProvisionArgs) -> anyhow::Result<u8> {
     if args.radio {
         args.channel.check()?;
         if let Some(text) = args.channel.assumption() {
-            say::note(common.json, json!({}), &text);
+            say::note(json!({}), &text);
         }
         let settings = args.channel.settings();
         page.channel = Channel::new(settings.frequency, settings.power, &settings.mesh());

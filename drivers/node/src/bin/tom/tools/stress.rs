@@ -158,7 +158,7 @@ pub(crate) async fn run(common: &Common, args: StressArgs) -> anyhow::Result<u8>
     let is_whole =
         matches!(&result, Ok((pings, burst)) if pings.delivered + burst.delivered == wanted);
     if !is_whole {
-        host.warn(common.json).await;
+        host.warn().await;
     }
     host.end().await;
     let (pings, burst) = result?;

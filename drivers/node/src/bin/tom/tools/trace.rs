@@ -64,7 +64,7 @@ pub(crate) async fn run(common: &Common, args: TraceArgs) -> anyhow::Result<u8> 
     let path = path(&mut node, &last, wait).await?;
     let peers = node.call(request::Peers::new()).await?;
     if !last.delivered {
-        host.warn(common.json).await;
+        host.warn().await;
     }
     host.end().await;
     if common.json {
@@ -85,7 +85,7 @@ pub(crate) async fn furthest(
     last: &mut Answer<Delivery>,
 ) -> anyhow::Result<()> {
     while !last.delivered
-        && let Some(answer) = patience::explain(node.json, patience::PROOF, node.answer()).await?
+        && let Some(answer) = patience::explain(patience::PROOF, node.answer()).await?
     {
         *last = answer;
     }

@@ -137,7 +137,7 @@ impl Chat<'_> {
             "waiting for the proofs of members who may be offline; lines without all: {}",
             self.open.len()
         );
-        say::note(self.json, json!({ "waiting": true }), &text);
+        say::note(json!({ "waiting": true }), &text);
     }
 
     async fn update(&mut self, update: Update, cursor: &mut Cursor) -> anyhow::Result<()> {
@@ -196,7 +196,7 @@ impl Chat<'_> {
                 self.open.insert(entry.id.clone(), entry);
                 self.lost -= 1;
             }
-            Err(error) => self.screen.error(self.json, &error),
+            Err(error) => self.screen.error(&error),
         }
         Ok(())
     }

@@ -25,7 +25,7 @@ pub(super) async fn listen(
         .await?
     {
         let what = "another chat with them is open here: each message goes to one of the two";
-        screen.error(json, &anyhow!(what));
+        screen.error(&anyhow!(what));
     }
     loop {
         let messages = ears.next_messages().await?;

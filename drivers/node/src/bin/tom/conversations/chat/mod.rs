@@ -104,7 +104,7 @@ pub(crate) async fn run(common: &Common, args: ChatArgs) -> anyhow::Result<u8> {
     let afterwards = ended.is_ok().then(|| host.afterwards());
     let code = sum_up(common.json, &screen, &lines, afterwards);
     if code == NOT_PROVEN {
-        host.warn(common.json).await;
+        host.warn().await;
     }
     host.end().await;
     match ended {
@@ -189,7 +189,7 @@ impl Chat<'_> {
             News::Refused(error) => {
                 self.lines.sent += 1;
                 self.lines.lost += 1;
-                self.screen.error(self.json, &error);
+                self.screen.error(&error);
                 None
             }
         };

@@ -101,9 +101,9 @@ impl Screen {
         }
     }
 
-    pub(super) fn error(&self, json: bool, error: &anyhow::Error) {
+    pub(super) fn error(&self, error: &anyhow::Error) {
         match self {
-            Self::Plain(_) => say::error(json, error),
+            Self::Plain(_) => say::error(error),
             Self::Edited(_) => self.print(format_args!("tom: {error:#}")),
         }
     }
@@ -265,7 +265,7 @@ fn edit(
         let Signal::Success(line) = &signal else {
             if let Signal::ExternalBreak(_) = signal {
                 // Keep the unfinished line, and continue below it.
-                say::aside("");
+                say::to_stderr("");
             }
             return Ok(signal);
         };

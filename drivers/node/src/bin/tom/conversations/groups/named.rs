@@ -107,7 +107,7 @@ impl Group {
                 "you are only invited; join with `tom group accept {}`",
                 first.group
             );
-            say::note(common.json, json!({ "group": first.group }), &text);
+            say::note(json!({ "group": first.group }), &text);
         }
         let is_passed_over = |other: &&reply::Group| {
             other.state == GroupState::Invited && other.group != first.group
@@ -116,7 +116,7 @@ impl Group {
             let text = format!(
                 "a stranger's invitation is called `{given}` too; to answer that one, give its id"
             );
-            say::note(common.json, json!({ "group": first.group }), &text);
+            say::note(json!({ "group": first.group }), &text);
         }
         Ok(Self {
             id: first.group.clone(),

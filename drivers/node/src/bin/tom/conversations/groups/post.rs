@@ -93,7 +93,7 @@ impl Group {
 pub(super) async fn post(common: &Common, args: PostArgs) -> anyhow::Result<u8> {
     let mut group = args.group.open(common).await?;
     let post = if let Some(path) = &args.file {
-        post_file(common, &mut group, path, args.skip_unsendable).await?
+        post_file(&mut group, path, args.skip_unsendable).await?
     } else {
         let text = super::given_bytes(args.text.join(" "), super::MAX_BODY)?;
         let hex = super::body(text)?;
@@ -104,7 +104,6 @@ pub(super) async fn post(common: &Common, args: PostArgs) -> anyhow::Result<u8> 
 }
 
 async fn post_file(
-    common: &Common,
     group: &mut Group,
     path: &Path,
     skips_unsendable: bool,
@@ -112,7 +111,7 @@ async fn post_file(
     let path = transfer::whole(path)?;
     let request = |id| request::PostFile::new(id, path.clone()).skip_unsendable(skips_unsendable);
     let reason = "waiting for the node, which reads all of the file";
-    let posted = patience::explain(common.json, reason, group.ask(request)).await;
+    let posted = patience::explain(reason, group.ask(request)).await;
     let post = posted.map_err(transfer::name_skip_flag)?;
     if skips_unsendable {
         // The node has the post. An error would invite posting it again.
@@ -125,7 +124,7 @@ async fn post_file(
         }
         for line in skipped {
             let text = format!("skipped: {}", say::printable(&line));
-            say::note(common.json, json!({ "transfer": "skipped" }), &text);
+            say::note(json!({ "transfer": "skipped" }), &text);
         }
     }
     Ok(post)
@@ -170,7 +169,7 @@ async fn report(
         let name = |proof: &&Proof| people.name(&proof.address.to_string());
         let names = some_of(&missing, MAX_NAMES, name);
         let reason = format!("waiting for a proof from {names}, who may be offline");
-        patience::say_once(common.json, &reason);
+        patience::say_once(&reason);
         // The node has the post. An error would invite posting it again.
         if let Ok(later) = group.proofs(post, end - Instant::now()).await {
             proofs = later;
@@ -180,7 +179,7 @@ async fn report(
     let code = if delivered { DONE } else { NOT_PROVEN };
     let has_stopped = !delivered && restart::has_stopped(common, &mut group.node).await;
     if has_stopped {
-        say::note(common.json, json!({ "node": "stopped" }), say::NODE_STOPPED);
+        say::note(json!({ "node": "stopped" }), say::NODE_STOPPED);
     }
     if common.json {
         say::line(

@@ -221,7 +221,7 @@ pub(super) async fn get(common: &Common, args: GetArgs) -> anyhow::Result<u8> {
     );
     let fetch = |id| request::FetchFile::new(id, post.id.clone(), into).rename(args.rename);
     let fetched = tokio::select! {
-        fetched = patience::explain(common.json, &reason, group.ask(fetch)) => fetched,
+        fetched = patience::explain(&reason, group.ask(fetch)) => fetched,
         () = ending::requested(false) => return Ok(NOT_PROVEN),
     };
     let advice = ". With --rename it gets another name instead";

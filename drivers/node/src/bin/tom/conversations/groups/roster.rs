@@ -178,7 +178,7 @@ pub(super) async fn invite(common: &Common, args: InviteArgs) -> anyhow::Result<
         let invited = format!("invited {}", who.shown);
         if let Err(error) = invite_one(common, &mut group, who, &invited).await {
             let error = error.context(format!("{} is not invited", who.shown));
-            code = say::failed(common.json, &error);
+            code = say::failed(&error);
         }
     }
     Ok(code)
@@ -190,7 +190,7 @@ async fn invite_one(
     who: &who::Who,
     invited: &str,
 ) -> anyhow::Result<u8> {
-    who.introduce(common.json, &mut group.node).await?;
+    who.introduce(&mut group.node).await?;
     let answer = group
         .ask(|id| request::InviteMember::new(id, who.address.into()))
         .await?;
@@ -240,7 +240,7 @@ pub(super) async fn accept(common: &Common, args: AcceptArgs) -> anyhow::Result<
         people.name(&inviter)
     );
     let added = until_added(&mut group, accepted, Duration::from_secs(args.wait.into()));
-    let now = patience::explain(common.json, &reason, added).await?;
+    let now = patience::explain(&reason, added).await?;
     if now.state == GroupState::Member {
         return Ok(tell(common, &now, format_args!("joined {}", group.name)));
     }
@@ -327,7 +327,7 @@ pub(super) async fn leave(common: &Common, args: LeaveArgs) -> anyhow::Result<u8
     {
         let owner = people.full_name(&after.owner.to_string());
         let text = format!("{owner} is the owner now, and can name admins");
-        say::note(common.json, json!({ "owner": after.owner }), &text);
+        say::note(json!({ "owner": after.owner }), &text);
     }
     Ok(tell(common, &answer, format_args!("left {}", group.name)))
 }

@@ -151,7 +151,7 @@ pub(super) async fn publish(common: &Common, args: PubArgs) -> anyhow::Result<u8
     let mut topic = args.topic.join(common).await?;
     let wait = Duration::from_secs(args.wait.into());
     let publishing = topic.publish(hex, args.grant, wait);
-    let peers = match patience::explain(common.json, ANOTHER_SUBSCRIBER, publishing).await {
+    let peers = match patience::explain(ANOTHER_SUBSCRIBER, publishing).await {
         Ok(peers) => peers,
         Err(error) => return Err(restart::with_cause(common, error).await),
     };
@@ -189,7 +189,7 @@ async fn tell_if_alone(common: &Common, topic: &Hex) -> anyhow::Result<()> {
             sleep(LOOK_FOR_PEER_AGAIN).await;
         }
     };
-    patience::explain(common.json, ANOTHER_SUBSCRIBER, while_alone).await;
+    patience::explain(ANOTHER_SUBSCRIBER, while_alone).await;
     Ok(())
 }
 

@@ -79,11 +79,7 @@ impl Model<'_> {
         };
         if let Some(invite) = who.invite {
             self.ask(request::Join::new(invite.to_string())).await?;
-            crate::shared::people::invited::store_names(
-                self.common.json,
-                &self.common.dir()?,
-                &[invite],
-            );
+            crate::shared::people::invited::store_names(&self.common.dir()?, &[invite]);
         }
         self.open(who.address.to_string());
         Ok(())

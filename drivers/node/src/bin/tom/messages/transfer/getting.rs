@@ -201,14 +201,14 @@ impl Getter<'_> {
                 self.tried.push(offer.id.clone());
                 match self.accept(offer).await {
                     Ok(transfer) => watch.add(transfer),
-                    Err(error) => code = watch.suspend(|| failed(json, &error)),
+                    Err(error) => code = watch.suspend(|| failed(&error)),
                 }
             }
             watch.look(&mut self.session).await?;
             while let Some(transfer) = watch.take_oldest() {
                 announced = transfer.more as usize;
                 if let Err(error) = watch.suspend(|| self.report(&transfer)) {
-                    code = watch.suspend(|| failed(json, &error));
+                    code = watch.suspend(|| failed(&error));
                 }
             }
             let wait = match watch.count() {
@@ -217,12 +217,12 @@ impl Getter<'_> {
                 _ => Duration::ZERO,
             };
             let why = "waiting for more that the sender has announced";
-            offers = patience::explain(json, why, self.next_offers(who, wait)).await?;
+            offers = patience::explain(why, self.next_offers(who, wait)).await?;
         }
         if code == DONE && announced > self.left_out.len() {
             let text =
                 format!("{announced} more are announced, but not offered yet; run this again");
-            say::note(json, json!({ "more": announced }), &text);
+            say::note(json!({ "more": announced }), &text);
             return Ok(NOT_PROVEN);
         }
         Ok(code)

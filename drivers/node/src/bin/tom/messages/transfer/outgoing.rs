@@ -33,7 +33,7 @@ pub(crate) async fn list(
     transfers.retain(|transfer| transfer.peer.to_string() != own);
     for transfer in &transfers {
         if common.json {
-            say::aside(json!({ "transfer": transfer.json }));
+            say::to_stderr(json!({ "transfer": transfer.json }));
             continue;
         }
         let to = people.name(&transfer.peer.to_string());

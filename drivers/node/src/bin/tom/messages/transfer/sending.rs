@@ -43,10 +43,10 @@ pub(crate) async fn send(
         if let Some(obstacle) = obstacle(path) {
             if files.skip_unsendable {
                 let text = format!("skipped: {obstacle}");
-                say::note(common.json, json!({ "transfer": "skipped" }), &text);
+                say::note(json!({ "transfer": "skipped" }), &text);
             } else {
                 let error = obstacle.context("not sent; --skip-unsendable leaves out such paths");
-                code = failed(common.json, &error);
+                code = failed(&error);
             }
             continue;
         }
@@ -55,7 +55,7 @@ pub(crate) async fn send(
                 let offer = request::SendFile::new(who.address.into(), path);
                 offers.push(offer.skip_unsendable(files.skip_unsendable));
             }
-            Err(error) => code = failed(common.json, &error),
+            Err(error) => code = failed(&error),
         }
     }
     if offers.is_empty() {
@@ -117,7 +117,7 @@ async fn offer_all(
             && let Some(offer) = offers.pop_front()
         {
             let asked = session.ask(offer.clone().more(offers.len() as u32));
-            match patience::explain(json, LATE_OFFER, asked).await {
+            match patience::explain(LATE_OFFER, asked).await {
                 Err(error) if lacks_room(&error) && watch.count() > 0 => {
                     most = watch.count();
                     offers.push_front(offer);
@@ -135,7 +135,7 @@ async fn offer_all(
             return Ok(failure);
         };
         if let Err(error) = step {
-            failure = Some(watch.suspend(|| failed(json, &error)));
+            failure = Some(watch.suspend(|| failed(&error)));
         }
     }
 }
@@ -187,7 +187,7 @@ async fn note_surplus(session: &mut Session<'_>, who: &Who) -> anyhow::Result<()
             "{} sees only {MAX_OFFERS} of your offers at a time; {surplus} more wait here until those are taken, for up to a day",
             who.shown
         );
-        say::note(session.common.json, json!({ "transfer": "waiting" }), &text);
+        say::note(json!({ "transfer": "waiting" }), &text);
     }
     Ok(())
 }

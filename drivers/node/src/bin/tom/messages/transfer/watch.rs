@@ -162,7 +162,7 @@ impl Watch {
 
     fn note(&self, subject: &str, text: &str) {
         let fields = json!({ "transfer": subject });
-        self.suspend(|| say::note(self.is_json, fields, &say::printable(text)));
+        self.suspend(|| say::note(fields, &say::printable(text)));
     }
 
     /// Says why nothing moves, unless that is only the recipient's user.

@@ -101,7 +101,7 @@ pub(crate) fn save(common: &Common, args: &BackupArgs) -> anyhow::Result<u8> {
     ensure!(!args.file.exists(), exists);
     // The files are read afterwards, so that they have what was decided meanwhile.
     let passphrase = args.passphrase(true)?;
-    passphrase.warn_if_untypable(common.json);
+    passphrase.warn_if_untypable();
     config::privacy::put_back(common)?;
     // A running node replaces each of them at once, so every one is whole.
     for name in FILES {
@@ -147,7 +147,7 @@ fn write_new(path: &Path, bytes: &[u8]) -> anyhow::Result<()> {
 }
 
 /// What is there already is newer.
-fn put_back(common: &Common, path: &Path, saved: &[u8]) -> anyhow::Result<()> {
+fn put_back(path: &Path, saved: &[u8]) -> anyhow::Result<()> {
     let Ok(newer) = std::fs::read_to_string(path) else {
         return write_new(path, saved);
     };
@@ -157,7 +157,7 @@ fn put_back(common: &Common, path: &Path, saved: &[u8]) -> anyhow::Result<()> {
         tom_host::replace(path, &both).map_err(failed("write", path))?;
     } else if newer.as_bytes() != saved {
         let text = format!("{} is newer than the backup's, and stays", path.display());
-        say::note(common.json, json!({ "kept": path }), &text);
+        say::note(json!({ "kept": path }), &text);
     }
     Ok(())
 }
@@ -203,13 +203,13 @@ pub(crate) fn restore(common: &Common, args: &BackupArgs) -> anyhow::Result<u8> 
     {
         if let Some(hex) = files.get(name) {
             let bytes = Zeroizing::new(say::unhex(hex).map_err(WrongInput)?);
-            put_back(common, &dir.join(name), &bytes)?;
+            put_back(&dir.join(name), &bytes)?;
         }
     }
     if let Some(passphrase) = passphrase.filter(|_| is_locked) {
         lock::lock(common, &passphrase, Some(identity)).context("the restore is not finished")?;
         let text = "the folder is locked again, now with the backup's passphrase";
-        say::note(common.json, json!({ "locked": true }), text);
+        say::note(json!({ "locked": true }), text);
     }
     let missing = if files.contains_key(DECISIONS) {
         "what you blocked, revoked or closed after this backup is not in it"
@@ -220,7 +220,7 @@ pub(crate) fn restore(common: &Common, args: &BackupArgs) -> anyhow::Result<u8> 
         "{missing}. So earlier grants stay shut: once the node runs, look at `tom grants`, revoke what you had \
          revoked, and run `tom grants --confirm`"
     );
-    say::note(common.json, json!({ "doubts_grants": true }), &text);
+    say::note(json!({ "doubts_grants": true }), &text);
     let text =
         format!("restored {address}; run `tom stop` on the old machine, then `tom node` here");
     common.report(json!({ "address": address.to_string() }), text);

@@ -93,7 +93,7 @@ pub(crate) async fn run(common: &Common, Command::Mcp(args): Command) -> anyhow:
     let folder = folder.transpose()?;
     let warning = node::identity_warning(common)?;
     if let Some(warning) = &warning {
-        say::note(common.json, json!({ "identity": "new" }), warning);
+        say::note(json!({ "identity": "new" }), warning);
     }
     let server = Server::new(common.clone(), folder, warning);
     let mut node = Node::open(common, &args.join).await?;

@@ -63,7 +63,7 @@ impl<'a> Node<'a> {
                 return Err(unused.into());
             }
             let text = "another program runs the node, so these options count only once this one takes over";
-            say::note(common.json, json!({ "node": "shared" }), text);
+            say::note(json!({ "node": "shared" }), text);
         }
         Ok(Self { common, state })
     }
@@ -78,7 +78,7 @@ impl<'a> Node<'a> {
                         self.state = state;
                         continue;
                     }
-                    Err(error) => say::error(self.common.json, &error),
+                    Err(error) => say::error(&error),
                 }
             }
             if let Some(found) = Found::ask(wait_for_node(self.common).await).await {
@@ -134,7 +134,7 @@ async fn take_over(common: &Common) -> anyhow::Result<State> {
     let state = find_or_start(common).await?;
     if matches!(state, State::Own(_)) {
         let text = "the program that ran the node has ended; this one runs it now";
-        say::note(common.json, json!({ "node": "own" }), text);
+        say::note(json!({ "node": "own" }), text);
     }
     Ok(state)
 }

@@ -81,7 +81,7 @@ pub(crate) fn apply(
     let name = if is_shown { "node" } else { name };
     let command = root.find_subcommand(name).cloned().unwrap_or_default();
     if !is_shown {
-        entries.retain(|entry| applies(entry, &command, own, common.json));
+        entries.retain(|entry| applies(entry, &command, own));
     }
     for entry in &entries {
         // Defaults have to live as long as the program.
@@ -113,7 +113,7 @@ pub(crate) fn apply(
 }
 
 /// Whether an entry applies to a command. A flag that contradicts it wins, and that is said.
-fn applies(entry: &Entry, command: &Command, given: &ArgMatches, json: bool) -> bool {
+fn applies(entry: &Entry, command: &Command, given: &ArgMatches) -> bool {
     let Some(arg) = command.get_arguments().find(|arg| long(arg) == entry.key) else {
         return entry.key == "log";
     };
@@ -128,7 +128,7 @@ fn applies(entry: &Entry, command: &Command, given: &ArgMatches, json: bool) -> 
         entry.key,
         entry.line
     );
-    say::note(json, json!({ "overridden": entry.key }), &text);
+    say::note(json!({ "overridden": entry.key }), &text);
     false
 }
 
@@ -173,7 +173,7 @@ pub(crate) fn record(common: &Common, InForce(settings): &InForce) -> anyhow::Re
     let flags: Vec<_> = earlier.map(|it| format!("--{}", it.option)).collect();
     if !flags.is_empty() {
         let note = format!("{path} sets {}", flags.join(", "));
-        say::note(common.json, json!({ "config": path }), &note);
+        say::note(json!({ "config": path }), &note);
     }
     save_flags(common, settings, |it| it.protects() || it.option == "name")?;
     // This writes the list of all options if there is no file yet.
@@ -204,7 +204,7 @@ fn save_flags(
 ) -> anyhow::Result<()> {
     let dir = common.dir()?;
     let path = dir.join(FILE).display().to_string();
-    let note = |text: String| say::note(common.json, json!({ "config": path }), &text);
+    let note = |text: String| say::note(json!({ "config": path }), &text);
     let command = node_command();
     let mut file = ConfigFile::read(&dir)?;
     let mut saved = Vec::new();

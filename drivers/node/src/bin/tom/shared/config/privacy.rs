@@ -105,7 +105,7 @@ pub(crate) fn put_back(common: &Common) -> anyhow::Result<()> {
     file.save(&command)
         .with_context(|| format!("{path} is missing, and cannot be written again with {flags}"))?;
     let text = format!("{path} was missing, and has {flags} again; to end one, remove its line");
-    say::note(common.json, json!({ "config": path }), &text);
+    say::note(json!({ "config": path }), &text);
     Ok(())
 }
 

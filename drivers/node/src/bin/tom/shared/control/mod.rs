@@ -55,8 +55,6 @@ pub(crate) struct Connection {
     lines: Lines<BufReader<Stream>>,
     /// Messages have to be confirmed: a node of an earlier release does not wait for that.
     confirms: bool,
-    /// Notes are printed as JSON.
-    pub(crate) json: bool,
     /// The port to listen on.
     pub(crate) port: Option<String>,
     /// The options by which it was found.
@@ -68,7 +66,6 @@ impl Connection {
         Self {
             lines: BufReader::with_capacity(BUFFER, stream).lines(),
             confirms: false,
-            json: false,
             port: None,
             origin: None,
         }
@@ -120,7 +117,6 @@ impl Connection {
         let Some(mut node) = Self::reach(common).await? else {
             return Ok(None);
         };
-        node.json = common.json;
         node.origin = Some(common.clone().into());
         if !ROUTER {
             patience::watch_node(common);
@@ -226,9 +222,7 @@ impl Connection {
     pub(crate) async fn call_for_json(&mut self, request: api::Request) -> anyhow::Result<Value> {
         self.put(&request).await?;
         match patience::reason_for(&request) {
-            Some(reason) if !ROUTER => {
-                patience::explain(self.json, reason, self.expect_json()).await
-            }
+            Some(reason) if !ROUTER => patience::explain(reason, self.expect_json()).await,
             Some(_) | None => self.expect_json().await,
         }
     }

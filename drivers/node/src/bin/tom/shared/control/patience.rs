@@ -29,22 +29,22 @@ pub(crate) const NO_ANSWER: &str =
     "waiting for the node, which does not answer; is it suspended, or overloaded?";
 
 /// Waits for `work`, and prints `reason` if that takes long. A command gives each reason once.
-pub(crate) async fn explain<T>(json: bool, reason: &str, work: impl Future<Output = T>) -> T {
+pub(crate) async fn explain<T>(reason: &str, work: impl Future<Output = T>) -> T {
     let mut work = pin!(work);
     if let Ok(done) = timeout(USUAL_WAIT, &mut work).await {
         return done;
     }
-    say_once(json, reason);
+    say_once(reason);
     work.await
 }
 
 /// Prints `reason`, unless this command has given it before.
-pub(crate) fn say_once(json: bool, reason: &str) {
+pub(crate) fn say_once(reason: &str) {
     static GIVEN: Mutex<Vec<String>> = Mutex::new(Vec::new());
     let mut given = GIVEN.lock().unwrap_or_else(PoisonError::into_inner);
     if !given.iter().any(|earlier| earlier == reason) {
         given.push(reason.to_owned());
-        say::note(json, json!({ "waiting": true }), reason);
+        say::note(json!({ "waiting": true }), reason);
     }
 }
 
@@ -94,7 +94,7 @@ async fn watch(common: Common) {
                 (None, Some(Obstacle::DiskFull)) => "the node can write to its disk again",
                 (None, _) => "the node answers again",
             };
-            say::note(common.json, json!({ "waiting": obstacle.is_some() }), text);
+            say::note(json!({ "waiting": obstacle.is_some() }), text);
             told = obstacle;
         }
         sleep(LOOK_AGAIN).await;

@@ -46,7 +46,7 @@ impl Host {
 
     /// Like the above, for a command without a recipient.
     pub(crate) async fn alone(common: &Common, join: &Join) -> anyhow::Result<Self> {
-        invited::store_names(common.json, &common.dir()?, &join.invites);
+        invited::store_names(&common.dir()?, &join.invites);
         Self::with(common, join, None).await
     }
 
@@ -69,7 +69,7 @@ impl Host {
             join.nothing_beside(&dir)?;
             config::privacy::ensure_in_force(common)?;
             if let Some(who) = who {
-                who.introduce(common.json, &mut node).await?;
+                who.introduce(&mut node).await?;
             }
             return Ok(Self {
                 common: common.clone(),
@@ -86,7 +86,7 @@ impl Host {
         let client = crate::shared::start(join.builder(&dir)?).await?;
         config::record_own_node(common)?;
         let control = local_api::serve(listener, &dir, client.clone(), None);
-        let watch = tom::spawn(invited::watch(common.json, client.clone(), join.invites));
+        let watch = tom::spawn(invited::watch(client.clone(), join.invites));
         if who.is_some() {
             // Later, the note would land in the line being typed.
             watch.await?;
@@ -129,9 +129,9 @@ impl Host {
     }
 
     /// Prints the node's problems, if it still runs and has any.
-    pub(crate) async fn warn(&self, json: bool) {
+    pub(crate) async fn warn(&self) {
         if let Ok(status) = self.status().await {
-            warnings::warn(json, &status);
+            warnings::warn(&status);
         }
     }
 
@@ -160,12 +160,11 @@ pub(crate) async fn wait_for_node(common: &Common) -> Connection {
     if let Ok(Some(node)) = Connection::find(common).await {
         return node;
     }
-    let json = common.json;
-    say::note(json, json!({ "node": "stopped" }), WAITING_FOR_NODE);
+    say::note(json!({ "node": "stopped" }), WAITING_FOR_NODE);
     loop {
         tokio::time::sleep(LOOK_AGAIN).await;
         if let Ok(Some(node)) = Connection::find(common).await {
-            say::note(json, json!({ "node": "back" }), "the node is back");
+            say::note(json!({ "node": "back" }), "the node is back");
             return node;
         }
     }

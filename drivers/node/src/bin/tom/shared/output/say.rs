@@ -114,8 +114,24 @@ impl Write for Log {
     }
 }
 
-/// Prints a line to stderr, if that is possible.
+static IS_JSON: AtomicBool = AtomicBool::new(false);
+
+/// Whether errors and notes are JSON objects from now on.
+pub(crate) fn set_json(is_json: bool) {
+    IS_JSON.store(is_json, Relaxed);
+}
+
+/// Prints a line for people to stderr. In JSON mode it is a note without further fields.
 pub(crate) fn aside(text: impl std::fmt::Display) {
+    if IS_JSON.load(Relaxed) {
+        note(json!({}), text.to_string().trim_start_matches("tom: "));
+    } else {
+        to_stderr(text);
+    }
+}
+
+/// Prints a line to stderr as it is, if that is possible.
+pub(crate) fn to_stderr(text: impl std::fmt::Display) {
     let _never_fails = Log.write(format!("{text}\n").as_bytes());
 }
 
@@ -126,29 +142,27 @@ pub(crate) fn line(text: impl std::fmt::Display) {
     } else if let Err(unprinted) = write(text)
         && unprinted.0.kind() != io::ErrorKind::BrokenPipe
     {
-        // The parsed options are not at hand here.
-        let json = std::env::args_os().any(|arg| arg == "--json");
-        let code = failed(json, &unprinted.into());
+        let code = failed(&unprinted.into());
         std::process::exit(code.into());
     }
 }
 
 /// Prints an error to stderr: what happened, and the chain of reasons.
-pub(crate) fn error(json: bool, error: &anyhow::Error) {
+pub(crate) fn error(error: &anyhow::Error) {
     let failure = Failure::of(error);
-    if json {
-        aside(failure.to_json());
+    if IS_JSON.load(Relaxed) {
+        to_stderr(failure.to_json());
     } else {
-        aside(format_args!("tom: {failure}"));
+        to_stderr(format_args!("tom: {failure}"));
     }
 }
 
 /// Prints an error and returns its exit code.
-pub(crate) fn failed(json: bool, cause: &anyhow::Error) -> u8 {
+pub(crate) fn failed(cause: &anyhow::Error) -> u8 {
     if is_unread(cause) {
         return DONE;
     }
-    error(json, cause);
+    error(cause);
     if tom::local_api::is_input(cause) {
         WRONG_INPUT
     } else {
@@ -178,14 +192,14 @@ pub(crate) fn print_notes_with(print: impl Fn(String) + Send + Sync + 'static) {
 }
 
 /// Prints a note to stderr. In JSON mode it prints the fields together with the text.
-pub(crate) fn note(json: bool, mut fields: Value, text: &str) {
-    if json {
+pub(crate) fn note(mut fields: Value, text: &str) {
+    if IS_JSON.load(Relaxed) {
         add_fields(&mut fields, json!({ "note": text }));
-        aside(format_args!("{fields}"));
+        to_stderr(fields);
     } else if let Some(print) = NOTE_PRINTER.get() {
         print(format!("tom: {text}"));
     } else {
-        aside(format_args!("tom: {text}"));
+        to_stderr(format_args!("tom: {text}"));
     }
 }
 

@@ -6,42 +6,37 @@ use tom::api::request;
 use tom::local_api::status::Status;
 
 use super::say;
-use crate::shared::Common;
 use crate::shared::control::Connection;
 
 /// A queue that is this full gets a warning, while there is still time to act.
 const NEARLY_FULL_PERCENT: u32 = 75;
 
 /// Takes the reply to `deposit`, which a node of an earlier release does not give.
-pub(crate) fn warn_of_unkept(json: bool, deposit: Option<reply::Done>) {
+pub(crate) fn warn_of_unkept(deposit: Option<reply::Done>) {
     if deposit.is_some_and(|done| !done.ok) {
         let text = "no other node holds some of your messages, so they cannot arrive while this one is off";
-        say::note(json, json!({ "unkept": true }), text);
+        say::note(json!({ "unkept": true }), text);
     }
 }
 
 /// A closed port gets a note and no error, since what has arrived earlier can still be read.
-pub(crate) async fn note_if_closed(
-    common: &Common,
-    node: &mut Connection,
-    port: &str,
-) -> anyhow::Result<()> {
+pub(crate) async fn note_if_closed(node: &mut Connection, port: &str) -> anyhow::Result<()> {
     let ports = node.call(request::Ports::new()).await?;
     if !ports.iter().any(|open| open.port == port) {
         let text = format!(
             "this port is closed, so nothing new will come; open it with `tom port {port} --allow WHO`"
         );
-        say::note(common.json, json!({ "closed": port }), &text);
+        say::note(json!({ "closed": port }), &text);
     }
     Ok(())
 }
 
 /// Prints the node's problems to stderr, after a message was not proven: they may be the cause.
-pub(crate) fn warn(json: bool, status: &Status) {
+pub(crate) fn warn(status: &Status) {
     for warning in lines(status) {
         let (subject, what) = warning.split_once(' ').unwrap_or_default();
         let text = format!("this node's {subject}: {}", what.trim_start());
-        say::note(json, json!({ "problem": subject }), &text);
+        say::note(json!({ "problem": subject }), &text);
     }
 }
 

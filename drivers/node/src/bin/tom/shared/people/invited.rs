@@ -24,26 +24,26 @@ enum Use {
 }
 
 /// Stores the names in the invites that the user joins by.
-pub(crate) fn store_names(json: bool, dir: &Path, invites: &[Invite]) {
+pub(crate) fn store_names(dir: &Path, invites: &[Invite]) {
     for invite in invites {
-        store_name(json, dir, invite, Use::Joins);
+        store_name(dir, invite, Use::Joins);
     }
 }
 
 /// Stores the name in an invite that the user writes to.
-pub(crate) fn store_answered(json: bool, dir: &Path, invite: &Invite) {
-    store_name(json, dir, invite, Use::Answers);
+pub(crate) fn store_answered(dir: &Path, invite: &Invite) {
+    store_name(dir, invite, Use::Answers);
 }
 
 /// A failure is printed and stops nothing.
-fn store_name(json: bool, dir: &Path, invite: &Invite, how: Use) {
-    if let Err(error) = name(json, dir, invite, how) {
-        say::error(json, &error);
+fn store_name(dir: &Path, invite: &Invite, how: Use) {
+    if let Err(error) = name(dir, invite, how) {
+        say::error(&error);
     }
 }
 
 /// Keeps the inviter's claimed name, unless it could be mistaken for somebody else's.
-fn name(json: bool, dir: &Path, invite: &Invite, how: Use) -> anyhow::Result<()> {
+fn name(dir: &Path, invite: &Invite, how: Use) -> anyhow::Result<()> {
     let address = invite.peer.address;
     let mut names = who::names(dir)?;
     let Some(theirs) = &invite.name else {
@@ -85,7 +85,7 @@ fn name(json: bool, dir: &Path, invite: &Invite, how: Use) -> anyhow::Result<()>
     } else {
         format!("{shown} made this invite; name them with `tom name NAME {address}`")
     };
-    note(json, fields, &text);
+    note(fields, &text);
     Ok(())
 }
 
@@ -119,17 +119,17 @@ fn reaches(link: &tom::LinkStatus, invite: &Invite) -> bool {
 }
 
 /// Prints which of these invites nobody answers.
-pub(crate) async fn watch(json: bool, client: Client, invites: Vec<Invite>) {
+pub(crate) async fn watch(client: Client, invites: Vec<Invite>) {
     for invite in unanswered(&client, invites).await {
         let is_proxied = client
             .report()
             .await
             .is_ok_and(|report| report.proxy.is_some());
-        say_unanswered(json, &invite, is_proxied);
+        say_unanswered(&invite, is_proxied);
     }
 }
 
-pub(crate) fn say_unanswered(json: bool, Invite { peer, name }: &Invite, is_proxied: bool) {
+pub(crate) fn say_unanswered(Invite { peer, name }: &Invite, is_proxied: bool) {
     let whose = name.as_ref().map_or_else(String::new, |name| {
         format!(" of {}", claimed(name, &peer.address))
     });
@@ -146,11 +146,7 @@ pub(crate) fn say_unanswered(json: bool, Invite { peer, name }: &Invite, is_prox
         peer.place
     );
     let address = peer.address.to_string();
-    note(
-        json,
-        json!({ "unanswered": address, "at": peer.place }),
-        &text,
-    );
+    note(json!({ "unanswered": address, "at": peer.place }), &text);
 }
 
 #[cfg(test)]

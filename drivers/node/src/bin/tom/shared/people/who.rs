@@ -45,12 +45,12 @@ impl Who {
     }
 
     /// Has the running node dial them until they answer, and says so if they do not at first.
-    pub(crate) async fn introduce(&self, json: bool, node: &mut Connection) -> anyhow::Result<()> {
+    pub(crate) async fn introduce(&self, node: &mut Connection) -> anyhow::Result<()> {
         if let Some(invite) = &self.invite {
             let dial = request::Dial::new(invite.peer.to_string()).retry(true);
             if !node.call(dial).await?.ok {
                 let is_proxied = node.status().await?.driver.proxy.is_some();
-                invited::say_unanswered(json, invite, is_proxied);
+                invited::say_unanswered(invite, is_proxied);
             }
         }
         Ok(())
@@ -268,7 +268,7 @@ pub(crate) fn entitled(common: &Common, text: &str, right: &str) -> anyhow::Resu
         )));
     };
     let fields = json!({ "right": right, "address": who.address.to_string() });
-    say::note(common.json, fields, &format!("{right}: {}", who.in_full()));
+    say::note(fields, &format!("{right}: {}", who.in_full()));
     Ok(who)
 }
 
@@ -280,10 +280,10 @@ pub(crate) async fn recipient(
     bare: Bare,
 ) -> anyhow::Result<Who> {
     let dir = common.dir()?;
-    invited::store_names(common.json, &dir, &join.invites);
+    invited::store_names(&dir, &join.invites);
     let who = find_among(common, text, bare).await?;
     if let Some(invite) = &who.invite {
-        invited::store_answered(common.json, &dir, invite);
+        invited::store_answered(&dir, invite);
     }
     Ok(who)
 }
@@ -327,7 +327,7 @@ pub(crate) async fn find_among(common: &Common, text: &str, bare: Bare) -> anyho
             "{} is who calls themselves so; `tom name` makes the name yours",
             who.shown
         );
-        say::note(common.json, fields, &note);
+        say::note(fields, &note);
     }
     Ok(who)
 }

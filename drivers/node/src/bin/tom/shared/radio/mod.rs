@@ -17,12 +17,12 @@ const THOUSANDTHS: u32 = 3;
 const MILLIONTHS: u32 = 6;
 
 /// Says on stderr how long a delivery waits for the air, if it does.
-pub(crate) fn note_wait(json: bool, delivery: &Delivery) {
+pub(crate) fn note_wait(delivery: &Delivery) {
     if let Some(ms) = delivery.radio_wait_ms {
         let wait = say::span(ms.div_ceil(1_000));
         let text =
             format!("the radio's duty cycle holds this message back; it may leave in {wait}");
-        say::note(json, json!({ "radio_wait_ms": ms }), &text);
+        say::note(json!({ "radio_wait_ms": ms }), &text);
     }
 }
 

@@ -69,7 +69,7 @@ impl<'a> Source<'a> {
     fn given(&self) -> Option<anyhow::Result<Passphrase>> {
         match (self.file, &self.common.unlock_command) {
             (Some(file), _) => Some(Passphrase::from_file(file)),
-            (None, Some(command)) => Some(Passphrase::from_command(command, self.common.json)),
+            (None, Some(command)) => Some(Passphrase::from_command(command)),
             (None, None) => Passphrase::from_environment(),
         }
     }

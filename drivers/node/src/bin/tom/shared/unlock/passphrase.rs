@@ -82,7 +82,7 @@ impl Passphrase {
     }
 
     /// Runs a line in the system's shell, and takes what it prints. No message quotes the line, which may be secret.
-    pub(crate) fn from_command(line: &str, json: bool) -> anyhow::Result<Self> {
+    pub(crate) fn from_command(line: &str) -> anyhow::Result<Self> {
         let mut command = shell(line);
         command.stdout(Stdio::piped());
         // gpg finds its terminal through stdin. Anything else there is this command's own input.
@@ -112,7 +112,7 @@ impl Passphrase {
             waited += LOOK_AGAIN;
             if waited == QUIET {
                 let text = "waiting for the unlock command to print the passphrase";
-                say::note(json, json!({ "unlock_command": "waiting" }), text);
+                say::note(json!({ "unlock_command": "waiting" }), text);
             }
         }
         let _or_ended_already = child.kill().and_then(|()| child.wait());
@@ -123,10 +123,10 @@ impl Passphrase {
     }
 
     /// For a new one, which may have come from a file.
-    pub(crate) fn warn_if_untypable(&self, json: bool) {
+    pub(crate) fn warn_if_untypable(&self) {
         if self.0.contains(char::is_control) {
             let text = "this passphrase has a tab or another control character, so it cannot be typed at the prompt";
-            say::note(json, json!({ "passphrase": "untypable" }), text);
+            say::note(json!({ "passphrase": "untypable" }), text);
         }
     }
 

@@ -78,10 +78,9 @@ struct Watcher {
 
 impl Watcher {
     async fn look(&mut self, is_reading: bool) -> anyhow::Result<()> {
-        let json = self.common.json;
         let mut node = Connection::running(&self.common).await?;
         for line in news(&self.common, &mut node, &mut self.announcer).await? {
-            say::note(json, json!({ "waits_for_you": "offer" }), &line);
+            say::note(json!({ "waits_for_you": "offer" }), &line);
         }
         let count = if is_reading {
             0
@@ -89,7 +88,7 @@ impl Watcher {
             node.status().await?.driver.waiting
         };
         if let Some(line) = self.unread.news(count) {
-            say::note(json, json!({ "waits_for_you": "messages" }), &line);
+            say::note(json!({ "waits_for_you": "messages" }), &line);
         }
         Ok(())
     }

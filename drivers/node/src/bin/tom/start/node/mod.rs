@@ -39,7 +39,7 @@ pub(crate) async fn run(
     if let Some(adversary) = &adversary {
         builder = builder.adversary(adversary.clone());
     }
-    warn_before_start(common, &args);
+    warn_before_start(&args);
     let client = tokio::select! {
         client = crate::shared::start(builder) => client.map_err(plain)?,
         // A parent that has closed stdin at once still wants to know why the start fails.
@@ -50,9 +50,9 @@ pub(crate) async fn run(
     }
     if !client.local_addr().ip().is_loopback() && is_cut_off() {
         let text = "this machine has no network now; the node waits for one";
-        say::note(common.json, json!({ "network": false }), text);
+        say::note(json!({ "network": false }), text);
     }
-    invited::store_names(common.json, &dir, &args.join.invites);
+    invited::store_names(&dir, &args.join.invites);
     let metrics = match args.metrics {
         Some(addr) => Some(metrics::serve(addr, client.clone()).await?),
         None => None,
@@ -80,17 +80,13 @@ pub(crate) async fn run(
         };
         crate::shared::waiting::announce(&own, || false).await;
     }
-    tom::spawn(invited::watch(
-        common.json,
-        client.clone(),
-        args.join.invites,
-    ));
+    tom::spawn(invited::watch(client.clone(), args.join.invites));
     tokio::select! {
         () = ended => {}
         () = stopped => {}
     }
     let deposit = client.request(tom::api::request::Deposit::new()).await;
-    warnings::warn_of_unkept(common.json, deposit.ok());
+    warnings::warn_of_unkept(deposit.ok());
     drop(key_socket);
     control.end().await;
     client.shutdown().await;
@@ -98,15 +94,15 @@ pub(crate) async fn run(
 }
 
 /// Says what the node is about to reveal or assume.
-fn warn_before_start(common: &Common, args: &NodeArgs) {
+fn warn_before_start(args: &NodeArgs) {
     if args.join.public {
         let text = "with --public, anybody can read this node's address and IP address in the BitTorrent DHT, and \
                     the DHT's nodes see which friends it looks for";
-        say::note(common.json, json!({ "public": true }), text);
+        say::note(json!({ "public": true }), text);
     }
     #[cfg(feature = "radio")]
     if let Some(text) = args.radio.assumption() {
-        say::note(common.json, json!({ "region": null }), &text);
+        say::note(json!({ "region": null }), &text);
     }
 }
 
