@@ -53,14 +53,16 @@ impl<K: Keys + Clone> Tab<K> {
             return;
         }
         let peers = self.engine.core().known_peers();
+        if peers.len() >= ENOUGH {
+            self.named.heads.clear();
+            return;
+        }
         let keys = peers.iter().map(|peer| peer.key);
         let known: SortedSet<_> = keys
             .chain([self.engine.address()])
             .filter_map(|key| key.handle().0.first_chunk::<4>().copied())
             .collect();
-        self.named
-            .heads
-            .retain(|head| peers.len() < ENOUGH && !known.contains(head));
+        self.named.heads.retain(|head| !known.contains(head));
         while self.named.lookups < LOOKUPS_PER_SECOND
             && let Some([a, b, c, d]) = self.named.heads.pop_front()
         {
