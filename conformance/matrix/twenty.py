@@ -11,7 +11,7 @@ import time
 from contextlib import ExitStack
 
 from durable import Python, Rust, expect, until
-from seats import Missing
+from seats import PATIENCE, Missing
 
 EACH = 10
 SPREAD = 12  # seconds, for a round of custody and two repeats (CUS-4)
@@ -53,7 +53,7 @@ def calls(python: Python, rust: Rust, seed: str) -> None:
     called = rust.api.ask("call", service="echo", to=[python.address], hex=request, deadline_ms=60_000)
     expect(called["outcome"] == "replied" and called["hex"] == request, f"no echo from Python: {called}")
     rust.api.ask("serve", service="pong", allow=[python.address])
-    python.process.end(5)
+    python.process.end(PATIENCE)
     python.start(seed, "call", "--wait", "60", rust.address, "pong", "ping")
     accepted = rust.api.ask("accept", service="pong")
     expect(accepted["request"] == request, f"another request: {accepted}")
@@ -69,7 +69,7 @@ def custody(pythons: list[Python], rusts: list[Rust]) -> None:
     recipients: list[Member] = [rusts[2], pythons[5]]
     others = [it for it in in_order([*pythons, *rusts]) if it not in senders + recipients]
     for node in recipients:
-        node.process.end(5)
+        node.process.end(PATIENCE)
     known = len(pythons[2].said("kept"))
     pythons[2].process.type("kept")
     rusts[6].say(pythons[5].address, "kept", lambda report: report["holders"])
@@ -109,7 +109,7 @@ def play() -> None:
 def main() -> int:
     try:
         play()
-    except (Missing, TimeoutError) as why:
+    except Missing as why:
         print(f"error: {why}", file=sys.stderr)
         return 1
     return 0

@@ -38,7 +38,8 @@
 //! 2. **Poll** after each input, until [`poll`](Engine::poll) returns `None`. If a call is refused with `Backpressure`, poll
 //!    and make it again.
 //! 3. **Send** each of the [`packets`](Engine::packets) and each [`Output::Check`] as a UDP packet of its own, and give each
-//!    [`packet`](Engine::packet) that arrives to the engine.
+//!    [`packet`](Engine::packet) that arrives to the engine. The last packets are those of
+//!    [`announce_stop`](Engine::announce_stop).
 //! 4. **Time.** Call [`tick`](Engine::tick) at the [`deadline`](Engine::deadline), by a clock that never goes back and counts
 //!    sleep. Call [`clock`](Engine::clock) about once a minute, and when wall time has jumped.
 //! 5. **Store.** Carry out each [`Output::Store`] and [`Output::Forget`] in order, and answer each `Store` with

@@ -185,13 +185,15 @@ static void run(void) {
         struct pollfd fds[] = {{STDIN_FILENO, POLLIN, 0}, {udp, POLLIN, 0}};
         int64_t wait = tom_deadline(node) - now();
         poll(fds, 2, wait < 0 ? 0 : wait > 60000 ? 60000 : (int)wait);
-        if (fds[0].revents && !read_input()) return;
+        if (fds[0].revents && !read_input()) break;
         struct sockaddr_storage from;
         socklen_t size = sizeof from;
         uint8_t data[TOM_BUFFER_SIZE];
         ssize_t len = recvfrom(udp, data, sizeof data, MSG_DONTWAIT, (struct sockaddr *)&from, &size);
         if (len >= 0) check(tom_packet(node, now(), data, (size_t)len, &from, size));
     }
+    check(tom_announce_stop(node, now()));
+    drain();
 }
 
 int main(int argc, char **argv) {

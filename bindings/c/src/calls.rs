@@ -156,6 +156,17 @@ pub unsafe extern "C" fn tom_tick(node: *mut tom_node, now: i64) -> c_int {
     unsafe { with(node, |node| status(node.engine.tick(instant(now)?))) }
 }
 
+/// Tells the linked nodes that this one stops. Poll before and after it, and then call tom_free.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn tom_announce_stop(node: *mut tom_node, now: i64) -> c_int {
+    // SAFETY: the crate's contract.
+    unsafe {
+        with(node, |node| {
+            status(node.engine.announce_stop(instant(now)?))
+        })
+    }
+}
+
 /// The `now` at which tom_tick is due, or INT64_MAX if no timer runs. It may be past. Call it after polling.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tom_deadline(node: *mut tom_node) -> i64 {

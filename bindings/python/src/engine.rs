@@ -137,6 +137,10 @@ impl Engine {
         self.inner.tick(instant(now)?).map_err(raised)
     }
 
+    fn announce_stop(&mut self, now: f64) -> PyResult<()> {
+        self.inner.announce_stop(instant(now)?).map_err(raised)
+    }
+
     #[pyo3(signature = (now, to, data, *, lifetime=None, priority="normal"))]
     fn send(
         &mut self,

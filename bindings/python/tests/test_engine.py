@@ -83,6 +83,12 @@ class Engines(unittest.TestCase):
         self.assertIn(Neighbour(relay.address, linked=True), self.outputs)
         self.assertEqual((alice.role(), alice.score().given), ("client", 0))
 
+    def test_a_peer_learns_at_once_that_a_node_stops(self) -> None:
+        _, bob = self.members()
+        bob.announce_stop(self.now)
+        self.drain(B)
+        self.assertIn(Neighbour(bob.address, linked=False), self.outputs)
+
     def test_a_message_is_hybrid_and_says_so(self) -> None:
         alice, bob = self.members(hybrid_only=True)
         self.run_until(StateChanged(bob.send(self.now, alice.address, b"hi"), "delivered"))

@@ -153,6 +153,12 @@ impl Engine {
         Ok(())
     }
 
+    /// Tells the linked nodes that this one stops. Poll before and after it, and then drop the engine.
+    pub fn announce_stop(&mut self, now: Instant) -> Result<(), Error> {
+        self.inner.announce_stop(checked(now)?);
+        Ok(())
+    }
+
     /// Queues a message. On a durable node, it is neither safe nor sent until its record is stored.
     pub fn send(&mut self, now: Instant, message: Outgoing<'_>) -> Result<MessageId, Error> {
         Ok(self.inner.send(checked(now)?, message)?)

@@ -9,7 +9,7 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::Duration;
 
-use anyhow::{Context, bail};
+use anyhow::Context;
 use async_io::{Timer, block_on};
 use clap::{Parser, Subcommand};
 use futures_lite::FutureExt;
@@ -94,18 +94,16 @@ fn run(args: Args) -> anyhow::Result<ExitCode> {
         .peers(peers.collect())
         .long_messages(true);
     let (client, driver) = Driver::bind(identity, settings)?;
-    let work = async {
+    // The node ends once the work has dropped the client.
+    let work = async move {
         match args.command {
             Command::Listen { count } => listen(&client, count).await,
             Command::Send { to, text, patience } => send(&client, to, text, patience).await,
             Command::Chat { to } => chat::run(&client, to).await,
         }
     };
-    let node = async {
-        driver.run().await;
-        bail!("the node has ended")
-    };
-    block_on(work.or(node))
+    let (code, ()) = block_on(futures_lite::future::zip(work, driver.run()));
+    code
 }
 
 async fn listen(client: &Client, count: Option<u64>) -> anyhow::Result<ExitCode> {

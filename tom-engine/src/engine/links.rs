@@ -194,6 +194,15 @@ impl<K: Keys> Engine<K> {
         }
     }
 
+    /// Tells the peers on Noise links that this node stops, so that they need not find out by its silence. Call it after
+    /// the last poll, send the [`packets`](Self::packets), and drop the engine.
+    pub fn announce_stop(&mut self, now: Instant) {
+        self.advance(now);
+        if let Some(noise) = &mut self.messenger.network.noise {
+            noise.announce_stop(self.messenger.base.now);
+        }
+    }
+
     /// Sets the maximum number of packets in a batch. Some paths support fewer than the system first reported.
     pub fn set_segments(&mut self, segments: usize) {
         if let Some(noise) = &mut self.messenger.network.noise {

@@ -70,12 +70,15 @@ impl<K: Keys> NoiseLinks<K> {
         if let Some(fragments) = &self.fragments {
             fragments.say_closed(now, in_endpoint(link), &mut self.endpoint);
         }
-        self.drop_link(now, link);
-    }
-
-    fn drop_link(&mut self, now: Instant, link: LinkId) {
         self.endpoint.close(now, in_endpoint(link));
         self.closed.push_back(link);
+    }
+
+    /// The links stay up here, since the node would answer their end with new dials.
+    pub(crate) fn announce_stop(&mut self, now: Instant) {
+        if let Some(fragments) = &self.fragments {
+            fragments.say_all_closed(now, &mut self.endpoint);
+        }
     }
 
     fn event(&mut self, now: Instant) -> Option<crate::LinkEvent> {
@@ -162,7 +165,8 @@ impl<K: Keys> Network<K> {
         }
         let received = fragments.receive(now, in_endpoint(link), bytes, &mut noise.endpoint);
         if matches!(received, Received::Closed) {
-            noise.drop_link(now, link);
+            noise.endpoint.closed_by_peer(now, in_endpoint(link));
+            noise.closed.push_back(link);
         }
         received
     }

@@ -95,6 +95,43 @@ fn a_link_that_is_closed_ends_at_once_on_both_sides() {
     net.run_until(40, |net| net.is_linked(1, 2));
 }
 
+fn restart_relay(net: &mut Net) {
+    let now = net.now;
+    net.host(2).engine.announce_stop(now);
+    net.drain();
+    net.stop(2);
+    net.run_until(1, |net| !net.is_linked(1, 2) && !net.is_linked(3, 2));
+    let config = Config {
+        fragments: true,
+        ..Config::default()
+    };
+    net.start(2, Settings::default(), config);
+}
+
+#[test]
+fn the_peers_of_a_node_that_restarts_notice_at_once_and_are_soon_back() {
+    let mut net = line([true; 3]);
+    restart_relay(&mut net);
+    net.run_until(2, |net| net.is_linked(1, 2) && net.is_linked(3, 2));
+    net.run(120);
+    restart_relay(&mut net);
+    net.run_until(2, |net| net.is_linked(1, 2) && net.is_linked(3, 2));
+}
+
+#[test]
+fn a_peer_that_keeps_closing_is_dialled_only_twice_a_minute() {
+    let mut net = line([true; 3]);
+    restart_relay(&mut net);
+    net.run(3);
+    for _ in 0..10 {
+        restart_relay(&mut net);
+        net.run(28);
+        assert!(!net.is_linked(1, 2));
+        net.run(4);
+        assert!(net.is_linked(1, 2));
+    }
+}
+
 #[test]
 fn only_a_traced_message_tells_its_recipient_of_the_relay() {
     let mut net = line([true; 3]);

@@ -11,6 +11,7 @@ export type Input =
   | { start: { is_tab: boolean; durable: boolean; direct: boolean; hybrid_only?: boolean; name: string | undefined } }
   | { tick: number }
   | { clock: number }
+  | "announce_stop"
   | { restore: [key: string, version: number] }
   | { stored: [key: string, version: number, ok: boolean] }
   | { store_fails: boolean }

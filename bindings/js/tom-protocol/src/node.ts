@@ -169,6 +169,7 @@ export class Node {
     // A node whose start has failed would never answer.
     if (this.#address) await this.request({ do: "deposit" }).catch(() => {});
     await this.#writer?.close();
+    if (this.#address) this.#feed("announce_stop");
     this.#stop(new ClosedError("the node has been closed"));
     await this.#writer?.close();
   }

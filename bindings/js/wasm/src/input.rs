@@ -20,6 +20,7 @@ enum Input {
     /// With wall time.
     Tick(u64),
     Clock(u64),
+    AnnounceStop,
     /// The record.
     Restore(Hex, u32),
     Stored(Hex, u32, bool),
@@ -121,6 +122,7 @@ fn feed(node: &mut Node, now: Instant, input: Input, body: &mut [u8]) -> Result<
     match input {
         Input::Start(_) => {}
         Input::Clock(unix_ms) => engine.clock(now, unix_ms),
+        Input::AnnounceStop => engine.announce_stop(now),
         Input::Tick(unix_ms) => {
             // A tab's monotonic clock may stand still while the machine sleeps.
             if engine.clock_has_jumped(now, unix_ms) {

@@ -58,6 +58,8 @@ class Engine:
         """When to call `tick`."""
     def tick(self, now: float) -> None:
         """Runs the timers that are due."""
+    def announce_stop(self, now: float) -> None:
+        """Tells the linked nodes that this one stops. Poll before and after it, and then use the engine no more."""
     def send(
         self, now: float, to: str, data: bytes | bytearray, *, lifetime: float | None = None, priority: Priority = "normal"
     ) -> bytes:

@@ -105,11 +105,13 @@ impl Driver {
                     let socket = SocketId::LISTENER;
                     let _is_sent_again = self.engine.packet(now, socket, from.into(), &mut bytes);
                 }
-                Ok(Input::Stop) => return,
+                Ok(Input::Stop) => break,
                 Err(_timeout) => {}
             }
             self.keep_time(now);
         }
+        self.engine.announce_stop(clock::now());
+        self.drain(&mut application);
     }
 
     /// 4. Time.

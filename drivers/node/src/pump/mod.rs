@@ -165,6 +165,9 @@ impl Pump {
     async fn stop(mut self) {
         self.send_due_receipts(self.now.plus(receipts::DELAY));
         self.now_durable.run();
+        self.flush(&mut Vec::new());
+        self.engine.announce_stop(self.now);
+        self.media.flush(&mut self.engine, &mut Vec::new());
         self.air = None;
         self.inbox.close();
         self.callers.clear();

@@ -65,8 +65,20 @@ impl Sim {
         Ok(())
     }
 
-    /// A node that is asked to stop finishes its writes, and one that crashes does not.
+    fn announce_stop(&mut self, node: u32) {
+        self.drain(node);
+        let now = self.host(node).instant(self.now);
+        if let Some(engine) = &mut self.host_mut(node).engine {
+            engine.announce_stop(now);
+        }
+        self.drain(node);
+    }
+
+    /// A node that is asked to stop tells its peers and finishes its writes. One that crashes does neither.
     pub(super) fn stop(&mut self, node: u32, is_clean: bool) -> Result<(), Error> {
+        if is_clean {
+            self.announce_stop(node);
+        }
         self.count_drops(node);
         if self.host_mut(node).engine.take().is_none() {
             return Err(Error::impossible(format!("node {node} is down")));

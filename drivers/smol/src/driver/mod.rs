@@ -92,7 +92,8 @@ impl Driver {
     pub async fn run(mut self) {
         loop {
             let busy = self.round();
-            let woken = if busy {
+            // Packets that keep coming must not keep a node without clients running.
+            let woken = if busy && !self.commands.is_closed() {
                 // Others on this thread have their turn too.
                 futures_lite::future::yield_now().await;
                 Woken::Something(None)
@@ -105,9 +106,11 @@ impl Driver {
                 Woken::Something(None) => {}
                 Woken::Something(Some(id)) => self.taken(id),
                 Woken::Command(command) => self.command(command),
-                Woken::End => return,
+                Woken::End => break,
             }
         }
+        self.engine.announce_stop(self.now);
+        self.flush();
     }
 
     /// Feeds pending inputs and drains outputs. Returns true if there may be more.

@@ -13,6 +13,10 @@ use super::{Endpoint, Event};
 
 /// The wait before a kept peer is dialled again after its link was closed here.
 const REDIAL_AFTER_CLOSE: Span = Span::from_secs(30);
+/// The same after the peer has closed it, perhaps to restart.
+const REDIAL_AFTER_STOP: Span = Span::from_secs(1);
+/// A peer that closes two links within this time probably has no room, and gets the longer wait.
+const REFUSAL_WINDOW: Span = Span::from_secs(120);
 /// A dialling peer sends a keep-alive every 25 s. One that is silent for longer may be evicted.
 const EVICTABLE_AFTER: Span = Span::from_secs(120);
 
@@ -176,6 +180,29 @@ impl<K: Keys> Endpoint<K> {
 
     /// Ends a link. The other end is not told, and notices only the silence.
     pub fn close(&mut self, now: Instant, link: LinkId) {
+        self.end_link(link, now.plus(REDIAL_AFTER_CLOSE));
+    }
+
+    /// Ends a link that the other end has closed. Spec NLK-48.
+    pub(crate) fn closed_by_peer(&mut self, now: Instant, link: LinkId) {
+        let Some(peer) = self
+            .peers
+            .linked(link)
+            .and_then(|at| self.peers.get_mut(at))
+        else {
+            return;
+        };
+        let previous = peer.last_closed_by_peer.replace(now);
+        let refuses = previous.is_some_and(|previous| now.since(previous) < REFUSAL_WINDOW);
+        let pause = if refuses {
+            REDIAL_AFTER_CLOSE
+        } else {
+            REDIAL_AFTER_STOP
+        };
+        self.end_link(link, now.plus(pause));
+    }
+
+    fn end_link(&mut self, link: LinkId, redial_at: Instant) {
         let Some(at) = self.peers.linked(link) else {
             return;
         };
@@ -187,7 +214,7 @@ impl<K: Keys> Endpoint<K> {
         }
         peer.noise.hang_up();
         peer.live = None;
-        peer.closed = Some(now.plus(REDIAL_AFTER_CLOSE));
+        peer.closed = Some(redial_at);
         self.peers.unlink(link);
         self.arm(at);
     }

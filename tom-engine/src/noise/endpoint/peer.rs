@@ -77,8 +77,9 @@ pub(super) struct Peer {
     pub(super) silent: bool,
     /// The address of the latest punch.
     pub(super) punched: Option<SocketAddr>,
-    /// The earliest redial after a local close.
+    /// The earliest redial after either end has closed the link.
     pub(super) closed: Option<Instant>,
+    pub(super) last_closed_by_peer: Option<Instant>,
     /// Where it may be.
     pub(super) addresses: Vec<SocketAddr>,
     /// The newest INIT to it, until a session is there.
@@ -119,6 +120,7 @@ impl Peer {
             silent: false,
             punched: None,
             closed: None,
+            last_closed_by_peer: None,
             addresses: Vec::new(),
             init: None,
             path: None,

@@ -178,6 +178,12 @@ impl Fragments {
         }
     }
 
+    pub(crate) fn say_all_closed(&self, now: Instant, carrier: &mut impl Carrier) {
+        for link in self.links.keys() {
+            self.say_closed(now, *link, carrier);
+        }
+    }
+
     pub fn send(
         &mut self,
         now: Instant,
