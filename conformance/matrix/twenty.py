@@ -14,6 +14,7 @@ from durable import Python, Rust, expect, until
 from seats import PATIENCE, Missing
 
 EACH = 10
+LISTS_LAG = 25  # seconds, until no list shows a member that has left (RNG-17)
 SPREAD = 12  # seconds, for a round of custody and two repeats (CUS-4)
 
 Member = Python | Rust
@@ -70,6 +71,8 @@ def custody(pythons: list[Python], rusts: list[Rust]) -> None:
     others = [it for it in in_order([*pythons, *rusts]) if it not in senders + recipients]
     for node in recipients:
         node.process.end(PATIENCE)
+    # Until then a way may end at the wrong node, and the holders need not be five in a row.
+    time.sleep(LISTS_LAG)
     known = len(pythons[2].said("kept"))
     pythons[2].process.type("kept")
     rusts[6].say(pythons[5].address, "kept", lambda report: report["holders"])

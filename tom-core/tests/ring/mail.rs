@@ -101,6 +101,31 @@ fn mail_follows_the_leaf_set() {
     }
 }
 
+/// CUS-4, CUS-9.
+#[test]
+fn mail_spreads_while_a_list_still_shows_a_nearer_member_that_has_left() {
+    let mut stage = nearest_to_one();
+    stage.peer(1).member = true;
+    stage.list(20, &[10, 30, 1]);
+    stage.tell(CLIENT, &store(&letter(1, 1)));
+    stage.run(700);
+    assert_eq!(stage.told(CHECK), LEAF_SET);
+    assert_eq!(stage.requests(CHECK).len(), 1, "the list may be right");
+}
+
+/// CUS-4, CUS-9.
+#[test]
+fn mail_spreads_while_its_recipient_is_still_in_the_leaf_set() {
+    let mut stage = nearest_to_one();
+    stage.peer(1).member = true;
+    stage.join(1, &[-10, 0, 10, 20]);
+    stage.run(10_000);
+    stage.clear();
+    stage.tell(CLIENT, &store(&letter(1, 1)));
+    stage.run(700);
+    assert_eq!(stage.told(CHECK), [-20, -10, 10]);
+}
+
 /// CUS-7, CUS-8, CUS-9.
 #[test]
 fn mail_is_handed_over_when_a_list_names_its_recipient_and_the_leaves_get_the_proof() {

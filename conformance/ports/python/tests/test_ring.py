@@ -93,6 +93,20 @@ class Ring(unittest.TestCase):
         crowd.run(750_000)
         self.assertEqual((holders(peers), len(b.got)), ([], 1))
 
+    def test_mail_spreads_while_lists_still_show_a_nearer_member_that_has_left(self) -> None:
+        crowd = Crowd()
+        peers = grow(crowd, 20)
+        recipient = peers[3]
+        members = [it for it in peers if it.company.members.position]
+        gone, sender, *_ = sorted(members, key=lambda it: distance(position(it), point(recipient.me.handle)))
+        recipient.leave()
+        # It vanishes, and only the sender notices at once.
+        gone.links = {number: peer for number, peer in gone.links.items() if peer is sender}
+        gone.leave()
+        sender.send(recipient, b"just missed you")
+        crowd.run(7_000)
+        self.assertLessEqual(set(sender.company.standing.leaves), {it.me.pk for it in holders(peers)})
+
     @patch("tom.circle.SLOTS", 5)
     def test_nodes_that_find_no_room_keep_a_link_to_the_nearest_member_and_are_reached(self) -> None:
         crowd = Crowd()

@@ -123,7 +123,7 @@ class Keeping:
         if env.ref in self.kept or env.ref in self.proven or not self._wants(env) or not self._makes_room(payer, env):
             return False
         self._take(env, payer)
-        if spreads or self._rounds.is_nearest(env.dst):
+        if spreads or self._rounds.asks_leaves(env.dst):
             self._look_within(self.kept[env.ref].place, SPREAD)
         return True
 

@@ -52,14 +52,24 @@ class Rounds:
     def is_nearest(self, dst: bytes) -> bool:
         return self._company.members.position is not None and self._company.hops.next(Query(dst, 0, 0), False) is None
 
+    def asks_leaves(self, dst: bytes) -> bool:
+        """CUS-4."""
+        company = self._company
+        own = company.members.position
+        if own is None:
+            return False
+        leaves = (company.view(k).position for k in company.standing.linked(company.standing.leaves) if k.handle != dst)
+        has_nearer_leaf = any(at is not None and distance(at, point(dst)) < distance(own, point(dst)) for at in leaves)
+        return not has_nearer_leaf or self.is_nearest(dst)
+
     def _direct(self, dst: bytes, is_sender: bool) -> list[Link]:
         """The holders that are not asked along the ring (CUS-4)."""
         standing = self._company.standing
-        leaves = standing.leaves if self.is_nearest(dst) else []
+        leaves = standing.leaves if self.asks_leaves(dst) else []
         homes = standing.homes if is_sender or self._company.members.small else []
         keys = leaves + homes + (self._company.ledger.debtors if is_sender else [])
         asked = [k for k in standing.linked(list(dict.fromkeys(keys))) if k.handle != dst]
-        return (asked + (self._more(dst, asked) if leaves else []))[:MOST_ASKED]
+        return (asked + (self._more(dst, asked) if leaves and self.is_nearest(dst) else []))[:MOST_ASKED]
 
     def _more(self, dst: bytes, asked: list[Link]) -> list[Link]:
         """ACC-19."""

@@ -2,7 +2,7 @@
 
 use super::persist::{forgets, persist};
 use super::replicate::note_progress;
-use super::routed::is_nearest;
+use super::routed::{asks_leaf_set, is_nearest};
 use super::timers::{SPREAD, TURN};
 use super::{Custody, NewItem};
 use crate::api::Event;
@@ -185,7 +185,7 @@ impl Custody<'_> {
             if self.put(&new, forgets(cx.config, &mut cx.out)) {
                 persist(cx, reference);
                 accounts.carried(cx, bytes.len());
-                let passes_on = routed || !routes || is_nearest(cx, ring, head.dst);
+                let passes_on = routed || !routes || asks_leaf_set(cx, ring, head.dst);
                 let wait = ring.jitter(if passes_on { SPREAD } else { TURN });
                 self.plan_turn(cx, place, wait);
                 if let Some(to) = routing.linked_to(cx, head.dst) {

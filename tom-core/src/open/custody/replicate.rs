@@ -1,8 +1,7 @@
 //! The other holders of a place are asked, given what they lack, and told of proofs.
 //! Spec CUS-4, CUS-5, CUS-9.
 
-use super::routed::is_nearest;
-use super::routed::route_proofs;
+use super::routed::{asks_leaf_set, is_nearest, route_proofs};
 use super::{ASKED, Custody};
 use crate::bounded::Idx;
 use crate::context::Context;
@@ -36,7 +35,8 @@ impl Custody<'_> {
         let dst = entry.dst;
         let nearest = is_nearest(cx, ring, dst);
         let along_ring = (!nearest).then_some(Handle::NONE);
-        let leaf_set = ring.sight().leaf_set().into_iter().filter(|_| nearest);
+        let spreads = asks_leaf_set(cx, ring, dst);
+        let leaf_set = ring.sight().leaf_set().into_iter().filter(|_| spreads);
         let more = ring.more_holders(dst).filter(|_| nearest);
         let debtor = ring.state.advice.debtor.filter(|_| entry.is_sender());
         let homes = ring

@@ -28,6 +28,11 @@ pub(super) fn is_nearest(cx: &Context<'_>, ring: &ring::Ring<'_>, dst: Handle) -
     ring.sight().first_hop(cx, Aim::at(point(dst), 0)).is_none()
 }
 
+/// Whether a round for a recipient asks this node's leaf set. Lists lag, so a way may lead on to a member that has left.
+pub(super) fn asks_leaf_set(cx: &Context<'_>, ring: &ring::Ring<'_>, dst: Handle) -> bool {
+    ring.sight().is_nearer_than_leaf_set(dst) || is_nearest(cx, ring, dst)
+}
+
 impl Custody<'_> {
     /// Sends that member the next CHECKs of a round, and sets the round's timer.
     pub(super) fn route_round(

@@ -35,7 +35,7 @@ impl<'a> Sight<'a> {
             .filter_map(|neighbour| Some((neighbour.at, sector(neighbour.position?))))
     }
 
-    fn leaf_set_neighbours(self) -> impl Iterator<Item = &'a Neighbour> {
+    pub(super) fn leaf_set_neighbours(self) -> impl Iterator<Item = &'a Neighbour> {
         self.neighbours
             .filter(move |neighbour| self.near.leaf_set.contains(&neighbour.handle))
     }

@@ -24,6 +24,18 @@ impl Sight<'_> {
         self.among_neighbours(&self.near.leaf_set)
     }
 
+    /// Whether this node is a member, and nearer to a recipient than all others in its leaf set. Spec CUS-4.
+    pub(crate) fn is_nearer_than_leaf_set(self, dst: Handle) -> bool {
+        let Some(own) = self.place.position else {
+            return false;
+        };
+        let target = point(dst);
+        self.leaf_set_neighbours()
+            .filter(|neighbour| neighbour.handle != dst)
+            .filter_map(|neighbour| neighbour.position)
+            .all(|position| gap(own, target) <= gap(position, target))
+    }
+
     /// The homes that are neighbours, best first.
     pub(crate) fn homes(self) -> Four<Handle> {
         self.among_neighbours(&self.near.homes)
