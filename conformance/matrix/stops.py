@@ -1,4 +1,4 @@
-"""Every driver tells its peers when it stops (NLK-48).
+"""`tom`, `tom-smol` and the bindings tell their peers when they stop (NLK-48).
 
 The peer is the port in Python, outside the open network. It would take a minute to notice mere silence.
 """
