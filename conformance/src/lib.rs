@@ -5,6 +5,7 @@
 //! |---|---|
 //! | `process` | the port as a subprocess: time, length and order of its answers |
 //! | `cases` | vector files: read, checked, written |
+//! | `schema` | checks vector files and replies against their JSON schemas |
 //! | `judge` | compares a reply with the expected one |
 //! | `run` | runs all cases of a profile against a port |
 //! | `report` | results as JSON, JUnit, Markdown and one page |
@@ -16,6 +17,16 @@
 //! | `mutants` | broken variants of the reference, and what noticed each |
 //! | `musts` | how each rule of the book is tested |
 //! | `profile` | what a port can claim |
+//!
+//! `generate`, `mutants`, `musts` and the recording of the transcripts need the default feature `generators`.
+#![cfg_attr(
+    not(feature = "generators"),
+    allow(
+        dead_code,
+        unused_imports,
+        reason = "the generators use these, and the default build finds what nothing uses"
+    )
+)]
 
 mod behaviour;
 pub mod cases;
@@ -23,13 +34,17 @@ pub mod cli;
 mod craft;
 mod device;
 mod files;
+#[cfg(feature = "generators")]
 pub mod generate;
 pub mod judge;
+#[cfg(feature = "generators")]
 pub mod musts;
+#[cfg(feature = "generators")]
 pub mod mutants;
 pub mod process;
 pub mod profile;
 pub mod record;
 pub mod report;
 pub mod run;
+mod schema;
 pub mod transcript;

@@ -252,7 +252,7 @@ pub(crate) fn run_observed(
     }
     let (wanted, extensions) = (plan.profile.clone(), extensions.clone());
     Ok(Results {
-        suite: env!("CARGO_PKG_VERSION").to_owned(),
+        suite: tom_engine::RELEASE.to_owned(),
         profile: Selection { wanted, extensions }.to_string(),
         port: hello,
         took_ms: u64::try_from(begun.elapsed().as_millis()).unwrap_or(u64::MAX),

@@ -6,8 +6,13 @@
 mod device;
 mod diff;
 mod explain;
+#[cfg(feature = "generators")]
 mod generate;
+#[cfg(not(feature = "generators"))]
+mod left_out;
+#[cfg(feature = "generators")]
 mod musts;
+#[cfg(feature = "generators")]
 mod mutants;
 mod new_port;
 mod outcome;
@@ -25,10 +30,12 @@ use clap::{Parser, Subcommand};
 use crate::cases::{self, File};
 use crate::files;
 use crate::transcript::{self, Transcript};
+#[cfg(not(feature = "generators"))]
+use {left_out as generate, left_out as musts, left_out as mutants};
 
 /// Checks that an implementation in any language conforms to ToM.
 #[derive(Debug, Parser)]
-#[command(name = "tom-conformance", version, arg_required_else_help = true)]
+#[command(name = "tom-conformance", version = tom_engine::RELEASE, arg_required_else_help = true)]
 struct Cli {
     #[command(subcommand)]
     what: What,

@@ -37,32 +37,60 @@
 //! | [`trace`], [`report`] | traces and reports |
 //! | [`oracle`] | validation against known results |
 //! | [`paper`] | comparison with published results |
+//!
+//! The default feature `tools` has the command, and all that reads, plays, shrinks or reports scenario files. Without
+//! it, [`sim`] remains, with the models and checks that it uses.
 #![expect(
     clippy::float_arithmetic,
     reason = "scenarios and statistics are in real numbers; what decides the order of events is integers"
 )]
+#![cfg_attr(
+    not(feature = "tools"),
+    allow(
+        dead_code,
+        unreachable_pub,
+        unused_imports,
+        reason = "the tools use and export these, and the default build finds what nothing uses"
+    )
+)]
 
 pub mod adversary;
 pub mod check;
+#[cfg(feature = "tools")]
 pub mod cli;
 pub mod draw;
 pub mod engine;
+#[cfg(feature = "tools")]
 mod hunt;
+#[cfg(feature = "tools")]
 pub mod load;
 pub mod net;
+#[cfg(feature = "tools")]
 pub mod oracle;
+#[cfg(feature = "tools")]
 pub mod paper;
+#[cfg(feature = "tools")]
 mod parallel;
+#[cfg(feature = "tools")]
 mod play;
+#[cfg(feature = "tools")]
 pub mod report;
+#[cfg(feature = "tools")]
 pub mod repro;
+#[cfg(feature = "tools")]
 pub mod run;
 pub mod scenario;
+#[cfg(feature = "tools")]
 pub mod shrink;
 pub mod sim;
+mod stats;
+#[cfg(feature = "tools")]
 pub mod suite;
+#[cfg(feature = "tools")]
 pub mod tape;
 pub mod time;
 pub mod trace;
+#[cfg(feature = "tools")]
 pub mod travel;
+#[cfg(feature = "tools")]
 pub mod world;

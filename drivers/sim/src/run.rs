@@ -14,15 +14,8 @@ use crate::suite::{Chosen, SimSuite};
 use crate::time::Time;
 use crate::world::{ChosenWorld, Item, Restores, Setup, Stop, World};
 
-/// Which queue orders the events. Both give the same run.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum QueueKind {
-    /// The timing wheel.
-    #[default]
-    Wheel,
-    /// The binary heap, which is the reference.
-    Heap,
-}
+pub use crate::check::wrong::Wrong;
+pub use crate::engine::either::QueueKind;
 
 /// The result of the run.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -81,49 +74,6 @@ pub enum Verdict {
     Safety,
     /// The program panicked.
     Crash,
-}
-
-/// A violation, a failed assertion or a panic.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Wrong {
-    /// The invariant, or the assertion.
-    pub what: String,
-    /// When it went wrong, in simulated seconds, if that was at a particular moment.
-    pub at_s: Option<f64>,
-    /// The node.
-    pub node: Option<u32>,
-    /// A description of the failure.
-    pub detail: String,
-    /// The number of the message concerned, if any.
-    pub message: Option<u32>,
-}
-
-impl From<&Violation> for Wrong {
-    fn from(violation: &Violation) -> Self {
-        Self {
-            what: violation.invariant.name().to_owned(),
-            at_s: Some(violation.at.0 as f64 / 1e9),
-            node: Some(violation.node),
-            detail: violation.what.clone(),
-            message: violation.number,
-        }
-    }
-}
-
-impl From<&Judged> for Wrong {
-    fn from(failed: &Judged) -> Self {
-        let detail = failed.measured.map_or_else(
-            || "there was nothing to measure".to_owned(),
-            |measured| format!("measured {measured:.6}"),
-        );
-        Self {
-            what: failed.assert.clone(),
-            at_s: None,
-            node: None,
-            detail,
-            message: None,
-        }
-    }
 }
 
 impl Verdict {

@@ -5,7 +5,7 @@ use std::fmt;
 
 use tom_core::error::{Misuse, Refusal};
 
-use crate::run::Wrong;
+use super::wrong::Wrong;
 use crate::scenario::names::MESSAGES;
 
 /// Followed by a reason: the messages that were refused for it.

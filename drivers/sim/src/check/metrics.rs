@@ -4,9 +4,9 @@ use tom_core::api::MessageState;
 
 use super::truth::Told;
 use super::{Checks, Metric, Upkeep};
-use crate::report::mean;
 use crate::scenario::Scenario;
 use crate::scenario::model::{Assert, Op};
+use crate::stats::mean;
 use crate::time::{Span, Time};
 
 /// Messages accepted in the last part of a run have no time to arrive: unless a window says so they

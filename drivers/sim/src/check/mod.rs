@@ -17,6 +17,7 @@ mod spent;
 mod tally;
 pub mod truth;
 mod wire;
+pub(crate) mod wrong;
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use tom_core::error::Refusal;
 
+use super::wrong::Wrong;
 use super::{Account, Checks, Figures, Metric, Situation, Told};
-use crate::run::Wrong;
 use crate::scenario::names::REFUSED_RATE;
 use crate::time::Time;
 

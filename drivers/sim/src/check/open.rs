@@ -2,8 +2,8 @@
 
 use super::metrics::share;
 use super::{Checks, Figures, Metric, Told};
-use crate::report::mean;
 use crate::scenario::names::{CLASS_RATE, FIVE_TRIES, RELAYS, RELAYS_DEVIATION, SPENT, TABLE};
+use crate::stats::mean;
 use crate::time::Time;
 
 impl Checks {

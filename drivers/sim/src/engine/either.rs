@@ -1,8 +1,17 @@
 //! One queue that stands for both, so that what runs on it is compiled once.
 
 use super::{Heap, Key, Queue, Wheel};
-use crate::run::QueueKind;
 use crate::time::Time;
+
+/// Which queue orders the events. Both give the same run.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum QueueKind {
+    /// The timing wheel.
+    #[default]
+    Wheel,
+    /// The binary heap, which is the reference.
+    Heap,
+}
 
 /// The wheel or the heap, chosen at run time.
 #[derive(Clone)]

@@ -7,12 +7,14 @@
 //! This would allow a parallel simulation: each partition could [`run`] ahead by the shortest delay
 //! between partitions. That is not implemented, because running two seeds uses two cores better.
 
+#[cfg(feature = "tools")]
 pub mod bench;
 pub mod hash;
 pub mod payload;
+#[cfg(feature = "tools")]
 pub mod toy;
 
-mod either;
+pub(crate) mod either;
 mod heap;
 mod wheel;
 

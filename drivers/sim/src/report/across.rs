@@ -7,11 +7,11 @@ use super::chart::{Line, chart};
 use super::html::escape;
 use super::outcomes::Runs;
 use super::sheet::{Asserts, Seeds, count, metric_names, shown, values};
-use super::stats::{Interval, bootstrap, mean};
 use crate::run::Verdict;
 use crate::scenario::names::{CLASS_RATE, REFUSED_RATE};
 use crate::scenario::units::{read_bytes, read_share, read_span, read_speed};
 use crate::scenario::vary::{Setting, unlabel};
+use crate::stats::{Interval, bootstrap, mean};
 
 /// Shown beside the asserted metrics, unless others are asked for.
 const USUAL_METRICS: [&str; 6] = [

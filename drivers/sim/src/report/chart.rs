@@ -4,8 +4,8 @@ use std::fmt::Write;
 
 use super::html::escape;
 use super::sheet::{shown, without_unit};
-use super::stats::Interval;
 use crate::scenario::names::unit;
+use crate::stats::Interval;
 
 const WIDTH: f64 = 380.0;
 const HEIGHT: f64 = 220.0;

@@ -4,9 +4,9 @@ use std::fmt::Write;
 
 use super::plot;
 use super::sheet::{Asserts, Seeds, without_unit};
-use super::stats::{Interval, bootstrap, mean};
 use crate::check::Metric;
 use crate::run::{Outcome, Verdict};
+use crate::stats::{Interval, bootstrap, mean};
 
 /// A metric's difference for each seed: new minus old.
 fn differences(now: &Seeds, before: &Seeds, metric: &str) -> Vec<f64> {

@@ -8,9 +8,9 @@ use super::outcomes::Runs;
 use super::sheet::{
     Asserts, Seeds, account, came_up, count, grouped, metric_names, pace, shown, values,
 };
-use super::stats::bootstrap;
 use crate::repro::{VERDICTS, verdict_word as word};
 use crate::run::Verdict;
+use crate::stats::bootstrap;
 
 /// The number of failed seeds listed per scenario.
 const MOST_FAILED: usize = 10;

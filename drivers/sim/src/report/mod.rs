@@ -14,9 +14,9 @@ mod page;
 mod perfetto;
 mod plot;
 mod sheet;
-mod stats;
 mod words;
 
+pub use crate::stats::{Interval, bootstrap, mean, quantile};
 pub(crate) use across::families;
 pub(crate) use film::watch_run;
 pub use film::{Film, FilmNode, watch};
@@ -28,7 +28,6 @@ pub use page::page;
 pub use perfetto::perfetto;
 pub use sheet::sheet;
 pub(crate) use sheet::{came_up, sheet_of, shown, without_unit};
-pub use stats::{Interval, bootstrap, mean, quantile};
 
 #[cfg(test)]
 mod tests;

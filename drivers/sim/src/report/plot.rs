@@ -2,7 +2,7 @@
 
 use std::fmt::Write;
 
-use super::stats::{Interval, quantile};
+use crate::stats::{Interval, quantile};
 
 const WIDTH: f64 = 320.0;
 const HEIGHT: f64 = 34.0;

@@ -8,11 +8,11 @@ use super::compare::compared;
 use super::html::{escape, fill};
 use super::outcomes::Runs;
 use super::plot;
-use super::stats::{bootstrap, mean, quantile};
 use crate::check::{Account, Metric};
 use crate::repro::{VERDICTS, verdict_word as word};
 use crate::run::{Outcome, Verdict};
 use crate::scenario::names::{MESSAGES, Measure, SPENT, TABLE, measure, unit};
+use crate::stats::{bootstrap, mean, quantile};
 
 const TEMPLATE: &str = include_str!("page/report.html");
 const STYLE: &str = include_str!("page/report.css");

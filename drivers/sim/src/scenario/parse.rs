@@ -7,7 +7,7 @@ use toml::de::{DeTable, DeValue};
 use super::defaults;
 use super::error::{Bad, ScenarioError};
 use super::files::find;
-use super::format::{Item, read};
+use super::format::{read, tree::Item};
 use super::model::{Churn, Latency, Pattern, Scenario, Shape, Size, SuiteKind, Transport};
 use super::vary::{self, Setting};
 use super::{Action, CapacityModel, Plan, Schedule, valid};

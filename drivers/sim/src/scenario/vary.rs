@@ -9,7 +9,7 @@ use toml::Spanned;
 use toml::de::{DeArray, DeTable, DeValue};
 
 use super::error::{Bad, did_you_mean};
-use super::format::{Item, read::scalar};
+use super::format::{read::scalar, tree::Item};
 use super::units::read_share;
 
 const MAX_VARIANTS: usize = 10_000;

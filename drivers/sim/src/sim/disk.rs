@@ -5,7 +5,10 @@ use std::collections::{BTreeMap, VecDeque};
 use tom_engine::StoreKey;
 
 use super::Restore;
-use crate::time::Time;
+use crate::time::{Span, Time};
+
+/// How long a write takes.
+pub(crate) const WRITE_TIME: Span = Span::from_millis(2);
 
 #[derive(Clone, Default)]
 pub(super) struct Record {

@@ -5,6 +5,7 @@ use tom_core::identity::{PublicKey, SoftKeys};
 use tom_engine::api::{self, request};
 use tom_engine::{Engine, FileJob, Message, Output, StoreKey};
 
+use super::disk::WRITE_TIME;
 use super::disk::{Answer, Operation, Record};
 use super::{Due, Event, Sim};
 use crate::check::Invariant;
@@ -13,7 +14,6 @@ use crate::engine::Key;
 use crate::net::sample::sample;
 use crate::time::{Span, Time};
 use crate::trace::Fact;
-use crate::world::WRITE_TIME;
 
 /// The kinds of inputs in the run's hash.
 pub(super) enum Hashed {

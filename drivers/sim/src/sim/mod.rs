@@ -37,6 +37,7 @@ mod life;
 mod network;
 mod releases;
 mod requests;
+#[cfg(feature = "tools")]
 mod show;
 mod sockets;
 mod state;
@@ -51,13 +52,14 @@ use tom_engine::{Engine, Setup};
 
 use crate::check::{Invariant, Violation};
 use crate::draw::Stream;
+use crate::engine::either::QueueKind;
 use crate::engine::hash::RunHash;
 use crate::engine::{EitherQueue, Key, Queue};
 use crate::net::latency::Table;
 use crate::net::path::Path;
-use crate::run::QueueKind;
 use crate::scenario::model::{Bandwidth, Latency, Nat, Topology};
 use crate::time::{Span, Time};
+pub(crate) use disk::WRITE_TIME;
 use driver::Job;
 pub use event::{Error, Event};
 pub use fault::{Fault, Restore};
@@ -66,7 +68,9 @@ pub(crate) use files::file_number;
 pub(crate) use host::{Host, Machine};
 pub(crate) use lanes::Lanes;
 use ledger::Ledger;
-pub(crate) use ledger::{Check, INVARIANTS, METRICS};
+#[cfg(feature = "tools")]
+pub(crate) use ledger::METRICS;
+pub(crate) use ledger::{Check, INVARIANTS};
 use network::{Network, Packet};
 pub(crate) use releases::Release;
 pub use state::NodeState;

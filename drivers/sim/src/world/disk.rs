@@ -7,11 +7,9 @@ use tom_core::wire::MessageId;
 
 use super::{By, Item, What, World};
 use crate::engine::Queue;
+use crate::sim::WRITE_TIME;
 use crate::suite::SimSuite;
-use crate::time::{Span, Time};
-
-/// How long a write takes.
-pub(crate) const WRITE_TIME: Span = Span::from_millis(2);
+use crate::time::Time;
 
 /// A node's disk. It survives a crash; what was not durable by then does not.
 #[derive(Clone, Debug, Default)]

@@ -50,7 +50,6 @@ use crate::trace::{Fact, Trace};
 
 pub use build::Setup;
 pub(crate) use deeds::class;
-pub(crate) use disk::WRITE_TIME;
 pub use ears::Said;
 pub use events::Restores;
 pub use item::{Item, What};

@@ -71,7 +71,15 @@ impl TryFrom<Keys<Scalar>> for Assert {
     }
 }
 
-impl From<Assert> for Keys<toml::Value> {
+/// A `value` as it is printed: a text if it has a unit.
+#[derive(Serialize)]
+#[serde(untagged)]
+pub(crate) enum Shown {
+    Text(String),
+    Number(f64),
+}
+
+impl From<Assert> for Keys<Shown> {
     fn from(assert: Assert) -> Self {
         let mut keys = Self {
             always: None,
@@ -93,9 +101,9 @@ impl From<Assert> for Keys<toml::Value> {
                 value,
             } => {
                 keys.value = Some(match measure(&metric) {
-                    Measure::Ratio => units::show_share(value).into(),
-                    Measure::Seconds => units::show_number(value, Unit::Seconds).into(),
-                    Measure::Number => value.into(),
+                    Measure::Ratio => Shown::Text(units::show_share(value)),
+                    Measure::Seconds => Shown::Text(units::show_number(value, Unit::Seconds)),
+                    Measure::Number => Shown::Number(value),
                 });
                 (keys.metric, keys.op) = (Some(metric), Some(op));
                 (keys.class, keys.window) = (class, window);

@@ -1,38 +1,10 @@
 //! The TOML form of a scenario. Keys and defaults are serde attributes on the types in `model`.
 
 pub(super) mod assertion;
+#[cfg(feature = "tools")]
 pub(super) mod print;
+#[cfg(feature = "tools")]
 pub(super) mod read;
+#[cfg(feature = "tools")]
+pub(super) mod tree;
 pub(super) mod values;
-
-use toml::Spanned;
-use toml::de::DeValue;
-
-/// A TOML value and its position in the text.
-pub(super) type Item<'a> = Spanned<DeValue<'a>>;
-
-/// The key that selects the variant in the table called `key`, if it has variants.
-fn tag(key: &str) -> Option<&'static str> {
-    match key {
-        "shape" | "churn" | "fault" | "traffic" | "adversary" | "event" | "into" => Some("kind"),
-        "latency" | "jitter" | "loss" | "up" | "down" => Some("model"),
-        _ => None,
-    }
-}
-
-/// The variant that a bare value stands for, as in `latency = "20ms"`.
-fn shorthand(key: &str) -> Option<&'static str> {
-    match key {
-        "latency" | "up" | "down" => Some("constant"),
-        "loss" => Some("bernoulli"),
-        _ => None,
-    }
-}
-
-/// The entries of a table in the order of the text. Other values have none.
-fn entries<'a>(item: &'a Item<'a>) -> Vec<(&'a str, &'a Item<'a>)> {
-    let table = item.get_ref().as_table().into_iter().flatten();
-    let mut entries: Vec<_> = table.map(|(k, v)| (k.get_ref().as_ref(), v)).collect();
-    entries.sort_by_key(|(_, value)| value.span().start);
-    entries
-}

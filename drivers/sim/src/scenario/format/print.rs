@@ -3,7 +3,7 @@
 use serde::Serialize;
 use toml::de::DeValue;
 
-use super::{Item, entries, shorthand, tag};
+use super::tree::{Item, entries, shorthand, tag};
 use crate::scenario::{
     EngineOptions, Event, Fleet, HuntOptions, HybridOptions, PathEntry, Plan, Scenario,
 };

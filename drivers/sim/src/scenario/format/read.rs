@@ -8,7 +8,7 @@ use std::marker::PhantomData;
 use serde::de::{self, DeserializeSeed, Deserializer, Error as _, IntoDeserializer, Visitor};
 use toml::de::DeValue;
 
-use super::{Item, entries, shorthand, tag};
+use super::tree::{Item, entries, shorthand, tag};
 use crate::scenario::Plan;
 use crate::scenario::error::{Bad, did_you_mean};
 use crate::scenario::units::{Unit, read_number};

@@ -7,7 +7,7 @@ mod profile;
 use serde::{Deserialize, Serialize};
 
 use crate::scenario::defaults;
-use crate::scenario::format::assertion::Keys;
+use crate::scenario::format::assertion::{Keys, Shown};
 use crate::scenario::format::values;
 use crate::time::Span;
 
@@ -140,7 +140,7 @@ pub enum Dist {
 
 /// What must hold.
 #[derive(Clone, Debug, PartialEq, Deserialize, Serialize)]
-#[serde(try_from = "Keys<values::Scalar>", into = "Keys<toml::Value>")]
+#[serde(try_from = "Keys<values::Scalar>", into = "Keys<Shown>")]
 pub enum Assert {
     /// An invariant by name. All invariants are checked anyway, but a named one appears in the table of results.
     Always(String),

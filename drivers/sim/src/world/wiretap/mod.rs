@@ -15,10 +15,11 @@ use tom_core::api::{Policy, Protection, Record, RecordKind};
 use tom_core::wire::open::{CustodyFrame, CustodyFrameType, ROUTE_HEAD_LEN, RingFrameType};
 use tom_core::wire::{Body, Envelope, FRAME_HEAD_LEN, Frame, Reference, Sid, message_id};
 
-use super::{Item, WRITE_TIME, World};
+use super::{Item, World};
 use crate::check::Opening;
 use crate::engine::Queue;
 use crate::scenario::HybridOptions;
+use crate::sim::WRITE_TIME;
 use crate::suite::SimSuite;
 use crate::time::Time;
 use pins::Pins;
