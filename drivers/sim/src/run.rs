@@ -5,7 +5,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use serde::{Deserialize, Serialize};
 
-use crate::check::{Invariant, Judged, Metric, Situation, Violation, judge};
+use crate::check::{Invariant, Metric, Situation, Violation, judge};
 use crate::engine::Queue;
 use crate::net::Why;
 use crate::scenario::model::{Assert, SuiteKind};

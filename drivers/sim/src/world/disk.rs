@@ -9,7 +9,7 @@ use super::{By, Item, What, World};
 use crate::engine::Queue;
 use crate::sim::WRITE_TIME;
 use crate::suite::SimSuite;
-use crate::time::Time;
+use crate::time::{Span, Time};
 
 /// A node's disk. It survives a crash; what was not durable by then does not.
 #[derive(Clone, Debug, Default)]
