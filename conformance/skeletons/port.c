@@ -1,6 +1,6 @@
 /* A ToM port: answers the conformance suite, one JSON object per line.
  *
- *   cc -O2 -o port port.c && tom-conformance run --port ./port --profile codec
+ *   cc -O2 -o port port.c && cargo suite run --port ./port --profile codec
  *
  * Fill in the functions; what answers "unsupported" is counted and not failed until hello claims its
  * profile. The book: spec/src/conformance.md and the chapters it names. Requests are flat enough for

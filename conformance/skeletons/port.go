@@ -1,6 +1,6 @@
 // A ToM port: answers the conformance suite, one JSON object per line.
 //
-//	tom-conformance run --port "go run port.go" --profile codec
+//	cargo suite run --port "go run port.go" --profile codec
 //
 // Fill in the functions; what answers errTodo fails nothing until hello claims it. The book: spec/src/conformance.md.
 package main

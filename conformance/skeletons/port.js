@@ -1,6 +1,6 @@
 // A ToM port: answers the conformance suite, one JSON object per line.
 //
-//   tom-conformance run --port "node port.js" --profile codec        (Node 18 or later)
+//   cargo suite run --port "node port.js" --profile codec        (Node 18 or later)
 //
 // Fill in the functions; what throws Unsupported is counted and not failed until `hello` claims its
 // profile. The book: spec/src/conformance.md and the chapters it names.

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """A ToM port: answers the conformance suite, one JSON object per line.
 
-    tom-conformance run --port "python3 port.py" --profile codec
+    cargo suite run --port "python3 port.py" --profile codec
 
 Fill in the functions; whatever raises Unsupported is counted and not failed until `hello` claims
 its profile. The book: spec/src/conformance.md and the chapters it names.

@@ -1,6 +1,6 @@
 // A ToM port: answers the conformance suite, one JSON object per line.
 //
-//   tom-conformance run --port "node port.ts" --profile codec
+//   cargo suite run --port "node port.ts" --profile codec
 //
 // That needs Node 22.18 or later. For an older one, `new-port javascript` writes the same without types.
 //
