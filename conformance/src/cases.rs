@@ -9,7 +9,6 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
 use crate::profile::{Addon, Profile};
-use crate::schema::Schema;
 
 /// A file of vectors.
 #[derive(Clone, Debug, Deserialize, Serialize)]
@@ -158,9 +157,9 @@ pub(crate) fn parse<T>(path: &Path, parser: fn(&str) -> Result<T>) -> Result<T, 
 
 fn checked(text: &str) -> Result<File> {
     let value: Value = serde_json::from_str(text)?;
-    let schema: Schema = serde_json::from_str(SCHEMA)?;
-    if let Some(mismatch) = schema.mismatches(&value).first() {
-        bail!("{} at `{}`", mismatch.what, mismatch.pointer);
+    let schema = jsonschema::validator_for(&serde_json::from_str(SCHEMA)?)?;
+    if let Err(error) = schema.validate(&value) {
+        bail!("{error} at `{}`", error.instance_path());
     }
     let file: File = serde_json::from_value(value)?;
     for (number, case) in (1..).zip(file.cases()) {

@@ -5,7 +5,6 @@
 //! |---|---|
 //! | `process` | the port as a subprocess: time, length and order of its answers |
 //! | `cases` | vector files: read, checked, written |
-//! | `schema` | checks vector files and replies against their JSON schemas |
 //! | `judge` | compares a reply with the expected one |
 //! | `run` | runs all cases of a profile against a port |
 //! | `report` | results as JSON, JUnit, Markdown and one page |
@@ -46,5 +45,4 @@ pub mod profile;
 pub mod record;
 pub mod report;
 pub mod run;
-mod schema;
 pub mod transcript;

@@ -5,9 +5,8 @@ use std::process::{Child, Command, Stdio};
 use std::sync::mpsc::{Receiver, RecvTimeoutError, SyncSender, TryRecvError, sync_channel};
 use std::time::Duration;
 
+use jsonschema::Validator;
 use serde_json::{Map, Value};
-
-use crate::schema::{Mismatch, Schema};
 
 /// The longest line a port may write, in bytes.
 const LONGEST: u64 = 4 << 20;
@@ -41,7 +40,7 @@ pub struct Process {
     /// A separate thread writes these, so a port that does not read cannot block the runner.
     requests: Option<SyncSender<String>>,
     lines: Receiver<Vec<u8>>,
-    schema: Schema,
+    schema: Validator,
     patience: Duration,
     next: u64,
     /// Whether each request so far got one line with its `id`.
@@ -62,7 +61,8 @@ impl Process {
         let (program, arguments) = words
             .split_first()
             .ok_or_else(|| Fault::Start("the command is empty".to_owned()))?;
-        let schema: Schema = serde_json::from_str(REPLY).map_err(|error| fault(&error))?;
+        let schema: Value = serde_json::from_str(REPLY).map_err(|error| fault(&error))?;
+        let schema = jsonschema::validator_for(&schema).map_err(|error| fault(&error))?;
         let mut child = Command::new(program)
             .args(arguments)
             .stdin(Stdio::piped())
@@ -168,13 +168,13 @@ impl Process {
 
     /// Why a reply does not match the schema, with the name of the field.
     fn malformed(&self, reply: &Value) -> Option<String> {
-        let mismatches = self.schema.mismatches(reply);
-        if mismatches.is_empty() {
+        if self.schema.is_valid(reply) {
             return None;
         }
-        for Mismatch { pointer, what } in mismatches {
-            if let Some(field) = pointer.strip_prefix('/') {
-                return Some(format!("`{}`: {what}", field.replace('/', ".")));
+        for error in self.schema.iter_errors(reply) {
+            let path = error.instance_path().to_string();
+            if let Some(field) = path.strip_prefix('/') {
+                return Some(format!("`{}`: {error}", field.replace('/', ".")));
             }
         }
         let fields = reply
