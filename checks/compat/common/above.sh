@@ -86,6 +86,11 @@ check "the group goes on" as ben group post club "after the upgrade" --wait "$PA
 check "the port has its message" says "on a port" ann listen --port org.example.chat --count 1
 check "the block holds" code 3 as dan send "$ann" hello --wait 3
 serve
+# From 0.5 on, a folder knows that it is a copy.
+if [[ $RELEASE != 0.[34] ]]; then
+    check "the grant is shut" reports .shut ann grants
+    check "until Ann confirms it" as ann grants --confirm
+fi
 check "the grant works" until_true echoes ben
 check "the revoked one does not" code 1 echoes cat
 check "the file arrives" arrives

@@ -19,4 +19,4 @@ check "folders are written" uses save state || finish
 check "they open again" uses reopen state
 rm -r state
 check "the archive unpacks" tar --zstd --no-same-owner -xf "$base/state-$RELEASE.tar.zst" || finish
-check "folders of $RELEASE open, with their identities and their group" uses reopen state
+check "folders of $RELEASE open, with what they stored" uses reopen state

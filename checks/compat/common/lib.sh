@@ -76,6 +76,16 @@ reports() {
     jq -en "any(inputs; $1)" "$work/report" || { cat "$work/report"; return 1; }
 }
 
+# answers FILTER WHO REQUEST: the filter holds for the answer of that one's local API.
+answers() {
+    bounded python3 -I -S -c '
+import socket, sys
+node = socket.socket(socket.AF_UNIX)
+node.connect(sys.argv[1])
+node.sendall(sys.argv[2].encode() + b"\n")
+print(node.makefile().readline())' "$work/$2/control" "$3" | jq -en "input | debug | $1"
+}
+
 # each_case COMMAND...: runs it with each line of the release's file `cases`.
 each_case() {
     local names name

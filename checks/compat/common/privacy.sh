@@ -8,16 +8,6 @@ export TOM_PASSPHRASE="correct horse battery staple"
 proxy=socks5h://127.0.0.1:1080
 wait=(--wait "$PATIENCE")
 
-# answers FILTER WHO REQUEST: the filter holds for the answer of that one's local API.
-answers() {
-    bounded python3 -I -S -c '
-import socket, sys
-node = socket.socket(socket.AF_UNIX)
-node.connect(sys.argv[1])
-node.sendall(sys.argv[2].encode() + b"\n")
-print(node.makefile().readline())' "$work/$2/control" "$3" | jq -en "input | debug | $1"
-}
-
 encryption() { answers "$1" "$2" "{\"do\":\"encryption\",\"address\":\"$3\"}"; }
 has_key() { encryption '.pinned and .protection == "hybrid"' "$@"; }
 owns() { reports ".owner == \"$2\"" "$1" group list; }
