@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-const STEPS: [&str; 10] = [
+const STEPS: [&str; 12] = [
     "relayed",
     "acked",
     "read",
@@ -11,6 +11,8 @@ const STEPS: [&str; 10] = [
     "failover",
     "direct",
     "tamper_refused",
+    "offline",
+    "purged",
     "group",
     "fairness",
 ];
@@ -39,7 +41,7 @@ fn all_promises_hold() {
         let step = &report["steps"][name];
         assert_eq!(step["ok"], true, "{name}: {step:#}");
         assert!(step["ms"].as_f64().unwrap() > 0.0, "{name}");
-        let limit_ms = if matches!(name, "group" | "fairness") {
+        let limit_ms = if matches!(name, "purged" | "group" | "fairness") {
             20_000.0
         } else {
             4_000.0
@@ -71,6 +73,12 @@ fn all_promises_hold() {
     }
     assert_eq!(steps["hops"]["drop"], 22);
     assert_eq!(steps["tamper_refused"]["drop"], 42);
+    assert_eq!(steps["offline"]["holders"], 3);
+    assert!(steps["offline"]["deleted_ms"].as_u64().unwrap() < 4_000);
+    assert_eq!(steps["purged"]["holders"], 3);
+    assert_eq!(steps["purged"]["life_s"], 10);
+    let purged_ms = steps["purged"]["ms"].as_f64().unwrap();
+    assert!((8_000.0..12_000.0).contains(&purged_ms), "{purged_ms}");
     assert_eq!(steps["group"]["proven"], 7);
     assert!(steps["direct"]["back_ms"].as_u64().unwrap() < 4_000);
     let forwarded = &steps["direct"]["forwarded"];
@@ -92,7 +100,7 @@ fn a_sabotaged_step_fails_at_that_step() {
 }
 
 #[test]
-#[ignore = "runs the demo eight times"]
+#[ignore = "runs the demo ten times"]
 fn a_sabotaged_later_step_fails_at_that_step() {
     sabotage(EARLY_STEPS..STEPS.len());
 }

@@ -10,6 +10,7 @@ use tokio::io::{AsyncBufReadExt, BufReader};
 use tokio::process::{Child as Process, Command};
 use tom::Address;
 use tom::api::reply::Counters;
+use tom::api::{Hex, Id, request};
 use tom::local_api::answers::Delivery;
 use tom::local_api::status::Status;
 
@@ -65,7 +66,8 @@ impl Child {
         name: &str,
         args: &[&str],
     ) -> anyhow::Result<Self> {
-        Self::launch(stage, name, &["node", "--no-lan"], args).await
+        let command = ["node", "--no-lan", "--no-port-mapping"];
+        Self::launch(stage, name, &command, args).await
     }
 
     async fn launch(
@@ -86,6 +88,7 @@ impl Child {
             .args(["--with-parent", "--listen", "127.0.0.1:0"])
             .args(args)
             .env_remove("TOM_DATA")
+            .env_remove("TOM_NO_STORE")
             .stdin(its_stdin)
             .stdout(Stdio::piped())
             .stderr(log)
@@ -156,6 +159,26 @@ impl Child {
         send_over(&mut connection, to, text, wait).await
     }
 
+    /// Has it send a text, without waiting for the proof. Without a `life` the message gets the longest.
+    pub(crate) async fn submit(
+        &self,
+        to: Address,
+        text: &str,
+        life: Option<Duration>,
+    ) -> anyhow::Result<Id> {
+        let life_s = life.map(|life| life.as_secs());
+        let submit = request::Submit::new(to.into(), Hex(text.into())).life_s(life_s);
+        Ok(self.call(submit).await?.id)
+    }
+
+    /// Whether it calls one of its messages delivered. That is never taken back, so false means "not so far".
+    pub(crate) async fn calls_delivered(&self, id: Id) -> anyhow::Result<bool> {
+        let path = self.call(request::Path::new(id)).await?;
+        let path = path.with_context(|| format!("{} has forgotten its message", self.name))?;
+        let state = path.state.to_string();
+        Ok(state == "delivered" || state == "read")
+    }
+
     /// Starts receiving its messages.
     pub(crate) async fn ears(&self) -> anyhow::Result<Ears> {
         Ears::open(self.open().await?).await
@@ -204,6 +227,15 @@ impl Child {
     /// Resumes it.
     pub(crate) fn go_on(&self) -> anyhow::Result<()> {
         self.suspend(false)
+    }
+
+    /// Shuts it down, and waits until its process has ended.
+    pub(crate) async fn leave(mut self) -> anyhow::Result<()> {
+        let mut connection = self.open().await?;
+        self.in_time(connection.tell(&Request::Shutdown)).await?;
+        let ended = tokio::time::timeout(PATIENCE, self.process.wait()).await;
+        ended.map_err(|_| anyhow!("{} does not end", self.name))??;
+        Ok(())
     }
 
     /// Kills it without a shutdown.

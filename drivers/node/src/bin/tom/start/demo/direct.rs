@@ -29,9 +29,11 @@ pub(crate) async fn play(stage: &Stage) -> anyhow::Result<Shown> {
     let mut ids = vec![first.id];
     let begin = tokio::time::Instant::now();
     let other = b.address.to_string();
-    within(stage.patience(Step::Direct), "the direct link", || async {
-        Ok(a.neighbours().await?.contains(&other).then_some(()))
-    })
+    within(
+        stage.patience(Step::Direct),
+        "the direct connection",
+        || async { Ok(a.neighbours().await?.contains(&other).then_some(())) },
+    )
     .await?;
     let moved = begin.elapsed();
 
@@ -60,10 +62,10 @@ pub(crate) async fn play(stage: &Stage) -> anyhow::Result<Shown> {
     ids.push(back.id);
     Ok(shown(moved, ids)
         .line(format!(
-            "direct link; C's counter stood at {before} for {MESSAGES} messages"
+            "A and B meet through a relay, then connect directly: {MESSAGES} messages bypass it"
         ))
         .line(format!(
-            "link cut: back over C in {}, counter at {again}",
+            "that connection is cut: the next one is delivered through the relay in {}",
             ms_text(back.took)
         ))
         .fact("messages", MESSAGES)
@@ -117,7 +119,7 @@ async fn bypass(
     let after = c.counters().await?.forwarded;
     must(after == before, || {
         format!(
-            "C handed on {} envelopes during the direct messages",
+            "C handed on {} packets during the direct messages",
             after - before
         )
     })?;

@@ -75,10 +75,19 @@ impl Ears {
 
     /// Waits for the message with this text.
     pub(crate) async fn hear(&self, text: &str) -> anyhow::Result<(Instant, Message)> {
+        self.hear_within(text, PATIENCE).await
+    }
+
+    /// The same with another time limit.
+    pub(crate) async fn hear_within(
+        &self,
+        text: &str,
+        limit: Duration,
+    ) -> anyhow::Result<(Instant, Message)> {
         self.0
-            .wait(PATIENCE, |heard| heard.text.as_deref() == Some(text))
+            .wait(limit, |heard| heard.text.as_deref() == Some(text))
             .await
-            .with_context(|| format!("the message did not arrive within {} s", PATIENCE.as_secs()))
+            .with_context(|| format!("the message did not arrive within {} s", limit.as_secs()))
     }
 
     /// All messages received so far.

@@ -68,8 +68,9 @@ pub(crate) async fn play(stage: &Stage) -> anyhow::Result<Shown> {
         let patience = stage.patience(Step::Failover);
         let gap = talk.delivered_since(begin, patience).await.map_err(|_| {
             anyhow!(
-                "nothing was delivered within {} s after a relay was {loss}",
-                patience.as_secs()
+                "nothing was delivered within {} s when a relay {}",
+                patience.as_secs(),
+                in_words(loss)
             )
         })?;
         gaps.push((loss, gap));
@@ -101,20 +102,23 @@ async fn start(stage: &Stage) -> anyhow::Result<(Child, Child, Vec<Child>)> {
 
 fn report(gaps: &[(&str, Duration)], ids: Vec<String>, count: usize) -> Shown {
     let worst = gaps.iter().map(|(_, gap)| *gap).max().unwrap_or_default();
-    let told: Vec<String> = gaps
-        .iter()
-        .map(|(loss, gap)| format!("{loss} {}", ms_text(*gap)))
-        .collect();
     let facts: serde_json::Map<String, Value> = gaps
         .iter()
         .map(|(loss, gap)| ((*loss).to_owned(), json!(gap.as_millis())))
         .collect();
-    let shown = shown(worst, ids)
-        .line(format!(
-            "three of four relays lost in mid-conversation: {}",
-            told.join(", ")
-        ))
-        .line(format!("{count} messages: none lost, none twice"))
+    let mut shown = shown(worst, ids).line(format!(
+        "while A keeps writing to B, {} of their {RELAYS} relays fail, one after another",
+        gaps.len()
+    ));
+    for (loss, gap) in gaps {
+        shown = shown.line(format!(
+            "one {}: messages are delivered again after {}",
+            in_words(loss),
+            ms_text(*gap)
+        ));
+    }
+    let shown = shown
+        .line(format!("all {count} messages arrived, and none twice"))
         .fact("first_delivery_ms", facts)
         .fact("messages", count);
     if worst <= GOAL {
@@ -124,6 +128,15 @@ fn report(gaps: &[(&str, Duration)], ids: Vec<String>, count: usize) -> Shown {
         "slower than the goal of {} s; is this machine busy?",
         GOAL.as_secs()
     ))
+}
+
+/// What a relay does in the loss with this key.
+fn in_words(loss: &str) -> &'static str {
+    match loss {
+        "killed" => "is killed",
+        "stopped" => "freezes",
+        _ => "secretly drops messages",
+    }
 }
 
 /// Nothing was lost, and nothing came twice.

@@ -26,7 +26,7 @@ pub(crate) async fn play(stage: &Stage) -> anyhow::Result<Shown> {
 
     write_many(&flooder, &reader).await?;
     let patience = stage.patience(Step::Fairness);
-    within(patience, "the slowing of the flooder", || async {
+    within(patience, "the slowing of the stranger", || async {
         Ok(flooder.status().await?.slowed_by.pop())
     })
     .await?;
@@ -50,13 +50,41 @@ pub(crate) async fn play(stage: &Stage) -> anyhow::Result<Shown> {
     let flooders_role = flooder.role.unwrap_or_default();
     must(role != "client", || "the relay was given no role".into())?;
     Ok(shown(took, vec![greeting.id])
-        .line(format!("of {MESSAGES} unread messages each, a friend's all arrive; a stranger is slowed at {proven}"))
-        .line(format!("the network made the node between them {role}, and the stranger {flooders_role}"))
-        .line(format!("that node's balance rose from {balance_before} to {balance}; the stranger's is {}", flooder.score.balance))
+        .line(format!(
+            "a friend and a stranger each send {MESSAGES} messages to B, who reads none"
+        ))
+        .line(format!(
+            "the friend's are all delivered; the stranger is slowed, with {proven} so far"
+        ))
+        .line(format!(
+            "the network gave their relay the role {}",
+            explained(&role)
+        ))
+        .line(format!(
+            "it gave the stranger the role {}",
+            explained(&flooders_role)
+        ))
+        .line(format!(
+            "work given against work taken, from -100 to 100: relay {balance}, stranger {}",
+            flooder.score.balance
+        ))
         .fact("messages", MESSAGES)
         .fact("flooder_proven", proven)
         .fact("relay_role", role)
         .fact("relay_balance", balance))
+}
+
+/// A role's name, with what it means. Spec ACC-15.
+fn explained(role: &str) -> String {
+    let meaning = match role {
+        "client" => "only uses the network",
+        "observer" => "records who is online",
+        "relay" => "passes messages on",
+        "guardian" => "helps newcomers to join",
+        "validator" => "checks that relays do their work",
+        _ => return role.into(),
+    };
+    format!("{role}, which {meaning}")
 }
 
 async fn write_many(from: &Child, to: &Child) -> anyhow::Result<()> {

@@ -46,11 +46,14 @@ pub(crate) async fn play(stage: &Stage) -> anyhow::Result<Shown> {
     }
     Ok(shown(after, vec![first.to_string(), second.to_string()])
         .line(format!(
-            "the hub of {MEMBERS} members is killed; the {} readers who run prove the next post",
+            "in a group of {MEMBERS}, the member that passes each post on to the rest is killed"
+        ))
+        .line(format!(
+            "the next post still reaches the {} other readers, and each returns a proof",
             proven.len()
         ))
         .line(format!(
-            "the hub counts as not proven; with it, a post took {}",
+            "the killed member does not count as reached; while it ran, a post took {}",
             ms_text(before)
         ))
         .fact("members", MEMBERS)
@@ -154,7 +157,10 @@ async fn post(
         match readers.iter().find(owes) {
             None => return Ok((post.id, begin.elapsed())),
             Some(reader) if begin.elapsed() > REPAIR + patience => {
-                bail!("{} has not proven the post `{text}`", reader.name);
+                bail!(
+                    "{} has returned no proof for the post `{text}`",
+                    reader.name
+                );
             }
             Some(_) => sleep(LOOK_AGAIN).await,
         }

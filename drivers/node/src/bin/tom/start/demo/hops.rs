@@ -54,7 +54,7 @@ pub(crate) async fn play(stage: &Stage) -> anyhow::Result<Shown> {
         "a message crossed nine relays".into()
     })?;
     let number = DropReason::NoHops.code();
-    let drops = until("the ninth relay's drop", || async {
+    let drops = until("the ninth relay dropping the message", || async {
         let count = chain[MOST].drops(number).await?;
         Ok((count > 0).then_some(count))
     })
@@ -63,9 +63,11 @@ pub(crate) async fn play(stage: &Stage) -> anyhow::Result<Shown> {
         "a message arrived over nine relays".into()
     })?;
     Ok(shown(sent.took, vec![sent.id, too_far.id])
-        .line(format!("{MOST} relays in a row, there and back"))
         .line(format!(
-            "a ninth drops it: number {number} (no hops left), counted {drops} x"
+            "a message crosses {MOST} relays in a row, and its proof comes back"
+        ))
+        .line(format!(
+            "{MOST} is the limit: a message that needs a ninth relay is dropped there"
         ))
         .fact("relays", MOST)
         .fact("drop", number)

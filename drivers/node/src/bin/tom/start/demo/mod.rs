@@ -11,8 +11,11 @@
 //! | `ears.rs` | what a child's application and its events tell |
 //! | `memory.rs` | the search for plaintext in another process |
 //! | `cable.rs` | a wire that can be cut |
+//! | `holders.rs` | a network whose nodes hold mail for one that is away |
 //! | `report.rs` | what is printed |
-//! | `relayed.rs`, `hops.rs`, `failover.rs`, `direct.rs`, `tamper.rs`, `group.rs`, `fairness.rs` | the steps |
+//! | `relayed.rs`, `hops.rs`, `failover.rs`, `direct.rs`, `tamper.rs` | the steps about relays |
+//! | `offline.rs`, `purged.rs` | the steps about mail that waits |
+//! | `group.rs`, `fairness.rs` | the other steps |
 
 pub(crate) mod cable;
 mod child;
@@ -21,8 +24,11 @@ mod ears;
 mod failover;
 mod fairness;
 mod group;
+mod holders;
 mod hops;
 mod memory;
+mod offline;
+mod purged;
 mod relayed;
 mod report;
 mod tamper;
@@ -66,6 +72,8 @@ pub(crate) enum Step {
     Failover,
     Direct,
     TamperRefused,
+    Offline,
+    Purged,
     Group,
     Fairness,
 }
@@ -157,8 +165,22 @@ async fn play(stage: &Stage, report: &mut Report) -> anyhow::Result<()> {
     report.show(Step::Failover, failover::play(stage).await?);
     report.show(Step::Direct, direct::play(stage).await?);
     report.show(Step::TamperRefused, tamper::play(stage).await?);
+    play_mail(stage, report).await?;
     report.show(Step::Group, group::play(stage).await?);
     report.show(Step::Fairness, fairness::play(stage).await?);
+    Ok(())
+}
+
+/// Plays `offline` and `purged` side by side, since both mostly wait. They are reported in their order.
+async fn play_mail(stage: &Stage, report: &mut Report) -> anyhow::Result<()> {
+    let offline = async {
+        report.show(Step::Offline, offline::play(stage).await?);
+        anyhow::Ok(())
+    };
+    // A failure of the later step must not cut the earlier one short.
+    let purged = async { anyhow::Ok(purged::play(stage).await) };
+    let ((), purged) = tokio::try_join!(offline, purged)?;
+    report.show(Step::Purged, purged?);
     Ok(())
 }
 

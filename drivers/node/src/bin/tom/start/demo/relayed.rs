@@ -113,7 +113,7 @@ impl World {
         let log = std::fs::metadata(c.dir.join("log")).map_or(0, |about| about.len());
         must(in_memory.found == 0 && in_files.found == 0, || {
             format!(
-                "the plaintext was found in C: {} times in memory, {} in files",
+                "the text was found in C: {} times in memory, {} in files",
                 in_memory.found, in_files.found
             )
         })?;
@@ -127,14 +127,16 @@ impl World {
         must(forwarded > 0, || "C says that it handed nothing on".into())?;
 
         let memory_text = if memory::MEMORY {
-            format!("{} kB of memory", in_memory.bytes / 1024)
+            format!(" or {} kB of memory", in_memory.bytes / 1024)
         } else {
-            "memory (not searched on this system)".into()
+            "; its memory cannot be searched on this system".into()
         };
         Ok(shown
-            .line("A to B over C, one of A's four neighbours; nobody told A which")
             .line(format!(
-                "plaintext in C: none in {memory_text}, {} files, {log} B of log",
+                "A's message reaches B through C, one of {RELAYS} relays; nobody told A which"
+            ))
+            .line(format!(
+                "a search of C finds the text nowhere in its {} files{memory_text}",
                 in_files.places
             ))
             .fact("via", c.address.to_string())
@@ -183,7 +185,8 @@ impl World {
         })?;
         self.second = sent.id.clone();
         Ok(shown(sent.took, vec![sent.id])
-            .line(format!("A was told: {}", went.join(", ")))
+            .line("A calls a message delivered only once B has it and has returned the proof")
+            .line(format!("what A said along the way: {}", went.join(", ")))
             .fact("states", went))
     }
 
@@ -199,7 +202,8 @@ impl World {
         }
         let patience = stage.patience(Step::Read);
         let at = states.reach(&self.second, "read", patience).await?;
-        Ok(shown(at - begin, vec![self.second.clone()]).line("B's receipt reached A"))
+        Ok(shown(at - begin, vec![self.second.clone()])
+            .line("B marks that message as read, and A learns of it"))
     }
 
     /// B answers, in the session that A's first message began.
@@ -218,7 +222,9 @@ impl World {
         must(heard.from == self.b.address.to_string(), || {
             "A saw another sender than B".into()
         })?;
-        Ok(shown(at - begin, vec![sent.id])
-            .line(format!("B to A; proven to B after {}", ms_text(sent.took))))
+        Ok(shown(at - begin, vec![sent.id]).line(format!(
+            "B's answer reaches A, and B has A's proof after {}",
+            ms_text(sent.took)
+        )))
     }
 }

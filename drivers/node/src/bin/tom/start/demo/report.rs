@@ -59,8 +59,9 @@ impl Report {
         if self.json {
             return;
         }
-        say::line("tom demo: separate processes on this machine, each with its own identity,");
-        say::line("          talking UDP over loopback. Times are wall time, seen from outside.");
+        say::line("tom demo: each node is a real process, and nothing leaves this machine.");
+        say::line("          A writes to B. A relay is a node that passes their messages on.");
+        say::line("          The time beside a step is how long its main event took.");
         if let Some(step) = broken {
             say::line(format_args!(
                 "          Step `{}` is sabotaged and must fail.",
@@ -95,7 +96,7 @@ impl Report {
             } else {
                 String::new()
             };
-            say::line(format_args!("{:36}message {ids}{more}", ""));
+            say::line(format_args!("{:36}message ids: {ids}{more}", ""));
         }
         let mut value = shown.facts;
         value.insert("ok".into(), json!(true));
@@ -132,10 +133,10 @@ impl Report {
         let tenths = took.as_millis() / 100;
         let took = format!("{}.{} s", tenths / 10, tenths % 10);
         if self.all_ok() {
-            say::line(format_args!("All {} promises held, in {took}.", self.held));
+            say::line(format_args!("All {} steps passed, in {took}.", self.held));
         } else {
             say::line(format_args!(
-                "{} of {} promises held, in {took}; the first that did not ended the demo.",
+                "{} of {} steps passed, in {took}; the demo stops at the first that fails.",
                 self.held,
                 Step::value_variants().len()
             ));

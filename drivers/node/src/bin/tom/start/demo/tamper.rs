@@ -40,7 +40,7 @@ pub(crate) async fn play(stage: &Stage) -> anyhow::Result<Shown> {
     })?;
     let (_, heard) = hears.hear("untouched").await?;
     // The retry can overtake the altered copy.
-    let drops = until("B's drop of an altered envelope", || async {
+    let drops = until("B rejecting the altered copy", || async {
         let drops = b.drops(number).await? - before;
         Ok((drops > 0).then_some(drops))
     })
@@ -57,10 +57,8 @@ pub(crate) async fn play(stage: &Stage) -> anyhow::Result<Shown> {
         )
     })?;
     Ok(shown(sent.took, vec![sent.id])
-        .line(format!(
-            "one bit changed on the way: drop number {number} at B, counted {drops} x"
-        ))
-        .line("the retry over the honest relay delivered it")
+        .line("a relay changes one bit of a message; B notices, and rejects that copy")
+        .line("A tries another relay, and B gets the true text")
         .fact("drop", number)
         .fact("drops", drops))
 }
