@@ -1,4 +1,4 @@
-//! The soak tests name what a faulty port does wrong. `.ci/conformance` runs them all with each port.
+//! The soak tests name what a faulty port does wrong. `.ci/steps/conformance` runs them all with each port.
 #![cfg(unix)]
 
 use std::process::{Command, Output};

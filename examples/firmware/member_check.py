@@ -1,4 +1,4 @@
-"""usage: member_check.py TOM IMAGE. The member among real nodes. `.ci/firmware member` gives it a network namespace."""
+"""usage: member_check.py TOM IMAGE. The member among real nodes. `.ci/steps/firmware member` gives it a network namespace."""
 
 import json
 import random

@@ -1,5 +1,5 @@
 /* The board QEMU calls mps2-an386. Its memories are larger: the bounds here leave room to measure
-   an overrun of the budgets in .ci/footprint instead of crashing on it. */
+   an overrun of the budgets in .ci/steps/footprint instead of crashing on it. */
 MEMORY
 {
   FLASH : ORIGIN = 0x00000000, LENGTH = 512K

@@ -1,6 +1,6 @@
 //! The file with a radio's airtime: what is read is written back, and a damaged line frees none of the others' airtime.
 
-#[path = "../../drivers/node/src/pump/air/minutes.rs"]
+#[path = "../../drivers/tokio/src/pump/air/minutes.rs"]
 mod minutes;
 
 use minutes::Minutes;

@@ -1,7 +1,7 @@
 //! Fuzz targets: each takes any bytes, panics when something that must hold does not, and says how
 //! far the bytes got.
 //!
-//! * `cargo run --features tools --bin replay` plays the committed corpora (`.ci/fuzz` does, on stable).
+//! * `cargo run --features tools --bin replay` plays the committed corpora (`.ci/steps/fuzz` does, on stable).
 //! * `cargo test` tries random bytes for a few seconds each, on stable.
 //! * An engine (nightly, or `RUSTC_BOOTSTRAP=1` on stable; `cargo install cargo-bolero`), from `fuzz/`:
 //!   `cargo bolero test targets::node_sequence --sanitizer NONE --corpus-dir corpus/node_sequence

@@ -1,4 +1,4 @@
-//! What a C program cannot check. The other tests are in `tests/`, and `.ci/c` runs them.
+//! What a C program cannot check. The other tests are in `tests/`, and `.ci/steps/c` runs them.
 
 use tom_core::api::{Event, LinkId, MessageState, Role};
 use tom_core::storage::Capacities;

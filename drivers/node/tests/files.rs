@@ -1,4 +1,4 @@
-//! `tom send --file` and `tom get` between real nodes. `.ci/files` adds a large file, crashes and a full disk.
+//! `tom send --file` and `tom get` between real nodes. `.ci/steps/files` adds a large file, crashes and a full disk.
 
 use std::fs::{self, File, Permissions};
 use std::os::unix::fs::{FileExt, PermissionsExt};

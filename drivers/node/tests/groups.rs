@@ -1,4 +1,4 @@
-//! The commands and MCP tools for groups and topics, between real nodes. `.ci/groups` adds a larger group.
+//! The commands and MCP tools for groups and topics, between real nodes. `.ci/steps/groups` adds a larger group.
 
 use std::io::Write;
 use std::process::Stdio;

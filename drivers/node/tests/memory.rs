@@ -3,7 +3,7 @@
 
 use crate::common::{Dir, Node, wait_for_link};
 
-/// In kB. `.ci/files` bounds all that is resident, in an optimised build: here most of that is unoptimised code.
+/// In kB. `.ci/steps/files` bounds all that is resident, in an optimised build: here most of that is unoptimised code.
 const MOST_DATA: u64 = 14_000;
 
 fn resident(pid: u32, field: &str) -> u64 {

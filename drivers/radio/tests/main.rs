@@ -1,6 +1,6 @@
 //! The integration tests, in one binary.
 
-// `.ci/boards` runs these.
+// `.ci/steps/boards` runs these.
 #[cfg(feature = "lora-phy")]
 mod phy;
 mod station;

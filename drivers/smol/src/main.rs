@@ -25,7 +25,7 @@ const _: () = assert!(
 
 /// Bytes from A to B without a server, over Noise and UDP.
 #[derive(Debug, Parser)]
-#[command(version)]
+#[command(version = tom_engine::RELEASE)]
 struct Args {
     /// The file that holds this node's secret; made when it is not there. Without it the node is somebody new
     #[arg(long, value_name = "FILE")]

@@ -1,4 +1,4 @@
-//! The commands for services, and MCP, between real nodes. `.ci/mcp` adds the official clients and the NAT lab.
+//! The commands for services, and MCP, between real nodes. `.ci/steps/mcp` adds the official clients and the NAT lab.
 
 mod bridge;
 mod bytes;

@@ -1,4 +1,4 @@
-//! What needs no modem. `.ci/radio` tests the rest on the emulator.
+//! What needs no modem. `.ci/steps/radio` tests the rest on the emulator.
 
 use std::vec::Vec;
 

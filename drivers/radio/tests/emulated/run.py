@@ -1,4 +1,4 @@
-"""End-to-end tests on the emulator. `.ci/radio` runs them. They mostly wait, so they run side by side."""
+"""End-to-end tests on the emulator. `.ci/steps/radio` runs them. They mostly wait, so they run side by side."""
 
 import fcntl
 import json

@@ -1,7 +1,7 @@
 //! The command `tom`: its options and subcommands. See `tom help`.
 //!
 //! This file only parses and dispatches. Each group of `tom --help` has a folder, and all stand on `shared`.
-//! `.ci/floors.py` says who may use whom.
+//! `.ci/steps/floors.py` says who may use whom.
 //!
 //! Exit codes: 0 done; 1 could not be done; 2 wrong input; 3 a message that is not proven delivered
 //! yet, or a new anchor that no observer has shown yet.
@@ -50,7 +50,7 @@ use {
 /// Messages from A to B with no server: sealed end to end, carried by neighbours, delivered only
 /// when the recipient has proven it.
 #[derive(Debug, Parser)]
-#[command(name = "tom", version, arg_required_else_help = true)]
+#[command(name = "tom", version = tom_engine::RELEASE, arg_required_else_help = true)]
 struct Cli {
     #[command(flatten)]
     pub(crate) common: Common,
@@ -289,14 +289,9 @@ fn run((cli, options): (Cli, config::InForce)) -> anyhow::Result<u8> {
     }
 }
 
-/// One thread is enough, since a node mostly waits. It also lets simultaneous output be sent in one batch.
 fn block_on<T>(future: impl Future<Output = anyhow::Result<T>>) -> anyhow::Result<T> {
-    let runtime = tokio::runtime::Builder::new_current_thread()
-        .enable_all()
-        .build()
-        .context("cannot start the event loop")?;
-    let result = runtime.block_on(future);
-    // A pending DNS query must not delay the exit.
-    runtime.shutdown_background();
-    result
+    let mut result = None;
+    let ran = tom::block_on(std::pin::pin!(async { result = Some(future.await) }));
+    ran.context("cannot start the event loop")?;
+    result.context("the command has not run")?
 }

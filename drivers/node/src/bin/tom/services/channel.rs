@@ -1,40 +1,16 @@
 //! The way to the node for a stream's requests. Many streams share one connection, so that they take no open files.
 
-use std::collections::BTreeMap;
-use std::sync::{Mutex, PoisonError};
-
 use anyhow::Context;
-use serde::Serialize;
-use serde_json::Value;
-use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
-use tokio::sync::{mpsc, oneshot};
-use tom::api;
+use tom::local_api::lines::SharedLines;
 
 use crate::shared::Common;
-use crate::shared::control::{Call, Connection, Request, checked, read};
+use crate::shared::control::{Call, Connection, checked, read};
 
-/// The requests that wait to be written to the node.
-const QUEUE: usize = 16;
-/// What one read takes from the node.
-const BUFFER: usize = 64 << 10;
 const HUNG_UP: &str = "the running node hung up without an answer";
 
 #[derive(Debug)]
-pub(super) struct Asked {
-    request: api::Request,
-    answer: oneshot::Sender<Value>,
-}
-
-#[derive(Serialize)]
-struct Tagged {
-    tag: u64,
-    #[serde(flatten)]
-    request: api::Request,
-}
-
-#[derive(Debug)]
 pub(super) enum Channel {
-    Shared(mpsc::Sender<Asked>),
+    Shared(SharedLines),
     /// A connection that handles one request at a time.
     Own(Box<Connection>),
 }
@@ -45,11 +21,8 @@ impl Channel {
             Self::Shared(requests) => requests,
             Self::Own(node) => return node.call(request).await,
         };
-        let (answer, answered) = oneshot::channel();
-        let request = request.into();
-        let sent = requests.send(Asked { request, answer }).await;
-        sent.ok().context(HUNG_UP)?;
-        let answer = checked(answered.await.ok().context(HUNG_UP)?)?;
+        let answer = requests.ask(request.into()).await;
+        let answer = checked(answer.context(HUNG_UP)?)?;
         read(&answer["reply"])
     }
 }
@@ -59,7 +32,7 @@ impl Channel {
 pub(super) struct Channels<'a> {
     common: &'a Common,
     /// It is opened again after the node has restarted.
-    shared: Option<tokio::sync::Mutex<mpsc::Sender<Asked>>>,
+    shared: Option<tokio::sync::Mutex<SharedLines>>,
 }
 
 impl<'a> Channels<'a> {
@@ -74,7 +47,7 @@ impl<'a> Channels<'a> {
     /// They share one connection, unless the node is of a release without `multiplex`.
     pub(super) async fn shared(common: &'a Common) -> anyhow::Result<Self> {
         let node = Connection::running(common).await?;
-        let shared = multiplex(node).await.ok().map(tokio::sync::Mutex::new);
+        let shared = node.share().await.ok().map(tokio::sync::Mutex::new);
         Ok(Self { common, shared })
     }
 
@@ -89,48 +62,8 @@ impl<'a> Channels<'a> {
         };
         let mut requests = shared.lock().await;
         if requests.is_closed() {
-            *requests = multiplex(Connection::running(self.common).await?).await?;
+            *requests = Connection::running(self.common).await?.share().await?;
         }
         Ok(Channel::Shared(requests.clone()))
-    }
-}
-
-async fn multiplex(mut node: Connection) -> anyhow::Result<mpsc::Sender<Asked>> {
-    node.tell(&Request::Multiplex).await?;
-    let (requests, asked) = mpsc::channel(QUEUE);
-    tokio::spawn(exchange(node, asked));
-    Ok(requests)
-}
-
-/// Writes requests and hands out their answers. When it ends, all who wait learn that the node has hung up.
-async fn exchange(node: Connection, mut asked: mpsc::Receiver<Asked>) -> anyhow::Result<()> {
-    let (input, mut output) = tokio::io::split(node.into_socket());
-    let waiting = Mutex::new(BTreeMap::<u64, oneshot::Sender<Value>>::new());
-    let waiting = || waiting.lock().unwrap_or_else(PoisonError::into_inner);
-    let writing = async {
-        let mut tag = 0;
-        while let Some(Asked { request, answer }) = asked.recv().await {
-            tag += 1;
-            waiting().insert(tag, answer);
-            let mut line = serde_json::to_vec(&Tagged { tag, request })?;
-            line.push(b'\n');
-            output.write_all(&line).await?;
-        }
-        anyhow::Ok(())
-    };
-    let reading = async {
-        let mut lines = BufReader::with_capacity(BUFFER, input).lines();
-        while let Some(line) = lines.next_line().await? {
-            let json: Value = serde_json::from_str(&line)?;
-            let tag = json["tag"].as_u64().context("an answer has no tag")?;
-            if let Some(answer) = waiting().remove(&tag) {
-                let _may_have_gone = answer.send(json);
-            }
-        }
-        anyhow::Ok(())
-    };
-    tokio::select! {
-        result = writing => result,
-        result = reading => result,
     }
 }

@@ -4,13 +4,13 @@ use std::time::Duration;
 
 use anyhow::Context;
 use clap::Args;
-use serde_json::json;
 use tokio::time::Instant;
 use tom::api::{Code, request};
 use tom::local_api::Failure;
 use tom::local_api::answers::Message;
+use tom::local_api::json::message_line;
 
-use crate::shared::control::{Answer, Connection, add_fields, patience};
+use crate::shared::control::{Answer, Connection, patience};
 use crate::shared::host::Host;
 use crate::shared::output::reader::Reader;
 use crate::shared::output::{say, text, warnings};
@@ -124,8 +124,8 @@ async fn print(
             asked = Some(Instant::now());
         }
         let count = usize::try_from(left).unwrap_or(usize::MAX);
-        let messages: Vec<_> = unprinted.drain(..count.min(unprinted.len())).collect();
-        let lines = lines(common, &messages, &people);
+        let mut messages: Vec<_> = unprinted.drain(..count.min(unprinted.len())).collect();
+        let lines = lines(common, &mut messages, &people);
         if !lines.is_empty() {
             reader.read(lines.join("\n")).await?;
         }
@@ -158,20 +158,22 @@ async fn tell_read(host: &Host, node: &mut Connection, message: &Message) -> any
 }
 
 /// What is printed for these messages. An empty one gets only a note.
-fn lines(common: &Common, messages: &[Answer<Message>], people: &who::Directory) -> Vec<String> {
+fn lines(
+    common: &Common,
+    messages: &mut [Answer<Message>],
+    people: &who::Directory,
+) -> Vec<String> {
     let mut lines = Vec::new();
     let columns = text::columns();
     // Looking a name up costs more than a line, so it is done once for each run of one sender's messages.
-    for run in messages.chunk_by(|one, next| one.from == next.from) {
-        let from = &run[0].from;
-        let petname = people.petname(from);
-        let is_verified = people.is_verified(from);
-        let name = people.full_name(from);
+    for run in messages.chunk_by_mut(|one, next| one.from == next.from) {
+        let from = run[0].from.clone();
+        let petname = people.petname(&from);
+        let is_verified = people.is_verified(&from);
+        let name = people.full_name(&from);
         for message in run {
             if common.json {
-                let mut json = who::with_verified(message.json.clone(), is_verified);
-                add_fields(&mut json, json!({ "name": petname }));
-                lines.push(json.to_string());
+                lines.push(message_line(message.json.take(), petname, is_verified));
                 continue;
             }
             let head = format!("{name}{}: ", say::lateness(message.late));

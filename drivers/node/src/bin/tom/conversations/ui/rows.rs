@@ -10,7 +10,7 @@ use tom::api::from_json::Named;
 use super::model::Model;
 use crate::conversations::conversation::{Attachment, DeliveryState, Entry, Route, is_person};
 use crate::shared::output::say;
-use crate::shared::output::text::{clock, harmless};
+use crate::shared::output::text::{clock, harmless_line};
 use crate::tools::trace;
 
 /// The cells of a progress bar.
@@ -18,13 +18,13 @@ const BAR: u64 = 20;
 /// A margin and a wide character fit in this many columns.
 const NARROWEST: u16 = 4;
 
-/// Makes a text harmless, and wraps it behind a margin of two columns.
+/// Makes a text harmless_line, and wraps it behind a margin of two columns.
 pub(super) fn wrap(margin: &str, text: &str, width: u16) -> Vec<Line<'static>> {
     let options = textwrap::Options::new(width.max(NARROWEST).into())
         .initial_indent(margin)
         .subsequent_indent(margin);
     let rows = |line: &str| {
-        let line: String = line.replace('\t', "    ").chars().map(harmless).collect();
+        let line = harmless_line(&line.replace('\t', "    "));
         let rows = textwrap::wrap(&line, &options).into_iter();
         rows.map(|row| Line::from(row.into_owned()))
             .collect::<Vec<_>>()

@@ -85,7 +85,8 @@ fn obstacle(path: &Path) -> Option<anyhow::Error> {
             "{shown} is a special file; `--file -` sends what comes from a pipe"
         ));
     }
-    let is_barred = |letter| say::steers_terminal(letter) || matches!(letter, '\t' | '\\');
+    let is_barred =
+        |letter| tom::terminal::steers_terminal(letter) || matches!(letter, '\t' | '\\');
     let name = path.file_name()?.to_str();
     name.is_none_or(|name| name.contains(is_barred))
         .then(|| WrongInput(format!("{shown} has a name that cannot be sent")).into())

@@ -57,6 +57,8 @@ fn lines(status: &Status, names: &Directory) -> Vec<String> {
             counters.forwarded, counters.acks_passed,
         ),
     ];
+    let release = status.driver.release.as_deref().unwrap_or("0.5 or earlier");
+    lines.push(format!("release    {release}"));
     lines.extend(crate::shared::options::tcp::status_line(status));
     for warning in warnings::lines(status) {
         // A warning may end with an address, which gets its name here.

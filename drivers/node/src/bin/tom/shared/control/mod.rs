@@ -21,14 +21,14 @@ use std::path::Path;
 use std::time::Duration;
 
 use anyhow::{Context, anyhow, bail, ensure};
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
 use serde_json::Value;
-use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader, Lines};
 use tokio::net::TcpStream;
 use tom::api::from_json::{self, FromJson};
 use tom::api::{self, Code, Event, TypedRequest, request};
 use tom::flavour::ROUTER;
 use tom::local_api::answers::{Admitted, Listening, Message};
+use tom::local_api::lines::{self, Lines, ToLine};
 use tom::local_api::status::Status;
 use tom::local_api::{Failure, Stream, Token};
 
@@ -41,8 +41,6 @@ pub(crate) use tom::local_api::{Access, Request, loopback};
 const ADMITTED: Duration = Duration::from_secs(60);
 /// The time for confirmations to become durable, unless the disk is failing.
 const SETTLED: Duration = Duration::from_secs(5);
-/// What one read takes from the node.
-const BUFFER: usize = 64 << 10;
 
 /// A request whose reply the command can read.
 pub(crate) trait Call: TypedRequest<Reply: FromJson> {}
@@ -52,7 +50,7 @@ impl<R: TypedRequest<Reply: FromJson>> Call for R {}
 /// A connection to a running node.
 #[derive(Debug)]
 pub(crate) struct Connection {
-    lines: Lines<BufReader<Stream>>,
+    lines: Lines,
     /// Messages have to be confirmed: a node of an earlier release does not wait for that.
     confirms: bool,
     /// The port to listen on.
@@ -64,7 +62,7 @@ pub(crate) struct Connection {
 impl Connection {
     fn new(stream: Stream) -> Self {
         Self {
-            lines: BufReader::with_capacity(BUFFER, stream).lines(),
+            lines: Lines::new(stream),
             confirms: false,
             port: None,
             origin: None,
@@ -145,31 +143,30 @@ impl Connection {
         })
     }
 
-    /// Gives up reading line by line. No answer may be outstanding.
+    /// Lets many requests share the connection. A node of a release without `multiplex` refuses.
     #[cfg(feature = "cli")]
-    pub(crate) fn into_socket(self) -> Stream {
-        self.lines.into_inner().into_inner()
+    pub(crate) async fn share(mut self) -> anyhow::Result<lines::SharedLines> {
+        self.tell(&Request::Multiplex).await?;
+        Ok(self.lines.share())
     }
 
     /// Sends a request.
-    pub(crate) async fn put(&mut self, request: &impl Serialize) -> anyhow::Result<()> {
+    pub(crate) async fn put(&mut self, request: &impl ToLine) -> anyhow::Result<()> {
         self.put_all(std::slice::from_ref(request)).await
     }
 
     /// Sends requests in one write.
-    pub(crate) async fn put_all(&mut self, requests: &[impl Serialize]) -> anyhow::Result<()> {
+    pub(crate) async fn put_all(&mut self, requests: &[impl ToLine]) -> anyhow::Result<()> {
         let mut lines = Vec::new();
         for request in requests {
-            serde_json::to_writer(&mut lines, request).context("cannot write the request")?;
+            request
+                .write_json(&mut lines)
+                .context("cannot write the request")?;
             lines.push(b'\n');
         }
-        self.lines
-            .get_mut()
-            .write_all(&lines)
-            .await
-            .with_context(|| {
-                stopped("the running node does not take the request, and may have stopped")
-            })
+        self.lines.write(&lines).await.with_context(|| {
+            stopped("the running node does not take the request, and may have stopped")
+        })
     }
 
     /// The next answer; `None` when there are no more. Safe to cancel.
@@ -185,13 +182,11 @@ impl Connection {
     pub(crate) async fn answer_or_error(&mut self) -> anyhow::Result<Option<Value>> {
         let line = self
             .lines
-            .next_line()
+            .read()
             .await
             .with_context(|| stopped("the running node hung up, and may have stopped"))?;
         let Some(line) = line else { return Ok(None) };
-        serde_json::from_str(&line)
-            .map(Some)
-            .context(answer::OTHER_VERSION)
+        lines::parse(&line).map(Some).context(answer::OTHER_VERSION)
     }
 
     async fn expect_json(&mut self) -> anyhow::Result<Value> {
@@ -283,7 +278,7 @@ impl Connection {
             let message = answer.get_mut("message").map(Value::take);
             messages.push(Answer::read(message.unwrap_or(answer))?);
             // Only whole lines in the buffer are taken, since a wait here could be cancelled and lose the messages.
-            let has_more = self.lines.get_mut().buffer().contains(&b'\n');
+            let has_more = self.lines.has_line();
             if !self.confirms || !has_more {
                 break;
             }

@@ -12,6 +12,7 @@ use serde_json::{Value, json};
 use tom::MessageState;
 use tom::api::{Code, Hex};
 use tom::local_api::Failure;
+pub(crate) use tom::terminal::printable;
 use tracing_subscriber::filter::{LevelFilter, Targets};
 use tracing_subscriber::prelude::*;
 
@@ -225,24 +226,6 @@ pub(crate) fn unhex(text: &str) -> Result<Vec<u8>, String> {
 /// Parses a value of a request.
 pub(crate) fn parse<T: FromStr<Err = String>>(text: &str) -> Result<T, WrongInput> {
     text.parse().map_err(WrongInput)
-}
-
-/// Whether it is a control character other than a tab, or changes the direction of text.
-pub(crate) fn steers_terminal(c: char) -> bool {
-    (c.is_control() && c != '\t') || matches!(c, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
-}
-
-/// Sanitises untrusted text, so that it cannot control the terminal.
-pub(crate) fn printable(text: &str) -> String {
-    text.chars()
-        .map(|c| {
-            if steers_terminal(c) && c != '\n' {
-                '\u{fffd}'
-            } else {
-                c
-            }
-        })
-        .collect()
 }
 
 /// What a state means, for people.

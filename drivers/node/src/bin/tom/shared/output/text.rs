@@ -5,6 +5,7 @@ use std::io::IsTerminal;
 use jiff::{Timestamp, ZonedDateTime, tz::TimeZone};
 use textwrap::core::display_width;
 use textwrap::{Options, WordSplitter};
+pub(crate) use tom::terminal::{harmless, harmless_line};
 
 /// Where the second and further rows of a message begin: below the name.
 pub(crate) const INDENT: &str = "         ";
@@ -32,7 +33,7 @@ pub(crate) fn clock(at: Timestamp) -> String {
 pub(crate) fn message(head: &str, text: &str, columns: Option<usize>) -> String {
     let mut rows = Vec::new();
     for (at, line) in text.lines().enumerate() {
-        let line: String = line.chars().map(harmless).collect();
+        let line = harmless_line(line);
         let start = if at == 0 { head } else { INDENT };
         let Some(columns) = columns.filter(|columns| *columns > 2 * INDENT.len()) else {
             rows.push(format!("{start}{line}"));
@@ -74,17 +75,6 @@ pub(crate) fn short(text: &str) -> String {
         return text.collect();
     }
     text.take(SHOWN - 1).chain(['…']).collect()
-}
-
-/// Replaces control and text-direction characters with a marker, and all white space with spaces.
-pub(crate) fn harmless(c: char) -> char {
-    if super::say::steers_terminal(c) {
-        char::REPLACEMENT_CHARACTER
-    } else if c.is_whitespace() && c != '\t' {
-        ' '
-    } else {
-        c
-    }
 }
 
 /// The bytes at the end that may be the start of a character, or of CR LF.

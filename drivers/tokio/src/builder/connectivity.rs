@@ -11,6 +11,7 @@ use crate::pump::Advertise;
 /// Restricts how a node reaches others. By default it uses whatever works.
 ///
 /// ```
+/// # use tom_tokio as tom;
 /// let direct_ipv6 = tom::Connectivity::default().ipv6_only(true).relayed(false);
 /// let builder = tom::Client::builder().connectivity(direct_ipv6);
 /// ```

@@ -32,6 +32,7 @@ pub use connectivity::Connectivity;
 /// The settings of a node that is about to start. Every setting has a default.
 ///
 /// ```no_run
+/// # use tom_tokio as tom;
 /// # async fn example() -> Result<(), Box<dyn std::error::Error>> {
 /// let node = tom::Client::builder()
 ///     .identity_file("/var/lib/bot/identity")

@@ -244,7 +244,7 @@ async fn answer(
         Request::Auth { .. } => bail!(WrongInput("this connection needs no token".into())),
         Request::Version => json!(super::answers::Version {
             api: api::VERSION,
-            release: env!("CARGO_PKG_VERSION").into(),
+            release: tom_engine::RELEASE.into(),
             embedded: server.shutdown.receiver_count() == 0,
         }),
         Request::Send {

@@ -8,6 +8,7 @@ mod clients;
 mod connection;
 mod failure;
 pub mod json;
+pub mod lines;
 mod multiplex;
 mod owned;
 mod pipeline;

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use futures_util::future::BoxFuture;
 use tokio::sync::mpsc;
 use tom_core::api::{RecordKey, SocketId};
 use tom_core::config::{Name, NetworkSettings};
@@ -29,7 +30,17 @@ impl Builder {
     ///
     /// # Errors
     /// The identity or the store is unusable or in use, the socket or the radio cannot be opened, or a setting is invalid.
-    pub async fn start(mut self) -> Result<Client, Error> {
+    pub async fn start(self) -> Result<Client, Error> {
+        self.start_boxed().await
+    }
+
+    /// An `async` function is compiled where it is called, with the tasks that it spawns. The box keeps the node's
+    /// code in this crate, so that it is compiled once, and optimised even if its caller is not.
+    fn start_boxed(self) -> BoxFuture<'static, Result<Client, Error>> {
+        Box::pin(self.assemble())
+    }
+
+    async fn assemble(mut self) -> Result<Client, Error> {
         self.apply_proxy()?;
         self.complete_settings()?;
         let mut lock = self.step_aside().await?;

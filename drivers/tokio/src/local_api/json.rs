@@ -29,6 +29,7 @@ pub async fn status(client: &Client) -> Result<Value, Error> {
             .into();
     }
     let driver = DriverStatus {
+        release: Some(tom_engine::RELEASE.into()),
         listen: report.listen.to_string(),
         tcp: report.tcp.iter().map(ToString::to_string).collect(),
         proxy: report.proxy.map(|proxy| proxy.to_string()),
@@ -42,6 +43,15 @@ pub async fn status(client: &Client) -> Result<Value, Error> {
     };
     add_fields(&mut status, json!(driver));
     Ok(status)
+}
+
+/// A message as `tom listen --json` prints it, with what the user's own list says about its sender.
+pub fn message_line(mut message: Value, petname: Option<&str>, is_verified: bool) -> String {
+    if is_verified {
+        add_fields(&mut message, json!({ "verified": true }));
+    }
+    add_fields(&mut message, json!({ "name": petname }));
+    message.to_string()
 }
 
 /// Adds the fields of one JSON object to another, and replaces those that it has.

@@ -41,6 +41,7 @@ const RESET_GRACE: Duration = Duration::from_millis(200);
 /// A running node. Clones share it, and it stops when the last one is dropped.
 ///
 /// ```no_run
+/// # use tom_tokio as tom;
 /// # async fn example(address: tom::Address) -> Result<(), tom::Error> {
 /// let node = tom::Client::start().await?;
 /// node.deliver(address, b"hi").await?;

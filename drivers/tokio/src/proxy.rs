@@ -20,6 +20,7 @@ const LAST_OPTIONS_FILE: &str = "options.json";
 /// resolved without the proxy.
 ///
 /// ```
+/// # use tom_tokio as tom;
 /// let tor: tom::Proxy = "socks5h://127.0.0.1:9050".parse()?;
 /// let builder = tom::Client::builder().proxy(Some(tor));
 /// # Ok::<(), tom::Error>(())

@@ -30,6 +30,7 @@ answers! {
     }
     /// What the driver adds.
     DriverStatus {
+        release: Option<String>,
         listen: String,
         /// Where the node accepts links over TCP.
         tcp: Vec<String>,
