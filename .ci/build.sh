@@ -3,8 +3,8 @@
 TARGET=$(realpath -m "${CARGO_TARGET_DIR:-target}")
 # Checks that run beside other builds use this folder, where they do not lock those out.
 CHECK=$TARGET/check
-# The commits of releases 0.1 to 0.4.
-RELEASES=(98f6eca 4d8f416b 10b29516 a5567549)
+# The commits of releases 0.1 to 0.5.
+RELEASES=(98f6eca 4d8f416b 10b29516 a5567549 b11cd38d)
 FIRST_RELEASE=${RELEASES[0]}
 # Lints, sizes and instruction counts depend on the compiler. A rust-toolchain.toml would make every user download this one.
 RUST=${TOM_RUST:-1.95.0}

@@ -86,7 +86,7 @@ need_optimised_sim() {
 
 with_planted_bugs() { RUSTFLAGS='--cfg tom_planted' CARGO_TARGET_DIR=$TARGET/planted "$@"; }
 
-# Sets TOM, unless it is set, to the command as README and `cargo install` build it.
+# Sets TOM, unless it is set, to the command as `cargo install` builds it.
 need_optimised_tom() {
   [ -n "${TOM:-}" ] || cargo build --quiet --release -p tom
   TOM=${TOM:-$TARGET/release/tom}

@@ -12,10 +12,11 @@ from collections.abc import Iterable
 from dataclasses import replace
 from pathlib import Path
 
+import cache
 from schedule import Job, Queue, Result, Schedule, exit_on_signals
 
 DURATIONS = Path(".ci/durations.txt")
-QUICK = "format spec sizes rooms floors schedule python added"
+QUICK = "format spec sizes rooms floors versions one_build schedule python added"
 CASE_FOLDERS = (".", "everyday", "guards", "presence", "proxy", "scripts", "simulator")
 WEB_SMOKE_IN_NODE = ("node", "sdk")
 WEB_SMOKE_IN_BROWSER = ("demo", "packages")
@@ -32,10 +33,21 @@ def waiting(name: str, after: str = "") -> Job:
     return Job(name, Queue.WAITING, ("tools", "build", "tests", "web_smoke", *after.split()))
 
 
-def compat_checks() -> list[list[str]]:
+def compat_checks(option: str = "--list-merge") -> list[list[str]]:
     """Each is a release and the name of a check."""
-    listed = subprocess.check_output(["checks/compat/run", "--list"], text=True)
+    listed = subprocess.check_output(["checks/compat/run", option], text=True)
     return [line.split() for line in listed.splitlines()]
+
+
+def compat_names(kind: str) -> list[str]:
+    return [f"compat {release} {check}" for release, check in compat_checks() if check == kind]
+
+
+def other_compat_jobs() -> list[Job]:
+    """Before a merge, only stored data is checked of the releases between the oldest and the newest."""
+    before_merge = compat_checks()
+    others = (check for check in compat_checks("--list") if check not in before_merge)
+    return [Job(f"other_compat {release} {check}", Queue.WAITING) for release, check in others]
 
 
 def longest_first(unsorted: Iterable[Job]) -> list[Job]:
@@ -53,13 +65,13 @@ def record_durations(results: Iterable[Result]) -> None:
 
 def browser_jobs() -> list[Job]:
     """A browser computes. Beside a full queue it gets a fifth of a core, and a page takes minutes to open."""
-    names = [f"compat {release} {check}" for release, check in compat_checks() if check == "browser"]
+    names = compat_names("browser")
     names += [f"web_smoke {name}" for name in WEB_SMOKE_IN_BROWSER]
     return [Job(name, after=("javascript_build",)) for name in names]
 
 
 def waiting_jobs() -> list[Job]:
-    found = [waiting(step) for step in ("examples", "demo", "api", "wheel", "nat_smoke")]
+    found = [waiting(step) for step in ("examples", "recording", "api", "wheel", "nat_smoke")]
     # In the main queue it would run last, and leave a core idle.
     found.append(waiting("conformance released"))
     found.append(waiting("matrix", "javascript_build"))
@@ -76,13 +88,13 @@ def waiting_jobs() -> list[Job]:
 
 
 def check_tier() -> list[Job]:
-    return jobs(f"{QUICK} lints bare default_tests")
+    return jobs(f"{QUICK} lints bare protocol_tests")
 
 
 def merge_tier() -> list[Job]:
     return [
         *jobs("tools deny book", Queue.WAITING),
-        *jobs(f"{QUICK} paths lints docs build tests"),
+        *jobs(f"{QUICK} paths lints docs first_command build protocol_tests tests"),
         *browser_jobs(),
         *(Job(f"conformance {part}") for part in ("rust", "c")),
         *jobs("c", after="c_build"),
@@ -93,6 +105,7 @@ def merge_tier() -> list[Job]:
         *waiting_jobs(),
         # First those that other jobs wait for.
         *jobs("javascript_build c_build firmware_builds bare", Queue.BACKGROUND, after="tools"),
+        *(Job(name, Queue.BACKGROUND, ("tools",)) for name in compat_names("features")),
         *jobs("sim_smoke", Queue.BACKGROUND, after="build"),
         *(Job(f"hunt {first}..{first + 49}", Queue.BACKGROUND, ("build",)) for first in range(1, 300, 50)),
     ]
@@ -103,8 +116,9 @@ def release_tier() -> list[Job]:
     background = "sim engines large soak mixed coverage semver features all_bare boards system_builds router_builds"
     background += " spin verifpal constant_time"
     return [
-        *jobs(f"{first} cluster readme crates dist"),
-        *jobs(background, Queue.BACKGROUND),
+        *other_compat_jobs(),
+        *jobs(f"{first} cluster readme crates dist", after="other_compat"),
+        *jobs(background, Queue.BACKGROUND, after="other_compat"),
         # These need what was built in the background, or an idle machine.
         *jobs("systems routers data_sets ignored timed web throughput load", after=background),
     ]
@@ -159,6 +173,7 @@ def main() -> bool:
         os.environ["TOM_KEEP_GOING"] = "1"
 
     exit_on_signals()
+    cache.restore()
     schedule = Schedule([".ci/step"], chosen)
     with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as shared:
         os.environ["TOM_RUN"] = shared
@@ -167,6 +182,8 @@ def main() -> bool:
         finally:
             print(f"\n==> summary, with TOM_SEED={seed}")
             schedule.print_summary()
+    if tier == "merge":
+        cache.save()
     if options.record:
         record_durations(schedule.results)
     return passed

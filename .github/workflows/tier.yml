@@ -42,11 +42,11 @@ jobs:
       - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
-      # Pinned tools and the commands of earlier releases. No result of a check is among them.
+      # Pinned tools, the commands of earlier releases, and compiled outside crates. No result of a check is among them.
       - uses: actions/cache@v5
         with:
           path: ~/.cache/tom-tools
-          key: tools-${{ inputs.tier }}-${{ hashFiles('.ci/**') }}
+          key: tools-${{ inputs.tier }}-${{ hashFiles('.ci/**', '**/Cargo.lock', 'Cargo.toml') }}
           restore-keys: tools-${{ inputs.tier }}-
       - name: Fetch the simulator's data sets
         if: inputs.tier == 'release'

@@ -1,4 +1,4 @@
-"""Runs a command on the public node s1 of a new sandbox, which also has the homes a and b. `.ci/web` uses it."""
+"""Runs a command on the public node s1 of a new sandbox, which also has the homes a and b. `.ci/steps/web` uses it."""
 
 import os
 import subprocess

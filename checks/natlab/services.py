@@ -1,4 +1,4 @@
-"""Home a uses a web server and an MCP server of home b. `.ci/mcp` runs this, with the MCP packages that it needs."""
+"""Home a uses a web server and an MCP server of home b. `.ci/steps/mcp` runs this, with the MCP packages that it needs."""
 
 import asyncio
 import json

@@ -1,5 +1,5 @@
 //! A sends messages over a relay to B. Each is a whole engine as `tom node` sets it up, in simulated time.
-//! `.ci/instructions` runs this under callgrind, with `--count`.
+//! `.ci/steps/instructions` runs this under callgrind, with `--count`.
 
 mod network;
 
@@ -51,7 +51,7 @@ fn start_instrumentation() {
     assert!(output.status.success(), "{output:?}");
 }
 
-/// `.ci/instructions.py` knows these names.
+/// `.ci/steps/instructions.py` knows these names.
 mod measure {
     /// Callgrind counts only inside this function.
     #[inline(never)]

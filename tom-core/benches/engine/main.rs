@@ -5,7 +5,7 @@
 //! The bench uses the public API, with full tables and 10,000 known peers. Return routes, receipts,
 //! deduplication and timers are active, and each message has its own id. A plain run fails only on
 //! a wrong result. `--quick` takes seconds. `--check` also fails below half of a goal. `--count` is
-//! for `.ci/instructions`. Name `relay`, `session`, `contact`, `lookup`, `custody` or `hybrid` to
+//! for `.ci/steps/instructions`. Name `relay`, `session`, `contact`, `lookup`, `custody` or `hybrid` to
 //! run only that part.
 
 #[cfg(unix)]

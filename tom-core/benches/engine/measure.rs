@@ -34,7 +34,7 @@ pub(crate) fn timed(work: impl FnOnce()) -> u64 {
     cpu_ns() - start
 }
 
-/// Callgrind counts only inside this function. `.ci/instructions` knows its name.
+/// Callgrind counts only inside this function. `.ci/steps/instructions` knows its name.
 #[inline(never)]
 fn measured(work: impl FnOnce()) {
     work();
@@ -42,14 +42,14 @@ fn measured(work: impl FnOnce()) {
     std::hint::black_box(());
 }
 
-/// Runs `ops` operations of one path for `.ci/instructions`, which counts the [`timed`] parts.
+/// Runs `ops` operations of one path for `.ci/steps/instructions`, which counts the [`timed`] parts.
 pub(crate) fn count_path(name: &str, ops: u64, work: impl FnOnce(u64) -> u64) {
     checkpoint("setup", 0);
     work(ops);
     checkpoint(name, ops);
 }
 
-/// Callgrind writes out and resets its counts here. `.ci/instructions` knows this name too.
+/// Callgrind writes out and resets its counts here. `.ci/steps/instructions` knows this name too.
 #[inline(never)]
 fn checkpoint(name: &str, ops: u64) {
     println!("counted {name} {ops}");
