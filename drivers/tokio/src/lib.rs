@@ -20,6 +20,7 @@
 // | `legacy` | the first release's closed types, as a layer over their successors |
 // | `tape` | the flight recorder |
 // | `local_api` | the server of the local API, and the lines of its client |
+// | `conversation` | the model behind `tom chat` and `tom ui` |
 // | `terminal` | other people's text, made safe to print |
 
 mod address;
@@ -28,6 +29,9 @@ pub mod adversary;
 mod bootstrap;
 mod builder;
 mod client;
+#[cfg(feature = "local-api")]
+#[doc(hidden)]
+pub mod conversation;
 mod error;
 mod event;
 #[doc(hidden)]

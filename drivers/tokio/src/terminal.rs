@@ -35,3 +35,13 @@ pub fn harmless(c: char) -> char {
 pub fn harmless_line(text: &str) -> String {
     text.chars().map(harmless).collect()
 }
+
+/// An excerpt that identifies a line.
+pub fn short(text: &str) -> String {
+    const SHOWN: usize = 40;
+    let text = text.chars().map(harmless);
+    if text.clone().count() <= SHOWN {
+        return text.collect();
+    }
+    text.take(SHOWN - 1).chain(['…']).collect()
+}

@@ -45,6 +45,16 @@ pub fn parse(line: &str) -> serde_json::Result<Value> {
     serde_json::from_str(line)
 }
 
+/// Removes the tag of an answer, and returns it.
+pub fn take_tag(answer: &mut Value) -> Option<u64> {
+    answer.as_object_mut()?.remove("tag")?.as_u64()
+}
+
+/// Reads an event; `None` if the command does not act on it, or if it is of a later release.
+pub fn into_event(json: Value) -> Option<api::Event> {
+    api::from_json::event(&json).ok()?
+}
+
 /// A connection to a running node.
 #[derive(Debug)]
 pub struct Lines(tokio::io::Lines<BufReader<Stream>>);

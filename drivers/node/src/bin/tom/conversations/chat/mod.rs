@@ -8,12 +8,10 @@
 //! | `screen` | a terminal with a line editor, or plain input and output |
 //! | `typed` | the lines of plain input |
 //! | `post` | own lines on their way to the node |
-//! | `lines` | own lines, and how far they have come |
 
 #[cfg(feature = "cli")]
 mod group;
 mod heard;
-mod lines;
 mod post;
 mod screen;
 mod typed;
@@ -28,20 +26,17 @@ use serde_json::json;
 use tokio::time::{Instant, MissedTickBehavior};
 use tom::api::request;
 
-use super::conversation::{Progress, Update};
+use super::conversation::{Change, Line, Lines, Progress, Update};
 use crate::shared::control::{Connection, Request};
 use crate::shared::host::Host;
 use crate::shared::output::say;
 use crate::shared::people::who::{self, Bare, Who};
 use crate::shared::system::ending;
 use crate::shared::{Common, DONE, Join, NOT_PROVEN};
-use lines::{Change, Line, Lines};
 use post::{News, Post};
 use screen::{Screen, Typed};
 
-/// A line's progress is shown if it is undelivered after this long.
-const SOON: Duration = Duration::from_secs(1);
-/// How often the chat looks for such lines.
+/// How often the chat looks for slow lines.
 const LOOK: Duration = Duration::from_millis(250);
 
 #[derive(Debug, Args)]
@@ -171,7 +166,7 @@ impl Chat<'_> {
             if !is_typing && post.unaccepted.is_empty() {
                 end.get_or_insert_with(|| Instant::now() + wait);
             }
-            let proven = self.lines.unproven().next().is_none();
+            let proven = self.lines.unproven_count() == 0;
             if end.is_some_and(|end| proven || end <= Instant::now()) {
                 return Ok(());
             }
@@ -184,8 +179,11 @@ impl Chat<'_> {
                 number,
                 line,
                 delivery,
-            } => Some(self.lines.add(number, *line, delivery)),
-            News::Settled { number, delivery } => self.lines.take_answer(number, delivery),
+            } => Some(self.lines.add(number, line, delivery.typed, delivery.json)),
+            News::Settled { number, delivery } => {
+                self.lines
+                    .take_answer(number, delivery.typed, delivery.json)
+            }
             News::Refused(error) => {
                 self.lines.sent += 1;
                 self.lines.lost += 1;

@@ -10,10 +10,10 @@ use serde_json::Value;
 use tokio::time::Instant;
 use tom::local_api::Failure;
 use tom::local_api::answers::{Delivery, Version};
+use tom::local_api::lines::take_tag;
 
 use super::gone;
-use super::lines::Line;
-use crate::conversations::conversation::Entry;
+use crate::conversations::conversation::{Entry, Line};
 use crate::shared::control::{Answer, Connection, Request, checked, patience};
 use crate::shared::output::say;
 
@@ -50,7 +50,7 @@ pub(super) struct Post {
     /// The answers of such a node, each with the number of its line.
     answers: VecDeque<(u64, Value)>,
     number: u64,
-    pub(super) unaccepted: BTreeMap<u64, Line>,
+    pub(super) unaccepted: BTreeMap<u64, Box<Line>>,
     /// Since when the node has had lines and accepted none.
     waits_since: Instant,
     last_settled: Instant,
@@ -99,7 +99,8 @@ impl Post {
                 let mut entry =
                     Entry::sent(&self.to, "", String::from_utf8_lossy(&line).into_owned());
                 entry.time = at.as_second();
-                self.unaccepted.insert(self.number, Line::new(entry));
+                self.unaccepted
+                    .insert(self.number, Box::new(Line::new(entry)));
                 let wait_ms = if self.has_tags { UNTIL_SETTLED_MS } else { 0 };
                 requests.push(Request::Send {
                     port: None,
@@ -137,10 +138,7 @@ impl Post {
         }
         let mut answer = self.node.answer_or_error().await?.ok_or_else(gone)?;
         // The tag is the chat's own, so `--json` does not pass it on.
-        let tag = answer
-            .as_object_mut()
-            .and_then(|fields| fields.remove("tag"));
-        let number = tag.and_then(|tag| tag.as_u64());
+        let number = take_tag(&mut answer);
         let number = number.with_context(|| format!("the node has answered {answer}"))?;
         Ok((number, answer))
     }
@@ -168,7 +166,7 @@ impl Post {
         match delivery {
             Ok(delivery) => Ok(News::Accepted {
                 number,
-                line: Box::new(line),
+                line,
                 delivery,
             }),
             // A line that cannot be sent does not end the chat.

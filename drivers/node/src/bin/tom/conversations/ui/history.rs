@@ -22,7 +22,13 @@ const MAX_TRIMMED_POSTS: usize = 10_000;
 const TRIMMED_POST_SECS: i64 = 2 * 24 * 3_600;
 
 /// What an entry means for the room in the history.
-impl Entry {
+trait InHistory {
+    fn shows_answer(&self) -> bool;
+    fn weight(&self) -> usize;
+    fn must_stay(&self, strangers: &BTreeSet<String>) -> bool;
+}
+
+impl InHistory for Entry {
     fn shows_answer(&self) -> bool {
         self.is_own() || self.follows_own
     }

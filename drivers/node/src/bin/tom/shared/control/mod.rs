@@ -24,7 +24,7 @@ use anyhow::{Context, anyhow, bail, ensure};
 use serde::Deserialize;
 use serde_json::Value;
 use tokio::net::TcpStream;
-use tom::api::from_json::{self, FromJson};
+use tom::api::from_json::FromJson;
 use tom::api::{self, Code, Event, TypedRequest, request};
 use tom::flavour::ROUTER;
 use tom::local_api::answers::{Admitted, Listening, Message};
@@ -244,8 +244,7 @@ impl Connection {
     /// cancel.
     pub(crate) async fn next_event(&mut self) -> anyhow::Result<Option<Event>> {
         while let Some(json) = self.next_json().await? {
-            // An event that cannot be read is of a later release.
-            if let Ok(Some(event)) = from_json::event(&json) {
+            if let Some(event) = lines::into_event(json) {
                 return Ok(Some(event));
             }
         }

@@ -11,6 +11,7 @@ use std::time::Duration;
 use serde_json::{Value, json};
 use tom::MessageState;
 use tom::api::{Code, Hex};
+pub(crate) use tom::conversation::meaning;
 use tom::local_api::Failure;
 pub(crate) use tom::terminal::printable;
 use tracing_subscriber::filter::{LevelFilter, Targets};
@@ -226,20 +227,6 @@ pub(crate) fn unhex(text: &str) -> Result<Vec<u8>, String> {
 /// Parses a value of a request.
 pub(crate) fn parse<T: FromStr<Err = String>>(text: &str) -> Result<T, WrongInput> {
     text.parse().map_err(WrongInput)
-}
-
-/// What a state means, for people.
-pub(crate) fn meaning(state: MessageState) -> &'static str {
-    match state {
-        MessageState::Pending => "no neighbour has it yet",
-        MessageState::Sent => "on its way to a neighbour",
-        MessageState::Relayed => "a neighbour has it",
-        MessageState::Passed => "a relay says it handed it to the recipient's link",
-        MessageState::Delivered => "the recipient has proven that it has it",
-        MessageState::Read => "the recipient says it was read",
-        MessageState::Expired => "its life is over and no proof came",
-        _ => "under way",
-    }
 }
 
 /// The number of holders as text, or nothing if there are none.

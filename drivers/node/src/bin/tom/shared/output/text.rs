@@ -5,7 +5,9 @@ use std::io::IsTerminal;
 use jiff::{Timestamp, ZonedDateTime, tz::TimeZone};
 use textwrap::core::display_width;
 use textwrap::{Options, WordSplitter};
-pub(crate) use tom::terminal::{harmless, harmless_line};
+#[cfg(feature = "cli")]
+pub(crate) use tom::terminal::harmless;
+pub(crate) use tom::terminal::{harmless_line, short};
 
 /// Where the second and further rows of a message begin: below the name.
 pub(crate) const INDENT: &str = "         ";
@@ -65,16 +67,6 @@ fn filled(line: &str) -> String {
         std::iter::once(c).chain(std::iter::repeat_n(FILLER, room))
     };
     line.chars().flat_map(with_room).collect()
-}
-
-/// An excerpt that identifies a line.
-pub(crate) fn short(text: &str) -> String {
-    const SHOWN: usize = 40;
-    let text = text.chars().map(harmless);
-    if text.clone().count() <= SHOWN {
-        return text.collect();
-    }
-    text.take(SHOWN - 1).chain(['…']).collect()
 }
 
 /// The bytes at the end that may be the start of a character, or of CR LF.

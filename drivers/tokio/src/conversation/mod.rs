@@ -9,21 +9,18 @@
 //! | `entry` | a message, a post or a file in a conversation |
 //! | `delivery` | the delivery state of an own message or post |
 //! | `update` | what an event of the node means for conversations |
-#![cfg_attr(
-    not(feature = "cli"),
-    allow(
-        dead_code,
-        unused_imports,
-        reason = "this build has no groups and no `tom ui`"
-    )
-)]
+//! | `lines` | a chat's own lines, and how far they have come |
+//!
+//! It is public only for the command, which is not optimised, and may change in any release.
 
 mod delivery;
 mod entry;
+mod lines;
 mod update;
 
-pub(crate) use delivery::{DeliveryState, Progress, is_proven_by_all};
-pub(crate) use entry::{
+pub use delivery::{DeliveryState, Progress, is_proven_by_all, meaning};
+pub use entry::{
     Attachment, Entry, Key, POST_LIFE_SECS, Route, is_person, short_id, time_of_writing,
 };
-pub(crate) use update::Update;
+pub use lines::{Change, Line, Lines};
+pub use update::Update;

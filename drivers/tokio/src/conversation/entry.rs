@@ -1,25 +1,24 @@
 //! A message, a post or a file in a conversation.
 
+use crate::MessageState;
+use crate::api::reply::{Attempt, Path, Post, Relay};
+use crate::api::{TransferState, request};
+use crate::local_api::answers::Message;
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use tom::MessageState;
-use tom::api::reply::{Attempt, Path, Post, Relay};
-use tom::api::{TransferState, request};
-use tom::local_api::answers::Message;
 
 use super::DeliveryState;
-use crate::shared::WrongInput;
-use crate::shared::control::read;
-use crate::shared::output::say;
+use crate::api::from_json::FromJson;
+use crate::local_api::WrongInput;
 
 /// The digits of a message's id that every answer and event has.
 const SHORT_ID: usize = 16;
 /// A post expires this long after it was written.
-pub(crate) const POST_LIFE_SECS: i64 = 86_100;
+pub const POST_LIFE_SECS: i64 = 86_100;
 
 /// In Unix seconds. A node of release 0.3 tells only when the post expires.
-pub(crate) fn time_of_writing(post: &Post) -> i64 {
+pub fn time_of_writing(post: &Post) -> i64 {
     match post.written {
         0 => i64::from(post.expires) - POST_LIFE_SECS,
         written => written.into(),
@@ -29,45 +28,45 @@ pub(crate) fn time_of_writing(post: &Post) -> i64 {
 /// A message, a post or a file. Its JSON is a line of the history of `tom ui`, so its fields have to stay.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-pub(crate) struct Entry {
+pub struct Entry {
     /// The conversation: the other person's address, or a group's id.
-    pub(crate) chat: String,
+    pub chat: String,
     /// Empty in this node's own.
-    pub(crate) author: String,
-    pub(crate) id: String,
+    pub author: String,
+    pub id: String,
     /// In Unix seconds.
-    pub(crate) time: i64,
+    pub time: i64,
     /// What a post is sorted by.
-    pub(crate) order: String,
-    pub(crate) text: String,
-    pub(crate) unread: bool,
-    pub(crate) late: bool,
+    pub order: String,
+    pub text: String,
+    pub unread: bool,
+    pub late: bool,
     /// The user had written in its conversation before. This outlasts the trimming of what they wrote.
-    pub(crate) follows_own: bool,
+    pub follows_own: bool,
     /// Only in the history's file, where such a line removes the entry.
-    pub(crate) trimmed: bool,
-    pub(crate) state: DeliveryState,
+    pub trimmed: bool,
+    pub state: DeliveryState,
     /// Of an own message: the user has taken it back.
-    pub(crate) recalled: bool,
+    pub recalled: bool,
     /// Of an own message: how many other nodes hold it.
-    pub(crate) holders: u64,
+    pub holders: u64,
     /// Of an own post: each member, and whether they have proven it.
-    pub(crate) proofs: Vec<(String, bool)>,
+    pub proofs: Vec<(String, bool)>,
     /// A [`Route`] or null.
-    pub(crate) path: Value,
+    pub path: Value,
     /// A transfer or a post's file as the local API gives it, or null. [`Entry::attachment`] reads it.
-    pub(crate) file: Value,
+    pub file: Value,
 }
 
 /// What tells an entry from all others.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Key {
-    pub(crate) chat: String,
-    pub(crate) author: String,
-    pub(crate) id: String,
+pub struct Key {
+    pub chat: String,
+    pub author: String,
+    pub id: String,
 }
 
-tom::answers! {
+crate::answers! {
     /// The way that a message has taken, as far as it is known.
     Route {
         /// Of an incoming message: the address that handed it over.
@@ -91,7 +90,7 @@ tom::answers! {
 
 impl Entry {
     /// An entry of this moment, without contents. An empty `author` is this node.
-    pub(crate) fn new(chat: &str, author: &str, id: &str) -> Self {
+    pub fn new(chat: &str, author: &str, id: &str) -> Self {
         Self {
             chat: chat.into(),
             author: author.into(),
@@ -103,7 +102,7 @@ impl Entry {
     }
 
     /// An own message that no neighbour has yet.
-    pub(crate) fn sent(to: &str, id: &str, text: String) -> Self {
+    pub fn sent(to: &str, id: &str, text: String) -> Self {
         Self {
             text,
             state: DeliveryState::Known(MessageState::Pending),
@@ -111,7 +110,7 @@ impl Entry {
         }
     }
 
-    pub(crate) fn received(message: &Message) -> Self {
+    pub fn received(message: &Message) -> Self {
         let mut entry = Self::new(&message.from, &message.from, &message.id);
         // A node of release 0.1 does not say when a message was written.
         if let Some(time) = &message.time
@@ -125,7 +124,7 @@ impl Entry {
     }
 
     /// A post in the group with this id. The text of one with a file is the file's name.
-    pub(crate) fn posted(group: &str, post: &Post, is_own: bool) -> Self {
+    pub fn posted(group: &str, post: &Post, is_own: bool) -> Self {
         let author = if is_own {
             String::new()
         } else {
@@ -144,7 +143,7 @@ impl Entry {
         }
     }
 
-    pub(crate) fn key(&self) -> Key {
+    pub fn key(&self) -> Key {
         Key {
             chat: self.chat.clone(),
             author: self.author.clone(),
@@ -152,34 +151,34 @@ impl Entry {
         }
     }
 
-    pub(crate) fn is(&self, key: &Key) -> bool {
+    pub fn is(&self, key: &Key) -> bool {
         self.id == key.id && self.author == key.author && self.chat == key.chat
     }
 
-    pub(crate) fn is_own(&self) -> bool {
+    pub fn is_own(&self) -> bool {
         self.author.is_empty()
     }
 
     /// Whether this node has sent it to one person, so that it has a delivery state.
-    pub(crate) fn is_own_message(&self) -> bool {
+    pub fn is_own_message(&self) -> bool {
         self.state != DeliveryState::None
     }
 
     /// When it was written, or else first seen.
-    pub(crate) fn written(&self) -> Timestamp {
+    pub fn written(&self) -> Timestamp {
         Timestamp::from_second(self.time).unwrap_or_default()
     }
 
-    pub(crate) fn attachment(&self) -> Option<Attachment> {
-        read(&self.file).ok().flatten()
+    pub fn attachment(&self) -> Option<Attachment> {
+        Option::from_json(&self.file).ok().flatten()
     }
 
-    pub(crate) fn route(&self) -> Option<Route> {
-        read(&self.path).ok().flatten()
+    pub fn route(&self) -> Option<Route> {
+        Option::from_json(&self.path).ok().flatten()
     }
 
     /// Keeps the way that this incoming message has come.
-    pub(crate) fn note_arrival(&mut self, message: &Message) {
+    pub fn note_arrival(&mut self, message: &Message) {
         self.path = json!({
             "neighbour": message.neighbour,
             "declared": message.declared,
@@ -188,7 +187,7 @@ impl Entry {
     }
 
     /// Keeps the way that this own message has gone.
-    pub(crate) fn note_path(&mut self, path: &Path) {
+    pub fn note_path(&mut self, path: &Path) {
         self.path = json!({
             "attempts": path.attempts,
             "declared": path.declared,
@@ -197,19 +196,20 @@ impl Entry {
     }
 
     /// The request that tells the author of this incoming message that it was read.
-    pub(crate) fn read_receipt(&self, author: tom::Address) -> Result<request::Read, WrongInput> {
-        Ok(request::Read::new(author.into(), say::parse(&self.id)?))
+    pub fn read_receipt(&self, author: crate::Address) -> Result<request::Read, WrongInput> {
+        let id = self.id.parse().map_err(WrongInput)?;
+        Ok(request::Read::new(author.into(), id))
     }
 }
 
 /// Whether a conversation is with a person. A group's id is hexadecimal.
-pub(crate) fn is_person(chat: &str) -> bool {
+pub fn is_person(chat: &str) -> bool {
     // A history that was edited may hold anything, and the window shows the last 12 characters of an address.
     const SHORTEST: usize = 13;
     chat.starts_with("tom1") && chat.is_ascii() && chat.len() >= SHORTEST
 }
 
 /// The part of a message's id by which answers and events are matched. The rest depends on the node's release.
-pub(crate) fn short_id(id: &str) -> &str {
+pub fn short_id(id: &str) -> &str {
     id.get(..SHORT_ID).unwrap_or(id)
 }

@@ -3,32 +3,33 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use crate::MessageState;
+use crate::local_api::answers::Delivery;
 use serde_json::{Value, json};
 use tokio::time::Instant;
-use tom::MessageState;
-use tom::local_api::answers::Delivery;
 
-use super::SOON;
-use crate::conversations::conversation::{DeliveryState, Entry, Progress, short_id};
-use crate::shared::control::{Answer, add_fields};
+use super::{DeliveryState, Entry, Progress, short_id};
+use crate::local_api::json::add_fields;
 
+/// A line's progress is shown if it is undelivered after this long.
+const SOON: Duration = Duration::from_secs(1);
 /// The most delivered lines that wait for a read receipt. The oldest is evicted.
 const UNREAD: usize = 1_000;
 
 /// An own message, and what the chat has said about it.
-pub(super) struct Line {
-    pub(super) entry: Entry,
+pub struct Line {
+    pub entry: Entry,
     since: Instant,
     /// How long it took to reach its state.
-    pub(super) took: Duration,
+    pub took: Duration,
     /// What `--json` prints: the node's last answer, with what events have changed since.
-    pub(super) report: Value,
+    pub report: Value,
     /// The last state shown to the user.
-    pub(super) told: Option<DeliveryState>,
+    pub told: Option<DeliveryState>,
 }
 
 impl Line {
-    pub(super) fn new(entry: Entry) -> Self {
+    pub fn new(entry: Entry) -> Self {
         Self {
             entry,
             since: Instant::now(),
@@ -38,38 +39,39 @@ impl Line {
         }
     }
 
-    fn keep_answer(&mut self, delivery: Answer<Delivery>) {
+    fn keep_answer(&mut self, delivery: &Delivery, json: Value) {
         self.took = Duration::from_micros(delivery.us);
-        self.report = delivery.json;
+        self.report = json;
     }
 }
 
 /// A line has a new state, or more holders. Show it, and then call [`Lines::settle`].
 #[derive(Clone, Copy)]
-pub(super) struct Change {
-    pub(super) number: u64,
-    pub(super) was_proven: bool,
+pub struct Change {
+    pub number: u64,
+    pub was_proven: bool,
 }
 
 /// All tracked lines, by input line number.
 #[derive(Default)]
-pub(super) struct Lines {
-    open: BTreeMap<u64, Line>,
+pub struct Lines {
+    open: BTreeMap<u64, Box<Line>>,
     unproven: BTreeSet<u64>,
     by_short_id: BTreeMap<String, u64>,
-    pub(super) sent: u64,
+    pub sent: u64,
     /// Refused, or expired without a proof.
-    pub(super) lost: u64,
+    pub lost: u64,
     read: u64,
 }
 
 impl Lines {
     /// Tracks a line that the node has accepted.
-    pub(super) fn add(
+    pub fn add(
         &mut self,
         number: u64,
-        mut line: Line,
-        delivery: Answer<Delivery>,
+        mut line: Box<Line>,
+        delivery: Delivery,
+        json: Value,
     ) -> Change {
         if self.open.len() - self.unproven.len() >= UNREAD
             && let Some((&oldest, _)) = self.open.iter().find(|(_, line)| line.entry.is_delivered())
@@ -78,7 +80,7 @@ impl Lines {
         }
         line.entry.id.clone_from(&delivery.id);
         line.entry.advance(Progress::of(&delivery));
-        line.keep_answer(delivery);
+        line.keep_answer(&delivery, json);
         self.sent += 1;
         self.by_short_id
             .insert(short_id(&line.entry.id).into(), number);
@@ -91,22 +93,18 @@ impl Lines {
     }
 
     /// Takes in a later answer of the node. Returns `None` if it is no news.
-    pub(super) fn take_answer(
-        &mut self,
-        number: u64,
-        delivery: Answer<Delivery>,
-    ) -> Option<Change> {
+    pub fn take_answer(&mut self, number: u64, delivery: Delivery, json: Value) -> Option<Change> {
         let line = self.open.get_mut(&number)?;
         let was_proven = line.entry.is_delivered();
         if !line.entry.advance(Progress::of(&delivery)) {
             return None;
         }
-        line.keep_answer(delivery);
+        line.keep_answer(&delivery, json);
         Some(Change { number, was_proven })
     }
 
     /// Takes in an event. Returns `None` if it is no news, or is about another program's message.
-    pub(super) fn advance(&mut self, id: &str, progress: Progress) -> Option<Change> {
+    pub fn advance(&mut self, id: &str, progress: Progress) -> Option<Change> {
         let number = *self.by_short_id.get(short_id(id))?;
         let line = self.open.get_mut(&number)?;
         let was_proven = line.entry.is_delivered();
@@ -125,7 +123,7 @@ impl Lines {
     }
 
     /// Notes a line's proof, and forgets one whose state is final.
-    pub(super) fn settle(&mut self, number: u64) {
+    pub fn settle(&mut self, number: u64) {
         let Some(line) = self.open.get(&number) else {
             return;
         };
@@ -149,35 +147,36 @@ impl Lines {
     }
 
     /// An event was missed, so the states shown may be stale.
-    pub(super) fn doubt(&mut self) {
+    pub fn doubt(&mut self) {
         for line in self.open.values_mut() {
             line.told = None;
         }
     }
 
     /// A line, if it is unproven and the user has not been told its state.
-    pub(super) fn untold(&mut self, number: u64) -> Option<&mut Line> {
+    pub fn untold(&mut self, number: u64) -> Option<&mut Line> {
         let is_untold =
             |line: &&mut Line| line.told != Some(line.entry.state) && !line.entry.is_delivered();
-        self.open.get_mut(&number).filter(is_untold)
+        self.open
+            .get_mut(&number)
+            .map(Box::as_mut)
+            .filter(is_untold)
     }
 
-    pub(super) fn get(&self, number: u64) -> Option<&Line> {
-        self.open.get(&number)
+    pub fn get(&self, number: u64) -> Option<&Line> {
+        self.open.get(&number).map(Box::as_ref)
     }
 
-    pub(super) fn unproven(&self) -> impl Iterator<Item = &Line> {
-        self.unproven
-            .iter()
-            .filter_map(|number| self.open.get(number))
+    pub fn unproven(&self) -> impl Iterator<Item = &Line> {
+        self.unproven.iter().filter_map(|number| self.get(*number))
     }
 
-    pub(super) fn unproven_count(&self) -> usize {
+    pub fn unproven_count(&self) -> usize {
         self.unproven.len()
     }
 
     /// Unproven lines that have been under way for a while.
-    pub(super) fn slow(&self) -> Vec<u64> {
+    pub fn slow(&self) -> Vec<u64> {
         let is_slow = |number: &u64| {
             self.open
                 .get(number)
@@ -187,7 +186,7 @@ impl Lines {
     }
 
     /// A symbol for the progress of the latest lines.
-    pub(super) fn mark(&self) -> &'static str {
+    pub fn mark(&self) -> &'static str {
         if !self.unproven.is_empty() {
             "…"
         } else if !self.open.is_empty() {

@@ -1,12 +1,12 @@
 //! What an event of the node means for conversations.
 
-use tom::api::{Event, GroupState, Id};
+use crate::api::{Event, GroupState, Id};
 
 use super::{Key, Progress, short_id};
 
 /// A change that a view has to take in.
 #[derive(Debug)]
-pub(crate) enum Update {
+pub enum Update {
     /// An own message has come further. `id` is [short](short_id).
     Message { id: String, progress: Progress },
     /// Further members have proven an own post. The request `proofs` gives all.
@@ -23,8 +23,8 @@ impl Update {
         clippy::wildcard_enum_match_arm,
         reason = "most events are about links"
     )]
-    pub(crate) fn of(event: Event) -> Option<Self> {
-        let message = |id: tom::MessageId, progress| Self::Message {
+    pub fn of(event: Event) -> Option<Self> {
+        let message = |id: crate::MessageId, progress| Self::Message {
             id: short_id(&Id::from(id).to_string()).into(),
             progress,
         };

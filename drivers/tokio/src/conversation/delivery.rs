@@ -1,16 +1,30 @@
 //! The delivery state of an own message or post, and the rules by which it changes.
 
+use crate::MessageState;
+use crate::api::reply::Proof;
+use crate::local_api::answers::Delivery;
 use serde::{Deserialize, Serialize};
-use tom::MessageState;
-use tom::api::reply::Proof;
-use tom::local_api::answers::Delivery;
 
 use super::Entry;
+
+/// What a state means, for people.
+pub fn meaning(state: MessageState) -> &'static str {
+    match state {
+        MessageState::Pending => "no neighbour has it yet",
+        MessageState::Sent => "on its way to a neighbour",
+        MessageState::Relayed => "a neighbour has it",
+        MessageState::Passed => "a relay says it handed it to the recipient's link",
+        MessageState::Delivered => "the recipient has proven that it has it",
+        MessageState::Read => "the recipient says it was read",
+        MessageState::Expired => "its life is over and no proof came",
+        _ => "under way",
+    }
+}
 
 /// How far an own message has come. The history stores it as its name.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(from = "String", into = "&'static str")]
-pub(crate) enum DeliveryState {
+pub enum DeliveryState {
     /// The entry is somebody else's, or it is a post or a file.
     #[default]
     None,
@@ -20,7 +34,7 @@ pub(crate) enum DeliveryState {
 }
 
 impl DeliveryState {
-    pub(crate) const fn name(self) -> &'static str {
+    pub const fn name(self) -> &'static str {
         match self {
             Self::None => "",
             Self::Known(state) => state.name(),
@@ -29,25 +43,25 @@ impl DeliveryState {
     }
 
     /// What it means, for people.
-    pub(crate) fn meaning(self) -> Option<&'static str> {
+    pub fn meaning(self) -> Option<&'static str> {
         match self {
-            Self::Known(state) => Some(crate::shared::output::say::meaning(state)),
+            Self::Known(state) => Some(meaning(state)),
             Self::None | Self::Unknown => None,
         }
     }
 
-    pub(crate) const fn is_proven(self) -> bool {
+    pub const fn is_proven(self) -> bool {
         matches!(
             self,
             Self::Known(MessageState::Delivered | MessageState::Read)
         )
     }
 
-    pub(crate) const fn is_expired(self) -> bool {
+    pub const fn is_expired(self) -> bool {
         matches!(self, Self::Known(MessageState::Expired))
     }
 
-    pub(crate) const fn is_under_way(self) -> bool {
+    pub const fn is_under_way(self) -> bool {
         matches!(self, Self::Known(_)) && !self.is_proven() && !self.is_expired()
     }
 
@@ -78,27 +92,27 @@ impl From<DeliveryState> for &'static str {
 
 /// What the node says about an own message. It leaves out what it does not mention.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Progress {
+pub struct Progress {
     state: Option<MessageState>,
     holders: Option<u64>,
 }
 
 impl Progress {
-    pub(crate) const fn reached(state: MessageState) -> Self {
+    pub const fn reached(state: MessageState) -> Self {
         Self {
             state: Some(state),
             holders: None,
         }
     }
 
-    pub(crate) const fn kept_by(holders: u64) -> Self {
+    pub const fn kept_by(holders: u64) -> Self {
         Self {
             state: None,
             holders: Some(holders),
         }
     }
 
-    pub(crate) fn of(delivery: &Delivery) -> Self {
+    pub fn of(delivery: &Delivery) -> Self {
         Self {
             state: MessageState::from_name(&delivery.state),
             holders: Some(delivery.holders),
@@ -107,13 +121,13 @@ impl Progress {
 }
 
 /// A post that is for nobody is not delivered.
-pub(crate) const fn is_proven_by_all(proven: usize, members: usize) -> bool {
+pub const fn is_proven_by_all(proven: usize, members: usize) -> bool {
     members > 0 && proven == members
 }
 
 impl Entry {
     /// Takes in what the node says about this own message, unless that is stale. Returns whether anything has changed.
-    pub(crate) fn advance(&mut self, progress: Progress) -> bool {
+    pub fn advance(&mut self, progress: Progress) -> bool {
         let state = progress.state.map_or(self.state, DeliveryState::Known);
         let holders = progress.holders.unwrap_or(self.holders);
         if state.is_behind(self.state) {
@@ -126,7 +140,7 @@ impl Entry {
     }
 
     /// Takes in the proofs of this own post. Returns the members whose proofs are new.
-    pub(crate) fn take_proofs(&mut self, proofs: &[Proof]) -> Vec<String> {
+    pub fn take_proofs(&mut self, proofs: &[Proof]) -> Vec<String> {
         let earlier = std::mem::take(&mut self.proofs);
         let mut new = Vec::new();
         for proof in proofs {
@@ -143,12 +157,12 @@ impl Entry {
     }
 
     /// How many members have proven this own post.
-    pub(crate) fn proven_count(&self) -> usize {
+    pub fn proven_count(&self) -> usize {
         self.proofs.iter().filter(|(_, proven)| *proven).count()
     }
 
     /// Whether the recipient of this own message, or every member that this own post is for, has proven it.
-    pub(crate) fn is_delivered(&self) -> bool {
+    pub fn is_delivered(&self) -> bool {
         self.state.is_proven() || is_proven_by_all(self.proven_count(), self.proofs.len())
     }
 }
@@ -158,14 +172,15 @@ mod tests {
     use serde_json::json;
 
     use super::*;
+    use crate::api::from_json::FromJson;
 
     fn proofs(proven: [bool; 2]) -> Vec<Proof> {
-        let address = |seed| tom::Identity::from_seed([seed; 32]).address().to_string();
+        let address = |seed| crate::Identity::from_seed([seed; 32]).address().to_string();
         let json = json!([
             { "address": address(1), "proven": proven[0] },
             { "address": address(2), "proven": proven[1] },
         ]);
-        crate::shared::control::read(&json).unwrap()
+        FromJson::from_json(&json).unwrap()
     }
 
     #[test]
