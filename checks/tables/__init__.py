@@ -1,0 +1,1 @@
+"""The simulated tables of MEASUREMENTS.md."""
