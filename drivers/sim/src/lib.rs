@@ -38,14 +38,14 @@
 //! | [`oracle`] | validation against known results |
 //! | [`paper`] | comparison with published results |
 //!
-//! The default feature `tools` has the command, and all that reads, plays, shrinks or reports scenario files. Without
-//! it, [`sim`] remains, with the models and checks that it uses.
+//! With the feature `without-tools` in place of the default ones, only [`sim`] remains, with the models and checks
+//! that it uses. That leaves out the command, and all that reads, plays, shrinks or reports scenario files.
 #![expect(
     clippy::float_arithmetic,
     reason = "scenarios and statistics are in real numbers; what decides the order of events is integers"
 )]
 #![cfg_attr(
-    not(feature = "tools"),
+    not(tools),
     allow(
         dead_code,
         unreachable_pub,
@@ -56,41 +56,41 @@
 
 pub mod adversary;
 pub mod check;
-#[cfg(feature = "tools")]
+#[cfg(tools)]
 pub mod cli;
 pub mod draw;
 pub mod engine;
-#[cfg(feature = "tools")]
+#[cfg(tools)]
 mod hunt;
-#[cfg(feature = "tools")]
+#[cfg(tools)]
 pub mod load;
 pub mod net;
-#[cfg(feature = "tools")]
+#[cfg(tools)]
 pub mod oracle;
-#[cfg(feature = "tools")]
+#[cfg(tools)]
 pub mod paper;
-#[cfg(feature = "tools")]
+#[cfg(tools)]
 mod parallel;
-#[cfg(feature = "tools")]
+#[cfg(tools)]
 mod play;
-#[cfg(feature = "tools")]
+#[cfg(tools)]
 pub mod report;
-#[cfg(feature = "tools")]
+#[cfg(tools)]
 pub mod repro;
-#[cfg(feature = "tools")]
+#[cfg(tools)]
 pub mod run;
 pub mod scenario;
-#[cfg(feature = "tools")]
+#[cfg(tools)]
 pub mod shrink;
 pub mod sim;
 mod stats;
-#[cfg(feature = "tools")]
+#[cfg(tools)]
 pub mod suite;
-#[cfg(feature = "tools")]
+#[cfg(tools)]
 pub mod tape;
 pub mod time;
 pub mod trace;
-#[cfg(feature = "tools")]
+#[cfg(tools)]
 pub mod travel;
-#[cfg(feature = "tools")]
+#[cfg(tools)]
 pub mod world;

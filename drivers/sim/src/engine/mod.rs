@@ -7,11 +7,11 @@
 //! This would allow a parallel simulation: each partition could [`run`] ahead by the shortest delay
 //! between partitions. That is not implemented, because running two seeds uses two cores better.
 
-#[cfg(feature = "tools")]
+#[cfg(tools)]
 pub mod bench;
 pub mod hash;
 pub mod payload;
-#[cfg(feature = "tools")]
+#[cfg(tools)]
 pub mod toy;
 
 pub(crate) mod either;

@@ -1,96 +1,96 @@
 //! Scenarios: the file format, a builder, and their expansion into external events.
 
-#[cfg(feature = "tools")]
+#[cfg(tools)]
 mod action;
 mod behaviour;
-#[cfg(feature = "tools")]
+#[cfg(tools)]
 mod builder;
-#[cfg(feature = "tools")]
+#[cfg(tools)]
 mod churn;
 pub mod deed;
 mod defaults;
 pub mod dist;
 pub(crate) mod error;
-#[cfg(feature = "tools")]
+#[cfg(tools)]
 mod expand;
-#[cfg(feature = "tools")]
+#[cfg(tools)]
 mod explain;
-#[cfg(feature = "tools")]
+#[cfg(tools)]
 mod fault;
-#[cfg(feature = "tools")]
+#[cfg(tools)]
 mod files;
-#[cfg(feature = "tools")]
+#[cfg(tools)]
 mod fleet;
 mod format;
 pub mod graph;
-#[cfg(feature = "tools")]
+#[cfg(tools)]
 mod hunt;
-#[cfg(feature = "tools")]
+#[cfg(tools)]
 mod hybrid;
 pub(crate) mod line;
 pub mod model;
 pub mod names;
-#[cfg(feature = "tools")]
+#[cfg(tools)]
 pub(crate) mod parse;
-#[cfg(feature = "tools")]
+#[cfg(tools)]
 mod path;
-#[cfg(feature = "tools")]
+#[cfg(tools)]
 mod plan;
-#[cfg(feature = "tools")]
+#[cfg(tools)]
 mod readers;
-#[cfg(feature = "tools")]
+#[cfg(tools)]
 mod request_name;
-#[cfg(feature = "tools")]
+#[cfg(tools)]
 mod table;
-#[cfg(feature = "tools")]
+#[cfg(tools)]
 mod times;
-#[cfg(feature = "tools")]
+#[cfg(tools)]
 mod traces;
-#[cfg(feature = "tools")]
+#[cfg(tools)]
 mod traffic;
 pub(crate) mod units;
-#[cfg(feature = "tools")]
+#[cfg(tools)]
 mod valid;
-#[cfg(feature = "tools")]
+#[cfg(tools)]
 pub(crate) mod vary;
-#[cfg(feature = "tools")]
+#[cfg(tools)]
 mod warnings;
 
 #[cfg(test)]
 pub(crate) mod tests;
 
-#[cfg(feature = "tools")]
+#[cfg(tools)]
 pub use action::Action;
 pub use behaviour::Behaviour;
-#[cfg(feature = "tools")]
+#[cfg(tools)]
 pub use builder::Builder;
 pub use deed::{Deed, External};
 pub use error::ScenarioError;
-#[cfg(feature = "tools")]
+#[cfg(tools)]
 pub use expand::{Schedule, expand};
-#[cfg(feature = "tools")]
+#[cfg(tools)]
 pub use explain::explain;
-#[cfg(feature = "tools")]
+#[cfg(tools)]
 pub use files::Files;
-#[cfg(feature = "tools")]
+#[cfg(tools)]
 pub(crate) use files::decode;
-#[cfg(feature = "tools")]
+#[cfg(tools)]
 pub(crate) use fleet::Fleet;
-#[cfg(feature = "tools")]
+#[cfg(tools)]
 pub(crate) use hunt::HuntOptions;
-#[cfg(feature = "tools")]
+#[cfg(tools)]
 pub(crate) use hybrid::HybridOptions;
 pub use line::{LineError, read_externals};
 pub use model::Scenario;
-#[cfg(feature = "tools")]
+#[cfg(tools)]
 pub use parse::parse;
-#[cfg(feature = "tools")]
+#[cfg(tools)]
 pub(crate) use path::{CapacityModel, PathEntry};
-#[cfg(feature = "tools")]
+#[cfg(tools)]
 pub use plan::{EngineOptions, Event, Plan};
-#[cfg(feature = "tools")]
+#[cfg(tools)]
 pub use readers::{Contact, Matrix, Point, UpDown, Write};
-#[cfg(feature = "tools")]
+#[cfg(tools)]
 pub use request_name::RequestName;
-#[cfg(feature = "tools")]
+#[cfg(tools)]
 pub(crate) use warnings::warnings;

@@ -1,6 +1,6 @@
 //! The `[[path]]` tables of a run, as two lanes for each node that has one.
 
-#[cfg(feature = "tools")]
+#[cfg(tools)]
 mod read;
 
 use std::collections::BTreeMap;

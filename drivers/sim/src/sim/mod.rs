@@ -37,7 +37,7 @@ mod life;
 mod network;
 mod releases;
 mod requests;
-#[cfg(feature = "tools")]
+#[cfg(tools)]
 mod show;
 mod sockets;
 mod state;
@@ -68,7 +68,7 @@ pub(crate) use files::file_number;
 pub(crate) use host::{Host, Machine};
 pub(crate) use lanes::Lanes;
 use ledger::Ledger;
-#[cfg(feature = "tools")]
+#[cfg(tools)]
 pub(crate) use ledger::METRICS;
 pub(crate) use ledger::{Check, INVARIANTS};
 use network::{Network, Packet};

@@ -2,7 +2,7 @@
 //!
 //! The payloads are an application's own and carry no number, so a message is known by its id and a digest.
 
-#[cfg(feature = "tools")]
+#[cfg(tools)]
 mod figures;
 #[cfg(test)]
 mod tests;
@@ -22,7 +22,7 @@ use crate::check::truth::Truth;
 use crate::check::{Invariant, SKEW, Told};
 use crate::time::{Span, Time};
 use crate::trace::Fact;
-#[cfg(feature = "tools")]
+#[cfg(tools)]
 pub(crate) use figures::METRICS;
 
 /// What every run of whole engines checks.
