@@ -54,7 +54,7 @@ pub(crate) async fn play(stage: &Stage) -> anyhow::Result<Shown> {
             "a friend and a stranger each send {MESSAGES} messages to B, who reads none"
         ))
         .line(format!(
-            "the friend's are all delivered; the stranger is slowed, with {proven} so far"
+            "the friend's are all delivered; the stranger is slowed, and has only {proven} delivered so far"
         ))
         .line(format!(
             "the network gave their relay the role {}",
@@ -65,7 +65,7 @@ pub(crate) async fn play(stage: &Stage) -> anyhow::Result<Shown> {
             explained(&flooders_role)
         ))
         .line(format!(
-            "work given against work taken, from -100 to 100: relay {balance}, stranger {}",
+            "each has a score for work given minus work taken, from -100 to 100: relay {balance}, stranger {}",
             flooder.score.balance
         ))
         .fact("messages", MESSAGES)

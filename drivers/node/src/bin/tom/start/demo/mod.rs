@@ -41,7 +41,7 @@ use clap::{Args, ValueEnum};
 use tokio::time::Instant;
 
 use crate::shared::{COULD_NOT, Common, DONE};
-use report::{Report, Shown};
+use report::{Interrupted, Report, Shown};
 
 /// The time limit for the whole demo.
 const WATCHDOG: Duration = Duration::from_secs(600);
@@ -54,7 +54,7 @@ const LOOK_AGAIN: Duration = Duration::from_millis(10);
 
 #[derive(Debug, Args)]
 pub(crate) struct DemoArgs {
-    /// Sabotage this step: it must fail, and the exit code say so
+    /// Sabotage this step, to see it fail with exit code 1
     #[arg(long = "break", value_name = "STEP", value_enum)]
     broken: Option<Step>,
 }
@@ -142,11 +142,13 @@ pub(crate) async fn run(common: &Common, args: DemoArgs) -> anyhow::Result<u8> {
     report.begin(args.broken);
     let begin = Instant::now();
     let result = tokio::select! {
+        // Ctrl-C also ends the nodes, which a step would take for a failure.
+        biased;
+        _ = tokio::signal::ctrl_c() => Err(Interrupted.into()),
         result = play(&stage, &mut report) => result,
         () = tokio::time::sleep(WATCHDOG) => {
             Err(anyhow!("the demo took longer than {} s", WATCHDOG.as_secs()))
         }
-        _ = tokio::signal::ctrl_c() => Err(anyhow!("interrupted")),
     };
     report.end(begin.elapsed(), result.err());
     Ok(if report.all_ok() { DONE } else { COULD_NOT })

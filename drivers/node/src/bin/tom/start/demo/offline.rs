@@ -47,7 +47,7 @@ pub(crate) async fn play(stage: &Stage) -> anyhow::Result<Shown> {
     .await?;
     Ok(shown(arrived - begin, vec![id.to_string()])
         .line(format!(
-            "A writes while B is offline; {HOLDERS} other nodes each say that they hold it"
+            "A writes while B is offline; {HOLDERS} other nodes hold the message"
         ))
         .line("A is killed; B comes back and still gets the exact text")
         .line(format!(

@@ -48,15 +48,13 @@ pub(crate) async fn play(stage: &Stage) -> anyhow::Result<Shown> {
     let life_s = held.life.as_secs();
     Ok(shown(took, vec![held.id.to_string()])
         .line(format!(
-            "B is offline, and A gives a message a life of {life_s} s instead of a day"
+            "B is offline, and A gives a message a life of about {life_s} s instead of a day"
         ))
         .line(format!(
-            "{HOLDERS} other nodes each say that they hold it; when its life ends, all delete it"
+            "{HOLDERS} other nodes hold it; when its life ends, all delete it"
         ))
         .line("A has never called it delivered, and is killed")
-        .line(format!(
-            "B comes back and gets new messages from all {HOLDERS}, but not that one"
-        ))
+        .line("B comes back: new messages reach it, but that one does not")
         .fact("holders", HOLDERS)
         .fact("life_s", life_s))
 }

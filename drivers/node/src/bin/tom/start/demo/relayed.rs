@@ -127,7 +127,7 @@ impl World {
         must(forwarded > 0, || "C says that it handed nothing on".into())?;
 
         let memory_text = if memory::MEMORY {
-            format!(" or {} kB of memory", in_memory.bytes / 1024)
+            format!(" or {} MB of memory", in_memory.bytes / 1_000_000)
         } else {
             "; its memory cannot be searched on this system".into()
         };
@@ -187,6 +187,7 @@ impl World {
         Ok(shown(sent.took, vec![sent.id])
             .line("A calls a message delivered only once B has it and has returned the proof")
             .line(format!("what A said along the way: {}", went.join(", ")))
+            .line("a relay's word that it has passed a message on does not count as delivery")
             .fact("states", went))
     }
 

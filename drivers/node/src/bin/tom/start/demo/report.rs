@@ -110,6 +110,7 @@ impl Report {
     }
 
     pub(crate) fn end(&mut self, took: Duration, error: Option<anyhow::Error>) {
+        let is_interrupted = error.as_ref().is_some_and(anyhow::Error::is::<Interrupted>);
         let why = error.map(|error| format!("{error:#}"));
         // The steps are played in their order, so an error is that of the first one not shown.
         let open = &Step::value_variants()[self.held..];
@@ -125,6 +126,9 @@ impl Report {
         if self.json {
             return say::line(json!({ "ok": self.all_ok(), "ms": ms(took), "steps": self.steps }));
         }
+        if is_interrupted {
+            return say::line(format_args!("\nInterrupted after {} steps.", self.held));
+        }
         let why = why.unwrap_or_default();
         if let Some(step) = failed {
             say::line(format_args!("  FAIL  {:<15} {:>9}  {why}", step.name(), ""));
@@ -134,6 +138,11 @@ impl Report {
         let took = format!("{}.{} s", tenths / 10, tenths % 10);
         if self.all_ok() {
             say::line(format_args!("All {} steps passed, in {took}.", self.held));
+            if !cfg!(feature = "cli") {
+                say::line(
+                    "This build of `tom` lacks many commands. README says how to install all.",
+                );
+            }
         } else {
             say::line(format_args!(
                 "{} of {} steps passed, in {took}; the demo stops at the first that fails.",
@@ -143,6 +152,11 @@ impl Report {
         }
     }
 }
+
+/// The user has pressed Ctrl-C.
+#[derive(Debug, thiserror::Error)]
+#[error("interrupted")]
+pub(crate) struct Interrupted;
 
 /// Milliseconds with three decimals, as a number.
 fn ms(took: Duration) -> Value {
