@@ -18,7 +18,7 @@ const BAR: u64 = 20;
 /// A margin and a wide character fit in this many columns.
 const NARROWEST: u16 = 4;
 
-/// Makes a text harmless_line, and wraps it behind a margin of two columns.
+/// Makes a text harmless, and wraps it behind a margin of two columns.
 pub(super) fn wrap(margin: &str, text: &str, width: u16) -> Vec<Line<'static>> {
     let options = textwrap::Options::new(width.max(NARROWEST).into())
         .initial_indent(margin)
