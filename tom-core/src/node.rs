@@ -303,6 +303,24 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
         self.world().path(id)
     }
 
+    /// The id of this node's message that begins with this name, which is all that an application shows.
+    #[cfg(feature = "open")]
+    #[doc(hidden)]
+    #[must_use]
+    pub fn whole_id(&mut self, name: crate::wire::Reference) -> Option<MessageId> {
+        self.world().whole_id(name)
+    }
+
+    /// How many nodes have yet to confirm that they do not hold a recalled message. Spec CUS-22.
+    #[cfg(feature = "open")]
+    #[doc(hidden)]
+    #[must_use]
+    pub fn unconfirmed_holders(&mut self, id: MessageId) -> u32 {
+        let mut world = self.world();
+        let custody = world.open.custody();
+        custody.map_or(0, |custody| custody.unconfirmed_holders(id))
+    }
+
     /// The expiry of a received, unconfirmed message, by its sender's clock. Most messages live for
     /// [`Settings::max_lifetime`], so this also tells when they were written.
     #[must_use]

@@ -133,6 +133,9 @@ pub enum OwnedInput {
     /// [`Command::Pause`].
     #[doc(hidden)]
     Pause(PublicKey, u32),
+    /// [`Command::Dialling`].
+    #[doc(hidden)]
+    Dialling(Handle),
 }
 
 impl OwnedInput {
@@ -156,6 +159,7 @@ impl OwnedInput {
             Input::Command(Command::Unpin(peer)) => Self::Unpin(*peer),
             Input::Command(Command::Pin(peer)) => Self::Pin(*peer),
             Input::Command(Command::Prepare(peer)) => Self::Prepare(*peer),
+            Input::Command(Command::Dialling(peer)) => Self::Dialling(*peer),
             Input::Command(Command::Unprepare(peer)) => Self::Unprepare(*peer),
             Input::Command(Command::Pause(peer, seconds)) => Self::Pause(*peer, *seconds),
             Input::Command(Command::Deposit) => Self::Deposit,
@@ -291,6 +295,7 @@ impl OwnedInput {
             Self::Unpin(peer) => Input::Command(Command::Unpin(peer)),
             Self::Pin(peer) => Input::Command(Command::Pin(peer)),
             Self::Prepare(peer) => Input::Command(Command::Prepare(peer)),
+            Self::Dialling(peer) => Input::Command(Command::Dialling(peer)),
             Self::Unprepare(peer) => Input::Command(Command::Unprepare(peer)),
             Self::Pause(peer, seconds) => Input::Command(Command::Pause(peer, seconds)),
             Self::Deposit => Input::Command(Command::Deposit),

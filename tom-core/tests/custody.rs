@@ -1,6 +1,7 @@
 //! Others keep a message until its recipient is back, and forget it then. Spec: custody.
 
 mod helpers;
+mod recall;
 
 use crate::common::node::Size;
 use crate::common::{Village, Wire, small};
@@ -367,4 +368,26 @@ fn one_tick_seals_a_few_messages_for_others_and_the_next_ones_the_rest() {
         }
     }
     assert_eq!(ticks, [64, 36]);
+}
+
+/// DRV-43.
+#[test]
+fn a_run_outside_the_open_network_erases_neither_held_mail_nor_prekeys() {
+    let mut village = without_one(11);
+    village.send(3, AWAY, b"it has waited");
+    village.run(Span::from_secs(20));
+    village.stop(3);
+    let others = || (0..20).filter(|at| *at != 3);
+    others().for_each(|at| village.stop(at));
+    for at in others() {
+        village.houses[at].config = open().open(None);
+        village.restart(at, true);
+        village.run(Span::from_secs(10));
+        village.stop(at);
+        village.houses[at].config = open();
+    }
+    village.restart(0, true);
+    others().skip(1).for_each(|at| back(&mut village, at));
+    village.run(Span::from_secs(1_200));
+    assert_eq!(village.times(AWAY, b"it has waited"), 1);
 }

@@ -198,6 +198,9 @@ pub enum Command<'a> {
     /// Tell a sender for how many seconds it is refused, or with 0 that it may go on. Spec PAC-5, PAC-6.
     #[doc(hidden)]
     Pause(PublicKey, u32),
+    /// The driver dials this peer of its own accord, which opens any NAT for it. Spec OVL-12.
+    #[doc(hidden)]
+    Dialling(Handle),
 }
 
 impl Command<'_> {
@@ -216,7 +219,7 @@ variant_codes! {
     Command<'_>:
     Send = 1, Read = 2, Candidates = 3, LookUp = 4, Gossip = 5, Recall = 6, SetAnchor = 7,
     ReadAnchor = 8, ReportGap = 9, Near = 10, Unpin = 11, Pin = 12, Prepare = 13, Deposit = 14,
-    Resume = 15, ExpectPauses = 16, Unprepare = 17, Pause = 18,
+    Resume = 15, ExpectPauses = 16, Unprepare = 17, Pause = 18, Dialling = 19,
 }
 
 /// One message to send.

@@ -42,7 +42,7 @@ pub(crate) use transmit::{FRAMING, attempts_spent};
 
 use crate::bounded::{Table, Timers};
 use crate::flow::IfHeap;
-use crate::wire::port::PortHeader;
+use crate::wire::port::{Port, PortHeader};
 
 /// The header of a message whose content is a PORT.
 pub(crate) type OnPort = IfHeap<Option<PortHeader>>;
@@ -56,6 +56,13 @@ impl OnPort {
     #[inline(always)]
     pub(crate) fn has(&self, flag: u8) -> bool {
         self.header().is_some_and(|header| header.has(flag))
+    }
+
+    /// Whether a recipient stores such a message. Spec PRT-3, PRT-17.
+    #[inline(always)]
+    pub(crate) fn is_stored(&self) -> bool {
+        let header = self.header();
+        header.is_none_or(|it| !it.has(PortHeader::LIVE) && it.port != Port::DISCARD)
     }
 }
 

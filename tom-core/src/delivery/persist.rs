@@ -10,7 +10,6 @@ use crate::bounded::Idx;
 use crate::context::Context;
 use crate::egress::{LocalJob, Prepared};
 use crate::time::Span;
-use crate::wire::port::PortHeader;
 use crate::wire::{MessageId, Reference};
 use crate::{routing, session};
 
@@ -185,7 +184,7 @@ impl Messages<'_> {
             next = self.inbox.after(idx);
             let entry = self.inbox.get(idx);
             if let Some(id) = entry
-                .filter(|entry| !entry.acknowledged && !entry.port.has(PortHeader::LIVE))
+                .filter(|entry| !entry.acknowledged && entry.port.is_stored())
                 .map(InboxEntry::delivery_id)
                 && cx.out.has_room()
             {

@@ -91,7 +91,7 @@ impl Messages<'_> {
             .ok_or(DropReason::InboxFull)?;
         let is_live = receipt.port.has(PortHeader::LIVE);
         cx.stats.received += u64::from(!is_live);
-        if cx.config.keeps_records() && !is_live {
+        if cx.config.keeps_records() && receipt.port.is_stored() {
             cx.out.push_local(LocalJob::PersistInbox { idx, id });
         }
         cx.out.push_local(LocalJob::Deliver { idx, id });
@@ -213,7 +213,7 @@ impl Messages<'_> {
                 entry.expiry,
             );
         }
-        if cx.config.keeps_records() && !entry.port.has(PortHeader::LIVE) {
+        if cx.config.keeps_records() && entry.port.is_stored() {
             if !entry.acknowledged {
                 self.persist_decrypted(cx, entry.reference);
             }

@@ -18,9 +18,17 @@ use crate::session::ContactRef;
 use crate::wire::{Acks, Head, NOISE2_LEN, NackCode, Proof, Reference, Sid};
 
 impl<K: Keys, C: Suite> World<'_, K, C> {
+    #[inline(always)]
+    pub(super) fn on_acks(&mut self, link: LinkRef, expiry: u32, acks: Acks<'_>) -> Step {
+        match self.takes_recall(link, acks) {
+            Some(step) => step,
+            None => self.on_proofs(link, expiry, acks),
+        }
+    }
+
     /// Handles an ACK's proofs, for our own messages or for envelopes that we forwarded.
     #[inline(never)]
-    pub(super) fn on_acks(&mut self, link: LinkRef, expiry: u32, acks: Acks<'_>) -> Step {
+    pub(super) fn on_proofs(&mut self, link: LinkRef, expiry: u32, acks: Acks<'_>) -> Step {
         let mut first = None;
         for proof in acks {
             if !self.cx.out.has_room() {

@@ -13,7 +13,7 @@ use crate::identity::PublicKey;
 use crate::routing::{RouteHint, RouteQuery};
 use crate::session::{Contact, ContactRef, Decrypted, SealRequest, Sealed};
 use crate::time::Instant;
-use crate::wire::{Handle, Head, Hello, MessageId, NackCode, Proof, Reference};
+use crate::wire::{Acks, Handle, Head, Hello, MessageId, NackCode, Proof, Reference};
 
 pub(super) const NOT_OPEN: Step = Err(Fault::Refused(Refusal::Misuse(Misuse::NotOpen)));
 
@@ -56,6 +56,10 @@ pub(super) trait Door {
         job: EncounterJob,
         space: &mut [u8],
     ) -> Option<Encoded> {
+        None
+    }
+    /// An ACK. `Some`: it is marked as a recall, and proves nothing. Spec CUS-23.
+    fn takes_recall(&mut self, link: LinkRef, acks: Acks<'_>) -> Option<Step> {
         None
     }
     /// A proof for none of this node's envelopes. True: it is for custody or a probe. Spec CUS-8.

@@ -155,6 +155,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             | Command::Deposit
             | Command::Resume(..)
             | Command::ExpectPauses(_)
+            | Command::Dialling(_)
             | Command::Gossip(_)
             | Command::SetAnchor(_)
             | Command::ReadAnchor(_)

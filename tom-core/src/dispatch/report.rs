@@ -13,6 +13,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         match self.delivery.find_id(id)? {
             Found::Live(idx) => {
                 let message = self.delivery.outbox.get(idx)?;
+                let id = message.id;
                 Some(MessagePath {
                     id,
                     reference: message.reference,
@@ -36,6 +37,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             }
             Found::Past(idx) => {
                 let proof = self.delivery.proofs.get(idx)?;
+                let id = proof.id;
                 Some(MessagePath {
                     id,
                     reference: proof.reference,
@@ -54,6 +56,14 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                     declared: self.declared_path(id),
                 })
             }
+        }
+    }
+
+    #[cfg(feature = "open")]
+    pub(crate) fn whole_id(&mut self, name: crate::wire::Reference) -> Option<MessageId> {
+        match self.delivery.find_named(name)? {
+            Found::Live(idx) => Some(self.delivery.outbox.get(idx)?.id),
+            Found::Past(idx) => Some(self.delivery.proofs.get(idx)?.id),
         }
     }
 

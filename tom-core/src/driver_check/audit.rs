@@ -196,6 +196,7 @@ impl History {
                 | Command::Pause(..)
                 | Command::Deposit
                 | Command::Resume(..)
+                | Command::Dialling(_)
                 | Command::ExpectPauses(_),
             )
             | Input::Tick
@@ -326,6 +327,7 @@ fn offer(input: &Input<'_>) -> Offer {
             | Command::Pause(..)
             | Command::Deposit
             | Command::Resume(..)
+            | Command::Dialling(_)
             | Command::ExpectPauses(_),
         )
         | Input::Sent { .. }

@@ -119,6 +119,8 @@ pub(crate) enum CustodyJob {
         nonce: u32,
         reference: Reference,
     },
+    /// The marked ACK of a recalled envelope.
+    Recalled(Reference),
     /// All envelopes of a place, for their recipient.
     HandOver(Handle),
 }

@@ -40,10 +40,10 @@ impl Maker {
         self.table(if self.compact { capacity / 8 } else { capacity })
     }
 
-    /// For tables that are large and mostly empty.
-    #[cfg(feature = "hybrid")]
-    pub(crate) fn always_lazy(self) -> Self {
-        Self { lazy: true, ..self }
+    /// The tables that it makes from now on are large and mostly empty.
+    pub(crate) const fn lazily(&mut self) -> &mut Self {
+        self.lazy = true;
+        self
     }
 
     /// An empty table with a hash seed of its own.

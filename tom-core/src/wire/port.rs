@@ -12,6 +12,12 @@ const TYPE: u8 = 6;
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Port(pub [u8; 4]);
 
+impl Port {
+    /// `tom.discard`, whose messages are proven and not kept. Spec PRT-17.
+    #[doc(hidden)]
+    pub const DISCARD: Self = Self([0xb2, 0x0e, 0x49, 0x2a]);
+}
+
 /// What the body of a PORT begins with.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct PortHeader {

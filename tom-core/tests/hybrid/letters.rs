@@ -80,13 +80,15 @@ fn both_may_move_at_once() {
     assert_nothing_leaked(&village);
 }
 
-/// LET-5. Ben has lost his pin too, so only Ann can begin.
+/// LET-5. Ben has lost his pin too, and leaves before he would mail an offer.
 #[test]
 fn a_sender_learns_that_her_mail_was_unreadable_and_seals_it_again() {
     let mut village = absent_friends(6);
     village.houses[BEN].store.clear();
     turn(&mut village, ANN, Some(b"secret mail"));
-    turn(&mut village, BEN, None);
+    come_back(&mut village, BEN, true);
+    village.run(SECOND);
+    village.stop(BEN);
     turn(&mut village, ANN, None);
     let mut events = village.houses[ANN].events.iter();
     assert!(events.any(|(_, event)| matches!(event, Event::Kept { holders: 0, .. })));
@@ -95,6 +97,40 @@ fn a_sender_learns_that_her_mail_was_unreadable_and_seals_it_again() {
     }
     assert_eq!(village.times(BEN, b"secret mail"), 1);
     assert_nothing_leaked(&village);
+}
+
+/// LET-6, LET-7. She never hears of a refusal, since her envelope has expired when she is back.
+#[test]
+fn mail_that_is_written_once_a_day_becomes_readable_again() {
+    for has_older_key in [false, true] {
+        let mut village = absent_friends(9);
+        village.keep_sent = false;
+        let mut disk = village.houses[BEN].store.clone();
+        disk.retain(|key, _| has_older_key || key.kind != RecordKind::Pair);
+        meet_with_a_new_key(&mut village);
+        village.houses[BEN].store = disk;
+        for day in 0..3 {
+            turn(&mut village, ANN, Some(&[b"secret", &[day][..]].concat()));
+            village.run(HOUR.times(12));
+            turn(&mut village, BEN, None);
+            village.run(HOUR.times(12));
+        }
+        let read = [0, 1, 2].map(|day| village.times(BEN, &[b"secret", &[day][..]].concat()));
+        assert_eq!(read, [0, 1, 1], "{has_older_key}");
+    }
+}
+
+/// Afterwards Ann has only a key that Ben's earlier records lack.
+fn meet_with_a_new_key(village: &mut Village) {
+    for at in [ANN, BEN] {
+        come_back(village, at, true);
+        let friend = village.key(ANN + BEN - at);
+        village.input(at, Input::Command(Command::Unpin(friend)));
+    }
+    deliver(village, ANN, BEN, b"secret under a new key");
+    village.run(MINUTE);
+    village.stop(ANN);
+    village.stop(BEN);
 }
 
 /// LET-2.

@@ -10,13 +10,13 @@ use crate::egress::LinkRef;
 use crate::error::DropReason;
 use crate::flow::SendQueue;
 use crate::identity::Keys;
-use crate::open::custody::{self, Deposit, Due, Host as _, LATER, Proven};
+use crate::open::custody::{self, Deposit, Due, Host as _, LATER, Proven, mark_of};
 use crate::open::encounters::Host as _;
 use crate::open::ring::Via;
 use crate::session::{SealRequest, Sealed, Sealing};
 use crate::time::{Instant, Span};
 use crate::wire::open::{CustodyFrame, CustodyFrameType};
-use crate::wire::{MessageId, Proof};
+use crate::wire::{Acks, MessageId, Proof};
 
 /// How often a queue that moves is checked for a stall.
 const LOOK_AGAIN: Span = Span::from_secs(1);
@@ -136,6 +136,24 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             custody.accept_proof(cx, &mut ring, link, proof, place, dst);
         }
         Ok(true)
+    }
+
+    /// Takes an ACK that is marked as a recall, and notes the nodes that confirm this node's. `None`: it has proofs.
+    /// Spec CUS-22, CUS-23.
+    pub(super) fn on_recall(&mut self, via: Via, mut acks: Acks<'_>) -> Option<Step> {
+        let (mut custody, cx, _, mut ring) = self.custody()?;
+        for proof in acks {
+            custody.on_recall_answer(cx, via, proof.reference, false);
+        }
+        let (mark, proof) = acks.next().zip(acks.next())?;
+        if mark.reference != mark_of(proof).reference || acks.next().is_some() {
+            return None;
+        }
+        let was_own = custody.accept_recall::<C>(cx, &mut ring, proof);
+        if was_own == Ok(true) {
+            self.delivery.forget_proof(proof.reference);
+        }
+        Some(was_own.map(|_| None).map_err(Into::into))
     }
 
     /// Whether a message is for somebody who has never answered, and such mail has its share. Spec HYB-28.

@@ -13,7 +13,6 @@ mod presence;
 mod ring;
 mod traversal;
 
-use crate::concern::Inputs;
 use crate::context::{Context, Step};
 use crate::crypto::{Suite, Tom1};
 use crate::delivery::Found;
@@ -27,10 +26,10 @@ use crate::open::custody::Host as _;
 use crate::open::encounters::Host as _;
 use crate::open::encounters::{Encounter, ROAMS};
 use crate::open::neighbours::{FEATURES, idlest};
-use crate::open::ring::on_relay_probe_proof;
-use crate::open::{Concerns, Stores, assert_disjoint};
+use crate::open::ring::{Via, on_relay_probe_proof};
+use crate::open::{Stores, assert_disjoint};
 use crate::time::Instant;
-use crate::wire::{Hello, MessageId, NackCode, Proof, Reference};
+use crate::wire::{Acks, Hello, MessageId, NackCode, Proof, Reference};
 
 // The tables are the same for every host, so any one will do.
 const _: () = assert_disjoint::<World<'static, SoftKeys, Tom1>>();
@@ -50,12 +49,12 @@ impl<K: Keys, C: Suite> Door for World<'_, K, C> {
         let Some(Found::Live(idx)) = found else {
             return Err(Refusal::Misuse(Misuse::UnknownId).into());
         };
-        // The holders will learn the envelope's secret, so it no longer proves delivery.
-        let custody = self.open.custody();
-        if let Some(proof) = custody.and_then(|custody| custody.own_deposit(id)) {
-            self.delivery.forget_proof(proof.reference);
+        // The caller need know only the first half of the id.
+        let whole_id = self.delivery.outbox.get(idx).map(|message| message.id);
+        if let Some((mut custody, id)) = self.open.custody().zip(whole_id) {
+            let void = |reference| self.delivery.forget_proof(reference);
+            custody.recall(&mut self.cx, id, void);
         }
-        Concerns::on_message_settled(self, id);
         self.delivery.expire(&mut self.cx, &mut self.session, idx);
         Ok(None)
     }
@@ -113,6 +112,11 @@ impl<K: Keys, C: Suite> Door for World<'_, K, C> {
     ) -> Option<Encoded> {
         let (encounters, cx, custody, _) = self.encounters()?;
         encounters.encode_job(cx, &custody, at, job, space)
+    }
+
+    #[inline]
+    fn takes_recall(&mut self, link: LinkRef, acks: Acks<'_>) -> Option<Step> {
+        self.on_recall(Via::Link(link), acks)
     }
 
     fn claims_proof(&mut self, link: LinkRef, proof: Proof) -> Result<bool, DropReason> {

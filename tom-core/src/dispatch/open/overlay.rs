@@ -105,7 +105,8 @@ impl<'a, K: Keys, C: Suite> overlay::Host<'a> for World<'a, K, C> {
         if let Some(Ok(Frame::Envelope { bytes, .. })) = Frames::new(frame).next() {
             let Envelope { head, body, .. } = Envelope::parse(bytes)?;
             if let Body::Ack(acks) = body {
-                return self.on_acks(via.link(), head.expiry, acks);
+                let recall = self.on_recall(via, acks);
+                return recall.unwrap_or_else(|| self.on_proofs(via.link(), head.expiry, acks));
             }
             if let Body::Nack {
                 reference,

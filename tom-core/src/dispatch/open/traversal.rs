@@ -100,6 +100,10 @@ impl<K: Keys, C: Suite> Traversal for World<'_, K, C> {
         {
             // If the outbox has no room, the punch fails as if the signal were lost.
             self.post_candidates(peer, list);
+            // Its checks open the NAT, also for a dial that comes after the punch has ended. Spec OVL-12.
+            if let Some(mut ring) = self.open.ring() {
+                ring.peers.note_contact(at.handle, self.cx.now);
+            }
         }
     }
 

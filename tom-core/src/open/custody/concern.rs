@@ -1,6 +1,7 @@
 //! How custody plugs into the node: its frames, its timers, and what it needs from others.
 
 use super::persist::{reference_of, restore};
+use super::record::RECALL_VERSION;
 use super::timers::run_timers;
 use super::{Custody, Store};
 use crate::api::{Command, Record, RecordKey, RecordKind};
@@ -105,6 +106,15 @@ impl<'a, H: Host<'a>> Inputs<H> for Store {
     fn restored(host: &mut H, record: Record<'_>) -> Option<Step> {
         (record.key.kind == RecordKind::Custody).then(|| restore(host, record))
     }
+
+    fn persisted(host: &mut H, key: RecordKey, version: u32) {
+        if key.kind == RecordKind::Custody
+            && version == RECALL_VERSION
+            && let (Some(store), cx) = host.lend()
+        {
+            store.view().on_recall_stored(cx, reference_of(key));
+        }
+    }
 }
 
 impl Custody<'_> {
@@ -119,6 +129,7 @@ impl Custody<'_> {
             CustodyJob::Check(place) => self.encode_check(cx, at, place, space),
             CustodyJob::Store { nonce, reference } => self.encode_store(nonce, reference, space),
             CustodyJob::Stored { nonce, reference } => self.encode_stored(nonce, reference, space),
+            CustodyJob::Recalled(reference) => self.encode_recalled(reference, space),
             CustodyJob::HandOver(place) => self.encode_hand_over(cx, at, place, space),
         }
     }

@@ -174,22 +174,14 @@ impl Custody<'_> {
         Deposit::Made
     }
 
-    /// Drops a message's deposited envelope, so that it is deposited again.
-    pub(crate) fn withdraw(&mut self, cx: &mut Context<'_>, id: MessageId) {
-        let deposited = self.own_deposit(id).map(|proof| proof.reference);
-        let item = deposited.and_then(|reference| self.items.find(&reference.0));
-        let gone = item.and_then(|idx| self.forget(idx));
-        let mut forget = forgets(cx.config, &mut cx.out);
-        gone.into_iter().for_each(&mut forget);
-    }
-
-    /// Tells the holders of a settled message that they may delete it.
+    /// Tells the holders of a proven message that they may delete it.
     pub(crate) fn on_settled(
         &mut self,
         cx: &mut Context<'_>,
         ring: &mut ring::Ring<'_>,
         id: MessageId,
     ) {
+        self.forget_replaced(cx, id);
         let proof = self.own_deposit(id);
         if let Some(place) = proof.and_then(|proof| self.mark_proven(cx, proof)) {
             self.tell_soon(cx, ring, place);

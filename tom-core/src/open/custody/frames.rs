@@ -206,8 +206,10 @@ impl Custody<'_> {
         stored: Stored,
     ) -> Step {
         let (nonce, reference, at) = (stored.nonce, stored.reference, via.link());
-        let idx = self.items.find(&reference.0);
-        let idx = idx.ok_or(DropReason::ReceiptUnknown)?;
+        let Some(idx) = self.items.find(&reference.0) else {
+            let noted = self.on_recall_answer(cx, via, reference, stored.proof != [0; 8]);
+            return Ok(noted.map(|()| None).ok_or(DropReason::ReceiptUnknown)?);
+        };
         let item = self.items.get(idx).ok_or(DropReason::ReceiptUnknown)?;
         let (place, envelope) = (item.place, item.envelope);
         let place = self.place(place).ok_or(DropReason::ReceiptUnknown)?;
@@ -323,6 +325,31 @@ impl Custody<'_> {
             return Err(DropReason::BadProof);
         }
         Ok(Proven::Held { place, dst, own })
+    }
+
+    /// Replaces a held envelope by the secret with which its sender has recalled it. Returns whether it was this
+    /// node's own, whose records have been put back since. Spec CUS-23.
+    pub(crate) fn accept_recall<C: Suite>(
+        &mut self,
+        cx: &mut Context<'_>,
+        ring: &mut ring::Ring<'_>,
+        proof: Proof,
+    ) -> Result<bool, DropReason> {
+        if self.items.find(&proof.reference.0).is_none() {
+            return Ok(false);
+        }
+        let Proven::Held { own, .. } = self.check_proof::<C>(proof)? else {
+            return Ok(false);
+        };
+        if let Some(place) = self.mark_proven(cx, proof) {
+            self.note_recalled(proof.reference);
+            // Its sender knows only some of the holders.
+            self.tell_soon(cx, ring, place);
+        }
+        if own.is_some() {
+            self.state.deposit_at = Some(cx.now);
+        }
+        Ok(own.is_some())
     }
 
     /// Replaces a held envelope by its checked proof. Spec CUS-8.

@@ -65,8 +65,10 @@ impl Custody<'_> {
         if self.items.find(&new.reference.0).is_some() {
             return true;
         }
-        // Never store an envelope that is already proven.
-        if self.proofs.find(&new.reference.0).is_some() || !self.make_room(new, gone) {
+        // Never store an envelope that is already proven, or that this node has withdrawn.
+        let key = &new.reference.0;
+        let is_over = self.proofs.find(key).is_some() || self.withdrawn.find(key).is_some();
+        if is_over || !self.make_room(new, gone) {
             return false;
         }
         if self.places.is_full() && self.places.find(&new.place.0).is_none() {
@@ -176,8 +178,9 @@ impl Custody<'_> {
         Some(item.reference)
     }
 
-    /// Schedules an immediate turn for the places of this node's own messages and letters.
+    /// Schedules an immediate turn for the places of this node's own messages and letters, and for its recalls.
     pub(crate) fn turn_own(&mut self, now: Instant) {
+        self.turn_recalls(now);
         for letter in self.items.filter(|item| item.source == LETTERS) {
             if let Some(idx) = self.places.find(&letter.place.0) {
                 self.turns.set(idx, now);

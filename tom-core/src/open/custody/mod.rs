@@ -20,6 +20,7 @@ mod hand_over;
 mod keep;
 mod persist;
 mod proofs;
+mod recall;
 mod record;
 mod refusals;
 mod replicate;
@@ -34,6 +35,7 @@ pub(crate) use deposit::{Deposit, Due, LATER, SealedTo};
 pub(crate) use frames::{Proven, STORES_PER_MINUTE};
 pub(crate) use keep::NewItem;
 pub(crate) use proofs::StoredProof;
+pub(crate) use recall::mark_of;
 pub(crate) use record::{Restored, custody_end, read as read_record};
 pub(crate) use share::Source;
 
@@ -46,6 +48,7 @@ use crate::report::TableUsage;
 use crate::time::Instant;
 use crate::wire::{Commit, Handle, MessageId, Proof, Reference};
 use chain::{ItemList, ListEnds, ListNode};
+use recall::Withdrawn;
 
 /// The most nodes asked about a place. Each has one bit in a mask. Spec CUS-4.
 pub(crate) const ASKED: usize = 8;
@@ -198,6 +201,8 @@ pub(crate) struct State {
     pub(crate) deposit_at: Option<Instant>,
     /// The messages that were accepted until then are due at once.
     hurried_at: Option<Instant>,
+    /// No round of a recall runs earlier.
+    recalls_from: Instant,
     proof_shares: proofs::Shares,
     refusals: refusals::Refusals,
 }
@@ -222,6 +227,9 @@ store! {
         /// Sources, largest first. This reuses the timer heap with loads as keys.
         heaviest: Timers,
         pub(crate) pool: Pool,
+        withdrawn: Table<Withdrawn>,
+        /// When each withdrawn envelope has its next round, or ends.
+        recall_turns: Timers,
     }
     pub(crate) state: State;
 }
@@ -256,9 +264,12 @@ impl Store {
             } else {
                 make.pool(blocks)
             },
+            withdrawn: make.lazily().table(capacity),
+            recall_turns: make.lazily().timers(capacity),
             state: State {
                 deposit_at: None,
                 hurried_at: None,
+                recalls_from: Instant::ZERO,
                 refusals: refusals::Refusals::default(),
                 proof_shares: proofs::Shares::EMPTY,
             },
@@ -275,6 +286,7 @@ impl Custody<'_> {
             self.turns.next(),
             self.resends.next(),
             self.paces.next(),
+            self.next_recall_turn(),
         ];
         let due = timers.into_iter().flatten().map(|(at, _)| at);
         due.chain(self.state.deposit_at).min()

@@ -2,6 +2,7 @@
 
 use super::concern::Host;
 use super::proofs::proof_expiry;
+use super::recall::{Stage, Withdrawn};
 use super::timers::TURN;
 use super::{Custody, NewItem, Restored, read_record};
 use crate::api::{Record, RecordKey, RecordKind};
@@ -38,24 +39,45 @@ pub(super) const fn reference_of(key: RecordKey) -> Reference {
     Reference([a, b, c, d, e, f, g, h])
 }
 
-/// Reads an envelope or a proof back. It is forgotten if it has expired or is of no use to this node.
+/// Reads a record back, and forgets it if it has expired or finds no room. A node without custody leaves it alone, for
+/// a later run. Spec DRV-43.
 pub(super) fn restore<'a>(host: &mut impl Host<'a>, record: Record<'_>) -> Step {
     let reference = reference_of(record.key);
-    let (store, cx) = host.lend();
-    let useful = match read_record(record.bytes).ok_or(BAD)? {
+    let restored = read_record(record.bytes).ok_or(BAD)?;
+    let Some((mut custody, cx, ..)) = host.custody() else {
+        return Ok(None);
+    };
+    let is_kept = match restored {
         Restored::Done {
             place,
             expiry,
             secret,
             is_own,
+            is_recalled,
         } => {
             let until = proof_end(cx, expiry, is_own);
             let proof = Proof { reference, secret };
-            store.is_some_and(|store| {
-                store
-                    .view()
-                    .restore_proof(proof, place, expiry, is_own, until)
-            })
+            let has_room = custody.restore_proof(proof, place, expiry, is_own, until);
+            if is_recalled {
+                custody.note_recalled(reference);
+            }
+            has_room
+        }
+        Restored::Withdrawn {
+            id,
+            secret,
+            dst,
+            expiry,
+            is_recalled,
+        } => {
+            let stage = if is_recalled {
+                Stage::Recalled
+            } else {
+                Stage::Replaced
+            };
+            let proof = Proof { reference, secret };
+            custody.keep_withdrawn(cx, Withdrawn::new(id, proof, dst, expiry, stage));
+            true
         }
         Restored::Held {
             source,
@@ -68,8 +90,6 @@ pub(super) fn restore<'a>(host: &mut impl Host<'a>, record: Record<'_>) -> Step 
             let (dst, expiry) = (parsed.head.dst, parsed.head.expiry);
             let latest = cx.now.plus(MAX_LIFE);
             let end = cx.clock.when(u64::from(expiry)).unwrap_or(latest);
-            // The original may have recalled its message, and so have published the secret. Spec HRD-6.
-            let may_be_recalled = own.is_some() && cx.config.copied;
             let new = NewItem {
                 reference,
                 place: place_of(dst, expiry),
@@ -84,20 +104,39 @@ pub(super) fn restore<'a>(host: &mut impl Host<'a>, record: Record<'_>) -> Step 
                 end: end.min(latest),
                 since: cx.now,
             };
-            new.end > cx.now
-                && !may_be_recalled
-                && own.is_none_or(|(id, secret)| host.remember_own(id, Proof { reference, secret }))
-                && host
-                    .custody()
-                    .is_some_and(|(mut custody, cx, _, mut ring)| {
-                        custody.hold_again(cx, &mut ring, &new)
-                    })
+            new.end > cx.now && restore_held(host, &new) == Some(true)
         }
     };
-    if !useful {
+    if !is_kept {
         host.lend().1.out.push_local(LocalJob::Forget(record.key));
     }
     Ok(None)
+}
+
+/// Returns whether the envelope's record is still needed.
+fn restore_held<'a>(host: &mut impl Host<'a>, new: &NewItem<'_>) -> Option<bool> {
+    let Some((id, secret)) = new.own else {
+        let (mut custody, cx, _, mut ring) = host.custody()?;
+        return Some(custody.hold_again(cx, &mut ring, new));
+    };
+    let reference = new.reference;
+    let proof = Proof { reference, secret };
+    // The original may have recalled its message, and so have published the secret. Spec HRD-6.
+    let may_be_recalled = host.lend().1.config.copied;
+    let is_under_way = !may_be_recalled && host.remember_own(id, proof);
+    let (mut custody, cx, _, mut ring) = host.custody()?;
+    if is_under_way {
+        return Some(custody.hold_again(cx, &mut ring, new));
+    }
+    // Otherwise a run without custody has ended the message, and has told no holder.
+    let stage = if may_be_recalled {
+        persist(cx, reference);
+        Stage::Replaced
+    } else {
+        Stage::Storing
+    };
+    custody.keep_withdrawn(cx, Withdrawn::new(id, proof, new.dst, new.expiry, stage));
+    Some(true)
 }
 
 impl Custody<'_> {
@@ -131,7 +170,7 @@ pub(crate) fn persist(cx: &mut Context<'_>, reference: Reference) {
     }
 }
 
-fn proof_end(cx: &Context<'_>, expiry: u32, is_own: bool) -> Instant {
+pub(super) fn proof_end(cx: &Context<'_>, expiry: u32, is_own: bool) -> Instant {
     let end = cx.clock.when(proof_expiry(expiry, is_own));
     end.unwrap_or(cx.now.plus(MAX_LIFE).plus(MAX_LIFE))
 }

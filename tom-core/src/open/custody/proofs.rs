@@ -16,6 +16,8 @@ pub(crate) struct StoredProof {
     pub(crate) expiry: u32,
     pub(crate) secret: Secret,
     pub(super) is_own: bool,
+    /// Whether its sender has given the secret away, so that it proves nothing. Spec CUS-23.
+    pub(super) is_recalled: bool,
     /// Whether the other holders know about it.
     announced: bool,
     /// The previous proof of its place. That slot may have been reused since.
@@ -74,17 +76,14 @@ impl Custody<'_> {
             place.newest_proof
         });
         self.forget(idx);
-        if self.proofs.is_full()
-            && let Some(spare) = self.proof_to_evict()
-        {
-            self.drop_proof(spare).into_iter().for_each(on_evict);
-        }
+        self.make_room_for_proof(on_evict);
         let proof = StoredProof {
             reference,
             place,
             expiry,
             secret,
             is_own,
+            is_recalled: false,
             announced: false,
             prev_in_place,
             payer,
@@ -94,6 +93,14 @@ impl Custody<'_> {
             place.newest_proof = newest;
         }
         Some(place)
+    }
+
+    pub(super) fn make_room_for_proof(&mut self, on_evict: impl FnMut(Reference)) {
+        if self.proofs.is_full()
+            && let Some(spare) = self.proof_to_evict()
+        {
+            self.drop_proof(spare).into_iter().for_each(on_evict);
+        }
     }
 
     /// Restores a proof. Returns `false` if there is no room.
@@ -111,6 +118,7 @@ impl Custody<'_> {
             expiry,
             secret,
             is_own,
+            is_recalled: false,
             announced: true,
             prev_in_place: Idx::NONE,
             payer: Handle::NONE,
@@ -144,7 +152,7 @@ impl Custody<'_> {
         self.proofs.oldest()
     }
 
-    /// Removes a proof and returns its reference.
+    /// Removes a proof. Returns its reference, unless its record is that of a withdrawn envelope.
     pub(crate) fn drop_proof(&mut self, idx: Idx) -> Option<Reference> {
         self.proof_ends.clear(idx);
         let proof = self.proofs.remove(idx)?;
@@ -154,7 +162,7 @@ impl Custody<'_> {
         if !proof.announced {
             self.decrement_unannounced(proof.place);
         }
-        Some(proof.reference)
+        Some(proof.reference).filter(|it| self.withdrawn.find(&it.0).is_none())
     }
 
     fn decrement_unannounced(&mut self, place: Handle) {

@@ -1,12 +1,18 @@
 //! Custody's records. Spec: driver, "Records".
 
 use super::proofs::proof_expiry;
+use super::recall::{Stage, Withdrawn};
 use super::{Custody, Item, StoredProof};
 use crate::record::{RecordReader, RecordWriter};
 use crate::wire::{Envelope, Handle, MessageId, Reference, Secret, TooShort};
 
 const PROOF: u8 = 2;
 const OWN_PROOF: u8 = 3;
+const RECALLED_PROOF: u8 = 4;
+const REPLACED: u8 = 5;
+const RECALLED: u8 = 6;
+/// The version of the record of this node's recalled envelope. All others are lower.
+pub(super) const RECALL_VERSION: u32 = 3;
 
 /// The contents of a custody record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -23,6 +29,15 @@ pub(crate) enum Restored<'a> {
         expiry: u32,
         secret: Secret,
         is_own: bool,
+        is_recalled: bool,
+    },
+    /// An envelope of this node that only others still hold.
+    Withdrawn {
+        id: MessageId,
+        secret: Secret,
+        dst: Handle,
+        expiry: u32,
+        is_recalled: bool,
     },
 }
 
@@ -30,6 +45,9 @@ impl Custody<'_> {
     /// Writes an envelope's record and returns its version and length. Returns `None` if it is gone
     /// or `out` is too short.
     pub(crate) fn write(&self, reference: Reference, out: &mut [u8]) -> Option<(u32, usize)> {
+        if let Some(withdrawn) = self.withdrawn.by_key(&reference.0) {
+            return write_withdrawn(withdrawn, out).ok();
+        }
         if let Some(item) = self.items.by_key(&reference.0) {
             return Some((1, self.write_item(item, out).ok()?));
         }
@@ -53,7 +71,11 @@ impl Custody<'_> {
 
 fn write_done(done: &StoredProof, out: &mut [u8]) -> Result<usize, TooShort> {
     let mut w = RecordWriter::new(out)?;
-    let tag = if done.is_own { OWN_PROOF } else { PROOF };
+    let tag = match (done.is_recalled, done.is_own) {
+        (true, _) => RECALLED_PROOF,
+        (false, true) => OWN_PROOF,
+        (false, false) => PROOF,
+    };
     w.put(&[tag])?
         .put(&done.place.0)?
         .put(&done.expiry.to_le_bytes())?
@@ -61,10 +83,25 @@ fn write_done(done: &StoredProof, out: &mut [u8]) -> Result<usize, TooShort> {
     Ok(w.finish())
 }
 
+fn write_withdrawn(withdrawn: &Withdrawn, out: &mut [u8]) -> Result<(u32, usize), TooShort> {
+    let (tag, version) = match withdrawn.stage {
+        Stage::Replaced => (REPLACED, 2),
+        Stage::Storing | Stage::Recalled => (RECALLED, RECALL_VERSION),
+    };
+    let mut w = RecordWriter::new(out)?;
+    w.put(&[tag])?
+        .put(&withdrawn.id.0)?
+        .put(&withdrawn.proof.secret.0)?
+        .put(&withdrawn.dst.0)?
+        .put(&withdrawn.expiry.to_le_bytes())?;
+    Ok((version, w.finish()))
+}
+
 /// When a custody record expires, in Unix seconds.
 pub(crate) fn custody_end(bytes: &[u8]) -> Option<u64> {
     match read(bytes)? {
         Restored::Done { expiry, is_own, .. } => Some(proof_expiry(expiry, is_own)),
+        Restored::Withdrawn { expiry, .. } => Some(proof_expiry(expiry, true)),
         Restored::Held { envelope, .. } => Some(Envelope::parse(envelope).ok()?.head.expiry.into()),
     }
 }
@@ -75,14 +112,25 @@ pub(crate) fn read(bytes: &[u8]) -> Option<Restored<'_>> {
     let own = match r.u8()? {
         0 => None,
         1 => Some((MessageId(r.array()?), Secret(r.array()?))),
-        tag @ (PROOF | OWN_PROOF) => {
+        tag @ (PROOF | OWN_PROOF | RECALLED_PROOF) => {
             let done = Restored::Done {
                 place: Handle(r.array()?),
                 expiry: r.u32()?,
                 secret: Secret(r.array()?),
                 is_own: tag == OWN_PROOF,
+                is_recalled: tag == RECALLED_PROOF,
             };
             return r.rest().is_empty().then_some(done);
+        }
+        tag @ (REPLACED | RECALLED) => {
+            let withdrawn = Restored::Withdrawn {
+                id: MessageId(r.array()?),
+                secret: Secret(r.array()?),
+                dst: Handle(r.array()?),
+                expiry: r.u32()?,
+                is_recalled: tag == RECALLED,
+            };
+            return r.rest().is_empty().then_some(withdrawn);
         }
         _ => return None,
     };

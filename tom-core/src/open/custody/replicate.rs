@@ -19,6 +19,35 @@ const TOLD: usize = 16;
 const RESENDS: u8 = 3;
 
 impl Custody<'_> {
+    /// Whom a round for a recipient asks. `Handle::NONE` stands for the ring, and comes first. Spec CUS-4.
+    pub(super) fn holders_for(
+        cx: &Context<'_>,
+        ring: &mut ring::Ring<'_>,
+        dst: Handle,
+        is_sender: bool,
+        others: impl Iterator<Item = Handle>,
+    ) -> heapless::Vec<Handle, ASKED> {
+        let nearest = is_nearest(cx, ring, dst);
+        let along_ring = (!nearest).then_some(Handle::NONE);
+        let spreads = asks_leaf_set(cx, ring, dst);
+        let leaf_set = ring.sight().leaf_set().into_iter().filter(|_| spreads);
+        let more = ring.more_holders(dst).filter(|_| nearest);
+        let debtor = ring.state.advice.debtor.filter(|_| is_sender);
+        let homes = ring
+            .sight()
+            .homes()
+            .into_iter()
+            .filter(|_| is_sender || ring.is_small());
+        let mut asked = heapless::Vec::new();
+        let first = along_ring.into_iter().chain(debtor).chain(leaf_set);
+        for handle in first.chain(homes).chain(more).chain(others) {
+            if handle != dst && !asked.contains(&handle) {
+                let _room = asked.push(handle);
+            }
+        }
+        asked
+    }
+
     /// Sends CHECK and the unannounced proofs of a place to its other holders. Spec CUS-4, CUS-9.
     pub(super) fn ask_holders(
         &mut self,
@@ -34,26 +63,10 @@ impl Custody<'_> {
         };
         let dst = entry.dst;
         let nearest = is_nearest(cx, ring, dst);
-        let along_ring = (!nearest).then_some(Handle::NONE);
-        let spreads = asks_leaf_set(cx, ring, dst);
-        let leaf_set = ring.sight().leaf_set().into_iter().filter(|_| spreads);
-        let more = ring.more_holders(dst).filter(|_| nearest);
-        let debtor = ring.state.advice.debtor.filter(|_| entry.is_sender());
-        let homes = ring
-            .sight()
-            .homes()
-            .into_iter()
-            .filter(|_| entry.is_sender() || ring.is_small());
         // Whoever was asked before needs the proofs.
         let before = entry.asked.iter().copied();
         let before = before.filter(|asked| !proven.is_empty() && !asked.is_none());
-        let mut asked = heapless::Vec::<Handle, ASKED>::new();
-        let first = along_ring.into_iter().chain(debtor).chain(leaf_set);
-        for handle in first.chain(homes).chain(more).chain(before) {
-            if handle != dst && !asked.contains(&handle) {
-                let _room = asked.push(handle);
-            }
-        }
+        let asked = Self::holders_for(cx, ring, dst, entry.is_sender(), before);
         begin_round(self, cx, place, nonce, &asked, !nearest);
         for handle in &asked {
             if let Some(at) = routing.linked_to(cx, *handle) {

@@ -2,7 +2,7 @@
 
 use super::burst::{ASK_AGAIN, ROUND_STEP, ROUND_UNITS};
 use super::encode::write_check;
-use super::{ASKED, Custody};
+use super::{ASKED, Custody, mark_of};
 use crate::bounded::Idx;
 use crate::context::Context;
 use crate::egress::{CustodyJob, Encoded, LinkJob, LinkRef, Queue};
@@ -22,6 +22,8 @@ use crate::wire::{
 const RESEND: Span = Span::from_secs(5);
 /// The ring's bit in an item's masks. It comes first among those asked.
 const RING: u8 = 1;
+/// Room for the frame of an ACK with two proofs.
+const ACK_FRAME: usize = 96;
 
 /// Whether no way leads nearer to a recipient's handle.
 pub(super) fn is_nearest(cx: &Context<'_>, ring: &ring::Ring<'_>, dst: Handle) -> bool {
@@ -171,28 +173,52 @@ impl Custody<'_> {
         let Some(proof) = self.proofs.by_key(&reference.0) else {
             return false;
         };
-        if let Via::Link(at) = via {
-            let ack = LinkJob::Ack {
-                reference,
-                secret: proof.secret,
-                expiry: proof.expiry,
-            };
-            cx.out.push_control(at, ack);
-        } else if let Some(frame) = self.ack_frame(reference, &mut [0; 64]) {
-            ring.reply(cx, via, frame);
+        match via {
+            Via::Link(at) if proof.is_recalled => {
+                cx.out.push_control(at, CustodyJob::Recalled(reference));
+            }
+            Via::Link(at) => {
+                let ack = LinkJob::Ack {
+                    reference,
+                    secret: proof.secret,
+                    expiry: proof.expiry,
+                };
+                cx.out.push_control(at, ack);
+            }
+            Via::Route(..) | Via::Reply(..) => {
+                if let Some(frame) = self.ack_frame(reference, &mut [0; ACK_FRAME]) {
+                    ring.reply(cx, via, frame);
+                }
+            }
         }
         true
     }
 
+    pub(super) fn encode_recalled(&self, reference: Reference, space: &mut [u8]) -> Encoded {
+        let mut frame = [0; ACK_FRAME];
+        let Some(frame) = self.ack_frame(reference, &mut frame) else {
+            return Encoded::Gone;
+        };
+        let Some(space) = space.get_mut(..frame.len()) else {
+            return Encoded::NoRoom;
+        };
+        space.copy_from_slice(frame);
+        Encoded::Done(frame.len())
+    }
+
+    /// Spec CUS-23.
     fn ack_frame<'o>(&self, reference: Reference, out: &'o mut [u8]) -> Option<&'o [u8]> {
-        let proof = self.proofs.by_key(&reference.0)?;
-        let (head, secret) = (Head::answer(Kind::Ack, proof.expiry), proof.secret);
-        let ack = AckWriter::start(
-            out.get_mut(ENVELOPE_AT..)?,
-            &head,
-            Proof { reference, secret },
-        );
-        let len = ack.ok()?.finish();
+        let stored = self.proofs.by_key(&reference.0)?;
+        let (head, secret) = (Head::answer(Kind::Ack, stored.expiry), stored.secret);
+        let proof = Proof { reference, secret };
+        let space = out.get_mut(ENVELOPE_AT..)?;
+        let ack = if stored.is_recalled {
+            let mut ack = AckWriter::start(space, &head, mark_of(proof)).ok()?;
+            ack.push(proof).then_some(ack)?
+        } else {
+            AckWriter::start(space, &head, proof).ok()?
+        };
+        let len = ack.finish();
         let len = wrap_envelope(out, len, &Trailers::NONE).ok()?;
         out.get(..len)
     }
@@ -207,7 +233,7 @@ pub(super) fn route_proofs(
     proven: &[Reference],
 ) {
     for reference in proven {
-        if let Some(ack) = custody.ack_frame(*reference, &mut [0; 64]) {
+        if let Some(ack) = custody.ack_frame(*reference, &mut [0; ACK_FRAME]) {
             ring.request(cx, Aim::at(point(dst), 0), Requester::Notice, ack);
         }
     }

@@ -296,6 +296,7 @@ fn what_is_kept_comes_back_from_its_record() {
             expiry,
             secret,
             is_own,
+            is_recalled: false,
         };
         assert_eq!((version, read_record(&record[..len])), (2, Some(read)));
         assert_eq!(custody_end(&record[..len]), Some(1_000 + grace));

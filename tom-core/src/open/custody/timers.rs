@@ -2,10 +2,10 @@
 //!
 //! An expiry is first set where its entry is made (`keep.rs`, `proofs.rs`). `deposit.rs` plans deposits.
 
-use super::Custody;
 use super::burst::continue_hand_over;
 use super::concern::Host;
 use super::persist::forgets;
+use super::{Custody, recall};
 use crate::bounded::Idx;
 use crate::config::MAX_LIFE;
 use crate::context::{Context, WORK};
@@ -39,6 +39,8 @@ pub(super) fn run_timers<'a>(host: &mut impl Host<'a>) {
             gone.into_iter().for_each(forgets(cx.config, &mut cx.out));
         } else if let Some(idx) = custody.turns.due(now) {
             turn(host, idx);
+        } else if let Some((_, idx)) = custody.next_recall_turn().filter(|(at, _)| *at <= now) {
+            recall::turn(host, idx);
         } else if let Some(idx) = custody.resends.due(now) {
             custody.resend(cx, routing, &mut ring, idx);
         } else if let Some(idx) = custody.paces.due(now) {

@@ -7,6 +7,7 @@ use crate::context::{BAD, Context, Step};
 use crate::egress::{LinkRef, LocalJob};
 use crate::entropy::Drbg;
 use crate::error::{DropReason, Refusal};
+use crate::time::Span;
 use crate::timer::{Deadlines, Timer};
 use crate::wire::NackCode;
 
@@ -16,9 +17,12 @@ pub(crate) trait Host<'a>: Lend<'a, Store> {
     fn run_errands(&mut self);
 }
 
+/// By then a node that has started has had the reply that was waiting for it. Spec LET-6.
+const FETCHING: Span = Span::from_secs(10);
+
 impl Pairs<'_> {
     /// A pin that finds no room for its keys, as after the table was made smaller, stays a pin.
-    fn restore(&mut self, cx: &mut Context<'_>, pair: Pair) -> Option<()> {
+    fn restore(&mut self, cx: &mut Context<'_>, mut pair: Pair) -> Option<()> {
         let is_bare = !pair.has_keys() && pair.offer.is_none();
         let most = self.state.most_kept + self.state.most_kept / 8;
         let unix = cx.unix().unwrap_or_default();
@@ -34,7 +38,15 @@ impl Pairs<'_> {
         }
         self.make_room(cx);
         self.state.has_offers |= pair.offer.is_some();
-        self.pairs.insert(pair).ok().map(drop)
+        // Its peer may come only once in days, and then has to find an offer. Spec LET-6.
+        let is_healing = pair.is_pinned && pair.has_keys() && pair.awaits_reply();
+        let peer = pair.peer;
+        pair.is_mail_refused = is_healing;
+        self.pairs.insert(pair).ok()?;
+        if is_healing {
+            self.plan(&peer, Errand::Offer, cx.now.plus(FETCHING));
+        }
+        Some(())
     }
 
     fn of_record(&mut self, key: RecordKey) -> Option<&mut Pair> {

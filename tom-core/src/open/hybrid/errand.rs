@@ -23,6 +23,11 @@ impl Pairs<'_> {
         }
     }
 
+    pub(super) fn has_errand(&self, peer: &PublicKey) -> bool {
+        let idx = self.pairs.find(&pair_id(peer));
+        idx.and_then(|idx| self.errands.get(idx)).is_some()
+    }
+
     pub(super) fn cancel_errand(&mut self, peer: &PublicKey) {
         if let Some(idx) = self.pairs.find(&pair_id(peer))
             && let Some(pair) = self.pairs.get_mut(idx)

@@ -6,21 +6,27 @@ use alloc::vec::Vec;
 use zeroize::Zeroizing;
 
 use super::pad::{self, Id, Terms};
-use super::{Ends, Pairs};
+use super::{Ends, Pair, Pairs};
 use crate::context::Context;
 use crate::crypto::Suite;
 use crate::crypto::kem::{self, CIPHERTEXT_LEN, KEY_LEN};
 use crate::error::DropReason;
 use crate::identity::PublicKey;
+use crate::time::{Instant, Span};
 
 const OFFER: &[u8; 4] = b"kem]";
 const REPLY: &[u8; 4] = b"kem[";
 const HAS_NO_KEY: u8 = 1;
+const HAS_UNREADABLE_MAIL: u8 = 8;
 
 /// An offer lives for a day, and its reply for another. In seconds. Spec LET-2.
 const SECRET_LIFE: u64 = 48 * 3_600;
 /// The pause before an offer without a reply is made again, in seconds.
 const OFFER_PAUSE: u64 = 23 * 3_600;
+/// Unreadable mail causes no offer for so many seconds after one that was answered. Spec LET-6.
+const UNREADABLE_PAUSE: u64 = 3_600;
+/// Mail that is written within this time expires not much later than the reply that brings its key. Spec LET-7.
+const TRIAL: Span = Span::from_secs(3_600);
 /// Each reply stays in custody for up to a day. Spec LET-3.
 pub(super) const REPLIES_AT_ONCE: u32 = 32;
 const REPLIES_PER_MINUTE: u32 = 1;
@@ -61,6 +67,7 @@ pub(crate) struct Letter<'a> {
     id: Id,
     terms: Terms,
     has_no_key: bool,
+    has_unreadable_mail: bool,
     /// When its sender's newest prekey was created, or 0.
     pub(crate) prekey: u32,
     enclosure: Enclosure<'a>,
@@ -82,6 +89,7 @@ impl<'a> Letter<'a> {
             id: *id,
             terms: Terms::from_flags(*flags),
             has_no_key: flags & HAS_NO_KEY != 0,
+            has_unreadable_mail: flags & HAS_UNREADABLE_MAIL != 0,
             prekey: u32::from_le_bytes(*prekey),
             enclosure,
         })
@@ -96,14 +104,20 @@ impl<'a> Letter<'a> {
             Enclosure::Key(key) => (OFFER, key),
             Enclosure::Ciphertext(ciphertext) => (REPLY, ciphertext),
         };
-        let flags = self.terms.flags() | if self.has_no_key { HAS_NO_KEY } else { 0 };
+        let mut flags = self.terms.flags();
+        if self.has_no_key {
+            flags |= HAS_NO_KEY;
+        }
+        if self.has_unreadable_mail {
+            flags |= HAS_UNREADABLE_MAIL;
+        }
         let prekey = self.prekey.to_le_bytes();
         [label, &self.id, &[flags], &prekey, enclosure].concat()
     }
 }
 
 impl Pairs<'_> {
-    /// Whether mail to a pinned peer lacks a key, and no offer is under way. Spec LET-2.
+    /// Whether mail to or from a peer lacks a key, and no offer is under way. Spec LET-2, LET-6.
     pub(crate) fn must_offer(&self, cx: &Context<'_>, peer: &PublicKey) -> bool {
         let Some((pair, unix)) = self.pair(peer).zip(cx.unix()) else {
             return false;
@@ -112,7 +126,44 @@ impl Pairs<'_> {
             .open_offer()
             .is_some_and(|it| it.age(unix) < OFFER_PAUSE);
         let lacks_key = pair.is_mail_refused || !pair.has_key_for_mail(cx.now);
-        cx.config.keeps_records() && pair.is_pinned && lacks_key && !is_under_way
+        let is_needed = pair.is_pinned && lacks_key || pair.has_unreadable_mail;
+        cx.config.keeps_records() && is_needed && !is_under_way
+    }
+
+    /// Notes that a SEAL was unreadable, unless that is to cause no offer. Spec LET-6.
+    pub(crate) fn note_unreadable(
+        &mut self,
+        cx: &mut Context<'_>,
+        sender: &PublicKey,
+    ) -> Option<()> {
+        let unix = cx.unix().filter(|_| cx.config.keeps_records())?;
+        let is_recent = |offer: &MailedOffer| {
+            let pause = if offer.is_answered {
+                UNREADABLE_PAUSE
+            } else {
+                OFFER_PAUSE
+            };
+            offer.age(unix) < pause
+        };
+        let is_planned = self.has_errand(sender);
+        let is_handled = |pair: &Pair| {
+            pair.has_unreadable_mail && is_planned || pair.offer.as_deref().is_some_and(is_recent)
+        };
+        if self.pair(sender).is_some_and(is_handled) || !self.may_write_letter(cx.now, sender) {
+            return None;
+        }
+        self.obtain(cx, sender, false)?.has_unreadable_mail = true;
+        Some(())
+    }
+
+    /// Takes a letter that somebody else has caused from its budget. Spec LET-3.
+    fn may_write_letter(&mut self, now: Instant, peer: &PublicKey) -> bool {
+        let budget = if self.pair(peer).is_some_and(|pair| pair.is_chosen) {
+            &mut self.state.replies_to_chosen
+        } else {
+            &mut self.state.replies_to_strangers
+        };
+        budget.take(now, REPLIES_PER_MINUTE)
     }
 
     /// Stores the secret of an offer, and returns its PAD. `prekey` is this node's.
@@ -135,6 +186,7 @@ impl Pairs<'_> {
             id: pad::key_id(&C::sha256(&[&key])),
             terms: Terms::own(true),
             has_no_key: !pair.has_keys(),
+            has_unreadable_mail: core::mem::take(&mut pair.has_unreadable_mail),
             prekey,
             enclosure: Enclosure::Key(&key),
         };
@@ -159,13 +211,7 @@ impl Pairs<'_> {
     ) -> Result<Option<Vec<u8>>, DropReason> {
         match letter.enclosure {
             Enclosure::Key(key) => {
-                let is_chosen = self.pair(ends.peer).is_some_and(|pair| pair.is_chosen);
-                let budget = if is_chosen {
-                    &mut self.state.replies_to_chosen
-                } else {
-                    &mut self.state.replies_to_strangers
-                };
-                if !budget.take(cx.now, REPLIES_PER_MINUTE) {
+                if !self.may_write_letter(cx.now, ends.peer) {
                     return Err(DropReason::RateLimited);
                 }
                 Ok(self.on_offer::<C>(cx, ends, letter, key, prekey))
@@ -204,12 +250,17 @@ impl Pairs<'_> {
         let serial = pair.add(secret, offer.terms, cx.unix()?, cx.now);
         if has_nothing_to_lose {
             pair.confirm(serial, cx.now);
+        } else if offer.has_unreadable_mail {
+            // Anybody can cause that offer. So only this node's own gives a lasting key. Spec LET-7.
+            pair.keys.last_mut()?.on_trial_until = cx.now.plus(TRIAL);
+            pair.is_mail_refused = true;
         }
         self.store(cx, peer);
         let reply = Letter {
             id: offer.id,
             terms: Terms::own(true),
             has_no_key: false,
+            has_unreadable_mail: false,
             prekey,
             enclosure: Enclosure::Ciphertext(&ciphertext),
         };
@@ -224,7 +275,8 @@ impl Pairs<'_> {
         reply: Letter<'_>,
         ciphertext: &[u8; CIPHERTEXT_LEN],
     ) -> Option<()> {
-        let pair = self.pair_mut(peer)?;
+        self.pair(peer)?;
+        let pair = self.obtain(cx, peer, false)?;
         let seed = &pair.offer.as_ref()?.seed;
         let hash = C::sha256(&[&kem::encapsulation_key(seed)]);
         if pad::key_id(&hash) != reply.id {
@@ -249,7 +301,11 @@ impl Pairs<'_> {
             {
                 pair.offer = None;
                 let peer = pair.peer;
-                self.store(cx, &peer);
+                if pair.is_blank() {
+                    self.forget(cx, &peer);
+                } else {
+                    self.store(cx, &peer);
+                }
             }
         }
         self.state.has_offers = self.pairs.any(|pair| pair.offer.is_some());

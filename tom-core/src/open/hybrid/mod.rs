@@ -66,7 +66,8 @@ pub(crate) struct State {
     /// No errand runs earlier. `None`: they wait for a new link.
     pub(crate) errands_from: Option<Instant>,
     pub(crate) early: EarlySeals,
-    /// The pair whose keys have just failed on a SEAL. Anybody can claim to be its peer.
+    /// The sender of a SEAL whose payload has just failed to decrypt. Anybody can claim to be that one, and only a
+    /// pair gives the sign of its key.
     pub(crate) unreadable_from: Option<PublicKey>,
 }
 
@@ -82,9 +83,9 @@ store! {
 
 impl Store {
     /// Empty tables, unless the settings switch this concern off.
-    pub(crate) fn join(settings: &Settings, make: Maker, _: Instant) -> Option<Self> {
+    pub(crate) fn join(settings: &Settings, mut make: Maker, _: Instant) -> Option<Self> {
         settings.hybrid?;
-        let mut make = make.always_lazy();
+        make.lazily();
         let most_kept = settings.pairs.clamp(LEAST_KEPT, MOST_KEPT);
         let pairs = most_kept + most_kept / 4;
         Some(Self {
@@ -136,8 +137,7 @@ impl Pairs<'_> {
     /// Queues the record of a pair that has changed. It precedes that of any message under the key. Spec HYB-8.
     fn store(&mut self, cx: &mut Context<'_>, peer: &PublicKey) {
         let pair = self.pair_mut(peer).filter(|_| cx.config.keeps_records());
-        let Some(pair) = pair.filter(|pair| pair.is_kept && (pair.has_keys() || pair.is_pinned))
-        else {
+        let Some(pair) = pair.filter(|pair| pair.is_kept && !pair.is_blank()) else {
             return;
         };
         pair.version = pair.version.saturating_add(1);
@@ -175,7 +175,7 @@ impl PairKeys for Option<Pairs<'_>> {
                 return Ok((responder, IfHeap::new(true)));
             }
         }
-        let peer = pair.map(|pair| pair.peer);
+        let peer = pair.map(|pair| pair.peer).or(sender);
         let classical = first.finish::<C>(ss, buf);
         if let Some(tables) = self {
             tables.state.unreadable_from = peer.filter(|_| classical.is_err());

@@ -29,9 +29,16 @@ pub(super) struct PairKey {
     pub(super) is_confirmed: bool,
     /// Until then it is used although it is not confirmed, so a SEAL may overtake its ciphertext.
     pub(super) fresh_until: Instant,
+    /// Until then it is used in place of a confirmed one, which the peer says that it lacks. Spec LET-7.
+    pub(super) on_trial_until: Instant,
 }
 
 impl PairKey {
+    /// Whether the peer has it, or gets it together with any mail under it.
+    fn is_reliable(&self, now: Instant) -> bool {
+        self.is_confirmed || now < self.on_trial_until
+    }
+
     const fn lend(&self) -> LentKey {
         LentKey {
             serial: self.serial,
@@ -94,6 +101,8 @@ pub(crate) struct Pair {
     pub(crate) is_prepared: bool,
     /// Whether a holder has called mail under the current key unreadable.
     pub(crate) is_mail_refused: bool,
+    /// Whether a SEAL that claims to be from the peer was unreadable here. Spec LET-6.
+    pub(super) has_unreadable_mail: bool,
     pub(super) offer: Option<Box<MailedOffer>>,
     pub(super) errand: Errand,
     /// That of the last record, or 0 if there is none.
@@ -118,6 +127,7 @@ impl Pair {
             question: Question::Unasked,
             is_prepared: false,
             is_mail_refused: false,
+            has_unreadable_mail: false,
             offer: None,
             errand: Errand::Ask,
             version: 0,
@@ -146,7 +156,7 @@ impl Pair {
     /// Spec HYB-16.
     pub(crate) fn has_key_for_mail(&self, now: Instant) -> bool {
         self.current(now)
-            .is_some_and(|key| key.is_confirmed && key.terms.keeps)
+            .is_some_and(|key| key.is_reliable(now) && key.terms.keeps)
     }
 
     pub(crate) fn reads_mark(&self, now: Instant) -> bool {
@@ -156,6 +166,11 @@ impl Pair {
     /// Whether the peer has ever shown that it exists.
     pub(crate) fn has_answered(&self) -> bool {
         self.has_keys() || self.is_pinned || self.is_classical
+    }
+
+    /// Whether its record would say nothing.
+    pub(super) fn is_blank(&self) -> bool {
+        !self.has_keys() && !self.is_pinned && self.offer.is_none()
     }
 
     pub(super) fn has_keys(&self) -> bool {
@@ -186,7 +201,7 @@ impl Pair {
 
     /// The key to send under: one that the peer is known to have, or else one whose ciphertext is on its way. Spec HYB-10.
     pub(super) fn current(&self, now: Instant) -> Option<&PairKey> {
-        let confirmed = self.keys.iter().rfind(|key| key.is_confirmed);
+        let confirmed = self.keys.iter().rfind(|key| key.is_reliable(now));
         confirmed.or_else(|| self.keys.last().filter(|key| now < key.fresh_until))
     }
 
@@ -214,6 +229,7 @@ impl Pair {
             terms,
             is_confirmed: false,
             fresh_until: now.plus(LIFE),
+            on_trial_until: Instant::ZERO,
         });
         self.is_classical = false;
         serial
@@ -229,6 +245,7 @@ impl Pair {
         key.fresh_until = now;
         self.is_pinned |= key.terms.keeps;
         self.is_mail_refused = false;
+        self.has_unreadable_mail = false;
         self.is_doubted = false;
         true
     }
@@ -265,7 +282,7 @@ impl Pair {
         let must_be_hybrid = self.must_be_hybrid(wish);
         match self.current(now) {
             Some(key) if !wish.is_mail => return Choice::Hybrid(key.lend()),
-            Some(key) if !key.is_confirmed => return Choice::Wait(PATIENCE),
+            Some(key) if !key.is_reliable(now) => return Choice::Wait(PATIENCE),
             Some(key) if key.terms.keeps => return Choice::Hybrid(key.lend()),
             // The peer will have lost the key when it gets its mail.
             Some(_) if must_be_hybrid => return Choice::Wait(LIFE),

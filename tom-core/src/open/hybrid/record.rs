@@ -85,6 +85,7 @@ pub(super) fn read(bytes: &[u8], version: u32) -> Option<Pair> {
             },
             is_confirmed: bits & CONFIRMED != 0,
             fresh_until: Instant::ZERO,
+            on_trial_until: Instant::ZERO,
         };
         pair.keys.push(key).ok()?;
     }

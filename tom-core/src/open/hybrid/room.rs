@@ -40,6 +40,10 @@ impl Pairs<'_> {
         }
         let unix = cx.unix().unwrap_or_default();
         let pair = self.pair_mut(peer)?;
+        if !pair.has_answered() {
+            // An unreadable SEAL has not shown the sign of its sender's key.
+            pair.peer = *peer;
+        }
         if is_chosen && !pair.is_chosen {
             pair.is_kept = !pair.is_spare(unix);
             pair.is_chosen = true;
@@ -149,7 +153,7 @@ impl Pairs<'_> {
         self.forget_bare_pin(cx, peer);
     }
 
-    fn forget(&mut self, cx: &mut Context<'_>, peer: &PublicKey) {
+    pub(super) fn forget(&mut self, cx: &mut Context<'_>, peer: &PublicKey) {
         if self.remove(peer) > 0 && cx.config.keeps_records() {
             cx.out.push_local(LocalJob::Forget(record::key_of(peer)));
         }

@@ -139,6 +139,11 @@ impl<'a, H: Host<'a>> Inputs<H> for Store {
             ring.peers.resume(cx.now, has_served, met);
             return Some(Ok(None));
         }
+        if let Command::Dialling(peer) = *command {
+            let (mut ring, cx, _) = host.ring()?;
+            ring.peers.note_contact(peer, cx.now);
+            return Some(Ok(None));
+        }
         if let Command::ExpectPauses(link) = *command {
             let (_, cx, _) = host.ring()?;
             let at = cx.out.find(link)?;

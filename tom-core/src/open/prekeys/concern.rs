@@ -26,6 +26,16 @@ impl Concern for Prekeys<'_> {
         visit(&mut self.state.rng);
     }
 
+    fn has_ageing(&mut self) -> bool {
+        self.state.signs_no_record && !self.state.own.is_empty()
+    }
+
+    fn housekeeping(&mut self, cx: &mut Context<'_>) {
+        if let Some(unix) = cx.unix().filter(|_| self.state.signs_no_record) {
+            self.wipe_expired(cx, unix);
+        }
+    }
+
     fn write_record(&mut self, key: RecordKey, buf: &mut [u8]) -> Option<(u32, usize)> {
         Some((1, self.write(kid_of(key)?, buf)?))
     }
@@ -36,12 +46,13 @@ impl Concern for Prekeys<'_> {
 }
 
 impl<'a, H: Host<'a>> Inputs<H> for Store {
+    /// A node without prekeys leaves the record alone, for a later run. Spec DRV-43.
     fn restored(host: &mut H, record: Record<'_>) -> Option<Step> {
         kid_of(record.key).map(|_| {
             let (store, cx) = host.lend();
             let restored = super::read_record(record.bytes).ok_or(BAD)?;
             let unix = cx.unix().ok_or(Refusal::NoClock)?;
-            if !store.is_some_and(|store| store.view().restore::<H::Suite>(restored, cx.now, unix))
+            if store.is_some_and(|store| !store.view().restore::<H::Suite>(restored, cx.now, unix))
             {
                 cx.out.push_local(LocalJob::Forget(record.key));
             }
@@ -66,12 +77,16 @@ impl Prekeys<'_> {
         if !cx.config.keeps_records() {
             return;
         }
-        while let Some(kid) = self.wipe(cx.now, unix) {
-            cx.out.push_local(LocalJob::Forget(prekey_key(kid)));
-        }
+        self.wipe_expired(cx, unix);
         self.renew::<C>(cx.now, unix);
         for kid in self.unwritten() {
             cx.out.push_local(LocalJob::Persist(prekey_key(kid)));
+        }
+    }
+
+    fn wipe_expired(&mut self, cx: &mut Context<'_>, unix: u64) {
+        while let Some(kid) = self.wipe(cx.now, unix) {
+            cx.out.push_local(LocalJob::Forget(prekey_key(kid)));
         }
     }
 }

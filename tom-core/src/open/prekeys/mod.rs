@@ -65,6 +65,8 @@ keyed! { Known, |known| -> [u8; 8] { known.handle.0 } }
 #[derive(Debug)]
 #[cfg_attr(feature = "sim-suites", derive(Clone))]
 pub(crate) struct State {
+    /// The node is outside the open network, so nothing else wipes its prekeys.
+    signs_no_record: bool,
     own: heapless::Vec<Own, OWN>,
     pub(crate) rng: Drbg,
 }
@@ -79,7 +81,12 @@ store! {
 impl Store {
     /// Empty tables, unless the settings switch this concern off.
     pub(crate) fn join(settings: &Settings, make: Maker, _: Instant) -> Option<Self> {
-        let rules = settings.open?;
+        let Some(rules) = settings.open else {
+            // Mail may wait for the prekeys of an earlier run, and NO_KEY would make its holder wipe it.
+            let mut store = settings.keeps_records().then(|| Self::new(1, make))?;
+            store.state.signs_no_record = true;
+            return Some(store);
+        };
         rules.prekeys.then(|| Self::new(rules.peers, make))
     }
 
@@ -92,7 +99,11 @@ impl Store {
         let own = heapless::Vec::new();
         Self {
             known,
-            state: State { own, rng: make.rng },
+            state: State {
+                own,
+                rng: make.rng,
+                signs_no_record: false,
+            },
         }
     }
 }

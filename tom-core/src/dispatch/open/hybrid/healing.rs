@@ -17,6 +17,8 @@ use crate::wire::{Class, ContentHead, ContentKind, Reference};
 /// The pause between errands while one entry in so many of the outbox is in use. A restore may bring thousands.
 const PACE: Span = Span::from_millis(250);
 const BUSY_OUTBOX: u32 = 16;
+/// A sender that is online answers NO_KEY with an exchange within this time. Spec LET-6.
+const LIVE_HEALING: Span = Span::from_secs(2);
 
 impl<'a, K: Keys, C: Suite> hybrid::Host<'a> for World<'a, K, C> {
     fn run_errands(&mut self) {
@@ -85,8 +87,24 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         }
         let prekey = self.own_prekey_date();
         let mut hybrid = self.open.hybrid()?;
+        let is_sign_known = hybrid.pair(peer)?.has_answered();
         let offer = hybrid.write_offer::<C>(&mut self.cx, peer, prekey)?;
-        self.mail_letter(at, &offer)
+        self.mail_letter(at, &offer);
+        if is_sign_known {
+            return Some(());
+        }
+        let negation = peer.with_sign(*peer == peer.with_sign(false));
+        let contact = self.session.obtain_contact(&mut self.cx, &negation, false);
+        self.mail_letter(contact.ok()?, &offer)
+    }
+
+    /// Its sender may be away until the message has expired, and would then never hear of NO_KEY. Spec LET-6.
+    pub(super) fn heal_unreadable(&mut self, sender: &PublicKey) -> Option<()> {
+        self.open.custody()?;
+        let mut hybrid = self.open.hybrid()?;
+        hybrid.note_unreadable(&mut self.cx, sender)?;
+        hybrid.plan(sender, Errand::Offer, self.cx.now.plus(LIVE_HEALING));
+        Some(())
     }
 
     /// Spec LET-3, LET-4.
@@ -118,6 +136,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         crypto::scrub();
         if let Some(reply) = reply {
             self.mail_letter(at, &reply);
+            self.offer_after(at, Span::ZERO);
         }
         self.outdate_prekey(at, letter.prekey);
         if self.current_key(&peer) != before {

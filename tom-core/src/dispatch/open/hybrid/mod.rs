@@ -149,9 +149,10 @@ impl<K: Keys, C: Suite> Hybrid for World<'_, K, C> {
     fn defers_unreadable(&mut self, arrival: Arrival, bytes: &[u8], trace: &Trace) -> Option<Step> {
         let now = self.cx.now;
         let admission = ports::admission(self);
-        let mut hybrid = self.open.hybrid()?;
+        let hybrid = self.open.hybrid()?;
         let sender = hybrid.state.unreadable_from.take()?;
-        if admission.is_some_and(|door| door.is_blocked(&sender)) {
+        let signs = [false, true].map(|sign| sender.with_sign(sign));
+        if admission.is_some_and(|door| signs.iter().any(|key| door.is_blocked(key))) {
             return None;
         }
         if hybrid.awaits_ciphertext(now, &sender)
@@ -159,8 +160,10 @@ impl<K: Keys, C: Suite> Hybrid for World<'_, K, C> {
         {
             return Some(Ok(None));
         }
+        let awaits_reply = hybrid.pair(&sender).is_some_and(Pair::awaits_reply);
+        self.heal_unreadable(&sender);
         // NO_KEY would make a holder wipe mail that has only overtaken the reply.
-        hybrid.pair(&sender).filter(|pair| pair.awaits_reply())?;
+        let mut hybrid = self.open.hybrid().filter(|_| awaits_reply)?;
         hybrid.plan(&sender, Errand::Ask, now);
         Some(Err(DropReason::BadSeal.into()))
     }
