@@ -147,24 +147,23 @@ impl<'a> Guard<'a> {
 
     /// Spec TOP-6.
     fn at_topic(&self, who: &PublicKey, topic: Name, grant: &[u8]) -> Result<Pass, Reason> {
-        let Some(owner) = topic.owner.filter(|owner| owner != who) else {
+        if topic.owner.is_none_or(|owner| owner == *who) {
             let has_none = grant.is_empty();
             return has_none.then_some(Pass::STRANGER).ok_or(Reason::NotAllowed);
-        };
-        let grant = Grant::parse(grant).ok_or(Reason::NotAllowed)?;
-        let terms = grant.last().terms;
-        let is_for_this = grant.issuer() == owner
-            && grant.scope() != Some(Scope::Service)
-            && terms.holder == *who
-            && terms.service == topic.service
-            && terms.rights & PUBLISH != 0;
-        if !is_for_this {
-            return Err(Reason::NotAllowed);
         }
-        if self.services.is_shut(&grant) {
+        let grant = grant_to_publish(who, topic, grant).ok_or(Reason::NotAllowed)?;
+        // A publisher's own node is no door: each subscriber judges for itself.
+        if *who != self.own && self.services.is_in_doubt(&grant) {
             return Err(Reason::Revoked);
         }
         self.by_grant(grant)
+    }
+
+    /// Whether only the doubt about its grant keeps a publisher out. Spec SRV-18.
+    pub(crate) fn is_shut_out(&self, who: &PublicKey, topic: Name, grant: &[u8]) -> bool {
+        let in_doubt =
+            grant_to_publish(who, topic, grant).filter(|it| self.services.is_in_doubt(it));
+        !self.ports.is_blocked(who) && in_doubt.is_some_and(|grant| self.by_grant(grant).is_ok())
     }
 
     fn by_grant(&self, grant: Grant) -> Result<Pass, Reason> {
@@ -172,4 +171,16 @@ impl<'a> Guard<'a> {
             .check_still_holds(&grant, self.ports, self.time)?;
         Ok(Pass::granted(grant))
     }
+}
+
+/// The grant, if it is the owner's for this publisher and topic.
+fn grant_to_publish(who: &PublicKey, topic: Name, grant: &[u8]) -> Option<Grant> {
+    let grant = Grant::parse(grant)?;
+    let terms = grant.last().terms;
+    let is_for_this = Some(grant.issuer()) == topic.owner
+        && grant.scope() != Some(Scope::Service)
+        && terms.holder == *who
+        && terms.service == topic.service
+        && terms.rights & PUBLISH != 0;
+    is_for_this.then_some(grant)
 }

@@ -49,6 +49,8 @@ macro_rules! kinds {
 kinds! {
     /// The recent jumps of the clock. Messages in the spool, which come next, depend on them.
     Jumps = 0x7f,
+    /// The user has turned the slowing of strangers off.
+    Unslowed = 0x8e,
     Contact = 0x8f,
     Blocked = 0x90,
     Port = 0x91,
@@ -75,7 +77,8 @@ impl Kind {
     /// Spec DRV-35.
     const fn is_decision(self) -> bool {
         match self {
-            Self::Contact
+            Self::Unslowed
+            | Self::Contact
             | Self::Blocked
             | Self::Port
             | Self::Revoked

@@ -39,6 +39,8 @@ impl Request {
             | Self::Post(_)
             | Self::PostFile(_)
             | Self::FetchFile(_) => Some(Change::Mail),
+            Self::SlowStrangers(request) if request.only_taken => None,
+            Self::SlowStrangers(_) => Some(Change::Decision),
             // It changes nothing while it waits for room. Its reply is held once its message is accepted.
             Self::Submit(_) => None,
             // The core signs an anchor only once its record is stored.
@@ -59,7 +61,6 @@ impl Request {
             | Self::Anchor(_)
             | Self::Ports(_)
             | Self::Blocked(_)
-            | Self::SlowStrangers(_)
             | Self::Contacts(_)
             | Self::People(_)
             | Self::SafetyNumber(_)

@@ -203,6 +203,25 @@ pub enum Event {
         /// The most entries that the table can have.
         capacity: u32,
     },
+    /// A stranger writes faster than its messages are read, and has to wait. The event comes once an hour at most, and
+    /// `status` lists all who wait.
+    #[non_exhaustive]
+    Slowed {
+        /// The stranger's address.
+        peer: Address,
+    },
+    /// A publication was refused, because a revocation of its grant may have been lost. `confirm_grants` ends that. The
+    /// event comes once a minute for a topic at most.
+    #[non_exhaustive]
+    #[cfg_attr(tom_router, serde(skip))]
+    PublisherShut {
+        /// The topic's id.
+        topic: Hex,
+        /// The publisher's address.
+        publisher: Address,
+        /// The topic's owner, who has issued the grant.
+        issuer: Address,
+    },
     /// The driver cannot write its store, or has left a record unanswered for 30 s. Messages wait until it works.
     StoreFails,
     /// The driver can write its store again.
@@ -284,6 +303,8 @@ impl Event {
             | Self::Declined { .. }
             | Self::Post { .. }
             | Self::Proven { .. }
+            | Self::Slowed { .. }
+            | Self::PublisherShut { .. }
             | Self::StoreFails
             | Self::StoreWorks
             | Self::Missed { .. } => return None,

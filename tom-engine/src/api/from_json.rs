@@ -129,6 +129,10 @@ macro_rules! parsed_from_text {
 parsed_from_text!(Address, Hex, Id);
 
 impl FromJson for MessageId {
+    #[expect(
+        deprecated,
+        reason = "JSON has only half of it, which a client compares as an `Id`"
+    )]
     #[inline]
     fn from_json(json: &Value) -> Result<Self, Malformed> {
         Id::from_json(json).map(Id::message_id)

@@ -21,7 +21,7 @@ impl Port {
     pub(crate) const GROUPS: Self = Self(wire_port::Port([0x67, 0x2d, 0x7d, 0x30]));
     pub(crate) const GROUPS_LIVE: Self = Self(wire_port::Port([0xc4, 0x2e, 0x92, 0x95]));
     pub(crate) const TOPICS: Self = Self(wire_port::Port([0xc6, 0x37, 0x97, 0x9b]));
-    pub(crate) const DISCARD: Self = Self(wire_port::Port([0xb2, 0x0e, 0x49, 0x2a]));
+    pub(crate) const DISCARD: Self = Self(wire_port::Port::DISCARD);
     pub(crate) const CHANNELS: Self = Self(wire_port::Port([0x6a, 0x8a, 0x9e, 0x1d]));
 
     /// The port with a name such as `org.example.chat`. On `tom.discard`, a node proves a message and keeps nothing.

@@ -207,6 +207,8 @@ replies! {
         declared: Vec<Relay>,
         /// The handles of the neighbours to try next.
         backups: Vec<String>,
+        /// How many nodes have yet to confirm that they have deleted a recalled message. Null unless it has expired or was recalled.
+        recalling_at: Option<u32>,
     }
     /// One transmission of a message.
     Attempt {
@@ -378,6 +380,7 @@ impl From<MessagePath> for Path {
             attempts: attempts.collect(),
             declared: path.relays().map(Relay::from).collect(),
             backups: path.backups().iter().map(ToString::to_string).collect(),
+            recalling_at: None,
         }
     }
 }

@@ -32,7 +32,7 @@ requests! {
     }
     /// Lists the outgoing messages that are still under way, oldest first.
     "outbox" Outbox -> Vec<reply::Unsettled> {}
-    /// Stops sending a message, and tells the nodes that hold it to delete it.
+    /// Stops sending a message, and tells the nodes that hold it to delete it. The request `path` says whether they have.
     "recall" Recall -> reply::Done {
         /// The id of the message to recall.
         id: Id,
@@ -131,11 +131,12 @@ requests! {
     }
     /// Lists the blocked addresses.
     "blocked" Blocked -> Vec<Address> {}
-    /// Sets whether a stranger's messages are taken ever more slowly. Contacts and named ports are never slowed. It is on in `tom node` and off in a library, at each start.
+    /// Sets whether a stranger's messages are taken ever more slowly. Contacts and named ports are never slowed. It is on in `tom node` and off in a library. Once it is turned off, it stays off across restarts.
     "slow_strangers" SlowStrangers -> reply::Done {
         /// Whether to slow strangers.
         on: bool,
         [/** Whether the messages that a program has taken count too, as they should if a person has to read them. Over the local API this ends with the connection. */ taken: bool],
+        [/** Whether to change only `taken`, and leave slowing on or off as it is. A node of release 0.5 ignores this. */ only_taken: bool],
     }
     /// Lists the contacts: those whom the user has written to, offered a file, invited to a group or joined.
     [skip] "contacts" Contacts -> Vec<reply::Contact> {}

@@ -183,7 +183,8 @@ impl FromStr for Hex {
 }
 
 impl Id {
-    /// Converts this id to a [`MessageId`] by which the core finds the outgoing message.
+    /// Pads this id with zeros. The core finds an outgoing message by the result, which equals no id that it reports.
+    #[deprecated(note = "compare ids as `Id`, and give them to requests")]
     #[must_use]
     pub fn message_id(self) -> MessageId {
         let mut bytes = [0; 16];

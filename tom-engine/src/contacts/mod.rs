@@ -10,29 +10,26 @@ use tom_core::identity::PublicKey;
 use crate::Config;
 use crate::api::reply::Contact;
 use crate::output::Outputs;
-use crate::people::StoredBook;
-use crate::sorted::SortedMap;
+use crate::people::{AddressBook, StoredBook};
+use crate::sorted::{SortedMap, SortedSet};
 use crate::store_key::{BadRecord, Kind};
 use crate::wire::Reader;
 use earlier::Earlier;
 
 /// Beyond this many, the one that the user has turned to least recently is forgotten.
 const MAX_CONTACTS: usize = 4_096;
-/// Follows the key in the record of a pinned contact. Spec HYB-22.
+/// There is room for the pins of all contacts, and of all names and marks in the address book.
+const MAX_PINS: usize = MAX_CONTACTS + 2 * AddressBook::CAPACITY;
+/// One of these follows the key in the record of a pinned peer. The second makes no contact. Spec HYB-22.
 const PINNED: u8 = 1;
-
-#[derive(Debug, Default)]
-struct Made {
-    /// The number of the user's last act towards it.
-    act: u64,
-    is_pinned: bool,
-}
+const ONLY_PINNED: u8 = 2;
 
 #[derive(Debug)]
 pub(crate) struct ContactList {
-    /// Those whom the user has written to or joined.
-    made: SortedMap<PublicKey, Made>,
+    /// Those whom the user has written to or joined, each with the number of the last such act.
+    made: SortedMap<PublicKey, u64>,
     acts: u64,
+    pinned: SortedSet<PublicKey>,
     /// A node without ports has no guard, and so needs no list.
     is_kept: bool,
     is_stored: bool,
@@ -55,6 +52,7 @@ impl ContactList {
         Self {
             made: SortedMap::new(),
             acts: 0,
+            pinned: SortedSet::new(),
             is_kept: config.ports,
             is_stored: config.stores_contacts,
             named: BTreeSet::new(),
@@ -67,6 +65,16 @@ impl ContactList {
 
     pub(crate) fn has(&self, peer: &PublicKey) -> bool {
         self.made.contains_key(peer) || self.named.contains(peer) || self.people.has_name(peer)
+    }
+
+    /// All whose pins belong in a backup: the contacts, and whoever is verified. Some may come twice.
+    pub(crate) fn known(&self) -> impl Iterator<Item = &PublicKey> {
+        let in_book = self.people.addresses();
+        self.made.keys().chain(&self.named).chain(in_book)
+    }
+
+    fn knows(&self, peer: &PublicKey) -> bool {
+        self.has(peer) || self.people.is_verified(peer)
     }
 
     /// Leaves out the node itself, which [`Self::begin`] may have added.
@@ -86,11 +94,11 @@ impl ContactList {
     /// Returns the one that has made room.
     fn insert(&mut self, peer: PublicKey) -> Option<PublicKey> {
         self.acts += 1;
-        self.made.entry(peer).or_default().act = self.acts;
+        self.made.insert(peer, self.acts);
         if self.made.len() <= MAX_CONTACTS {
             return None;
         }
-        let (&oldest, _) = self.made.iter().min_by_key(|(_, made)| made.act)?;
+        let (&oldest, _) = self.made.iter().min_by_key(|(_, act)| **act)?;
         self.made.remove(&oldest);
         Some(oldest)
     }
@@ -110,37 +118,49 @@ impl ContactList {
             return false;
         }
         let is_new = !self.made.contains_key(&peer);
+        let forgotten = self.insert(peer);
         if is_new {
-            self.store(peer, false, outputs);
+            self.store(peer, outputs);
         }
-        if let Some(forgotten) = self.insert(peer)
-            && self.is_stored
-        {
-            outputs.unstore(Kind::Contact.key(forgotten.as_bytes()));
+        if let Some(forgotten) = forgotten {
+            self.store(forgotten, outputs);
         }
         is_new
     }
 
-    fn store(&self, peer: PublicKey, is_pinned: bool, outputs: &mut Outputs) {
-        if self.is_stored {
-            let mut record = peer.as_bytes().to_vec();
-            record.extend(is_pinned.then_some(PINNED));
-            outputs.store(Kind::Contact.key(peer.as_bytes()), record);
+    fn store(&self, peer: PublicKey, outputs: &mut Outputs) {
+        if !self.is_stored {
+            return;
         }
+        let key = Kind::Contact.key(peer.as_bytes());
+        let flag: &[u8] = match (self.made.contains_key(&peer), self.pinned.contains(&peer)) {
+            (true, true) => &[PINNED],
+            (true, false) => &[],
+            (false, true) => &[ONLY_PINNED],
+            (false, false) => return outputs.unstore(key),
+        };
+        outputs.store(key, [peer.as_bytes(), flag].concat());
     }
 
-    /// Does nothing for somebody who is no contact.
-    pub(crate) fn set_pinned(&mut self, peer: PublicKey, is_pinned: bool, outputs: &mut Outputs) {
-        let made = self.made.get_mut(&peer);
-        if let Some(made) = made.filter(|made| made.is_pinned != is_pinned) {
-            made.is_pinned = is_pinned;
-            self.store(peer, is_pinned, outputs);
+    /// Does nothing for somebody who is not [known](Self::known). A pin outlasts its name while there is room.
+    pub(crate) fn pin(&mut self, peer: PublicKey, outputs: &mut Outputs) {
+        if !self.is_kept || !self.knows(&peer) || self.pinned.contains(&peer) {
+            return;
         }
+        if self.pinned.len() >= MAX_PINS {
+            let Some(&spare) = self.pinned.iter().find(|other| !self.knows(other)) else {
+                return;
+            };
+            self.unpin(spare, outputs);
+        }
+        self.pinned.insert(peer);
+        self.store(peer, outputs);
     }
 
-    pub(crate) fn starting_with(&self, start: &[u8]) -> Option<PublicKey> {
-        let mut peers = self.made.keys().copied();
-        peers.find(|peer| peer.as_bytes().starts_with(start))
+    pub(crate) fn unpin(&mut self, peer: PublicKey, outputs: &mut Outputs) {
+        if self.pinned.remove(&peer) {
+            self.store(peer, outputs);
+        }
     }
 
     /// Without a list, the next start would take whomever this node has sent anything for a contact. So before a
@@ -151,14 +171,19 @@ impl ContactList {
         }
     }
 
-    /// Returns the contact, and whether it was pinned.
+    /// Returns the peer, and whether it was pinned.
     pub(crate) fn restore(&mut self, record: &[u8]) -> Result<(PublicKey, bool), BadRecord> {
         self.earlier = None;
         let mut reader = Reader(record);
         let peer = reader.key().ok_or(BadRecord)?;
-        let is_pinned = reader.u8() == Some(PINNED);
-        self.insert(peer);
-        self.made.entry(peer).or_default().is_pinned = is_pinned;
+        let flag = reader.u8();
+        if flag != Some(ONLY_PINNED) {
+            self.insert(peer);
+        }
+        let is_pinned = matches!(flag, Some(PINNED | ONLY_PINNED));
+        if is_pinned {
+            self.pinned.insert(peer);
+        }
         Ok((peer, is_pinned))
     }
 

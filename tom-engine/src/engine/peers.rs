@@ -90,6 +90,7 @@ impl<K: Keys> Engine<K> {
         self.messenger.contacts.set_exclusive(named.is_some());
         self.messenger.contacts.set_named(named.unwrap_or_default());
         self.messenger.forgive_contacts();
+        self.messenger.note_all_pins();
     }
 
     /// The address book as the requests have left it.
@@ -104,5 +105,6 @@ impl<K: Keys> Engine<K> {
     pub fn set_address_book(&mut self, book: AddressBook) {
         self.messenger.contacts.people.take_from_file(book);
         self.messenger.forgive_contacts();
+        self.messenger.note_all_pins();
     }
 }

@@ -110,10 +110,7 @@ impl<K: Keys> Engine<K> {
                 messenger.recall(request.id)?;
                 Handled::OK
             }
-            Request::Path(request) => {
-                let path = messenger.base.node.message_path(request.id.message_id());
-                Now(Reply::Path(path.map(Into::into)))
-            }
+            Request::Path(request) => Now(Reply::Path(messenger.path(request.id))),
             Request::Encryption(request) => {
                 Now(Reply::Encryption(messenger.encryption(&request.address.0)))
             }
@@ -256,6 +253,7 @@ impl<K: Keys> Engine<K> {
                 let people = &mut messenger.contacts.people;
                 let person = people.set_name(&mut messenger.base.outputs, request)?;
                 messenger.forgive_contacts();
+                messenger.note_pin(person.address.0);
                 Now(Reply::Person(person))
             }
             Request::RemoveName(request) => {
@@ -266,6 +264,7 @@ impl<K: Keys> Engine<K> {
             Request::SetVerified(request) => {
                 let people = &mut messenger.contacts.people;
                 let person = people.set_verified(&mut messenger.base.outputs, &request)?;
+                messenger.note_pin(request.address.0);
                 Now(Reply::Person(person))
             }
             Request::SafetyNumber(request) => {

@@ -6,6 +6,7 @@ use tom_core::identity::Keys;
 use tom_core::time::{Instant, Span};
 
 use super::Engine;
+use crate::pacing::Counted;
 use crate::store_key::{BadRecord, Kind};
 use crate::{FileAnswer, FileError, HAS_STREAMS, StoreKey};
 
@@ -60,6 +61,10 @@ impl<K: Keys> Engine<K> {
         } = self;
         messenger.news.is_due = true;
         match kind {
+            Kind::Unslowed => {
+                messenger.pacing.count(messenger.base.now, Counted::None);
+                Ok(())
+            }
             Kind::Contact => messenger.restore_contact(record),
             Kind::Blocked => rooms.ports.restore_block(record),
             Kind::Port => rooms.ports.restore_port(record),
@@ -116,6 +121,9 @@ impl<K: Keys> Engine<K> {
         }
         self.messenger.base.outputs.note_stored(key, version, ok);
         if HAS_STREAMS {
+            while let Some(notice) = self.messenger.base.outputs.take_stored_notice() {
+                let _may_have_expired = self.messenger.confirm(notice);
+            }
             self.rooms.groups.on_stored(&mut self.messenger, key, ok);
         }
         Ok(())

@@ -29,7 +29,8 @@ pub(super) struct Part {
     /// The stay that the user has accepted, or [`Self::NO_CONSENT`].
     pub(super) consent: u32,
     pub(super) inviter: PublicKey,
-    pub(super) has_joined: bool,
+    /// It has been added, or its inviter has said that it cannot add it.
+    pub(super) is_answered: bool,
     /// The number of its last post.
     pub(super) last_number: u32,
     /// When it last accepted, left or was removed.

@@ -3,10 +3,10 @@
 use tom_core::identity::PublicKey;
 use tom_core::time::{Span, UnixTime};
 
-use super::frames::tell_stored;
+use super::frames::{tell_live, tell_stored};
 use super::group::Group;
 use super::{DAY, record};
-use crate::api::{Code, Event, Hex, RequestError};
+use crate::api::{Code, Event, GroupState, Hex, RequestError};
 use crate::context::Context;
 use crate::wire::group::Frame;
 use crate::wire::roster::Change;
@@ -79,35 +79,41 @@ impl Group {
         is_invited
     }
 
-    /// Spec GRP-5.
-    pub(super) fn on_accept(
-        &mut self,
-        cx: &mut dyn Context,
-        key: PublicKey,
-        mut stay: u32,
-        class: u8,
-    ) {
-        if !self.end_invitation(cx, &key, stay) {
-            // It is repeated, late or unasked for.
+    /// Spec GRP-5, GRP-30.
+    pub(super) fn on_accept(&mut self, cx: &mut dyn Context, key: PublicKey, stay: u32, class: u8) {
+        let was_invited = self.end_invitation(cx, &key, stay);
+        if was_invited && self.add(cx, key, stay, class) || self.is_member(&key) {
             return;
         }
+        // Anybody who knows the group's id could fill the outbox otherwise.
+        if was_invited {
+            let _the_outbox_may_be_full = tell_stored(cx, &self.id, key, &Frame::Decline(stay));
+        } else {
+            tell_live(cx, &self.id, key, &Frame::Decline(stay));
+        }
+    }
+
+    /// Returns false if the invitation has become void.
+    fn add(&mut self, cx: &mut dyn Context, key: PublicKey, mut stay: u32, class: u8) -> bool {
         let last_stay = self.roster.removed_stay(&key);
         if planted!(stay_fixed_late) {
             stay = last_stay + 1;
         }
         if stay <= last_stay {
             // An admin has ended this stay since the invitation.
-            return;
+            return false;
         }
         // Another admin may have added it already.
         let newcomers = usize::from(!self.is_member(&key));
         if self.current.check_room(newcomers, Some(class)).is_err() {
             // The group has filled up, or is too large for a member on a radio.
-            return;
+            return false;
         }
-        let _this_node_may_be_no_admin_any_more = self.sign(cx, Change::Add { key, stay, class });
+        // This node may be no admin any more.
+        self.sign(cx, Change::Add { key, stay, class }).is_ok()
     }
 
+    /// Somebody declines this node's invitation, or its own inviter cannot add it. Spec GRP-30.
     pub(super) fn on_decline(&mut self, cx: &mut dyn Context, key: PublicKey, stay: u32) {
         if self.end_invitation(cx, &key, stay) {
             cx.emit(Event::Declined {
@@ -115,6 +121,12 @@ impl Group {
                 by: key.into(),
                 dropped: false,
             });
+        } else if self.state == GroupState::Joining
+            && (self.part.inviter, self.part.consent) == (key, stay)
+        {
+            // The consent stays, since another inviter may still add this node.
+            self.part.is_answered = true;
+            self.is_stale = true;
         }
     }
 

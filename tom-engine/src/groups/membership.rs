@@ -38,7 +38,7 @@ fn state_of(group: &Group, own: &PublicKey) -> GroupState {
         .is_some_and(|member| member.stay >= part.consent);
     if is_added {
         GroupState::Member
-    } else if part.has_joined || group.roster.removed_stay(own) >= part.consent {
+    } else if part.is_answered || group.roster.removed_stay(own) >= part.consent {
         GroupState::Left
     } else {
         GroupState::Joining
@@ -117,7 +117,7 @@ impl Group {
         }
         let has_new_state = self.state != former_state;
         if has_new_state {
-            self.part.has_joined |= self.state == GroupState::Member;
+            self.part.is_answered |= self.state == GroupState::Member;
             self.part.since = cx.time();
             self.catching_up.begin(now);
             record::store_group(cx, self);

@@ -88,7 +88,7 @@ pub(super) fn store_group(cx: &mut dyn Context, group: &Group) {
     let fields: [&[u8]; 6] = [
         &part.consent.to_le_bytes(),
         part.inviter.as_bytes(),
-        &[part.has_joined.into()],
+        &[part.is_answered.into()],
         &part.last_number.to_le_bytes(),
         &part.since.as_secs().to_le_bytes(),
         &group.roster.charter.to_bytes(),
@@ -100,7 +100,7 @@ fn read_group(reader: &mut Reader<'_>) -> Option<Group> {
     let part = Part {
         consent: reader.u32()?,
         inviter: reader.key()?,
-        has_joined: reader.flag()?,
+        is_answered: reader.flag()?,
         last_number: reader.u32()?,
         since: read_time(reader)?,
     };

@@ -72,7 +72,7 @@ impl Table {
         let part = Part {
             consent: stay,
             inviter,
-            has_joined: inviter == own,
+            is_answered: inviter == own,
             last_number: 0,
             since: cx.time(),
         };

@@ -25,7 +25,7 @@ use crate::base::Base;
 use crate::sorted::SortedMap;
 use crate::{Output, Transmit};
 use cut_off::CutOff;
-pub(crate) use dial::Purpose;
+pub(crate) use dial::{Purpose, announce_dial};
 use early::EarlyLink;
 pub use fed::LinkEvent;
 pub(crate) use fed::report_lost;

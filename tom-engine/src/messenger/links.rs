@@ -10,6 +10,7 @@ use tom_core::identity::{Keys, PublicKey};
 
 use super::Messenger;
 use crate::address::candidate_list;
+use crate::links::announce_dial;
 use crate::{Link, LinkEvent};
 
 impl<K: Keys> Messenger<K> {
@@ -94,6 +95,10 @@ impl<K: Keys> Messenger<K> {
     /// Tells the core of a link. Returns whether it had room.
     fn offer_link(&mut self, id: LinkId, link: &Link) -> bool {
         self.resume_place();
+        // Its dials go on without the engine.
+        if self.network.is_kept(&link.peer) {
+            announce_dial(&mut self.base, &link.peer);
+        }
         // A stream shows no UDP address. Spec NLK-38.
         let observed = if link.transport.is_udp() {
             candidate_list(&[link.remote])
@@ -109,6 +114,10 @@ impl<K: Keys> Messenger<K> {
             observed: &observed,
         };
         let has_room = matches!(self.link_input(up), Verdict::Accepted(_));
+        if !has_room {
+            // Its handshake has kept the NAT open.
+            announce_dial(&mut self.base, &link.peer);
+        }
         // Either end may be behind Tor. Spec RNG-31.
         let may_pause = link.transport == crate::TransportKind::Tcp || self.network.is_proxied;
         if has_room && may_pause && self.base.node.settings().open.is_some() {

@@ -1,5 +1,7 @@
 //! Tells the [pacing](crate::pacing) who is a stranger, and what became of its messages.
 
+use alloc::vec::Vec;
+
 use tom_core::api::{Command, DeliveryId};
 use tom_core::config::MAX_LIFE;
 use tom_core::identity::{Keys, PublicKey};
@@ -7,13 +9,27 @@ use tom_core::time::Span;
 
 use super::Messenger;
 use crate::Port;
+use crate::api::Event;
 use crate::api::request::SlowStrangers;
 use crate::pacing::Counted;
 use crate::ports::Ports;
+use crate::store_key::Kind;
 
 impl<K: Keys> Messenger<K> {
     pub(crate) fn slow_strangers(&mut self, request: &SlowStrangers) {
-        let counted = match (request.on, request.taken) {
+        let was_on = self.pacing.is_on();
+        let is_on = if request.only_taken {
+            was_on
+        } else {
+            request.on
+        };
+        let key = Kind::Unslowed.only_key();
+        if !request.only_taken && !is_on {
+            self.base.outputs.store(key, Vec::new());
+        } else if is_on && !was_on {
+            self.base.outputs.unstore(key);
+        }
+        let counted = match (is_on, request.taken) {
             (false, _) => Counted::None,
             (true, false) => Counted::Unread,
             (true, true) => Counted::All,
@@ -29,7 +45,7 @@ impl<K: Keys> Messenger<K> {
     /// The contacts are not restored yet, so they are forgiven afterwards. Spec PAC-1.
     pub(super) fn charge_restored(&mut self, from: &PublicKey, port: Port, age: Span) {
         if port == Port::default() && age < MAX_LIFE {
-            self.pacing.charge(self.base.now, from, from.handle());
+            self.pacing.charge_restored(self.base.now, from);
         }
     }
 
@@ -47,6 +63,10 @@ impl<K: Keys> Messenger<K> {
             let party = Port::default().party(sender.handle());
             self.arrivals
                 .note_pause(self.base.now, party, Span::from_secs(seconds.into()));
+            if seconds > 0 && self.pacing.is_time_to_report(self.base.now) {
+                let peer = sender.into();
+                self.base.outputs.emit(Event::Slowed { peer });
+            }
             // A notice would show that this node is there. Spec PRT-14.
             if !ports.is_blocked(&sender) {
                 let _only_a_hint = self.command(Command::Pause(sender, seconds));

@@ -1,4 +1,6 @@
-//! A contact's pin is also in its record, so that a backup holds it. Spec HYB-22.
+//! The pin of somebody whom the user knows is also in a decision, so that a backup holds it. Spec HYB-22.
+
+use alloc::vec::Vec;
 
 use tom_core::api::{Command, Protection, RecordKey};
 use tom_core::error::Refusal;
@@ -14,16 +16,27 @@ impl<K: Keys> Messenger<K> {
     }
 
     /// Copies the core's pin, if it has one. A volatile node keeps none: it would have no key after any restart.
-    pub(super) fn note_pin(&mut self, peer: PublicKey) {
+    pub(crate) fn note_pin(&mut self, peer: PublicKey) {
         if self.base.node.settings().durable && self.is_pinned(&peer) {
-            self.contacts.set_pinned(peer, true, &mut self.base.outputs);
+            self.contacts.pin(peer, &mut self.base.outputs);
         }
     }
 
     /// The id of a pair's record is the start of the peer's key.
     pub(super) fn note_changed_pair(&mut self, record: RecordKey) {
-        if let Some(peer) = self.contacts.starting_with(&record.id) {
+        let is_its = |peer: &&PublicKey| peer.as_bytes().starts_with(&record.id);
+        let peer = self.contacts.known().find(is_its).copied();
+        if let Some(peer) = peer {
             self.note_pin(peer);
+        }
+    }
+
+    /// Call it when all records are restored, and when the driver has named others.
+    pub(crate) fn note_all_pins(&mut self) {
+        if !self.records.is_restoring() {
+            for peer in Vec::from_iter(self.contacts.known().copied()) {
+                self.note_pin(peer);
+            }
         }
     }
 
@@ -42,8 +55,7 @@ impl<K: Keys> Messenger<K> {
 
     pub(crate) fn unpin(&mut self, peer: PublicKey) -> Result<(), Refusal> {
         self.command(Command::Unpin(peer))?;
-        self.contacts
-            .set_pinned(peer, false, &mut self.base.outputs);
+        self.contacts.unpin(peer, &mut self.base.outputs);
         Ok(())
     }
 
@@ -51,7 +63,6 @@ impl<K: Keys> Messenger<K> {
     pub(crate) fn restore_contact(&mut self, record: &[u8]) -> Result<(), BadRecord> {
         let (peer, was_pinned) = self.contacts.restore(record)?;
         if !was_pinned {
-            self.note_pin(peer);
             return Ok(());
         }
         if !self.is_pinned(&peer) {

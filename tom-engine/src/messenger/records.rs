@@ -191,6 +191,7 @@ impl<K: Keys> Messenger<K> {
     pub(crate) fn end_restoring(&mut self) {
         if self.records.restoring.take().is_some() {
             self.forgive_contacts();
+            self.note_all_pins();
             for answer in core::mem::take(&mut self.records.deferred) {
                 let _not_deferred_again = self.feed_or_defer(answer);
             }

@@ -2,8 +2,8 @@
 
 use alloc::vec::Vec;
 
-use tom_core::api::{Command, Outgoing, Policy, Protection};
-use tom_core::error::Refusal;
+use tom_core::api::{Command, MessageState, Outgoing, Policy, Protection};
+use tom_core::error::{Misuse, Refusal};
 use tom_core::identity::{Keys, PublicKey};
 use tom_core::report::{PeerInfo, UnsettledMessage};
 use tom_core::time::{Instant, Span};
@@ -60,10 +60,23 @@ impl<K: Keys> Messenger<K> {
 
     pub(crate) fn recall(&mut self, id: Id) -> Result<(), Refusal> {
         let spool = self.spool.get_mut();
-        if !spool.is_some_and(|spool| spool.recall(id.0, &mut self.base.outputs)) {
-            self.command(Command::Recall(id.message_id()))?;
+        if spool.is_some_and(|spool| spool.recall(id.0, &mut self.base.outputs)) {
+            return Ok(());
         }
+        let id = self.base.node.whole_id(id.0);
+        let id = id.ok_or(Refusal::Misuse(Misuse::UnknownId))?;
+        self.command(Command::Recall(id))?;
         Ok(())
+    }
+
+    pub(crate) fn path(&mut self, id: Id) -> Option<reply::Path> {
+        let node = &mut self.base.node;
+        let id = node.whole_id(id.0)?;
+        let mut path = reply::Path::from(node.message_path(id)?);
+        if path.state.0 == MessageState::Expired {
+            path.recalling_at = Some(node.unconfirmed_holders(id));
+        }
+        Some(path)
     }
 
     /// The messages under way, oldest first, and then those that wait in the store. Their ages include earlier runs.

@@ -95,6 +95,7 @@ impl Outputs {
     /// removes it.
     pub(crate) fn store(&mut self, key: StoreKey, bytes: Vec<u8>) {
         if self.is_stored(key) {
+            self.note_decision();
             self.push(Output::Store {
                 key,
                 version: 1,

@@ -3,9 +3,10 @@
 //! A driver stores in the order of the outputs, but does not answer a removal. So the engine follows a request's changes
 //! with an empty record, the barrier, and holds the reply until the driver has answered that.
 
-use alloc::collections::BTreeSet;
+use alloc::collections::{BTreeSet, VecDeque};
 use alloc::vec::Vec;
 
+use tom_core::api::DeliveryId;
 use tom_core::error::Refusal;
 
 use super::{Output, Outputs};
@@ -37,12 +38,20 @@ pub(super) struct Waiting {
     stored: u32,
     /// The messages of the core's outbox whose last write failed. The core offers them again.
     unstored: BTreeSet<StoreKey>,
+    /// The version of the barrier that follows the last decision, until that is stored.
+    decided: Option<u32>,
+    /// The messages whose proofs wait, each with its barrier. They are a part of the core's inbox.
+    notices: VecDeque<(DeliveryId, u32)>,
 }
 
 impl Waiting {
     /// An answer for a barrier that was never output must release nothing.
     const fn has_written(&self, version: u32) -> bool {
         self.written.wrapping_sub(version).cast_signed() >= 0
+    }
+
+    const fn has_stored(&self, version: u32) -> bool {
+        self.stored.wrapping_sub(version).cast_signed() >= 0
     }
 }
 
@@ -70,6 +79,28 @@ impl Outputs {
         }
     }
 
+    /// Call it for each record that is written. Those of a node that is not durable are all decisions.
+    pub(super) const fn note_decision(&mut self) {
+        self.replies.decided = Some(self.replies.written.wrapping_add(1));
+    }
+
+    /// Holds back the proof of a message that may have led to a decision, until that is on disk. Returns false if there
+    /// is no need: a durable node has stored the message itself. Spec DRV-44.
+    pub(crate) fn hold_notice(&mut self, id: DeliveryId) -> bool {
+        let barrier = self.replies.decided.filter(|_| !self.is_durable);
+        self.replies.notices.extend(barrier.map(|it| (id, it)));
+        barrier.is_some()
+    }
+
+    /// The next such message that may be confirmed.
+    pub(crate) fn take_stored_notice(&mut self) -> Option<DeliveryId> {
+        let (id, barrier) = *self.replies.notices.front()?;
+        self.replies.has_stored(barrier).then(|| {
+            self.replies.notices.pop_front();
+            id
+        })
+    }
+
     pub(crate) fn cancel_reply(&mut self, id: RequestId) {
         self.replies.changing.remove(&id);
         self.replies.held.retain(|held| held.id != id);
@@ -91,8 +122,9 @@ impl Outputs {
     /// Call it when nothing else is left to do, so that it follows every record. Returns false if no reply needs one.
     pub(crate) fn write_barrier(&mut self) -> bool {
         let version = self.replies.written.wrapping_add(1);
-        let newest = self.replies.held.last();
-        if newest.is_none_or(|held| held.barrier != version) {
+        let of_reply = self.replies.held.last().map(|held| held.barrier);
+        let of_notice = self.replies.notices.back().map(|(_, barrier)| *barrier);
+        if ![of_reply, of_notice].contains(&Some(version)) {
             return false;
         }
         self.replies.written = version;
@@ -114,11 +146,14 @@ impl Outputs {
     pub(crate) fn note_stored(&mut self, key: StoreKey, version: u32, ok: bool) {
         if !ok && (key.is_above() || key.is_spooled() || key == StoreKey::CONTACTS) {
             // Nobody writes these again.
+            self.replies.notices.clear();
             for Held { id, .. } in core::mem::take(&mut self.replies.held) {
                 self.reply(id, Err(RequestError::NotStored));
             }
         } else if key == StoreKey::BARRIER && self.replies.has_written(version) {
             self.replies.stored = version;
+            self.replies.decided =
+                (self.replies.decided).filter(|it| !self.replies.has_stored(*it));
             self.release_replies();
         }
     }

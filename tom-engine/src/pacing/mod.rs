@@ -43,6 +43,8 @@ pub(crate) struct Pacing {
     next_decay: Instant,
     /// When a pause is next to be told of or ended.
     next_notice: Option<Instant>,
+    /// When the application last heard of a pause.
+    reported_at: Option<Instant>,
     /// The peers that slow this node, and when each pause ends.
     slowed_by: Vec<(PublicKey, Instant)>,
 }
@@ -59,6 +61,7 @@ impl Pacing {
             total_debt: 0,
             next_decay: now.plus(HOUR),
             next_notice: None,
+            reported_at: None,
             slowed_by: Vec::new(),
         }
     }
@@ -73,6 +76,19 @@ impl Pacing {
         if counted == Counted::None {
             self.forgive(now, &|_| true);
         }
+    }
+
+    pub(crate) fn is_on(&self) -> bool {
+        self.counted != Counted::None
+    }
+
+    /// True once an hour at most, so that nobody fills a log. Spec PAC-7.
+    pub(crate) fn is_time_to_report(&mut self, now: Instant) -> bool {
+        let is_time = self.reported_at.is_none_or(|at| now.since(at) >= HOUR);
+        if is_time {
+            self.reported_at = Some(now);
+        }
+        is_time
     }
 
     pub(crate) fn knows(&self, sender: Handle) -> bool {
@@ -103,6 +119,15 @@ impl Pacing {
         let (_, stranger) = self.strangers.entry(handle).or_insert_with(new);
         stranger.charge(now, self.total_debt);
         self.total_debt += 1;
+    }
+
+    /// The same for one that came before the last start, and so says nothing of its sender's pace.
+    pub(crate) fn charge_restored(&mut self, now: Instant, from: &PublicKey) {
+        let handle = from.handle();
+        self.charge(now, from, handle);
+        if let Some((_, stranger)) = self.strangers.get_mut(&handle) {
+            stranger.forget_pace();
+        }
     }
 
     /// New keys must not flush a large debt. Spec PAC-4.
@@ -222,7 +247,7 @@ impl Pacing {
         let describe = |(key, stranger): &(PublicKey, Stranger)| Slowed {
             address: (*key).into(),
             debt: stranger.debt,
-            interval_ms: stranger.cost_ms(self.total_debt),
+            interval_ms: stranger.cost_ms(now, self.total_debt),
         };
         slowed.take(MAX_LISTED).map(describe).collect()
     }

@@ -10,6 +10,11 @@ const MAX_SURCHARGE: u64 = 16;
 /// At this debt a message costs years. The limit only keeps the arithmetic in range.
 const MAX_PRICED_DEBT: u64 = 32 * SCALE;
 const PASSES_PER_MESSAGE: u16 = 16;
+/// A message of a sender that keeps this pace never costs more. Spec PAC-10.
+const STEADY_MS: i64 = 50_000;
+/// How far a new sender may be ahead of that pace, and how much of a silence it can make up for.
+const FIRST_SLACK_MS: i64 = 3_600_000;
+const MAX_SLACK_MS: i64 = 24 * FIRST_SLACK_MS;
 /// Each pause costs two notices.
 const LEAST_PAUSE: Span = Span::from_secs(10);
 
@@ -18,6 +23,8 @@ pub(super) struct Stranger {
     pub(super) debt: u32,
     /// Its credit after its last message.
     credit_ms: u64,
+    /// How far it was behind the steady pace then. A flood makes this negative.
+    slack_ms: i64,
     last_message: Instant,
     pub(super) passes: u16,
     passes_lapse: Instant,
@@ -37,6 +44,7 @@ impl Stranger {
         Self {
             debt: 0,
             credit_ms: MINUTE.as_millis(),
+            slack_ms: FIRST_SLACK_MS,
             last_message: now,
             passes: 0,
             passes_lapse: now,
@@ -46,7 +54,27 @@ impl Stranger {
     }
 
     /// What its next message costs. `total` is the sum of all debts.
-    pub(super) fn cost_ms(&self, total: u64) -> u64 {
+    pub(super) fn cost_ms(&self, now: Instant, total: u64) -> u64 {
+        let price = self.price_ms(total);
+        if self.slack_ms_at(now) < 0 {
+            price
+        } else {
+            price.min(STEADY_MS.unsigned_abs())
+        }
+    }
+
+    fn slack_ms_at(&self, now: Instant) -> i64 {
+        let silence = now.since(self.last_message).as_millis();
+        let slack = self.slack_ms.saturating_add_unsigned(silence);
+        slack.min(MAX_SLACK_MS)
+    }
+
+    pub(super) const fn forget_pace(&mut self) {
+        self.slack_ms = FIRST_SLACK_MS;
+    }
+
+    /// Spec PAC-3.
+    fn price_ms(&self, total: u64) -> u64 {
         let own = u64::from(self.debt);
         let others = total.saturating_sub(own);
         let factor = (SCALE + others).min(MAX_SURCHARGE * SCALE);
@@ -68,7 +96,11 @@ impl Stranger {
         if self.has_pass(now) {
             return Span::ZERO;
         }
-        Span::from_millis(self.cost_ms(total).saturating_sub(self.credit_ms_at(now)))
+        let credit = self.credit_ms_at(now);
+        let until_paid = self.price_ms(total).saturating_sub(credit);
+        let ahead = self.slack_ms_at(now).min(0).unsigned_abs();
+        let until_steady = ahead.max(STEADY_MS.unsigned_abs().saturating_sub(credit));
+        Span::from_millis(until_paid.min(until_steady))
     }
 
     /// Returns whether a pause begins.
@@ -95,8 +127,10 @@ impl Stranger {
         if self.has_pass(now) {
             self.passes -= 1;
         } else {
-            let left = self.credit_ms_at(now).saturating_sub(self.cost_ms(total));
+            let cost = self.cost_ms(now, total);
+            let left = self.credit_ms_at(now).saturating_sub(cost);
             self.credit_ms = left.min(MINUTE.as_millis());
+            self.slack_ms = self.slack_ms_at(now) - STEADY_MS;
             self.last_message = now;
         }
         self.debt = self.debt.saturating_add(1);

@@ -42,6 +42,15 @@ impl StoredBook {
         self.named.contains(address)
     }
 
+    pub(crate) fn is_verified(&self, address: &PublicKey) -> bool {
+        self.book.verified.contains(address)
+    }
+
+    /// Those with a name, and then the verified ones.
+    pub(crate) fn addresses(&self) -> impl Iterator<Item = &PublicKey> {
+        self.named.iter().chain(&self.book.verified)
+    }
+
     pub(crate) fn take_from_file(&mut self, book: AddressBook) {
         self.book = book;
         self.is_in_file = true;

@@ -23,7 +23,11 @@ impl Rooms {
             let header = PortHeader::new(notice.port.0, 0);
             self.on_frame(cx, notice.from, notice.written, header, &notice.payload);
             // Only now, so that what the room has stored is durable before the message's own record is gone.
-            cx.confirm(notice.id);
+            if notice.port == Port::DISCARD {
+                cx.confirm_live(notice.id);
+            } else if !cx.outputs().hold_notice(notice.id) {
+                cx.confirm(notice.id);
+            }
         }
         while let Some(Arrived { from, id, payload }) = cx.news().arrived.pop_front() {
             // First, so that its proof can leave together with the answer.

@@ -98,7 +98,7 @@ fn last_link(grant: &Grant) -> (Hash, u32) {
 
 impl Services {
     /// Spec SRV-18, SRV-19.
-    pub(super) fn is_in_doubt(&self, grant: &Grant) -> bool {
+    pub(crate) fn is_in_doubt(&self, grant: &Grant) -> bool {
         let (id, expiry) = given_link(grant);
         let names = [id, last_link(grant).0, *grant.issuer().as_bytes()];
         let confirmed = &self.doubt.confirmed;
@@ -109,7 +109,7 @@ impl Services {
     }
 
     /// Whether a grant is in doubt, and this node has issued it.
-    pub(crate) fn is_shut(&self, grant: &Grant) -> bool {
+    pub(super) fn is_shut(&self, grant: &Grant) -> bool {
         grant.issuer() == self.own && self.is_in_doubt(grant)
     }
 

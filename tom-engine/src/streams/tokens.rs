@@ -41,6 +41,8 @@ struct Given {
     /// A bit for each of the indices below that, modulo the window.
     seen: [u64; WINDOW as usize / 64],
     used: Instant,
+    /// When this token took the place of another of the same caller.
+    replaced: Option<Instant>,
 }
 
 impl Given {
@@ -76,7 +78,7 @@ struct Held {
 pub(super) enum Opening {
     New,
     Seen,
-    /// It fits no token, and none has been forgotten for this long.
+    /// It fits no token, and none of its caller can have been forgotten for this long.
     Stale(Span),
 }
 
@@ -84,7 +86,7 @@ pub(super) enum Opening {
 pub(crate) struct Tokens {
     given: SortedMap<PublicKey, Given>,
     held: SortedMap<PublicKey, Held>,
-    /// When a token that was given was last forgotten. A start forgets them all.
+    /// When a caller was last forgotten. A start forgets them all.
     forgot: Instant,
     /// Wall time less monotonic time, in milliseconds.
     clock_offset: u64,
@@ -104,13 +106,14 @@ impl Tokens {
 
     /// The token for a caller. The same nonce gets the same token. Spec STR-4.
     pub(crate) fn give(&mut self, now: Instant, caller: PublicKey, nonce: u64) -> u64 {
-        let evicted = match self.given.get(&caller) {
+        let replaced = match self.given.get(&caller) {
             Some(given) if given.nonce == nonce => return given.token,
-            Some(_) => Some(caller),
-            None if self.given.len() < CAPACITY => None,
-            None => self.least_needed_caller(),
+            earlier => earlier.map(|_| now),
         };
-        if let Some(evicted) = evicted {
+        if replaced.is_none()
+            && self.given.len() >= CAPACITY
+            && let Some(evicted) = self.least_needed_caller()
+        {
             self.given.remove(&evicted);
             self.forgot = now;
         }
@@ -121,6 +124,7 @@ impl Tokens {
             top: 0,
             seen: Default::default(),
             used: now,
+            replaced,
         };
         self.given.insert(caller, given);
         token
@@ -141,7 +145,8 @@ impl Tokens {
             given.used = now;
             return given.see(index);
         }
-        Opening::Stale(now.since(self.forgot))
+        let replaced = self.given.get(caller).and_then(|given| given.replaced);
+        Opening::Stale(now.since(replaced.unwrap_or(Instant::ZERO).max(self.forgot)))
     }
 
     /// A step of the clock is the only sign that the machine was put back to a snapshot. The next numbers under its
@@ -301,6 +306,16 @@ mod tests {
             (CAPACITY, CAPACITY)
         );
         assert_eq!(tokens.see(now, &caller, token), Opening::Seen);
+    }
+
+    /// STR-6.
+    #[test]
+    fn the_new_token_of_one_caller_leaves_no_doubt_about_anothers_stale_stream() {
+        let (mut tokens, now) = (Tokens::new(rng(), Instant::ZERO), Instant::from_millis(9));
+        let earlier = tokens.give(Instant::ZERO, key(1), 7);
+        tokens.give(now, key(1), 8);
+        let ages = [1, 2].map(|caller| tokens.see(now, &key(caller), earlier));
+        assert_eq!(ages, [0, 9].map(Span::from_millis).map(Opening::Stale));
     }
 
     #[test]

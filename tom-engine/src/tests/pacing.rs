@@ -151,8 +151,12 @@ fn the_port_that_discards_proves_a_message_and_hands_it_to_nobody() {
         proven(net, FLOODER)
     };
     assert_eq!(send(&mut net), 1);
+    net.host(ANN).disk_hangs = true;
+    assert_eq!(send(&mut net), 2);
+    let now = net.now;
+    net.host(ANN).resume_disk(now);
     net.call(ANN, Block::new(key(FLOODER).into())).unwrap();
-    assert_eq!(send(&mut net), 1);
+    assert_eq!(send(&mut net), 2);
     assert!(net.host(ANN).received.is_empty());
 }
 
@@ -182,4 +186,47 @@ fn a_holder_goes_on_with_a_flood_and_repeats_each_envelope_seldom() {
     let counters = net.host(ANN).engine.status().counters;
     assert!(counters.received > 400, "{counters:?}");
     assert!(counters.seals_opened < 8 * u64::from(held), "{counters:?}");
+}
+
+/// PAC-10.
+#[test]
+fn a_stranger_that_writes_once_a_minute_is_never_slowed() {
+    const MINUTES: usize = 1_200;
+    let mut net = three_nodes();
+    net.host(ANN).unread = Some(VecDeque::new());
+    for number in 0..MINUTES {
+        net.offer((FLOODER, ANN), number..number + 1, 20);
+        net.run(60);
+    }
+    assert_eq!(proven(&mut net, FLOODER), MINUTES);
+    assert_eq!(reported_pauses(&mut net), 0);
+}
+
+fn reported_pauses(net: &mut Net) -> usize {
+    net.host(ANN)
+        .count_events(|event| matches!(event, Event::Slowed { .. }))
+}
+
+/// PAC-7.
+#[test]
+fn the_pauses_of_an_hour_are_reported_once() {
+    let mut net = flooded();
+    net.run(600);
+    assert_eq!(reported_pauses(&mut net), 1);
+}
+
+#[test]
+fn slowing_stays_off_after_a_restart_and_after_a_window_has_come_and_gone() {
+    let mut net = three_nodes();
+    net.call(ANN, SlowStrangers::new(false)).unwrap();
+    start(&mut net, ANN);
+    net.run(60);
+    for is_open in [true, false] {
+        let window = SlowStrangers::new(true).taken(is_open).only_taken(true);
+        net.call(ANN, window).unwrap();
+    }
+    net.host(ANN).unread = Some(VecDeque::new());
+    flood(&mut net, FLOODER);
+    net.run(10);
+    assert_eq!(proven(&mut net, FLOODER), FLOOD);
 }

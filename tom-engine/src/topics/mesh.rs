@@ -11,11 +11,16 @@ use super::subscription::Subscription;
 use super::{Below, shuffle};
 use crate::context::Context;
 use crate::guard::Door;
-use crate::wire::roster::ShortId;
+use crate::wire::roster::{PHONE, ShortId};
 use crate::wire::topic::{Frame, MAX_REFERRALS};
 
 /// A subscriber with this many peers refers any other to them. Spec TOP-4.
 pub(super) const MAX_PEERS: usize = 12;
+const MAX_PEERS_OF_PHONE: usize = 8;
+/// A subscriber with more peers gives some up for each that it has asked itself. Spec TOP-13.
+const ENOUGH_PEERS: usize = 6;
+/// One would keep the number of links in a topic, which newcomers and returns keep raising.
+const GIVEN_UP_AT_ONCE: usize = 2;
 /// A peer that has been silent for this long gets another JOIN, which it has to answer. Spec TOP-5.
 const PROBE_AFTER: Span = Span::from_secs(60);
 /// One that has been silent for this long is taken for gone. Spec TOP-5.
@@ -29,6 +34,8 @@ pub(super) struct Peer {
     pub(super) to_send: VecDeque<ShortId>,
     /// Those to name to it in a HAVE.
     pub(super) to_name: Vec<ShortId>,
+    /// Whether this node has asked it. Those who ask take the places of such peers last.
+    is_chosen: bool,
     last_heard: Instant,
     /// Whether it has been sent a JOIN since then.
     is_probed: bool,
@@ -45,13 +52,24 @@ impl Subscription {
         true
     }
 
-    pub(super) fn has_room_for_peer(&self) -> bool {
-        self.peers.len() < MAX_PEERS
+    /// A node on a radio has only the peers that it has asked itself. Spec TOP-4.
+    pub(super) const fn takes_peers(&self) -> bool {
+        self.class >= PHONE
+    }
+
+    const fn room_for_peers(&self) -> usize {
+        let most = if self.class > PHONE {
+            MAX_PEERS
+        } else {
+            MAX_PEERS_OF_PHONE
+        };
+        most.saturating_sub(self.peers.len())
     }
 
     /// A new peer is eager, and is told of what it may just have missed. Spec TOP-7.
-    fn add_peer(&mut self, now: Instant, key: PublicKey) {
+    fn add_peer(&mut self, now: Instant, key: PublicKey, is_chosen: bool) {
         let peer = Peer {
+            is_chosen,
             is_eager: true,
             to_send: VecDeque::new(),
             to_name: self.cache.own_and_recent(now),
@@ -62,21 +80,50 @@ impl Subscription {
         self.lost.retain(|lost| *lost != key);
     }
 
-    /// Spec TOP-4.
+    /// Spec TOP-4, TOP-12.
     pub(super) fn on_join(&mut self, cx: &mut dyn Context, rng: &mut Drbg, from: PublicKey) {
         let is_peer = self.hear_peer(cx.now(), &from);
         if !is_peer {
-            if !self.takes_peers || !self.has_room_for_peer() {
+            if !self.takes_peers() || !self.make_room_for(cx, rng, from) {
                 self.refer(cx, rng, from);
                 return;
             }
-            self.add_peer(cx.now(), from);
+            self.add_peer(cx.now(), from, false);
         }
         let proof = self.topic.proof(&cx.address(), &from);
         self.topic.send(cx, from, &Frame::Welcome(proof));
     }
 
-    /// Spec TOP-3.
+    /// The peer that makes room is referred to the asker, which has room itself. Spec TOP-12.
+    fn make_room_for(&mut self, cx: &mut dyn Context, rng: &mut Drbg, asker: PublicKey) -> bool {
+        if self.room_for_peers() > 0 {
+            return true;
+        }
+        if !self.refused.insists(cx.now(), asker) {
+            return false;
+        }
+        let spare = self.pick_peer(rng, |_, peer| Some((peer.is_chosen, peer.is_eager)));
+        if let Some(spare) = spare {
+            self.peers.remove(&spare);
+            let proof = self.topic.proof(&cx.address(), &spare);
+            self.topic
+                .send(cx, spare, &Frame::Refer(proof, [asker].into()));
+        }
+        spare.is_some()
+    }
+
+    /// Draws one among the peers with the lowest rank. Those without a rank stay out of it.
+    fn pick_peer(
+        &self,
+        rng: &mut Drbg,
+        rank: impl Fn(&PublicKey, &Peer) -> Option<(bool, bool)>,
+    ) -> Option<PublicKey> {
+        let peers = self.peers.iter();
+        let ranked = peers.filter_map(|(key, peer)| Some((rank(key, peer)?, rng.next_u64(), *key)));
+        ranked.min().map(|(.., key)| key)
+    }
+
+    /// Spec TOP-3, TOP-13.
     pub(super) fn on_welcome(&mut self, cx: &mut dyn Context, rng: &mut Drbg, from: PublicKey) {
         let now = cx.now();
         let was_asked = self.search.note_answer(now, &from);
@@ -85,12 +132,23 @@ impl Subscription {
             // It answers a probe, or both have asked each other at once.
             return;
         }
-        if was_asked && self.has_room_for_peer() {
-            self.add_peer(now, from);
-            self.search.note_new_peer();
-        } else {
+        if !was_asked {
             // It takes this node for its peer, and a REFER ends that.
             self.refer(cx, rng, from);
+            return;
+        }
+        self.add_peer(now, from, true);
+        self.search.note_new_peer();
+        let excess = self.peers.len().saturating_sub(ENOUGH_PEERS);
+        for _ in 0..excess.min(GIVEN_UP_AT_ONCE) {
+            // A lazy peer is no part of the tree. A newcomer has asked this node, and may have no other yet.
+            let rank = |key: &PublicKey, peer: &Peer| {
+                (*key != from).then_some((peer.is_eager, !peer.is_chosen))
+            };
+            if let Some(spare) = self.pick_peer(rng, rank) {
+                self.peers.remove(&spare);
+                self.refer(cx, rng, spare);
+            }
         }
     }
 

@@ -11,6 +11,7 @@ mod cache;
 mod forgotten;
 mod lost;
 mod mesh;
+mod refused;
 mod search;
 mod subscription;
 #[cfg(test)]
@@ -32,7 +33,7 @@ use crate::guard::Guard;
 use crate::ports::Ports;
 use crate::services::Services;
 use crate::sorted::{SortedMap, sort_by_cached_key};
-use crate::wire::roster::{PHONE, ShortId};
+use crate::wire::roster::ShortId;
 use crate::wire::topic::Frame;
 use subscription::Subscription;
 use topic::Topic;
@@ -61,8 +62,6 @@ pub(crate) struct Topics {
     /// The bytes that all publications may take.
     budget: usize,
     rng: Drbg,
-    /// A tab counts as a phone, but takes peers: the other subscribers of a page's topic are tabs too.
-    pub(crate) is_tab: bool,
 }
 
 impl Topics {
@@ -71,7 +70,6 @@ impl Topics {
             subscriptions: SortedMap::new(),
             budget,
             rng,
-            is_tab: false,
         }
     }
 
@@ -113,12 +111,10 @@ impl Topics {
                 format!("this node has {MAX_TOPICS} topics; unsubscribe from one"),
             ));
         }
-        // A phone or a node on a radio only has the peers that it has asked itself, so it is not listed. Spec TOP-4.
-        let takes_peers = self.is_tab || cx.device_class() > PHONE;
-        if takes_peers {
-            directory.list(cx, topic.listed_as(), &[], None)?;
+        let subscription = Box::new(Subscription::new(cx.now(), topic, cx.device_class()));
+        if subscription.takes_peers() {
+            directory.list(cx, subscription.topic.listed_as(), &[], None)?;
         }
-        let subscription = Box::new(Subscription::new(cx.now(), topic, takes_peers));
         let description = subscription.describe();
         self.subscriptions
             .insert(subscription.topic.id, subscription);

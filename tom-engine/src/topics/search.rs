@@ -5,7 +5,6 @@ use alloc::vec::Vec;
 use tom_core::identity::PublicKey;
 use tom_core::time::{Instant, Span};
 
-use super::mesh::MAX_PEERS;
 use super::subscription::Subscription;
 use crate::context::Context;
 use crate::directory::Directory;
@@ -24,7 +23,7 @@ const FIRST_INTERVAL: Span = Span::from_secs(1);
 const LAST_INTERVAL: Span = Span::from_secs(3_600);
 /// A subscriber without any peer gets no publications, so it never waits longer than this.
 const LAST_INTERVAL_ALONE: Span = Span::from_secs(60);
-/// After this long a new search begins, for one more peer.
+/// After this long a new search begins, for one new peer.
 const RENEW_AFTER: Span = Span::from_secs(3_600);
 
 #[derive(Debug)]
@@ -116,9 +115,7 @@ impl Subscription {
             self.search = Search::for_one_more(now);
         }
         self.ask_candidates(cx);
-        if let Some(lost) = self.lost.next_to_ask(now, &mut self.alarm)
-            && self.has_room_for_peer()
-        {
+        if let Some(lost) = self.lost.next_to_ask(now, &mut self.alarm) {
             self.search.asked.insert(lost, now.plus(PATIENCE));
             self.topic.send_join(cx, lost);
         }
@@ -141,11 +138,7 @@ impl Subscription {
     fn ask_candidates(&mut self, cx: &mut dyn Context) {
         let now = cx.now();
         let own = cx.address();
-        let room = MAX_PEERS - self.peers.len();
-        let missing = self
-            .lacking_peers()
-            .max(self.search.missing_welcomes)
-            .min(room);
+        let missing = self.lacking_peers().max(self.search.missing_welcomes);
         let search = &mut self.search;
         let mut awaited = search.open_waits(now).count();
         while awaited < missing

@@ -10,6 +10,7 @@ use super::Below;
 use super::cache::Cache;
 use super::lost::Lost;
 use super::mesh::Peer;
+use super::refused::Refused;
 use super::search::Search;
 use super::topic::Topic;
 use super::tree::Tree;
@@ -19,7 +20,7 @@ use crate::sorted::SortedMap;
 
 /// The most requests that may wait for a publication in one topic.
 const MAX_READERS: usize = 64;
-/// A subscription runs at least this often, since it joins one more peer every hour. Spec TOP-3.
+/// A subscription runs at least this often, since it takes a new peer every hour. Spec TOP-3.
 const LONGEST_SLEEP: Span = Span::from_secs(3_600);
 
 /// A request that waits for a publication.
@@ -35,10 +36,11 @@ pub(super) struct Subscription {
     pub(super) topic: Topic,
     /// How many applications have subscribed.
     pub(super) users: u32,
-    /// Whether it welcomes subscribers that it has not asked itself.
-    pub(super) takes_peers: bool,
+    /// That of this node's device.
+    pub(super) class: u8,
     pub(super) peers: SortedMap<PublicKey, Peer>,
     pub(super) lost: Lost,
+    pub(super) refused: Refused,
     pub(super) search: Search,
     pub(super) tree: Tree,
     pub(super) cache: Cache,
@@ -47,13 +49,14 @@ pub(super) struct Subscription {
 }
 
 impl Subscription {
-    pub(super) fn new(now: Instant, topic: Topic, takes_peers: bool) -> Self {
+    pub(super) fn new(now: Instant, topic: Topic, class: u8) -> Self {
         Self {
             topic,
             users: 1,
-            takes_peers,
+            class,
             peers: SortedMap::new(),
             lost: Lost::new(now),
+            refused: Refused::default(),
             search: Search::new(now),
             tree: Tree::default(),
             cache: Cache::default(),

@@ -15,7 +15,7 @@ use super::Below;
 use super::cache::NoRoom;
 use super::forgotten::Forgotten;
 use super::subscription::Subscription;
-use crate::api::{Code, Hex, RequestError, request};
+use crate::api::{Code, Event, Hex, RequestError, request};
 use crate::context::Context;
 use crate::guard::Door;
 use crate::sorted::SortedMap;
@@ -36,6 +36,7 @@ const RETRY_AFTER: Span = Span::from_millis(100);
 const MAX_AWAITED: usize = 512;
 /// A node publishes no more while this many wait to be sent to each of its eager peers.
 const MAX_BACKLOG: usize = 64;
+const REPORT_PAUSE: Span = Span::from_secs(60);
 
 /// A publication that has been named, but has not come.
 #[derive(Debug)]
@@ -51,6 +52,8 @@ pub(super) struct Tree {
     awaited: BTreeMap<ShortId, Awaited>,
     /// When the next HAVEs are due.
     name_at: Option<Instant>,
+    /// No publisher is reported as shut earlier.
+    reports_from: Instant,
     /// Whether the last run has left publications unsent.
     pub(super) waits_for_room: bool,
     /// How many publications it has taken from peers.
@@ -197,11 +200,41 @@ impl Subscription {
             self.prune(cx, from);
             return;
         }
-        let is_valid = is_fresh(cx, &id, publication, &self.cache.forgotten)
-            && is_signed(publication, &hash)
-            && self.is_allowed(cx, below, publication);
-        if is_valid && self.spread(cx, id, publication, from, free_bytes).is_ok() {
+        let is_valid =
+            is_fresh(cx, &id, publication, &self.cache.forgotten) && is_signed(publication, &hash);
+        if !is_valid {
+            return;
+        }
+        if !self.is_allowed(cx, below, publication) {
+            self.report_if_shut(cx, below, publication);
+        } else if self.spread(cx, id, publication, from, free_bytes).is_ok() {
             self.tree.received += 1;
+        }
+    }
+
+    /// Only the user can end the doubt, and has to learn whom it shuts out. Spec SRV-18.
+    fn report_if_shut(
+        &mut self,
+        cx: &mut dyn Context,
+        below: &Below<'_>,
+        publication: &Publication<'_>,
+    ) {
+        let now = cx.now();
+        let (topic, publisher) = (self.topic.name, &publication.publisher);
+        if now < self.tree.reports_from
+            || !below
+                .guard(cx)
+                .is_shut_out(publisher, topic, publication.grant)
+        {
+            return;
+        }
+        self.tree.reports_from = now.plus(REPORT_PAUSE);
+        if let Some(issuer) = topic.owner {
+            cx.emit(Event::PublisherShut {
+                topic: Hex(self.topic.id.into()),
+                publisher: (*publisher).into(),
+                issuer: issuer.into(),
+            });
         }
     }
 

@@ -131,7 +131,6 @@ impl<K: Keys + Clone> Tab<K> {
         config.join.hosts = [NO_HOST.into()].into();
         let mut engine = setup.build(keys.clone(), seed, now)?;
         engine.rooms.signals = direct.then(VecDeque::new);
-        engine.rooms.topics.is_tab = true;
         Ok(Self {
             gate: Gate::new(&keys.public().to_x(), GateConfig::COMPUTER, seed, now),
             engine,

@@ -9,7 +9,7 @@ mod outcome;
 use alloc::{format, vec::Vec};
 use core::net::SocketAddr;
 
-use tom_core::api::SocketId;
+use tom_core::api::{Command, Input, SocketId};
 use tom_core::identity::{Keys, PublicKey};
 use tom_core::time::{Instant, Span};
 
@@ -101,6 +101,13 @@ impl Dialer {
         fallbacks
             .chain(self.kept.values().filter_map(|kept| kept.resolve_at))
             .min()
+    }
+}
+
+/// A dial opens a NAT for its peer, whose own dial then shows nothing. Spec OVL-12.
+pub(crate) fn announce_dial<K: Keys>(base: &mut Base<K>, peer: &PublicKey) {
+    if base.node.settings().open.is_some() {
+        base.feed(Input::Command(Command::Dialling(peer.handle())));
     }
 }
 
@@ -238,6 +245,7 @@ impl<K: Keys> Network<K> {
 
     /// Dials once. The core is told the result, and so is every attempt for this peer.
     pub(crate) fn dial_at(&mut self, base: &mut Base<K>, peer: PublicKey, addrs: Vec<SocketAddr>) {
+        announce_dial(base, &peer);
         if let Some(transport) = self.dialer.transport.filter(|_| !addrs.is_empty()) {
             if self.seeker.is_meeting(&peer)
                 && self.dialer.fallbacks.len() < CAPACITY
@@ -275,6 +283,7 @@ impl<K: Keys> Network<K> {
         socket: SocketId,
         remote: SocketAddr,
     ) {
+        announce_dial(base, &peer);
         if self.dialer.transport.is_some() {
             self.fall_back_to_noise(base, peer, Style::Punched, [remote].into());
         } else if self

@@ -188,8 +188,13 @@ impl<K: Keys> Endpoint<K> {
         self.cookies = if more { Some(1) } else { None };
     }
 
-    /// Notifies every peer after this machine's address has changed.
+    /// Notifies every peer after this machine's address has changed, or it has slept. A link that has been silent for
+    /// too long ends instead.
     pub fn moved(&mut self, now: Instant) {
+        let silent = self.peers.iter().filter(|(_, peer)| peer.is_given_up(now));
+        for at in Vec::from_iter(silent.map(|(at, _)| at)) {
+            self.lose_link(now, at);
+        }
         for peer in self.peers.iter_mut() {
             if let Some(path) = &mut peer.path {
                 path.local = None;
@@ -246,12 +251,19 @@ impl<K: Keys> Endpoint<K> {
                     self.outgoing.push(path, packet);
                 }
             }
-            Liveness::Lost => {
-                peer.noise.hang_up();
-                if let Some(who) = peer.who.filter(|_| peer.kept) {
-                    return self.start_handshake(now, at, &who);
-                }
-            }
+            Liveness::Lost => return self.lose_link(now, at),
+        }
+        peer.noise.tick(now, &self.keys);
+        self.settle(at, false);
+    }
+
+    fn lose_link(&mut self, now: Instant, at: PeerIndex) {
+        let Some(peer) = self.peers.get_mut(at) else {
+            return;
+        };
+        peer.noise.hang_up();
+        if let Some(who) = peer.who.filter(|_| peer.kept) {
+            return self.start_handshake(now, at, &who);
         }
         peer.noise.tick(now, &self.keys);
         self.settle(at, false);

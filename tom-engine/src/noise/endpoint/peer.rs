@@ -21,6 +21,8 @@ const KEEP_ALIVE_AFTER: Span = Span::from_secs(25);
 const KEEP_ALIVE_TIMEOUT: Span = Span::from_secs(5);
 /// The link is lost after this many unanswered keep-alives.
 const MAX_KEEP_ALIVES: u8 = 3;
+/// The whole of that time.
+const GIVEN_UP_AFTER: Span = Span::from_secs(40);
 
 /// Whether a quiet link is still there.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -170,6 +172,11 @@ impl Peer {
             _ => self.asked.plus(KEEP_ALIVE_TIMEOUT),
         };
         asks.then_some(due)
+    }
+
+    /// Whether its link has been silent for so long that a dialling end would have ended it. Spec NLK-55.
+    pub(super) fn is_given_up(&self, now: Instant) -> bool {
+        self.live.is_some() && now.since(self.heard) >= GIVEN_UP_AFTER
     }
 
     pub(super) fn quiet(&mut self, now: Instant) -> Liveness {

@@ -163,6 +163,26 @@ fn a_node_without_stored_mail_keeps_its_decisions_and_shuts_what_it_has_forgotte
     net.refuses(4, connect().grant(Some(revoked)), "revoked");
 }
 
+/// DRV-44.
+#[test]
+fn a_node_without_stored_mail_proves_a_revocation_only_once_it_has_stored_it() {
+    let mut net = star([1, 4]);
+    net.start_without_mail(3);
+    net.ok(3, request::Serve::new(format!("echo@{}", address(4))));
+    let grant = request::Grant::new(address(1), "echo".into());
+    let grant = reply_of!(Granted, net.call(4, grant)).grant;
+    net.host(3).disk_hangs = true;
+    net.ok(4, request::Revoke::new(grant).providers(vec![address(3)]));
+    let under_way = |net: &mut Net| {
+        net.run(10);
+        reply_of!(Grants, net.call(4, request::Grants::new().revoking(true))).len()
+    };
+    assert_eq!(under_way(&mut net), 1);
+    let now = net.now;
+    net.host(3).resume_disk(now);
+    assert_eq!(under_way(&mut net), 0);
+}
+
 #[test]
 fn a_restored_owner_has_her_group_and_catches_up() {
     let mut party = Party::new(10..13, &[13]);

@@ -126,3 +126,16 @@ fn an_owner_that_is_restored_from_before_its_handover_learns_of_it() {
     party.add(10, 20);
     assert_eq!([10, 12, 20].map(|at| party.owner_at(at)), [11; 3]);
 }
+
+/// GRP-30.
+#[test]
+fn an_invitation_whose_maker_has_left_ends_when_it_is_accepted() {
+    let mut party = Party::new(10..12, &[12]);
+    party.invite(10, 12);
+    party.hand_over(10, 11, false);
+    party.leave(10);
+    party.accept(12);
+    assert_eq!(party.describe(12).state, crate::api::GroupState::Left);
+    party.add(11, 12);
+    assert_eq!(party.describe(12).state, crate::api::GroupState::Member);
+}

@@ -139,6 +139,27 @@ fn a_backup_keeps_a_pin_until_the_user_clears_it() {
     }
 }
 
+/// HYB-22.
+#[test]
+fn a_backup_keeps_the_pin_of_somebody_who_is_only_named_or_verified() {
+    let acts: [Request; 2] = [
+        request::SetName::new("Ann".into(), address(3)).into(),
+        request::SetVerified::new(address(3), true).into(),
+    ];
+    for act in acts {
+        let mut net = two_ends(Policy::Prefer, Policy::Prefer);
+        net.send(3, 1, b"hello");
+        net.run(1);
+        net.ok(1, act);
+        let backup = net.back_up(1);
+        net.stop(3);
+        net.start_from(1, backup);
+        let id = net.send(1, 3, b"later");
+        net.run(60);
+        assert_eq!(net.protection(1, id), None);
+    }
+}
+
 /// HYB-23. Four members get stored copies, and ten get live ones.
 #[test]
 fn no_member_passes_on_the_post_of_an_author_that_requires_a_key() {

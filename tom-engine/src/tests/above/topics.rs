@@ -159,3 +159,59 @@ fn a_subscriber_that_is_told_of_a_revocation_takes_no_more_publications_under_th
     assert_eq!(net.heard(3, &topic), [""; 0]);
     assert_eq!(net.heard(4, &topic), ["late"]);
 }
+
+/// TOP-12, TOP-13.
+#[test]
+fn a_topic_that_is_hours_old_has_room_for_a_newcomer() {
+    let mut net = star(10..24);
+    net.start(RELAY, Settings::default(), Config::default());
+    net.run(60);
+    let topic = net.subscribe(10..23, &news());
+    net.run(6 * 3_600);
+    let peers: Vec<_> = (10..23).map(|it| net.subscription(it).peers).collect();
+    assert!(peers.iter().sum::<u32>() <= 13 * 8, "{peers:?}");
+    net.subscribe([23], &news());
+    net.publish(10, &topic, "welcome");
+    (10..24).for_each(|number| assert_eq!(net.heard(number, &topic), ["welcome"]));
+}
+
+/// TOP-4.
+#[test]
+fn phones_alone_have_a_topic() {
+    let mut net = ring();
+    let phone = open().open(Some(NetworkSettings::default().service(2)));
+    for number in [7, 8] {
+        net.start(number, phone, Config::default());
+        net.keep(number, 1);
+    }
+    net.run(60);
+    let topic = net.subscribe([7, 8], &news());
+    net.publish(7, &topic, "among phones");
+    assert_eq!(net.heard(8, &topic), ["among phones"]);
+}
+
+/// SRV-18.
+#[test]
+fn a_restored_subscriber_shuts_earlier_publishers_out_and_says_so() {
+    let mut net = star([1, 3, 4]);
+    net.start(RELAY, Settings::default(), Config::default());
+    net.run(60);
+    let grant = request::Grant::new(address(4), "news".into());
+    let grant = reply_of!(Granted, net.call(1, grant)).grant;
+    let backup = net.back_up(3);
+    net.start_from(3, backup);
+    net.run(5);
+    let owned = request::Subscribe::new(format!("news@{}", address(1)));
+    let topic = net.subscribe([3, 4], &owned);
+    let publish = |net: &mut Net, text: &str| {
+        let publish = request::Publish::new(topic.clone(), Hex(text.into()));
+        net.ok(4, publish.grant(Some(grant.clone())));
+        net.run(2);
+    };
+    publish(&mut net, "in doubt");
+    let is_shut = |event: &Event| matches!(event, Event::PublisherShut { .. });
+    assert_eq!(net.host(3).count_events(is_shut), 1);
+    net.ok(3, request::ConfirmGrants::new().issuers(vec![address(1)]));
+    publish(&mut net, "confirmed");
+    assert_eq!(net.heard(3, &topic), ["confirmed"]);
+}
