@@ -45,6 +45,7 @@ mod open_network;
 mod people;
 mod punch;
 mod readers;
+mod recall;
 mod restart;
 #[cfg(unix)]
 mod rights;

@@ -15,6 +15,7 @@ use std::time::Duration;
 use tom_core::Settings;
 use tom_core::storage::Capacities;
 use tom_engine::SpoolLimits;
+use tom_engine::api::{Reply, Request};
 use tom_host::Identity;
 
 use crate::adversary::Adversary;
@@ -407,5 +408,12 @@ impl Builder {
             Some(path) => crate::store::outbox(&path, self.take_identity()?.0, self.capacities),
             None => Ok(Vec::new()),
         }
+    }
+
+    /// Answers a request that lists decisions or transfers from the store, without starting a node.
+    #[doc(hidden)]
+    pub fn answer_from_store(mut self, request: Request) -> Result<Reply, Error> {
+        let path = self.store.take().unwrap_or_default();
+        crate::store::answer(&path, self.take_identity()?.0, self.capacities, request)
     }
 }

@@ -504,6 +504,7 @@ class Path(TypedDict):
     id: Id  # The message's id.
     in_session: bool  # Whether the message was sent in a session. It is false for a 0-RTT message.
     protection: Protection | None  # The weakest protection of any of the message's envelopes, or null while it has none.
+    recalling_at: int | None  # How many nodes have yet to confirm that they have deleted a recalled message. Null unless it has expired or was recalled.
     sends: int  # How many times the message was transmitted.
     state: State  # The furthest state that the message has reached.
 
@@ -675,7 +676,8 @@ class ReadRequest(_ReadRequest):
 ReadAnswer: TypeAlias = Done
 
 class RecallRequest(TypedDict):
-    """Stops sending a message, and tells the nodes that hold it to delete it."""
+    """Stops sending a message, and tells the nodes that hold it to delete it. The request `path` says whether they
+    have."""
     do: Literal["recall"]
     id: Id  # The id of the message to recall.
 
@@ -827,7 +829,8 @@ _SlowStrangersRequest = TypedDict("_SlowStrangersRequest", {
 
 class SlowStrangersRequest(_SlowStrangersRequest, total=False):
     """Sets whether a stranger's messages are taken ever more slowly. Contacts and named ports are never slowed. It is
-    on in `tom node` and off in a library, at each start."""
+    on in `tom node` and off in a library. Once it is turned off, it stays off across restarts."""
+    only_taken: bool  # Whether to change only `taken`, and leave slowing on or off as it is. A node of release 0.5 ignores this.
     taken: bool  # Whether the messages that a program has taken count too, as they should if a person has to read them. Over the local API this ends with the connection.
 
 SlowStrangersAnswer: TypeAlias = Done
@@ -1216,6 +1219,20 @@ class TableFullEvent(TypedDict):
     event: Literal["table_full"]
     table: str  # The table's name, as in the reply to `status`.
 
+class SlowedEvent(TypedDict):
+    """A stranger writes faster than its messages are read, and has to wait. The event comes once an hour at most, and
+    `status` lists all who wait."""
+    event: Literal["slowed"]
+    peer: Address  # The stranger's address.
+
+class PublisherShutEvent(TypedDict):
+    """A publication was refused, because a revocation of its grant may have been lost. `confirm_grants` ends that. The
+    event comes once a minute for a topic at most."""
+    event: Literal["publisher_shut"]
+    issuer: Address  # The topic's owner, who has issued the grant.
+    publisher: Address  # The publisher's address.
+    topic: Hex  # The topic's id.
+
 class StoreFailsEvent(TypedDict):
     """The driver cannot write its store, or has left a record unanswered for 30 s. Messages wait until it works."""
     event: Literal["store_fails"]
@@ -1253,6 +1270,8 @@ Event: TypeAlias = (
     | PostEvent
     | ProvenEvent
     | TableFullEvent
+    | SlowedEvent
+    | PublisherShutEvent
     | StoreFailsEvent
     | StoreWorksEvent
     | MissedEvent

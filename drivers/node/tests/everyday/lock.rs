@@ -148,7 +148,12 @@ fn what_a_lock_cannot_cover_is_refused_or_named() {
     fails(&dir, &[RIGHT, "lock"], 0, "in the folder: notes");
 
     fs::write(dir.path().join("config.toml"), "name = \"Annabelle\"\n").unwrap();
-    ok(&dir, &[RIGHT, "lock", "--import"]);
+    fs::write(dir.path().join("names"), format!("Ben {SOMEBODY}\n")).unwrap();
+    for file in ["config.toml", "names"] {
+        fails(&dir, &[RIGHT, "config"], 1, file);
+    }
+    let imported = ok(&dir, &[RIGHT, "lock", "--import"]);
+    assert!(imported.contains("config.toml") && imported.contains("names"));
     assert!(ok(&dir, &[RIGHT, "config"]).contains("Annabelle"));
     assert_eq!(files_with(&dir, &["Annabelle"]), [""; 0]);
     let piped = [RIGHT, "send", SOMEBODY, "--file", "-", LOCAL[0], LOCAL[1]];
@@ -159,7 +164,7 @@ fn what_a_lock_cannot_cover_is_refused_or_named() {
 fn a_locked_folder_refuses_what_was_written_or_removed_without_its_passphrase() {
     let dir = Dir::new("tampered");
     ok(&dir, &["name", "Quentin", SOMEBODY]);
-    ok(&dir, &["block"]);
+    ok(&dir, &["block", SOMEBODY]);
     let plain = files(&dir);
     ok(&dir, &[RIGHT, "lock"]);
     let locked = files(&dir);

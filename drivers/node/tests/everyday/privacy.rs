@@ -1,4 +1,5 @@
-//! Every command that takes an option for privacy obeys it and keeps it, or refuses it.
+//! Every command that takes an option for privacy obeys it and keeps it, or refuses it. Only `tom node` keeps those that
+//! can cost mail.
 
 use std::fs;
 use std::net::{TcpListener, UdpSocket};
@@ -34,6 +35,7 @@ const OPTIONS: [(&str, &str); 9] = [
     ("--no-store", "no-store = true"),
     ("--strict", "strict = true"),
 ];
+const CAN_COST_MAIL: [&str; 3] = ["--closed", "--ipv6-only", "--no-store"];
 
 fn has_line(dir: &Dir, line: &str) -> bool {
     let text = fs::read_to_string(dir.path().join("config.toml"));
@@ -116,8 +118,9 @@ fn a_command_that_runs_a_node_keeps_each_option() {
             can_run,
             "{command:?}"
         );
-        for (_, line) in OPTIONS {
-            assert_eq!(has_line(&dir, line), can_run, "{command:?}: {line}");
+        for (flag, line) in OPTIONS {
+            let lasts = command == ["node"] || can_run && !CAN_COST_MAIL.contains(&flag);
+            assert_eq!(has_line(&dir, line), lasts, "{command:?}: {line}");
         }
         assert!(!dir.path().join("store").exists(), "{command:?}");
 
@@ -139,10 +142,24 @@ fn beside_a_node_that_lacks_an_option_each_command_refuses_it() {
     ok(&dir, &["group", "create", "club"]);
     let (_listener, proxy_flag, proxy_line) = proxy();
     for command in COMMANDS.into_iter().chain([&["chat", "club"][..]]) {
-        for (flag, line) in OPTIONS.into_iter().chain([(&*proxy_flag, &*proxy_line)]) {
+        let lasting = OPTIONS
+            .into_iter()
+            .filter(|it| !CAN_COST_MAIL.contains(&it.0));
+        for (flag, line) in lasting.chain([(&*proxy_flag, &*proxy_line)]) {
             assert!(!saves(&dir, command, &[flag], line), "{command:?} {flag}");
         }
     }
+}
+
+#[test]
+fn beside_a_node_an_option_that_can_cost_mail_is_not_saved() {
+    let dir = Dir::new("costly");
+    let node = Node::start(&dir, &LOCAL);
+    let other_dir = Dir::new("other");
+    let peer = format!("--peer={}", node.peer);
+    let other = Node::start(&other_dir, &[&LOCAL[..], &[&peer]].concat());
+    ok(&dir, &["send", other.address(), "hi", "--no-store"]);
+    assert!(!has_line(&dir, "no-store = true"));
 }
 
 #[test]

@@ -157,7 +157,9 @@ impl LockedIdentity {
         Secrets::new(Key::new(*folder_key), str::from_utf8(text).ok()?)
     }
 
-    pub(super) const fn needs_settings(&self) -> bool {
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn needs_settings(&self) -> bool {
         self.version >= VERSION
     }
 

@@ -211,13 +211,15 @@ pub fn lock_restored(
 /// It holds something in the clear, or its settings are missing.
 pub fn verify(dir: &Path) -> Result<(), LockError> {
     let locked = locked_identity(dir)?;
-    let is_in_the_clear = |path: &PathBuf| fs::read(path).is_ok_and(|it| !sealed::is_sealed(&it));
     // The history may be long, and is checked when it is read.
-    let short = SEALED_FILES.iter().filter(|name| **name != "history");
-    let text = short.map(|name| dir.join(name)).find(is_in_the_clear);
-    let store = || binding::plain_files(&dir.join(STORE), &locked.address()).pop();
-    if let Some(path) = text.or_else(store) {
-        return Err(refused(&path, IN_THE_CLEAR));
+    let mut names = SEALED_FILES.to_vec();
+    names.retain(|name| *name != "history");
+    if let [first, others @ ..] = &in_the_clear(dir, &names, &locked.address())[..] {
+        let mut why = IN_THE_CLEAR.to_owned();
+        if !others.is_empty() {
+            why += &format!(". That also accepts {}", others.join(", "));
+        }
+        return Err(refused(&dir.join(first), why));
     }
     if locked.needs_settings() && !has_settings(dir) {
         let why = "is missing from its locked folder, and may have protected your privacy. Put it back, or run \
@@ -225,6 +227,25 @@ pub fn verify(dir: &Path) -> Result<(), LockError> {
         return Err(refused(&dir.join(SETTINGS), why));
     }
     Ok(())
+}
+
+/// The names of all files that [`import`] would accept.
+///
+/// # Errors
+/// The folder is not locked.
+#[doc(hidden)]
+pub fn to_import(dir: &Path) -> Result<Vec<String>, LockError> {
+    let owner = locked_identity(dir)?.address();
+    Ok(in_the_clear(dir, &SEALED_FILES, &owner))
+}
+
+/// Those of these files, and of the store's, that are not encrypted with the folder's key.
+fn in_the_clear(dir: &Path, names: &[&str], owner: &Address) -> Vec<String> {
+    let is_plain = |path: &PathBuf| fs::read(path).is_ok_and(|it| !sealed::is_sealed(&it));
+    let texts = names.iter().map(|name| dir.join(name)).filter(is_plain);
+    let all = texts.chain(binding::plain_files(&dir.join(STORE), owner));
+    let name_of = |path: PathBuf| Some(path.file_name()?.to_string_lossy().into_owned());
+    all.filter_map(name_of).collect()
 }
 
 fn has_settings(dir: &Path) -> bool {

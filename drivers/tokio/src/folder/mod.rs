@@ -29,7 +29,8 @@ use crate::flavour::ROUTER;
 pub use identity::{LockedIdentity, PassphraseKey, Salt};
 pub(crate) use locking::is_converting;
 pub use locking::{
-    LockError, change_passphrase, check, foreign_files, import, lock, lock_restored, undo, verify,
+    LockError, change_passphrase, check, foreign_files, import, lock, lock_restored, to_import,
+    undo, verify,
 };
 
 /// The files besides identity and store that hold the user's text, or say whom the user knows.

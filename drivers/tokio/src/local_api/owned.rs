@@ -106,7 +106,8 @@ impl Owned {
             earlier.cancel();
         }
         if slow.on && slow.taken {
-            self.pacing = Some(Farewell::new(client, request::SlowStrangers::new(true)));
+            let count_unread = request::SlowStrangers::new(true).only_taken(true);
+            self.pacing = Some(Farewell::new(client, count_unread));
         }
     }
 

@@ -261,6 +261,17 @@ impl Pump {
             } => tracing::warn!(
                 "the table {table} has used most of its {capacity} entries, so the node may refuse or evict some"
             ),
+            Event::Slowed { peer, .. } => tracing::warn!(
+                %peer,
+                "a stranger is slowed, since many of its messages are unread: read them, give it a name, or run the node \
+                 with --no-slow-strangers"
+            ),
+            Event::PublisherShut {
+                publisher, issuer, ..
+            } if !crate::flavour::ROUTER => tracing::warn!(
+                "the publisher {publisher} is shut out, because a revocation may have been lost: if the topic's owner has \
+                 revoked nobody, run `tom grants --confirm {issuer}`"
+            ),
             Event::StoreFails => self.store_fails = true,
             Event::StoreWorks => self.store_fails = false,
             Event::NoHome { .. } => tracing::warn!(

@@ -22,7 +22,7 @@ use super::disk;
 use super::earlier::{self, first};
 use super::keys::Keys;
 use super::log::head::{self, Head, VERSION};
-use super::log::{self, Log};
+use super::log::{self, Log, Salvage};
 use super::original::{is_same_file, mark_of};
 use super::record::{Change, Kept, Key};
 use super::refusal::{begin_anew, damage, open_to_others, refused, unreadable};
@@ -190,25 +190,9 @@ impl File {
             .map_or_else(tom_host::clock::unix, Reading::now)
     }
 
-    /// All records by key. Of those that may be too many to fit in memory, only the head.
+    /// All records, as [`heads`] gives them.
     pub(super) fn read(&mut self) -> Result<BTreeMap<Key, Kept>, Error> {
-        let shorten = |(key, mut kept): (Key, Kept)| {
-            if StoreKey(key).is_spooled() {
-                kept.bytes = kept
-                    .bytes
-                    .iter()
-                    .take(StoreKey::SPOOLED_HEAD)
-                    .copied()
-                    .collect();
-            }
-            (key, kept)
-        };
-        let all: io::Result<_> = self
-            .log
-            .records()
-            .map(|record| record.map(shorten))
-            .collect();
-        all.map_err(|error| unreadable(&self.path, &error))
+        heads(&mut self.log).map_err(|error| unreadable(&self.path, &error))
     }
 
     /// Commits the changes atomically. After an error the file has to be opened again.
@@ -219,6 +203,28 @@ impl File {
         }
         self.log.commit(changes)
     }
+}
+
+/// All records by key. Of those that may be too many to fit in memory, only the head.
+pub(super) fn heads(log: &mut Log) -> io::Result<BTreeMap<Key, Kept>> {
+    let shorten = |(key, mut kept): (Key, Kept)| {
+        if StoreKey(key).is_spooled() {
+            kept.bytes = Vec::from_iter(kept.bytes.iter().take(StoreKey::SPOOLED_HEAD).copied());
+        }
+        (key, kept)
+    };
+    log.records().map(|record| record.map(shorten)).collect()
+}
+
+/// The log of a whole store in today's format, for reading only.
+pub(super) fn peek(path: &Path, owner: &PublicKey) -> Option<Log> {
+    let path = &resolve(path);
+    let (Found::Log(file), head) = open_as_found(path, owner).ok()? else {
+        return None;
+    };
+    let cipher = Keys::peek(path, &head.key).ok()??;
+    let salvage = Salvage::read(file, head, cipher).ok()?;
+    (salvage.lost_bytes == 0).then_some(salvage.log)
 }
 
 /// What is replaced is a symlink's target, not the symlink.

@@ -14,7 +14,7 @@ use super::damage::Damage;
 use super::decisions::{
     Decisions, GENERATION, GrantsOfCopy, Records, SecondCopy, generation_record, is_decision,
 };
-use super::file::{File, patiently, resolve};
+use super::file::{self, File, patiently, resolve};
 use super::keys::Keys;
 use super::log::Log;
 use super::record::{Change, Kept, Key};
@@ -92,6 +92,24 @@ impl Files {
             file => (file?, None),
         };
         Self::join(location, First::File(Box::new(file)), damage)
+    }
+
+    /// What [`read`](Self::read) would give, without a change to any file. `None`: they have to be opened for that.
+    pub(super) fn peek(location: &Location) -> Option<Records> {
+        let Location { path, owner, .. } = location;
+        let in_second = SecondCopy::beside(path, owner).peek().ok()?;
+        if !location.has_file {
+            return (!in_second.is_damaged).then_some(in_second.records);
+        }
+        let mut log = file::peek(path, owner)?;
+        let in_store = Decisions::read(&mut log).ok()?;
+        if in_store.is_damaged || in_second.is_damaged {
+            return None;
+        }
+        let mut all = file::heads(&mut log).ok()?;
+        all.retain(|key, _| !is_decision(key));
+        all.extend(Decisions::choose(&in_store, &in_second).records);
+        Some(all)
     }
 
     /// Opens them after a failed write. A missing store is not made anew, since that would hide the loss of durable

@@ -54,7 +54,7 @@ use tom_engine::{Engine, StoreKey};
 use crate::error::Error;
 pub use decisions::{export_decisions, import_decisions};
 use files::{Files, Location, PUT_BACK};
-pub(crate) use offline::outbox;
+pub(crate) use offline::{answer, outbox};
 pub use record::Kept;
 use record::Key;
 pub use writer::Answer;
@@ -134,12 +134,7 @@ impl Store {
         let last = all.values().map(|kept| kept.place).max();
         let next = last.map_or(0, |last| last.saturating_add(1));
         let clock = clock::reading(&all);
-        let now = clock.now();
-        let ended = |kept: &Kept| kept.end.is_some_and(|end| end < now);
-        let mut all: Vec<(Key, Kept)> = all.into_iter().filter(|(_, kept)| !ended(kept)).collect();
-        // Decisions stay in the order of their keys, since they may come from another file.
-        let place = |key: &Key, kept: &Kept| (!decisions::is_decision(key)).then_some(kept.place);
-        all.sort_by_key(|(key, kept)| (key[0], place(key, kept)));
+        let mut all = in_order(all, clock.now());
         let engine_keys = all.iter().map(|(key, _)| StoreKey(*key));
         let confirmed = engine_keys.take_while(|key| key.0[0] == 0).collect();
         let spooled = all
@@ -287,6 +282,16 @@ impl Store {
     pub fn is_behind(&self) -> bool {
         self.queue.is_behind()
     }
+}
+
+/// The records that have not expired, in the order in which they are restored.
+fn in_order(all: decisions::Records, now: UnixTime) -> Vec<(Key, Kept)> {
+    let ended = |kept: &Kept| kept.end.is_some_and(|end| end < now);
+    let mut all: Vec<(Key, Kept)> = all.into_iter().filter(|(_, kept)| !ended(kept)).collect();
+    // Decisions stay in the order of their keys, since they may come from another file.
+    let place = |key: &Key, kept: &Kept| (!decisions::is_decision(key)).then_some(kept.place);
+    all.sort_by_key(|(key, kept)| (key[0], place(key, kept)));
+    all
 }
 
 impl Kept {

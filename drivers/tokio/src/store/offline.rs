@@ -1,43 +1,84 @@
-//! Reads a store's outbox while no node runs.
+//! Reads a store while no node runs, by restoring it into an engine whose outputs are dropped.
 
 use std::path::Path;
 
 use tom_core::Settings;
 use tom_core::api::RecordKind;
 use tom_core::storage::Capacities;
-use tom_engine::Setup;
+use tom_engine::api::{Reply, Request, RequestError};
+use tom_engine::{Output, Setup, StoreKey};
 use tom_host::{Identity, clock, seed};
 
-use super::Store;
-use super::files::Location;
+use super::decisions::Records;
+use super::files::{Files, Location};
+use super::{Store, clock as store_clock, in_order};
 use crate::error::Error;
+use crate::media::Engine;
 use crate::status::Waiting;
 
-/// Reads the outbox by restoring it into an engine whose outputs are dropped.
 pub(crate) fn outbox(
     path: &Path,
     identity: Identity,
     capacities: Capacities,
 ) -> Result<Vec<Waiting>, Error> {
-    let location = Location::with_file(path, identity.address());
-    let (mut store, kept) = Store::open_at(location, || {})?;
-    store.keep_put_back();
-    let (now, unix) = (clock::now(), store.time());
+    let is_mail = |key: StoreKey| key.0[0] == RecordKind::Outbox.code() || key.is_spooled();
+    let mut engine = restore(path, identity, capacities, is_mail)?;
+    Ok(Waiting::all(&mut engine))
+}
+
+/// Answers a request about decisions or transfers.
+pub(crate) fn answer(
+    path: &Path,
+    identity: Identity,
+    capacities: Capacities,
+    request: Request,
+) -> Result<Reply, Error> {
+    let mut engine = restore(path, identity, capacities, StoreKey::is_above)?;
+    engine.tick(clock::now());
+    while engine.poll().is_some() {}
+    let accepted = engine.request(clock::now(), request);
+    accepted.map_err(RequestError::from)?;
+    while let Some(output) = engine.poll() {
+        if let Output::Reply { result, .. } = output {
+            return Ok(result?);
+        }
+    }
+    Err(Error::Stopped)
+}
+
+fn restore(
+    path: &Path,
+    identity: Identity,
+    capacities: Capacities,
+    is_needed: fn(StoreKey) -> bool,
+) -> Result<Engine, Error> {
+    let records = read(&Location::as_found(path, identity.address()))?;
+    let then = store_clock::reading(&records).now();
     let mut setup = Setup::native();
     // It only reads, so it needs no network and asks for no keys.
     setup.settings = Settings::default().durable(true);
     setup.capacities = capacities;
     setup.allocates_on_demand = true;
-    let unix_ms = unix.as_secs().saturating_mul(1_000);
+    let now = clock::now();
+    let unix_ms = then.as_secs().saturating_mul(1_000);
     let started = setup.start(identity, &seed()?, now, unix_ms);
     let mut engine = started.map_err(|why| Error::Settings(format!("{why:?}")))?;
-    for (key, kept) in kept
-        .iter()
-        .filter(|(key, _)| key.kind == RecordKind::Outbox)
-    {
-        let _not_listed = kept.restore(&mut engine, (*key).into(), now, unix);
-        while engine.poll().is_some() {}
+    for (key, kept) in in_order(records, then) {
+        if is_needed(StoreKey(key)) {
+            let _not_listed = kept.restore(&mut engine, StoreKey(key), now, then);
+            while engine.poll().is_some() {}
+        }
     }
-    store.restore_spooled(&mut engine, now);
-    Ok(Waiting::all(&mut engine))
+    Ok(engine)
+}
+
+/// Changes nothing, unless the store needs a repair or has the format of release 0.1 or 0.2.
+fn read(location: &Location) -> Result<Records, Error> {
+    if let Some(records) = Files::peek(location) {
+        return Ok(records);
+    }
+    let (mut store, _) = Store::open_at(location.clone(), || {})?;
+    store.keep_put_back();
+    drop(store);
+    Files::open(location)?.read()
 }

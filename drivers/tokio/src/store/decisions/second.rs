@@ -82,7 +82,7 @@ impl SecondCopy {
     }
 
     /// Reads what can be read, and changes nothing.
-    pub(super) fn peek(&self) -> Result<Decisions, Error> {
+    pub(in crate::store) fn peek(&self) -> Result<Decisions, Error> {
         let failed = |error: io::Error| refusal::failed(&self.path, &error);
         let file = match fs::File::open(&self.path) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => {

@@ -1,14 +1,20 @@
 //! `tom outbox`: the messages and files under way, with recipient and age.
 
+use std::time::{Duration, Instant};
+
 use serde_json::{Value, json};
-use tom::Waiting;
-use tom::api::reply::Unsettled;
-use tom::api::request;
+use tom::api::reply::{self, Unsettled};
+use tom::api::{Id, request};
+use tom::{MessageState, Waiting};
 
 use crate::shared::control::{Answer, Connection};
 use crate::shared::output::say;
 use crate::shared::people::who;
 use crate::shared::{Common, DONE, WrongInput, encryption};
+
+const HOLDERS_ANSWER: Duration = Duration::from_secs(3);
+const LOOK_AGAIN: Duration = Duration::from_millis(50);
+const MAY_HAVE_ARRIVED: &str = ". A copy that has arrived stays";
 
 pub(crate) async fn run(common: &Common) -> anyhow::Result<u8> {
     let dir = common.dir()?;
@@ -79,18 +85,43 @@ pub(crate) async fn recall(common: &Common, id: String) -> anyhow::Result<u8> {
     if super::transfer::outgoing::recall(common, &mut node, &id).await? {
         return Ok(DONE);
     }
-    let recall = request::Recall::new(say::parse(&id)?);
-    let answer = node.call_for_json(recall.into()).await?;
-    let text = "taken back: who keeps it for its recipient forgets it";
+    let id = say::parse(&id)?;
+    let mut answer = node.call_for_json(request::Recall::new(id).into()).await?;
+    let path = await_holders(&mut node, id).await?;
+    let recalling_at = path.as_ref().and_then(|path| path.recalling_at);
+    let is_delivered = path.is_some_and(|path| path.state.0 != MessageState::Expired);
+    let text = match recalling_at {
+        _ if is_delivered => "too late: its recipient has just proven that it has it".into(),
+        None => "recalled: this node no longer sends it".into(),
+        Some(0) => format!("recalled: no node is known to keep it any more{MAY_HAVE_ARRIVED}"),
+        Some(count) => format!(
+            "recalled here, but it can still arrive: {count} of its holders may not have deleted it yet; this node tells \
+             them while it runs{MAY_HAVE_ARRIVED}"
+        ),
+    };
+    answer["recalling_at"] = json!(recalling_at);
     common.report(answer, text);
     Ok(DONE)
+}
+
+/// The path of a recalled message, once its holders have confirmed or have had their time.
+async fn await_holders(node: &mut Connection, id: Id) -> anyhow::Result<Option<reply::Path>> {
+    let end = Instant::now() + HOLDERS_ANSWER;
+    loop {
+        let path = node.call(request::Path::new(id)).await?;
+        let is_open = |path: &reply::Path| path.recalling_at > Some(0);
+        if !path.as_ref().is_some_and(is_open) || Instant::now() >= end {
+            return Ok(path);
+        }
+        tokio::time::sleep(LOOK_AGAIN).await;
+    }
 }
 
 /// The messages in the store of a node that does not run, as the request `outbox` lists them.
 fn to_json(messages: &[Waiting]) -> Value {
     let messages = messages.iter().map(|message| {
         json!({
-            "id": tom::api::Id::from(message.id),
+            "id": Id::from(message.id),
             "to": message.to.to_string(),
             "state": message.state().name(),
             "age_s": message.age.as_secs(),

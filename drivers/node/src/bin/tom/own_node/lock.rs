@@ -22,7 +22,7 @@ use crate::shared::{Common, DONE, WrongInput, config};
                   commands need none, except on Windows. Nobody can recover a lost passphrase."
 )]
 pub(crate) struct LockArgs {
-    /// Change the passphrase
+    /// Change the passphrase. This also gives a folder that release 0.4 has locked the guard for its settings
     #[arg(long, group = "action")]
     change: bool,
     /// Decrypt the folder for good
@@ -92,9 +92,17 @@ pub(crate) fn run(common: &Common, args: &LockArgs) -> anyhow::Result<u8> {
     let Opened { key, .. } = source.open(&dir, &locked)?;
     config::privacy::put_back(common)?;
     if args.import {
+        let names = folder::to_import(&dir)?;
         folder::import(&dir)?;
         name_foreign_files(&dir)?;
-        return Ok(report(common, true, "is locked, with what was added to it"));
+        let text = if names.is_empty() {
+            "the data folder is locked, and nothing was added to it".into()
+        } else {
+            let list = names.join(", ");
+            format!("the data folder is locked, with what was added to it: {list}")
+        };
+        common.report(json!({ "locked": true, "imported": names }), text);
+        return Ok(DONE);
     }
     if args.undo {
         folder::undo(&dir, &key)?;

@@ -8,7 +8,7 @@ use qrcode::{EcLevel, QrCode};
 use serde_json::json;
 use tom::api::request;
 
-use crate::shared::host::Host;
+use crate::shared::decisions;
 use crate::shared::output::say;
 use crate::shared::people::who::{self, Directory, Who};
 use crate::shared::{Common, DONE, WrongInput};
@@ -72,11 +72,8 @@ pub(crate) async fn run(common: &Common, args: VerifyArgs) -> anyhow::Result<u8>
 }
 
 async fn safety_number(common: &Common, who: &Who) -> anyhow::Result<String> {
-    let host = Host::for_settings(common).await?;
-    let answer = host.ask(request::SafetyNumber::new(who.address.into()));
-    let answer = answer.await;
-    host.end().await;
-    Ok(answer?.typed.digits)
+    let number = request::SafetyNumber::new(who.address.into());
+    Ok(decisions::read(common, number).await?.typed.digits)
 }
 
 fn compare(own: &str, given: &str, who: &Who) -> anyhow::Result<()> {

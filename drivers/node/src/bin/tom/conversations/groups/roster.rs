@@ -244,6 +244,16 @@ pub(super) async fn accept(common: &Common, args: AcceptArgs) -> anyhow::Result<
     if now.state == GroupState::Member {
         return Ok(tell(common, &now, format_args!("joined {}", group.name)));
     }
+    anyhow::ensure!(
+        now.state == GroupState::Joining,
+        tom::local_api::Failure::new(
+            Code::NotPermitted,
+            format!(
+                "the invitation is void, since {} can no longer add you; ask an admin for a new one",
+                people.name(&inviter)
+            )
+        )
+    );
     let words = "accepted; you are a member once the inviter's node has added you";
     tell(common, &now, words);
     Ok(NOT_PROVEN)

@@ -31,7 +31,8 @@ impl Inbox {
         let version = node.ask::<Version>(&Request::Version).await;
         let confirms_any = version.is_ok_and(|version| version.api >= API_WITH_SINGLE_CONFIRMATION);
         // A person has to read what this program takes.
-        let _earlier_releases_refuse = node.call(SlowStrangers::new(true).taken(true)).await;
+        let count_taken = SlowStrangers::new(true).taken(true).only_taken(true);
+        let _earlier_releases_refuse = node.call(count_taken).await;
         if node.listen(None, MAX_UNCONFIRMED).await? {
             model.complain(say::OTHER_LISTENER);
         }

@@ -14,7 +14,9 @@ use tom::api::{Code, Hex, TransferState, request};
 use super::session::Session;
 use super::watch::Watch;
 use super::{MAX_AT_ONCE, begun_in, check, code_of, describe, finish, piped, whole_folder};
+use crate::shared::control::Connection;
 use crate::shared::control::{Answer, patience};
+use crate::shared::decisions;
 use crate::shared::host::Host;
 use crate::shared::output::say::{self, failed};
 use crate::shared::output::text::is_hidden;
@@ -57,11 +59,9 @@ fn can_resume(transfer: &Transfer) -> bool {
 }
 
 async fn list(common: &Common) -> anyhow::Result<u8> {
-    let host = Host::for_settings(common).await?;
-    let all = async { Session::open(common, &host).await?.transfers().await }.await;
-    let is_offline = host.own().is_some();
-    host.end().await;
-    let all = all?;
+    let is_offline = Connection::find(common).await?.is_none();
+    let all = decisions::read(common, request::Transfers::new()).await?;
+    let all = all.into_items();
     let people = Directory::open(&common.dir()?, Vec::new())?;
     for transfer in &all {
         let way = if transfer.outgoing { "to" } else { "from" };

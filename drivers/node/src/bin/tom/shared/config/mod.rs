@@ -27,6 +27,8 @@ pub(crate) const FILE: &str = "config.toml";
 /// The options of the node that runs, or ran last.
 const RUNNING: &str = "options.json";
 const COMMAND_LINE: &str = "command line";
+/// A flag that is not saved, and so is not put back either.
+const THIS_COMMAND: &str = "command line, for this run";
 const DEFAULT: &str = "default";
 
 /// An option that has a value.
@@ -175,13 +177,15 @@ pub(crate) fn record(common: &Common, InForce(settings): &InForce) -> anyhow::Re
         let note = format!("{path} sets {}", flags.join(", "));
         say::note(json!({ "config": path }), &note);
     }
-    save_flags(common, settings, |it| it.protects() || it.option == "name")?;
+    let lasts =
+        |it: &Setting| it.protects() || ["name", "no-slow-strangers"].contains(&&*it.option);
+    save_flags(common, settings, lasts)?;
     // This writes the list of all options if there is no file yet.
     let _may_be_read_only = ConfigFile::read(&dir)?.save(&node_command());
     Ok(())
 }
 
-/// For any other command that runs a node: keeps its privacy.
+/// For any other command that runs a node: keeps its privacy, as far as that costs no later mail.
 pub(crate) fn record_own_node(common: &Common) -> anyhow::Result<()> {
     let Some((name, given)) = common.given.subcommand().filter(|_| !ROUTER) else {
         return Ok(());
@@ -193,7 +197,13 @@ pub(crate) fn record_own_node(common: &Common) -> anyhow::Result<()> {
     let takes = |key: &str| command.get_arguments().any(|arg| long(arg) == key);
     let mut entries = ConfigFile::read(&common.dir()?)?.entries(&node_command())?;
     entries.retain(|entry| takes(&entry.key) || privacy::protects(&entry.key, &entry.values));
-    save_flags(common, &of_this_command(given, &entries), Setting::protects)
+    let mut settings = of_this_command(given, &entries);
+    for setting in &mut settings {
+        if setting.source == COMMAND_LINE && setting.can_cost_mail() {
+            setting.source = THIS_COMMAND.into();
+        }
+    }
+    save_flags(common, &settings, Setting::protects)
 }
 
 /// Writes the flags that last into the file, and all settings beside it.

@@ -1,5 +1,5 @@
 //! The options that protect privacy have one rule: a command obeys one and keeps it for later starts, or refuses it.
-//! Only an edit of the file, or `--proxy none`, ends it.
+//! Only an edit of the file, or `--proxy none`, ends it. Those that can cost mail are kept only by `tom node`.
 
 use std::path::Path;
 
@@ -24,6 +24,8 @@ const SWITCHES: [&str; 9] = [
     "strict",
 ];
 
+const CAN_COST_MAIL: [&str; 3] = ["closed", "ipv6-only", "no-store"];
+
 pub(super) fn protects(option: &str, value: &[String]) -> bool {
     match option {
         "advertise" => value == ["none"],
@@ -35,6 +37,10 @@ pub(super) fn protects(option: &str, value: &[String]) -> bool {
 impl Setting {
     pub(super) fn protects(&self) -> bool {
         protects(&self.option, &self.value)
+    }
+
+    pub(super) fn can_cost_mail(&self) -> bool {
+        CAN_COST_MAIL.contains(&&*self.option)
     }
 }
 
@@ -53,6 +59,16 @@ pub(crate) fn saved_in(dir: &Path) -> anyhow::Result<Vec<String>> {
     Ok(entries.into_iter().map(|entry| entry.key).collect())
 }
 
+/// For a command that starts no node: keeps the flags that it was given all the same.
+pub(crate) fn keep_given(common: &Common) -> anyhow::Result<()> {
+    let given = common.given.subcommand().filter(|_| !ROUTER);
+    let mut settings = given.into_iter().flat_map(|it| of_this_command(it.1, &[]));
+    if settings.any(|it| it.source == COMMAND_LINE && it.protects()) {
+        super::record_own_node(common)?;
+    }
+    Ok(())
+}
+
 /// For a command that uses the running node: refuses those of its flags that this node goes without.
 pub(crate) fn ensure_in_force(common: &Common) -> anyhow::Result<()> {
     let Some((_, given)) = common.given.subcommand().filter(|_| !ROUTER) else {
@@ -60,7 +76,7 @@ pub(crate) fn ensure_in_force(common: &Common) -> anyhow::Result<()> {
     };
     let dir = common.dir()?;
     for wanted in of_this_command(given, &[]) {
-        if wanted.source != COMMAND_LINE || !wanted.protects() {
+        if wanted.source != COMMAND_LINE || !wanted.protects() || wanted.can_cost_mail() {
             continue;
         }
         let Setting { option, value, .. } = &wanted;

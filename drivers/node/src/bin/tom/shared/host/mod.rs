@@ -50,7 +50,7 @@ impl Host {
         Self::with(common, join, None).await
     }
 
-    /// For a command that only reads or changes what a node has stored.
+    /// For a command that only changes what a node has stored.
     pub(crate) async fn for_settings(common: &Common) -> anyhow::Result<Self> {
         let runs = Connection::find(common).await?.is_some();
         let join = if runs {

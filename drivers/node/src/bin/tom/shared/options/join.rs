@@ -76,12 +76,15 @@ pub(crate) struct Join {
     /// Send and take only messages with post-quantum encryption; others wait, or are refused
     #[arg(long, help_heading = headings::PRIVACY)]
     hybrid_only: bool,
+    /// Take a stranger's messages at any rate, however many of them are unread. `tom node` keeps this for later starts
+    #[arg(long, help_heading = headings::PRIVACY)]
+    no_slow_strangers: bool,
     #[command(flatten)]
     restrictions: restrictions::Restrictions,
 }
 
 impl Join {
-    /// For a command that only reads or changes what a node has stored. It needs no network.
+    /// For a command that only changes what a node has stored. It needs no network.
     pub(crate) fn offline(dir: &std::path::Path) -> anyhow::Result<Self> {
         let may_listen = tom::Proxy::saved_in(dir)?.is_none();
         // Its outbox is sent to whomever it can reach, so it obeys the file like any other node.
@@ -123,6 +126,7 @@ impl Join {
             && !self.closed
             && !self.contacts_only
             && !self.hybrid_only
+            && !self.no_slow_strangers
             && self.restrictions == restrictions::Restrictions::default()
             && self.name.is_none()
             && self.advertise.is_none();
@@ -132,7 +136,7 @@ impl Join {
         Err(WrongInput(format!(
             "a node runs with the files in {} and does this; leave out --peer, --seed, --join, \
              --lan, --public, --closed, --contacts-only, --ipv6-only, --no-port-mapping, --no-relay, --strict, \
-             --hybrid-only, --name, --listen and --advertise, or give --data another directory",
+             --hybrid-only, --no-slow-strangers, --name, --listen and --advertise, or give --data another directory",
             dir.display()
         )))
     }
@@ -164,7 +168,7 @@ impl Join {
         builder = builder
             .connectivity(self.restrictions.connectivity())
             .contacts_only(self.contacts_only)
-            .slow_strangers(true)
+            .slow_strangers(!self.no_slow_strangers)
             .hybrid_only(self.hybrid_only);
         builder = if self.no_store {
             builder.store_only_decisions(store(dir))

@@ -139,6 +139,11 @@ pub(crate) fn open_for(common: &Common) -> anyhow::Result<()> {
         let may_ask = name != "mcp";
         Source::new(common, may_ask).open_files(&dir, &locked)?;
         folder::verify(&dir)?;
+        if name == "node" && !locked.needs_settings() {
+            let text = "release 0.4 has locked this folder, so the removal of its settings would go unnoticed; \
+                        `tom lock --change` mends that, and may keep the passphrase";
+            crate::shared::output::say::note(serde_json::json!({ "lock": "outdated" }), text);
+        }
     }
     Ok(())
 }
