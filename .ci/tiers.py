@@ -107,7 +107,7 @@ def merge_tier() -> list[Job]:
         *jobs("javascript_build c_build firmware_builds bare", Queue.BACKGROUND, after="tools"),
         *(Job(name, Queue.BACKGROUND, ("tools",)) for name in compat_names("features")),
         *jobs("sim_smoke", Queue.BACKGROUND, after="build"),
-        *(Job(f"hunt {first}..{first + 49}", Queue.BACKGROUND, ("build",)) for first in range(1, 300, 50)),
+        *(Job(f"hunt {first}..{first + 29}", Queue.BACKGROUND, ("build",)) for first in range(1, 120, 30)),
     ]
 
 

@@ -11,7 +11,8 @@ use tom_sim::sim::Sim;
 
 use crate::command::Folder;
 
-const NAMES: [&str; 5] = [
+const NAMES: [&str; 6] = [
+    "phone-wakes",
     "invites",
     "friends-restart",
     "friend-moves",

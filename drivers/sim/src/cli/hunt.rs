@@ -14,7 +14,7 @@ use super::output::Output;
 use super::{code, replay, say};
 use crate::hunt::FAULTS;
 use crate::load::Loaded;
-use crate::play::PROMISES;
+use crate::play::{PROMISES, with_effects};
 use crate::run::{Outcome, QueueKind, Verdict};
 use crate::shrink::{shrink_run, signature};
 
@@ -135,8 +135,12 @@ fn print_coverage(loaded: &Loaded, outcomes: &[Outcome]) {
     let tables: Vec<_> = TableName::ALL.iter().map(|table| table.name()).collect();
     for (title, kind, names) in [
         ("requests that succeeded", "request", Request::NAMES),
+        (
+            "requests whose effect was judged",
+            "effect",
+            &with_effects(),
+        ),
         ("faults", "fault", &FAULTS),
-        ("promises that were judged", "promise", &PROMISES),
         ("drop reasons", "drop", &drops),
         ("tables of the core that were full", "full", &tables),
     ] {
@@ -152,8 +156,38 @@ fn print_coverage(loaded: &Loaded, outcomes: &[Outcome]) {
         }
         say::line(&line);
     }
+    print_verdicts(outcomes);
     for known in loaded.hunt.iter().flat_map(|hunt| &hunt.known) {
         let seeds = list_seeds(&reaching("known", &known.name));
         say::line(&format!("  known failure {}: {seeds}", known.name));
     }
+}
+
+/// A promise is judged if nothing has excused it, so that the run would have failed had it been broken.
+fn print_verdicts(outcomes: &[Outcome]) {
+    let count = |kind: &str, name: &str| -> u64 {
+        let key = format!("{kind}.{name}");
+        outcomes
+            .iter()
+            .filter_map(|it| it.situations.get(&key))
+            .sum()
+    };
+    let percent = |judged: u64, made: u64| 100 * judged / made.max(1);
+    let (mut all_judged, mut all_made) = (0, 0);
+    let mut kinds = Vec::new();
+    for name in PROMISES {
+        let (judged, made) = (count("promise", name), count("made", name));
+        all_judged += judged;
+        all_made += made;
+        kinds.push(format!("{name} {} % of {made}", percent(judged, made)));
+    }
+    say::line(&format!(
+        "  promises that were judged: {} % of {all_made}; {}",
+        percent(all_judged, all_made),
+        kinds.join(", ")
+    ));
+    say::line(&format!(
+        "  times of rest whose traffic was judged: {}",
+        count("check", "rest")
+    ));
 }

@@ -1,15 +1,15 @@
 //! The faults that a hunt draws. Each has ended when its function returns.
 
 use super::Story;
-use super::features::ask;
+use super::features::{ask, message};
 use crate::draw::Chance;
 use crate::play::{TURN, TURNS};
-use crate::scenario::{Action, Behaviour};
+use crate::scenario::{Action, Behaviour, Settings};
 use crate::sim::Restore;
 use crate::time::Span;
 
 /// What a run counts as having struck, and what a known failure can name as its cause.
-pub(crate) const FAULTS: [&str; 21] = [
+pub(crate) const FAULTS: [&str; 23] = [
     "stop",
     "crash",
     "move",
@@ -31,6 +31,8 @@ pub(crate) const FAULTS: [&str; 21] = [
     "crowd",
     "block",
     "unpin",
+    "start-with",
+    "stay-away",
 ];
 
 /// The requests that add an entry to a table, those that remove it again, and how often each is made.
@@ -46,6 +48,14 @@ const FILLING: [(&str, Option<&str>, u32); 9] = [
     ("subscribe", Some("unsubscribe"), 70),
 ];
 const FILLING_PACE: Span = Span::from_millis(20);
+/// So many nodes make that many requests of each kind, and the others one.
+const FILLERS: u32 = 6;
+const SMALL_FILLING: u32 = 20;
+const SMALL_FILLING_PACE: Span = Span::from_millis(200);
+/// A few more than a stranger may write at once. Spec PAC-3.
+const FLOOD: u32 = 400;
+/// After two of the longest, a message has expired.
+const TURN_GAPS_S: [u64; 5] = [0, 0, 3_600, 12 * 3_600, 12 * 3_600];
 
 #[derive(Clone, Copy)]
 pub(super) enum Trouble {
@@ -63,10 +73,12 @@ pub(super) enum Trouble {
     Weather,
     Adversary,
     FullTable,
+    OtherSettings,
+    AbsentReader,
 }
 
 /// Those whose effect depends most on their length and their victim stand twice.
-pub(super) const TROUBLES: [Trouble; 19] = [
+pub(super) const TROUBLES: [Trouble; 22] = [
     Trouble::ShortAbsence,
     Trouble::LongAbsence,
     Trouble::LongAbsence,
@@ -86,6 +98,9 @@ pub(super) const TROUBLES: [Trouble; 19] = [
     Trouble::Weather,
     Trouble::Adversary,
     Trouble::FullTable,
+    Trouble::OtherSettings,
+    Trouble::OtherSettings,
+    Trouble::AbsentReader,
 ];
 
 impl Story {
@@ -105,6 +120,8 @@ impl Story {
             Trouble::Upgrade => return self.add(Action::Upgrade { node }),
             Trouble::Adversary => return self.adversary(lasts),
             Trouble::FullTable => return self.fill_table(node),
+            Trouble::OtherSettings => return self.other_settings(node),
+            Trouble::AbsentReader => return self.absent_reader(node, lasts),
             Trouble::Suspend => Action::Suspend { node, lasts },
             Trouble::FullDisk => Action::FullDisk { node, lasts },
             Trouble::WrongClock => Action::WrongClock {
@@ -169,14 +186,26 @@ impl Story {
         });
     }
 
-    /// Two people are online only one after the other, and a fault strikes during the first turn.
+    /// Two people are online only one after the other, with up to half a day between them. A fault strikes first.
     pub(super) fn take_turns(&mut self) {
         let (mut away, mut here) = self.focus;
-        self.add(Action::Stop { node: away });
-        self.trouble(false);
-        for turn in 0..=TURNS {
-            if turn < 2 {
+        if self.dice.one_in(2) {
+            self.add(Action::Stop { node: away });
+            self.trouble(false);
+        } else {
+            self.trouble(false);
+            self.add(Action::Stop { node: away });
+        }
+        let gap = Span::from_secs(self.dice.pick(&TURN_GAPS_S));
+        let only_reader = self.dice.one_in(2).then_some(here);
+        // A town would cost minutes, and three nodes a second a day.
+        let are_all_off = self.nodes > 4 || !self.dice.one_in(6);
+        for turn in 0..=TURNS + 1 {
+            if only_reader != Some(here) {
+                self.wait(Span::from_secs(5));
                 self.send(here, away);
+            }
+            if turn < 2 {
                 let feature = self.dice.pick(&self.features);
                 self.use_once(feature, (here, away));
             }
@@ -184,10 +213,81 @@ impl Story {
             self.wait(Span::from_secs(10));
             self.add(Action::Stop { node: here });
             self.wait(Span::from_secs(1));
+            if gap > TURN && are_all_off {
+                self.add(Action::Pause { lasts: gap });
+            }
+            self.wait(gap);
+            self.wait(Span::from_secs(1));
             self.add(Action::start(away));
             std::mem::swap(&mut here, &mut away);
         }
         self.add(Action::start(away));
+    }
+
+    /// Mail waits for a node, which runs for a while with other settings. Or that happens to another node, a holder.
+    fn other_settings(&mut self, absent: u32) {
+        self.add(Action::Stop { node: absent });
+        self.live_through(Span::from_secs(20), false);
+        let other = self.dice.below(self.nodes);
+        let node = self.dice.pick(&[absent, absent, other]);
+        let all = [Settings::Closed, Settings::NoStore, Settings::Phone];
+        let settings = self.dice.pick(&all);
+        self.add(Action::StartWith { node, settings });
+        self.use_some(2);
+        let settings = Settings::Usual;
+        self.add(Action::StartWith { node, settings });
+        self.wait_a_moment();
+        self.add(Action::start(absent));
+    }
+
+    /// Sometimes a stranger floods it meanwhile.
+    fn absent_reader(&mut self, node: u32, lasts: Span) {
+        if self.dice.one_in(2) {
+            self.add(ask(node, "slow_strangers", Some(0)));
+            self.add(Action::Restart { node, moves: false });
+        }
+        self.add(Action::StayAway { node, lasts });
+        if self.dice.one_in(3) {
+            self.repeat(message(0, node, 16, None), FLOOD, FILLING_PACE);
+        }
+        self.live_through(lasts, true);
+    }
+
+    /// Small tables fill up with little.
+    pub(super) fn fill_small_tables(&mut self) {
+        self.fill_small_custody();
+        for request in ["anchor", "prepare", "submit", "broadcast", "set_anchor"] {
+            for node in 0..self.nodes {
+                let times = if node < FILLERS { SMALL_FILLING } else { 1 };
+                self.repeat(ask(node, request, None), times, SMALL_FILLING_PACE);
+            }
+        }
+        let (from, node) = self.focus;
+        let lasts = Span::from_secs(10);
+        self.add(Action::StayAway { node, lasts });
+        for size in [200, 1_200, 20_000] {
+            self.repeat(message(from, node, size, None), 8, FILLING_PACE);
+            self.repeat(message(0, node, size, None), 8, FILLING_PACE);
+        }
+        self.wait(lasts);
+    }
+
+    /// One recipient has only a share of a holder's room.
+    fn fill_small_custody(&mut self) {
+        for node in self.cast {
+            self.add(Action::Stop { node });
+        }
+        let cast = self.cast;
+        for from in (0..self.nodes.min(2 * FILLERS)).filter(|node| !cast.contains(node)) {
+            for to in cast {
+                self.repeat(message(from, to, 16, None), 3, FILLING_PACE);
+            }
+        }
+        self.wait(Span::from_secs(20));
+        for node in cast {
+            self.add(Action::start(node));
+        }
+        self.wait(Span::from_secs(10));
     }
 
     fn restore(&mut self, node: u32, with: Restore) {
@@ -197,6 +297,9 @@ impl Story {
         }
         self.use_some(4);
         self.add(Action::RollBack { node, with });
+        if self.dice.one_in(4) {
+            self.add(ask(node, "confirm_grants", Some(0)));
+        }
     }
 
     fn wipe(&mut self, node: u32) {

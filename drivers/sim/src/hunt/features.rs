@@ -3,13 +3,16 @@
 use tom_engine::api::Request;
 
 use super::Story;
+use crate::play::SETTLING;
 use crate::scenario::model::Priority;
 use crate::scenario::{Action, RequestName};
 use crate::time::Span;
 
 /// Requests that succeed only in this order. The second person makes those that begin with `>`.
-const ROUTINES: [&str; 10] = [
+const ROUTINES: [&str; 12] = [
     "submit >read path encryption outbox unpin submit",
+    "prepare submit deposit",
+    "serve >connect accept >stream_write stream_write",
     ">block submit recall >unblock",
     "open_port ports close_port grant grants revoke confirm_grants",
     "set_anchor >anchor look_up invite >join keep dial broadcast",
@@ -19,6 +22,16 @@ const ROUTINES: [&str; 10] = [
     "create_group invite_member >accept_invitation post >posts proofs set_admin leave_group",
     "create_group invite_member >accept_invitation post_file >fetch_file members remove_member",
     "subscribe >subscribe publish >publications unsubscribe",
+];
+/// Any of the cast may make these about any other, once there is a group.
+const GROUP_REQUESTS: [&str; 7] = [
+    "invite_member",
+    "accept_invitation",
+    "accept_invitation",
+    "decline_invitation",
+    "remove_member",
+    "set_admin",
+    "leave_group",
 ];
 const DAY: Span = Span::from_secs(86_400);
 
@@ -43,7 +56,7 @@ pub(super) fn ask(node: u32, name: &str, peer: Option<u32>) -> Action {
     }
 }
 
-const fn message(from: u32, to: u32, size: u32, port: Option<u32>) -> Action {
+pub(super) const fn message(from: u32, to: u32, size: u32, port: Option<u32>) -> Action {
     Action::Send {
         from,
         to,
@@ -97,7 +110,12 @@ impl Story {
                 invited: None,
                 hesitation: None,
             }),
-            Feature::Topic => self.renew_subscriptions(),
+            Feature::Topic => {
+                if self.nodes < super::CROWD && self.dice.one_in(2) {
+                    self.own_topic();
+                }
+                self.renew_subscriptions();
+            }
         }
     }
 
@@ -107,6 +125,12 @@ impl Story {
                 let size = self.dice.pick(&[16, 200, 200, 1_200, 60_000]);
                 let times = self.dice.pick(&[1, 1, 1, 3, 10]);
                 self.repeat(message(from, to, size, None), times, Span::from_millis(10));
+                if self.dice.one_in(4) {
+                    // Holders have it after 5 s, or 10 s if it waits for a key.
+                    let seconds = self.dice.pick(&[0, 6, 12]);
+                    self.wait(Span::from_secs(seconds));
+                    self.add(ask(from, "recall", Some(to)));
+                }
             }
             Feature::Ports => self.use_ports(from, to),
             Feature::Files => {
@@ -121,29 +145,42 @@ impl Story {
             Feature::Group => self.use_group(from, to),
             Feature::Topic => {
                 self.renew_subscriptions();
+                if self.has_owned_topic() && self.dice.one_in(3) {
+                    self.add(Action::RevokePublisher { node: from });
+                    self.wait_a_moment();
+                }
                 self.publish(from);
             }
             Feature::AnyRequest => self.make_requests(from, to),
         }
     }
 
-    /// Uses each feature in a way that changes nothing, by the cast or by a crowd.
-    pub(super) fn try_everything(&mut self) {
+    /// Some of them unsettle the network, so it waits afterwards.
+    pub(super) fn try_requests(&mut self) {
+        if self.features.contains(&Feature::AnyRequest) {
+            let (from, to) = self.pair();
+            self.make_requests(from, to);
+            self.wait(SETTLING);
+        }
+    }
+
+    /// Uses each feature once more, by the cast or by a crowd. Files cost much, so only a thorough round has any.
+    pub(super) fn try_everything(&mut self, is_thorough: bool) {
         let (from, to) = self.focus;
         let users: Vec<_> = if self.dice.one_in(3) {
             (0..self.nodes).filter(|node| *node != to).collect()
         } else {
             vec![from]
         };
-        self.send(to, from);
-        // A seed node is nobody's contact.
-        self.send(0, to);
-        for user in &users {
-            self.send(*user, to);
+        // The seed nodes are nobody's contacts.
+        for writer in (0..self.nodes.min(super::CROWD)).filter(|node| *node != to) {
+            self.send(writer, to);
         }
+        self.send(to, from);
         for feature in self.features.clone() {
             match feature {
                 Feature::Messages | Feature::AnyRequest => {}
+                Feature::Files if !is_thorough => {}
                 Feature::Ports => self.add(message(from, to, 200, Some(1))),
                 Feature::Files | Feature::Calls => {
                     for user in &users {
@@ -157,10 +194,32 @@ impl Story {
                 }
                 Feature::Group => {
                     self.post(from);
-                    self.share_file(to, (users.len() == 1).then_some(from));
+                    self.post(to);
+                    if is_thorough {
+                        self.share_file(to, (users.len() == 1).then_some(from));
+                    }
                 }
-                Feature::Topic => self.publish(from),
+                Feature::Topic => {
+                    for node in self.cast {
+                        self.publish(node);
+                    }
+                    let (from, size) = (Some(from), 100);
+                    self.repeat(Action::Publish { from, size }, 3, Span::from_millis(10));
+                }
             }
+        }
+    }
+
+    fn has_owned_topic(&self) -> bool {
+        let mut actions = self.events.iter().map(|event| event.action);
+        actions.any(|action| matches!(action, Action::OwnTopic { .. }))
+    }
+
+    fn own_topic(&mut self) {
+        let [owner, others @ ..] = self.cast;
+        self.add(Action::OwnTopic { node: owner });
+        for node in others {
+            self.add(Action::AdmitPublisher { node });
         }
     }
 
@@ -174,6 +233,7 @@ impl Story {
             },
             Action::Block { node, peer },
             Action::Unblock { node, peer },
+            ask(node, "close_port", Some(peer)),
         ]);
         self.add(decision);
         self.wait_a_moment();
@@ -271,6 +331,9 @@ impl Story {
     }
 
     fn make_requests(&mut self, first: u32, second: u32) {
+        if self.dice.one_in(4) {
+            return self.change_group(first, second);
+        }
         let routine = self.dice.pick(&ROUTINES).split(' ');
         let at_random = [(); 4].map(|()| self.dice.pick(Request::NAMES));
         for word in routine.chain(at_random) {
@@ -279,6 +342,21 @@ impl Story {
                 None => ask(first, word, Some(second)),
             });
             self.wait(Span::from_secs(2));
+        }
+    }
+
+    fn change_group(&mut self, founder: u32, guest: u32) {
+        self.add(ask(founder, "create_group", Some(guest)));
+        self.wait(Span::from_secs(1));
+        self.add(ask(founder, "invite_member", Some(guest)));
+        for _ in 0..6 {
+            self.wait(Span::from_secs(2));
+            let others = self.pair();
+            let (node, peer) = self
+                .dice
+                .pick(&[(founder, guest), (guest, founder), others]);
+            let request = self.dice.pick(&GROUP_REQUESTS);
+            self.add(ask(node, request, Some(peer)));
         }
     }
 }

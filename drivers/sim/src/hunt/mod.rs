@@ -7,13 +7,14 @@ mod dice;
 mod faults;
 mod features;
 mod network;
+mod town;
 
 use std::ops::RangeInclusive;
 
 use strum::VariantArray;
 
-use crate::play::{SETTLING, TURN, TURNS};
-use crate::scenario::{Action, Event, Plan};
+use crate::play::{SETTLING, TURN};
+use crate::scenario::{Action, Event, Plan, Settings};
 use crate::time::Span;
 use dice::Dice;
 pub(crate) use faults::FAULTS;
@@ -30,6 +31,10 @@ struct Story {
     dice: Dice,
     nodes: u32,
     seeds: u32,
+    is_town: bool,
+    phones: Vec<u32>,
+    /// So many of the last nodes start late.
+    newcomers: u32,
     features: Vec<Feature>,
     troubles: Vec<Trouble>,
     /// The people of this episode.
@@ -42,11 +47,20 @@ struct Story {
 
 pub(crate) fn draw(mut plan: Plan, seed: u64) -> Plan {
     let mut dice = Dice::new(seed);
-    network::draw(&mut plan.scenario, &mut dice);
+    let town_every = plan.hunt.as_ref().map_or(0, |hunt| hunt.town_every);
+    let is_town = town_every > 0 && seed.is_multiple_of(town_every.into());
+    if is_town {
+        network::draw_town(&mut plan.scenario, &mut dice);
+    } else {
+        network::draw(&mut plan.scenario, &mut dice);
+    }
     network::draw_settings(&mut plan, &mut dice);
     let mut story = Story {
         nodes: plan.scenario.topology.nodes,
         seeds: plan.scenario.seeds(),
+        is_town,
+        phones: network::phones(&plan.scenario, seed),
+        newcomers: 0,
         features: dice.few(Feature::VARIANTS),
         troubles: dice.few(&TROUBLES),
         cast: [0; 3],
@@ -60,7 +74,10 @@ pub(crate) fn draw(mut plan: Plan, seed: u64) -> Plan {
     } else {
         story.add_features_at_risk();
     }
-    story.tell();
+    // The records of an earlier release need their room.
+    let has_records = plan.engine.is_some_and(|it| it.records_of.is_some());
+    let starts_small = !has_records && story.dice.one_in(if is_town { 5 } else { 10 });
+    story.tell(starts_small);
     story.events.sort_by_key(|event| event.at);
     plan.scenario.scenario.duration = story.now;
     plan.events = story.events;
@@ -84,6 +101,7 @@ impl Story {
             let at_risk: &[Feature] = match trouble {
                 Trouble::Cut | Trouble::Move => &[Feature::Calls],
                 Trouble::LongAbsence | Trouble::WrongClock => &[Feature::Grants, Feature::Group],
+                Trouble::Restore(_) => &[Feature::Grants, Feature::Topic],
                 Trouble::FullDisk => &[Feature::Files, Feature::Group],
                 _ => continue,
             };
@@ -94,45 +112,97 @@ impl Story {
         }
     }
 
-    fn tell(&mut self) {
+    fn tell(&mut self, starts_small: bool) {
+        if starts_small {
+            self.now = Span::ZERO;
+            self.start_all_with(Settings::Small);
+            self.now = JOINING;
+        }
+        if self.is_town {
+            self.hold_newcomers_back();
+        }
+        self.introduce_cast();
+        if self.is_town {
+            self.grow_old();
+        } else if !self.dice.one_in(3) {
+            self.wait(SETTLING);
+        }
         for episode in 0..=self.dice.below(3) {
-            if episode == 0 || self.dice.one_in(4) {
+            if episode > 0 && self.dice.one_in(4) {
                 self.introduce_cast();
             }
             self.focus = self.pair();
             self.use_some(2);
-            if self.dice.one_in(6) {
+            if !self.is_town && self.dice.one_in(5) {
                 self.take_turns();
             } else {
                 self.trouble(true);
             }
             self.use_some(2);
         }
-        // Everything has to work again, and then all that was begun has to end.
+        if starts_small {
+            self.fill_small_tables();
+            self.start_all_with(Settings::Usual);
+        }
+        self.end_in_calm();
+    }
+
+    /// Everything has to work again between any two of the cast, and then all that was begun has to end.
+    fn end_in_calm(&mut self) {
+        if !self.dice.one_in(5) {
+            self.end_blocks();
+        }
         self.renew_subscriptions();
         self.wait(SETTLING);
         self.wait(Span::from_secs(10));
-        self.try_everything();
-        self.wait(Span(TURN.0 * u64::from(TURNS) - SETTLING.0));
-        self.focus = self.pair();
-        self.try_everything();
-        self.wait(Span(TURN.0 + SETTLING.0));
+        self.try_requests();
+        let mut pairs = Vec::from(self.pairs());
+        for round in 0..pairs.len() {
+            self.focus = self.dice.take(&mut pairs);
+            self.try_everything(round < 2);
+            self.wait(TURN);
+        }
+        self.try_requests();
+        self.wait(SETTLING);
+    }
+
+    fn end_blocks(&mut self) {
+        for (node, peer) in self.pairs() {
+            self.add(Action::Unblock { node, peer });
+        }
+    }
+
+    fn start_all_with(&mut self, settings: Settings) {
+        for node in 0..self.nodes {
+            self.add(Action::StartWith { node, settings });
+        }
     }
 
     /// The seed nodes stay out of it, since nothing is promised while they are down.
     fn introduce_cast(&mut self) {
-        let mut people: Vec<_> = (self.seeds..self.nodes).collect();
+        let mut people: Vec<_> = (self.seeds..self.nodes - self.newcomers).collect();
         self.cast = [(); 3].map(|()| self.dice.take(&mut people));
         if !self.dice.one_in(4) {
-            for (from, to) in self.pairs() {
-                self.send(from, to);
-                self.wait(Span::from_secs(1));
-            }
+            self.make_acquainted();
         }
         for feature in self.features.clone() {
             self.prepare(feature);
         }
         self.wait(Span::from_secs(10));
+    }
+
+    /// All write to each other, or some only read.
+    fn make_acquainted(&mut self) {
+        let has_readers = self.dice.one_in(3);
+        for (from, to) in self.pairs() {
+            if from < to || !has_readers {
+                self.send(from, to);
+            } else {
+                let request = self.dice.pick(&["set_name", "set_verified", "status"]);
+                self.add(features::ask(from, request, Some(to)));
+            }
+            self.wait(Span::from_secs(1));
+        }
     }
 
     fn pairs(&self) -> [(u32, u32); 6] {

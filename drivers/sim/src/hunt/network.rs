@@ -4,8 +4,9 @@ use strum::VariantArray;
 
 use super::NODES;
 use super::dice::Dice;
-use crate::scenario::model::{Dist, Nat, Profile, Shape, Size};
-use crate::scenario::{Plan, Scenario};
+use crate::draw::Chance;
+use crate::scenario::model::{Dist, Loss, Nat, Profile, Shape, Size};
+use crate::scenario::{Plan, Scenario, assign};
 use crate::sim::Release;
 
 pub(super) fn draw(scenario: &mut Scenario, dice: &mut Dice) {
@@ -44,6 +45,47 @@ pub(super) fn draw(scenario: &mut Scenario, dice: &mut Dice) {
         ..computer.clone()
     };
     scenario.profile = vec![computer, other];
+}
+
+/// Most of its nodes are behind NATs, some are phones, and packets are lost all the time.
+pub(super) fn draw_town(scenario: &mut Scenario, dice: &mut Dice) {
+    let topology = &mut scenario.topology;
+    topology.nodes = 20 + dice.pick(&[0, 0, 0, 0, 0, 1, 2, 2, 3, 4, 6, 10, 20, 40]);
+    topology.shape = Shape::Open { seeds: 2 };
+    topology.loss = Loss::Bernoulli(Chance::from_unit(dice.pick(&[0.002, 0.01])));
+    topology.duplicate = Chance::from_unit(dice.pick(&[0.0, 0.01]));
+    let phones = dice.pick(&[0.1, 0.3, 0.5]);
+    let kinds = [
+        ("public", 0.3, Size::Desktop, Nat::None),
+        ("home", 0.6 - phones, Size::Desktop, Nat::PortRestricted),
+        (
+            "other",
+            0.1,
+            Size::Desktop,
+            dice.pick(&[Nat::Restricted, Nat::Symmetric]),
+        ),
+        (
+            "phone",
+            phones,
+            Size::Phone,
+            dice.pick(&[Nat::PortRestricted, Nat::Cgnat]),
+        ),
+    ];
+    let profile = |(class, share, size, nat): (&str, f64, Size, Nat)| Profile {
+        class: class.into(),
+        share,
+        size,
+        nat,
+        ..Profile::default()
+    };
+    scenario.profile = kinds.map(profile).into();
+}
+
+pub(super) fn phones(scenario: &Scenario, seed: u64) -> Vec<u32> {
+    let profiles = scenario.profiles();
+    let assigned = (0..).zip(assign(scenario, &profiles, seed));
+    let phones = assigned.filter(|(_, at)| profiles[usize::from(*at)].size == Size::Phone);
+    phones.map(|(node, _)| node).collect()
 }
 
 /// Most runs keep the defaults.

@@ -15,6 +15,8 @@ use crate::time::{Span, Time};
 
 /// The time that a revocation gets to reach a provider.
 const REVOCATION_TRAVELS: Span = Span::from_secs(5);
+/// A grant that expires within this time may have expired by its provider's clock.
+const CLOCKS_DIFFER: Span = Span::from_secs(600);
 
 #[derive(Clone, Copy)]
 struct Service {
@@ -27,6 +29,8 @@ struct Call {
     /// `None` if the directory names it.
     provider: Option<u32>,
     is_idempotent: bool,
+    /// The grant that it needs.
+    grant: Option<usize>,
     runs: u32,
     outcome: Option<Outcome>,
     /// Its time, and whether it has run, was replied to, and was refused.
@@ -48,6 +52,12 @@ struct Grant {
     is_revoked_in_backup: bool,
     /// Its issuer has lost the revocation, and refuses it only until its user confirms it.
     is_in_doubt: bool,
+    /// Its issuer may refuse it for good: somebody has tried to revoke it, or the record of its root is lost.
+    may_be_void: bool,
+    is_in_backup: bool,
+    /// Its issuer has been restored, and has not confirmed it since.
+    is_shut: bool,
+    was_confirmed: bool,
     bytes: Option<Hex>,
 }
 
@@ -99,6 +109,7 @@ impl Calls {
     pub(super) fn back_up(&mut self, node: u32) {
         for grant in self.issued_by(node) {
             grant.is_revoked_in_backup = grant.revoked.is_some() && !grant.is_in_doubt;
+            grant.is_in_backup = grant.bytes.is_some();
         }
     }
 
@@ -106,6 +117,8 @@ impl Calls {
     pub(super) fn restore(&mut self, node: u32, with: Restore) {
         for grant in self.issued_by(node) {
             grant.is_in_doubt = !grant.is_revoked_in_backup;
+            grant.may_be_void |= !grant.is_in_backup || grant.was_confirmed;
+            grant.is_shut |= with != Restore::Image;
         }
         if with == Restore::Image {
             self.confirm(node);
@@ -118,6 +131,46 @@ impl Calls {
                 grant.revoked = None;
             }
         }
+    }
+
+    pub(super) fn wipe(&mut self, node: u32) {
+        for grant in self.issued_by(node) {
+            grant.may_be_void = true;
+        }
+    }
+
+    /// The user has confirmed the grants that the node has given itself. Spec SRV-19.
+    pub(super) fn reopen(&mut self, node: u32) {
+        for grant in self.issued_by(node).filter(|it| it.parent.is_none()) {
+            grant.was_confirmed |= std::mem::take(&mut grant.is_shut);
+        }
+    }
+
+    /// Whether a grant has to admit its holder until then.
+    fn is_sure(&self, grant: &Grant, until: Time) -> bool {
+        let is_passed_on_surely =
+            |parent: &Grant| !parent.was_confirmed && self.is_sure(parent, until);
+        let is_open = !grant.may_be_void && !grant.is_shut && grant.bytes.is_some();
+        is_open
+            && until < grant.until
+            && grant
+                .parent
+                .is_none_or(|it| is_passed_on_surely(&self.grants[it]))
+    }
+
+    /// Whether the grant of a call has become doubtful since the call began.
+    pub(super) fn may_be_refused(&self, number: usize) -> bool {
+        let grant = self.all[number].grant;
+        grant.is_some_and(|grant| !self.is_sure(&self.grants[grant], Time::ZERO))
+    }
+
+    pub(super) fn requests_behind(&self, number: usize) -> Vec<&'static str> {
+        let mut requests = vec!["call", "reply"];
+        if let Some(grant) = self.all[number].grant {
+            requests.push("grant");
+            requests.extend(self.grants[grant].was_confirmed.then_some("confirm_grants"));
+        }
+        requests
     }
 
     pub(super) fn was_replied(&self, number: usize) -> bool {
@@ -259,7 +312,7 @@ impl Player<'_> {
                 self.serve(node, service, is_public)?;
                 let served = Service { is_public, takes };
                 self.calls.services.insert((node, service), served);
-                self.faults.changed = now;
+                self.note_change(node);
                 Ok(())
             }
             Action::Call {
@@ -269,7 +322,8 @@ impl Player<'_> {
                 idempotent,
                 grant_of,
             } => {
-                let grant = calls.bytes_of(calls.last_grant(grant_of.unwrap_or(from), service));
+                let presented = calls.last_grant(grant_of.unwrap_or(from), service);
+                let grant = calls.bytes_of(presented);
                 self.ensure_runs(from)?;
                 if let Some(to) = to
                     && grant.is_none()
@@ -286,10 +340,19 @@ impl Player<'_> {
                     };
                     self.expect(subject, from, provider);
                 }
+                let needed = presented.filter(|grant| self.must_admit(*grant, from, to));
+                if let Some(provider) = to.filter(|_| needed.is_some()) {
+                    self.expect(
+                        recovery::Subject::Call(self.calls.all.len()),
+                        from,
+                        provider,
+                    );
+                }
                 let providers = to.map(|node| self.address(node)).into_iter().collect();
                 self.call(
                     from,
                     to,
+                    needed,
                     request::Call::new(name(service), Hex(Vec::new()))
                         .to(providers)
                         .grant(grant)
@@ -338,7 +401,28 @@ impl Player<'_> {
         }
     }
 
-    fn call(&mut self, caller: u32, provider: Option<u32>, mut call: request::Call) -> Done {
+    /// Whether a provider has to run a call with this grant.
+    fn must_admit(&self, grant: usize, caller: u32, provider: Option<u32>) -> bool {
+        let grant = &self.calls.grants[grant];
+        let service = self.calls.services.get(&(grant.issuer, grant.service));
+        let is_willing = service.is_some_and(|it| !it.is_public && it.takes <= QUICK_REPLY);
+        // Any signer may have dated it wrongly, or be blocked.
+        let mut nodes = 0..self.sim.node_count();
+        let is_misdated = nodes.any(|node| self.had_wrong_clock(node, Time::ZERO));
+        (grant.holder, Some(grant.issuer)) == (caller, provider)
+            && is_willing
+            && !is_misdated
+            && !self.doors.is_in_a_block(grant.issuer)
+            && self.calls.is_sure(grant, self.now().plus(CLOCKS_DIFFER))
+    }
+
+    fn call(
+        &mut self,
+        caller: u32,
+        provider: Option<u32>,
+        grant: Option<usize>,
+        mut call: request::Call,
+    ) -> Done {
         let samples = [
             ("call_time", self.for_ever()),
             ("call_ran", 0.0),
@@ -352,6 +436,7 @@ impl Player<'_> {
             caller,
             provider,
             is_idempotent: call.idempotent,
+            grant,
             runs: 0,
             outcome: None,
             samples,
@@ -364,6 +449,7 @@ impl Player<'_> {
         let number = self.calls.last_grant(holder, service);
         let signed = number.zip(self.calls.bytes_of(number));
         let (number, bytes) = signed.ok_or("there is no such grant")?;
+        self.calls.grants[number].may_be_void = true;
         self.ask(node, request::Revoke::new(bytes), Asked::Revoke(number))
     }
 
@@ -375,6 +461,7 @@ impl Player<'_> {
         } else if !self.is_hunt() && self.sim.runs(issuer) {
             self.calls.end_grant(grant, at.plus(REVOCATION_TRAVELS));
         } else {
+            self.count_promise("revocation");
             self.calls.revocations_under_way.push(Revocation {
                 grant,
                 from: node,
@@ -438,6 +525,7 @@ mod tests {
         let call = |caller| Call {
             caller,
             is_idempotent: false,
+            grant: None,
             runs: 0,
             provider: None,
             outcome: None,

@@ -3,7 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Done, Player, Task, machines};
-use crate::scenario::{Action, Deed};
+use crate::check::Invariant;
+use crate::scenario::{Action, Deed, Settings};
 use crate::sim::{Fault, Restore};
 use crate::time::{Span, Time};
 
@@ -30,6 +31,21 @@ impl Spells {
     }
 }
 
+/// What has happened to one node.
+#[derive(Clone, Copy, Default)]
+pub(super) struct OfNode {
+    pub(super) settings: Settings,
+    pub(super) had_small_tables: bool,
+    /// When it last moved, or changed whom it admits or what it offers.
+    pub(super) changed: Time,
+    /// When a relay to which it had a link last left or moved.
+    pub(super) relay_lost: Time,
+    /// When its disk and its clock work again.
+    pub(super) unsound_until: Time,
+    pub(super) wrong_clock_until: Option<Time>,
+    pub(super) unpinned: Option<Time>,
+}
+
 #[derive(Default)]
 pub(super) struct Faults {
     /// Dead paths between two nodes, which relays can get around.
@@ -37,14 +53,25 @@ pub(super) struct Faults {
     pub(super) others: Spells,
     /// When a node last came, went or moved, or changed whom it admits.
     pub(super) changed: Time,
-    /// When each node's clock was last wrong, or will be.
-    pub(super) wrong_clocks: BTreeMap<u32, Time>,
+    /// Those of the others that are in everybody's way.
+    pub(super) network: Spells,
+    /// When any relay last came, left or moved.
+    pub(super) ring_changed: Time,
+    nodes: BTreeMap<u32, OfNode>,
     adversaries: BTreeSet<u32>,
     /// The kinds of fault so far, each with its node if it has one.
     struck: BTreeSet<(&'static str, Option<u32>)>,
 }
 
 impl Faults {
+    pub(super) fn of(&self, node: u32) -> OfNode {
+        self.nodes.get(&node).copied().unwrap_or_default()
+    }
+
+    pub(super) fn of_mut(&mut self, node: u32) -> &mut OfNode {
+        self.nodes.entry(node).or_default()
+    }
+
     pub(super) fn has_struck(&self, kind: &str, nodes: &[u32]) -> bool {
         let concerns = |node: &Option<u32>| node.is_none_or(|node| nodes.contains(&node));
         let mut struck = self.struck.iter();
@@ -55,7 +82,34 @@ impl Faults {
 impl Player<'_> {
     pub(super) fn note_fault(&mut self, kind: &'static str, node: Option<u32>) {
         self.faults.changed = self.now();
+        node.into_iter().for_each(|node| self.note_change(node));
         self.note_cause(kind, node);
+    }
+
+    pub(super) fn note_change(&mut self, node: u32) {
+        self.faults.changed = self.now();
+        self.faults.of_mut(node).changed = self.now();
+    }
+
+    /// Call it before a node leaves or moves.
+    fn note_departure(&mut self, node: u32) {
+        if !self.is_relay(node) {
+            return;
+        }
+        self.faults.ring_changed = self.now();
+        for other in 0..self.sim.node_count() {
+            if self.expect_link(other, node).is_ok() {
+                self.faults.of_mut(other).relay_lost = self.now();
+            }
+        }
+    }
+
+    pub(super) fn settings_of(&self, node: u32) -> Settings {
+        self.faults.of(node).settings
+    }
+
+    pub(super) fn has_upgraded(&self, node: u32) -> bool {
+        self.faults.has_struck("upgrade", &[node])
     }
 
     /// Notes something that may explain a failure, although it excuses none.
@@ -76,16 +130,34 @@ impl Player<'_> {
 
     fn mend_after(&mut self, lasts: Span, end: Option<Fault>) {
         self.spells_of(end.as_ref()).active += 1;
+        self.faults.network.active += u32::from(self.is_in_the_way(end.as_ref()));
         self.later(lasts, 0, Task::Mend(end));
     }
 
     pub(super) fn mend(&mut self, end: Option<Fault>) -> Done {
         let now = self.now();
         self.spells_of(end.as_ref()).end(now);
+        if self.is_in_the_way(end.as_ref()) {
+            self.faults.network.end(now);
+        }
         if let Some(end) = end {
             self.sim.inject(end)?;
         }
         Ok(())
+    }
+
+    /// Whether the fault that this ends concerns others than its own node.
+    fn is_in_the_way(&self, end: Option<&Fault>) -> bool {
+        let is_relays_clock =
+            matches!(end, Some(Fault::StepClock(node, _)) if self.is_relay(*node));
+        is_relays_clock || matches!(end, Some(Fault::Heal | Fault::Loss(_)))
+    }
+
+    fn note_unsound(&mut self, node: u32, lasts: Span) -> &mut OfNode {
+        let until = self.now().plus(lasts);
+        let of_node = self.faults.of_mut(node);
+        of_node.unsound_until = of_node.unsound_until.max(until);
+        of_node
     }
 
     const fn spells_of(&mut self, end: Option<&Fault>) -> &mut Spells {
@@ -112,16 +184,28 @@ impl Player<'_> {
             }
             Action::Upgrade { node } => {
                 let profile = machines::profile_of(self.run, node);
-                let mut setup = machines::setup_of(self.run, &profile);
-                setup.config.join = self.sim.setup_mut(node).config.join.clone();
-                *self.sim.setup_mut(node) = setup;
+                let usual = machines::setup_of(self.run, &profile);
+                let setup = self.sim.setup_mut(node);
+                setup.settings.hybrid = usual.settings.hybrid;
+                setup.config.stores_contacts = usual.config.stores_contacts;
+                setup.config.ports = usual.config.ports;
                 self.note_fault("upgrade", Some(node));
                 self.act(Action::Restart { node, moves: false })
             }
-            Action::Move { node } => self.strike("move", Some(node), Fault::Move(node)),
+            Action::StartWith { node, settings } => self.start_with(node, settings),
+            Action::StayAway { node, lasts } => {
+                self.note_cause("stay-away", Some(node));
+                self.sim.stay_away(node, lasts);
+                Ok(())
+            }
+            Action::Move { node } => {
+                self.note_departure(node);
+                self.strike("move", Some(node), Fault::Move(node))
+            }
             Action::BackUp { node } => {
                 self.doors.back_up(node);
                 self.calls.back_up(node);
+                self.back_up_pins(node);
                 Ok(self.sim.inject(Fault::BackUp(node))?)
             }
             Action::RollBack { node, with } => self.roll_back(node, with),
@@ -148,12 +232,14 @@ impl Player<'_> {
                 self.mend_after(lasts, Some(Fault::Loss(None)));
             }
             Action::Suspend { node, lasts } => {
+                self.note_departure(node);
                 self.strike(kind, Some(node), Fault::Suspend(node, lasts))?;
                 self.mend_after(lasts, None);
             }
             Action::FullDisk { node, lasts } => {
                 self.strike(kind, Some(node), Fault::FullDisk(node, true))?;
                 self.mend_after(lasts, Some(Fault::FullDisk(node, false)));
+                self.note_unsound(node, lasts);
             }
             Action::WrongClock {
                 node,
@@ -164,15 +250,17 @@ impl Player<'_> {
                 let by_ms = by.as_millis() as i64 * if behind { -1 } else { 1 };
                 self.strike(kind, Some(node), Fault::StepClock(node, by_ms))?;
                 self.mend_after(lasts, Some(Fault::StepClock(node, -by_ms)));
-                let until = self.faults.wrong_clocks.entry(node).or_default();
-                *until = self.sim.now().plus(lasts).max(*until);
+                let of_node = self.note_unsound(node, lasts);
+                of_node.wrong_clock_until = Some(of_node.unsound_until);
             }
             Action::Turn { node, into } => {
                 self.strike(kind, None, Fault::Turn(node, into))?;
                 if into.is_some() && self.faults.adversaries.insert(node) {
                     self.faults.others.active += 1;
+                    self.faults.network.active += 1;
                 } else if into.is_none() && self.faults.adversaries.remove(&node) {
                     self.faults.others.end(self.sim.now());
+                    self.faults.network.end(self.sim.now());
                 }
             }
             _ => self.act_on_messages(action)?,
@@ -227,7 +315,10 @@ impl Player<'_> {
         }
         if forget {
             self.strike("wipe", Some(node), Fault::Wipe(node))?;
-            self.doors.wipe(node);
+            self.doors.wipe(self.sim.now(), node);
+            self.pins.forget_all(node);
+            self.calls.wipe(node);
+            self.publishers.restore(node, None);
             self.note_rolled_back(node);
         }
         if moves {
@@ -236,10 +327,39 @@ impl Player<'_> {
         self.start(node)
     }
 
+    fn start_with(&mut self, node: u32, settings: Settings) -> Done {
+        if self.state(node).is_up {
+            self.stop(node, true)?;
+        }
+        let profile = machines::profile_of(self.run, node);
+        let usual = machines::setup_of(self.run, &profile);
+        let setup = self.sim.setup_mut(node);
+        *setup = machines::changed(setup, usual, settings);
+        if !setup.settings.durable {
+            self.pins.forget_pins(node);
+            self.note_rolled_back(node);
+        }
+        let of_node = self.faults.of_mut(node);
+        of_node.settings = settings;
+        of_node.had_small_tables |= settings == Settings::Small;
+        self.note_cause("start-with", Some(node));
+        let started = self.start(node);
+        // A hunt would skip the event, and so hide that its settings do not work.
+        if let Err(why) = &started
+            && !self.state(node).is_up
+        {
+            self.check(node, Err((Invariant::Converges, why.to_string())));
+        }
+        started
+    }
+
     /// A node's applications start with it.
     pub(super) fn start(&mut self, node: u32) -> Done {
         self.sim.inject(Fault::Start(node))?;
         self.faults.changed = self.now();
+        if self.is_relay(node) {
+            self.faults.ring_changed = self.now();
+        }
         self.resume_audits();
         self.note_started(node);
         self.look_for_offers(node)?;
@@ -247,6 +367,7 @@ impl Player<'_> {
     }
 
     pub(super) fn stop(&mut self, node: u32, is_clean: bool) -> Done {
+        self.note_departure(node);
         if is_clean {
             self.strike("stop", Some(node), Fault::Stop(node))?;
         } else {
@@ -255,11 +376,15 @@ impl Player<'_> {
         let host = self.sim.host(node);
         let loses_writes = !is_clean || host.disk.fails;
         if !host.machine.setup.config.stores_decisions {
-            self.doors.wipe(node);
+            self.doors.wipe(self.sim.now(), node);
         } else if !host.machine.setup.settings.durable {
             // It keeps its groups, but not their posts.
             self.note_rolled_back(node);
         }
+        if self.has_lost_records(node, self.now()) {
+            self.pins.forget_all(node);
+        }
+        self.notes.entry(node).or_default().streams.clear();
         self.note_stopped(node, loses_writes);
         self.end_subscription(node);
         Ok(())
@@ -269,6 +394,7 @@ impl Player<'_> {
         if !self.sim.has_backup(node) {
             return Err(format!("node {node} has no backup").into());
         }
+        self.audit_publishers();
         self.stop(node, false)?;
         let kind = match with {
             Restore::Image => "image",
@@ -278,6 +404,8 @@ impl Player<'_> {
         self.strike(kind, Some(node), Fault::Restore(node, with))?;
         self.doors.restore(self.sim.now(), node);
         self.calls.restore(node, with);
+        self.pins.restore(node, with);
+        self.publishers.restore(node, Some(with));
         self.note_rolled_back(node);
         self.start(node)
     }

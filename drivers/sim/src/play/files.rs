@@ -70,7 +70,7 @@ impl Player<'_> {
         if size <= SMALL_FILE {
             self.promise(served::Subject::File(number), from, to);
         }
-        self.expect_file(number, from, to);
+        self.expect(Subject::File(number), from, to);
         let now = self.now();
         let sent = Sent {
             sender: from,

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use tom_core::config::TraversalSettings;
+use tom_core::storage::Capacities;
 use tom_engine::Setup;
 
 use super::{Player, Task};
@@ -12,7 +13,7 @@ use crate::net::clock::Clock;
 use crate::net::path::Path;
 use crate::run::QueueKind;
 use crate::scenario::model::{Nat, Profile, Size};
-use crate::scenario::{Action, Plan};
+use crate::scenario::{Action, Plan, Settings};
 use crate::sim::{Machine, Sim};
 use crate::time::Span;
 use crate::world::size;
@@ -59,7 +60,9 @@ pub(super) fn build(run: &Run, users: &BTreeSet<u32>, queue: QueueKind) -> Sim {
         setup.settings.hybrid = None;
         setup.config.ports = false;
     }
-    for event in &run.plan.events {
+    // A node that starts with an earlier release's records has had its upgrade.
+    let has_records = run.plan.engine.is_some_and(|it| it.records_of.is_some());
+    for event in run.plan.events.iter().filter(|_| !has_records) {
         if let Action::Upgrade { node } = event.action {
             // Release 0.3 stores neither pair keys nor contacts.
             let setup = sim.setup_mut(node);
@@ -109,6 +112,42 @@ pub(super) fn setup_of(run: &Run, profile: &Profile) -> Setup {
         setup.server()
     } else {
         setup
+    }
+}
+
+/// A node's next setup. It keeps whom it joins, and what it lacks until an upgrade.
+pub(super) fn changed(last: &Setup, usual: Setup, settings: Settings) -> Setup {
+    let mut setup = usual;
+    setup.config.join.seeds.clone_from(&last.config.join.seeds);
+    setup.settings.hybrid = last.settings.hybrid;
+    setup.config.stores_contacts = last.config.stores_contacts;
+    match settings {
+        Settings::Usual => {}
+        Settings::Closed => setup.settings.open = None,
+        Settings::NoStore => {
+            setup = setup.with_store(false);
+            setup.config.stores_decisions = true;
+        }
+        Settings::Phone => setup = setup.phone(),
+        Settings::Small => shrink_tables(&mut setup),
+    }
+    setup
+}
+
+/// They still take the longest message, and the links to a few relays.
+fn shrink_tables(setup: &mut Setup) {
+    let scratch = setup.capacities.scratch;
+    let small = Capacities::minimum().links(4).jobs(128).scratch(scratch);
+    setup.capacities = small.blocks(scratch.div_ceil(256) + small.outbox);
+    setup.settings.pairs = 16;
+    setup.config.spool = None;
+    if let Some(open) = &mut setup.settings.open {
+        open.compact = true;
+        open.wanted = 2;
+        open.most = 3;
+        open.peers = 16;
+        open.heard = 64;
+        open.custody = 32;
     }
 }
 

@@ -2,17 +2,20 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use tom_core::api::Outgoing;
+use tom_core::api::{DeliveryId, Outgoing};
 use tom_core::time as core_time;
-use tom_engine::api::request;
+use tom_engine::api::{Id, Request, request};
 use tom_engine::{Message, Port};
 
 use super::{Done, Player};
-use crate::check::{Invariant, PAYLOAD_LEAST};
+use crate::check::{Invariant, PAYLOAD_LEAST, Told};
 use crate::draw::Stream;
 use crate::scenario::Action;
-use crate::time::Time;
+use crate::time::{Span, Time};
 use crate::world::class;
+
+const STEADY_PACE: Span = Span::from_secs(50);
+const FIRST_SLACK: Span = Span::from_secs(3_600);
 
 /// What one user has decided.
 #[derive(Clone, Default)]
@@ -20,6 +23,7 @@ struct Door {
     /// The one sender that each is open to, or `None` for all.
     ports: BTreeMap<Port, Option<u32>>,
     blocked: Vec<u32>,
+    is_unslowed: bool,
     changed: Time,
 }
 
@@ -29,6 +33,16 @@ pub(super) struct Doors {
     backups: BTreeMap<u32, Door>,
     /// Who has ever blocked whom.
     all_blocks: BTreeSet<(u32, u32)>,
+    /// When a block between two nodes has last ended, by the one that had it.
+    unblocked: BTreeMap<(u32, u32), Time>,
+    /// The ports of the messages that have one.
+    ports: BTreeMap<u32, Port>,
+    /// The messages whose senders have written faster than a stranger may.
+    floods: BTreeSet<u32>,
+    /// By sender and recipient, when the messages so far would be through at a steady pace.
+    paces: BTreeMap<(u32, u32), Time>,
+    /// The highest number that was handed over, by sender, recipient and port.
+    newest: BTreeMap<(u32, u32, Port), (u32, Time)>,
 }
 
 impl Doors {
@@ -45,8 +59,37 @@ impl Doors {
         self.all_blocks.contains(&(one, other)) || self.all_blocks.contains(&(other, one))
     }
 
-    pub(super) fn has_blocks(&self) -> bool {
-        self.current.values().any(|door| !door.blocked.is_empty())
+    pub(super) fn was_either_blocked_since(&self, one: u32, other: u32, since: Time) -> bool {
+        let ended = |pair| self.unblocked.get(&pair).copied();
+        let last = ended((one, other)).max(ended((other, one)));
+        last >= Some(since) || self.is_either_blocked(one, other)
+    }
+
+    /// Call it before a node loses its decisions.
+    fn end_blocks(&mut self, now: Time, node: u32) {
+        for peer in self.current.get(&node).iter().flat_map(|it| &it.blocked) {
+            self.unblocked.insert((node, *peer), now);
+        }
+    }
+
+    pub(super) fn is_in_a_block(&self, node: u32) -> bool {
+        let mut doors = self.current.iter();
+        doors.any(|(owner, door)| {
+            door.blocked.contains(&node) || *owner == node && !door.blocked.is_empty()
+        })
+    }
+
+    pub(super) fn is_unslowed(&self, node: u32) -> bool {
+        self.current.get(&node).is_some_and(|door| door.is_unslowed)
+    }
+
+    /// Spec PAC-10.
+    fn note_pace(&mut self, now: Time, number: u32, from: u32, to: u32) {
+        let pace = self.paces.entry((from, to)).or_default();
+        *pace = (*pace).max(now).plus(STEADY_PACE);
+        if pace.since(now) > FIRST_SLACK {
+            self.floods.insert(number);
+        }
     }
 
     pub(super) fn admits(&self, node: u32, sender: u32, port: Port) -> bool {
@@ -73,12 +116,14 @@ impl Doors {
     }
 
     pub(super) fn restore(&mut self, now: Time, node: u32) {
+        self.end_blocks(now, node);
         let door = self.backups.get(&node).cloned();
         self.current.insert(node, door.unwrap_or_default());
         self.change(now, node);
     }
 
-    pub(super) fn wipe(&mut self, node: u32) {
+    pub(super) fn wipe(&mut self, now: Time, node: u32) {
+        self.end_blocks(now, node);
         self.current.remove(&node);
     }
 }
@@ -109,10 +154,10 @@ impl Player<'_> {
                     .class(class(priority));
                 let port = port.map(|number| Port::named(&port_name(number)));
                 let port = port.transpose()?.unwrap_or_default();
-                self.sim.send_on(from, port, message)?;
-                if self.doors.admits(to, from, port) {
-                    self.expect_message(number, from, to, port);
-                }
+                self.protect(number, from, to);
+                let id = self.sim.send_on(from, port, message)?;
+                self.notes.entry(from).or_default().sent = id.reference().0;
+                self.note_sent(number, (from, to), port);
             }
             Action::OpenPort { node, port, only } => {
                 let name = port_name(port);
@@ -130,13 +175,132 @@ impl Player<'_> {
             }
             Action::Unblock { node, peer } => {
                 self.decide(node, request::Unblock::new(self.address(peer)))?;
+                if self.doors.blocks(node, peer) {
+                    self.doors.unblocked.insert((node, peer), now);
+                }
                 let door = self.doors.change(now, node);
                 door.blocked.retain(|blocked| *blocked != peer);
-                self.faults.changed = now;
+                self.note_change(node);
             }
             _ => self.act_on_group(action)?,
         }
         Ok(())
+    }
+
+    fn note_sent(&mut self, number: u32, (from, to): (u32, u32), port: Port) {
+        self.pins.note_known(from, to, "submit", true);
+        self.doors.note_pace(self.sim.now(), number, from, to);
+        self.doors.ports.insert(number, port);
+        if self.doors.admits(to, from, port) {
+            self.expect_message(number, from, to, port);
+        } else if self.doors.blocks(to, from) {
+            self.count_effect("block");
+        } else {
+            self.count_effect("close_port");
+        }
+    }
+
+    /// One that requires a pair key may wait for ever.
+    pub(super) fn expect_submitted(&mut self, from: u32, id: Id, requires_hybrid: bool) {
+        let number = self.number_of_sent(from, id).filter(|_| !requires_hybrid);
+        if let Some(told) = number.and_then(|number| self.sim.ledger.truth.get(number)) {
+            self.note_sent(told.number, (from, told.to), Port::default());
+        }
+    }
+
+    pub(super) fn number_of_sent(&self, sender: u32, Id(reference): Id) -> Option<u32> {
+        let sender = self.address(sender).0.handle();
+        let (told, _) = self.sim.ledger.find(DeliveryId { sender, reference })?;
+        Some(told.number)
+    }
+
+    /// The message that a request marks as read.
+    pub(super) fn read_message(&self, request: &Request) -> Option<&Told> {
+        let Request::Read(read) = request else {
+            return None;
+        };
+        let id = read.id.to_string().parse().ok()?;
+        let number = self.number_of_sent(self.sim.node_at(read.from)?, id)?;
+        self.sim.ledger.truth.get(number)
+    }
+
+    pub(super) fn close_port(&mut self, node: u32, port: u32) -> Done {
+        let name = port_name(port);
+        self.decide(node, request::ClosePort::new(name.clone()))?;
+        let door = self.doors.change(self.sim.now(), node);
+        door.ports.remove(&Port::named(&name)?);
+        Ok(())
+    }
+
+    pub(super) fn slow_strangers(&mut self, node: u32, is_on: bool) -> Done {
+        self.decide(node, request::SlowStrangers::new(is_on))?;
+        self.doors.current.entry(node).or_default().is_unslowed = !is_on;
+        Ok(())
+    }
+
+    /// Until when a recipient whose reader is away may refuse a message, or its proof.
+    pub(super) fn refuses_until(&self, number: u32) -> Time {
+        let Some(told) = self.sim.ledger.truth.get(number) else {
+            return Time::ZERO;
+        };
+        let host = self.sim.host(told.to);
+        let mut earlier = self
+            .doors
+            .floods
+            .iter()
+            .filter_map(|it| self.sim.ledger.truth.get(*it));
+        let has_flooded = earlier.any(|it| (it.from, it.to) == (told.from, told.to));
+        let is_slowed = has_flooded && !self.doors.is_unslowed(told.to);
+        if is_slowed || !host.machine.setup.settings.durable {
+            host.reads_from
+        } else {
+            Time::ZERO
+        }
+    }
+
+    /// Whether the named port of a message may have been closed for a while.
+    pub(super) fn has_port_changed(&self, number: u32, since: Time) -> bool {
+        let told = self.sim.ledger.truth.get(number);
+        let has_port = self.doors.ports.get(&number) != Some(&Port::default());
+        has_port && told.is_some_and(|told| self.doors.changed(told.to) >= since)
+    }
+
+    pub(super) fn requests_behind_message(&self, number: u32) -> Vec<&'static str> {
+        let Some(told) = self.sim.ledger.truth.get(number) else {
+            return Vec::new();
+        };
+        let has_port = self.doors.ports.get(&number) != Some(&Port::default());
+        let was_blocked = self.doors.all_blocks.contains(&(told.to, told.from));
+        let is_flood = self.doors.floods.contains(&number) && self.doors.is_unslowed(told.to);
+        let shown = [
+            ("submit", true),
+            ("open_port", has_port),
+            ("unblock", was_blocked),
+            ("slow_strangers", is_flood),
+        ];
+        shown.into_iter().filter(|it| it.1).map(|it| it.0).collect()
+    }
+
+    /// A message comes after the earlier ones of its sender, or says that it is late. Spec ORD-3, ORD-6.
+    pub(super) fn check_order(&mut self, node: u32, message: &Message) {
+        let Some((told, _)) = self.sim.ledger.find(message.id).filter(|_| self.is_hunt()) else {
+            return;
+        };
+        let (number, from, now) = (told.number, told.from, self.sim.now());
+        // The sender has given up one that it no longer has, and the later ones do not name it.
+        let is_awaited = told.deliveries == 1
+            && self.sim.ledger.truth.is_open(number)
+            && self.state(from).started_at <= told.accepted;
+        let started_at = self.state(node).started_at;
+        let key = (from, node, message.port);
+        let newest = self.doors.newest.entry(key).or_insert((number, now));
+        let (later, since) = *newest;
+        *newest = (later.max(number), if later > number { since } else { now });
+        if later > number && since >= started_at && is_awaited && !message.late {
+            let what =
+                format!("message {number} comes after message {later}, and is not called late");
+            self.check_between(node, &[from], Err((Invariant::Converges, what)));
+        }
     }
 
     /// Spec PRT-6. What a node has admitted before a decision may be handed over after it.

@@ -6,6 +6,7 @@
 #[cfg(test)]
 mod agreement;
 mod calls;
+mod effects;
 mod faults;
 mod files;
 mod group;
@@ -13,6 +14,8 @@ mod machines;
 mod messages;
 mod names;
 mod outcome;
+mod pins;
+mod publishers;
 mod recovery;
 mod replay;
 mod requests;
@@ -33,6 +36,7 @@ use crate::scenario::{Action, EngineOptions, Scenario};
 use crate::sim::{Check, Error, NodeState, Sim};
 use crate::time::{Span, Time};
 use crate::trace::Trace;
+pub(crate) use effects::with_effects;
 pub(crate) use outcome::run;
 pub(crate) use recovery::{PROMISES, SETTLING, TURN, TURNS};
 pub(crate) use replay::Replay;
@@ -60,6 +64,11 @@ struct Player<'a> {
     names: Vec<u32>,
     group: group::Group,
     topic: topic::Topic,
+    publishers: publishers::Publishers,
+    pins: pins::Pins,
+    effects: effects::Effects,
+    /// When a link last ended, by the node that has reported it and the peer.
+    unlinked: BTreeMap<(u32, u32), Time>,
     notes: BTreeMap<u32, requests::Notes>,
     recovery: recovery::Recovery,
     samples: samples::Samples,
@@ -96,6 +105,10 @@ impl<'a> Player<'a> {
             names: Vec::new(),
             group: group::Group::default(),
             topic: topic::Topic::default(),
+            publishers: publishers::Publishers::default(),
+            pins: pins::Pins::default(),
+            effects: effects::Effects::default(),
+            unlinked: BTreeMap::new(),
             notes: BTreeMap::new(),
             recovery: recovery::Recovery::default(),
             samples: samples::Samples::default(),
@@ -174,7 +187,11 @@ impl<'a> Player<'a> {
         reason = "each part takes its own, and passes the others on"
     )]
     fn act(&mut self, action: Action) -> Done {
+        self.recovery.acted_at = self.now();
         match action {
+            Action::OwnTopic { node } => self.own_topic(node)?,
+            Action::AdmitPublisher { node } => self.admit_publisher(node)?,
+            Action::RevokePublisher { node } => self.revoke_publisher(node)?,
             Action::Join { node, inviter } => self.sim.join(node, inviter)?,
             Action::JoinAll { over } => self.join_all(over),
             Action::ExpectLink { node, peer } => {

@@ -1,10 +1,13 @@
 //! The event `ask`: any request of the engine, with arguments from the node's earlier replies.
 //!
-//! These use ports, services, groups and topics of their own, so the truth about the other applications stays true.
+//! These use services, groups and topics of their own, so the truth about the other applications stays true. A
+//! decision about a node goes into that truth instead.
+
+use std::collections::BTreeMap;
 
 use tom_core::identity::{Keys, SoftKeys};
 use tom_core::wire::Reference;
-use tom_engine::api::{self, Address, Hex, Id, Reply, Request, request as r};
+use tom_engine::api::{self, Address, GroupState, Hex, Id, Reply, Request, request as r};
 
 use super::files::INBOX;
 use super::{Asked, Done, Player};
@@ -12,6 +15,10 @@ use crate::draw::Stream;
 use crate::scenario::{Action, RequestName};
 use crate::sim::Event;
 
+/// The port that the messages of a hunt use too.
+const PORT: u32 = 1;
+/// Spec: groups, "Limits".
+const INVITATIONS_OF_STRANGER: usize = 4;
 const FILE_SIZE: u64 = 3_000;
 /// A message to an address that nobody has is soon over, as if its user had given up.
 const SHORT_LIFE_S: u64 = 5;
@@ -23,7 +30,7 @@ const UNDOING: [&str; 3] = ["unblock", "close_port", "unserve"];
 pub(super) struct Notes {
     /// What the last request's arguments were made from.
     number: u64,
-    sent: [u8; 8],
+    pub(super) sent: [u8; 8],
     received: [u8; 8],
     stream: u64,
     grant: Vec<u8>,
@@ -31,11 +38,17 @@ pub(super) struct Notes {
     group: Vec<u8>,
     post: Vec<u8>,
     topic: Vec<u8>,
+    /// The last invitation's inviter and group.
+    pub(super) invitation: Option<(u32, Hex)>,
+    /// The node's plain streams of this run, each with the node at its other end.
+    pub(super) streams: Vec<(u32, u64)>,
+    /// How many streams and calls it has ever begun, by provider.
+    opened: BTreeMap<u32, u32>,
 }
 
 impl Notes {
     #[expect(clippy::wildcard_enum_match_arm, reason = "the others name nothing")]
-    pub(super) fn read(&mut self, reply: Reply) {
+    fn read(&mut self, reply: Reply) {
         match reply {
             Reply::Submitted(submitted) => self.sent = submitted.id.0.0,
             Reply::Accepted(accepted) => self.stream = accepted.stream,
@@ -101,7 +114,7 @@ const MAKERS: [Maker; Request::NAMES.len()] = [
     |a| r::Block::new(a.peer).into(),
     |a| r::Unblock::new(a.peer).into(),
     |_| r::Blocked::new().into(),
-    |_| r::SlowStrangers::new(true).into(),
+    |a| r::SlowStrangers::new(a.coin).into(),
     |_| r::Contacts::new().into(),
     |a| r::People::new().also(vec![a.peer]).into(),
     |a| r::SetName::new(a.name, a.peer).into(),
@@ -156,8 +169,37 @@ impl Player<'_> {
         match (name.as_str(), peer) {
             ("block", Some(peer)) => return self.act(Action::Block { node, peer }),
             ("unblock", Some(peer)) => return self.act(Action::Unblock { node, peer }),
-            ("confirm_grants", _) => self.calls.confirm(node),
-            ("unpin", Some(_)) => self.note_fault("unpin", Some(node)),
+            ("open_port", Some(peer)) => {
+                let (port, only) = (PORT, Some(peer));
+                return self.act(Action::OpenPort { node, port, only });
+            }
+            ("close_port", Some(_)) => return self.close_port(node, PORT),
+            ("slow_strangers", _) => {
+                let is_on = self.draw(4) == 0;
+                return self.slow_strangers(node, is_on);
+            }
+            ("recall", Some(_)) => {
+                let sent = self.notes.entry(node).or_default().sent;
+                return self.recall(node, Id(Reference(sent)));
+            }
+            ("set_name" | "remove_name" | "set_verified", Some(peer)) => {
+                return self.change_book(node, name.as_str(), peer);
+            }
+            ("confirm_grants", _) => {
+                self.decide(node, r::ConfirmGrants::new())?;
+                self.calls.confirm(node);
+                self.calls.reopen(node);
+                return Ok(());
+            }
+            ("unpin", Some(_)) => {
+                self.note_fault("unpin", Some(node));
+                self.faults.of_mut(node).unpinned = Some(self.now());
+                self.pins.forget_pins(node);
+            }
+            ("connect" | "call", Some(peer)) => {
+                let opened = &mut self.notes.entry(node).or_default().opened;
+                *opened.entry(peer).or_default() += 1;
+            }
             (_, None) => self.note_fault("fill", Some(node)),
             (_, Some(_)) => {}
         }
@@ -166,7 +208,65 @@ impl Player<'_> {
         }
         let request = MAKERS[name.index()](self.arguments(node, peer)?);
         assert_eq!(request.name(), name.as_str(), "`MAKERS` is out of order");
-        self.ask(node, request, Asked::Blindly)
+        let id = self.sim.request(node, request.clone())?;
+        self.asked.insert(id, Asked::Blindly);
+        self.note_asked(id, request, peer);
+        Ok(())
+    }
+
+    fn change_book(&mut self, node: u32, request: &str, peer: u32) -> Done {
+        let (name, address) = (format!("node-{peer}"), self.address(peer));
+        if request == "set_verified" {
+            self.decide(node, r::SetVerified::new(address, true))?;
+            self.pins.note_known(node, peer, "set_verified", true);
+        } else if request == "set_name" {
+            self.decide(node, r::SetName::new(name, address))?;
+            self.pins.note_known(node, peer, "set_name", true);
+        } else {
+            self.decide(node, r::RemoveName::new(name))?;
+            self.pins.note_known(node, peer, "set_name", false);
+        }
+        Ok(())
+    }
+
+    #[expect(clippy::wildcard_enum_match_arm, reason = "the others bring no stream")]
+    pub(super) fn note_reply(&mut self, node: u32, reply: Reply) {
+        let stream = match &reply {
+            Reply::Accepted(accepted) => Some((accepted.from, accepted.stream)),
+            Reply::Connected(connected) => Some((connected.provider, connected.stream)),
+            _ => None,
+        };
+        let stream = stream.and_then(|(peer, stream)| Some((self.sim.node_at(peer)?, stream)));
+        let notes = self.notes.entry(node).or_default();
+        notes.streams.extend(stream);
+        notes.read(reply);
+    }
+
+    /// How many streams and calls either of two nodes has begun with the other.
+    pub(super) fn streams_opened(&self, one: u32, other: u32) -> u32 {
+        let opened = |node, peer| self.notes.get(&node)?.opened.get(&peer).copied();
+        opened(one, other).unwrap_or(0) + opened(other, one).unwrap_or(0)
+    }
+
+    /// A node's number for its stream with a peer, if they have only ever had one.
+    pub(super) fn stream_between(&self, node: u32, peer: u32) -> Option<u64> {
+        let mut streams = self.notes.get(&node)?.streams.iter();
+        let (_, stream) = streams.find(|(other, _)| *other == peer)?;
+        (self.streams_opened(node, peer) == 1).then_some(*stream)
+    }
+
+    /// Whether so many invitations wait at a node that it may have dropped one.
+    pub(super) fn has_many_groups(&mut self, node: u32) -> bool {
+        let groups = self.query(node, r::Groups::new());
+        groups.is_ok_and(|groups| groups.len() >= INVITATIONS_OF_STRANGER)
+    }
+
+    fn note_invitation(&mut self, node: u32, group: &Hex) -> Option<()> {
+        let groups = self.query(node, r::Groups::new()).ok()?;
+        let is_it = |it: &&api::reply::Group| it.group == *group && it.state == GroupState::Invited;
+        let inviter = self.sim.node_at(groups.iter().find(is_it)?.inviter?)?;
+        self.notes.entry(node).or_default().invitation = Some((inviter, group.clone()));
+        Some(())
     }
 
     fn arguments(&mut self, node: u32, peer: Option<u32>) -> Done<Arguments> {
@@ -209,8 +309,11 @@ impl Player<'_> {
             Event::Message(message) => {
                 self.notes.entry(node).or_default().received = message.id.reference.0;
             }
-            Event::Report(api::Event::Group { group, .. }) if *group != self.group_id() => {
+            Event::Report(api::Event::Group { group, state, .. }) if *group != self.group_id() => {
                 self.notes.entry(node).or_default().group = group.0.clone();
+                if *state == GroupState::Invited {
+                    self.note_invitation(node, group);
+                }
             }
             Event::Report(api::Event::Post { group, id, .. }) if *group != self.group_id() => {
                 self.notes.entry(node).or_default().post = id.0.clone();

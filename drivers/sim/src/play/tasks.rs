@@ -44,6 +44,8 @@ pub(super) enum Asked {
     Perhaps,
     /// For the event `ask`.
     Blindly,
+    /// To see the effect of another node's request.
+    ToProbe,
     Accept(u32),
     Call(usize),
     Grant(usize),
@@ -202,16 +204,35 @@ impl Player<'_> {
     fn take(&mut self, node: u32, event: Event) -> Done {
         self.note_for_requests(node, &event);
         match event {
-            Event::Message(message) => self.check_admission(node, &message),
+            Event::Message(message) => {
+                self.check_admission(node, &message);
+                self.check_order(node, &message);
+                self.check_pin(&message);
+            }
             Event::Reply(id, result) => {
                 if let Some(why) = self.asked.remove(&id) {
+                    if matches!(why, Asked::Blindly | Asked::ToProbe) {
+                        self.note_answered(node, id, &result);
+                    }
                     self.on_reply(node, why, result)?;
                 }
             }
             Event::Report(api::Event::Transfer { .. }) => {
                 self.ask(node, request::Transfers::new(), Asked::Surely)?;
             }
+            Event::Report(api::Event::NeighbourDown { peer, .. }) => {
+                let link = self.sim.node_at(peer).map(|peer| (node, peer));
+                self.unlinked
+                    .extend(link.map(|link| (link, self.sim.now())));
+            }
+            Event::Report(api::Event::Slowed { peer, .. }) if self.doors.is_unslowed(node) => {
+                let peer = self.sim.node_at(peer).unwrap_or(node);
+                self.miss_effect("slow_strangers", (node, peer), self.now());
+            }
             Event::Report(event) => self.on_group_event(node, event),
+            Event::Broadcast(payload) if self.is_hunt() => {
+                self.effects.heard.insert((node, payload));
+            }
             Event::Broadcast(_) => {}
         }
         Ok(())
@@ -219,7 +240,8 @@ impl Player<'_> {
 
     fn on_reply(&mut self, node: u32, why: Asked, result: Result<Reply, RequestError>) -> Done {
         match (why, result) {
-            (Asked::Blindly, Ok(reply)) => self.notes.entry(node).or_default().read(reply),
+            (Asked::Blindly, Ok(reply)) => self.note_reply(node, reply),
+            (Asked::ToProbe, _) => {}
             (Asked::Accept(service), Ok(Reply::Accepted(call))) => {
                 self.on_call(node, service, &call)?;
             }

@@ -11,6 +11,8 @@ use crate::check::Invariant;
 use crate::play::{Done, Player};
 use crate::time::{Span, Time};
 
+pub(super) const NAME: &str = "topic";
+
 struct Publication {
     publisher: u32,
     at: Time,
@@ -26,6 +28,10 @@ pub(super) struct Topic {
 }
 
 impl Topic {
+    pub(super) const fn is_unused(&self) -> bool {
+        self.id.is_empty()
+    }
+
     pub(super) fn has_read(&self, number: usize, node: u32) -> bool {
         self.publications[number].read[&node].is_some()
     }
@@ -43,10 +49,14 @@ impl Player<'_> {
         if self.topic.subscribers.contains(&node) {
             return Ok(());
         }
-        let subscription = self.query(node, request::Subscribe::new("topic".into()))?;
+        let name = match self.publishers.owner {
+            Some(owner) => format!("{NAME}@{}", self.address(owner)),
+            None => NAME.to_owned(),
+        };
+        let subscription = self.query(node, request::Subscribe::new(name))?;
         self.topic.id = subscription.topic.0;
         self.topic.subscribers.insert(node);
-        self.faults.changed = self.now();
+        self.note_change(node);
         self.on_publications(node, &[])
     }
 
@@ -64,7 +74,10 @@ impl Player<'_> {
         let mut body = topic.publications.len().to_le_bytes().to_vec();
         body.resize(body.len().max(size as usize), 0);
         let publish = request::Publish::new(Hex(topic.id.clone()), Hex(body));
-        self.query(publisher, publish)?;
+        self.query(
+            publisher,
+            publish.grant(self.publishers.grant_of(publisher)),
+        )?;
         let read: BTreeMap<_, _> = self
             .topic
             .subscribers
@@ -74,7 +87,11 @@ impl Player<'_> {
             .collect();
         let subject = Subject::Publication(self.topic.publications.len());
         for subscriber in read.keys() {
-            self.expect(subject, publisher, *subscriber);
+            if self.publishers.was_told(*subscriber, publisher, self.now()) {
+                self.count_effect("revoke");
+            } else if self.sim.runs(*subscriber) && !self.publishers.is_revoked(publisher) {
+                self.expect(subject, publisher, *subscriber);
+            }
         }
         self.topic.publications.push(Publication {
             publisher,
@@ -104,6 +121,10 @@ impl Player<'_> {
                         "it reads a publication that nobody made".into(),
                     )),
                 );
+            } else if let Publication { publisher, at, .. } = self.topic.publications[number]
+                && self.publishers.was_told(node, publisher, at)
+            {
+                self.miss_effect("revoke", (publisher, node), at);
             } else if let Some(read) = self.topic.publications[number].read.get_mut(&node)
                 && read.replace(self.sim.now()) > Some(self.state(node).started_at)
             {

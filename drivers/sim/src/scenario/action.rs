@@ -413,4 +413,56 @@ pub enum Action {
         /// The node that it is about. By default it has a new address and a new name each time.
         peer: Option<u32>,
     },
+    /// A node starts with other settings, after a stop if it is up. They last until the next such event.
+    #[non_exhaustive]
+    StartWith {
+        /// The node.
+        node: u32,
+        /// How it differs from its profile.
+        settings: Settings,
+    },
+    /// A node's application takes no message. They wait in its inbox and its store.
+    #[non_exhaustive]
+    StayAway {
+        /// The node.
+        node: u32,
+        /// How long that lasts.
+        lasts: Span,
+    },
+    /// The topic gets an owner, and others need its grant to publish. This has to precede the first subscription.
+    #[non_exhaustive]
+    OwnTopic {
+        /// The owner.
+        node: u32,
+    },
+    /// The topic's owner lets a node publish.
+    #[non_exhaustive]
+    AdmitPublisher {
+        /// The node that gets the grant.
+        node: u32,
+    },
+    /// The topic's owner revokes that grant, and tells all other nodes.
+    #[non_exhaustive]
+    RevokePublisher {
+        /// The node that holds the grant.
+        node: u32,
+    },
+}
+
+/// How a node's settings differ from those of its profile.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum Settings {
+    /// They do not.
+    #[default]
+    Usual,
+    /// It stays out of the open network, as with `--closed`.
+    Closed,
+    /// It stores only decisions, as with `--no-store`.
+    NoStore,
+    /// It saves battery and data, as with `--phone`.
+    Phone,
+    /// Its tables are about as small as they can be.
+    Small,
 }

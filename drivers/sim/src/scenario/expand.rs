@@ -110,7 +110,7 @@ pub fn expand(scenario: &Scenario, seed: u64, files: &Files) -> Result<Schedule,
 /// Which profile each node has: the shares of all nodes, to the nearest whole node, in random order.
 /// In a core, profiles that relay come first, so that the relays can. Where only some have a radio,
 /// the order is that of the file, so that links and messages can name them.
-fn assign(scenario: &Scenario, all: &[Profile], seed: u64) -> Vec<u16> {
+pub(crate) fn assign(scenario: &Scenario, all: &[Profile], seed: u64) -> Vec<u16> {
     let nodes = scenario.topology.nodes;
     let mut profiles: Vec<u16> = Vec::with_capacity(nodes as usize);
     let mut sum = 0.0;

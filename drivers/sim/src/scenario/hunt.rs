@@ -2,10 +2,21 @@
 
 use serde::{Deserialize, Serialize};
 
-#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(default, deny_unknown_fields)]
 pub(crate) struct HuntOptions {
+    /// The seeds that are multiples of this draw a town. With 0 none does.
+    pub(crate) town_every: u32,
     pub(crate) known: Vec<KnownFailure>,
+}
+
+impl Default for HuntOptions {
+    fn default() -> Self {
+        Self {
+            town_every: 30,
+            known: Vec::new(),
+        }
+    }
 }
 
 /// A fault of the product that is not mended yet. It is counted, and fails no run.

@@ -60,13 +60,14 @@ mod warnings;
 pub(crate) mod tests;
 
 #[cfg(tools)]
-pub use action::Action;
+pub use action::{Action, Settings};
 pub use behaviour::Behaviour;
 #[cfg(tools)]
 pub use builder::Builder;
 pub use deed::{Deed, External};
 pub use error::ScenarioError;
 #[cfg(tools)]
+pub(crate) use expand::assign;
 pub use expand::{Schedule, expand};
 #[cfg(tools)]
 pub use explain::explain;

@@ -43,6 +43,8 @@ pub(crate) struct Disk {
     pub(super) is_known_copy: bool,
     /// When it last lost something that its node had given it.
     pub(crate) lost_at: Option<Time>,
+    /// When it was last wiped or put back.
+    pub(crate) replaced_at: Option<Time>,
 }
 
 impl Disk {
@@ -50,6 +52,10 @@ impl Disk {
     pub(crate) fn size(&self) -> usize {
         let records = self.records.iter();
         records.map(|(key, it)| key.0.len() + it.bytes.len()).sum()
+    }
+
+    pub(crate) fn is_idle(&self) -> bool {
+        self.pending.is_empty()
     }
 
     pub(crate) fn holds(&self, payload: &[u8]) -> bool {
@@ -98,11 +104,13 @@ impl Disk {
     pub(super) fn wipe(&mut self, now: Time) {
         self.records.clear();
         self.lost_at = Some(now);
+        self.replaced_at = Some(now);
     }
 
     pub(super) fn restore(&mut self, now: Time, how: Restore) {
         self.records = self.copy.clone().unwrap_or_default();
         self.lost_at = Some(now);
+        self.replaced_at = Some(now);
         self.is_known_copy = how == Restore::Folder;
         // Spec DRV-35, DRV-36.
         if how == Restore::Backup {

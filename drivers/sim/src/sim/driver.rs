@@ -169,6 +169,7 @@ impl Sim {
                 bytes,
                 ..
             } => {
+                self.note_deposit(node, key, &bytes);
                 // The real store, too, does not follow a wall clock that jumps.
                 let life = expires.map(|at| at.as_secs().saturating_sub(engine.time().as_secs()));
                 let record = Record {
@@ -212,6 +213,7 @@ impl Sim {
         let reference = u64::from_le_bytes(message.id.reference.0);
         let bits = draw(self.seed, node, 0, reference, Purpose::Application);
         let wait = Span::from_millis(sample(host.machine.takes_after_ms, bits) as u64);
+        let wait = wait.max(host.reads_from.since(self.now));
         let is_read = happens(mix(bits), host.machine.reads);
         if wait == Span::ZERO {
             let confirmed = engine.confirm(host.instant(self.now), message.id);

@@ -59,6 +59,8 @@ pub(crate) struct Host {
     pub(crate) starts: u32,
     pub(crate) started_at: Time,
     pub(crate) asleep_until: Time,
+    /// Its application confirms no message earlier.
+    pub(crate) reads_from: Time,
     pub(super) wake_at: Time,
     /// When it is next told the wall time.
     pub(super) clock_at: Time,
@@ -81,6 +83,7 @@ impl Host {
             starts: 0,
             started_at: Time::ZERO,
             asleep_until: Time::ZERO,
+            reads_from: Time::ZERO,
             wake_at: Time::NEVER,
             clock_at: Time::ZERO,
             packets_sent: 0,

@@ -51,10 +51,15 @@ impl Sim {
         host.starts += 1;
         host.started_at = self.now;
         host.asleep_until = self.now;
+        if !host.machine.setup.settings.durable && host.starts > 1 {
+            host.disk.lost_at = Some(self.now);
+        }
         let mut setup = host.machine.setup.clone();
         // Thousands of nodes would not fit otherwise, and they have no real secrets.
         setup.allocates_on_demand = true;
-        setup.settings.copied = std::mem::take(&mut host.disk.is_known_copy);
+        // A node without a store leaves that news for the next one that has one.
+        setup.settings.copied =
+            setup.settings.durable && std::mem::take(&mut host.disk.is_known_copy);
         let mut entropy = Stream::new(self.seed, &format!("node {node} start {}", host.starts));
         let seed = Seed::new(entropy.array());
         let mut engine = setup
@@ -179,6 +184,13 @@ impl Sim {
         if self.runs(node) {
             self.drain(node);
         }
+    }
+
+    /// The node's application takes no message for some time.
+    pub(crate) fn stay_away(&mut self, node: u32, lasts: Span) {
+        let until = self.now.plus(lasts);
+        let host = self.host_mut(node);
+        host.reads_from = host.reads_from.max(until);
     }
 
     /// What a node is built from at its next start.

@@ -22,6 +22,7 @@
 //! ```
 
 mod adversary;
+mod copies;
 mod disk;
 mod driver;
 #[cfg(test)]

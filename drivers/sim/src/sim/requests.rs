@@ -6,7 +6,7 @@ use tom_core::wire::MessageId;
 use tom_engine::Port;
 use tom_engine::api::{Reply, Request, RequestError, RequestId, TypedRequest, request};
 
-use super::ledger::Draft;
+use super::ledger::{Draft, stand_in_for};
 use super::{Error, Event, Sim};
 use crate::check::Told;
 use crate::scenario::model::Nat;
@@ -70,7 +70,7 @@ impl Sim {
         if let Some(draft) = self.ledger.drafts.remove(&id)
             && let Ok(Reply::Submitted(submitted)) = &result
         {
-            self.enter_message(draft, submitted.id.message_id());
+            self.enter_message(draft, stand_in_for(submitted.id.0));
         }
         if result.is_ok() {
             self.tap.count("request", name, 1);
@@ -186,6 +186,10 @@ impl Sim {
         match sent {
             Ok(id) => self.enter_message(draft, id),
             Err(refusal) => self.ledger.refusals.push((self.now, refusal)),
+        }
+        // A pool refuses a message before its last block is in use.
+        if let Err(tom_core::error::Refusal::Full(full)) = sent {
+            self.tap.count("full", full.table.name(), 1);
         }
         self.drain(from);
         Ok(sent.map_err(RequestError::from)?)

@@ -5,6 +5,8 @@ use tom_engine::Peer;
 use super::{Error, Sim};
 use crate::time::Time;
 
+const ONE_PACKET: u32 = 1_200;
+
 /// What the [faults](super::Fault) so far have made of a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
@@ -43,6 +45,32 @@ impl Sim {
     pub fn runs(&self, node: u32) -> bool {
         let state = self.state(node);
         state.is_ok_and(|state| state.is_up && state.asleep_until <= self.now)
+    }
+
+    pub(crate) fn is_in_ring(&mut self, node: u32) -> bool {
+        let is_awake = self.runs(node);
+        let engine = self.host_mut(node).engine.as_mut().filter(|_| is_awake);
+        engine.is_some_and(|engine| engine.core().network_status().position.is_some())
+    }
+
+    pub(crate) fn is_pinned(&mut self, node: u32, peer: u32) -> bool {
+        let peer = self.host(peer).address();
+        let engine = self.host_mut(node).engine.as_mut();
+        let pair = engine.and_then(|engine| engine.core().pair_status(&peer));
+        pair.is_some_and(|pair| pair.is_pinned)
+    }
+
+    /// Whether a long message or more than a few short ones are under way, or wait for a node.
+    pub(crate) fn has_backlog(&mut self) -> bool {
+        let truth = &self.ledger.truth;
+        let open = (0..self.node_count()).flat_map(|node| truth.open_of(node));
+        let mut open = open.filter_map(|(number, _)| truth.get(number));
+        if open.any(|told| told.len > ONE_PACKET) {
+            return true;
+        }
+        let engines = self.hosts.iter_mut().flat_map(|host| &mut host.engine);
+        let unsettled: usize = engines.map(|engine| engine.core().unsettled().len()).sum();
+        unsettled > 2 * self.hosts.len()
     }
 
     /// A node's address with that of its socket, which is private behind a NAT.

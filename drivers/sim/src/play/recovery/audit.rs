@@ -1,41 +1,17 @@
 //! Whatever a user has begun, also during a fault, ends or says why it waits.
 
-use tom_engine::Port;
-use tom_engine::api::{Id, TransferState, request};
+use tom_engine::api::{TransferState, request};
 
-use super::{Promise, TURN, TURNS};
+use super::{Promise, Subject};
 use crate::check::Invariant;
 use crate::play::calls::Revocation;
 use crate::play::{Player, Task};
 use crate::sim::file_number;
-use crate::time::{Span, Time};
+use crate::time::Span;
 
 const INTERVAL: Span = Span::from_secs(5);
-/// Two nodes that are online together have had all their turns after this long.
-const ALL_TURNS: Span = Span(TURN.0 * TURNS as u64);
 /// These wait for another application, which may never act.
 const OPEN_ENDED: [&str; 4] = ["accept", "stream_read", "stream_wait", "publications"];
-
-/// A message that has not arrived.
-pub(super) struct Mail {
-    number: u32,
-    port: Port,
-    promise: Promise,
-    turns: u32,
-    last_turn_ended: Time,
-}
-
-impl Mail {
-    pub(super) const fn new(number: u32, port: Port, promise: Promise) -> Self {
-        Self {
-            number,
-            port,
-            promise,
-            turns: 0,
-            last_turn_ended: promise.begun,
-        }
-    }
-}
 
 impl Player<'_> {
     pub(in crate::play) fn resume_audits(&mut self) {
@@ -45,13 +21,21 @@ impl Player<'_> {
     }
 
     pub(in crate::play) fn audit(&mut self) {
+        self.note_turns();
         let mut mail = std::mem::take(&mut self.recovery.mail);
         mail.retain_mut(|mail| self.audit_mail(mail));
         self.recovery.mail = mail;
-        let mut transfers = std::mem::take(&mut self.recovery.transfers);
-        transfers.retain(|(file, promise)| self.audit_transfer(*file, promise));
-        self.recovery.transfers = transfers;
+        let mut recalls = std::mem::take(&mut self.recovery.recalls);
+        recalls.retain_mut(|recall| self.audit_recall(recall));
+        self.recovery.recalls = recalls;
+        let mut lasting = std::mem::take(&mut self.recovery.lasting);
+        lasting.retain(|promise| self.audit_lasting(promise));
+        self.recovery.lasting = lasting;
         self.audit_revocations();
+        self.audit_publishers();
+        self.audit_effects();
+        self.audit_ring();
+        self.audit_rest();
         self.recovery.is_auditing = false;
         for node in 0..self.sim.node_count() {
             if self.state(node).is_up {
@@ -61,104 +45,61 @@ impl Player<'_> {
         }
     }
 
-    fn has_lost_records(&self, node: u32, since: Time) -> bool {
-        self.sim.host(node).disk.lost_at >= Some(since)
-    }
-
-    fn have_met(&self, one: u32, other: u32, since: Time) -> bool {
-        self.calm_since(one, other).max(since).plus(ALL_TURNS) <= self.now()
-    }
-
-    /// Returns whether to go on watching it.
-    fn audit_mail(&mut self, mail: &mut Mail) -> bool {
-        let promise = mail.promise;
-        let truth = &self.sim.ledger.truth;
-        let Some(told) = truth.get(mail.number) else {
-            return false;
-        };
-        if told.delivered.is_some() {
-            self.sim.tap.count("promise", "mail", 1);
-            return false;
-        }
-        let has_lapsed = !truth.is_open(mail.number) || told.ends <= self.now();
-        if has_lapsed || self.is_unwanted(&promise) || self.had_wrong_clock(&promise, promise.begun)
-        {
-            return false;
-        }
-        // Its recipient has lost the disk on which the port was open.
-        if !self.doors.admits(promise.to, promise.from, mail.port) {
-            return false;
-        }
-        let id = Id::from(told.id);
-        let whose_turn = [promise.from, promise.to][mail.turns as usize % 2];
-        let online = self.up_since(whose_turn).max(self.faultless_since());
-        if online.max(mail.last_turn_ended).plus(TURN) > self.now() {
-            return true;
-        }
-        mail.turns += 1;
-        mail.last_turn_ended = self.now();
-        if whose_turn == promise.from && !self.is_in_outbox(promise.from, id) {
-            if !self.has_lost_records(promise.from, promise.begun) {
-                self.break_promise(&promise, "a message has vanished from its outbox");
-            }
-            return false;
-        }
-        if mail.turns == TURNS {
-            self.break_promise(&promise, "a message has not arrived after all its turns");
-        }
-        mail.turns < TURNS
-    }
-
-    fn is_in_outbox(&mut self, node: u32, id: Id) -> bool {
-        let outbox = self.query(node, request::Outbox::new());
-        outbox.is_ok_and(|outbox| outbox.iter().any(|message| message.id == id))
-    }
-
-    /// Returns whether to go on watching it.
-    fn audit_transfer(&mut self, file: usize, promise: &Promise) -> bool {
+    /// Returns whether to go on watching a file or a post.
+    fn audit_lasting(&mut self, promise: &Promise) -> bool {
         let Promise {
             from, to, begun, ..
         } = *promise;
         // An offer that its recipient has lost looks like one that its user has not answered.
-        let is_forgotten = self.has_lost_records(to, begun) || self.has_lost_records(from, begun);
-        let is_void = self.is_unwanted(promise) || self.had_wrong_clock(promise, begun);
-        if self.files.is_done(file) || self.files.was_refused(file) || is_forgotten || is_void {
+        let is_upset = |end| self.has_lost_records(end, begun) || self.had_wrong_clock(end, begun);
+        let is_judged = self.recovery.judged.contains(&promise.key());
+        if is_judged || is_upset(from) || is_upset(to) || self.is_unwanted(promise) {
             return false;
         }
         if !self.have_met(from, to, begun) {
             return true;
         }
-        let transfers = self.query(from, request::Transfers::new());
-        let waits_in_silence = transfers.into_iter().flatten().any(|transfer| {
+        if let Subject::File(file) = promise.subject {
+            let is_over = self.files.is_done(file) || self.files.was_refused(file);
+            let is_kept = is_over || !self.waits_in_silence(from, file);
+            self.judge(promise, is_kept, "a transfer waits without a reason");
+        } else if let Some((is_kept, otherwise)) = self.verdict_on(promise) {
+            self.judge(promise, is_kept, &format!("{otherwise} after a meeting"));
+        }
+        false
+    }
+
+    fn waits_in_silence(&mut self, sender: u32, file: usize) -> bool {
+        let transfers = self.query(sender, request::Transfers::new());
+        transfers.into_iter().flatten().any(|transfer| {
             file_number(&transfer.name) == Some(file)
                 && transfer.error.is_none()
                 && !matches!(
                     transfer.state,
                     TransferState::Done | TransferState::Cancelled
                 )
-        });
-        if waits_in_silence {
-            self.break_promise(promise, "a transfer waits without a reason");
-        }
-        false
+        })
     }
 
     /// From then on, a call with the grant violates an invariant.
     fn audit_revocations(&mut self) {
         for revocation in std::mem::take(&mut self.calls.revocations_under_way) {
             let Revocation { from, to, at, .. } = revocation;
-            let may_be_lost = self.has_lost_records(from, at) || self.has_lost_records(to, at);
+            let may_be_lost = self.has_lost_decisions(from, at) || self.has_lost_decisions(to, at);
             if may_be_lost || self.doors.was_either_blocked(from, to) {
                 continue;
             }
             if !self.have_met(from, to, at) {
                 self.calls.revocations_under_way.push(revocation);
-            } else if self.is_still_revoking(&revocation) {
+                continue;
+            }
+            self.count_verdict("revocation");
+            self.count_effect("revoke");
+            if self.is_still_revoking(&revocation) {
                 let what = format!("a revocation has not arrived: from node {from} to node {to}");
                 self.check_between(from, &[to], Err((Invariant::Converges, what)));
             } else {
                 self.calls.end_grant(revocation.grant, self.sim.now());
-                self.sim.tap.count("promise", "revocation", 1);
             }
         }
     }

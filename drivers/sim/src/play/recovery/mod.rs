@@ -3,33 +3,42 @@
 //! Each demand follows from what has happened in the run, and no event states one. So the shrinker may delete any.
 
 mod audit;
+mod ends;
+mod mail;
+mod recall;
+mod rest;
+
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Player, Task};
 use crate::check::Invariant;
 use crate::time::{Span, Time};
 
-/// The network has settled after this long without a fault or a change.
+/// Two nodes have settled after this long without a fault or a change.
 pub(crate) const SETTLING: Span = Span::from_secs(120);
-/// What is begun in a settled network is done within this time.
+/// What is begun between settled nodes is done within this time.
 const WITHIN: Span = Span::from_secs(60);
 /// A turn online, and how many of those the two ends of a message need together.
 pub(crate) const TURN: Span = Span::from_secs(60);
 pub(crate) const TURNS: u32 = 6;
+/// Two nodes that are online together have had all their turns after this long.
+const ALL_TURNS: Span = Span(TURN.0 * TURNS as u64);
 /// Their names in a hunt's report.
-pub(crate) const PROMISES: [&str; 9] = [
+pub(crate) const PROMISES: [&str; 10] = [
     "message",
+    "recall",
     "call",
     "lookup",
     "file",
     "fetch",
     "post",
     "publication",
-    "mail",
     "revocation",
+    "effect",
 ];
 
 /// What a user has begun, by its number.
-#[derive(Clone, Copy, strum::IntoStaticStr)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, strum::IntoStaticStr)]
 #[strum(serialize_all = "kebab-case")]
 pub(super) enum Subject {
     Message(u32),
@@ -51,41 +60,45 @@ pub(super) struct Promise {
     begun: Time,
 }
 
+impl Promise {
+    const fn key(&self) -> (Subject, u32) {
+        (self.subject, self.to)
+    }
+}
+
 #[derive(Default)]
 pub(super) struct Recovery {
-    mail: Vec<audit::Mail>,
-    transfers: Vec<(usize, Promise)>,
+    mail: Vec<mail::Mail>,
+    recalls: Vec<recall::Recall>,
+    /// The numbers of their messages.
+    recalled: BTreeSet<u32>,
+    /// The files and posts, which outlast a fault.
+    lasting: Vec<Promise>,
+    judged: BTreeSet<(Subject, u32)>,
+    /// By sender and recipient.
+    misses: BTreeMap<(u32, u32), mail::Misses>,
+    /// When each node has been online for a turn.
+    turns: BTreeMap<u32, BTreeSet<Time>>,
+    /// When a user has last done something.
+    pub(super) acted_at: Time,
+    meter: Option<rest::Meter>,
     is_auditing: bool,
 }
 
 impl Player<'_> {
-    /// Since when there has been no fault, and the seed nodes have run.
-    fn faultless_since(&self) -> Time {
-        let seeds = (0..self.scenario().seeds()).map(|seed| self.up_since(seed));
-        let spells = [self.faults.cuts, self.faults.others].map(|spells| spells.over_since());
-        seeds.chain(spells).max().unwrap_or_default()
+    pub(super) fn count_promise(&mut self, kind: &'static str) {
+        self.sim.tap.count("made", kind, 1);
     }
 
-    fn up_since(&self, node: u32) -> Time {
-        let host = self.sim.host(node);
-        if host.is_up() {
-            host.started_at
-        } else {
-            Time::NEVER
-        }
+    /// Call it once for a promise that nothing has excused, so that the run would fail if it were broken.
+    pub(super) fn count_verdict(&mut self, kind: &'static str) {
+        self.sim.tap.count("promise", kind, 1);
     }
 
-    /// Since when two nodes have run in a network in which nothing has failed or changed.
-    fn calm_since(&self, one: u32, other: u32) -> Time {
-        let both_up = self.up_since(one).max(self.up_since(other));
-        both_up.max(self.faultless_since()).max(self.faults.changed)
-    }
-
-    /// Whether either user has said no, or may have.
+    /// Whether either user has said no.
     fn is_unwanted(&self, promise: &Promise) -> bool {
         let Promise { from, to, .. } = *promise;
-        let decided = self.doors.changed(from).max(self.doors.changed(to));
-        decided >= promise.begun || self.doors.is_either_blocked(from, to)
+        self.doors.was_either_blocked_since(from, to, promise.begun)
     }
 
     /// Notes that something begins now. Whether it had to succeed is judged when its time is over.
@@ -96,58 +109,59 @@ impl Player<'_> {
             to,
             begun: self.now(),
         })?;
+        self.count_promise(subject.into());
         self.later(WITHIN, from, Task::CheckRecovered(promise));
+        if matches!(subject, Subject::File(_) | Subject::Post(_)) {
+            self.recovery.lasting.push(promise);
+        }
         Some(promise)
     }
 
-    pub(super) fn expect_message(
-        &mut self,
-        number: u32,
-        from: u32,
-        to: u32,
-        port: tom_engine::Port,
-    ) {
-        if let Some(promise) = self.expect(Subject::Message(number), from, to) {
-            self.recovery
-                .mail
-                .push(audit::Mail::new(number, port, promise));
-        }
-    }
-
-    pub(super) fn expect_file(&mut self, number: usize, from: u32, to: u32) {
-        if let Some(promise) = self.expect(Subject::File(number), from, to) {
-            self.recovery.transfers.push((number, promise));
-        }
-    }
-
     pub(super) fn check_recovered(&mut self, promise: &Promise) {
-        let Promise { from, to, .. } = *promise;
-        let was_settled = self.calm_since(from, to).plus(SETTLING) <= promise.begun;
-        if !was_settled || self.is_unwanted(promise) {
-            return;
-        }
-        let Some((is_kept, otherwise)) = self.verdict_on(promise) else {
-            return;
-        };
-        self.sim.tap.count("promise", promise.subject.into(), 1);
-        if !is_kept {
-            self.break_promise(promise, &format!("{otherwise} in a settled network"));
+        let Promise {
+            from, to, begun, ..
+        } = *promise;
+        // The way of these is the ring, which keeps the directory, or the other subscribers.
+        let takes_any_relay = matches!(
+            promise.subject,
+            Subject::Lookup(_) | Subject::Publication(_)
+        );
+        let has_lost_way = takes_any_relay && self.faults.ring_changed.plus(SETTLING) > begun;
+        if self.was_settled(from, to, begun)
+            && !has_lost_way
+            && !self.is_unwanted(promise)
+            && let Some((is_kept, otherwise)) = self.verdict_on(promise)
+        {
+            self.judge(
+                promise,
+                is_kept,
+                &format!("{otherwise} in a settled network"),
+            );
         }
     }
 
     /// Whether it is kept, and what to say if not. `None` if it has lapsed.
     fn verdict_on(&self, promise: &Promise) -> Option<(bool, &'static str)> {
-        let Promise { from, to, .. } = *promise;
-        // These go over other members, so any block may be in their way.
-        let is_passed_on = !self.doors.has_blocks();
+        let Promise {
+            from, to, begun, ..
+        } = *promise;
+        // These go over other members, of which an end may have blocked some.
+        let is_passed_on = !self.doors.is_in_a_block(from) && !self.doors.is_in_a_block(to);
         let are_members = is_passed_on && self.group.has_stayed(from) && self.group.has_stayed(to);
+        let is_alive = |since| self.now().since(since) < super::group::LIFE;
         match promise.subject {
             Subject::Message(number) => {
                 let told = self.sim.ledger.truth.get(number)?;
-                let is_alive = told.ends > self.now();
-                is_alive.then_some((told.proven.is_some(), "a message is not proven"))
+                let is_wanted = told.ends > self.now() && !self.recovery.recalled.contains(&number);
+                let is_due = is_wanted
+                    && !self.has_port_changed(number, begun)
+                    && self.refuses_until(number) <= begun;
+                is_due.then_some((told.proven.is_some(), "a message is not proven"))
             }
-            Subject::Call(number) => Some((self.calls.was_replied(number), "a call has no reply")),
+            Subject::Call(number) => {
+                let is_replied = self.calls.was_replied(number);
+                (!self.calls.may_be_refused(number)).then_some((is_replied, "a call has no reply"))
+            }
             Subject::Lookup(number) => Some((
                 self.calls.was_replied(number),
                 "a listed service is not reached",
@@ -157,32 +171,50 @@ impl Player<'_> {
             Subject::File(number) => Some((self.files.is_done(number), "a file is not done")),
             Subject::Fetch(file, posted) => {
                 let has_it = self.sim.has_file(to, &file.to_string());
-                let is_alive = self.now().since(posted) < super::group::LIFE;
-                let is_offered = is_alive && !self.had_wrong_clock(promise, posted);
+                let is_misdated = [from, to]
+                    .iter()
+                    .any(|end| self.had_wrong_clock(*end, posted));
+                let is_offered = is_alive(posted) && !is_misdated;
                 (are_members && is_offered).then_some((has_it, "a posted file is not fetched"))
             }
             Subject::Post(number) => {
                 let is_proven = self.group.is_proven(number, to);
-                are_members.then_some((is_proven, "a post is not proven"))
+                (are_members && is_alive(begun)).then_some((is_proven, "a post is not proven"))
             }
             Subject::Publication(number) => {
                 let is_read = self.topic.has_read(number, to);
-                is_passed_on.then_some((is_read, "a publication is missed"))
+                let is_due = is_passed_on && !self.may_shut_out(to, from);
+                is_due.then_some((is_read, "a publication is missed"))
             }
         }
     }
 
-    /// What a wrong clock has dated may have expired at once.
-    fn had_wrong_clock(&self, promise: &Promise, since: Time) -> bool {
-        let was_wrong = |node| self.faults.wrong_clocks.get(&node) >= Some(&since);
-        was_wrong(promise.from) || was_wrong(promise.to)
-    }
-
-    fn break_promise(&mut self, promise: &Promise, what: &str) {
+    fn judge(&mut self, promise: &Promise, is_kept: bool, otherwise: &str) {
         let Promise {
             from, to, begun, ..
         } = *promise;
-        let what = format!("{what}: from node {from} to node {to}, begun at {begun} s");
-        self.check_between(from, &[to], Err((Invariant::Converges, what)));
+        if self.recovery.judged.insert(promise.key()) {
+            self.count_verdict(promise.subject.into());
+            for request in self.requests_behind(promise) {
+                self.count_effect(request);
+            }
+        }
+        if !is_kept {
+            let what = format!("{otherwise}: from node {from} to node {to}, begun at {begun} s");
+            self.check_between(from, &[to], Err((Invariant::Converges, what)));
+        }
+    }
+
+    /// The requests whose effect a kept promise shows.
+    fn requests_behind(&self, promise: &Promise) -> Vec<&'static str> {
+        match promise.subject {
+            Subject::Message(number) => self.requests_behind_message(number),
+            Subject::Call(number) => self.calls.requests_behind(number),
+            Subject::Lookup(_) => vec!["serve"],
+            Subject::File(_) => vec!["send_file", "get_file"],
+            Subject::Fetch(..) => vec!["post_file", "fetch_file"],
+            Subject::Post(_) => vec!["post"],
+            Subject::Publication(_) => vec!["subscribe", "publish"],
+        }
     }
 }

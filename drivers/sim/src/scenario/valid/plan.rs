@@ -273,6 +273,11 @@ fn action(scenario: &Scenario, path: &str, action: Action) -> Check {
         | Action::WrongClock { node, .. }
         | Action::Move { node }
         | Action::Upgrade { node }
+        | Action::StartWith { node, .. }
+        | Action::StayAway { node, .. }
+        | Action::OwnTopic { node }
+        | Action::AdmitPublisher { node }
+        | Action::RevokePublisher { node }
         | Action::Turn { node, .. }
         | Action::Restart { node, .. } => exists("node", node),
         Action::Restore { every, .. } => every.map_or(Ok(()), long_enough),

@@ -13,9 +13,9 @@ use siphasher::sip::SipHasher13;
 use tom_core::api::{DeliveryId, MessageState, Protection};
 use tom_core::error::Refusal;
 use tom_core::identity::Handle;
-use tom_core::wire::MessageId;
-use tom_engine::Message;
-use tom_engine::api::{Id, RequestId};
+use tom_core::wire::{MessageId, Reference};
+use tom_engine::api::RequestId;
+use tom_engine::{Message, StoreKey};
 
 use super::Sim;
 use crate::check::truth::Truth;
@@ -93,8 +93,11 @@ pub(crate) struct Ledger {
     pub(crate) truth: Truth,
     /// By the bytes of their [`DeliveryId`].
     entries: BTreeMap<[u8; 16], Entry>,
+    ids: BTreeMap<u32, DeliveryId>,
     /// Submitted messages whose ids are not known. One stays here if its node stops before it replies.
     pub(super) drafts: BTreeMap<RequestId, Draft>,
+    /// By a message's number, the keys of the records in which holders keep its envelopes.
+    pub(super) deposits: BTreeMap<u32, BTreeSet<StoreKey>>,
     /// These have sent past their engines, which take such a message for the application's.
     pub(crate) liars: BTreeSet<u32>,
     /// Each with its time.
@@ -124,6 +127,7 @@ impl Ledger {
         };
         let id = delivery_id(draft.sender, id);
         self.entries.insert(id.to_bytes(), entry);
+        self.ids.insert(number, id);
         self.truth.get(number)
     }
 
@@ -134,6 +138,10 @@ impl Ledger {
     pub(crate) fn find(&self, id: DeliveryId) -> Option<(&Told, &Entry)> {
         let entry = self.entries.get(&id.to_bytes())?;
         Some((self.truth.get(entry.number)?, entry))
+    }
+
+    pub(crate) fn admitted_at(&self, number: u32) -> Option<Time> {
+        self.find(*self.ids.get(&number)?)?.1.admitted
     }
 
     pub(crate) fn all(&self) -> impl Iterator<Item = (&Told, &Entry)> {
@@ -194,7 +202,7 @@ impl Ledger {
             && let Some((&request, &draft)) = self.drafts.iter().find(|(_, draft)| is_it(draft))
         {
             self.drafts.remove(&request);
-            self.accept(now, draft, Id(id.reference).message_id());
+            self.accept(now, draft, stand_in_for(id.reference));
         }
         let entry = self.find_for(node, id.to_bytes());
         let Some((&Told { number, .. }, _)) = entry.filter(|(_, entry)| is_it(&entry.draft)) else {
@@ -230,6 +238,13 @@ impl Ledger {
         let judged = self.truth.state(node, now, told.id, state);
         judged.map_err(|(invariant, what, _)| (invariant, what))
     }
+}
+
+/// An id for a message of which only the name is known. The ledger and the core's reports use no more of it.
+pub(super) fn stand_in_for(name: Reference) -> MessageId {
+    let mut bytes = [0; 16];
+    bytes[..8].copy_from_slice(&name.0);
+    MessageId(bytes)
 }
 
 fn delivery_id(sender: Handle, id: MessageId) -> DeliveryId {

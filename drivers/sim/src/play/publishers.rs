@@ -1,0 +1,132 @@
+//! Who may publish in the topic, if it has an owner. Spec TOP-6, SRV-18.
+
+use std::collections::BTreeMap;
+
+use tom_engine::api::{Hex, request};
+
+use super::topic::NAME;
+use super::{Done, Player};
+use crate::sim::Restore;
+use crate::time::{Span, Time};
+
+const GRANT_LIFE: Span = Span::from_secs(30 * 86_400);
+
+struct Publisher {
+    grant: Hex,
+    revoked: Option<Time>,
+    /// When each subscriber has proven the revocation.
+    told: BTreeMap<u32, Time>,
+}
+
+#[derive(Default)]
+pub(super) struct Publishers {
+    pub(super) owner: Option<u32>,
+    all: BTreeMap<u32, Publisher>,
+}
+
+impl Publishers {
+    pub(super) fn grant_of(&self, node: u32) -> Option<Hex> {
+        Some(self.all.get(&node)?.grant.clone())
+    }
+
+    pub(super) fn is_revoked(&self, node: u32) -> bool {
+        self.all.get(&node).is_some_and(|it| it.revoked.is_some())
+    }
+
+    /// Whether a subscriber knew of a publisher's revocation at some time.
+    pub(super) fn was_told(&self, subscriber: u32, publisher: u32, by: Time) -> bool {
+        let told = self
+            .all
+            .get(&publisher)
+            .and_then(|it| it.told.get(&subscriber));
+        told.is_some_and(|at| *at < by)
+    }
+
+    /// Only a node that cannot tell that it has lost records may forget a revocation.
+    pub(super) fn restore(&mut self, node: u32, with: Option<Restore>) {
+        if matches!(with, None | Some(Restore::Image)) {
+            for publisher in self.all.values_mut() {
+                publisher.told.insert(node, Time::NEVER);
+            }
+        }
+    }
+}
+
+impl Player<'_> {
+    pub(super) fn own_topic(&mut self, owner: u32) -> Done {
+        if !self.topic.is_unused() {
+            return Err("the topic has had a subscriber".into());
+        }
+        self.publishers.owner = Some(owner);
+        Ok(())
+    }
+
+    pub(super) fn admit_publisher(&mut self, node: u32) -> Done {
+        let owner = self.publishers.owner.ok_or("the topic has no owner")?;
+        if node == owner || self.publishers.all.contains_key(&node) {
+            return Err(format!("node {node} owns the topic or has had a grant").into());
+        }
+        let grant = request::Grant::new(self.address(node), NAME.into());
+        let grant = self.decide(owner, grant.life_s(Some(GRANT_LIFE.as_secs())))?;
+        let publisher = Publisher {
+            grant: grant.grant,
+            revoked: None,
+            told: BTreeMap::new(),
+        };
+        self.publishers.all.insert(node, publisher);
+        Ok(())
+    }
+
+    /// The owner tells all other nodes.
+    pub(super) fn revoke_publisher(&mut self, node: u32) -> Done {
+        let owner = self.publishers.owner.ok_or("the topic has no owner")?;
+        let grant = self.publishers.grant_of(node);
+        let grant = grant.filter(|_| !self.publishers.is_revoked(node));
+        let grant = grant.ok_or("there is no such grant")?;
+        let others = (0..self.sim.node_count()).filter(|other| ![owner, node].contains(other));
+        let providers = others.map(|other| self.address(other)).collect();
+        self.decide(owner, request::Revoke::new(grant).providers(providers))?;
+        if let Some(publisher) = self.publishers.all.get_mut(&node) {
+            publisher.revoked = Some(self.sim.now());
+            publisher.told.insert(owner, self.sim.now());
+        }
+        Ok(())
+    }
+
+    /// Notes the subscribers that the owner no longer lists as untold. Spec SRV-24.
+    pub(super) fn audit_publishers(&mut self) -> Option<()> {
+        let owner = self.publishers.owner?;
+        let nodes = self.sim.node_count();
+        let is_open = |it: &Publisher| it.revoked.is_some() && it.told.len() + 1 < nodes as usize;
+        // A wrong clock hides grants from the list.
+        let is_reliable = self.has_all_decisions(owner) && !self.had_wrong_clock(owner, Time::ZERO);
+        (is_reliable && self.publishers.all.values().any(is_open)).then_some(())?;
+        let listed = self
+            .query(owner, request::Grants::new().revoking(true))
+            .ok()?;
+        for (holder, publisher) in &mut self.publishers.all {
+            let entry = listed.iter().find(|it| it.grant == publisher.grant);
+            let untold = entry.iter().flat_map(|it| &it.revoking_at);
+            let untold: Vec<_> = untold.filter_map(|it| self.sim.node_at(*it)).collect();
+            let is_told = |node: &u32| node != holder && !untold.contains(node);
+            for node in (0..nodes)
+                .filter(is_told)
+                .filter(|_| publisher.revoked.is_some())
+            {
+                publisher.told.entry(node).or_insert(self.sim.now());
+            }
+        }
+        Some(())
+    }
+
+    /// Whether a subscriber has a reason to refuse a publisher's grant.
+    pub(super) fn may_shut_out(&self, subscriber: u32, publisher: u32) -> bool {
+        let Some(owner) = self.publishers.owner.filter(|owner| *owner != publisher) else {
+            return false;
+        };
+        let is_misdated = [owner, publisher]
+            .iter()
+            .any(|it| self.had_wrong_clock(*it, Time::ZERO));
+        self.publishers.is_revoked(publisher) || !self.has_all_decisions(subscriber) || is_misdated
+    }
+}
