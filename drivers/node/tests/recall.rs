@@ -33,8 +33,10 @@ fn a_holder_that_was_off_deletes_its_copy_once_it_and_the_sender_are_back() {
 
     let outbox = json(&ann, &["outbox"]);
     let id = outbox["id"].as_str().unwrap();
-    let (code, out, _) = ann.run(&["recall", id]);
-    assert!(code == 0 && out.contains("can still arrive"), "{out}");
+    for _ in 0..2 {
+        let (code, out, _) = ann.run(&["recall", id]);
+        assert!(code == 0 && out.contains("can still arrive"), "{out}");
+    }
     ann.run(&["stop"]);
     drop((holder, sender));
 

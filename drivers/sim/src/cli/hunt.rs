@@ -152,7 +152,7 @@ fn print_coverage(loaded: &Loaded, outcomes: &[Outcome]) {
             names.len()
         );
         if !missed.is_empty() {
-            line += &format!("; not {}", missed.join(", "));
+            line += &format!("; not reached: {}", missed.join(", "));
         }
         say::line(&line);
     }
@@ -179,7 +179,9 @@ fn print_verdicts(outcomes: &[Outcome]) {
         let (judged, made) = (count("promise", name), count("made", name));
         all_judged += judged;
         all_made += made;
-        kinds.push(format!("{name} {} % of {made}", percent(judged, made)));
+        if made > 0 {
+            kinds.push(format!("{name} {} % of {made}", percent(judged, made)));
+        }
     }
     say::line(&format!(
         "  promises that were judged: {} % of {all_made}; {}",

@@ -68,6 +68,7 @@ pub use deed::{Deed, External};
 pub use error::ScenarioError;
 #[cfg(tools)]
 pub(crate) use expand::assign;
+#[cfg(tools)]
 pub use expand::{Schedule, expand};
 #[cfg(tools)]
 pub use explain::explain;

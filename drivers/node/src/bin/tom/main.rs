@@ -110,7 +110,7 @@ enum What {
         /// An address, or a name from `tom names`
         peer: String,
     },
-    /// Recall a message or a file that has not arrived; its holders delete it
+    /// Recall a message that has not arrived, so that its holders delete it; or cancel a file
     Recall {
         /// Its id, as `tom outbox` prints it
         id: String,

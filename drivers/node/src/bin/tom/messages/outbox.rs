@@ -1,6 +1,6 @@
 //! `tom outbox`: the messages and files under way, with recipient and age.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use serde_json::{Value, json};
 use tom::api::reply::{self, Unsettled};
@@ -12,7 +12,8 @@ use crate::shared::output::say;
 use crate::shared::people::who;
 use crate::shared::{Common, DONE, WrongInput, encryption};
 
-const HOLDERS_ANSWER: Duration = Duration::from_secs(3);
+/// Holders get three seconds for their answers.
+const LOOKS: u32 = 60;
 const LOOK_AGAIN: Duration = Duration::from_millis(50);
 const MAY_HAVE_ARRIVED: &str = ". A copy that has arrived stays";
 
@@ -86,7 +87,12 @@ pub(crate) async fn recall(common: &Common, id: String) -> anyhow::Result<u8> {
         return Ok(DONE);
     }
     let id = say::parse(&id)?;
-    let mut answer = node.call_for_json(request::Recall::new(id).into()).await?;
+    let earlier = node.call(request::Path::new(id)).await?;
+    let mut answer = if earlier.is_some_and(|path| path.recalling_at > Some(0)) {
+        json!({ "ok": true })
+    } else {
+        node.call_for_json(request::Recall::new(id).into()).await?
+    };
     let path = await_holders(&mut node, id).await?;
     let recalling_at = path.as_ref().and_then(|path| path.recalling_at);
     let is_delivered = path.is_some_and(|path| path.state.0 != MessageState::Expired);
@@ -106,15 +112,17 @@ pub(crate) async fn recall(common: &Common, id: String) -> anyhow::Result<u8> {
 
 /// The path of a recalled message, once its holders have confirmed or have had their time.
 async fn await_holders(node: &mut Connection, id: Id) -> anyhow::Result<Option<reply::Path>> {
-    let end = Instant::now() + HOLDERS_ANSWER;
-    loop {
+    for _ in 0..LOOKS {
         let path = node.call(request::Path::new(id)).await?;
-        let is_open = |path: &reply::Path| path.recalling_at > Some(0);
-        if !path.as_ref().is_some_and(is_open) || Instant::now() >= end {
+        if path
+            .as_ref()
+            .is_none_or(|path| path.recalling_at <= Some(0))
+        {
             return Ok(path);
         }
         tokio::time::sleep(LOOK_AGAIN).await;
     }
+    node.call(request::Path::new(id)).await
 }
 
 /// The messages in the store of a node that does not run, as the request `outbox` lists them.

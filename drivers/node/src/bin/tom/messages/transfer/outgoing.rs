@@ -59,6 +59,10 @@ pub(crate) async fn recall(
     };
     let cancel = request::CancelTransfer::new(transfer.id.clone());
     let cancelled = node.call_for_json(cancel.into()).await?;
-    common.report(cancelled, format!("taken back: {}", describe(&transfer)));
+    let text = format!(
+        "cancelled: {}. Nobody can fetch it any more, but its recipient may still see the offer",
+        describe(&transfer)
+    );
+    common.report(cancelled, text);
     Ok(true)
 }
