@@ -13,6 +13,7 @@ use super::{SETTLING, Task};
 use crate::check::{Invariant, SKEW};
 use crate::draw::Chance;
 use crate::play::Player;
+use crate::scenario::Settings;
 use crate::scenario::model::{Bandwidth, Size, Topology};
 use crate::time::{Span, Time};
 
@@ -155,6 +156,7 @@ impl Player<'_> {
         let Bandwidth { up, down, .. } = as_relay.or(profile.bandwidth).unwrap_or(usual);
         let is_fast = |speed: u64| speed == 0 || speed >= MIN_BITS_PER_SECOND;
         host.is_up()
+            && self.settings_of(node) != Settings::Small
             && profile.duty.is_none()
             && matches!(profile.size, Size::Server | Size::Desktop | Size::Phone)
             && is_fast(up)

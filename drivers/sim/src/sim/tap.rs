@@ -52,6 +52,8 @@ pub(crate) struct Tap {
     heard: Shared<Vec<Heard>>,
     /// The digest of what each has encrypted.
     nonces: BTreeMap<Nonce, u64>,
+    /// Those digests alone.
+    sealed: BTreeSet<u64>,
     /// The digest of each node's last RESP for a session id. A SEAL that outlives its session gets another, with new keys.
     resps: BTreeMap<(u32, [u8; 4]), u64>,
 }
@@ -165,9 +167,13 @@ impl Sim {
             } = body
             {
                 let digest = digest(sealed);
+                // A copy has the keys of its time, also if another RESP has left since.
+                if !self.tap.sealed.insert(digest) {
+                    continue;
+                }
                 let resp = self.tap.resps.get(&(node, sid.0)).copied();
                 let earlier = self.tap.nonces.insert((node, sid.0, resp, n16), digest);
-                if earlier.is_some_and(|earlier| earlier != digest) {
+                if earlier.is_some() {
                     let what = "it uses a key and a nonce twice";
                     return Err((Invariant::NoPlaintext, what.into()));
                 }

@@ -37,7 +37,8 @@ impl Player<'_> {
             .clone()
             .map(|node| self.sim.host(node).bytes_sent)
             .sum();
-        let busy = self.faultless_since().max(self.faults.changed);
+        let mended = self.faultless_since().max(self.faults.others.over_since());
+        let busy = mended.max(self.faults.changed);
         let rests_from = busy.max(self.recovery.acted_at).plus(SETTLING);
         let meter = self.recovery.meter.filter(|it| it.since >= rests_from);
         if meter.is_some_and(|meter| now.since(meter.since) < WINDOW) {
