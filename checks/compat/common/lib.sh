@@ -29,6 +29,7 @@ declare -A pid peer address
 check() {
     local what=$1
     shift
+    if grep -qxF "$RELEASE $CHECK: $what" "$COMPAT/corrected.txt"; then set -- is_corrected "$@"; fi
     if "$@" >"$work/said" 2>&1; then
         passed=$((passed + 1))
         [ -z "${VERBOSE:-}" ] || echo "ok    $what ($SECONDS s)"
@@ -38,6 +39,10 @@ check() {
         uniq "$work/said" | head -c 600 | awk '{ print "      " $0 }'
         return 1
     fi
+}
+
+is_corrected() {
+    ! "$@" || { echo "the wrong result is back; see corrected.txt"; return 1; }
 }
 
 # code N COMMAND...: succeeds if it exits with N.
