@@ -142,10 +142,12 @@ fn beside_a_node_that_lacks_an_option_each_command_refuses_it() {
     ok(&dir, &["group", "create", "club"]);
     let (_listener, proxy_flag, proxy_line) = proxy();
     for command in COMMANDS.into_iter().chain([&["chat", "club"][..]]) {
-        let lasting = OPTIONS
-            .into_iter()
-            .filter(|it| !CAN_COST_MAIL.contains(&it.0));
-        for (flag, line) in lasting.chain([(&*proxy_flag, &*proxy_line)]) {
+        // These two never start a node.
+        let only_asks = command == ["get"] || command == ["chat", "club"];
+        let is_ignored =
+            |flag: &str| flag == "--no-store" || only_asks && CAN_COST_MAIL.contains(&flag);
+        let refused = OPTIONS.into_iter().filter(|(flag, _)| !is_ignored(flag));
+        for (flag, line) in refused.chain([(&*proxy_flag, &*proxy_line)]) {
             assert!(!saves(&dir, command, &[flag], line), "{command:?} {flag}");
         }
     }
