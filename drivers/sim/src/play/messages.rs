@@ -31,8 +31,6 @@ struct Door {
 pub(super) struct Doors {
     current: BTreeMap<u32, Door>,
     backups: BTreeMap<u32, Door>,
-    /// Who has ever blocked whom.
-    all_blocks: BTreeSet<(u32, u32)>,
     /// When a block between two nodes has last ended, by the one that had it.
     unblocked: BTreeMap<(u32, u32), Time>,
     /// The ports of the messages that have one.
@@ -53,10 +51,6 @@ impl Doors {
 
     pub(super) fn is_either_blocked(&self, one: u32, other: u32) -> bool {
         self.blocks(one, other) || self.blocks(other, one)
-    }
-
-    pub(super) fn was_either_blocked(&self, one: u32, other: u32) -> bool {
-        self.all_blocks.contains(&(one, other)) || self.all_blocks.contains(&(other, one))
     }
 
     pub(super) fn was_either_blocked_since(&self, one: u32, other: u32, since: Time) -> bool {
@@ -170,7 +164,6 @@ impl Player<'_> {
             Action::Block { node, peer } => {
                 self.decide(node, request::Block::new(self.address(peer)))?;
                 self.doors.change(now, node).blocked.push(peer);
-                self.doors.all_blocks.insert((node, peer));
                 self.note_fault("block", Some(node));
             }
             Action::Unblock { node, peer } => {
@@ -270,7 +263,7 @@ impl Player<'_> {
             return Vec::new();
         };
         let has_port = self.doors.ports.get(&number) != Some(&Port::default());
-        let was_blocked = self.doors.all_blocks.contains(&(told.to, told.from));
+        let was_blocked = self.doors.unblocked.contains_key(&(told.to, told.from));
         let is_flood = self.doors.floods.contains(&number) && self.doors.is_unslowed(told.to);
         let shown = [
             ("submit", true),

@@ -7,7 +7,7 @@ use crate::check::Invariant;
 use crate::play::calls::Revocation;
 use crate::play::{Player, Task};
 use crate::sim::file_number;
-use crate::time::Span;
+use crate::time::{Span, Time};
 
 const INTERVAL: Span = Span::from_secs(5);
 /// These wait for another application, which may never act.
@@ -86,7 +86,7 @@ impl Player<'_> {
         for revocation in std::mem::take(&mut self.calls.revocations_under_way) {
             let Revocation { from, to, at, .. } = revocation;
             let may_be_lost = self.has_lost_decisions(from, at) || self.has_lost_decisions(to, at);
-            if may_be_lost || self.doors.was_either_blocked(from, to) {
+            if may_be_lost || self.doors.was_either_blocked_since(from, to, Time::ZERO) {
                 continue;
             }
             if !self.have_met(from, to, at) {
