@@ -2,12 +2,13 @@
 
 use std::process::Command;
 
+use tom_core::time::Span;
 use tom_core::wire::MessageId;
-use tom_engine::api::request::Recall;
+use tom_engine::api::request::{CancelTransfer, Recall, SendFile, Transfers};
 use tom_sim::load::Loaded;
 use tom_sim::run::{Outcome, QueueKind, Verdict};
 use tom_sim::scenario::{Plan, parse};
-use tom_sim::sim::Sim;
+use tom_sim::sim::{Fault, Sim};
 
 use crate::command::Folder;
 
@@ -87,6 +88,43 @@ fn a_first_message_that_waits_for_a_key_never_seems_to_follow_another() {
         let id = sim.send(ann, ben, b"hello").unwrap();
         assert_ne!(id.0[7], MessageId::FOLLOWS);
         sim.ask(ann, Recall::new(id.into())).unwrap();
+    }
+}
+
+/// FIL-8.
+#[test]
+fn an_offer_that_is_cancelled_after_a_restart_never_reaches_its_absent_recipient() {
+    let wait = |sim: &mut Sim| {
+        let minute = Span::from_secs(60);
+        sim.run_until(minute, |_, _, _| Ok(false)).unwrap();
+    };
+    let cause = |sim: &mut Sim, fault: Fault| {
+        sim.inject(fault).unwrap();
+        wait(sim);
+    };
+    for is_cancelled in [false, true] {
+        let mut sim = Sim::new(1);
+        let [holder, ann, ben] = [(); 3].map(|()| sim.add_node().unwrap());
+        sim.join(ann, holder).unwrap();
+        sim.join(ben, holder).unwrap();
+        sim.send(ann, ben, b"hello").unwrap();
+        wait(&mut sim);
+        cause(&mut sim, Fault::Stop(ben));
+
+        let path = sim.create_file(ann, 100).unwrap();
+        let send = SendFile::new(sim.address(ben).unwrap(), path);
+        let offer = sim.ask(ann, send).unwrap();
+        wait(&mut sim);
+        cause(&mut sim, Fault::Stop(ann));
+        cause(&mut sim, Fault::Start(ann));
+        if is_cancelled {
+            sim.ask(ann, CancelTransfer::new(offer.id)).unwrap();
+            wait(&mut sim);
+        }
+        cause(&mut sim, Fault::Stop(ann));
+        cause(&mut sim, Fault::Start(ben));
+        let seen = sim.ask(ben, Transfers::new()).unwrap();
+        assert_eq!(seen.is_empty(), is_cancelled, "{seen:?}");
     }
 }
 

@@ -40,6 +40,18 @@ fn a_broken_promise_fails_the_hunt_and_shrinks_to_its_event() {
     assert!(said.contains("1 events and 4 nodes"), "{said}");
 }
 
+/// GRP-17, FLW-37, OVL-43.
+#[test]
+fn what_the_hunt_has_found_stays_mended() {
+    let found = concat!(env!("CARGO_MANIFEST_DIR"), "/scenarios/found");
+    let files: Vec<_> = std::fs::read_dir(found).unwrap().collect();
+    assert!(!files.is_empty());
+    for file in files {
+        let scenario = std::fs::read_to_string(file.unwrap().path()).unwrap();
+        Folder::with(&scenario).expect(0, "hunt a.toml --seeds 1..3 --budget 0");
+    }
+}
+
 #[test]
 fn a_known_failure_is_excused_only_after_its_cause() {
     for (cause, code) in [

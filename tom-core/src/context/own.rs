@@ -87,6 +87,13 @@ impl Own {
         self.candidates.as_slice()
     }
 
+    /// Whether neighbours see this node only at addresses that the driver did not give, as behind a NAT.
+    #[cfg(feature = "open")]
+    pub(crate) fn is_translated(&self) -> bool {
+        let mut seen = self.observed.iter().map(|(candidate, _, _)| candidate);
+        !self.observed.is_empty() && seen.all(|candidate| !self.given().contains(candidate))
+    }
+
     /// Writes this node's candidates. Returns `None` if there are none.
     pub(crate) fn candidates(&self, out: &mut [u8]) -> Option<usize> {
         let list = self.addresses();

@@ -4,8 +4,8 @@ use super::Context;
 use crate::egress::{Encoded, LinkJob, LinkRef, Queue};
 use crate::error::DropReason;
 use crate::wire::{
-    AckWriter, ENVELOPE_AT, Head, Kind, MAX_PROOFS, MAX_TRACE_LEN, NackCode, Proof, Reference,
-    Secret, TakenWriter, Trailers, emit_nack, message_id, wrap_envelope,
+    AckWriter, ENVELOPE_AT, Head, Kind, MAX_PROOFS, MAX_TRACE_LEN, NO_KEY_FOR_NOW, NackCode, Proof,
+    Reference, Secret, TakenWriter, Trailers, emit_nack, message_id, wrap_envelope,
 };
 
 /// The declared path that came with an envelope.
@@ -55,6 +55,14 @@ impl Context<'_> {
             expiry: arrival.head.expiry,
         };
         self.out.push(arrival.link, Queue::Control, job);
+    }
+
+    /// A volatile node may have left its keys in a store, so holders should keep the SEAL. Spec LET-8.
+    #[inline]
+    pub(crate) fn nack_unreadable_seal(&mut self, arrival: Arrival) {
+        let is_for_now = self.config.policy().is_some() && !self.config.durable;
+        let arg = if is_for_now { NO_KEY_FOR_NOW } else { 0 };
+        self.nack(arrival, NackCode::NoKey, arg);
     }
 
     /// Sends an answer over an envelope's first and latest in-links. The attempt is not

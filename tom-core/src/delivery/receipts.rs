@@ -3,6 +3,7 @@
 use super::{Evidence, Found, Messages, Purpose};
 use crate::api::{Event, MessageState};
 use crate::bounded::Idx;
+use crate::config::CARRIED_BY_ALL;
 use crate::context::{Context, Step};
 use crate::egress::{LinkRef, LocalJob, Prepared};
 use crate::error::DropReason;
@@ -50,7 +51,10 @@ impl Messages<'_> {
             let waits = message.position.waits() || message.repair_wait().is_some();
             let sent = message.sent.unwrap_or(now);
             message.attempts.taken(now.since(sent));
-            cx.out.saw_rtt(at, sent, now);
+            // A long copy shows the link's speed rather than its round trip. Spec FLW-37.
+            if !cx.config.has_windows() || message.envelope.len() <= CARRIED_BY_ALL {
+                cx.out.saw_rtt(at, sent, now);
+            }
             if !cx.out.has_room() {
                 continue;
             }

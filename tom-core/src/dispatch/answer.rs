@@ -197,7 +197,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         code: NackCode,
         arg: u32,
     ) -> Step {
-        if self.claims_nack(link, reference, code) {
+        if self.claims_nack(link, reference, code, arg) {
             return Ok(None);
         }
         let Some(found) = self.delivery.find(reference) else {

@@ -67,7 +67,13 @@ pub(super) trait Door {
         Ok(false)
     }
     /// A NACK. True: it was for an envelope in custody.
-    fn claims_nack(&mut self, link: LinkRef, reference: Reference, code: NackCode) -> bool {
+    fn claims_nack(
+        &mut self,
+        link: LinkRef,
+        reference: Reference,
+        code: NackCode,
+        arg: u32,
+    ) -> bool {
         false
     }
 }

@@ -72,7 +72,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                 let has_pair_keys = self.cx.config.policy().is_some();
                 let other_key = reason == DropReason::BadSeal && (has_pair_keys || names_prekey());
                 if reason == DropReason::UnknownKid || other_key {
-                    self.cx.nack(arrival, NackCode::NoKey, 0);
+                    self.cx.nack_unreadable_seal(arrival);
                 } else if admission.is_some() {
                     ports::refuse(self, arrival, reason);
                 }

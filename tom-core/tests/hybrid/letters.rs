@@ -99,6 +99,49 @@ fn a_sender_learns_that_her_mail_was_unreadable_and_seals_it_again() {
     assert_nothing_leaked(&village);
 }
 
+/// LET-8.
+#[test]
+fn mail_outlasts_a_run_of_its_recipient_without_the_store() {
+    let mut village = absent_friends(7);
+    turn(&mut village, ANN, Some(b"secret mail"));
+    let disk = village.houses[BEN].store.clone();
+    let config = village.houses[BEN].config;
+    village.houses[BEN].config = config.durable(false);
+    come_back(&mut village, BEN, false);
+    village.run(MINUTE);
+    village.stop(BEN);
+    assert_eq!(village.times(BEN, b"secret mail"), 0);
+
+    village.houses[BEN].config = config;
+    village.houses[BEN].store = disk;
+    turn(&mut village, BEN, None);
+    assert_eq!(village.times(BEN, b"secret mail"), 1);
+}
+
+/// LET-8. Ann's newest key is one that Ben has lost, so she mails an offer.
+#[test]
+fn an_offer_outlasts_a_run_of_its_recipient_without_the_store() {
+    let mut village = absent_friends(8);
+    let disk = village.houses[BEN].store.clone();
+    let config = village.houses[BEN].config;
+    village.houses[BEN].config = config.durable(false);
+    come_back(&mut village, BEN, false);
+    come_back(&mut village, ANN, true);
+    deliver(&mut village, ANN, BEN, b"secret under a key for one run");
+    village.stop(BEN);
+    village.send(ANN, BEN, b"secret mail");
+    village.run(MINUTE);
+    village.stop(ANN);
+    turn(&mut village, BEN, None);
+
+    village.houses[BEN].config = config;
+    village.houses[BEN].store = disk;
+    for at in [BEN, ANN, BEN] {
+        turn(&mut village, at, None);
+    }
+    assert_eq!(village.times(BEN, b"secret mail"), 1);
+}
+
 /// LET-6, LET-7. She never hears of a refusal, since her envelope has expired when she is back.
 #[test]
 fn mail_that_is_written_once_a_day_becomes_readable_again() {

@@ -5,8 +5,8 @@ use tom_core::api::{Command, DeliveryId};
 use tom_core::error::Refusal;
 use tom_core::identity::{Keys, PublicKey, SoftKeys};
 use tom_core::time::{Instant, Span, UnixTime};
-use tom_core::wire::MessageId;
 use tom_core::wire::port::PortHeader;
+use tom_core::wire::{MessageId, Reference};
 
 use super::{Context, Live, News, Reach};
 use crate::api::{Reply, RequestError};
@@ -165,6 +165,10 @@ impl Context for Bench {
             id,
         });
         Ok(id)
+    }
+
+    fn recall_message(&mut self, id: Reference) {
+        self.sent.retain(|sent| sent.id.reference() != id);
     }
 
     fn awaited_under_way(&mut self) -> SortedSet<MessageId> {

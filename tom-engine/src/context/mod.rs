@@ -18,8 +18,8 @@ use tom_core::api::{Command, DeliveryId};
 use tom_core::error::Refusal;
 use tom_core::identity::{Keys, PublicKey};
 use tom_core::time::{Instant, Span, UnixTime};
-use tom_core::wire::MessageId;
 use tom_core::wire::port::PortHeader;
+use tom_core::wire::{MessageId, Reference};
 
 use crate::api::{Event, Reply, RequestError, RequestId};
 use crate::contacts::ContactList;
@@ -86,6 +86,8 @@ pub(crate) trait Context {
         header: PortHeader,
         bytes: &[u8],
     ) -> Result<MessageId, Refusal>;
+    /// Takes such a message back, also from its holders, unless it has been proven.
+    fn recall_message(&mut self, id: Reference);
     /// Those of [`News::awaited`] that it is still trying to deliver.
     fn awaited_under_way(&mut self) -> SortedSet<MessageId>;
     /// Gives the core a command. That for a message returns its id.

@@ -65,8 +65,14 @@ impl Transfer {
         if self.notice.is_empty() || (self.awaits_room && self.state == State::Offered) {
             return;
         }
-        let sent = round.cx.send_notice(self.peer, Port::FILES, &self.notice);
-        if sent.is_ok() {
+        // Whatever a sender says next outdates its offer. Spec FIL-8.
+        if let Some(offer) = self.offer_message.take() {
+            round.cx.recall_message(offer);
+        }
+        if let Ok(id) = round.cx.send_notice(self.peer, Port::FILES, &self.notice) {
+            if self.is_outgoing() && !self.has_ended() {
+                self.offer_message = Some(id.reference());
+            }
             self.notice = Vec::new();
             // The record holds the notice too, and a restart would send it again.
             self.store(round.cx);

@@ -4,6 +4,7 @@ use alloc::string::String;
 use alloc::{vec, vec::Vec};
 
 use tom_core::time::UnixTime;
+use tom_core::wire::Reference;
 
 use super::cause::Cause;
 use super::sink::Sink;
@@ -82,6 +83,9 @@ impl Transfer {
         record.extend_from_slice(&self.sent.as_secs().to_le_bytes());
         record.extend_from_slice(&self.place.to_le_bytes());
         record.extend_from_slice(&self.more.to_le_bytes());
+        if let Some(message) = self.offer_message {
+            record.extend_from_slice(&message.0);
+        }
         record
     }
 
@@ -113,6 +117,7 @@ impl Transfer {
             sent: reader.u64().map_or(moved, UnixTime::from_secs),
             place: reader.u32().unwrap_or_default(),
             more: reader.u32().unwrap_or_default(),
+            offer_message: reader.array().map(Reference),
             number,
             error: Some(cause).filter(|cause| !cause.text.is_empty()),
             path,

@@ -5,6 +5,7 @@ use alloc::vec::Vec;
 
 use tom_core::identity::PublicKey;
 use tom_core::time::UnixTime;
+use tom_core::wire::Reference;
 
 use super::cause::Cause;
 use super::job::Job;
@@ -48,6 +49,8 @@ pub(super) struct Transfer {
     pub(super) moved: UnixTime,
     /// The bytes of a notice that is still to be sent.
     pub(super) notice: Vec<u8>,
+    /// The message with its latest offer, which may still wait at holders.
+    pub(super) offer_message: Option<Reference>,
     pub(super) job: Job,
     /// A recipient's sync runs beside its writes, so that those need not wait for the disk.
     pub(super) sync_job: Job,
@@ -88,6 +91,7 @@ impl Transfer {
             is_from_contact: false,
             moved: time,
             notice: Vec::new(),
+            offer_message: None,
             job: Job::Idle,
             sync_job: Job::Idle,
             stream: None,

@@ -99,6 +99,8 @@ impl Group {
                         self.posts.hold_back(arrival, post);
                     }
                     self.pull_from(cx.now(), arrival.sender());
+                } else if matches!(rejection, Rejection::Blocked | Rejection::NoRoom) {
+                    self.wanted.note_refusal(cx.now(), id, arrival.sender());
                 }
                 return;
             }

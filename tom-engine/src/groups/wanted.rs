@@ -8,6 +8,8 @@ use crate::wire::roster::ShortId;
 
 /// Once a member has been asked for a post, nobody is for this long.
 const TURN_LEN: Span = Span::from_secs(3);
+/// Each refused copy makes that four times as long, up to this. Spec GRP-17.
+const LONGEST_TURN: Span = Span::from_secs(600);
 /// Longer than the longest interval between a keeper's offers.
 const REMEMBERED_FOR: Span = Span::from_secs(2 * 3_600);
 /// Members can offer any ids, so the table is bounded. For a post that does not fit, everybody is asked.
@@ -18,6 +20,15 @@ const MAX_WANTED: usize = 2_048;
 struct Turn {
     member: PublicKey,
     began: Instant,
+    /// How many copies of the post this node has refused.
+    refusals: u32,
+}
+
+impl Turn {
+    fn end(&self) -> Instant {
+        let len = TURN_LEN.times(4_u64.saturating_pow(self.refusals));
+        self.began.plus(len.min(LONGEST_TURN))
+    }
 }
 
 /// The last turn for each missing post.
@@ -33,15 +44,32 @@ impl Wanted {
     /// Whether to ask a member that offers a post. If so, its turn begins, unless it has had the last one: it could
     /// otherwise withhold a post, by offering it again and again.
     pub(super) fn should_ask(&mut self, now: Instant, id: ShortId, member: PublicKey) -> bool {
-        let gets_turn = match self.0.get(&id) {
-            Some(last) if now < last.began.plus(TURN_LEN) => return false,
-            Some(last) => last.member != member,
-            None => self.0.len() < MAX_WANTED,
-        };
-        if gets_turn {
-            self.0.insert(id, Turn { member, began: now });
+        match self.0.get(&id) {
+            Some(last) if now < last.end() => return false,
+            Some(last) if last.member == member => {}
+            _ => self.begin_turn(now, id, member),
         }
         true
+    }
+
+    /// A copy has come that this node cannot take for now.
+    pub(super) fn note_refusal(&mut self, now: Instant, id: ShortId, sender: PublicKey) {
+        self.begin_turn(now, id, sender);
+        if let Some(turn) = self.0.get_mut(&id) {
+            turn.refusals = turn.refusals.saturating_add(1);
+        }
+    }
+
+    fn begin_turn(&mut self, now: Instant, id: ShortId, member: PublicKey) {
+        let last = self.0.get(&id);
+        if last.is_some() || self.0.len() < MAX_WANTED {
+            let turn = Turn {
+                member,
+                began: now,
+                refusals: last.map_or(0, |last| last.refusals),
+            };
+            self.0.insert(id, turn);
+        }
     }
 }
 
@@ -67,6 +95,20 @@ mod tests {
         }
         assert!(wanted.should_ask(at(15), POST, key(2)));
         assert!(!wanted.should_ask(at(16), POST, key(3)));
+    }
+
+    /// GRP-17.
+    #[test]
+    fn a_refused_post_is_asked_for_ever_more_rarely() {
+        let mut wanted = Wanted::default();
+        let mut asked_at = Vec::new();
+        for secs in 0..1_500 {
+            if wanted.should_ask(at(secs), POST, key(1 + secs as u8 % 3)) {
+                wanted.note_refusal(at(secs), POST, key(1));
+                asked_at.push(secs);
+            }
+        }
+        assert_eq!(asked_at, [0, 12, 60, 252, 852, 1_452]);
     }
 
     #[test]

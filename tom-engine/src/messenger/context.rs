@@ -7,10 +7,11 @@ use tom_core::api::{Command, DeliveryId, Input, Outgoing};
 use tom_core::error::Refusal;
 use tom_core::identity::{Keys, PublicKey};
 use tom_core::time::{Instant, Span, UnixTime};
-use tom_core::wire::MessageId;
 use tom_core::wire::port::PortHeader;
+use tom_core::wire::{MessageId, Reference};
 
 use super::Messenger;
+use crate::api::Id;
 use crate::contacts::ContactList;
 use crate::context::{Context, Live, News, Reach};
 use crate::output::Outputs;
@@ -101,6 +102,10 @@ impl<K: Keys> Context for Messenger<K> {
         bytes: &[u8],
     ) -> Result<MessageId, Refusal> {
         self.accept_message(header, Outgoing::new(to, bytes))
+    }
+
+    fn recall_message(&mut self, id: Reference) {
+        let _may_have_been_proven = self.recall(Id(id));
     }
 
     fn awaited_under_way(&mut self) -> SortedSet<MessageId> {

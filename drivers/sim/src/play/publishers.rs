@@ -1,6 +1,6 @@
 //! Who may publish in the topic, if it has an owner. Spec TOP-6, SRV-18.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use tom_engine::api::{Hex, request};
 
@@ -22,6 +22,8 @@ struct Publisher {
 pub(super) struct Publishers {
     pub(super) owner: Option<u32>,
     all: BTreeMap<u32, Publisher>,
+    /// The nodes that may have lost a revocation, and know it.
+    in_doubt: BTreeSet<u32>,
 }
 
 impl Publishers {
@@ -44,7 +46,15 @@ impl Publishers {
 
     /// Only a node that cannot tell that it has lost records may forget a revocation.
     pub(super) fn restore(&mut self, node: u32, with: Option<Restore>) {
+        self.in_doubt.insert(node);
         if matches!(with, None | Some(Restore::Image)) {
+            self.confirm(node);
+        }
+    }
+
+    /// The user of a restored node lets in the grants that it has held in doubt.
+    pub(super) fn confirm(&mut self, node: u32) {
+        if self.in_doubt.remove(&node) {
             for publisher in self.all.values_mut() {
                 publisher.told.insert(node, Time::NEVER);
             }

@@ -189,6 +189,7 @@ impl Player<'_> {
                 self.decide(node, r::ConfirmGrants::new())?;
                 self.calls.confirm(node);
                 self.calls.reopen(node);
+                self.publishers.confirm(node);
                 return Ok(());
             }
             ("unpin", Some(_)) => {

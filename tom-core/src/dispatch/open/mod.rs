@@ -127,12 +127,18 @@ impl<K: Keys, C: Suite> Door for World<'_, K, C> {
         self.prove_held(link, proof)
     }
 
-    fn claims_nack(&mut self, link: LinkRef, reference: Reference, code: NackCode) -> bool {
+    fn claims_nack(
+        &mut self,
+        link: LinkRef,
+        reference: Reference,
+        code: NackCode,
+        arg: u32,
+    ) -> bool {
         if code == NackCode::NoKey && self.claims_no_key(reference) {
             return true;
         }
         self.custody().is_some_and(|(mut custody, cx, routing, _)| {
-            custody.on_nack(cx, routing, link, reference, code)
+            custody.on_nack(cx, routing, link, reference, code, arg)
         })
     }
 }

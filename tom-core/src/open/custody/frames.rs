@@ -17,7 +17,9 @@ use crate::open::neighbours::{may_hash, may_request, may_send_mail};
 use crate::open::ring::{self, Via};
 use crate::routing;
 use crate::wire::open::{Checked, CustodyFrame, STORED_ENVELOPE_AT, place_of, proof_of};
-use crate::wire::{Envelope, Handle, Kind, MessageId, NackCode, Proof, Reference, message_id};
+use crate::wire::{
+    Envelope, Handle, Kind, MessageId, NO_KEY_FOR_NOW, NackCode, Proof, Reference, message_id,
+};
 
 /// The most STOREs handled per neighbour and minute. Spec CUS-10.
 pub(crate) const STORES_PER_MINUTE: u32 = 600;
@@ -281,6 +283,7 @@ impl Custody<'_> {
         link: LinkRef,
         reference: Reference,
         code: NackCode,
+        arg: u32,
     ) -> bool {
         let from = cx.out.link(link).map(|link| link.handle);
         let idx = self.items.find(&reference.0);
@@ -291,10 +294,13 @@ impl Custody<'_> {
         if own || self.place_at(place).and_then(|place| place.over) != Some(link) {
             return false;
         }
-        if code == NackCode::NoKey && cx.config.policy().is_some() {
+        let is_unreadable = code == NackCode::NoKey && cx.config.policy().is_some();
+        if is_unreadable {
             self.state.refusals.note(item);
         }
-        if code == NackCode::Full
+        // A later run of the recipient may have the key. Spec LET-8.
+        let may_be_read_later = is_unreadable && arg == NO_KEY_FOR_NOW;
+        if (code == NackCode::Full || may_be_read_later)
             && cx.config.has_windows()
             && let Some(item) = self.items.by_key_mut(&reference.0)
         {
@@ -303,7 +309,10 @@ impl Custody<'_> {
         if from != Some(dst) {
             let deaf = code == NackCode::NoRoute;
             routing.failed(dst, link, deaf);
-        } else if code == NackCode::NoKey && cx.out.link_is(link, |link| link.speed.is_none()) {
+        } else if code == NackCode::NoKey
+            && !may_be_read_later
+            && cx.out.link_is(link, |link| link.speed.is_none())
+        {
             // On the air, anybody can speak for the recipient.
             let gone = idx.and_then(|idx| self.forget(idx));
             gone.into_iter().for_each(forgets(cx.config, &mut cx.out));

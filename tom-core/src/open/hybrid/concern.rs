@@ -9,7 +9,6 @@ use crate::entropy::Drbg;
 use crate::error::{DropReason, Refusal};
 use crate::time::Span;
 use crate::timer::{Deadlines, Timer};
-use crate::wire::NackCode;
 
 /// The node around the pair keys.
 pub(crate) trait Host<'a>: Lend<'a, Store> {
@@ -147,7 +146,7 @@ impl<'a, H: Host<'a>> Inputs<H> for Store {
             && let Some(seal) = store.state.early.take_overdue(cx.now)
         {
             cx.stats.count(DropReason::BadSeal);
-            cx.nack(seal.arrival, NackCode::NoKey, 0);
+            cx.nack_unreadable_seal(seal.arrival);
         }
         host.run_errands();
     }

@@ -123,10 +123,11 @@ pub(super) fn on_meet<'a>(
 
 /// Spec OVL-43.
 fn review_presumption(ring: &mut ring::Ring<'_>, cx: &Context<'_>) {
-    // Until the second request, the members may not have introduced themselves.
-    let has_settled = ring.peers.state.meets_sent > 0;
+    // Until the third request, the members may not have introduced themselves.
+    let has_settled = ring.peers.state.meets_sent > 1;
     let outlook = Outlook {
         has_no_member: has_settled && ring.state.place.size == 0,
+        is_translated: cx.own.is_translated(),
         is_small: ring.is_small(),
         has_few_strangers: ring.state.place.size < FEW_STRANGERS,
     };

@@ -130,7 +130,7 @@ pub(super) fn tidy<'a>(host: &mut impl Host<'a>) {
 }
 
 /// Notes a new link. A dial from a stranger shows that this node can be dialled. With `introduced`, both ends
-/// dialled at once, which shows nothing about NATs. Spec OVL-12.
+/// dialled at once, which shows nothing about NATs. Spec OVL-12, OVL-43.
 fn note_link(ring: &mut ring::Ring<'_>, cx: &mut Context<'_>, at: LinkRef, introduced: bool) {
     let now = cx.now;
     let Some(link) = cx.out.link_mut(at) else {
@@ -140,9 +140,11 @@ fn note_link(ring: &mut ring::Ring<'_>, cx: &mut Context<'_>, at: LinkRef, intro
     let handle = link.handle;
     let asked = ring.peers.is_dialling(handle);
     let served = ring.peers.serves(now);
+    let restart = ring.peers.state.restart;
+    let is_doubted = restart.is_some_and(|it| it.doubts_dials(now, cx.own.is_translated()));
     if link.dialed {
         link.open.peers.requested = asked;
-    } else if !asked && !introduced && ring.peers.is_stranger(handle, now) {
+    } else if !asked && !introduced && !is_doubted && ring.peers.is_stranger(handle, now) {
         link.open.peers.by_stranger = true;
         ring.peers.state.reached_at = Some(now);
         ring.peers.state.was_reached_here = true;

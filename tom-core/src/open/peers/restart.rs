@@ -20,11 +20,18 @@ pub(crate) struct Restart {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Outlook {
     pub(crate) has_no_member: bool,
+    /// Whether it sees the node behind a NAT.
+    pub(crate) is_translated: bool,
     pub(crate) is_small: bool,
     pub(crate) has_few_strangers: bool,
 }
 
 impl Restart {
+    /// Whether a dial is more likely due to the last run than to a forwarded port.
+    pub(crate) fn doubts_dials(&self, now: Instant, is_translated: bool) -> bool {
+        is_translated && now < self.until && self.has_served == Some(false)
+    }
+
     /// A peer that is no stranger has dialled.
     pub(crate) fn note_dial(&mut self, now: Instant) {
         if now >= self.until {
@@ -39,7 +46,8 @@ impl Restart {
     /// A presumption lasts while no stranger could replace it.
     pub(crate) fn review(&mut self, now: Instant, ring: Outlook) {
         let lasts = ring.is_small || ring.has_few_strangers && self.has_served == Some(true);
-        let is_needed = self.is_dialled && ring.has_no_member;
+        let may_serve = self.is_dialled && !self.doubts_dials(now, ring.is_translated);
+        let is_needed = may_serve && ring.has_no_member && now < self.until;
         if is_needed || lasts && self.presumed_at.is_some() {
             self.presumed_at = Some(now);
         }

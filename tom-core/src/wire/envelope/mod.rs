@@ -177,6 +177,9 @@ coded! {
     }
 }
 
+/// The `arg` of a NO_KEY whose sender may have the key again later. Spec LET-8.
+pub(crate) const NO_KEY_FOR_NOW: u32 = 1;
+
 /// One entry of an ACK.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Proof {

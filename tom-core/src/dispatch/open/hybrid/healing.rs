@@ -113,6 +113,10 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         at: ContactRef,
         letter: Letter<'_>,
     ) -> Result<(), DropReason> {
+        if !self.cx.config.keeps_records() {
+            // A later run with a store can still use it. Spec LET-8.
+            return Err(DropReason::RateLimited);
+        }
         let prekey = self.own_prekey_date();
         let Some((custody, contact)) = self.open.custody().zip(self.session.contacts.get(at))
         else {

@@ -60,7 +60,7 @@ pub(crate) async fn recall(
     let cancel = request::CancelTransfer::new(transfer.id.clone());
     let cancelled = node.call_for_json(cancel.into()).await?;
     let text = format!(
-        "cancelled: {}. Nobody can fetch it any more, but its recipient may still see the offer",
+        "cancelled: {}. Nobody can fetch it any more, and this node takes the offer back from its holders while it runs",
         describe(&transfer)
     );
     common.report(cancelled, text);

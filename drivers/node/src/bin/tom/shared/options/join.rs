@@ -67,7 +67,7 @@ pub(crate) struct Join {
     #[arg(help_heading = headings::PRIVACY)]
     proxy: Option<proxy::Choice>,
     /// Store no messages on disk: unsent and unread ones are lost when the process ends. Mail that waits for a run with a
-    /// store is unreadable, so its senders have to send it again. Blocks, grants, ports and groups are kept
+    /// store stays with its holders. Blocks, grants, ports and groups are kept
     #[arg(long, env = "TOM_NO_STORE", help_heading = headings::PRIVACY)]
     pub(crate) no_store: bool,
     /// Take messages and files only from people whom you have named, written to or joined
