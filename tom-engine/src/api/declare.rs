@@ -20,6 +20,7 @@ macro_rules! requests {
             $(
                 #[doc = $doc]
                 #[serde(rename = $name)]
+                #[cfg_attr(target_family = "wasm", serde(deserialize_with = "super::declare::from_object"))]
                 $(#[cfg_attr(tom_router, serde($on_router))])?
                 $request($request),
             )*
@@ -98,6 +99,35 @@ macro_rules! requests {
     };
 }
 pub(super) use requests;
+
+/// Reads a struct only from an object. A derived reader also takes an array, which doubles its code in a page's download.
+#[cfg(target_family = "wasm")]
+pub(super) fn from_object<'de, D, T>(deserializer: D) -> Result<T, D::Error>
+where
+    D: serde::Deserializer<'de>,
+    T: serde::Deserialize<'de>,
+{
+    use core::marker::PhantomData;
+
+    use serde::de::value::MapAccessDeserializer;
+    use serde::de::{MapAccess, Visitor};
+
+    struct Object<T>(PhantomData<T>);
+
+    impl<'de, T: serde::Deserialize<'de>> Visitor<'de> for Object<T> {
+        type Value = T;
+
+        fn expecting(&self, formatter: &mut core::fmt::Formatter<'_>) -> core::fmt::Result {
+            formatter.write_str("an object")
+        }
+
+        fn visit_map<A: MapAccess<'de>>(self, map: A) -> Result<T, A::Error> {
+            T::deserialize(MapAccessDeserializer::new(map))
+        }
+    }
+
+    deserializer.deserialize_map(Object(PhantomData))
+}
 
 /// Declares `Reply`: each variant with the type that it holds, in a `Box` if that is large. A router's build does not
 /// know those marked `[skip]`.

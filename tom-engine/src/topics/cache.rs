@@ -1,6 +1,5 @@
 //! The publications that a subscriber keeps until they expire, and who may fill how much of it. Spec TOP-6, TOP-9.
 
-use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 
 use tom_core::identity::PublicKey;
@@ -50,7 +49,7 @@ struct Kept {
 
 /// How many of the bytes are due to each key.
 #[derive(Debug, Default)]
-struct Usage(BTreeMap<PublicKey, usize>);
+struct Usage(SortedMap<PublicKey, usize>);
 
 impl Usage {
     fn of(&self, key: &PublicKey) -> usize {
@@ -72,7 +71,7 @@ impl Usage {
 
 #[derive(Debug, Default)]
 pub(super) struct Cache {
-    kept: BTreeMap<ShortId, Kept>,
+    kept: SortedMap<ShortId, Kept>,
     /// It needs no B-tree, however long it gets: places only rise, and a purge removes all its entries in one pass.
     by_place: SortedMap<u64, ShortId>,
     last_place: u64,
@@ -101,8 +100,8 @@ impl Cache {
     pub(super) fn own_and_recent(&self, now: Instant) -> Vec<ShortId> {
         let mut ids = Vec::new();
         for id in self.by_place.values() {
-            let kept = &self.kept[id];
-            if kept.is_own || now.since(kept.arrived) < RECENT {
+            let is_told = |kept: &Kept| kept.is_own || now.since(kept.arrived) < RECENT;
+            if self.kept.get(id).is_some_and(is_told) {
                 ids.push(*id);
             }
         }
@@ -184,7 +183,7 @@ impl Cache {
 
     fn purge(&mut self, now: Instant) {
         let mut expired_places = Vec::new();
-        for (id, expired) in self.kept.extract_if(.., |_, kept| kept.kept_until <= now) {
+        for (id, expired) in self.kept.take_if(|_, kept| kept.kept_until <= now) {
             let cost = expired.bytes.len() + OVERHEAD;
             self.used -= cost;
             self.by_publisher.subtract(expired.publisher, cost);

@@ -3,7 +3,7 @@
 //! A publication that comes twice shows a cycle, which PRUNE cuts. One that is named but does not come shows a gap,
 //! which GRAFT closes. So the eager peers come to form a tree.
 
-use alloc::collections::{BTreeMap, VecDeque};
+use alloc::collections::VecDeque;
 use alloc::{format, vec::Vec};
 
 use tom_core::entropy::Drbg;
@@ -49,7 +49,7 @@ struct Awaited {
 
 #[derive(Debug, Default)]
 pub(super) struct Tree {
-    awaited: BTreeMap<ShortId, Awaited>,
+    awaited: SortedMap<ShortId, Awaited>,
     /// When the next HAVEs are due.
     name_at: Option<Instant>,
     /// No publisher is reported as shut earlier.

@@ -1,13 +1,12 @@
 //! Which entries of a roster count at a view, and who is a member by them. Spec GRP-2, GRP-3.
 
-use alloc::collections::BTreeMap;
 use alloc::{vec, vec::Vec};
 
 use tom_core::identity::PublicKey;
 
 use super::hash;
 use super::roster::{Change, FOUNDERS_LOG, Member, Roster, SERVER, ShortId};
-use crate::sorted::sort_by_cached_key;
+use crate::sorted::{SortedMap, sort_by_cached_key};
 
 /// A count of the entries that end a log.
 #[derive(Clone, Copy, Debug, Default)]
@@ -115,8 +114,8 @@ impl Roster {
     }
 
     /// The stays of every key that these changes or the charter name. Spec GRP-3.
-    fn stays_by_key(&self, changes: &[Change]) -> BTreeMap<PublicKey, Stays> {
-        let mut by_key = BTreeMap::<PublicKey, Stays>::new();
+    fn stays_by_key(&self, changes: &[Change]) -> SortedMap<PublicKey, Stays> {
+        let mut by_key = SortedMap::<PublicKey, Stays>::new();
         // The charter counts as an ADD of the owner, with the first stay.
         let owners_stays = by_key.entry(self.charter.owner).or_default();
         owners_stays.add(1, self.charter.class);
