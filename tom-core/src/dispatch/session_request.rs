@@ -86,6 +86,15 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
     /// The unsettled message that already offers this contact a session, if any.
     pub(super) fn session_request(&self, at: ContactRef) -> Option<Idx> {
         let mut asked = self.session.pending.iter().filter(|(_, p)| p.contact == at);
-        asked.find_map(|(_, p)| self.delivery.outbox.find(&p.reference.0))
+        asked.find_map(|(_, p)| {
+            let request = self.delivery.outbox.find(&p.reference.0);
+            request.filter(|idx| !self.cx.config.has_windows() || self.passes_relays(*idx))
+        })
+    }
+
+    /// Its sender repeats a message for a while after relays have begun to drop it. Spec FLW-38.
+    fn passes_relays(&self, idx: Idx) -> bool {
+        let message = self.delivery.outbox.get(idx).zip(self.cx.unix());
+        message.is_none_or(|(message, unix)| unix <= message.expiry.into())
     }
 }

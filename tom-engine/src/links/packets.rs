@@ -5,7 +5,7 @@ use alloc::collections::VecDeque;
 use tom_core::api::{Input, LinkEvent, LinkId, Ticket};
 use tom_core::entropy::Seed;
 use tom_core::identity::Keys;
-use tom_core::time::Instant;
+use tom_core::time::{Instant, Span};
 
 use super::{Link, TransportKind, report_lost};
 use crate::base::Base;
@@ -16,6 +16,8 @@ use crate::noise::{self, Endpoint, Path, Sending};
 
 /// Set in the ids of Noise links, to tell them from the driver's.
 const NOISE_BIT: u32 = 1 << 31;
+/// A link with fragments under way is dead after this much silence. Spec NLK-56.
+const DEAD_AFTER: Span = Span::from_secs(12);
 
 pub(crate) const fn is_noise(link: LinkId) -> bool {
     link.0 & NOISE_BIT != 0
@@ -34,6 +36,7 @@ pub(crate) struct NoiseLinks<K> {
     fragments: Option<Fragments>,
     /// `None` in the open network, where the core repeats its HELLO, and without fragments.
     greetings: Option<Greetings>,
+    is_open: bool,
     /// Links that were closed on purpose. The endpoint does not report them.
     closed: VecDeque<LinkId>,
 }
@@ -51,6 +54,7 @@ impl<K: Keys> NoiseLinks<K> {
             endpoint: Endpoint::new(keys, config, seed, now),
             fragments: fragments.then(Fragments::default),
             greetings: (fragments && !is_open).then(Greetings::default),
+            is_open,
             closed: VecDeque::new(),
         }
     }
@@ -187,6 +191,11 @@ impl<K: Keys> Network<K> {
         let Some(fragments) = &mut noise.fragments else {
             return;
         };
+        if noise.is_open {
+            for link in fragments.unanswered_for(now, DEAD_AFTER) {
+                noise.endpoint.end_if_silent(now, link, DEAD_AFTER);
+            }
+        }
         fragments.tick(now, &mut noise.endpoint);
         if let Some(greetings) = &mut noise.greetings {
             for (link, hello) in greetings.tick(now) {

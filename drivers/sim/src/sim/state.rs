@@ -69,8 +69,10 @@ impl Sim {
             return true;
         }
         let engines = self.hosts.iter_mut().flat_map(|host| &mut host.engine);
-        let unsettled: usize = engines.map(|engine| engine.core().unsettled().len()).sum();
-        unsettled > 2 * self.hosts.len()
+        let unsettled = Vec::from_iter(engines.flat_map(|engine| engine.core().unsettled()));
+        // The copies of a post are no messages of the ledger.
+        let has_long_post = unsettled.iter().any(|message| message.len > ONE_PACKET);
+        has_long_post || unsettled.len() > 2 * self.hosts.len()
     }
 
     /// A node's address with that of its socket, which is private behind a NAT.

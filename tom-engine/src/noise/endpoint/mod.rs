@@ -28,7 +28,7 @@ use tom_core::entropy::{Drbg, Seed};
 use tom_core::identity::{Keys, PublicKey};
 use tom_core::link::packet::{DATA_HEAD, DATA_OVERHEAD};
 use tom_core::link::{Gate, Reject};
-use tom_core::time::Instant;
+use tom_core::time::{Instant, Span};
 
 pub use config::Config;
 pub use dial::DialError;
@@ -255,6 +255,15 @@ impl<K: Keys> Endpoint<K> {
         }
         peer.noise.tick(now, &self.keys);
         self.settle(at, false);
+    }
+
+    /// Takes a link down unless something has arrived on it within this time.
+    pub(crate) fn end_if_silent(&mut self, now: Instant, link: LinkId, span: Span) {
+        if let Some(at) = self.peers.linked(link)
+            && (self.peers.get(at)).is_some_and(|peer| now.since(peer.heard) >= span)
+        {
+            self.lose_link(now, at);
+        }
     }
 
     fn lose_link(&mut self, now: Instant, at: PeerIndex) {

@@ -394,6 +394,13 @@ impl Fragments {
         self.outbound.values().map(|outbound| outbound.due).min()
     }
 
+    /// The links on which a round has had no answer for so long.
+    pub(crate) fn unanswered_for(&self, now: Instant, span: Span) -> impl Iterator<Item = LinkId> {
+        let rounds = self.outbound.iter();
+        let overdue = rounds.filter(move |(_, outbound)| now.since(outbound.asked_at) >= span);
+        overdue.map(|((link, _), _)| *link)
+    }
+
     /// Repeats unanswered questions.
     pub fn tick(&mut self, now: Instant, carrier: &mut impl Carrier) {
         while let Some((&key, outbound)) = self
