@@ -196,6 +196,7 @@ test("after the node has moved to another tab, an earlier reply or stream reache
       return { stream: 2, provider: "ben" } as never;
     },
     listen: () => () => {},
+    finishBeforeClose: () => {},
     closed: new AbortController().signal,
     restarts: () => restarts,
   };

@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { readdir } from "node:fs/promises";
 import { resolve } from "node:path";
 import { type TestContext, test } from "node:test";
+import { setTimeout as pause } from "node:timers/promises";
 import {
   connect,
   type Options,
@@ -243,4 +244,75 @@ test("a full room keeps its members, and one of them cannot fill it", () => {
   for (let member = 1; member < MAX_MEMBERS; member++) assert.ok(members.hear(String(member), "tab", false));
   assert.equal(members.hear("late", "tab", false), false);
   assert.equal(members.hear("1", "tab", false), true);
+});
+
+test("a message whose handler throws comes again after growing pauses, and later ones go first", async (t) => {
+  const ann = await node(t);
+  const ben = await node(t, [await ann.invite()]);
+  t.mock.method(console, "error", () => {});
+  const [tries, handled] = [[] as number[], [] as string[]];
+  ann.onMessage(({ text }) => {
+    if (text === "hard" && tries.push(performance.now()) < 3) throw new Error("not now");
+    handled.push(text);
+  });
+  await Promise.all(["hard", "easy"].map((text) => ben.send(ann.address, text, { timeout_ms })));
+  assert.deepEqual(handled, ["easy", "hard"]);
+  const [first = 0, second = 0, third = 0] = tries;
+  assert.ok(second - first > 900 && third - second > 1_900, String(tries));
+});
+
+test("a handler that replaces another waits for its job, and does not run it again", async (t) => {
+  const ann = await node(t);
+  const ben = await node(t, [await ann.invite()]);
+  const log: string[] = [];
+  const stop = ann.onMessage(async ({ text }) => {
+    stop();
+    ann.onMessage(({ text }) => log.push(`new ${text}`));
+    await pause(300);
+    log.push(`old ${text}`);
+  });
+  await Promise.all(["first", "second"].map((text) => ben.send(ann.address, text, { timeout_ms })));
+  assert.deepEqual(log, ["old first", "new second"]);
+});
+
+test("closing finishes the running job and call, and leaves the next job for the next start", async (t) => {
+  const data = folder();
+  const ann = await node(t, [], { data });
+  const ben = await node(t, [await ann.invite()]);
+  for (const text of ["first", "second"]) await ben.send(ann.address, text, { timeout_ms });
+  const log: string[] = [];
+  let isClosing = false;
+  async function work({ text }: { text: string }): Promise<string> {
+    log.push(text);
+    await until(() => isClosing);
+    await pause(200);
+    return (await ann.status()).address;
+  }
+  await ann.serve("work", { public: true, onCall: work });
+  ann.onMessage(work);
+  const reply = ben.call("work", "call", { to: [ann.address], timeout_ms });
+  await until(() => log.length === 2);
+  isClosing = true;
+  await ann.close({ timeout_ms });
+  assert.equal(new TextDecoder().decode(await reply), ann.address);
+  (await node(t, [], { data })).onMessage(({ text }) => log.push(text));
+  await until(() => log.includes("second"));
+  assert.deepEqual(log, ["first", "call", "second"]);
+});
+
+test("a handler may await the closing of its own node", async (t) => {
+  const ann = await node(t);
+  const ben = await node(t, [await ann.invite()]);
+  const closed = new Promise((resolve) => ann.onMessage(() => ann.close({ timeout_ms: 100 }).then(resolve)));
+  await ben.submit(ann.address, "stop");
+  await closed;
+  await assert.rejects(ann.status(), { code: "node_stopped" });
+});
+
+test("a node with many services closes without a warning", async (t) => {
+  const ann = await node(t);
+  const warned = t.mock.method(process, "emitWarning", () => {});
+  for (let number = 0; number < 12; number++) await ann.serve(`service${number}`, {});
+  await ann.close();
+  assert.equal(warned.mock.callCount(), 0);
 });

@@ -34,9 +34,17 @@ export interface Options
 
 export type Name = Pick<Message, "from" | "id">;
 
-/** What a node tells everybody who uses it. After `restarted`, it has no services, streams or subscriptions. */
+/**
+ * What a node tells everybody who uses it. After `restarted`, it has no services, streams or subscriptions.
+ * `closing` comes from `close`, before that waits for the handlers.
+ */
 export type Notice =
-  { message: Message } | { confirmed: Name } | { event: api.Event } | { broadcast: Broadcast } | { restarted: true };
+  | { closing: true }
+  | { message: Message }
+  | { confirmed: Name }
+  | { event: api.Event }
+  | { broadcast: Broadcast }
+  | { restarted: true };
 
 export interface Backend {
   readonly address: string;

@@ -7,7 +7,9 @@ export interface Link {
   request<R extends api.Request>(request: R, signal?: AbortSignal): Promise<Answer<R>>;
   /** Returns what ends it. */
   listen(listener: (notice: Notice) => void): () => void;
-  /** Aborted by `close`. */
+  /** Makes `close` wait for this work, which must not fail. */
+  finishBeforeClose(work: Promise<void>): void;
+  /** Aborted once `close` has waited. */
   readonly closed: AbortSignal;
   /** How often the node has moved to another tab. */
   restarts(): number;

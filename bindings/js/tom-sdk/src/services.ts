@@ -190,22 +190,29 @@ export async function serve(link: Link, service: string, options: ServeOptions &
   const renew = () => link.request({ ...settings, do: "serve", service });
   await renew();
   const ending = new AbortController();
-  const unlisten = link.listen((notice) => "restarted" in notice && void renew().catch(() => {}));
+  const unlisten = link.listen((notice) => {
+    if ("restarted" in notice) renew().catch(() => {});
+    // New callers are refused, and so can turn to another provider.
+    if ("closing" in notice) close().catch(() => {});
+  });
   async function accept(): Promise<void> {
     while (!ending.signal.aborted && !link.closed.aborted) {
       await link.request({ do: "accept", service }, ending.signal).then(
-        (accepted) => void handle(untilRestart(link), accepted, { onCall, onStream }),
+        (accepted) => {
+          const handled = handle(untilRestart(link), accepted, { onCall, onStream });
+          // A stream may never end.
+          if (typeof accepted.request === "string") link.finishBeforeClose(handled);
+        },
         (error) => afterRestart(error, link, ending.signal),
       );
     }
   }
   accept().catch((error) => console.error(`the service ${service} has ended:`, error));
-  return {
-    async close() {
-      if (ending.signal.aborted) return;
-      ending.abort();
-      unlisten();
-      await link.request({ do: "unserve", service }).catch((error) => unlessEnded(error, link.closed));
-    },
-  };
+  async function close(): Promise<void> {
+    if (ending.signal.aborted) return;
+    ending.abort();
+    unlisten();
+    await link.request({ do: "unserve", service }).catch((error) => unlessEnded(error, link.closed));
+  }
+  return { close };
 }

@@ -47,13 +47,15 @@ export class UnprovenError extends CodedError {
 
 /** How many messages' states are remembered: twice as many as can be under way. */
 const MAX_STATES = 2_048;
+/** With the node's own 2 s, this fits into the 10 s that a container usually gets to stop. */
+const DRAIN_MS = 5_000;
 
 /** A node, as {@link connect} returns it. */
 export class Tom {
   readonly files: Files;
   readonly #listeners = new Set<(notice: Notice) => void>();
   readonly #ending = new AbortController();
-  readonly #inbox = new Inbox((message) => this.#backend.confirm(message));
+  readonly #unfinished = new Set<Promise<void>>();
   readonly #states = new Map<string, api.State>();
   readonly #senders = new Map<string, () => void>();
   readonly #link: Link = {
@@ -62,9 +64,14 @@ export class Tom {
       this.#listeners.add(listener);
       return () => void this.#listeners.delete(listener);
     },
+    finishBeforeClose: (work) => {
+      this.#unfinished.add(work);
+      void work.then(() => this.#unfinished.delete(work));
+    },
     closed: this.#ending.signal,
     restarts: () => this.#restarts,
   };
+  readonly #inbox = new Inbox(this.#link, (message) => this.#backend.confirm(message));
   #backend!: Backend;
   #restarts = 0;
 
@@ -134,9 +141,9 @@ export class Tom {
   }
 
   /**
-   * Passes the messages of a port to `handler`, one at a time, and confirms each once the handler has resolved. An
-   * unconfirmed message comes again after a restart. The request `open_port` opens a named port. Returns a function
-   * that removes the handler.
+   * Passes the messages of a port to `handler`, one at a time, and confirms each once the handler has resolved. If
+   * it throws, the message comes again after a pause that grows from 1 s to 30 s, and later ones go first. The request
+   * `open_port` opens a named port. Returns a function that removes the handler.
    */
   onMessage(handler: Handler, { port = null }: { port?: string | null } = {}): () => void {
     expectFunction("handler", handler);
@@ -222,8 +229,18 @@ export class Tom {
     return services.openStream(this.#link, service, options);
   }
 
-  /** Stops using the node. Unsettled messages wait in `data`; without that they are lost. */
-  async close(): Promise<void> {
+  /**
+   * Stops using the node. It first lets the running handlers of messages and calls finish, for up to `timeout_ms`
+   * (default: 5,000), so a handler should not await it. Unsettled messages wait in `data`; without that they are lost.
+   */
+  async close(options?: { timeout_ms?: number }): Promise<void> {
+    const until = performance.now() + timeLimit(options?.timeout_ms ?? DRAIN_MS);
+    this.#hear({ closing: true });
+    if (this.#unfinished.size > 0) {
+      const { woken, wake } = pauseUntil(until);
+      void Promise.all(this.#unfinished).then(wake);
+      await woken;
+    }
     this.#ending.abort();
     await this.#backend.close();
     for (const wake of this.#senders.values()) wake();
@@ -239,6 +256,7 @@ export class Tom {
     if ("message" in notice) this.#inbox.add(notice.message);
     else if ("confirmed" in notice) this.#inbox.remove(notice.confirmed);
     else if ("restarted" in notice) this.#restarts++;
+    else if ("closing" in notice) this.#inbox.close();
     else if ("event" in notice && notice.event.event === "message") {
       const { id, state } = notice.event;
       this.#states.delete(id);
