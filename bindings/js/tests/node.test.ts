@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
-import { appendFile, mkdir, readFile, symlink, writeFile } from "node:fs/promises";
+import { appendFile, cp, mkdir, readFile, rename, rm, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { Worker } from "node:worker_threads";
@@ -159,7 +159,8 @@ test("identity, outbox, inbox and invites survive a restart and half a line", as
   assert.deepEqual([after.address, heard, atAnn], [before.address, ["unread"], ["unconfirmed"]]);
   await after.close();
   const records = (await readFile(join(data, "records"), "utf8")).split("\n").filter(Boolean);
-  const bytes = records.map((line) => Buffer.from(JSON.parse(line.slice(16))[0].bytes, "base64"));
+  // The first line names the file itself.
+  const bytes = records.slice(1).map((line) => Buffer.from(JSON.parse(line.slice(16))[0].bytes, "base64"));
   assert.ok(bytes.every((it) => !it.includes("unread")));
 });
 
@@ -328,4 +329,79 @@ test("a call is replied, refused or unknown, and a stream carries both ways", as
   const [{ readable, writable }, bytes] = [await ben.openStream("shout", { to }), randomBytes(2_000_000)];
   const [echo] = await Promise.all([new Response(readable).arrayBuffer(), new Blob([bytes]).stream().pipeTo(writable)]);
   assert.ok(bytes.equals(Buffer.from(echo)));
+});
+
+const HOLDER = `
+  import { openStore } from "${import.meta.resolve("tom-protocol")}";
+  console.log(await openStore(process.argv[1]).then(() => "open", (error) => error.code));
+  process.stdin.resume();`;
+
+test("of two containers on one volume the second is refused, until the first is killed, also with a long path", async (t) => {
+  for (const data of [folder(), join(folder(), "long".repeat(50))]) {
+    const words = ["--pid", "--net", "--fork", process.execPath, "--input-type=module", "--eval", HOLDER, data];
+    const container = () => start(t, "unshare", words);
+    const first = container();
+    assert.equal(await until(() => first.lines[0]), "open");
+    const second = container();
+    assert.equal(await until(() => second.lines[0]), "cannot_start");
+    process.kill(-(first.child.pid as number), "SIGKILL");
+    await once(first.child, "close");
+    const third = container();
+    assert.equal(await until(() => third.lines[0]), "open");
+  }
+});
+
+test("the lock of an earlier release holds while its process runs", async (t) => {
+  const [data, { child }] = [folder(), start(t, "cat", [])];
+  await mkdir(join(data, "owner", String(child.pid)), { recursive: true });
+  await assert.rejects(openStore(data), { code: "cannot_start" });
+  child.kill();
+  await once(child, "close");
+  await (await openStore(data)).close();
+});
+
+test("an invite outlives a restart, and a port that is in use has a code", async (t) => {
+  const data = folder();
+  const before = await node(t, [], { data, listen: undefined });
+  const invite = await before.invite();
+  await before.close();
+  const after = await node(t, [], { data, listen: undefined });
+  await (await node(t, [], { listen: undefined })).send(invite, "hi", { timeout_ms });
+  const place = (await after.status()).candidates[0];
+  await assert.rejects(connect([], { listen: place }), { code: "cannot_start" });
+
+  await after.close();
+  await node(t, [], { listen: place });
+  const warned = t.mock.method(console, "warn", () => {});
+  const moved = await node(t, [], { data, listen: undefined });
+  await (await node(t, [], { listen: undefined })).send(await moved.invite(), "hi", { timeout_ms });
+  assert.match(String(warned.mock.calls[0]?.arguments[0]), /is not free/);
+});
+
+test("a folder that is put back keeps earlier grants shut until they are confirmed, and one that is moved does not", async (t) => {
+  const [first, data, backup] = [folder(), join(folder(), "moved"), folder()];
+  const warned = t.mock.method(console, "warn", () => {});
+  const secret = randomBytes(32);
+  const ann = await node(t, [], { data: first });
+  const { grant } = await ann.request({ do: "grant", service: "web", holder: (await node(t, [], { secret })).address });
+  await ann.close();
+  async function read(before?: { do: "confirm_grants" }): Promise<string> {
+    const [ann, ben] = [await node(t, [], { data }), await node(t, [], { secret })];
+    if (before) await ann.request(before);
+    await ann.serve("web", { onCall: () => "private" });
+    const reply = ben.call("web", "", { to: [await ann.invite()], grant, timeout_ms });
+    return reply
+      .then(
+        (bytes) => Buffer.from(bytes).toString(),
+        () => "shut",
+      )
+      .finally(() => Promise.all([ann.close(), ben.close()]));
+  }
+  await rename(first, data);
+  assert.deepEqual([await read(), warned.mock.callCount()], ["private", 0]);
+  await cp(data, backup, { recursive: true });
+  await rm(data, { recursive: true });
+  await cp(backup, data, { recursive: true });
+  assert.deepEqual([await read(), await read(), warned.mock.callCount()], ["shut", "shut", 1]);
+  assert.equal(await read({ do: "confirm_grants" }), "private");
 });

@@ -8,7 +8,16 @@ import { RequestError } from "./errors.js";
 export type Happened = "described" | "opened" | "received" | "full" | "writable" | "closed";
 
 export type Input =
-  | { start: { is_tab: boolean; durable: boolean; direct: boolean; hybrid_only?: boolean; name: string | undefined } }
+  | {
+      start: {
+        is_tab: boolean;
+        durable: boolean;
+        direct: boolean;
+        hybrid_only?: boolean;
+        name: string | undefined;
+        copied?: boolean;
+      };
+    }
   | { tick: number }
   | { clock: number }
   | "announce_stop"

@@ -6,7 +6,7 @@ import { type Disk, runJob } from "./disk.js";
 import { Engine, type Feed, type Heading, type Output } from "./engine.js";
 import { ClosedError, messageOf, RequestError } from "./errors.js";
 import type { Network } from "./platform.js";
-import { type Store, Writer } from "./store.js";
+import { COPIED, type Store, Writer } from "./store.js";
 
 export type Answer<R extends api.Request> = api.Answers[R["do"]];
 
@@ -38,7 +38,7 @@ export interface NodeOptions {
   hybridOnly?: boolean;
   /** If true, the more a stranger writes, the more slowly its messages are taken. Use it if a person reads them. */
   slowStrangers?: boolean;
-  /** In Node.js, the `IP:PORT` of the node's UDP socket. Default: all addresses, and any port. */
+  /** In Node.js, the `IP:PORT` of the node's UDP socket. Default: all addresses, and any port, which a store keeps. */
   listen?: string;
   /** Where `tom.wasm` is, if not next to the code. */
   wasm?: URL;
@@ -90,19 +90,22 @@ export class Node {
     try {
       const random = () => crypto.getRandomValues(new Uint8Array(32));
       const { name, store, direct = true, hybridOnly = false, secret = random() } = options;
-      const records = (await node.#writer?.load()) ?? [];
+      const stored = (await store?.load()) ?? [];
+      const copied = stored.some(({ key }) => key === COPIED);
+      const records = node.#writer?.adopt(stored) ?? [];
       node.#engine.feed(
-        { start: { is_tab: platform.isTab, durable: !!store, direct, hybrid_only: hybridOnly, name } },
+        { start: { is_tab: platform.isTab, durable: !!store, direct, hybrid_only: hybridOnly, name, copied } },
         concat([secret, random()]),
       );
       node.#engine.feed({ clock: Date.now() });
       for (const { key, version, bytes } of records) node.#engine.feed({ restore: [key, version] }, bytes);
       // Nothing is polled before there is a network to take it.
       node.#isDraining = true;
-      node.#network = await platform.openNetwork(node.#feed, options.listen);
+      node.#network = await platform.openNetwork(node.#feed, options.listen, store);
       node.#isDraining = false;
       if (options.slowStrangers) await node.request({ do: "slow_strangers", on: true, taken: true });
       node.#address = (await node.request({ do: "status" })).address;
+      if (copied) node.#writer?.add(COPIED);
       return node;
     } catch (error) {
       await node.close();

@@ -13,7 +13,7 @@ export interface Network {
 export interface Platform {
   isTab: boolean;
   compile(wasm: URL | undefined): Promise<WebAssembly.Module>;
-  openNetwork(feed: Feed, listen: string | undefined): Promise<Network>;
+  openNetwork(feed: Feed, listen: string | undefined, store: Store | undefined): Promise<Network>;
   openStore(name: string): Promise<Store>;
   openDisk(name: string): Disk;
 }

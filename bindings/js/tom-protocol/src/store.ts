@@ -26,6 +26,8 @@ export interface Store {
 const IS_THE_ENGINES = /^[0-9a-f]{34}$/;
 /** The key of the empty record for which the replies to requests wait. */
 const BARRIER = "9e".repeat(17);
+/** The key of the empty record by which a store says that it is a copy, until a node has started from it. */
+export const COPIED = "tom-protocol/copied";
 const RETRY_MS = 1_000;
 
 /** Writes in batches: what comes during one write goes into the next. */
@@ -41,8 +43,8 @@ export class Writer {
   ) {}
 
   /** The records that have not expired, in the order in which the engine takes them. */
-  async load(): Promise<StoredRecord[]> {
-    const records = (await this.store.load()).filter(({ key }) => IS_THE_ENGINES.test(key));
+  adopt(all: StoredRecord[]): StoredRecord[] {
+    const records = all.filter(({ key }) => IS_THE_ENGINES.test(key));
     for (const { key, expires } of records) if (expires !== null) this.#expiries.set(key, expires);
     const expired = new Set(this.sweep());
     return records.filter(({ key }) => !expired.has(key)).sort((a, b) => (a.key < b.key ? -1 : 1));

@@ -25,6 +25,8 @@ pub struct Options {
     #[serde(default)]
     hybrid_only: bool,
     name: Option<String>,
+    #[serde(default)]
+    copied: bool,
 }
 
 #[expect(clippy::large_enum_variant, reason = "there is only one")]
@@ -57,6 +59,7 @@ impl Node {
         // The package has both, in a browser and in Node.js.
         setup.config.files = true;
         setup.config.resolver = true;
+        setup.config.copied = options.copied;
         let settings = &mut setup.settings;
         if options.hybrid_only {
             settings.hybrid = Some(Policy::Require);

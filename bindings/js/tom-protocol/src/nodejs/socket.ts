@@ -5,13 +5,18 @@ import { lookup } from "node:dns/promises";
 import { once } from "node:events";
 import { isIP } from "node:net";
 import { networkInterfaces } from "node:os";
+import { toBytes, toText } from "../bytes.js";
 import type { Feed } from "../engine.js";
-import { RequestError } from "../errors.js";
+import { CodedError, messageOf, RequestError } from "../errors.js";
 import type { Network } from "../platform.js";
+import type { Store } from "../store.js";
+import { codeOf } from "./disk.js";
 
 const BUFFER_BYTES = 4 << 20;
 const MAX_CANDIDATES = 8;
 const ADVERTISE_MS = 10_000;
+/** The key of the record that holds the last port. */
+const PORT = "tom-protocol/port";
 
 const place = (host: string, port: number) => (host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`);
 
@@ -35,11 +40,32 @@ async function bind(host: string, port: number): Promise<Socket> {
   return socket;
 }
 
-function bindTo(listen: string | undefined): Promise<Socket> {
-  if (listen === undefined) return bind("::", 0).catch(() => bind("0.0.0.0", 0));
+function parse(listen: string): [host: string, port: number] {
   const [, host = "", port] = /^\[?(.*?)\]?:(\d+)$/.exec(listen) ?? [];
   if (!isIP(host)) throw new RequestError(`\`${listen}\` is no IP:PORT; write for example 127.0.0.1:4433`, true);
-  return bind(host, Number(port));
+  return [host, Number(port)];
+}
+
+function bindTo(host: string | undefined, port: number): Promise<Socket> {
+  if (host !== undefined) return bind(host, port);
+  // Half of a port that is in use would not be the same place.
+  return bind("::", port).catch((error) =>
+    codeOf(error) === "EADDRINUSE" ? Promise.reject(error) : bind("0.0.0.0", port),
+  );
+}
+
+/** An invite names the port, so a node that may take any prefers the one that it had. */
+async function bindLasting(host: string | undefined, store: Store | undefined): Promise<Socket> {
+  const record = (await store?.load())?.find(({ key }) => key === PORT);
+  const last = record ? Number(toText(record.bytes)) : 0;
+  const socket = await bindTo(host, last).catch(() => bindTo(host, 0));
+  const { port } = socket.address();
+  if (port === last) return socket;
+  if (last)
+    console.warn(`port ${last} is not free, so the node listens on ${port}; its earlier invites name the old one`);
+  // The node reports a store that fails, and runs all the same.
+  await store?.write([{ key: PORT, version: 1, expires: null, bytes: toBytes(String(port)) }]).catch(() => {});
+  return socket;
 }
 
 function candidates(socket: Socket): string[] {
@@ -56,8 +82,11 @@ async function resolve([host, port]: [string, number]): Promise<string[]> {
   return found.map(({ address }) => place(address, port));
 }
 
-export async function openSocket(feed: Feed, listen: string | undefined): Promise<Network> {
-  const socket = await bindTo(listen);
+export async function openSocket(feed: Feed, listen: string | undefined, store: Store | undefined): Promise<Network> {
+  const [host, port] = listen === undefined ? [undefined, 0] : parse(listen);
+  const socket = await (port ? bindTo(host, port) : bindLasting(host, store)).catch((cause) => {
+    throw new CodedError(`cannot listen: ${messageOf(cause)}`, { code: "cannot_start", cause });
+  });
   const isDual = socket.address().family === "IPv6";
   const advertise = () => feed({ advertise: candidates(socket) });
   const timer = setInterval(advertise, ADVERTISE_MS);

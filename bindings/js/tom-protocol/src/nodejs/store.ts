@@ -1,27 +1,19 @@
 /** Records in one file, `records`. Each line is a batch of changes in JSON, after the start of its SHA-256. */
 
 import { createHash } from "node:crypto";
-import {
-  type FileHandle,
-  mkdir,
-  open,
-  readdir,
-  readFile,
-  realpath,
-  rename,
-  rmdir,
-  stat,
-  writeFile,
-} from "node:fs/promises";
+import { type FileHandle, mkdir, open, readdir, readFile, realpath, rename } from "node:fs/promises";
 import { join } from "node:path";
-import { isMainThread, threadId } from "node:worker_threads";
-import { RequestError } from "../errors.js";
-import type { Change, Store, StoredRecord } from "../store.js";
+import { CodedError, messageOf, RequestError } from "../errors.js";
+import { type Change, COPIED, type Store, type StoredRecord } from "../store.js";
+import { isCopy, markOf } from "./copies.js";
 import { codeOf, sync } from "./disk.js";
+import { lock } from "./lock.js";
 
 /** What was removed is overwritten after this time, or once the file has doubled. */
 const REWRITE_MS = 60_000;
 const LEAST_GROWTH = 1 << 20;
+/** The engine's record that, if it is empty, shuts all earlier grants. Spec DRV-36. */
+const DOUBT = "9f".repeat(17);
 
 const checksum = (json: string) => createHash("sha256").update(json).digest("hex").slice(0, 16);
 
@@ -50,57 +42,6 @@ function parse(path: string, text: string): Change[] {
   });
 }
 
-function isRunning(pid: number): boolean {
-  try {
-    return pid > 0 && process.kill(pid, 0);
-  } catch (error) {
-    return codeOf(error) === "EPERM";
-  }
-}
-
-/** The locks of this thread. */
-const held = new Set<string>();
-const OWN = isMainThread ? String(process.pid) : `${process.pid}.${threadId}`;
-
-/** This process's id may be left over from an earlier one, as in a container. */
-async function hasEnded(path: string, owner: string): Promise<boolean> {
-  const pid = Number.parseInt(owner, 10);
-  if (pid !== process.pid) return !isRunning(pid);
-  if (owner === OWN) return true;
-  const startedAt = Date.now() - 1_000 * process.uptime();
-  const entry = await stat(join(path, owner)).catch(() => undefined);
-  return entry !== undefined && entry.mtimeMs < startedAt;
-}
-
-/** Only an empty folder, so that nobody loses files that happen to lie there. */
-const remove = (path: string) => rmdir(path).catch(() => {});
-
-/**
- * Node.js has no file locks. A lock is a folder whose one entry is named after its thread: a stale entry can be
- * removed without touching a newer one, and a rename replaces no folder that has an entry.
- */
-async function lock(path: string): Promise<void> {
-  const owners = () => readdir(path).catch(() => []);
-  const inUse = (owner: string) =>
-    new Error(`process ${owner} uses this folder; end it, or remove ${path} if it is no node`);
-  if (held.has(path)) throw inUse(OWN);
-  held.add(path);
-  const draft = `${path}.${OWN}`;
-  try {
-    for (const owner of await owners()) if (await hasEnded(path, owner)) await remove(join(path, owner));
-    await mkdir(join(draft, OWN), { recursive: true });
-    // Windows does not replace even an empty one.
-    await remove(path);
-    await rename(draft, path);
-  } catch (error) {
-    await remove(join(draft, OWN));
-    await remove(draft);
-    held.delete(path);
-    const [owner] = await owners();
-    throw owner ? inUse(owner) : error;
-  }
-}
-
 class FileStore implements Store {
   readonly #records = new Map<string, StoredRecord>();
   #file: FileHandle | undefined;
@@ -108,7 +49,10 @@ class FileStore implements Store {
   #timer: NodeJS.Timeout | undefined;
   #last: Promise<unknown> = Promise.resolve();
 
-  constructor(private readonly folder: string) {}
+  constructor(
+    private readonly folder: string,
+    private readonly unlock: () => Promise<void>,
+  ) {}
 
   apply(changes: Change[], to = this.#records): void {
     for (const it of changes) typeof it === "string" ? to.delete(it) : to.set(it.key, it);
@@ -138,8 +82,7 @@ class FileStore implements Store {
     return this.#inTurn(async () => {
       if (this.#timer) await this.#rewrite([]).catch(() => {});
       await this.#file?.close();
-      const path = join(this.folder, "owner");
-      if (held.has(path)) await remove(join(path, OWN)).finally(() => held.delete(path));
+      await this.unlock();
     });
   }
 
@@ -155,7 +98,13 @@ class FileStore implements Store {
     const [path, records] = [join(this.folder, "records"), new Map(this.#records)];
     this.apply(changes, records);
     const text = [...records.values()].map((record) => line([record])).join("");
-    await writeFile(`${path}.new`, text, { mode: 0o600, flush: true });
+    const draft = await open(`${path}.new`, "w", 0o600);
+    try {
+      await draft.writeFile(line([markOf(await draft.stat({ bigint: true }))]) + text);
+      await draft.sync();
+    } finally {
+      await draft.close();
+    }
     await this.#file?.close();
     await rename(`${path}.new`, path);
     await sync(this.folder);
@@ -177,18 +126,35 @@ async function refuseNativeFolder(folder: string): Promise<void> {
   );
 }
 
-export async function openStore(name: string): Promise<Store> {
-  await refuseNativeFolder(name);
+/** A revocation may be missing from a copy, and its keys may have been used since. */
+function distrust(store: FileStore, folder: string): void {
+  // These are written together with the next file's mark. Until then, each start finds the copy anew.
+  store.apply([DOUBT, COPIED].map((key) => ({ key, version: 1, expires: null, bytes: new Uint8Array() })));
+  console.warn(
+    `${folder} was copied or put back from a backup: see to it that the other copy does not run. Earlier grants are ` +
+      "shut, because a revocation may have been lost: revoke what you had revoked, and make the request `confirm_grants`",
+  );
+}
+
+async function openFolder(name: string): Promise<Store> {
   await mkdir(name, { recursive: true, mode: 0o700 });
   const folder = await realpath(name);
-  await lock(join(folder, "owner"));
-  const [store, path] = [new FileStore(folder), join(folder, "records")];
+  const [store, path] = [new FileStore(folder, await lock(folder)), join(folder, "records")];
   try {
-    store.apply(parse(path, await readFile(path, "utf8")));
+    const changes = parse(path, await readFile(path, "utf8"));
+    store.apply(changes);
+    if (await isCopy(path, changes[0])) distrust(store, folder);
   } catch (error) {
     if (codeOf(error) === "ENOENT") return store;
     await store.close();
     throw error;
   }
   return store;
+}
+
+export async function openStore(name: string): Promise<Store> {
+  await refuseNativeFolder(name);
+  return openFolder(name).catch((cause) => {
+    throw cause instanceof CodedError ? cause : new CodedError(messageOf(cause), { code: "cannot_start", cause });
+  });
 }
