@@ -316,3 +316,54 @@ test("a node with many services closes without a warning", async (t) => {
   await ann.close();
   assert.equal(warned.mock.callCount(), 0);
 });
+
+test("an option counts in either spelling, and an unknown one gets one warning", async (t) => {
+  const warned = t.mock.method(console, "warn", () => {});
+  const ann = await node(t);
+  const ben = await node(t, [await ann.invite()]);
+  const away = await node(t);
+  await away.close();
+  await ben.submit(away.address, "hi", { requireHybrid: true } as never);
+  await until(async () => (await ben.request({ do: "outbox" }))[0]?.code === "awaits_key");
+  await assert.rejects(ben.submit(ann.address, "hi", { lifeS: -1 } as never), /`life_s`/);
+  await assert.rejects(connect([], { listen, hybrid_only: "yes" } as never), /`hybridOnly`/);
+  assert.equal(warned.mock.callCount(), 0);
+  for (const text of ["one", "two"]) await ben.submit(ann.address, text, { hybridOnly: true } as never);
+  assert.equal(warned.mock.callCount(), 1);
+  assert.match(String(warned.mock.calls[0]?.arguments[0]), /`hybridOnly` is unknown.*require_hybrid/);
+});
+
+test("a signal ends each wait, and the message is still sent", async (t) => {
+  const ann = await node(t);
+  const ben = await node(t, [await ann.invite()]);
+  await ann.serve("slow", { public: true, deferred: true, onCall: () => pause(2_000, ""), onStream: () => {} });
+  const offer = await ben.files.offer(ann.address, resolve("LICENSE"));
+  const to = [ann.address];
+  const alone = await node(t);
+  const waits: ((signal: AbortSignal) => Promise<unknown>)[] = [
+    (signal) => ben.send(ann.address, "hi", { timeout_ms, signal }),
+    (signal) => ben.call("slow", "hi", { to, timeout_ms, signal }),
+    (signal) => ben.openStream("slow", { to, timeout_ms, signal }),
+    (signal) => ben.files.done(offer.id, undefined, { signal }),
+    (signal) => alone.online({ timeout_ms, signal }),
+  ];
+  for (const wait of waits) {
+    await assert.rejects(wait(AbortSignal.abort()), { name: "AbortError" }, String(wait));
+    await assert.rejects(wait(AbortSignal.timeout(300)), { name: "TimeoutError" }, String(wait));
+  }
+  const heard: string[] = [];
+  ann.onMessage(({ text }) => heard.push(text));
+  await ben.send(ann.address, "last", { timeout_ms });
+  assert.deepEqual(heard, ["hi", "last"]);
+});
+
+test("once two nodes are online, one finds the service that the other lists", async (t) => {
+  const [ann, { invite }] = [await node(t), await native(t)];
+  await assert.rejects(ann.online({ timeout_ms: 200 }), { code: "awaits_route" });
+  await ann.join(invite);
+  await ann.online({ timeout_ms });
+  await ann.serve("echo", { public: true, list: true, onCall: ({ text }) => text });
+  const ben = await node(t, [invite]);
+  await ben.online({ timeout_ms });
+  assert.equal((await ben.call("echo", "hi", { timeout_ms })).length, 2);
+});

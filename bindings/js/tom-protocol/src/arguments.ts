@@ -2,7 +2,7 @@
 
 import type { Request } from "./api.js";
 import { RequestError } from "./errors.js";
-import { FIELDS } from "./fields.js";
+import { EXCEPTIONS, FIELDS } from "./fields.js";
 
 interface Kind {
   description: string;
@@ -41,7 +41,7 @@ export function blameField(request: Request, error: unknown): never {
   if (!(error instanceof RequestError) || error.code !== "unreadable") throw error;
   if (typeof request?.do !== "string")
     throw new RequestError("`request` must be an object with the field `do`", true, "unreadable");
-  const kinds = FIELDS[request.do] ?? {};
+  const kinds = { ...FIELDS, ...EXCEPTIONS[request.do] };
   checkKinds(request, kinds);
   const why = error.message.slice(error.message.indexOf(":") + 1).trim();
   const isQuoted = (value: unknown) => (value === null ? why.includes("type: null") : why.includes(`\`${value}\``));

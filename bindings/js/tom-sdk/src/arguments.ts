@@ -13,14 +13,30 @@ export function expectFunction(name: string, value: unknown): void {
   if (typeof value !== "function") throw wrongArgument(name, "a function");
 }
 
-/** `callbacks` names the options that are functions, if they are given. */
-export function expectOptions(options: unknown, ...callbacks: string[]): void {
+/** The unknown options that have had their warning. */
+const warned = new Set<string>();
+
+const unspelt = (name: string) => name.replaceAll("_", "").toLowerCase();
+
+/**
+ * The options under the names in `known`, whether they came as `require_hybrid` or as `requireHybrid`. Those that are
+ * named like `onCall` must be functions.
+ */
+export function readOptions<T extends object>(options: T, ...known: (keyof T & string)[]): T {
   if (typeof options !== "object" || options === null) throw wrongArgument("options", "an object");
-  for (const [name, value] of Object.entries(options)) {
-    if (callbacks.includes(name) && value) expectFunction(name, value);
-    // Earlier releases ignore an unknown option, so it cannot be an error.
-    if (/^(timeout|deadline)(Ms)?$/.test(name)) console.warn(`the option \`${name}\` is ignored; use \`timeout_ms\``);
+  const read = {} as Record<string, unknown>;
+  // A class's methods are not among the entries.
+  for (const name of known) if (name in options) read[name] = options[name];
+  for (const [given, value] of Object.entries(options)) {
+    const name = known.find((it) => unspelt(it) === unspelt(given));
+    read[name ?? given] ??= value;
+    if (name && /^on[A-Z]/.test(name) && value) expectFunction(name, value);
+    if (name || warned.has(given)) continue;
+    warned.add(given);
+    // Earlier releases take an unknown option, so it cannot be an error.
+    console.warn(`the option \`${given}\` is unknown; there are: ${known.join(", ")}`);
   }
+  return read as T;
 }
 
 /** The option `timeout_ms` as the node takes it. */

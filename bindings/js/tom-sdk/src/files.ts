@@ -1,5 +1,5 @@
 import { type api, type Disk, RequestError } from "tom-protocol";
-import { expectFunction, wrongArgument } from "./arguments.js";
+import { expectFunction, readOptions, wrongArgument } from "./arguments.js";
 import { type Link, patiently, pause } from "./link.js";
 
 const LOOK_EVERY_MS = 200;
@@ -30,7 +30,8 @@ export class Files {
   }
 
   /** Offers a file. The transfer starts once the recipient asks for it. `more` files follow that belong with it. */
-  async offer(to: string, source: File | string, { more = 0 } = {}): Promise<api.Transfer> {
+  async offer(to: string, source: File | string, options: { more?: number } = {}): Promise<api.Transfer> {
+    const { more = 0 } = readOptions(options, "more");
     return this.#link.request({ do: "send_file", to, path: await this.pathOf(source), more });
   }
 
@@ -50,11 +51,16 @@ export class Files {
   }
 
   /** Waits until the recipient has the whole transfer, verified and durable. Throws if it fails or is cancelled. */
-  async done(id: string, onProgress?: (transfer: api.Transfer) => void): Promise<api.Transfer> {
+  async done(
+    id: string,
+    onProgress?: (transfer: api.Transfer) => void,
+    options: { signal?: AbortSignal } = {},
+  ): Promise<api.Transfer> {
+    const { signal } = readOptions(options, "signal");
     if (typeof id !== "string") throw wrongArgument("id", "the id of a transfer");
     if (onProgress) expectFunction("onProgress", onProgress);
     for (; ; await pause(LOOK_EVERY_MS)) {
-      const transfer = (await this.list()).find((it) => it.id === id);
+      const transfer = (await patiently(this.#link, { do: "transfers" }, signal)).find((it) => it.id === id);
       if (!transfer) throw new RequestError("that transfer is not known here any more", true, "not_found");
       onProgress?.(transfer);
       if (transfer.state === "done") return transfer;

@@ -1,7 +1,7 @@
 import { type api, type Bytes, fromHex, RequestError, toHex } from "tom-protocol";
-import { expectOptions, timeLimit } from "./arguments.js";
+import { readOptions, timeLimit } from "./arguments.js";
 import type { Files } from "./files.js";
-import { type Link, patiently, pause, unlessEnded } from "./link.js";
+import { type Link, patiently, pause, unlessEnded, type Waiting } from "./link.js";
 
 const LOOK_EVERY_MS = 50;
 
@@ -34,14 +34,14 @@ export class Group {
    * Accepts the invitation, and resolves once this node is a member and can post. That takes the inviter's answer.
    * Without one in `timeout_ms` (default: 10,000) it throws, but the acceptance stands.
    */
-  async accept(options: { timeout_ms?: number } = {}): Promise<void> {
-    expectOptions(options);
-    const until = performance.now() + timeLimit(options.timeout_ms);
-    const accepted = await this.#link.request({ do: "accept_invitation", group: this.id });
+  async accept(options: Waiting = {}): Promise<void> {
+    const { timeout_ms, signal } = readOptions(options, "timeout_ms", "signal");
+    const until = performance.now() + timeLimit(timeout_ms);
+    const accepted = await this.#link.request({ do: "accept_invitation", group: this.id }, signal);
     let state: api.GroupState | undefined = accepted.state;
     while (state === "joining" && performance.now() < until) {
       await pause(LOOK_EVERY_MS);
-      const groups = await patiently(this.#link, { do: "groups" });
+      const groups = await patiently(this.#link, { do: "groups" }, signal);
       state = groups.find(({ group }) => group === accepted.group)?.state;
     }
     if (state === "member") return;
@@ -86,12 +86,17 @@ export class Group {
   }
 
   /** Fetches a post's file from any member that has it, and resolves when it is complete. */
-  async fetchFile(post: string, into?: string): Promise<api.Transfer> {
-    return this.#link.request({ do: "fetch_file", group: this.id, post, into: this.#files.folderFor(post, into) });
+  async fetchFile(post: string, into?: string, options: { signal?: AbortSignal } = {}): Promise<api.Transfer> {
+    const { signal } = readOptions(options, "signal");
+    return this.#link.request(
+      { do: "fetch_file", group: this.id, post, into: this.#files.folderFor(post, into) },
+      signal,
+    );
   }
 
   /** Yields the posts of the last day in the order of arrival, with this node's own, and then each new one. */
-  async *posts({ after = 0, signal }: { after?: number; signal?: AbortSignal } = {}): AsyncGenerator<Post, void> {
+  async *posts(options: { after?: number; signal?: AbortSignal } = {}): AsyncGenerator<Post, void> {
+    let { after = 0, signal } = readOptions(options, "after", "signal");
     try {
       for (;;) {
         for (const post of await patiently(this.#link, { do: "posts", group: this.id, after, wait: true }, signal)) {

@@ -3,6 +3,14 @@
 import { type Answer, type api, ClosedError } from "tom-protocol";
 import type { Notice } from "./backend.js";
 
+/** The options of whatever waits for others. */
+export interface Waiting {
+  /** How long to wait. Default: 10,000. */
+  timeout_ms?: number;
+  /** Ends the wait, which then throws the signal's reason. It undoes nothing that has begun. */
+  signal?: AbortSignal;
+}
+
 export interface Link {
   request<R extends api.Request>(request: R, signal?: AbortSignal): Promise<Answer<R>>;
   /** Returns what ends it. */
@@ -29,13 +37,18 @@ export function untilRestart(link: Link): Link {
 
 export const pause = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
 
-/** Waits until a time of `performance.now()`, or until `wake` is called. */
-export function pauseUntil(until: number): { woken: Promise<void>; wake: () => void } {
+/** Waits until a time of `performance.now()`, until `wake` is called, or until `signal` is aborted. */
+export function pauseUntil(until: number, signal?: AbortSignal): { woken: Promise<void>; wake: () => void } {
   let wake!: () => void;
   const woken = new Promise<void>((resolve) => {
+    wake = () => {
+      clearTimeout(timer);
+      signal?.removeEventListener("abort", wake);
+      resolve();
+    };
     // A longer timer would fire at once.
-    const timer = setTimeout(resolve, Math.min(until - performance.now(), 2 ** 31 - 1));
-    wake = () => resolve(clearTimeout(timer));
+    const timer = setTimeout(wake, signal?.aborted ? 0 : Math.min(until - performance.now(), 2 ** 31 - 1));
+    signal?.addEventListener("abort", wake);
   });
   return { woken, wake };
 }

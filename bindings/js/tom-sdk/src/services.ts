@@ -1,5 +1,5 @@
 import { type api, type Bytes, CodedError, fromHex, RequestError, toBytes, toHex } from "tom-protocol";
-import { expectOptions, timeLimit } from "./arguments.js";
+import { readOptions, timeLimit } from "./arguments.js";
 import { afterRestart, type Link, unlessEnded, untilRestart } from "./link.js";
 import { codeOfReleased } from "./tabs/released.js";
 
@@ -30,6 +30,8 @@ export type CallOptions = Omit<api.CallRequest, "do" | "service" | "hex" | "dead
   timeout_ms?: number;
   /** The earlier name of `timeout_ms`. */
   deadline_ms?: number | null;
+  /** Ends the wait. A call may have run all the same. A stream that is open is not affected. */
+  signal?: AbortSignal;
 };
 
 /**
@@ -63,6 +65,19 @@ export interface Service {
   /** Ends the service and frees its name. Calls and streams that were already accepted continue. */
   close(): Promise<void>;
 }
+
+const SERVE_OPTIONS = [
+  "allow",
+  "deferred",
+  "description",
+  "grant",
+  "input_schema",
+  "list",
+  "public",
+  "tags",
+  "onCall",
+  "onStream",
+] as const;
 
 const letGo = (link: Link, stream: number) => void link.request({ do: "stream_close", stream }).catch(() => {});
 
@@ -105,10 +120,18 @@ function wrap(link: Link, stream: number, peer: string): Stream {
   return { peer, readable, writable };
 }
 
-/** The options as fields of a request. */
+/** The options as fields of a request, and the signal. */
 function fieldsOf(options: CallOptions): Omit<CallOptions, "timeout_ms"> {
-  expectOptions(options);
-  const { timeout_ms, ...fields } = options;
+  const { timeout_ms, ...fields } = readOptions(
+    options,
+    "to",
+    "grant",
+    "tags",
+    "idempotent",
+    "timeout_ms",
+    "deadline_ms",
+    "signal",
+  );
   return timeout_ms === undefined ? fields : { ...fields, deadline_ms: timeLimit(timeout_ms) };
 }
 
@@ -133,7 +156,8 @@ export async function openStream(
   service: string,
   options: Omit<CallOptions, "idempotent">,
 ): Promise<Stream> {
-  const { stream, provider } = await link.request({ ...fieldsOf(options), do: "connect", service });
+  const { signal, ...fields } = fieldsOf(options);
+  const { stream, provider } = await link.request({ ...fields, do: "connect", service }, signal);
   return wrap(blamingService(untilRestart(link)), stream, provider);
 }
 
@@ -143,7 +167,8 @@ export async function call(
   data: string | Uint8Array,
   options: CallOptions,
 ): Promise<Bytes> {
-  const called = await link.request({ ...fieldsOf(options), do: "call", service, hex: toHex(data) });
+  const { signal, ...fields } = fieldsOf(options);
+  const called = await link.request({ ...fields, do: "call", service, hex: toHex(data) }, signal);
   const { outcome, hex, reason } = called;
   const code = called.code ?? codeOfReleased(reason ?? "");
   if (outcome === "refused") throw new RefusedError(`the call has not run: ${reason}`, { code });
@@ -185,8 +210,7 @@ async function handle(
 }
 
 export async function serve(link: Link, service: string, options: ServeOptions & Handlers): Promise<Service> {
-  expectOptions(options, "onCall", "onStream");
-  const { onCall, onStream, ...settings } = options;
+  const { onCall, onStream, ...settings } = readOptions(options, ...SERVE_OPTIONS);
   const renew = () => link.request({ ...settings, do: "serve", service });
   await renew();
   const ending = new AbortController();

@@ -9,13 +9,13 @@ import {
   openDisk,
   toHex,
 } from "tom-protocol";
-import { expectFunction, expectOptions, timeLimit, wrongArgument } from "./arguments.js";
+import { expectFunction, readOptions, timeLimit, wrongArgument } from "./arguments.js";
 import { type Backend, type Notice, type Options, startNode } from "./backend.js";
 import { Files } from "./files.js";
 import { Group } from "./groups.js";
 import { type Handler, Inbox } from "./inbox.js";
 import { invitesToDial, withAddresses } from "./invites.js";
-import { type Link, patiently, pauseUntil } from "./link.js";
+import { type Link, patiently, pause, pauseUntil, type Waiting } from "./link.js";
 import { enterRoom, type Room, type RoomOptions } from "./room/room.js";
 import * as services from "./services.js";
 import { shareNode } from "./tabs/shared.js";
@@ -26,7 +26,12 @@ export interface SendOptions
   extends Pick<api.SubmitRequest, "port" | "trace" | "quiet" | "automatic" | "life_s" | "require_hybrid"> {
   /** How long `send` waits for the proof. Default: 10,000. */
   timeout_ms?: number;
+  /** Ends the wait. A message that the outbox has taken is still sent. */
+  signal?: AbortSignal;
 }
+
+const readSendOptions = (options: SendOptions) =>
+  readOptions(options, "port", "trace", "quiet", "automatic", "life_s", "require_hybrid", "timeout_ms", "signal");
 
 /**
  * A message has no proof of delivery yet. Unless the message has expired, the node keeps trying, so sending it again
@@ -49,6 +54,7 @@ export class UnprovenError extends CodedError {
 const MAX_STATES = 2_048;
 /** With the node's own 2 s, this fits into the 10 s that a container usually gets to stop. */
 const DRAIN_MS = 5_000;
+const LOOK_EVERY_MS = 100;
 
 /** A node, as {@link connect} returns it. */
 export class Tom {
@@ -108,6 +114,21 @@ export class Tom {
   }
 
   /**
+   * Waits until the node has its place in the network, so that others find it by its address, and it finds services
+   * and topics. Throws with the code `awaits_route` if the time is up; the node goes on trying.
+   */
+  async online(options: Waiting = {}): Promise<void> {
+    const { timeout_ms, signal } = readOptions(options, "timeout_ms", "signal");
+    const until = performance.now() + timeLimit(timeout_ms);
+    for (; ; await pause(LOOK_EVERY_MS)) {
+      const { network } = await patiently(this.#link, { do: "status" }, signal);
+      if (network.neighbours > 0 && (network.homes > 0 || network.in_ring || network.no_room)) return;
+      if (performance.now() >= until)
+        throw new CodedError("the node is not in the network yet", { code: "awaits_route" });
+    }
+  }
+
+  /**
    * A `tom://` link to this node. A tab's invite names the nodes that it has dialled, so create it once the tab has a
    * link.
    */
@@ -119,25 +140,26 @@ export class Tom {
    * Sends a message, and resolves to its id only once the recipient's proof arrives. `to` is an address or an invite.
    */
   async send(to: string, data: string | Uint8Array, options: SendOptions = {}): Promise<string> {
-    const until = performance.now() + timeLimit(options?.timeout_ms);
+    const { timeout_ms, signal } = readSendOptions(options);
+    const until = performance.now() + timeLimit(timeout_ms);
     const id = await this.submit(to, data, options);
     const state = () => this.#states.get(id) ?? "pending";
     if (!isSettled(state())) {
-      const { woken, wake } = pauseUntil(until);
+      const { woken, wake } = pauseUntil(until, signal);
       this.#senders.set(id, wake);
       await woken;
       this.#senders.delete(id);
     }
-    if (state() !== "delivered" && state() !== "read") throw new UnprovenError(id, state());
-    return id;
+    if (state() === "delivered" || state() === "read") return id;
+    signal?.throwIfAborted();
+    throw new UnprovenError(id, state());
   }
 
   /** Puts a message into the outbox, waiting up to `timeout_ms` for room. Events report its progress. */
   async submit(to: string, data: string | Uint8Array, options: SendOptions = {}): Promise<string> {
-    expectOptions(options);
-    const { timeout_ms, ...fields } = options;
+    const { timeout_ms, signal, ...fields } = readSendOptions(options);
     const request = { ...fields, do: "submit", to, hex: toHex(data), wait_ms: timeLimit(timeout_ms) } as const;
-    return (await this.#link.request(request)).id;
+    return (await this.#link.request(request, signal)).id;
   }
 
   /**
@@ -145,8 +167,9 @@ export class Tom {
    * it throws, the message comes again after a pause that grows from 1 s to 30 s, and later ones go first. The request
    * `open_port` opens a named port. Returns a function that removes the handler.
    */
-  onMessage(handler: Handler, { port = null }: { port?: string | null } = {}): () => void {
+  onMessage(handler: Handler, options: { port?: string | null } = {}): () => void {
     expectFunction("handler", handler);
+    const { port = null } = readOptions(options, "port");
     if (port !== null && typeof port !== "string") throw wrongArgument("port", "a string");
     return this.#inbox.read(port, handler);
   }
@@ -203,8 +226,7 @@ export class Tom {
   /** Subscribes to `NAME`, or to `NAME@ADDRESS` if only that address may publish. A `secret` makes it private. */
   async subscribe(name: string, options: { secret?: string } = {}): Promise<Topic> {
     // A secret in the place of the options would make the topic public.
-    expectOptions(options);
-    return subscribe(this.#link, name, options.secret);
+    return subscribe(this.#link, name, readOptions(options, "secret").secret);
   }
 
   /** Enters the room of a name and a secret, and reports who joins and who leaves. */
@@ -234,7 +256,9 @@ export class Tom {
    * (default: 5,000), so a handler should not await it. Unsettled messages wait in `data`; without that they are lost.
    */
   async close(options?: { timeout_ms?: number }): Promise<void> {
-    const until = performance.now() + timeLimit(options?.timeout_ms ?? DRAIN_MS);
+    // As a listener, it gets the name of a signal.
+    const { timeout_ms = DRAIN_MS } = options instanceof Object ? readOptions(options, "timeout_ms") : {};
+    const until = performance.now() + timeLimit(timeout_ms);
     this.#hear({ closing: true });
     if (this.#unfinished.size > 0) {
       const { woken, wake } = pauseUntil(until);
@@ -271,14 +295,25 @@ export class Tom {
 
 const isSettled = (state: api.State) => state === "delivered" || state === "read" || state === "expired";
 
-/** Starts a node, or finds the one in another tab, and joins by these invites. It does not wait for a link. */
+/** Starts a node, or finds the one in another tab, and joins by these invites. {@link Tom.online} waits for the network. */
 export async function connect(invites: string | string[] = [], options: Options = {}): Promise<Tom> {
   if (IS_TAB && !isSecureContext) throw new Error("a browser runs a node only on https or on localhost");
   const inviteList = [invites].flat();
   if (inviteList.some((invite) => typeof invite !== "string")) {
     throw wrongArgument("invites", "an invite or an array of them; the options come second");
   }
-  expectOptions(options, "onStall");
+  options = readOptions(
+    options,
+    "name",
+    "data",
+    "secret",
+    "direct",
+    "hybridOnly",
+    "slowStrangers",
+    "listen",
+    "wasm",
+    "onStall",
+  );
   if (options.data && typeof options.data !== "string") throw wrongArgument("data", "a string or null");
   const tom = await Tom.start(options);
   try {

@@ -4,7 +4,7 @@
  */
 
 import { type Bytes, ClosedError, toBytes, toHex } from "tom-protocol";
-import { expectOptions, wrongArgument } from "../arguments.js";
+import { readOptions, wrongArgument } from "../arguments.js";
 import { type Link, pause } from "../link.js";
 import { type Publication, subscribe, type Topic } from "../topics.js";
 import { Members } from "./members.js";
@@ -143,7 +143,7 @@ class OpenRoom implements Room {
 }
 
 export async function enterRoom(link: Link, ownAddress: string, name: string, options: RoomOptions): Promise<Room> {
-  expectOptions(options, "onJoin", "onLeave", "onMessage");
+  options = readOptions(options, "secret", "onJoin", "onLeave", "onMessage");
   if (typeof options.secret !== "string" || !options.secret) throw wrongArgument("secret", "a string, and not empty");
   // In a topic with an owner, nobody else's heartbeat would be heard.
   if (String(name).includes("@")) throw wrongArgument("name", "a name without an owner");
