@@ -59,8 +59,8 @@ impl Node {
         // The package has both, in a browser and in Node.js.
         setup.config.files = true;
         setup.config.resolver = true;
-        setup.config.copied = options.copied;
         let settings = &mut setup.settings;
+        settings.copied = options.copied;
         if options.hybrid_only {
             settings.hybrid = Some(Policy::Require);
         }
