@@ -50,6 +50,8 @@ export interface Backend {
   readonly address: string;
   readonly secret: Uint8Array;
   request<R extends api.Request>(request: R, signal?: AbortSignal): Promise<Answer<R>>;
+  /** Says that a port has a handler, if the node needs to know. */
+  listen?(port: string | null): void;
   confirm(message: Name): void;
   close(): Promise<void>;
 }

@@ -86,10 +86,10 @@ export class Tom {
   }
 
   /** Starts a node. Applications use {@link connect} instead. */
-  static async start(options: Options): Promise<Tom> {
+  static async start(options: Options, open = startNode): Promise<Tom> {
     const data = options.data === undefined && IS_TAB ? "tom" : options.data;
     const tom = new Tom(data ?? "tom");
-    tom.#backend = await (IS_TAB && data ? shareNode : startNode)({ ...options, data }, (notice) => tom.#hear(notice));
+    tom.#backend = await (IS_TAB && data ? shareNode : open)({ ...options, data }, (notice) => tom.#hear(notice));
     return tom;
   }
 
@@ -171,6 +171,7 @@ export class Tom {
     expectFunction("handler", handler);
     const { port = null } = readOptions(options, "port");
     if (port !== null && typeof port !== "string") throw wrongArgument("port", "a string");
+    this.#backend.listen?.(port);
     return this.#inbox.read(port, handler);
   }
 
