@@ -110,13 +110,16 @@ def comment(text: str) -> str:
 
 def api_module(definitions: dict[str, Schema], requests: list[str]) -> str:
     types = Types(definitions)
+    # The schema leaves the codes open, for later releases. A package knows all that its own node can give.
+    codes = "".join(f'    "{code}",\n' for code in definitions["code"]["examples"])
+    types.declarations["Code"] = f"Code: TypeAlias = Literal[\n{codes}]"
     for request in requests:
         types.named(f"{request}_request")
         types.named(f"{request}_answer")
     types.named("event")
     types.alias("Request", " | ".join(f"{camel(request)}Request" for request in requests))
     retry = "".join(f'    "{code}",\n' for code in definitions["code"]["x-retry"])
-    types.declarations["_RETRY_CODES"] = f"_RETRY_CODES = {{\n{retry}}}"
+    types.declarations["_RETRY_CODES"] = f"_RETRY_CODES: set[Code] = {{\n{retry}}}"
     return GENERATED + API_HEAD + "\n" + "\n\n".join(types.declarations.values()) + "\n"
 
 

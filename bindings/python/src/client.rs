@@ -12,7 +12,8 @@ use tom::{
 
 use crate::call::Call;
 use crate::convert::{
-    Object, array, class, duration, id_at_recipient, invalid, make, parse, raised, score,
+    Object, array, class, duration, id_at_recipient, invalid, make, parse, parse_invite, raised,
+    score,
 };
 use crate::events::{Broadcasts, Events};
 
@@ -35,7 +36,9 @@ impl Node {
         port: Option<&str>,
         require_hybrid: bool,
     ) -> PyResult<Call> {
-        let invite = to.contains('@').then(|| parse::<Invite>("invite", to));
+        // An invite that is cut off may have lost its `@`.
+        let is_invite = to.contains('@') || to.starts_with("tom:");
+        let invite = is_invite.then(|| parse_invite::<Invite>("invite", to));
         let invite = invite.transpose()?;
         let address = match &invite {
             Some(invite) => invite.peer.address,
@@ -125,7 +128,7 @@ impl Node {
     }
 
     fn join(&self, invite: &str) -> PyResult<Call> {
-        let (client, invite) = (self.0.clone(), parse::<Invite>("invite", invite)?);
+        let (client, invite) = (self.0.clone(), parse_invite::<Invite>("invite", invite)?);
         Ok(Call::new(async move {
             let address = invite.peer.address.to_string();
             client.join(invite).await.map_err(raised)?;

@@ -11,6 +11,7 @@ use pyo3::import_exception;
 use pyo3::prelude::*;
 use pyo3::sync::PyOnceLock;
 use pyo3::{BoundObject, types::PyTuple};
+use tom::api::Code;
 use tom::{Address, Class, DeliveryId, Error, MessageId, Refusal};
 
 import_exception!(tom_protocol._errors, ClosedError);
@@ -78,6 +79,13 @@ pub(crate) fn invalid(why: impl Display) -> PyErr {
 pub(crate) fn parse<T: FromStr<Err: Display>>(what: &str, text: &str) -> PyResult<T> {
     text.parse()
         .map_err(|why| invalid(format!("{what} {text:?}: {why}")))
+}
+
+/// As [`parse`], for an invite or a peer, whose faults have a code of their own.
+pub(crate) fn parse_invite<T: FromStr<Err: Display>>(what: &str, text: &str) -> PyResult<T> {
+    text.parse().map_err(|why| {
+        InvalidError::new_err((format!("{what} {text:?}: {why}"), Code::BadInvite.name()))
+    })
 }
 
 pub(crate) fn array<const N: usize>(what: &str, bytes: &[u8]) -> PyResult<[u8; N]> {

@@ -6,7 +6,7 @@ use pyo3::prelude::*;
 use pyo3::pybacked::PyBackedBytes;
 use tom::{Builder, Client, Connectivity, Identity};
 
-use crate::convert::{StartError, array, parse};
+use crate::convert::{StartError, array, parse, parse_invite};
 
 #[derive(FromPyObject)]
 #[pyo3(from_item_all)]
@@ -28,11 +28,17 @@ pub(crate) struct Options {
 
 impl Options {
     pub(crate) fn builder(self) -> PyResult<Builder> {
-        let connectivity = Connectivity::default().strict(self.strict);
-        let mut builder = Client::builder()
-            .lan(self.lan)
-            .connectivity(connectivity)
-            .hybrid_only(self.hybrid_only);
+        // An option that is left off is not set, so that it cannot undo one that the folder has saved.
+        let mut builder = Client::builder();
+        if self.lan {
+            builder = builder.lan(true);
+        }
+        if self.strict {
+            builder = builder.connectivity(Connectivity::default().strict(true));
+        }
+        if self.hybrid_only {
+            builder = builder.hybrid_only(true);
+        }
         if let Some(secret) = self.secret {
             builder = builder.identity(Identity::from_seed(array("a secret", &secret)?));
         }
@@ -47,13 +53,13 @@ impl Options {
             builder = builder.advertise(addrs.collect::<PyResult<_>>()?);
         }
         for invite in self.join {
-            builder = builder.join(parse("invite", &invite)?);
+            builder = builder.join(parse_invite("invite", &invite)?);
         }
         for seed in self.seeds {
-            builder = builder.seed(parse("seed", &seed)?);
+            builder = builder.seed(parse_invite("seed", &seed)?);
         }
         for peer in self.peers {
-            builder = builder.peer(parse("peer", &peer)?);
+            builder = builder.peer(parse_invite("peer", &peer)?);
         }
         if let Some(open) = self.open {
             builder = builder.open(open);

@@ -206,6 +206,16 @@ class DataFolder(Nodes):
         self.assertEqual((await again.receive(timeout=PATIENCE)).text, "in")
         self.assertIn((sending.id, ABSENT), [(it.id, it.to) for it in await again.outbox()])
 
+    async def test_a_folder_s_saved_privacy_holds_for_a_program(self) -> None:
+        self.data.mkdir()
+        (self.data / "config.toml").write_text("contacts-only = true\n")
+        alice, bob = await self.pair(data=self.data)
+        with self.assertRaises(UnprovenError):
+            await alice.send(bob.address, b"from a stranger", timeout=2)
+        self.assertEqual((await bob.status()).inbox, 0)
+        await bob.submit(alice.address, b"you are a contact now")
+        await alice.send(bob.address, b"from a contact", timeout=PATIENCE)
+
     async def test_a_folder_or_port_in_use_is_refused(self) -> None:
         first = await self.node(data=self.data)
         with self.assertRaisesRegex(StartError, "another program uses the store"):

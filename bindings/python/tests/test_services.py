@@ -145,6 +145,28 @@ class Calls(Served):
         self.assertEqual(await slow, b"late")
         await soon(running)
 
+    async def test_a_handler_s_own_reset_is_reported_and_its_caller_s_is_not(self) -> None:
+        own, ended = ConnectionResetError("the database has gone"), asyncio.Event()
+
+        async def handle(incoming: Incoming) -> None:
+            if incoming.is_call:
+                raise own
+            reader, writer = incoming.stream()
+            writer.write(b"!")
+            try:
+                await reader.read()
+            finally:
+                ended.set()
+
+        self.answer_with(handle)
+        reader, writer = await self.alice.connect(NAME, to=self.bob.address, timeout=PATIENCE)
+        await soon(reader.readexactly(1))
+        writer.transport.abort()
+        await soon(ended.wait())
+        with self.assertRaises(UnknownOutcomeError):
+            await self.call()
+        self.assertIs(self.reported.pop()["exception"], own)
+
     async def test_a_service_frees_its_name_however_it_ends(self) -> None:
         with self.assertRaises(RefusedError):
             await self.bob.serve(NAME)

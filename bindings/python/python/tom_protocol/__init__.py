@@ -22,11 +22,13 @@ from ._types import (
     Status,
     Unsettled,
 )
+from .api import Code
 
 __all__ = [
     "Broadcast",
     "Client",
     "ClosedError",
+    "Code",
     "CodedError",
     "Event",
     "Incoming",

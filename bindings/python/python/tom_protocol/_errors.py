@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING, TypeVar, cast
 
-from .api import _RETRY_CODES
+from .api import _RETRY_CODES, Code
 
 if TYPE_CHECKING:
     from ._client import Sending
@@ -13,10 +13,10 @@ if TYPE_CHECKING:
 class CodedError(Exception):
     """Any failure of a node, whether it is a `TomError` or a built-in exception."""
 
-    _code = "failed"
+    _code: Code = "failed"
 
     @property
-    def code(self) -> str:
+    def code(self) -> Code:
         """The cause, such as `outbox_full`. Unlike the text, it never changes."""
         return self._code
 
@@ -29,7 +29,7 @@ class CodedError(Exception):
 E = TypeVar("E", bound=CodedError)
 
 
-def coded(error: E, code: str | None) -> E:
+def coded(error: E, code: Code | None) -> E:
     error._code = code or "failed"
     return error
 
@@ -39,8 +39,8 @@ class InvalidError(CodedError, ValueError):
 
     # The native module cannot run an `__init__`, so the code is among the arguments.
     @property
-    def code(self) -> str:
-        return str(self.args[1]) if self.args[1:] else "invalid"
+    def code(self) -> Code:
+        return cast(Code, self.args[1]) if self.args[1:] else "invalid"
 
     def __str__(self) -> str:
         return str(self.args[0])
@@ -78,8 +78,8 @@ class RefusedError(TomError):
     """The node cannot carry out the request now. If it was a service call, it has not run and never will."""
 
     @property
-    def code(self) -> str:
-        return str(self.args[2]) if self.args[2:] else "failed"
+    def code(self) -> Code:
+        return cast(Code, self.args[2]) if self.args[2:] else "failed"
 
     @property
     def reason(self) -> str:
@@ -101,7 +101,8 @@ class UnknownOutcomeError(TomError):
 class UnprovenError(TomError, TimeoutError):
     """No proof came in time. The message may have arrived, or may still arrive.
 
-    `sending` keeps tracking the message. It is `None` if the node had not yet reported accepting the message.
+    `sending` keeps tracking the message. It is `None` if the node had not yet reported accepting the message,
+    and in a copy that was pickled.
     """
 
     _code = "unproven"
@@ -109,3 +110,7 @@ class UnprovenError(TomError, TimeoutError):
     def __init__(self, text: str, sending: Sending | None = None) -> None:
         super().__init__(text)
         self.sending = sending
+
+    def __reduce__(self) -> tuple[object, ...]:
+        # A `Sending` belongs to a running node, which cannot go to another process.
+        return type(self), self.args, vars(self) | {"sending": None}

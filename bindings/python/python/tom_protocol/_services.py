@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any
 
 from . import api
 from ._bridge import T, deadline_after
-from ._errors import ClosedError, NotConnectedError, RefusedError, coded, reset_by
+from ._errors import ClosedError, NotConnectedError, RefusedError, ResetError, coded, reset_by
 from ._streams import StreamWriter, Transport, closer, spawn
 
 if TYPE_CHECKING:
@@ -153,7 +153,7 @@ class Service(AsyncIterator[Incoming]):
     async def _handle(self, handler: Callable[[Incoming], Awaitable[object]], incoming: Incoming) -> None:
         try:
             await handler(incoming)
-        except (ConnectionResetError, ClosedError):
+        except (ResetError, ClosedError):
             # A caller may leave at any time, and must not be able to fill the log that way.
             pass
         except Exception as error:

@@ -8,6 +8,66 @@ from __future__ import annotations
 
 from typing import Literal, TypeAlias, TypedDict
 
+Code: TypeAlias = Literal[
+    "failed",
+    "unreadable",
+    "invalid",
+    "bad_invite",
+    "too_large",
+    "not_found",
+    "not_permitted",
+    "unsupported",
+    "needs_force",
+    "limit",
+    "busy",
+    "outbox_full",
+    "not_accepted",
+    "no_clock",
+    "no_place",
+    "not_stored",
+    "cannot_start",
+    "other_identity",
+    "node_stopped",
+    "unproven",
+    "expired",
+    "last_anchor",
+    "service_taken",
+    "no_provider",
+    "no_answer",
+    "no_service",
+    "provider_refused",
+    "peer_busy",
+    "grant_expired",
+    "grant_revoked",
+    "aborted",
+    "stream_lost",
+    "peer_silent",
+    "violation",
+    "too_many_streams",
+    "unread",
+    "stream_closed",
+    "group_full",
+    "roster_full",
+    "posts_full",
+    "unproven_posts",
+    "no_source",
+    "cancelled",
+    "unsendable",
+    "disk",
+    "name_taken",
+    "source_changed",
+    "awaits_room",
+    "awaits_disk",
+    "awaits_turn",
+    "awaits_key",
+    "awaits_hybrid",
+    "awaits_unpin",
+    "awaits_route",
+    "awaits_peer",
+    "awaits_acceptance",
+    "awaits_resume",
+]
+
 class AcceptRequest(TypedDict):
     """Waits for the next stream or call to one of this node's services."""
     do: Literal["accept"]
@@ -124,8 +184,6 @@ class CallRequest(_CallRequest, total=False):
     idempotent: bool  # Whether the call may safely run more than once. If so, another provider is tried when one stays silent.
     tags: list[str]  # The tags that a provider from the directory must all have.
     to: list[Address]  # The providers to try, in this order. Default: the providers in the directory.
-
-Code: TypeAlias = str
 
 Outcome: TypeAlias = Literal["replied"] | Literal["refused"] | Literal["unknown"]
 
@@ -1351,7 +1409,7 @@ Request: TypeAlias = (
     | UnsubscribeRequest
 )
 
-_RETRY_CODES = {
+_RETRY_CODES: set[Code] = {
     "busy",
     "outbox_full",
     "expired",
