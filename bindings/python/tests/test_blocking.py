@@ -2,11 +2,13 @@
 
 import math
 import signal
+import tempfile
 import unittest
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
 import tom_protocol
-from tom_protocol import ClosedError
+from tom_protocol import ClosedError, blocking
 from tom_protocol.blocking import Client, UnprovenError
 
 HERE = "127.0.0.1:0"
@@ -23,6 +25,39 @@ class Blocking(unittest.TestCase):
     def test_it_has_every_method_of_the_other_client(self) -> None:
         self.assertEqual([name for name in dir(tom_protocol.Client) if name[0] != "_" and name not in dir(Client)], [])
         self.assertEqual(self.bob.call({"do": "outbox"}), [])
+
+    def test_its_topics_groups_and_transfers_have_every_method_too(self) -> None:
+        for kind in "Topic", "Group", "Transfer":
+            theirs, ours = dir(getattr(tom_protocol, kind)), dir(getattr(blocking, kind))
+            self.assertEqual([name for name in theirs if name[0] != "_" and name not in ours], [])
+
+    def test_a_thread_reads_a_topic_until_it_is_closed(self) -> None:
+        with ThreadPoolExecutor() as threads, self.alice.subscribe("news") as hers:
+            with self.bob.subscribe("news") as his:
+                hers.wait_for_peer(timeout=PATIENCE)
+                hers.publish(b"hi")
+                self.assertEqual(his.receive(timeout=PATIENCE).data, b"hi")
+                rest = threads.submit(list, his)
+            self.assertEqual(rest.result(PATIENCE), [])
+
+    def test_a_group_carries_a_post(self) -> None:
+        hers = self.alice.create_group("club")
+        hers.invite(self.bob.address)
+        his = next(self.bob.invitations())
+        his.accept(timeout=PATIENCE)
+        post = hers.post(b"hi")
+        hers.wait_delivered(post, timeout=PATIENCE)
+        self.assertEqual((his.state, next(his.posts())), ("member", post))
+
+    def test_a_file_arrives(self) -> None:
+        with tempfile.TemporaryDirectory() as into:
+            sent = self.alice.send_file(self.bob.address, __file__)
+            self.assertRaises(UnprovenError, sent.wait_delivered, timeout=0)
+            offer = next(self.bob.offers())
+            offer.accept(into)
+            self.assertEqual(offer.wait_delivered(timeout=PATIENCE).read_bytes(), Path(__file__).read_bytes())
+            sent.wait_delivered(timeout=PATIENCE)
+            self.assertEqual(sent.state, "done")
 
     def test_a_thread_reads_until_the_node_closes(self) -> None:
         with ThreadPoolExecutor() as threads:

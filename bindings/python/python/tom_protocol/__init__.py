@@ -6,8 +6,11 @@ the protocol without I/O. `tom_protocol.api` has the types of requests, their an
 
 from ._client import Client, Sending
 from ._errors import ClosedError, CodedError, RefusedError, StartError, TomError, UnknownOutcomeError, UnprovenError
+from ._files import Transfer
+from ._groups import Group, Member, Post
 from ._services import Incoming, Service
 from ._streams import StreamWriter
+from ._topics import Publication, Topic
 from ._types import (
     Broadcast,
     Event,
@@ -31,11 +34,15 @@ __all__ = [
     "Code",
     "CodedError",
     "Event",
+    "Group",
     "Incoming",
+    "Member",
     "Message",
     "Neighbour",
     "Notice",
+    "Post",
     "Priority",
+    "Publication",
     "RefusedError",
     "Role",
     "Score",
@@ -47,6 +54,8 @@ __all__ = [
     "Status",
     "StreamWriter",
     "TomError",
+    "Topic",
+    "Transfer",
     "UnknownOutcomeError",
     "UnprovenError",
     "Unsettled",

@@ -5,17 +5,20 @@ from __future__ import annotations
 import asyncio
 import json
 import os
-from collections.abc import AsyncIterator, Awaitable, Callable, Iterable, Mapping
+from collections.abc import AsyncIterator, Iterable, Mapping
 from contextlib import asynccontextmanager, suppress
 from typing import Any, Literal
 
-from . import _services, api
-from ._bridge import Bridge, T, as_millis, deadline_after
+from . import _services, _topics, api
+from ._bridge import Bridge, as_millis, deadline_after
 from ._calls import AsyncCalls
 from ._errors import ClosedError, InvalidError, RefusedError, UnknownOutcomeError, UnprovenError, coded
+from ._files import Transfer, absolute
+from ._groups import Group
 from ._native import Node, Progress, Worker
 from ._streams import StreamWriter
 from ._types import Broadcast, Event, Message, Priority, Role, Score, State, Status, Unsettled
+from ._waiting import Stream, arrivals
 
 _PROVEN = ("delivered", "read")
 
@@ -61,7 +64,7 @@ class Client(AsyncCalls):
         hybrid_only: bool = False,
     ) -> None:
         self._options: dict[str, object] = {
-            "data": None if data is None else os.path.abspath(os.path.expanduser(data)),
+            "data": None if data is None else absolute(data),
             "secret": os.urandom(32) if secret is None and data is None else secret,
             "join": _as_list(join),
             "seeds": _as_list(seeds),
@@ -161,19 +164,19 @@ class Client(AsyncCalls):
         The request `open_port` opens a `port`. Without one, this reads the default port.
         """
         self._started()
-        return _Stream(lambda: self.receive(port=port))
+        return Stream(lambda: self.receive(port=port))
 
     def events(self) -> AsyncIterator[Event]:
         """Yields every event from now on. A reader that falls 512 behind gets the `Notice` `Missed`."""
         bridge, node = self._started()
         events = node.events()
-        return _Stream(lambda: bridge.run(events.next()))
+        return Stream(lambda: bridge.run(events.next()))
 
     def broadcasts(self) -> AsyncIterator[Broadcast]:
         """Yields the open network's broadcasts from now on. A slow reader loses some."""
         bridge, node = self._started()
         broadcasts = node.broadcasts()
-        return _Stream(lambda: bridge.run(broadcasts.next()))
+        return Stream(lambda: bridge.run(broadcasts.next()))
 
     async def _call(self, request: api.Request) -> Any:
         bridge, node = self._started()
@@ -317,6 +320,47 @@ class Client(AsyncCalls):
             raise coded(unknown, called["code"])
         return bytes.fromhex(called["hex"])
 
+    async def subscribe(self, name: str, *, secret: str | None = None) -> _topics.Topic:
+        """Subscribes to a topic, to read it or to publish in it.
+
+        Args:
+            name: `NAME`, or `NAME@ADDRESS` if only that address and the holders of its grants may publish.
+            secret: Makes the topic private to those who know it. Choose one that nobody can guess.
+        """
+        return await _topics.subscribe(self, name, secret)
+
+    async def create_group(self, name: str) -> Group:
+        """Creates a group that this node owns."""
+        return Group(self, await self.call({"do": "create_group", "name": name}))
+
+    async def groups(self) -> list[Group]:
+        """This node's groups, and the invitations that it has received."""
+        return [Group(self, it) for it in await self.call({"do": "groups"})]
+
+    def invitations(self) -> AsyncIterator[Group]:
+        """Yields the unanswered invitations to groups, and then each new one. Anybody can send one."""
+
+        async def look() -> dict[bytes, Group]:
+            return {it.id: it for it in await self.groups() if it.state == "invited"}
+
+        return arrivals(self, look, "Group")
+
+    async def send_file(self, to: str, path: str | os.PathLike[str]) -> Transfer:
+        """Offers a file or a folder. It moves once the recipient accepts it; `wait_delivered` waits for the proof."""
+        return Transfer(self, await self.call({"do": "send_file", "to": to, "path": absolute(path)}))
+
+    async def transfers(self) -> list[Transfer]:
+        """The offers and transfers of files, in both directions."""
+        return [Transfer(self, it) for it in await self.call({"do": "transfers"})]
+
+    def offers(self) -> AsyncIterator[Transfer]:
+        """Yields the unanswered offers of files, and then each new one. Anybody can send one."""
+
+        async def look() -> dict[bytes, Transfer]:
+            return {it.id: it for it in await self.transfers() if it.state == "offered" and not it.outgoing}
+
+        return arrivals(self, look, "Transfer")
+
     async def outbox(self) -> list[Unsettled]:
         """The messages under way, oldest first."""
         bridge, node = self._started()
@@ -351,19 +395,6 @@ class Client(AsyncCalls):
     async def score(self) -> Score:
         """What this node has done for others, and they for it. All zero outside the open network."""
         return (await self.status()).score
-
-
-class _Stream(AsyncIterator[T]):
-    """Unlike a generator, it survives a cancelled `anext`."""
-
-    def __init__(self, fetch: Callable[[], Awaitable[T]]) -> None:
-        self._fetch = fetch
-
-    async def __anext__(self) -> T:
-        try:
-            return await self._fetch()
-        except ClosedError:
-            raise StopAsyncIteration from None
 
 
 class Sending:

@@ -69,7 +69,7 @@ class StartError(TomError):
 
 
 class ClosedError(TomError):
-    """The node is not running, or the service has ended."""
+    """The node is not running, or the service or the subscription has ended."""
 
     _code = "node_stopped"
 
@@ -102,7 +102,7 @@ class UnprovenError(TomError, TimeoutError):
     """No proof came in time. The message may have arrived, or may still arrive.
 
     `sending` keeps tracking the message. It is `None` if the node had not yet reported accepting the message,
-    and in a copy that was pickled.
+    for a post, a file or an invitation, and in a copy that was pickled.
     """
 
     _code = "unproven"

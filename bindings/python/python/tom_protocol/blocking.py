@@ -10,7 +10,7 @@ from contextlib import contextmanager
 from functools import wraps
 from typing import Any, Concatenate, Generic, Literal, ParamSpec, TypeVar
 
-from . import _errors, _services, api
+from . import _errors, _files, _groups, _services, _topics, api
 from ._calls import BlockingCalls
 from ._client import Client as AsyncClient
 from ._client import Sending as AsyncSending
@@ -18,11 +18,12 @@ from ._errors import ClosedError
 from ._streams import StreamWriter
 from ._types import Broadcast, Event, Message, State
 
-__all__ = ["Client", "Incoming", "Sending", "Service", "Stream", "UnprovenError"]
+__all__ = ["Client", "Group", "Incoming", "Sending", "Service", "Stream", "Topic", "Transfer", "UnprovenError"]
 
 _P = ParamSpec("_P")
 _T = TypeVar("_T")
 _U = TypeVar("_U")
+_Inner = TypeVar("_Inner")
 
 
 class UnprovenError(_errors.UnprovenError):
@@ -158,11 +159,24 @@ class Client(BlockingCalls):
             raise
         self._run(lambda: holding.__aexit__(None, None, None))
 
+    def invitations(self) -> Iterator[Group]:
+        """Yields the unanswered invitations to groups, and then each new one. Anybody can send one."""
+        return map(lambda group: Group(self, group), _Stream(self, self._client.invitations()))
+
+    def offers(self) -> Iterator[Transfer]:
+        """Yields the unanswered offers of files, and then each new one. Anybody can send one."""
+        return map(lambda transfer: Transfer(self, transfer), _Stream(self, self._client.offers()))
+
     close = _blocking(AsyncClient.close)
     send = _wrapping(AsyncClient.send, lambda client, sending: Sending(client, sending))
     submit = _wrapping(AsyncClient.submit, lambda client, sending: Sending(client, sending))
     serve = _wrapping(AsyncClient.serve, lambda client, service: Service(client, service))
     connect = _wrapping(AsyncClient.connect, lambda client, pair: Stream(client, *pair))
+    subscribe = _wrapping(AsyncClient.subscribe, lambda client, topic: Topic(client, topic))
+    create_group = _wrapping(AsyncClient.create_group, lambda client, group: Group(client, group))
+    groups = _wrapping(AsyncClient.groups, lambda client, groups: [Group(client, it) for it in groups])
+    send_file = _wrapping(AsyncClient.send_file, lambda client, transfer: Transfer(client, transfer))
+    transfers = _wrapping(AsyncClient.transfers, lambda client, transfers: [Transfer(client, it) for it in transfers])
     call_service = _blocking(AsyncClient.call_service)
     receive = _blocking(AsyncClient.receive)
     mark_read = _blocking(AsyncClient.mark_read)
@@ -316,3 +330,75 @@ class Stream:
             self.close()
         else:
             self._client._do(self._writer.transport.abort)
+
+
+class _Wrapper(Generic[_Inner]):
+    def __init__(self, client: Client, inner: _Inner) -> None:
+        self._client = client
+        self._inner = inner
+
+    def __repr__(self) -> str:
+        return repr(self._inner)
+
+
+def _forwarding(
+    method: Callable[Concatenate[_Inner, _P], Awaitable[_T]],
+) -> Callable[Concatenate[_Wrapper[_Inner], _P], _T]:
+    def wait(self: _Wrapper[_Inner], /, *args: _P.args, **kwargs: _P.kwargs) -> _T:
+        return self._client._run(lambda: method(self._inner, *args, **kwargs))
+
+    return wraps(method)(wait)
+
+
+class Topic(_Wrapper[_topics.Topic]):
+    """Yields publications, with this node's own. See `tom_protocol.Topic`."""
+
+    publish = _forwarding(_topics.Topic.publish)
+    receive = _forwarding(_topics.Topic.receive)
+    peers = _forwarding(_topics.Topic.peers)
+    wait_for_peer = _forwarding(_topics.Topic.wait_for_peer)
+    close = _forwarding(_topics.Topic.close)
+
+    def __iter__(self) -> Iterator[_topics.Publication]:
+        return _Stream(self._client, self._inner)
+
+    def __enter__(self) -> Topic:
+        return self
+
+    def __exit__(self, *exception: object) -> None:
+        self.close()
+
+
+class Group(_Wrapper[_groups.Group], _groups.GroupView):
+    """A group, or an invitation to one. See `tom_protocol.Group`."""
+
+    def _view(self) -> api.Group:
+        return self._inner._view()
+
+    def posts(self) -> Iterator[_groups.Post]:
+        """Yields the posts of the last day as they have arrived, with this node's own, and then each new one."""
+        return _Stream(self._client, self._inner.posts())
+
+    invite = _forwarding(_groups.Group.invite)
+    accept = _forwarding(_groups.Group.accept)
+    decline = _forwarding(_groups.Group.decline)
+    remove = _forwarding(_groups.Group.remove)
+    leave = _forwarding(_groups.Group.leave)
+    members = _forwarding(_groups.Group.members)
+    post = _forwarding(_groups.Group.post)
+    post_file = _forwarding(_groups.Group.post_file)
+    fetch_file = _forwarding(_groups.Group.fetch_file)
+    unproven = _forwarding(_groups.Group.unproven)
+    wait_delivered = _forwarding(_groups.Group.wait_delivered)
+
+
+class Transfer(_Wrapper[_files.Transfer], _files.TransferView):
+    """A file or a folder on its way, in either direction. See `tom_protocol.Transfer`."""
+
+    def _view(self) -> api.Transfer:
+        return self._inner._view()
+
+    accept = _forwarding(_files.Transfer.accept)
+    cancel = _forwarding(_files.Transfer.cancel)
+    refresh = _forwarding(_files.Transfer.refresh)
+    wait_delivered = _forwarding(_files.Transfer.wait_delivered)
