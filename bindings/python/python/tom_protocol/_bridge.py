@@ -40,7 +40,7 @@ class Bridge:
         """Nothing is awaited between the last poll and the return, so cancellation cannot lose a result."""
         token = next(self._tokens)
         try:
-            self._adopt_loop()
+            self.adopt_loop()
             while (ready := self._worker.poll(call, token, after_stop)) is None:
                 if deadline is not None and self._loop.time() >= deadline:
                     raise TimeoutError
@@ -53,13 +53,13 @@ class Bridge:
         self._worker.tell(node, json)
 
     async def close(self) -> None:
-        self._adopt_loop()
+        self.adopt_loop()
         ended = self._worker.stop()
         for token in self._waiters:
             self._wake(token)
         await self.run(ended, after_stop=True)
 
-    def _adopt_loop(self) -> None:
+    def adopt_loop(self) -> None:
         loop = asyncio.get_running_loop()
         if loop is not self._loop and (self._waiters or self._loop.is_running()):
             raise RuntimeError("another event loop uses this node; call it with asyncio.run_coroutine_threadsafe")

@@ -12,6 +12,7 @@ from typing import Any, Literal
 from . import _services, _topics, api
 from ._bridge import Bridge, as_millis, deadline_after
 from ._calls import AsyncCalls
+from ._closing import Work, worker
 from ._errors import ClosedError, InvalidError, RefusedError, UnknownOutcomeError, UnprovenError, coded
 from ._files import Transfer, absolute
 from ._groups import Group
@@ -80,6 +81,7 @@ class Client(AsyncCalls):
         }
         self._bridge: Bridge | None = None
         self._node: Node | None = None
+        self._work = Work()
 
     async def start(self) -> Client:
         """Starts the node. Raises `ValueError` for a wrong setting, and `StartError` for a folder or socket."""
@@ -94,10 +96,20 @@ class Client(AsyncCalls):
             raise
         return self
 
-    async def close(self) -> None:
-        """Stops the node. Unsettled messages wait in the data folder; without one they are lost."""
+    async def close(self, *, timeout: float = 5) -> None:
+        """Stops the node. Unsettled messages wait in the data folder; without one they are lost.
+
+        First it waits up to `timeout` seconds for the `hold` blocks of other tasks or threads, and for the calls that
+        `Service.run` is handling. Meanwhile no further message or call is handed out.
+        """
+        if not timeout >= 0:
+            raise ValueError("the timeout must be 0 or more seconds")
         if self._bridge is not None:
-            await self._bridge.close()
+            self._bridge.adopt_loop()
+            try:
+                await self._work.finish(timeout)
+            finally:
+                await self._bridge.close()
 
     async def __aenter__(self) -> Client:
         return await self.start()
@@ -205,6 +217,10 @@ class Client(AsyncCalls):
             raise ValueError("set_aside must be 0 or more seconds")
         bridge, node = self._started()
         held = await bridge.run(node.hold(port), deadline_after(timeout))
+        if self._work.is_closing:
+            held.release()
+            raise ClosedError("this node is closing")
+        self._work.workers.append(own := worker())
         try:
             yield held.message()
         except BaseException as error:
@@ -213,7 +229,10 @@ class Client(AsyncCalls):
             else:
                 held.release()
             raise
-        held.confirm()
+        else:
+            held.confirm()
+        finally:
+            self._work.workers.remove(own)
 
     async def mark_read(self, message: Message) -> None:
         """Sends a read receipt."""

@@ -49,6 +49,10 @@ async def serve(node: Client, request: api.ServeRequest) -> Service:
     return Service(node, name)
 
 
+def _ended(node: Client, why: str) -> ClosedError:
+    return coded(ClosedError(why), "node_stopped" if node._work.is_closing else "not_found")
+
+
 class Incoming:
     """A call or a stream that a caller has opened. If it is dropped, the caller cannot tell whether it has run."""
 
@@ -105,6 +109,7 @@ class Service(AsyncIterator[Incoming]):
         self._node, self._name = node, name
         self._unserve = weakref.finalize(self, node._tell, {"do": "unserve", "service": name})
         self._accepting: asyncio.Task[Incoming] | None = None
+        node._work.services.add(self)
 
     async def accept(self, *, timeout: float | None = None) -> Incoming:
         """Returns the next call or stream, or raises `TimeoutError` or `ClosedError`. Cancelling it loses nothing."""
@@ -119,14 +124,14 @@ class Service(AsyncIterator[Incoming]):
             if self._accepting is accepting:
                 self._accepting = None
                 return accepting.result()
-        raise coded(ClosedError(f"{self._name} is not served any more"), "not_found")
+        raise _ended(self._node, f"{self._name} is not served any more")
 
     @staticmethod
     async def _next(node: Client, name: str) -> Incoming:
         try:
             return Incoming(node, await node.call({"do": "accept", "service": name}))
         except ValueError as error:
-            raise coded(ClosedError(str(error)), "not_found") from None
+            raise _ended(node, str(error)) from None
 
     async def run(self, handler: Callable[[Incoming], Awaitable[object]]) -> None:
         """Gives each call or stream to `handler` in a task of its own, until the service and those tasks have ended.
@@ -141,6 +146,10 @@ class Service(AsyncIterator[Incoming]):
             tasks.add(task)
             task.add_done_callback(tasks.discard)
             task.add_done_callback(lambda _: incoming.abort())
+            # A stream may last for ever, so a stop waits only for calls.
+            if incoming.is_call:
+                self._node._work.workers.append(task)
+                task.add_done_callback(self._node._work.workers.remove)
 
         try:
             async for incoming in self:

@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 
 from . import api
+from ._closing import Linger
 from ._errors import ClosedError, coded
 from ._services import acquire
 from ._waiting import Pages, until
@@ -45,6 +46,7 @@ class Topic(AsyncIterator[Publication]):
         self._node, self._name, self._topic = node, name, topic
         # The node only counts subscriptions, so a second `unsubscribe` would end somebody else's.
         self._unsubscribe = weakref.finalize(self, node._tell, {"do": "unsubscribe", "topic": topic})
+        self._linger = Linger()
         self._pages = Pages(
             lambda after, wait: node.call({"do": "publications", "topic": topic, "after": after, "wait": wait})
         )
@@ -55,7 +57,10 @@ class Topic(AsyncIterator[Publication]):
     async def publish(self, data: bytes | bytearray, *, grant: str | None = None) -> None:
         """Publishes up to 16,384 bytes, without proof of delivery. In another's topic it needs the owner's `grant`."""
         self._check_open()
-        await self._node.call({"do": "publish", "topic": self._topic, "hex": data.hex(), "grant": grant})
+        published = await self._node.call({"do": "publish", "topic": self._topic, "hex": data.hex(), "grant": grant})
+        if published["peers"]:
+            self._linger.renew()
+            self._node._work.linger.renew()
 
     async def receive(self, *, timeout: float | None = None) -> Publication:
         """Returns the next publication, or raises `TimeoutError` or `ClosedError`. Cancelling it loses none."""
@@ -74,9 +79,12 @@ class Topic(AsyncIterator[Publication]):
             raise TimeoutError(f"no other subscriber of {self._name} was found")
 
     async def close(self) -> None:
-        """Ends the subscription, and every wait for its publications."""
+        """Ends the subscription, and every wait for its publications. What was just published has a second to leave."""
         self._pages.end()
-        self._unsubscribe()
+        try:
+            await self._linger.wait()
+        finally:
+            self._unsubscribe()
 
     def _check_open(self) -> None:
         if not self._unsubscribe.alive:

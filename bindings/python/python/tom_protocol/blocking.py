@@ -14,6 +14,7 @@ from . import _errors, _files, _groups, _services, _topics, api
 from ._calls import BlockingCalls
 from ._client import Client as AsyncClient
 from ._client import Sending as AsyncSending
+from ._closing import calling_thread
 from ._errors import ClosedError
 from ._streams import StreamWriter
 from ._types import Broadcast, Event, Message, State
@@ -47,8 +48,11 @@ class _Loop:
         loop.close()
 
     def run(self, start: Callable[[], Awaitable[_T]]) -> _T:
+        thread = threading.current_thread()
+
         # The error travels as a value, because a future may replace a `TimeoutError` by a copy.
         async def attempt() -> tuple[_T] | Exception:
+            calling_thread.set(thread)
             try:
                 return (await start(),)
             except Exception as error:
