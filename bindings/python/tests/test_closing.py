@@ -103,6 +103,8 @@ class Calls(Nodes):
         call = asyncio.create_task(alice.call_service("work", b"1", to=address, timeout=PATIENCE))
         await soon(begun.wait())
         closing = asyncio.create_task(bob.close(timeout=PATIENCE))
+        while await bob.call({"do": "services"}):
+            await asyncio.sleep(0.01)
         with self.assertRaises(RefusedError):
             await alice.call_service("work", b"2", to=address, timeout=PATIENCE)
         free.set()
