@@ -92,8 +92,8 @@ pub(crate) struct Pair {
     pub(super) is_pinned: bool,
     /// Whether the peer has acknowledged the last question that it answered.
     pub(super) is_classical: bool,
-    /// Whether NO_KEY has come since the last question.
-    pub(super) is_doubted: bool,
+    /// Whether NO_KEY has come since the last question, or was left unsent. Spec HYB-15, LET-4.
+    pub(crate) is_doubted: bool,
     /// How many questions in a row NO_KEY has caused.
     pub(super) doubts: u8,
     pub(crate) question: Question,

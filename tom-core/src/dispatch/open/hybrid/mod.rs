@@ -164,6 +164,7 @@ impl<K: Keys, C: Suite> Hybrid for World<'_, K, C> {
         self.heal_unreadable(&sender);
         // NO_KEY would make a holder wipe mail that has only overtaken the reply.
         let mut hybrid = self.open.hybrid().filter(|_| awaits_reply)?;
+        hybrid.pair_mut(&sender)?.is_doubted = true;
         hybrid.plan(&sender, Errand::Ask, now);
         Some(Err(DropReason::BadSeal.into()))
     }
