@@ -2,13 +2,14 @@
 
 use std::process::Command;
 
-use tom_core::time::Span;
 use tom_core::wire::MessageId;
-use tom_engine::api::request::{CancelTransfer, Recall, SendFile, Transfers};
+use tom_engine::api::Hex;
+use tom_engine::api::request::{Accept, Call, CancelTransfer, Recall, SendFile, Serve, Transfers};
 use tom_sim::load::Loaded;
 use tom_sim::run::{Outcome, QueueKind, Verdict};
 use tom_sim::scenario::{Plan, parse};
 use tom_sim::sim::{Fault, Sim};
+use tom_sim::time::Span;
 
 use crate::command::Folder;
 
@@ -91,16 +92,44 @@ fn a_first_message_that_waits_for_a_key_never_seems_to_follow_another() {
     }
 }
 
+fn wait(sim: &mut Sim, secs: u64) {
+    let span = Span::from_secs(secs);
+    sim.run_until(span, |_, _, _| Ok(false)).unwrap();
+}
+
+/// SRV-26.
+#[test]
+fn a_burst_of_calls_is_shared_by_the_providers_and_spares_a_busy_one() {
+    let mut sim = Sim::new(1);
+    let [caller, workers @ ..] = [(); 4].map(|()| sim.add_node().unwrap());
+    for worker in workers {
+        sim.join(worker, caller).unwrap();
+        let serve = Serve::new("work".into()).public(true).list(true);
+        sim.ask(worker, serve).unwrap();
+    }
+    wait(&mut sim, 120);
+    let call = || Call::new("work".into(), Hex(vec![1]));
+    let busy = sim.address(workers[0]).unwrap();
+    for _ in 0..9 {
+        sim.request(caller, call().to(vec![busy])).unwrap();
+    }
+    for _ in 0..27 {
+        sim.request(caller, call()).unwrap();
+    }
+    wait(&mut sim, 5);
+    for worker in workers {
+        for _ in 0..12 {
+            sim.ask_at_once(worker, Accept::new("work".into())).unwrap();
+        }
+    }
+}
+
 /// FIL-8.
 #[test]
 fn an_offer_that_is_cancelled_after_a_restart_never_reaches_its_absent_recipient() {
-    let wait = |sim: &mut Sim| {
-        let minute = Span::from_secs(60);
-        sim.run_until(minute, |_, _, _| Ok(false)).unwrap();
-    };
     let cause = |sim: &mut Sim, fault: Fault| {
         sim.inject(fault).unwrap();
-        wait(sim);
+        wait(sim, 60);
     };
     for is_cancelled in [false, true] {
         let mut sim = Sim::new(1);
@@ -108,18 +137,18 @@ fn an_offer_that_is_cancelled_after_a_restart_never_reaches_its_absent_recipient
         sim.join(ann, holder).unwrap();
         sim.join(ben, holder).unwrap();
         sim.send(ann, ben, b"hello").unwrap();
-        wait(&mut sim);
+        wait(&mut sim, 60);
         cause(&mut sim, Fault::Stop(ben));
 
         let path = sim.create_file(ann, 100).unwrap();
         let send = SendFile::new(sim.address(ben).unwrap(), path);
         let offer = sim.ask(ann, send).unwrap();
-        wait(&mut sim);
+        wait(&mut sim, 60);
         cause(&mut sim, Fault::Stop(ann));
         cause(&mut sim, Fault::Start(ann));
         if is_cancelled {
             sim.ask(ann, CancelTransfer::new(offer.id)).unwrap();
-            wait(&mut sim);
+            wait(&mut sim, 60);
         }
         cause(&mut sim, Fault::Stop(ann));
         cause(&mut sim, Fault::Start(ben));

@@ -205,7 +205,7 @@ const fn refusal_code(refusal: Refusal) -> Code {
         Refusal::Misuse(Misuse::NotOpen) => Code::Unsupported,
         Refusal::Misuse(_) => Code::Invalid,
         Refusal::Full(Full {
-            table: TableName::Outbox,
+            table: TableName::Outbox | TableName::Blocks,
             ..
         }) => Code::OutboxFull,
         Refusal::NoClock => Code::NoClock,

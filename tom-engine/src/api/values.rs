@@ -106,6 +106,10 @@ impl FromStr for Address {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
+        if text.starts_with("tom://") {
+            let remedy = "give it to `join`, whose reply has the address";
+            return Err(format!("`{text}` is an invite, not an address; {remedy}"));
+        }
         let wrong = |error| {
             format!("`{text}` is no address: {error}; copy all of it, as `tom id` prints it")
         };

@@ -16,7 +16,7 @@ use super::Services;
 use crate::api::{Code, Hex, Outcome, Reply, RequestError, RequestId, reply, stream_text};
 use crate::context::Context;
 use crate::directory::{Directory, Finding, Name};
-use crate::sorted::SortedSet;
+use crate::sorted::{SortedMap, SortedSet};
 use crate::streams::{Failure, Kind, MAX_CHUNK, Open, Reason, StreamId, Streams, is_within_share};
 use crate::wire::name::ServiceId;
 
@@ -161,6 +161,22 @@ impl Attempt {
             (Owner::Transfer(_), _) => Kind::File,
             (Owner::Request(_), Some(_)) => Kind::Call,
             (Owner::Request(_), None) => Kind::Plain,
+        }
+    }
+
+    /// The provider that it keeps busy, or is about to.
+    fn provider(&self) -> Option<PublicKey> {
+        let next = self.asked.last().or(self.untried.front()).copied();
+        self.opened.map(|opened| opened.provider).or(next)
+    }
+
+    /// `loads` counts the attempts at each provider. Equals take turns. Spec SRV-26.
+    fn begin_with_least_loaded(&mut self, turn: usize, loads: &mut SortedMap<PublicKey, u32>) {
+        let count = self.untried.len();
+        let places = (0..count).map(|place| (turn % count + place) % count);
+        if let Some(first) = places.min_by_key(|place| loads.get(&self.untried[*place])) {
+            *loads.entry(self.untried[first]).or_default() += 1;
+            self.untried.rotate_left(first);
         }
     }
 
@@ -418,6 +434,8 @@ pub(super) struct Attempts {
     all: Vec<Attempt>,
     /// None of their timers runs out before this.
     deadline: Option<Instant>,
+    /// Counts the attempts that got their providers from the directory.
+    turn: usize,
 }
 
 impl Attempts {
@@ -475,13 +493,20 @@ impl Services {
 
     /// Gives the providers to the attempts that wait for them.
     pub(crate) fn take_providers(&mut self, now: Instant, finding: &Finding) {
-        for attempt in &mut self.attempts.all {
+        let attempts = &mut self.attempts;
+        let providers = finding.providers.iter().take(MAX_PROVIDERS);
+        let mut loads = SortedMap::<PublicKey, u32>::new();
+        for provider in attempts.all.iter().filter_map(Attempt::provider) {
+            *loads.entry(provider).or_default() += 1;
+        }
+        for attempt in &mut attempts.all {
             if matches!(attempt.search, Some(Search::Running(lookup)) if lookup == finding.lookup) {
                 attempt.search = None;
                 attempt.ask_at = now;
-                let providers = finding.providers.iter().take(MAX_PROVIDERS);
-                attempt.untried.extend(providers);
-                self.attempts.deadline = Some(now);
+                attempt.untried.extend(providers.clone());
+                attempt.begin_with_least_loaded(attempts.turn, &mut loads);
+                attempts.turn = attempts.turn.wrapping_add(1);
+                attempts.deadline = Some(now);
             }
         }
     }
