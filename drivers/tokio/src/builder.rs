@@ -4,6 +4,7 @@ mod connectivity;
 mod discovery;
 pub(crate) mod identity;
 mod links;
+mod privacy;
 mod proxy;
 mod start;
 mod tcp;
@@ -145,6 +146,9 @@ impl Builder {
     /// The data directory. It holds the `identity`, the first contacts (`seeds`, one `ADDRESS@HOST:PORT` per line),
     /// the peers met so far (`peers`) and the last `port`. Default: [`data_dir`](crate::data_dir), or none if the identity is given in
     /// another way.
+    ///
+    /// The privacy options that the command has saved there, such as `--hybrid-only`, bind this node too. Leaving one off
+    /// does not undo it. Only a setting that asks for the opposite does, such as [explicit addresses](Builder::advertise).
     #[must_use]
     pub fn data(mut self, dir: impl Into<PathBuf>) -> Self {
         self.sources.data = Some(dir.into());

@@ -50,6 +50,7 @@ pub mod names;
 mod progress;
 mod proxy;
 mod pump;
+mod saved;
 mod sending;
 mod status;
 #[doc(hidden)]

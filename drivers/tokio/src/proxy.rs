@@ -1,18 +1,14 @@
 //! The address of a SOCKS proxy, and how a data directory names one.
 
 use std::fmt;
-use std::io::ErrorKind;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::Path;
 use std::str::FromStr;
 
 use crate::Error;
+use crate::saved::{Saved, unusable};
 
 const SCHEME: &str = "socks5h://";
-/// The command's settings.
-const CONFIG_FILE: &str = "config.toml";
-/// The options of the command's last node.
-const LAST_OPTIONS_FILE: &str = "options.json";
 
 /// A SOCKS5 proxy that also resolves host names, such as Tor. See [`Builder::proxy`](crate::Builder::proxy).
 ///
@@ -35,49 +31,20 @@ impl Proxy {
     /// The settings cannot be read, or the proxy in them is invalid.
     #[doc(hidden)]
     pub fn saved_in(dir: &Path) -> Result<Option<Self>, Error> {
-        let path = dir.join(CONFIG_FILE);
-        let unusable = |why: String| Error::Settings(format!("{}: {why}", path.display()));
-        match crate::folder::read(&path) {
-            Ok(bytes) if !bytes.is_empty() => return in_settings(&bytes).map_err(unusable),
-            Err(error)
-                if !matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory) =>
-            {
-                return Err(unusable(format!("it may name a proxy, but {error}")));
-            }
-            Ok(_) | Err(_) => {}
-        }
-        let last = crate::folder::read_to_string(&dir.join(LAST_OPTIONS_FILE));
-        if last.is_ok_and(|options| options.contains(SCHEME)) {
-            let why = "it is missing, and named a proxy; `tom config` puts that back";
-            return Err(unusable(why.into()));
-        }
-        Ok(None)
+        Self::among(&Saved::read(dir)?, dir)
     }
-}
 
-/// Only the command has a TOML parser. This finds the key however the command lets it be written, and fails on a value
-/// that it cannot read, so that no node goes around a proxy.
-fn in_settings(bytes: &[u8]) -> Result<Option<Proxy>, String> {
-    // Without the other bytes, UTF-16 and a byte-order mark read like ASCII.
-    let ascii = bytes.iter().filter(|byte| byte.is_ascii() && **byte != 0);
-    let text: String = ascii.copied().map(char::from).collect();
-    let is_quote = |c: char| c.is_whitespace() || c == '"' || c == '\'';
-    for line in text.lines() {
-        let without_comment = line.split('#').next().unwrap_or_default();
-        let Some((key, value)) = without_comment.split_once('=') else {
-            continue;
-        };
-        let key = key.trim_matches(is_quote).trim_start_matches('-');
-        if !key.eq_ignore_ascii_case("proxy") {
-            continue;
-        }
-        let value = value.trim_matches(is_quote);
-        if value.eq_ignore_ascii_case("none") {
+    /// It fails on a value that it cannot read, so that no node goes around a proxy.
+    pub(crate) fn among(saved: &Saved, dir: &Path) -> Result<Option<Self>, Error> {
+        let Some(text) = saved.get("proxy").filter(|_| !saved.is_none("proxy")) else {
             return Ok(None);
+        };
+        if saved.is_lost {
+            let why = "it is missing, and named a proxy; `tom config` puts that back";
+            return Err(unusable(dir, why));
         }
-        return parse(value).map(Some).map_err(Into::into);
+        parse(text).map(Some).map_err(|why| unusable(dir, why))
     }
-    Ok(None)
 }
 
 /// An error never repeats the text, which may hold a password.
@@ -140,6 +107,8 @@ mod tests {
 
     #[test]
     fn the_proxy_is_found_however_the_settings_are_written() {
+        let in_settings =
+            |bytes: &[u8]| Proxy::among(&Saved::parse(bytes), Path::new("")).map_err(drop);
         let tor = Ok(parse(TOR).ok());
         for text in [
             format!("name = \"Ann\"\r\nproxy = \"{TOR}\" # Tor\r\n"),

@@ -1,8 +1,6 @@
 //! A node whose only way out is a proxy. Spec: link-noise, "Through a proxy".
 
-use std::path::{Path, PathBuf};
-
-use tom_host::{Identity, Translator, data_dir};
+use tom_host::{Identity, Translator};
 
 use super::Builder;
 use crate::bootstrap::LocalNetwork;
@@ -42,21 +40,8 @@ impl Builder {
         }
     }
 
-    /// The directory whose settings apply to this node.
-    fn settings_dir(&self) -> Option<PathBuf> {
-        match (&self.sources.data, &self.identity, &self.identity_file) {
-            (Some(dir), _, _) => Some(dir.clone()),
-            (None, Some(_), _) => None,
-            (None, None, Some(file)) => file.parent().map(Path::to_owned),
-            (None, None, None) => data_dir().ok(),
-        }
-    }
-
-    /// Decides on the proxy, and turns off whatever would go around it.
+    /// Turns off whatever would go around the proxy.
     pub(super) fn apply_proxy(&mut self) -> Result<(), Error> {
-        if let (Choice::AsSaved, Some(dir)) = (self.proxy, self.settings_dir()) {
-            self.proxy = Proxy::saved_in(&dir)?.map_or(Choice::Direct, Choice::Through);
-        }
         let Choice::Through(proxy) = self.proxy else {
             return Ok(());
         };

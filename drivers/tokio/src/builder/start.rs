@@ -41,7 +41,7 @@ impl Builder {
     }
 
     async fn assemble(mut self) -> Result<Client, Error> {
-        self.apply_proxy()?;
+        self.apply_privacy()?;
         self.complete_settings()?;
         let mut lock = self.step_aside().await?;
         let (identity, file) = self.take_identity()?;
@@ -119,7 +119,7 @@ impl Builder {
     /// What the node's engine is built from, without what depends on its sockets and files.
     #[doc(hidden)]
     pub fn into_setup(mut self) -> Result<Setup, Error> {
-        self.apply_proxy()?;
+        self.apply_privacy()?;
         self.complete_settings()?;
         Ok(self.setup(JoinConfig::default()))
     }

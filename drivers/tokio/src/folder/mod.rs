@@ -12,11 +12,13 @@
 //! | `identity.rs` | the identity file of a locked folder, which holds its key |
 //! | `keys.rs` | the keys that this process has been given |
 //! | `locking.rs` | locking a folder, changing its passphrase, and undoing the lock |
+//! | `turn.rs` | one writer at a time |
 
 mod identity;
 mod keys;
 mod locking;
 mod sealed;
+mod turn;
 
 use std::borrow::Cow;
 use std::path::Path;
@@ -32,6 +34,7 @@ pub use locking::{
     LockError, change_passphrase, check, foreign_files, import, lock, lock_restored, to_import,
     undo, verify,
 };
+pub use turn::{Turn, take_turn};
 
 /// The files besides identity and store that hold the user's text, or say whom the user knows.
 pub const SEALED_FILES: [&str; 9] = [

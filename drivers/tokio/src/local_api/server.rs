@@ -109,11 +109,12 @@ pub(super) fn claim_for_running_node(dir: &Path) -> anyhow::Result<Listener> {
 }
 
 pub(super) fn already_runs(dir: &Path) -> anyhow::Error {
-    anyhow!(
+    let text = format!(
         "a node runs with the files in {} already; use it (`tom status`), end it (`tom stop`), or give --data \
          another directory",
         dir.display()
-    )
+    );
+    super::Failure::new(tom_engine::api::Code::CannotStart, text).into()
 }
 
 /// Accepts the next connection. Errors such as too many open files are temporary.

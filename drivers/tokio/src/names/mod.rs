@@ -9,10 +9,12 @@
 // | `mod.rs` | your petnames, and their file |
 // | `answered.rs` | the names in invites that you have only written to |
 // | `claimed.rs` | how a claimed name is shown, and what it looks like |
+// | `lines.rs` | changing the file, with its comments |
 // | `verified.rs` | the addresses whose safety number you have compared |
 
 mod answered;
 mod claimed;
+mod lines;
 mod unicode;
 mod verified;
 
@@ -77,7 +79,11 @@ impl Names {
     /// # Errors
     /// It cannot be read, or a line of it is wrong.
     pub fn open(path: impl Into<PathBuf>) -> Result<Self, NameError> {
-        let path = path.into();
+        Self::read(path.into()).map(|(names, _)| names)
+    }
+
+    /// Also returns the file's text.
+    fn read(path: PathBuf) -> Result<(Self, String), NameError> {
         let text = match folder::read_to_string(&path) {
             Ok(text) => text,
             Err(error) if error.kind() == io::ErrorKind::NotFound => String::new(),
@@ -103,11 +109,12 @@ impl Names {
         }
         let answered = text.lines().filter_map(answered::parse).collect();
         book.verified = text.lines().filter_map(verified::parse).collect();
-        Ok(Self {
+        let names = Self {
             path,
             book,
             answered,
-        })
+        };
+        Ok((names, text.into()))
     }
 
     /// The address with this name.
@@ -160,32 +167,43 @@ impl Names {
         &self.book
     }
 
+    /// Writes what differs between this book and the one that was read. What others have written since stays.
     pub(crate) fn set_book(&mut self, book: &AddressBook) -> Result<(), NameError> {
         if self.book == *book {
             return Ok(());
         }
+        let old = self.book.clone();
         self.change(|names| {
+            let is_removed =
+                |name: &String| old.names.contains_key(name) && !book.names.contains_key(name);
+            names.book.names.retain(|name, _| !is_removed(name));
+            for (name, address) in &book.names {
+                if old.names.get(name) != Some(address) {
+                    names.book.names.insert(name.clone(), *address);
+                }
+            }
+            for address in old.verified.iter().chain(&book.verified) {
+                let is_verified = book.verified.contains(address);
+                if is_verified != old.verified.contains(address) {
+                    let _had_room_in_that_book = names.book.set_verified(*address, is_verified);
+                }
+            }
             names
                 .answered
                 .retain(|(_, address)| book.names_of(*address).next().is_none());
-            names.book = book.clone();
         })
     }
 
+    /// Applies a change to the file as it is now, since other processes change it too.
     fn change<T>(&mut self, change: impl FnOnce(&mut Self) -> T) -> Result<T, NameError> {
-        let mut changed = self.clone();
-        let before = change(&mut changed);
-        let people = changed
-            .iter()
-            .map(|(name, address)| format!("{name} {address}\n"));
-        let text: String = people
-            .chain(changed.answered.iter().map(answered::line))
-            .chain(changed.book.verified.iter().map(verified::line))
-            .collect();
-        folder::replace(&self.path, &text).map_err(|source| NameError::File {
+        let unusable = |source| NameError::File {
             path: self.path.clone(),
             source,
-        })?;
+        };
+        let _turn = folder::take_turn(&self.path).map_err(unusable)?;
+        let (mut changed, text) = Self::read(self.path.clone())?;
+        let before = change(&mut changed);
+        folder::replace(&self.path, &lines::rewrite(&text, &changed)).map_err(unusable)?;
         *self = changed;
         Ok(before)
     }

@@ -175,3 +175,34 @@ fn a_full_list_of_verified_addresses_refuses_another_and_forgets_none() {
     book.set_verified(somebody(1), false).unwrap();
     book.set_verified(somebody(2), true).unwrap();
 }
+
+#[test]
+fn writers_side_by_side_lose_no_name() {
+    let (book, _place) = book_with("side-by-side", &[]);
+    std::thread::scope(|scope| {
+        for n in 1..=16 {
+            let mut stale = book.clone();
+            scope.spawn(move || {
+                stale.set(&format!("n{n}"), somebody(n)).unwrap();
+                stale.set_verified(somebody(n), true).unwrap();
+            });
+        }
+    });
+    let all = Names::open(&book.path).unwrap();
+    assert_eq!((all.iter().count(), all.verified().count()), (16, 16));
+}
+
+#[test]
+fn a_change_keeps_the_users_comments_and_order() {
+    let (mut book, _place) = book_with("comments", &[]);
+    let [one, two, three] = [1, 2, 3].map(somebody);
+    let text = format!("# family\nMum  {one} # her laptop\n\nDad {two} # old\n");
+    std::fs::write(&book.path, text).unwrap();
+    book.set("Mum", three).unwrap();
+    book.remove("Dad").unwrap();
+    book.set("Ann", one).unwrap();
+    assert_eq!(
+        std::fs::read_to_string(&book.path).unwrap(),
+        format!("# family\nMum  {three} # her laptop\n\nAnn {one}\n")
+    );
+}

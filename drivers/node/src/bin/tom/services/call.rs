@@ -96,8 +96,10 @@ pub(super) async fn find(common: &Common, args: FindArgs) -> anyhow::Result<u8> 
     let providers = ask(common, find).await?.into_items();
     ensure!(
         !providers.is_empty(),
-        "no provider of `{}` was found",
-        args.service
+        tom::local_api::Failure::new(
+            tom::api::Code::NoProvider,
+            format!("no provider of `{}` was found", args.service)
+        )
     );
     target::note_if_open(&service);
     let people = who::Directory::open(&common.dir()?, Vec::new())?;

@@ -180,8 +180,14 @@ pub(crate) fn record(common: &Common, InForce(settings): &InForce) -> anyhow::Re
     let lasts =
         |it: &Setting| it.protects() || ["name", "no-slow-strangers"].contains(&&*it.option);
     save_flags(common, settings, lasts)?;
-    // This writes the list of all options if there is no file yet.
-    let _may_be_read_only = ConfigFile::read(&dir)?.save(&node_command());
+    write_template_if_missing(&dir)
+}
+
+/// The template lists all options.
+fn write_template_if_missing(dir: &Path) -> anyhow::Result<()> {
+    if let Ok(_turn) = tom::folder::take_turn(&dir.join(FILE)) {
+        let _may_be_read_only = ConfigFile::read(dir)?.save(&node_command());
+    }
     Ok(())
 }
 
@@ -216,6 +222,8 @@ fn save_flags(
     let path = dir.join(FILE).display().to_string();
     let note = |text: String| say::note(json!({ "config": path }), &text);
     let command = node_command();
+    let _turn =
+        tom::folder::take_turn(&dir.join(FILE)).with_context(|| format!("cannot change {path}"))?;
     let mut file = ConfigFile::read(&dir)?;
     let mut saved = Vec::new();
     for setting in settings.iter().filter(|it| it.source == COMMAND_LINE) {
@@ -268,7 +276,7 @@ pub(crate) fn show(common: &Common, InForce(next): InForce) -> anyhow::Result<u8
         Some(settings) => ("the running node", settings),
         None => ("the next `tom node`", next),
     };
-    let _may_be_read_only = ConfigFile::read(&dir)?.save(&node_command());
+    write_template_if_missing(&dir)?;
     for setting in settings {
         if common.json {
             say::line(json!(setting));

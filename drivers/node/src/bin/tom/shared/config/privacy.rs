@@ -50,15 +50,6 @@ fn entries_of(file: &ConfigFile) -> anyhow::Result<Vec<Entry>> {
     Ok(entries)
 }
 
-/// The names of those that the file sets.
-pub(crate) fn saved_in(dir: &Path) -> anyhow::Result<Vec<String>> {
-    if ROUTER {
-        return Ok(Vec::new());
-    }
-    let entries = entries_of(&ConfigFile::read(dir)?)?;
-    Ok(entries.into_iter().map(|entry| entry.key).collect())
-}
-
 /// For a command that starts no node: keeps the flags that it was given all the same.
 pub(crate) fn keep_given(common: &Common) -> anyhow::Result<()> {
     let given = common.given.subcommand().filter(|_| !ROUTER);

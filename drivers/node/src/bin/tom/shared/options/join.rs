@@ -7,7 +7,7 @@ use clap::Args;
 use super::addresses::{Advertised, local};
 use super::{headings, proxy, restrictions, tcp};
 use crate::shared::people::who;
-use crate::shared::{WrongInput, config, not_built, store};
+use crate::shared::{WrongInput, not_built, store};
 
 /// Reads the value of `--join`, and names the options for what is no invite.
 fn invite(text: &str) -> Result<tom::Invite, String> {
@@ -87,13 +87,7 @@ impl Join {
     /// For a command that only changes what a node has stored. It needs no network.
     pub(crate) fn offline(dir: &std::path::Path) -> anyhow::Result<Self> {
         let may_listen = tom::Proxy::saved_in(dir)?.is_none();
-        // Its outbox is sent to whomever it can reach, so it obeys the file like any other node.
-        let saved = config::privacy::saved_in(dir)?;
-        let has = |option: &str| saved.iter().any(|saved| saved == option);
         Ok(Self {
-            no_store: has("no-store"),
-            contacts_only: has("contacts-only"),
-            hybrid_only: has("hybrid-only"),
             tcp_fallback: may_listen.then_some(tcp::Fallback::Off),
             listen: may_listen.then(|| (Ipv4Addr::LOCALHOST, 0).into()),
             advertise: Some(vec![Advertised::None]),

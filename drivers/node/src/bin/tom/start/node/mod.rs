@@ -41,7 +41,7 @@ pub(crate) async fn run(
     }
     warn_before_start(&args);
     let client = tokio::select! {
-        client = crate::shared::start(builder) => client.map_err(plain)?,
+        client = crate::shared::start(builder) => client.map_err(cannot_start)?,
         // A parent that has closed stdin at once still wants to know why the start fails.
         () = &mut ended, if !args.with_parent => return Ok(DONE),
     };
@@ -176,6 +176,13 @@ fn print_ways_in(report: &tom::Report) {
         say::line(format_args!("or, without QUIC, with --peer {address}@{at}"));
     }
     say::line("and by others with what `tom invite` prints");
+}
+
+fn cannot_start(error: tom::Error) -> anyhow::Error {
+    let code = error.code();
+    let mut failure = tom::local_api::Failure::of(&plain(error));
+    failure.code = code;
+    failure.into()
 }
 
 /// Says why the node cannot listen where it was told to, and what to do.
