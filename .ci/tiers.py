@@ -18,7 +18,7 @@ from schedule import Job, Queue, Result, Schedule, exit_on_signals
 DURATIONS = Path(".ci/durations.txt")
 QUICK = "format spec sizes rooms floors versions one_build schedule python added"
 CASE_FOLDERS = (".", "everyday", "guards", "presence", "proxy", "scripts", "simulator")
-WEB_SMOKE_IN_NODE = ("node", "sdk")
+WEB_SMOKE_IN_NODE = ("node", "sdk", "local")
 WEB_SMOKE_IN_BROWSER = ("demo", "packages")
 # The checks of earlier releases that use a package, and the step that builds it.
 PACKAGE_BUILDS = {"c": "c_build", "javascript": "javascript_build"}
