@@ -94,7 +94,7 @@ fn a_first_message_that_waits_for_a_key_never_seems_to_follow_another() {
 
 fn wait(sim: &mut Sim, secs: u64) {
     let span = Span::from_secs(secs);
-    sim.run_until(span, |_, _, _| Ok(false)).unwrap();
+    assert!(sim.run_until(span, |_, _, _| Ok(false)).is_ok());
 }
 
 /// SRV-26.

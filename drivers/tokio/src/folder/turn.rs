@@ -3,10 +3,10 @@
 use std::fs::{File, TryLockError};
 use std::io;
 use std::path::Path;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
-/// A writer needs milliseconds. One that has been suspended must not stop the node.
-const PATIENCE: Duration = Duration::from_secs(10);
+/// Ten seconds in all. A writer needs milliseconds, and one that has been suspended must not stop the node.
+const LOOKS: u32 = 2_000;
 const LOOK_AGAIN: Duration = Duration::from_millis(5);
 
 /// Nobody else changes the folder's text files until this is dropped.
@@ -21,15 +21,14 @@ pub fn take_turn(file: &Path) -> io::Result<Turn> {
     let Ok(lock) = open_lock(file) else {
         return Ok(Turn(None));
     };
-    let deadline = Instant::now() + PATIENCE;
-    while matches!(lock.try_lock(), Err(TryLockError::WouldBlock)) {
-        if Instant::now() >= deadline {
-            let why = "another process is changing it, and does not finish";
-            return Err(io::Error::new(io::ErrorKind::TimedOut, why));
+    for _ in 0..LOOKS {
+        if !matches!(lock.try_lock(), Err(TryLockError::WouldBlock)) {
+            return Ok(Turn(Some(lock)));
         }
         std::thread::sleep(LOOK_AGAIN);
     }
-    Ok(Turn(Some(lock)))
+    let why = "another process is changing it, and does not finish";
+    Err(io::Error::new(io::ErrorKind::TimedOut, why))
 }
 
 /// The file itself will not do, since it is replaced.
