@@ -136,8 +136,9 @@ fn the_name_in_an_answered_invite_is_kept_but_is_no_petname() {
 fn answered_invites_have_a_limit_and_displace_no_petname() {
     let (mut book, _place) = book_with("many-answered", &["Ben"]);
     let oldest = ("Oldest".to_owned(), somebody(2));
-    book.answered = vec![("Ann".to_owned(), somebody(3)); answered::MAX_ANSWERED - 1];
-    book.answered.push(oldest.clone());
+    let mut full = vec![("Ann".to_owned(), somebody(3)); answered::MAX_ANSWERED - 1];
+    full.push(oldest.clone());
+    book.change(|names| names.answered = full).unwrap();
     book.set_answered("Cat", somebody(4)).unwrap();
     assert_eq!(book.answered.len(), answered::MAX_ANSWERED);
     assert!(!book.answered.contains(&oldest));
