@@ -71,6 +71,18 @@ fn its_own_node_reports_no_delivery_without_a_proof_and_ends_with_stdin() {
 }
 
 #[test]
+fn a_slow_call_is_answered_after_stdin_has_ended() {
+    let dir = Dir::new("drains");
+    let mut mcp = Running::start(&dir, &[&["mcp", "--closed"], &LOCAL[..]].concat()).initialized();
+    let params = json!({ "name": "receive", "arguments": { "wait_s": 7 } });
+    mcp.put(json!({ "jsonrpc": "2.0", "id": 7, "method": "tools/call", "params": params }));
+    drop(mcp.process.stdin.take());
+    let answer = mcp.next().unwrap();
+    assert_eq!(answer["result"]["structuredContent"]["messages"], json!([]));
+    assert_eq!(mcp.exit_code(), Some(0));
+}
+
+#[test]
 fn a_described_service_is_a_tool_and_others_call_it() {
     let (ann, ben) = pair();
     let schema = json!({ "type": "object", "properties": { "n": { "type": "integer" } } });

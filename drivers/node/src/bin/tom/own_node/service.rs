@@ -96,8 +96,7 @@ fn install(common: &Common, args: &InstallArgs) -> anyhow::Result<u8> {
         .and_then(|()| std::fs::write(&file, unit))
         .with_context(|| format!("cannot write {}", file.display()))?;
     // This comes first, since it also starts the user's service manager if nobody is logged in.
-    let mut linger = Command::new("loginctl");
-    let lingers = done(linger.arg("enable-linger"));
+    let lingers = enable_linger();
     done(&mut systemctl(&["daemon-reload"]))?;
     done(&mut systemctl(&["stop", UNIT]))?;
     if tom::local_api::is_served(&dir) {
@@ -113,6 +112,13 @@ fn install(common: &Common, args: &InstallArgs) -> anyhow::Result<u8> {
         "the node ends when you log out, until you run `sudo loginctl enable-linger $USER`",
     )?;
     Ok(DONE)
+}
+
+/// Without polkit only root may ask for that, even if it is on already.
+fn enable_linger() -> anyhow::Result<()> {
+    let is_on = r#"test "$(loginctl show-user --property=Linger --value "$(id -u)")" = yes"#;
+    done(Command::new("loginctl").arg("enable-linger"))
+        .or_else(|refusal| done(Command::new("sh").args(["-c", is_on])).map_err(|_| refusal))
 }
 
 /// Runs it in the home folder, as systemd and cron will. This process stays there.

@@ -8,7 +8,7 @@
 //! | `server.rs` | the node's own server: its list of tools, and custom ones |
 //! | `tool.rs` | what a tool is, and its schemas |
 //! | `messages.rs`, `network.rs`, `files.rs`, `calls.rs`, `groups.rs`, `topics.rs` | the tools |
-//! | `http.rs` | that server over HTTP |
+//! | `stdio.rs`, `http.rs` | that server on stdio, and over HTTP |
 //! | `excerpt.rs` | how much of other people's text fits a result |
 //! | `node.rs` | the node behind that server |
 //! | `bridge.rs` | `tom mcp serve` |
@@ -32,6 +32,7 @@ mod node;
 mod rpc;
 mod server;
 mod session;
+mod stdio;
 mod tool;
 mod topics;
 
@@ -39,8 +40,6 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
-use rmcp::ServiceExt;
-use rmcp::service::ServerInitializeError;
 use serde_json::json;
 
 use super::target::TargetArgs;
@@ -103,18 +102,10 @@ pub(crate) async fn run(common: &Common, Command::Mcp(args): Command) -> anyhow:
         result = async {
             match args.http {
                 Some(at) => http::serve(server, at).await,
-                None => over_stdio(server).await,
+                None => stdio::serve(server).await,
             }
         } => result,
     };
     node.end().await;
     result.map(|()| DONE)
-}
-
-async fn over_stdio(server: Server) -> anyhow::Result<()> {
-    match server.serve(rmcp::transport::stdio()).await {
-        Ok(running) => Ok(running.waiting().await.map(drop)?),
-        Err(ServerInitializeError::ConnectionClosed(_)) => Ok(()),
-        Err(error) => Err(error.into()),
-    }
 }
