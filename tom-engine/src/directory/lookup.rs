@@ -229,8 +229,10 @@ impl Lookup {
             return true;
         }
         let keepers_have_answered = self.points.iter().all(|point| self.is_answered_at(point));
-        // In a small network the neighbours were asked too, and may know more.
-        keepers_have_answered && (all_have_answered || self.most_members() >= FEW)
+        // In a small network the neighbours were asked too, and may know more. So may nearer keepers that are slow.
+        let lacks_entries = matches!(self.purpose, Purpose::List { .. }) && self.found.is_empty();
+        let awaits_all = self.most_members() < FEW || lacks_entries;
+        keepers_have_answered && (all_have_answered || !awaits_all)
     }
 
     fn most_members(&self) -> usize {
@@ -271,6 +273,33 @@ mod tests {
             }
         }
         for keeper in 1..=5 {
+            assert!(lookup.run(&mut cx), "it has ended without node {keeper}");
+            lookup.on_entries(&cx, key(keeper), &[]);
+        }
+        assert!(!lookup.run(&mut cx));
+    }
+
+    /// SRV-12.
+    #[test]
+    fn empty_answers_from_farther_keepers_do_not_end_a_search() {
+        let mut cx = Bench::new(1);
+        let name = Name::parse("printer").unwrap();
+        let payload = super::super::payload(&crate::wire::directory::Frame::Entries {
+            nonce: 7,
+            entries: Vec::new(),
+        });
+        let purpose = Purpose::List {
+            tags: "".into(),
+            request: None,
+        };
+        let mut lookup = Lookup::new(cx.now, 7, name, purpose, payload);
+        for member in 2..=5 {
+            lookup.note_member(lookup.tag(0), key(member));
+            lookup.note_member(lookup.tag(1), key(member));
+        }
+        assert!(lookup.run(&mut cx));
+        cx.now = cx.now.plus(STEP);
+        for keeper in [1, 4, 5, 2, 3] {
             assert!(lookup.run(&mut cx), "it has ended without node {keeper}");
             lookup.on_entries(&cx, key(keeper), &[]);
         }
