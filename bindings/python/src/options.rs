@@ -28,17 +28,11 @@ pub(crate) struct Options {
 
 impl Options {
     pub(crate) fn builder(self) -> PyResult<Builder> {
-        // An option that is left off is not set, so that it cannot undo one that the folder has saved.
-        let mut builder = Client::builder();
-        if self.lan {
-            builder = builder.lan(true);
-        }
-        if self.strict {
-            builder = builder.connectivity(Connectivity::default().strict(true));
-        }
-        if self.hybrid_only {
-            builder = builder.hybrid_only(true);
-        }
+        let connectivity = Connectivity::default().strict(self.strict);
+        let mut builder = Client::builder()
+            .lan(self.lan)
+            .connectivity(connectivity)
+            .hybrid_only(self.hybrid_only);
         if let Some(secret) = self.secret {
             builder = builder.identity(Identity::from_seed(array("a secret", &secret)?));
         }
