@@ -288,6 +288,8 @@ test("the page and `tom verify` show one safety number, and the mark stays with 
   const marks = ann.getByText("(verified)");
   assert.equal(await marks.count(), 0);
   await click(ann, "They are the same");
+  // The dialog stays until the mark is stored.
+  await ann.locator(".digits").waitFor({ state: "detached" });
   await ann.reload();
   const marked = ann.locator("nav").getByRole("button", { name: /\(verified\)/ });
   assert.ok((await marked.innerText()).includes(await markOf(namesake, home.address)));
