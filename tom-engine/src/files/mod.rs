@@ -58,6 +58,8 @@ pub(crate) const SERVICE: &str = "tom.files";
 const MAX_UNDER_WAY: usize = 512;
 const MAX_WITH_PEER: usize = 32;
 const MAX_HASHING: usize = 64;
+/// Besides those, so many offers can wait for their turn. One recipient gets up to half.
+const MAX_WAITING: usize = 8_192;
 /// With 1 MiB, a job's own cost is small beside that of its bytes. None reads more, and no write waits for more.
 const PIECES_PER_JOB: u64 = 16;
 
@@ -65,6 +67,16 @@ const PIECES_PER_JOB: u64 = 16;
 type TransferId = [u8; 8];
 /// What notices and pulls call a transfer. Its sender chooses it.
 type TransferNumber = [u8; 8];
+
+/// Why a transfer needs room.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Purpose {
+    /// The user sends a path, whose offer can wait for its turn.
+    Offer,
+    /// The node hashes or serves the file of a post.
+    Share,
+    Receive,
+}
 
 #[derive(Debug)]
 pub(crate) struct Transfers {
@@ -168,16 +180,21 @@ impl Transfers {
     }
 
     /// Whether one more transfer to or from a peer may get under way.
-    fn check_room(&self, peer: &PublicKey, is_outgoing: bool) -> Result<(), RequestError> {
+    fn check_room(&self, peer: &PublicKey, purpose: Purpose) -> Result<(), RequestError> {
         self.check_enabled()?;
+        let is_outgoing = purpose != Purpose::Receive;
         let under_way = self.all.values().filter(|transfer| {
-            !transfer.has_ended() && !transfer.is_unanswered() && !transfer.is_posted(&self.own)
+            !transfer.has_ended()
+                && !transfer.is_unanswered()
+                && !transfer.is_posted(&self.own)
+                && !transfer.is_waiting()
         });
         let is_alike =
             |transfer: &&Transfer| transfer.peer == *peer && transfer.is_outgoing() == is_outgoing;
         let in_all = under_way.clone().count();
         let with_peer = under_way.clone().filter(is_alike).count();
-        if with_peer >= MAX_WITH_PEER || !is_within_share(MAX_UNDER_WAY, in_all, with_peer) {
+        let has_too_many = with_peer >= MAX_WITH_PEER && purpose != Purpose::Offer;
+        if has_too_many || !is_within_share(MAX_UNDER_WAY, in_all, with_peer) {
             return Err(RequestError::coded(
                 Code::Limit,
                 format!(

@@ -62,7 +62,7 @@ impl Transfer {
 
     /// Sends the notice that is queued, if there is one.
     pub(super) fn send_notice(&mut self, round: &mut Round<'_>) {
-        if self.notice.is_empty() || (self.awaits_room && self.state == State::Offered) {
+        if self.notice.is_empty() || self.is_waiting() {
             return;
         }
         // Whatever a sender says next outdates its offer. Spec FIL-8.

@@ -9,7 +9,7 @@ use super::cause::Cause;
 use super::notices::SOURCE_CHANGED;
 use super::round::Round;
 use super::source::Source;
-use super::{Contents, Side, Transfer, TransferId, Transfers};
+use super::{Contents, Purpose, Side, Transfer, TransferId, Transfers};
 use crate::api::{Code, Reply, RequestError, RequestId, TransferState as State, reply};
 use crate::context::Context;
 use crate::sorted::sort_by;
@@ -115,8 +115,9 @@ impl Transfers {
         cx: &dyn Context,
         peer: PublicKey,
         path: String,
+        purpose: Purpose,
     ) -> Result<&mut Transfer, RequestError> {
-        self.check_room(&peer, true)?;
+        self.check_room(&peer, purpose)?;
         let name = path.rsplit(['/', '\\']).next().unwrap_or_default();
         if !is_component(name) {
             return Err(RequestError::input(

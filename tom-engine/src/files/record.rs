@@ -122,6 +122,7 @@ impl Transfer {
             error: Some(cause).filter(|cause| !cause.text.is_empty()),
             path,
             is_from_contact,
+            awaits_room: is_outgoing && state == State::Offered && !notice.is_empty(),
             notice,
             is_changed: false,
             ..Self::new(id, peer, contents, state, side, moved)

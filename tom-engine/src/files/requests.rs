@@ -9,7 +9,7 @@ use super::notices::BY_USER;
 use super::offer::Repeat;
 use super::sink::Sink;
 use super::stage::Naming;
-use super::{Contents, Side, Transfer, TransferId, Transfers};
+use super::{Contents, Purpose, Side, Transfer, TransferId, Transfers};
 use crate::api::{Code, Hex, RequestError, RequestId, TransferState as State, reply, request};
 use crate::context::Context;
 
@@ -46,7 +46,8 @@ impl Transfers {
         }
         let path = checked_path(&request.path)?;
         let earlier = self.under_way(&peer, &path);
-        let transfer = self.begin_hashing(cx, peer, path)?;
+        self.check_room_to_wait(&peer)?;
+        let transfer = self.begin_hashing(cx, peer, path, Purpose::Offer)?;
         transfer.skips_unsendable = request.skip_unsendable;
         transfer.more = request.more;
         let answer = if earlier.is_empty() {
@@ -96,7 +97,7 @@ impl Transfers {
         }
         let contents = transfer.contents.clone();
         let sender = transfer.peer;
-        self.check_room(&sender, false)?;
+        self.check_room(&sender, Purpose::Receive)?;
         let naming = Naming {
             may_rename: request.rename,
             given_up: 0,

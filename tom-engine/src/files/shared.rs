@@ -9,7 +9,7 @@ use alloc::{format, vec::Vec};
 use tom_core::identity::PublicKey;
 
 use super::requests::checked_path;
-use super::{Contents, Transfer, TransferNumber, Transfers};
+use super::{Contents, Purpose, Transfer, TransferNumber, Transfers};
 use crate::api::{Code, Hex, RequestError, TransferState as State, reply, request};
 use crate::context::Context;
 
@@ -85,7 +85,7 @@ impl Transfers {
         request: &request::PostFile,
     ) -> Result<Hex, RequestError> {
         let path = checked_path(&request.path)?;
-        let transfer = self.begin_hashing(cx, cx.address(), path)?;
+        let transfer = self.begin_hashing(cx, cx.address(), path, Purpose::Share)?;
         transfer.skips_unsendable = request.skip_unsendable;
         Ok(transfer.hex_id())
     }
@@ -98,7 +98,7 @@ impl Transfers {
         path: String,
         contents: Contents,
     ) -> Result<Hex, RequestError> {
-        let transfer = self.begin_hashing(cx, peer, path)?;
+        let transfer = self.begin_hashing(cx, peer, path, Purpose::Share)?;
         transfer.contents = contents;
         // The post may have left those out, and the rest has to match it.
         transfer.skips_unsendable = true;

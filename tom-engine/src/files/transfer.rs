@@ -135,6 +135,11 @@ impl Transfer {
         self.state == State::Offered && !self.is_outgoing()
     }
 
+    /// Whether it is an offer that has not had its turn.
+    pub(super) fn is_waiting(&self) -> bool {
+        self.awaits_room && self.state == State::Offered
+    }
+
     /// Whether it only remembers where the file of an own post is.
     pub(super) fn is_posted(&self, own: &PublicKey) -> bool {
         self.peer == *own && self.state == State::Offered
@@ -238,10 +243,10 @@ impl Transfer {
             self.stop(round);
         }
         let own = round.cx.address();
-        if self.is_posted(&own)
+        if (self.is_posted(&own) || self.is_waiting())
             && let Side::Sending(source) = &mut self.side
         {
-            // Each fetch is a transfer of its own, so this one needs neither listing nor leaves.
+            // Each fetch of a post's file is a transfer of its own, and an offer that has waited is scanned again.
             source.keep_only_tree();
         }
         if self.peer == own {

@@ -228,11 +228,6 @@ fn offers_have_a_share_for_each_sender_and_strangers_leave_room_for_contacts() {
     net.send(3, 1, b"hi");
     for from in (10..15).chain([1]) {
         (0..32).for_each(|number| net.offer_file(from, &format!("/out/{number}")));
-        net.refuses(
-            from,
-            request::SendFile::new(address(3), "/out/more".into()),
-            "cancel one",
-        );
         net.run(30);
     }
     let offers = net.transfers(3);
@@ -262,4 +257,47 @@ fn withdrawn_offers_do_not_push_out_a_transfer_that_the_user_took() {
     }
     let listed = net.transfers(3);
     assert_eq!((listed.len(), listed[0].state), (256, State::Done));
+}
+
+#[test]
+fn hundreds_of_offers_wait_across_a_restart_and_leave_room_for_messages() {
+    let mut net = star([1]);
+    let names: Vec<String> = (0..200).map(|number| number.to_string()).collect();
+    for (name, more) in names.iter().zip((0..200).rev()) {
+        let path = format!("/out/{name}");
+        net.files
+            .all
+            .insert(path.clone(), Some(name.clone().into()));
+        net.ok(1, request::SendFile::new(address(3), path).more(more));
+        net.run(1);
+    }
+    net.start_end(1);
+    net.start_end(3);
+    let message = net.send(1, 3, b"the photos are coming");
+    net.run_until(60, |net| net.is_proven(1, message));
+    for _ in 0..60 {
+        for offer in net.transfers(3) {
+            if offer.state == State::Offered {
+                net.ok(3, request::GetFile::new(offer.id, "/in".into()));
+            }
+        }
+        net.run(2);
+    }
+    assert!(net.files.below("/in") == net.files.below("/out"));
+    let arrived = net.transfers(3).into_iter().map(|offer| offer.name);
+    assert_eq!(arrived.collect::<Vec<_>>(), names);
+}
+
+#[test]
+fn a_recipient_gets_half_of_the_room_for_waiting_offers() {
+    let mut net = star([1, 4]);
+    for number in 0..32 + 4_096 {
+        net.offer_file(1, &format!("/out/{number}"));
+        net.drain();
+    }
+    net.run(1);
+    let again = |to| request::SendFile::new(address(to), "/out/0".into());
+    net.refuses(1, again(3), "4096 offers wait for this peer");
+    net.ok(1, again(4));
+    net.reach(4, State::Offered);
 }

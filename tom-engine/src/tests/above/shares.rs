@@ -228,7 +228,8 @@ fn offers_for_absent_friends_stop_no_file_to_another() {
         let offer = |number: &usize| net.offer_small_file(1, absent, &number.to_string()).is_ok();
         offers += (0..40).take_while(offer).count();
     }
-    assert_eq!(offers, 12 * 32 + 4 * 4);
+    // Beyond the 32 that are under way, a friend's offers wait for their turn.
+    assert_eq!(offers, 11 * 40 + 32 + 4 * 4);
     net.assert_file_arrives(1, 3);
 }
 
