@@ -108,6 +108,8 @@ pub mod planted;
 mod ports;
 mod rooms;
 mod safety_number;
+#[doc(hidden)]
+pub mod saved;
 mod services;
 mod sorted;
 mod spool;

@@ -3,9 +3,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Page } from "playwright-core";
+import { connect as connectInNode } from "tom-sdk";
 import { Arrivals } from "../tom-sdk/src/tabs/arrivals.js";
 import { launch, openTab, serve, TEST_PAGE } from "./browsers.js";
-import { assertWithin, until } from "./helpers.js";
+import { assertWithin, native, until } from "./helpers.js";
 
 declare global {
   var stalls: boolean[];
@@ -111,4 +112,16 @@ test("the copies of offered files can be deleted, one or all", async (t) => {
     return [afterReceived, afterOne, await count()];
   });
   assert.deepEqual(counts, [2, 1, 0]);
+});
+
+test("a tab reaches a Node.js program by its invite, through the node that the program has joined", async (t) => {
+  const home = await native(t);
+  const program = await connectInNode(home.invite);
+  t.after(() => program.close());
+  const texts: string[] = [];
+  program.onMessage(({ text }) => void texts.push(text));
+  await program.online({ timeout_ms: 60_000 });
+  const { page } = await openTab(await (await launch(t)).newContext(), await serve(t, TEST_PAGE), []);
+  await page.evaluate((invite) => tom.send(invite, "hi", { timeout_ms: 60_000 }), await program.invite());
+  assert.deepEqual(texts, ["hi"]);
 });

@@ -36,15 +36,8 @@ impl Node {
         port: Option<&str>,
         require_hybrid: bool,
     ) -> PyResult<Call> {
-        // An invite that is cut off may have lost its `@`.
-        let is_invite = to.contains('@') || to.starts_with("tom:");
-        let invite = is_invite.then(|| parse_invite::<Invite>("invite", to));
-        let invite = invite.transpose()?;
-        let address = match &invite {
-            Some(invite) => invite.peer.address,
-            None => parse("address", to)?,
-        };
-        let mut message = Outgoing::new(address, &*data)
+        let to = to.parse().map_err(Error::from).map_err(raised)?;
+        let mut message = Outgoing::for_recipient(to, &*data)
             .class(class(priority)?)
             .port(named(port)?)
             .require_hybrid(require_hybrid);
@@ -53,9 +46,6 @@ impl Node {
         }
         let client = self.0.clone();
         Ok(Call::new(async move {
-            if let Some(invite) = invite {
-                client.join(invite).await.map_err(raised)?;
-            }
             client
                 .submit(message)
                 .await
@@ -146,7 +136,7 @@ impl Node {
 }
 
 pub(crate) fn request(json: &str) -> PyResult<api::Request> {
-    serde_json::from_str(json).map_err(|why| invalid(format!("not a request: {why}")))
+    api::Request::parse(json.as_bytes()).map_err(|why| raised(why.into()))
 }
 
 /// Without a name it is the default port.

@@ -84,7 +84,7 @@ impl Worker {
             match started.await.unwrap_or(Err(Error::Stopped)) {
                 Ok(client) => Ok(Node(client)),
                 Err(Error::Settings(why)) => Err(invalid(why)),
-                Err(why) => Err(StartError::new_err(why.to_string())),
+                Err(why) => Err(StartError::new_err((why.to_string(), why.code().name()))),
             }
         });
         Ok(Self {

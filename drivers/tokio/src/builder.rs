@@ -51,6 +51,7 @@ pub struct Builder {
     store: Option<PathBuf>,
     /// The store takes only decisions.
     only_decisions: bool,
+    overrides_no_store: bool,
     sources: Sources,
     listen: Option<SocketAddr>,
     peers: Vec<Peer>,
@@ -109,6 +110,7 @@ impl Default for Builder {
             identity_file: None,
             store: None,
             only_decisions: false,
+            overrides_no_store: false,
             sources: Sources::default(),
             listen: None,
             peers: Vec::new(),

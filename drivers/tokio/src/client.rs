@@ -16,7 +16,7 @@ use tom_core::api::Policy;
 use tom_core::identity::PublicKey;
 use tom_core::report::{MessagePath, PeerInfo};
 use tom_core::wire::{Class, Handle, MessageId};
-use tom_engine::api::{self, Hex, Reply, Request, RequestError, TypedRequest, request};
+use tom_engine::api::{self, Hex, Recipient, Reply, Request, TypedRequest, request};
 use tom_engine::{Invite, Peer, Port};
 
 use crate::builder::Builder;
@@ -70,6 +70,8 @@ pub(crate) struct Inner {
 #[derive(Clone, Debug)]
 pub struct Outgoing {
     pub(crate) to: PublicKey,
+    /// Where the recipient is, if it was given by its invite.
+    pub(crate) peer: Option<Box<Peer>>,
     pub(crate) bytes: Vec<u8>,
     pub(crate) lifetime: Option<Duration>,
     pub(crate) class: Class,
@@ -83,12 +85,22 @@ impl Outgoing {
     pub fn new(to: PublicKey, bytes: impl Into<Vec<u8>>) -> Self {
         Self {
             to,
+            peer: None,
             bytes: bytes.into(),
             lifetime: None,
             class: Class::Normal,
             trace: false,
             port: Port::default(),
             policy: None,
+        }
+    }
+
+    /// The same for a recipient that may have an invite, by which the node then joins.
+    #[doc(hidden)]
+    pub fn for_recipient(to: Recipient, bytes: impl Into<Vec<u8>>) -> Self {
+        Self {
+            peer: to.peer.map(Box::new),
+            ..Self::new(to.address, bytes)
         }
     }
 
@@ -172,19 +184,8 @@ impl Client {
         to: impl ToString,
         bytes: impl AsRef<[u8]>,
     ) -> Result<Delivery, Error> {
-        let wrong = |why: &dyn ToString| {
-            RequestError::Input(format!("this is no recipient: {}", why.to_string()))
-        };
-        let to = to.to_string();
-        let address = if to.contains('@') {
-            let peer = Peer::parse(&to).map_err(|why| wrong(&why))?;
-            let address = peer.address;
-            self.join(Invite::new(peer, None)).await?;
-            address
-        } else {
-            Peer::address_in(&to).map_err(|why| wrong(&why))?
-        };
-        let delivery = self.send(address, bytes).await?;
+        let message = Outgoing::for_recipient(to.to_string().parse()?, bytes.as_ref());
+        let delivery = self.submit(message).await?.wait(self.inner.patience).await;
         if delivery.is_delivered() {
             Ok(delivery)
         } else {

@@ -89,6 +89,9 @@ pub enum Error {
     Request(RequestError),
 }
 
+/// The released [`Error::Store`] has only its text to tell this cause by.
+pub(crate) const OTHER_IDENTITY: &str = "it belongs to another identity";
+
 impl Error {
     /// The cause, for programs.
     #[must_use]
@@ -107,6 +110,7 @@ impl Error {
                 Code::Expired
             }
             Self::Unproven(_) | Self::NoObserver => Code::Unproven,
+            Self::Store { what, .. } if what == OTHER_IDENTITY => Code::OtherIdentity,
             _ => Code::CannotStart,
         }
     }

@@ -31,7 +31,7 @@ impl Proxy {
     /// The settings cannot be read, or the proxy in them is invalid.
     #[doc(hidden)]
     pub fn saved_in(dir: &Path) -> Result<Option<Self>, Error> {
-        Self::among(&Saved::read(dir)?, dir)
+        Self::among(&crate::saved::read(dir)?, dir)
     }
 
     /// It fails on a value that it cannot read, so that no node goes around a proxy.

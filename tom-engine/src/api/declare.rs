@@ -1,13 +1,14 @@
 //! The macros behind the requests and their replies.
 
 /// Declares each request: its name, its type, its reply, its required fields, and its optional ones in brackets.
-/// A router's build does not know those marked `[skip]`.
+/// One that has to reach somebody ends with `..invites`. A router's build does not know those marked `[skip]`.
 macro_rules! requests {
     ($(
         #[doc = $doc:literal]
         $([$on_router:ident])? $name:literal $request:ident -> $reply:ty {
             $(#[doc = $field_doc:literal] $field:ident: $type:ty,)*
             $([#[doc = $optional_doc:literal] $optional:ident: $optional_type:ty],)*
+            $(..$invites:ident)?
         }
     )*) => {
         use super::reply;
@@ -59,6 +60,11 @@ macro_rules! requests {
             pub struct $request {
                 $(#[doc = $field_doc] pub $field: $type,)*
                 $(#[doc = $optional_doc] #[serde(default)] pub $optional: $optional_type,)*
+                $(
+                    /// Where its recipients are, if its JSON has named them by their invites.
+                    #[serde(skip)]
+                    pub(super) $invites: Vec<crate::Peer>,
+                )?
             }
 
             impl $request {
@@ -66,7 +72,7 @@ macro_rules! requests {
                 #[must_use]
                 #[allow(clippy::new_without_default, reason = "only some have no required field")]
                 pub fn new($($field: $type),*) -> Self {
-                    Self { $($field,)* $($optional: Default::default(),)* }
+                    Self { $($field,)* $($optional: Default::default(),)* $($invites: Vec::new(),)? }
                 }
 
                 $(

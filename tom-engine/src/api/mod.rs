@@ -16,6 +16,7 @@ pub mod from_json;
 mod grant;
 mod groups;
 pub(crate) mod port;
+mod recipient;
 mod released;
 pub mod reply;
 pub mod request;
@@ -34,6 +35,8 @@ pub(crate) use error::stream_text;
 pub use event::Event;
 pub use groups::{GroupState, MemberRole};
 pub(crate) use port::{OwnPort, checked_name};
+#[doc(hidden)]
+pub use recipient::Recipient;
 pub use reply::Reply;
 pub use request::Request;
 #[cfg(feature = "schema")]

@@ -22,6 +22,7 @@ requests! {
         [/** Whether a program sends this unasked, as a bot does. The recipient then does not become a contact. */ automatic: bool],
         [/** Whether the message waits, and may expire, rather than leave without hybrid encryption. A node of release 0.3 ignores this, and refuses the request `encryption`. */ require_hybrid: bool],
         [/** For how many milliseconds to wait for room in the outbox. Messages that wait for the same port of one recipient are accepted in order. Default: 0. */ wait_ms: u32],
+        ..invites
     }
     /// Tells the sender of a received message that it was read.
     "read" Read -> reply::Done {
@@ -208,6 +209,7 @@ requests! {
         [/** The tags that a provider from the directory must all have. */ tags: Vec<String>],
         [/** A grant that admits this node to the service. */ grant: Option<Hex>],
         [/** How long to try, in milliseconds. Default: 10,000. */ deadline_ms: Option<u32>],
+        ..invites
     }
     /// Sends a request to a service, and waits for the outcome.
     [skip] "call" Call -> reply::Called {
@@ -220,6 +222,7 @@ requests! {
         [/** A grant that admits this node to the service. */ grant: Option<Hex>],
         [/** How long to wait for the reply, in milliseconds. Default: 10,000. */ deadline_ms: Option<u32>],
         [/** Whether the call may safely run more than once. If so, another provider is tried when one stays silent. */ idempotent: bool],
+        ..invites
     }
     /// Waits for the next bytes of a stream, or for its end.
     [skip] "stream_read" StreamRead -> reply::Chunk {
@@ -287,6 +290,7 @@ requests! {
         path: String,
         [/** Leave out what cannot be sent, such as links inside the folder, instead of failing. */ skip_unsendable: bool],
         [/** How many paths follow that are sent together with this one. They are offered in that order, and the recipient learns to expect them. */ more: u32],
+        ..invites
     }
     /// Accepts an offered file or folder, or resumes a failed transfer. It never overwrites anything.
     [skip] "get_file" GetFile -> reply::Transfer {
@@ -321,6 +325,7 @@ requests! {
         group: Hex,
         /// The address to invite.
         address: Address,
+        ..invites
     }
     /// Accepts an invitation to a group. This node becomes a member once its inviter has received the answer.
     [skip] "accept_invitation" AcceptInvitation -> reply::Group {

@@ -10,6 +10,12 @@ use tom_core::api::{DeliveryId, MessageState};
 use tom_core::identity::{Handle, PublicKey};
 use tom_core::wire::{MessageId, Reference};
 
+use crate::invite::maker_in;
+use crate::{ParsePeerError, Peer};
+
+/// Begins the error of a damaged invite, which serde passes on only as text.
+pub(super) const IN_INVITE: &str = "in the invite: ";
+
 /// Wraps a type whose JSON is its text. The braces hold what its schema adds to `"type": "string"`.
 macro_rules! text_value {
     ($(#[doc = $doc:literal])* $(#[derive($($derive:ident),*)])? $name:ident($inner:ty) { $($schema:tt)* }) => {
@@ -43,7 +49,7 @@ macro_rules! text_value {
 }
 
 text_value! {
-    /// A node's address, which is its public key. Its text begins with `tom1`.
+    /// A node's address, which is its public key. Its text begins with `tom1`. An invite reads as its maker's address.
     #[derive(Copy)]
     Address(PublicKey) { "pattern": "^(tom1[0-9a-z]{59}|TOM1[0-9A-Z]{59})$" }
 }
@@ -106,14 +112,17 @@ impl FromStr for Address {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
-        if text.starts_with("tom://") {
-            let remedy = "give it to `join`, whose reply has the address";
-            return Err(format!("`{text}` is an invite, not an address; {remedy}"));
+        if let Ok(key) = text.parse() {
+            return Ok(Self(key));
         }
-        let wrong = |error| {
-            format!("`{text}` is no address: {error}; copy all of it, as `tom id` prints it")
+        let key = match maker_in(text) {
+            Some(maker) => Peer::address_in(&maker)
+                .map_err(|error| format!("{IN_INVITE}{}", ParsePeerError::Address(error))),
+            None => Peer::address_in(text).map_err(|error| {
+                format!("`{text}` is no address: {error}; copy all of it, as `tom id` prints it")
+            }),
         };
-        text.parse().map(Self).map_err(wrong)
+        key.map(Self)
     }
 }
 

@@ -4,7 +4,6 @@
 //! router's build.
 
 use alloc::boxed::Box;
-use alloc::format;
 
 use tom_core::api::Command;
 use tom_core::error::Refusal;
@@ -43,10 +42,7 @@ impl<K: Keys> Engine<K> {
     /// # Errors
     /// [`Refusal::Backpressure`]: poll and call again.
     pub fn request_json(&mut self, now: Instant, json: &[u8]) -> Result<RequestId, Refusal> {
-        let request = serde_json::from_slice(json).map_err(|error| {
-            RequestError::coded(Code::Unreadable, format!("not a request: {error}"))
-        });
-        self.accept(now, request)
+        self.accept(now, Request::parse(json))
     }
 
     /// Stops waiting for a request's reply, which frees the request's slot. Work that the request has started
@@ -84,7 +80,7 @@ impl<K: Keys> Engine<K> {
         Ok(id)
     }
 
-    fn handle(&mut self, id: RequestId, request: Request) -> Result<Handled, RequestError> {
+    fn handle(&mut self, id: RequestId, mut request: Request) -> Result<Handled, RequestError> {
         use Handled::{Later, Now};
         let Self {
             messenger, rooms, ..
@@ -92,6 +88,11 @@ impl<K: Keys> Engine<K> {
         // Any request may give a room work, except the one that comes by the thousand.
         if !matches!(request, Request::Submit(_)) {
             messenger.news.is_due = true;
+        }
+        for peer in request.invites().into_iter().flatten() {
+            if peer.address != messenger.base.address() {
+                messenger.join_and_store(peer)?;
+            }
         }
         Ok(match request {
             // Messages.

@@ -21,14 +21,16 @@ const MAX_RELAYS: usize = 2;
 pub(crate) struct OwnPlaces {
     /// Each `HOST:PORT`.
     hosts: Vec<String>,
+    invites_tabs: bool,
     /// Each temporary address, and a stable one in its network.
     pub(crate) temporary: Vec<(IpAddr, Option<IpAddr>)>,
 }
 
 impl OwnPlaces {
-    pub(crate) const fn new(hosts: Vec<String>) -> Self {
+    pub(crate) const fn new(hosts: Vec<String>, invites_tabs: bool) -> Self {
         Self {
             hosts,
+            invites_tabs,
             temporary: Vec::new(),
         }
     }
@@ -64,8 +66,9 @@ impl<K: Keys> Network<K> {
         let mut places = self.own_places.hosts.clone();
         places.extend(useful.map(|addr| self.own_places.stable(*addr).to_string()));
         let mut peer = Peer::parse(&format!("{}@{}", base.address(), places.join(","))).ok()?;
-        if !is_open(&peer) {
-            let relays = self.relays(base, is_tab(&peer));
+        let involves_tabs = is_tab(&peer) || self.own_places.invites_tabs;
+        if involves_tabs || !is_open(&peer) {
+            let relays = self.relays(base, involves_tabs);
             peer.place
                 .extend(relays.iter().map(|relay| format!(",{relay}")));
         }
@@ -73,8 +76,8 @@ impl<K: Keys> Network<K> {
     }
 
     /// The public nodes that this one has dialled, neighbours first. They are known to accept strangers. A tab has
-    /// no other way in, so it names private ones too.
-    fn relays(&mut self, base: &mut Base<K>, is_tab: bool) -> Vec<Peer> {
+    /// no other way in, so private ones count too if one makes or uses the invite.
+    fn relays(&mut self, base: &mut Base<K>, involves_tabs: bool) -> Vec<Peer> {
         let known = base.node.known_peers();
         let mut relays: Vec<Peer> = Vec::new();
         for neighbours in [true, false] {
@@ -82,7 +85,7 @@ impl<K: Keys> Network<K> {
                 let is_neighbour = known.iter().any(|peer| peer.key == link.peer && peer.near);
                 if is_neighbour == neighbours
                     && link.dialed
-                    && (is_tab || is_public(&link.remote))
+                    && (involves_tabs || is_public(&link.remote))
                     && relays.len() < MAX_RELAYS
                     && relays.iter().all(|relay| relay.address != link.peer)
                 {

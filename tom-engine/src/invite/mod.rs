@@ -20,6 +20,7 @@ use core::fmt::{self, Write};
 use core::str::FromStr;
 
 pub(crate) use make::OwnPlaces;
+pub(crate) use peer::maker_in;
 pub use peer::{ParsePeerError, Peer, PeerError};
 use peer::{SCHEME, after_scheme, pasted};
 

@@ -103,6 +103,18 @@ pub(crate) fn after_scheme(text: &str) -> Option<&str> {
     scheme.eq_ignore_ascii_case(SCHEME).then_some(rest)
 }
 
+/// What stands for the address in an invite or a peer, or `None` if the text is neither.
+pub(crate) fn maker_in(text: &str) -> Option<String> {
+    let text = pasted(text);
+    let body = after_scheme(&text);
+    let maker = body
+        .unwrap_or(&text)
+        .split_once('@')
+        .map(|(maker, _)| maker);
+    // An invite that is cut off may have lost its `@`.
+    maker.or(body).map(Into::into)
+}
+
 /// Joins pasted lines and removes invisible and leading characters. White space inside a line stays.
 pub(crate) fn pasted(text: &str) -> String {
     // Quoted lines of an email begin with `>`.

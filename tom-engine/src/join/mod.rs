@@ -51,6 +51,9 @@ pub struct JoinConfig {
     pub roaming: bool,
     /// This machine's host names, each as `HOST:PORT`, for its invites.
     pub hosts: Vec<alloc::string::String>,
+    /// Invites always name relays, private ones too, because tabs will use them and cannot dial this node.
+    #[doc(hidden)]
+    pub invites_tabs: bool,
 }
 
 /// Whether the node sees a ring that is not small (RNG-6). Only then is its size known to within a factor.

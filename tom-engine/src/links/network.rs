@@ -74,7 +74,7 @@ impl<K: Keys> Network<K> {
                     .transport
                     .and_then(|transport| transport.rest_interval),
             ),
-            own_places: OwnPlaces::new(hosts),
+            own_places: OwnPlaces::new(hosts, config.join.invites_tabs),
             seeker: Seeker::new(
                 base.address(),
                 is_open,

@@ -154,7 +154,18 @@ impl<K: Keys> Messenger<K> {
             return Err(RequestError::TooManyPeers);
         }
         self.make_contact(peer.address);
-        self.to_prepare.push(peer.address);
+        if !self.to_prepare.contains(&peer.address) {
+            self.to_prepare.push(peer.address);
+        }
+        Ok(())
+    }
+
+    /// Stores the invite before the request's reply, so that a crash after that does not lose it. Spec DRV-34.
+    pub(crate) fn join_and_store(&mut self, peer: &Peer) -> Result<(), RequestError> {
+        self.join(peer)?;
+        if self.network.stores_peers {
+            self.network.remember_peers(&mut self.base);
+        }
         Ok(())
     }
 
@@ -163,11 +174,7 @@ impl<K: Keys> Messenger<K> {
         request: &request::Join,
     ) -> Result<reply::Joining, RequestError> {
         let Invite { peer, name } = request.invite.parse().map_err(RequestError::bad_invite)?;
-        self.join(&peer)?;
-        // Before the reply, so that a crash after it does not lose the invite. Spec DRV-34.
-        if self.network.stores_peers {
-            self.network.remember_peers(&mut self.base);
-        }
+        self.join_and_store(&peer)?;
         let address = peer.address.into();
         Ok(reply::Joining { address, name })
     }

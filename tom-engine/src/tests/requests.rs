@@ -239,3 +239,31 @@ fn a_message_that_finds_no_room_in_time_is_refused_as_full() {
     assert_eq!(refused(net, 2), [false, true]);
     assert_eq!(refused(net, 6), [true, true]);
 }
+
+#[test]
+fn only_a_request_that_has_to_reach_an_invites_maker_dials_it() {
+    let net = &mut Net::new();
+    for number in 1..=2 {
+        net.start(number, open(), Config::default());
+    }
+    let invite = format!("<https://example.org/#tom://{}>", peer(2));
+    for request in [
+        json!({ "do": "set_verified", "address": invite, "verified": true }),
+        json!({ "do": "grant", "holder": invite, "service": "echo" }),
+        json!({ "do": "submit", "to": invite, "hex": "01", "quiet": true }),
+    ] {
+        assert_eq!(ask(net, 1, &request)["error"], Value::Null);
+    }
+    net.run(10);
+    assert!(!net.is_linked(2, 1));
+    for len in [40, invite.find('@').unwrap(), invite.rfind(':').unwrap()] {
+        let request = json!({ "do": "submit", "to": invite[..len], "hex": "00" });
+        assert_eq!(ask(net, 1, &request)["code"], "bad_invite");
+    }
+    ask(
+        net,
+        1,
+        &json!({ "do": "submit", "to": invite, "hex": "02" }),
+    );
+    net.run_until(60, |net| net.hosts[&2].received == [[1], [2]]);
+}

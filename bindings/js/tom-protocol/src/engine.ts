@@ -16,6 +16,7 @@ export type Input =
         hybrid_only?: boolean;
         name: string | undefined;
         copied?: boolean;
+        saved?: string;
       };
     }
   | { tick: number }

@@ -6,7 +6,7 @@ import { type Disk, runJob } from "./disk.js";
 import { Engine, type Feed, type Heading, type Output } from "./engine.js";
 import { ClosedError, messageOf, RequestError } from "./errors.js";
 import type { Network } from "./platform.js";
-import { COPIED, type Store, Writer } from "./store.js";
+import { COPIED, SETTINGS, type Store, Writer } from "./store.js";
 
 export type Answer<R extends api.Request> = api.Answers[R["do"]];
 
@@ -92,9 +92,11 @@ export class Node {
       const { name, store, direct = true, hybridOnly = false, secret = random() } = options;
       const stored = (await store?.load()) ?? [];
       const copied = stored.some(({ key }) => key === COPIED);
+      const settings = stored.find(({ key }) => key === SETTINGS);
+      const saved = settings && toText(settings.bytes);
       const records = node.#writer?.adopt(stored) ?? [];
       node.#engine.feed(
-        { start: { is_tab: platform.isTab, durable: !!store, direct, hybrid_only: hybridOnly, name, copied } },
+        { start: { is_tab: platform.isTab, durable: !!store, direct, hybrid_only: hybridOnly, name, copied, saved } },
         concat([secret, random()]),
       );
       node.#engine.feed({ clock: Date.now() });

@@ -28,6 +28,8 @@ const IS_THE_ENGINES = /^[0-9a-f]{34}$/;
 const BARRIER = "9e".repeat(17);
 /** The key of the empty record by which a store says that it is a copy, until a node has started from it. */
 export const COPIED = "tom-protocol/copied";
+/** The key under which a store hands out its folder's `config.toml`. */
+export const SETTINGS = "tom-protocol/settings";
 const RETRY_MS = 1_000;
 
 /** Writes in batches: what comes during one write goes into the next. */

@@ -76,6 +76,14 @@ async function restore(store: Store | undefined, given: Uint8Array | undefined) 
   return { secret, invites };
 }
 
+/** Those by which a request has made the node join. */
+function invitesIn(request: api.Request): string[] {
+  if (request.do === "join") return [request.invite];
+  if (request.do === "submit" && request.quiet) return [];
+  const recipients = request.do === "invite_member" ? request.address : "to" in request ? request.to : [];
+  return [recipients ?? []].flat().filter((text) => /:\/\//.test(text));
+}
+
 /** Otherwise a browser may erase the identity when its disk runs low. Some ask their user, so nothing waits for it. */
 function askToKeepStorage(): void {
   globalThis.navigator?.storage?.persist?.().catch(() => {});
@@ -103,8 +111,9 @@ export async function startNode(options: Options, notify: (notice: Notice) => vo
       secret,
       async request(request, signal) {
         const answer = await node.request(request, signal);
-        if (request.do === "join" && !invites.includes(request.invite)) {
-          invites = [...invites, request.invite].slice(-MAX_INVITES);
+        const added = invitesIn(request).filter((invite) => !invites.includes(invite));
+        if (added.length > 0) {
+          invites = [...invites, ...added].slice(-MAX_INVITES);
           await store?.write([record("invites", toBytes(JSON.stringify(invites)))]);
           if (store) askToKeepStorage();
         }

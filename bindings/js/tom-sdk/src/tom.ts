@@ -14,7 +14,6 @@ import { type Backend, type Notice, type Options, startNode } from "./backend.js
 import { Files } from "./files.js";
 import { Group } from "./groups.js";
 import { type Handler, Inbox } from "./inbox.js";
-import { invitesToDial, withAddresses } from "./invites.js";
 import { type Link, patiently, pause, pauseUntil, type Waiting } from "./link.js";
 import { enterRoom, type Room, type RoomOptions } from "./room/room.js";
 import * as services from "./services.js";
@@ -65,7 +64,7 @@ export class Tom {
   readonly #states = new Map<string, api.State>();
   readonly #senders = new Map<string, () => void>();
   readonly #link: Link = {
-    request: (request, signal) => this.#request(request, signal),
+    request: (request, signal) => this.request(request, signal),
     listen: (listener) => {
       this.#listeners.add(listener);
       return () => void this.#listeners.delete(listener);
@@ -104,8 +103,8 @@ export class Tom {
   }
 
   /** Carries out any request that a node knows. Here too, an invite may stand for an address. */
-  request<R extends api.Request>(request: R, signal?: AbortSignal): Promise<Answer<R>> {
-    return this.#request(request, signal);
+  async request<R extends api.Request>(request: R, signal?: AbortSignal): Promise<Answer<R>> {
+    return this.#backend.request(request, signal);
   }
 
   /** Dials the node that made an invite, now and after every restart, and returns its address. */
@@ -269,12 +268,6 @@ export class Tom {
     this.#ending.abort();
     await this.#backend.close();
     for (const wake of this.#senders.values()) wake();
-  }
-
-  async #request<R extends api.Request>(request: R, signal?: AbortSignal): Promise<Answer<R>> {
-    for (const invite of invitesToDial(request, this.address))
-      await patiently(this.#link, { do: "join", invite }, signal);
-    return this.#backend.request(withAddresses(request), signal);
   }
 
   #hear(notice: Notice): void {

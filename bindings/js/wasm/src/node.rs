@@ -10,6 +10,7 @@ use tom_core::identity::SoftKeys;
 use tom_core::time::Instant;
 use tom_engine::Setup;
 use tom_engine::api::RequestId;
+use tom_engine::saved::Saved;
 use tom_engine::web::{Polled, Tab};
 
 /// A tab comes and goes as a phone does.
@@ -27,6 +28,9 @@ pub struct Options {
     name: Option<String>,
     #[serde(default)]
     copied: bool,
+    /// The text of the folder's `config.toml`.
+    #[serde(default)]
+    saved: String,
 }
 
 #[expect(clippy::large_enum_variant, reason = "there is only one")]
@@ -53,15 +57,22 @@ impl Node {
             Name::new(&text).ok_or("a name has no control characters and 1 to 32 bytes: 16 Cyrillic letters, or 10 Chinese")
         });
         let name = name.transpose()?;
+        let saved = Saved::parse(options.saved.as_bytes());
+        if let Some(option) = saved.restriction_of_driver() {
+            return Err(format!(
+                "config.toml sets `{option}`, which needs a native node; run `tom node` in another folder, and `attach` to it"
+            ));
+        }
         let mut setup = Setup::durable().with_store(options.durable);
         // WebAssembly commits all memory that it allocates, and a phone ends a tab that takes much.
         setup.allocates_on_demand = true;
         // The package has both, in a browser and in Node.js.
         setup.config.files = true;
         setup.config.resolver = true;
+        setup.config.join.invites_tabs = true;
         let settings = &mut setup.settings;
         settings.copied = options.copied;
-        if options.hybrid_only {
+        if options.hybrid_only || saved.is_on("hybrid-only") {
             settings.hybrid = Some(Policy::Require);
         }
         if options.is_tab {
@@ -80,10 +91,12 @@ impl Node {
             setup.build(keys, &seed, now).map(Kind::Socket)
         };
         let kind = kind.map_err(|_| "the settings do not fit")?;
-        Ok(Self {
-            kind,
-            requests: BTreeMap::new(),
-        })
+        let requests = BTreeMap::new();
+        let mut node = Self { kind, requests };
+        if saved.is_on("contacts-only") {
+            node.engine().admit_only_contacts(Some(Vec::new()));
+        }
+        Ok(node)
     }
 
     pub const fn engine(&mut self) -> &mut Engine {

@@ -34,16 +34,21 @@ def coded(error: E, code: Code | None) -> E:
     return error
 
 
-class InvalidError(CodedError, ValueError):
-    """The request is at fault."""
+class _NativeError(CodedError):
+    """The native module cannot run an `__init__`, so the code is among the arguments."""
 
-    # The native module cannot run an `__init__`, so the code is among the arguments.
     @property
     def code(self) -> Code:
-        return cast(Code, self.args[1]) if self.args[1:] else "invalid"
+        return cast(Code, self.args[1]) if self.args[1:] else self._code
 
     def __str__(self) -> str:
-        return str(self.args[0])
+        return str(self.args[0]) if self.args else ""
+
+
+class InvalidError(_NativeError, ValueError):
+    """The request is at fault."""
+
+    _code = "invalid"
 
 
 class NotConnectedError(ConnectionRefusedError, CodedError):
@@ -62,7 +67,7 @@ class TomError(CodedError):
     """The base of this package's exceptions."""
 
 
-class StartError(TomError):
+class StartError(_NativeError, TomError):
     """The data folder or a socket cannot be used."""
 
     _code = "cannot_start"

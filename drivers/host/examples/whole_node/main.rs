@@ -32,9 +32,9 @@ fn main() -> Result<(), Box<dyn Error>> {
     let inputs = driver.inputs();
     thread::spawn(move || {
         for line in io::stdin().lines().map_while(Result::ok) {
-            match serde_json::from_str::<Request>(&line) {
+            match Request::parse(line.as_bytes()) {
                 Ok(request) => _ = inputs.send(Input::Request(request)),
-                Err(error) => eprintln!("not a request: {error}"),
+                Err(error) => eprintln!("{error}"),
             }
         }
         let _has_stopped = inputs.send(Input::Stop);

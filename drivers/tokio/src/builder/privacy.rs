@@ -12,6 +12,14 @@ use crate::saved::Saved;
 use crate::{Error, Proxy, flavour};
 
 impl Builder {
+    /// For the command, where `TOM_NO_STORE=false` wins over the file.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn override_no_store(mut self) -> Self {
+        self.overrides_no_store = true;
+        self
+    }
+
     /// The directory whose settings apply to this node.
     fn settings_dir(&self) -> Option<PathBuf> {
         match (&self.sources.data, &self.identity, &self.identity_file) {
@@ -24,7 +32,7 @@ impl Builder {
 
     pub(super) fn apply_privacy(&mut self) -> Result<(), Error> {
         if let Some(dir) = self.settings_dir() {
-            let saved = Saved::read(&dir)?;
+            let saved = crate::saved::read(&dir)?;
             if matches!(self.proxy, proxy::Choice::AsSaved) {
                 let proxy = Proxy::among(&saved, &dir)?;
                 self.proxy = proxy.map_or(proxy::Choice::Direct, proxy::Choice::Through);
@@ -40,7 +48,7 @@ impl Builder {
     fn obey(&mut self, saved: &Saved) {
         self.contacts_only |= saved.is_on("contacts-only");
         self.hybrid_only |= saved.is_on("hybrid-only");
-        self.only_decisions |= saved.is_on("no-store");
+        self.only_decisions |= saved.is_on("no-store") && !self.overrides_no_store;
         self.connectivity.strict |= saved.is_on("strict");
         self.connectivity.relayed &= !saved.is_on("no-relay");
         self.connectivity.ipv6_only |= saved.is_on("ipv6-only") && !self.stays_on_this_machine();

@@ -74,8 +74,7 @@ async fn carry_out(
 }
 
 fn parse(line: &str, waiting: usize) -> anyhow::Result<Request> {
-    let request: Request =
-        serde_json::from_str(line).map_err(|why| WrongInput(format!("not a request: {why}")))?;
+    let request = Request::parse(line.as_bytes()).map_err(crate::Error::from)?;
     let is_about_streams = matches!(
         request,
         Request::Accept(_)

@@ -8,10 +8,11 @@ use futures_util::stream::FuturesUnordered;
 use futures_util::{FutureExt, StreamExt};
 use tokio_util::either::Either;
 
+use super::Request;
 use super::connection::Connection;
 use super::json::delivery;
-use super::server::{Parsed, address, outgoing, parse};
-use super::{Request, WrongInput};
+use super::server::{Parsed, outgoing, parse, recipient};
+use crate::api::Recipient;
 use crate::{Address, Client, Error, Sending};
 
 /// No further request is read while so many bytes wait to be accepted. The outbox bounds those that are.
@@ -89,7 +90,10 @@ impl Pipeline<'_> {
                 tag: Some(tag),
                 port,
                 require_hybrid,
-            })) => match self.recipient(to).and_then(|to| outgoing(to, &hex, port)) {
+            })) => match self
+                .recipient(to)
+                .and_then(|to| Ok(outgoing(to, &hex, port)?))
+            {
                 Ok(message) => {
                     let message = message.require_hybrid(require_hybrid);
                     let size = message.bytes.len() + OVERHEAD;
@@ -105,7 +109,7 @@ impl Pipeline<'_> {
                             .boxed(),
                     );
                 }
-                Err(wrong) => self.connection.queue_error(Some(tag), wrong.into())?,
+                Err(wrong) => self.connection.queue_error(Some(tag), wrong)?,
             },
             Err(wrong) => self.connection.queue_error(None, wrong.into())?,
             other => return Ok(Some(other)),
@@ -113,13 +117,19 @@ impl Pipeline<'_> {
         Ok(None)
     }
 
-    fn recipient(&mut self, to: String) -> Result<Address, WrongInput> {
-        let key = match &self.recipient {
-            Some((text, key)) if *text == to => *key,
-            _ => address(&to)?,
-        };
-        *self.recipient = Some((to, key));
-        Ok(key)
+    fn recipient(&mut self, to: String) -> anyhow::Result<Recipient> {
+        if let Some((text, address)) = self.recipient
+            && *text == to
+        {
+            // The node has joined by its invite already.
+            return Ok(Recipient {
+                address: *address,
+                peer: None,
+            });
+        }
+        let recipient = recipient(&to)?;
+        *self.recipient = Some((to, recipient.address));
+        Ok(recipient)
     }
 
     async fn answer(&mut self, tag: u64, step: Step) -> std::io::Result<()> {

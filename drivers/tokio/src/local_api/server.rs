@@ -12,7 +12,7 @@ use serde_json::json;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio_util::either::Either;
-use tom_engine::api::{self, Code, Hex};
+use tom_engine::api::{self, Code, Hex, Recipient};
 
 use super::clients::{Activity, Seat};
 use super::connection::Connection;
@@ -214,20 +214,17 @@ pub(super) fn parse(line: &str) -> Parsed {
         Ok(request) => return Ok(Either::Left(request)),
         Err(error) => error,
     };
-    let as_engines = match serde_json::from_str(line) {
+    let as_engines = match api::Request::parse(line.as_bytes()) {
         Ok(request) => return Ok(Either::Right(request)),
         Err(error) => error,
     };
     let why = match serde_json::from_str::<Named>(line) {
         Ok(named) if api::Request::NAMES.contains(&&*named.r#do) => as_engines.to_string(),
         // Each error lists the names of its kind.
-        Ok(named) if !OWN_REQUESTS.contains(&&*named.r#do) => format!("{as_own}; {as_engines}"),
-        _ => as_own.to_string(),
+        Ok(named) if !OWN_REQUESTS.contains(&&*named.r#do) => format!("{as_engines}; {as_own}"),
+        _ => format!("not a request: {as_own}"),
     };
-    Err(Failure::input(
-        Code::Unreadable,
-        format!("not a request: {why}"),
-    ))
+    Err(Failure::input(as_engines.code(), why))
 }
 
 async fn answer(
@@ -257,7 +254,7 @@ async fn answer(
             ..
         } => {
             let wait = Duration::from_millis(wait_ms);
-            let message = outgoing(address(&to)?, &hex, port)?.require_hybrid(require_hybrid);
+            let message = outgoing(recipient(&to)?, &hex, port)?.require_hybrid(require_hybrid);
             return send(client, message, wait, out).await;
         }
         Request::Follow {
@@ -267,7 +264,7 @@ async fn answer(
             trace,
             port,
         } => {
-            let mut message = outgoing(address(&to)?, &hex, port)?;
+            let mut message = outgoing(recipient(&to)?, &hex, port)?;
             (message.lifetime, message.trace) = (life_s.map(Duration::from_secs), trace);
             return follow(client, message, out).await;
         }
@@ -329,6 +326,10 @@ async fn call(
     Ok(out.put(&reply).await?)
 }
 
+pub(super) fn recipient(text: &str) -> Result<Recipient, crate::Error> {
+    Ok(text.parse()?)
+}
+
 pub(super) fn address(text: &str) -> Result<Address, WrongInput> {
     text.parse()
         .map(|api::Address(address)| address)
@@ -351,10 +352,10 @@ fn named_port(name: Option<String>) -> Result<Port, WrongInput> {
 }
 
 pub(super) fn outgoing(
-    to: Address,
+    to: Recipient,
     hex: &str,
     name: Option<String>,
 ) -> Result<Outgoing, WrongInput> {
     let Hex(bytes) = hex.parse().map_err(WrongInput)?;
-    Ok(Outgoing::new(to, bytes).port(named_port(name)?))
+    Ok(Outgoing::for_recipient(to, bytes).port(named_port(name)?))
 }

@@ -77,6 +77,12 @@ impl Pump {
         if reply.is_closed() {
             return;
         }
+        if let Some(peer) = message.peer
+            && peer.address != self.engine.address()
+            && let Err(error) = self.engine.join(*peer)
+        {
+            return self.answer_sender(reply, Err(error));
+        }
         self.last_message_was_alone = self.has_last_message_ended();
         let span =
             |life: Duration| Span::from_millis(u64::try_from(life.as_millis()).unwrap_or(u64::MAX));

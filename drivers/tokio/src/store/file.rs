@@ -322,7 +322,7 @@ fn open_as_found(path: &Path, owner: &PublicKey) -> Result<(Found, Head), Error>
     }
     if head.owner != *owner.as_bytes() {
         let remedy = "restore that identity, or name another file";
-        return Err(refused(path, "it belongs to another identity", remedy));
+        return Err(refused(path, crate::error::OTHER_IDENTITY, remedy));
     }
     Ok((found, head))
 }

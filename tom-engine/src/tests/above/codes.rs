@@ -125,3 +125,15 @@ fn more_paths_than_the_recipient_has_room_for_follow_at_once_and_in_order() {
     let names = Vec::from_iter(net.transfers(3).into_iter().map(|one| one.name));
     assert_eq!(names, Vec::from_iter((0..30).map(|n| n.to_string())));
 }
+
+#[test]
+fn a_read_that_waits_learns_that_its_stream_was_closed() {
+    let mut net = star([1, 3]);
+    net.serve(&[1], false);
+    let connecting = net.begin(1, connect());
+    let stream = net.accept().stream;
+    net.finish(1, connecting).unwrap();
+    let read = net.begin(3, request::StreamRead::new(stream));
+    net.ok(3, request::StreamClose::new(stream));
+    assert_eq!(net.finish(3, read).unwrap_err().code(), Code::StreamClosed);
+}

@@ -4,7 +4,7 @@ import { createHash } from "node:crypto";
 import { type FileHandle, mkdir, open, readdir, readFile, realpath, rename } from "node:fs/promises";
 import { join } from "node:path";
 import { CodedError, messageOf, RequestError } from "../errors.js";
-import { type Change, COPIED, type Store, type StoredRecord } from "../store.js";
+import { type Change, COPIED, SETTINGS, type Store, type StoredRecord } from "../store.js";
 import { isCopy, markOf } from "./copies.js";
 import { codeOf, sync } from "./disk.js";
 import { lock } from "./lock.js";
@@ -42,6 +42,16 @@ function parse(path: string, text: string): Change[] {
   });
 }
 
+/** A file that cannot be read may have a privacy option, so no node starts without it. */
+async function readSettings(folder: string): Promise<StoredRecord[]> {
+  try {
+    return [{ key: SETTINGS, version: 1, expires: null, bytes: await readFile(join(folder, "config.toml")) }];
+  } catch (cause) {
+    if (codeOf(cause) === "ENOENT") return [];
+    throw new CodedError(`cannot read config.toml: ${messageOf(cause)}`, { code: "cannot_start", cause });
+  }
+}
+
 class FileStore implements Store {
   readonly #records = new Map<string, StoredRecord>();
   #file: FileHandle | undefined;
@@ -59,7 +69,7 @@ class FileStore implements Store {
   }
 
   async load(): Promise<StoredRecord[]> {
-    return [...this.#records.values()];
+    return [...this.#records.values(), ...(await readSettings(this.folder))];
   }
 
   write(changes: Change[]): Promise<void> {

@@ -5,7 +5,8 @@ use std::io::{self, IsTerminal};
 use anyhow::ensure;
 use clap::Args;
 use serde_json::json;
-use tom::api::{Hex, Outcome, request};
+use tom::api::{Code, Hex, Outcome, request};
+use tom::local_api::Failure;
 
 use super::stream;
 use super::target::{self, TargetArgs};
@@ -14,7 +15,7 @@ use crate::shared::control::{Connection, add_fields, ask, patience};
 use crate::shared::host::restart;
 use crate::shared::output::say;
 use crate::shared::people::who;
-use crate::shared::{COULD_NOT, Common, DONE, NOT_PROVEN, WrongInput};
+use crate::shared::{COULD_NOT, Common, DONE, NOT_PROVEN};
 
 /// The most bytes in a request.
 const MAX_REQUEST: usize = 120_000;
@@ -49,7 +50,10 @@ pub(crate) struct FindArgs {
 pub(crate) fn request_hex(bytes: Vec<u8>) -> anyhow::Result<Hex> {
     ensure!(
         bytes.len() <= MAX_REQUEST,
-        WrongInput(format!("a request has at most {MAX_REQUEST} bytes"))
+        Failure::input(
+            Code::TooLarge,
+            format!("a request has at most {MAX_REQUEST} bytes")
+        )
     );
     Ok(Hex(bytes))
 }

@@ -148,6 +148,7 @@ fn write_new(path: &Path, bytes: &[u8]) -> anyhow::Result<()> {
 
 /// What is there already is newer.
 fn put_back(path: &Path, saved: &[u8]) -> anyhow::Result<()> {
+    let _turn = tom::folder::take_turn(path).map_err(failed("write", path))?;
     let Ok(newer) = std::fs::read_to_string(path) else {
         return write_new(path, saved);
     };

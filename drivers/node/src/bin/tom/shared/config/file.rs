@@ -99,7 +99,7 @@ fn with_small_booleans(line: &str) -> String {
 }
 
 impl ConfigFile {
-    pub(super) fn missing(dir: &Path) -> Self {
+    fn missing(dir: &Path) -> Self {
         Self {
             path: dir.join(FILE),
             text: None,

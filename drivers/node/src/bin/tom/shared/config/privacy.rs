@@ -10,7 +10,7 @@ use tom::flavour::ROUTER;
 use super::file::{ConfigFile, Entry};
 use super::{COMMAND_LINE, FILE, Setting, node_command, of_last_node, of_this_command};
 use crate::shared::output::say;
-use crate::shared::{Common, WrongInput};
+use crate::shared::{Common, WrongInput, failed};
 
 const SWITCHES: [&str; 9] = [
     "closed",
@@ -102,7 +102,9 @@ pub(crate) fn put_back(common: &Common) -> anyhow::Result<()> {
         return Ok(());
     }
     let command = node_command();
-    let mut file = ConfigFile::missing(&dir);
+    let _turn = tom::folder::take_turn(&path).map_err(failed("write", &path))?;
+    // Another command may have written it meanwhile.
+    let mut file = ConfigFile::read(&dir)?;
     let mut flags = Vec::new();
     for Setting { option, value, .. } in &lost {
         file.set(&command, option, &value.concat());
@@ -122,6 +124,7 @@ pub(crate) fn make_way_for(dir: &Path, in_backup: &[u8]) -> anyhow::Result<()> {
     if !path.exists() {
         return Ok(());
     }
+    let _turn = tom::folder::take_turn(&path).map_err(failed("write", &path))?;
     let here = ConfigFile::read(dir)?.entries(&node_command())?;
     if here.is_empty() {
         return std::fs::remove_file(&path)

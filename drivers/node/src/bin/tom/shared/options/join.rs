@@ -169,6 +169,9 @@ impl Join {
         } else {
             builder.store(store(dir))
         };
+        if std::env::var_os("TOM_NO_STORE").is_some_and(|value| value == "false") {
+            builder = builder.override_no_store();
+        }
         if let Some(listen) = self.listen {
             builder = builder.listen(listen);
         }

@@ -38,6 +38,9 @@ impl Invitees {
 
     /// Notes that the user has made an invite.
     pub(crate) fn expect(dir: &Path) {
+        let Ok(_turn) = tom::folder::take_turn(&dir.join(FILE)).inspect_err(note_unsaved) else {
+            return;
+        };
         let mut invitees = Self::load(dir);
         invitees.expected_until = tom_host::clock::unix().as_secs() + EXPECTED_FOR_SECS;
         invitees.save(dir);
@@ -45,6 +48,9 @@ impl Invitees {
 
     /// Takes these peers, which have dialled this node, for invitees if any are expected.
     pub(crate) fn admit(dir: &Path, callers: impl Iterator<Item = Address>) {
+        let Ok(_turn) = tom::folder::take_turn(&dir.join(FILE)).inspect_err(note_unsaved) else {
+            return;
+        };
         let mut invitees = Self::load(dir);
         if invitees.expected_until <= tom_host::clock::unix().as_secs() {
             return;
@@ -68,9 +74,13 @@ impl Invitees {
             text += &format!("{address}\n");
         }
         if let Err(error) = tom::folder::replace(&dir.join(FILE), &text) {
-            tracing::debug!("the names of those who join will need their marks: {error}");
+            note_unsaved(&error);
         }
     }
+}
+
+fn note_unsaved(error: &std::io::Error) {
+    tracing::debug!("the names of those who join will need their marks: {error}");
 }
 
 #[cfg(test)]

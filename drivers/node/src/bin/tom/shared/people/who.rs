@@ -384,6 +384,7 @@ fn shown(dir: &Path, mut present: Vec<Other>) -> Vec<Other> {
 
 /// Saves the peers that `tom peers` shows, so that their names keep their meaning.
 pub(crate) fn remember(dir: &Path, present: Vec<Other>) -> anyhow::Result<()> {
+    let _turn = tom::folder::take_turn(&dir.join(SHOWN))?;
     let lines = shown(dir, present)
         .into_iter()
         .map(|(address, name)| format!("{address} {name}\n"));
