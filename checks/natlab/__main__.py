@@ -16,7 +16,8 @@ from . import invites, report, sandbox, trials
 from .lab import Lab
 from .network import RESOLVERS, SEED_NETWORKS, Internet
 from .nodes import Programs
-from .rows import ROWS
+from .rendezvous import LINKED_BY_CHANCE, Meeting
+from .rows import ROWS, Story
 from .trials import Result
 
 COMMANDS = """commands:
@@ -47,19 +48,20 @@ def parse() -> argparse.Namespace:
     )
     add = parser.add_argument
     add("command", choices=["measure", "check", "idle", "soak", "shell", "probe"])
-    add("rows", nargs="*", help="default: all for measure and check, else carrier")
+    add("rows", nargs="*", help="default: nearly all for measure and check, else carrier")
     add("--bin", type=Path, default=sandbox.ROOT / "target/debug", help="the programs' folder (target/debug)")
     add("--iroh", action="store_true", help="measure iroh-node in place of tom")
     add("--runs", type=int, default=1, help="runs of each row (1)")
     add("--jobs", type=int, default=32, help="most runs at a time (32)")
-    add("--delay", type=float, default=0, help="ms between any two sites, one way (0)")
-    add("--loss", type=float, default=0, help="percent of packets lost between any two sites (0)")
+    add("--delay", type=float, help="ms between any two sites, one way (0; 50 in the rows meet*)")
+    add("--loss", type=float, help="percent of packets lost between any two sites (0; 2 in the rows meet*)")
     add("--seeds", type=int, choices=range(1, len(SEED_NETWORKS) + 1), metavar="N", default=1, help="public nodes (1)")
     add("--invited", action="store_true", help="the sender first joins by the recipient's invite")
-    add("--settle", type=float, default=1, help="seconds between joining and the first message (1)")
+    add("--settle", type=float, default=1, help="seconds between joining and the first message, or invite and join (1)")
     add("--wait", type=float, default=10, help="seconds to wait for a direct link (10)")
     add("--pause", type=float, default=1, help="seconds of silence before each change of network (1)")
-    add("--rest", type=float, default=600, help="idle: seconds at rest (600)")
+    add("--rest", type=float, default=600, help="idle, meet-absent: seconds at rest (600)")
+    add("--absent", type=float, default=3600, help="meet-absent: seconds before the rest begins (3600)")
     add("--pings", type=int, default=2752, help="soak: how many (2752)")
     add("--change-every", type=float, default=300, help="soak: seconds between address changes (300)")
     add("--logs", type=Path, help="keep each run's logs, last status and result in this folder")
@@ -70,11 +72,13 @@ def parse() -> argparse.Namespace:
     args = parser.parse_intermixed_args()
     only_tom = {name for name, row in ROWS.items() if row.noise or row.changes or row.invite}
     possible = [name for name in ROWS if name not in only_tom or not (args.iroh or args.command == "soak")]
-    args.rows = args.rows or (possible if args.command in ("measure", "check") else ["carrier"])
+    args.rows = args.rows or [name for name in possible if args.command in ROWS[name].default_for] or ["carrier"]
     if unknown := set(args.rows) - set(possible):
         parser.error(f"cannot run {', '.join(unknown)}; choose from {', '.join(possible)}")
     if args.command in ("idle", "shell") and any(ROWS[name].invite for name in args.rows):
         parser.error("the rows with an invite are for measure and check")
+    if args.command == "check" and any("check" not in ROWS[name].default_for for name in args.rows):
+        parser.error("meet-accepting and meet-absent are for measure")
     program = args.bin / ("iroh-node" if args.iroh else "tom")
     if args.command != "probe" and not program.exists():
         parser.error(f"{program} does not exist; build it, or give --bin")
@@ -106,13 +110,22 @@ def run_inside(args: argparse.Namespace, name: str, number: str) -> Result:
         sandbox.prepare(RESOLVERS)
         # By default a node tries no TCP towards the ranges for documentation, which stand for the internet here.
         os.environ["TOM_TCP_FALLBACK"] = "any"
-        internet = Internet(args.delay, args.loss)
+        delay, loss = (50, 2) if row.story else (0, 0)
+        internet = Internet(delay if args.delay is None else args.delay, loss if args.loss is None else args.loss)
         logs = args.logs / f"{name}-{number}" if args.logs else sandbox.FILES
         logs.mkdir(parents=True, exist_ok=True)
+        programs = Programs(args.bin.resolve(), logs, args.log_level, args.home_flags, args.seed_flags)
+        if row.story:
+            meeting = Meeting(row, internet, programs, args.settle, result)
+            try:
+                meeting.play(args.absent, args.rest)
+            finally:
+                (logs / "result.json").write_text(json.dumps(asdict(result)))
+                meeting.inspect()
+            return result
         if row.invite:
             invites.meet(row, internet, args.bin.resolve(), logs, result)
             return result
-        programs = Programs(args.bin.resolve(), logs, args.log_level, args.home_flags, args.seed_flags)
         lab = Lab(row, internet, programs, args.iroh, args.seeds)
         if args.invited:
             trials.invite(lab)
@@ -139,9 +152,11 @@ def run_once(name: str, number: int) -> Result:
     with STARTING:
         time.sleep(STAGGER)
     command = sandbox.isolated(name, str(number), *sys.argv[1:])
-    done = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True)
+    # That row takes over an hour, and prints its progress.
+    errors = None if ROWS[name].story is Story.ABSENT else subprocess.PIPE
+    done = subprocess.run(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=errors, text=True)
     if done.returncode:
-        return Result(error=done.stderr.strip() or f"exit code {done.returncode}")
+        return Result(error=(done.stderr or "").strip() or f"exit code {done.returncode}")
     return Result(**json.loads(done.stdout))
 
 
@@ -164,16 +179,18 @@ def check(name: str) -> bool:
             print(f"{name}: direct {result.direct:.1f} s after the first proof")
         problem = fault(name, result)
         print(f"{name}: try {number} of {tries}: {problem}" if problem else f"{name}: ok", flush=True)
-        if problem != NO_DIRECT_LINK:
+        if problem not in (NO_DIRECT_LINK, LINKED_BY_CHANCE):
             return not problem
     return False
 
 
 def measure(args: argparse.Namespace, pool: ThreadPoolExecutor) -> bool:
     runs = {name: [pool.submit(run_once, name, it + 1) for it in range(args.runs)] for name in args.rows}
-    remarks = [""]
-    print(report.HEADER)
+    remarks, header = [""], ""
     for name, futures in runs.items():
+        if header != report.header(name):
+            header = report.header(name)
+            print(f"\n{header}")
         results = [it.result() for it in futures]
         print(report.table_row(name, results), flush=True)
         remarks += report.remarks(name, results)

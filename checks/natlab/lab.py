@@ -1,6 +1,5 @@
 """One row, built and running: two homes, and the public nodes that both know."""
 
-import json
 import signal
 import time
 
@@ -87,12 +86,5 @@ class Lab:
         self.internet.ip(*(f"link set {seed.host.name} down" for seed in self.seeds))
 
     def inspect(self) -> None:
-        """Saves each node's status beside its log. Fails if a node has ended or counted a bug."""
         for node in (self.a, self.b, *self.seeds):
-            if node.process.poll() is not None:
-                raise Failure(f"node {node.host.name} has ended")
-            if isinstance(node, Tom):
-                status = node.status()
-                node.log.with_suffix(".json").write_text(json.dumps(status))
-                if status["counters"]["bugs"]:
-                    raise Failure(f"node {node.host.name} counted a bug")
+            node.inspect()

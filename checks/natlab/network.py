@@ -39,6 +39,8 @@ class Nat:
     timeout: int = 120
     # The inside has IPv6 only, with a firewall and NAT64.
     ipv6: bool = False
+    # The inside has IPv6 too, with a firewall.
+    dual_stack: bool = False
     inside: str = "192.168"
 
 
@@ -194,8 +196,9 @@ class Router(Host):
     def restart(self) -> None:
         """Comes back with the next public address, and without its mappings."""
         old = self.address
-        last = int(old.rpartition(".")[2])
-        self.address = f"{HOME_NETWORK}.{last + 1 if last % 64 < 62 else last - 60}"
+        network, _, host = old.rpartition(".")
+        last = int(host)
+        self.address = f"{network}.{last + 1 if last % 64 < 62 else last - 60}"
         self.sysctl({"ipv4.conf.wan.promote_secondaries": 1})
         self.ip(f"addr add {self.address}/26 dev wan", f"addr del {old}/26 dev wan")
         self.forget_mappings()
@@ -216,14 +219,16 @@ class Internet(Host):
         self.connect(host, SEED_NETWORKS[index], 0)
         return host
 
-    def home(self, name: str, nats: tuple[Nat, ...]) -> list[Router]:
-        """Routers in a row, the outermost first."""
+    def home(self, name: str, nats: tuple[Nat, ...], network: str = "") -> list[Router]:
+        """Routers in a row, the outermost first. Without a /24 of its own, a home gets a quarter of a shared one."""
         routers: list[Router] = []
         for nat in nats:
             self.routers += 1
             router = Router(f"r{name}{len(routers) or ''}", self.routers, nat)
             if routers:
                 routers[-1].attach(router)
+            elif network:
+                self.connect(router, network, 0)
             else:
                 self.connect(router, HOME_NETWORK, 64 * self.homes)
             if nat.hairpin:
@@ -234,6 +239,13 @@ class Internet(Host):
             routers.append(router)
         self.homes += 1
         return routers
+
+    def add_ipv6(self, router: Router, host: Host) -> None:
+        """Gives the newest home a prefix that an invite takes for public."""
+        lan = f"2a00:{self.homes}::"
+        self.ip(f"route add {lan}/64 dev {router.name}")
+        router.ip(f"addr add {lan}1/64 dev lan", "route add ::/0 dev wan")
+        host.ip(f"addr add {lan}2/64 dev wan", f"route add ::/0 via {lan}1")
 
     def connect(self, host: Host, network: str, base: int) -> None:
         near, far, gateway = host.name, f"{host.name}-wan", f"{network}.{base + 1}"

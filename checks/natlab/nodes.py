@@ -7,6 +7,7 @@ import threading
 import time
 from abc import ABC, abstractmethod
 from collections.abc import Iterator
+from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 from queue import Empty, Queue
@@ -74,6 +75,11 @@ class Node(ABC):
     def has_joined(self) -> bool:
         return True
 
+    def inspect(self) -> None:
+        """Fails if the node has ended."""
+        if self.process.poll() is not None:
+            raise Failure(f"node {self.host.name} has ended")
+
     @abstractmethod
     def send(self, peer: "Node", limit: float) -> bool: ...
 
@@ -108,12 +114,22 @@ class Tom(Node):
         raise Failure(f"node {self.host.name} has ended: {self.log.read_text()[-500:]}")
 
     def follow(self, events: Iterator[Any]) -> None:
-        for event in events:
-            if event.get("event") == "neighbour_up":
-                self.direct_at.setdefault(event["peer"], time.monotonic())
+        # A node may be stopped on purpose. `inspect` finds one that was not.
+        with suppress(Failure, ConnectionError):
+            for event in events:
+                if event.get("event") == "neighbour_up":
+                    self.direct_at.setdefault(event["peer"], time.monotonic())
 
     def status(self) -> Any:
         return next(self.ask(do="status"))
+
+    def inspect(self) -> None:
+        """Also saves the status beside the log, and fails if the node has counted a bug."""
+        super().inspect()
+        status = self.status()
+        self.log.with_suffix(".json").write_text(json.dumps(status))
+        if status["counters"]["bugs"]:
+            raise Failure(f"node {self.host.name} counted a bug")
 
     def remote(self, peer: Node) -> str:
         """The far end of the link to `peer`, if there is one."""

@@ -4,13 +4,20 @@ import math
 from collections import Counter
 from collections.abc import Iterable, Iterator
 
-from .rows import ROWS
+from .rows import ROWS, Story
 from .trials import Result
 
 HEADER = """Times are in ms: median (maximum).
 
 | row | joined | first proof | direct, from the send | from the proof | runs direct | within the goal | messages lost |
 |---|---:|---:|---:|---:|---:|---:|---:|"""
+MEETING_HEADER = """Times are in ms: median (maximum).
+
+| row | from the joiner's start to the proof | within the goal | link back, or reason given | within the goal | runs failed |
+|---|---:|---:|---:|---:|---:|"""
+# Seconds to the first proof through the DHT, and to a new link after both addresses have changed.
+MEETING_GOAL = 30
+RETURN_GOAL = 120
 
 
 def percentile(times: list[float], percent: float) -> str:
@@ -22,7 +29,30 @@ def spread(times: Iterable[float | None]) -> str:
     return f"{percentile(known, 50)} ({percentile(known, 100)})" if known else "never"
 
 
+def header(name: str) -> str:
+    return MEETING_HEADER if ROWS[name].story else HEADER
+
+
+def within(times: list[float | None], goal: float) -> str:
+    return f"{sum(it is not None and it <= goal for it in times)} in {goal:g} s"
+
+
+def meeting_row(name: str, results: list[Result]) -> str:
+    proofs, outcomes = [it.first for it in results], [it.outcome for it in results]
+    cells = [
+        name,
+        spread(proofs),
+        within(proofs, MEETING_GOAL) if any(proofs) else "",
+        spread(outcomes) if any(outcomes) else "",
+        within(outcomes, RETURN_GOAL) if ROWS[name].story is Story.NEW_ADDRESSES else "",
+        f"{sum(bool(it.error) for it in results)} of {len(results)}",
+    ]
+    return f"| {' | '.join(cells)} |"
+
+
 def table_row(name: str, results: list[Result]) -> str:
+    if ROWS[name].story:
+        return meeting_row(name, results)
     goal = ROWS[name].goal
     direct = [it.direct for it in results if it.direct is not None]
     messages = [time for it in results for time in (it.first, *it.pings, *it.next_message)]

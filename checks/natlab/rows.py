@@ -1,7 +1,7 @@
 """The pairs of homes, and what must hold for each."""
 
-from dataclasses import dataclass
-from enum import Enum
+from dataclasses import dataclass, replace
+from enum import Enum, auto
 
 from .network import Nat, Ports
 
@@ -12,6 +12,7 @@ CARRIER = (Nat(timeout=30, inside="100.64"), Nat(timeout=30))
 ACCEPTING = (Nat(accepts=True),)
 BLOCKED = (Nat(blocks_udp=True),)
 IPV6 = (Nat(ipv6=True),)
+SYMMETRIC_AND_IPV6 = (Nat(Ports.RANDOM, dual_stack=True),)
 
 
 class Change(Enum):
@@ -23,6 +24,18 @@ class Change(Enum):
     WIFI = "back to Wi-Fi"
     SLEEP = "sleeps 40 s"
     UNBLOCK = "UDP unblocked"
+
+
+class Story(Enum):
+    """What happens to two homes that have only an invite and the DHT."""
+
+    MEET = auto()
+    NEW_ADDRESSES = auto()
+    NEED_RELAY = auto()
+    NO_DHT = auto()
+    AWAY = auto()
+    NOT_CHOSEN = auto()
+    ABSENT = auto()
 
 
 @dataclass(frozen=True)
@@ -41,12 +54,19 @@ class Row:
     changes: tuple[tuple[str, Change], ...] = ()
     # The homes meet by a's invite, and know no seed.
     invite: bool = False
+    story: Story | None = None
+    # The commands that run this row when none is named.
+    default_for: tuple[str, ...] = ("measure", "check")
 
     @property
     def has_random_ports(self) -> bool:
         """Whether a node is ever behind a NAT that draws its ports at random, as that of mobile data does."""
         is_mobile = any(change is Change.MOBILE for _, change in self.changes)
         return is_mobile or any(nat.ports is Ports.RANDOM for nat in self.a + self.b)
+
+
+def meeting(story: Story, a: tuple[Nat, ...] = RESTRICTED, b: tuple[Nat, ...] = RESTRICTED) -> Row:
+    return Row(a, b, goal=None, invite=True, story=story)
 
 
 ROWS = {
@@ -78,4 +98,16 @@ ROWS = {
     "timeout": Row(changes=(("a", Change.FORGET), ("b", Change.FORGET))),
     "mobile": Row(changes=(("a", Change.MOBILE), ("a", Change.WIFI), ("b", Change.MOBILE), ("b", Change.WIFI))),
     "sleep": Row(changes=(("a", Change.SLEEP),)),
+    "meet": meeting(Story.MEET),
+    "meet-carrier": meeting(Story.MEET, CARRIER, CARRIER),
+    "meet-ipv6": meeting(Story.MEET, SYMMETRIC_AND_IPV6, SYMMETRIC_AND_IPV6),
+    "meet-random-maker": meeting(Story.MEET, a=SYMMETRIC),
+    "meet-random-joiner": meeting(Story.MEET, b=SYMMETRIC),
+    "meet-accepting": replace(meeting(Story.MEET, a=ACCEPTING), default_for=("measure",)),
+    "meet-off": meeting(Story.NOT_CHOSEN),
+    "meet-no-dht": meeting(Story.NO_DHT),
+    "meet-away": meeting(Story.AWAY),
+    "meet-random-both": meeting(Story.NEED_RELAY, SYMMETRIC, SYMMETRIC),
+    "meet-restart": meeting(Story.NEW_ADDRESSES),
+    "meet-absent": replace(meeting(Story.ABSENT), default_for=()),
 }

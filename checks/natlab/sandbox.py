@@ -54,13 +54,13 @@ def run(command: str, stdin: str = "") -> str:
     return done.stdout
 
 
-def wait_until(condition: Callable[[], object], limit: float = PATIENCE) -> bool:
+def wait_until(condition: Callable[[], object], limit: float = PATIENCE, pause: float = 0) -> bool:
     started = time.monotonic()
     while not condition():
         waited = time.monotonic() - started
         if waited > limit:
             return False
-        time.sleep(min(0.25, 0.005 + waited / 10))
+        time.sleep(pause or min(0.25, 0.005 + waited / 10))
     return True
 
 

@@ -25,6 +25,8 @@ class Result:
     # For each change: the next message, and the first one that is direct again.
     next_message: list[float | None] = field(default_factory=list)
     direct_again: list[float | None] = field(default_factory=list)
+    # In a row with a story: until the link is back, or the node says why there is none.
+    outcome: float | None = None
     notes: list[str] = field(default_factory=list)
 
 
