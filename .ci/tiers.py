@@ -74,7 +74,7 @@ def waiting_jobs() -> list[Job]:
     found = [waiting(step) for step in ("examples", "recording", "api", "wheel", "nat_smoke")]
     # In the main queue it would run last, and leave a core idle.
     found.append(waiting("conformance released"))
-    found.append(waiting("matrix", "javascript_build"))
+    found += [waiting(step, "javascript_build") for step in ("matrix", "doors")]
     found += [waiting(step, "firmware_builds") for step in ("footprint", "sensor")]
     for release, check in compat_checks():
         if check not in ("features", "browser"):

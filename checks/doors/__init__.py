@@ -1,0 +1,1 @@
+"""One table of situations, run against each way to use a node. See README.md."""

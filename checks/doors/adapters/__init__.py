@@ -1,0 +1,1 @@
+"""What turns an order of a situation into the use of one door."""

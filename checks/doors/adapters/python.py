@@ -1,0 +1,73 @@
+"""The door Python: `python.py FOLDER LISTEN SECRET`, run by an interpreter that has the wheel."""
+
+import asyncio
+import json
+import sys
+from contextlib import suppress
+from typing import Any
+
+from tom_protocol import Client, CodedError
+
+# A service ends when its object is collected.
+services: list[object] = []
+
+
+async def take_and_stop(node: Client) -> str:
+    async with node.hold() as message:
+        closing = asyncio.create_task(node.close(timeout=120))
+        await asyncio.sleep(0.3)
+    await closing
+    return str(message.text)
+
+
+async def obey(node: Client, order: Any) -> object:
+    match order["do"]:
+        case "send":
+            await node.send(order["to"], order["text"].encode(), timeout=order["wait_ms"] / 1000)
+        case "take":
+            return (await node.receive()).text
+        case "fail":
+            with suppress(ZeroDivisionError):
+                async with node.hold():
+                    raise ZeroDivisionError
+        case "take_and_stop":
+            return await take_and_stop(node)
+        case "stop":
+            await node.close()
+        case "invite":
+            return {"invite": await node.invite()}
+        case "join":
+            await node.join(order["invite"])
+        case "serve":
+            services.append(await node.serve(order["service"]))
+        case "call":
+            data, timeout = bytes.fromhex(order["hex"]), order["deadline_ms"] / 1000
+            await node.call_service(order["service"], data, to=order["to"], grant=order.get("grant"), timeout=timeout)
+        case "send_file":
+            return {"id": (await node.send_file(order["to"], order["path"])).id.hex()}
+        case _:
+            return await node.call(order)
+    return None
+
+
+def say(answer: object) -> None:
+    if isinstance(answer, CodedError):
+        answer = {"error": str(answer), "code": answer.code, "retry": answer.retry}
+    print(json.dumps(answer), flush=True)
+
+
+async def main(folder: str, listen: str, secret_hex: str) -> None:
+    async with Client(folder, listen=listen or None, secret=bytes.fromhex(secret_hex) or None) as node:
+        say(None)
+        while line := await asyncio.to_thread(sys.stdin.readline):
+            try:
+                say(await obey(node, json.loads(line)))
+            except CodedError as error:
+                say(error)
+
+
+if __name__ == "__main__":
+    try:
+        asyncio.run(main(*sys.argv[1:]))
+    except CodedError as refusal:
+        say(refusal)

@@ -1,0 +1,90 @@
+"""Each form of an invite, and each use of one."""
+
+from collections.abc import Callable
+from functools import partial
+from urllib.parse import quote
+
+from ..adapters.door import HOST
+from ..adapters.local_api import LocalApi
+from ..scene import ABSENT, Scene, deliver
+from ..table import situation
+from ..verdicts import code_of, expect, until
+
+PAGE = "https://example.org/chat/"
+DEAD_PLACE = f"{HOST}:9"
+Form = Callable[[LocalApi], str]
+
+
+def place_of(peer: LocalApi) -> str:
+    return str(peer.ask("invite")["places"][0])
+
+
+FORMS: dict[str, Form] = {
+    "plain": lambda peer: peer.invite,
+    "pasted with brackets and line breaks": lambda peer: f" <{peer.invite[:40]}\r\n> {peer.invite[40:]}>\n",
+    "in a page's link": lambda peer: f"{PAGE}#{peer.invite}",
+    "in an escaped link": lambda peer: f"{PAGE}#{quote(peer.invite, safe='')}",
+    "with the commas of release 0.1": lambda peer: f"tom://{peer.address}@{DEAD_PLACE},{place_of(peer)}?name=Ann",
+    "as ADDRESS@HOST:PORT": lambda peer: f"{peer.address}@{place_of(peer)}",
+}
+BROKEN = {
+    "cut in its address": f"tom://{ABSENT[:30]}",
+    "cut before its port": f"tom://{ABSENT}@{HOST}",
+    "mistyped, in a link": f"{PAGE}#tom://{ABSENT[:-1]}q@{DEAD_PLACE}",
+}
+
+
+def names_and_reaches(form: Form, scene: Scene) -> None:
+    door, peer = scene.door, scene.stranger()
+    expect("the holder of a grant", door.ask("grant", holder=form(peer), service="web")["holder"], peer.address)
+    deliver(door, peer, form(peer))
+
+
+def is_refused(invite: str, scene: Scene) -> None:
+    expect("the code of a send", code_of(lambda: scene.door.send(invite, "hello")), "bad_invite")
+
+
+for name, form in FORMS.items():
+    situation(f"invite {name}")(partial(names_and_reaches, form))
+for name, broken in BROKEN.items():
+    situation(f"invite {name}", shared=True)(partial(is_refused, broken))
+
+
+@situation("address pasted with a space and a line break", shared=True)
+def pasted_address(scene: Scene) -> None:
+    deliver(scene.door, scene.friend, f" {scene.friend.address}\n")
+
+
+@situation("invite whose only way is `via`")
+def via(scene: Scene) -> None:
+    relay, peer = scene.stranger(), scene.stranger()
+    deliver(peer, relay)
+    deliver(scene.door, peer, f"tom://{peer.address}@{DEAD_PLACE}?via={relay.address}@{place_of(relay)}")
+
+
+@situation("invite to join by", command="the command joins only at its start, or by writing to an invite")
+def join(scene: Scene) -> None:
+    peer = scene.stranger()
+    scene.door.ask("join", invite=f"{PAGE}#{peer.invite}")
+    deliver(scene.door, peer, peer.address)
+
+
+@situation("invite for a call, a file and a group")
+def other_recipients(scene: Scene) -> None:
+    door, provider, recipient, member = scene.door, scene.stranger(), scene.stranger(), scene.stranger()
+    expect("the provider's answer", code_of(lambda: door.call(f"{PAGE}#{provider.invite}", "none")), "no_service")
+    door.ask("send_file", to=f"{PAGE}#{recipient.invite}", path=str(scene.file()))
+    until("the offer", lambda: recipient.ask("transfers"))
+    door.ask("invite_member", group=door.ask("create_group", name="club")["group"], address=f"{PAGE}#{member.invite}")
+    until("the invitation", lambda: member.ask("groups"))
+
+
+@situation("invite for a name, a grant or a block dials nobody")
+def dials_nobody(scene: Scene) -> None:
+    door, peer = scene.door, scene.stranger()
+    door.ask("set_name", address=peer.invite, name="Ben")
+    door.ask("grant", holder=peer.invite, service="web")
+    door.ask("block", address=peer.invite)
+    # A dial would have had as long as this later one.
+    deliver(door, scene.stranger())
+    expect("the links of the invite's maker", peer.ask("status")["links"], [])
