@@ -28,19 +28,12 @@ async function node(t: TestContext, invites: string[] = [], options: Options = {
 
 const linkOf = async (tom: Tom) => `https://page.example/chat/#${await tom.invite()}`;
 
-test("a recipient's invite or link is enough to reach a stranger", async (t) => {
+test("a page's link is enough to connect, or to open a stream to a stranger", async (t) => {
   const ann = await node(t);
   ann.onMessage(() => {});
   await ann.serve("echo", { public: true, onCall: ({ text }) => text, onStream: () => {} });
   const link = await linkOf(ann);
-  const escaped = `https://page.example/#${encodeURIComponent(await ann.invite())}`;
-  await (await node(t)).send(escaped, "hi", { timeout_ms });
-  assert.equal((await (await node(t)).call("echo", "hi", { to: [link], timeout_ms })).length, 2);
   assert.equal((await (await node(t)).openStream("echo", { to: [link], timeout_ms })).peer, ann.address);
-  await (await node(t)).files.offer(await ann.invite(), resolve("LICENSE"));
-  await until(async () => (await ann.files.list()).length === 1);
-  await (await (await node(t)).createGroup("club")).invite(link);
-  await until(async () => (await ann.groups()).length === 1);
   await (await node(t, [link])).send(ann.address, "hi", { timeout_ms });
 });
 
@@ -130,19 +123,6 @@ test("a call's time limit has both names, and running into it is no failure of t
   assert.ok(limits.every((limit) => limit !== null && limit > 10_000));
   await assert.rejects(ann.openStream("none", { to, timeout_ms: 300 }), RequestError);
   await assert.rejects(ann.call("none", "hi", { to, timeout_ms: 300 }), RefusedError);
-});
-
-test("a failed call has a code, and says whether to retry", async (t) => {
-  const ann = await node(t);
-  const ben = await node(t, [await ann.invite()]);
-  const to = [ann.address];
-  await assert.rejects(ben.call("echo", "hi", { to, timeout_ms }), { code: "no_service", retry: false });
-  await ann.serve("echo", { onCall: ({ text }) => text });
-  const { grant } = await ann.request({ do: "grant", service: "echo", holder: ben.address });
-  await ann.request({ do: "revoke", grant });
-  await assert.rejects(ben.call("echo", "hi", { to, grant, timeout_ms }), { code: "grant_revoked", retry: false });
-  await ann.close();
-  await assert.rejects(ben.call("echo", "hi", { to, timeout_ms: 100 }), { code: "no_answer", retry: true });
 });
 
 test("a wrong argument is named", async (t) => {

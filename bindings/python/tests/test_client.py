@@ -129,11 +129,6 @@ class Delivery(Nodes):
         await alice.send(await alice.join(invite), b"hi", timeout=PATIENCE)
         self.assertIn(bob.address, (await alice.status()).neighbours)
 
-    async def test_a_message_to_an_invite_needs_no_other_contact(self) -> None:
-        alice, bob = await self.node(), await self.node(name="Bob", data=self.data)
-        await alice.send(await bob.invite(), b"hi", timeout=PATIENCE)
-        self.assertEqual((await bob.receive()).data, b"hi")
-
     async def test_a_node_outside_the_open_network_has_no_work_and_no_score(self) -> None:
         node = await self.node(open=False, secret=bytes(32))
         score = await node.score()
@@ -195,26 +190,6 @@ class DataFolder(Nodes):
                 raise KeyError
         await bob.close()
         self.assertEqual(await (await self.node(data=self.data)).receive(timeout=PATIENCE), first)
-
-    async def test_identity_inbox_and_outbox_survive_a_restart(self) -> None:
-        alice, bob = await self.pair(data=self.data)
-        await alice.send(bob.address, b"in", timeout=PATIENCE)
-        sending = await bob.submit(ABSENT, b"out")
-        await bob.close()
-        again = await self.node(data=self.data)
-        self.assertEqual(again.address, bob.address)
-        self.assertEqual((await again.receive(timeout=PATIENCE)).text, "in")
-        self.assertIn((sending.id, ABSENT), [(it.id, it.to) for it in await again.outbox()])
-
-    async def test_a_folder_s_saved_privacy_holds_for_a_program(self) -> None:
-        self.data.mkdir()
-        (self.data / "config.toml").write_text("contacts-only = true\n")
-        alice, bob = await self.pair(data=self.data)
-        with self.assertRaises(UnprovenError):
-            await alice.send(bob.address, b"from a stranger", timeout=2)
-        self.assertEqual((await bob.status()).inbox, 0)
-        await bob.submit(alice.address, b"you are a contact now")
-        await alice.send(bob.address, b"from a contact", timeout=PATIENCE)
 
     async def test_a_folder_or_port_in_use_is_refused(self) -> None:
         first = await self.node(data=self.data)

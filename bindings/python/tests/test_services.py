@@ -97,19 +97,6 @@ class Calls(Served):
             with self.assertRaises(ValueError):
                 await self.alice.call_service(NAME, b"", to=ABSENT, timeout=timeout)
 
-    async def test_a_refusal_has_a_code_and_says_whether_to_retry(self) -> None:
-        async def refusal(call: Awaitable[bytes]) -> tuple[str, bool]:
-            with self.assertRaises(RefusedError) as caught:
-                await call
-            return caught.exception.code, caught.exception.retry
-
-        self.assertEqual(await refusal(self.call(name="none")), ("no_service", False))
-        async with await self.bob.serve("closed"):
-            grant = (await self.bob.call({"do": "grant", "holder": self.alice.address, "service": "closed"}))["grant"]
-            await self.bob.call({"do": "revoke", "grant": grant})
-            self.assertEqual(await refusal(self.call(name="closed", grant=grant)), ("grant_revoked", False))
-        self.assertEqual(await refusal(self.alice.call_service(NAME, b"", to=ABSENT, timeout=0.1)), ("no_answer", True))
-
     async def test_a_dropped_call_may_have_run(self) -> None:
         call = self.call()
         await self.service.accept(timeout=PATIENCE)

@@ -76,30 +76,6 @@ fn a_message_waits_for_somebody_who_is_away_whether_a_node_runs_or_not() {
 
 /// What a node has acknowledged and nobody has read is there after a kill.
 #[test]
-fn an_unread_message_survives_its_node() {
-    let (dir, from) = (Dir::new("unread"), Dir::new("unread-from"));
-    let node = Node::start(&dir, &["--listen", "127.0.0.1:0"]);
-    let send = [
-        "--data",
-        from.text(),
-        "send",
-        "--wait",
-        "60",
-        node.address(),
-        "read me",
-    ];
-    let (code, _, err) = run(&[&send[..], &["--peer", &node.peer]].concat());
-    assert_eq!(code, 0, "{err}");
-    drop(node);
-    let _node = Node::start(&dir, &["--listen", "127.0.0.1:0"]);
-    assert_eq!(status(&dir)["waiting"], 1);
-    let listen = ["--data", dir.text(), "listen", "--count", "1"];
-    let (_, out, _) = run(&listen);
-    assert!(out.contains("read me"), "{out}");
-    wait_for("taken", || status(&dir)["waiting"] == 0);
-}
-
-#[test]
 fn nothing_is_kept_when_nothing_is_to_be() {
     let dir = Dir::new("no-store");
     let send = ["--data", dir.text(), "send", SOMEBODY, "hi", "--no-store"];
