@@ -18,6 +18,7 @@ use crate::context::Context;
 use crate::directory::{Directory, Finding, Name};
 use crate::sorted::{SortedMap, SortedSet};
 use crate::streams::{Failure, Kind, MAX_CHUNK, Open, Reason, StreamId, Streams, is_within_share};
+use crate::wire::hash;
 use crate::wire::name::ServiceId;
 
 /// The most calls and connections that the application may have under way.
@@ -176,7 +177,13 @@ impl Attempt {
         let places = (0..count).map(|place| (turn % count + place) % count);
         if let Some(first) = places.min_by_key(|place| loads.get(&self.untried[*place])) {
             *loads.entry(self.untried[first]).or_default() += 1;
-            self.untried.rotate_left(first);
+            self.untried.swap(0, first);
+        }
+        // In one order for all, a dead provider's whole share would go to the next.
+        let draws = hash(&[&(turn as u64).to_le_bytes()]);
+        for (place, draw) in (1..count).zip(draws) {
+            self.untried
+                .swap(place, place + usize::from(draw) % (count - place));
         }
     }
 
@@ -278,7 +285,12 @@ impl Attempt {
             self.ask_at = now.plus(NEXT_AFTER);
         }
         if let Some(opened) = self.opened {
-            let stream = streams.get(opened.stream);
+            let mut stream = streams.get(opened.stream);
+            let has_others = !self.untried.is_empty() || !self.asked.is_empty();
+            if let Some(stream) = stream.as_mut().filter(|_| has_others && self.may_repeat()) {
+                let half_of_rest = Span::from_millis(self.deadline.since(now).as_millis() / 2);
+                stream.probe_after(now, half_of_rest.max(FRESH));
+            }
             let silence = stream.map_or(Span::ZERO, |stream| stream.silence(now));
             if is_due && silence >= FRESH {
                 // If it has lost the session, this brings a new one.

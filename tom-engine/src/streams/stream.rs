@@ -220,6 +220,14 @@ impl Stream {
         }
     }
 
+    /// Asks whether the peer is there, if it has been silent for so long. Spec SRV-27.
+    pub(crate) fn probe_after(&mut self, now: Instant, silence: Span) {
+        if self.is_all_proven() && now.since(self.heard) >= silence {
+            self.owes_credit = true;
+            self.moved = now;
+        }
+    }
+
     /// Why nothing more can be read, once all that has arrived has been. Spec STR-14.
     pub(crate) fn read_failure(&self) -> Option<Failure> {
         let has_more = self.incoming.available() > 0 || self.incoming.is_complete();

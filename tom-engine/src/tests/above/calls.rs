@@ -256,3 +256,72 @@ fn a_node_that_is_about_to_stop_leaves_the_directory() {
     assert_eq!(find(&mut net, "echo", &[]), [address(1)]);
     assert_eq!(find(&mut net, &owned, &[]), []);
 }
+
+/// Each of these nodes lists `echo`.
+fn pool(workers: Range<u8>) -> Net {
+    let mut net = ring();
+    for worker in workers {
+        net.ok(
+            worker,
+            request::Serve::new("echo".into()).public(true).list(true),
+        );
+    }
+    net.run(5);
+    net
+}
+
+/// Accepts the calls that wait at a worker, and returns their streams.
+fn take_calls(net: &mut Net, worker: u8) -> Vec<u64> {
+    let mut streams = Vec::new();
+    loop {
+        let id = net.begin(worker, request::Accept::new("echo".into()));
+        if !net.has_reply(worker, id) {
+            net.host(worker).engine.cancel(id);
+            return streams;
+        }
+        streams.push(reply_of!(Accepted, net.finish(worker, id)).stream);
+    }
+}
+
+#[test]
+fn the_living_workers_share_the_calls_of_dead_ones_that_are_still_listed() {
+    for dead in 3..7 {
+        let mut net = pool(2..7);
+        net.stop(2);
+        net.stop(dead);
+        for _ in 0..45 {
+            net.begin(1, call(b"job").to(Vec::new()));
+        }
+        net.run(8);
+        let living = (3..7).filter(|worker| *worker != dead);
+        let shares: Vec<_> = living
+            .map(|worker| take_calls(&mut net, worker).len())
+            .collect();
+        assert_eq!(shares.iter().sum::<usize>(), 45);
+        assert!(shares.iter().all(|share| *share <= 22), "{shares:?}");
+    }
+}
+
+#[test]
+fn an_idempotent_call_leaves_a_dead_worker_in_time_and_stays_with_a_slow_one() {
+    for dies in [true, false] {
+        let mut net = pool(3..5);
+        let id = net.begin(
+            1,
+            call(b"job")
+                .to(vec![address(3), address(4)])
+                .idempotent(true),
+        );
+        let first = net.accept().stream;
+        net.run(1);
+        if dies {
+            net.stop(3);
+        }
+        net.run(7);
+        let second = take_calls(&mut net, 4).pop();
+        assert_eq!(second.is_some(), dies);
+        let (worker, stream) = second.map_or((3, first), |stream| (4, stream));
+        net.ok(worker, request::ReplyTo::new(stream, Hex(vec![1])));
+        assert_eq!(net.outcome(1, id), Outcome::Replied);
+    }
+}
