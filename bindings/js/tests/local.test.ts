@@ -32,7 +32,7 @@ async function running(t: TestContext, ...flags: string[]) {
 }
 
 async function attached(t: TestContext, path: string): Promise<Tom> {
-  const tom = await attach(path);
+  const tom = await attach(path, { onStop: () => {} });
   t.after(() => tom.close());
   return tom;
 }
@@ -104,7 +104,7 @@ test("calls, streams, topics, groups and files work through a running node", asy
 
   const [ours, theirs] = [await ann.subscribe("news"), await ben.subscribe("news")];
   const next = ours[Symbol.asyncIterator]().next();
-  await until(async () => (await ours.peers()) && theirs.peers());
+  await Promise.all([ours, theirs].map((topic) => topic.waitForPeer({ timeout_ms })));
   await theirs.publish("extra");
   assert.equal((await next).value.text, "extra");
   await ours.close();
@@ -150,4 +150,16 @@ test("a running node is reached over TCP, if it shows its token", async (t) => {
   const access = { ...JSON.parse(await readFile(file, "utf8")), node_token: "0".repeat(64) };
   await writeFile(wrong, JSON.stringify(access), { mode: 0o600 });
   await assert.rejects(attach(wrong), /has taken the node's port/);
+});
+
+test("a program that only serves ends with an error when its node stops", async (t) => {
+  const { data, child } = await running(t);
+  const source = `const { attach } = await import("${import.meta.resolve("tom-sdk/local")}");
+    await (await attach(${JSON.stringify(data)})).serve("echo", { onCall: ({ text }) => text });
+    console.log("serving");`;
+  const worker = start(t, process.execPath, ["--input-type=module", "--eval", source]);
+  await until(() => worker.lines.includes("serving"));
+  child.kill();
+  await until(() => worker.child.exitCode !== null);
+  assert.equal(worker.child.exitCode, 1);
 });

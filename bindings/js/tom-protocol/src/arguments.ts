@@ -41,6 +41,7 @@ export function blameField(request: Request, error: unknown): never {
   if (!(error instanceof RequestError) || error.code !== "unreadable") throw error;
   if (typeof request?.do !== "string")
     throw new RequestError("`request` must be an object with the field `do`", true, "unreadable");
+  if (error.message.includes("missing field")) throw error;
   const kinds = { ...FIELDS, ...EXCEPTIONS[request.do] };
   checkKinds(request, kinds);
   const why = error.message.slice(error.message.indexOf(":") + 1).trim();

@@ -4,7 +4,7 @@ import { blameField, checkKinds } from "./arguments.js";
 import { type Bytes, concat, toBytes, toHex, toText } from "./bytes.js";
 import { type Disk, runJob } from "./disk.js";
 import { Engine, type Feed, type Heading, type Output } from "./engine.js";
-import { ClosedError, messageOf, RequestError } from "./errors.js";
+import { ClosedError, CodedError, messageOf, RequestError } from "./errors.js";
 import type { Network } from "./platform.js";
 import { COPIED, SETTINGS, type Store, Writer } from "./store.js";
 
@@ -111,6 +111,8 @@ export class Node {
       return node;
     } catch (error) {
       await node.close();
+      // The engine gives only a text for a start that it refuses.
+      if (messageOf(error).startsWith("config.toml")) throw new CodedError(messageOf(error), { code: "cannot_start" });
       throw error;
     }
   }

@@ -1,7 +1,10 @@
 /** What the parts of the SDK share: the node's requests and notices. */
 
-import { type Answer, type api, ClosedError } from "tom-protocol";
+import { type Answer, type api, ClosedError, CodedError } from "tom-protocol";
+import { readOptions, timeLimit } from "./arguments.js";
 import type { Notice } from "./backend.js";
+
+const LOOK_EVERY_MS = 100;
 
 /** The options of whatever waits for others. */
 export interface Waiting {
@@ -51,6 +54,21 @@ export function pauseUntil(until: number, signal?: AbortSignal): { woken: Promis
     signal?.addEventListener("abort", wake);
   });
   return { woken, wake };
+}
+
+/** Looks until something holds that no event reports. If the time is up, it throws with this code. */
+export async function waitUntil(
+  holds: (signal?: AbortSignal) => Promise<unknown>,
+  options: Waiting,
+  code: api.Code,
+  why: string,
+): Promise<void> {
+  const { timeout_ms, signal } = readOptions(options, "timeout_ms", "signal");
+  const until = performance.now() + timeLimit(timeout_ms);
+  while (!(await holds(signal))) {
+    if (performance.now() >= until) throw new CodedError(why, { code });
+    await pause(LOOK_EVERY_MS);
+  }
 }
 
 /** Repeats a request that changes nothing for as long as the node moves to another tab. */

@@ -14,7 +14,7 @@ import { type Backend, type Notice, type Options, startNode } from "./backend.js
 import { Files } from "./files.js";
 import { Group } from "./groups.js";
 import { type Handler, Inbox } from "./inbox.js";
-import { type Link, patiently, pause, pauseUntil, type Waiting } from "./link.js";
+import { type Link, patiently, pauseUntil, type Waiting, waitUntil } from "./link.js";
 import { enterRoom, type Room, type RoomOptions } from "./room/room.js";
 import * as services from "./services.js";
 import { shareNode } from "./tabs/shared.js";
@@ -53,7 +53,6 @@ export class UnprovenError extends CodedError {
 const MAX_STATES = 2_048;
 /** With the node's own 2 s, this fits into the 10 s that a container usually gets to stop. */
 const DRAIN_MS = 5_000;
-const LOOK_EVERY_MS = 100;
 
 /** A node, as {@link connect} returns it. */
 export class Tom {
@@ -113,18 +112,15 @@ export class Tom {
   }
 
   /**
-   * Waits until the node has its place in the network, so that others find it by its address, and it finds services
-   * and topics. Throws with the code `awaits_route` if the time is up; the node goes on trying.
+   * Waits until the node has its place in the network, so that others find it by its address, and it can look for
+   * services and topics. Throws with the code `awaits_route` if the time is up; the node goes on trying.
    */
-  async online(options: Waiting = {}): Promise<void> {
-    const { timeout_ms, signal } = readOptions(options, "timeout_ms", "signal");
-    const until = performance.now() + timeLimit(timeout_ms);
-    for (; ; await pause(LOOK_EVERY_MS)) {
+  online(options: Waiting = {}): Promise<void> {
+    const isOnline = async (signal?: AbortSignal) => {
       const { network } = await patiently(this.#link, { do: "status" }, signal);
-      if (network.neighbours > 0 && (network.homes > 0 || network.in_ring || network.no_room)) return;
-      if (performance.now() >= until)
-        throw new CodedError("the node is not in the network yet", { code: "awaits_route" });
-    }
+      return network.neighbours > 0 && (network.homes > 0 || network.in_ring || network.no_room);
+    };
+    return waitUntil(isOnline, options, "awaits_route", "the node is not in the network yet");
   }
 
   /**

@@ -1,5 +1,5 @@
 import { type Bytes, fromHex, toHex } from "tom-protocol";
-import { afterRestart, type Link, unlessEnded } from "./link.js";
+import { afterRestart, type Link, unlessEnded, type Waiting, waitUntil } from "./link.js";
 
 export interface Publication {
   /** The address that signed the publication. */
@@ -14,6 +14,8 @@ export interface Topic extends AsyncIterable<Publication> {
   publish(data: string | Uint8Array, grant?: string): Promise<void>;
   /** The number of subscribers that this node exchanges publications with. While it is 0, nobody receives them. */
   peers(): Promise<number>;
+  /** Waits until that number is above 0. Throws with the code `awaits_peer` if the time is up. */
+  waitForPeer(options?: Waiting): Promise<void>;
   close(): Promise<void>;
 }
 
@@ -24,11 +26,14 @@ export async function subscribe(link: Link, name: string, secret: string | undef
   const unlisten = link.listen((notice) => {
     if ("restarted" in notice) void renew().catch(() => {});
   });
+  const peers = async (signal?: AbortSignal) =>
+    (await link.request({ do: "subscriptions" }, signal)).find((it) => it.topic === topic)?.peers ?? 0;
   return {
     async publish(data, grant) {
       await link.request({ do: "publish", topic, hex: toHex(data), grant });
     },
-    peers: async () => (await link.request({ do: "subscriptions" })).find((it) => it.topic === topic)?.peers ?? 0,
+    peers: () => peers(),
+    waitForPeer: (options = {}) => waitUntil(peers, options, "awaits_peer", "no other subscriber was found"),
     async close() {
       if (ending.signal.aborted) return;
       ending.abort();

@@ -48,6 +48,7 @@ class LocalNode implements Backend {
   constructor(
     private readonly access: Access,
     private readonly notify: (notice: Notice) => void,
+    private readonly onStop: (error: Error) => void,
   ) {}
 
   get secret(): never {
@@ -140,9 +141,9 @@ class LocalNode implements Backend {
     void connection.ended.then(() => {
       if (this.#closed) return;
       this.#closed = new ClosedError("the node has stopped, or has closed the connection");
-      console.error(this.#closed.message);
       this.notify({ closing: true });
       this.#hangUp();
+      this.onStop(this.#closed);
     });
     return connection;
   }
@@ -211,11 +212,15 @@ class LocalNode implements Backend {
   }
 }
 
-export async function useRunningNode(path: string, notify: (notice: Notice) => void): Promise<Backend> {
+export async function useRunningNode(
+  path: string,
+  notify: (notice: Notice) => void,
+  onStop: (error: Error) => void,
+): Promise<Backend> {
   const access = await findNode(path).catch((cause) => {
     throw new ClosedError(`no node is found at ${path}: ${cause.message}`, { cause });
   });
-  const node = new LocalNode(access, notify);
+  const node = new LocalNode(access, notify, onStop);
   try {
     await node.start();
   } catch (error) {
