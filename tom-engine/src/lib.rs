@@ -106,6 +106,7 @@ pub mod people;
 #[doc(hidden)]
 pub mod planted;
 mod ports;
+mod rendezvous;
 mod rooms;
 mod safety_number;
 #[doc(hidden)]
@@ -135,6 +136,8 @@ pub use output::{
     FileAnswer, FileError, FileJob, FileKind, FileStep, Found, Message, Output, Transmit,
 };
 #[doc(hidden)]
+pub use rendezvous::{BoardAnswer, Slot};
+#[doc(hidden)]
 pub use services::grant_in_record;
 pub use spool::SpoolLimits;
 pub use store_key::StoreKey;
@@ -151,3 +154,5 @@ pub const RELEASE: &str = {
 
 /// A router's build has only ports for messages. The linker drops the other rooms.
 const HAS_STREAMS: bool = !cfg!(tom_router);
+/// Neither a router's build nor a tab has a board, or room for the code.
+const HAS_RENDEZVOUS: bool = !cfg!(any(tom_router, target_family = "wasm"));

@@ -49,6 +49,8 @@ macro_rules! kinds {
 kinds! {
     /// The recent jumps of the clock. Messages in the spool, which come next, depend on them.
     Jumps = 0x7f,
+    /// The tickets and invitees of a rendezvous.
+    Tickets = 0x8d,
     /// The user has turned the slowing of strangers off.
     Unslowed = 0x8e,
     Contact = 0x8f,
@@ -77,7 +79,8 @@ impl Kind {
     /// Spec DRV-35.
     const fn is_decision(self) -> bool {
         match self {
-            Self::Unslowed
+            Self::Tickets
+            | Self::Unslowed
             | Self::Contact
             | Self::Blocked
             | Self::Port

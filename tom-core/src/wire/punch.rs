@@ -4,6 +4,9 @@ use core::net::{Ipv4Addr, SocketAddrV4};
 
 use super::bytes::{Reader, TooShort, Writer};
 use super::candidates::{self, Candidate, MAX_CANDIDATES};
+#[cfg(feature = "open")]
+#[doc(hidden)]
+pub use crate::open::traversal::search_check;
 
 /// The length of a connectivity check, in bytes.
 pub const CHECK_LEN: usize = 13;

@@ -8,7 +8,7 @@ use tom_core::stats::Stats;
 use tom_core::time::Span;
 
 use super::reply::replies;
-use super::{Address, Role};
+use super::{Address, Code, Role};
 
 /// The bytes in a unit of an account.
 const ACCOUNT_UNIT: u64 = 64;
@@ -103,6 +103,26 @@ replies! {
         slowed: Vec<Slowed>,
         /// The recipients that say that they are taking this node's messages slowly, at most 64.
         slowed_by: Vec<Address>,
+        /// How the node meets others through the DHT, if its user has turned that on.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        #[cfg_attr(any(tom_router, target_family = "wasm"), serde(skip))]
+        rendezvous: Option<Rendezvous>,
+    }
+    /// The search for contacts in the DHT.
+    Rendezvous {
+        /// False if the last question to the DHT got no answer.
+        dht_answers: bool,
+        /// The `IP:PORT` at which the DHT's nodes have last seen this node.
+        outside: Option<String>,
+        /// Those whom the node looks for, at most 64.
+        sought: Vec<Sought>,
+    }
+    /// Somebody to whom there is no link.
+    Sought {
+        /// Their address.
+        address: Address,
+        /// `awaits_route` at first. Then `awaits_dht`, `awaits_peer` if they seem to be away, or `awaits_relay`.
+        code: Code,
     }
     /// A stranger who has written so much that its messages have to wait.
     Slowed {

@@ -146,6 +146,11 @@ impl<K: Keys> Engine<K> {
         watched!(self.watch => packet(bytes));
         let remote = path.remote;
         if is_check(bytes) {
+            if self.messenger.rendezvous.expects_check(bytes) {
+                let path = crate::rendezvous::Path { socket, remote };
+                self.messenger.take_rendezvous_check(path, bytes);
+                return Ok(());
+            }
             let check = Check {
                 socket,
                 remote,

@@ -1,6 +1,7 @@
 //! The engine's public face. It joins a [messenger](crate::messenger), which moves messages, and the
 //! [rooms](crate::rooms), which build on those, and holds no protocol logic of its own.
 
+mod board;
 mod config;
 mod links;
 mod messages;
@@ -110,7 +111,7 @@ impl<K: Keys> Engine<K> {
             self.messenger.news.is_due = true;
         }
         self.messenger.send_pause_notices(&self.rooms.ports);
-        self.messenger.tick();
+        self.messenger.tick(&self.rooms.ports);
     }
 
     /// When the next [`tick`](Self::tick) is due. The deadline may be in the past. Call this after polling.

@@ -143,9 +143,14 @@ impl<K: Keys> Engine<K> {
                 Handled::OK
             }
             Request::Invite(request) => {
+                let ticket = request
+                    .at
+                    .is_empty()
+                    .then(|| messenger.issue_ticket())
+                    .flatten();
                 let invite = messenger
                     .network
-                    .make_invite(&mut messenger.base, request)?;
+                    .make_invite(&mut messenger.base, request, ticket)?;
                 Now(Reply::Invite(invite))
             }
             Request::Join(request) => Now(Reply::Joining(messenger.join_by_invite(&request)?)),
@@ -195,6 +200,7 @@ impl<K: Keys> Engine<K> {
                 let peer = request.address.0;
                 rooms.ports.block(&mut messenger.base.outputs, peer)?;
                 messenger.unprepare(peer);
+                messenger.base.wake();
                 if HAS_STREAMS {
                     rooms.drop_peer(messenger, &peer);
                 }
@@ -204,6 +210,7 @@ impl<K: Keys> Engine<K> {
                 rooms
                     .ports
                     .unblock(&mut messenger.base.outputs, request.address.0);
+                messenger.base.wake();
                 Handled::OK
             }
             Request::Blocked(_) => Now(Reply::Blocked(rooms.ports.list_blocked())),

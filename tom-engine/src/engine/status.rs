@@ -42,6 +42,7 @@ impl<K: Keys> Engine<K> {
         let candidates = self.candidates().iter().map(ToString::to_string).collect();
         let twin = self.twin().map(Address);
         let doubts_grants = HAS_STREAMS && self.doubts_grants();
+        let rendezvous = self.messenger.rendezvous_status();
         let queues = self.queues();
         let base = &mut self.messenger.base;
         Status {
@@ -62,6 +63,7 @@ impl<K: Keys> Engine<K> {
             drops,
             tables,
             queues,
+            rendezvous,
             slowed: self.messenger.pacing.slowed(base.now),
             slowed_by: self.messenger.pacing.slowed_by(base.now),
         }

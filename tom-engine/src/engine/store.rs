@@ -65,6 +65,7 @@ impl<K: Keys> Engine<K> {
                 messenger.pacing.count(messenger.base.now, Counted::None);
                 Ok(())
             }
+            Kind::Tickets => messenger.rendezvous.restore(record, messenger.base.now),
             Kind::Contact => messenger.restore_contact(record),
             Kind::Blocked => rooms.ports.restore_block(record),
             Kind::Port => rooms.ports.restore_port(record),

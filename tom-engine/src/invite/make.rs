@@ -4,14 +4,16 @@ use alloc::string::{String, ToString};
 use alloc::{format, vec::Vec};
 use core::net::{IpAddr, SocketAddr};
 
-use tom_core::identity::Keys;
+use tom_core::identity::{Keys, PublicKey};
+use tom_core::report::NatKind;
 
 use super::MAX_NAME;
+use super::peer::TICKET_PLACE;
 use crate::address::AddressKind;
 use crate::api::{RequestError, reply, request, wrong_name};
 use crate::base::Base;
 use crate::links::Network;
-use crate::{Invite, Peer};
+use crate::{Invite, Link, Peer};
 
 /// Each relay makes an invite 85 characters longer.
 const MAX_RELAYS: usize = 2;
@@ -51,7 +53,7 @@ fn is_tab(peer: &Peer) -> bool {
 }
 
 /// Whether strangers can probably dial it. Most homes have a firewall for IPv6, and many have no IPv6.
-fn is_open(peer: &Peer) -> bool {
+pub(super) fn is_open(peer: &Peer) -> bool {
     let mut addrs = peer.literal_addresses().into_iter();
     peer.is_named() && !is_tab(peer) || addrs.any(|addr| addr.is_ipv4() && is_public(&addr))
 }
@@ -66,26 +68,63 @@ impl<K: Keys> Network<K> {
         let mut places = self.own_places.hosts.clone();
         places.extend(useful.map(|addr| self.own_places.stable(*addr).to_string()));
         let mut peer = Peer::parse(&format!("{}@{}", base.address(), places.join(","))).ok()?;
-        let involves_tabs = is_tab(&peer) || self.own_places.invites_tabs;
-        if involves_tabs || !is_open(&peer) {
-            let relays = self.relays(base, involves_tabs);
+        let is_open = is_open(&peer);
+        if !is_open && let Some(outside) = self.forwarded_port(base) {
+            peer.place += &format!(",{outside}");
+        }
+        if !is_open || self.own_places.invites_tabs {
+            let relays = self.relays(base, is_tab(&peer));
             peer.place
                 .extend(relays.iter().map(|relay| format!(",{relay}")));
         }
         Some(peer)
     }
 
-    /// The public nodes that this one has dialled, neighbours first. They are known to accept strangers. A tab has
-    /// no other way in, so private ones count too if one makes or uses the invite.
-    fn relays(&mut self, base: &mut Base<K>, involves_tabs: bool) -> Vec<Peer> {
+    /// The outside address, if strangers have got in by it. Spec INV-4.
+    fn forwarded_port(&self, base: &mut Base<K>) -> Option<SocketAddr> {
+        let mut links = self.links();
+        let was_dialled = links.any(|(_, link)| !link.dialed && is_public(&link.remote));
+        let may_tell = base.node.settings().tell_seen;
+        if !was_dialled || !may_tell || !base.node.network_status().serves {
+            return None;
+        }
+        let nat = base.node.nat();
+        nat.outside
+            .filter(|outside| nat.kind == NatKind::Stable && is_public(outside))
+    }
+
+    /// Whether the user has given the place at which this link was dialled. Any other may have been punched.
+    fn is_at_given_place(&self, link: &Link) -> bool {
+        let kept = self.kept_peer(&link.peer);
+        let mut given = self
+            .seeker
+            .seeds()
+            .chain(&kept)
+            .filter(|peer| peer.address == link.peer);
+        given.any(|peer| {
+            peer.is_named() && !is_tab(peer) || peer.literal_addresses().contains(&link.remote)
+        })
+    }
+
+    /// The linked nodes that are known to accept strangers. A tab has no other way in, so private ones count too if one
+    /// makes or uses the invite. Spec INV-3.
+    fn relays(&mut self, base: &mut Base<K>, is_tab: bool) -> Vec<Peer> {
         let known = base.node.known_peers();
+        let may_be_private = is_tab || self.own_places.invites_tabs;
         let mut relays: Vec<Peer> = Vec::new();
-        for neighbours in [true, false] {
+        for wanted in [(true, true), (true, false), (false, true), (false, false)] {
             for (_, link) in self.links() {
-                let is_neighbour = known.iter().any(|peer| peer.key == link.peer && peer.near);
-                if is_neighbour == neighbours
-                    && link.dialed
-                    && (involves_tabs || is_public(&link.remote))
+                let record = known.iter().find(|peer| peer.key == link.peer);
+                let serves = record.is_some_and(|peer| peer.serves);
+                let is_neighbour = record.is_some_and(|peer| peer.near);
+                let accepts_strangers = if link.dialed {
+                    serves || is_tab || self.is_at_given_place(link)
+                } else {
+                    serves && link.transport.is_udp() && is_public(&link.remote)
+                };
+                if (serves, is_neighbour) == wanted
+                    && accepts_strangers
+                    && (may_be_private || is_public(&link.remote))
                     && relays.len() < MAX_RELAYS
                     && relays.iter().all(|relay| relay.address != link.peer)
                 {
@@ -104,13 +143,16 @@ impl<K: Keys> Network<K> {
         &mut self,
         base: &mut Base<K>,
         request: request::Invite,
+        ticket: Option<PublicKey>,
     ) -> Result<reply::Invite, RequestError> {
-        let peer = if request.at.is_empty() {
+        let mut peer = if request.at.is_empty() {
             self.own_peer(base).ok_or(RequestError::NoPlace)?
         } else {
             let text = format!("{}@{}", base.address(), request.at.join(","));
             Peer::parse(&text).map_err(RequestError::input)?
         };
+        peer.place
+            .extend(ticket.map(|ticket| format!(",{ticket}@{TICKET_PLACE}")));
         let name = request.name.clone().or_else(|| base.name());
         let invite = Invite::new(peer, name.as_deref());
         if let Some(name) = &request.name
@@ -150,14 +192,21 @@ impl<K: Keys> Network<K> {
                 ));
             }
         }
-        if !is_open(peer) && peer.relays().next().is_none() {
+        if peer.works_from_outside() {
+            return warnings;
+        }
+        if crate::HAS_RENDEZVOUS && peer.ticket().is_some() {
+            warnings
+                .push("from outside, this invite works for a week, and only with --meet".into());
+        } else {
             let who = if addrs.iter().any(is_public) {
-                "from outside, this invite needs IPv6 and an open firewall"
+                "from outside, this invite needs IPv6, and an open firewall unless you swap invites"
             } else {
                 "nobody outside can use this invite"
             };
             warnings.push(format!(
-                "{who}. Join a public node first, have the router forward a port, or use the other side's invite"
+                "{who}. Run `tom` with --meet at both ends, join a public node first, use the other side's invite, or \
+                 have the router forward a port and name it with --at or --host"
             ));
         }
         warnings

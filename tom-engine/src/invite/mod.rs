@@ -1,14 +1,4 @@
-//! Invites: URIs with everything needed to reach somebody for the first time.
-//!
-//! ```text
-//! tom://ADDRESS@HOST:PORT[?name=NAME][&at=HOST:PORT...][&via=ADDRESS@HOST:PORT...]
-//! ```
-//!
-//! A URI (RFC 3986) has one host, so further candidates go in `at` parameters. `via` names a relay through which the
-//! maker is reached. NAME is a claimed name in UTF-8,
-//! percent-encoded except for letters, digits and `-._~`. Anything else is refused, which catches an invite that was
-//! cut or joined to the next word. The first release's comma-separated candidates are still accepted, and so is
-//! the link of a page that has an invite after its `#`.
+//! Invites: URIs with everything needed to reach somebody for the first time. Spec: invites.
 
 mod make;
 mod peer;
@@ -21,8 +11,8 @@ use core::str::FromStr;
 
 pub(crate) use make::OwnPlaces;
 pub(crate) use peer::maker_in;
+use peer::{OPTIONAL, SCHEME, after_scheme, pasted};
 pub use peer::{ParsePeerError, Peer, PeerError};
-use peer::{SCHEME, after_scheme, pasted};
 
 /// The longest name in an invite, in bytes of UTF-8.
 const MAX_NAME: usize = 64;
@@ -46,7 +36,7 @@ pub enum InviteError {
     /// The address or a candidate is invalid.
     #[error("in the invite: {0}")]
     Peer(#[from] PeerError),
-    /// The query has a parameter other than `name`, `at` and `via`.
+    /// The query has a parameter other than `name`, `at` and `via`, and it is not marked as optional.
     #[error(
         "`{0}` is nothing an invite can say; behind the ? stand name=NAME, at=HOST:PORT and via=ADDRESS@HOST:PORT alone"
     )]
@@ -87,6 +77,7 @@ impl FromStr for Invite {
                     name = Some(plain.ok_or(InviteError::Name)?);
                 }
                 Some(("at" | "via", _)) => {}
+                _ if part.starts_with(OPTIONAL) => {}
                 _ => return Err(InviteError::Unknown(part.into())),
             }
         }

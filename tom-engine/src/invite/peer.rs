@@ -69,6 +69,7 @@ impl Peer {
                     );
                 }
                 Some(("name", _)) => {}
+                _ if part.starts_with(OPTIONAL) => {}
                 _ => return Err(ParsePeerError::NoPort(format!("{place}?{query}"))),
             }
         }
@@ -87,7 +88,7 @@ impl Peer {
         let peer = Self { address, place };
         // Relays come last, as in an invite.
         let relays = peer
-            .relays()
+            .vias()
             .map(|relay| format!(",{}@{}", relay.address, relay.place));
         let place = peer.direct().place + &relays.collect::<String>();
         Ok(Self { address, place })
@@ -96,6 +97,11 @@ impl Peer {
 
 /// The scheme of an invite.
 pub(crate) const SCHEME: &str = "tom://";
+
+/// A reader ignores the parameters that begin like this. Spec INV-1.
+pub(super) const OPTIONAL: &str = "opt-";
+/// A `via` at this place is a ticket.
+pub(super) const TICKET_PLACE: &str = "0.0.0.0:1";
 
 /// The body of an invite, or `None` if this is not an invite.
 pub(crate) fn after_scheme(text: &str) -> Option<&str> {
@@ -241,6 +247,25 @@ impl Peer {
 
     /// The relays through which the peer is reached if it cannot be dialled.
     pub fn relays(&self) -> impl Iterator<Item = Self> {
+        self.vias().filter(|via| via.place != TICKET_PLACE)
+    }
+
+    /// With this, the peer can be met through the DHT. Spec INV-2.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn ticket(&self) -> Option<PublicKey> {
+        let ticket = self.vias().find(|via| via.place == TICKET_PLACE)?;
+        Some(ticket.address)
+    }
+
+    /// Whether somebody in another network can probably reach it without its ticket.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn works_from_outside(&self) -> bool {
+        super::make::is_open(self) || self.relays().next().is_some()
+    }
+
+    fn vias(&self) -> impl Iterator<Item = Self> {
         self.place.split(',').filter_map(|relay| {
             let (address, place) = relay.split_once('@')?;
             let address = address.parse().ok()?;

@@ -97,9 +97,16 @@ impl Contacts {
             let old = known.map_or("", |old| &old.place);
             let mut places: Vec<&str> = Vec::with_capacity(MAX_ADDRS);
             for place in peer.place.split(',').chain(old.split(',')) {
-                if !place.is_empty() && !places.contains(&place) && places.len() < MAX_ADDRS {
+                if !place.is_empty() && !places.contains(&place) {
                     places.push(place);
                 }
+            }
+            // A host name leads to the addresses of tomorrow too. Spec INV-5.
+            while places.len() > MAX_ADDRS {
+                let oldest_address = places
+                    .iter()
+                    .rposition(|place| place.parse::<SocketAddr>().is_ok());
+                places.remove(oldest_address.unwrap_or(MAX_ADDRS));
             }
             Peer {
                 address: peer.address,
@@ -179,6 +186,18 @@ mod tests {
         assert_eq!(peers[1], Peer::at(key(31), &at(3)));
         assert_eq!(peers[2].address, key(69));
         assert!(peers.iter().all(|peer| peer.address != key(0)));
+    }
+
+    #[test]
+    fn a_host_name_outlasts_any_number_of_addresses() {
+        let mut contacts = Contacts::default();
+        let named = format!("{}@ann.example:1", key(1));
+        contacts.met(vec![named.parse().unwrap()], |_| true);
+        for port in 1..=9 {
+            contacts.met(vec![Peer::at(key(1), &at(port))], |_| true);
+        }
+        let places = "192.0.2.7:9,192.0.2.7:8,192.0.2.7:7,ann.example:1";
+        assert_eq!(contacts.peers()[0].place, places);
     }
 
     #[test]

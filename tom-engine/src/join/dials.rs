@@ -1,7 +1,8 @@
 //! Schedules dials.
 //!
 //! Friends are dialled at once. Strangers are dialled in quick succession until there is a link. Retries back off
-//! exponentially, but stay frequent for a peer that was seen recently.
+//! exponentially, but stay frequent for a peer that was seen recently. One that has been absent for a while mostly gets
+//! only a Noise handshake, which has a fraction of the bytes of QUIC and TCP.
 
 use alloc::vec::Vec;
 use core::net::SocketAddr;
@@ -10,6 +11,7 @@ use tom_core::entropy::Drbg;
 use tom_core::identity::PublicKey;
 use tom_core::time::{Instant, Span};
 
+use super::Motive;
 use super::backoff::{Backoff, FIRST_WAIT, jitter};
 use super::circle::{Circle, Wanted};
 use crate::Peer;
@@ -26,6 +28,12 @@ const SHORT_WAIT: Span = Span::from_secs(5);
 const ABSENCE_DIVISOR: u64 = 8;
 /// The longest wait of a node that has other links.
 pub(super) const LONGEST_WAIT: Span = Span::from_secs(600);
+/// A peer counts as absent after this time.
+const ABSENT_AFTER: Span = Span::from_secs(120);
+/// While a rendezvous looks for friends, all who have been absent for [`LONGEST_WAIT`] share one dial in the first of
+/// these times, and one over all transports in the second.
+const RATIONED_DIAL_EVERY: Span = Span::from_secs(120);
+const RATIONED_FULL_DIAL_EVERY: Span = Span::from_secs(3_600);
 
 /// A peer that can be dialled.
 #[derive(Debug)]
@@ -35,6 +43,8 @@ struct Source {
     tries: u32,
     /// When the search for it began.
     since: Instant,
+    /// When it is next dialled over all transports, once it is absent.
+    next_full: Instant,
     /// `None` while it is being dialled.
     due: Option<Instant>,
 }
@@ -46,8 +56,16 @@ impl Source {
             backoff: Backoff::up_to(LONGEST_WAIT),
             tries: 0,
             since: now,
+            next_full: now,
             due: Some(now),
         }
+    }
+
+    fn is_long_absent(&self) -> bool {
+        self.tries > 0
+            && self
+                .due
+                .is_some_and(|due| due.since(self.since) >= LONGEST_WAIT)
     }
 }
 
@@ -58,6 +76,9 @@ pub(super) struct Dials {
     /// The earliest time to dial the next stranger.
     next: Instant,
     under_way: usize,
+    pub(super) is_rationed: bool,
+    next_rationed: Instant,
+    next_rationed_full: Instant,
 }
 
 impl Dials {
@@ -66,6 +87,9 @@ impl Dials {
             sources: Vec::new(),
             next: now,
             under_way: 0,
+            is_rationed: false,
+            next_rationed: now,
+            next_rationed_full: now,
         }
     }
 
@@ -132,7 +156,10 @@ impl Dials {
         } else {
             MAX_RETRIES
         };
-        let due = source.due.filter(|_| self.under_way < room)?;
+        let mut due = source.due.filter(|_| self.under_way < room)?;
+        if self.is_rationed && source.is_long_absent() {
+            due = due.max(self.next_rationed);
+        }
         match wanted {
             Wanted::Friend => Some(due),
             Wanted::Stranger => Some(due.max(self.next)),
@@ -140,22 +167,46 @@ impl Dials {
         }
     }
 
-    /// The peer to dial now: friends first, then the one with the fewest attempts.
-    pub(super) fn take(&mut self, now: Instant, circle: &Circle) -> Option<Peer> {
+    /// The peer to dial now: friends first, then the one with the fewest attempts. Those who are rationed take turns.
+    pub(super) fn take(&mut self, now: Instant, circle: &Circle) -> Option<(Peer, Motive)> {
         let due = self.sources.iter().enumerate().filter_map(|(at, source)| {
             let wanted = circle.wants(&source.peer.address);
             let when = self.when(source, wanted)?;
-            (when <= now).then_some((source.tries, wanted, at))
+            let turn = source
+                .due
+                .filter(|_| self.is_rationed && source.is_long_absent());
+            (when <= now).then_some((turn, source.tries, wanted, at))
         });
-        let (_, wanted, at) = due.min()?;
+        let (turn, _, wanted, at) = due.min()?;
         let source = self.sources.get_mut(at)?;
+        let absence = now.since(source.since);
+        let mut is_full = absence < ABSENT_AFTER || source.next_full <= now;
+        if turn.is_some() {
+            self.next_rationed = now.plus(RATIONED_DIAL_EVERY);
+            is_full = self.next_rationed_full <= now;
+        }
+        if is_full {
+            source.next_full =
+                now.plus(Span::from_millis(absence.as_millis() / 2).min(LONGEST_WAIT));
+            self.next_rationed_full = now.plus(RATIONED_FULL_DIAL_EVERY);
+        }
         source.due = None;
         source.tries = source.tries.saturating_add(1);
         self.under_way += 1;
         if wanted == Wanted::Stranger {
             self.next = now.plus(STRANGER_HEAD_START);
         }
-        Some(source.peer.clone())
+        let motive = if is_full {
+            Motive::Missing
+        } else {
+            Motive::Absent
+        };
+        Some((source.peer.clone(), motive))
+    }
+
+    pub(super) fn is_long_absent(&self, peer: &PublicKey) -> bool {
+        let mut sources = self.sources.iter();
+        sources.any(|source| source.peer.address == *peer && source.is_long_absent())
     }
 
     /// When the next dial is due.
@@ -208,7 +259,7 @@ mod tests {
         let (mut tries, mut now, rng) = (Vec::new(), begin, &mut rng());
         while now < begin.plus(Span::from_secs(3_600)) {
             tries.push(now.as_millis());
-            let peer = dials.take(now, &circle).unwrap();
+            let (peer, _) = dials.take(now, &circle).unwrap();
             assert_eq!(dials.take(now, &circle), None);
             dials.ended(&peer, now, Span::from_secs(600), rng);
             now = dials.due(&circle).unwrap();
@@ -229,11 +280,17 @@ mod tests {
         dials.update([friend("a:1,192.0.2.7:1"), friend("192.0.2.8:1")], begin);
         let named = dials.take(begin, &circle);
         let numbers = dials.take(begin, &circle);
-        assert_eq!(named, Some(friend("a:1")));
-        assert_eq!(numbers, Some(friend("192.0.2.7:1,192.0.2.8:1")));
+        assert_eq!(named, Some((friend("a:1"), Motive::Missing)));
+        assert_eq!(
+            numbers,
+            Some((friend("192.0.2.7:1,192.0.2.8:1"), Motive::Missing))
+        );
         assert_eq!(dials.take(begin, &circle), None);
         dials.update([friend("a:1"), friend("192.0.2.9:1")], begin);
-        assert_eq!(dials.take(begin, &circle), Some(friend("192.0.2.9:1")));
+        assert_eq!(
+            dials.take(begin, &circle),
+            Some((friend("192.0.2.9:1"), Motive::Missing))
+        );
         assert_eq!(dials.take(begin, &circle), None);
     }
 }

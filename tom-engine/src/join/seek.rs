@@ -42,6 +42,8 @@ const LAN_AFTER: Span = Span::from_secs(3);
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Motive {
     Missing,
+    /// It has been missing for a while, so a cheap dial will do.
+    Absent,
     Visit,
     Nearby,
     /// A directory lists it.
@@ -153,6 +155,30 @@ impl Seeker {
     /// Whether the user has named this peer, in the settings or in an invite.
     pub(crate) fn is_seed(&self, peer: &PublicKey) -> bool {
         self.seeds.iter().any(|seed| seed.address == *peer)
+    }
+
+    /// The peers as the user has given them.
+    pub(crate) fn seeds(&self) -> impl Iterator<Item = &Peer> {
+        self.seeds.iter().chain(&self.listed_seeds)
+    }
+
+    /// Those whose places are remembered.
+    pub(crate) fn remembered(&self) -> impl Iterator<Item = PublicKey> {
+        let peers = self.contacts.iter().flat_map(Contacts::peers);
+        peers.map(|peer| peer.address)
+    }
+
+    /// While a rendezvous looks for friends, those who have long been absent are seldom dialled.
+    pub(crate) const fn ration_dials(&mut self, is_rationed: bool) {
+        self.dials.is_rationed = is_rationed;
+    }
+
+    /// The user waits for this friend, whose turn may be far off.
+    pub(crate) fn note_interest(&mut self, peer: &PublicKey, now: Instant) {
+        if self.dials.is_long_absent(peer) {
+            self.dials
+                .reset_backoff(now, &mut self.rng, |other| other == peer);
+        }
     }
 
     pub(crate) fn linked(&mut self, peer: PublicKey, now: Instant) {
@@ -322,8 +348,8 @@ impl Seeker {
 
     /// The next peer to dial now. Report the result to [`dial_ended`](Self::dial_ended).
     pub(crate) fn next_dial(&mut self, now: Instant) -> Option<(Peer, Motive)> {
-        if let Some(peer) = self.dials.take(now, &self.circle) {
-            return Some((peer, Motive::Missing));
+        if let Some(dial) = self.dials.take(now, &self.circle) {
+            return Some(dial);
         }
         // Only a node of the open network has any use for strangers.
         if self.circle.is_alone() || !self.open {
@@ -347,7 +373,7 @@ impl Seeker {
 
     pub(crate) fn dial_ended(&mut self, peer: &Peer, motive: Motive, linked: bool, now: Instant) {
         match motive {
-            Motive::Missing => {
+            Motive::Missing | Motive::Absent => {
                 let longest = if self.circle.is_alone() {
                     LONGEST_WAIT_ALONE
                 } else {

@@ -83,6 +83,7 @@ impl<K: Keys> Context for Messenger<K> {
             self.pacing
                 .forgive(self.base.now, &|sender| *sender == peer);
         }
+        self.seek_now(peer);
     }
 
     fn note_traffic(&mut self, peer: PublicKey) {

@@ -95,8 +95,8 @@ impl<K: Keys> Messenger<K> {
     /// Tells the core of a link. Returns whether it had room.
     fn offer_link(&mut self, id: LinkId, link: &Link) -> bool {
         self.resume_place();
-        // Its dials go on without the engine.
-        if self.network.is_kept(&link.peer) {
+        // The dials of a kept peer go on without the engine, and the core does not see the checks of a rendezvous.
+        if self.network.is_kept(&link.peer) || self.progress_with(&link.peer).is_some() {
             announce_dial(&mut self.base, &link.peer);
         }
         // A stream shows no UDP address. Spec NLK-38.

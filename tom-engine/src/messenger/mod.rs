@@ -10,6 +10,7 @@
 //! | `send.rs`, `spool.rs`, `backlog.rs` | a message on its way to the core, those that wait in the store, and those that wait for room |
 //! | `records.rs`, `confirmed.rs` | restoring, and the confirmations that wait for the store |
 //! | `links.rs` | links that come and go |
+//! | `rendezvous.rs` | meeting without a relay |
 //! | `pacing.rs` | strangers are slowed |
 //! | `pins.rs` | the pins that a backup keeps, and keys that are fetched ahead |
 //! | `deposit.rs` | mail goes to holders before the node stops |
@@ -26,6 +27,7 @@ mod links;
 mod pacing;
 mod pins;
 mod records;
+mod rendezvous;
 mod requests;
 mod send;
 mod spool;
@@ -51,7 +53,8 @@ use crate::context::{Live, News};
 use crate::links::Network;
 use crate::order::{Arrivals, Numbering};
 use crate::pacing::Pacing;
-use crate::ports::Shares;
+use crate::ports::{Ports, Shares};
+use crate::rendezvous::Rendezvous;
 use crate::spool::MaybeSpool;
 use anchors::Anchors;
 use backlog::Backlog;
@@ -64,6 +67,7 @@ use send::Unchecked;
 pub(crate) struct Messenger<K: Keys> {
     pub(crate) base: Base<K>,
     pub(crate) network: Network<K>,
+    pub(crate) rendezvous: Rendezvous,
     pub(crate) contacts: ContactList,
     pub(crate) has_ports: bool,
     pub(crate) shares: Shares,
@@ -102,7 +106,14 @@ impl<K: Keys> Messenger<K> {
         let inbox = base.capacity(TableName::Inbox);
         let outbox = base.capacity(TableName::Outbox);
         let blocks = base.capacity(TableName::Blocks);
+        let mut rendezvous = Rendezvous::new(Drbg::new(seed, "rendezvous"));
+        for peer in &config.join.seeds {
+            if config.join.friends.contains(&peer.address) {
+                rendezvous.note_invite(peer, now);
+            }
+        }
         Self {
+            rendezvous,
             contacts: ContactList::new(config),
             has_ports: config.ports,
             shares: Shares::new(inbox, outbox, blocks),
@@ -146,7 +157,7 @@ impl<K: Keys> Messenger<K> {
     }
 
     /// Runs the timers that are due. The core's come last, since the others may have given it work.
-    pub(crate) fn tick(&mut self) {
+    pub(crate) fn tick(&mut self, ports: &Ports) {
         let now = self.base.now;
         self.network.tick_noise(now);
         self.take_noise_events();
@@ -162,7 +173,7 @@ impl<K: Keys> Messenger<K> {
         self.base.report_full_tables();
         self.expire_backlog();
         if self.base.upkeep_at.is_some_and(|at| at <= now) {
-            self.upkeep();
+            self.upkeep(ports);
         }
         if self
             .base
@@ -175,14 +186,18 @@ impl<K: Keys> Messenger<K> {
     }
 
     /// The timers that seldom move. Links that end come before the dials that may replace them.
-    fn upkeep(&mut self) {
+    fn upkeep(&mut self, ports: &Ports) {
         self.expire_early_links();
         self.network.keep_links(&mut self.base);
         self.continue_retry_dials();
         self.continue_anchors();
+        if crate::HAS_RENDEZVOUS {
+            self.continue_rendezvous(ports);
+        }
         self.network.keep_dialling(&mut self.base);
         let deadlines = [
             self.network.deadline(),
+            self.rendezvous.deadline(self.base.now),
             self.retry_dials.iter().map(|dial| dial.until).min(),
             self.anchors.deadline(),
         ];

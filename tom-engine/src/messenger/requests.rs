@@ -98,7 +98,8 @@ impl<K: Keys> Messenger<K> {
         let now = self.base.time().as_secs();
         let mut listed = Vec::new();
         for message in self.outbox() {
-            let (code, reason) = waits::explain(&message, &self.encryption(&message.to));
+            let search = self.progress_with(&message.to);
+            let (code, reason) = waits::explain(&message, &self.encryption(&message.to), search);
             listed.push(reply::Unsettled {
                 id: message.id.into(),
                 to: message.to.into(),
@@ -153,6 +154,7 @@ impl<K: Keys> Messenger<K> {
         if !self.network.seeker.invited_by(peer, self.base.now) {
             return Err(RequestError::TooManyPeers);
         }
+        self.rendezvous.note_invite(peer, self.base.now);
         self.make_contact(peer.address);
         if !self.to_prepare.contains(&peer.address) {
             self.to_prepare.push(peer.address);
@@ -163,6 +165,7 @@ impl<K: Keys> Messenger<K> {
     /// Stores the invite before the request's reply, so that a crash after that does not lose it. Spec DRV-34.
     pub(crate) fn join_and_store(&mut self, peer: &Peer) -> Result<(), RequestError> {
         self.join(peer)?;
+        self.rendezvous.store(&mut self.base.outputs);
         if self.network.stores_peers {
             self.network.remember_peers(&mut self.base);
         }

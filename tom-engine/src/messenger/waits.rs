@@ -5,9 +5,14 @@ use tom_core::report::UnsettledMessage;
 
 use crate::api::Code;
 use crate::api::reply::Encryption;
+use crate::rendezvous::Progress;
 
 /// A missing key comes first, since only there may the user have to act.
-pub(super) fn explain(message: &UnsettledMessage, pair: &Encryption) -> (Code, &'static str) {
+pub(super) fn explain(
+    message: &UnsettledMessage,
+    pair: &Encryption,
+    search: Option<Progress>,
+) -> (Code, &'static str) {
     if pair.pinned && pair.peer_is_classical {
         let why = "its recipient had post-quantum encryption and now answers without";
         return (Code::AwaitsUnpin, why);
@@ -17,6 +22,14 @@ pub(super) fn explain(message: &UnsettledMessage, pair: &Encryption) -> (Code, &
     } else {
         message.wait
     };
+    let needs_peer = match wait {
+        Wait::PairKey => !pair.peer_is_classical,
+        Wait::Route | Wait::Session | Wait::Proof => true,
+        Wait::Outbox | Wait::Storage | Wait::Window | Wait::Link | _ => false,
+    };
+    if let Some(progress) = search.filter(|_| needs_peer) {
+        return explain_search(progress);
+    }
     match wait {
         Wait::PairKey if pair.peer_is_classical => (
             Code::AwaitsHybrid,
@@ -35,5 +48,26 @@ pub(super) fn explain(message: &UnsettledMessage, pair: &Encryption) -> (Code, &
         Wait::Window | Wait::Link => (Code::AwaitsTurn, "it waits for its turn"),
         Wait::Route => (Code::AwaitsRoute, "no neighbour can take it"),
         Wait::Session | Wait::Proof | _ => (Code::AwaitsPeer, "its recipient has not answered"),
+    }
+}
+
+pub(super) const fn explain_search(progress: Progress) -> (Code, &'static str) {
+    match progress {
+        Progress::BoardIsSilent => (
+            Code::AwaitsDht,
+            "the DHT does not answer, so its recipient cannot be found; is UDP blocked here?",
+        ),
+        Progress::Looking => (
+            Code::AwaitsRoute,
+            "its recipient is being looked for in the DHT",
+        ),
+        Progress::Away => (
+            Code::AwaitsPeer,
+            "its recipient does not answer in the DHT: they are away, or do not look for you there",
+        ),
+        Progress::NoPath => (
+            Code::AwaitsRelay,
+            "its recipient is online, but your two NATs let no link through; join a node that both can reach",
+        ),
     }
 }

@@ -145,6 +145,22 @@ pub enum Output {
         /// The message's id, or why it will never be accepted.
         result: Result<MessageId, RequestError>,
     },
+    /// Read a slot of the [board](crate::Engine::use_board), and call [`Engine::board_answered`](crate::Engine::board_answered).
+    #[doc(hidden)]
+    #[non_exhaustive]
+    ReadSlot {
+        /// Where to read.
+        slot: crate::Slot,
+    },
+    /// The same for a write.
+    #[doc(hidden)]
+    #[non_exhaustive]
+    WriteSlot {
+        /// Where to write.
+        slot: crate::Slot,
+        /// It is sealed already.
+        record: Vec<u8>,
+    },
 }
 
 impl Output {

@@ -229,3 +229,33 @@ fn a_node_that_a_directory_names_is_no_meeting() {
     net.run_while(Span::from_millis(100), |_| true);
     assert!(has_dialled(&net));
 }
+
+#[test]
+fn a_friend_who_is_long_away_mostly_gets_noise_handshakes_and_is_found_by_one() {
+    let mut net = Net::new();
+    let transport = Some(TransportConfig::default());
+    net.start(
+        1,
+        open(),
+        Config {
+            transport,
+            ..Config::default()
+        },
+    );
+    net.host(1).engine.join(peer(2)).unwrap();
+    let mut late_dials = 0;
+    for step in 0..720 {
+        net.run(10);
+        if matches!(net.host(1).others.pop(), Some(Output::Dial { .. })) {
+            late_dials += usize::from(step >= 360);
+            report(&mut net, LinkEvent::DialFailed(key(2), "no answer".into()));
+        }
+    }
+    assert!((5..=6).contains(&late_dials), "{late_dials}");
+    net.start(2, open(), Config::default());
+    net.run_until(31, |net| net.is_linked(2, 1));
+    assert!(matches!(
+        net.host(1).others.pop(),
+        Some(Output::Dial { upgrade: true, .. })
+    ));
+}

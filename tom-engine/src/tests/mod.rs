@@ -9,6 +9,7 @@ mod mail;
 pub(crate) mod network;
 mod order;
 mod pacing;
+mod rendezvous;
 mod requests;
 mod restarts;
 mod setup;

@@ -90,7 +90,7 @@ impl<'a> Reader<'a> {
     }
 
     /// Bytes after their length, which has one byte.
-    fn short_counted(&mut self) -> Option<&'a [u8]> {
+    pub(crate) fn short_counted(&mut self) -> Option<&'a [u8]> {
         let len = self.u8()?;
         self.bytes(len.into())
     }

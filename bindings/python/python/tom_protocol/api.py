@@ -66,6 +66,8 @@ Code: TypeAlias = Literal[
     "awaits_peer",
     "awaits_acceptance",
     "awaits_resume",
+    "awaits_dht",
+    "awaits_relay",
 ]
 
 class AcceptRequest(TypedDict):
@@ -959,6 +961,17 @@ class Queues(TypedDict):
     incoming: Queue  # The received messages that wait for the application to take them.
     outgoing: Queue  # The messages that wait to be sent.
 
+class Sought(TypedDict):
+    """Somebody to whom there is no link."""
+    address: Address  # Their address.
+    code: Code  # `awaits_route` at first. Then `awaits_dht`, `awaits_peer` if they seem to be away, or `awaits_relay`.
+
+class Rendezvous(TypedDict):
+    """The search for contacts in the DHT."""
+    dht_answers: bool  # False if the last question to the DHT got no answer.
+    outside: str | None  # The `IP:PORT` at which the DHT's nodes have last seen this node.
+    sought: list[Sought]  # Those whom the node looks for, at most 64.
+
 Role: TypeAlias = str
 
 class Score(TypedDict):
@@ -997,27 +1010,31 @@ class VitalSigns(TypedDict):
     probes: int  # The number of test messages that the node has sent through relays: the latest 32 of the past three hours. A ring of fewer than six members has none.
     prompt_percent: int | None  # The percentage of messages that were proven promptly.
 
-class Status(TypedDict):
+_Status = TypedDict("_Status", {
+    "address": Address,  # The node's address.
+    "candidates": list[str],  # Each `HOST:PORT` at which the node tells others to dial it.
+    "clock_ahead_s": int,  # How many seconds the node's clock is ahead of its neighbours' clocks, or 0 if they agree.
+    "counters": Counters,  # The node's counts of messages, sessions and bytes.
+    "doubts_grants": bool,  # Whether earlier grants are refused until `confirm_grants`, because a revocation may have been lost.
+    "drops": list[DropCount],  # How often the node has dropped input, for each reason.
+    "handle": str,  # The node's handle, which is a short hash of its address.
+    "links": list[LinkStatus],  # The node's live links, except those over a radio.
+    "name": str | None,  # The name that the node claims in the open network.
+    "network": Network,  # The node's place in the open network. Outside that network, all figures are zero.
+    "queues": Queues | None,  # The messages that wait in the store because the tables are full. Null if the node stores no messages.
+    "role": Role,  # The work that the open network has recently given the node.
+    "score": Score,  # How much work the node has done for others, and they for it.
+    "slowed": list[Slowed],  # The strangers whose messages this node is taking slowly, at most 64.
+    "slowed_by": list[Address],  # The recipients that say that they are taking this node's messages slowly, at most 64.
+    "tables": list[Table],  # How full each of the node's tables is.
+    "twin": Address | None,  # The neighbour that reported a second node with this identity.
+    "uptime_s": int,  # The seconds since the node started.
+    "vital_signs": VitalSigns,  # The health of the open network.
+})
+
+class Status(_Status, total=False):
     """A snapshot of a running node."""
-    address: Address  # The node's address.
-    candidates: list[str]  # Each `HOST:PORT` at which the node tells others to dial it.
-    clock_ahead_s: int  # How many seconds the node's clock is ahead of its neighbours' clocks, or 0 if they agree.
-    counters: Counters  # The node's counts of messages, sessions and bytes.
-    doubts_grants: bool  # Whether earlier grants are refused until `confirm_grants`, because a revocation may have been lost.
-    drops: list[DropCount]  # How often the node has dropped input, for each reason.
-    handle: str  # The node's handle, which is a short hash of its address.
-    links: list[LinkStatus]  # The node's live links, except those over a radio.
-    name: str | None  # The name that the node claims in the open network.
-    network: Network  # The node's place in the open network. Outside that network, all figures are zero.
-    queues: Queues | None  # The messages that wait in the store because the tables are full. Null if the node stores no messages.
-    role: Role  # The work that the open network has recently given the node.
-    score: Score  # How much work the node has done for others, and they for it.
-    slowed: list[Slowed]  # The strangers whose messages this node is taking slowly, at most 64.
-    slowed_by: list[Address]  # The recipients that say that they are taking this node's messages slowly, at most 64.
-    tables: list[Table]  # How full each of the node's tables is.
-    twin: Address | None  # The neighbour that reported a second node with this identity.
-    uptime_s: int  # The seconds since the node started.
-    vital_signs: VitalSigns  # The health of the open network.
+    rendezvous: Rendezvous | None  # How the node meets others through the DHT, if its user has turned that on.
 
 StatusAnswer: TypeAlias = Status
 

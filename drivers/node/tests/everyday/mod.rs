@@ -7,6 +7,7 @@ mod hybrid;
 mod listing;
 #[cfg(unix)]
 mod lock;
+mod meet;
 mod privacy;
 mod provision;
 mod public;

@@ -195,3 +195,16 @@ fn neither_a_missing_file_nor_a_restore_ends_an_option() {
     ok(&new, &restore);
     assert!(has_line(&new, &line));
 }
+
+#[test]
+fn the_environment_gives_one_run_a_store_although_none_is_saved() {
+    let dir = Dir::new("privacy");
+    let _first = Node::start(&dir, &[&LOCAL[..], &["--no-store"]].concat());
+    let without_store = status(&dir)["store"].clone();
+    ok(&dir, &["stop"]);
+    let mut command = tom();
+    command.env("TOM_NO_STORE", "false");
+    let _second = Node::spawn(command, &dir, &LOCAL);
+    assert_ne!(status(&dir)["store"], without_store);
+    assert!(has_line(&dir, "no-store = true"));
+}

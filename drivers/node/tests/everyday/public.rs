@@ -11,7 +11,7 @@ use mainline::{
 
 use super::*;
 
-fn dht() -> Testnet {
+pub(super) fn dht() -> Testnet {
     Testnet::builder(8)
         .bind_address(Ipv4Addr::LOCALHOST)
         .build()

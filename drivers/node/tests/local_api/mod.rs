@@ -23,11 +23,20 @@ use crate::common::{Dir, LOCAL, Node};
 
 const PATIENCE: Option<Duration> = Some(Duration::from_secs(240));
 
+/// The request `meet` must not reach the public DHT.
+const NO_DHT: [&str; 2] = ["--dht-router", "127.0.0.1:9"];
+
 /// Starts a node that serves the API over TCP too.
 fn start(dir: &Dir, more: &[&str]) -> Node {
     Node::start(
         dir,
-        &[&LOCAL[..], &["--no-lan", "--api", "127.0.0.1:0"], more].concat(),
+        &[
+            &LOCAL[..],
+            &["--no-lan", "--api", "127.0.0.1:0"],
+            &NO_DHT,
+            more,
+        ]
+        .concat(),
     )
 }
 

@@ -302,6 +302,8 @@ fn every_request_and_its_answers_match_the_schema() {
     use_a_topic(&mut api);
     let mut multiplexed = Api::tcp(&dir);
     multiplexed.ask(json!({ "do": "multiplex" }));
+    owner.ask(json!({ "do": "meet" }));
+    owner.ask(json!({ "do": "status" }));
     owner.ask(json!({ "do": "shutdown" }));
 
     let clients = [

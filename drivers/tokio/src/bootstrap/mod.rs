@@ -6,7 +6,7 @@
 //! | `cache.rs` | peers of earlier runs, in the file `peers` |
 //! | `port.rs` | where others look for this node: the port it had before |
 //! | `lan.rs` | nodes in the local network, by multicast |
-//! | `dht.rs` | strangers and friends, in the BitTorrent DHT |
+//! | `dht/` | strangers and friends, in the BitTorrent DHT |
 //! | `resolve.rs` | host names |
 
 mod cache;
@@ -54,6 +54,8 @@ use tom_engine::JoinConfig;
 
 use crate::Peer;
 pub use cache::Cache;
+#[cfg(feature = "dht")]
+pub(crate) use dht::Dht;
 use lan::Lan;
 pub(crate) use resolve::{BY_NAME, leave_to_proxy, resolve};
 use seeds::SeedFile;
@@ -93,6 +95,8 @@ pub(crate) struct Sources {
     pub(crate) proxied: bool,
     /// Use the DHT.
     pub(crate) public: bool,
+    /// Meet contacts through the DHT.
+    pub(crate) meet: bool,
     #[cfg(feature = "dht")]
     pub(crate) dht_routers: Vec<String>,
 }
@@ -115,7 +119,7 @@ pub(crate) struct Bootstrap {
     /// Whether others will dial this node before it has dialled anybody.
     pub(crate) expects_callers: bool,
     #[cfg(feature = "dht")]
-    dht: tokio::task::JoinSet<()>,
+    pub(crate) dht: Option<Dht>,
 }
 
 impl Bootstrap {

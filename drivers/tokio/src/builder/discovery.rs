@@ -10,6 +10,19 @@ impl Builder {
         self
     }
 
+    /// Whether to meet contacts, and those who use this node's invites, through sealed records in the BitTorrent DHT. Two
+    /// nodes behind NATs then need no relay, if both do this.
+    ///
+    /// The DHT's nodes see that two IP addresses share a record, and contacts learn this node's IP address wherever it
+    /// is. [`Builder::start`] fails with a proxy, or if the node advertises nothing. Default: no, unless it is
+    /// [public](Builder::public).
+    #[cfg(feature = "dht")]
+    #[must_use]
+    pub fn meet(mut self, meet: bool) -> Self {
+        self.sources.meet = meet;
+        self
+    }
+
     /// Whether to find the open network, and friends who have moved, through the BitTorrent mainline DHT.
     ///
     /// The node then publishes its address together with its public IP addresses or relays, where anybody can read
@@ -21,7 +34,7 @@ impl Builder {
         self
     }
 
-    /// Adds a `HOST:PORT` at which a [public](Builder::public) node enters the DHT. Default: its well-known routers.
+    /// Adds a `HOST:PORT` at which the node enters the DHT. Default: its well-known routers.
     #[cfg(feature = "dht")]
     #[must_use]
     pub fn dht_router(mut self, router: impl Into<String>) -> Self {

@@ -83,6 +83,7 @@ impl Builder {
             ),
             (self.sources.roaming, "roaming (--roaming)"),
             (self.sources.public, "the DHT (--public)"),
+            (self.sources.meet, "the DHT (--meet)"),
             (advertises, "advertising addresses (--advertise)"),
             (
                 !self.sources.hosts.is_empty(),
@@ -128,6 +129,8 @@ mod tests {
             (proxied().lan(true), "--lan"),
             #[cfg(feature = "dht")]
             (proxied().public(true), "--public"),
+            #[cfg(feature = "dht")]
+            (proxied().meet(true), "--meet"),
             (proxied().roaming(true), "--roaming"),
             (proxied().advertise(vec![addr]), "--advertise"),
             (proxied().host("ann.example"), "--host"),

@@ -60,7 +60,7 @@ impl Builder {
         let (sends, take_sends) = mpsc::channel(WAITING);
         let (commands, take_commands) = mpsc::channel(WAITING);
         #[cfg(feature = "dht")]
-        let bootstrap = bootstrap.with_dht(&self.sources, &identity, commands.downgrade());
+        let dht = crate::bootstrap::Dht::new(&self.sources, &identity, commands.downgrade())?;
         let engine = self.build_engine(identity, join, now)?;
         let mut pump = Pump::new(
             engine,
@@ -72,6 +72,13 @@ impl Builder {
         );
         (pump.store, pump.air, pump.bootstrap) = (store, air, bootstrap);
         pump.identity_lock = lock;
+        #[cfg(feature = "dht")]
+        {
+            pump.bootstrap.dht = Some(dht);
+            if self.sources.meet || self.sources.public && !self.sources.hidden {
+                pump.start_meeting(self.sources.public)?;
+            }
+        }
         if let Some(adversary) = self.adversary.take() {
             pump.engine.tamper(Box::new(adversary));
         }

@@ -27,9 +27,10 @@ const HISTORY_LOCK: &str = "history.lock";
 /// The token of a node that was killed.
 const API_TOKEN: &str = "api.json";
 /// These hold no secret and no text, and name nobody.
-const HARMLESS_FILES: [&str; 9] = [
+const HARMLESS_FILES: [&str; 10] = [
     "airtime",
     "control",
+    "dht",
     HISTORY_LOCK,
     "history.off",
     "identity.lock",

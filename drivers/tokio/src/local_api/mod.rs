@@ -104,6 +104,8 @@ pub enum Request {
     Multiplex,
     /// End the node, if it is a `tom node`.
     Shutdown,
+    /// Meet contacts through the DHT, until the node ends.
+    Meet,
     /// Set the relay's misbehaviour. Works only on a node started as an adversary.
     Misbehave { how: String },
 }

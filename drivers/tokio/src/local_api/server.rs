@@ -187,12 +187,13 @@ impl Server {
 }
 
 /// The names of the variants of [`Request`].
-const OWN_REQUESTS: [&str; 12] = [
+const OWN_REQUESTS: [&str; 13] = [
     "auth",
     "broadcasts",
     "events",
     "follow",
     "listen",
+    "meet",
     "misbehave",
     "multiplex",
     "send",
@@ -299,6 +300,14 @@ async fn answer(
             server.shutdown.send_replace(());
             return Ok(());
         }
+        #[cfg(feature = "dht")]
+        Request::Meet => {
+            let started = client.in_pump(|pump| pump.start_meeting(false)).await?;
+            started.map_err(|why| WrongInput(why.to_string()))?;
+            json!({ "ok": true })
+        }
+        #[cfg(not(feature = "dht"))]
+        Request::Meet => bail!(Failure::new(Code::Unsupported, "this build has no DHT")),
         Request::Misbehave { how } => {
             let (mischief, adversary) = (mischief(&how)?, server.adversary.as_ref());
             adversary.context("this node is honest")?.set(mischief);

@@ -3,7 +3,7 @@
 //! A field is an `Option` where the command has to tell that a node of an earlier release lacks it.
 #![expect(missing_docs, reason = "the manual describes the fields")]
 
-use tom_engine::api::reply::{Counters, Queues, Score, Slowed};
+use tom_engine::api::reply::{Counters, Queues, Rendezvous, Score, Slowed};
 
 use crate::answers;
 
@@ -26,6 +26,7 @@ answers! {
         counters: Counters,
         drops: Vec<DropCount>,
         queues: Option<Queues>,
+        rendezvous: Option<Rendezvous>,
         ..DriverStatus
     }
     /// What the driver adds.

@@ -51,6 +51,8 @@ pub(crate) struct Media {
     noise: Option<NoiseSocket>,
     /// The checks read in this round.
     checks: VecDeque<punch::Arrived>,
+    /// The packets of the BitTorrent DHT read in this round, each with its sender.
+    pub(crate) dht_packets: Vec<(SocketAddr, Vec<u8>)>,
     streams: Streams,
     /// Only at a node that accepts browsers.
     stun: Option<Box<StunServer>>,
@@ -99,6 +101,7 @@ impl Media {
             translator: Translator::default(),
             noise,
             checks: VecDeque::new(),
+            dht_packets: Vec::new(),
             streams,
             stun: None,
         }
@@ -248,7 +251,13 @@ impl Media {
     pub(crate) fn work(&mut self, now: Instant, engine: &mut Engine, events: &mut Vec<Event>) {
         self.read_bare(now, engine);
         if let Some(noise) = &mut self.noise {
-            noise.read(now, engine, &self.translator, &mut self.checks);
+            noise.read(
+                now,
+                engine,
+                &self.translator,
+                &mut self.checks,
+                &mut self.dht_packets,
+            );
         }
         if self.has_streams() {
             for (peer, why) in self.streams.work(events) {

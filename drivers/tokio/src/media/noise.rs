@@ -18,7 +18,7 @@ use tom_smol::socket::{Intake, Socket};
 use tom_udp::Routes;
 
 use super::Engine;
-use super::punch::Arrived;
+use super::punch::{Arrived, is_dht_packet};
 
 /// The two ways out, as sockets in [`Routes`].
 pub(super) const NOISE_PORT: u16 = tom_udp::LISTENER;
@@ -64,13 +64,14 @@ impl NoiseSocket {
         }
     }
 
-    /// Reads once. Checks are set aside, and the rest goes to the engine.
+    /// Reads once. Checks and the DHT's packets are set aside, and the rest goes to the engine.
     pub(super) fn read(
         &mut self,
         now: Instant,
         engine: &mut Engine,
         translator: &Translator,
         checks: &mut VecDeque<Arrived>,
+        dht_packets: &mut Vec<(SocketAddr, Vec<u8>)>,
     ) {
         let read = self.readiness.try_io(Interest::READABLE, || {
             let some = self.socket.receive(&mut self.intake);
@@ -88,6 +89,8 @@ impl NoiseSocket {
             if let Some(mut check) = Arrived::parse(SocketId::LISTENER, remote, packet) {
                 check.at_noise_port = true;
                 checks.push_back(check);
+            } else if is_dht_packet(packet) {
+                dht_packets.push((remote, packet.to_vec()));
             } else if self.routes.admit(NOISE_PORT, remote) {
                 let _lost_if_busy =
                     engine.packet(now, SocketId::LISTENER, Path { remote, ..path }, packet);

@@ -57,16 +57,35 @@ fn is_check_or_noise(bytes: &[u8]) -> bool {
     is_check(bytes) || (!matches!(bytes, [_, 0, 0, 0, 0 | 1, ..]) && Packet::parse(bytes).is_ok())
 }
 
+/// A bencoded dictionary with one of the first keys that a query or a reply can have. Far fewer than one QUIC packet in
+/// a billion looks like that, and is then lost like any other.
+pub(super) fn is_dht_packet(bytes: &[u8]) -> bool {
+    let starts: [&[u8]; 4] = [b"d1:ad", b"d1:el", b"d1:rd", b"d2:ip"];
+    cfg!(feature = "dht") && starts.iter().any(|start| bytes.starts_with(start))
+}
+
 impl Media {
+    /// Sends a packet that belongs to no link.
+    #[cfg(feature = "dht")]
+    pub(crate) fn send_from_listener(&mut self, remote: SocketAddr, bytes: &[u8]) {
+        if let Some(quic) = self.quic.get() {
+            quic.send_bare(remote, None, bytes);
+        } else if let Some(noise) = &mut self.noise
+            && let Some(to) = self.translator.outbound(remote)
+        {
+            noise.socket.send_bare(to, bytes);
+        }
+    }
+
     /// Makes the UDP sockets carry checks and STUN, and Noise if asked to, and translate addresses. Call it once all are open.
     pub(crate) fn prepare_udp(&mut self, translator: &Translator, noise: bool) {
         self.translator = translator.clone();
         if let Some(quic) = self.quic.get() {
             quic.translate(ForQuic(translator.clone()));
             quic.divert(if noise {
-                |bytes| is_check_or_noise(bytes) || stun::is_request(bytes)
+                |bytes| is_check_or_noise(bytes) || stun::is_request(bytes) || is_dht_packet(bytes)
             } else {
-                |bytes| is_check(bytes) || stun::is_request(bytes)
+                |bytes| is_check(bytes) || stun::is_request(bytes) || is_dht_packet(bytes)
             });
         }
     }
@@ -83,6 +102,10 @@ impl Media {
             let (socket, remote, local) = (SocketId(bare.socket), bare.remote, bare.local);
             if let Some(check) = Arrived::parse(socket, remote, &bare.bytes) {
                 self.checks.push_back(check);
+                continue;
+            }
+            if is_dht_packet(&bare.bytes) {
+                self.dht_packets.push((remote, bare.bytes.to_vec()));
                 continue;
             }
             if stun::is_request(&bare.bytes) {

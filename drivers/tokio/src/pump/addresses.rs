@@ -65,6 +65,17 @@ impl Pump {
         self.addresses.report(nat).mapping != crate::PortMapping::Asking
     }
 
+    /// Turns the rendezvous on, unless the node keeps its addresses to itself. Spec RDV-1.
+    #[cfg(feature = "dht")]
+    pub(crate) fn start_meeting(&mut self, is_public: bool) -> Result<(), crate::Error> {
+        if self.advertise == Advertise::These(Vec::new()) {
+            let why = "--meet would reveal the address that a proxy or `--advertise none` hides; leave one of them out";
+            return Err(crate::Error::Settings(why.into()));
+        }
+        self.engine.use_board(is_public);
+        Ok(())
+    }
+
     /// Which candidates are of use depends on where the neighbours are.
     pub(super) fn follow_links(&mut self) {
         let changes = self.engine.link_changes();

@@ -74,6 +74,10 @@ impl Pump {
                 self.bootstrap
                     .search_lan(self.engine.address(), self.media.local_addr(), false)
             }
+            #[cfg(feature = "dht")]
+            Output::ReadSlot { slot, .. } => self.bootstrap.use_slot(slot, None),
+            #[cfg(feature = "dht")]
+            Output::WriteSlot { slot, record, .. } => self.bootstrap.use_slot(slot, Some(record)),
             other => self.drive_media(other),
         }
     }

@@ -15,6 +15,11 @@ impl Pump {
         for event in events.drain(..) {
             self.transport_event(event);
         }
+        #[cfg(feature = "dht")]
+        for (from, packet) in self.media.dht_packets.drain(..) {
+            self.bootstrap
+                .take_dht_packet(from, &packet, &mut self.engine);
+        }
         while let Some(mut check) = self.media.take_check() {
             let _lost_if_busy = self.engine.packet(
                 self.now,

@@ -12,6 +12,7 @@ mod signals;
 
 pub(crate) use concern::Host;
 pub use outside::{NatKind, NatStatus};
+pub use search::search_check;
 pub use settings::TraversalSettings;
 
 use alloc::boxed::Box;

@@ -2,7 +2,7 @@
 //! "Port search".
 
 use core::cmp::Ordering;
-use core::net::SocketAddrV4;
+use core::net::{SocketAddr, SocketAddrV4};
 
 use super::outside::is_public;
 use super::{Path, dials};
@@ -36,6 +36,14 @@ impl Step {
             Self::Scan => 1_024,
         }
     }
+}
+
+/// The socket and the destination of the check with this number, for a punch whose signals have come without a relay.
+/// `None` once the search is over, or if these two do not search.
+#[must_use]
+pub fn search_check(ours: Signal, theirs: Signal, number: u16) -> Option<(SocketId, SocketAddr)> {
+    let path = Search::plan(ours, theirs)?.path(number)?;
+    Some((path.socket, path.remote))
 }
 
 /// One end's part of a search.

@@ -81,6 +81,8 @@ pub(crate) struct Dialer {
     speak_transport: SortedSet<PublicKey>,
     /// Peers that were reported as unreachable, and have had no link since.
     reported: SortedSet<PublicKey>,
+    /// The latest link needed another way.
+    may_lack_udp: bool,
 }
 
 impl Dialer {
@@ -93,6 +95,7 @@ impl Dialer {
             fallbacks: SortedMap::new(),
             speak_transport: SortedSet::new(),
             reported: SortedSet::new(),
+            may_lack_udp: false,
         }
     }
 
@@ -182,6 +185,9 @@ impl<K: Keys> Network<K> {
             let asked = matches!(purpose, Purpose::Request(_));
             self.report_unresolved(base, &peer, asked);
             self.attempt_ended(base, &peer, purpose, false);
+        } else if purpose == Purpose::Search(Motive::Absent) && self.dial_cheaply(base, key, &addrs)
+        {
+            self.attempt_ended(base, &peer, purpose, false);
         } else {
             self.dialer.attempts.push(Attempt {
                 peer,
@@ -190,6 +196,28 @@ impl<K: Keys> Network<K> {
             });
             self.dial_at(base, key, addrs);
         }
+    }
+
+    /// Dials over Noise alone, and reports no failure. The transport follows if the peer answers. Returns false if that
+    /// would save nothing, or might not work.
+    fn dial_cheaply(&mut self, base: &mut Base<K>, peer: PublicKey, addrs: &[SocketAddr]) -> bool {
+        let dialer = &self.dialer;
+        let is_apt =
+            dialer.transport.is_some() && !dialer.may_lack_udp && dialer.fallbacks.len() < CAPACITY;
+        if !is_apt || self.dial_noise(base, &peer, Style::Once, addrs).is_err() {
+            return false;
+        }
+        announce_dial(base, &peer);
+        let started = Fallback {
+            style: Style::Once,
+            addrs: Vec::new(),
+            due: None,
+        };
+        self.dialer.fallbacks.entry(peer).or_insert(started);
+        if !self.seeker.is_friend(&peer) {
+            self.rest.mark_spare(peer, base.now);
+        }
+        true
     }
 
     pub(crate) fn keep_at(

@@ -28,6 +28,7 @@ impl<K: Keys> Network<K> {
         self.links.cut_off.found(&peer);
         let fallback = self.dialer.fallbacks.remove(&peer);
         self.dialer.reported.remove(&peer);
+        self.dialer.may_lack_udp = link.dialed && !link.transport.is_udp();
         if link.transport != TransportKind::Noise {
             insert_bounded(&mut self.dialer.speak_transport, peer);
             if let Some(noise) = &mut self.noise {
@@ -143,7 +144,7 @@ impl<K: Keys> Network<K> {
             // A new link to a stranger may end once the node has other neighbours.
             let searched = matches!(
                 attempt.purpose,
-                Purpose::Search(Motive::Missing | Motive::Visit | Motive::Listed)
+                Purpose::Search(Motive::Missing | Motive::Absent | Motive::Visit | Motive::Listed)
             );
             if linked && searched && !self.seeker.is_friend(peer) {
                 self.rest.mark_spare(*peer, base.now);

@@ -67,7 +67,7 @@ pub(crate) async fn run(common: &Common, args: VerifyArgs) -> anyhow::Result<u8>
         say::aside("tom: if they see the same digits, run this again with --confirm");
         return Ok(DONE);
     }
-    let is_same = ask("Do they see the same 60 digits? [y/N]")?;
+    let is_same = say::ask("Do they see the same 60 digits? [y/N]")?;
     decide(common, &who, is_same).await
 }
 
@@ -107,13 +107,6 @@ fn show(who: &Who, digits: &str, wants_qr: bool) -> anyhow::Result<()> {
         say::line(line.join(" "));
     }
     Ok(())
-}
-
-fn ask(question: &str) -> io::Result<bool> {
-    say::to_stderr(question);
-    let mut answer = String::new();
-    io::stdin().read_line(&mut answer)?;
-    Ok(matches!(answer.trim().to_lowercase().as_str(), "y" | "yes"))
 }
 
 /// Stores the user's decision, and prints it.

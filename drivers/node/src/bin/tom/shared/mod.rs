@@ -5,6 +5,7 @@ pub(crate) mod control;
 pub(crate) mod decisions;
 pub(crate) mod encryption;
 pub(crate) mod host;
+pub(crate) mod meet;
 pub(crate) mod options;
 pub(crate) mod output;
 pub(crate) mod people;

@@ -14,7 +14,7 @@ use tom::api::request;
 use crate::shared::control::Connection;
 use crate::shared::output::say;
 use crate::shared::people::invitees::Invitees;
-use crate::shared::{Common, DONE};
+use crate::shared::{Common, DONE, meet};
 
 /// The margin that a camera needs, in modules of the code.
 const QUIET: usize = 4;
@@ -30,6 +30,9 @@ pub(crate) struct InviteArgs {
     /// What you call yourself; by default the node's --name
     #[arg(long, value_name = "NAME")]
     name: Option<String>,
+    /// Turn --meet on in the running node and for later starts, so that the invite works from behind a NAT
+    #[arg(long, conflicts_with = "at", hide = tom::flavour::ROUTER)]
+    meet: bool,
     /// Print the QR code even if this is not a terminal
     #[arg(long)]
     qr: bool,
@@ -53,11 +56,24 @@ fn page_url(text: &str) -> Result<String, &'static str> {
 
 pub(crate) async fn run(common: &Common, args: InviteArgs) -> anyhow::Result<u8> {
     let mut node = Connection::running(common).await?;
-    let mut made = node
-        .call_with_json(request::Invite::new().at(args.at).name(args.name))
-        .await?;
+    if args.meet {
+        meet::turn_on(common, &mut node).await?;
+    }
+    // A page cannot use the DHT, and --at says where the node is reached.
+    let may_meet = args.at.is_empty() && args.page.is_none();
+    let request = request::Invite::new().at(args.at).name(args.name);
+    let mut made = node.call_with_json(request.clone()).await?;
+    let mut invite: Invite = made.invite.parse()?;
+    if may_meet
+        && invite.peer.ticket().is_none()
+        && meet::is_needed_for(&invite)
+        && meet::ask(common)?
+    {
+        meet::turn_on(common, &mut node).await?;
+        made = node.call_with_json(request).await?;
+        invite = made.invite.parse()?;
+    }
     Invitees::expect(&common.dir()?);
-    let invite: Invite = made.invite.parse()?;
     let page = args.page.as_deref();
     let link = link(&invite, page);
     if common.json {

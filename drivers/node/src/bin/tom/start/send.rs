@@ -15,7 +15,7 @@ use crate::shared::control::patience::{self, accepted};
 use crate::shared::control::{self, Answer, Connection, Request, add_fields};
 use crate::shared::output::{say, warnings};
 use crate::shared::people::{invited, who};
-use crate::shared::{Common, DONE, Join, NOT_PROVEN, WrongInput, encryption, unlock};
+use crate::shared::{Common, DONE, Join, NOT_PROVEN, WrongInput, encryption, meet, unlock};
 
 /// More than any message may have, but small enough to reach the node and get its error.
 const TOO_LONG: u64 = 80 << 10;
@@ -105,7 +105,9 @@ pub(crate) async fn run(common: &Common, mut args: SendArgs) -> anyhow::Result<u
     if let Some(mut node) = Connection::find(common).await? {
         args.join.nothing_beside(&dir)?;
         crate::shared::config::privacy::ensure_in_force(common)?;
+        meet::beside_node(common, &args.join, who.invite.as_ref(), &mut node).await?;
         who.introduce(&mut node).await?;
+        meet::watch(common, None, to);
         if port.is_some() {
             // An older node would ignore the port.
             node.call(request::Ports::new()).await?;
@@ -134,9 +136,11 @@ pub(crate) async fn run(common: &Common, mut args: SendArgs) -> anyhow::Result<u
     }
     args.join.invites.extend(who.invite);
     unlock::open_for_node(common)?;
+    meet::before_start(common, &mut args.join)?;
     let client = crate::shared::start(args.join.builder(&dir)?).await?;
     crate::shared::config::record_own_node(common)?;
     tom::spawn(invited::watch(client.clone(), args.join.invites));
+    meet::watch(common, Some(client.clone()), to);
     let message = Outgoing::new(to, bytes)
         .port(port.unwrap_or_default())
         .require_hybrid(args.require_hybrid);

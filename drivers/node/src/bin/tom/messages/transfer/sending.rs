@@ -62,6 +62,7 @@ pub(crate) async fn send(
         return Ok(code);
     }
     finish(Host::open(common, join, who).await?, async |host| {
+        crate::shared::meet::watch(common, None, who.address);
         let mut session = Session::open(common, host).await?;
         piped::sweep(&mut session).await?;
         let failure = offer_all(&mut session, who, offers, files.no_wait).await?;

@@ -5,6 +5,7 @@
 mod reachability;
 mod roles;
 
+use tom::api::reply::Rendezvous;
 use tom::api::request;
 use tom::local_api::status::{Link, Network, Status};
 
@@ -12,7 +13,7 @@ use crate::people::peers::size;
 use crate::shared::control::{self, Connection};
 use crate::shared::output::{say, warnings};
 use crate::shared::people::who::Directory;
-use crate::shared::{Common, DONE};
+use crate::shared::{Common, DONE, meet};
 
 const HOUR_MS: u64 = 3_600_000;
 
@@ -36,6 +37,20 @@ pub(crate) async fn run(common: &Common) -> anyhow::Result<u8> {
         }
     }
     Ok(DONE)
+}
+
+fn meeting(rendezvous: &Rendezvous, names: &Directory) -> Vec<String> {
+    let state = match &rendezvous.outside {
+        _ if !rendezvous.dht_answers => "the DHT does not answer".into(),
+        Some(outside) => format!("through the DHT, which has seen this node at {outside}"),
+        None => "through the DHT, whenever somebody is expected or missing".into(),
+    };
+    let mut lines = vec![format!("meeting    {state}")];
+    for sought in &rendezvous.sought {
+        let name = names.name(&sought.address.to_string());
+        lines.push(format!("  {name} {}", meet::progress(sought.code)));
+    }
+    lines
 }
 
 fn lines(status: &Status, names: &Directory) -> Vec<String> {
@@ -98,6 +113,9 @@ fn lines(status: &Status, names: &Directory) -> Vec<String> {
     }
     if status.driver.proxy.is_none() {
         lines.extend(reachability::lines(status.driver.reachability.as_ref()));
+    }
+    if let Some(rendezvous) = &status.rendezvous {
+        lines.extend(meeting(rendezvous, names));
     }
     if let Some(radio) = &status.driver.radio {
         lines.extend(crate::shared::radio::lines(radio, names));

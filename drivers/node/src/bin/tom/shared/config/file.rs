@@ -193,18 +193,19 @@ impl ConfigFile {
         Ok(entries)
     }
 
-    /// Sets a switch or a text, unless that contradicts another line.
-    pub(super) fn set(&mut self, command: &Command, key: &str, value: &str) -> Set {
+    /// Sets a switch, a text or a list, unless that contradicts another line.
+    pub(super) fn set(&mut self, command: &Command, key: &str, values: &[String]) -> Set {
         let before = self.entries(command).unwrap_or_default();
         if before
             .iter()
-            .any(|entry| entry.key == key && entry.values == [value])
+            .any(|entry| entry.key == key && entry.values == values)
         {
             return Set::Already;
         }
-        let new = match find(command, key) {
-            Ok(arg) if is_switch(arg) => format!("{key} = {value}"),
-            _ => format!("{key} = {}", serde_json::Value::from(value)),
+        let new = match values {
+            [value] if find(command, key).is_ok_and(is_switch) => format!("{key} = {value}"),
+            [value] => format!("{key} = {}", serde_json::json!(value)),
+            _ => format!("{key} = {}", serde_json::json!(values)),
         };
         let old = self.text.clone().unwrap_or_else(|| template(command));
         let mut lines: Vec<&str> = old.lines().collect();
@@ -227,6 +228,10 @@ impl ConfigFile {
         }
         self.changed = true;
         Set::Now
+    }
+
+    pub(super) const fn is_changed(&self) -> bool {
+        self.changed
     }
 
     /// Turns the line of a key into a comment. Returns whether the file has changed.

@@ -4,9 +4,11 @@
 //! |---|---|
 //! | `mod.rs` | what is in force, and `tom config` |
 //! | `file.rs` | reading and writing the file |
+//! | `meet.rs` | the choice to meet through the DHT |
 //! | `privacy.rs` | the options that must not end unnoticed |
 
 mod file;
+pub(crate) mod meet;
 pub(crate) mod privacy;
 
 use std::path::Path;
@@ -180,6 +182,7 @@ pub(crate) fn record(common: &Common, InForce(settings): &InForce) -> anyhow::Re
     let lasts =
         |it: &Setting| it.protects() || ["name", "no-slow-strangers"].contains(&&*it.option);
     save_flags(common, settings, lasts)?;
+    meet::save_if_given(common)?;
     write_template_if_missing(&dir)
 }
 
@@ -209,7 +212,8 @@ pub(crate) fn record_own_node(common: &Common) -> anyhow::Result<()> {
             setting.source = THIS_COMMAND.into();
         }
     }
-    save_flags(common, &settings, Setting::protects)
+    save_flags(common, &settings, Setting::protects)?;
+    meet::save_if_given(common)
 }
 
 /// Writes the flags that last into the file, and all settings beside it.
@@ -229,7 +233,7 @@ fn save_flags(
     for setting in settings.iter().filter(|it| it.source == COMMAND_LINE) {
         let Setting { option, value, .. } = setting;
         if lasts(setting) {
-            match file.set(&command, option, &value.concat()) {
+            match file.set(&command, option, value) {
                 Set::Now => saved.push(format!("--{option}")),
                 Set::Already => {}
                 Set::Contradicted => note(format!(

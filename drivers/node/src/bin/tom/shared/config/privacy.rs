@@ -107,7 +107,7 @@ pub(crate) fn put_back(common: &Common) -> anyhow::Result<()> {
     let mut file = ConfigFile::read(&dir)?;
     let mut flags = Vec::new();
     for Setting { option, value, .. } in &lost {
-        file.set(&command, option, &value.concat());
+        file.set(&command, option, value);
         flags.push(format!("--{option}"));
     }
     let (path, flags) = (path.display().to_string(), flags.join(", "));

@@ -17,7 +17,7 @@ use crate::shared::output::{say, warnings};
 use crate::shared::people::invited;
 use crate::shared::people::who::Who;
 use crate::shared::unlock::{self, KeySocket};
-use crate::shared::{Common, Join, config};
+use crate::shared::{Common, Join, config, meet};
 
 /// How often a command looks whether its node is back.
 #[cfg(feature = "cli")]
@@ -68,6 +68,8 @@ impl Host {
         if let Some(mut node) = Connection::find(common).await? {
             join.nothing_beside(&dir)?;
             config::privacy::ensure_in_force(common)?;
+            let invite = who.and_then(|who| who.invite.as_ref());
+            meet::beside_node(common, join, invite, &mut node).await?;
             if let Some(who) = who {
                 who.introduce(&mut node).await?;
             }
@@ -79,10 +81,11 @@ impl Host {
             });
         }
         unlock::open_for_node(common)?;
-        let listener = local_api::claim(&dir)?;
-        let key_socket = KeySocket::serve(&dir)?;
         let mut join = join.clone();
         join.invites.extend(who.and_then(|who| who.invite.clone()));
+        meet::before_start(common, &mut join)?;
+        let listener = local_api::claim(&dir)?;
+        let key_socket = KeySocket::serve(&dir)?;
         let client = crate::shared::start(join.builder(&dir)?).await?;
         config::record_own_node(common)?;
         let control = local_api::serve(listener, &dir, client.clone(), None);

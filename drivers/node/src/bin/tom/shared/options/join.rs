@@ -39,8 +39,12 @@ pub(crate) struct Join {
     /// Find nodes in the local network, and be found there
     #[arg(long, help_heading = headings::JOINING)]
     lan: bool,
+    /// Meet contacts and invited people through the BitTorrent DHT, so that two homes need no relay. Its nodes see that
+    /// two IP addresses share a record. It holds for later starts too
+    #[arg(long, hide = tom::flavour::ROUTER, help_heading = headings::JOINING)]
+    pub(crate) meet: bool,
     /// Find the open network, and friends who have moved, through the BitTorrent DHT. Anybody can then see your IP
-    /// address, and connect it with your address
+    /// address, and connect it with your address. It includes --meet
     #[arg(long, help_heading = headings::JOINING)]
     pub(crate) public: bool,
     /// Enter the DHT here instead of at its well-known routers. Can be repeated
@@ -135,6 +139,14 @@ impl Join {
         )))
     }
 
+    /// A running node would ignore these, and enter another DHT than its user means.
+    pub(crate) fn ensure_no_dht_router(&self) -> Result<(), WrongInput> {
+        if self.dht_routers.is_empty() {
+            return Ok(());
+        }
+        Err(WrongInput("the running node keeps its own --dht-router; leave that out, or end the node with `tom stop`".into()))
+    }
+
     /// Whether the node is told of somebody to join.
     pub(crate) fn names_anybody(&self) -> bool {
         self.public || !(self.peers.is_empty() && self.seeds.is_empty() && self.invites.is_empty())
@@ -151,10 +163,13 @@ impl Join {
         }
         #[cfg(feature = "dht")]
         {
-            builder = builder.public(self.public);
+            builder = builder.public(self.public).meet(self.meet);
             for router in &self.dht_routers {
                 builder = builder.dht_router(router);
             }
+        }
+        if self.meet && !cfg!(feature = "dht") {
+            return Err(not_built("--meet").into());
         }
         if (self.public || !self.dht_routers.is_empty()) && !cfg!(feature = "dht") {
             return Err(not_built("--public").into());

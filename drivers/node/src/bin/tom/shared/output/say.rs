@@ -137,6 +137,14 @@ pub(crate) fn to_stderr(text: impl std::fmt::Display) {
     let _never_fails = Log.write(format!("{text}\n").as_bytes());
 }
 
+/// Anything but a yes is a no.
+pub(crate) fn ask(question: &str) -> io::Result<bool> {
+    to_stderr(question);
+    let mut answer = String::new();
+    io::stdin().read_line(&mut answer)?;
+    Ok(matches!(answer.trim().to_lowercase().as_str(), "y" | "yes"))
+}
+
 /// Prints a line to stdout, or ends the process. A reader that has gone must not end the work or hide its outcome.
 pub(crate) fn line(text: impl std::fmt::Display) {
     if let Some(printer) = PRINTER.get() {

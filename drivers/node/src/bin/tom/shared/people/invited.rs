@@ -4,6 +4,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use serde_json::json;
+use tom::local_api::status::Status;
 use tom::names::claimed;
 use tom::{Client, Invite};
 
@@ -121,32 +122,36 @@ fn reaches(link: &tom::LinkStatus, invite: &Invite) -> bool {
 /// Prints which of these invites nobody answers.
 pub(crate) async fn watch(client: Client, invites: Vec<Invite>) {
     for invite in unanswered(&client, invites).await {
-        let is_proxied = client
-            .report()
-            .await
-            .is_ok_and(|report| report.proxy.is_some());
-        say_unanswered(&invite, is_proxied);
+        if let Ok(status) = crate::shared::meet::status_of(&client).await {
+            say_unanswered(&invite, &status);
+        }
     }
 }
 
-pub(crate) fn say_unanswered(Invite { peer, name }: &Invite, is_proxied: bool) {
+pub(crate) fn say_unanswered(Invite { peer, name }: &Invite, status: &Status) {
     let whose = name.as_ref().map_or_else(String::new, |name| {
         format!(" of {}", claimed(name, &peer.address))
     });
-    let advice = if is_proxied {
+    let advice = if status.driver.proxy.is_some() {
         format!(
             "Through a proxy that may take a minute, and {}",
             crate::shared::options::proxy::NEEDS_TCP
         )
+    } else if peer.ticket().is_some() && status.rendezvous.is_some() {
+        "Meeting through the DHT takes up to half a minute, and `tom status` says how it stands"
+            .into()
+    } else if peer.ticket().is_some() {
+        "From another network it may need --meet, which uses the BitTorrent DHT".into()
     } else {
         "Does `tom node` run there, and can this machine reach it? If they have moved, ask them for a new invite".into()
     };
-    let text = format!(
-        "nobody answers the invite{whose} at {}. {advice}. This node goes on trying",
-        peer.place
-    );
+    // The ticket is a secret, and stays out of logs.
+    let mut places = peer.direct().place;
+    places.extend(peer.relays().map(|relay| format!(",{relay}")));
+    let text =
+        format!("nobody answers the invite{whose} at {places}. {advice}. This node goes on trying");
     let address = peer.address.to_string();
-    note(json!({ "unanswered": address, "at": peer.place }), &text);
+    note(json!({ "unanswered": address, "at": places }), &text);
 }
 
 #[cfg(test)]

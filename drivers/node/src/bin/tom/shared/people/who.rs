@@ -49,8 +49,7 @@ impl Who {
         if let Some(invite) = &self.invite {
             let dial = request::Dial::new(invite.peer.to_string()).retry(true);
             if !node.call(dial).await?.ok {
-                let is_proxied = node.status().await?.driver.proxy.is_some();
-                invited::say_unanswered(invite, is_proxied);
+                invited::say_unanswered(invite, &node.status().await?);
             }
         }
         Ok(())

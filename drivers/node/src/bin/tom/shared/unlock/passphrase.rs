@@ -157,7 +157,7 @@ fn read_line(source: impl Read) -> io::Result<Zeroizing<String>> {
 }
 
 #[cfg(unix)]
-fn is_background_job() -> bool {
+pub(crate) fn is_background_job() -> bool {
     let Ok(terminal) = std::fs::File::open("/dev/tty") else {
         return false;
     };
@@ -165,7 +165,7 @@ fn is_background_job() -> bool {
 }
 
 #[cfg(not(unix))]
-const fn is_background_job() -> bool {
+pub(crate) const fn is_background_job() -> bool {
     false
 }
 

@@ -19,7 +19,7 @@ use crate::shared::{Common, DONE, config, control, unlock};
 
 pub(crate) async fn run(
     common: &Common,
-    args: NodeArgs,
+    mut args: NodeArgs,
     options: &config::InForce,
 ) -> anyhow::Result<u8> {
     if args.with_parent {
@@ -27,6 +27,8 @@ pub(crate) async fn run(
     }
     // Each client of the local API takes an open file.
     crate::shared::system::open_files::raise_limit();
+    // While Ctrl-C still ends the question.
+    crate::shared::meet::before_start(common, &mut args.join)?;
     let mut ended = ending::requested(args.with_parent);
     args.check()?;
     say::never_wait();
