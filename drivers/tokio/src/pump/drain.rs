@@ -34,7 +34,7 @@ impl Pump {
         self.follow_links();
     }
 
-    #[expect(clippy::wildcard_enum_match_arm, reason = "the rest is for the media")]
+    #[allow(clippy::wildcard_enum_match_arm, reason = "the rest is for the media")]
     fn carry_out(&mut self, output: Output) {
         match output {
             Output::Transmit(transmit) => self.transmit(transmit),
