@@ -14,6 +14,10 @@ use super::{Action, BoardAnswer, Progress, Slot, Surroundings};
 
 /// The board forgets a record after about two hours.
 const RENEW_EVERY: Span = Span::from_secs(3_600);
+/// The board may lose a card that it has confirmed. So for a while after news the card is written again, at pauses that
+/// double. All sought peers share the first.
+const FIRST_REPEAT: Span = Span::from_secs(15);
+const REPEAT_FOR: Span = Span::from_secs(300);
 const FIRST_RETRY: Span = Span::from_secs(30);
 const CONNECT_EVERY: Span = Span::from_secs(3);
 /// A peer that has not answered for so long is reported as away.
@@ -160,8 +164,15 @@ impl Meeting {
     ) {
         let is_silent = *answer == BoardAnswer::Silent;
         if let Some(write) = self.write.as_mut().filter(|write| write.awaits(slot)) {
-            let retry = pause(now.since(self.last_news), sought);
-            write.finish(now, if is_silent { retry } else { RENEW_EVERY });
+            let quiet = now.since(self.last_news);
+            let wait = if is_silent {
+                pause(quiet, sought)
+            } else if quiet < REPEAT_FOR {
+                quiet.max(FIRST_REPEAT.times(sought as u64))
+            } else {
+                RENEW_EVERY
+            };
+            write.finish(now, wait);
         }
         if !self.read.awaits(slot) {
             return;
