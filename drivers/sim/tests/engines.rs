@@ -54,6 +54,7 @@ fn a_scenario_fails_without_what_it_tests() {
             "node = 1, inviter = 2",
             link,
         ),
+        ("homes", "board = {}", "board = { share = '0%' }", link),
         ("friends-restart", "[engine]", forgetful, link),
         (
             "friends-restart",

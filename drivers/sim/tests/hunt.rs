@@ -66,3 +66,24 @@ fn a_known_failure_is_excused_only_after_its_cause() {
         folder.expect(code, "hunt a.toml --seeds 1 --budget 0");
     }
 }
+
+/// RDV-3, RDV-6. The judge derives the slots itself, and would pass anything if it knew no card.
+#[test]
+fn the_cards_for_an_absent_friend_end_with_a_block() {
+    let folder = Folder::with(
+        r#"
+scenario = { schema = 3, name = "blocked", duration = "80min" }
+topology = { nodes = 4 }
+engine = { board = {} }
+event = [
+  { at = "30s", kind = "send", from = 2, to = 3 },
+  { at = "1min", kind = "stop", node = 3 },
+  { at = "3min", kind = "block", node = 2, peer = 3 },
+]
+[hunt]
+"#,
+    );
+    let said = folder.expect(0, "hunt a.toml --seeds 1 --budget 0");
+    let (_, cards) = said.split_once("board that were judged: ").unwrap();
+    assert!(!cards.starts_with('0'), "{said}");
+}

@@ -192,4 +192,12 @@ fn print_verdicts(outcomes: &[Outcome]) {
         "  times of rest whose traffic was judged: {}",
         count("check", "rest")
     ));
+    let meetings = outcomes
+        .iter()
+        .filter(|it| it.situations.contains_key("check.meeting"));
+    say::line(&format!(
+        "  cards on the board that were judged: {}; seeds in which its users had to be linked: {}",
+        count("check", "card"),
+        meetings.count()
+    ));
 }

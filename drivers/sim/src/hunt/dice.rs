@@ -18,6 +18,11 @@ impl Dice {
         Self(Stream::new(seed, "hunt"))
     }
 
+    /// Dice of its own leave the rest of a seed's story as it is without a board.
+    pub(super) fn for_board(seed: u64) -> Self {
+        Self(Stream::new(seed, "hunt board"))
+    }
+
     pub(super) fn below(&mut self, bound: u32) -> u32 {
         self.0.below(bound.into()) as u32
     }

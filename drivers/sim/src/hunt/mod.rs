@@ -55,6 +55,7 @@ pub(crate) fn draw(mut plan: Plan, seed: u64) -> Plan {
         network::draw(&mut plan.scenario, &mut dice);
     }
     network::draw_settings(&mut plan, &mut dice);
+    network::draw_board(&mut plan, &mut Dice::for_board(seed));
     let mut story = Story {
         nodes: plan.scenario.topology.nodes,
         seeds: plan.scenario.seeds(),

@@ -7,7 +7,7 @@ use super::dice::Dice;
 use crate::draw::Chance;
 use crate::scenario::model::{Dist, Loss, Nat, Profile, Shape, Size};
 use crate::scenario::{Plan, Scenario, assign};
-use crate::sim::Release;
+use crate::sim::{BoardOptions, Release};
 
 pub(super) fn draw(scenario: &mut Scenario, dice: &mut Dice) {
     let topology = &mut scenario.topology;
@@ -86,6 +86,22 @@ pub(super) fn phones(scenario: &Scenario, seed: u64) -> Vec<u32> {
     let assigned = (0..).zip(assign(scenario, &profiles, seed));
     let phones = assigned.filter(|(_, at)| profiles[usize::from(*at)].size == Size::Phone);
     phones.map(|(node, _)| node).collect()
+}
+
+/// A third of the runs have a board, unless the hunt's file gives one to all.
+pub(super) fn draw_board(plan: &mut Plan, dice: &mut Dice) {
+    if !dice.one_in(3) {
+        return;
+    }
+    let mut chance = |all: &[f64]| Chance::from_unit(dice.pick(all));
+    let faults = [0.0, 0.0, 0.1, 0.5];
+    let options = plan.engine.get_or_insert_default();
+    options.board.get_or_insert(BoardOptions {
+        share: chance(&[0.5, 1.0, 1.0]),
+        lost: chance(&faults),
+        stale: chance(&faults),
+        forged: chance(&faults),
+    });
 }
 
 /// Most runs keep the defaults.

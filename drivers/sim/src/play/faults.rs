@@ -202,6 +202,12 @@ impl Player<'_> {
                 self.note_departure(node);
                 self.strike("move", Some(node), Fault::Move(node))
             }
+            Action::Renumber { node } => {
+                self.note_departure(node);
+                self.sim.renumber(node);
+                self.note_fault("move", Some(node));
+                Ok(())
+            }
             Action::BackUp { node } => {
                 self.doors.back_up(node);
                 self.calls.back_up(node);

@@ -7,7 +7,7 @@ use tom_core::storage::Capacities;
 use tom_engine::Setup;
 
 use super::{Player, Task};
-use crate::draw::Stream;
+use crate::draw::{Stream, happens};
 use crate::load::Run;
 use crate::net::clock::Clock;
 use crate::net::path::Path;
@@ -40,12 +40,17 @@ pub(super) fn build(run: &Run, users: &BTreeSet<u32>, queue: QueueKind) -> Sim {
     let path = Path::new(topology, seed, &run.setup.table, &mut bandwidth);
     let path = path.expect("a loaded scenario has its latency table");
     let mut sim = Sim::on(seed, path, run.lanes.clone(), queue);
+    sim.board.options = options.board.unwrap_or_default();
+    let mut choices = Stream::new(seed, "users of the board");
     for node in 0..topology.nodes {
         let profile = profile_of(run, node);
         let phase = run.setup.schedule.phases.get(node as usize).copied();
         sim.add_machine(Machine {
             setup: setup_of(run, &profile),
             nat: profile.nat,
+            uses_board: options
+                .board
+                .is_some_and(|board| happens(choices.bits(), board.share)),
             clock: Clock::drawn(&profile.clock.unwrap_or(topology.clock), seed, node),
             duty: profile.duty.map(|duty| (duty, phase.unwrap_or_default())),
             takes_after_ms: profile.takes_after_ms,

@@ -184,6 +184,7 @@ impl Player<'_> {
         self.pins.note_known(from, to, "submit", true);
         self.doors.note_pace(self.sim.now(), number, from, to);
         self.doors.ports.insert(number, port);
+        self.note_befriended(from, to);
         if self.doors.admits(to, from, port) {
             self.expect_message(number, from, to, port);
         } else if self.doors.blocks(to, from) {

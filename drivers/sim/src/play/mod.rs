@@ -89,6 +89,7 @@ impl<'a> Player<'a> {
         let mut sim = machines::build(run, &users, queue);
         sim.tap.trace = trace;
         sim.tap.checks_envelopes = run.plan.hunt.is_some();
+        sim.board.writes = run.plan.hunt.is_some().then(Vec::new);
         let mut player = Self {
             run,
             options: run.plan.engine.unwrap_or_default(),

@@ -447,6 +447,12 @@ pub enum Action {
         /// The node that holds the grant.
         node: u32,
     },
+    /// A node's router gets a new IP address, of which the node is not told. A node without a NAT moves.
+    #[non_exhaustive]
+    Renumber {
+        /// The node.
+        node: u32,
+    },
 }
 
 /// How a node's settings differ from those of its profile.

@@ -64,6 +64,8 @@ pub struct EngineOptions {
     pub(crate) prepare: Option<Span>,
     /// The first nodes start from folders that this release has written.
     pub(crate) records_of: Option<crate::sim::Release>,
+    /// The board of the rendezvous, and who uses it.
+    pub(crate) board: Option<crate::sim::BoardOptions>,
 }
 
 impl Default for EngineOptions {
@@ -77,6 +79,7 @@ impl Default for EngineOptions {
             traversal: None,
             prepare: None,
             records_of: None,
+            board: None,
         }
     }
 }

@@ -5,6 +5,7 @@ use tom_core::identity::{PublicKey, SoftKeys};
 use tom_engine::api::{self, request};
 use tom_engine::{Engine, FileJob, Message, Output, StoreKey};
 
+use super::board::Question;
 use super::disk::WRITE_TIME;
 use super::disk::{Answer, Operation, Record};
 use super::{Due, Event, Sim};
@@ -25,6 +26,7 @@ pub(super) enum Hashed {
 /// What a driver does later. It waits while its node sleeps, and is dropped if that stops.
 pub(super) enum Job {
     File(FileJob),
+    Board(Question),
     Confirm(DeliveryId),
     MarkRead(PublicKey, DeliveryId),
     SendTampered(LinkId, Vec<u8>),
@@ -53,6 +55,7 @@ impl Sim {
         }
         match job {
             Job::File(job) => self.do_file_job(node, job),
+            Job::Board(question) => self.answer_from_board(node, question),
             Job::Confirm(id) => {
                 let _may_have_expired = self.feed(node, |engine, now| engine.confirm(now, id));
             }
@@ -182,6 +185,10 @@ impl Sim {
             }
             Output::Forget(key) => self.ask_disk(node, key, Operation::Forget),
             Output::Load(key) => self.ask_disk(node, key, Operation::Load),
+            Output::ReadSlot { slot, .. } => self.read_slot(node, slot),
+            Output::WriteSlot { slot, record, .. } => {
+                self.write_slot(node, slot, record, engine.time());
+            }
             // No host has a name.
             Output::Resolve(peer) => engine.resolved(self.host(node).instant(self.now), &peer, &[]),
             Output::Check {

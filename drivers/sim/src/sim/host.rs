@@ -22,6 +22,8 @@ use crate::time::{Span, Time};
 pub(crate) struct Machine {
     pub(crate) setup: Setup,
     pub(crate) nat: Nat,
+    /// Its user has chosen the rendezvous.
+    pub(crate) uses_board: bool,
     pub(crate) clock: Clock,
     /// When it sleeps: its cycle, and its phase in that.
     pub(crate) duty: Option<(Duty, Span)>,
@@ -36,6 +38,7 @@ impl Machine {
         Self {
             setup,
             nat,
+            uses_board: false,
             clock: Clock::new(0, Some(0)),
             duty: None,
             takes_after_ms: Dist::Constant(0.0),
@@ -45,7 +48,7 @@ impl Machine {
 }
 
 pub(crate) struct Host {
-    pub(super) keys: SoftKeys,
+    pub(crate) keys: SoftKeys,
     pub(crate) machine: Machine,
     pub(super) engine: Option<Box<Engine<SoftKeys>>>,
     pub(super) sockets: Sockets,

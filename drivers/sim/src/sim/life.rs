@@ -10,6 +10,7 @@ use super::{Due, Error, Sim};
 use crate::draw::Stream;
 use crate::net::clock::true_wall_ms;
 use crate::net::sleep;
+use crate::scenario::model::Nat;
 use crate::time::{Span, Time};
 use crate::trace::Fact;
 
@@ -36,10 +37,13 @@ impl Sim {
             let local = host.sockets.local();
             engine.set_interfaces(&[local.ip()]);
             engine.advertise(now, &[local]);
+            if host.machine.uses_board {
+                engine.use_board(false);
+            }
         }
         self.install_adversary(node);
         self.drain(node);
-        self.renew_invite(node);
+        self.keep_invite_ready(node);
         if self.host(node).machine.duty.is_some() {
             self.later(Span::ZERO, node, Job::Sleep);
         }
@@ -154,7 +158,17 @@ impl Sim {
         let host = self.host_mut(node);
         host.sockets = Sockets::new(ip, host.machine.nat);
         self.tell_network(node);
-        self.renew_invite(node);
+        self.keep_invite_ready(node);
+    }
+
+    /// The node's router gets another address. A node behind it is told nothing.
+    pub(crate) fn renumber(&mut self, node: u32) {
+        let nat = self.host(node).machine.nat;
+        if nat == Nat::None {
+            return self.move_elsewhere(node);
+        }
+        let ip = self.network.new_address(node);
+        self.host_mut(node).sockets.renumber(ip, nat);
     }
 
     fn tell_network(&mut self, node: u32) {

@@ -22,6 +22,7 @@
 //! ```
 
 mod adversary;
+mod board;
 mod copies;
 mod disk;
 mod driver;
@@ -60,6 +61,8 @@ use crate::net::latency::Table;
 use crate::net::path::Path;
 use crate::scenario::model::{Bandwidth, Latency, Nat, Topology};
 use crate::time::{Span, Time};
+use board::Board;
+pub(crate) use board::{BoardOptions, Written};
 pub(crate) use disk::WRITE_TIME;
 use driver::Job;
 pub use event::{Error, Event};
@@ -123,6 +126,7 @@ pub struct Sim {
     foreign: Option<u32>,
     foreign_packets: VecDeque<(SocketAddr, Vec<u8>)>,
     pub(crate) network: Network,
+    pub(crate) board: Board,
     pub(crate) files: Files,
     pub(crate) ledger: Ledger,
     pub(crate) tap: Tap,
@@ -171,6 +175,7 @@ impl Sim {
             foreign: None,
             foreign_packets: VecDeque::new(),
             network: Network::new(path, lanes),
+            board: Board::new(seed),
             files: Files::default(),
             ledger: Ledger::default(),
             tap: Tap::default(),

@@ -144,8 +144,9 @@ impl Sim {
     /// The node does not run, or refuses the invite.
     pub fn join(&mut self, node: u32, inviter: u32) -> Result<(), Error> {
         self.ensure_exists(inviter)?;
-        // Its relays change.
-        if self.host(inviter).machine.nat != Nat::None {
+        // Its relays change, and its ticket lapses.
+        let machine = &self.host(inviter).machine;
+        if machine.nat != Nat::None || machine.uses_board {
             self.renew_invite(inviter);
         }
         let invite = self.host(inviter).invite.clone();
@@ -153,7 +154,16 @@ impl Sim {
         Ok(())
     }
 
-    pub(super) fn renew_invite(&mut self, node: u32) {
+    /// For those who join while the node is down. Each invite has a node read the board for a week, which would hide
+    /// how it does without, so there only the first is made unasked.
+    pub(super) fn keep_invite_ready(&mut self, node: u32) {
+        let host = self.host(node);
+        if !host.machine.uses_board || host.invite.is_empty() {
+            self.renew_invite(node);
+        }
+    }
+
+    fn renew_invite(&mut self, node: u32) {
         if let Ok(made) = self.ask_at_once(node, request::Invite::new()) {
             self.host_mut(node).invite = made.invite;
         }

@@ -48,6 +48,12 @@ impl Sockets {
         }
     }
 
+    /// The NAT gets another address, and forgets its mappings.
+    pub(super) fn renumber(&mut self, public: Ipv4Addr, nat: Nat) {
+        self.public = public;
+        self.gate = Self::new(public, nat).gate;
+    }
+
     /// The listener's address, as the machine itself sees it.
     pub(super) fn local(&self) -> SocketAddr {
         (self.own, PORT).into()

@@ -36,6 +36,8 @@ impl Player<'_> {
         self.audit_effects();
         self.audit_ring();
         self.audit_rest();
+        self.audit_cards();
+        self.audit_meetings();
         self.recovery.is_auditing = false;
         for node in 0..self.sim.node_count() {
             if self.state(node).is_up {

@@ -6,6 +6,7 @@ mod audit;
 mod ends;
 mod mail;
 mod recall;
+mod rendezvous;
 mod rest;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -82,6 +83,7 @@ pub(super) struct Recovery {
     /// When a user has last done something.
     pub(super) acted_at: Time,
     meter: Option<rest::Meter>,
+    rendezvous: rendezvous::Rendezvous,
     is_auditing: bool,
 }
 

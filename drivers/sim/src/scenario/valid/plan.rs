@@ -272,6 +272,7 @@ fn action(scenario: &Scenario, path: &str, action: Action) -> Check {
         | Action::FullDisk { node, .. }
         | Action::WrongClock { node, .. }
         | Action::Move { node }
+        | Action::Renumber { node }
         | Action::Upgrade { node }
         | Action::StartWith { node, .. }
         | Action::StayAway { node, .. }
