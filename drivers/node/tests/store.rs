@@ -6,7 +6,7 @@ use std::io::Write;
 use std::process::Command;
 use std::time::Duration;
 
-use crate::common::{Dir, Node, SOMEBODY, run, status, tom, wait_for};
+use crate::common::{Dir, Node, SOMEBODY, run, tom, wait_for};
 use serde_json::Value;
 use tom::{Client, Event, Identity, Outgoing, StoreHealth};
 

@@ -2,7 +2,6 @@
 
 mod earlier;
 
-use alloc::collections::BTreeSet;
 use alloc::vec::Vec;
 
 use tom_core::identity::PublicKey;
@@ -34,7 +33,7 @@ pub(crate) struct ContactList {
     is_kept: bool,
     is_stored: bool,
     /// Those whom a driver has listed besides.
-    named: BTreeSet<PublicKey>,
+    named: SortedSet<PublicKey>,
     pub(crate) people: StoredBook,
     is_exclusive: bool,
     /// Those whom the settings join, until all records are restored.
@@ -55,7 +54,7 @@ impl ContactList {
             pinned: SortedSet::new(),
             is_kept: config.ports,
             is_stored: config.stores_contacts,
-            named: BTreeSet::new(),
+            named: SortedSet::new(),
             people: StoredBook::default(),
             is_exclusive: false,
             joined: config.join.friends.iter().copied().collect(),
@@ -70,7 +69,7 @@ impl ContactList {
     /// All whose pins belong in a backup: the contacts, and whoever is verified. Some may come twice.
     pub(crate) fn known(&self) -> impl Iterator<Item = &PublicKey> {
         let in_book = self.people.addresses();
-        self.made.keys().chain(&self.named).chain(in_book)
+        self.made.keys().chain(self.named.iter()).chain(in_book)
     }
 
     fn knows(&self, peer: &PublicKey) -> bool {
@@ -108,7 +107,7 @@ impl ContactList {
     }
 
     pub(crate) fn set_named(&mut self, named: Vec<PublicKey>) {
-        self.named = BTreeSet::from_iter(named);
+        self.named = SortedSet::from_iter(named);
     }
 
     /// Call this only for what the user has asked for, with the address that the user has given. Returns whether

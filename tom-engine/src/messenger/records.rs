@@ -13,6 +13,7 @@ use super::confirmed::Confirmed;
 use super::{Messenger, accepted};
 use crate::order::delivery_id;
 use crate::output::Outputs;
+use crate::sorted::SortedMap;
 use crate::store_key::BadRecord;
 use crate::{Config, Contacts, Output, Port, StoreKey};
 
@@ -59,7 +60,7 @@ pub(crate) struct Records {
     unstored: Option<BTreeMap<[u8; 16], Unstored>>,
     proof_waits: bool,
     /// How old the messages of the outbox were when the core got them.
-    pub(super) earlier_age: BTreeMap<MessageId, Span>,
+    pub(super) earlier_age: SortedMap<MessageId, Span>,
 }
 
 impl Records {
@@ -72,7 +73,7 @@ impl Records {
             redelivered: Vec::new(),
             unstored: (config.proof_waits_for_store || config.spool.is_some()).then(BTreeMap::new),
             proof_waits: config.proof_waits_for_store,
-            earlier_age: BTreeMap::new(),
+            earlier_age: SortedMap::new(),
         }
     }
 

@@ -13,13 +13,18 @@ const MAX_EXPIRED: usize = 1_024;
 #[derive(Debug, Default)]
 pub(super) struct OwnMessages {
     /// Those that are unsettled, which the outbox and the spool bound, and those in `expired`.
-    ids: BTreeSet<MessageId>,
+    /// As numbers they share the code of another set, which a tab downloads only once.
+    ids: BTreeSet<u128>,
     expired: VecDeque<MessageId>,
+}
+
+const fn number(id: MessageId) -> u128 {
+    u128::from_le_bytes(id.0)
 }
 
 impl OwnMessages {
     pub(super) fn add(&mut self, id: MessageId) {
-        self.ids.insert(id);
+        self.ids.insert(number(id));
     }
 
     /// Returns whether the event is about one of them.
@@ -28,7 +33,7 @@ impl OwnMessages {
         else {
             return false;
         };
-        if !self.ids.contains(id) {
+        if !self.ids.contains(&number(*id)) {
             return false;
         }
         if let Event::Message { state, .. } = event {
@@ -39,14 +44,14 @@ impl OwnMessages {
 
     fn note_state(&mut self, id: MessageId, state: MessageState) {
         if state == MessageState::Delivered {
-            self.ids.remove(&id);
+            self.ids.remove(&number(id));
         } else if state == MessageState::Expired {
             self.expired.push_back(id);
         }
         if self.expired.len() > MAX_EXPIRED
             && let Some(oldest) = self.expired.pop_front()
         {
-            self.ids.remove(&oldest);
+            self.ids.remove(&number(oldest));
         }
     }
 }

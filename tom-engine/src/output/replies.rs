@@ -3,7 +3,7 @@
 //! A driver stores in the order of the outputs, but does not answer a removal. So the engine follows a request's changes
 //! with an empty record, the barrier, and holds the reply until the driver has answered that.
 
-use alloc::collections::{BTreeSet, VecDeque};
+use alloc::collections::VecDeque;
 use alloc::vec::Vec;
 
 use tom_core::api::DeliveryId;
@@ -14,6 +14,7 @@ use crate::StoreKey;
 use crate::api::durable::Change;
 use crate::api::{Reply, RequestError, RequestId};
 use crate::sorted::SortedMap;
+use crate::sorted::SortedSet;
 
 /// With this many replies waiting for the disk, further requests that change it are refused.
 pub(crate) const MAX_WAITING: usize = 4_096;
@@ -37,7 +38,7 @@ pub(super) struct Waiting {
     written: u32,
     stored: u32,
     /// The messages of the core's outbox whose last write failed. The core offers them again.
-    unstored: BTreeSet<StoreKey>,
+    unstored: SortedSet<StoreKey>,
     /// The version of the barrier that follows the last decision, until that is stored.
     decided: Option<u32>,
     /// The messages whose proofs wait, each with its barrier. They are a part of the core's inbox.
@@ -174,7 +175,7 @@ impl Outputs {
         let waiting = &mut self.replies;
         let is_free = |held: &mut Held| {
             let is_passed = waiting.stored.wrapping_sub(held.barrier).cast_signed() >= 0;
-            is_passed && (held.change == Change::Decision || waiting.unstored.is_empty())
+            is_passed && (held.change == Change::Decision || waiting.unstored.first().is_none())
         };
         for Held { id, reply, .. } in waiting.held.extract_if(.., is_free) {
             let result = Ok(reply);

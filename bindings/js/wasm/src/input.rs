@@ -5,7 +5,7 @@ use std::net::SocketAddr;
 use serde::Deserialize;
 use tom_core::api::{DeliveryId, LinkId, SocketId};
 use tom_core::time::{Instant, Span};
-use tom_engine::api::{Address, Hex, Id};
+use tom_engine::api::{Address, Hex, Id, RequestId};
 use tom_engine::web::{PageEvent, Report};
 use tom_engine::{FileAnswer, FileError, FileKind, Found, Peer, StoreKey};
 
@@ -140,11 +140,12 @@ fn feed(node: &mut Node, now: Instant, input: Input, body: &mut [u8]) -> Result<
         Input::StoreFails(fails) => engine.set_store_fails(fails),
         Input::Request(number) => {
             let id = engine.request_json(now, body).map_err(text)?;
-            node.requests.insert(id, number);
+            node.requests.insert(id.0, number);
         }
         Input::Cancel(number) => {
-            if let Some((id, _)) = node.requests.extract_if(.., |_, it| *it == number).next() {
-                node.engine().cancel(id);
+            if let Some((&id, _)) = node.requests.iter().find(|(_, it)| **it == number) {
+                node.requests.remove(&id);
+                node.engine().cancel(RequestId(id));
             }
         }
         Input::Confirm(Address(from), Id(reference)) => {

@@ -9,7 +9,6 @@ use tom_core::entropy::Seed;
 use tom_core::identity::SoftKeys;
 use tom_core::time::Instant;
 use tom_engine::Setup;
-use tom_engine::api::RequestId;
 use tom_engine::saved::Saved;
 use tom_engine::web::{Polled, Tab};
 
@@ -42,8 +41,8 @@ pub enum Kind {
 
 pub struct Node {
     pub kind: Kind,
-    /// The caller's number for each request that has no reply yet.
-    pub requests: BTreeMap<RequestId, u64>,
+    /// The caller's number for each request that has no reply yet, by its id.
+    pub requests: BTreeMap<u64, u64>,
 }
 
 impl Node {

@@ -198,7 +198,7 @@ fn output(node: &mut Node, output: Output) -> Option<(Head, Vec<u8>)> {
             payload,
         ),
         Output::Reply { id, result, .. } => {
-            let (number, ok) = (node.requests.remove(&id).unwrap_or(0), result.is_ok());
+            let (number, ok) = (node.requests.remove(&id.0).unwrap_or(0), result.is_ok());
             (Head::Reply { number, ok }, to_json(&result).into())
         }
         Output::Store {
