@@ -204,6 +204,24 @@ impl Dials {
         Some((source.peer.clone(), motive))
     }
 
+    /// Whether this peer has been dialled at one of these addresses for a while.
+    pub(super) fn is_absent_at(
+        &self,
+        peer: &PublicKey,
+        addrs: &[SocketAddr],
+        now: Instant,
+    ) -> bool {
+        self.sources.iter().any(|source| {
+            source.peer.address == *peer
+                && now.since(source.since) >= ABSENT_AFTER
+                && source
+                    .peer
+                    .literal_addresses()
+                    .iter()
+                    .any(|addr| addrs.contains(addr))
+        })
+    }
+
     pub(super) fn is_long_absent(&self, peer: &PublicKey) -> bool {
         let mut sources = self.sources.iter();
         sources.any(|source| source.peer.address == *peer && source.is_long_absent())

@@ -173,6 +173,16 @@ impl Seeker {
         self.dials.is_rationed = is_rationed;
     }
 
+    /// Whether a dial by the core would only repeat these. When it is alone, it asks for each peer about once a minute.
+    pub(crate) fn covers(
+        &self,
+        peer: &PublicKey,
+        addrs: &[core::net::SocketAddr],
+        now: Instant,
+    ) -> bool {
+        self.circle.is_alone() && self.dials.is_absent_at(peer, addrs, now)
+    }
+
     /// The user waits for this friend, whose turn may be far off.
     pub(crate) fn note_interest(&mut self, peer: &PublicKey, now: Instant) {
         if self.dials.is_long_absent(peer) {

@@ -51,10 +51,13 @@ impl<K: Keys> Messenger<K> {
             Core::Close(link) => network.close(base, link),
             Core::Dial { peer, candidates } => {
                 let named = Candidates::parse(candidates).into_iter().flatten();
-                let safe = named
+                let mut safe: Vec<_> = named
                     .map(SocketAddr::from)
                     .filter(|addr| network.may_dial(*addr))
                     .collect();
+                if network.seeker.covers(&peer, &safe, base.now) {
+                    safe.clear();
+                }
                 network.dial_at(base, peer, safe);
             }
             Core::Check(check) if network.may_dial(check.remote) => {

@@ -243,6 +243,10 @@ fn a_friend_who_is_long_away_mostly_gets_noise_handshakes_and_is_found_by_one() 
         },
     );
     net.host(1).engine.join(peer(2)).unwrap();
+    // The core then has the friend's peer record, and wants to dial it too.
+    net.start(2, open(), Config::default());
+    net.run(60);
+    net.stop(2);
     let mut late_dials = 0;
     for step in 0..720 {
         net.run(10);
