@@ -19,6 +19,7 @@ pub(super) const CASES: &[Case<Dialogue>] = cases! { "accounts", "full+open+cust
     account_outlives_a_restart_and_fades: "ACC-3 ACC-5 ACC-6 ACC-8 ACC-9 ACC-11 ACC-17 ACC-23 ACC-24",
     standing_takes_one_voice_from_each_block: "ACC-14",
     lone_copy_leaves_before_a_backlog: "ACC-12",
+    holding_mail_may_raise_an_allowance: "ACC-28",
 };
 
 pub(super) const OVERLOAD_CASES: &[Case<Dialogue>] = cases! { "accounts", "full+open+custody+ring+roles+flow-node";
@@ -234,6 +235,39 @@ fn relaying_for_the_node_pays_a_debt(d: &mut Dialogue) -> Result<()> {
         "ACC-4",
         standings[2] == 63,
         "credit for relaying a friend's messages",
+    )
+}
+
+/// A peer takes the envelope about which it was last asked, and proves that it holds it.
+fn hold_mail(d: &mut Dialogue, holder: usize) -> Result<()> {
+    let asked = d.bodies(holder, CHECK).pop().filter(|it| it.len() >= 13);
+    let asked = require("CUS-4", asked, "a CHECK for its home")?;
+    let (nonce, reference) = (&asked[..4], &asked[5..13]);
+    d.datagram(holder, &frame(STORED, &cat![nonce, reference, [0; 8]]))?;
+    d.wait(MOMENT)?;
+    let store = d.bodies(holder, STORE).pop().filter(|it| it.len() > 6);
+    let store = require("CUS-4", store, "a STORE for a home that lacks the mail")?;
+    let envelope = hex(&patched(&store[4..], 2, &[0]));
+    let ask = json!({ "nonce": u32::from_le_bytes(nonce.try_into()?), "bytes": envelope });
+    let proof = unhex(&inspect("custodyProof", &ask)?["proof"])?;
+    d.datagram(holder, &frame(STORED, &cat![nonce, reference, proof]))
+}
+
+fn holding_mail_may_raise_an_allowance(d: &mut Dialogue) -> Result<()> {
+    start(d, Value::Null)?;
+    // With no member in sight, its two neighbours stand in as homes.
+    let holder = add_neighbour(d, "11.0.1.1")?;
+    d.wait(25 * HOUR + MINUTE)?;
+    let absent = d.node.rng.peer()?;
+    d.node.send(&absent.pk, b"mail", Value::Null)?;
+    d.wait(7 * SECOND)?;
+    hold_mail(d, holder)?;
+    d.wait(HOUR)?;
+    forward(d, holder, 160, LONG)?;
+    check(
+        "ACC-28",
+        matches!(accounts(d, [holder])?, [45 | 62]),
+        "the usual allowance after one hour of work, or twice that",
     )
 }
 
