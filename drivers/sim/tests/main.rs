@@ -15,3 +15,4 @@ mod results;
 mod settings;
 mod suites_agree;
 mod tape_replays;
+mod working;

@@ -17,8 +17,9 @@ impl<'a, K: Keys, C: Suite> accounts::Host<'a> for World<'a, K, C> {
 }
 
 impl<K: Keys, C: Suite> World<'_, K, C> {
-    /// A relay has returned the proof of this node's message. Spec ACC-4.
+    /// A relay has returned the proof of this node's message. Spec ACC-4, ACC-28.
     pub(super) fn credit_proof(&mut self, settled: &Settled, at: LinkRef) -> Option<()> {
+        let lacks_relay_probes = self.open.ring()?.is_small();
         let (mut accounts, link) = (self.open.accounts()?, self.cx.out.link(at)?);
         let by = if settled.link == Some(at) {
             link.handle
@@ -26,6 +27,9 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             Handle::NONE
         };
         accounts.credit(&self.cx, by, settled.envelope?.len() as usize);
+        if lacks_relay_probes {
+            accounts.note_work(by);
+        }
         Some(())
     }
 

@@ -121,7 +121,10 @@ impl<K: Keys, C: Suite> Door for World<'_, K, C> {
 
     fn claims_proof(&mut self, link: LinkRef, proof: Proof) -> Result<bool, DropReason> {
         let ring = self.open.ring();
-        if ring.is_some_and(|mut ring| on_relay_probe_proof(&mut ring, &self.cx, proof)) {
+        if let Some(relay) = ring.and_then(|mut it| on_relay_probe_proof(&mut it, &self.cx, proof))
+            && let Some(mut accounts) = self.open.accounts()
+        {
+            accounts.note_work(relay);
             return Ok(true);
         }
         self.prove_held(link, proof)

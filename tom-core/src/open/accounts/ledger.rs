@@ -17,6 +17,10 @@ pub(crate) const BLOCK_WEIGHT: u32 = 256;
 /// The units that halve the weight of a node that gives nothing, and of a block.
 const ALLOWANCE: u64 = 65_536;
 const BLOCK_ALLOWANCE: u64 = 4_096;
+/// What an hour of work adds to an account's `work`. Each such amount is one more allowance. Spec ACC-28.
+const WORK_PER_HOUR: u8 = 15;
+/// At this `work`, as much fades in an hour as is added.
+pub(super) const MAX_WORK: u8 = 225;
 /// The hours of probation. Spec ACC-6.
 pub(super) const PROBATION: u8 = 24;
 /// The hours for which an account outlives its link, during probation and after it. Spec ACC-8.
@@ -43,10 +47,11 @@ impl Amounts {
         }
     }
 
-    /// The weight of a node with these amounts.
-    pub(super) fn weight(self) -> u32 {
+    /// The weight of a node with these amounts and this work.
+    pub(super) fn weight(self, work: u8) -> u32 {
+        let allowance = ALLOWANCE + ALLOWANCE * u64::from(work) / u64::from(WORK_PER_HOUR);
         let full = u64::from(FULL_WEIGHT);
-        (full * (u64::from(self.gave) + ALLOWANCE) / (u64::from(self.took) + ALLOWANCE))
+        (full * (u64::from(self.gave) + allowance) / (u64::from(self.took) + allowance))
             .clamp(1, full) as u32
     }
 
@@ -69,6 +74,10 @@ pub(super) struct Account {
     /// A random name for custody, whose records must not tell who handed an envelope over. Spec ACC-9.
     pub(super) alias: Handle,
     pub(super) amounts: Amounts,
+    /// The fading share of hours in which it worked for this node, up to [`MAX_WORK`].
+    pub(super) work: u8,
+    /// What the next hourly step adds to that.
+    pub(super) new_work: u8,
     /// The hours of probation served.
     pub(super) hours: u8,
     /// The hours since it was last a neighbour.
@@ -90,9 +99,18 @@ pub(super) struct Account {
 keyed! { Account, |account| -> [u8; 8] { account.name } }
 
 impl Account {
+    /// Its weight, if it is a node's.
+    pub(super) fn weight(&self) -> u32 {
+        self.amounts.weight(self.work)
+    }
+
     /// Lets hours pass, and returns whether the account is still worth keeping.
     pub(super) fn age(&mut self, hours: u64) -> bool {
         self.amounts.decay(hours);
+        for _ in 0..hours.min(FORGIVEN) {
+            self.work -= self.work.div_ceil(16);
+            self.work += core::mem::take(&mut self.new_work);
+        }
         self.absent = self
             .absent
             .saturating_add(hours.try_into().unwrap_or(u16::MAX));
@@ -149,10 +167,10 @@ impl Accounts<'_> {
     }
 
     pub(super) fn weight(&mut self, payer: Payer) -> u32 {
-        let amounts = self.account(payer).amounts;
+        let account = self.account(payer);
         match payer {
-            Payer::Node(_) => amounts.weight(),
-            Payer::Block(_) => block_weight(amounts.took),
+            Payer::Node(_) => account.weight(),
+            Payer::Block(_) => block_weight(account.amounts.took),
             Payer::Nobody => 1,
         }
     }
@@ -174,10 +192,7 @@ impl Accounts<'_> {
     /// A neighbour's standing in percent, and whether it is on probation. Spec ACC-17.
     pub(super) fn standing(&self, link: &Link) -> (u8, bool) {
         if let Some(node) = self.established(link.handle) {
-            return (
-                (node.amounts.weight() * 100).div_ceil(FULL_WEIGHT) as u8,
-                false,
-            );
+            return ((node.weight() * 100).div_ceil(FULL_WEIGHT) as u8, false);
         }
         let block = self.blocks.by_key(&block_of(link));
         let weight = block_weight(block.map_or(0, |block| block.amounts.took));
@@ -252,6 +267,13 @@ impl Accounts<'_> {
         self.state.own.took = self.state.own.took.saturating_add(units(len));
         if let Some(relay) = self.node_mut(by) {
             relay.amounts.gave = relay.amounts.gave.saturating_add(units(len));
+        }
+    }
+
+    /// Another node has proved work that this one ordered. Spec ACC-28.
+    pub(crate) fn note_work(&mut self, by: Handle) {
+        if let Some(worker) = self.node_mut(by) {
+            worker.new_work = WORK_PER_HOUR;
         }
     }
 

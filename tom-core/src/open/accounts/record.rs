@@ -1,12 +1,13 @@
 //! The one record that holds the accounts over a restart. Spec ACC-9.
 //!
 //! `hour 4 | took 1 | gave 1 | (handle 8 | took 1 | gave 1 | hours 1 | absent 2)*`. An amount is stored as its
-//! number of binary digits.
+//! number of binary digits. Once probation is over, the account's work is added to `hours`. Releases up to 0.5 ignore
+//! that excess.
 //!
 //! The last row has the node's exact totals in place of a handle. It looks like an account that has been absent for too
 //! long, so release 0.4 skips it. Spec MRT-9.
 
-use super::ledger::{Account, Amounts, PROBATION};
+use super::ledger::{Account, Amounts, MAX_WORK, PROBATION};
 use super::{Accounts, HOUR};
 use crate::api::{Record, RecordKey, RecordKind};
 use crate::context::Context;
@@ -57,9 +58,10 @@ impl Accounts<'_> {
             self.nodes.filter(|node| node.hours > 0).collect();
         all.sort_unstable_by_key(|node| (PROBATION - node.hours, node.absent, node.name));
         for node in all.iter().take(STORED) {
+            let work = node.work * u8::from(node.hours == PROBATION);
             w.put(&node.name)?
                 .put(&rounded(node.amounts))?
-                .put(&[node.hours])?
+                .put(&[node.hours + work])?
                 .put(&node.absent.to_le_bytes())?;
         }
         let Amounts { took, gave } = self.state.own;
@@ -84,6 +86,7 @@ impl Accounts<'_> {
         for [name @ .., took, gave, hours, low, high] in rows.iter().copied().take(STORED) {
             let mut account = Account {
                 amounts: amounts([took, gave]),
+                work: hours.saturating_sub(PROBATION).min(MAX_WORK),
                 hours: hours.min(PROBATION),
                 absent: u16::from_le_bytes([low, high]),
                 ..self.blank(name)

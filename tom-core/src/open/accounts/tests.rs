@@ -1,6 +1,6 @@
 use proptest::prelude::*;
 
-use super::ledger::{Amounts, PROBATION};
+use super::ledger::{Amounts, MAX_WORK, PROBATION};
 use super::record::KEY;
 use super::{FULL_WEIGHT, NODES, Store};
 use crate::api::Record;
@@ -55,14 +55,14 @@ proptest! {
             amounts.decay(1);
             prop_assert_eq!(u64::from(amounts.took), before * 15 / 16);
         }
-        prop_assert_eq!((amounts, amounts.weight()), (Amounts::default(), FULL_WEIGHT));
+        prop_assert_eq!((amounts, amounts.weight(0)), (Amounts::default(), FULL_WEIGHT));
     }
 
     /// ACC-7, ACC-14.
     #[test]
-    fn taking_never_adds_weight_and_no_weight_is_zero(took in amount(), gave in amount(), more in amount()) {
+    fn taking_never_adds_weight_and_no_weight_is_zero(took in amount(), gave in amount(), more in amount(), work in 0..=MAX_WORK) {
         let [before, after] = [took, took.saturating_add(more)].map(|took| Amounts { took, gave });
-        prop_assert!([1, after.weight(), before.weight(), FULL_WEIGHT].is_sorted());
+        prop_assert!([1, after.weight(0), after.weight(work), before.weight(work), FULL_WEIGHT].is_sorted());
         prop_assert!([-100, after.balance(), before.balance(), 100].is_sorted());
     }
 }

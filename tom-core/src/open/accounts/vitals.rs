@@ -1,7 +1,7 @@
 //! What this node measures, what its neighbours say, and what follows. Spec: accounts, "Score" and "Vital signs".
 
 use super::Accounts;
-use super::ledger::{FULL_WEIGHT, PROBATION};
+use super::ledger::{Account, FULL_WEIGHT, PROBATION};
 use crate::context::Context;
 use crate::egress::{AccountsJob, Link};
 use crate::open::neighbours::block_of;
@@ -184,7 +184,7 @@ impl Accounts<'_> {
             let weight = self
                 .node(link.handle)
                 .filter(|node| node.hours >= PROBATION)
-                .map_or(FULL_WEIGHT, |node| node.amounts.weight());
+                .map_or(FULL_WEIGHT, Account::weight);
             if weight < least && ring.peers.can_hold_mail(link.handle) {
                 (least, debtor) = (weight, Some(link.handle));
             }

@@ -262,6 +262,7 @@ impl Custody<'_> {
         item.held |= bit;
         if let Some(holder) = item.own.and(from) {
             accounts.credit(cx, holder, envelope.len() as usize);
+            accounts.note_work(holder);
         }
         let holders = u8::try_from(item.held.count_ones()).unwrap_or(0);
         let is_readable = |id: &MessageId| self.mine.by_key(&id.0).is_some_and(|it| !it.is_refused);

@@ -9,7 +9,7 @@ use crate::identity::PublicKey;
 use crate::open::neighbours::{Neighbour, SUSPECT};
 use crate::open::peers::scatter;
 use crate::time::Span;
-use crate::wire::{Proof, Reference};
+use crate::wire::{Handle, Proof, Reference};
 
 /// The least wait for a probe's proof. Spec RNG-27.
 const PATIENCE: Span = Span::from_secs(2);
@@ -92,15 +92,17 @@ pub(crate) fn is_relay_probe(ring: &Ring<'_>, at: LinkRef, reference: Reference)
     neighbour.and_then(|neighbour| Some(neighbour.trust.proof?.reference)) == Some(reference)
 }
 
-/// Returns whether a proof is that of a probe.
-pub(crate) fn on_relay_probe_proof(ring: &mut Ring<'_>, cx: &Context<'_>, proof: Proof) -> bool {
+/// If a proof is that of a probe, returns the neighbour that passes by it, or [`Handle::NONE`] for a repeat.
+pub(crate) fn on_relay_probe_proof(
+    ring: &mut Ring<'_>,
+    cx: &Context<'_>,
+    proof: Proof,
+) -> Option<Handle> {
     let is_probed = |neighbour: &&Neighbour| neighbour.trust.proof == Some(proof);
-    let Some(probed) = ring.neighbours.values().find(is_probed) else {
-        return false;
-    };
+    let probed = ring.neighbours.values().find(is_probed)?;
     // A proof may come twice, and only the first shows anything.
     if !probed.trust.awaited && probed.trust.lost == 0 {
-        return true;
+        return Some(Handle::NONE);
     }
     if probed.trust.awaited {
         let delay_ms = (cx.now.as_millis() as u16).wrapping_sub(probed.trust.sent_ms);
@@ -117,5 +119,5 @@ pub(crate) fn on_relay_probe_proof(ring: &mut Ring<'_>, cx: &Context<'_>, proof:
     }
     ring.members.change(handle, |member| member.failures = 0);
     ring.review_soon(cx);
-    true
+    Some(handle)
 }

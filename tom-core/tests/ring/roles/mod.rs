@@ -9,6 +9,7 @@ mod privacy;
 mod queue;
 mod subnets;
 mod vitals;
+mod work;
 
 use tom_core::api::{RecordKey, RecordKind, Role};
 use tom_core::wire::open::{Claim, Presence, RoleFrame, Vitals};
