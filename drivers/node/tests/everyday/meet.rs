@@ -88,3 +88,24 @@ fn a_running_node_behind_a_proxy_refuses_it() {
     assert!(code == 2 && error.contains("proxy"), "{error}");
     assert!(status(&dir)["rendezvous"].is_null());
 }
+
+#[test]
+fn the_window_offers_it_with_an_invite_that_needs_it() {
+    let dht = dht();
+    let dir = Dir::new("meet");
+    let _node = start_at_home(&dir, &dht.bootstrap[0]);
+    let Some(terminal) = Terminal::open(&dir, 200, &["ui"]) else {
+        return;
+    };
+    let sees = |text: &str| wait_for(text, || terminal.rows().concat().contains(text));
+    sees("F1 help");
+    terminal.types("/invite");
+    terminal.press("Enter");
+    sees("both type /meet");
+    terminal.press("Escape");
+    sees("F1 help");
+    terminal.types("/meet");
+    terminal.press("Enter");
+    sees("meeting through the DHT");
+    assert!(ok(&dir, &["invite"]).contains("via="));
+}

@@ -83,7 +83,10 @@ impl Builder {
             ),
             (self.sources.roaming, "roaming (--roaming)"),
             (self.sources.public, "the DHT (--public)"),
-            (self.sources.meet, "the DHT (--meet)"),
+            (
+                self.sources.meet,
+                "the DHT (--meet, or `meet` in config.toml)",
+            ),
             (advertises, "advertising addresses (--advertise)"),
             (
                 !self.sources.hosts.is_empty(),

@@ -69,7 +69,7 @@ impl Pump {
     #[cfg(feature = "dht")]
     pub(crate) fn start_meeting(&mut self, is_public: bool) -> Result<(), crate::Error> {
         if self.advertise == Advertise::These(Vec::new()) {
-            let why = "--meet would reveal the address that a proxy or `--advertise none` hides; leave one of them out";
+            let why = "--meet, or `meet` in config.toml, would reveal the address that a proxy or `--advertise none` hides; leave one of them out";
             return Err(crate::Error::Settings(why.into()));
         }
         self.engine.use_board(is_public);

@@ -8,7 +8,8 @@ const MEMBER: Who = 50;
 /// The stored work of an account that is past probation.
 fn work(stage: &Stage, who: Who) -> u8 {
     let mut rows = stage.disk[&ACCOUNTS].1[7..].chunks(13);
-    rows.find(|row| row[..8] == handle(who).0).unwrap()[10] - 24
+    let row = rows.find(|row| row[..8] == handle(who).0);
+    row.expect("the account is stored")[10] - 24
 }
 
 /// A host without links, which has restored an account for each of these peers.

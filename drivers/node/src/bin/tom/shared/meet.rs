@@ -15,7 +15,7 @@ use super::output::say;
 use super::unlock::passphrase::is_background_job;
 use super::{Common, Join, config};
 
-const IS_BUILT: bool = cfg!(feature = "dht");
+pub(crate) const IS_BUILT: bool = cfg!(feature = "dht");
 const LOOK_AGAIN: Duration = Duration::from_secs(2);
 const QUESTION: &str = "\
 Outside its own network, this invite works only if both ends meet through the BitTorrent DHT.

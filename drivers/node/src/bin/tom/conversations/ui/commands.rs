@@ -12,11 +12,14 @@ use crate::conversations::conversation::{Attachment, Entry, Progress, is_person}
 use crate::conversations::groups::named;
 use crate::messages::transfer;
 use crate::shared::control::Call;
+use crate::shared::meet;
 use crate::shared::output::{say, text};
 use crate::shared::people::who;
 
 /// The files of groups that are being hashed or fetched.
 const MAX_JOBS: usize = 8;
+const MEET_HINT: &str = "between two homes, both type /meet. That uses the BitTorrent DHT, where contacts and \
+                         invited people can look up your IP address";
 
 impl Model<'_> {
     /// Returns a notice, which may be empty.
@@ -32,7 +35,7 @@ impl Model<'_> {
         match (name, rest.trim()) {
             ("quit", "") => self.has_ended = true,
             ("help", "") => self.open(String::new()),
-            ("open", name) if !name.is_empty() => self.open_named(name).await?,
+            ("open", name) if !name.is_empty() => return self.open_named(name).await,
             ("search", words) if !words.is_empty() => {
                 self.open(self.view.open.clone());
                 self.view.search = Some(words.to_lowercase());
@@ -48,6 +51,10 @@ impl Model<'_> {
             }
             ("invite", "") => self.make_invite().await?,
             ("invite", who) => return self.invite_member(who).await,
+            ("meet", "") => {
+                meet::turn_on(self.common, &mut self.host.talk().await?).await?;
+                return Ok("meeting through the DHT; only invites made from now on use it".into());
+            }
             ("group", name) if !name.is_empty() => return self.create_group(name).await,
             ("recall", "") => return self.recall().await,
             ("file", text) if !text.is_empty() => {
@@ -65,7 +72,7 @@ impl Model<'_> {
     }
 
     /// A person comes first, since anybody can invite to a group of any name. `#NAME` means only a group.
-    async fn open_named(&mut self, name: &str) -> anyhow::Result<()> {
+    async fn open_named(&mut self, name: &str) -> anyhow::Result<String> {
         let who = match who::find(self.common, name).await {
             Ok(who) => who,
             Err(error) => {
@@ -74,19 +81,31 @@ impl Model<'_> {
                 groups.sort_by_key(|group| group.state != GroupState::Member);
                 let group = groups.first().ok_or(error)?.group.to_string();
                 self.open(group);
-                return Ok(());
+                return Ok(String::new());
             }
         };
+        let mut notice = String::new();
         if let Some(invite) = who.invite {
+            if invite.peer.ticket().is_some() && self.lacks_meet_for(&invite) {
+                notice = MEET_HINT.into();
+            }
             self.ask(request::Join::new(invite.to_string())).await?;
             crate::shared::people::invited::store_names(&self.common.dir()?, &[invite]);
         }
         self.open(who.address.to_string());
-        Ok(())
+        Ok(notice)
+    }
+
+    fn lacks_meet_for(&self, invite: &tom::Invite) -> bool {
+        meet::IS_BUILT && self.status.rendezvous.is_none() && meet::is_needed_for(invite)
     }
 
     async fn make_invite(&mut self) -> anyhow::Result<()> {
-        let made = self.ask(request::Invite::new()).await?.typed;
+        let mut made = self.ask(request::Invite::new()).await?.typed;
+        let invite: tom::Invite = made.invite.parse()?;
+        if invite.peer.ticket().is_none() && self.lacks_meet_for(&invite) {
+            made.warnings.push(MEET_HINT.into());
+        }
         crate::shared::people::invitees::Invitees::expect(&self.common.dir()?);
         self.view.invite = Some(ShownInvite {
             link: made.invite,

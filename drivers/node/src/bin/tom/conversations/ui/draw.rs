@@ -32,6 +32,7 @@ Alt-Enter        a line break, and so is Ctrl-J
 Ctrl-C, /quit    end
 /open WHO        a name, a group, an address or an invite
 /invite          make an invite that brings somebody in
+/meet            reach other homes by the BitTorrent DHT
 /group NAME      make a group
 /invite WHO      invite somebody to the open group
 /file PATH       offer a file or a folder, or drop it in

@@ -48,7 +48,7 @@ pub(crate) struct Join {
     #[arg(long, help_heading = headings::JOINING)]
     pub(crate) public: bool,
     /// Enter the DHT here instead of at its well-known routers. Can be repeated
-    #[arg(long = "dht-router", value_name = "HOST:PORT", help_heading = headings::JOINING)]
+    #[arg(long = "dht-router", value_name = "HOST:PORT", help_heading = headings::LINKS)]
     dht_routers: Vec<String>,
     /// Stay out of the open network. This is the default if you give --peer without --seed, --join, --lan or --public
     #[arg(long, conflicts_with_all = ["seeds", "invites", "lan", "public"])]
