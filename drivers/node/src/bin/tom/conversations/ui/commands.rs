@@ -53,7 +53,9 @@ impl Model<'_> {
             ("invite", who) => return self.invite_member(who).await,
             ("meet", "") => {
                 meet::turn_on(self.common, &mut self.host.talk().await?).await?;
-                return Ok("meeting through the DHT; only invites made from now on use it".into());
+                return Ok(
+                    "meeting through the DHT; if you gave out an invite, make a new one".into(),
+                );
             }
             ("group", name) if !name.is_empty() => return self.create_group(name).await,
             ("recall", "") => return self.recall().await,
