@@ -127,6 +127,9 @@ pub enum OwnedInput {
     /// [`Command::ExpectPauses`].
     #[doc(hidden)]
     ExpectPauses(LinkId),
+    /// [`Command::Spare`].
+    #[doc(hidden)]
+    Spare(crate::api::SpareLink),
     /// [`Command::Unprepare`].
     #[doc(hidden)]
     Unprepare(PublicKey),
@@ -165,6 +168,7 @@ impl OwnedInput {
             Input::Command(Command::Deposit) => Self::Deposit,
             Input::Command(Command::Resume(served, met)) => Self::Resume(*served, met.to_vec()),
             Input::Command(Command::ExpectPauses(link)) => Self::ExpectPauses(*link),
+            Input::Command(Command::Spare(spare)) => Self::Spare(*spare),
             Input::Command(Command::Gossip(payload)) => Self::Gossip(payload.to_vec()),
             Input::Command(Command::Recall(id)) => Self::Recall(*id),
             Input::Command(Command::SetAnchor(state)) => Self::SetAnchor(*state),
@@ -301,6 +305,7 @@ impl OwnedInput {
             Self::Deposit => Input::Command(Command::Deposit),
             Self::Resume(served, ref met) => Input::Command(Command::Resume(served, met)),
             Self::ExpectPauses(link) => Input::Command(Command::ExpectPauses(link)),
+            Self::Spare(spare) => Input::Command(Command::Spare(spare)),
             Self::ReportGap(from, at, n) => Input::Command(Command::report_gap(from, at, n)),
             Self::Near(point, tag) => Input::Command(Command::Near(point, tag)),
             Self::Read(from, id) => Input::Command(Command::Read { from, id }),

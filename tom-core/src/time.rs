@@ -160,6 +160,13 @@ impl Span {
         }
     }
 
+    /// The sum of two spans, saturating.
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn plus(self, other: Self) -> Self {
+        Self(self.0.saturating_add(other.0))
+    }
+
     /// This span times `factor`, saturating.
     #[must_use]
     #[cfg_attr(not(feature = "heap"), inline(never))]

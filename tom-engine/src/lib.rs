@@ -83,6 +83,7 @@ macro_rules! watched {
 pub mod address;
 pub mod api;
 mod base;
+mod carrier;
 mod contacts;
 mod context;
 mod directory;
@@ -128,6 +129,7 @@ pub mod wire;
 
 pub use api::port::Port;
 pub use base::Recorder;
+pub use carrier::{Carrier, CarrierError, CarrierId};
 pub use engine::{Acceptance, Config, Engine, Setup, TransportConfig};
 pub use invite::{Invite, InviteError, ParsePeerError, Peer, PeerError};
 pub use join::{Contacts, JoinConfig};
@@ -154,5 +156,7 @@ pub const RELEASE: &str = {
 
 /// A router's build has only ports for messages. The linker drops the other rooms.
 const HAS_STREAMS: bool = !cfg!(tom_router);
+/// A tab has no carriers, and no room for their code.
+const HAS_CARRIERS: bool = !cfg!(target_family = "wasm");
 /// Neither a router's build nor a tab has a board, or room for the code.
 const HAS_RENDEZVOUS: bool = !cfg!(any(tom_router, target_family = "wasm"));

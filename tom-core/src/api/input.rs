@@ -201,6 +201,9 @@ pub enum Command<'a> {
     /// The driver dials this peer of its own accord, which opens any NAT for it. Spec OVL-12.
     #[doc(hidden)]
     Dialling(Handle),
+    /// Describes a spare link: just before its `Up`, and whenever its figures change. Spec CAR-20.
+    #[doc(hidden)]
+    Spare(super::SpareLink),
 }
 
 impl Command<'_> {
@@ -219,7 +222,7 @@ variant_codes! {
     Command<'_>:
     Send = 1, Read = 2, Candidates = 3, LookUp = 4, Gossip = 5, Recall = 6, SetAnchor = 7,
     ReadAnchor = 8, ReportGap = 9, Near = 10, Unpin = 11, Pin = 12, Prepare = 13, Deposit = 14,
-    Resume = 15, ExpectPauses = 16, Unprepare = 17, Pause = 18, Dialling = 19,
+    Resume = 15, ExpectPauses = 16, Unprepare = 17, Pause = 18, Dialling = 19, Spare = 20,
 }
 
 /// One message to send.

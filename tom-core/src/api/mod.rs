@@ -17,6 +17,7 @@ mod record;
 #[cfg(feature = "open")]
 mod roles;
 mod socket;
+mod spare;
 #[cfg(test)]
 mod tests;
 mod wait;
@@ -28,4 +29,6 @@ pub use output::{DeliveryId, Incoming, Output, ShortBuffer, Ticket, Transmit, Ve
 pub use protection::{PairStatus, Policy, Protection};
 pub use record::{Record, RecordKey, RecordKind};
 pub use socket::{Check, SocketId};
+#[doc(hidden)]
+pub use spare::{SlowWay, SpareLink};
 pub use wait::Wait;

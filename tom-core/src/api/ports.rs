@@ -172,4 +172,14 @@ impl<S: crate::storage::Storage, K: crate::identity::Keys, C: crate::crypto::Sui
             crate::flow::SendQueue::of(&mut world.delivery, &mut world.session.contacts, lane);
         queue?.report()
     }
+
+    /// The slowest part of the way to this contact, if any is slow. Spec CAR-26.
+    #[doc(hidden)]
+    pub fn slow_way(&mut self, to: &PublicKey) -> Option<super::SlowWay> {
+        let world = self.world();
+        if !world.cx.own.has_met_slow_link {
+            return None;
+        }
+        world.slow_way(to)
+    }
 }

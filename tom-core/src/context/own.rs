@@ -28,6 +28,12 @@ pub(crate) struct Own {
     /// The round trip assumed for a way along the ring, in ms. Spec ACC-19.
     #[cfg(feature = "open")]
     pub(crate) ring_rtt: u16,
+    /// Until there was a slow link, here or at a relay, no way needs to be looked at.
+    #[cfg(feature = "open")]
+    pub(crate) has_met_slow_link: bool,
+    /// The driver describes a spare link before it comes up.
+    #[cfg(feature = "open")]
+    pub(crate) next_spare: Option<crate::api::SpareLink>,
     candidates: CandidateList,
     /// Addresses at which neighbours see us, each with its first reporter and whether a second
     /// agreed.
@@ -47,6 +53,10 @@ impl Own {
             twins: 0,
             #[cfg(feature = "open")]
             ring_rtt: crate::open::ring::RING_RTT,
+            #[cfg(feature = "open")]
+            has_met_slow_link: false,
+            #[cfg(feature = "open")]
+            next_spare: None,
             candidates: CandidateList::new(),
             observed: heapless::Vec::new(),
         }

@@ -44,7 +44,7 @@ impl Messages<'_> {
         let rounds = u32::from(message.rounds_then());
         let wait = cx.out.link(link).map(|link| match link.speed {
             // Its round trips include waits for airtime, which say nothing about the next one.
-            Some(speed) => speed.patience(message.envelope.len()),
+            Some(_) => link.patience(message.envelope.len()),
             None => link.rtt.unwrap_or_default().times(3),
         });
         let first = cx.config.taken_wait.max(wait.unwrap_or_default());

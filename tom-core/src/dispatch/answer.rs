@@ -101,6 +101,10 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         }
         self.check_handshake(&settled);
         let dst = settled.contact.handle;
+        #[cfg(feature = "open")]
+        if self.cx.own.has_met_slow_link {
+            self.review_slow_way(&settled, link);
+        }
         if let Some(link) = link {
             let same = settled.link.is_some_and(|last| last.id == link.id);
             let to_recipient = self.cx.out.link(link).is_some_and(|at| at.handle == dst);
@@ -111,7 +115,10 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                 let may_introduce = !settled.purpose.is_exchange();
                 if is_quiet(&self.session.contacts, settled.contact) {
                     self.proven_quietly(&settled, link);
-                } else if may_introduce && self.proven_over_relay(&settled, link) {
+                } else if may_introduce
+                    && !self.cx.out.link_is(link, |it| it.is_metered())
+                    && self.proven_over_relay(&settled, link)
+                {
                     self.introduce(settled.contact);
                 }
             }

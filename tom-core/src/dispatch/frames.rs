@@ -117,6 +117,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         let used = bytes.len() - frames.rest().len();
         let step = match frame {
             _ if used > self.cx.own.max_frame as usize => Err(DropReason::TooBig.into()),
+            Ok((crate::wire::open::Slow::TYPE, body)) => self.on_slow(link, body),
             Ok((ftype, body)) if self.open.0.is_some() => Concerns::frame(self, link, ftype, body),
             Ok(_) => UNKNOWN_FRAME,
             Err(reason) => Err(reason.into()),
@@ -188,7 +189,13 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             .routing
             .admit(&mut self.cx, link, bytes, head, commit)?;
         let hint = self.route_copy(&copy.arrival, copy.query, bytes);
-        self.routing
-            .relay(&mut self.cx, copy, bytes, commit.is_some(), trace, hint)
+        let step = self
+            .routing
+            .relay(&mut self.cx, copy, bytes, commit.is_some(), trace, hint);
+        #[cfg(feature = "open")]
+        if crate::egress::HAS_SPARE_LINKS && self.cx.own.has_met_slow_link && step.is_ok() {
+            self.report_slow_hop(link, copy.arrival.reference);
+        }
+        step
     }
 }

@@ -108,8 +108,6 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
     }
 
     pub(super) fn linked(&self, at: ContactRef) -> bool {
-        self.routing
-            .route(at.handle)
-            .is_some_and(|route| route.direct.is_some())
+        self.routing.well_linked_to(&self.cx, at.handle).is_some()
     }
 }

@@ -7,6 +7,8 @@ use crate::concern::{Concern, Inputs};
 use crate::context::Step;
 use crate::crypto::Suite;
 use crate::delivery::RetryCause;
+#[cfg(feature = "open")]
+use crate::egress::HAS_SPARE_LINKS;
 use crate::egress::{Link, LinkJob, LinkRef, LocalJob, Queue, Speed, relays};
 use crate::error::{Full, Misuse, Refusal, TableName};
 use crate::identity::{Keys, PublicKey};
@@ -67,6 +69,10 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         if let Some(link) = self.cx.out.link_mut(at) {
             link.speed = Some(speed);
         }
+        #[cfg(feature = "open")]
+        {
+            self.cx.own.has_met_slow_link = true;
+        }
         self.delivery.slow_down(&self.cx, at);
         Ok(None)
     }
@@ -89,6 +95,10 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         let ours = self.cx.own.max_frame;
         let mut link = Link::new(id, peer, mtu.max(64), max_frame.min(ours), dialed);
         let _bounded = link.observed.extend_from_slice(observed);
+        #[cfg(feature = "open")]
+        if HAS_SPARE_LINKS {
+            self.mark_if_spare(&mut link);
+        }
         let handle = link.handle;
         if self.cx.out.links.is_full() {
             self.make_room_for_link();
@@ -132,6 +142,13 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
     /// that dialled the other closes it. If the same node dialled both, the newer stays, because
     /// the older is probably dead. Spec RTE-29, CON-4.
     fn choose_link(&mut self, peer: &PublicKey, handle: Handle, old: LinkRef, new: LinkRef) {
+        if self.cx.out.link_is(old, Link::is_spare) || self.cx.out.link_is(new, Link::is_spare) {
+            // Both stay. Spec CAR-21.
+            if let Some(best) = self.best_link_to(peer) {
+                self.routing.direct_up(handle, best);
+            }
+            return;
+        }
         let lower_is_me = self.me.public.as_bytes() < peer.as_bytes();
         let dialed = |at: LinkRef| self.cx.out.link(at).is_some_and(|link| link.dialed);
         let (old_dialed, new_dialed) = (dialed(old), dialed(new));
@@ -144,6 +161,18 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         } else {
             Concerns::on_second_link(self, peer);
         }
+    }
+
+    /// The oldest link to a peer that is not spare, or else the best spare one. Spec CAR-21.
+    fn best_link_to(&self, peer: &PublicKey) -> Option<LinkRef> {
+        let links = self.cx.out.links.iter();
+        let to_peer = links.filter(|(_, link)| link.peer == *peer);
+        let cost = |link: &Link| {
+            link.is_spare()
+                .then(|| (link.is_metered(), link.patience(0)))
+        };
+        let (idx, link) = to_peer.min_by_key(|(_, link)| cost(link))?;
+        Some(LinkRef { idx, id: link.id })
     }
 
     /// Closes the link to a neighbour that speaks another version. Spec LNK-10.
@@ -173,12 +202,13 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         relays::relink(&mut self.cx.out.links);
         let peer = gone.peer;
         // Another link to the same peer takes over.
-        let other = self.cx.out.links.iter().find(|(_, link)| link.peer == peer);
-        let successor = other.map(|(idx, link)| LinkRef { idx, id: link.id });
+        let successor = self.best_link_to(&peer);
         match successor {
             Some(at) => self.routing.direct_up(gone.handle, at),
             None => self.cx.out.notify(Event::NeighbourGone { peer }),
         }
+        // A spare link cannot take over a part in the open network.
+        let successor = successor.filter(|at| !self.cx.out.link_is(*at, Link::is_spare));
         Concerns::on_link_gone(self, &gone, successor);
     }
 

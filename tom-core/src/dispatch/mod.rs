@@ -145,6 +145,9 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             Command::Candidates(list) => self.set_candidates(list),
 
             Command::Recall(id) => self.recall(id),
+            #[cfg(feature = "open")]
+            Command::Spare(spare) if crate::egress::HAS_SPARE_LINKS => self.describe_spare(spare),
+            Command::Spare(_) => NOT_OPEN,
             Command::Unpin(peer) => self.set_pin(&peer, false),
             Command::Pin(peer) => self.set_pin(&peer, true),
             Command::LookUp(_)

@@ -126,6 +126,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             LinkJob::Ping(ping) => emit(&Frame::Ping(ping), space),
             LinkJob::Taken(first) => self.cx.encode_taken(at, queue, first, space),
             LinkJob::Passed(reference) => emit(&Frame::Passed(reference), space),
+            #[cfg(feature = "open")]
+            LinkJob::Slow(slow) => slow.emit(space).map_or(Encoded::NoRoom, Encoded::Done),
             LinkJob::Ack {
                 reference,
                 secret,

@@ -197,6 +197,7 @@ impl History {
                 | Command::Deposit
                 | Command::Resume(..)
                 | Command::Dialling(_)
+                | Command::Spare(_)
                 | Command::ExpectPauses(_),
             )
             | Input::Tick
@@ -328,6 +329,7 @@ fn offer(input: &Input<'_>) -> Offer {
             | Command::Deposit
             | Command::Resume(..)
             | Command::Dialling(_)
+            | Command::Spare(_)
             | Command::ExpectPauses(_),
         )
         | Input::Sent { .. }

@@ -17,6 +17,8 @@ pub(crate) enum LinkJob {
     Ping(Ping),
     Taken(Reference),
     Passed(Reference),
+    #[cfg(feature = "open")]
+    Slow(crate::wire::open::Slow),
     Ack {
         reference: Reference,
         secret: Secret,

@@ -9,6 +9,15 @@ use crate::identity::PublicKey;
 use crate::policy::FixedBucket;
 use crate::time::Span;
 use crate::wire::Handle;
+#[cfg(feature = "open")]
+use crate::wire::open::Slow;
+#[cfg(feature = "open")]
+use crate::{api::SlowWay, open::spare::Standing};
+
+/// Neither a tab nor a build without the open network has spare links, or room for their code.
+pub(crate) const HAS_SPARE_LINKS: bool = cfg!(all(feature = "open", not(target_family = "wasm")));
+/// So many bytes may wait in a spare link before an envelope. Spec CAR-22.
+const SPARE_QUEUE: u32 = 16_384;
 
 /// What a frame adds to an envelope: header, length and a full trace.
 pub(crate) const FRAME_EXTRA: usize = 5 + 50;
@@ -37,6 +46,37 @@ impl Speed {
     pub(crate) fn patience(self, len: u32) -> Span {
         let transfer = len.saturating_mul(1_000) / u32::from(self.bytes_per_second.get());
         Span::from_millis(300 * u64::from(self.round_trip) + u64::from(transfer))
+    }
+}
+
+#[cfg(feature = "open")]
+impl Speed {
+    /// Whether a sender's usual timers are too short for it. Spec CAR-24.
+    pub(crate) const fn is_worth_telling(self) -> bool {
+        self.bytes_per_second.get() < u16::MAX || self.round_trip >= 10
+    }
+
+    pub(crate) const fn to_frame(self, reference: crate::wire::Reference) -> Slow {
+        Slow {
+            reference,
+            bytes_per_second: self.bytes_per_second.get(),
+            round_trip: self.round_trip,
+        }
+    }
+
+    pub(crate) fn from_frame(slow: Slow) -> Self {
+        Self {
+            bytes_per_second: NonZeroU16::new(slow.bytes_per_second).unwrap_or(NonZeroU16::MIN),
+            round_trip: slow.round_trip,
+        }
+    }
+
+    pub(crate) fn to_way(self, own_link: Option<LinkId>) -> SlowWay {
+        SlowWay {
+            bytes_per_second: self.bytes_per_second.get().into(),
+            round_trip: Span::from_millis(100 * u64::from(self.round_trip)),
+            own_link,
+        }
     }
 }
 
@@ -161,7 +201,33 @@ impl Link {
 
     /// The least wait for the answer to an envelope of this length. It is zero unless the link is slow.
     pub(crate) fn patience(&self, len: u32) -> Span {
+        let queued = if self.is_spare() { SPARE_QUEUE } else { 0 };
+        let len = len.saturating_add(queued);
         self.speed.map_or(Span::ZERO, |speed| speed.patience(len))
+    }
+
+    /// Whether it is used only where no other link leads. Spec CAR-20.
+    #[inline(always)]
+    pub(crate) fn is_spare(&self) -> bool {
+        core::cfg_select! {
+            feature = "open" => HAS_SPARE_LINKS && self.open.spare.standing != Standing::Ordinary,
+            _ => HAS_SPARE_LINKS,
+        }
+    }
+
+    /// Whether it is spare, and each of its bytes costs money.
+    #[inline(always)]
+    pub(crate) fn is_metered(&self) -> bool {
+        core::cfg_select! {
+            feature = "open" => HAS_SPARE_LINKS && self.open.spare.standing == Standing::Metered,
+            _ => HAS_SPARE_LINKS,
+        }
+    }
+
+    /// Whether its bytes are too dear for an exchange of keys that nobody insists on. Spec HYB-19.
+    #[cfg(feature = "hybrid")]
+    pub(crate) fn is_scarce(&self) -> bool {
+        self.is_metered() || self.speed.is_some() && !self.is_spare()
     }
 
     /// Adds a sample of the link's round-trip time.

@@ -4,6 +4,7 @@ use super::voices;
 use crate::clock::Clock;
 use crate::context::Context;
 use crate::egress::{Egress, LinkJob, LinkRef, Queue, Told};
+use crate::time::Span;
 use crate::wire::Hello;
 
 /// The bits of `features` that hold how many seconds the sender's clock is ahead of `unix`, without
@@ -14,6 +15,9 @@ const OUTVOTED: u32 = 2;
 
 /// Clocks that agree seem to differ by fewer seconds, since HELLO rounds them.
 const LEAST_LAG: u64 = 2;
+
+/// Over a spare link with more patience than this, the time in a HELLO may be too old to judge a clock by.
+const STALE_HELLO: Span = Span::from_secs(60);
 
 /// Names this check in the list of concerns. A step of the time moves messages, so `dispatch` has its inputs.
 pub(crate) struct Clocks;
@@ -41,6 +45,8 @@ pub(crate) fn hear_own_clock(cx: &mut Context<'_>, at: LinkRef, hello: &Hello) {
     if let Some(link) = cx.out.link_mut(at)
         && let Some(unix) = hello.unix
         && hello.profile.forwards()
+        // Spec CAR-22.
+        && !(link.is_spare() && link.patience(0) > STALE_HELLO)
     {
         let own = unix.wrapping_add(hello.features & AHEAD);
         link.open.clocks.own_clock_base = own.wrapping_sub(uptime);

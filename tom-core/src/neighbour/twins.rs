@@ -42,7 +42,7 @@ impl<'a, H: Node<'a>> Inputs<H> for Twins {
             return;
         }
         cx.out.links.for_each_mut(|link| {
-            if link.peer == *peer && link.open.twin != Twin::Told {
+            if link.peer == *peer && link.open.twin != Twin::Told && !link.is_spare() {
                 link.open.twin = Twin::Due;
             }
         });

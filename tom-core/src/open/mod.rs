@@ -22,6 +22,7 @@ pub(crate) mod peers;
 pub(crate) mod prekeys;
 pub(crate) mod presence;
 pub(crate) mod ring;
+pub(crate) mod spare;
 mod tasks;
 pub(crate) mod traversal;
 
@@ -63,4 +64,5 @@ pub(crate) struct PerLink {
     pub(crate) encounter: encounters::Encounter,
     pub(crate) clocks: clocks::LinkState,
     pub(crate) twin: twins::Twin,
+    pub(crate) spare: spare::LinkState,
 }

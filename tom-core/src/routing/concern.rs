@@ -112,6 +112,12 @@ impl Router<'_> {
         cx.out.link(direct).map(|_| direct)
     }
 
+    /// The same, unless that link is spare: another is then still worth a dial. Spec CAR-23.
+    pub(crate) fn well_linked_to(&self, cx: &Context<'_>, handle: Handle) -> Option<LinkRef> {
+        let direct = self.linked_to(cx, handle);
+        direct.filter(|at| !cx.out.link_is(*at, |link| link.is_spare()))
+    }
+
     /// Whether anything is known to lead to a destination. Spec OVL-22.
     pub(crate) fn reaches(&self, cx: &Context<'_>, dst: Handle) -> bool {
         self.linked_to(cx, dst).is_some() || self.has_route(&cx.out, dst)

@@ -1,12 +1,15 @@
 //! Choosing the next hop: a pure function of what is known. Spec: routing, "Choice".
 
 use super::Router;
-use super::routes::{RANK_FAILED, Source};
+use super::routes::{RANK_FAILED, Source, Via};
 use crate::api::LinkId;
 use crate::bounded::Idx;
-use crate::egress::{Egress, LinkRef, relays};
+use crate::egress::{Egress, Link, LinkRef, relays};
 use crate::time::Instant;
 use crate::wire::Handle;
+
+/// From this attempt on, a walk also takes spare links.
+const SPARE_FROM: u8 = 2;
 
 /// What to do with an envelope.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -73,12 +76,15 @@ impl Router<'_> {
             .filter(|at| usable(*at).is_some());
         let avoid = |id: LinkId| query.attempt > 0 && query.last == Some(id);
         // The direct link gets the first two attempts. After that it alternates with other routes.
-        if let Some(direct) = direct
-            && (query.attempt < 2 || !avoid(direct.id))
-        {
+        let due_direct = direct.filter(|direct| query.attempt < 2 || !avoid(direct.id));
+        let is_spare = |at: LinkRef| out.link_is(at, Link::is_spare);
+        if let Some(direct) = due_direct.filter(|at| !is_spare(*at)) {
             return Ok(direct);
         }
+        // Spec CAR-23.
+        let beats_spare = |via: &Via| via.rank > RANK_FAILED && !is_spare(via.link);
         let best = route.and_then(|route| {
+            let has_spare_via = route.vias.iter().any(|via| is_spare(via.link));
             route
                 .vias
                 .iter()
@@ -87,18 +93,31 @@ impl Router<'_> {
                 .filter(|via| !avoid(via.link.id))
                 // After two attempts, a failed route is no better than an untried neighbour.
                 .filter(|via| query.attempt < 2 || via.rank > RANK_FAILED)
-                .max_by_key(|via| (via.source == Source::Proof, via.rank))
+                .max_by_key(|via| {
+                    let is_demoted = is_spare(via.link) || has_spare_via && !beats_spare(via);
+                    (!is_demoted, via.source == Source::Proof, via.rank)
+                })
         });
-        best.map(|via| via.link).ok_or(direct)
+        match (best, due_direct) {
+            (Some(via), Some(_)) if beats_spare(via) => Ok(via.link),
+            (_, Some(spare)) => Ok(spare),
+            (Some(via), None) => Ok(via.link),
+            (None, None) => Err(direct),
+        }
     }
 
     /// No next hop is known, or the known one has just failed. Spec RTE-3.
     fn choose_unknown(&self, out: &Egress<'_>, now: Instant, query: RouteQuery) -> Choice {
         let from = query.from.and_then(|id| out.link(out.find(id)?));
         let from = from.map(|link| link.handle);
-        let open = |link: &crate::egress::Link| {
-            Some(link.handle) != from && link.relays && link.carries(query.frame)
+        let is_eligible =
+            |link: &Link| Some(link.handle) != from && link.relays && link.carries(query.frame);
+        // Spec CAR-23.
+        let takes_spare = || {
+            let mut links = relays::iter(&out.links);
+            query.attempt >= SPARE_FROM || !links.any(|(_, it)| is_eligible(it) && !it.is_spare())
         };
+        let open = |link: &Link| is_eligible(link) && (!link.is_spare() || takes_spare());
         let mut candidates = 0u32;
         let mut others = 0u32;
         let mut only: Option<Idx> = None;

@@ -96,7 +96,8 @@ impl Router<'_> {
                 continue;
             };
             let at = LinkRef { idx, id: link.id };
-            if Some(link.id) == not || !link.relays || link.blocked || awaited.is_full() {
+            let is_open = link.relays && !link.blocked && !link.is_metered();
+            if Some(link.id) == not || !is_open || awaited.is_full() {
                 continue;
             }
             // Stay within the neighbour's rate limit.

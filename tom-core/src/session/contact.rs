@@ -41,6 +41,9 @@ pub(crate) struct Contact {
     pub(crate) intro: Introduction,
     pub(crate) flow: IfHeap<ContactFlow>,
     pub(crate) pairing: IfHeap<Pairing>,
+    /// What a relay has said of the way to it, and when. Spec CAR-25.
+    #[cfg(feature = "open")]
+    pub(crate) slow_hop: Option<(crate::egress::Speed, Instant)>,
 }
 
 /// The progress towards a direct link.
@@ -148,6 +151,8 @@ impl Contacts<'_> {
             intro: Introduction::default(),
             flow: IfHeap::default(),
             pairing: IfHeap::default(),
+            #[cfg(feature = "open")]
+            slow_hop: None,
         };
         let handle = contact.handle;
         let capacity = self.0.capacity();

@@ -208,7 +208,7 @@ requests! {
         [/** The providers to try, in this order. Default: the providers in the directory. */ to: Vec<Address>],
         [/** The tags that a provider from the directory must all have. */ tags: Vec<String>],
         [/** A grant that admits this node to the service. */ grant: Option<Hex>],
-        [/** How long to try, in milliseconds. Default: 10,000. */ deadline_ms: Option<u32>],
+        [/** How long to try, in milliseconds. Default: 10,000, and more on a slow way. */ deadline_ms: Option<u32>],
         ..invites
     }
     /// Sends a request to a service, and waits for the outcome.
@@ -220,7 +220,7 @@ requests! {
         [/** The providers to try, in this order. Default: the providers in the directory. */ to: Vec<Address>],
         [/** The tags that a provider from the directory must all have. */ tags: Vec<String>],
         [/** A grant that admits this node to the service. */ grant: Option<Hex>],
-        [/** How long to wait for the reply, in milliseconds. Default: 10,000. */ deadline_ms: Option<u32>],
+        [/** How long to wait for the reply, in milliseconds. Default: 10,000, and more on a slow way. */ deadline_ms: Option<u32>],
         [/** Whether the call may safely run more than once. If so, another provider is tried when one stays silent. */ idempotent: bool],
         ..invites
     }

@@ -129,6 +129,10 @@ impl Context for Bench {
         None
     }
 
+    fn slack(&mut self, _peer: &PublicKey, _bytes: u64) -> Span {
+        Span::ZERO
+    }
+
     fn has_live_window(&mut self, _peer: &PublicKey) -> bool {
         self.sent.len() < self.live_window
     }

@@ -19,6 +19,8 @@ use crate::sorted::SortedMap;
 
 /// For this long the core repeats a live message.
 const LIFETIME: Span = Span::from_secs(60);
+/// On a slow way it does so for longer, up to this.
+const LONGEST_LIFETIME: Span = Span::from_secs(12 * 3_600);
 /// A loose frame is given up after this long.
 const LOOSE_LIFETIME: Span = Span::from_secs(5);
 /// A frame without a proof for this long is taken for lost, and not for waiting in a queue.
@@ -61,12 +63,7 @@ struct Loose {
     to: PublicKey,
     len: usize,
     sent: Instant,
-}
-
-impl Loose {
-    const fn end(&self) -> Instant {
-        self.sent.plus(LOOSE_LIFETIME)
-    }
+    end: Instant,
 }
 
 /// A part of the core's outbox.
@@ -137,6 +134,11 @@ impl Live {
     /// Whether fewer frames are under way to a peer than every peer may have.
     pub(crate) fn has_few(&self, peer: &PublicKey) -> bool {
         self.usage_of(peer).frames < ALWAYS_ALLOWED
+    }
+
+    /// About how many bytes of streams have no proof from a peer.
+    pub(crate) fn bytes_to(&self, peer: &PublicKey) -> u64 {
+        u64::from(self.usage_of(peer).blocks) * BLOCK_LEN as u64
     }
 
     fn usage_of(&self, peer: &PublicKey) -> Usage {
@@ -213,7 +215,7 @@ impl Live {
     }
 
     pub(crate) fn deadline(&self) -> Option<Instant> {
-        self.loose.front().map(Loose::end)
+        self.loose.iter().map(|frame| frame.end).min()
     }
 }
 
@@ -236,9 +238,10 @@ impl dyn Context + '_ {
             self.news().note_arrived(to, None, payload);
             return Ok(None);
         }
+        let lifetime = LIFETIME.plus(self.long_slack(&to)).min(LONGEST_LIFETIME);
         let mut message = Outgoing::new(to, payload)
             .class(class)
-            .lifetime(Some(LIFETIME))
+            .lifetime(Some(lifetime))
             .policy(policy_for(payload));
         message.on_port = true;
         let id = self.command(Command::Send(message))?;
@@ -287,6 +290,7 @@ impl dyn Context + '_ {
                 to,
                 len: payload.len(),
                 sent: self.now(),
+                end: self.now().plus(LOOSE_LIFETIME).plus(self.short_slack(&to)),
             };
             self.live().loose.push_back(frame);
         }
@@ -308,7 +312,9 @@ impl dyn Context + '_ {
 
     pub(crate) fn expire_loose(&mut self) {
         let now = self.now();
-        while let Some(frame) = self.live().loose.pop_front_if(|frame| frame.end() <= now) {
+        while let Some(at) = self.live().loose.iter().position(|it| it.end <= now)
+            && let Some(frame) = self.live().loose.remove(at)
+        {
             self.recall_live(frame.id);
         }
     }

@@ -31,6 +31,10 @@ pub(crate) use alarm::Alarm;
 pub(crate) use live::{Live, live_payload};
 pub(crate) use news::{Arrived, News, Settled};
 
+/// The bytes that are usually ahead of a frame on a slow way, and those of the longest message and a full queue.
+const SHORT_QUEUE: u64 = 8 << 10;
+const LONG_QUEUE: u64 = 96 << 10;
+
 /// The best kind of link that a node has.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Reach {
@@ -67,6 +71,8 @@ pub(crate) trait Context {
     fn long_segment_len(&mut self, peer: &PublicKey) -> Option<usize>;
     /// Whether the window and the pace allow one more live message to this peer. If not, a round follows when they do.
     fn has_live_window(&mut self, peer: &PublicKey) -> bool;
+    /// What a slow way to this peer adds to the wait for an answer, if so many bytes may be ahead of it.
+    fn slack(&mut self, peer: &PublicKey, bytes: u64) -> Span;
     /// Whether it dials this peer for as long as it runs.
     fn is_friend(&self, peer: &PublicKey) -> bool;
     fn contacts(&self) -> &ContactList;
@@ -127,6 +133,16 @@ impl dyn Context + '_ {
             Some(3) | None => COMPUTER,
             Some(4..) => SERVER,
         }
+    }
+
+    /// What a slow way adds to the pause before a question is repeated. Spec CAR-27.
+    pub(crate) fn short_slack(&mut self, peer: &PublicKey) -> Span {
+        self.slack(peer, SHORT_QUEUE)
+    }
+
+    /// What it adds to the wait before a frame or its peer is given up.
+    pub(crate) fn long_slack(&mut self, peer: &PublicKey) -> Span {
+        self.slack(peer, LONG_QUEUE)
     }
 
     /// Asks for another round of the rooms, because one of them has new work.

@@ -199,10 +199,13 @@ impl<K: Keys> Engine<K> {
         }
     }
 
-    /// Tells the peers on Noise links that this node stops, so that they need not find out by its silence. Call it after
-    /// the last poll, send the [`packets`](Self::packets), and drop the engine.
+    /// Tells the peers on Noise links and carriers that this node stops, so that they need not find out by its silence.
+    /// Call it after the last poll, send the [`packets`](Self::packets) and the carriers' output, and drop the engine.
     pub fn announce_stop(&mut self, now: Instant) {
         self.advance(now);
+        if !self.messenger.network.carriers.is_unused() {
+            self.messenger.network.carriers.announce_stop();
+        }
         if let Some(noise) = &mut self.messenger.network.noise {
             noise.announce_stop(self.messenger.base.now);
         }

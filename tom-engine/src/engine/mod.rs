@@ -2,6 +2,7 @@
 //! [rooms](crate::rooms), which build on those, and holds no protocol logic of its own.
 
 mod board;
+mod carriers;
 mod config;
 mod links;
 mod messages;
@@ -77,6 +78,7 @@ impl<K: Keys> Engine<K> {
             // The rooms wait until the messenger is done, so that one round sees all that has happened. The barrier comes
             // last, since it has to follow every record.
             let has_worked = self.messenger.step()
+                || (!self.messenger.network.carriers.is_unused() && self.take_from_carriers())
                 || self.run_rooms()
                 || self.messenger.base.outputs.write_barrier();
             if !has_worked {

@@ -202,7 +202,10 @@ impl Transfer {
         };
         let now = round.cx.now();
         match end_of_stream.or(end_of_attempt) {
-            Some(PullEnd::Refused) => sink.fail_at = Some(now.plus(CANCEL_PATIENCE)),
+            Some(PullEnd::Refused) => {
+                let patience = CANCEL_PATIENCE.plus(round.cx.short_slack(&self.peer));
+                sink.fail_at = Some(now.plus(patience));
+            }
             Some(PullEnd::Repeatable) => {
                 sink.connect_at = now.plus(pause_after(sink.failures));
                 sink.failures += 1;

@@ -1,7 +1,8 @@
 //! How a node reaches its peers: the table of links, and the dials that fill it.
 //!
-//! The driver numbers its own links, below 2^31. The engine numbers the Noise links from there on.
+//! The driver numbers its own links, below 2^31. The engine numbers its Noise links and its carriers' from there on.
 
+mod carried;
 mod cut_off;
 mod dial;
 mod early;
@@ -22,6 +23,7 @@ use tom_core::report::PeerInfo;
 use tom_core::time::{Instant, Span};
 
 use crate::base::Base;
+use crate::carrier::is_carried;
 use crate::sorted::SortedMap;
 use crate::{Output, Transmit};
 use cut_off::CutOff;
@@ -67,6 +69,8 @@ pub struct Link {
     keep_alive: Option<Span>,
     /// The window of its own congestion controller, and when the driver has reported that.
     window: Option<(u32, Instant)>,
+    /// The peer with all ways to it, if it has told them over this link.
+    pub(crate) place: Option<crate::Peer>,
 }
 
 impl Link {
@@ -90,6 +94,7 @@ impl Link {
             refused: Vec::new(),
             keep_alive: None,
             window: None,
+            place: None,
         }
     }
 
@@ -107,7 +112,10 @@ impl Link {
     }
 
     pub(crate) fn has_address(&self) -> bool {
-        self.transport != TransportKind::Other || self.remote != NOWHERE
+        !matches!(
+            self.transport,
+            TransportKind::Other | TransportKind::Carrier
+        ) || self.remote != NOWHERE
     }
 }
 
@@ -125,14 +133,18 @@ pub(crate) struct Links {
 }
 
 impl Links {
+    /// Whether there is a link that makes a dial needless. One over a carrier does not. Spec CAR-23.
     pub(crate) fn has(&self, peer: &PublicKey) -> bool {
-        self.live.values().any(|link| link.peer == *peer)
+        self.dialable().any(|link| link.peer == *peer)
+    }
+
+    fn dialable(&self) -> impl Iterator<Item = &Link> {
+        let links = self.live.values();
+        links.filter(|link| link.transport != TransportKind::Carrier)
     }
 
     pub(crate) fn all_on_loopback(&self) -> bool {
-        self.live
-            .values()
-            .all(|link| link.remote.ip().is_loopback())
+        self.dialable().all(|link| link.remote.ip().is_loopback())
     }
 
     pub(crate) fn deadline(&self) -> Option<Instant> {
@@ -142,6 +154,13 @@ impl Links {
 
     pub(crate) fn has_radio(&self) -> bool {
         !self.radio.is_empty()
+    }
+
+    /// Forgets some of the radio's links, and returns them.
+    pub(crate) fn take_radio(&mut self, which: fn(LinkId) -> bool) -> Vec<LinkId> {
+        let taken = self.radio.keys().copied().filter(|id| which(*id)).collect();
+        self.radio.retain(|id, _| !which(*id));
+        taken
     }
 }
 
@@ -241,6 +260,12 @@ impl<K: Keys> Network<K> {
         bytes: &[u8],
         ticket: Option<core_api::Ticket>,
     ) {
+        if is_carried(link) {
+            if self.carriers.send(base.now, link, bytes) {
+                base.feed(core_api::Input::Link(core_api::LinkEvent::Blocked { link }));
+            }
+            return;
+        }
         if is_noise(link) {
             return self.transmit_over_noise(base, link, bytes, ticket);
         }
@@ -254,6 +279,10 @@ impl<K: Keys> Network<K> {
 
     /// The link stays in the table until its end is reported.
     pub(crate) fn close(&mut self, base: &mut Base<K>, id: LinkId) {
+        if is_carried(id) {
+            self.links.radio.remove(&id);
+            return self.carriers.close(base.now, base.node.keys(), id);
+        }
         match &mut self.noise {
             Some(noise) if is_noise(id) => noise.close(base.now, id),
             Some(_) | None => {
@@ -277,7 +306,9 @@ impl<K: Keys> Network<K> {
         // A router that restarts changes nothing on this machine. The only sign is that links end.
         let ip = link.remote.ip();
         let routed = !ip.is_loopback() && !self.links.interfaces.contains(&ip);
-        if self.links.cut_off.is_unsettled(base.now) || (routed && self.links.live.is_empty()) {
+        if self.links.cut_off.is_unsettled(base.now)
+            || (routed && self.links.dialable().next().is_none())
+        {
             self.links.cut_off.add(link.peer, link.remote, base.now);
         } else if routed && link.dialed {
             self.redial(base, link.peer, link.remote);

@@ -11,6 +11,7 @@ use tom_core::identity::{Handle, Keys};
 use tom_core::time::Instant;
 
 use super::Links;
+use super::carried::Places;
 use super::dial::Dialer;
 use super::packets::NoiseLinks;
 use super::rest::Rest;
@@ -18,6 +19,7 @@ use super::tcp::Schedule;
 use crate::Config;
 use crate::address::{AddressKind, may_be_dialled};
 use crate::base::Base;
+use crate::carrier::Carriers;
 use crate::invite::OwnPlaces;
 use crate::join::Seeker;
 
@@ -34,6 +36,10 @@ pub trait Tamperer: Send + Sync + UnwindSafe + RefUnwindSafe {
 pub(crate) struct Network<K> {
     pub(crate) links: Links,
     pub(crate) noise: Option<NoiseLinks<K>>,
+    pub(crate) carriers: Carriers,
+    /// Holds any input from the bus.
+    pub(crate) bus_buffer: Vec<u8>,
+    pub(super) places: Places,
     pub(super) dialer: Dialer,
     pub(crate) tcp: Schedule,
     pub(super) rest: Rest,
@@ -67,6 +73,9 @@ impl<K: Keys> Network<K> {
         Self {
             links: Links::default(),
             noise,
+            carriers: Carriers::new(is_proxied, Drbg::new(seed, "carriers")),
+            bus_buffer: Vec::new(),
+            places: Places::default(),
             dialer: Dialer::new(config),
             tcp: Schedule::new(config.transport.unwrap_or_default().tcp),
             rest: Rest::new(
@@ -112,6 +121,17 @@ impl<K: Keys> Network<K> {
         self.redial_cut_off(base);
         self.close_spare_links(base);
         self.pace_links(base);
+        if !self.carriers.is_unused() {
+            self.tell_places(base);
+        }
+    }
+
+    #[inline]
+    pub(crate) fn carriers_deadline(&self, now: Instant) -> Option<Instant> {
+        if self.carriers.is_unused() {
+            return None;
+        }
+        self.carriers.deadline(now)
     }
 
     /// Runs the timers of dials. The fallback to TCP comes last, since the other two may have asked for it.
@@ -126,6 +146,7 @@ impl<K: Keys> Network<K> {
         let deadlines = [
             self.links.deadline(),
             self.rest.deadline(),
+            self.places.look_at,
             self.dialer.deadline(),
             self.tcp.deadline(),
             self.seeker.deadline(),

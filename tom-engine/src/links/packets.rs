@@ -180,6 +180,7 @@ impl<K: Keys> Network<K> {
         if let Some(noise) = &mut self.noise
             && let Some(greetings) = &mut noise.greetings
             && is_noise(link)
+            && !crate::carrier::is_carried(link)
         {
             greetings.note_greeted(in_endpoint(link));
         }

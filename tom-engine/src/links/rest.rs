@@ -107,9 +107,9 @@ impl<K: Keys> Network<K> {
                 continue;
             }
             self.rest.spare.remove(&peer);
-            let spare = self
-                .links()
-                .filter(|(_, link)| link.dialed && link.peer == peer);
+            let spare = self.links().filter(|(_, link)| {
+                link.dialed && link.peer == peer && link.transport != TransportKind::Carrier
+            });
             for id in spare.map(|(id, _)| id).collect::<Vec<_>>() {
                 self.close(base, id);
             }

@@ -20,6 +20,8 @@ pub enum TransportKind {
     DataChannel,
     /// A transport that ToM does not know. Its driver authenticates the peer.
     Other,
+    /// Noise over a [`Carrier`](crate::Carrier).
+    Carrier,
 }
 
 impl TransportKind {
@@ -39,6 +41,7 @@ impl TransportKind {
             Self::WebTransport => "webtransport",
             Self::DataChannel => "webrtc",
             Self::Other => "other",
+            Self::Carrier => "carrier",
         }
     }
 }

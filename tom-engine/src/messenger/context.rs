@@ -69,6 +69,10 @@ impl<K: Keys> Context for Messenger<K> {
         self.has_window_to(peer)
     }
 
+    fn slack(&mut self, peer: &PublicKey, bytes: u64) -> Span {
+        self.slack_to(peer, bytes)
+    }
+
     fn is_friend(&self, peer: &PublicKey) -> bool {
         self.network.seeker.is_friend(peer)
     }

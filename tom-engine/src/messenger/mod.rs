@@ -9,7 +9,7 @@
 //! | `drain.rs` | carries out the core's outputs |
 //! | `send.rs`, `spool.rs`, `backlog.rs` | a message on its way to the core, those that wait in the store, and those that wait for room |
 //! | `records.rs`, `confirmed.rs` | restoring, and the confirmations that wait for the store |
-//! | `links.rs` | links that come and go |
+//! | `links.rs`, `carriers.rs` | links that come and go; those over carriers, and slow ways |
 //! | `rendezvous.rs` | meeting without a relay |
 //! | `pacing.rs` | strangers are slowed |
 //! | `pins.rs` | the pins that a backup keeps, and keys that are fetched ahead |
@@ -19,6 +19,7 @@
 
 mod anchors;
 mod backlog;
+mod carriers;
 mod confirmed;
 mod context;
 mod deposit;
@@ -161,6 +162,9 @@ impl<K: Keys> Messenger<K> {
         let now = self.base.now;
         self.network.tick_noise(now);
         self.take_noise_events();
+        if !self.network.carriers.is_unused() {
+            self.network.carriers.tick(now, self.base.node.keys());
+        }
         for notice in self.arrivals.tick(now) {
             let _reported_again = self.command(notice);
         }
@@ -208,6 +212,7 @@ impl<K: Keys> Messenger<K> {
         let deadlines = [
             self.base.node.next_deadline().map(|due| due.at),
             self.network.noise_deadline(),
+            self.network.carriers_deadline(self.base.now),
             self.base.upkeep_at,
             self.arrivals.deadline(),
             self.spool.deadline(),

@@ -9,9 +9,12 @@ use crate::{Link, TransportKind};
 const SEGMENTS_PER_WINDOW: usize = 12;
 const LEAST_LONG_SEGMENT: usize = 4_096;
 
-/// A Noise link over UDP carries only two long frames at a time.
+/// A Noise link over UDP carries only two long frames at a time. A carrier counts only while it is the way.
 fn is_wide(link: &Link) -> bool {
-    link.transport != TransportKind::Noise
+    !matches!(
+        link.transport,
+        TransportKind::Noise | TransportKind::Carrier
+    )
 }
 
 impl<K: Keys> Messenger<K> {
@@ -25,8 +28,12 @@ impl<K: Keys> Messenger<K> {
     /// Spec BBR-11.
     pub(super) fn long_segment_len_to(&mut self, peer: &PublicKey) -> Option<usize> {
         let queue = self.base.node.live_queue(peer);
+        let way = self.base.node.slow_way(peer);
         let mut links = self.network.links().map(|(_, link)| link);
-        let allows_long = if self.network.links.has(peer) {
+        let allows_long = if let Some(way) = way {
+            let link = way.own_link.and_then(|id| self.network.link(id));
+            link.is_some_and(|link| link.peer == *peer)
+        } else if self.network.links.has(peer) {
             links.any(|link| link.peer == *peer && is_wide(link))
         } else {
             queue.is_some_and(|queue| queue.is_wide) && links.any(is_wide)
@@ -44,6 +51,9 @@ impl<K: Keys> Messenger<K> {
         };
         if queue.is_closed {
             return false;
+        }
+        if let Some(window) = self.slow_window_to(peer) {
+            return self.live.bytes_to(peer) < window;
         }
         if let Some(window) = self.window_of_link_to(peer) {
             // A proof comes later than the link's ACK, and the link must not run dry until then.

@@ -116,6 +116,8 @@ pub(super) struct Attempt {
     asked: Vec<PublicKey>,
     ask_at: Instant,
     deadline: Instant,
+    /// By how much slow ways have moved the deadline. `None`: the user has set it, so it stays.
+    pub(super) slack: Option<Span>,
     opened: Option<Opened>,
     reopenings: u8,
     /// A SEGMENT has come before its OPEN. Spec STR-10.
@@ -145,6 +147,7 @@ impl Attempt {
             asked: Vec::new(),
             ask_at: now,
             deadline: now.plus(patience),
+            slack: Some(Span::ZERO),
             opened: None,
             reopenings: 0,
             was_overtaken: false,
@@ -221,6 +224,7 @@ impl Attempt {
         {
             return Some(end);
         }
+        self.allow_for_slow_ways(cx);
         let has_nobody = self.opened.is_none()
             && self.search.is_none()
             && self.asked.is_empty()
@@ -230,6 +234,17 @@ impl Attempt {
         }
         self.try_providers(cx, streams);
         None
+    }
+
+    /// A handshake, a token and a reply each need a round trip. Spec CAR-27.
+    fn allow_for_slow_ways(&mut self, cx: &mut dyn Context) {
+        let Some((allowed, provider)) = self.slack.zip(self.provider()) else {
+            return;
+        };
+        let needed = cx.long_slack(&provider).times(2).max(allowed);
+        let more = Span::from_millis(needed.as_millis() - allowed.as_millis());
+        self.deadline = self.deadline.plus(more);
+        self.slack = Some(needed);
     }
 
     /// Looks at its stream, and returns the end that this brings. Spec SRV-3.
@@ -292,7 +307,7 @@ impl Attempt {
                 stream.probe_after(now, half_of_rest.max(FRESH));
             }
             let silence = stream.map_or(Span::ZERO, |stream| stream.silence(now));
-            if is_due && silence >= FRESH {
+            if is_due && silence >= FRESH.plus(cx.short_slack(&opened.provider)) {
                 // If it has lost the session, this brings a new one.
                 streams.ask_provider(cx, opened.provider);
             }

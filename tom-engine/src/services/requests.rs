@@ -100,6 +100,9 @@ impl Services {
         }
         let patience = Span::from_millis(target.deadline_ms.unwrap_or(DEFAULT_DEADLINE_MS).into());
         let mut attempt = Attempt::new(cx.now(), Owner::Request(id), party, name.service, patience);
+        if target.deadline_ms.is_some() {
+            attempt.slack = None;
+        }
         if let Some(grant) = grant {
             attempt.grant = grant.as_bytes().into();
         }

@@ -51,6 +51,7 @@ impl Streams {
             let spread = (peer.usage.streams / PROBES_PER_SECOND).clamp(1, MAX_PROBE_DELAY_SECS);
             let probe_delay = Span::from_secs(*id % spread as u64);
             let has_lost_link = stream.has_long_frames && !takes_long(cx, &stream.peer);
+            stream.slack = cx.long_slack(&stream.peer);
             if stream.sweep(now, probe_delay, has_lost_link) {
                 peer.is_silent = now.since(peer.heard) >= PROBE_AFTER;
                 cx.recall_frames_of(*id);

@@ -36,7 +36,8 @@ impl Streams {
         } else {
             PortHeader::QUIET | PortHeader::SESSION
         };
-        if let Some(nonce) = self.tokens.begin_ask(cx.now(), provider) {
+        let slack = cx.short_slack(&provider);
+        if let Some(nonce) = self.tokens.begin_ask(cx.now(), provider, slack) {
             send_loose(cx, provider, flags, Frame::Ask { nonce });
         }
     }

@@ -111,6 +111,8 @@ pub(crate) struct Stream {
     heard: Instant,
     /// When a proof last came, or the first of the frames in flight left.
     moved: Instant,
+    /// What a slow way adds to its timers. Spec CAR-27.
+    pub(super) slack: Span,
 }
 
 impl Stream {
@@ -154,6 +156,7 @@ impl Stream {
             opened: now,
             heard: now,
             moved: now,
+            slack: Span::ZERO,
         }
     }
 
@@ -344,9 +347,13 @@ impl Stream {
         true
     }
 
+    const fn give_up_after(&self) -> Span {
+        GIVE_UP_AFTER.plus(self.slack.times(3))
+    }
+
     /// A peer that has been silent for long has given the stream up itself.
     pub(super) fn owes_reset(&self, now: Instant) -> bool {
-        self.owes_reset && now.since(self.heard) < GIVE_UP_AFTER
+        self.owes_reset && now.since(self.heard) < self.give_up_after()
     }
 
     /// The RESET that it owes its peer, once.
@@ -498,14 +505,15 @@ impl Stream {
             return false;
         }
         let unheard = now.since(self.heard);
-        let probe_at = self.heard.plus(PROBE_AFTER).plus(probe_delay);
-        if unheard >= GIVE_UP_AFTER {
+        let probe_after = PROBE_AFTER.plus(self.slack);
+        let probe_at = self.heard.plus(probe_after).plus(probe_delay);
+        if unheard >= self.give_up_after() {
             self.failure = Some(Failure::seen(Reason::Silent));
         } else if now >= probe_at && self.is_all_proven() {
             // The proof of any frame shows that the peer is there, and a CREDIT may be repeated.
             self.owes_credit = true;
         }
-        let has_stalled = self.in_flight > 0 && now.since(self.moved) >= PROBE_AFTER;
+        let has_stalled = self.in_flight > 0 && now.since(self.moved) >= probe_after;
         if has_stalled {
             self.moved = now;
             self.short_until = now.plus(SHORT_AFTER_STALL);

@@ -165,9 +165,14 @@ impl Tokens {
 
     /// Notes that an ASK leaves now, and returns its nonce, unless the last one has only just left. A new provider gets
     /// an entry, in place of the least active one if the table is full. Spec STR-3.
-    pub(super) fn begin_ask(&mut self, now: Instant, provider: PublicKey) -> Option<u64> {
+    pub(super) fn begin_ask(
+        &mut self,
+        now: Instant,
+        provider: PublicKey,
+        slack: Span,
+    ) -> Option<u64> {
         if let Some(held) = self.held.get_mut(&provider) {
-            if now.since(held.asked) < ASK_AGAIN {
+            if now.since(held.asked) < ASK_AGAIN.plus(slack) {
                 return None;
             }
             held.asked = now;
@@ -273,7 +278,7 @@ mod tests {
         let mut number_for_call = |caller: &mut Tokens, unix_ms| {
             caller.note_clock(now, unix_ms);
             if caller.heard(&key(2)).is_none() {
-                let nonce = caller.begin_ask(now, key(2)).unwrap();
+                let nonce = caller.begin_ask(now, key(2), Span::ZERO).unwrap();
                 caller.take(&key(2), nonce, provider.give(now, key(1), nonce));
             }
             caller.next_stream(&key(2)).unwrap()
@@ -299,7 +304,7 @@ mod tests {
         for number in 0..=CAPACITY {
             let other = *SoftKeys::from_seed(crate::wire::hash(&[&number.to_le_bytes()])).public();
             tokens.give(Instant::from_millis(9), other, 0);
-            tokens.begin_ask(now, other);
+            tokens.begin_ask(now, other, Span::ZERO);
         }
         assert_eq!(
             (tokens.given.len(), tokens.held.len()),
@@ -321,7 +326,7 @@ mod tests {
     #[test]
     fn a_token_that_comes_back_repeats_no_stream_number() {
         let mut caller = Tokens::new(rng(), Instant::ZERO);
-        let nonce = caller.begin_ask(Instant::ZERO, key(2)).unwrap();
+        let nonce = caller.begin_ask(Instant::ZERO, key(2), Span::ZERO).unwrap();
         let streams = [500, 100, 500].map(|token| {
             caller.take(&key(2), nonce, token);
             caller.next_stream(&key(2)).unwrap()

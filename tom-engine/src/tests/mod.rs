@@ -15,6 +15,7 @@ mod restarts;
 mod setup;
 mod spool;
 mod store_health;
+mod wires;
 
 use std::collections::{BTreeMap, VecDeque};
 use std::net::SocketAddr;
@@ -51,6 +52,7 @@ struct Host {
     /// When its uplink will have sent all, in microseconds.
     uplink_free_us: u64,
     received: Vec<Vec<u8>>,
+    last_protection: Option<tom_core::api::Protection>,
     /// If the application confirms only when it is told to: what it has not read.
     unread: Option<VecDeque<Message>>,
     events: Vec<Event>,
@@ -79,6 +81,7 @@ struct Net {
     /// The ends that are not classical.
     policies: BTreeMap<u8, tom_core::api::Policy>,
     files: above::Files,
+    wires: Vec<wires::Wire>,
     rng: Drbg,
 }
 
@@ -126,6 +129,7 @@ impl Net {
             bytes_sent: 0,
             spool: crate::SpoolLimits::default(),
             files: above::Files::default(),
+            wires: Vec::new(),
             rng: rng(),
         }
     }
@@ -156,6 +160,7 @@ impl Net {
                 uplink_bytes_per_ms: None,
                 uplink_free_us: 0,
                 received,
+                last_protection: None,
                 unread: None,
                 events,
                 replies,
@@ -256,7 +261,13 @@ impl Net {
         while self.now < end && go_on(self) {
             let hosts = self.hosts.values();
             let deadlines = hosts.filter_map(|host| host.engine.deadline());
-            self.packets.advance(deadlines, &mut self.now, end);
+            let now = self.now;
+            let wires = self.wires.iter().filter_map(|wire| wire.deadline(now));
+            self.packets
+                .advance(deadlines.chain(wires), &mut self.now, end);
+            for wire in &mut self.wires {
+                wire.deliver(self.now, &mut self.hosts);
+            }
             while let Some((from, to, mut bytes)) = self.packets.receive(self.now) {
                 if let Some(host) = self.hosts.values_mut().find(|host| host.at == to) {
                     host.engine
@@ -299,6 +310,9 @@ impl Net {
                 host.engine.packets_sent();
                 host.drain(self.now);
             }
+        }
+        for wire in &mut self.wires {
+            wire.collect(self.now, &mut self.hosts, &mut self.rng);
         }
     }
 }
@@ -357,6 +371,7 @@ impl Host {
 
     fn take(&mut self, now: Instant, message: Message) {
         self.engine.confirm(now, message.id).unwrap();
+        self.last_protection = Some(message.protection);
         self.received.push(message.payload);
     }
 

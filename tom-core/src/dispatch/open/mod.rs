@@ -11,6 +11,7 @@ mod overlay;
 mod prekeys;
 mod presence;
 mod ring;
+mod slow;
 mod traversal;
 
 use crate::context::{Context, Step};
@@ -18,7 +19,7 @@ use crate::crypto::{Suite, Tom1};
 use crate::delivery::Found;
 use crate::dispatch::World;
 use crate::dispatch::door::{Door, Hybrid};
-use crate::egress::{Encoded, EncounterJob, LinkRef};
+use crate::egress::{Encoded, EncounterJob, Link, LinkRef};
 use crate::error::{DropReason, Misuse, Refusal};
 use crate::identity::{Keys, SoftKeys};
 use crate::neighbour::{clocks, twins};
@@ -80,14 +81,21 @@ impl<K: Keys, C: Suite> Door for World<'_, K, C> {
     }
 
     fn features(&self, at: LinkRef) -> u32 {
-        let member = self.cx.config.open.as_ref().map_or(0, |_| FEATURES);
         let link = self.cx.out.link(at);
+        // Spec CAR-20.
+        let takes_part = self.cx.config.open.is_some() && !link.is_some_and(Link::is_spare);
+        let member = if takes_part { FEATURES } else { 0 };
         let proposed = link.filter(|link| link.open.encounter != Encounter::No);
         member | proposed.map_or(0, |_| ROAMS) | clocks::clock_bits(self.cx.clock)
     }
 
     fn greet(&mut self, at: LinkRef, hello: &Hello, first: bool) {
         twins::on_hello(&mut self.cx, at, hello);
+        let mut hello = *hello;
+        if self.cx.out.link_is(at, Link::is_spare) {
+            hello.features &= !(FEATURES | ROAMS);
+        }
+        let hello = &hello;
         let encounter = self
             .encounters()
             .is_some_and(|(mut encounters, cx, mut custody, _)| {

@@ -144,7 +144,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             return alloc::vec::Vec::new();
         };
         let near = |handle: Handle| {
-            let at = self.routing.linked_to(&self.cx, handle);
+            let at = self.routing.well_linked_to(&self.cx, handle);
             at.and_then(|at| self.cx.out.link(at))
                 .is_some_and(Link::is_active)
         };

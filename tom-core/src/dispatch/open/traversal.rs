@@ -122,7 +122,11 @@ impl<K: Keys, C: Suite> Traversal for World<'_, K, C> {
         let message = self.delivery.outbox.get(idx);
         let frame = message.map_or(0, |message| message.envelope.len() as usize + FRAMING);
         let fits = |link: &LinkRef| self.cx.out.link_is(*link, |link| link.carries(frame));
-        if let Some(link) = self.routing.linked_to(&self.cx, at.handle).filter(fits) {
+        if let Some(link) = self
+            .routing
+            .well_linked_to(&self.cx, at.handle)
+            .filter(fits)
+        {
             self.delivery.enqueue(&mut self.cx, idx, link);
             return;
         }
@@ -139,7 +143,7 @@ impl<K: Keys, C: Suite> Traversal for World<'_, K, C> {
             && self.cx.config.punches()
             && self
                 .routing
-                .linked_to(&self.cx, dst)
+                .well_linked_to(&self.cx, dst)
                 .is_some_and(|at| message.link() == Some(at))
             && self.routing.has_route(&self.cx.out, dst)
     }

@@ -61,7 +61,7 @@ impl Store {
         if ring.position().is_none()
             || ring.is_small()
             || handle == cx.me
-            || routing.linked_to(cx, handle).is_some()
+            || routing.well_linked_to(cx, handle).is_some()
         {
             return Ok(false);
         }
@@ -100,7 +100,7 @@ impl Store {
         let mut audit = self.validator.audit.take()?;
         ring.state.audited = None;
         let member = ring.members.get(audit.position)?;
-        let at = routing.linked_to(cx, audit.handle);
+        let at = routing.well_linked_to(cx, audit.handle);
         let passed = at
             .and_then(|at| ring.neighbours.get(at))
             .is_some_and(|neighbour| neighbour.trust.has_passed());

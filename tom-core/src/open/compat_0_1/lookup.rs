@@ -111,7 +111,7 @@ impl Lookups<'_> {
             due: cx.now,
             nodes: heapless::Vec::new(),
         };
-        let linked = |handle| routing.linked_to(cx, handle).is_some();
+        let linked = |handle| routing.well_linked_to(cx, handle).is_some();
         let near = ring.peers.nearest::<NEAREST>(target, |peer| {
             peer.serves && peer.is_worth_a_dial(cx.now) || !peer.routes && linked(peer.handle)
         });
@@ -157,14 +157,14 @@ impl Lookups<'_> {
             return Some(lookup.due);
         }
         if cx.now >= lookup.end
-            || lookup.relays > 0 && routing.linked_to(cx, lookup.target).is_some()
+            || lookup.relays > 0 && routing.well_linked_to(cx, lookup.target).is_some()
         {
             return None;
         }
         let (due, mut nodes) = (cx.now.plus(PATIENCE), lookup.nodes.iter_mut());
         let node = nodes.find(|node| node.progress == Progress::New)?;
         (node.progress, lookup.due) = (Progress::Asked, due);
-        if let Some(at) = routing.linked_to(cx, node.handle) {
+        if let Some(at) = routing.well_linked_to(cx, node.handle) {
             cx.out.push_control(at, lookup.question());
         } else if let Ok(key) = PublicKey::from_bytes(node.key) {
             let addresses = node.addresses.clone();

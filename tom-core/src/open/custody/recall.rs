@@ -287,7 +287,7 @@ impl Custody<'_> {
             for holder in unconfirmed {
                 if holder.is_none() {
                     route_proofs(self, cx, ring, dst, &[reference]);
-                } else if let Some(at) = routing.linked_to(cx, holder) {
+                } else if let Some(at) = routing.well_linked_to(cx, holder) {
                     self.tell_proof(cx, ring, Via::Link(at), reference);
                 } else {
                     ring.peers.dial_peer(cx, routing, holder, None);
@@ -302,7 +302,7 @@ impl Custody<'_> {
         for holder in asked {
             if holder.is_none() {
                 ring.request(cx, Aim::at(point(dst), 0), Requester::Mail, check);
-            } else if let Some(at) = routing.linked_to(cx, holder) {
+            } else if let Some(at) = routing.well_linked_to(cx, holder) {
                 ring.neighbours
                     .queue_frame(&mut cx.out, cx.now, at, &[check]);
             }

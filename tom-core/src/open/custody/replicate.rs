@@ -69,7 +69,7 @@ impl Custody<'_> {
         let asked = Self::holders_for(cx, ring, dst, entry.is_sender(), before);
         begin_round(self, cx, place, nonce, &asked, !nearest);
         for handle in &asked {
-            if let Some(at) = routing.linked_to(cx, *handle) {
+            if let Some(at) = routing.well_linked_to(cx, *handle) {
                 for reference in &proven {
                     self.tell_proof(cx, ring, Via::Link(at), *reference);
                 }

@@ -96,7 +96,7 @@ impl Custody<'_> {
         let links = (0..)
             .zip(&asked)
             .filter(|_| large)
-            .filter_map(|(bit, handle)| Some((1 << bit, routing.linked_to(cx, *handle)?)));
+            .filter_map(|(bit, handle)| Some((1 << bit, routing.well_linked_to(cx, *handle)?)));
         let links: heapless::Vec<(u8, LinkRef), ASKED> = links.collect();
         let ring_bit = if entry.along_ring { RING } else { 0 };
         let (all, mut missing) = (links.iter().fold(ring_bit, |all, (bit, _)| all | bit), 0);

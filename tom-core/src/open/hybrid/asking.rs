@@ -40,7 +40,7 @@ impl Pair {
         let Some(reason) = reason else {
             return false;
         };
-        let pause = self.pause(reason, wish);
+        let pause = self.pause(reason, wish).max(self.slack);
         self.question.age(now).is_none_or(|age| age >= pause)
     }
 
@@ -87,7 +87,7 @@ impl Pair {
     fn pause(&self, reason: Reason, wish: Wish) -> Span {
         match reason {
             // The last question is itself repeated until it expires. Spec HYB-9.
-            Reason::Needed => LIFE,
+            Reason::Needed => self.exchange_life(),
             // Airtime is scarce, and NO_KEY may be forged. Spec HYB-19.
             Reason::Doubted if wish.is_slow => SILENCE_PAUSE,
             // A peer that has restarted is reached at once, and a forger causes ever fewer exchanges. Spec HYB-15.

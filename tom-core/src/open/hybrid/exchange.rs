@@ -5,7 +5,7 @@ use zeroize::Zeroizing;
 
 use super::pad::{self, Body, Half, Halves};
 use super::state::{Ciphertext, Offer, SentHalves};
-use super::{EXCHANGES, LIFE, Pad, Pairs, record};
+use super::{EXCHANGES, LIFE, Pad, Pair, Pairs, record};
 use crate::context::Context;
 use crate::crypto::Suite;
 use crate::crypto::kem::{self, KEY_LEN};
@@ -101,13 +101,23 @@ impl Pairs<'_> {
 
     fn awaits_answer(&self, now: Instant, peer: &PublicKey) -> bool {
         self.pair(peer)
-            .is_some_and(|pair| pair.question.awaits_key(now))
+            .is_some_and(|pair| pair.question.awaits_key(now, pair.exchange_life()))
     }
 
     pub(crate) fn awaits_ciphertext(&self, now: Instant, peer: &PublicKey) -> bool {
         let exchange = self.exchanges.by_key(peer.as_bytes());
         let age = exchange.and_then(|exchange| exchange.offer.age(now));
-        age.is_some_and(|age| age < LIFE)
+        age.is_some_and(|age| age < self.exchange_life(peer))
+    }
+
+    pub(crate) fn exchange_life(&self, peer: &PublicKey) -> Span {
+        self.pair(peer).map_or(LIFE, Pair::exchange_life)
+    }
+
+    pub(crate) fn allow_slack(&mut self, peer: &PublicKey, slack: Span) {
+        if let Some(pair) = self.pair_mut(peer) {
+            pair.slack = slack;
+        }
     }
 
     /// Answers with a fresh encapsulation key. `None`: there is no room, or the peer asks too often. Spec HYB-5.
@@ -180,8 +190,9 @@ impl Pairs<'_> {
         Ends { own, peer, .. }: Ends<'_>,
         half: Half<'_>,
     ) -> Option<()> {
+        let life = self.exchange_life(peer);
         let exchange = self.exchanges.by_key_mut(peer.as_bytes())?;
-        let offer = exchange.offer.key_for(half, cx.now)?;
+        let offer = exchange.offer.key_for(half, cx.now, life)?;
         let Some(ciphertext) = offer.ciphertext.add(half) else {
             return Some(());
         };
@@ -309,13 +320,15 @@ impl Pairs<'_> {
         let mut next = self.exchanges.oldest();
         while let Some(idx) = next {
             next = self.exchanges.after(idx);
+            let exchange = self.exchanges.get(idx);
+            let life = exchange.map_or(LIFE, |exchange| self.exchange_life(&exchange.peer));
             let Some(exchange) = self.exchanges.get_mut(idx) else {
                 continue;
             };
-            if exchange.offer.age(now).is_some_and(|age| age >= LIFE) {
+            if exchange.offer.age(now).is_some_and(|age| age >= life) {
                 exchange.offer.wipe();
             }
-            if now.since(exchange.moved) >= LIFE {
+            if now.since(exchange.moved) >= life {
                 self.exchanges.discard(idx);
             }
         }

@@ -15,6 +15,8 @@ use crate::time::{Instant, Span};
 pub(super) const MAX_KEYS: usize = 4;
 /// How long a message that prefers a pair key waits for one. Spec HYB-9.
 pub(crate) const PATIENCE: Span = Span::from_secs(5);
+/// On a slow way it waits longer, but any relay can call a way slow. Spec CAR-27.
+const MOST_SLACK: Span = Span::from_secs(120);
 
 #[derive(Clone, Debug)]
 pub(super) struct PairKey {
@@ -108,6 +110,8 @@ pub(crate) struct Pair {
     /// That of the last record, or 0 if there is none.
     pub(super) version: u32,
     pub(super) is_unstored: bool,
+    /// How much longer than usual an exchange may take, because the way to the peer is slow. Spec CAR-27.
+    pub(crate) slack: Span,
 }
 
 keyed! { Pair, |pair| -> [u8; 16] { pair_id(&pair.peer) } }
@@ -132,7 +136,13 @@ impl Pair {
             errand: Errand::Ask,
             version: 0,
             is_unstored: false,
+            slack: Span::ZERO,
         }
+    }
+
+    /// The lifetime of each PAD of an exchange, and of its key.
+    pub(super) const fn exchange_life(&self) -> Span {
+        LIFE.plus(self.slack)
     }
 
     /// The pair of a bare pin.
@@ -222,13 +232,14 @@ impl Pair {
             let oldest = self.keys.iter().position(|key| Some(key.serial) != current);
             self.keys.remove(oldest.unwrap_or_default());
         }
+        let fresh_until = now.plus(self.exchange_life());
         let _has_room = self.keys.push(PairKey {
             secret,
             created: u32::try_from(unix).unwrap_or(u32::MAX),
             serial,
             terms,
             is_confirmed: false,
-            fresh_until: now.plus(LIFE),
+            fresh_until,
             on_trial_until: Instant::ZERO,
         });
         self.is_classical = false;
@@ -290,18 +301,19 @@ impl Pair {
             None => {}
         }
         let asked_for = self.question.age(now);
-        let asked_for = asked_for.filter(|waited| *waited < LIFE);
+        let asked_for = asked_for.filter(|waited| *waited < self.exchange_life());
         let waited = asked_for.unwrap_or_default().as_millis();
         let until = |end: Span| Span::from_millis(end.as_millis().saturating_sub(waited));
         if must_be_hybrid {
-            return Choice::Wait(until(LIFE));
+            return Choice::Wait(until(self.exchange_life()));
         }
         // Mail causes no question of its own.
         let expects_answer = !wish.is_mail || !wish.has_link || asked_for.is_some();
         let is_patient =
             wish.policy == Policy::Prefer && wish.may_wait && !self.is_classical && expects_answer;
-        if is_patient && until(PATIENCE) > Span::ZERO {
-            Choice::Wait(until(PATIENCE))
+        let patience = until(PATIENCE.plus(self.slack.min(MOST_SLACK)));
+        if is_patient && patience > Span::ZERO {
+            Choice::Wait(patience)
         } else {
             Choice::Classical
         }

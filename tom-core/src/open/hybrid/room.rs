@@ -60,7 +60,12 @@ impl Pairs<'_> {
         let unix = cx.unix().unwrap_or_default();
         let spare = self.pairs.values().filter(|pair| pair.is_spare(unix));
         let idle = spare.filter(|pair| self.exchanges.find(pair.peer.as_bytes()).is_none());
-        let cheapest = idle.min_by_key(|pair| (pair.question.awaits_key(cx.now), pair.has_keys()));
+        let cheapest = idle.min_by_key(|pair| {
+            (
+                pair.question.awaits_key(cx.now, pair.exchange_life()),
+                pair.has_keys(),
+            )
+        });
         if let Some(peer) = cheapest.map(|pair| pair.peer) {
             self.forget(cx, &peer);
         }

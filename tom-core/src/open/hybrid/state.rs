@@ -7,7 +7,6 @@
 
 use zeroize::Zeroizing;
 
-use super::LIFE;
 use super::pad::{Half, Halves};
 use crate::crypto::kem::CIPHERTEXT_LEN;
 use crate::time::{Instant, Span};
@@ -66,8 +65,8 @@ impl Question {
     }
 
     /// Whether an encapsulation key may still come in answer.
-    pub(super) fn awaits_key(self, now: Instant) -> bool {
-        matches!(self, Self::Asked { at, .. } if now.since(at) < LIFE)
+    pub(super) fn awaits_key(self, now: Instant, life: Span) -> bool {
+        matches!(self, Self::Asked { at, .. } if now.since(at) < life)
     }
 }
 
@@ -115,11 +114,16 @@ impl Offer {
     }
 
     /// The key that expects this half of a ciphertext, if any.
-    pub(super) fn key_for(&mut self, half: Half<'_>, now: Instant) -> Option<&mut OfferedKey> {
+    pub(super) fn key_for(
+        &mut self,
+        half: Half<'_>,
+        now: Instant,
+        life: Span,
+    ) -> Option<&mut OfferedKey> {
         let Self::Offered(key) = self else {
             return None;
         };
-        let is_current = half.answers(&key.hash) && now.since(key.made) < LIFE;
+        let is_current = half.answers(&key.hash) && now.since(key.made) < life;
         // A replay must not make this node prove the halves of two ciphertexts. Spec HYB-6.
         let is_of_another = key.ciphertext.would_replace(half);
         (is_current && !is_of_another).then_some(key)

@@ -129,6 +129,7 @@ pub(crate) fn is_spent(cx: &Context<'_>, link: &Link, crowded: bool) -> bool {
     };
     let ends = link.open.peers.requested || crowded && !link.dialed;
     ends && idle
+        && !link.is_spare()
         && !open.active
         && open.asked.is_none_or(|at| now.since(at) >= IDLE)
         && cx.out.has_room()
@@ -140,7 +141,8 @@ pub(crate) fn idlest(cx: &Context<'_>) -> Option<LinkId> {
         let state = &link.open.neighbours;
         let quiet = state.used.is_none_or(|used| cx.now.since(used) >= IDLE);
         let served = state.released || cx.now.since(state.since) >= GREETED;
-        (quiet && served && !state.active).then(|| (state.used.unwrap_or(state.since), link.id))
+        (quiet && served && !state.active && !link.is_spare())
+            .then(|| (state.used.unwrap_or(state.since), link.id))
     });
     idle.min().map(|(_, id)| id)
 }

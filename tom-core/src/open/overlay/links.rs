@@ -109,7 +109,8 @@ pub(super) fn tidy<'a>(host: &mut impl Host<'a>) {
             continue;
         };
         let at = LinkRef { idx, id: link.id };
-        if !link.greeted {
+        // A spare link loses no HELLO.
+        if !link.greeted && !link.is_spare() {
             soon = GREET_AGAIN;
             cx.out.push_control(at, LinkJob::Hello);
         } else if is_spent(cx, link, crowded) && upkeep.waiting.link(cx, routing) != Some(at) {
@@ -133,7 +134,8 @@ pub(super) fn tidy<'a>(host: &mut impl Host<'a>) {
 /// dialled at once, which shows nothing about NATs. Spec OVL-12, OVL-43.
 fn note_link(ring: &mut ring::Ring<'_>, cx: &mut Context<'_>, at: LinkRef, introduced: bool) {
     let now = cx.now;
-    let Some(link) = cx.out.link_mut(at) else {
+    // A spare link shows nothing about NATs.
+    let Some(link) = cx.out.link_mut(at).filter(|link| !link.is_spare()) else {
         return;
     };
     link.open.neighbours.since = now;

@@ -99,7 +99,7 @@ impl Peers<'_> {
         let now = cx.now;
         let handle = key.handle();
         // An empty list is one byte long.
-        if packed.len() < 2 || handle == cx.me || routing.linked_to(cx, handle).is_some() {
+        if packed.len() < 2 || handle == cx.me || routing.well_linked_to(cx, handle).is_some() {
             return false;
         }
         if let Some(dial) = self.dials.by_key_mut(&handle.0) {

@@ -194,7 +194,7 @@ impl Attendance<'_> {
                 .filter(|observer| self.state.owner.tries == Some(0) && !homes.contains(observer));
             let mut sent = false;
             for handle in homes.iter().copied().chain(others) {
-                if let Some(at) = routing.linked_to(cx, handle) {
+                if let Some(at) = routing.well_linked_to(cx, handle) {
                     sent |= send(cx, ring, at, RoleFrame::Presence(told))
                         && send(cx, ring, at, RoleFrame::PresenceAsk(key));
                 }

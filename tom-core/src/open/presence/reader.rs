@@ -319,7 +319,7 @@ impl Attendance<'_> {
             for asked in reading.asked.iter().filter(|asked| {
                 report.evidence.is_some() && asked.answer.is_some_and(|answer| !answer.has_evidence)
             }) {
-                if let Some(at) = routing.linked_to(cx, asked.handle) {
+                if let Some(at) = routing.well_linked_to(cx, asked.handle) {
                     send(
                         cx,
                         ring,

@@ -37,7 +37,7 @@ impl Ring<'_> {
         dial: bool,
     ) -> Option<Handle> {
         let handle = self.members.get(position)?.handle;
-        if let Some(at) = routing.linked_to(cx, handle) {
+        if let Some(at) = routing.well_linked_to(cx, handle) {
             self.invite(cx, at, what);
         } else if dial && !self.dial_member(cx, routing, position) {
             self.avoid(cx, handle, DIAL_AGAIN);

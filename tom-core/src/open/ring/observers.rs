@@ -135,7 +135,7 @@ pub(crate) fn reach_member(
     position: u64,
 ) -> Option<LinkRef> {
     let member = ring.members.get(position)?;
-    let Some(at) = routing.linked_to(cx, member.handle) else {
+    let Some(at) = routing.well_linked_to(cx, member.handle) else {
         if member.avoid <= cx.now {
             ring.dial_member(cx, routing, position);
         }

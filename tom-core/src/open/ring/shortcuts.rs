@@ -16,7 +16,7 @@ pub(crate) fn find_shortcut<'a>(host: &mut impl Host<'a>, dst: Handle, relays: u
         return false;
     };
     if cx.out.links.is_empty()
-        || routing.linked_to(cx, dst).is_some()
+        || routing.well_linked_to(cx, dst).is_some()
         || !ring.peers.begin_search(dst, cx.now)
     {
         return false;
@@ -64,7 +64,7 @@ pub(crate) fn dial_relays<'a>(
         else {
             continue;
         };
-        match routing.linked_to(cx, key.handle()) {
+        match routing.well_linked_to(cx, key.handle()) {
             Some(at) => host.route_found(dst, at),
             None => drop(ring.peers.dial_at(cx, routing, key, &packed, Some(dst))),
         }

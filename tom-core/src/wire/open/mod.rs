@@ -14,6 +14,7 @@ mod gossip;
 mod position;
 mod ring;
 mod roles;
+mod slow;
 #[cfg(test)]
 mod tests;
 
@@ -43,3 +44,4 @@ pub use ring::{
 pub use roles::{
     Claim, MAX_CLAIMS, MAX_ROLE_FRAME, Order, Presence, RoleFrame, RoleFrameType, Vitals,
 };
+pub(crate) use slow::Slow;

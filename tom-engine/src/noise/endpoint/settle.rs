@@ -43,7 +43,8 @@ impl<K: Keys> Endpoint<K> {
             return;
         };
         if let (Some(who), None, Some(path)) = (there, peer.live, peer.path) {
-            self.last_link = self.last_link.wrapping_add(1);
+            // The engine keeps the two highest bits, to tell its kinds of link apart.
+            self.last_link = (self.last_link + 1) % (1 << 30);
             let link = LinkId(self.last_link);
             peer.live = Some(LiveLink {
                 link,

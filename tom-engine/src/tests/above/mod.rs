@@ -1,6 +1,7 @@
 //! Ports, streams, services and files, between two ends and over a relay that has no ports.
 
 mod calls;
+mod carriers;
 mod codes;
 mod decisions;
 mod disk;

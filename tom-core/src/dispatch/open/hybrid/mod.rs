@@ -68,7 +68,8 @@ impl<K: Keys, C: Suite> Hybrid for World<'_, K, C> {
         let Some(cover) = cover.filter(|cover| cover.sealing != Sealing::Exchange) else {
             return;
         };
-        let is_unproven = message.sends > 1 && self.cx.now.since(message.accepted) >= SILENCE;
+        let silence = SILENCE.plus(self.exchange_slack(message.contact));
+        let is_unproven = message.sends > 1 && self.cx.now.since(message.accepted) >= silence;
         if is_unproven || cover.sealing != Sealing::InHybridSession {
             self.ask_for(message.contact, self.wish(cover, false), is_unproven);
         }
@@ -234,18 +235,22 @@ impl<K: Keys, C: Suite> Hybrid for World<'_, K, C> {
             is_chosen: contact.chosen,
             max_strangers: self.max_strangers(),
         };
+        let slack = self.exchange_slack(at);
         let before = self.current_key(&peer);
         let link = self.cx.out.link(receipt.arrival.link);
         // The exchange would take minutes of airtime, so it answers as a classical node does. Spec HYB-19.
         let declines = matches!(pad, Pad::Question { insists: false })
             && before.is_none()
             && self.cx.config.hybrid != Some(Policy::Require)
-            && link.is_some_and(|link| link.speed.is_some());
+            && link.is_some_and(|link| link.is_scarce());
         let Some(mut hybrid) = self.open.hybrid().filter(|_| !declines) else {
             return Ok(());
         };
         let mut answer = Answer::default();
+        hybrid.allow_slack(&peer, slack);
         let outcome = hybrid.on_pad::<C>(&mut self.cx, ends, pad, &mut answer);
+        // A question makes the entry.
+        hybrid.allow_slack(&peer, slack);
         crypto::scrub();
         receipt.secret = receipt.secret.filter(|_| answer.is_acknowledged);
         for id in answer.outdated {
@@ -375,8 +380,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
     fn wish(&self, cover: Cover, is_mail: bool) -> Wish {
         let has_link = !self.cx.out.links.is_empty();
         let mut links = self.cx.out.links.iter();
-        let is_slow = has_link
-            && links.all(|(_, link)| link.speed.is_some() || link.max_frame < CARRIED_BY_ALL);
+        let is_slow =
+            has_link && links.all(|(_, link)| link.is_scarce() || link.max_frame < CARRIED_BY_ALL);
         // A node that roams may meet a carrier for only a moment.
         let roams = self.cx.config.open.is_some_and(|open| open.roaming);
         let is_hopeless = is_slow || roams && !has_link;
@@ -396,15 +401,16 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         policy: Policy,
         work: impl FnOnce(&mut Pair) -> T,
     ) -> Option<T> {
+        let slack = self.exchange_slack(at);
         let contact = self.session.contacts.get(at)?;
         let mut hybrid = self.open.hybrid()?;
         let is_known = || hybrid.pair(&contact.key).is_some() || hybrid.has_bare_pin(&contact.key);
         if policy == Policy::Any && !is_known() {
             return None;
         }
-        hybrid
-            .obtain(&mut self.cx, &contact.key, contact.chosen)
-            .map(work)
+        let pair = hybrid.obtain(&mut self.cx, &contact.key, contact.chosen)?;
+        pair.slack = slack;
+        Some(work(pair))
     }
 
     /// Spec HYB-9, HYB-11.
@@ -449,13 +455,14 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
     }
 
     fn post_pad(&mut self, to: PublicKey, body: &[u8]) -> Option<MessageId> {
+        let life = self.open.hybrid()?.exchange_life(&to);
         let post = Post {
             to,
             kind: ContentKind::Pad,
             body,
             class: Class::Control,
             trace: false,
-            lifetime: LIFE,
+            lifetime: life.min(self.cx.config.max_lifetime()),
             purpose: Purpose::Exchange,
         };
         self.post(post).ok()

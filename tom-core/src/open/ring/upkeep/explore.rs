@@ -144,7 +144,7 @@ fn dial_remembered(
 ) {
     let salt = ring.rng.next_u64();
     let free = |handle| {
-        routing.linked_to(cx, handle).is_none()
+        routing.well_linked_to(cx, handle).is_none()
             && !ring.peers.is_dialling(handle)
             && (any
                 || ring

@@ -184,7 +184,7 @@ impl Slot {
             return;
         };
         ring.link_to(cx, routing, position, Attachment::Ask, true);
-        if let Some(at) = routing.linked_to(cx, handle)
+        if let Some(at) = routing.well_linked_to(cx, handle)
             && ring
                 .neighbours
                 .is(at, |neighbour| neighbour.trust.has_passed())

@@ -296,7 +296,7 @@ fn switch_to(
     homes: Four<Handle>,
     leaf_set: Four<Handle>,
 ) {
-    let neighbour = |handle| ring.neighbours.get(routing.linked_to(cx, handle)?);
+    let neighbour = |handle| ring.neighbours.get(routing.well_linked_to(cx, handle)?);
     let works = |handle| neighbour(handle).is_some_and(|it| !it.trust.awaits_first_relay_probe());
     let chosen = homes.iter().chain(&leaf_set);
     let unsettled = chosen.filter(|handle| !works(**handle)).count();

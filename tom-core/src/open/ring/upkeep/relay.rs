@@ -102,7 +102,7 @@ impl RelaySearch {
             return None;
         }
         let position = member.position;
-        if routing.linked_to(cx, member.handle).is_some() {
+        if routing.well_linked_to(cx, member.handle).is_some() {
             ring.review_soon(cx);
         } else {
             ring.dial_member(cx, routing, position);
@@ -121,7 +121,7 @@ impl Trial {
             return true;
         };
         let link = routing
-            .linked_to(cx, member.handle)
+            .well_linked_to(cx, member.handle)
             .and_then(|at| cx.out.link(at));
         let Some(rtt) = link.and_then(|link| link.rtt) else {
             if is_overdue {

@@ -73,7 +73,7 @@ impl Waiting {
 
     /// The link that this node keeps in place of a home. Spec RNG-33.
     pub(crate) fn link(&self, cx: &Context<'_>, routing: &routing::Router<'_>) -> Option<LinkRef> {
-        routing.linked_to(cx, self.at?)
+        routing.well_linked_to(cx, self.at?)
     }
 
     /// A node has answered a request with NO. Spec RNG-32.
@@ -162,7 +162,7 @@ impl Waiting {
 
         let trial = self.trial(ring, cx, routing);
         let may_ask = |member: &&Member| {
-            let needs_no_dial = routing.linked_to(cx, member.handle).is_some();
+            let needs_no_dial = routing.well_linked_to(cx, member.handle).is_some();
             let may_have_room = !member.has_no_room(cx.now) || trial == Some(member.position);
             member.avoid <= cx.now && (needs_no_dial || may_have_room)
         };
@@ -212,7 +212,7 @@ impl Waiting {
         }
         let unlinked_host = self
             .at
-            .filter(|host| routing.linked_to(cx, *host).is_none());
+            .filter(|host| routing.well_linked_to(cx, *host).is_none());
         let position = match unlinked_host {
             Some(host) => self.urgent_trial(ring, cx, host)?,
             None => self.calm_trial(ring, cx, routing)?,
@@ -257,7 +257,7 @@ impl Waiting {
         let unlinked = ring.members.values().filter(|member| {
             let is_wanted =
                 near.contains(&member.position) || has_no_home && member.is_candidate(cx.now);
-            is_wanted && routing.linked_to(cx, member.handle).is_none()
+            is_wanted && routing.well_linked_to(cx, member.handle).is_none()
         });
         unlinked
             .map(|member| member.position)

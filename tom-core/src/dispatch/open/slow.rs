@@ -1,0 +1,156 @@
+//! Spare links, and how a sender learns that the way to its recipient is slow. Spec: carriers, "Spare links"; carriers,
+//! "Slow ways".
+
+use crate::api::{SlowWay, SpareLink};
+use crate::context::Step;
+use crate::crypto::Suite;
+use crate::delivery::Settled;
+use crate::dispatch::World;
+use crate::egress::{Link, LinkJob, LinkRef, Speed};
+use crate::error::DropReason;
+use crate::identity::{Keys, PublicKey};
+use crate::open::ring::find_shortcut;
+use crate::open::spare::Standing;
+use crate::wire::open::Slow;
+use crate::wire::{Handle, Reference};
+#[cfg(feature = "hybrid")]
+use crate::{session::ContactRef, time::Span};
+
+/// The most SLOW frames that are passed on for one link in a minute. Spec CAR-25.
+const REPORTS_PER_MINUTE: u32 = 600;
+/// About what an exchange of keys sends in one direction, with repairs.
+#[cfg(feature = "hybrid")]
+const EXCHANGE_BYTES: u32 = 8_192;
+
+impl<K: Keys, C: Suite> World<'_, K, C> {
+    /// Updates the figures of a spare link, or keeps them for the link that comes up next.
+    pub(crate) fn describe_spare(&mut self, spare: SpareLink) -> Step {
+        self.cx.own.has_met_slow_link = true;
+        match self.cx.out.find(spare.link) {
+            Some(at) => self.cx.out.link_mut(at).map(|link| make_spare(link, spare)),
+            None => self.cx.own.next_spare.replace(spare).map(drop),
+        };
+        Ok(None)
+    }
+
+    pub(crate) fn mark_if_spare(&mut self, link: &mut Link) {
+        if let Some(spare) = self.cx.own.next_spare.take_if(|it| it.link == link.id) {
+            make_spare(link, spare);
+        }
+    }
+
+    /// Tells the sender of a copy that it has gone onto a spare link. Spec CAR-24.
+    pub(crate) fn report_slow_hop(&mut self, from: LinkRef, reference: Reference) -> Option<()> {
+        let to = self.routing.returning_mut(reference)?.to?;
+        let speed = self.cx.out.link(to).filter(|link| link.is_spare())?.speed?;
+        if speed.is_worth_telling() {
+            self.send_slow(from, reference, speed);
+        }
+        Some(())
+    }
+
+    fn send_slow(&mut self, to: LinkRef, reference: Reference, speed: Speed) {
+        if !self.cx.is_muted(to) && !self.cx.out.link_is(to, Link::is_metered) {
+            let report = LinkJob::Slow(speed.to_frame(reference));
+            self.cx.out.push_control(to, report);
+        }
+    }
+
+    /// Spec CAR-25.
+    pub(crate) fn on_slow(&mut self, at: LinkRef, body: &[u8]) -> Step {
+        let slow = Slow::parse(body)?;
+        let speed = Speed::from_frame(slow);
+        let now = self.cx.now;
+        if let Some(message) = self.delivery.outbox.by_key(&slow.reference.0) {
+            let to = message.contact;
+            let contact = self.session.contacts.get_mut(to);
+            let contact = contact.filter(|_| message.link() == Some(at));
+            contact.ok_or(DropReason::ReceiptUnknown)?.slow_hop = Some((speed, now));
+            self.cx.own.has_met_slow_link = true;
+            #[cfg(feature = "hybrid")]
+            self.update_exchange_slack(to);
+            return Ok(None);
+        }
+        let entry = self.routing.returning_mut(slow.reference);
+        let entry = entry.filter(|entry| entry.to == Some(at));
+        let back = entry.ok_or(DropReason::ReceiptUnknown)?.from;
+        let link = self.cx.out.link_mut(at).ok_or(DropReason::UnknownLink)?;
+        if !link.open.spare.reports.take(now, REPORTS_PER_MINUTE) {
+            return Err(DropReason::RateLimited.into());
+        }
+        self.send_slow(back, slow.reference, speed);
+        Ok(None)
+    }
+
+    /// A proof may show that the way is no longer slow, or that a better one is worth a search. Spec CAR-23, CAR-26.
+    pub(crate) fn review_slow_way(&mut self, settled: &Settled, over: Option<LinkRef>) {
+        if let Some(contact) = self.session.contacts.get_mut(settled.contact) {
+            contact.slow_hop.take_if(|(_, at)| *at < settled.accepted);
+        }
+        if over.is_some_and(|at| self.cx.out.link_is(at, Link::is_spare)) {
+            find_shortcut(self, settled.contact.handle, 1);
+        }
+    }
+
+    /// Spec CAR-26.
+    pub(crate) fn slow_way(&self, to: &PublicKey) -> Option<SlowWay> {
+        let contacts = &self.session.contacts;
+        let far = contacts.find(to).and_then(|at| contacts.get(at)?.slow_hop);
+        let far = far.map(|(speed, _)| speed.to_way(None));
+        let own = self.likely_first_hop(to.handle());
+        let own = own.and_then(|link| Some(link.speed?.to_way(Some(link.id))));
+        let (Some(own), Some(far)) = (own, far) else {
+            return own.or(far);
+        };
+        Some(SlowWay {
+            bytes_per_second: own.bytes_per_second.min(far.bytes_per_second),
+            round_trip: own.round_trip.plus(far.round_trip),
+            own_link: None,
+        })
+    }
+
+    fn likely_first_hop(&self, to: Handle) -> Option<&Link> {
+        let known = self.routing.known_hop(&self.cx, to);
+        if let Some(at) = known.or_else(|| self.routing.linked_to(&self.cx, to)) {
+            return self.cx.out.link(at);
+        }
+        let links = self.cx.out.links.values();
+        links.min_by_key(|link| link.patience(0))
+    }
+
+    /// An exchange may be under way already.
+    #[cfg(feature = "hybrid")]
+    fn update_exchange_slack(&mut self, with: ContactRef) -> Option<()> {
+        let slack = self.exchange_slack(with);
+        let peer = &self.session.contacts.get(with)?.key;
+        self.open.hybrid()?.allow_slack(peer, slack);
+        Some(())
+    }
+
+    /// How much longer than usual an exchange of keys with this contact may take. Spec CAR-27.
+    #[cfg(feature = "hybrid")]
+    pub(crate) fn exchange_slack(&self, with: ContactRef) -> Span {
+        let is_radio = |id| {
+            let link = self.cx.out.find(id).and_then(|at| self.cx.out.link(at));
+            link.is_some_and(|link| !link.is_spare())
+        };
+        let contact = self.session.contacts.get(with);
+        let contact = contact.filter(|_| self.cx.own.has_met_slow_link);
+        match contact.and_then(|contact| self.slow_way(&contact.key)) {
+            Some(way) if !way.own_link.is_some_and(is_radio) => {
+                let speed = Speed::new(way.bytes_per_second, way.round_trip);
+                speed.patience(EXCHANGE_BYTES).times(2)
+            }
+            Some(_) | None => Span::ZERO,
+        }
+    }
+}
+
+fn make_spare(link: &mut Link, spare: SpareLink) {
+    link.speed = Some(Speed::new(spare.bytes_per_second, spare.round_trip));
+    link.open.spare.standing = if spare.is_metered {
+        Standing::Metered
+    } else {
+        Standing::Spare
+    };
+}

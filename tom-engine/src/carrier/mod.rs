@@ -1,0 +1,266 @@
+//! The carriers that the engine runs for its driver. Spec: carriers.
+//!
+//! A carrier between two nodes is a [`Line`]. From the medium upwards it has these parts:
+//!
+//! | file | subject |
+//! |---|---|
+//! | `framing.rs`, `pacer.rs` | cells on a stream or in packets, and when they may leave |
+//! | `opening.rs`, `sessions.rs` | finding the peer, and the Noise sessions that seal the cells |
+//! | `record.rs` | what a cell holds |
+//! | `link.rs` | one link, with its timers |
+//! | `repair.rs`, `path.rs` | receipts and losses; what they show of the carrier |
+//! | `lanes.rs`, `outbox.rs` | frames in order, and the core's datagrams on their way there |
+//!
+//! A shared one is a [`Bus`]. Neither calls the core: what they find waits as [`News`].
+
+mod bus;
+mod description;
+mod framing;
+mod lanes;
+mod line;
+mod link;
+mod opening;
+mod outbox;
+mod pacer;
+mod path;
+mod record;
+mod repair;
+mod sessions;
+
+use alloc::boxed::Box;
+use alloc::collections::VecDeque;
+use alloc::vec::Vec;
+
+use tom_core::api::{LinkId, SpareLink};
+use tom_core::entropy::Drbg;
+use tom_core::identity::{Keys, PublicKey};
+use tom_core::radio::LargeMesh;
+use tom_core::time::Instant;
+
+use bus::Bus;
+use description::Medium;
+pub use description::{Carrier, CarrierError, CarrierId};
+use framing::Framing;
+use line::{Line, Surroundings};
+
+const MAX_CARRIERS: usize = 256;
+/// While so much news waits for a poll, cells are dropped. Their senders repeat them.
+const MAX_NEWS: usize = 1_024;
+
+/// The links of lines have the numbers from here up to those of the bus.
+const FIRST_LINK: u32 = 0xC000_0000;
+const BUS_LINK: u32 = 0xFFFF_0000;
+
+/// Whether a link runs over one of the engine's carriers.
+pub(crate) const fn is_carried(link: LinkId) -> bool {
+    crate::HAS_CARRIERS && link.0 >= FIRST_LINK
+}
+
+/// What a line has found.
+#[derive(Debug)]
+pub(crate) enum News {
+    Up {
+        description: SpareLink,
+        peer: PublicKey,
+        dialed: bool,
+    },
+    Changed(SpareLink),
+    Frames(LinkId, Vec<u8>),
+    Writable(LinkId),
+    /// With whether it was cut, rather than closed.
+    Down(LinkId, bool),
+    /// The peer that the user has named does not answer.
+    Unanswered(PublicKey),
+}
+
+#[derive(Debug, Default)]
+struct Reports {
+    news: VecDeque<News>,
+    links_made: u32,
+}
+
+impl Reports {
+    fn push(&mut self, news: News) {
+        self.news.push_back(news);
+    }
+
+    fn is_full(&self) -> bool {
+        self.news.len() >= MAX_NEWS
+    }
+
+    const fn new_link_id(&mut self) -> LinkId {
+        self.links_made = (self.links_made + 1) % (BUS_LINK - FIRST_LINK);
+        LinkId(FIRST_LINK + self.links_made)
+    }
+}
+
+#[derive(Debug)]
+pub(crate) struct Carriers {
+    lines: Vec<(CarrierId, Box<Line>)>,
+    bus: Option<(CarrierId, Box<Bus>)>,
+    attached: u32,
+    /// Its node tells its address to nobody who merely knocks.
+    is_private: bool,
+    reports: Reports,
+    rng: Drbg,
+}
+
+impl Carriers {
+    pub(crate) fn new(is_private: bool, rng: Drbg) -> Self {
+        Self {
+            lines: Vec::new(),
+            bus: None,
+            attached: 0,
+            is_private,
+            reports: Reports::default(),
+            rng,
+        }
+    }
+
+    /// Whether none was ever attached.
+    #[inline]
+    pub(crate) const fn is_unused(&self) -> bool {
+        !crate::HAS_CARRIERS || self.attached == 0
+    }
+
+    pub(crate) fn attach(
+        &mut self,
+        now: Instant,
+        keys: &dyn Keys,
+        carrier: Carrier,
+        has_radio: bool,
+    ) -> Result<CarrierId, CarrierError> {
+        carrier.check()?;
+        if carrier.peer == Some(*keys.public()) {
+            return Err(CarrierError::OwnAddress);
+        }
+        let has_room = crate::HAS_CARRIERS && self.lines.len() < MAX_CARRIERS;
+        let number = self.attached.checked_add(1).filter(|_| has_room);
+        let id = CarrierId(number.ok_or(CarrierError::TooMany)?);
+        let seed = self.rng.seed();
+        let framing = match carrier.medium {
+            Medium::Bytes => Framing::stream(),
+            Medium::Packets(longest) => Framing::packets(longest),
+            Medium::Bus(_) if has_radio || self.bus.is_some() => {
+                return Err(CarrierError::SecondBus);
+            }
+            Medium::Bus(longest) => {
+                let bus = Bus::new(
+                    keys.public(),
+                    &carrier,
+                    (longest, LinkId(BUS_LINK)),
+                    &seed,
+                    now,
+                )?;
+                self.bus = Some((id, Box::new(bus)));
+                self.attached = id.0;
+                return Ok(id);
+            }
+        };
+        let reports = &mut self.reports;
+        let around = &mut Surroundings { now, keys, reports };
+        let rng = Drbg::new(&seed, "line");
+        let line = Line::new(around, carrier, framing, self.is_private, rng);
+        self.lines.push((id, Box::new(line)));
+        self.attached = id.0;
+        Ok(id)
+    }
+
+    /// Returns whether it was the bus.
+    pub(crate) fn detach(&mut self, now: Instant, keys: &dyn Keys, id: CarrierId) -> bool {
+        let reports = &mut self.reports;
+        for (_, mut line) in self.lines.extract_if(.., |(other, _)| *other == id) {
+            line.end_link(&mut Surroundings { now, keys, reports }, true);
+        }
+        self.bus.take_if(|(other, _)| *other == id).is_some()
+    }
+
+    pub(crate) fn input(&mut self, now: Instant, keys: &dyn Keys, id: CarrierId, bytes: &[u8]) {
+        let reports = &mut self.reports;
+        if let Some((_, line)) = self.lines.iter_mut().find(|(other, _)| *other == id) {
+            line.input(&mut Surroundings { now, keys, reports }, bytes);
+        } else if let Some((_, bus)) = self.bus.as_mut().filter(|(other, _)| *other == id) {
+            bus.input(now, keys, bytes);
+        }
+    }
+
+    pub(crate) fn output(
+        &mut self,
+        now: Instant,
+        keys: &dyn Keys,
+        id: CarrierId,
+        buf: &mut [u8],
+    ) -> Option<usize> {
+        let reports = &mut self.reports;
+        if let Some((_, line)) = self.lines.iter_mut().find(|(other, _)| *other == id) {
+            return line.output(&mut Surroundings { now, keys, reports }, buf);
+        }
+        let (_, bus) = self.bus.as_mut().filter(|(other, _)| *other == id)?;
+        bus.output(now, buf)
+    }
+
+    pub(crate) fn mesh(&mut self) -> Option<&mut LargeMesh> {
+        Some(&mut self.bus.as_mut()?.1.mesh)
+    }
+
+    pub(crate) fn next_news(&mut self) -> Option<News> {
+        self.reports.news.pop_front()
+    }
+
+    /// Takes a datagram of the core. Returns whether its link is now blocked.
+    pub(crate) fn send(&mut self, now: Instant, link: LinkId, datagram: &[u8]) -> bool {
+        if let Some(mesh) = self.mesh().filter(|mesh| mesh.owns(link)) {
+            mesh.transmit(now, link, datagram);
+        }
+        line_of(&mut self.lines, link).is_some_and(|line| line.send(now, datagram))
+    }
+
+    pub(crate) fn close(&mut self, now: Instant, keys: &dyn Keys, link: LinkId) {
+        if let Some(mesh) = self.mesh().filter(|mesh| mesh.owns(link)) {
+            mesh.close(now, link);
+        }
+        let reports = &mut self.reports;
+        if let Some(line) = line_of(&mut self.lines, link) {
+            line.close(&mut Surroundings { now, keys, reports });
+        }
+    }
+
+    pub(crate) fn announce_stop(&mut self) {
+        self.lines
+            .iter_mut()
+            .for_each(|(_, line)| line.say_closed());
+    }
+
+    /// The bytes that are under way on a link while it is fully used. `None`: it is not a line's.
+    pub(crate) fn capacity(&mut self, link: LinkId) -> Option<usize> {
+        Some(
+            line_of(&mut self.lines, link)?
+                .link
+                .as_ref()?
+                .path
+                .capacity(),
+        )
+    }
+
+    pub(crate) fn tick(&mut self, now: Instant, keys: &dyn Keys) {
+        let reports = &mut self.reports;
+        for (_, line) in &mut self.lines {
+            line.tick(&mut Surroundings { now, keys, reports });
+        }
+        if let Some((_, bus)) = &mut self.bus {
+            bus.tick(now);
+        }
+    }
+
+    pub(crate) fn deadline(&self, now: Instant) -> Option<Instant> {
+        let lines = self.lines.iter().filter_map(|(_, line)| line.deadline(now));
+        let bus = self.bus.as_ref().and_then(|(_, bus)| bus.deadline());
+        let news = (!self.reports.news.is_empty()).then_some(now);
+        lines.chain(bus).chain(news).min()
+    }
+}
+
+fn line_of(lines: &mut [(CarrierId, Box<Line>)], link: LinkId) -> Option<&mut Line> {
+    let mut lines = lines.iter_mut().map(|(_, line)| &mut **line);
+    lines.find(|line| line.link.as_ref().is_some_and(|it| it.id == link))
+}
