@@ -183,18 +183,18 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
             Sequel { .. } => [after(times.slot / 4), after(jitter)],
         };
         // Time for the slowest repeat of a flood, or for a request for parts after a silence.
-        let echo = times.reply + 3 * times.packet + 24 * times.slot + jitter;
+        let echo = times.reply + 3 * times.packet + 24 * times.slot;
         for item in self.queue.items.iter_mut().filter(|item| item.due == NEVER) {
             item.due = match item.stage {
                 Stage::Gathering if item.flood && (1..=FLOOD_REPEATS).contains(&item.tries) => {
-                    after(echo)
+                    after(echo + jitter)
                 }
                 Stage::Gathering | Stage::Idle | Stage::Queued => NEVER,
                 Stage::Sent if item.peer == Short::ALL && item.count > 1 => {
-                    after(times.round_trip.max(echo))
+                    after(times.round_trip.max(echo) + jitter)
                 }
                 Stage::Sent if !item.insists => now,
-                Stage::Sent if item.peer == Short::ALL => after(echo),
+                Stage::Sent if item.peer == Short::ALL => after(echo + jitter),
                 Stage::Sent if item.count > 1 => after(times.reply + 3 * times.packet + 2 * jitter),
                 Stage::Sent => after(times.reply + times.packet + (jitter << item.tries.min(2))),
             };

@@ -1,6 +1,6 @@
 //! The duty cycle, and what is sent within it.
 
-use tom_core::radio::{Lora, Medium};
+use tom_core::radio::{Lora, Medium, MeshSettings};
 use tom_core::time::Span;
 
 use super::air::Small;
@@ -140,4 +140,19 @@ fn a_packet_is_not_repeated_while_two_modems_may_hold_it_and_its_answer() {
     air.run(60);
     let (first, second) = (&air.log[before], &air.log[before + 1]);
     assert!(second.from.since(first.until) > Span::from_secs(3));
+}
+
+/// Clocks do not drift here, so only a random delay parts the two. Spec RAD-14.
+#[test]
+fn two_nodes_that_begin_in_the_same_moment_fall_out_of_step() {
+    for (packet, seed) in [244, 128, 64].into_iter().flat_map(|it| [(it, 1), (it, 2)]) {
+        let mut air = Small::row(seed, 2, MeshSettings::line(960, packet));
+        // The first messages are floods, and the second ones have a next hop.
+        for len in [20, 100] {
+            let ids = [air.send(0, 1, len), air.send(1, 0, len)];
+            air.run(60);
+            let are_proven = air.is_proven(0, ids[0]) && air.is_proven(1, ids[1]);
+            assert!(are_proven, "{packet} bytes: {}", air.story(0));
+        }
+    }
 }
