@@ -45,6 +45,49 @@ fn a_greeting_is_repeated_until_one_comes_and_whenever_one_comes_again() {
     assert_eq!(greetings(&village), first + 1, "at most every 2 s");
 }
 
+/// OVL-26.
+#[test]
+fn two_nodes_with_a_long_round_trip_stop_greeting_each_other() {
+    for delay_ms in [1_300, 3_000] {
+        let mut village = host(few());
+        let other = village.add_with(config(few()), small());
+        let wire = Wire {
+            delay: Span::from_millis(delay_ms),
+            ..Wire::default()
+        };
+        let (_, link) = village.link(other, 0, wire);
+        // As if one HELLO had been late.
+        village.run(Span::from_secs(4));
+        village.inject(0, link, &hello(1));
+        village.run(Span::from_secs(120));
+        let greetings = told(&village, link, 1).len();
+        assert!((8..=13).contains(&greetings), "{greetings}");
+        village.run(Span::from_secs(120));
+        assert_eq!(told(&village, link, 1).len(), greetings);
+        assert_eq!(village.links(0, other), [link]);
+    }
+}
+
+/// It may lack this node's HELLO, or answer each one as release 0.5 does. OVL-26.
+#[test]
+fn a_neighbour_that_goes_on_greeting_is_answered_ever_more_rarely() {
+    let mut village = host(few());
+    let link = guest(&mut village, 1, 1);
+    let mut answered_at = Vec::new();
+    for second in (0..140).step_by(2) {
+        let before = told(&village, link, 1).len();
+        village.inject(0, link, &hello(1));
+        if told(&village, link, 1).len() > before {
+            answered_at.push(second);
+        }
+        village.run(Span::from_secs(2));
+    }
+    assert_eq!(
+        answered_at,
+        [0, 2, 4, 6, 8, 10, 12, 14, 18, 26, 42, 74, 138]
+    );
+}
+
 /// OVL-4.
 #[test]
 fn a_beat_is_never_much_older_than_half_an_epoch() {

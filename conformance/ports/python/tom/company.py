@@ -52,6 +52,7 @@ if TYPE_CHECKING:
 
 PART, ROUTES, ACCOUNTS = 1, 8, 16  # bits of HELLO's features (OVL-1, RNG-1, ACC-1)
 GREET_AGAIN = 2_000
+LONGEST_GREETING_PAUSE = 4_096_000
 BURST = 250
 MINUTE = 60_000
 
@@ -80,6 +81,7 @@ class Bond:
     roams: bool = False  # this end says so in its HELLO (ENC-1)
     used: int | None = None  # when it last carried an envelope
     answered: int | None = None  # when somebody who greeted again was greeted last
+    answers: int = 0  # how often
     beats: Bucket = field(default_factory=lambda: Bucket(64, MINUTE // 240))  # OVL-8
     requests: Bucket = field(default_factory=lambda: Bucket(32, MINUTE // 120))
     stores: Bucket = field(default_factory=lambda: Bucket(128, MINUTE // 600))  # CUS-10, RNG-26
@@ -239,9 +241,11 @@ class Company:
     def _greet_again(self, k: Link) -> bool:
         """It has no greeting of ours. Whether it gets one now (OVL-26)."""
         bond, now = self.bonds[k.number], self._node.now
-        if bond.answered is not None and now - bond.answered < GREET_AGAIN:
+        pause = min(GREET_AGAIN << max(bond.answers - 7, 0), LONGEST_GREETING_PAUSE)
+        if bond.answered is not None and now - bond.answered < pause:
             return False
         bond.answered = now
+        bond.answers += 1
         self._node.greet(k)
         return True
 

@@ -21,6 +21,9 @@ const IDLE: Span = Span::from_secs(15);
 const IDLE_USED: Span = Span::from_secs(300);
 /// A HELLO that may be lost is repeated this often. Spec OVL-1.
 pub(crate) const GREET_AGAIN: Span = Span::from_secs(2);
+/// From this answer to a repeated HELLO on, each doubles the pause before the next, up to a limit. Spec OVL-26.
+const FIRST_DOUBLING: u8 = 8;
+const MOST_DOUBLINGS: u8 = 11;
 /// Enough time to exchange HELLO and peer records.
 const GREETED: Span = Span::from_secs(1);
 /// The most requests answered per neighbour and minute. Spec OVL-8.
@@ -56,7 +59,9 @@ pub(crate) struct LinkState {
     /// When the PING under way left.
     pub(crate) pinged: Option<Instant>,
     pub(crate) ping_nonce: u32,
+    /// When this end last answered a repeated HELLO, and how often it has.
     greeted_again: WrappingMillis,
+    greetings_answered: u8,
     peer_records: FixedBucket<64>,
     requests: FixedBucket<32>,
     /// One budget for all frames that make this node keep something: ROUTE, STORE and WANT.
@@ -78,6 +83,12 @@ impl LinkState {
     pub(crate) const fn note_features(&mut self, features: u32) {
         self.takes_part = true;
         self.features = features as u8;
+    }
+
+    /// The least time between two answers to a HELLO. An echo dies once this exceeds the round trip.
+    fn greeting_pause_ms(&self) -> u64 {
+        let doublings = self.greetings_answered.saturating_sub(FIRST_DOUBLING - 1);
+        GREET_AGAIN.as_millis() << doublings.min(MOST_DOUBLINGS)
     }
 
     pub(crate) fn may_ask(&self, now: Instant) -> bool {
@@ -109,14 +120,16 @@ impl Link {
 /// Answers a repeated HELLO: the neighbour has not received this node's. False: it is too soon. Spec OVL-26.
 pub(crate) fn greet_again(cx: &mut Context<'_>, at: LinkRef) -> bool {
     let now = cx.now.as_millis() as u32;
-    if let Some(link) = cx.out.link_mut(at)
-        && u64::from(now.wrapping_sub(link.open.neighbours.greeted_again.0))
-            >= GREET_AGAIN.as_millis()
-    {
-        link.open.neighbours.greeted_again.0 = now;
-        return cx.out.push_control(at, LinkJob::Hello);
+    let Some(link) = cx.out.link_mut(at) else {
+        return false;
+    };
+    let state = &mut link.open.neighbours;
+    if u64::from(now.wrapping_sub(state.greeted_again.0)) < state.greeting_pause_ms() {
+        return false;
     }
-    false
+    state.greeted_again.0 = now;
+    state.greetings_answered = state.greetings_answered.saturating_add(1);
+    cx.out.push_control(at, LinkJob::Hello)
 }
 
 /// Whether a link has served its purpose and is to be closed. Spec OVL-15.
