@@ -6,6 +6,10 @@
 //! carries out its outputs. The crate is `no_std`, needs no allocator and has no `unsafe`. It has
 //! not been audited.
 //!
+//! A driver needs [`Node`], [`Settings`], a [`storage`], and the inputs and outputs in [`api`]. With
+//! an allocator, start from the crate `tom-engine` instead: it makes the links too, over UDP or any
+//! other medium.
+//!
 //! # Building a node
 //!
 //! A node needs storage, keys, settings and a seed. `Heap` storage needs the feature `heap`.

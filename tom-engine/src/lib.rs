@@ -29,8 +29,9 @@
 //! }
 //! ```
 //!
-//! The crate `tom-host` has two complete examples. `whole_node` has a socket, a folder as its store, and files.
-//! `own_transport` runs over a transport that ToM does not know.
+//! A driver needs [`Setup`], [`Engine`] and [`Output`], and a [`Carrier`] for any medium but UDP. The crate `tom-host`
+//! has two complete examples. `whole_node` has a socket, a folder as its store, and files. `own_transport` has a slow,
+//! noisy line beside UDP.
 //!
 //! # A driver's duties
 //!
@@ -46,8 +47,10 @@
 //!    [`stored`](Engine::stored), once it would survive a power cut or has failed.
 //! 6. **Confirm.** Hand each [`Output::Message`] to the application, then [`confirm`](Engine::confirm) it.
 //! 7. **Answer** what your [`Config`] has switched on: [`Output::File`], [`Output::Load`] and [`Output::Resolve`].
-//! 8. **Links** over a transport of your own: authenticate the peer, report each [`LinkEvent`], and carry out
-//!    [`Output::Transmit`], [`Output::Close`] and [`Output::Dial`].
+//! 8. **Links** over a medium of your own: [`attach`](Engine::attach) it, give the engine what arrives with
+//!    [`carrier_input`](Engine::carrier_input), send each [`carrier_output`](Engine::carrier_output), and
+//!    [`detach`](Engine::detach) it when it is gone. Only a transport that authenticates its peers by itself, as QUIC does,
+//!    reports each [`LinkEvent`] instead, and carries out [`Output::Transmit`], [`Output::Close`] and [`Output::Dial`].
 //!
 //! The engine does the rest. It holds a reply until its change is stored, and reports a store that fails or does not
 //! answer. With the feature `driver-check`, the module `driver_check` tests a driver and names the duty that it breaks.

@@ -3,6 +3,8 @@
 //! Each packet is a COBS frame followed by a zero byte. Frames contain no zeros, so a reader that lost bytes
 //! resynchronises at the next one. There is no checksum, because the link authenticates every packet.
 //!
+//! This is for firmware that runs the core alone. With `tom-engine`, attach a `Carrier`, which also repairs losses.
+//!
 //! ```
 //! use tom_framing::{Deframer, Step, encoded};
 //! let (mut deframer, mut buf) = (Deframer::new(), [0; 1_305]);

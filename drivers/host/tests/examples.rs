@@ -5,7 +5,7 @@
 mod driver;
 #[path = "../examples/whole_node/folder.rs"]
 mod folder;
-#[path = "../examples/own_transport.rs"]
+#[path = "../examples/own_transport/main.rs"]
 mod own_transport;
 #[path = "../../quinn/tests/common/timed.rs"]
 mod timed;
@@ -218,6 +218,6 @@ fn the_whole_node_does_its_duties() {
 }
 
 #[test]
-fn a_long_message_is_proven_over_a_transport_without_addresses() {
+fn a_message_is_proven_over_a_noisy_line_and_udp() {
     own_transport::main().unwrap();
 }

@@ -116,8 +116,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                 if is_quiet(&self.session.contacts, settled.contact) {
                     self.proven_quietly(&settled, link);
                 } else if may_introduce
-                    && !self.cx.out.link_is(link, |it| it.is_metered())
                     && self.proven_over_relay(&settled, link)
+                    && !self.is_way_dear(settled.contact, link)
                 {
                     self.introduce(settled.contact);
                 }

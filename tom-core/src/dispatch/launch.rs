@@ -148,6 +148,11 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
 
     /// Relays forward each attempt number once, so an envelope that has used them all is replaced. Spec SES-33.
     fn renew_envelope(&mut self, idx: Idx) {
+        // A gateway would not know the new envelope for a copy. Spec CAR-25.
+        #[cfg(feature = "open")]
+        if let Some(wait) = self.time_left_on_slow_hop(idx) {
+            return self.delivery.wake_at(&self.cx, idx, wait);
+        }
         if !self.reseal(idx) {
             let wait = self.cx.config.retry_max.min(NO_ROOM_WAIT);
             self.delivery.wake_at(&self.cx, idx, wait);

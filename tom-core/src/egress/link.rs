@@ -47,6 +47,11 @@ impl Speed {
         let transfer = len.saturating_mul(1_000) / u32::from(self.bytes_per_second.get());
         Span::from_millis(300 * u64::from(self.round_trip) + u64::from(transfer))
     }
+
+    /// The same on a spare link. Spec CAR-22.
+    pub(crate) fn patience_behind_queue(self, len: u32) -> Span {
+        self.patience(len.saturating_add(SPARE_QUEUE))
+    }
 }
 
 #[cfg(feature = "open")]
@@ -201,9 +206,11 @@ impl Link {
 
     /// The least wait for the answer to an envelope of this length. It is zero unless the link is slow.
     pub(crate) fn patience(&self, len: u32) -> Span {
-        let queued = if self.is_spare() { SPARE_QUEUE } else { 0 };
-        let len = len.saturating_add(queued);
-        self.speed.map_or(Span::ZERO, |speed| speed.patience(len))
+        match self.speed {
+            Some(speed) if self.is_spare() => speed.patience_behind_queue(len),
+            Some(speed) => speed.patience(len),
+            None => Span::ZERO,
+        }
     }
 
     /// Whether it is used only where no other link leads. Spec CAR-20.

@@ -64,6 +64,14 @@ pub(crate) struct Introduction {
 }
 
 impl Contact {
+    #[inline(always)]
+    pub(crate) const fn has_slow_hop(&self) -> bool {
+        core::cfg_select! {
+            feature = "open" => self.slow_hop.is_some(),
+            _ => false,
+        }
+    }
+
     /// Its key for X25519. Only a 0-RTT message needs it, so a build without a heap derives it each time.
     pub(crate) fn x(&self) -> XPublic {
         #[cfg(feature = "heap")]

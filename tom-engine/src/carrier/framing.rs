@@ -6,7 +6,7 @@ use alloc::{vec, vec::Vec};
 use tom_framing::{Deframer, Step, encoded};
 
 /// Spec CAR-1.
-const LONGEST_CELL: usize = 1_232;
+pub(super) const LONGEST_CELL: usize = 1_232;
 
 const FIRST: u8 = 0x80;
 const LAST: u8 = 0x40;
@@ -126,7 +126,6 @@ impl Framing {
 
     /// The length of a cell that is about as long as wanted, and fills its packets.
     pub(super) fn cell_len(&self, wanted: usize) -> usize {
-        let wanted = wanted.min(LONGEST_CELL);
         let Kind::Packets(parts) = &self.kind else {
             return wanted;
         };

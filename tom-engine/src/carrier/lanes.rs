@@ -48,8 +48,13 @@ impl SendLane {
         self.base + self.bytes.len() as u64
     }
 
-    pub(super) fn unsent_len(&self) -> usize {
-        self.waiting_len + (self.end() - self.next) as usize
+    /// The offset after the last frame that was pushed.
+    pub(super) fn pushed_up_to(&self) -> u64 {
+        self.end() + self.waiting_len as u64
+    }
+
+    pub(super) const fn received_up_to(&self) -> u64 {
+        self.base
     }
 
     pub(super) fn is_idle(&self) -> bool {

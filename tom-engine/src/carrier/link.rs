@@ -117,7 +117,7 @@ impl Link {
                 for (flight, is_lost) in settled {
                     match flight.piece {
                         Some(it) if is_lost => self.outbox.lanes[it.lane].note_lost(it.range),
-                        Some(it) => self.outbox.lanes[it.lane].note_received(it.range),
+                        Some(it) => self.outbox.note_received(now, it, &self.path),
                         None => {}
                     }
                 }

@@ -53,6 +53,7 @@ pub(super) struct Opening {
     pub(super) began: Instant,
     pub(super) due: Instant,
     pub(super) tries: u32,
+    doublings: u32,
     last_try: Instant,
     first_pause: Span,
     longest_pause: Span,
@@ -76,6 +77,7 @@ impl Opening {
             began: now,
             due: now,
             tries: 0,
+            doublings: 0,
             last_try: now,
             first_pause,
             longest_pause: longest_pause.max(first_pause),
@@ -83,16 +85,17 @@ impl Opening {
     }
 
     pub(super) fn note_try(&mut self, now: Instant) {
-        let pause = self.first_pause.times(1 << self.tries.min(16));
+        let pause = self.first_pause.times(1 << self.doublings);
         self.due = now.plus(pause.min(self.longest_pause));
         self.last_try = now;
         self.tries = self.tries.saturating_add(1);
+        self.doublings = (self.doublings + 1).min(16);
     }
 
     /// The peer is there, so the pauses start again.
     pub(super) fn hurry(&mut self) {
         self.due = self.due.min(self.last_try.plus(self.first_pause));
-        self.tries = self.tries.min(1);
+        self.doublings = 0;
     }
 
     /// This end has answered an INIT. A KNOCK would now make its peer begin again.

@@ -9,6 +9,7 @@ use tom_core::wire::{Class, Frame, Frames, Head, Reference, message_id};
 use super::lanes::{SendLane, frame_len};
 use super::path::Path;
 use super::record::LANES;
+use super::repair::Piece;
 
 const CONTROL: usize = 0;
 const MESSAGES: usize = 1;
@@ -21,13 +22,22 @@ const REMEMBERED: usize = 1_024;
 /// The link takes frames until so many bytes wait, or as many as are under way.
 const LEAST_ROOM: usize = 16 << 10;
 
+/// Where an envelope is.
+#[derive(Clone, Copy, Debug)]
+enum Crossing {
+    /// It ends at this offset of this lane.
+    InLane(usize, u64),
+    /// Its answer is overdue at this time.
+    Crossed(Instant),
+}
+
 #[derive(Debug, Default)]
 pub(super) struct Outbox {
     pub(super) lanes: [SendLane; LANES],
     /// They leave in one cell, which gets no receipt.
     pub(super) unrepaired: Vec<u8>,
-    /// Each envelope that is under way, and when its answer is overdue.
-    under_way: VecDeque<(Reference, Instant)>,
+    /// The newest first.
+    under_way: VecDeque<(Reference, Crossing)>,
 }
 
 impl Outbox {
@@ -42,50 +52,70 @@ impl Outbox {
         while let Some(frame) = frame_len(datagram).and_then(|len| datagram.split_off(..len)) {
             match Frames::new(frame).next() {
                 Some(Ok(Frame::Envelope { bytes, .. })) => {
-                    let Some(lane) = self.lane_for(now, bytes, path) else {
-                        continue;
-                    };
                     let fits =
                         self.unrepaired.len() + frame.len() <= MOST_UNREPAIRED.min(cell_room);
-                    if path.is_metered && fits && self.lanes.iter().all(SendLane::is_idle) {
-                        self.unrepaired.extend(frame);
-                    } else {
-                        self.lanes[lane].push(frame);
-                    }
+                    let is_idle = self.lanes.iter().all(SendLane::is_idle);
+                    let skips_repair = path.is_metered && fits && is_idle;
+                    let overdue = skips_repair.then(|| now.plus(answer_time(path)));
+                    self.push_envelope(now, frame, bytes, overdue);
                 }
                 // Spec CAR-16.
                 Some(Ok(Frame::Taken(_) | Frame::Passed(_))) if path.is_metered => {}
-                _ => self.push_control(frame),
+                _ => self.lanes[CONTROL].push(frame),
             }
         }
     }
 
-    pub(super) fn push_control(&mut self, frame: &[u8]) {
-        self.lanes[CONTROL].push(frame);
-    }
-
-    /// `None`: an earlier copy is still under way. A sender beyond a gateway repeats far too soon for this link.
-    /// Spec CAR-10, CAR-15.
-    fn lane_for(&mut self, now: Instant, envelope: &[u8], path: &Path) -> Option<usize> {
+    /// With `overdue` it leaves without repair. Spec CAR-10, CAR-15.
+    fn push_envelope(
+        &mut self,
+        now: Instant,
+        frame: &[u8],
+        envelope: &[u8],
+        overdue: Option<Instant>,
+    ) -> Option<()> {
         let (head, _) = Head::parse(envelope).ok()?;
-        if head.kind.is_answer() {
-            return Some(CONTROL);
-        }
-        let reference = message_id(envelope)?.reference();
-        self.under_way.retain(|(_, overdue)| now < *overdue);
-        if self.under_way.iter().any(|(known, _)| *known == reference) {
+        let reference = message_id(envelope).filter(|_| !head.kind.is_answer());
+        let reference = reference.map(|id| id.reference());
+        // A sender beyond a gateway repeats far too soon for this link.
+        if reference.is_some_and(|reference| self.is_under_way(now, reference)) {
             return None;
         }
-        let unsent: usize = self.lanes.iter().map(SendLane::unsent_len).sum();
-        let crossing = path.time_for(unsent + envelope.len()).as_millis();
-        let wait = Span::from_millis(crossing * 3 / 2 + 2 * path.round_trip().as_millis());
-        self.under_way.truncate(REMEMBERED - 1);
-        self.under_way.push_front((reference, now.plus(wait)));
-        Some(match head.flags.class() {
+        let lane = match head.flags.class() {
+            _ if head.kind.is_answer() => CONTROL,
             Class::Control => CONTROL,
             Class::Interactive | Class::Normal => MESSAGES,
             Class::Bulk => BULK,
-        })
+        };
+        let crossing = if let Some(overdue) = overdue {
+            self.unrepaired.extend(frame);
+            Crossing::Crossed(overdue)
+        } else {
+            self.lanes[lane].push(frame);
+            Crossing::InLane(lane, self.lanes[lane].pushed_up_to())
+        };
+        self.under_way.push_front((reference?, crossing));
+        self.under_way.truncate(REMEMBERED);
+        Some(())
+    }
+
+    fn is_under_way(&mut self, now: Instant, reference: Reference) -> bool {
+        let is_over = |crossing| matches!(crossing, Crossing::Crossed(overdue) if overdue <= now);
+        self.under_way.retain(|(_, crossing)| !is_over(*crossing));
+        self.under_way.iter().any(|(known, _)| *known == reference)
+    }
+
+    pub(super) fn note_received(&mut self, now: Instant, piece: Piece, path: &Path) {
+        let lane = &mut self.lanes[piece.lane];
+        lane.note_received(piece.range);
+        for (_, crossing) in &mut self.under_way {
+            if let Crossing::InLane(number, end) = *crossing
+                && number == piece.lane
+                && end <= lane.received_up_to()
+            {
+                *crossing = Crossing::Crossed(now.plus(answer_time(path)));
+            }
+        }
     }
 
     /// A frame that has begun to leave does not count, or a long one would keep out all answers.
@@ -98,4 +128,10 @@ impl Outbox {
     pub(super) fn next_lane(&self) -> Option<usize> {
         self.lanes.iter().position(SendLane::has_piece)
     }
+}
+
+/// How long an answer may take. It may wait behind a cell, or be repaired.
+fn answer_time(path: &Path) -> Span {
+    let cell = path.time_for(path.cell_len());
+    path.round_trip().times(2).plus(cell)
 }

@@ -3,6 +3,7 @@
 use tom_core::time::{Instant, Span};
 
 use super::description::LONGEST_ROUND_TRIP;
+use super::framing::LONGEST_CELL;
 use super::lanes::REACH;
 use super::record::Terms;
 
@@ -112,8 +113,8 @@ impl Path {
         let prompt = (self.speed * 5 / 4).max(self.capacity() as u64 / 4);
         let between_losses = (self.recent_bytes * ONE_LOSS).checked_div(self.recent_losses);
         let thrifty = between_losses.map_or(u64::MAX, |bytes| (CELL_COST * bytes).isqrt());
-        let len = thrifty.clamp(SHORTEST_CELL, prompt.max(CHEAP_CELL));
-        usize::try_from(len).unwrap_or(usize::MAX)
+        let longest = prompt.clamp(CHEAP_CELL, LONGEST_CELL as u64);
+        thrifty.clamp(SHORTEST_CELL, longest) as usize
     }
 
     /// How long a receipt may wait for more cells. Spec CAR-13.

@@ -21,10 +21,24 @@ use crate::wire::{Acks, MessageId, Proof};
 /// How often a queue that moves is checked for a stall.
 const LOOK_AGAIN: Span = Span::from_secs(1);
 
+/// Spec CUS-19.
+fn is_hurried<K, C>(world: &mut World<'_, K, C>, idx: Idx) -> bool {
+    let both = world.open.custody().zip(world.delivery.outbox.get(idx));
+    both.is_some_and(|(custody, message)| custody.is_hurried(message))
+}
+
+/// A holder's copy would cross the slow hop as well. Spec CAR-22, CAR-25.
+fn awaits_slow_hop<K: Keys, C: Suite>(world: &mut World<'_, K, C>, idx: Idx) -> bool {
+    if !world.cx.own.has_met_slow_link {
+        return false;
+    }
+    let is_on_slow_hop = world.awaits_spare_link(idx) || world.time_left_on_slow_hop(idx).is_some();
+    is_on_slow_hop && !is_hurried(world, idx)
+}
+
 /// Whether the recipient of a message is taking its queue. Spec FLW-15.
 fn is_moving<K, C>(world: &mut World<'_, K, C>, idx: Idx) -> bool {
-    let both = world.open.custody().zip(world.delivery.outbox.get(idx));
-    if both.is_some_and(|(custody, message)| custody.is_hurried(message)) {
+    if is_hurried(world, idx) {
         return false;
     }
     let to = world.delivery.outbox.get(idx).map(delivery::Message::lane);
@@ -83,6 +97,7 @@ impl<'a, K: Keys, C: Suite> custody::Host<'a> for World<'a, K, C> {
                 Due::Done => None,
                 Due::At(at) => Some(at),
                 Due::Now if is_moving(self, idx) => Some(now.plus(LOOK_AGAIN)),
+                Due::Now if awaits_slow_hop(self, idx) => Some(now.plus(LATER)),
                 Due::Now if self.must_leave_room(idx) => Some(now.plus(LATER)),
                 Due::Now if let Some(wait) = self.mail_waits_for(idx) => Some(now.plus(wait)),
                 // Continue in the next tick, unless this one made no progress.

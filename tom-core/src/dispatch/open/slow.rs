@@ -2,22 +2,26 @@
 //! "Slow ways".
 
 use crate::api::{SlowWay, SpareLink};
+use crate::bounded::Idx;
 use crate::context::Step;
 use crate::crypto::Suite;
 use crate::delivery::Settled;
 use crate::dispatch::World;
-use crate::egress::{Link, LinkJob, LinkRef, Speed};
+use crate::egress::{HAS_SPARE_LINKS, Link, LinkJob, LinkRef, Speed};
 use crate::error::DropReason;
 use crate::identity::{Keys, PublicKey};
 use crate::open::ring::find_shortcut;
 use crate::open::spare::Standing;
+#[cfg(feature = "hybrid")]
+use crate::session::ContactRef;
+use crate::time::Span;
 use crate::wire::open::Slow;
 use crate::wire::{Handle, Reference};
-#[cfg(feature = "hybrid")]
-use crate::{session::ContactRef, time::Span};
 
 /// The most SLOW frames that are passed on for one link in a minute. Spec CAR-25.
 const REPORTS_PER_MINUTE: u32 = 600;
+/// A relay's word delays no message for longer than this. Spec CAR-25.
+const LONGEST_REPORTED_WAIT: Span = Span::from_secs(1_800);
 /// About what an exchange of keys sends in one direction, with repairs.
 #[cfg(feature = "hybrid")]
 const EXCHANGE_BYTES: u32 = 8_192;
@@ -92,6 +96,29 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         }
     }
 
+    /// How much longer a message may be on a slow hop of which a relay has told. Spec CAR-25.
+    pub(crate) fn time_left_on_slow_hop(&self, idx: Idx) -> Option<Span> {
+        let message = self.delivery.outbox.get(idx).filter(|_| HAS_SPARE_LINKS)?;
+        let (speed, told) = self.session.contacts.get(message.contact)?.slow_hop?;
+        let wait = speed.patience_behind_queue(message.envelope.len()).times(2);
+        let latest = message.accepted.plus(LONGEST_REPORTED_WAIT);
+        let until = told.plus(wait).min(latest);
+        (self.cx.now < until).then(|| until.since(self.cx.now))
+    }
+
+    /// Whether a message has yet to cross a spare link, which repairs it or goes down. Spec CAR-22.
+    pub(crate) fn awaits_spare_link(&self, idx: Idx) -> bool {
+        let message = self.delivery.outbox.get(idx);
+        let Some(message) = message.filter(|it| HAS_SPARE_LINKS && it.taken_by().is_none()) else {
+            return false;
+        };
+        let link = match message.link() {
+            Some(at) => self.cx.out.link(at),
+            None => self.likely_first_hop(message.contact.handle),
+        };
+        link.is_some_and(|link| link.is_spare() && !link.is_metered())
+    }
+
     /// Spec CAR-26.
     pub(crate) fn slow_way(&self, to: &PublicKey) -> Option<SlowWay> {
         let contacts = &self.session.contacts;
@@ -139,7 +166,11 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         match contact.and_then(|contact| self.slow_way(&contact.key)) {
             Some(way) if !way.own_link.is_some_and(is_radio) => {
                 let speed = Speed::new(way.bytes_per_second, way.round_trip);
-                speed.patience(EXCHANGE_BYTES).times(2)
+                let slack = speed.patience(EXCHANGE_BYTES).times(2);
+                match way.own_link {
+                    Some(_) => slack,
+                    None => slack.min(LONGEST_REPORTED_WAIT.times(2)),
+                }
             }
             Some(_) | None => Span::ZERO,
         }

@@ -45,6 +45,8 @@ fn satellite(round_trip_secs: u64) -> Model {
 struct Lab {
     net: Net,
     seed: u8,
+    /// Otherwise only the gateway and the far node have it.
+    all_have_udp: bool,
 }
 
 impl Lab {
@@ -53,7 +55,11 @@ impl Lab {
         net.rng = Drbg::new(&Seed::new([seed; 32]), "wires");
         // An engine's seed follows from the time of its start.
         net.now = Instant::from_millis(seed.into());
-        Self { net, seed }
+        Self {
+            net,
+            seed,
+            all_have_udp: false,
+        }
     }
 
     /// The guest and the gateway, on a line. The guest names its peer under half of the seeds.
@@ -79,16 +85,26 @@ impl Lab {
             Setup::volatile()
         };
         setup.config.files = true;
+        let has_address = [GATEWAY, FAR].contains(&number);
+        if !has_address && !self.all_have_udp {
+            setup.config.noise = None;
+            setup.settings.traversal = None;
+        }
         self.net.capacities = setup.capacities;
         let settings = setup.settings.resumes_sessions(false);
         self.net.start(number, settings, setup.config);
         let now = self.net.now;
-        if ![GATEWAY, FAR].contains(&number) {
+        if !has_address {
             self.net.host(number).engine.advertise(now, &[]);
         }
         for wire in &mut self.net.wires {
             wire.forget(number);
         }
+    }
+
+    fn give_udp_to_guest(&mut self) {
+        self.all_have_udp = true;
+        self.start(GUEST);
     }
 
     fn add_far_node(&mut self) {
@@ -401,6 +417,7 @@ fn a_required_key_is_fetched_over_a_round_trip_of_10_min() {
 fn a_line_stands_by_beside_udp_and_takes_over_when_that_fails() {
     for line_comes_first in [false, true] {
         let mut lab = Lab::line(0, serial());
+        lab.give_udp_to_guest();
         lab.wire().is_cut = !line_comes_first;
         lab.net.run(10);
         lab.net.keep(GUEST, GATEWAY);
@@ -426,6 +443,7 @@ fn a_line_stands_by_beside_udp_and_takes_over_when_that_fails() {
 fn a_line_carries_transit_only_if_it_is_the_only_way() {
     const BEYOND: u8 = 5;
     let mut lab = Lab::line(0, serial());
+    lab.give_udp_to_guest();
     lab.add_far_node();
     lab.start(BEYOND);
     lab.net.keep(BEYOND, GUEST);
@@ -447,6 +465,16 @@ fn a_file_goes_on_after_an_outage() {
         lab.wire().is_cut = false;
         lab.await_file(GUEST, &name, 2 * outage + 200);
     }
+}
+
+#[test]
+fn a_node_that_stops_ends_its_link_at_once() {
+    let mut lab = Lab::line(0, satellite(30));
+    lab.prove((GUEST, GATEWAY), 20, 600);
+    let now = lab.net.now;
+    lab.net.host(GUEST).engine.announce_stop(now);
+    let is_alone = |net: &Net| net.hosts[&GATEWAY].engine.links().count() == 0;
+    lab.net.run_until(20, is_alone);
 }
 
 #[test]
