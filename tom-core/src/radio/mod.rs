@@ -37,47 +37,55 @@
 //!
 //! The crate `tom-radio` has this loop for real radios.
 //!
-//! | file | subject |
+//! A mesh is made of these types. None calls one that is further down in the table.
+//!
+//! | type | what it owns |
 //! |---|---|
-//! | `medium`, `budget` | settings, airtime and the duty cycle |
-//! | `packet` | the wire format |
-//! | `queue`, `trail` | what is held, and what is remembered |
-//! | `receive`, `forward`, `answer` | packets and their parts; messages; proofs and other answers |
-//! | `send` | what leaves when, and what is repeated |
-//! | `join`, `rejoin` | how a guest finds its gateway, and gets the time |
-//! | `gateway/`, `guest/` | guests and their mail; sleep |
-//! | `links` | what the node sees |
+//! | `Air` | the settings and times, the duty cycle's budget, whose turn it is, and the random numbers |
+//! | `Hop` | the air, the queue of items with their parts and repeats, and the GOTs that are owed |
+//! | `Trails`, `Ways` | where items came from; the next hops, and the roster of guests |
+//! | `Router` | all of those, and the node's address and wall time. It starts and relays items, and leads answers back |
+//! | `Stay` | what a guest knows: its calls, its gateway, and how long it listens |
+//! | `Gateway` | the beacon, and the guests' mail |
+//! | [`Mesh`] | a router, the two roles, and the node's link to the channel |
+//!
+//! `Mesh` decides which of them gets what: packets in `receive`, routed items in `forward`, answers in `answer`, and
+//! the node's frames in `links`. `packet`, `notice` and `rejoin` have the wire format.
 
+mod air;
 mod answer;
 mod budget;
 mod forward;
 mod gateway;
 mod guest;
-mod join;
+mod hop;
 mod links;
 mod medium;
+mod notice;
 mod packet;
 mod queue;
 mod receive;
 mod rejoin;
-mod send;
+mod router;
+mod spent;
 #[cfg(test)]
 mod tests;
 mod trail;
+mod ways;
 
 use core::marker::PhantomData;
 
-use crate::config::MAX_LIFE;
 use crate::crypto::{Suite, Tom1};
 use crate::entropy::{Drbg, Seed};
-use crate::identity::PublicKey;
+use crate::identity::{Keys, PublicKey};
 use crate::time::{Instant, Span, UnixTime};
-use crate::wire::{Handle, MIN_CARRIED};
-use budget::Budget;
+use crate::wire::{MIN_CARRIED, Reference};
+use air::Air;
+use gateway::Gateway;
+use guest::Stay;
 use medium::Times;
-use packet::{FRAG_HEAD, HEAD, Id, MAX_PARTS, Short};
-use queue::{NEVER, Queue, Stage};
-use trail::Trail;
+use queue::{NEVER, Stage};
+use router::Router;
 
 pub use guest::MEMO_LEN;
 pub use links::CHANNEL;
@@ -111,35 +119,10 @@ pub struct MeshStats {
 /// guests and their mail, in 7 kB for each of `GUESTS`. `C` is the node's suite.
 #[cfg_attr(feature = "sim-suites", derive(Clone))]
 pub struct Mesh<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite = Tom1> {
-    settings: MeshSettings,
-    times: Times,
-    own: PublicKey,
-    handle: Handle,
-    rng: Drbg,
-    now: Instant,
-    /// Wall time, and when it was that.
-    wall: Option<(UnixTime, Instant)>,
-    budget: Budget,
-    queue: Queue<N, BYTES>,
-    /// The oldest first, as are the routes.
-    trails: heapless::Vec<Trail, N>,
-    routes: heapless::Vec<(Handle, Short), N>,
-    /// The GOTs that are owed.
-    gots: heapless::Vec<Id, N>,
-    /// When their neighbours have stopped waiting for them.
-    gots_until: Instant,
-    /// Until when answers, and messages, leave the air to others.
-    quiet: [Instant; 2],
-    /// When this node's last packet ends.
-    sending: Instant,
-    /// The slots among which a random delay is drawn.
-    window: u8,
+    router: Router<N, BYTES, GUESTS>,
+    stay: Stay<N, BYTES, GUESTS>,
+    gateway: Gateway<N, BYTES, GUESTS>,
     channel: links::Offer,
-    joining: join::Joining,
-    stay: guest::Stay,
-    roster: gateway::Roster<GUESTS>,
-    mailbox: gateway::Mailbox<GUESTS>,
-    stats: MeshStats,
     suite: PhantomData<C>,
 }
 
@@ -151,6 +134,7 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
     ///
     /// # Errors
     /// A setting is out of range.
+    #[inline(always)] // Otherwise the tables are built on the stack, and copied.
     pub fn new(
         own: &PublicKey,
         settings: MeshSettings,
@@ -163,170 +147,188 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
             return Err(MeshError::Guests);
         }
         let (times, mut rng) = (Times::of(&settings), Drbg::new(seed, "radio"));
+        // Devices that get their power back together must not all call at once.
+        let soon = now.plus(Span::from_millis(rng.below(times.round_trip / 2)));
+        let soon_if = |is_wanted| if is_wanted { soon } else { NEVER };
         Ok(Self {
-            joining: join::Joining::new(&settings, &mut rng, now, times.round_trip),
-            stay: guest::Stay::default(),
-            roster: gateway::Roster::EMPTY,
-            mailbox: gateway::Mailbox::EMPTY,
-            gots_until: NEVER,
+            stay: Stay::new(soon_if(settings.join)),
+            gateway: Gateway::new(rng.array(), soon_if(settings.gateway), now),
+            router: Router::new(own, Air::new(settings, times, rng, now)),
             channel: links::Offer::new(settings.link, now),
-            budget: Budget::new(settings.duty, now),
-            own: *own,
-            handle: own.handle(),
-            wall: None,
-            queue: Queue::new(),
-            trails: heapless::Vec::new(),
-            routes: heapless::Vec::new(),
-            gots: heapless::Vec::new(),
-            quiet: [now; 2],
-            sending: now,
-            window: send::LEAST_WINDOW,
-            stats: MeshStats::default(),
             suite: PhantomData,
-            settings,
-            times,
-            rng,
-            now,
         })
     }
 
     /// Sets the mesh's wall time. Call this whenever you set the node's. Otherwise the mesh learns the time only from a
     /// gateway.
     pub fn clock(&mut self, now: Instant, unix: UnixTime) {
-        self.wall = Some((unix, now));
+        self.router.wall = Some((unix, now));
         self.stay.has_own_clock = true;
     }
 
     /// Wall time, once the mesh knows it. Firmware can set its own clock by it.
     #[must_use]
     pub fn time(&self, now: Instant) -> Option<UnixTime> {
-        let (unix, at) = self.wall?;
-        Some(unix.plus(now.since(at)))
+        self.router.time(now)
     }
 
     /// When [`tick`](Self::tick) is due, or the mesh [wants to transmit](Self::wants_air).
     #[must_use]
     pub fn deadline(&self) -> Option<Instant> {
-        let items = self.queue.items.iter().map(|item| {
-            if item.stage == Stage::Sent {
-                item.due.min(item.until)
-            } else {
-                item.until
-            }
-        });
-        let trails = self.trails.iter().map(|trail| trail.at.plus(MAX_LIFE));
-        let gots = if self.gots.is_empty() {
-            NEVER
-        } else {
-            self.gots_until
-        };
-        let others = [
-            self.air_at(),
-            self.joining_at(),
-            self.gateway_at(),
-            self.offers_at(),
-            gots,
-        ];
-        items
-            .chain(trails)
-            .chain(others)
-            .min()
-            .filter(|at| *at < NEVER)
+        let router = &self.router;
+        let items = router.hop.deadline().min(router.trails.deadline());
+        let roles = self
+            .stay
+            .deadline()
+            .min(self.gateway.deadline(&router.ways.roster));
+        let first = items.min(roles).min(self.offers_at());
+        (first < NEVER).then_some(first)
     }
 
     /// Advances the mesh's time to `now`, and does the work that is due. `receive`, `transmit`, `close`, `busy` and
     /// `poll_packet` do so too.
     pub fn tick(&mut self, now: Instant) {
-        let now = self.now.max(now);
-        self.now = now;
-        for at in (0..self.queue.items.len()).rev() {
-            match self.queue.items.get(at) {
-                Some(item) if item.until <= now => self.queue.remove(at),
-                Some(item) if item.stage == Stage::Sent && item.due <= now => self.unanswered(at),
-                Some(_) | None => {}
-            }
+        self.router.tick(now);
+        self.stay.tick(&mut self.router);
+        if self.router.is_gateway() {
+            self.gateway.tick(&mut self.router);
         }
-        self.trails.retain(|trail| now.since(trail.at) < MAX_LIFE);
-        if self.gots_until <= now {
-            self.gots.clear();
+    }
+
+    /// Whether the mesh wants to transmit a packet now. If so, listen to the channel first. Then call
+    /// [`poll_packet`](Self::poll_packet) if the channel is clear, and [`busy`](Self::busy) if not. Spec RAD-12.
+    #[must_use]
+    pub fn wants_air(&self, now: Instant) -> bool {
+        self.router.hop.air_at() <= now.max(self.router.now())
+    }
+
+    /// Tells the mesh that the channel was busy when it wanted to transmit.
+    pub fn busy(&mut self, now: Instant) {
+        self.tick(now);
+        self.router.hop.air.on_busy();
+    }
+
+    /// The packet to transmit now. Its airtime is already counted, so send it at once or not at all.
+    #[cfg_attr(not(feature = "heap"), inline(never))]
+    pub fn poll_packet<'b>(&mut self, now: Instant, buf: &'b mut [u8; 255]) -> Option<&'b [u8]> {
+        self.tick(now);
+        if self.router.is_gateway() {
+            self.gateway.decide_marks(&mut self.router);
         }
-        self.tick_joining();
-        if self.is_gateway() {
-            self.tick_gateway();
-        }
+        let len = self.router.write_packet(buf)?;
+        // An item that is not repeated is done.
+        self.tick(now);
+        buf.get(..len)
+    }
+
+    /// How long the duty cycle would hold back a new envelope of `len` bytes. An envelope is 46 bytes longer than its
+    /// payload in a session, and 126 bytes longer without one. Losses and a busy channel can add to the delay, as can
+    /// waiting up to a round trip to share a packet with other envelopes. Spec RAD-11.
+    #[must_use]
+    pub fn wait(&self, now: Instant, len: usize) -> Span {
+        self.router.hop.departure(usize::MAX, len).since(now)
+    }
+
+    /// How long the duty cycle will hold back an envelope that is queued in the mesh. Returns `None` if the envelope
+    /// has been sent, or the mesh never had it.
+    #[must_use]
+    pub fn wait_of(&self, now: Instant, reference: Reference) -> Option<Span> {
+        let id = self
+            .router
+            .trails
+            .get(self.router.trails.find(reference)?)?
+            .id;
+        let at = self
+            .router
+            .hop
+            .queue
+            .find(|item| item.id == id && item.stage == Stage::Queued)?;
+        let due = self.router.hop.queue.items.get(at)?.due;
+        Some(self.router.hop.departure(at + 1, 0).max(due).since(now))
     }
 
     /// The settings with which the mesh was built.
     #[must_use]
     pub const fn settings(&self) -> &MeshSettings {
-        &self.settings
+        &self.router.hop.air.settings
     }
 
     /// The mesh's counters.
     #[must_use]
     pub const fn stats(&self) -> MeshStats {
-        self.stats
+        self.router.hop.air.stats
     }
 
     /// How long this node has transmitted in the last hour.
     #[must_use]
     pub fn airtime(&self, now: Instant) -> Span {
-        self.budget.used(now)
+        self.router.hop.air.budget.used(now)
     }
 
     /// Tells a new mesh how much airtime its radio used before a restart, and how long ago. Spec RAD-10.
     pub fn carry_over(&mut self, ago: Span, airtime: Span) {
-        self.budget.carry_over(ago, airtime);
+        self.router.hop.air.budget.carry_over(ago, airtime);
     }
 
     /// The total size in bytes of the envelopes and other items that the mesh holds.
     #[must_use]
     pub fn held(&self) -> usize {
-        let items = self.queue.items.iter().map(|item| usize::from(item.len));
-        items.sum::<usize>() + self.mailbox.held()
+        let items = self
+            .router
+            .hop
+            .queue
+            .items
+            .iter()
+            .map(|item| usize::from(item.len));
+        items.sum::<usize>() + self.gateway.held()
     }
 
-    fn short(&self) -> Short {
-        Short::of(self.handle)
+    /// Makes a joining mesh that does not relay use this gateway and no other. It then takes the time only from
+    /// authenticated answers, which gateways and relays of release 0.4 or earlier do not give. `keys` are the node's.
+    pub fn pin_gateway(&mut self, keys: &impl Keys, gateway: &PublicKey) {
+        self.stay.pin(&self.router, keys, gateway);
     }
 
-    fn is_gateway(&self) -> bool {
-        GUESTS > 0 && self.settings.gateway
+    /// Until when the receiver has to stay on. `None`: for ever, since the mesh does not
+    /// [sleep](MeshSettings::sleeps). Ask again after each other call. Spec SLP-1.
+    #[must_use]
+    pub fn listens_until(&self) -> Option<Instant> {
+        let sleeps = self.settings().sleeps;
+        sleeps.then(|| self.stay.listens_until(&self.router))
     }
 
-    fn unix(&self) -> Option<u32> {
-        u32::try_from(self.time(self.now)?.as_secs()).ok()
+    /// What a sleeper should keep, for example in retained RAM, before it loses the rest: its gateway, the time and
+    /// its airtime. It holds no secret.
+    #[must_use]
+    pub fn memo(&self, now: Instant) -> [u8; MEMO_LEN] {
+        self.stay.memo(&self.router, now)
     }
 
-    /// Whether this is a gateway that has spent a quarter of its airtime, and keeps the rest for proofs. Spec SLP-17.
-    fn is_thrifty(&self) -> bool {
-        let quarter = HOUR.as_secs() * u64::from(self.settings.duty) / 4;
-        self.is_gateway() && self.airtime(self.now).as_millis() > quarter
+    /// Gives a new mesh the memo of `slept` ago. `keys` are the node's. Returns false, and changes nothing, if the
+    /// bytes are no memo of this node, as after a change of batteries.
+    pub fn resume(&mut self, keys: &impl Keys, memo: &[u8; MEMO_LEN], slept: Span) -> bool {
+        self.stay.resume(&mut self.router, keys, memo, slept)
     }
 
-    /// Two round trips after one failure, and four times as long after each further one.
-    fn growing_pause(&self, failures: u8) -> Span {
-        Span::from_millis(self.times.round_trip << (2 * failures.clamp(1, 12) - 1))
+    /// The keys of a gateway's guests.
+    pub fn guests(&self) -> impl Iterator<Item = &PublicKey> {
+        self.router.ways.roster.keys()
     }
 
-    /// The moment this many milliseconds from now.
-    fn after(&self, ms: u64) -> Instant {
-        self.now.plus(Span::from_millis(ms))
+    /// A number that changes whenever [`stored_guests`](Self::stored_guests) are worth storing again.
+    #[must_use]
+    pub const fn guests_version(&self) -> u32 {
+        self.router.ways.roster.version
     }
 
-    /// A random delay of 1 to `slots` slots, in milliseconds.
-    fn jitter(&mut self, slots: u64) -> u64 {
-        (1 + self.rng.below(slots)) * self.times.slot
+    /// The bytes to keep for [`restore_guests`](Self::restore_guests). They hold addresses, but no secret.
+    pub fn stored_guests(&self) -> impl Iterator<Item = u8> {
+        self.router.ways.roster.stored()
     }
 
-    /// The bytes of an item in one FRAG.
-    fn part_size(&self) -> usize {
-        self.settings.room() - HEAD - FRAG_HEAD
-    }
-
-    /// The longest item that this mesh carries.
-    fn longest(&self) -> usize {
-        (BYTES / 2).min(MAX_PARTS * self.part_size())
+    /// Gives a new gateway its guests back, since sleepers miss its beacon. Damaged entries are skipped. Spec SLP-13.
+    pub fn restore_guests(&mut self, stored: &[u8]) {
+        self.router.ways.roster.restore(stored, self.channel.link);
     }
 }
 
@@ -335,8 +337,8 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> core::fm
 {
     fn fmt(&self, f: &mut core::fmt::Formatter<'_>) -> core::fmt::Result {
         f.debug_struct("Mesh")
-            .field("settings", &self.settings)
-            .field("stats", &self.stats)
+            .field("settings", self.settings())
+            .field("stats", &self.stats())
             .finish_non_exhaustive()
     }
 }

@@ -1,6 +1,6 @@
 use proptest::prelude::*;
 
-use super::budget::Lane;
+use super::budget::{Budget, Lane};
 use super::*;
 
 /// Airtimes of 16, 64 and 255 bytes on the air, by the formula of AN1200.13 and rounded up.

@@ -1,11 +1,16 @@
-//! What the mesh remembers of the items that it has seen, and the next hops that it has learned.
+//! What the mesh remembers of the items that it has seen. Spec: radio, "Finding the way".
 
-use super::Mesh;
+use core::ops::{Deref, DerefMut};
+
+use super::hop::Hop;
+use super::notice::Notice;
 use super::packet::{Id, Mark, Short, digest, tag};
+use super::queue::NEVER;
 use crate::api::LinkId;
-use crate::crypto::Suite;
+use crate::config::MAX_LIFE;
+use crate::crypto::{Suite, verify_proof};
 use crate::error::DropReason;
-use crate::time::Instant;
+use crate::time::{Instant, Span};
 use crate::wire::{Commit, Envelope, Handle, MAX_HOPS, Reference, Secret, message_id};
 
 /// The header of a routed item.
@@ -44,7 +49,7 @@ impl Routed {
             (routed.dst, routed.expiry, routed.commit) =
                 (head.dst, Some(head.expiry), body.commit());
         } else {
-            routed.dst = super::join::Notice::parse(item)?.dst();
+            routed.dst = Notice::parse(item)?.dst();
         }
         if routed.hop > MAX_HOPS {
             return Err(DropReason::BadHop);
@@ -91,6 +96,18 @@ pub(super) struct Trail {
 }
 
 impl Trail {
+    /// The start of its reference, by which answers name it.
+    pub(super) const fn name(&self) -> [u8; 2] {
+        let [a, b, ..] = self.reference.0;
+        [a, b]
+    }
+
+    /// Spec RAD-26.
+    pub(super) fn is_proven_by<C: Suite>(&self, secret: &Secret) -> bool {
+        self.commit
+            .is_some_and(|commit| verify_proof::<C>(&commit.0, self.expiry, &self.dst, &secret.0))
+    }
+
     /// Notes that an answer with this tag is passed back. Returns false if one has been. Spec RAD-27.
     pub(super) const fn pass(&mut self, tag: u8) -> bool {
         let bit = 1 << (tag & 7);
@@ -104,42 +121,78 @@ impl Trail {
     }
 }
 
-impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, BYTES, GUESTS, C> {
-    pub(super) fn trail(&self, reference: Reference) -> Option<usize> {
-        self.trails
-            .iter()
-            .position(|trail| trail.reference == reference)
+/// The trails, the oldest first. They can be read and changed as a slice, but only `note` adds one.
+#[derive(Clone, Debug)]
+pub(super) struct Trails<const N: usize>(heapless::Vec<Trail, N>);
+
+impl<const N: usize> Deref for Trails<N> {
+    type Target = [Trail];
+
+    fn deref(&self) -> &[Trail] {
+        &self.0
+    }
+}
+
+impl<const N: usize> DerefMut for Trails<N> {
+    fn deref_mut(&mut self) -> &mut [Trail] {
+        &mut self.0
+    }
+}
+
+impl<const N: usize> Trails<N> {
+    pub(super) const fn new() -> Self {
+        Self(heapless::Vec::new())
     }
 
-    pub(super) fn trail_of(&mut self, id: Id) -> Option<&mut Trail> {
-        self.trails.iter_mut().rfind(|trail| trail.id == id)
+    pub(super) fn find(&self, reference: Reference) -> Option<usize> {
+        self.iter().position(|trail| trail.reference == reference)
+    }
+
+    pub(super) fn of_copy(&mut self, id: Id) -> Option<&mut Trail> {
+        self.iter_mut().rfind(|trail| trail.id == id)
+    }
+
+    /// Spec RAD-35.
+    pub(super) fn expire(&mut self, now: Instant) {
+        self.0.retain(|trail| now.since(trail.at) < MAX_LIFE);
+    }
+
+    /// When the next trail ends.
+    pub(super) fn deadline(&self) -> Instant {
+        self.iter()
+            .map(|trail| trail.at.plus(MAX_LIFE))
+            .fold(NEVER, Instant::min)
     }
 
     /// Records a new copy. An older one that still waits for the air is dropped. Spec RAD-38.
-    pub(super) fn note(&mut self, routed: &Routed, back: Back, carried: bool) {
-        let old = self
-            .trail(routed.reference)
-            .map(|at| self.trails.remove(at));
-        if let Some(at) = old.and_then(|old| self.queue.outgoing(old.id)) {
-            self.queue.finish(at);
+    pub(super) fn note<const BYTES: usize>(
+        &mut self,
+        hop: &mut Hop<N, BYTES>,
+        routed: &Routed,
+        back: Back,
+        carried: bool,
+    ) {
+        let old = self.find(routed.reference).map(|at| self.0.remove(at));
+        if let Some(old) = &old {
+            hop.cancel(old.id);
         }
-        if self.trails.is_full() {
+        if self.0.is_full() {
             let worth = |trail: &Trail| {
                 (
-                    self.queue.outgoing(trail.id).is_some(),
+                    hop.queue.outgoing(trail.id).is_some(),
                     trail.carried && trail.commit.is_some() && trail.secret.is_none(),
                 )
             };
             let least = self
-                .trails
+                .0
                 .iter()
                 .enumerate()
                 .min_by_key(|(_, trail)| worth(trail));
             if let Some((at, _)) = least {
-                self.trails.remove(at);
+                self.0.remove(at);
             }
         }
-        let _has_room = self.trails.push(Trail {
+        let _has_room = self.0.push(Trail {
             id: routed.id,
             reference: routed.reference,
             dst: routed.dst,
@@ -154,49 +207,28 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
             passed: 0,
             tell_taken: false,
             tell_proof: false,
-            at: self.now,
+            at: hop.air.now,
         });
     }
 
-    /// The neighbour that leads to a destination.
-    pub(super) fn next_hop(&self, dst: Handle) -> Option<Short> {
-        let route = self.routes.iter().find(|route| route.0 == dst);
-        route
-            .map(|route| route.1)
-            .or_else(|| self.roster.get(dst)?.via)
+    /// A neighbour has an item of this node's. It counts as a relay's TAKEN, unless it is the recipient. Spec RAD-32.
+    pub(super) fn taken(&mut self, id: Id, by: Short) {
+        if let Some(trail) = self.of_copy(id) {
+            trail.tell_taken = matches!(trail.back, Back::Node(_))
+                && trail.commit.is_some()
+                && Short::of(trail.dst) != by;
+        }
     }
 
-    /// The neighbour that has just brought an item of this guest. A relay has no room for the ways to all. Spec SLP-2.
-    pub(super) fn way_to_awake(&self, dst: Handle) -> Option<Short> {
+    /// The neighbour that has brought an item of this guest within `span`. A relay has no room for the ways to all.
+    /// Spec SLP-2.
+    pub(super) fn way_to_awake(&self, dst: Handle, now: Instant, span: Span) -> Option<Short> {
         let trail = self
-            .trails
             .iter()
             .rfind(|trail| trail.origin == Some(Short::of(dst)))?;
         match trail.back {
-            Back::Air(via) if self.now.since(trail.at).as_millis() < 2 * self.times.round_trip => {
-                Some(via)
-            }
+            Back::Air(via) if now.since(trail.at) < span => Some(via),
             Back::Air(_) | Back::Node(_) => None,
-        }
-    }
-
-    /// Spec RAD-24.
-    pub(super) fn learn(&mut self, dst: Handle, via: Short) {
-        self.forget(dst);
-        if let Some(guest) = self.roster.get_mut(dst) {
-            guest.via = Some(via);
-            return;
-        }
-        if self.routes.is_full() {
-            self.routes.remove(0);
-        }
-        let _has_room = self.routes.push((dst, via));
-    }
-
-    pub(super) fn forget(&mut self, dst: Handle) {
-        self.routes.retain(|route| route.0 != dst);
-        if let Some(guest) = self.roster.get_mut(dst) {
-            guest.via = None;
         }
     }
 }

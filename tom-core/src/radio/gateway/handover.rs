@@ -1,14 +1,15 @@
 //! A gateway hands a sleeper its mail when it hears from it. Spec: sleep, "Mail".
 
+use super::Gateway;
 use super::mailbox::Entry;
 use super::roster::{Guest, Habit};
-use crate::crypto::Suite;
+use crate::radio::HOUR;
 use crate::radio::budget::Lane;
 use crate::radio::packet::{Mark, Short};
 use crate::radio::queue::{Item, Stage};
 use crate::radio::receive::Arrival;
+use crate::radio::router::Router;
 use crate::radio::trail::{Back, Routed};
-use crate::radio::{HOUR, Mesh};
 use crate::time::{Instant, Span};
 use crate::wire::{Handle, MAX_ATTEMPT, MAX_HOPS, Reference, set_path};
 
@@ -37,38 +38,36 @@ impl Entry {
     }
 }
 
-impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, BYTES, GUESTS, C> {
-    pub(in crate::radio) fn habit_of(&self, dst: Handle) -> Habit {
-        let guest = self.roster.get(dst).filter(|_| self.is_gateway());
-        guest.map_or(Habit::Listens, |guest| guest.habit)
-    }
-
+impl<const N: usize, const BYTES: usize, const GUESTS: usize> Gateway<N, BYTES, GUESTS> {
     /// Takes an envelope from the node for a guest that may be asleep.
     pub(in crate::radio) fn keep_mail(
         &mut self,
+        router: &mut Router<N, BYTES, GUESTS>,
         routed: &Routed,
         envelope: &[u8],
         back: Back,
         until: Instant,
     ) -> Option<()> {
-        (envelope.len() <= self.longest()).then_some(())?;
+        (envelope.len() <= router.hop.longest()).then_some(())?;
         let kept = self
             .mailbox
             .put(Entry::new(routed, envelope.len(), back, until), envelope);
-        self.hand_over(routed.dst);
+        self.hand_over(router, routed.dst);
         kept
     }
 
     /// The same for an envelope from the air, which is held at `at`.
     pub(in crate::radio) fn keep_relayed_mail(
         &mut self,
+        router: &mut Router<N, BYTES, GUESTS>,
         routed: &Routed,
         at: usize,
         from: Short,
         until: Instant,
     ) -> Option<()> {
-        let longest = self.longest();
-        let (_, envelope) = self
+        let longest = router.hop.longest();
+        let (_, envelope) = router
+            .hop
             .queue
             .get(at)
             .filter(|(_, bytes)| bytes.len() <= longest)?;
@@ -83,83 +82,101 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
     }
 
     /// A new routed item shows that its origin is awake. Spec SLP-8.
-    pub(in crate::radio) fn hear_guests(&mut self, arrival: Arrival) {
-        let awake_until = self.after(self.times.round_trip / 2);
-        for handle in self.roster.named(arrival.origin().unwrap_or(arrival.from)) {
+    pub(in crate::radio) fn hear_guests(
+        &mut self,
+        router: &mut Router<N, BYTES, GUESTS>,
+        arrival: Arrival,
+    ) {
+        let awake_until = router.after(router.times().round_trip / 2);
+        for handle in router
+            .ways
+            .roster
+            .named(arrival.origin().unwrap_or(arrival.from))
+        {
             if arrival.origin().is_some() {
-                self.roster
-                    .set_habit(handle, self.habit_of(handle).max(Habit::MaySleep));
+                let habit = router.habit_of(handle).max(Habit::MaySleep);
+                router.ways.roster.set_habit(handle, habit);
             }
-            if let Some(guest) = self.roster.get_mut(handle) {
+            if let Some(guest) = router.ways.roster.get_mut(handle) {
                 guest.awake_until = awake_until;
                 if guest.habit != Habit::Listens {
                     guest.via = Some(arrival.from);
                 }
             }
-            self.roster.welcome(handle, self.now);
-            self.hand_over(handle);
+            router.ways.roster.welcome(handle, router.now());
+            self.hand_over(router, handle);
         }
     }
 
     /// A guest has proven or refused an envelope, and listens for the next.
     pub(in crate::radio) fn mail_answered(
         &mut self,
+        router: &mut Router<N, BYTES, GUESTS>,
         dst: Handle,
         reference: Reference,
     ) -> Option<()> {
-        self.is_gateway().then_some(())?;
+        router.is_gateway().then_some(())?;
         self.mailbox.remove(reference)?;
-        let awake_until = self.after(self.times.round_trip / 2);
-        let guest = self.roster.get_mut(dst)?;
-        if self.now.since(guest.missed_at).as_millis() < self.times.round_trip {
+        let (now, round_trip) = (router.now(), router.times().round_trip);
+        let awake_until = router.after(round_trip / 2);
+        let guest = router.ways.roster.get_mut(dst)?;
+        if now.since(guest.missed_at).as_millis() < round_trip {
             guest.misses = 0;
         }
         guest.awake_until = awake_until;
-        self.hand_over(dst)
+        self.hand_over(router, dst)
     }
 
     /// Spec SLP-11.
-    fn may_try_unasked(&self, guest: &Guest) -> bool {
+    fn may_try_unasked(router: &Router<N, BYTES, GUESTS>, guest: &Guest) -> bool {
         let pause = match guest.misses {
             0 => Span::ZERO,
-            _ if self.is_thrifty() => LONGEST_PAUSE,
-            misses => self.growing_pause(misses).min(LONGEST_PAUSE),
+            _ if router.is_thrifty() => LONGEST_PAUSE,
+            misses => router.hop.air.growing_pause(misses).min(LONGEST_PAUSE),
         };
-        guest.habit < Habit::Sleeps && self.now.since(guest.missed_at) >= pause
+        guest.habit < Habit::Sleeps && router.now().since(guest.missed_at) >= pause
     }
 
     /// Sends a guest its next envelope, if it listens. Spec SLP-10.
-    fn hand_over(&mut self, dst: Handle) -> Option<()> {
-        let now = self.now;
+    fn hand_over(&mut self, router: &mut Router<N, BYTES, GUESTS>, dst: Handle) -> Option<()> {
+        let now = router.now();
         let next = self.mailbox.next_for(dst)?;
-        let guest = *self.roster.get(dst)?;
+        let guest = *router.ways.roster.get(dst)?;
         let is_awake = now < guest.awake_until;
         let len = usize::from(next.len);
-        let may_listen = is_awake || self.may_try_unasked(&guest);
-        let can_leave = self.queue.admits(len) && self.departure(usize::MAX, len) <= now;
+        let may_listen = is_awake || Self::may_try_unasked(router, &guest);
+        let can_leave =
+            router.hop.queue.admits(len) && router.hop.departure(usize::MAX, len) <= now;
         if !may_listen || !can_leave || self.mailbox.is_under_way(dst, now) {
             return None;
         }
         // After two misses the way may have changed.
         let via = guest.via.filter(|_| is_awake || guest.misses < 2);
-        let item = self.launch_entry(&next, via.unwrap_or(Short::ALL), is_awake)?;
+        let item = self.launch_entry(router, &next, via.unwrap_or(Short::ALL), is_awake)?;
         item.is_brief = true;
         if !is_awake {
-            let guest = self.roster.get_mut(dst)?;
+            let guest = router.ways.roster.get_mut(dst)?;
             guest.misses = guest.misses.saturating_add(1);
             guest.missed_at = now;
         }
-        self.guest_awaited(dst);
+        router.ways.roster.await_proof(dst, now);
         Some(())
     }
 
-    fn launch_entry(&mut self, next: &Entry, to: Short, is_awake: bool) -> Option<&mut Item> {
-        let more_parts = (usize::from(next.len) / self.part_size()) as u64;
-        let until = self.after(self.times.round_trip + 4 * more_parts * self.times.packet);
+    fn launch_entry<'r>(
+        &mut self,
+        router: &'r mut Router<N, BYTES, GUESTS>,
+        next: &Entry,
+        to: Short,
+        is_awake: bool,
+    ) -> Option<&'r mut Item> {
+        let more_parts = (usize::from(next.len) / router.hop.air.part_size()) as u64;
+        let until =
+            router.after(router.times().round_trip + 4 * more_parts * router.times().packet);
         let until = until.min(next.until);
         let (entry, envelope) = self.mailbox.get(next.reference)?;
-        let at = self.queue.push(Item::new([0; 2], entry.len, until))?;
-        let (item, bytes) = self.queue.get(at)?;
+        let at = router.hop.queue.push(Item::new([0; 2], entry.len, until))?;
+        let (item, bytes) = router.hop.queue.get(at)?;
         bytes.copy_from_slice(envelope);
         set_path(bytes, entry.attempt, entry.hop);
         let routed = Routed::parse(bytes).ok()?;
@@ -172,33 +189,36 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
             entry.until = until;
             self.mailbox.due = self.mailbox.due.min(until);
         }
-        self.note(&routed, next.back, true);
-        self.launch(routed.id, to, self.now, is_awake, 0)
+        router
+            .trails
+            .note(&mut router.hop, &routed, next.back, true);
+        router.hop.launch(routed.id, to, router.now(), is_awake, 0)
     }
 
     /// Decides what the ACKs that are about to leave tell their guests. Only now has the node had time to hand
     /// over what it holds. Spec SLP-12.
-    pub(in crate::radio) fn decide_marks(&mut self) {
+    pub(in crate::radio) fn decide_marks(&self, router: &mut Router<N, BYTES, GUESTS>) {
+        let now = router.now();
         let is_leaving =
             |item: &&mut Item| item.lane == Lane::Answers && item.stage == Stage::Queued;
-        for item in self.queue.items.iter_mut().filter(is_leaving) {
+        for item in router.hop.queue.items.iter_mut().filter(is_leaving) {
             let Some(Mark::Undecided(name)) = item.mark else {
                 continue;
             };
-            let guests = self.roster.named(name);
+            let guests = router.ways.roster.named(name);
             if guests.is_empty() {
                 item.mark = Some(Mark::Stranger(name));
             } else if guests
                 .iter()
-                .any(|guest| self.mailbox.is_under_way(*guest, self.now))
+                .any(|guest| self.mailbox.is_under_way(*guest, now))
             {
                 item.mark = Some(Mark::Mail(name));
             } else {
                 let is_dismissed = |guest: &&mut Guest| {
                     guest.habit == Habit::Sleeps && guests.contains(&guest.handle)
                 };
-                for guest in self.roster.guests.iter_mut().filter(is_dismissed) {
-                    guest.awake_until = self.now;
+                for guest in router.ways.roster.guests.iter_mut().filter(is_dismissed) {
+                    guest.awake_until = now;
                 }
             }
         }

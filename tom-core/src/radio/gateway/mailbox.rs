@@ -48,7 +48,7 @@ impl Blank for Entry {
 
 /// Entries in the order of their arrival, with their bytes in the same order.
 #[derive(Clone, Debug)]
-pub(in crate::radio) struct Mailbox<const GUESTS: usize> {
+pub(super) struct Mailbox<const GUESTS: usize> {
     entries: Rows<Entry, ENTRIES_PER_LINK, GUESTS>,
     bytes: Rows<u8, BYTES_PER_LINK, GUESTS>,
     /// No entry expires before.
@@ -56,13 +56,13 @@ pub(in crate::radio) struct Mailbox<const GUESTS: usize> {
 }
 
 impl<const GUESTS: usize> Mailbox<GUESTS> {
-    pub(in crate::radio) const EMPTY: Self = Self {
+    pub(super) const EMPTY: Self = Self {
         entries: Rows::EMPTY,
         bytes: Rows::EMPTY,
         due: NEVER,
     };
 
-    pub(in crate::radio) fn held(&self) -> usize {
+    pub(super) fn held(&self) -> usize {
         self.bytes.len()
     }
 

@@ -2,15 +2,18 @@
 
 use super::rows::{Blank, Rows};
 use crate::api::LinkId;
+use crate::config::MAX_LIFE;
 use crate::identity::PublicKey;
 use crate::radio::CHANNEL;
 use crate::radio::links::Offer;
-use crate::radio::packet::Short;
+use crate::radio::packet::{Short, join};
 use crate::radio::queue::NEVER;
 use crate::time::Instant;
 use crate::wire::Handle;
 
 const GUESTS_PER_LINK: usize = 32;
+/// A stored guest: its key, its next hop and its habit.
+const STORED: usize = 35;
 
 /// When a guest's receiver is on. Spec SLP-7.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -28,7 +31,7 @@ pub(in crate::radio) struct Guest {
     pub(super) handle: Handle,
     /// It keeps this number between its links, since the node takes an answer only from the link of its envelope.
     pub(super) link: LinkId,
-    pub(super) habit: Habit,
+    pub(in crate::radio) habit: Habit,
     pub(in crate::radio) via: Option<Short>,
     /// The time in its latest JOIN or REJOIN.
     pub(super) unix: u32,
@@ -72,7 +75,7 @@ pub(in crate::radio) struct Roster<const GUESTS: usize> {
     pub(in crate::radio) links: heapless::Vec<GuestLink, GUESTS>,
     /// No guest is given up before.
     pub(super) due: Instant,
-    pub(super) version: u32,
+    pub(in crate::radio) version: u32,
     numbered: u16,
 }
 
@@ -91,6 +94,51 @@ impl<const GUESTS: usize> Roster<GUESTS> {
 
     pub(in crate::radio) fn get_mut(&mut self, handle: Handle) -> Option<&mut Guest> {
         self.guests.iter_mut().find(|guest| guest.handle == handle)
+    }
+
+    pub(in crate::radio) fn keys(&self) -> impl Iterator<Item = &PublicKey> {
+        self.guests.iter().map(|guest| &guest.key)
+    }
+
+    pub(in crate::radio) fn stored(&self) -> impl Iterator<Item = u8> {
+        self.guests.iter().flat_map(|guest| {
+            let via = guest.via.unwrap_or(Short::ALL);
+            let mut stored = [0; STORED];
+            join(
+                &mut stored,
+                &[guest.key.as_bytes(), &via.0, &[guest.habit as u8]],
+            );
+            stored
+        })
+    }
+
+    /// Spec SLP-13.
+    pub(in crate::radio) fn restore(&mut self, stored: &[u8], channel: LinkId) {
+        for &[key @ .., via0, via1, habit] in stored.as_chunks::<STORED>().0 {
+            if let Ok(key) = PublicKey::from_bytes(key)
+                && let Some(habit) =
+                    [Habit::Listens, Habit::MaySleep, Habit::Sleeps].get(usize::from(habit))
+                && let Some(guest) = self.enrol(key, channel)
+            {
+                guest.habit = *habit;
+                guest.via = Some(Short([via0, via1])).filter(|via| *via != Short::ALL);
+            }
+        }
+    }
+
+    /// An envelope has left for a guest. Spec RAD-43.
+    pub(in crate::radio) fn await_proof(&mut self, handle: Handle, now: Instant) {
+        let until = now.plus(MAX_LIFE);
+        if let Some(guest) = self.get_mut(handle) {
+            guest.until = guest.until.min(until);
+            self.due = self.due.min(until);
+        }
+    }
+
+    pub(in crate::radio) fn on_proof(&mut self, handle: Handle) {
+        if let Some(guest) = self.get_mut(handle) {
+            guest.until = NEVER;
+        }
     }
 
     /// The guests that share a short name, but no more than one packet may wake.
