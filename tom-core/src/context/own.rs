@@ -33,7 +33,7 @@ pub(crate) struct Own {
     pub(crate) has_met_slow_link: bool,
     /// The driver describes a spare link before it comes up.
     #[cfg(feature = "open")]
-    pub(crate) next_spare: Option<crate::api::SpareLink>,
+    pub(crate) next_spare: Option<crate::open::spare::Figures>,
     candidates: CandidateList,
     /// Addresses at which neighbours see us, each with its first reporter and whether a second
     /// agreed.

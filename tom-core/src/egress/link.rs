@@ -217,7 +217,7 @@ impl Link {
     #[inline(always)]
     pub(crate) fn is_spare(&self) -> bool {
         core::cfg_select! {
-            feature = "open" => HAS_SPARE_LINKS && self.open.spare.standing != Standing::Ordinary,
+            feature = "open" => HAS_SPARE_LINKS && self.open.standing != Standing::Ordinary,
             _ => HAS_SPARE_LINKS,
         }
     }
@@ -226,7 +226,7 @@ impl Link {
     #[inline(always)]
     pub(crate) fn is_metered(&self) -> bool {
         core::cfg_select! {
-            feature = "open" => HAS_SPARE_LINKS && self.open.spare.standing == Standing::Metered,
+            feature = "open" => HAS_SPARE_LINKS && self.open.standing == Standing::Metered,
             _ => HAS_SPARE_LINKS,
         }
     }

@@ -64,5 +64,5 @@ pub(crate) struct PerLink {
     pub(crate) encounter: encounters::Encounter,
     pub(crate) clocks: clocks::LinkState,
     pub(crate) twin: twins::Twin,
-    pub(crate) spare: spare::LinkState,
+    pub(crate) standing: spare::Standing,
 }

@@ -68,6 +68,9 @@ pub(crate) struct Return {
     pub(crate) nacks: u8,
     /// Answers to its handshake passed back: at most one per copy.
     pub(crate) answers: u8,
+    /// SLOW frames passed back: at most one per copy.
+    #[cfg(feature = "open")]
+    pub(crate) slows: u8,
     pub(crate) passed: bool,
 }
 

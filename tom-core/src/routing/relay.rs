@@ -62,6 +62,8 @@ impl Router<'_> {
             proofs: 0,
             answers: 0,
             nacks: 0,
+            #[cfg(feature = "open")]
+            slows: 0,
             passed: false,
         };
         let last = match self.note_copy(entry, head.attempt) {

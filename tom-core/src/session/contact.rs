@@ -41,9 +41,8 @@ pub(crate) struct Contact {
     pub(crate) intro: Introduction,
     pub(crate) flow: IfHeap<ContactFlow>,
     pub(crate) pairing: IfHeap<Pairing>,
-    /// What a relay has said of the way to it, and when. Spec CAR-25.
     #[cfg(feature = "open")]
-    pub(crate) slow_hop: Option<(crate::egress::Speed, Instant)>,
+    pub(crate) slow_hop: Option<crate::open::spare::SlowHop>,
 }
 
 /// The progress towards a direct link.

@@ -11,15 +11,13 @@ use crate::egress::{HAS_SPARE_LINKS, Link, LinkJob, LinkRef, Speed};
 use crate::error::DropReason;
 use crate::identity::{Keys, PublicKey};
 use crate::open::ring::find_shortcut;
-use crate::open::spare::Standing;
+use crate::open::spare::{Figures, SlowHop};
 #[cfg(feature = "hybrid")]
 use crate::session::ContactRef;
 use crate::time::Span;
 use crate::wire::open::Slow;
 use crate::wire::{Handle, Reference};
 
-/// The most SLOW frames that are passed on for one link in a minute. Spec CAR-25.
-const REPORTS_PER_MINUTE: u32 = 600;
 /// A relay's word delays no message for longer than this. Spec CAR-25.
 const LONGEST_REPORTED_WAIT: Span = Span::from_secs(1_800);
 /// About what an exchange of keys sends in one direction, with repairs.
@@ -30,16 +28,18 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
     /// Updates the figures of a spare link, or keeps them for the link that comes up next.
     pub(crate) fn describe_spare(&mut self, spare: SpareLink) -> Step {
         self.cx.own.has_met_slow_link = true;
-        match self.cx.out.find(spare.link) {
-            Some(at) => self.cx.out.link_mut(at).map(|link| make_spare(link, spare)),
-            None => self.cx.own.next_spare.replace(spare).map(drop),
-        };
+        let figures = Figures::of(spare);
+        let at = self.cx.out.find(spare.link);
+        match at.and_then(|at| self.cx.out.link_mut(at)) {
+            Some(link) => figures.apply_to(link),
+            None => self.cx.own.next_spare = Some(figures),
+        }
         Ok(None)
     }
 
     pub(crate) fn mark_if_spare(&mut self, link: &mut Link) {
-        if let Some(spare) = self.cx.own.next_spare.take_if(|it| it.link == link.id) {
-            make_spare(link, spare);
+        if let Some(figures) = self.cx.own.next_spare.take_if(|it| it.link == link.id) {
+            figures.apply_to(link);
         }
     }
 
@@ -69,7 +69,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             let to = message.contact;
             let contact = self.session.contacts.get_mut(to);
             let contact = contact.filter(|_| message.link() == Some(at));
-            contact.ok_or(DropReason::ReceiptUnknown)?.slow_hop = Some((speed, now));
+            contact.ok_or(DropReason::ReceiptUnknown)?.slow_hop = Some(SlowHop::new(speed, now));
             self.cx.own.has_met_slow_link = true;
             #[cfg(feature = "hybrid")]
             self.update_exchange_slack(to);
@@ -77,11 +77,12 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         }
         let entry = self.routing.returning_mut(slow.reference);
         let entry = entry.filter(|entry| entry.to == Some(at));
-        let back = entry.ok_or(DropReason::ReceiptUnknown)?.from;
-        let link = self.cx.out.link_mut(at).ok_or(DropReason::UnknownLink)?;
-        if !link.open.spare.reports.take(now, REPORTS_PER_MINUTE) {
+        let entry = entry.ok_or(DropReason::ReceiptUnknown)?;
+        if u32::from(entry.slows) >= entry.attempts.count_ones() {
             return Err(DropReason::RateLimited.into());
         }
+        entry.slows += 1;
+        let back = entry.from;
         self.send_slow(back, slow.reference, speed);
         Ok(None)
     }
@@ -89,7 +90,9 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
     /// A proof may show that the way is no longer slow, or that a better one is worth a search. Spec CAR-23, CAR-26.
     pub(crate) fn review_slow_way(&mut self, settled: &Settled, over: Option<LinkRef>) {
         if let Some(contact) = self.session.contacts.get_mut(settled.contact) {
-            contact.slow_hop.take_if(|(_, at)| *at < settled.accepted);
+            contact
+                .slow_hop
+                .take_if(|hop| hop.told() < settled.accepted);
         }
         if over.is_some_and(|at| self.cx.out.link_is(at, Link::is_spare)) {
             find_shortcut(self, settled.contact.handle, 1);
@@ -99,10 +102,13 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
     /// How much longer a message may be on a slow hop of which a relay has told. Spec CAR-25.
     pub(crate) fn time_left_on_slow_hop(&self, idx: Idx) -> Option<Span> {
         let message = self.delivery.outbox.get(idx).filter(|_| HAS_SPARE_LINKS)?;
-        let (speed, told) = self.session.contacts.get(message.contact)?.slow_hop?;
-        let wait = speed.patience_behind_queue(message.envelope.len()).times(2);
+        let hop = self.session.contacts.get(message.contact)?.slow_hop?;
+        let wait = hop
+            .speed
+            .patience_behind_queue(message.envelope.len())
+            .times(2);
         let latest = message.accepted.plus(LONGEST_REPORTED_WAIT);
-        let until = told.plus(wait).min(latest);
+        let until = hop.told().plus(wait).min(latest);
         (self.cx.now < until).then(|| until.since(self.cx.now))
     }
 
@@ -123,7 +129,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
     pub(crate) fn slow_way(&self, to: &PublicKey) -> Option<SlowWay> {
         let contacts = &self.session.contacts;
         let far = contacts.find(to).and_then(|at| contacts.get(at)?.slow_hop);
-        let far = far.map(|(speed, _)| speed.to_way(None));
+        let far = far.map(|hop| hop.speed.to_way(None));
         let own = self.likely_first_hop(to.handle());
         let own = own.and_then(|link| Some(link.speed?.to_way(Some(link.id))));
         let (Some(own), Some(far)) = (own, far) else {
@@ -175,13 +181,4 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             Some(_) | None => Span::ZERO,
         }
     }
-}
-
-fn make_spare(link: &mut Link, spare: SpareLink) {
-    link.speed = Some(Speed::new(spare.bytes_per_second, spare.round_trip));
-    link.open.spare.standing = if spare.is_metered {
-        Standing::Metered
-    } else {
-        Standing::Spare
-    };
 }

@@ -20,6 +20,8 @@ fn back(reference: u8, from: u32) -> Return {
         proofs: 0,
         nacks: 0,
         answers: 0,
+        #[cfg(feature = "open")]
+        slows: 0,
         passed: false,
     }
 }
