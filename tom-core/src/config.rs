@@ -224,6 +224,14 @@ pub struct Settings {
     /// Spec LNK-32.
     #[cfg(feature = "open")]
     pub tell_seen: bool,
+    /// Whether a node of the open network helps strangers to reach nodes outside it: it announces those that are linked
+    /// to it, and follows the announcements of others. Default: no. Spec: guests.
+    #[cfg(feature = "open")]
+    pub guests: bool,
+    /// Whether the node asks its neighbours not to announce it as their guest, and announces no guests of its own.
+    /// Default: no. Spec GST-5.
+    #[cfg(feature = "open")]
+    pub unlisted: bool,
     /// The settings for hole punching. The driver must carry [`Check`](crate::api::Check)s, so it is off by default.
     #[cfg(feature = "open")]
     pub traversal: Option<TraversalSettings>,
@@ -272,6 +280,10 @@ impl Default for Settings {
             #[cfg(feature = "open")]
             tell_seen: true,
             #[cfg(feature = "open")]
+            guests: false,
+            #[cfg(feature = "open")]
+            unlisted: false,
+            #[cfg(feature = "open")]
             traversal: None,
             #[cfg(feature = "hybrid")]
             hybrid: None,
@@ -306,6 +318,8 @@ impl Settings {
         #[cfg(feature = "hybrid")] pairs: u32,
         #[cfg(feature = "open")] open: Option<NetworkSettings>,
         #[cfg(feature = "open")] tell_seen: bool,
+        #[cfg(feature = "open")] guests: bool,
+        #[cfg(feature = "open")] unlisted: bool,
         #[cfg(feature = "open")] traversal: Option<TraversalSettings>,
         #[cfg(feature = "hybrid")] hybrid: Option<Policy>,
     }

@@ -48,10 +48,25 @@ pub(crate) fn encode_hello(cx: &Context<'_>, features: u32, space: &mut [u8]) ->
         Profile::Relay => WireProfile::RELAY,
         Profile::Full => WireProfile::FULL,
     };
-    emit(
-        &Frame::Hello(Hello::new(profile, cx.own.max_frame, unix, features)),
-        space,
-    )
+    let hello = Frame::Hello(Hello::new(profile, cx.own.max_frame, unix, features));
+    #[cfg(all(feature = "open", not(target_family = "wasm")))]
+    if cx.config.unlisted {
+        return emit_unlisted(&hello, space);
+    }
+    emit(&hello, space)
+}
+
+/// Writes a HELLO and UNLISTED together, so that the second cannot be lost alone. Spec GST-5.
+#[cfg(all(feature = "open", not(target_family = "wasm")))]
+fn emit_unlisted(hello: &Frame<'_>, space: &mut [u8]) -> Encoded {
+    let Ok(len) = hello.emit(space) else {
+        return Encoded::NoRoom;
+    };
+    let Some(unlisted) = space.get_mut(len..).and_then(<[u8]>::first_chunk_mut) else {
+        return Encoded::NoRoom;
+    };
+    *unlisted = [crate::wire::open::UNLISTED, 0, 0];
+    Encoded::Done(len + unlisted.len())
 }
 
 /// Tells a neighbour the address it is seen at.

@@ -12,6 +12,9 @@ pub(crate) mod compat_0_1;
 pub(crate) mod custody;
 pub(crate) mod encounters;
 pub(crate) mod gossip;
+// A tab is neither a gateway nor a keeper.
+#[cfg(not(target_family = "wasm"))]
+pub(crate) mod guests;
 #[cfg(feature = "hybrid")]
 pub(crate) mod hybrid;
 pub(crate) mod neighbours;
@@ -62,6 +65,8 @@ pub(crate) struct PerLink {
     pub(crate) mail: neighbours::MailBudget,
     pub(crate) traversal: traversal::LinkState,
     pub(crate) encounter: encounters::Encounter,
+    #[cfg(not(target_family = "wasm"))]
+    pub(crate) guests: guests::LinkState,
     pub(crate) clocks: clocks::LinkState,
     pub(crate) twin: twins::Twin,
     pub(crate) spare: spare::LinkState,

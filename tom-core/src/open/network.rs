@@ -137,9 +137,13 @@ macro_rules! network {
         }
     };
 }
-#[cfg(feature = "hybrid")]
+#[cfg(all(feature = "hybrid", not(target_family = "wasm")))]
+super::concerns!(network, hybrid: Pairs, guests: Guests);
+#[cfg(all(not(feature = "hybrid"), not(target_family = "wasm")))]
+super::concerns!(network, guests: Guests);
+#[cfg(all(feature = "hybrid", target_family = "wasm"))]
 super::concerns!(network, hybrid: Pairs);
-#[cfg(not(feature = "hybrid"))]
+#[cfg(all(not(feature = "hybrid"), target_family = "wasm"))]
 super::concerns!(network);
 
 /// Whether no type is declared twice, or is one of the frames that every node knows.

@@ -26,6 +26,11 @@ pub enum RequestError {
     /// An invite needs an address, and the node advertises none.
     #[error("this node tells nobody where it is; give the invite a HOST:PORT")]
     NoPlace,
+    /// The node has no address, and does not know where its gateway is.
+    #[error(
+        "this node has no IP address, and its gateway has not said where it is; share the bare address, or give the invite the gateway's place as `tab.invalid:1,GATEWAY@HOST:PORT`"
+    )]
+    NoGatewayPlace,
     /// The anchor has the highest version there is, and cannot change.
     #[error(
         "the anchor has no version left, so somebody else may have this key; make a new identity"
@@ -99,7 +104,7 @@ impl RequestError {
             Self::NotConnected(text) | Self::Reset(text) => stream_code(text),
             Self::Refused(refusal) => refusal_code(*refusal),
             Self::TooManyPeers => Code::Limit,
-            Self::NoPlace => Code::NoPlace,
+            Self::NoPlace | Self::NoGatewayPlace => Code::NoPlace,
             Self::LastAnchor => Code::LastAnchor,
             Self::NotSigned => Code::AwaitsDisk,
             Self::OutboxFull { .. } => Code::OutboxFull,

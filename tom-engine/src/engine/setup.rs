@@ -75,6 +75,7 @@ impl Setup {
         let traversal = TraversalSettings::default().search(false);
         let settings = Settings::default()
             .open(Some(NetworkSettings::default().ample_custody()))
+            .guests(true)
             .traversal(Some(traversal))
             .hybrid(Some(Policy::Prefer));
         let mut config = Config {
@@ -174,7 +175,8 @@ impl Setup {
             Heap::with_capacities(self.capacities)
         };
         // No driver can tell whether an image of its disk was put back. Spec HRD-14.
-        let settings = self.settings.resumes_sessions(false);
+        let mut settings = self.settings.resumes_sessions(false);
+        settings.unlisted |= self.config.transport.is_some_and(|it| it.proxied);
         let node = Node::with_settings(tables, keys.clone(), settings, seeds.seed(), now)?;
         Ok(Engine::new(node, keys, self.config, &seeds.seed(), now))
     }

@@ -8,6 +8,7 @@ use tom_core::identity::{Keys, PublicKey};
 use tom_core::report::NatKind;
 
 use super::MAX_NAME;
+use super::gateways::HAS_GATEWAYS;
 use super::peer::TICKET_PLACE;
 use crate::address::AddressKind;
 use crate::api::{RequestError, reply, request, wrong_name};
@@ -16,7 +17,7 @@ use crate::links::Network;
 use crate::{Invite, Link, Peer};
 
 /// Each relay makes an invite 85 characters longer.
-const MAX_RELAYS: usize = 2;
+pub(super) const MAX_RELAYS: usize = 2;
 
 /// What only the driver knows about this machine.
 #[derive(Debug, Default)]
@@ -67,13 +68,19 @@ impl<K: Keys> Network<K> {
         let useful = candidates.filter(|addr| only_loopback || !addr.ip().is_loopback());
         let mut places = self.own_places.hosts.clone();
         places.extend(useful.map(|addr| self.own_places.stable(*addr).to_string()));
+        if HAS_GATEWAYS && places.is_empty() {
+            return self.behind_gateways(base);
+        }
         let mut peer = Peer::parse(&format!("{}@{}", base.address(), places.join(","))).ok()?;
         let is_open = is_open(&peer);
         if !is_open && let Some(outside) = self.forwarded_port(base) {
             peer.place += &format!(",{outside}");
         }
         if !is_open || self.own_places.invites_tabs {
-            let relays = self.relays(base, is_tab(&peer));
+            let mut relays = self.relays(base, is_tab(&peer));
+            if HAS_GATEWAYS {
+                self.add_public_gateways(base, &mut relays);
+            }
             peer.place
                 .extend(relays.iter().map(|relay| format!(",{relay}")));
         }
@@ -146,7 +153,7 @@ impl<K: Keys> Network<K> {
         ticket: Option<PublicKey>,
     ) -> Result<reply::Invite, RequestError> {
         let mut peer = if request.at.is_empty() {
-            self.own_peer(base).ok_or(RequestError::NoPlace)?
+            self.own_peer(base).ok_or_else(|| self.why_no_place())?
         } else {
             let text = format!("{}@{}", base.address(), request.at.join(","));
             Peer::parse(&text).map_err(RequestError::input)?

@@ -1,5 +1,6 @@
 //! Invites: URIs with everything needed to reach somebody for the first time. Spec: invites.
 
+mod gateways;
 mod make;
 mod peer;
 

@@ -2,6 +2,7 @@
 
 mod above;
 mod beside_a_transport;
+mod guests;
 mod joining;
 mod long_messages;
 mod mail;

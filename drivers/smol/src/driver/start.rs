@@ -126,7 +126,9 @@ fn engine(
         .max_envelope(options.engine.max_envelope.min(longest))
         .traversal(traversal(options, socket.local()))
         .hybrid(options.engine.hybrid.or(setup.settings.hybrid))
+        .guests(true)
         .durable(false);
+    setup.settings.unlisted |= options.advertise.as_ref().is_some_and(Vec::is_empty);
     setup.capacities = options.limits.scratch(options.limits.scratch.min(longest));
     setup.config.noise = Some(links);
     setup.config.fragments = options.long_messages;

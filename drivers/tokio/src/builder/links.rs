@@ -150,6 +150,16 @@ mod tests {
     }
 
     #[test]
+    fn a_private_node_is_unlisted() {
+        let is_unlisted = |builder: Builder| builder.into_setup().unwrap().settings.unlisted;
+        let proxy = "socks5h://127.0.0.1:9".parse().ok();
+        assert!(is_unlisted(Builder::default().proxy(proxy)));
+        assert!(is_unlisted(Builder::default().contacts_only(true)));
+        assert!(is_unlisted(Builder::default().advertise(Vec::new())));
+        assert!(!is_unlisted(Builder::default()));
+    }
+
+    #[test]
     fn a_strict_node_has_no_early_data() {
         assert!(Builder::default().link_options().early_data);
         let strict = Builder::default().connectivity(Connectivity::default().strict(true));

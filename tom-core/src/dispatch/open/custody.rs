@@ -120,6 +120,11 @@ impl<'a, K: Keys, C: Suite> custody::Host<'a> for World<'a, K, C> {
         left
     }
 
+    #[cfg(not(target_family = "wasm"))]
+    fn gateway_of(&mut self, dst: crate::wire::Handle, turn: u32) -> Option<LinkRef> {
+        self.mail_to_guest(dst, turn)
+    }
+
     fn remember_own(&mut self, id: MessageId, Proof { reference, secret }: Proof) -> bool {
         let Some(Found::Live(idx)) = self.delivery.find_id(id) else {
             return false;
@@ -141,6 +146,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             Proven::Before => return Ok(true),
             Proven::Held { place, dst, own } => (place, dst, own),
         };
+        #[cfg(not(target_family = "wasm"))]
+        self.prove_pointer(dst, link);
         // This may be our own message, whose proof entry was evicted.
         if let Some(Found::Live(live)) = own.and_then(|id| self.delivery.find_id(id))
             && let Some(settled) = self.delivery.settle(live, self.cx.now)

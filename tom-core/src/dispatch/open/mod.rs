@@ -4,6 +4,8 @@ mod accounts;
 mod clock;
 mod custody;
 mod encounters;
+#[cfg(not(target_family = "wasm"))]
+mod guests;
 #[cfg(feature = "hybrid")]
 mod hybrid;
 mod notices;

@@ -118,8 +118,12 @@ impl<'a, K: Keys, C: Suite> overlay::Host<'a> for World<'a, K, C> {
                 return Ok(None);
             }
         }
-        let kind = frame.first().copied().and_then(CustodyFrameType::from_code);
         let body = frame.get(FRAME_HEAD_LEN..).unwrap_or_default();
+        #[cfg(not(target_family = "wasm"))]
+        if frame.first() == Some(&crate::wire::open::GUEST) {
+            return crate::open::guests::on_frame(self, via, body);
+        }
+        let kind = frame.first().copied().and_then(CustodyFrameType::from_code);
         kind.and_then(|kind| self.custody_frame(via, kind, body))
             .ok_or(DropReason::UnknownFrame)?
     }

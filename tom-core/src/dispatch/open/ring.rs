@@ -110,6 +110,10 @@ impl<K: Keys, C: Suite> Relaying for World<'_, K, C> {
         let message = self.delivery.outbox.get(idx)?;
         let reference = message.reference;
         let taken_by = message.taken_by();
+        #[cfg(not(target_family = "wasm"))]
+        if let Some(to) = self.message_to_guest(query) {
+            return Some(to);
+        }
         ring::route_own(self, reference, query, taken_by)
     }
 
@@ -118,12 +122,15 @@ impl<K: Keys, C: Suite> Relaying for World<'_, K, C> {
         if self.cx.config.open.is_none() {
             return RouteHint::None;
         }
-        let hint = ring::route_copy(self, arrival, query).or_else(|| {
-            match self.routing.choose(&self.cx.out, self.cx.now, query) {
+        let hint = ring::route_copy(self, arrival, query);
+        #[cfg(not(target_family = "wasm"))]
+        let hint = self.copy_to_guest(query, hint);
+        let hint = hint.or_else(
+            || match self.routing.choose(&self.cx.out, self.cx.now, query) {
                 Choice::Over(to) => Some(RouteHint::Over(to)),
                 Choice::Probe | Choice::Nowhere => None,
-            }
-        });
+            },
+        );
         if let Some(RouteHint::Over(to)) = hint {
             let head = &arrival.head;
             if self
@@ -185,6 +192,8 @@ impl<K: Keys, C: Suite> Relaying for World<'_, K, C> {
     }
 
     fn proven_over_relay(&mut self, settled: &Settled, at: LinkRef) -> bool {
+        #[cfg(not(target_family = "wasm"))]
+        self.prove_pointer(settled.contact.handle, at);
         if self.credit_proof(settled, at).is_some()
             && let Some(mut accounts) = self.open.accounts()
         {

@@ -13,7 +13,7 @@ use crate::open::ring::{self, Via};
 use crate::routing;
 use crate::timer::{Deadlines, Timer};
 use crate::wire::open::CustodyFrameType;
-use crate::wire::{MessageId, Proof};
+use crate::wire::{Handle, MessageId, Proof};
 
 /// Custody's tables and those it borrows.
 pub(crate) type Borrowed<'t, 'a> = (
@@ -31,6 +31,10 @@ pub(crate) trait Host<'a>: ring::Host<'a> + Lend<'a, Store> {
     fn custody_frame(&mut self, via: Via, kind: CustodyFrameType, body: &[u8]) -> Option<Step>;
     /// Deposits the messages of the outbox that are due, at most `seals`. Returns what is left of `seals`.
     fn deposit_due(&mut self, seals: u32) -> u32;
+    /// The link towards a recipient that may be a guest, in its place's turn with this number. Spec GST-9.
+    fn gateway_of(&mut self, _dst: Handle, _turn: u32) -> Option<LinkRef> {
+        None
+    }
     /// A deposited envelope was read back, and can prove its message. False: the message is settled.
     fn remember_own(&mut self, id: MessageId, proof: Proof) -> bool;
 }

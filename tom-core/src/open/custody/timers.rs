@@ -9,6 +9,7 @@ use super::{Custody, recall};
 use crate::bounded::Idx;
 use crate::config::MAX_LIFE;
 use crate::context::{Context, WORK};
+use crate::egress::LinkRef;
 use crate::open::ring;
 use crate::policy::backoff;
 use crate::time::Span;
@@ -56,6 +57,7 @@ pub(super) fn run_timers<'a>(host: &mut impl Host<'a>) {
 /// A place's turn: it is handed over if its recipient is in sight, and its other holders are asked.
 /// Spec CUS-7, CUS-9.
 fn turn<'a>(host: &mut impl Host<'a>, idx: Idx) -> Option<()> {
+    let gateway = gateway_for(host, idx);
     let (mut custody, cx, routing, mut ring) = host.custody()?;
     custody.turns.clear(idx);
     let place = custody.places.get_mut(idx)?;
@@ -71,6 +73,7 @@ fn turn<'a>(host: &mut impl Host<'a>, idx: Idx) -> Option<()> {
     let here = routing.linked_to(cx, dst);
     let route = here
         .or_else(|| ring.sight().naming(cx, dst))
+        .or(gateway)
         .or_else(|| routing.known_hop(cx, dst));
     let handing = route.filter(|_| holds).map(|at| {
         ring.expect_answer(cx, at);
@@ -92,6 +95,17 @@ fn turn<'a>(host: &mut impl Host<'a>, idx: Idx) -> Option<()> {
         ring::find_shortcut(host, dst, 2);
     }
     Some(())
+}
+
+/// The link to the gateway of a place's recipient, if it is a guest. A gateway without a link is dialled.
+fn gateway_for<'a>(host: &mut impl Host<'a>, idx: Idx) -> Option<LinkRef> {
+    if cfg!(target_family = "wasm") {
+        return None;
+    }
+    let (custody, ..) = host.custody()?;
+    let place = custody.places.get(idx).filter(|place| place.is_holder())?;
+    let (dst, turn) = (place.dst, place.turns);
+    host.gateway_of(dst, turn)
 }
 
 impl Custody<'_> {

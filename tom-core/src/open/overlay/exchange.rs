@@ -25,7 +25,7 @@ const FEW_STRANGERS: u64 = 32;
 const NEWCOMER: Span = Span::from_secs(60);
 
 /// Stores a peer record that came over a link. `None`: it is known, ours or of no use. Spec OVL-6.
-pub(super) fn learn<'a, H: Host<'a>>(
+pub(crate) fn learn<'a, H: Host<'a>>(
     host: &mut H,
     at: LinkRef,
     peer_record: &Beat<'_>,

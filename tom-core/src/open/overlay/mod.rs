@@ -12,6 +12,8 @@ mod publish;
 mod requests;
 
 pub(crate) use concern::Host;
+#[cfg(not(target_family = "wasm"))]
+pub(crate) use exchange::learn;
 pub(crate) use links::on_hello;
 
 use crate::config::{NetworkSettings, Settings};

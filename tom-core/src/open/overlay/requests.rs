@@ -29,6 +29,15 @@ fn split(frame: &[u8]) -> (u8, &[u8]) {
     )
 }
 
+/// Whether a link that brings no answer to this request is silent. Spec RNG-31.
+fn is_always_answered(ftype: u8) -> bool {
+    #[cfg(not(target_family = "wasm"))]
+    if ftype == crate::wire::open::GUEST {
+        return false;
+    }
+    ftype != OpenFrameType::Keep.code() && audit_type(ftype).is_none()
+}
+
 /// Spec RNG-24.
 pub(super) fn on_route<'a>(
     host: &mut impl Host<'a>,
@@ -66,7 +75,7 @@ pub(super) fn on_route<'a>(
     let direct = direct.filter(|to| *to != at && cx.out.link_is(*to, |link| link.routes()));
     if goes_on && let Some(to) = direct.or_else(|| ring.sight().next_hop(cx, aim)) {
         ring.requests.note(cx, nonce, Requester::Link(at), to);
-        if ftype != OpenFrameType::Keep.code() && audit_type(ftype).is_none() {
+        if is_always_answered(ftype) {
             ring.expect_answer(cx, to);
         }
         let head = RouteHead::new(nonce, hop - 1, target);
@@ -141,7 +150,7 @@ pub(super) fn on_reply<'a>(
                 .push_control(asker, OverlayJob::Found { nonce, handle });
             learn_found(host, at, ftype, body)?;
         }
-        Requester::Mail => {
+        Requester::Mail | Requester::Guest => {
             return host.mail(Via::Reply(at, Handle(head.point.to_be_bytes())), frame);
         }
         Requester::Notice => return Err(DropReason::ReachUnknown.into()),

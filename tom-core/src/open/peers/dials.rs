@@ -68,6 +68,12 @@ impl Peers<'_> {
         self.dials.find(&handle.0).is_some()
     }
 
+    /// Whether there is room for a dial that a stranger's word has caused. Spec GST-10.
+    #[cfg(not(target_family = "wasm"))]
+    pub(crate) fn has_spare_dials(&self) -> bool {
+        self.dials.len() < self.dials.capacity() / 2
+    }
+
     /// Dials a node by its peer record, unless there is a link or a dial already. `reach` is a
     /// destination that it relays to. Returns `false` if no dial is under way.
     pub(crate) fn dial_peer(

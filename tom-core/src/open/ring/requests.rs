@@ -25,6 +25,12 @@ pub(crate) enum Requester {
     Members(u32),
     /// Custody.
     Mail,
+    /// A gateway, whose announcement has a reply only if it is refused.
+    #[cfg_attr(
+        target_family = "wasm",
+        expect(dead_code, reason = "a tab has no guests")
+    )]
+    Guest,
     /// Nobody: the request has no reply.
     Notice,
 }
@@ -38,6 +44,7 @@ impl Requester {
             | Self::Find(..)
             | Self::Members(_)
             | Self::Mail
+            | Self::Guest
             | Self::Notice => None,
         }
     }
@@ -99,7 +106,7 @@ impl Ring<'_> {
         frame: &[u8],
     ) -> bool {
         let nonce = self.draw_nonce();
-        if origin != Requester::Notice {
+        if !matches!(origin, Requester::Notice | Requester::Guest) {
             self.expect_answer(cx, to);
         }
         self.requests.note(cx, nonce, origin, to);

@@ -1,7 +1,8 @@
 //! The frames and peer records of the open network. Spec: overlay.
 //!
 //! Their frame types start at 11. Those of the broadcast tree start at 17, those of custody
-//! at 21, those of the ring at 24, those of accounts, presence and audits at 29, and those of encounters at 34.
+//! at 21, those of the ring at 24, those of accounts, presence and audits at 29, those of encounters at 34,
+//! and those of guests at 38.
 //! A node outside the open network skips them like any unknown frame, so [`super::Frame`]
 //! does not include them.
 
@@ -11,6 +12,8 @@ mod custody;
 mod encounters;
 mod frame;
 mod gossip;
+#[cfg(not(target_family = "wasm"))]
+mod guests;
 mod position;
 mod ring;
 mod roles;
@@ -35,6 +38,8 @@ pub use frame::{Attachment, Beats, FoundWriter, MAX_BEATS, OpenFrame, OpenFrameT
 pub use gossip::{
     GossipFrame, GossipFrameType, GossipId, HaveWriter, Haves, MAX_GOSSIP, MAX_HAVES,
 };
+#[cfg(not(target_family = "wasm"))]
+pub(crate) use guests::{GUEST, GuestFrame, UNLISTED};
 pub(crate) use position::deciding_block;
 pub use position::{address_block, position_of};
 pub use ring::{

@@ -1,0 +1,72 @@
+//! Guests: nodes outside the open network, which strangers reach through their gateways. Spec: guests.
+//!
+//! A gateway announces each guest to the member nearest to its handle. That member, the *keeper*, stores a *pointer*
+//! to the gateway, and follows it when an envelope for the guest has nowhere else to go.
+
+mod announce;
+mod concern;
+mod follow;
+mod pointers;
+#[cfg(test)]
+mod tests;
+
+pub(crate) use announce::LinkState;
+pub(crate) use concern::{Borrowed, Host, on_frame};
+pub(crate) use follow::{Way, is_pointers_turn};
+
+use crate::config::Settings;
+use crate::open::maker::Maker;
+use crate::policy::FixedBucket;
+use crate::report::TableUsage;
+use crate::time::Instant;
+use pointers::{Entrances, Pointer};
+
+/// The most pointers that a keeper stores.
+const POINTERS: u32 = 1_024;
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct State {
+    /// When guests and pointers are next looked at. `None` while there are none.
+    due: Option<Instant>,
+    /// The budget of announcements.
+    announcements: FixedBucket<16>,
+    /// The ways to this node that its guests' keepers were told.
+    announced: Entrances,
+    /// Counts up, so that pointers take turns.
+    turns: u64,
+    /// Sorts address blocks into groups that nobody else can predict.
+    salt: u64,
+}
+
+impl State {
+    fn plan(&mut self, at: Instant) {
+        self.due = Some(self.due.map_or(at, |due| due.min(at)));
+    }
+
+    const fn next_turn(&mut self) -> u64 {
+        self.turns = self.turns.saturating_add(1);
+        self.turns
+    }
+}
+
+store! {
+    struct Guests { pointers: Table<Pointer> }
+    state: State;
+}
+
+impl Store {
+    pub(crate) fn join(settings: &Settings, mut make: Maker, _: Instant) -> Option<Self> {
+        settings.open.filter(|_| settings.guests)?;
+        Some(Self {
+            pointers: make.lazily().scaled_table(POINTERS),
+            state: State {
+                salt: make.rng.next_u64(),
+                ..State::default()
+            },
+        })
+    }
+
+    pub(crate) fn usage(&self) -> [TableUsage; 0] {
+        []
+    }
+}
