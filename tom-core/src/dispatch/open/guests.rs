@@ -36,7 +36,7 @@ impl<'a, K: Keys, C: Suite> guests::Host<'a> for World<'a, K, C> {
 }
 
 impl<K: Keys, C: Suite> World<'_, K, C> {
-    /// Replaces the ring's hint for a copy whose way ends here. Spec GST-9.
+    /// Replaces the ring's hint for a copy whose way ends here, or leads to a neighbour that lists a guest. Spec GST-9.
     #[inline]
     pub(super) fn copy_to_guest(
         &mut self,
@@ -44,7 +44,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         hint: Option<RouteHint>,
     ) -> Option<RouteHint> {
         let applies = match hint {
-            Some(RouteHint::Over(_)) => false,
+            Some(RouteHint::Over(to)) => self.is_guest_listed_by(to, query.dst),
             Some(RouteHint::Hold) => true,
             Some(RouteHint::None) | None => is_pointers_turn(query.attempt.into()),
         };
@@ -78,7 +78,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             dst,
             from: None,
             last: None,
-            attempt: 0,
+            attempt: u8::from(turn % 2 == 1),
             frame: FRAME_FLOOR as usize,
             asked: true,
         };
@@ -90,6 +90,17 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         if let Some(mut guests) = self.open.guests() {
             guests.on_proof(&self.cx, dst, at);
         }
+    }
+
+    #[inline]
+    fn is_guest_listed_by(&mut self, at: LinkRef, dst: Handle) -> bool {
+        self.open
+            .guests()
+            .is_some_and(|guests| guests.points_to(dst))
+            && self
+                .open
+                .ring()
+                .is_some_and(|ring| ring.neighbours.is_named_by(at, dst))
     }
 
     fn follow_pointer(&mut self, query: RouteQuery) -> Option<Way> {

@@ -72,8 +72,8 @@ fn turn<'a>(host: &mut impl Host<'a>, idx: Idx) -> Option<()> {
     custody.turns.set(idx, cx.now.plus(ring.jitter(wait)));
     let here = routing.linked_to(cx, dst);
     let route = here
-        .or_else(|| ring.sight().naming(cx, dst))
         .or(gateway)
+        .or_else(|| ring.sight().naming(cx, dst))
         .or_else(|| routing.known_hop(cx, dst));
     let handing = route.filter(|_| holds).map(|at| {
         ring.expect_answer(cx, at);

@@ -6,7 +6,7 @@ use super::pointers::{Claim, entrances_of};
 use super::{Guests, Store};
 use crate::concern::{Concern, Inputs};
 use crate::context::{Context, Step};
-use crate::egress::LinkRef;
+use crate::egress::{Link, LinkRef};
 use crate::entropy::Drbg;
 use crate::error::DropReason;
 use crate::identity::PublicKey;
@@ -84,7 +84,7 @@ impl<'a, H: Host<'a>> Inputs<H> for Store {
     fn on_clock_heard(host: &mut H, at: LinkRef, hello: &Hello) {
         if let Some((guests, cx, ..)) = host.guests()
             && is_gateway(cx)
-            && (hello.features & TAKES_PART == 0 || cx.out.link_is(at, |it| it.speed.is_some()))
+            && (hello.features & TAKES_PART == 0 || cx.out.link_is(at, Link::is_spare))
         {
             guests.state.plan(cx.now.plus(SOON));
         }

@@ -101,10 +101,11 @@ impl Guests<'_> {
         query: RouteQuery,
     ) -> Option<Way> {
         let guest = query.dst;
-        if !self.points_to(guest)
-            || routing.linked_to(cx, guest).is_some()
-            || ring.sight().naming(cx, guest).is_some()
-        {
+        if !self.points_to(guest) || routing.linked_to(cx, guest).is_some() {
+            return None;
+        }
+        // Any neighbour can list a guest, so a list comes first but does not get every try.
+        if query.attempt.is_multiple_of(2) && ring.sight().naming(cx, guest).is_some() {
             return None;
         }
         let has_just_failed = |at: &LinkRef| Some(at.id) == query.last;

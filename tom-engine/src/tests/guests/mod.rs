@@ -180,7 +180,7 @@ fn false_gateways_with_many_keys_take_over_no_address() {
     world.run_secs(20);
 
     let waiting = write_to(&mut world, 24, &[offline]);
-    assert_eq!(reached(&mut world, 24, &[guest, member, guest], 60), 3);
+    assert_eq!(reached(&mut world, 24, &[guest, member, guest], 300), 3);
     world.run_secs(30);
     assert!(liars.iter().any(|liar| world.hosts[*liar].swallowed > 0));
     assert_eq!(world.count_proven(&waiting), 0);
