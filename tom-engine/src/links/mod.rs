@@ -25,7 +25,7 @@ use tom_core::time::{Instant, Span};
 use crate::base::Base;
 use crate::carrier::is_carried;
 use crate::sorted::SortedMap;
-use crate::{Output, Peer, Transmit};
+use crate::{Output, Transmit};
 use cut_off::CutOff;
 pub(crate) use dial::{Purpose, announce_dial};
 use early::EarlyLink;
@@ -64,8 +64,6 @@ pub struct Link {
     pub max_frame: u32,
     /// When the link came up. The engine sets this.
     pub since: Instant,
-    /// The peer with all ways to it, if it has told them over a link without an address.
-    pub(crate) place: Option<Peer>,
     /// Datagrams that found no room. The core gives no more until there is.
     refused: Vec<Transmit>,
     keep_alive: Option<Span>,
@@ -93,7 +91,6 @@ impl Link {
             mtu,
             max_frame: MAX_FRAME,
             since: Instant::ZERO,
-            place: None,
             refused: Vec::new(),
             keep_alive: None,
             window: None,
