@@ -104,6 +104,13 @@ impl<K: Keys> Network<K> {
         self.candidates.as_deref().unwrap_or_default()
     }
 
+    /// A link without an IP address does not show that strangers can dial this node's addresses. Spec GST-11.
+    pub(crate) fn discount_dial(&self, base: &mut Base<K>, peer: &tom_core::identity::PublicKey) {
+        if !cfg!(target_family = "wasm") && !self.candidates().is_empty() {
+            super::announce_dial(base, peer);
+        }
+    }
+
     /// Whether an address that another node has named is safe to dial.
     pub(crate) fn may_dial(&self, addr: SocketAddr) -> bool {
         if self.is_proxied {

@@ -17,6 +17,7 @@ impl<K: Keys> Network<K> {
         peer: PublicKey,
         up: Input<'_>,
     ) {
+        self.discount_dial(base, &peer);
         let has_ip = self.links.has(&peer) || self.links.is_early(&peer);
         if has_ip || !matches!(base.feed(up), Verdict::Accepted(_)) {
             return self.close(base, link);

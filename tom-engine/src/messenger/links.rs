@@ -99,6 +99,9 @@ impl<K: Keys> Messenger<K> {
         if self.network.is_kept(&link.peer) || self.progress_with(&link.peer).is_some() {
             announce_dial(&mut self.base, &link.peer);
         }
+        if !link.has_address() {
+            self.network.discount_dial(&mut self.base, &link.peer);
+        }
         // A stream shows no UDP address. Spec NLK-38.
         let observed = if link.transport.is_udp() {
             candidate_list(&[link.remote])

@@ -5,10 +5,11 @@ mod world;
 use std::sync::{Arc, Mutex};
 
 use tom_core::api::LinkId;
+use tom_core::time::Span;
 use tom_core::wire::{Handle, MessageId};
 
 use crate::api::{Reply, RequestError, request};
-use crate::{Peer, Setup, Tamperer};
+use crate::{Carrier, Peer, Setup, Tamperer};
 use world::{World, closed, open, wired};
 
 const GATEWAY: usize = 3;
@@ -75,6 +76,21 @@ fn strangers_reach_firmware_and_radio_guests() {
         guests.push(guest);
     }
     world.run_secs(60);
+    assert_eq!(reached(&mut world, 40, &guests, 60), 8);
+}
+
+#[test]
+fn strangers_reach_open_and_closed_nodes_on_slow_carriers() {
+    let mut world = World::with_members(40, 14);
+    let line = Carrier::packets(244).speed(960, Span::from_millis(500));
+    let mut guests = Vec::new();
+    for setup in [wired, closed].repeat(4) {
+        let guest = world.add_host(None);
+        world.start(guest, setup());
+        world.attach(guest, GATEWAY, line);
+        guests.push(guest);
+    }
+    world.run_secs(30);
     assert_eq!(reached(&mut world, 40, &guests, 60), 8);
 }
 

@@ -15,7 +15,7 @@ use tom_core::{Node, Settings};
 use crate::api::{Event, Reply, Request, RequestError};
 use crate::testing::TestEngine;
 use crate::tests::network::Network;
-use crate::{Link, LinkEvent, Output, Peer, Setup};
+use crate::{Carrier, CarrierId, Link, LinkEvent, Output, Peer, Setup};
 
 const UNIX_MS: u64 = 1_800_000_000_000;
 const DELAY: Span = Span::from_millis(20);
@@ -25,6 +25,7 @@ const FIRST_WIRE: u32 = 1 << 20;
 enum Packet {
     Udp(SocketAddr, SocketAddr),
     Wire(usize, LinkId),
+    Carrier(usize, CarrierId),
     Air(usize),
 }
 
@@ -39,6 +40,8 @@ pub(super) struct Host {
     keys: &'static SoftKeys,
     machine: Machine,
     mesh: Option<Box<LargeMesh>>,
+    /// Each with the host and the carrier at its other end.
+    carriers: Vec<(CarrierId, usize, CarrierId)>,
     at: Option<SocketAddr>,
     /// Behind a firewall: the addresses that it has sent to, which alone get in.
     admitted: Option<BTreeSet<SocketAddr>>,
@@ -126,6 +129,7 @@ impl World {
             keys: Box::leak(Box::new(SoftKeys::from_seed(self.rng.array()))),
             machine: Machine::Off,
             mesh: None,
+            carriers: Vec::new(),
             at,
             admitted: None,
             due: None,
@@ -239,6 +243,16 @@ impl World {
         self.drain(gateway);
     }
 
+    pub(super) fn attach(&mut self, guest: usize, gateway: usize, carrier: Carrier) {
+        let now = self.now;
+        let up = self.engine(guest).attach(now, carrier).unwrap();
+        let down = self.engine(gateway).attach(now, carrier).unwrap();
+        self.hosts[guest].carriers.push((up, gateway, down));
+        self.hosts[gateway].carriers.push((down, guest, up));
+        self.drain(guest);
+        self.drain(gateway);
+    }
+
     pub(super) fn unplug(&mut self, host: usize) {
         let cut = self.wires.extract_if(.., |_, ends| ends.contains(&host));
         let now = self.now;
@@ -321,7 +335,7 @@ impl World {
         let now = self.now;
         let to = match *packet {
             Packet::Udp(_, to) => *self.by_address.get(&to)?,
-            Packet::Wire(to, _) | Packet::Air(to) => to,
+            Packet::Wire(to, _) | Packet::Carrier(to, _) | Packet::Air(to) => to,
         };
         let host = &mut self.hosts[to];
         match (packet, &mut host.machine) {
@@ -333,8 +347,11 @@ impl World {
             }
             (Packet::Wire(_, id), Machine::Engine(engine)) => engine.datagram(now, *id, bytes),
             (Packet::Wire(_, id), Machine::Leaf(leaf)) => _ = leaf.datagram(now, *id, bytes),
+            (Packet::Carrier(_, id), Machine::Engine(engine)) => {
+                engine.carrier_input(now, *id, bytes)
+            }
             (Packet::Air(_), _) => _ = host.mesh.as_mut()?.receive(now, host.keys, bytes, 10),
-            (Packet::Udp(..) | Packet::Wire(..), _) => {}
+            (Packet::Udp(..) | Packet::Wire(..) | Packet::Carrier(..), _) => {}
         }
         self.drain(to);
         Some(())
@@ -344,6 +361,7 @@ impl World {
         while self.take_output(host).is_some()
             || self.take_leaf_output(host).is_some()
             || self.take_packets(host).is_some()
+            || self.take_carrier_output(host).is_some()
             || self.serve_radio(host).is_some()
         {}
         let host = &mut self.hosts[host];
@@ -404,6 +422,23 @@ impl World {
         for packet in batch.packets() {
             self.send_udp(host, batch.path.remote, packet);
         }
+        Some(())
+    }
+
+    fn take_carrier_output(&mut self, host: usize) -> Option<()> {
+        let Host {
+            machine, carriers, ..
+        } = &mut self.hosts[host];
+        let Machine::Engine(engine) = machine else {
+            return None;
+        };
+        let mut buf = [0; 255];
+        let (len, packet) = carriers.iter().find_map(|&(id, other, others_id)| {
+            let len = engine.carrier_output(self.now, id, &mut buf)?;
+            Some((len, Packet::Carrier(other, others_id)))
+        })?;
+        self.packets
+            .send(self.now.plus(DELAY), (packet, buf[..len].into()));
         Some(())
     }
 
