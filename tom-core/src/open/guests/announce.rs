@@ -29,6 +29,11 @@ pub(crate) struct LinkState {
     pub(super) is_unlisted: bool,
     /// How often the guest was announced since the gateway's ways changed.
     sent: u8,
+}
+
+/// The rest, once the guest has been announced. Few links need it, so it does not lie in their entries.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Schedule {
     due: Instant,
     /// The keeper that wants to hear it from the gateway itself.
     keeper: Option<Handle>,
@@ -67,6 +72,8 @@ impl Guests<'_> {
         routing: &Router<'_>,
         ring: &mut Ring<'_>,
     ) {
+        let schedules = &mut self.state.schedules;
+        schedules.retain(|link, _| cx.out.find(*link).is_some());
         if !is_gateway(cx) || !cx.out.links.any(is_listed_guest) {
             return;
         }
@@ -77,14 +84,14 @@ impl Guests<'_> {
             return;
         }
         // The budget ends this loop.
-        while let Some((at, due)) = next_guest(cx) {
+        while let Some((at, due)) = self.next_guest(cx) {
             if cx.now < due {
                 return self.state.plan(due);
             }
             if !self.may_announce(cx) {
                 return self.state.plan(cx.now.plus(SOON));
             }
-            announce_guest(cx, routing, ring, at);
+            self.announce_guest(cx, routing, ring, at);
         }
     }
 
@@ -103,11 +110,7 @@ impl Guests<'_> {
             return;
         }
         self.state.announced = entrances;
-        cx.out.links.for_each_mut(|link| {
-            let state = &mut link.open.guests;
-            state.sent = 0;
-            state.due = Instant::ZERO;
-        });
+        cx.out.links.for_each_mut(|link| link.open.guests.sent = 0);
     }
 
     /// Repeats announcements over the links to the keepers that have asked for that. Spec GST-4.
@@ -116,7 +119,13 @@ impl Guests<'_> {
         while let Some(idx) = next {
             next = cx.out.links.after(idx);
             let link = cx.out.links.get(idx).filter(|link| is_listed_guest(link));
-            let Some((guest, Some(keeper))) = link.map(|it| (it.handle, it.open.guests.keeper))
+            let keeper = link.and_then(|link| self.state.schedules.get(&link.id)?.keeper);
+            let Some((
+                &Link {
+                    id, handle: guest, ..
+                },
+                keeper,
+            )) = link.zip(keeper)
             else {
                 continue;
             };
@@ -129,8 +138,8 @@ impl Guests<'_> {
                 self.state.plan(cx.now.plus(SOON));
                 continue;
             }
-            if let Some(link) = cx.out.links.get_mut(idx) {
-                link.open.guests.keeper = None;
+            if let Some(schedule) = self.state.schedules.get_mut(&id) {
+                schedule.keeper = None;
             }
             if let Some((to, frame)) = to.zip(own_frame(ring, guest)) {
                 ring.request_over(cx, to, point(guest), Requester::Notice, &frame);
@@ -147,50 +156,58 @@ impl Guests<'_> {
         guest: Handle,
         keeper: Handle,
     ) -> Option<()> {
-        let link = cx.out.link_mut(routing.linked_to(cx, guest)?)?;
-        if !is_listed_guest(link) || link.open.guests.keeper.is_some() {
+        let link = cx.out.link(routing.linked_to(cx, guest)?)?;
+        let schedule = self.state.schedules.get_mut(&link.id)?;
+        if !is_listed_guest(link) || schedule.keeper.is_some() {
             return None;
         }
-        link.open.guests.keeper = Some(keeper);
+        schedule.keeper = Some(keeper);
         if ring.peers.has_spare_dials() {
             ring.peers.dial_peer(cx, routing, keeper, None);
         }
         self.state.plan(cx.now.plus(SOON));
         Some(())
     }
-}
 
-/// The guest whose announcement is due first, and when.
-fn next_guest(cx: &Context<'_>) -> Option<(LinkRef, Instant)> {
-    let guests = cx.out.links_where(is_listed_guest);
-    let due = guests.map(|(at, link)| (at, link.open.guests.due));
-    due.min_by_key(|(_, due)| *due)
-}
-
-/// Spec GST-3.
-fn announce_guest(
-    cx: &mut Context<'_>,
-    routing: &Router<'_>,
-    ring: &mut Ring<'_>,
-    at: LinkRef,
-) -> Option<()> {
-    let now = cx.now;
-    let link = cx.out.link_mut(at)?;
-    let state = &mut link.open.guests;
-    let pause = FIRST_PAUSES.get(usize::from(state.sent)).copied();
-    state.due = now.plus(ring.jitter(pause.unwrap_or(ring.rules.epoch)));
-    state.sent = state.sent.saturating_add(1);
-
-    let guest = link.handle;
-    let best = routing.linked_to(cx, guest)?;
-    if cx.out.link_is(best, Link::takes_part) {
-        // This is a spare link to a node that has homes of its own.
-        return None;
+    /// The guest whose announcement is due first, and when.
+    fn next_guest(&self, cx: &Context<'_>) -> Option<(LinkRef, Instant)> {
+        let due = |link: &Link| match self.state.schedules.get(&link.id) {
+            Some(schedule) if link.open.guests.sent > 0 => schedule.due,
+            Some(_) | None => Instant::ZERO,
+        };
+        let guests = cx.out.links_where(is_listed_guest);
+        guests
+            .map(|(at, link)| (at, due(link)))
+            .min_by_key(|(_, due)| *due)
     }
-    let frame = own_frame(ring, guest)?;
-    // If the way ends here, the guest's link is all that a keeper needs.
-    let aim = Aim::at(point(guest), ROUTE_HEAD_LEN + frame.len());
-    let to = ring.sight().first_hop(cx, aim)?;
-    ring.request_over(cx, to, aim.target, Requester::Guest, &frame);
-    Some(())
+
+    /// Spec GST-3.
+    fn announce_guest(
+        &mut self,
+        cx: &mut Context<'_>,
+        routing: &Router<'_>,
+        ring: &mut Ring<'_>,
+        at: LinkRef,
+    ) -> Option<()> {
+        let now = cx.now;
+        let link = cx.out.link_mut(at)?;
+        let state = &mut link.open.guests;
+        let pause = FIRST_PAUSES.get(usize::from(state.sent)).copied();
+        let schedule = self.state.schedules.entry(link.id).or_default();
+        schedule.due = now.plus(ring.jitter(pause.unwrap_or(ring.rules.epoch)));
+        state.sent = state.sent.saturating_add(1);
+
+        let guest = link.handle;
+        let best = routing.linked_to(cx, guest)?;
+        if cx.out.link_is(best, Link::takes_part) {
+            // This is a spare link to a node that has homes of its own.
+            return None;
+        }
+        let frame = own_frame(ring, guest)?;
+        // If the way ends here, the guest's link is all that a keeper needs.
+        let aim = Aim::at(point(guest), ROUTE_HEAD_LEN + frame.len());
+        let to = ring.sight().first_hop(cx, aim)?;
+        ring.request_over(cx, to, aim.target, Requester::Guest, &frame);
+        Some(())
+    }
 }

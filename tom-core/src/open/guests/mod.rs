@@ -14,6 +14,9 @@ pub(crate) use announce::LinkState;
 pub(crate) use concern::{Borrowed, Host, on_frame};
 pub(crate) use follow::{Way, is_pointers_turn};
 
+use alloc::collections::BTreeMap;
+
+use crate::api::LinkId;
 use crate::config::Settings;
 use crate::open::maker::Maker;
 use crate::policy::FixedBucket;
@@ -28,6 +31,8 @@ const POINTERS: u32 = 1_024;
 pub(crate) struct State {
     /// When guests and pointers are next looked at. `None` while there are none.
     due: Option<Instant>,
+    /// At most one for each link.
+    schedules: BTreeMap<LinkId, announce::Schedule>,
     /// The budget of announcements.
     announcements: FixedBucket<16>,
     /// The ways to this node that its guests' keepers were told.
