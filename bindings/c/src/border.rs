@@ -10,7 +10,7 @@ use tom_core::time::Instant;
 
 use crate::errors::*;
 use crate::node::{State, guarded};
-use crate::{tom_node, tom_options, tom_record};
+use crate::{tom_carrier, tom_node, tom_options, tom_record};
 
 /// Runs a call on a node, and returns its result or its error's number.
 pub(crate) unsafe fn with<T: From<c_int>>(
@@ -79,18 +79,24 @@ pub(crate) unsafe fn read_record(record: *const tom_record) -> Result<tom_record
     unsafe { record.as_ref() }.copied().ok_or(TOM_ERR_NULL)
 }
 
+/// A struct that begins with its size, and has no padding.
+pub(crate) trait Growing: Default {}
+
+impl Growing for tom_options {}
+impl Growing for tom_carrier {}
+
 /// A program with a later header passes a longer struct. It is refused only if it sets a field that is unknown here.
-pub(crate) unsafe fn read_options(options: *const tom_options) -> Result<tom_options> {
-    const KNOWN: usize = size_of::<tom_options>();
+pub(crate) unsafe fn read_growing<T: Growing>(options: *const T) -> Result<T> {
     /// A larger size comes from a struct that was not initialised.
     const LARGEST: usize = 1_024;
     if options.is_null() {
-        return Ok(tom_options::default());
+        return Ok(T::default());
     }
+    let known_size = size_of::<T>();
     // SAFETY: every release's struct begins with its size.
     let (size, must_be_zero) = match unsafe { options.cast::<u32>().read() } as usize {
-        0 => (KNOWN, 0..),
-        size @ KNOWN..=LARGEST => (size, KNOWN..),
+        0 => (known_size, 0..),
+        size if (known_size..=LARGEST).contains(&size) => (size, known_size..),
         _ => return Err(TOM_ERR_RANGE),
     };
     // SAFETY: it has `size` bytes, and no padding.

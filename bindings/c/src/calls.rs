@@ -5,16 +5,20 @@ use std::ptr;
 
 use tom_core::api::Outgoing;
 use tom_core::time::Span;
+use tom_embed::tom_engine::CarrierId;
 
 use crate::addresses::{socket_addresses, split_peer};
 use crate::border::{
-    array, buffer, create, instant, millis, place, read_options, read_record, socket_address, text,
+    array, buffer, create, instant, millis, place, read_growing, read_record, socket_address, text,
     with,
 };
+use crate::carrier::carrier_code;
 use crate::errors::*;
 use crate::node::guarded;
 use crate::output::request_number;
-use crate::{TOM_ID_SIZE, tom_node, tom_options, tom_output, tom_record, tom_score_report};
+use crate::{
+    TOM_ID_SIZE, tom_carrier, tom_node, tom_options, tom_output, tom_record, tom_score_report,
+};
 
 /// Makes a node and writes it to `*node`, or NULL on failure. Call tom_clock next.
 ///
@@ -29,7 +33,7 @@ pub unsafe extern "C" fn tom_open(
     // SAFETY: the crate's contract.
     unsafe {
         create(node, || {
-            let options = read_options(options)?;
+            let options = read_growing(options)?;
             let (secret, seed) = (array(options.secret), array(options.seed));
             tom_node::member(
                 instant(now)?,
@@ -145,6 +149,92 @@ pub unsafe extern "C" fn tom_packet(
         with(node, |node| {
             let (bytes, from) = (buffer(data, len)?.as_mut(), socket_address(from, from_len)?);
             status(node.engine.packet(instant(now)?, from, bytes))
+        })
+    }
+}
+
+/// Starts to run a carrier, and writes its id to `*id`. NULL describes a byte stream of unknown speed.
+///
+/// The node frames, repairs, authenticates and paces. The link comes up by itself, also after either end has restarted.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn tom_attach(
+    node: *mut tom_node,
+    now: i64,
+    carrier: *const tom_carrier,
+    id: *mut u32,
+) -> c_int {
+    // SAFETY: the crate's contract.
+    unsafe {
+        with(node, |node| {
+            let (carrier, id) = (read_growing(carrier)?, place(id)?);
+            let attached = node.attach(instant(now)?, &carrier, text(carrier.peer).ok())?;
+            id.write(attached.0);
+            Ok(TOM_OK)
+        })
+    }
+}
+
+/// Says why tom_attach last returned TOM_ERR_CARRIER. The text is never NULL, and valid until tom_attach or tom_free.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn tom_carrier_problem(node: *const tom_node) -> *const c_char {
+    // SAFETY: the crate's contract.
+    let node = unsafe { node.as_ref() }.ok_or(TOM_ERR_NULL);
+    let problem = node.and_then(|node| node.enter(|node| Ok(node.carrier_problem.as_ptr())));
+    problem.unwrap_or_else(|error| describe(error).as_ptr())
+}
+
+/// Takes what carrier `id` has received: one packet, or the bytes of a stream or a bus in any split.
+/// Their contents never cause an error.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn tom_carrier_input(
+    node: *mut tom_node,
+    now: i64,
+    id: u32,
+    data: *const c_void,
+    len: usize,
+) -> c_int {
+    // SAFETY: the crate's contract.
+    unsafe {
+        with(node, |node| {
+            let (now, bytes) = (instant(now)?, buffer(data, len)?.as_ref());
+            let taken = node.engine.carrier_input(now, CarrierId(id), bytes);
+            taken.map(|()| TOM_OK).map_err(carrier_code)
+        })
+    }
+}
+
+/// Writes what carrier `id` must send next to `data`. Returns its length, or 0 if there is nothing now.
+///
+/// Call it after polling, while the medium is free, until it returns 0. Then poll again.
+/// `size` is at least the carrier's `longest`, or 1 for a byte stream.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn tom_carrier_output(
+    node: *mut tom_node,
+    now: i64,
+    id: u32,
+    data: *mut c_void,
+    size: usize,
+) -> c_int {
+    // SAFETY: the crate's contract.
+    unsafe {
+        with(node, |node| {
+            let (now, data) = (instant(now)?, buffer(data, size)?.cast::<u8>().as_ptr());
+            let output = node.engine.carrier_output(now, CarrierId(id), size);
+            let bytes = output.map_err(carrier_code)?.unwrap_or_default();
+            data.copy_from(bytes.as_ptr(), bytes.len());
+            bytes.len().try_into().map_err(|_| TOM_ERR_RANGE)
+        })
+    }
+}
+
+/// Ends carrier `id` and its links. Messages wait for another way.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn tom_detach(node: *mut tom_node, now: i64, id: u32) -> c_int {
+    // SAFETY: the crate's contract.
+    unsafe {
+        with(node, |node| {
+            let detached = node.engine.detach(instant(now)?, CarrierId(id));
+            detached.map(|()| TOM_OK).map_err(carrier_code)
         })
     }
 }

@@ -18,7 +18,7 @@ pub const TOM_ERR_SOCKET_ADDRESS: c_int = -4;
 pub const TOM_ERR_OWN_ADDRESS: c_int = -5;
 /// The payload is longer than this node carries, or than its recipient is known to accept.
 pub const TOM_ERR_TOO_LONG: c_int = -6;
-/// The buffer is too short; tom_poll has written the size that it needs to `len`.
+/// The buffer is too short. tom_poll has written the size that it needs to `len`; a carrier needs its `longest`.
 pub const TOM_ERR_SHORT_BUFFER: c_int = -7;
 /// The node has no wall time; call tom_clock first.
 pub const TOM_ERR_NO_CLOCK: c_int = -8;
@@ -38,6 +38,10 @@ pub const TOM_ERR_IN_USE: c_int = -14;
 pub const TOM_ERR_ENTROPY: c_int = -15;
 /// A bug in libtom has stopped this node; free it.
 pub const TOM_ERR_PANIC: c_int = -16;
+/// The carrier is impossible, or this node cannot take it; tom_carrier_problem says why.
+pub const TOM_ERR_CARRIER: c_int = -17;
+/// No attached carrier has this id.
+pub const TOM_ERR_UNKNOWN_CARRIER: c_int = -18;
 
 pub(crate) type Result<T = c_int> = std::result::Result<T, c_int>;
 
@@ -68,7 +72,7 @@ pub(crate) const fn describe(code: c_int) -> &'static CStr {
         TOM_ERR_SOCKET_ADDRESS => c"this is not an IPv4 or IPv6 address with a port",
         TOM_ERR_OWN_ADDRESS => c"this is the node's own address",
         TOM_ERR_TOO_LONG => c"the payload is longer than this node carries, or than its recipient is known to accept",
-        TOM_ERR_SHORT_BUFFER => c"the buffer is too short; tom_poll has written the size that it needs to `len`",
+        TOM_ERR_SHORT_BUFFER => c"the buffer is too short; tom_poll has written the size that it needs to `len`, and a carrier needs its `longest`",
         TOM_ERR_NO_CLOCK => c"the node has no wall time; call tom_clock first",
         TOM_ERR_BUSY => c"outputs are waiting; poll them, then call again",
         TOM_ERR_FULL => c"a table is full; try again later",
@@ -78,6 +82,8 @@ pub(crate) const fn describe(code: c_int) -> &'static CStr {
         TOM_ERR_IN_USE => c"another thread is using this node",
         TOM_ERR_ENTROPY => c"the system gives no random bytes",
         TOM_ERR_PANIC => c"a bug in libtom has stopped this node; free it",
+        TOM_ERR_CARRIER => c"the carrier is impossible, or this node cannot take it; tom_carrier_problem says why",
+        TOM_ERR_UNKNOWN_CARRIER => c"no attached carrier has this id",
         _ => c"unknown error",
     }
 }

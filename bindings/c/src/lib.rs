@@ -15,6 +15,7 @@ mod addresses;
 mod border;
 #[allow(unsafe_code, reason = "the border to C")]
 mod calls;
+mod carrier;
 mod errors;
 mod node;
 mod numbers;

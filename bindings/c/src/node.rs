@@ -1,5 +1,6 @@
 //! The node behind the opaque pointer.
 
+use std::ffi::CString;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{Mutex, TryLockError};
 
@@ -37,6 +38,8 @@ pub(crate) struct State {
     pub(crate) has_called: bool,
     /// The output that has not fitted into the caller's buffer.
     pub(crate) waiting: Option<Described>,
+    /// Why a carrier was last refused.
+    pub(crate) carrier_problem: CString,
 }
 
 /// Turns a panic into an error.
@@ -121,6 +124,7 @@ impl tom_node {
                 is_member: options.remember,
                 has_called: false,
                 waiting: None,
+                carrier_problem: CString::default(),
             }),
         })
     }

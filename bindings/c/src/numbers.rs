@@ -40,6 +40,17 @@ pub const TOM_FILES: u32 = 256;
 /// Flag for tom_open: send and take only messages with hybrid encryption. Otherwise the node prefers it.
 pub const TOM_HYBRID_ONLY: u32 = 512;
 
+/// Medium: a byte stream between two nodes, such as a serial line. It may damage and lose bytes.
+pub const TOM_CARRIER_BYTES: u32 = 0;
+/// Medium: whole packets between two nodes, such as Bluetooth's. It may lose, repeat and reorder them.
+pub const TOM_CARRIER_PACKETS: u32 = 1;
+/// Medium: one that several nodes share, such as RS-485. It needs a speed, and a node can have only one.
+pub const TOM_CARRIER_BUS: u32 = 2;
+/// Flag of a carrier: its bytes cost money or energy, so it is silent at rest. It needs a speed.
+pub const TOM_CARRIER_METERED: u32 = 1;
+/// Flag of a bus: this node connects it to its other links.
+pub const TOM_CARRIER_GATEWAY: u32 = 2;
+
 /// Send the buffer to `to` as one UDP packet. A failure counts as packet loss.
 pub const TOM_OUT_PACKET: c_int = 1;
 /// The buffer holds message `id` from `peer`. Call tom_done. `value` is 1 in a session, 0 for a 0-RTT message.

@@ -22,6 +22,26 @@ pub struct tom_options {
     pub name: *const c_char,
 }
 
+/// Describes a carrier for tom_attach. Zero the fields that you do not set. Later releases add fields at the end.
+#[repr(C)]
+#[derive(Clone, Copy, Debug, Default)]
+pub struct tom_carrier {
+    /// `sizeof(tom_carrier)`. It may be 0 only if all other fields are.
+    pub size: u32,
+    /// TOM_CARRIER_BYTES, TOM_CARRIER_PACKETS or TOM_CARRIER_BUS.
+    pub medium: u32,
+    /// Any of TOM_CARRIER_METERED and TOM_CARRIER_GATEWAY.
+    pub flags: u32,
+    /// The longest packet in bytes: 8 to 65,535 for packets, 40 to 255 on a bus, and 0 for bytes.
+    pub longest: u32,
+    /// The speed. With 0 the node measures it.
+    pub bytes_per_second: u32,
+    /// The round trip of a short packet. It needs a speed.
+    pub round_trip_ms: u32,
+    /// The address "tom1..." of the only peer to accept, or NULL for whoever is at the other end.
+    pub peer: *const c_char,
+}
+
 /// Describes a record. Its bytes come separately, and contain secrets.
 #[repr(C)]
 #[derive(Clone, Copy, Debug, Default)]

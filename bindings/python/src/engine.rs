@@ -10,9 +10,10 @@ use tom::api::Code;
 use tom_embed::tom_core::api::{Outgoing, RecordKey};
 use tom_embed::tom_core::config::Name;
 use tom_embed::tom_core::time::{Instant, Span, UnixTime};
-use tom_embed::tom_engine::{Output, StoreKey, api};
+use tom_embed::tom_engine::{CarrierId, Output, StoreKey, api};
 use tom_embed::{Error, Identity, Options, Polled};
 
+use crate::carrier::Described;
 use crate::convert::{
     Object, RefusedError, array, class, duration, id_at_recipient, invalid, make, parse, score,
 };
@@ -131,6 +132,35 @@ impl Engine {
         self.inner
             .packet(now, source, &mut data.to_vec())
             .map_err(raised)
+    }
+
+    fn attach(&mut self, now: f64, carrier: Described) -> PyResult<u32> {
+        let attached = self.inner.attach(instant(now)?, carrier.to_options()?);
+        Ok(attached.map_err(invalid)?.0)
+    }
+
+    fn carrier_input(&mut self, now: f64, id: u32, data: PyBackedBytes) -> PyResult<()> {
+        self.inner
+            .carrier_input(instant(now)?, CarrierId(id), &data)
+            .map_err(invalid)
+    }
+
+    #[pyo3(signature = (now, id, limit=None))]
+    fn carrier_output(
+        &mut self,
+        now: f64,
+        id: u32,
+        limit: Option<usize>,
+    ) -> PyResult<Option<&[u8]>> {
+        self.inner
+            .carrier_output(instant(now)?, CarrierId(id), limit.unwrap_or(usize::MAX))
+            .map_err(invalid)
+    }
+
+    fn detach(&mut self, now: f64, id: u32) -> PyResult<()> {
+        self.inner
+            .detach(instant(now)?, CarrierId(id))
+            .map_err(invalid)
     }
 
     fn tick(&mut self, now: f64) -> PyResult<()> {
@@ -271,7 +301,7 @@ fn claimed_name(text: &str) -> PyResult<Name> {
 }
 
 /// Rounds to the nearest millisecond, so that a deadline is still due after its way through a float.
-fn millis(seconds: f64) -> PyResult<u64> {
+pub(crate) fn millis(seconds: f64) -> PyResult<u64> {
     let rounded = duration(seconds)?.saturating_add(Duration::from_micros(500));
     u64::try_from(rounded.as_millis()).map_err(|_| invalid("the time is too large"))
 }

@@ -2,6 +2,7 @@
 #![cfg(unix)]
 
 mod call;
+mod carrier;
 mod client;
 mod convert;
 mod engine;

@@ -1,6 +1,6 @@
 //! The engine's inputs, checked.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::fmt;
 use std::net::SocketAddr;
 
@@ -38,6 +38,10 @@ pub struct Engine {
     pub(crate) file_jobs: VecDeque<tom_engine::FileJob>,
     /// The bytes of the latest output.
     pub(crate) bytes: Zeroizing<Vec<u8>>,
+    /// The longest packet of each attached carrier, or 0 for a byte stream. The engine bounds their number.
+    pub(crate) carriers: BTreeMap<u32, usize>,
+    /// The latest output for a carrier.
+    pub(crate) carried: Vec<u8>,
 }
 
 impl Engine {
@@ -54,6 +58,8 @@ impl Engine {
             durable: options.durable,
             file_jobs: VecDeque::new(),
             bytes: Zeroizing::default(),
+            carriers: BTreeMap::new(),
+            carried: Vec::new(),
         })
     }
 
@@ -219,7 +225,7 @@ fn in_range(holds: bool) -> Result<(), Error> {
     holds.then_some(()).ok_or(Error::Range)
 }
 
-fn checked(now: Instant) -> Result<Instant, Error> {
+pub(crate) fn checked(now: Instant) -> Result<Instant, Error> {
     in_range(now.as_millis() <= LATEST).map(|()| now)
 }
 

@@ -1,7 +1,8 @@
 //! A whole ToM node over the Noise link, without I/O. The bindings for other languages wrap it.
 //!
-//! [`Engine`] is a thin layer over [`tom_engine::Engine`] that checks its arguments. The caller owns one UDP socket,
-//! the clock and the storage. It feeds inputs, polls until no output is left, and sleeps until the deadline.
+//! [`Engine`] is a thin layer over [`tom_engine::Engine`] that checks its arguments. The caller owns the clock, the
+//! storage, and a UDP socket or [carriers](Engine::attach) or both. It feeds inputs, polls until no output is left, and
+//! sleeps until the deadline.
 //!
 //! ```
 //! use tom_embed::tom_core::{api::Outgoing, time::Instant};
@@ -21,11 +22,13 @@
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
 
+mod carrier;
 mod engine;
 mod error;
 mod options;
 mod output;
 
+pub use carrier::{CarrierError, CarrierOptions, Medium};
 pub use engine::Engine;
 pub use error::Error;
 pub use options::Options;

@@ -4,7 +4,7 @@ from typing import ClassVar, Generic, Literal, TypeVar, final
 
 from typing_extensions import Self, disjoint_base
 
-from ._types import Broadcast, Endpoint, Event, Message, Output, Priority, Role, Score, State, Status, Unsettled
+from ._types import Broadcast, Carrier, Endpoint, Event, Message, Output, Priority, Role, Score, State, Status, Unsettled
 
 __all__ = ["Broadcasts", "Call", "Engine", "Events", "Held", "Node", "Progress", "Worker"]
 
@@ -54,6 +54,17 @@ class Engine:
         """Stays linked with a node."""
     def packet(self, now: float, data: bytes | bytearray, source: Endpoint) -> None:
         """Takes a datagram, as `socket.recvfrom` returns it."""
+    def attach(self, now: float, carrier: Carrier) -> int:
+        """Starts to run a carrier, and returns its id. An impossible description raises a `ValueError` that says why."""
+    def carrier_input(self, now: float, id: int, data: bytes | bytearray) -> None:
+        """Takes what a carrier has received: one packet, or the bytes of a stream or a bus in any split."""
+    def carrier_output(self, now: float, id: int, limit: int | None = None) -> bytes | None:
+        """What a carrier must send next, in at most `limit` bytes. That must be no less than its `longest`.
+
+        Call it after `poll`, while the medium is free, until it returns `None`. Then poll again.
+        """
+    def detach(self, now: float, id: int) -> None:
+        """Ends a carrier and its links. Messages wait for another way."""
     def deadline(self) -> float | None:
         """When to call `tick`."""
     def tick(self, now: float) -> None:

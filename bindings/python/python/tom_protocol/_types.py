@@ -1,7 +1,7 @@
 """Plain values. The native module fills their fields by position, without calling `__init__`."""
 
 import json
-from dataclasses import dataclass, field
+from dataclasses import KW_ONLY, dataclass, field
 from typing import Any, Literal, TypeAlias
 
 from . import api
@@ -12,6 +12,27 @@ Role: TypeAlias = Literal["client", "observer", "relay", "guardian", "validator"
 Priority: TypeAlias = Literal["interactive", "normal", "bulk"]
 # An IP address and a port, as the module `socket` writes them.
 Endpoint: TypeAlias = tuple[str, int] | tuple[str, int, int, int]
+
+
+@dataclass(frozen=True, slots=True)
+class Carrier:
+    """Describes a serial line, Bluetooth, a bus or the like, for `Engine.attach`."""
+
+    medium: Literal["bytes", "packets", "bus"]
+    """A stream that may damage bytes; packets that may be lost, repeated or reordered; or a medium that nodes share."""
+    _: KW_ONLY
+    longest: int | None = None
+    """The longest packet: 8 to 65,535 bytes, or 40 to 255 on a bus."""
+    bytes_per_second: int | None = None
+    """Without it the engine measures the carrier. A bus and a metered carrier need it."""
+    round_trip: float = 0.0
+    """In seconds. It needs `bytes_per_second`."""
+    metered: bool = False
+    """Keeps the carrier silent at rest."""
+    gateway: bool = False
+    """This node connects the bus to its other links."""
+    peer: str | None = None
+    """The only address to accept. Without it at both ends, `Neighbour` tells each the other's."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -3,10 +3,24 @@
 import json
 
 from . import _native, api
-from ._types import Broadcast, Endpoint, Forget, Message, Neighbour, Notice, Output, Packet, Reply, StateChanged, Store
+from ._types import (
+    Broadcast,
+    Carrier,
+    Endpoint,
+    Forget,
+    Message,
+    Neighbour,
+    Notice,
+    Output,
+    Packet,
+    Reply,
+    StateChanged,
+    Store,
+)
 
 __all__ = [
     "Broadcast",
+    "Carrier",
     "Endpoint",
     "Engine",
     "Forget",
@@ -22,7 +36,7 @@ __all__ = [
 
 
 class Engine(_native.Engine):
-    """A node without I/O, on Noise links over UDP. Use it from one thread at a time.
+    """A node without I/O, on Noise links over UDP or carriers. Use it from one thread at a time.
 
     `now` is in seconds on a monotonic clock. After each call that takes it, call `poll` until that returns `None`.
     """

@@ -1,0 +1,49 @@
+//! Reads the dataclass `Carrier`.
+
+use pyo3::prelude::*;
+use tom_embed::tom_core::time::Span;
+use tom_embed::{CarrierOptions, Medium};
+
+use crate::convert::{invalid, parse};
+use crate::engine::millis;
+
+/// The fields of a `Carrier`.
+#[derive(FromPyObject)]
+pub(crate) struct Described {
+    medium: String,
+    longest: Option<i64>,
+    bytes_per_second: Option<i64>,
+    round_trip: f64,
+    metered: bool,
+    gateway: bool,
+    peer: Option<String>,
+}
+
+impl Described {
+    pub(crate) fn to_options(&self) -> PyResult<CarrierOptions> {
+        let mut options = CarrierOptions::default();
+        options.medium = match self.medium.as_str() {
+            "bytes" => Medium::Bytes,
+            "packets" => Medium::Packets,
+            "bus" => Medium::Bus,
+            _ => return Err(invalid("the medium is bytes, packets or bus")),
+        };
+        options.longest = positive("longest", self.longest)?;
+        options.bytes_per_second = positive("bytes_per_second", self.bytes_per_second)?;
+        options.round_trip = Span::from_millis(millis(self.round_trip)?);
+        options.metered = self.metered;
+        options.gateway = self.gateway;
+        let peer = self.peer.as_deref();
+        options.peer = peer.map(|text| parse("address", text)).transpose()?;
+        Ok(options)
+    }
+}
+
+/// The options write "not given" as 0.
+fn positive(name: &str, number: Option<i64>) -> PyResult<u32> {
+    let Some(number) = number else {
+        return Ok(0);
+    };
+    let valid = u32::try_from(number).ok().filter(|number| *number > 0);
+    valid.ok_or_else(|| invalid(format!("{name} cannot be {number}")))
+}
