@@ -11,8 +11,8 @@ use crate::scenario::error::Bad;
 use crate::scenario::model::{Latency, Pattern, SuiteKind};
 use crate::scenario::vary::{self, Setting};
 use crate::scenario::{
-    EngineOptions, Event, Files, Fleet, HuntOptions, HybridOptions, PathEntry, Plan, Scenario,
-    ScenarioError, Schedule, decode, expand,
+    CarrierEntry, EngineOptions, Event, Files, Fleet, HuntOptions, HybridOptions, PathEntry, Plan,
+    Scenario, ScenarioError, Schedule, decode, expand,
 };
 use crate::sim::Lanes;
 use crate::world::{Restores, Setup};
@@ -33,6 +33,7 @@ pub struct Loaded {
     engine: Option<EngineOptions>,
     events: Vec<Event>,
     paths: Vec<PathEntry>,
+    carriers: Vec<CarrierEntry>,
     fleet: Option<Fleet>,
     hybrid: Option<HybridOptions>,
     pub(crate) hunt: Option<HuntOptions>,
@@ -109,6 +110,7 @@ impl Loaded {
             engine,
             events,
             paths,
+            carriers,
             hybrid,
             hunt,
             fleet,
@@ -131,6 +133,7 @@ impl Loaded {
             engine,
             events,
             paths,
+            carriers,
             hybrid,
             hunt,
             fleet,
@@ -145,6 +148,7 @@ impl Loaded {
             engine: self.engine,
             events: self.events.clone(),
             paths: self.paths.clone(),
+            carriers: self.carriers.clone(),
             hybrid: self.hybrid.clone(),
             fleet: self.fleet.clone(),
             hunt: self.hunt.clone(),

@@ -13,7 +13,8 @@ use tom_sim::time::Span;
 
 use crate::command::Folder;
 
-const NAMES: [&str; 6] = [
+const NAMES: [&str; 7] = [
+    "carriers",
     "phone-wakes",
     "invites",
     "friends-restart",
@@ -54,6 +55,8 @@ fn a_scenario_fails_without_what_it_tests() {
             "node = 1, inviter = 2",
             link,
         ),
+        ("carriers", "\"0.01%\"", "\"10%\"", proof),
+        ("carriers", "lasts = \"1min\"", "lasts = \"1h\"", proof),
         ("homes", "board = {}", "board = { share = '0%' }", link),
         ("friends-restart", "[engine]", forgetful, link),
         (

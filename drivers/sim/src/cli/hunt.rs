@@ -192,6 +192,11 @@ fn print_verdicts(outcomes: &[Outcome]) {
         "  times of rest whose traffic was judged: {}",
         count("check", "rest")
     ));
+    say::line(&format!(
+        "  promises over carriers alone that were judged: {}; times of rest on a carrier: {}",
+        count("check", "guest"),
+        count("check", "resting carrier")
+    ));
     let meetings = outcomes
         .iter()
         .filter(|it| it.situations.contains_key("check.meeting"));

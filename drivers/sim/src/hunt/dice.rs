@@ -23,6 +23,11 @@ impl Dice {
         Self(Stream::new(seed, "hunt board"))
     }
 
+    /// Likewise for carriers.
+    pub(super) fn for_carriers(seed: u64) -> Self {
+        Self(Stream::new(seed, "hunt carriers"))
+    }
+
     pub(super) fn below(&mut self, bound: u32) -> u32 {
         self.0.below(bound.into()) as u32
     }

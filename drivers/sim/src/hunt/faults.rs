@@ -9,7 +9,7 @@ use crate::sim::Restore;
 use crate::time::Span;
 
 /// What a run counts as having struck, and what a known failure can name as its cause.
-pub(crate) const FAULTS: [&str; 23] = [
+pub(crate) const FAULTS: [&str; 24] = [
     "stop",
     "crash",
     "move",
@@ -33,6 +33,7 @@ pub(crate) const FAULTS: [&str; 23] = [
     "unpin",
     "start-with",
     "stay-away",
+    "unplug",
 ];
 
 /// The requests that add an entry to a table, those that remove it again, and how often each is made.

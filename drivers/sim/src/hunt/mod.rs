@@ -3,6 +3,7 @@
 //! Each seed leaves most features and faults out, so that the others meet often (Groce et al., "Swarm Testing", 2012).
 //! A run is a few episodes. In each, three people use the features before, during and after a fault.
 
+mod carriers;
 mod dice;
 mod faults;
 mod features;
@@ -82,6 +83,9 @@ pub(crate) fn draw(mut plan: Plan, seed: u64) -> Plan {
     story.events.sort_by_key(|event| event.at);
     plan.scenario.scenario.duration = story.now;
     plan.events = story.events;
+    if !is_town && plan.carriers.is_empty() {
+        carriers::draw(&mut plan, story.cast, seed);
+    }
     plan
 }
 

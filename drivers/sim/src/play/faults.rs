@@ -198,6 +198,13 @@ impl Player<'_> {
                 self.sim.stay_away(node, lasts);
                 Ok(())
             }
+            Action::Unplug { node, lasts } => {
+                self.ensure_runs(node)?;
+                self.note_cause("unplug", Some(node));
+                self.sim.unplug(node, lasts);
+                self.mend_after(lasts, None);
+                Ok(())
+            }
             Action::Move { node } => {
                 self.note_departure(node);
                 self.strike("move", Some(node), Fault::Move(node))

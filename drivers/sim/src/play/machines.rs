@@ -45,17 +45,23 @@ pub(super) fn build(run: &Run, users: &BTreeSet<u32>, queue: QueueKind) -> Sim {
     for node in 0..topology.nodes {
         let profile = profile_of(run, node);
         let phase = run.setup.schedule.phases.get(node as usize).copied();
+        let has_udp = run.plan.has_udp(node);
+        let chooses_board = options
+            .board
+            .is_some_and(|board| happens(choices.bits(), board.share));
         sim.add_machine(Machine {
             setup: setup_of(run, &profile),
-            nat: profile.nat,
-            uses_board: options
-                .board
-                .is_some_and(|board| happens(choices.bits(), board.share)),
+            nat: if has_udp { profile.nat } else { Nat::Blocked },
+            has_udp,
+            uses_board: chooses_board && has_udp,
             clock: Clock::drawn(&profile.clock.unwrap_or(topology.clock), seed, node),
             duty: profile.duty.map(|duty| (duty, phase.unwrap_or_default())),
             takes_after_ms: profile.takes_after_ms,
             reads: profile.reads,
         });
+    }
+    for carrier in &run.plan.carriers {
+        sim.add_carrier(carrier.clone());
     }
     if let Some(release) = options.records_of {
         sim.inherit(release);
@@ -160,11 +166,12 @@ impl Player<'_> {
     /// An invite from behind a NAT works only once its maker has relays, so the inviters are public nodes.
     pub(super) fn join_all(&mut self, over: Span) {
         let nodes = self.sim.node_count();
-        let is_public = |node: &u32| profile_of(self.run, *node).nat == Nat::None;
+        let is_public = |node: &u32| self.sim.host(*node).machine.nat == Nat::None;
         let public: Vec<_> = (0..nodes).filter(is_public).collect();
         let first = public.first().copied().unwrap_or(0);
         let mut draws = Stream::new(self.run.setup.seed, "inviters");
-        for node in (0..nodes).filter(|node| *node != first) {
+        let plan = &self.run.plan;
+        for node in (0..nodes).filter(|node| *node != first && plan.has_udp(*node)) {
             let earlier = public.partition_point(|other| *other < node);
             let drawn = public.get(draws.below(earlier as u64) as usize);
             let inviter = drawn.copied().unwrap_or(first);

@@ -7,6 +7,7 @@ use std::collections::BTreeSet;
 
 use tom_core::api::LinkId;
 use tom_core::identity::PublicKey;
+use tom_engine::TransportKind;
 
 use super::machines::profile_of;
 use super::{SETTLING, Task};
@@ -112,6 +113,8 @@ impl Player<'_> {
     fn end(&self, node: u32) -> End {
         let host = self.sim.host(node);
         let links = host.running().into_iter().flat_map(|engine| engine.links());
+        // A carrier may be too slow for any promise.
+        let links = links.filter(|(_, link)| link.transport != TransportKind::Carrier);
         End {
             node,
             starts: host.starts,

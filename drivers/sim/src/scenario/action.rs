@@ -453,6 +453,14 @@ pub enum Action {
         /// The node.
         node: u32,
     },
+    /// A node detaches its carriers, and attaches them again later.
+    #[non_exhaustive]
+    Unplug {
+        /// The node.
+        node: u32,
+        /// How long that lasts.
+        lasts: Span,
+    },
 }
 
 /// How a node's settings differ from those of its profile.

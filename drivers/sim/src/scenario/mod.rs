@@ -6,6 +6,7 @@ mod behaviour;
 #[cfg(tools)]
 mod builder;
 #[cfg(tools)]
+mod carrier;
 mod churn;
 pub mod deed;
 mod defaults;
@@ -64,6 +65,8 @@ pub use action::{Action, Settings};
 pub use behaviour::Behaviour;
 #[cfg(tools)]
 pub use builder::Builder;
+#[cfg(tools)]
+pub(crate) use carrier::{CarrierEntry, Medium};
 pub use deed::{Deed, External};
 pub use error::ScenarioError;
 #[cfg(tools)]
@@ -86,7 +89,6 @@ pub use line::{LineError, read_externals};
 pub use model::Scenario;
 #[cfg(tools)]
 pub use parse::parse;
-#[cfg(tools)]
 pub(crate) use path::{CapacityModel, PathEntry};
 #[cfg(tools)]
 pub use plan::{EngineOptions, Event, Plan};

@@ -4,7 +4,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::model::{Bandwidth, Scenario};
-use super::{Action, Behaviour, Deed, Fleet, HuntOptions, HybridOptions, PathEntry};
+use super::{Action, Behaviour, CarrierEntry, Deed, Fleet, HuntOptions, HybridOptions, PathEntry};
 use crate::draw::Chance;
 use crate::time::Span;
 
@@ -20,6 +20,8 @@ pub struct Plan {
     pub events: Vec<Event>,
     /// The tables `[[path]]`.
     pub(crate) paths: Vec<PathEntry>,
+    /// The tables `[[carrier]]`.
+    pub(crate) carriers: Vec<CarrierEntry>,
     /// The table `[hybrid]`.
     pub(crate) hybrid: Option<HybridOptions>,
     /// The table `[fleet]`.
@@ -35,10 +37,18 @@ impl From<Scenario> for Plan {
             engine: None,
             events: Vec::new(),
             paths: Vec::new(),
+            carriers: Vec::new(),
             hybrid: None,
             fleet: None,
             hunt: None,
         }
+    }
+}
+
+impl Plan {
+    pub(crate) fn has_udp(&self, node: u32) -> bool {
+        let mut carriers = self.carriers.iter();
+        !carriers.any(|carrier| carrier.without_udp.contains(&node))
     }
 }
 

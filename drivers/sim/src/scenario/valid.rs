@@ -1,5 +1,6 @@
 //! Validates a scenario's ranges, sums, names and times. Each finding has the path of its key.
 
+mod carrier;
 mod events;
 pub(super) mod plan;
 pub(super) mod run;

@@ -14,7 +14,7 @@ use super::units::read_share;
 
 const MAX_VARIANTS: usize = 10_000;
 /// The tables that a file may have several of.
-const LISTS: [&str; 8] = [
+const LISTS: [&str; 9] = [
     "profile",
     "churn",
     "fault",
@@ -22,6 +22,7 @@ const LISTS: [&str; 8] = [
     "adversary",
     "event",
     "path",
+    "carrier",
     "assert",
 ];
 /// The variants that the tables of `[topology]` have by default: each table, its tag, and the variant.

@@ -21,6 +21,7 @@ pub(super) enum Hashed {
     Packet,
     Tick,
     Write,
+    Burst,
 }
 
 /// What a driver does later. It waits while its node sleeps, and is dropped if that stops.
@@ -33,6 +34,9 @@ pub(super) enum Job {
     Spam,
     Sleep,
     Resume,
+    Attach,
+    /// One of the node's carriers has room again.
+    Write(usize),
 }
 
 impl Sim {
@@ -69,6 +73,11 @@ impl Sim {
             Job::Spam => self.spam(node),
             Job::Sleep => self.follow_duty_cycle(node),
             Job::Resume => self.resume(node),
+            Job::Attach => {
+                self.attach_carriers(node);
+                let _runs = self.feed(node, |_, _| ());
+            }
+            Job::Write(index) => self.resume_writing(node, index),
         }
     }
 
@@ -130,7 +139,12 @@ impl Sim {
                 self.read_tap(node);
                 self.carry_out(node, &mut engine, output);
             }
-            let Some(batch) = engine.packets() else { break };
+            let Some(batch) = engine.packets() else {
+                if self.write_carriers(node, &mut engine) {
+                    continue;
+                }
+                break;
+            };
             let remote = batch.path.remote;
             let socket = self.host(node).sockets.routes.socket(remote);
             for packet in batch.packets() {

@@ -9,6 +9,7 @@ use tom_engine::api::RequestId;
 use tom_engine::{Engine, Setup};
 
 use super::adversary::Filter;
+use super::carriers::Plug;
 use super::disk::Disk;
 use super::requests::Pending;
 use super::sockets::Sockets;
@@ -22,6 +23,8 @@ use crate::time::{Span, Time};
 pub(crate) struct Machine {
     pub(crate) setup: Setup,
     pub(crate) nat: Nat,
+    /// Without it, only carriers reach it.
+    pub(crate) has_udp: bool,
     /// Its user has chosen the rendezvous.
     pub(crate) uses_board: bool,
     pub(crate) clock: Clock,
@@ -38,6 +41,7 @@ impl Machine {
         Self {
             setup,
             nat,
+            has_udp: true,
             uses_board: false,
             clock: Clock::new(0, Some(0)),
             duty: None,
@@ -52,6 +56,8 @@ pub(crate) struct Host {
     pub(crate) machine: Machine,
     pub(super) engine: Option<Box<Engine<SoftKeys>>>,
     pub(super) sockets: Sockets,
+    pub(super) plugs: Vec<Plug>,
+    pub(crate) unplugged_until: Time,
     pub(crate) disk: Disk,
     /// `None` until it first turns into an adversary.
     pub(super) filter: Option<Filter>,
@@ -79,6 +85,8 @@ impl Host {
             sockets: Sockets::new(ip, machine.nat),
             machine,
             engine: None,
+            plugs: Vec::new(),
+            unplugged_until: Time::ZERO,
             disk: Disk::default(),
             filter: None,
             requests: BTreeMap::new(),

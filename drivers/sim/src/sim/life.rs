@@ -35,12 +35,15 @@ impl Sim {
                     engine.restore(now, *key, record.version, &record.bytes, age);
             }
             let local = host.sockets.local();
-            engine.set_interfaces(&[local.ip()]);
-            engine.advertise(now, &[local]);
+            if host.machine.has_udp {
+                engine.set_interfaces(&[local.ip()]);
+                engine.advertise(now, &[local]);
+            }
             if host.machine.uses_board {
                 engine.use_board(false);
             }
         }
+        self.attach_carriers(node);
         self.install_adversary(node);
         self.drain(node);
         self.keep_invite_ready(node);
@@ -105,6 +108,7 @@ impl Sim {
         host.wake_at = Time::NEVER;
         host.requests.clear();
         host.sockets.routes = tom_udp::Routes::default();
+        self.forget_carriers(node);
         self.note(node, Fact::Life { up: false });
         Ok(())
     }
@@ -172,10 +176,11 @@ impl Sim {
     }
 
     fn tell_network(&mut self, node: u32) {
-        let local = self.host(node).sockets.local();
+        let host = self.host(node);
+        let local = host.machine.has_udp.then(|| host.sockets.local());
         let _is_told_when_it_runs = self.feed(node, |engine, now| {
-            engine.network_changed(now, &[local.ip()]);
-            engine.advertise(now, &[local]);
+            engine.network_changed(now, local.map(|addr| addr.ip()).as_slice());
+            engine.advertise(now, local.as_slice());
         });
     }
 
@@ -187,6 +192,9 @@ impl Sim {
 
     /// Gives a node the addresses of the nodes below `seeds`, now and at each later start.
     pub(crate) fn list_seeds(&mut self, node: u32, seeds: u32) {
+        if !self.host(node).machine.has_udp {
+            return;
+        }
         let others = (0..seeds).filter(|seed| *seed != node);
         let seeds: Vec<_> = others.flat_map(|seed| self.peer(seed)).collect();
         self.setup_mut(node).config.join.seeds.clone_from(&seeds);

@@ -23,6 +23,7 @@
 
 mod adversary;
 mod board;
+mod carriers;
 mod copies;
 mod disk;
 mod driver;
@@ -63,6 +64,7 @@ use crate::scenario::model::{Bandwidth, Latency, Nat, Topology};
 use crate::time::{Span, Time};
 use board::Board;
 pub(crate) use board::{BoardOptions, Written};
+use carriers::Wire;
 pub(crate) use disk::WRITE_TIME;
 use driver::Job;
 pub use event::{Error, Event};
@@ -99,6 +101,8 @@ pub(crate) enum Due {
     Arrive(Packet),
     /// It is through that link.
     Receive(Packet),
+    /// What a node has put on a carrier reaches the others there.
+    Burst { carrier: usize, number: u32 },
 }
 
 /// A simulated network of whole nodes, which are numbered from 0.
@@ -126,6 +130,7 @@ pub struct Sim {
     foreign: Option<u32>,
     foreign_packets: VecDeque<(SocketAddr, Vec<u8>)>,
     pub(crate) network: Network,
+    pub(crate) wires: Vec<Wire>,
     pub(crate) board: Board,
     pub(crate) files: Files,
     pub(crate) ledger: Ledger,
@@ -175,6 +180,7 @@ impl Sim {
             foreign: None,
             foreign_packets: VecDeque::new(),
             network: Network::new(path, lanes),
+            wires: Vec::new(),
             board: Board::new(seed),
             files: Files::default(),
             ledger: Ledger::default(),
@@ -295,6 +301,7 @@ impl Sim {
             Due::Job(number) => self.do_job(number),
             Due::Arrive(packet) => self.arrive(packet),
             Due::Receive(packet) => self.receive(key, packet),
+            Due::Burst { carrier, number } => self.land_burst(key, carrier, number),
         }
         if let (Due::Wake(node), MAX_EVENTS_AT_ONCE..) = (due, self.at_once) {
             let what = "its deadline does not move".to_owned();

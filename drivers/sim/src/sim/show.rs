@@ -21,6 +21,7 @@ impl Sim {
             Due::Disk(node) => format!("node {node}: its disk is done with a write"),
             Due::Job(number) => format!("node {}: its driver acts", self.jobs[&number].0),
             Due::Arrive(packet) => format!("node {}: a packet reaches its line", packet.receiver),
+            Due::Burst { carrier, .. } => format!("carrier {carrier}: bytes arrive"),
             Due::Receive(packet) => format!(
                 "node {}: {} bytes from node {}",
                 packet.receiver,

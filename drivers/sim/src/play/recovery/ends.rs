@@ -15,8 +15,14 @@ impl Player<'_> {
             return Time::NEVER;
         }
         let of_node = self.faults.of(node);
-        let times = [host.started_at, host.asleep_until, of_node.unsound_until];
-        times.into_iter().max().unwrap_or_default()
+        let times = [
+            host.started_at,
+            host.asleep_until,
+            of_node.unsound_until,
+            self.plugged_since(node),
+        ];
+        let of_gateways = self.gateways_of(node).map(|it| self.sound_since(it));
+        of_gateways.chain(times).max().unwrap_or_default()
     }
 
     /// Since when the network has had no fault, and the seed nodes have been sound.
@@ -38,7 +44,9 @@ impl Player<'_> {
             let changed = of_node.changed.max(of_node.relay_lost);
             self.online_since(node).max(changed)
         };
-        calm(one).max(calm(other))
+        let gateways = self.gateways_of(one).chain(self.gateways_of(other));
+        let all = gateways.chain([one, other]);
+        all.map(calm).max().unwrap_or_default()
     }
 
     pub(in crate::play) fn was_settled(&self, one: u32, other: u32, at: Time) -> bool {
@@ -46,7 +54,8 @@ impl Player<'_> {
     }
 
     pub(in crate::play) fn have_met(&self, one: u32, other: u32, since: Time) -> bool {
-        self.calm_since(one, other).max(since).plus(ALL_TURNS) <= self.now()
+        let met = self.calm_since(one, other).max(since).plus(ALL_TURNS);
+        met.plus(self.slack(one, other)) <= self.now()
     }
 
     /// Others can dial it, so it may relay for them, hold their mail and keep their entries.

@@ -103,7 +103,8 @@ impl Player<'_> {
         } else {
             self.takes_since(mail)
         };
-        if online.max(mail.last_turn_ended).plus(TURN) > self.now() {
+        let turn_ends = online.max(mail.last_turn_ended).plus(TURN);
+        if turn_ends.plus(self.slack(promise.from, promise.to)) > self.now() {
             return true;
         }
         mail.turns += 1;
@@ -188,7 +189,8 @@ impl Player<'_> {
         // Otherwise the recipient's homes may not have the message yet.
         let is_ring_calm = self.faults.ring_changed.plus(SETTLING) <= together;
         let is_at_hand = self.is_relay(holder) && (is_ring_calm || self.is_village());
-        together.plus(if is_at_hand { TURN } else { TWO_ROUNDS }) <= self.now()
+        let due = together.plus(if is_at_hand { TURN } else { TWO_ROUNDS });
+        due.plus(self.slack(holder, mail.promise.to)) <= self.now()
     }
 
     /// In so small a network every relay is asked about every message. Spec CUS-4.

@@ -3,6 +3,7 @@
 //! Each demand follows from what has happened in the run, and no event states one. So the shrinker may delete any.
 
 mod audit;
+mod carriers;
 mod ends;
 mod mail;
 mod recall;
@@ -112,7 +113,8 @@ impl Player<'_> {
             begun: self.now(),
         })?;
         self.count_promise(subject.into());
-        self.later(WITHIN, from, Task::CheckRecovered(promise));
+        let within = Span(WITHIN.0 + self.slack(from, to).0);
+        self.later(within, from, Task::CheckRecovered(promise));
         if matches!(subject, Subject::File(_) | Subject::Post(_)) {
             self.recovery.lasting.push(promise);
         }
@@ -197,6 +199,9 @@ impl Player<'_> {
         } = *promise;
         if self.recovery.judged.insert(promise.key()) {
             self.count_verdict(promise.subject.into());
+            if self.is_guest(from) || self.is_guest(to) {
+                self.sim.tap.count("check", "guest", 1);
+            }
             for request in self.requests_behind(promise) {
                 self.count_effect(request);
             }

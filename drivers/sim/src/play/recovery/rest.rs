@@ -11,10 +11,11 @@ const WINDOW: Span = Span::from_secs(100);
 const BYTES_PER_SECOND: u64 = 1_000;
 
 /// The start of a measurement.
-#[derive(Clone, Copy)]
+#[derive(Clone)]
 pub(super) struct Meter {
     since: Time,
     bytes: u64,
+    carried: Vec<u64>,
 }
 
 impl Player<'_> {
@@ -39,16 +40,26 @@ impl Player<'_> {
             .sum();
         let mended = self.faultless_since().max(self.faults.others.over_since());
         let busy = mended.max(self.faults.changed);
-        let rests_from = busy.max(self.recovery.acted_at).plus(SETTLING);
-        let meter = self.recovery.meter.filter(|it| it.since >= rests_from);
-        if meter.is_some_and(|meter| now.since(meter.since) < WINDOW) {
+        let settled = busy.max(self.recovery.acted_at).plus(SETTLING);
+        let rests_from = settled.plus(self.most_slack());
+        let meter = self.recovery.meter.clone();
+        let meter = meter.filter(|it| it.since >= rests_from);
+        if meter
+            .as_ref()
+            .is_some_and(|meter| now.since(meter.since) < WINDOW)
+        {
             return;
         }
         let is_at_rest = rests_from <= now && !self.sim.has_backlog();
-        self.recovery.meter = is_at_rest.then_some(Meter { since: now, bytes });
+        self.recovery.meter = is_at_rest.then(|| Meter {
+            since: now,
+            bytes,
+            carried: self.carried(),
+        });
         let Some(meter) = meter.filter(|_| is_at_rest) else {
             return;
         };
+        self.audit_resting_carriers(&meter.carried, now.since(meter.since));
         let running = nodes.filter(|node| self.sim.runs(*node)).count() as u64;
         let each = (bytes - meter.bytes) / now.since(meter.since).as_secs() / running.max(1);
         self.sim.tap.count("check", "rest", 1);

@@ -5,7 +5,8 @@ use toml::de::DeValue;
 
 use super::tree::{Item, entries, shorthand, tag};
 use crate::scenario::{
-    EngineOptions, Event, Fleet, HuntOptions, HybridOptions, PathEntry, Plan, Scenario,
+    CarrierEntry, EngineOptions, Event, Fleet, HuntOptions, HybridOptions, PathEntry, Plan,
+    Scenario,
 };
 
 impl Scenario {
@@ -33,6 +34,7 @@ impl Plan {
             hunt: Option<&'a HuntOptions>,
             event: &'a [Event],
             path: &'a [PathEntry],
+            carrier: &'a [CarrierEntry],
         }
         let own = Own {
             engine: self.engine,
@@ -41,6 +43,7 @@ impl Plan {
             hunt: self.hunt.as_ref(),
             event: &self.events,
             path: &self.paths,
+            carrier: &self.carriers,
         };
         match tables(&own) {
             text if text.is_empty() => text,

@@ -17,7 +17,9 @@ type Names = &'static [&'static str];
 type Result<T, E = Error> = std::result::Result<T, E>;
 
 /// The tables that a [`Plan`] has beside those of its scenario.
-pub(crate) const PLAN_TABLES: [&str; 6] = ["engine", "event", "path", "hybrid", "hunt", "fleet"];
+pub(crate) const PLAN_TABLES: [&str; 7] = [
+    "engine", "event", "path", "carrier", "hybrid", "hunt", "fleet",
+];
 
 /// Reads a whole file. An error comes with its byte offset.
 pub(crate) fn plan<'a>(item: &'a Item<'a>) -> Result<Plan, (usize, Bad)> {
@@ -29,14 +31,16 @@ pub(crate) fn plan<'a>(item: &'a Item<'a>) -> Result<Plan, (usize, Bad)> {
     };
     let table = |key| Some(root.child(key, item.get_ref().get(key)?));
     let read = || {
-        let [engine, events, paths, hybrid, hunt, fleet] = PLAN_TABLES.map(table);
+        let [engine, events, paths, carriers, hybrid, hunt, fleet] = PLAN_TABLES.map(table);
         let events = events.map(|events| events.read(PhantomData));
         let paths = paths.map(|paths| paths.read(PhantomData));
+        let carriers = carriers.map(|carriers| carriers.read(PhantomData));
         Ok(Plan {
             scenario: de::Deserialize::deserialize(&root)?,
             engine: engine.map(|table| table.read(PhantomData)).transpose()?,
             events: events.transpose()?.unwrap_or_default(),
             paths: paths.transpose()?.unwrap_or_default(),
+            carriers: carriers.transpose()?.unwrap_or_default(),
             fleet: fleet.map(|table| table.read(PhantomData)).transpose()?,
             hunt: hunt.map(|table| table.read(PhantomData)).transpose()?,
             hybrid: hybrid.map(|table| table.read(PhantomData)).transpose()?,

@@ -4,7 +4,7 @@ use std::ops::RangeInclusive;
 
 use tom_core::error::TableName;
 
-use super::{Check, ensure, events, in_range};
+use super::{Check, carrier, ensure, events, in_range};
 use crate::hunt::FAULTS;
 use crate::scenario::error::Bad;
 use crate::scenario::model::{Assert, Fault, Shape, SuiteKind, Transport};
@@ -60,6 +60,9 @@ pub(in crate::scenario) fn check(plan: &Plan) -> Check {
     }
     for index in 0..plan.paths.len() {
         path_entry(plan, index)?;
+    }
+    for index in 0..plan.carriers.len() {
+        carrier::check(plan, index)?;
     }
     if let Some(options) = &plan.hybrid {
         hybrid(plan, options)?;
@@ -238,6 +241,14 @@ fn event(plan: &Plan, path: &str, event: &Event) -> Check {
         "the event happens only once",
         "add `times`",
     )?;
+    if let Action::Unplug { node, .. } = event.action {
+        ensure(
+            plan.carriers.iter().any(|it| it.nodes.contains(&node)),
+            key("node"),
+            format!("node {node} has no carrier"),
+            "name it in a [[carrier]]",
+        )?;
+    }
     action(scenario, path, event.action)
 }
 
@@ -276,6 +287,7 @@ fn action(scenario: &Scenario, path: &str, action: Action) -> Check {
         | Action::Upgrade { node }
         | Action::StartWith { node, .. }
         | Action::StayAway { node, .. }
+        | Action::Unplug { node, .. }
         | Action::OwnTopic { node }
         | Action::AdmitPublisher { node }
         | Action::RevokePublisher { node }
