@@ -2,7 +2,7 @@
 //!
 //! Nothing that is about addresses, dials or idle links sees the mesh's links.
 
-use tom_core::api::{Input, LinkId, Verdict};
+use tom_core::api::{Command, Input, LinkId, Verdict};
 use tom_core::identity::{Keys, PublicKey};
 
 use crate::base::Base;
@@ -18,6 +18,8 @@ impl<K: Keys> Network<K> {
         up: Input<'_>,
     ) {
         let has_ip = self.links.has(&peer) || self.links.is_early(&peer);
+        // A peer on the air has passed no NAT, so it must not count as a stranger who has dialled. Spec OVL-12.
+        base.feed(Input::Command(Command::Dialling(peer.handle())));
         if has_ip || !matches!(base.feed(up), Verdict::Accepted(_)) {
             return self.close(base, link);
         }

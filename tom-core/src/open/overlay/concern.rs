@@ -142,6 +142,7 @@ impl<'a, H: Host<'a>> Inputs<H> for Store {
         if let Command::Dialling(peer) = *command {
             let (mut ring, cx, _) = host.ring()?;
             ring.peers.note_contact(peer, cx.now);
+            ring.peers.state.sought = Some(peer);
             return Some(Ok(None));
         }
         if let Command::ExpectPauses(link) = *command {

@@ -141,6 +141,9 @@ fn note_link(ring: &mut ring::Ring<'_>, cx: &mut Context<'_>, at: LinkRef, intro
     link.open.neighbours.since = now;
     let handle = link.handle;
     let asked = ring.peers.is_dialling(handle);
+    // A link on the air is announced by the driver, and has no address. It has passed no NAT either.
+    let is_sought = ring.peers.state.sought.take() == Some(handle);
+    let introduced = introduced || is_sought && link.observed.is_empty();
     let served = ring.peers.serves(now);
     let restart = ring.peers.state.restart;
     let is_doubted = restart.is_some_and(|it| it.doubts_dials(now, cx.own.is_translated()));

@@ -49,6 +49,8 @@ pub(crate) struct State {
     /// Whether any has come in at this node's present addresses.
     pub(crate) was_reached_here: bool,
     pub(crate) restart: Option<restart::Restart>,
+    /// The peer that the driver has last sought of its own accord.
+    pub(crate) sought: Option<Handle>,
     /// The number of consecutive requests to be dialled.
     pub(crate) meets_sent: u32,
     /// Recently contacted nodes, with the time of the last contact.
