@@ -65,7 +65,7 @@ pub(crate) trait Context {
     // Its peers.
 
     fn reach(&self) -> Reach;
-    /// The first `most` peers to which it has a link.
+    /// The first `most` peers to which it has a link. Metered links count only if it has no others.
     fn neighbours(&self, most: usize) -> Vec<PublicKey>;
     /// How long a segment for this peer should be, if the way carries many long frames at a time.
     fn long_segment_len(&mut self, peer: &PublicKey) -> Option<usize>;

@@ -57,6 +57,10 @@ impl<K: Keys> Network<K> {
         self.links_changed(base);
     }
 
+    pub(crate) fn is_metered(&self, id: LinkId) -> bool {
+        crate::HAS_CARRIERS && self.places.told.get(&id).is_some_and(|it| it.is_metered)
+    }
+
     /// Returns its peer.
     pub(crate) fn remove_carried_link(
         &mut self,

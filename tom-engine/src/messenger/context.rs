@@ -57,8 +57,11 @@ impl<K: Keys> Context for Messenger<K> {
     }
 
     fn neighbours(&self, most: usize) -> Vec<PublicKey> {
-        let links = self.network.links().take(most);
-        links.map(|(_, link)| link.peer).collect()
+        let network = &self.network;
+        let has_free_link = network.links().any(|(id, _)| !network.is_metered(id));
+        let is_usable = |id| !(has_free_link && network.is_metered(id));
+        let links = network.links().filter(|(id, _)| is_usable(*id));
+        links.take(most).map(|(_, link)| link.peer).collect()
     }
 
     fn long_segment_len(&mut self, peer: &PublicKey) -> Option<usize> {
