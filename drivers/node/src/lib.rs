@@ -12,6 +12,7 @@
 //! | to | use | see |
 //! |---|---|---|
 //! | find the network | [`Builder`], [`Invite`] | [Joining](#joining) |
+//! | link over a serial line, Bluetooth or any other I/O | [`Client::attach`], [`Carrier`] | [Your own I/O](#your-own-io) |
 //! | write to one person, even while they are offline | [`Client::deliver`], [`Client::messages`] | [Messages](#messages) |
 //! | share a node between applications | [`Port`] | [Ports](#ports) |
 //! | ask and answer | [`Client::serve`], [`Client::call_service`] | [Services](#services) |
@@ -37,6 +38,19 @@
 //! let node = tom::Client::builder().data("bot").store("bot/store").join(invite).start().await?;
 //! let own = node.request(tom::api::request::Invite::new()).await?;
 //! println!("others can join with {}", own.invite);
+//! # Ok(()) }
+//! ```
+//!
+//! # Your own I/O
+//!
+//! Anything that is `AsyncRead` and `AsyncWrite` can carry a link, however slow or noisy. Both ends describe it as a
+//! [`Carrier`], and need no other first contact.
+//!
+//! ```no_run
+//! # async fn example(node: tom::Client, port: tokio::io::DuplexStream) -> Result<(), tom::Error> {
+//! let line = tom::Carrier::bytes().speed(960, tom::Span::from_millis(100)); // 9,600 baud
+//! let mut attachment = node.attach(line, port).await?;
+//! println!("the line is gone: {}", attachment.ended().await);
 //! # Ok(()) }
 //! ```
 //!

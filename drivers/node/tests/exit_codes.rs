@@ -8,7 +8,7 @@ use crate::services::{Person, pair};
 
 /// Each command cannot do all that it is asked to. They run in this order beside one lone node. `>full` and `>closed`
 /// say where stdout leads.
-const SHORTFALLS: [(&str, i32); 66] = [
+const SHORTFALLS: [(&str, i32); 67] = [
     ("demo >full", 1),
     ("node --listen 127.0.0.1:0 --no-lan", 1),
     ("invite >full", 1),
@@ -52,6 +52,7 @@ const SHORTFALLS: [(&str, i32); 66] = [
     ("status >full", 1),
     ("config >full", 1),
     ("service install --print >full", 1),
+    ("attach metered", 2),
     ("backup missing/b --passphrase-file input", 1),
     ("restore missing", 1),
     ("lock", 1),

@@ -10,6 +10,8 @@ mod addresses;
 mod bootstrap;
 #[cfg(unix)]
 mod bot;
+#[cfg(target_os = "linux")]
+mod carriers;
 mod chaos;
 mod chat;
 mod clocks;

@@ -1,5 +1,6 @@
 //! The application's interface to a running node.
 
+mod carrier;
 mod radio;
 mod roles;
 mod services;
@@ -26,6 +27,7 @@ use crate::message::{Inbox, Messages};
 use crate::pump::{Command, Pump, SendRequest, Shortcut};
 use crate::sending::{Delivery, Sending};
 use crate::status::{Report, Waiting};
+pub use carrier::Attachment;
 #[cfg(feature = "local-api")]
 pub(crate) use services::Farewell;
 pub use services::{Incoming, Service};

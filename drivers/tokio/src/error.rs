@@ -87,6 +87,9 @@ pub enum Error {
     /// A request has failed.
     #[error(transparent)]
     Request(RequestError),
+    /// A carrier cannot be attached.
+    #[error(transparent)]
+    Carrier(tom_engine::CarrierError),
 }
 
 /// The released [`Error::Store`] has only its text to tell this cause by.

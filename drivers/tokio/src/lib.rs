@@ -1,5 +1,15 @@
 //! The driver of ToM for computers, on tokio: QUIC, UDP and TCP, discovery, the store and the local API.
 //!
+//! ```no_run
+//! # async fn example(invite: &str) -> Result<(), tom_tokio::Error> {
+//! let node = tom_tokio::Client::start().await?;
+//! node.deliver(invite, b"hi").await?;
+//! # Ok(()) }
+//! ```
+//!
+//! A [`Client`] is a running node, and a [`Builder`] starts one with other settings. [`Client::attach`] adds a link over
+//! your own I/O.
+//!
 //! Use it through the crate `tom`, which re-exports all of it and has the guide. It is a crate of its own so that it
 //! can be optimised without the command, most of whose code runs once.
 
@@ -65,7 +75,7 @@ pub mod terminal;
 pub use address::{MappingProtocol, PortMapping, Reachability};
 pub use bootstrap::Cache;
 pub use builder::{Builder, Connectivity};
-pub use client::{Client, Incoming, Outgoing, Service, Stream};
+pub use client::{Attachment, Client, Incoming, Outgoing, Service, Stream};
 pub use error::Error;
 pub use event::{ApiEvents, Broadcast, Broadcasts, Event, Events};
 pub use legacy::*;
@@ -86,9 +96,12 @@ pub use tom_core::report::{
     VitalSigns,
 };
 pub use tom_core::storage::Capacities;
+pub use tom_core::time::Span;
 pub use tom_core::wire::open::Claim;
 pub use tom_core::wire::{Class, MessageId, Reference};
-pub use tom_engine::{Invite, InviteError, ParsePeerError, Peer, PeerError, Port, api};
+pub use tom_engine::{
+    Carrier, CarrierError, Invite, InviteError, ParsePeerError, Peer, PeerError, Port, api,
+};
 pub use tom_host::{
     AddressKind, Error as IdentityError, Identity, Nat64Prefix, data_dir, private_dir,
 };

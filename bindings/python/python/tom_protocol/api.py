@@ -181,7 +181,7 @@ _CallRequest = TypedDict("_CallRequest", {
 
 class CallRequest(_CallRequest, total=False):
     """Sends a request to a service, and waits for the outcome."""
-    deadline_ms: int | None  # How long to wait for the reply, in milliseconds. Default: 10,000.
+    deadline_ms: int | None  # How long to wait for the reply, in milliseconds. Default: 10,000, and more on a slow way.
     grant: Hex | None  # A grant that admits this node to the service.
     idempotent: bool  # Whether the call may safely run more than once. If so, another provider is tried when one stays silent.
     tags: list[str]  # The tags that a provider from the directory must all have.
@@ -259,7 +259,7 @@ _ConnectRequest = TypedDict("_ConnectRequest", {
 
 class ConnectRequest(_ConnectRequest, total=False):
     """Opens a stream to a service."""
-    deadline_ms: int | None  # How long to try, in milliseconds. Default: 10,000.
+    deadline_ms: int | None  # How long to try, in milliseconds. Default: 10,000, and more on a slow way.
     grant: Hex | None  # A grant that admits this node to the service.
     tags: list[str]  # The tags that a provider from the directory must all have.
     to: list[Address]  # The providers to try, in this order. Default: the providers in the directory.

@@ -302,6 +302,8 @@ fn every_request_and_its_answers_match_the_schema() {
     use_a_topic(&mut api);
     let mut multiplexed = Api::tcp(&dir);
     multiplexed.ask(json!({ "do": "multiplex" }));
+    let mut attached = Api::tcp(&dir);
+    attached.ask(json!({ "do": "attach", "bytes_per_s": 960, "metered": true }));
     owner.ask(json!({ "do": "meet" }));
     owner.ask(json!({ "do": "status" }));
     owner.ask(json!({ "do": "shutdown" }));
@@ -315,6 +317,7 @@ fn every_request_and_its_answers_match_the_schema() {
         reader,
         broadcasts,
         multiplexed,
+        attached,
     ];
     assert_all_requests_match_the_schema(&clients, &dir);
 }

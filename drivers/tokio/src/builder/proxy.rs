@@ -22,7 +22,8 @@ impl Builder {
     /// UDP and announces no address, and its invites name only relays. It can link only with nodes that
     /// [accept TCP](Builder::offer_tcp). While the proxy is down it has no links, and keeps trying.
     ///
-    /// [`Builder::start`] fails if another setting would go around the proxy.
+    /// [`Builder::start`] fails if another setting would go around the proxy. Only a carrier that you
+    /// [attach](crate::Client::attach) does.
     ///
     /// Default: the proxy that `tom --proxy` has saved in the [data directory](Builder::data), if any. `None` ignores
     /// that one. This call saves nothing.

@@ -166,7 +166,7 @@ impl Connection {
         self.stream().shutdown().await
     }
 
-    fn stream(&mut self) -> &mut Stream {
+    pub(super) fn stream(&mut self) -> &mut Stream {
         self.lines.get_mut().get_mut()
     }
 }

@@ -18,8 +18,14 @@ use crate::{
 /// # Errors
 /// The node was shut down.
 pub async fn status(client: &Client) -> Result<Value, Error> {
-    let (status, report) = client
-        .in_pump(|pump| (pump.engine.status(), pump.report()))
+    let (status, report, carriers) = client
+        .in_pump(|pump| {
+            (
+                pump.engine.status(),
+                pump.report(),
+                pump.carriers.states.clone(),
+            )
+        })
         .await?;
     let mut status = json!(status);
     for (at, (link, transport)) in report.links.iter().zip(&report.transports).enumerate() {
@@ -36,6 +42,7 @@ pub async fn status(client: &Client) -> Result<Value, Error> {
         proxy_fails: report.proxy_fails,
         reachability: Some(reachability(&report.reachability)),
         radio: report.radio.as_ref().map(radio),
+        carriers,
         waiting: report.waiting as u64,
         store: report.store.name().into(),
         copied: report.copied,

@@ -80,6 +80,11 @@ impl Lines {
         self.0.get_mut().buffer().contains(&b'\n')
     }
 
+    /// The connection's bytes from here on. The node must have answered `attach`.
+    pub fn into_bytes(self) -> BufReader<Stream> {
+        self.0.into_inner()
+    }
+
     /// Lets many callers use the connection at once. The node must have answered `multiplex`, and all before it.
     pub fn share(self) -> SharedLines {
         let (requests, asked) = mpsc::channel(QUEUE);

@@ -4,6 +4,7 @@
 
 mod access;
 pub mod answers;
+pub mod carrier;
 mod clients;
 mod connection;
 mod failure;
@@ -102,6 +103,8 @@ pub enum Request {
     Broadcasts,
     /// From now on, take many requests about calls and streams at once, each with a tag.
     Multiplex,
+    /// From now on, this connection is a carrier of the node.
+    Attach(carrier::Description),
     /// End the node, if it is a `tom node`.
     Shutdown,
     /// Meet contacts through the DHT, until the node ends.

@@ -19,7 +19,9 @@ use super::connection::Connection;
 use super::json::status;
 use super::owned::Owned;
 use super::streams::{broadcasts, events, follow, listen, send};
-use super::{Access, Failure, Listener, Request, WrongInput, multiplex, pipeline, socket, tcp};
+use super::{
+    Access, Failure, Listener, Request, WrongInput, carrier, multiplex, pipeline, socket, tcp,
+};
 use crate::adversary::{Adversary, Mischief};
 use crate::flavour::ROUTER;
 use crate::{Address, Client, Outgoing, Port};
@@ -174,11 +176,15 @@ impl Server {
             begin(match request {
                 Ok(Either::Left(Request::Listen { .. })) => Activity::Messages,
                 Ok(Either::Left(Request::Events | Request::Broadcasts)) => Activity::Events,
-                Ok(Either::Left(Request::Multiplex)) => Activity::Multiplexing,
+                Ok(Either::Left(Request::Multiplex | Request::Attach(_))) => Activity::Multiplexing,
                 _ => Activity::Request,
             });
+            let is_last = matches!(request, Ok(Either::Left(Request::Attach(_))));
             if let Err(error) = answer(&self, request, &mut owned, &mut connection).await {
                 connection.put_error(error).await?;
+            }
+            if is_last {
+                break;
             }
             begin(Activity::Idle);
         }
@@ -187,7 +193,8 @@ impl Server {
 }
 
 /// The names of the variants of [`Request`].
-const OWN_REQUESTS: [&str; 13] = [
+const OWN_REQUESTS: [&str; 14] = [
+    "attach",
     "auth",
     "broadcasts",
     "events",
@@ -287,6 +294,13 @@ async fn answer(
             bail!(Failure::new(Code::Unsupported, "this build has no streams"))
         }
         Request::Multiplex => return multiplex::run(client, owned, out).await,
+        Request::Attach(_) if ROUTER => {
+            bail!(Failure::new(
+                Code::Unsupported,
+                "this build has no `attach`"
+            ))
+        }
+        Request::Attach(description) => return carrier::serve(client, &description, out).await,
         Request::Shutdown => {
             ensure!(
                 server.shutdown.receiver_count() > 0,

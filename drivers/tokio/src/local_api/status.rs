@@ -44,6 +44,13 @@ answers! {
         copied: bool,
         reachability: Option<Reachability>,
         radio: Option<Radio>,
+        carriers: Vec<CarrierState>,
+    }
+    /// A `--carrier` of `tom node`.
+    CarrierState {
+        name: String,
+        /// Why it is not open.
+        error: Option<String>,
     }
     Link {
         peer: String,

@@ -98,6 +98,7 @@ impl Pump {
     fn neighbour_ips(&self) -> Vec<IpAddr> {
         self.engine
             .links()
+            .filter(|(_, link)| link.transport != crate::TransportKind::Carrier)
             .map(|(_, link)| link.remote.ip())
             .collect()
     }

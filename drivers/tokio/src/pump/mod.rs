@@ -16,10 +16,12 @@
 //! | `addresses.rs`, `network.rs` | this machine's addresses, and when they change |
 //! | `names.rs` | the address book and its file |
 //! | `air/` | the radio |
+//! | `carriers.rs` | the application's own I/O |
 
 mod addresses;
 #[cfg_attr(not(feature = "radio"), path = "no_air.rs")]
 pub(crate) mod air;
+mod carriers;
 mod command;
 mod drain;
 mod feed;
@@ -52,12 +54,14 @@ use crate::media::{Engine, Media};
 use crate::message::{Confirmed, Inbox};
 use crate::progress::Reporter;
 use crate::store::Store;
+use carriers::Carriers;
 use command::Caller;
 use network::Network;
 use receipts::Receipts;
 use records::{Callback, DueCallbacks};
 
 pub(crate) use addresses::Advertise;
+pub(crate) use carriers::Io;
 pub(crate) use command::{Command, SendRequest};
 #[cfg(feature = "names")]
 pub(crate) use names::NamesFile;
@@ -70,6 +74,7 @@ pub(crate) struct Pump {
     pub(crate) engine: Engine,
     pub(crate) media: Media,
     pub(crate) air: Option<air::Air>,
+    pub(crate) carriers: Carriers,
     pub(crate) store: Option<Store>,
     pub(crate) bootstrap: Bootstrap,
     pub(crate) addresses: Addresses,
@@ -132,6 +137,7 @@ impl Pump {
             engine,
             media,
             air: None,
+            carriers: Carriers::new(),
             store: None,
             bootstrap: Bootstrap::default(),
             addresses: Addresses::default(),
@@ -169,6 +175,7 @@ impl Pump {
         self.engine.announce_stop(self.now);
         self.media.flush(&mut self.engine, &mut Vec::new());
         self.air = None;
+        self.close_carriers().await;
         self.inbox.close();
         self.callers.clear();
         self.senders.clear();

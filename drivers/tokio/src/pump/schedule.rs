@@ -12,6 +12,7 @@ impl Pump {
 
         // 1. The network and the timers, so that messages which waited for a new link leave before newer ones.
         self.feed_media(&mut inputs.events);
+        self.read_carriers();
         self.tick_if_due();
 
         // 2. What the store and the application have finished, since that makes room.
@@ -41,8 +42,9 @@ impl Pump {
         self.drain();
         self.send_due_receipts(self.now);
 
-        // 5. The radio and the sockets send.
+        // 5. The radio, the carriers and the sockets send.
         self.work_air();
+        self.write_carriers();
         self.log_clock_error();
         self.flush(events);
 

@@ -101,6 +101,7 @@ impl Task {
     /// Runs one round. Ready: the node ends.
     fn poll(&mut self, cx: &mut Context<'_>) -> Poll<()> {
         self.waker.clone_from(cx.waker());
+        self.pump.carriers.wake_with(cx.waker());
         self.pump.inbox.pump.register(cx.waker());
         let is_open = self.take_inputs(cx);
         self.run_periodic_work();

@@ -28,7 +28,7 @@ const GROUPS: &[(&str, &[&str])] = &[
     (
         "Your node",
         &[
-            "id", "status", "stop", "config", "service", "backup", "restore", "lock",
+            "id", "status", "stop", "config", "service", "attach", "backup", "restore", "lock",
         ],
     ),
     (

@@ -32,7 +32,7 @@ use tom::flavour::ROUTER;
 
 use conversations::chat;
 use messages::{outbox, port};
-use own_node::{backup, id, lock, service, status, stop};
+use own_node::{attach, backup, id, lock, service, status, stop};
 use people::{anchor, block, names, peers};
 use shared::output::say;
 use shared::{Common, DONE, config, not_built, unlock};
@@ -72,6 +72,9 @@ enum What {
     /// Run the node as a service that starts at boot and survives logout
     #[command(subcommand)]
     Service(service::ServiceArgs),
+    /// Link the running node with another over stdin and stdout, as the far end of ssh
+    #[command(hide = ROUTER)]
+    Attach(attach::AttachArgs),
     /// Send a message and wait for the proof that it was delivered
     Send(send::SendArgs),
     /// List the files that people offer you, or fetch them
@@ -229,6 +232,8 @@ fn run((cli, options): (Cli, config::InForce)) -> anyhow::Result<u8> {
         What::Config if ROUTER => Err(not_built("config").into()),
         What::Backup(_) | What::Restore(_) if ROUTER => Err(not_built("backup").into()),
         What::Lock(_) if ROUTER => Err(not_built("lock").into()),
+        What::Attach(_) if ROUTER => Err(not_built("attach").into()),
+        What::Attach(args) => block_on(attach::run(&common, args)),
         What::Lock(args) => lock::run(&common, &args),
         What::Config => config::show(&common, options),
         What::Backup(args) => backup::save(&common, &args),

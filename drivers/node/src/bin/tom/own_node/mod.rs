@@ -1,5 +1,6 @@
 //! The commands that look after the user's own node.
 
+pub(crate) mod attach;
 pub(crate) mod backup;
 pub(crate) mod id;
 pub(crate) mod lock;

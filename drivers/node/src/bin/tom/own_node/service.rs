@@ -46,6 +46,10 @@ pub(crate) fn run(common: &Common, args: &ServiceArgs) -> anyhow::Result<u8> {
     match args {
         ServiceArgs::Install(args) => {
             args.node.check()?;
+            if args.node.uses_stdio() {
+                let why = "a service has no stdin, so `--carrier stdio` would end it at once; use `tom attach` beside it";
+                return Err(crate::shared::WrongInput(why.into()).into());
+            }
             install(common, args)
         }
         ServiceArgs::Uninstall => uninstall(common),

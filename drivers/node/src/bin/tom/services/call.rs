@@ -29,9 +29,9 @@ pub(crate) struct CallArgs {
     target: TargetArgs,
     /// The request; `-` reads it from stdin, byte for byte [default: empty]
     text: Option<String>,
-    /// How many seconds to wait for the reply
-    #[arg(long, value_name = "SECS", default_value_t = 10, value_parser = clap::value_parser!(u32).range(1..=3_600))]
-    wait: u32,
+    /// How many seconds to wait for the reply [default: 10, and more over a slow carrier]
+    #[arg(long, value_name = "SECS", value_parser = clap::value_parser!(u32).range(1..=3_600))]
+    wait: Option<u32>,
     /// Running it twice does no harm, so another provider may be tried after silence
     #[arg(long)]
     idempotent: bool,
@@ -60,10 +60,12 @@ pub(crate) fn request_hex(bytes: Vec<u8>) -> anyhow::Result<Hex> {
 
 pub(super) async fn call(common: &Common, args: CallArgs) -> anyhow::Result<u8> {
     let bytes = given_bytes(args.text.unwrap_or_default(), MAX_REQUEST)?;
+    let reason = target::PROVIDER_IS_SILENT;
+    let call = patience::explain(reason, args.target.call(common, bytes)).await?;
+    let provider = call.to.first().map(|provider| provider.0);
     let calling = async {
-        let call = args.target.call(common, bytes).await?;
         let call = call
-            .deadline_ms(Some(args.wait * 1_000))
+            .deadline_ms(args.wait.map(|secs| secs * 1_000))
             .idempotent(args.idempotent);
         let mut node = Connection::running(common).await?;
         match node.call_with_json(call).await {
@@ -71,7 +73,10 @@ pub(super) async fn call(common: &Common, args: CallArgs) -> anyhow::Result<u8> 
             Err(error) => Err(restart::with_cause(common, error).await),
         }
     };
-    let mut answer = patience::explain(target::PROVIDER_IS_SILENT, calling).await?;
+    let mut answer = match provider {
+        Some(peer) => patience::explain_silence(common, peer, reason, calling).await?,
+        None => patience::explain(reason, calling).await?,
+    };
     let reply = &answer.typed.hex.0;
     let (code, meaning) = match answer.outcome {
         Outcome::Replied => (DONE, ""),

@@ -45,7 +45,7 @@ const MAX_DIALS: usize = 4;
 const DIAL_PATIENCE: Duration = Duration::from_secs(4);
 /// The connections that wait to be accepted.
 const BACKLOG: u32 = 4_096;
-/// For so long the node tries to open a stream.
+/// For so long the node tries to open a stream, and longer over a slow carrier.
 const CONNECT_PATIENCE_MS: u32 = 10_000;
 
 #[derive(Debug, Args)]
@@ -357,7 +357,7 @@ impl Tunnel<'_> {
         let mut has_told = false;
         loop {
             let began = Instant::now();
-            let connect = self.target.clone().deadline_ms(Some(CONNECT_PATIENCE_MS));
+            let connect = self.target.clone();
             let error = match Stream::connect_over(&self.channels, connect).await {
                 Ok(stream) => return Ok(stream),
                 Err(error) => error,

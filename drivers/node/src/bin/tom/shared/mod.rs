@@ -1,5 +1,6 @@
 //! What all commands stand on: the way to the node, people, options and output. It knows no command.
 
+pub(crate) mod carrier;
 pub(crate) mod config;
 pub(crate) mod control;
 pub(crate) mod decisions;

@@ -126,7 +126,7 @@ pub(crate) async fn run(common: &Common, mut args: SendArgs) -> anyhow::Result<u
             require_hybrid: args.require_hybrid,
         })
         .await?;
-        let outcome = follow(common, &mut node, args.no_wait).await?;
+        let outcome = follow(common, &mut node, to, args.no_wait).await?;
         return Ok(report(common, &outcome, args.no_wait));
     }
     if args.no_wait && args.join.no_store {
@@ -172,13 +172,18 @@ pub(crate) async fn run(common: &Common, mut args: SendArgs) -> anyhow::Result<u
 }
 
 /// Reads the running node's two answers: one when it has accepted the message, and one when the wait is over.
-async fn follow(common: &Common, node: &mut Connection, no_wait: bool) -> anyhow::Result<Outcome> {
+async fn follow(
+    common: &Common,
+    node: &mut Connection,
+    to: tom::Address,
+    no_wait: bool,
+) -> anyhow::Result<Outcome> {
     let first = patience::explain(NO_ROOM, node.answer::<Delivery>());
     let first = accepted(first).await??;
     let first = first.context("the running node hung up and has not taken the message")?;
     crate::shared::radio::note_wait(&first);
     let was_held = first.radio_wait_ms.is_some();
-    let last = patience::explain(patience::PROOF, node.answer()).await?;
+    let last = patience::explain_silence(common, to, patience::PROOF, node.answer()).await?;
     let last = last.unwrap_or(first);
     if !was_held {
         crate::shared::radio::note_wait(&last);

@@ -169,7 +169,9 @@ impl Watch {
     async fn explain(&mut self, session: &mut Session<'_>) {
         self.explain_at = None;
         let peer = &self.peer;
-        let why = if self.has_one_in(TransferState::Moving) {
+        let why = if self.is_on_carrier(session).await {
+            format!("waiting for the carrier to {peer}, which may be slow")
+        } else if self.has_one_in(TransferState::Moving) {
             format!(
                 "nothing moves: waiting for the node of {peer}, which may be off; it goes on once both nodes run"
             )
@@ -184,6 +186,16 @@ impl Watch {
         };
         self.note("waiting", &why);
         self.quiet_until = Instant::now() + EXPLAIN_EVERY;
+    }
+
+    /// Whether something moves, and a carrier is the only link with the other node.
+    async fn is_on_carrier(&self, session: &Session<'_>) -> bool {
+        match self.transfers.first() {
+            Some(transfer) if self.has_one_in(TransferState::Moving) => {
+                crate::shared::carrier::is_only_link(session.common, transfer.peer.0).await
+            }
+            _ => false,
+        }
     }
 
     /// One whose recipient has stopped has had its explanation.

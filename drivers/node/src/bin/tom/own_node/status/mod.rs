@@ -120,6 +120,7 @@ fn lines(status: &Status, names: &Directory) -> Vec<String> {
     if let Some(radio) = &status.driver.radio {
         lines.extend(crate::shared::radio::lines(radio, names));
     }
+    lines.extend(crate::shared::carrier::lines(status));
     lines.push(format!("links      {}", status.links.len()));
     lines.extend(status.links.iter().map(|entry| link(entry, names)));
     let unused: u64 = status.drops.iter().map(|drop| drop.count).sum();
@@ -147,8 +148,13 @@ fn link(link: &Link, names: &Directory) -> String {
     let how = if link.dialed { "dialled" } else { "accepted" };
     let whole_ms = link.rtt_us / 1_000;
     let tenths = link.rtt_us % 1_000 / 100;
+    let round_trip = if crate::shared::carrier::carries(link) {
+        String::new()
+    } else {
+        format!(", round trip {whole_ms}.{tenths} ms")
+    };
     format!(
-        "  {}  at {}, {how}, up {}, round trip {whole_ms}.{tenths} ms",
+        "  {}  at {}, {how}, up {}{round_trip}",
         names.full_name(&link.peer),
         crate::shared::options::tcp::place(link),
         say::span(link.age_s),

@@ -150,6 +150,11 @@ impl Connection {
         Ok(self.lines.share())
     }
 
+    /// The connection's bytes, once the node has answered [`Request::Attach`].
+    pub(crate) fn into_bytes(self) -> tokio::io::BufReader<Stream> {
+        self.lines.into_bytes()
+    }
+
     /// Sends a request.
     pub(crate) async fn put(&mut self, request: &impl ToLine) -> anyhow::Result<()> {
         self.put_all(std::slice::from_ref(request)).await

@@ -12,8 +12,8 @@ use tom::local_api::Failure;
 use tom::local_api::status::Status;
 
 use super::Connection;
-use crate::shared::Common;
 use crate::shared::output::say;
+use crate::shared::{Common, carrier};
 
 /// What takes longer than this is explained.
 pub(crate) const USUAL_WAIT: Duration = Duration::from_secs(3);
@@ -24,6 +24,8 @@ const LOOK_AGAIN: Duration = Duration::from_secs(2);
 const SILENT_STEPS: u32 = 6;
 
 pub(crate) const PROOF: &str = "waiting for the recipient's proof; they may be offline";
+const SLOW_CARRIER: &str =
+    "waiting for their answer over the carrier, which may be slow; --wait gives it more time";
 pub(crate) const DISK_FULL: &str = "the node cannot write to its disk, which may be full; whatever it has to store waits until there is room";
 pub(crate) const NO_ANSWER: &str =
     "waiting for the node, which does not answer; is it suspended, or overloaded?";
@@ -36,6 +38,25 @@ pub(crate) async fn explain<T>(reason: &str, work: impl Future<Output = T>) -> T
     }
     say_once(reason);
     work.await
+}
+
+/// The same for an answer from `peer`. If a carrier links the two nodes, that is the likelier reason.
+pub(crate) async fn explain_silence<T>(
+    common: &Common,
+    peer: tom::Address,
+    reason: &str,
+    work: impl Future<Output = T>,
+) -> T {
+    let explained = async {
+        sleep(USUAL_WAIT).await;
+        let is_linked = !tom::flavour::ROUTER && carrier::is_only_link(common, peer).await;
+        say_once(if is_linked { SLOW_CARRIER } else { reason });
+        std::future::pending().await
+    };
+    tokio::select! {
+        done = work => done,
+        never = explained => never,
+    }
 }
 
 /// Prints `reason`, unless this command has given it before.

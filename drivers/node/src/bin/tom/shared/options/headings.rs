@@ -3,6 +3,7 @@
 // A command's own options have no heading, so clap lists them before these.
 pub(crate) const JOINING: &str = "Joining the network";
 pub(crate) const LINKS: &str = "Links";
+pub(crate) const CARRIERS: &str = "Serial lines and pipes";
 pub(crate) const PRIVACY: &str = "Privacy";
 #[cfg(feature = "radio")]
 pub(crate) const RADIO: &str = "Radio";

@@ -6,7 +6,9 @@ use clap::{Args, ValueEnum};
 use tom::flavour;
 
 use super::{headings, tcp};
-use crate::shared::{Join, WrongInput, control, not_built};
+use crate::shared::carrier::option::{Choice, Device};
+use crate::shared::system::process;
+use crate::shared::{Join, WrongInput, carrier, control, not_built};
 
 const MEGABYTE: u64 = 1_000_000;
 
@@ -40,6 +42,11 @@ pub(crate) struct NodeArgs {
     #[arg(long, value_name = "ADDR:PORT", num_args = 0..=1, default_missing_value = tcp::AUTO)]
     #[arg(help_heading = headings::LINKS)]
     tcp: Vec<tcp::Listen>,
+    /// Link with the node at the other end of serial:DEVICE,BAUD or 'exec:PROGRAM ARGUMENTS' or stdio. Options follow
+    /// BAUD, `exec` or `stdio`, after commas: peer=ADDRESS, speed=BYTES_PER_SECOND, round-trip=30s, metered, bus=BYTES,
+    /// gateway. Can be repeated
+    #[arg(long = "carrier", value_name = "CARRIER", help_heading = headings::CARRIERS)]
+    pub(crate) carriers: Vec<Choice>,
     #[cfg(feature = "radio")]
     #[command(flatten)]
     pub(crate) radio: crate::shared::radio::options::RadioArgs,
@@ -86,6 +93,13 @@ impl NodeArgs {
         self.link.contains(&Medium::Quic) || self.link.is_empty() && flavour::QUIC
     }
 
+    /// Whether stdin and stdout are a carrier.
+    pub(crate) fn uses_stdio(&self) -> bool {
+        self.carriers
+            .iter()
+            .any(|choice| choice.device == Device::Stdio)
+    }
+
     /// Refuses options that this build lacks, or that do not go together.
     pub(crate) fn check(&self) -> Result<(), WrongInput> {
         let quic = self.has_quic();
@@ -102,6 +116,18 @@ impl NodeArgs {
         }
         #[cfg(feature = "radio")]
         self.radio.channel.check()?;
+        carrier::option::check(&self.carriers)
+    }
+
+    /// Refuses a carrier that waiting would not mend.
+    pub(crate) fn check_carriers(&self) -> anyhow::Result<()> {
+        for choice in &self.carriers {
+            match &choice.device {
+                Device::Program(words) => process::check_exists(words[0].as_ref())?,
+                Device::Stdio => carrier::check_stdio()?,
+                Device::Serial { .. } => {}
+            }
+        }
         Ok(())
     }
 }

@@ -58,6 +58,9 @@ pub(crate) fn status_line(status: &Status) -> Option<String> {
 
 /// A link's other end and its transport. An older node names no transport.
 pub(crate) fn place(link: &Link) -> String {
+    if crate::shared::carrier::carries(link) {
+        return "the end of a carrier".into();
+    }
     let at = match link.tcp_remote.as_ref().unwrap_or(&link.remote).as_str() {
         NO_ADDRESS => "its host name",
         addr => addr,

@@ -43,8 +43,18 @@ pub(crate) fn is_unread(error: &anyhow::Error) -> bool {
     unprinted.is_some_and(|Unprinted(error)| error.kind() == io::ErrorKind::BrokenPipe)
 }
 
+static IS_STDOUT_TAKEN: AtomicBool = AtomicBool::new(false);
+
+/// From now on stdout is a carrier, and its lines go to stderr.
+pub(crate) fn leave_stdout() {
+    IS_STDOUT_TAKEN.store(true, Relaxed);
+}
+
 /// Prints a line to stdout.
 pub(crate) fn write(text: impl std::fmt::Display) -> Result<(), Unprinted> {
+    if IS_STDOUT_TAKEN.load(Relaxed) {
+        return writeln!(io::stderr(), "{text}").map_err(Unprinted);
+    }
     let mut out = io::stdout().lock();
     writeln!(out, "{text}")
         .and_then(|()| out.flush())

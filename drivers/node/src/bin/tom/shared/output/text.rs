@@ -70,7 +70,6 @@ fn filled(line: &str) -> String {
 }
 
 /// The bytes at the end that may be the start of a character, or of CR LF.
-#[cfg(feature = "cli")]
 pub(crate) fn unfinished_len(bytes: &[u8]) -> usize {
     match bytes.utf8_chunks().last() {
         Some(last) if !last.invalid().is_empty() => last.invalid().len(),
@@ -78,7 +77,6 @@ pub(crate) fn unfinished_len(bytes: &[u8]) -> usize {
     }
 }
 
-#[cfg(feature = "cli")]
 pub(crate) fn as_text(bytes: &[u8]) -> String {
     super::say::printable(&String::from_utf8_lossy(bytes).replace("\r\n", "\n"))
 }

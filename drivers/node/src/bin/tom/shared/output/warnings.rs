@@ -79,6 +79,7 @@ pub(crate) fn lines(status: &Status) -> Vec<String> {
         ));
     }
     lines.extend(crate::shared::options::proxy::warning(status));
+    lines.extend(crate::shared::carrier::warnings(status));
     lines.extend(clock(status));
     lines.extend(
         status

@@ -4,5 +4,4 @@ pub(crate) mod ending;
 #[cfg(feature = "cli")]
 pub(crate) mod listener;
 pub(crate) mod open_files;
-#[cfg(feature = "cli")]
 pub(crate) mod process;

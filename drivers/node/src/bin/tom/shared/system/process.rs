@@ -1,11 +1,11 @@
 //! A program that runs on behalf of another node.
 
-use std::ffi::{OsStr, OsString};
+use std::ffi::OsStr;
 use std::io::{self, Write};
 use std::path::Path;
 use std::process::{ExitStatus, Stdio};
 
-use anyhow::{Context, anyhow, ensure};
+use anyhow::{anyhow, ensure};
 use tokio::io::AsyncReadExt;
 use tokio::process::{Child, ChildStderr, Command};
 
@@ -59,16 +59,28 @@ pub(crate) fn check_exists(program: &OsStr) -> anyhow::Result<()> {
 pub(crate) struct Process(pub(crate) Child);
 
 impl Process {
-    /// Starts it without a shell, with one more variable, and with pipes for stdin and stdout.
-    /// Its stderr goes to ours.
-    pub(crate) fn start(words: &[OsString], variable: &str, value: &str) -> anyhow::Result<Self> {
-        let (program, arguments) = words.split_first().context("there is no command")?;
+    /// Starts it without a shell, and with one more variable.
+    #[cfg(feature = "cli")]
+    pub(crate) fn start(
+        words: &[std::ffi::OsString],
+        variable: &str,
+        value: &str,
+    ) -> anyhow::Result<Self> {
+        let (program, arguments) = words
+            .split_first()
+            .ok_or_else(|| anyhow!("there is no command"))?;
         let mut command = without_secrets(program);
         command.args(arguments).env(variable, value);
+        Self::spawn(command)
+    }
+
+    /// Starts it with pipes for stdin and stdout. Its stderr goes to ours.
+    pub(crate) fn spawn(mut command: Command) -> anyhow::Result<Self> {
         command.stdin(Stdio::piped()).stdout(Stdio::piped());
         #[cfg(unix)]
         command.process_group(0);
         let child = command.stderr(Stdio::piped()).kill_on_drop(true).spawn();
+        let program = command.as_std().get_program();
         let mut child =
             child.map_err(|error| anyhow!("cannot run {}: {error}", program.display()))?;
         if let Some(log) = child.stderr.take() {
@@ -78,6 +90,7 @@ impl Process {
     }
 
     /// Asks it and its children to end, where there is a signal for that.
+    #[cfg(feature = "cli")]
     pub(crate) fn terminate(&self) {
         signal_group(self.0.id(), Signal::Terminate);
     }
@@ -110,6 +123,7 @@ impl Drop for Process {
 
 #[derive(Clone, Copy, Debug)]
 enum Signal {
+    #[cfg(feature = "cli")]
     Terminate,
     Kill,
 }
@@ -119,6 +133,7 @@ enum Signal {
 fn signal_group(leader: Option<u32>, signal: Signal) {
     use rustix::process::{self, Pid};
     let signal = match signal {
+        #[cfg(feature = "cli")]
         Signal::Terminate => process::Signal::TERM,
         Signal::Kill => process::Signal::KILL,
     };

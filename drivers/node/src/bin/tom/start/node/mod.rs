@@ -15,13 +15,16 @@ use crate::shared::options::node_args::{NodeArgs, builder};
 use crate::shared::output::{say, warnings};
 use crate::shared::people::invited;
 use crate::shared::system::ending;
-use crate::shared::{Common, DONE, config, control, unlock};
+use crate::shared::{Common, DONE, carrier, config, control, unlock};
 
 pub(crate) async fn run(
     common: &Common,
     mut args: NodeArgs,
     options: &config::InForce,
 ) -> anyhow::Result<u8> {
+    if args.uses_stdio() {
+        say::leave_stdout();
+    }
     if args.with_parent {
         ending::die_with_parent();
     }
@@ -29,8 +32,9 @@ pub(crate) async fn run(
     crate::shared::system::open_files::raise_limit();
     // While Ctrl-C still ends the question.
     crate::shared::meet::before_start(common, &mut args.join)?;
-    let mut ended = ending::requested(args.with_parent);
+    let mut ended = ending::requested(args.with_parent && !args.uses_stdio());
     args.check()?;
+    args.check_carriers()?;
     say::never_wait();
     let dir = common.dir()?;
     let listener = local_api::claim(&dir)?;
@@ -50,7 +54,8 @@ pub(crate) async fn run(
     if !flavour::ROUTER {
         config::record(common, options)?;
     }
-    if !client.local_addr().ip().is_loopback() && is_cut_off() {
+    let has_carriers = !args.carriers.is_empty();
+    if !has_carriers && !client.local_addr().ip().is_loopback() && is_cut_off() {
         let text = "this machine has no network now; the node waits for one";
         say::note(json!({ "network": false }), text);
     }
@@ -65,12 +70,17 @@ pub(crate) async fn run(
         None => None,
     };
     let stopped = control.shutdown_requested();
+    let carriers = carrier::Kept::start(&client, &args.carriers).await;
     print_ready(common, &client, metrics, api).await?;
+    if has_carriers && client.report().await?.proxy.is_some() {
+        let text = "a carrier does not go through the proxy, so its other end may learn where this machine is";
+        say::note(json!({ "proxied": false }), text);
+    }
     if !common.json && !flavour::ROUTER {
         tom::spawn(narrator::run(
             client.clone(),
             dir,
-            args.join.names_anybody(),
+            has_carriers || args.join.names_anybody(),
         ));
     }
     #[cfg(feature = "cli")]
@@ -91,7 +101,7 @@ pub(crate) async fn run(
     warnings::warn_of_unkept(deposit.ok());
     drop(key_socket);
     control.end().await;
-    client.shutdown().await;
+    carriers.shut_down(client).await;
     Ok(DONE)
 }
 

@@ -1,0 +1,65 @@
+//! The option `--carrier`: links over a serial line, the pipes of a program, or stdin and stdout.
+//!
+//! | file | subject |
+//! |---|---|
+//! | `mod.rs` | what the command says about carriers |
+//! | `option.rs` | the option's syntax |
+//! | `open.rs` | opening one |
+//! | `keep.rs` | opening it again after a loss |
+
+mod keep;
+mod open;
+pub(crate) mod option;
+
+use tom::local_api::status::{Link, Status};
+
+use crate::shared::Common;
+use crate::shared::control::Connection;
+use crate::shared::output::say;
+pub(crate) use keep::Kept;
+pub(crate) use open::{check_stdio, stdio};
+
+/// The lines of `tom status` about the carriers that are open.
+pub(crate) fn lines(status: &Status) -> impl Iterator<Item = String> {
+    let aside = match status.driver.proxy {
+        Some(_) => ", and does not go through the proxy",
+        None => "",
+    };
+    let carriers = status.driver.carriers.iter();
+    let open = carriers.filter(|carrier| carrier.error.is_none());
+    open.map(move |carrier| {
+        format!(
+            "carrier    {} is open{aside}",
+            say::printable(&carrier.name)
+        )
+    })
+}
+
+/// Those about the others.
+pub(crate) fn warnings(status: &Status) -> impl Iterator<Item = String> {
+    status.driver.carriers.iter().filter_map(|carrier| {
+        let why = carrier.error.as_ref()?;
+        let line = format!(
+            "carrier    {} is tried again and again: {why}",
+            carrier.name
+        );
+        Some(say::printable(&line))
+    })
+}
+
+pub(crate) fn carries(link: &Link) -> bool {
+    link.transport.as_deref() == Some("carrier")
+}
+
+/// Whether the running node has a link with this peer, and only over carriers. Its silence then means little.
+pub(crate) async fn is_only_link(common: &Common, peer: tom::Address) -> bool {
+    let Ok(Some(mut node)) = Connection::find(common).await else {
+        return false;
+    };
+    let Ok(status) = node.status().await else {
+        return false;
+    };
+    let peer = peer.to_string();
+    let mut links = status.links.iter().filter(|link| link.peer == peer);
+    status.has_link(&peer) && links.all(carries)
+}
