@@ -1,0 +1,122 @@
+"""A `tom node` with default settings, and the commands that its user types."""
+
+import json
+import os
+import random
+import socket
+import subprocess
+import threading
+import time
+from collections.abc import Callable
+from contextlib import ExitStack
+from pathlib import Path
+from typing import Any
+
+TOM = os.path.abspath(os.environ["TOM"])
+PATIENCE_S = 600
+# The only options that differ from a user's.
+QUIET = ["--no-lan", "--no-port-mapping"]
+
+
+def wait_for(what: str, is_done: Callable[[], object], seconds: float = 90) -> float:
+    """Returns how long it took."""
+    start = time.monotonic()
+    while not is_done():
+        assert time.monotonic() < start + seconds, f"no {what} in {seconds} s"
+        time.sleep(0.5)
+    return time.monotonic() - start
+
+
+def end(process: subprocess.Popen[Any]) -> None:
+    process.kill()
+    process.wait()
+
+
+def make_file(folder: Path, size: int) -> Path:
+    """It is the same in each run, and cannot be compressed."""
+    path = folder / "file"
+    path.write_bytes(random.Random(1).randbytes(size))
+    return path
+
+
+class Node:
+    def __init__(self, ends: ExitStack, folder: Path) -> None:
+        self._ends = ends
+        self.folder = folder
+        # What its commands have printed to stderr.
+        self.notes = ""
+        self.address: str = self.run("id")["address"]
+
+    def _words(self, *words: str) -> list[str]:
+        return [TOM, "--json", "--data", str(self.folder), *words]
+
+    def run(self, *words: str, given: str = "") -> Any:
+        """Runs a command that must succeed, and returns its last line."""
+        done = subprocess.run(self._words(*words), input=given, text=True, capture_output=True, timeout=PATIENCE_S + 30)
+        self.notes += done.stderr
+        assert done.returncode == 0, f"tom {words[0]} ends with {done.returncode}: {done.stdout[-500:]} {done.stderr}"
+        return json.loads(done.stdout.splitlines()[-1])
+
+    def spawn(self, *words: str) -> subprocess.Popen[bytes]:
+        with open(self.folder.with_suffix(".log"), "ab") as log:
+            process = subprocess.Popen(self._words(*words), stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+        self._ends.callback(end, process)
+        return process
+
+    def start(self, *options: str) -> None:
+        self._options = options
+        self.process = self.spawn("node", *QUIET, *options)
+        wait_for("node", lambda: subprocess.run(self._words("status"), capture_output=True).returncode == 0)
+
+    def reset(self) -> None:
+        end(self.process)
+        self.start(*self._options)
+
+    def link_age_s(self, other: "Node") -> int | None:
+        links = self.run("status")["links"]
+        ages = (link["age_s"] for link in links if link["peer"] == other.address and link["transport"] == "carrier")
+        return next(ages, None)
+
+    def trouble(self) -> str:
+        """Why its carrier is not open."""
+        return self.run("status")["carriers"][0]["error"] or ""
+
+    def send(self, to: "Node", size: int) -> Any:
+        """Returns the sender's report, once the recipient has read the same bytes."""
+        text = os.urandom(size // 2).hex()
+        sent = self.run("send", "--wait", str(PATIENCE_S), to.address, "-", given=text)
+        assert to.run("listen", "--count", "1")["text"] == text, "another message has arrived"
+        return sent
+
+    def call(self, provider: "Node") -> float:
+        """Returns the seconds that a call takes, within the default wait."""
+        with socket.socket(socket.AF_UNIX) as api, api.makefile("rw") as lines:
+
+            def ask(**request: object) -> Any:
+                print(json.dumps(request), file=lines, flush=True)
+                return json.loads(lines.readline())
+
+            def answer() -> None:
+                call = ask(do="accept", service="upper")
+                ask(do="reply", stream=call["stream"], hex=bytes.fromhex(call["request"]).upper().hex())
+
+            api.settimeout(30)
+            api.connect(str(provider.folder / "control"))
+            ask(do="serve", service="upper", allow=[self.address])
+            answering = threading.Thread(target=answer, daemon=True)
+            answering.start()
+            start = time.monotonic()
+            assert self.run("call", f"{provider.address}/upper", "hello")["text"] == "HELLO"
+            answering.join()
+            return time.monotonic() - start
+
+    def send_file(self, to: "Node", path: Path) -> float:
+        """Returns the seconds from the offer to the proof."""
+        into = to.folder.with_suffix(".files")
+        getting = to.spawn("get", self.address, "--into", str(into))
+        start = time.monotonic()
+        self.run("send", to.address, "--file", str(path))
+        took = time.monotonic() - start
+        assert getting.wait(30) == 0, "tom get has failed"
+        assert (into / path.name).read_bytes() == path.read_bytes(), "another file has arrived"
+        return took
