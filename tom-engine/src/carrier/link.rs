@@ -144,6 +144,7 @@ impl Link {
 
     /// The records of the next cell, which has this number and at most this length.
     pub(super) fn next_cell(&mut self, now: Instant, number: u32, cell_len: usize) -> Vec<u8> {
+        self.outbox.release_held();
         let mut records = Vec::new();
         if let Some(receipt) = self.arrivals.take() {
             Record::Receipt(receipt).write(&mut records);
@@ -199,12 +200,19 @@ impl Link {
     }
 
     pub(super) fn deadline(&self, cell_len: usize) -> Option<Instant> {
-        let deadlines = [self.ping_at(cell_len), self.dead_at(cell_len)];
+        let deadlines = [
+            self.ping_at(cell_len),
+            self.dead_at(cell_len),
+            self.outbox.held_until,
+        ];
         deadlines.into_iter().flatten().min()
     }
 
     /// Returns false if the link has ended.
     pub(super) fn tick(&mut self, now: Instant, cell_len: usize) -> bool {
+        if self.outbox.held_until.is_some_and(|at| at <= now) {
+            self.outbox.release_held();
+        }
         if self.ping_at(cell_len).is_some_and(|at| at <= now) {
             self.owes_ping = true;
             self.timeouts = self.timeouts.saturating_add(1);

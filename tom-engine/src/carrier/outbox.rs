@@ -4,7 +4,7 @@ use alloc::collections::VecDeque;
 use alloc::vec::Vec;
 
 use tom_core::time::{Instant, Span};
-use tom_core::wire::{Class, Frame, Frames, Head, Reference, message_id};
+use tom_core::wire::{Body, Class, Envelope, Frame, Frames, Head, Reference, message_id};
 
 use super::lanes::{SendLane, frame_len};
 use super::path::Path;
@@ -17,6 +17,8 @@ const BULK: usize = 2;
 
 /// The most bytes of frames that leave without repair. Spec CAR-16.
 const MOST_UNREPAIRED: usize = 200;
+/// The most TAKEN frames that wait for company.
+const MOST_HELD: usize = 8;
 /// The most envelopes that are remembered. Further copies of an older one cross again.
 const REMEMBERED: usize = 1_024;
 /// The link takes frames until so many bytes wait, or as many as are under way.
@@ -36,6 +38,9 @@ pub(super) struct Outbox {
     pub(super) lanes: [SendLane; LANES],
     /// They leave in one cell, which gets no receipt.
     pub(super) unrepaired: Vec<u8>,
+    /// TAKEN frames that wait for the proof, which makes them needless, or for a cell to share. Spec CAR-13.
+    held: Vec<Vec<u8>>,
+    pub(super) held_until: Option<Instant>,
     /// The newest first.
     under_way: VecDeque<(Reference, Crossing)>,
 }
@@ -52,6 +57,8 @@ impl Outbox {
         while let Some(frame) = frame_len(datagram).and_then(|len| datagram.split_off(..len)) {
             match Frames::new(frame).next() {
                 Some(Ok(Frame::Envelope { bytes, .. })) => {
+                    self.held.retain(|taken| !is_proven_by(taken, bytes));
+                    self.release_held();
                     let fits =
                         self.unrepaired.len() + frame.len() <= MOST_UNREPAIRED.min(cell_room);
                     let is_idle = self.lanes.iter().all(SendLane::is_idle);
@@ -61,8 +68,23 @@ impl Outbox {
                 }
                 // Spec CAR-16.
                 Some(Ok(Frame::Taken(_) | Frame::Passed(_))) if path.is_metered => {}
-                _ => self.lanes[CONTROL].push(frame),
+                Some(Ok(Frame::Taken(_))) if self.held.len() < MOST_HELD => {
+                    self.held.push(frame.to_vec());
+                    self.held_until
+                        .get_or_insert(now.plus(path.receipt_delay()));
+                }
+                _ => {
+                    self.release_held();
+                    self.lanes[CONTROL].push(frame);
+                }
             }
+        }
+    }
+
+    pub(super) fn release_held(&mut self) {
+        self.held_until = None;
+        for frame in self.held.drain(..) {
+            self.lanes[CONTROL].push(&frame);
         }
     }
 
@@ -134,4 +156,15 @@ impl Outbox {
 fn answer_time(path: &Path) -> Span {
     let cell = path.time_for(path.cell_len());
     path.round_trip().times(2).plus(cell)
+}
+
+/// Whether an envelope proves all that a TAKEN names.
+fn is_proven_by(taken: &[u8], envelope: &[u8]) -> bool {
+    let body = Envelope::parse(envelope).map(|envelope| envelope.body);
+    let (Some(Ok(Frame::Taken(mut named))), Ok(Body::Ack(proofs))) =
+        (Frames::new(taken).next(), body)
+    else {
+        return false;
+    };
+    named.all(|reference| proofs.into_iter().any(|proof| proof.reference == reference))
 }

@@ -21,6 +21,9 @@ const LOSSES_REMEMBERED: u64 = 16;
 const ONE_LOSS: u64 = 256;
 /// The speed is judged no more often than this.
 const SHORTEST_ROUND: Span = Span::from_secs(4);
+/// A receipt waits for as long as so many bytes take, and no longer than this.
+const DELAY_BYTES: usize = 96;
+const LONGEST_DELAY: Span = Span::from_millis(200);
 /// Timers and drivers may be late by this much.
 const SLACK: Span = Span::from_millis(100);
 
@@ -117,10 +120,13 @@ impl Path {
         thrifty.clamp(SHORTEST_CELL, longest) as usize
     }
 
-    /// How long a receipt may wait for more cells. Spec CAR-13.
+    /// How long a receipt may wait for more cells, or for an answer to leave with. Spec CAR-13.
     pub(super) fn receipt_delay(&self) -> Span {
-        let share = if self.is_metered { 8 } else { u64::MAX };
-        Span::from_millis(self.declared_round_trip.as_millis() / share)
+        if self.is_metered {
+            Span::from_millis(self.declared_round_trip.as_millis() / 8)
+        } else {
+            self.time_for(DELAY_BYTES).min(LONGEST_DELAY)
+        }
     }
 
     /// The wait for the receipt of a cell, which may be behind one of the peer's cells.

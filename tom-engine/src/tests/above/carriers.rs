@@ -288,6 +288,18 @@ fn a_broker_may_lose_repeat_and_reorder_packets() {
     check_line("100 bytes, 5 % lost, reordered", model, 40);
 }
 
+#[test]
+fn a_short_message_with_its_proof_takes_three_cells() {
+    let mut lab = Lab::line(1, serial());
+    lab.prove((GUEST, GATEWAY), 20, 30);
+    lab.net.run(5);
+    let cost = lab.cost(|lab| {
+        lab.prove((GUEST, GATEWAY), 20, 1);
+        lab.net.run(1);
+    });
+    assert!(cost <= 210, "{cost}");
+}
+
 fn check_metered(round_trip: u64) {
     let figures = SEEDS.map(|seed| {
         let mut lab = Lab::line(seed, satellite(round_trip));
