@@ -94,6 +94,8 @@ impl Player<'_> {
         let grant = grant.filter(|_| !self.publishers.is_revoked(node));
         let grant = grant.ok_or("there is no such grant")?;
         let others = (0..self.sim.node_count()).filter(|other| ![owner, node].contains(other));
+        // A hunt's guests use no topics. They would refuse it, and its retries would keep their carriers from resting.
+        let others = others.filter(|other| !self.is_hunt() || self.run.plan.has_udp(*other));
         let providers = others.map(|other| self.address(other)).collect();
         self.decide(owner, request::Revoke::new(grant).providers(providers))?;
         if let Some(publisher) = self.publishers.all.get_mut(&node) {
