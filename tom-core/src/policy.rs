@@ -44,12 +44,12 @@ impl Bucket {
     }
 }
 
-/// A [`Bucket`] whose capacity is part of its type. Each link has nine, so the four bytes count.
+/// A [`Bucket`] whose capacity is part of its type. Each link has eight, so every byte counts.
 #[derive(Clone, Copy, Debug)]
-#[repr(Rust, packed(4))]
 pub(crate) struct FixedBucket<const CAPACITY: u32> {
     level: u32,
-    at: u64,
+    /// Milliseconds, which wrap after 49 days. So after a longer rest it may gain too little, but never too much.
+    at: u32,
 }
 
 impl<const CAPACITY: u32> FixedBucket<CAPACITY> {
@@ -62,10 +62,12 @@ impl<const CAPACITY: u32> FixedBucket<CAPACITY> {
         let mut bucket = Bucket {
             level: self.level,
             capacity: CAPACITY,
-            at: self.at,
+            at: 0,
         };
-        let allowed = bucket.take(now, per_minute);
-        (self.level, self.at) = (bucket.level, bucket.at);
+        let now = now.as_millis() as u32;
+        let passed = Instant::from_millis(now.wrapping_sub(self.at).into());
+        let allowed = bucket.take(passed, per_minute);
+        (self.level, self.at) = (bucket.level, now);
         allowed
     }
 }

@@ -411,6 +411,17 @@ fn the_timers_of_a_far_node_follow_its_peers_slow_hop() {
 }
 
 #[test]
+fn the_invite_of_a_node_behind_a_line_leads_to_its_gateway() {
+    let mut lab = Lab::line(0, serial());
+    lab.await_link(30);
+    lab.net.run(5);
+    let invite = reply_of!(Invite, lab.net.call(GUEST, request::Invite::new())).invite;
+    lab.start(FAR);
+    lab.net.begin(FAR, request::Join::new(invite));
+    lab.prove((FAR, GUEST), 20, 30);
+}
+
+#[test]
 fn a_required_key_is_fetched_over_a_round_trip_of_10_min() {
     for ends in [(GUEST, GATEWAY), (GUEST, FAR), (FAR, GUEST)] {
         let mut lab = Lab::line(0, satellite(600));
