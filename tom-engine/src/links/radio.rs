@@ -17,7 +17,8 @@ impl<K: Keys> Network<K> {
         peer: PublicKey,
         up: Input<'_>,
     ) {
-        self.discount_dial(base, &peer);
+        // No ring reaches over the air, so this holds also for a node without IP addresses. Spec OVL-12, GST-11.
+        super::announce_dial(base, &peer);
         let has_ip = self.links.has(&peer) || self.links.is_early(&peer);
         if has_ip || !matches!(base.feed(up), Verdict::Accepted(_)) {
             return self.close(base, link);
