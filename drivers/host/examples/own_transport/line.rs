@@ -3,7 +3,8 @@
 use std::io;
 use std::net::UdpSocket;
 use std::sync::mpsc::{Receiver, Sender, channel};
-use std::time::{Duration, Instant};
+
+use tom_host::clock;
 
 /// 9,600 baud.
 pub(super) const BYTES_PER_SECOND: u32 = 960;
@@ -11,13 +12,17 @@ pub(super) const BYTES_PER_SECOND: u32 = 960;
 const BYTES_PER_ERROR: usize = 1_250;
 
 pub(super) struct End {
-    /// Each byte has the time of its arrival.
-    outgoing: Sender<(Instant, u8)>,
-    incoming: Receiver<(Instant, u8)>,
+    /// Each byte has the time of its arrival, in microseconds.
+    outgoing: Sender<(u64, u8)>,
+    incoming: Receiver<(u64, u8)>,
     /// The byte that is arriving.
-    next: Option<(Instant, u8)>,
-    busy_until: Instant,
+    next: Option<(u64, u8)>,
+    busy_until: u64,
     written: usize,
+}
+
+fn micros() -> u64 {
+    1_000 * clock::now().as_millis()
 }
 
 pub(super) fn pair() -> (End, End) {
@@ -25,7 +30,7 @@ pub(super) fn pair() -> (End, End) {
         outgoing,
         incoming,
         next: None,
-        busy_until: Instant::now(),
+        busy_until: 0,
         written: 0,
     };
     let (there, back) = (channel(), channel());
@@ -34,9 +39,9 @@ pub(super) fn pair() -> (End, End) {
 
 impl End {
     pub(super) fn write(&mut self, bytes: &[u8]) {
-        self.busy_until = self.busy_until.max(Instant::now());
+        self.busy_until = self.busy_until.max(micros());
         for byte in bytes {
-            self.busy_until += Duration::from_secs(1) / BYTES_PER_SECOND;
+            self.busy_until += 1_000_000 / u64::from(BYTES_PER_SECOND);
             self.written += 1;
             let error = u8::from(self.written.is_multiple_of(BYTES_PER_ERROR));
             let _nobody_may_listen = self.outgoing.send((self.busy_until, byte ^ error));
@@ -48,7 +53,7 @@ impl End {
         let mut bytes = Vec::new();
         while let Some((arrival, byte)) = self.next.take().or_else(|| self.incoming.try_recv().ok())
         {
-            if arrival > Instant::now() {
+            if arrival > micros() {
                 self.next = Some((arrival, byte));
                 break;
             }
