@@ -5,8 +5,8 @@ mod action;
 mod behaviour;
 #[cfg(tools)]
 mod builder;
-#[cfg(tools)]
 mod carrier;
+#[cfg(tools)]
 mod churn;
 pub mod deed;
 mod defaults;
@@ -65,7 +65,6 @@ pub use action::{Action, Settings};
 pub use behaviour::Behaviour;
 #[cfg(tools)]
 pub use builder::Builder;
-#[cfg(tools)]
 pub(crate) use carrier::{CarrierEntry, Medium};
 pub use deed::{Deed, External};
 pub use error::ScenarioError;
@@ -89,6 +88,7 @@ pub use line::{LineError, read_externals};
 pub use model::Scenario;
 #[cfg(tools)]
 pub use parse::parse;
+#[cfg(tools)]
 pub(crate) use path::{CapacityModel, PathEntry};
 #[cfg(tools)]
 pub use plan::{EngineOptions, Event, Plan};
