@@ -165,7 +165,9 @@ async fn a_websocket_client_written_from_the_rfc_gets_a_link_and_no_observed_add
         }
     };
     let hello = 3 + usize::from(u16::from_le_bytes([first[1], first[2]]));
-    assert_eq!(first.len(), hello, "no CANDIDATES follow");
+    // The server advertises nothing, so it is private.
+    let unlisted = [39, 0, 0];
+    assert_eq!(first[hello..], unlisted, "no CANDIDATES follow");
     assert_eq!(kinds(&server).await, [WebSocket]);
 }
 
