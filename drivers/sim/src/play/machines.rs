@@ -115,6 +115,7 @@ pub(super) fn setup_of(run: &Run, profile: &Profile) -> Setup {
         return setup;
     }
     setup.settings.open = setup.settings.open.map(|open| open.ample_custody());
+    setup.settings.guests = true;
     // `tom node --no-store` keeps them too.
     setup.config.stores_decisions = true;
     if profile.size == Size::Phone {
