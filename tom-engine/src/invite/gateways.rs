@@ -78,8 +78,15 @@ impl<K: Keys> Network<K> {
         })
     }
 
-    pub(super) fn add_public_gateways(&self, base: &mut Base<K>, relays: &mut Vec<Peer>) {
-        add_relays(relays, self.gateways(base).into_iter().filter(is_open));
+    /// A node with only loopback addresses has no other way in, so it also names gateways that are not public.
+    pub(super) fn add_gateways(
+        &self,
+        base: &mut Base<K>,
+        relays: &mut Vec<Peer>,
+        only_loopback: bool,
+    ) {
+        let gateways = self.gateways(base).into_iter();
+        add_relays(relays, gateways.filter(|way| only_loopback || is_open(way)));
     }
 
     pub(super) fn why_no_place(&self) -> RequestError {

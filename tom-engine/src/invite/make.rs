@@ -79,7 +79,7 @@ impl<K: Keys> Network<K> {
         if !is_open || self.own_places.invites_tabs {
             let mut relays = self.relays(base, is_tab(&peer));
             if HAS_GATEWAYS {
-                self.add_public_gateways(base, &mut relays);
+                self.add_gateways(base, &mut relays, only_loopback);
             }
             peer.place
                 .extend(relays.iter().map(|relay| format!(",{relay}")));

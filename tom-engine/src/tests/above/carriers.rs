@@ -422,6 +422,21 @@ fn the_invite_of_a_node_behind_a_line_leads_to_its_gateway() {
 }
 
 #[test]
+fn a_node_with_only_loopback_names_a_gateway_that_is_not_public() {
+    let mut lab = Lab::line(0, serial());
+    lab.give_udp_to_guest();
+    let now = lab.net.now;
+    for (number, at) in [(GUEST, "127.0.0.1:4433"), (GATEWAY, "192.168.1.2:4433")] {
+        let at = [at.parse().unwrap()];
+        lab.net.host(number).engine.advertise(now, &at);
+    }
+    lab.await_link(30);
+    lab.net.run(5);
+    let invite = reply_of!(Invite, lab.net.call(GUEST, request::Invite::new())).invite;
+    assert!(invite.contains("@192.168.1.2:4433"), "{invite}");
+}
+
+#[test]
 fn a_required_key_is_fetched_over_a_round_trip_of_10_min() {
     for ends in [(GUEST, GATEWAY), (GUEST, FAR), (FAR, GUEST)] {
         let mut lab = Lab::line(0, satellite(600));

@@ -16,7 +16,7 @@ use crate::shared::{Common, DONE};
 )]
 pub(crate) struct AttachArgs {
     /// The options of `tom node --carrier`, separated by commas
-    #[arg(value_parser = option::describe)]
+    #[arg(value_name = "CARRIER_OPTIONS", value_parser = option::describe)]
     options: Option<Description>,
 }
 

@@ -36,6 +36,9 @@ impl FromStr for Choice {
     fn from_str(text: &str) -> Result<Self, String> {
         let (head, rest) = text.split_once(':').unwrap_or((text, ""));
         let (kind, options) = head.split_once(',').unwrap_or((head, ""));
+        if !["serial", "exec", "stdio"].contains(&kind) {
+            return Err(FORMS.into());
+        }
         let mut description = describe(options)?;
         let device = match kind {
             "serial" => serial(rest, &mut description)?,
