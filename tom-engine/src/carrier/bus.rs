@@ -12,7 +12,7 @@ use tom_framing::encoded;
 
 use super::framing::Frames;
 use super::{Carrier, CarrierError};
-use crate::wire::hash;
+use crate::wire::{hash, prefix};
 
 const CHECKSUM_LEN: usize = 4;
 /// The checksum, COBS's count, and a zero at each end.
@@ -24,8 +24,7 @@ const PROMPT: Span = Span::from_millis(20);
 const SIGNAL: i8 = 0;
 
 fn checksum(packet: &[u8]) -> [u8; CHECKSUM_LEN] {
-    let [a, b, c, d, ..] = hash(&[packet]);
-    [a, b, c, d]
+    prefix(&hash(&[packet]))
 }
 
 #[derive(Debug)]

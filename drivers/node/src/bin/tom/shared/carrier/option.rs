@@ -191,6 +191,7 @@ mod tests {
     fn each_mistake_is_named() {
         for (text, hint) in [
             ("/dev/ttyUSB0", "write serial:"),
+            ("/dev/ttyUSB0,9600", "write serial:"),
             ("stdio:x", "write serial:"),
             ("serial:/dev/ttyUSB0", "baud rate"),
             ("serial:,9600", "baud rate"),
