@@ -161,5 +161,7 @@ pub const RELEASE: &str = {
 const HAS_STREAMS: bool = !cfg!(tom_router);
 /// A tab has no carriers, and no room for their code.
 const HAS_CARRIERS: bool = !cfg!(target_family = "wasm");
+/// A router's build has room for a bus only where its radio needs the same code.
+const HAS_BUS: bool = HAS_CARRIERS && cfg!(any(not(tom_router), feature = "router-bus"));
 /// Neither a router's build nor a tab has a board, or room for the code.
 const HAS_RENDEZVOUS: bool = !cfg!(any(tom_router, target_family = "wasm"));

@@ -132,6 +132,8 @@ impl Carrier {
         }
         if self.round_trip > LONGEST_ROUND_TRIP {
             Err(CarrierError::TooSlow)
+        } else if is_bus && !crate::HAS_BUS {
+            Err(CarrierError::NoBus)
         } else if is_bus && self.peer.is_some() {
             Err(CarrierError::PeerOnBus)
         } else if !is_bus && self.is_gateway {
@@ -171,6 +173,9 @@ pub enum CarrierError {
     /// The node has a bus or a radio already.
     #[error("a node can have only one bus or radio")]
     SecondBus,
+    /// This build has left the bus out.
+    #[error("this build has no bus; a router's build has one if it has the radio")]
+    NoBus,
     /// The node has as many carriers as it can have.
     #[error("a node can have at most 256 carriers, and none in WebAssembly")]
     TooMany,

@@ -141,6 +141,7 @@ impl Carriers {
         let framing = match carrier.medium {
             Medium::Bytes => Framing::stream(),
             Medium::Packets(longest) => Framing::packets(longest),
+            Medium::Bus(_) if !crate::HAS_BUS => return Err(CarrierError::NoBus),
             Medium::Bus(_) if has_radio || self.bus.is_some() => {
                 return Err(CarrierError::SecondBus);
             }
@@ -179,7 +180,7 @@ impl Carriers {
         let reports = &mut self.reports;
         if let Some((_, line)) = self.lines.iter_mut().find(|(other, _)| *other == id) {
             line.input(&mut Surroundings { now, keys, reports }, bytes);
-        } else if let Some((_, bus)) = self.bus.as_mut().filter(|(other, _)| *other == id) {
+        } else if let Some((_, bus)) = self.bus().filter(|(other, _)| *other == id) {
             bus.input(now, keys, bytes);
         }
     }
@@ -195,12 +196,20 @@ impl Carriers {
         if let Some((_, line)) = self.lines.iter_mut().find(|(other, _)| *other == id) {
             return line.output(&mut Surroundings { now, keys, reports }, buf);
         }
-        let (_, bus) = self.bus.as_mut().filter(|(other, _)| *other == id)?;
+        let (_, bus) = self.bus().filter(|(other, _)| *other == id)?;
         bus.output(now, buf)
     }
 
+    fn bus(&mut self) -> Option<&mut (CarrierId, Box<Bus>)> {
+        if crate::HAS_BUS {
+            self.bus.as_mut()
+        } else {
+            None
+        }
+    }
+
     pub(crate) fn mesh(&mut self) -> Option<&mut LargeMesh> {
-        Some(&mut self.bus.as_mut()?.1.mesh)
+        Some(&mut self.bus()?.1.mesh)
     }
 
     pub(crate) fn next_news(&mut self) -> Option<News> {
@@ -247,14 +256,15 @@ impl Carriers {
         for (_, line) in &mut self.lines {
             line.tick(&mut Surroundings { now, keys, reports });
         }
-        if let Some((_, bus)) = &mut self.bus {
+        if let Some((_, bus)) = self.bus() {
             bus.tick(now);
         }
     }
 
     pub(crate) fn deadline(&self, now: Instant) -> Option<Instant> {
         let lines = self.lines.iter().filter_map(|(_, line)| line.deadline(now));
-        let bus = self.bus.as_ref().and_then(|(_, bus)| bus.deadline());
+        let bus = self.bus.as_ref().filter(|_| crate::HAS_BUS);
+        let bus = bus.and_then(|(_, bus)| bus.deadline());
         let news = (!self.reports.news.is_empty()).then_some(now);
         lines.chain(bus).chain(news).min()
     }
@@ -263,4 +273,73 @@ impl Carriers {
 fn line_of(lines: &mut [(CarrierId, Box<Line>)], link: LinkId) -> Option<&mut Line> {
     let mut lines = lines.iter_mut().map(|(_, line)| &mut **line);
     lines.find(|line| line.link.as_ref().is_some_and(|it| it.id == link))
+}
+
+#[cfg(test)]
+mod tests {
+    use tom_core::identity::SoftKeys;
+    use tom_core::time::Span;
+
+    use super::*;
+
+    struct End {
+        keys: SoftKeys,
+        carriers: Carriers,
+        id: CarrierId,
+    }
+
+    impl End {
+        fn new(number: u8) -> Self {
+            let keys = SoftKeys::from_seed([number; 32]);
+            let mut carriers = Carriers::new(false, crate::testing::rng());
+            let carrier = Carrier::bytes().speed(100_000, Span::from_millis(20));
+            let id = carriers.attach(Instant::ZERO, &keys, carrier, false);
+            let id = id.unwrap();
+            Self { keys, carriers, id }
+        }
+
+        fn write_to(&mut self, now: Instant, other: &mut Self) {
+            let mut buf = [0; 2_048];
+            while let Some(len) = self.carriers.output(now, &self.keys, self.id, &mut buf) {
+                other
+                    .carriers
+                    .input(now, &other.keys, other.id, &buf[..len]);
+            }
+        }
+    }
+
+    #[test]
+    fn an_engine_that_is_not_polled_keeps_few_frames_and_loses_none() {
+        let (mut sender, mut receiver, mut now) = (End::new(1), End::new(2), Instant::ZERO);
+        let mut run_a_second = |sender: &mut End, receiver: &mut End| {
+            for _ in 0..100 {
+                now = now.plus(Span::from_millis(10));
+                sender.write_to(now, receiver);
+                receiver.write_to(now, sender);
+            }
+            now
+        };
+        let now = run_a_second(&mut sender, &mut receiver);
+        let Some(News::Up { description, .. }) = sender.carriers.next_news() else {
+            panic!("there is no link");
+        };
+        let frame = |number: usize| [&[8, 100, 0][..], &[number as u8; 100]].concat();
+        let sent: Vec<_> = (0..MAX_NEWS + 200).map(frame).collect();
+        sender.carriers.send(now, description.link, &sent.concat());
+        for _ in 0..3 {
+            run_a_second(&mut sender, &mut receiver);
+        }
+        let waiting = receiver.carriers.reports.news.len();
+        assert!((MAX_NEWS..MAX_NEWS + 50).contains(&waiting), "{waiting}");
+        let mut received = Vec::new();
+        for _ in 0..10 {
+            while let Some(news) = receiver.carriers.next_news() {
+                if let News::Frames(_, frame) = news {
+                    received.push(frame);
+                }
+            }
+            run_a_second(&mut sender, &mut receiver);
+        }
+        assert!(received == sent);
+    }
 }

@@ -168,3 +168,54 @@ fn is_proven_by(taken: &[u8], envelope: &[u8]) -> bool {
     };
     named.all(|reference| proofs.into_iter().any(|proof| proof.reference == reference))
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::carrier::record::Terms;
+
+    const NOW: Instant = Instant::ZERO;
+
+    fn push(outbox: &mut Outbox, frame: &[u8]) {
+        let terms = Terms {
+            link: 0,
+            bytes_per_second: Some(960),
+            round_trip: Span::ZERO,
+            is_metered: false,
+        };
+        outbox.push(NOW, frame, &Path::new(&terms, &terms, Span::ZERO, NOW), 200);
+    }
+
+    fn waiting_len(outbox: &Outbox) -> usize {
+        outbox.lanes.iter().map(SendLane::waiting_len).sum()
+    }
+
+    /// An ENVELOPE frame whose envelope is only a header.
+    fn envelope(number: usize) -> Vec<u8> {
+        let head = [2, 17, 0, 15, 0, 0x11, 0, 8, 0, 0, 0, 0];
+        [&head[..], &(number as u64 + 1).to_le_bytes()].concat()
+    }
+
+    #[test]
+    fn a_copy_crosses_again_only_once_its_envelope_is_forgotten() {
+        let mut outbox = Outbox::default();
+        (0..=REMEMBERED).for_each(|number| push(&mut outbox, &envelope(number)));
+        let len = waiting_len(&outbox);
+        assert_eq!(len, (REMEMBERED + 1) * envelope(0).len());
+        push(&mut outbox, &envelope(1));
+        assert_eq!(waiting_len(&outbox), len);
+        push(&mut outbox, &envelope(0));
+        assert_eq!(waiting_len(&outbox), len + envelope(0).len());
+        assert_eq!(outbox.under_way.len(), REMEMBERED);
+    }
+
+    #[test]
+    fn one_taken_too_many_sends_all_that_were_held() {
+        let mut outbox = Outbox::default();
+        let taken = [3, 9, 0, 1, 1, 2, 3, 4, 5, 6, 7, 8];
+        (0..MOST_HELD).for_each(|_| push(&mut outbox, &taken));
+        assert_eq!(waiting_len(&outbox), 0);
+        push(&mut outbox, &taken);
+        assert_eq!(waiting_len(&outbox), (MOST_HELD + 1) * taken.len());
+    }
+}
