@@ -42,6 +42,8 @@ pub struct StreamLink<K> {
     unsent: VecDeque<Vec<u8>>,
     keep_alive: Option<Instant>,
     expiry: Instant,
+    /// The link ends then, unless a packet has come.
+    answer_due: Option<Instant>,
 }
 
 impl<K: Keys> StreamLink<K> {
@@ -69,6 +71,7 @@ impl<K: Keys> StreamLink<K> {
             unsent: VecDeque::new(),
             keep_alive: None,
             expiry: now.plus(IDLE_TIMEOUT),
+            answer_due: None,
         };
         link.tick(now)?;
         Ok(link)
@@ -118,6 +121,7 @@ impl<K: Keys> StreamLink<K> {
             Err(_) => return Ok(None),
         };
         self.expiry = now.plus(IDLE_TIMEOUT);
+        self.answer_due = None;
         self.keep_alive = self.is_initiator().then(|| now.plus(KEEP_ALIVE_AFTER));
         self.settle()?;
         Ok(datagram)
@@ -135,17 +139,26 @@ impl<K: Keys> StreamLink<K> {
 
     /// Checks that the peer can still be reached. Only a responder answers keep-alives.
     pub fn check_liveness(&mut self, now: Instant) {
+        self.expect_answer(now, LIVENESS_TIMEOUT);
+    }
+
+    pub(crate) fn expect_answer(&mut self, now: Instant, patience: Span) {
         if self.is_initiator() {
             self.send(now, &[]);
-            self.expiry = self.expiry.min(now.plus(LIVENESS_TIMEOUT));
+            let due = now.plus(patience);
+            self.answer_due = Some(self.answer_due.map_or(due, |old| old.min(due)));
         }
+    }
+
+    pub(crate) const fn expect_no_answer(&mut self) {
+        self.answer_due = None;
     }
 
     /// When the next [`tick`](Self::tick) is due.
     #[must_use]
     pub fn deadline(&self) -> Instant {
-        let timers = self.noise.deadline().into_iter().chain(self.keep_alive);
-        timers.fold(self.expiry, Instant::min)
+        let timers = [self.noise.deadline(), self.keep_alive, self.answer_due];
+        timers.into_iter().flatten().fold(self.expiry, Instant::min)
     }
 
     /// Runs due timers.
@@ -153,7 +166,7 @@ impl<K: Keys> StreamLink<K> {
     /// # Errors
     /// The connection must end.
     pub fn tick(&mut self, now: Instant) -> Result<(), StreamError> {
-        if now >= self.expiry {
+        if now >= self.expiry || self.answer_due.is_some_and(|due| now >= due) {
             return Err(StreamError::TimedOut);
         }
         if self.keep_alive.take_if(|due| now >= *due).is_some() && self.unsent.len() < MAX_UNSENT {

@@ -81,9 +81,13 @@ impl<K: Keys + Clone> Tab<K> {
             self.close_where(|carrier| carrier.is_open());
             self.channels.forget_asks();
         }
-        for carrier in self.carriers.values_mut() {
+        for noise in self
+            .carriers
+            .values_mut()
+            .filter_map(|it| it.noise.as_mut())
+        {
             // The answer may be waiting in the browser.
-            carrier.answer_due = None;
+            noise.expect_no_answer();
         }
         self.resume();
     }

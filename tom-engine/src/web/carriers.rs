@@ -26,11 +26,9 @@ pub(super) struct Carrier<K> {
     pub(super) stage: Option<Stage>,
     pub(super) since: Instant,
     pub(super) is_up: bool,
-    /// It ends then, unless a packet has come.
-    pub(super) answer_due: Option<Instant>,
     is_full: bool,
     /// `None` until the browser has opened it.
-    noise: Option<StreamLink<K>>,
+    pub(super) noise: Option<StreamLink<K>>,
 }
 
 impl<K> Carrier<K> {
@@ -44,6 +42,10 @@ impl<K> Carrier<K> {
 }
 
 impl<K: Keys> Carrier<K> {
+    pub(super) fn deadline(&self) -> Option<Instant> {
+        self.noise.as_ref().map(StreamLink::deadline)
+    }
+
     pub(super) fn is_initiator(&self) -> bool {
         self.noise.as_ref().is_some_and(StreamLink::is_initiator)
     }
@@ -75,7 +77,6 @@ impl<K: Keys + Clone> Tab<K> {
             stage,
             since: self.now(),
             is_up: false,
-            answer_due: None,
             is_full: false,
             noise: None,
         };
@@ -107,7 +108,6 @@ impl<K: Keys + Clone> Tab<K> {
                 let Some(noise) = &mut carrier.noise else {
                     return;
                 };
-                carrier.answer_due = None;
                 let admit = self.gate.admit(now, &id.0.to_le_bytes(), packet);
                 let datagram = noise.receive(now, admit);
                 self.settle(id, datagram.as_ref().map(drop).map_err(|error| *error));
@@ -210,13 +210,9 @@ impl<K: Keys + Clone> Tab<K> {
     /// Sends a keep-alive on each link whose peer has to answer one.
     pub(super) fn check_links(&mut self, patience: Span) {
         let now = self.now();
-        for id in self.carriers_where(|carrier| carrier.is_up && carrier.is_initiator()) {
-            if let Some(carrier) = self.carriers.get_mut(&id)
-                && let Some(noise) = &mut carrier.noise
-            {
-                let due = now.plus(patience);
-                carrier.answer_due = Some(carrier.answer_due.map_or(due, |old| old.min(due)));
-                noise.send(now, &[]);
+        for id in self.carriers_where(|carrier| carrier.is_up) {
+            if let Some(noise) = self.carriers.get_mut(&id).and_then(|it| it.noise.as_mut()) {
+                noise.expect_answer(now, patience);
             }
             self.settle(id, Ok(()));
         }
@@ -224,17 +220,12 @@ impl<K: Keys + Clone> Tab<K> {
 
     pub(super) fn tick_carriers(&mut self) {
         let now = self.now();
-        for id in self.carriers_where(|_| true) {
-            let result = match self.carriers.get_mut(&id) {
-                Some(it) if !it.is_up && now.since(it.since) >= HANDSHAKE => {
-                    Err(StreamError::TimedOut)
-                }
-                Some(Carrier {
-                    noise: Some(noise), ..
-                }) => noise.tick(now),
-                _ => Ok(()),
-            };
-            self.settle(id, result);
+        self.close_where(|it| !it.is_up && now.since(it.since) >= HANDSHAKE);
+        for id in self.carriers_where(|it| it.deadline().is_some_and(|due| due <= now)) {
+            if let Some(noise) = self.carriers.get_mut(&id).and_then(|it| it.noise.as_mut()) {
+                let result = noise.tick(now);
+                self.settle(id, result);
+            }
         }
     }
 }

@@ -175,11 +175,9 @@ impl<K: Keys + Clone> Tab<K> {
     pub fn tick(&mut self, now: Instant) {
         self.advance(now);
         self.engine.tick(now);
-        let now = self.now();
-        self.close_where(|carrier| carrier.answer_due.is_some_and(|due| due <= now));
+        self.tick_carriers();
         if self.look_at <= self.now() {
             self.look_at = self.now().plus(INTERVAL);
-            self.tick_carriers();
             self.continue_dials();
             self.named.begin_second();
             self.look_up_named();
@@ -190,9 +188,8 @@ impl<K: Keys + Clone> Tab<K> {
     /// When the next [`tick`](Self::tick) is due.
     #[must_use]
     pub fn deadline(&self) -> Instant {
-        let carriers = self.carriers.values();
-        let answers = carriers.filter_map(|carrier| carrier.answer_due);
-        let deadlines = answers.chain(self.engine.deadline());
+        let links = self.carriers.values().filter_map(Carrier::deadline);
+        let deadlines = links.chain(self.engine.deadline());
         deadlines.fold(self.look_at, Instant::min)
     }
 }
