@@ -61,6 +61,16 @@ impl Speed {
         self.bytes_per_second.get() < u16::MAX || self.round_trip >= 10
     }
 
+    /// What a sender takes of a relay's word. A lie then adds hours to its timers, and not days. Spec CAR-25.
+    pub(crate) fn believable(self) -> Self {
+        const LEAST_SPEED: NonZeroU16 = NonZeroU16::new(30).expect("it is not zero");
+        const LONGEST_ROUND_TRIP: u16 = 12_000;
+        Self {
+            bytes_per_second: self.bytes_per_second.max(LEAST_SPEED),
+            round_trip: self.round_trip.min(LONGEST_ROUND_TRIP),
+        }
+    }
+
     pub(crate) const fn to_frame(self, reference: crate::wire::Reference) -> Slow {
         Slow {
             reference,

@@ -18,8 +18,8 @@ use crate::time::Span;
 use crate::wire::open::Slow;
 use crate::wire::{Handle, Reference};
 
-/// A relay's word delays no message for longer than this. Spec CAR-25.
-const LONGEST_REPORTED_WAIT: Span = Span::from_secs(1_800);
+/// Neither a spare link nor a relay's word keeps a message from holders for longer than this. Spec CAR-22, CAR-25.
+const LONGEST_WAIT: Span = Span::from_secs(1_800);
 /// About what an exchange of keys sends in one direction, with repairs.
 #[cfg(feature = "hybrid")]
 const EXCHANGE_BYTES: u32 = 8_192;
@@ -69,7 +69,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             let to = message.contact;
             let contact = self.session.contacts.get_mut(to);
             let contact = contact.filter(|_| message.link() == Some(at));
-            contact.ok_or(DropReason::ReceiptUnknown)?.slow_hop = Some(SlowHop::new(speed, now));
+            contact.ok_or(DropReason::ReceiptUnknown)?.slow_hop =
+                Some(SlowHop::new(speed.believable(), now));
             self.cx.own.has_met_slow_link = true;
             #[cfg(feature = "hybrid")]
             self.update_exchange_slack(to);
@@ -107,7 +108,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             .speed
             .patience_behind_queue(message.envelope.len())
             .times(2);
-        let latest = message.accepted.plus(LONGEST_REPORTED_WAIT);
+        let latest = message.accepted.plus(LONGEST_WAIT);
         let until = hop.told().plus(wait).min(latest);
         (self.cx.now < until).then(|| until.since(self.cx.now))
     }
@@ -118,6 +119,9 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         let Some(message) = message.filter(|it| HAS_SPARE_LINKS && it.taken_by().is_none()) else {
             return false;
         };
+        if self.cx.now.since(message.accepted) >= LONGEST_WAIT {
+            return false;
+        }
         let link = match message.link() {
             Some(at) => self.cx.out.link(at),
             None => self.likely_first_hop(message.contact.handle),
@@ -175,7 +179,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                 let slack = speed.patience(EXCHANGE_BYTES).times(2);
                 match way.own_link {
                     Some(_) => slack,
-                    None => slack.min(LONGEST_REPORTED_WAIT.times(2)),
+                    None => slack.min(LONGEST_WAIT.times(2)),
                 }
             }
             Some(_) | None => Span::ZERO,

@@ -1,13 +1,14 @@
 //! Default engines over the carriers that people bring. With `--nocapture` the table prints its figures.
 //! Spec: carriers.
 
-use tom_core::api::Protection;
+use tom_core::api::{LinkId, Protection};
 use tom_core::entropy::Seed;
+use tom_core::wire::Handle;
 
 use super::*;
 use crate::api::TransferState;
 use crate::tests::wires::{Model, Wire};
-use crate::{Carrier, CarrierError, Setup, TransportKind};
+use crate::{Carrier, CarrierError, Setup, Tamperer, TransportKind};
 
 const SEEDS: Range<u8> = 0..10;
 const GUEST: u8 = 1;
@@ -408,6 +409,39 @@ fn the_timers_of_a_far_node_follow_its_peers_slow_hop() {
             }
         }
     }
+}
+
+/// A gateway that calls its line as slow as a SLOW can say.
+struct Liar;
+
+impl Tamperer for Liar {
+    fn incoming(&self, _: Handle, _: LinkId, _: &mut Vec<u8>) -> Vec<u8> {
+        Vec::new()
+    }
+
+    fn outgoing(&self, _: LinkId, bytes: &mut Vec<u8>) {
+        if let Some(at) = bytes.windows(3).position(|head| head == [0x25, 12, 0])
+            && let Some(figures) = bytes.get_mut(at + 11..at + 15)
+        {
+            figures.copy_from_slice(&[1, 0, 0xFF, 0xFF]);
+        }
+    }
+}
+
+#[test]
+fn a_lie_about_a_slow_hop_delays_the_failure_of_a_call_by_under_four_hours() {
+    let mut lab = Lab::line(0, serial());
+    lab.add_far_node();
+    lab.await_link(30);
+    lab.call((FAR, GUEST), 60);
+    lab.net.host(GATEWAY).engine.tamper(Box::new(Liar));
+    lab.wire().is_cut = true;
+    lab.net.send(FAR, GUEST, b"hello");
+    lab.net.run(2);
+    let call = lab.net.begin(FAR, call(b"hello").to(vec![address(GUEST)]));
+    lab.net.run(HOUR);
+    assert!(!lab.net.has_reply(FAR, call), "the lie was not told");
+    lab.net.run_until(3 * HOUR, |net| net.has_reply(FAR, call));
 }
 
 #[test]
