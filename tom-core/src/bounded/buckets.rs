@@ -280,6 +280,19 @@ impl Chains<'_> {
         }
     }
 
+    /// Joins the ends of the order, and cuts it before `idx`.
+    pub(super) fn rotate_to(&mut self, idx: Idx) -> Option<()> {
+        let before = self.cells.get(idx.at())?.prev.some()?;
+        let (oldest, newest) = (self.meta.oldest, self.meta.newest);
+        self.cells.get_mut(newest.at())?.next = oldest;
+        self.cells.get_mut(oldest.at())?.prev = newest;
+        self.cells.get_mut(before.at())?.next = Idx::NONE;
+        self.cells.get_mut(idx.at())?.prev = Idx::NONE;
+        self.meta.oldest = idx;
+        self.meta.newest = before;
+        Some(())
+    }
+
     /// Puts a slot at the end of the order.
     fn append(&mut self, idx: Idx) {
         let newest = self.meta.newest;

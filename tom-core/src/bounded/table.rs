@@ -342,6 +342,13 @@ impl<'a, T: Entry> Table<'a, T> {
         true
     }
 
+    /// Makes an entry the oldest one, as if each older one were touched in turn.
+    pub(crate) fn rotate_to(&mut self, idx: Idx) {
+        if self.get(idx).is_some() {
+            self.chains().rotate_to(idx);
+        }
+    }
+
     /// Drops every entry in place. O(entries).
     pub fn clear(&mut self) {
         while let Some(oldest) = self.oldest() {

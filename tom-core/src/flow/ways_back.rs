@@ -39,8 +39,9 @@ pub(crate) fn spare_others<T: Entry>(
     if !(cx.config.has_windows() && table.is_full()) {
         return;
     }
+    let Some(oldest) = table.oldest() else { return };
+    let mut idx = oldest;
     for passed in 0..2 * LOOK_AHEAD {
-        let Some(idx) = table.oldest() else { return };
         let spared = match table.get(idx).map_or(Waiter::Nobody, &waiter) {
             Waiter::Nobody => false,
             Waiter::Link(at) => {
@@ -50,8 +51,10 @@ pub(crate) fn spare_others<T: Entry>(
             #[cfg(feature = "open")]
             Waiter::ThisNode => from.is_some(),
         };
-        if !(spared && table.touch(idx)) {
-            return;
+        if !spared {
+            break;
         }
+        idx = table.after(idx).unwrap_or(oldest);
     }
+    table.rotate_to(idx);
 }

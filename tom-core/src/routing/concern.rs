@@ -133,10 +133,12 @@ impl Router<'_> {
             frame: FRAME_FLOOR as usize,
             asked: true,
         };
-        let known = self.has_route(&cx.out, dst);
+        if !self.has_route(&cx.out, dst) {
+            return None;
+        }
         match self.choose(&cx.out, cx.now, query) {
-            Choice::Over(at) if known => Some(at),
-            Choice::Over(_) | Choice::Probe | Choice::Nowhere => None,
+            Choice::Over(at) => Some(at),
+            Choice::Probe | Choice::Nowhere => None,
         }
     }
 }

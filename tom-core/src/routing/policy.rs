@@ -71,17 +71,17 @@ impl Router<'_> {
                 .filter(|link| Some(at.id) != query.from && link.carries(query.frame))
         };
         let route = self.route(query.dst);
-        let direct = route
-            .and_then(|route| route.direct)
-            .filter(|at| usable(*at).is_some());
+        let direct = route.and_then(|route| route.direct);
+        let direct_link = direct.and_then(usable);
+        let direct = direct.filter(|_| direct_link.is_some());
         let avoid = |id: LinkId| query.attempt > 0 && query.last == Some(id);
         // The direct link gets the first two attempts. After that it alternates with other routes.
         let due_direct = direct.filter(|direct| query.attempt < 2 || !avoid(direct.id));
-        let is_spare = |at: LinkRef| out.link_is(at, Link::is_spare);
-        if let Some(direct) = due_direct.filter(|at| !is_spare(*at)) {
+        if let Some(direct) = due_direct.filter(|_| !direct_link.is_some_and(Link::is_spare)) {
             return Ok(direct);
         }
         // Spec CAR-23.
+        let is_spare = |at: LinkRef| out.link_is(at, Link::is_spare);
         let beats_spare = |via: &Via| via.rank > RANK_FAILED && !is_spare(via.link);
         let best = route.and_then(|route| {
             let has_spare_via = route.vias.iter().any(|via| is_spare(via.link));

@@ -31,6 +31,7 @@ enum Op {
     Discard(u32),
     EvictOldest,
     Touch(u32),
+    RotateTo(u32),
     Change(u32, u8),
     /// A slot number that may be vacant, untouched or out of range.
     RemoveSlot(u32),
@@ -47,6 +48,7 @@ fn ops() -> impl Strategy<Value = Vec<Op>> {
         1 => (0..KEYS).prop_map(Op::Discard),
         2 => Just(Op::EvictOldest),
         2 => (0..KEYS).prop_map(Op::Touch),
+        2 => (0..KEYS).prop_map(Op::RotateTo),
         1 => (0..KEYS, any::<u8>()).prop_map(|(key, value)| Op::Change(key, value)),
         1 => (0..12_u32).prop_map(Op::RemoveSlot),
         1 => (0..12_u32).prop_map(Op::TouchSlot),
@@ -163,6 +165,7 @@ proptest! {
                 }
                 Op::RemoveSlot(slot) => drop(table.remove(Idx::new(slot))),
                 Op::TouchSlot(slot) => drop(table.touch(Idx::new(slot))),
+                Op::RotateTo(slot) => table.rotate_to(Idx::new(slot)),
                 Op::Clear => table.clear(),
             }
             prop_assert!(table.iter().count() <= 8);

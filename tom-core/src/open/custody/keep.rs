@@ -62,11 +62,12 @@ impl Custody<'_> {
     /// Stores an envelope, and calls `gone` for each one that it evicts. Returns `false` and
     /// changes nothing if there is no room. Spec CUS-10.
     pub(crate) fn put(&mut self, new: &NewItem<'_>, gone: impl FnMut(Reference)) -> bool {
-        if self.items.find(&new.reference.0).is_some() {
+        let key = &new.reference.0;
+        let hash = self.items.hash(key);
+        if self.items.find_hashed(hash, key).is_some() {
             return true;
         }
         // Never store an envelope that is already proven, or that this node has withdrawn.
-        let key = &new.reference.0;
         let is_over = self.proofs.find(key).is_some() || self.withdrawn.find(key).is_some();
         if is_over || !self.make_room(new, gone) {
             return false;
@@ -101,7 +102,7 @@ impl Custody<'_> {
             in_place: ListNode::default(),
             in_source: ListNode::default(),
         };
-        let Ok(idx) = self.items.insert(item) else {
+        let Ok(idx) = self.items.insert_hashed(hash, item) else {
             self.pool.free(envelope);
             return false;
         };
@@ -165,7 +166,9 @@ impl Custody<'_> {
         {
             self.mine.discard(mine);
         }
-        if let Some(place) = self.places.by_key_mut(&item.place.0) {
+        if let Some(at) = self.places.find(&item.place.0)
+            && let Some(place) = self.places.get_mut(at)
+        {
             place
                 .all
                 .remove(&mut self.items, ItemList::Place, idx, &item);
@@ -173,8 +176,8 @@ impl Custody<'_> {
             place.own = place.own.saturating_sub(u32::from(item.own.is_some()));
             let len = item.envelope.len();
             *place.bytes_of_class(len) -= len;
+            self.close(at);
         }
-        self.close(item.place);
         Some(item.reference)
     }
 
@@ -203,10 +206,8 @@ impl Custody<'_> {
     }
 
     /// Removes a place that has no envelopes and no proofs to announce.
-    pub(crate) fn close(&mut self, place: Handle) {
-        if let Some(idx) = self.places.find(&place.0)
-            && self.places.get(idx).is_some_and(Place::is_over)
-        {
+    pub(crate) fn close(&mut self, idx: Idx) {
+        if self.places.get(idx).is_some_and(Place::is_over) {
             self.turns.clear(idx);
             self.resends.clear(idx);
             self.paces.clear(idx);

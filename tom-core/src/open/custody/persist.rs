@@ -142,10 +142,11 @@ fn restore_held<'a>(host: &mut impl Host<'a>, new: &NewItem<'_>) -> Option<bool>
 impl Custody<'_> {
     /// Replaces a delivered envelope by its proof. Returns its place.
     pub(super) fn mark_proven(&mut self, cx: &mut Context<'_>, proof: Proof) -> Option<Handle> {
-        let item = self.items.by_key(&proof.reference.0)?;
+        let idx = self.items.find(&proof.reference.0)?;
+        let item = self.items.get(idx)?;
         let until = proof_end(cx, item.expiry, item.own.is_some());
         let gone = forgets(cx.config, &mut cx.out);
-        let place = self.replace_with_proof(proof, until, gone)?;
+        let place = self.replace_with_proof(idx, proof, until, gone)?;
         persist(cx, proof.reference);
         Some(place)
     }

@@ -62,11 +62,11 @@ impl Custody<'_> {
     /// place whose holders should be told. Calls `on_evict` for an evicted proof.
     pub(crate) fn replace_with_proof(
         &mut self,
+        idx: Idx,
         Proof { reference, secret }: Proof,
         keep_until: Instant,
         on_evict: impl FnMut(Reference),
     ) -> Option<Handle> {
-        let idx = self.items.find(&reference.0)?;
         let item = self.items.get(idx)?;
         let (place, expiry, payer) = (item.place, item.expiry, item.source);
         let is_own = item.own.is_some();
@@ -166,10 +166,12 @@ impl Custody<'_> {
     }
 
     fn decrement_unannounced(&mut self, place: Handle) {
-        if let Some(entry) = self.place(place) {
+        if let Some(idx) = self.places.find(&place.0)
+            && let Some(entry) = self.places.get_mut(idx)
+        {
             entry.unannounced = entry.unannounced.saturating_sub(1);
+            self.close(idx);
         }
-        self.close(place);
     }
 
     /// Marks a proof as already known to other holders.

@@ -59,6 +59,18 @@ const fn proof(reference: Reference, secret: Secret) -> Proof {
     Proof { reference, secret }
 }
 
+impl Custody<'_> {
+    fn prove(
+        &mut self,
+        proof: Proof,
+        until: crate::time::Instant,
+        on_evict: impl FnMut(Reference),
+    ) -> Option<Handle> {
+        let idx = self.items.find(&proof.reference.0)?;
+        self.replace_with_proof(idx, proof, until, on_evict)
+    }
+}
+
 #[test]
 fn one_payer_may_fill_the_room_until_another_takes_its_share_by_weight() {
     let mut store = store(ROOM);
@@ -84,7 +96,7 @@ fn the_proofs_of_a_place_are_found_when_one_in_their_chain_is_gone() {
     let named = |number| Reference(handle(number).0);
     let prove = |custody: &mut Custody<'_>, number, place| {
         assert!(put(custody, new(number, 1, place, &[1; 20])));
-        custody.replace_with_proof(proof(named(number), Secret([1; 16])), now(9), |_| {});
+        custody.prove(proof(named(number), Secret([1; 16])), now(9), |_| {});
     };
     // The free slot stays empty, goes to another place, or goes to the same place and closes a loop.
     for (heir, expected) in [
@@ -189,15 +201,10 @@ fn the_oldest_proof_makes_room_for_the_newest() {
         let proof = proof(Reference(handle(number).0), Secret([1; 16]));
         assert!(
             custody
-                .replace_with_proof(proof, now(5_000), |it| gone.push(it))
+                .prove(proof, now(5_000), |it| gone.push(it))
                 .is_some()
         );
-        assert!(
-            custody
-                .replace_with_proof(proof, now(5_000), |_| {})
-                .is_none(),
-            "once"
-        );
+        assert!(custody.prove(proof, now(5_000), |_| {}).is_none(), "once");
     }
     let first: Vec<_> = (0..3).map(|number| Reference(handle(number).0)).collect();
     assert_eq!(gone, first);
@@ -213,7 +220,7 @@ fn one_payer_cannot_flush_the_proofs_of_another() {
     for number in 0..10 * ROOM {
         let payer = if number < ROOM / 4 { 1 } else { 2 };
         assert!(put(&mut custody, new(number, payer, number, &[1; 20])));
-        custody.replace_with_proof(proof(named(number), Secret([1; 16])), now(9), |_| {});
+        custody.prove(proof(named(number), Secret([1; 16])), now(9), |_| {});
     }
     assert_eq!(custody.proofs.len(), ROOM);
     for number in 0..ROOM / 4 {
@@ -229,7 +236,7 @@ fn an_envelope_gets_a_place_while_others_only_wait_to_announce_proofs() {
         assert!(put(&mut custody, new(number, 1, number, &[1; 20])));
     }
     let proven = proof(Reference(handle(0).0), Secret([1; 16]));
-    custody.replace_with_proof(proven, now(9), |_| {});
+    custody.prove(proven, now(9), |_| {});
     assert!(custody.places.is_full());
 
     assert!(put(&mut custody, new(100, 1, 100, &[1; 20])));
@@ -288,7 +295,7 @@ fn what_is_kept_comes_back_from_its_record() {
     }
     for (number, is_own, grace) in [(1, false, 86_400), (2, true, 3_600)] {
         let (reference, secret) = (Reference(handle(number).0), Secret([8; 16]));
-        custody.replace_with_proof(proof(reference, secret), now(9), |_| {});
+        custody.prove(proof(reference, secret), now(9), |_| {});
         let (version, len) = custody.write(reference, &mut record).unwrap();
         let (place, expiry) = (given.place, given.expiry);
         let read = Restored::Done {
@@ -349,7 +356,7 @@ proptest! {
                     }
                 }
                 Deed::Finish(number) => {
-                    custody.replace_with_proof(proof(named(number), Secret([0; 16])), now(9), |_| {});
+                    custody.prove(proof(named(number), Secret([0; 16])), now(9), |_| {});
                 }
                 Deed::Told(number) => custody.mark_announced(named(number)),
                 Deed::Expire(number) => {

@@ -85,6 +85,11 @@ pub(super) fn apply(op: Op, table: &mut Table<'_, Pair>, model: &mut Model, capa
             let found = table.find(&key);
             assert_eq!(found.is_some_and(|idx| table.touch(idx)), model.touch(key));
         }
+        Op::RotateTo(key) => {
+            table.rotate_to(table.find(&key).unwrap_or(Idx::NONE));
+            let position = model.position(key).unwrap_or(0);
+            model.order.rotate_left(position);
+        }
         Op::Change(key, value) => {
             let found = table.find(&key).and_then(|idx| table.get_mut(idx));
             let expected = model
