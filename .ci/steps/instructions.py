@@ -11,7 +11,8 @@ TOLERANCE = 0.02
 # Valgrind has no SHA instructions. In a single total, hashing would hide the engine's growth.
 COLUMNS = ("engine", "crypto", "misses")
 # Misses are those of data in the last of these caches. They depend on addresses, which vary a little between machines.
-CACHES = ["--cache-sim=yes", "--I1=32768,8,64", "--D1=32768,8,64", "--LL=262144,8,64"]
+# With 8 ways, the size of the environment alone moved them by a fifth.
+CACHES = ["--cache-sim=yes", "--I1=32768,8,64", "--D1=32768,8,64", "--LL=262144,64,64"]
 MISS_TOLERANCE = 0.25
 CRYPTO = re.compile(
     r"\b(sha2|hmac|digest|cipher|aead|universal_hash|chacha20\w*|poly1305|\w+_dalek|subtle|core_arch|tom1|portable)::"
