@@ -36,16 +36,14 @@ impl FromStr for Choice {
     fn from_str(text: &str) -> Result<Self, String> {
         let (head, rest) = text.split_once(':').unwrap_or((text, ""));
         let (kind, options) = head.split_once(',').unwrap_or((head, ""));
-        if !["serial", "exec", "stdio"].contains(&kind) {
-            return Err(FORMS.into());
-        }
-        let mut description = describe(options)?;
+        let mut description = Description::default();
         let device = match kind {
             "serial" => serial(rest, &mut description)?,
             "exec" => program(rest)?,
             "stdio" if rest.is_empty() => Device::Stdio,
             _ => return Err(FORMS.into()),
         };
+        add_options(options, &mut description)?;
         Ok(Self {
             device,
             carrier: description.carrier().map_err(|WrongInput(why)| why)?,

@@ -119,6 +119,13 @@ pub(crate) fn apply(
 /// Whether an entry applies to a command. A flag that contradicts it wins, and that is said.
 fn applies(entry: &Entry, command: &Command, given: &ArgMatches) -> bool {
     let Some(arg) = command.get_arguments().find(|arg| long(arg) == entry.key) else {
+        if ["carrier", "radio"].contains(&&*entry.key) {
+            let text = format!(
+                "only `tom node` opens the {} in line {} of {FILE}; start that first",
+                entry.key, entry.line
+            );
+            say::note(json!({ "ignored": entry.key }), &text);
+        }
         return entry.key == "log";
     };
     let excludes = |one: &Arg, other: &Arg| command.get_arg_conflicts_with(one).contains(&other);
