@@ -8,9 +8,14 @@ import sys
 import time
 from typing import Any
 
-from bench import Bench, open_bench, sizes, wait_for
+from bench import PATIENCE, Bench, open_bench, sizes, wait_for
 
-HOST, BOARD = "10.0.2.2", ("10.0.2.15", 4433)
+PORT = 4433
+HOST, BOARD = "10.0.2.2", ("10.0.2.15", PORT)
+# Each node is a machine of its own. The board has no route to the outsider.
+MACHINES = {"seed": "10.0.2.3", "newcomer": "10.0.2.4", "ann": "10.0.2.5", "ben": "10.0.2.6", "outsider": "10.0.3.2"}
+ETHERTYPE_ARP = 0x0806
+ARP_REQUEST = b"\x00\x01"
 # The example of the specification, whose secret no node here has.
 ABSENT = "tom1qrgy4v3jws4mf2e6zd5t63s4unndqgj2kudqz6a0s5s2xvkfw7rnw4lysdd"
 # An nRF52840's.
@@ -27,25 +32,60 @@ def submit(bench: Bench, name: str, to: str, count: int, life_s: int) -> None:
             assert "error" not in answers.readline()
 
 
+def ip(command: str) -> None:
+    subprocess.run(["ip", *command.split()], check=True)
+
+
+def switch_on(bench: Bench, name: str, *options: str) -> dict[str, str]:
+    ip(f"address add {MACHINES[name]}/24 dev board")
+    return bench.start_node(name, "--listen", f"{MACHINES[name]}:{PORT}", *options)
+
+
+def switch_off(bench: Bench, name: str) -> None:
+    """Without its address, the machine does not even answer ARP."""
+    bench.kill(name)
+    # The next start would take the old log's `ready` for its own.
+    (bench.folder / f"{name}.log").unlink()
+    ip(f"address delete {MACHINES[name]}/24 dev board")
+
+
+def wait_until_missed(name: str) -> None:
+    """Returns when the board asks for this machine with ARP, and so has a datagram that it cannot send."""
+    with socket.socket(socket.AF_PACKET, socket.SOCK_DGRAM) as wire:
+        wire.bind(("board", ETHERTYPE_ARP))
+        wire.settimeout(PATIENCE)
+
+        def is_asked_for() -> bool:
+            arp = wire.recv(64)
+            operation, target = arp[6:8], arp[24:28]
+            return operation == ARP_REQUEST and socket.inet_ntoa(target) == MACHINES[name]
+
+        wait_for(f"an ARP request for {name}", is_asked_for)
+
+
 def check(bench: Bench, image: str) -> None:
     def status() -> Any:
         return json.loads("{" + wait_for("a report", lambda: bench.lines("board", "{"))[-1])
 
-    def start(name: str, *options: str) -> dict[str, str]:
-        return bench.start_node(name, "--listen", f"{HOST}:0", *options)
-
     for command in ("link set lo up", "tuntap add board mode tap", f"address add {HOST}/24 dev board", "link set board up"):
-        subprocess.run(["ip", *command.split()], check=True)
-    seed = start("seed")
+        ip(command)
+    seed = switch_on(bench, "seed")
     bench.tom("seed", "provision", "page.bin", "--gateway", seed["address"], "--udp", seed["listen"])
+    switch_off(bench, "seed")
     bench.start_board(image, "tap,ifname=board,script=no,downscript=no")
     first = status()
     member = f"{first['address']}@{BOARD[0]}:{BOARD[1]}"
-    start("newcomer", "--seed", member)
+    switch_on(bench, "outsider", "--closed", "--link", "noise", "--peer", member)
+    wait_until_missed("seed")
+    switch_on(bench, "ann", "--closed", "--peer", member)
+    bench.tom("ann", "send", "--wait", "120", first["address"], "while the seed is off")
+
+    switch_on(bench, "seed")
+    wait_for("its seed", lambda: status()["neighbours"])
+    switch_on(bench, "newcomer", "--seed", member)
     wait_for("a place in the ring", lambda: status()["in_ring"] and status()["neighbours"] == 2)
 
-    start("ann", "--closed", "--peer", member)
-    ben = start("ben", "--closed", "--peer", member)
+    ben = switch_on(bench, "ben", "--closed", "--peer", member)
     bench.tom("ann", "send", "--wait", "120", ben["address"], "over the board")
     wait_for("its count of relayed copies", lambda: status()["relayed"])
 
@@ -65,6 +105,12 @@ def check(bench: Bench, image: str) -> None:
             time.sleep(0.001)
     wait_for("full custody", lambda: status()["holds"] >= 28)
     bench.tom("ann", "send", "--wait", "120", first["address"], "after the flood")
+
+    switch_off(bench, "newcomer")
+    wait_until_missed("newcomer")
+    bench.tom("ann", "send", "--wait", "30", first["address"], "while a neighbour is off")
+    wait_for("the seed as its only neighbour", lambda: status()["neighbours"] == 1)
+
     last = status()
     flash, ram = sizes(image)
     print(f"member: {flash} B of flash, {ram + last['stack']} B of RAM with its stack; {json.dumps(last)}")

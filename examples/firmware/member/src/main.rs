@@ -17,9 +17,10 @@ use core::net::{Ipv4Addr, SocketAddr, SocketAddrV4};
 
 use cortex_m_rt::entry;
 use cortex_m_semihosting::hprintln;
-use embassy_futures::{join::join, poll_once, yield_now};
+use embassy_futures::poll_once;
+use embassy_futures::select::{Either, select};
 use embassy_net::udp::{PacketMetadata, UdpSocket};
-use embassy_net::{Config, IpAddress, Ipv4Cidr, StackResources, StaticConfigV4};
+use embassy_net::{Config, IpAddress, Ipv4Cidr, Runner, Stack, StackResources, StaticConfigV4};
 use embassy_time::with_deadline;
 use static_cell::{ConstStaticCell, StaticCell};
 use tom_core::api::Incoming;
@@ -33,38 +34,51 @@ const OWN: SocketAddrV4 = SocketAddrV4::new(Ipv4Addr::new(10, 0, 2, 15), 4_433);
 
 type Device = tom_device::Device<'static, Heap, Member>;
 
-struct Socket(UdpSocket<'static>);
+struct Network {
+    stack: Stack<'static>,
+    runner: Runner<'static, ethernet::Ethernet>,
+}
 
-impl Application for Socket {
+impl Application for Network {
     fn on_message(&mut self, _: &Incoming<'_>) {}
 
+    /// Each datagram has a socket of its own, and is lost with it unless it leaves at once. A lasting socket would keep
+    /// one that has no route or no ARP answer for ever, and all later ones behind it. The link repeats what is lost.
+    #[inline(never)]
     fn transmit(&mut self, packet: &[u8], to: Option<SocketAddr>) {
-        if let Some(SocketAddr::V4(to)) = to {
-            let _lost_without_room = poll_once(self.0.send_to(packet, to));
-        }
+        let Some(SocketAddr::V4(to)) = to else {
+            return;
+        };
+        let mut heads = [PacketMetadata::EMPTY];
+        let mut bytes = [0; MAX_PACKET];
+        let mut sender = UdpSocket::new(self.stack, &mut [], &mut [], &mut heads, &mut bytes);
+        sender.bind(OWN.port()).expect("a new socket");
+        let _lost_if_refused = poll_once(sender.send_to(packet, to));
+        let _never_ends = poll_once(self.runner.run());
     }
 }
 
 #[entry]
 fn main() -> ! {
-    static RESOURCES: ConstStaticCell<StackResources<1>> =
+    static RESOURCES: ConstStaticCell<StackResources<2>> =
         ConstStaticCell::new(StackResources::new());
-    static HEADS: ConstStaticCell<[[PacketMetadata; 16]; 2]> =
-        ConstStaticCell::new([[PacketMetadata::EMPTY; 16]; 2]);
-    static BYTES: ConstStaticCell<[[u8; 4_096]; 2]> = ConstStaticCell::new([[0; 4_096]; 2]);
+    static HEADS: ConstStaticCell<[PacketMetadata; 16]> =
+        ConstStaticCell::new([PacketMetadata::EMPTY; 16]);
+    static BYTES: ConstStaticCell<[u8; 4_096]> = ConstStaticCell::new([0; 4_096]);
     let page = board::start().expect("a page from `tom provision`");
     let config = Config::ipv4_static(StaticConfigV4 {
         address: Ipv4Cidr::new(*OWN.ip(), 24),
         gateway: None,
         dns_servers: Default::default(),
     });
-    let (stack, mut network) =
+    let (stack, runner) =
         embassy_net::new(ethernet::Ethernet::start(), config, RESOURCES.take(), 0);
-    let ([rx_heads, tx_heads], [rx, tx]) = (HEADS.take(), BYTES.take());
-    let mut socket = Socket(UdpSocket::new(stack, rx_heads, rx, tx_heads, tx));
-    socket.0.bind(OWN.port()).expect("a free port");
-    let device = start(memory(), &page, &mut socket).expect("entropy, and tables that fit");
-    board::run(join(network.run(), serve(device, socket)))
+    let mut network = Network { stack, runner };
+    // Of the sockets with one port, the first gets all that arrives.
+    let mut receiver = UdpSocket::new(stack, HEADS.take(), BYTES.take(), &mut [], &mut []);
+    receiver.bind(OWN.port()).expect("a new socket");
+    let device = start(memory(), &page, &mut network).expect("entropy, and tables that fit");
+    board::run(serve(device, network, receiver))
 }
 
 /// The tables cross the stack, which is free again afterwards.
@@ -78,15 +92,15 @@ fn memory() -> &'static mut Memory<'static, Heap, Member> {
 fn start(
     memory: &'static mut Memory<'static, Heap, Member>,
     page: &Page,
-    socket: &mut Socket,
+    network: &mut Network,
 ) -> Option<Device> {
     let secret = host::entropy()?;
     let start = Start::new(&secret, Seed::new(host::entropy()?), clock::now());
     let settings = MemberSettings::new(OWN, page.address.map(|address| (page.gateway, address)));
-    Device::start(memory, &start, &settings, Volatile, socket).ok()
+    Device::start(memory, &start, &settings, Volatile, network).ok()
 }
 
-async fn serve(mut device: Device, mut socket: Socket) {
+async fn serve(mut device: Device, mut network: Network, receiver: UdpSocket<'_>) {
     let mut packet = [0; MAX_PACKET];
     let mut report_at = clock::now();
     loop {
@@ -94,19 +108,18 @@ async fn serve(mut device: Device, mut socket: Socket) {
             report(&mut device);
             report_at = clock::now().plus(Span::from_secs(1));
         }
-        let sleep = device.run(clock::now(), &mut socket);
-        // What it has sent leaves now, also under a flood.
-        yield_now().await;
+        let sleep = device.run(clock::now(), &mut network);
         let until = sleep.wake_at.map_or(report_at, |at| at.min(report_at));
         let until = embassy_time::Instant::from_millis(until.as_millis());
-        if let Ok(Ok((len, from))) = with_deadline(until, socket.0.recv_from(&mut packet)).await {
+        let arrival = with_deadline(until, receiver.recv_from(&mut packet));
+        if let Either::Second(Ok(Ok((len, from)))) = select(network.runner.run(), arrival).await {
             let IpAddress::Ipv4(ip) = from.endpoint.addr;
             let from = SocketAddrV4::new(ip, from.endpoint.port);
             device.receive(
                 clock::now(),
                 packet.get_mut(..len).unwrap_or_default(),
                 from,
-                &mut socket,
+                &mut network,
             );
         }
     }
