@@ -1,6 +1,9 @@
 # find_package(TomDevice) defines the target tom::device. Set TOM_DEVICE_TARGET to a folder of lib/ first, and
-# TOM_DEVICE_VARIANT to radio-records-udp if the device keeps records.
+# TOM_DEVICE_VARIANT to radio-records-udp if the device keeps records. A build for a PC with Linux needs no target.
 get_filename_component(_tom_root "${CMAKE_CURRENT_LIST_DIR}" DIRECTORY)
+if(NOT TOM_DEVICE_TARGET AND CMAKE_SYSTEM_NAME STREQUAL "Linux")
+  set(TOM_DEVICE_TARGET ${CMAKE_SYSTEM_PROCESSOR}-unknown-linux-gnu)
+endif()
 if(NOT TOM_DEVICE_VARIANT)
   set(TOM_DEVICE_VARIANT radio-udp)
 endif()

@@ -10,7 +10,8 @@ mod structs;
 #[cfg(test)]
 mod tests;
 
-#[cfg(target_os = "none")]
+// Every archive is built to abort, also the one for a PC. Tests unwind, and have the handler of `std`.
+#[cfg(panic = "abort")]
 #[panic_handler]
 fn panic(_: &core::panic::PanicInfo<'_>) -> ! {
     unsafe extern "C" {

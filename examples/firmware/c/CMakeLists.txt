@@ -12,5 +12,4 @@ add_executable(sensor sensor.c board/board.c board/network.c)
 target_compile_options(sensor PRIVATE -Wall -Wextra -Werror -Wno-unused-parameter)
 target_link_libraries(sensor PRIVATE system tom::device)
 target_link_options(sensor PRIVATE -nostartfiles --specs=nano.specs -T${CMAKE_SOURCE_DIR}/board/link.ld)
-# The library's interface has no enum, so their sizes need not agree.
-target_link_options(sensor PRIVATE LINKER:--no-enum-size-warning,-z,noexecstack)
+target_link_options(sensor PRIVATE LINKER:--fatal-warnings)
