@@ -112,7 +112,8 @@ def merge_tier() -> list[Job]:
 
 
 def release_tier() -> list[Job]:
-    first = "workflows advisories manual radio carriers natlab mcp groups files firmware fuzz instructions benches ports mutants"
+    first = "workflows advisories manual radio carriers natlab mcp groups files firmware archives fuzz instructions"
+    first += " benches ports mutants"
     background = "sim engines large soak mixed coverage semver features all_bare boards system_builds router_builds"
     background += " spin verifpal constant_time"
     return [

@@ -1,0 +1,16 @@
+# .ci/steps/archives builds this with each archive.
+cmake_minimum_required(VERSION 3.21)
+project(archive_check C)
+find_package(TomDevice REQUIRED)
+
+add_executable(sensor sensor.c)
+target_compile_options(sensor PRIVATE -std=c99 -Os -Wall -Wextra -Werror -Wno-unused-parameter)
+target_link_libraries(sensor PRIVATE tom::device)
+target_link_options(sensor PRIVATE LINKER:--fatal-warnings)
+if(CMAKE_CROSSCOMPILING)
+  target_sources(sensor PRIVATE bare.c)
+  target_compile_options(sensor PRIVATE -ffreestanding)
+  target_link_options(sensor PRIVATE -nostdlib -T${CMAKE_SOURCE_DIR}/bare.ld)
+else()
+  target_sources(sensor PRIVATE pc.c)
+endif()
