@@ -2,6 +2,7 @@
 
 use crate::api::Policy;
 use crate::error::{ConfigError, TableName};
+use crate::identity::PublicKey;
 #[allow(deprecated, reason = "the path of release 0.1")]
 pub use crate::legacy::config::Config;
 #[cfg(feature = "open")]
@@ -9,6 +10,7 @@ pub use crate::legacy::config::Config;
 pub use crate::legacy::open::Open;
 #[cfg(feature = "open")]
 pub use crate::open::traversal::TraversalSettings;
+use crate::owner::Owner;
 use crate::time::Span;
 
 /// The maximum lifetime of a message: 24 hours.
@@ -260,6 +262,14 @@ pub struct Settings {
     #[cfg(feature = "named-draws")]
     #[doc(hidden)]
     pub merit: bool,
+    /// Whether the node follows the sender's rules in the chapter on devices. No conformance profile describes them.
+    #[cfg(feature = "named-draws")]
+    #[doc(hidden)]
+    pub devices: bool,
+    /// Whether it refuses an envelope for itself from its expiry on, and while it has no wall time. Spec DEV-5.
+    #[doc(hidden)]
+    pub is_punctual: bool,
+    pub(crate) owner: Option<Owner>,
 }
 
 impl Default for Settings {
@@ -297,6 +307,10 @@ impl Default for Settings {
             hardened: true,
             #[cfg(feature = "named-draws")]
             merit: true,
+            #[cfg(feature = "named-draws")]
+            devices: true,
+            is_punctual: false,
+            owner: None,
         }
     }
 }
@@ -384,6 +398,25 @@ impl Settings {
         return self.merit;
         #[cfg(not(feature = "named-draws"))]
         true
+    }
+
+    /// Whether it follows the sender's rules in the chapter on devices. Only a conformance port can switch that off.
+    pub(crate) const fn serves_devices(&self) -> bool {
+        #[cfg(feature = "named-draws")]
+        if !self.devices {
+            return false;
+        }
+        cfg!(feature = "heap")
+    }
+
+    /// Whether the node has an owner, and this is somebody else.
+    pub(crate) fn is_not_owner(&self, sender: &PublicKey) -> bool {
+        self.owner.as_ref().is_some_and(|owner| !owner.is(sender))
+    }
+
+    /// Spec DEV-7.
+    pub(crate) fn shuts_out(&self, sender: &PublicKey) -> bool {
+        self.owner.as_ref().is_some_and(|owner| owner.is_alone) && self.is_not_owner(sender)
     }
 
     /// Spec HRD-1, HRD-2.

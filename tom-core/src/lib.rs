@@ -207,6 +207,7 @@ pub mod identity;
 pub mod invariant;
 pub mod link;
 pub mod node;
+mod owner;
 #[cfg(tom_planted)]
 pub mod planted;
 pub mod radio;

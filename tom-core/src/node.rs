@@ -14,6 +14,7 @@ use crate::entropy::Seed;
 use crate::error::{ConfigError, DropReason};
 use crate::flow::IfHeap;
 use crate::identity::{Keys, PublicKey, SoftKeys, XPublic};
+use crate::owner::Owner;
 use crate::report::MessagePath;
 #[cfg(feature = "open")]
 use crate::report::UnsettledMessage;
@@ -249,6 +250,23 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
     #[doc(hidden)]
     pub fn has_unsettled(&mut self) -> bool {
         self.world().delivery.outbox.oldest().is_some()
+    }
+
+    /// Keeps room for the messages of this node. With `is_alone`, it takes no others. Spec DEV-6, DEV-7.
+    #[doc(hidden)]
+    pub fn set_owner(&mut self, owner: &PublicKey, is_alone: bool) {
+        self.config.owner = Some(Owner::new(owner, is_alone));
+    }
+
+    /// Whether a contact is known to be a small device. Spec DEV-1.
+    #[cfg(feature = "heap")]
+    #[doc(hidden)]
+    pub fn is_small_device(&mut self, peer: &PublicKey) -> bool {
+        let contacts = self.storage.parts().session.contacts;
+        let size = contacts
+            .find(peer)
+            .map(|at| crate::flow::size_of_peer(&contacts, at));
+        size == Some(crate::flow::Size::Small)
     }
 
     /// The node's counters.

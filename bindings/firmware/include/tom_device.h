@@ -16,7 +16,13 @@ extern "C" {
 
 #define TOM_DEVICE_KEY_LEN 32
 #define TOM_DEVICE_ID_LEN 16
+/* A command's id is the start of the id that its sender sees. */
+#define TOM_DEVICE_COMMAND_ID_LEN 8
 #define TOM_DEVICE_PAGE_LEN 128
+/* A page with a host name or a second gateway. Its first half is a page by itself. */
+#define TOM_DEVICE_LONG_PAGE_LEN 256
+/* A host name, with its terminating zero. */
+#define TOM_DEVICE_HOST_LEN 44
 #define TOM_DEVICE_MEMO_LEN 72
 /* An address as text, with its terminating zero. */
 #define TOM_DEVICE_ADDRESS_LEN 64
@@ -27,6 +33,8 @@ extern "C" {
 #define TOM_DEVICE_RADIO_MEMORY 17400
 /* Add this in a library with the feature `records`, whether or not the device has a flash. */
 #define TOM_DEVICE_RECORDS_MEMORY 1200
+/* Add this on a 64-bit processor. */
+#define TOM_DEVICE_WIDE_MEMORY 512
 
 /* What the functions return. Later releases may add negative numbers. */
 enum {
@@ -39,24 +47,40 @@ enum {
     TOM_DEVICE_CLOCK = -6,       /* `now_ms` went back, as a 32-bit tick count does after 49 days */
     TOM_DEVICE_PAGE = -7,        /* the page is blank or damaged, or has no usable channel */
     TOM_DEVICE_UNSUPPORTED = -8, /* this library or this link lacks the feature */
-    TOM_DEVICE_STORAGE = -9,     /* the flash is full, damaged or too small */
+    TOM_DEVICE_STORAGE = -9,     /* the flash is full, damaged or too small, or its sizes are impossible */
     TOM_DEVICE_NO_TIME = -10,    /* the gateway has not told the time yet: try again after the next run */
-    TOM_DEVICE_FULL = -11,       /* earlier messages still wait for their proofs: try again later */
+    TOM_DEVICE_FULL = -11,       /* two messages still wait for their proofs: keep this one, and try again later */
     TOM_DEVICE_TOO_LONG = -12,   /* a payload has at most about 1,000 bytes */
     TOM_DEVICE_LIFETIME = -13,   /* the lifetime is over 86,100 s */
-    TOM_DEVICE_RECIPIENT = -14   /* the recipient is no valid key, or this device's own */
+    TOM_DEVICE_RECIPIENT = -14,  /* the recipient is no valid key, or this device's own */
+    TOM_DEVICE_SECRET = -15      /* the secret is all zeros or all 0xFF, as in blank flash */
 };
 
-/* NOR flash for records. Offsets count from the region's start. Reads and writes are multiples of 8 bytes, and
- * erasures of 4,096. Each function blocks, and returns whether it succeeded. */
+/* NOR flash for records. Offsets count from the region's start. Each function blocks, and returns whether it succeeded.
+ * Erase the region before its first use, and when its sizes change: other bytes give TOM_DEVICE_STORAGE. */
 typedef struct tom_device_flash {
     uint32_t size;
-    uint32_t len; /* of the region: at least 8,192, and better 16,384 */
+    uint32_t len; /* of the region: at least two erasures and 8,192 bytes, and better 16,384 */
     void *context;
     bool (*read)(void *context, uint32_t offset, uint8_t *bytes, size_t len);
     bool (*write)(void *context, uint32_t offset, const uint8_t *bytes, size_t len);
     bool (*erase)(void *context, uint32_t offset, size_t len);
+    uint32_t write_len; /* reads and writes are multiples of it: 8 (or 0), 16 for an encrypted ESP32, 32 or 64 */
+    uint32_t erase_len; /* erasures are multiples of it, such as an STM32's sector; 0 means 4,096 */
 } tom_device_flash;
+
+/* A message for the device. It comes in order, and before its expiry. Its proof leaves after the callback has
+ * returned, so set a flag there, and reset the device later. */
+typedef struct tom_device_command {
+    uint32_t size;
+    /* The device was reset during an earlier call for this command. Only a device with a flash knows that. Without
+     * one, a command may come again after any reset: store the id with the command's effect, and compare. */
+    bool is_repeat;
+    const uint8_t *from; /* TOM_DEVICE_KEY_LEN bytes */
+    const uint8_t *id;   /* TOM_DEVICE_COMMAND_ID_LEN bytes; the same in each repeat */
+    const uint8_t *payload;
+    size_t len;
+} tom_device_command;
 
 /* The device copies what it needs. Pointers that it passes to a callback are valid only during that call. */
 typedef struct tom_device_config {
@@ -69,7 +93,7 @@ typedef struct tom_device_config {
     void (*transmit)(void *context, const uint8_t *packet, size_t len);
     /* Radio only: whether nobody else is transmitting. */
     bool (*is_clear)(void *context);
-    /* A message, from anybody: compare `from` with the page's recipient. */
+    /* Like `on_command`, without the id. It is used only if that is NULL. */
     void (*on_message)(void *context, const uint8_t *from, const uint8_t *payload, size_t len);
     /* Optional. A message has its recipient's proof, or has expired without one. */
     void (*on_outcome)(void *context, const uint8_t *id, bool is_proven);
@@ -78,12 +102,15 @@ typedef struct tom_device_config {
     const uint8_t *page;    /* what `tom provision` wrote */
     const uint8_t *memo;    /* optional, radio only; one that is damaged is ignored */
     const tom_device_flash *flash; /* optional */
+    void (*on_command)(void *context, const tom_device_command *command);
+    /* It drops the messages of all but the page's recipient. Otherwise anybody can write to it: check `from`. */
+    bool only_owner;
 } tom_device_config;
 
 typedef struct tom_device_sleep {
     uint32_t size;
     bool listens;        /* the receiver has to stay on */
-    bool may_power_off;  /* nothing is under way: the device may lose its RAM, and ignore `wake_at_ms` */
+    bool may_power_off;  /* each message has had its outcome: the device may lose its RAM, and ignore `wake_at_ms` */
     uint64_t wake_at_ms; /* when tom_device_run() is due, or UINT64_MAX */
 } tom_device_sleep;
 
@@ -99,6 +126,8 @@ typedef struct tom_device_page {
     uint8_t spreading;
     uint8_t coding; /* the denominator: 5 means 4/5 */
     uint8_t power_dbm;
+    /* Unless it is empty, resolve it in place of `gateway_ip`. Only tom_device_pages_current() fills it. */
+    char gateway_host[TOM_DEVICE_HOST_LEN];
 } tom_device_page;
 
 int32_t tom_device_read_page(const uint8_t *bytes, tom_device_page *page);
@@ -126,6 +155,34 @@ int32_t tom_device_memo(void *device, uint64_t now_ms, uint8_t *memo);
 
 /* Writes TOM_DEVICE_ADDRESS_LEN bytes: the address for the device's label and the gateway's list. */
 int32_t tom_device_address(void *device, char *text);
+
+/* For a device that its owner can move with a new page, and that turns to its page's second gateway. */
+typedef struct tom_device_pages {
+    uint64_t memory[128];
+} tom_device_pages;
+
+/* What tom_device_pages_run() has done. Later releases may add numbers. */
+enum {
+    TOM_DEVICE_UNCHANGED = 0,
+    TOM_DEVICE_MOVED = 1,    /* send packets to the gateway of the current page from now on */
+    TOM_DEVICE_KEPT = 2,     /* a proof has come with the current page: store it, for the next start */
+    TOM_DEVICE_REVERTED = 3, /* no proof has come with the new page: send packets to the current one's gateway again */
+    TOM_DEVICE_REFUSED = 4   /* the owner's page is damaged, or is for another link or modulation */
+};
+
+/* `page` is the one with which the device starts, in `len` bytes or fewer. The memory must stay where it is. */
+int32_t tom_device_pages_start(tom_device_pages *pages, const uint8_t *page, size_t len);
+
+/* Call it first in `on_command`. Returns whether that was a page from the owner, and so no other command. */
+bool tom_device_pages_offer(tom_device_pages *pages, const tom_device_command *command);
+
+/* Call it in place of tom_device_run(), and follow `change` before the next call. A new page is tried with an empty
+ * message to its recipient, whose outcome `on_outcome` gets too. */
+int32_t tom_device_pages_run(tom_device_pages *pages, void *device, uint64_t now_ms, tom_device_sleep *sleep,
+                             int32_t *change);
+
+/* The page to follow: its fields, and its TOM_DEVICE_LONG_PAGE_LEN bytes. Either may be NULL. */
+int32_t tom_device_pages_current(tom_device_pages *pages, tom_device_page *page, uint8_t *bytes);
 
 /* You define this. The library calls it on a bug of its own, and halts if it returns. */
 void tom_device_panic(void);

@@ -7,7 +7,7 @@ use tom_core::api::Outgoing;
 use tom_core::identity::PublicKey;
 use tom_core::radio::MEMO_LEN;
 use tom_core::time::{Instant, Span};
-use tom_device::{MAX_PACKET, Page, SendError};
+use tom_device::{MAX_PACKET, Page, SendError, Sleep};
 
 use crate::handle::{Call, Handle};
 use crate::structs::{Code, PageFields, SleepFields, checked_size};
@@ -15,7 +15,7 @@ use crate::structs::{Code, PageFields, SleepFields, checked_size};
 const ADDRESS_LEN: usize = 64;
 
 /// Where a result goes.
-type Out<'a, T> = Option<&'a mut MaybeUninit<T>>;
+pub(crate) type Out<'a, T> = Option<&'a mut MaybeUninit<T>>;
 
 #[unsafe(no_mangle)]
 pub(crate) unsafe extern "C" fn tom_device_read_page(
@@ -24,8 +24,8 @@ pub(crate) unsafe extern "C" fn tom_device_read_page(
 ) -> Code {
     Code::of(|| {
         let page = Page::parse(bytes.ok_or(Code::Null)?).ok_or(Code::Page)?;
-        // SAFETY: the caller's, and it is long enough.
-        unsafe { checked_size(fields).map(|size| fields.write(PageFields::new(size, &page))) }
+        // SAFETY: the caller's.
+        unsafe { PageFields::write(&page, fields) }
     })
 }
 
@@ -53,7 +53,7 @@ pub(crate) unsafe extern "C" fn tom_device_send(
         };
         let lifetime = (lifetime_s > 0).then(|| Span::from_secs(lifetime_s.into()));
         let message = Outgoing::new(to, payload).lifetime(lifetime);
-        let result = call.device.send(now, message, &mut call.callbacks);
+        let result = call.device.send(now, message, &mut call.firmware);
         if let (Ok(sent) | Err(SendError::NotStored(sent)), Some(id)) = (result, id) {
             id.write(sent.0);
         }
@@ -82,7 +82,7 @@ pub(crate) unsafe extern "C" fn tom_device_receive(
         }
         // SAFETY: the caller's.
         let packet = unsafe { slice::from_raw_parts_mut(packet, len) };
-        call.device.receive(now, packet, snr, &mut call.callbacks);
+        call.device.receive(now, packet, snr, &mut call.firmware);
         Ok(())
     })
 }
@@ -97,21 +97,33 @@ pub(crate) unsafe extern "C" fn tom_device_run(
         // SAFETY: the caller's.
         let (mut call, size) = unsafe { (Call::enter(handle)?, checked_size(fields)?) };
         let now = call.advance_to(now_ms)?;
-        let sleep = call.device.run(now, &mut call.callbacks);
-        let filled = SleepFields {
-            size,
-            listens: sleep.listens,
-            may_power_off: sleep.may_power_off,
-            wake_at_ms: sleep.wake_at.map_or(u64::MAX, Instant::as_millis),
-        };
+        let sleep = call.device.run(now, &mut call.firmware);
         // SAFETY: the caller's, and it is long enough.
-        unsafe { fields.write(filled) };
-        if call.device.has_storage_failed() {
-            Err(Code::Storage)
-        } else {
-            Ok(())
-        }
+        unsafe { finish_run(&call, sleep, size, fields) }
     })
+}
+
+/// # Safety
+/// `fields` points to a whole struct.
+pub(crate) unsafe fn finish_run(
+    call: &Call<'_>,
+    sleep: Sleep,
+    size: u32,
+    fields: *mut SleepFields,
+) -> Result<(), Code> {
+    let filled = SleepFields {
+        size,
+        listens: sleep.listens,
+        may_power_off: sleep.may_power_off,
+        wake_at_ms: sleep.wake_at.map_or(u64::MAX, Instant::as_millis),
+    };
+    // SAFETY: the caller's.
+    unsafe { fields.write(filled) };
+    if call.device.has_storage_failed() {
+        Err(Code::Storage)
+    } else {
+        Ok(())
+    }
 }
 
 #[unsafe(no_mangle)]

@@ -3,24 +3,31 @@
 use embedded_storage_async::nor_flash::{ErrorType, NorFlash, NorFlashErrorKind, ReadNorFlash};
 use tom_flash::Store;
 
-use crate::structs::{Code, Flash, checked_size};
+use crate::structs::{Code, Flash, SizedFlash, read_sized};
 
 /// A sensor's tables, the boot counter, and sessions from earlier starts.
 pub(crate) type Records = Option<Store<Flash, 32>>;
 
 /// # Safety
 /// The pointer is null, or points to as many bytes as its `size` says.
-pub(crate) unsafe fn open(flash: *const Flash) -> Result<Records, Code> {
+pub(crate) unsafe fn open(flash: *const SizedFlash) -> Result<Records, Code> {
     if flash.is_null() {
         return Ok(None);
     }
     // SAFETY: the caller's.
-    let flash = unsafe { checked_size(flash).map(|_| flash.read()) }?;
+    let sized = unsafe { read_sized(flash, size_of::<Flash>()) }?;
+    let flash = sized.flash;
     if flash.read.is_none() || flash.write.is_none() || flash.erase.is_none() {
         return Err(Code::Null);
     }
-    let store = embassy_futures::block_on(Store::open(flash, 0..flash.len));
-    store.map(Some).map_err(|_| Code::Storage)
+    let erase_len = match sized.erase_len {
+        0 => Flash::ERASE_SIZE as u32,
+        given => given,
+    };
+    let opening = Store::open_sized(flash, 0..flash.len, sized.write_len, erase_len);
+    embassy_futures::block_on(opening)
+        .map(Some)
+        .map_err(|_| Code::Storage)
 }
 
 fn outcome(has_succeeded: bool) -> Result<(), NorFlashErrorKind> {

@@ -9,7 +9,7 @@ use tom_core::time::{Instant, UnixTime};
 use tom_core::wire::MessageId;
 use tom_device::{SendError, Sleep};
 
-use crate::structs::{Callbacks, Code};
+use crate::structs::{Code, Firmware};
 
 /// A device with either link. Behind `dyn`, the linker drops the link that the firmware does not start.
 pub(crate) trait AnyDevice {
@@ -17,14 +17,23 @@ pub(crate) trait AnyDevice {
         &mut self,
         now: Instant,
         message: Outgoing<'_>,
-        callbacks: &mut Callbacks,
+        firmware: &mut Firmware,
     ) -> Result<MessageId, SendError>;
-    fn receive(&mut self, now: Instant, packet: &mut [u8], snr: i8, callbacks: &mut Callbacks);
-    fn run(&mut self, now: Instant, callbacks: &mut Callbacks) -> Sleep;
+    fn receive(&mut self, now: Instant, packet: &mut [u8], snr: i8, firmware: &mut Firmware);
+    fn run(&mut self, now: Instant, firmware: &mut Firmware) -> Sleep;
     fn has_storage_failed(&self) -> bool;
     fn time(&self, now: Instant) -> Option<UnixTime>;
     fn memo(&self, now: Instant) -> Option<[u8; MEMO_LEN]>;
     fn address(&self) -> &PublicKey;
+}
+
+/// The type of a device. Only firmware that moves its device needs it, and so links the code for that.
+#[derive(Clone, Copy)]
+pub(crate) enum Link {
+    #[cfg(feature = "udp")]
+    Udp,
+    #[cfg(feature = "radio")]
+    Radio,
 }
 
 #[repr(C)]
@@ -32,8 +41,9 @@ pub(crate) struct Handle {
     /// It follows from the handle's address, which shows memory that was never started or has been moved.
     pub(crate) mark: usize,
     is_busy: Cell<bool>,
+    link: Link,
     now: Cell<Instant>,
-    callbacks: Callbacks,
+    firmware: Firmware,
     device: *mut dyn AnyDevice,
 }
 
@@ -41,21 +51,24 @@ pub(crate) struct Handle {
 pub(crate) struct Call<'a> {
     handle: &'a Handle,
     pub(crate) device: &'a mut dyn AnyDevice,
-    pub(crate) callbacks: Callbacks,
+    pub(crate) firmware: Firmware,
+    pub(crate) link: Link,
 }
 
 impl Handle {
     pub(crate) fn new(
         at: *const Self,
         now: Instant,
-        callbacks: Callbacks,
+        firmware: Firmware,
         device: *mut dyn AnyDevice,
+        link: Link,
     ) -> Self {
         Self {
             mark: !at.addr(),
             is_busy: Cell::new(false),
+            link,
             now: Cell::new(now),
-            callbacks,
+            firmware,
             device,
         }
     }
@@ -82,7 +95,8 @@ impl Call<'_> {
         Ok(Self {
             handle,
             device,
-            callbacks: handle.callbacks,
+            firmware: handle.firmware,
+            link: handle.link,
         })
     }
 

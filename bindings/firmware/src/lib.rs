@@ -5,6 +5,7 @@ mod calls;
 #[cfg(feature = "records")]
 mod flash;
 mod handle;
+mod pages;
 mod start;
 mod structs;
 #[cfg(test)]

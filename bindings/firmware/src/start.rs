@@ -1,6 +1,7 @@
 //! Builds a device with either link in the caller's memory.
 
 use core::ffi::c_void;
+use core::mem::offset_of;
 
 use tom_core::api::Outgoing;
 use tom_core::entropy::Seed;
@@ -15,10 +16,10 @@ use tom_device::{Link, Memory, Page, SendError, Sleep, Start};
 
 #[cfg(feature = "records")]
 use crate::flash::Records;
-use crate::handle::{AnyDevice, Handle};
-use crate::structs::{Callbacks, Code, Config, checked_size};
+use crate::handle::{self, AnyDevice, Handle};
+use crate::structs::{Code, Config, Firmware, read_sized};
 
-type Device<L> = tom_device::Device<'static, Sensor, L, Records>;
+pub(crate) type Device<L> = tom_device::Device<'static, Sensor, L, Records>;
 
 #[repr(C, align(8))]
 struct Layout<L: 'static> {
@@ -31,13 +32,14 @@ struct Layout<L: 'static> {
 trait Kind: Link + 'static {
     /// What the header promises for it, without records.
     const MEMORY: usize;
+    const LINK: handle::Link;
 
     fn settings(config: &Config<'_>, page: &Page) -> Result<Self::Settings, Code>;
 
     fn source(snr: i8) -> Self::Source;
 
     /// Returns whether the device wanted to transmit.
-    fn use_air(_: &mut Device<Self>, _: Instant, _: &mut Callbacks) -> bool {
+    fn use_air(_: &mut Device<Self>, _: Instant, _: &mut Firmware) -> bool {
         false
     }
 
@@ -49,6 +51,7 @@ trait Kind: Link + 'static {
 #[cfg(feature = "udp")]
 impl Kind for tom_device::Uplink {
     const MEMORY: usize = 15_040;
+    const LINK: handle::Link = handle::Link::Udp;
 
     fn settings(config: &Config<'_>, page: &Page) -> Result<Self::Settings, Code> {
         Ok(tom_device::UplinkSettings::new(page.gateway).sleeps(config.sleeps))
@@ -60,6 +63,7 @@ impl Kind for tom_device::Uplink {
 #[cfg(feature = "radio")]
 impl Kind for tom_device::Air {
     const MEMORY: usize = 17_400;
+    const LINK: handle::Link = handle::Link::Radio;
 
     fn settings(config: &Config<'_>, page: &Page) -> Result<Self::Settings, Code> {
         config.callbacks.is_clear.ok_or(Code::Null)?;
@@ -75,15 +79,16 @@ impl Kind for tom_device::Air {
         snr
     }
 
-    fn use_air(device: &mut Device<Self>, now: Instant, callbacks: &mut Callbacks) -> bool {
+    fn use_air(device: &mut Device<Self>, now: Instant, firmware: &mut Firmware) -> bool {
         if !device.wants_air(now) {
             return false;
         }
+        let callbacks = firmware.callbacks;
         let is_clear = callbacks
             .is_clear
             .is_some_and(|is_clear| is_clear(callbacks.context));
         if let Some(packet) = device.packet(now, is_clear) {
-            tom_device::Application::transmit(callbacks, packet, None);
+            tom_device::Application::transmit(firmware, packet, None);
         }
         true
     }
@@ -98,19 +103,19 @@ impl<L: Kind> AnyDevice for Device<L> {
         &mut self,
         now: Instant,
         message: Outgoing<'_>,
-        callbacks: &mut Callbacks,
+        firmware: &mut Firmware,
     ) -> Result<MessageId, SendError> {
-        self.send(now, message, callbacks)
+        self.send(now, message, firmware)
     }
 
-    fn receive(&mut self, now: Instant, packet: &mut [u8], snr: i8, callbacks: &mut Callbacks) {
-        self.receive(now, packet, L::source(snr), callbacks);
+    fn receive(&mut self, now: Instant, packet: &mut [u8], snr: i8, firmware: &mut Firmware) {
+        self.receive(now, packet, L::source(snr), firmware);
     }
 
-    fn run(&mut self, now: Instant, callbacks: &mut Callbacks) -> Sleep {
-        let sleep = self.run(now, callbacks);
-        if L::use_air(self, now, callbacks) {
-            self.run(now, callbacks)
+    fn run(&mut self, now: Instant, firmware: &mut Firmware) -> Sleep {
+        let sleep = self.run(now, firmware);
+        if L::use_air(self, now, firmware) {
+            self.run(now, firmware)
         } else {
             sleep
         }
@@ -143,6 +148,7 @@ unsafe fn start<L: Kind>(
 ) -> Result<(), Code> {
     const {
         let promised = L::MEMORY + if cfg!(feature = "records") { 1_200 } else { 0 };
+        let promised = promised + if usize::BITS > 32 { 512 } else { 0 };
         assert!(cfg!(not(target_os = "none")) || size_of::<Layout<L>>() <= promised);
     }
     if layout.is_null() {
@@ -151,13 +157,16 @@ unsafe fn start<L: Kind>(
     if len < size_of::<Layout<L>>() || !layout.is_aligned() {
         return Err(Code::Memory);
     }
-    // SAFETY: the caller's, and it is long enough.
-    let config = unsafe { checked_size(config).map(|_| &*config) }?;
-    let mut callbacks = config.callbacks;
-    callbacks
-        .transmit
-        .zip(callbacks.on_message)
-        .ok_or(Code::Null)?;
+    // SAFETY: the caller's.
+    let config = &unsafe { read_sized(config, offset_of!(Config<'_>, on_command)) }?;
+    let (callbacks, on_command) = (config.callbacks, config.on_command);
+    if callbacks.transmit.is_none() || callbacks.on_message.is_none() && on_command.is_none() {
+        return Err(Code::Null);
+    }
+    let mut firmware = Firmware {
+        callbacks,
+        on_command,
+    };
     let page = Page::parse(config.page.ok_or(Code::Null)?).ok_or(Code::Page)?;
     let settings = L::settings(config, &page)?;
     let seed = Seed::new(*config.entropy.ok_or(Code::Null)?);
@@ -167,6 +176,8 @@ unsafe fn start<L: Kind>(
         Instant::from_millis(now_ms),
     );
     start.time = (config.unix_time > 0).then(|| UnixTime::from_secs(config.unix_time));
+    start.owner = Some(page.recipient);
+    start.only_owner = config.only_owner != 0;
     #[cfg(feature = "records")]
     // SAFETY: the caller's.
     let records = unsafe { crate::flash::open(config.flash) }?;
@@ -191,9 +202,9 @@ unsafe fn start<L: Kind>(
             &start,
             &settings,
             records,
-            &mut callbacks,
+            &mut firmware,
         )?);
-        handle.write(Handle::new(handle, start.now, callbacks, device));
+        handle.write(Handle::new(handle, start.now, firmware, device, L::LINK));
     }
     Ok(())
 }

@@ -1,12 +1,13 @@
 //! The header's codes and structs.
 
 use core::ffi::c_void;
+use core::mem::{MaybeUninit, offset_of};
 use core::net::SocketAddr;
 
 use tom_core::api::Incoming;
 use tom_core::error::{Misuse, Refusal};
 use tom_core::wire::MessageId;
-use tom_device::{Application, Error, Page};
+use tom_device::{Application, Error, Host, Page};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(i32)]
@@ -26,6 +27,7 @@ pub(crate) enum Code {
     TooLong = -12,
     Lifetime = -13,
     Recipient = -14,
+    Secret = -15,
 }
 
 impl Code {
@@ -39,6 +41,7 @@ impl From<Error> for Code {
         match error {
             Error::Storage => Self::Storage,
             Error::Radio(_) => Self::Page,
+            Error::BlankSecret => Self::Secret,
             _ => Self::Unsupported,
         }
     }
@@ -68,6 +71,43 @@ pub(crate) unsafe fn checked_size<T>(pointer: *const T) -> Result<u32, Code> {
         .ok_or(Code::Size)
 }
 
+/// Reads a struct whose fields from the offset `later` on are newer than release 0.5. Those that it lacks are zero.
+///
+/// # Safety
+/// The pointer is null, or points to as many bytes as its `size` says. Zeros are valid in every field of a `T`.
+pub(crate) unsafe fn read_sized<T>(pointer: *const T, later: usize) -> Result<T, Code> {
+    // SAFETY: the caller's.
+    let len = unsafe { shared_len(pointer, later) }?;
+    let mut whole = MaybeUninit::<T>::zeroed();
+    // SAFETY: the caller's, and both have so many bytes.
+    unsafe {
+        pointer
+            .cast::<u8>()
+            .copy_to_nonoverlapping(whole.as_mut_ptr().cast(), len);
+        Ok(whole.assume_init())
+    }
+}
+
+/// The bytes of a struct that both the caller and the library know.
+///
+/// # Safety
+/// The pointer is null, or its `size` can be read.
+unsafe fn shared_len<T>(pointer: *const T, least: usize) -> Result<usize, Code> {
+    // SAFETY: the caller's.
+    let size = *unsafe { pointer.cast::<u32>().as_ref() }.ok_or(Code::Null)? as usize;
+    (size >= least)
+        .then_some(size.min(size_of::<T>()))
+        .ok_or(Code::Size)
+}
+
+#[derive(Clone, Copy)]
+#[repr(C)]
+pub(crate) struct SizedFlash {
+    pub(crate) flash: Flash,
+    pub(crate) write_len: u32,
+    pub(crate) erase_len: u32,
+}
+
 #[derive(Clone, Copy)]
 #[repr(C)]
 pub(crate) struct Flash {
@@ -89,27 +129,62 @@ pub(crate) struct Callbacks {
     pub(crate) on_outcome: Option<extern "C" fn(*mut c_void, &[u8; 16], bool)>,
 }
 
-impl Application for Callbacks {
-    fn on_message(&mut self, message: &Incoming<'_>) {
-        if let Some(call) = self.on_message {
-            call(
-                self.context,
-                message.from.as_bytes(),
-                message.payload.as_ptr(),
-                message.payload.len(),
-            );
+pub(crate) type OnCommand = Option<extern "C" fn(*mut c_void, &Command<'_>)>;
+
+#[repr(C)]
+pub(crate) struct Command<'a> {
+    pub(crate) size: u32,
+    pub(crate) is_repeat: bool,
+    pub(crate) from: &'a [u8; 32],
+    pub(crate) id: &'a [u8; 8],
+    pub(crate) payload: *const u8,
+    pub(crate) len: usize,
+}
+
+/// All that the library calls.
+#[derive(Clone, Copy)]
+pub(crate) struct Firmware {
+    pub(crate) callbacks: Callbacks,
+    pub(crate) on_command: OnCommand,
+}
+
+impl Firmware {
+    fn hand_over(&self, message: &Incoming<'_>, is_repeat: bool) {
+        let command = Command {
+            size: size_of::<Command<'_>>() as u32,
+            is_repeat,
+            from: message.from.as_bytes(),
+            id: &message.id.reference.0,
+            payload: message.payload.as_ptr(),
+            len: message.payload.len(),
+        };
+        let context = self.callbacks.context;
+        if let Some(call) = self.on_command {
+            call(context, &command);
+        } else if let Some(call) = self.callbacks.on_message {
+            call(context, command.from, command.payload, command.len);
         }
+    }
+}
+
+impl Application for Firmware {
+    fn on_message(&mut self, message: &Incoming<'_>) {
+        self.hand_over(message, false);
+    }
+
+    fn on_repeated_message(&mut self, message: &Incoming<'_>) {
+        self.hand_over(message, true);
     }
 
     fn on_outcome(&mut self, id: MessageId, is_proven: bool) {
-        if let Some(call) = self.on_outcome {
-            call(self.context, &id.0, is_proven);
+        if let Some(call) = self.callbacks.on_outcome {
+            call(self.callbacks.context, &id.0, is_proven);
         }
     }
 
     fn transmit(&mut self, packet: &[u8], _: Option<SocketAddr>) {
-        if let Some(call) = self.transmit {
-            call(self.context, packet.as_ptr(), packet.len());
+        if let Some(call) = self.callbacks.transmit {
+            call(self.callbacks.context, packet.as_ptr(), packet.len());
         }
     }
 }
@@ -126,7 +201,10 @@ pub(crate) struct Config<'a> {
     pub(crate) entropy: Option<&'a [u8; 32]>,
     pub(crate) page: Option<&'a [u8; Page::LEN]>,
     pub(crate) memo: Option<&'a [u8; tom_core::radio::MEMO_LEN]>,
-    pub(crate) flash: *const Flash,
+    pub(crate) flash: *const SizedFlash,
+    pub(crate) on_command: OnCommand,
+    /// A `bool`.
+    pub(crate) only_owner: u8,
 }
 
 #[derive(Clone, Copy, Default)]
@@ -138,30 +216,47 @@ pub(crate) struct SleepFields {
     pub(crate) wake_at_ms: u64,
 }
 
-#[derive(Default)]
 #[repr(C)]
 pub(crate) struct PageFields {
     size: u32,
     interval_s: u32,
-    recipient: [u8; 32],
+    pub(crate) recipient: [u8; 32],
     gateway_ip: [u8; 4],
-    gateway_port: u16,
+    pub(crate) gateway_port: u16,
     preamble: u16,
     frequency_hz: u32,
     bandwidth_hz: u32,
     spreading: u8,
     coding: u8,
     power_dbm: u8,
+    pub(crate) gateway_host: [u8; Host::LONGEST + 1],
 }
 
 impl PageFields {
-    pub(crate) fn new(size: u32, page: &Page) -> Self {
-        let mut fields = Self {
-            size,
-            interval_s: page.interval,
-            recipient: *page.recipient.as_bytes(),
-            ..Self::default()
+    /// # Safety
+    /// The pointer is null, or points to as many bytes as its `size` says.
+    pub(crate) unsafe fn write(page: &Page, to: *mut Self) -> Result<(), Code> {
+        // SAFETY: the caller's.
+        let len = unsafe { shared_len(to, offset_of!(Self, gateway_host)) }?;
+        // SAFETY: the caller's, and it has a `size`.
+        let fields = Self::new(unsafe { to.cast::<u32>().read() }, page);
+        // SAFETY: both have so many bytes.
+        unsafe {
+            to.cast::<u8>()
+                .copy_from_nonoverlapping((&raw const fields).cast(), len)
         };
+        Ok(())
+    }
+
+    fn new(size: u32, page: &Page) -> Self {
+        // SAFETY: it has only numbers.
+        let mut fields: Self = unsafe { core::mem::zeroed() };
+        fields.size = size;
+        fields.interval_s = page.interval;
+        fields.recipient = *page.recipient.as_bytes();
+        if let Some(host) = &page.host {
+            fields.gateway_host[..Host::LONGEST].copy_from_slice(host.padded());
+        }
         if let Some(address) = page.address {
             fields.gateway_ip = address.ip().octets();
             fields.gateway_port = address.port();

@@ -132,7 +132,9 @@ impl Board {
             entropy: Some(&secret),
             page: Some(&page),
             memo: None,
-            flash: &flash,
+            flash: ptr::from_ref(&flash).cast(),
+            on_command: None,
+            only_owner: 0,
         };
         let mut len = MEMORY;
         change(&mut config, &mut len);

@@ -11,8 +11,16 @@ use tom_core::radio::{MEMO_LEN, Mesh, MeshSettings};
 use tom_core::storage::Storage;
 use tom_core::time::{Instant, Span, UnixTime};
 
-use crate::link::{Link, Turn};
-use crate::{Device, Error, Records, Sleep, Start};
+use crate::link::{Link, Turn, punctual_leaf};
+use crate::{Device, Error, Page, Records, Sleep, Start};
+
+/// A device whose next transmission is further away may lose its RAM.
+const SOON: Span = Span::from_secs(60);
+/// Sleepers spread over so many of their pauses, up to a limit.
+const PAUSES_TO_SPREAD: u64 = 4;
+const WIDEST_SPREAD: Span = Span::from_secs(900);
+/// A gateway may be silent for so many round trips.
+const PATIENCE: u64 = 32;
 
 /// The link of a device with a radio. The default is the smallest mesh, and a repeater needs a larger one. The
 /// source of a packet is its signal-to-noise ratio in dB.
@@ -54,7 +62,7 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize> Link for Mesh<N, B
 
     fn node_settings(_: &AirSettings) -> Settings {
         if GUESTS == 0 {
-            Settings::leaf()
+            punctual_leaf()
         } else {
             Settings::relay_mcu()
         }
@@ -89,8 +97,14 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize> Link for Mesh<N, B
         self.time(start.now)
     }
 
-    fn receive(&mut self, turn: &mut Turn<'_, impl Storage>, packet: &mut [u8], snr: i8) {
+    fn receive<'p>(
+        &mut self,
+        turn: &mut Turn<'_, impl Storage>,
+        packet: &'p mut [u8],
+        snr: i8,
+    ) -> Option<(LinkId, &'p mut [u8])> {
         let _noise = self.receive(turn.now, turn.node.keys(), packet, snr);
+        None
     }
 
     fn advance(&mut self, turn: &mut Turn<'_, impl Storage>, buf: &mut [u8]) -> bool {
@@ -119,14 +133,41 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize> Link for Mesh<N, B
     fn sleep(&self, now: Instant) -> Sleep {
         let until = self.listens_until();
         let listens = until.is_none_or(|until| now < until);
-        let has_more_to_send = self.held() > 0 || self.wants_air(now.plus(Span::from_secs(60)));
-        let may_power_off = !listens && !has_more_to_send && self.time(now).is_some();
+        let has_more_to_send = self.held() > 0 || self.wants_air(now.plus(SOON));
+        let wake_at = self.deadline();
+        let calls_soon = self.time(now).is_none() && wake_at.is_some_and(|at| at < now.plus(SOON));
+        let may_power_off = !listens && !has_more_to_send && !calls_soon;
         let sleep = Sleep {
-            wake_at: self.deadline(),
+            wake_at,
             listens,
             may_power_off,
         };
         sleep.at_most_until(until.filter(|_| listens))
+    }
+
+    fn spread(&self, now: Instant) -> Span {
+        let is_asleep = self.listens_until().is_some_and(|until| until <= now);
+        let pause = self.retry_pause().filter(|_| is_asleep);
+        pause.map_or(Span::ZERO, |it| {
+            it.times(PAUSES_TO_SPREAD).min(WIDEST_SPREAD)
+        })
+    }
+
+    fn patience(&self) -> Span {
+        self.round_trip().times(PATIENCE)
+    }
+
+    /// The frequency and the power are the firmware's to change. The mesh's times follow from the rest.
+    fn can_follow(&self, page: &Page) -> bool {
+        let own = self.settings();
+        let new = page.channel.map(|channel| channel.mesh());
+        new.is_some_and(|new| {
+            (new.medium, new.duty, new.packet) == (own.medium, own.duty, own.packet)
+        })
+    }
+
+    fn change_gateway(&mut self, now: Instant, keys: &SoftKeys, gateway: &PublicKey) {
+        self.change_gateway(now, keys, gateway);
     }
 }
 

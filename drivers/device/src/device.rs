@@ -3,18 +3,18 @@
 use core::mem::MaybeUninit;
 
 use tom_core::Node;
-use tom_core::api::{Event, Input, MessageState, Outgoing, Output};
+use tom_core::api::{Event, Input, MessageState, Outgoing, Output, Record, RecordKey, RecordKind};
 use tom_core::entropy::{Drbg, Seed};
-use tom_core::error::ConfigError;
+use tom_core::error::{ConfigError, Refusal};
 use tom_core::identity::{PublicKey, SoftKeys};
 use tom_core::link::packet::{DATA_HEAD, DATA_OVERHEAD};
 use tom_core::storage::{Leaf, Storage};
-use tom_core::time::{Instant, UnixTime};
-use tom_core::wire::MessageId;
+use tom_core::time::{Instant, Span, UnixTime};
+use tom_core::wire::{FRAME_HEAD_LEN, MessageId};
 
 use crate::link::{Link, Turn};
 use crate::replies::{Replies, Reply};
-use crate::{Application, Error, Records, SendError, Volatile};
+use crate::{Application, Error, Page, Records, SendError, Volatile};
 
 const MAX_OUTPUT: usize = Leaf::CAPACITIES.max_output();
 /// An output of the node, with room for what a Noise link adds in front and behind.
@@ -51,6 +51,10 @@ pub struct Start<'a> {
     pub now: Instant,
     /// Wall time, if it has a clock that runs through a restart.
     pub time: Option<UnixTime>,
+    /// Who commands it: the recipient of its [page](crate::Page). Strangers then cannot take the room for commands.
+    pub owner: Option<PublicKey>,
+    /// Whether it drops the messages of all but its `owner`, unproven and before it keeps anything of them.
+    pub only_owner: bool,
 }
 
 impl<'a> Start<'a> {
@@ -62,7 +66,17 @@ impl<'a> Start<'a> {
             seed,
             now,
             time: None,
+            owner: None,
+            only_owner: false,
         }
+    }
+
+    /// Takes messages from this node, and no other.
+    #[must_use]
+    pub const fn owned_by(mut self, owner: PublicKey) -> Self {
+        self.owner = Some(owner);
+        self.only_owner = true;
+        self
     }
 }
 
@@ -74,7 +88,8 @@ pub struct Sleep {
     pub wake_at: Option<Instant>,
     /// Whether the receiver has to stay on.
     pub listens: bool,
-    /// Whether nothing is under way, so that the device may lose its RAM and ignore `wake_at`.
+    /// Whether nothing is under way and each message has had its outcome, so that the device may lose its RAM and
+    /// ignore `wake_at`.
     pub may_power_off: bool,
 }
 
@@ -109,10 +124,12 @@ pub struct Device<'m, T: Storage, L, R = Volatile> {
     pub(crate) buf: &'m mut Buffer,
     records: R,
     health: StoreHealth,
+    only_owner: bool,
 }
 
 impl<'m, T: Storage, L: Link, R: Records> Device<'m, T, L, R> {
-    /// Builds a device and reads its records back. `app` gets the messages that a power cut kept from it.
+    /// Builds a device and reads its records back. A message whose handling was cut off is unproven, so its sender
+    /// repeats it.
     pub fn start(
         memory: &'m mut Memory<'m, T, L>,
         start: &Start<'_>,
@@ -120,6 +137,9 @@ impl<'m, T: Storage, L: Link, R: Records> Device<'m, T, L, R> {
         mut records: R,
         app: &mut dyn Application,
     ) -> Result<Self, Error> {
+        if [[0; 32], [0xFF; 32]].contains(start.secret) {
+            return Err(Error::BlankSecret);
+        }
         let cursor = records.cursor();
         let counted = cursor
             .as_ref()
@@ -136,6 +156,9 @@ impl<'m, T: Storage, L: Link, R: Records> Device<'m, T, L, R> {
             Node::with_settings(tables, keys, settings, seeds.seed(), start.now)
                 .map_err(Error::Tables)
         })?;
+        if let Some(owner) = &start.owner {
+            node.set_owner(owner, start.only_owner);
+        }
         let link = L::build(
             &mut memory.link,
             settings,
@@ -153,6 +176,7 @@ impl<'m, T: Storage, L: Link, R: Records> Device<'m, T, L, R> {
             buf: &mut memory.buf,
             records,
             health: StoreHealth::Works,
+            only_owner: start.only_owner,
         };
         if let Some(cursor) = cursor {
             device.restore(start.now, cursor, app)?;
@@ -168,10 +192,18 @@ impl<'m, T: Storage, L: Link, R: Records> Device<'m, T, L, R> {
         app: &mut dyn Application,
     ) -> Result<(), Error> {
         let mut replies = Replies::default();
+        let mut interrupted: Option<RecordKey> = None;
         while let Some(loaded) = self.records.load(&mut cursor, self.buf)? {
-            if let Some(record) = loaded {
+            let Some(record) = loaded else { continue };
+            if record.key.kind != RecordKind::Inbox {
                 let _may_be_refused = self.node.handle_input(now, Input::Restored(record));
                 while self.handle_output(now, app, &mut replies) {}
+            } else if let Some(older) = interrupted.replace(record.key) {
+                // It only counts interruptions, and its sender has moved on. Spec DEV-10.
+                self.records
+                    .remove(older)
+                    .then_some(())
+                    .ok_or(Error::Storage)?;
             }
         }
         self.drain_with(now, app, &mut replies);
@@ -185,15 +217,24 @@ impl<'m, T: Storage, L: Link, R: Records> Device<'m, T, L, R> {
         message: Outgoing<'_>,
         app: &mut dyn Application,
     ) -> Result<MessageId, SendError> {
-        let id = self
-            .node
-            .send_message(now, message)
-            .map_err(SendError::Refused)?;
-        self.link.wake(now);
+        let id = self.accept(now, message).map_err(SendError::Refused)?;
         if self.records.cursor().is_some() && !self.drain(now, app) {
             return Err(SendError::NotStored(id));
         }
         Ok(id)
+    }
+
+    pub(crate) fn accept(
+        &mut self,
+        now: Instant,
+        message: Outgoing<'_>,
+    ) -> Result<MessageId, Refusal> {
+        let accepted = self.node.send_message(now, message);
+        // If the outbox is full, the gateway may be back by now.
+        if accepted.is_ok() || self.link.has_rested(now) {
+            self.link.wake(now);
+        }
+        accepted
     }
 
     /// Takes a packet, and may overwrite it.
@@ -205,21 +246,25 @@ impl<'m, T: Storage, L: Link, R: Records> Device<'m, T, L, R> {
         app: &mut dyn Application,
     ) {
         self.drain(now, app);
-        self.link.receive(
-            &mut Turn {
-                now,
-                node: self.node,
-                app,
-            },
-            packet,
-            from,
-        );
+        let node = &mut *self.node;
+        let opened = self
+            .link
+            .receive(&mut Turn { now, node, app }, packet, from);
+        let Some((link, mut rest)) = opened else {
+            return;
+        };
+        // A sensor's inbox holds one message, and a datagram may have several.
+        while let Some(bytes) = next_frame(&mut rest) {
+            self.drain(now, app);
+            let node = &mut *self.node;
+            Turn { now, node, app }.feed(Input::Datagram { link, bytes });
+        }
     }
 
     /// Does all that is due.
     pub fn run(&mut self, now: Instant, app: &mut dyn Application) -> Sleep {
         self.drain(now, app);
-        if self.node.next_deadline().is_some_and(|due| due.at <= now) {
+        if self.node_due(now).is_some_and(|at| at <= now) {
             self.node.tick(now);
         }
         loop {
@@ -235,10 +280,35 @@ impl<'m, T: Storage, L: Link, R: Records> Device<'m, T, L, R> {
                 break;
             }
         }
-        let due = self.node.next_deadline().map(|due| due.at);
+        let due = self.node_due(now);
         let mut sleep = self.link.sleep(now).at_most_until(due);
-        sleep.may_power_off &= due.is_none_or(|at| at > now);
+        sleep.may_power_off &= due.is_none_or(|at| at > now) && !self.node.has_unsettled();
         sleep
+    }
+
+    /// Devices that have collided have the same timers, so each is late by a time of its own. Spec DEV-11.
+    fn node_due(&self, now: Instant) -> Option<Instant> {
+        const GOLDEN_RATIO: u32 = 0x9E37_79B9;
+        let at = self.node.next_deadline()?.at;
+        let own = u32::from_le_bytes(*self.node.public().as_bytes().first_chunk()?);
+        let share = (own ^ at.as_millis() as u32).wrapping_mul(GOLDEN_RATIO);
+        let delay = (self.link.spread(now).as_millis() * u64::from(share)) >> u32::BITS;
+        Some(at.plus(Span::from_millis(delay)))
+    }
+
+    pub(crate) fn waits_for_gateway(&mut self, now: Instant) -> bool {
+        self.time(now).is_none() || self.node.has_unsettled() || self.link.is_cut_off()
+    }
+
+    pub(crate) fn can_follow(&self, page: &Page) -> bool {
+        page.recipient != *self.address() && self.link.can_follow(page)
+    }
+
+    /// Unproven messages stay, and leave through the page's gateway.
+    pub(crate) fn follow(&mut self, now: Instant, page: &Page) {
+        self.node.set_owner(&page.recipient, self.only_owner);
+        self.link
+            .change_gateway(now, self.node.keys(), &page.gateway);
     }
 
     /// Carries out all outputs. Returns whether each record among them was saved.
@@ -295,7 +365,12 @@ impl<'m, T: Storage, L: Link, R: Records> Device<'m, T, L, R> {
             Output::Close(link) => self.link.close(now, link),
             Output::Dial { peer, candidates } => self.link.dial(turn, peer, candidates),
             Output::Deliver(message) => {
-                turn.app.on_message(&message);
+                // Spec DEV-10.
+                match core::mem::take(&mut replies.interruptions) {
+                    0 => turn.app.on_message(&message),
+                    1 => turn.app.on_repeated_message(&message),
+                    _ => {}
+                }
                 reply = Some(Reply::Taken(message.id));
             }
             Output::Notify(Event::Message {
@@ -310,7 +385,12 @@ impl<'m, T: Storage, L: Link, R: Records> Device<'m, T, L, R> {
                 if let Some(time) = turn.node.time(now) {
                     self.records.clock(time);
                 }
-                let ok = !is_broken && self.records.save(&record);
+                let mut saved = record;
+                if record.key.kind == RecordKind::Inbox {
+                    replies.interruptions = self.records.version_of(record.key);
+                    saved = handling(record.key, replies.interruptions);
+                }
+                let ok = !is_broken && self.records.save(&saved);
                 if !is_broken {
                     self.health = if ok {
                         StoreHealth::Works
@@ -358,6 +438,26 @@ impl<'m, T: Storage, L: Link, R: Records> Device<'m, T, L, R> {
     pub fn node(&mut self) -> &mut Node<&'m mut T> {
         self.node
     }
+}
+
+/// The record of a message that is about to be handled. It needs no payload, since no proof leaves before the handler
+/// has returned. Its version counts the tries. Spec DEV-10.
+const fn handling(key: RecordKey, interruptions: u32) -> Record<'static> {
+    Record {
+        key,
+        version: interruptions.saturating_add(1),
+        bytes: &[],
+    }
+}
+
+/// Splits off one frame, or all that is left if that is none.
+fn next_frame<'p>(datagram: &mut &'p mut [u8]) -> Option<&'p mut [u8]> {
+    let len = match **datagram {
+        [] => return None,
+        [_, low, high, ..] => FRAME_HEAD_LEN + usize::from(u16::from_le_bytes([low, high])),
+        _ => datagram.len(),
+    };
+    datagram.split_off_mut(..len.min(datagram.len()))
 }
 
 /// Makes a part in a call of its own, whose stack is free again before the next part.

@@ -30,8 +30,10 @@ extern crate alloc;
 mod air;
 mod device;
 mod link;
+mod long_page;
 mod noise;
 mod page;
+mod pages;
 mod records;
 mod replies;
 
@@ -45,17 +47,26 @@ use tom_core::wire::MessageId;
 pub use air::{Air, AirSettings};
 pub use device::{Device, Memory, Sleep, Start};
 pub use link::Link;
+pub use long_page::{Host, SecondGateway};
 pub use noise::MAX_PACKET;
 #[cfg(feature = "member")]
 pub use noise::member::{Member, MemberSettings};
 pub use noise::uplink::{Uplink, UplinkSettings};
 pub use page::{Channel, Page};
+pub use pages::{Change, Pages};
 pub use records::{Records, Volatile};
 
 /// What a device calls while it runs.
 pub trait Application {
-    /// A message has arrived, from anybody: check its sender. It is confirmed when this returns.
+    /// A message has arrived before its expiry. Check its sender, unless the device takes [only its
+    /// owner's](Start::only_owner). The proof leaves after this has returned, so do not reset the device here.
     fn on_message(&mut self, message: &Incoming<'_>);
+
+    /// Like [`on_message`](Self::on_message), for a message during whose first handling the device was reset. Only a
+    /// device with records knows that. If it is reset again, the message is proven without a third call.
+    fn on_repeated_message(&mut self, message: &Incoming<'_>) {
+        self.on_message(message);
+    }
 
     /// A message of this device has its recipient's proof, or has expired without one. A proof may still follow.
     fn on_outcome(&mut self, _id: MessageId, _is_proven: bool) {}
@@ -74,6 +85,8 @@ pub enum Error {
     Radio(MeshError),
     /// The records cannot be read or written.
     Storage,
+    /// The secret is all zeros or all ones, as in blank flash. Anybody could act as such a device.
+    BlankSecret,
 }
 
 impl core::fmt::Display for Error {
@@ -82,6 +95,7 @@ impl core::fmt::Display for Error {
             Self::Tables(why) => why.fmt(f),
             Self::Radio(why) => why.fmt(f),
             Self::Storage => f.write_str("the records cannot be read or written"),
+            Self::BlankSecret => f.write_str("the secret is blank; draw 32 random bytes"),
         }
     }
 }

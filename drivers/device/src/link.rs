@@ -7,10 +7,10 @@ use tom_core::entropy::Seed;
 use tom_core::error::Refusal;
 use tom_core::identity::{PublicKey, SoftKeys};
 use tom_core::storage::Storage;
-use tom_core::time::{Instant, UnixTime};
+use tom_core::time::{Instant, Span, UnixTime};
 use tom_core::{Node, Settings};
 
-use crate::{Application, Error, Sleep, Start};
+use crate::{Application, Error, Page, Sleep, Start};
 
 /// The node and its application, lent to the link for one call. Nobody else can name it, which seals [`Link`].
 pub struct Turn<'a, S: Storage> {
@@ -36,6 +36,13 @@ impl<S: Storage> Turn<'_, S> {
     }
 }
 
+/// A gateway gives it the time, so it need not allow for its own clock. Spec DEV-5.
+pub(crate) fn punctual_leaf() -> Settings {
+    let mut settings = Settings::leaf();
+    settings.is_punctual = true;
+    settings
+}
+
 /// How a device reaches others. Only this crate implements it.
 pub trait Link: Sized {
     /// What it is built from.
@@ -45,7 +52,7 @@ pub trait Link: Sized {
 
     #[doc(hidden)]
     fn node_settings(_: &Self::Settings) -> Settings {
-        Settings::leaf()
+        punctual_leaf()
     }
 
     #[doc(hidden)]
@@ -63,8 +70,14 @@ pub trait Link: Sized {
         start.time
     }
 
+    /// Returns the datagram in the packet, unless the link keeps that itself.
     #[doc(hidden)]
-    fn receive(&mut self, turn: &mut Turn<'_, impl Storage>, packet: &mut [u8], from: Self::Source);
+    fn receive<'p>(
+        &mut self,
+        turn: &mut Turn<'_, impl Storage>,
+        packet: &'p mut [u8],
+        from: Self::Source,
+    ) -> Option<(LinkId, &'p mut [u8])>;
 
     /// Does what is due, up to one input for the node. Returns false if there was none.
     #[doc(hidden)]
@@ -93,6 +106,38 @@ pub trait Link: Sized {
     #[doc(hidden)]
     fn wake(&mut self, _: Instant) {}
 
+    /// Whether it has slept for so long that a refused message may wake it.
+    #[doc(hidden)]
+    fn has_rested(&self, _: Instant) -> bool {
+        false
+    }
+
     #[doc(hidden)]
     fn sleep(&self, now: Instant) -> Sleep;
+
+    /// The time over which devices that have failed together spread their next tries. Spec DEV-11.
+    #[doc(hidden)]
+    fn spread(&self, _: Instant) -> Span {
+        Span::ZERO
+    }
+
+    /// How long a gateway may bring no proof before another is tried.
+    #[doc(hidden)]
+    fn patience(&self) -> Span {
+        Span::from_secs(30)
+    }
+
+    /// Whether it should be linked to its gateway, and is not.
+    #[doc(hidden)]
+    fn is_cut_off(&self) -> bool {
+        false
+    }
+
+    #[doc(hidden)]
+    fn can_follow(&self, _: &Page) -> bool {
+        false
+    }
+
+    #[doc(hidden)]
+    fn change_gateway(&mut self, _: Instant, _: &SoftKeys, _: &PublicKey) {}
 }

@@ -1,4 +1,4 @@
-//! The page of flash that tells one image what to do. Spec: sleep, "The page".
+//! The page of flash that tells one image what to do. Spec: devices, "The page".
 
 use core::net::{Ipv4Addr, SocketAddrV4};
 
@@ -6,8 +6,11 @@ use tom_core::crypto::{Suite, Tom1};
 use tom_core::identity::PublicKey;
 use tom_core::radio::{Lora, Medium, MeshSettings};
 
-const MAGIC: [u8; 4] = *b"ToMp";
-const CHECKSUM_AT: usize = Page::LEN - 4;
+use crate::{Host, SecondGateway};
+
+pub(crate) const MAGIC: [u8; 4] = *b"ToMp";
+pub(crate) const CHECKSUM_LEN: usize = 4;
+const CHECKSUM_AT: usize = Page::LEN - CHECKSUM_LEN;
 
 /// A LoRa channel, and the limits that the law sets on it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -65,6 +68,10 @@ pub struct Page {
     pub address: Option<SocketAddrV4>,
     /// The channel, for a device with a radio.
     pub channel: Option<Channel>,
+    /// The gateway's name. The firmware resolves it, and takes only the port from `address`.
+    pub host: Option<Host>,
+    /// The gateway to which [`Pages`](crate::Pages) turns when this one fails.
+    pub second: Option<SecondGateway>,
 }
 
 impl Page {
@@ -80,10 +87,12 @@ impl Page {
             interval: 3_600,
             address: None,
             channel: None,
+            host: None,
+            second: None,
         }
     }
 
-    /// `None`: the flash is blank or damaged.
+    /// `None`: the flash is blank or damaged. Only [`read`](Self::read) finds a host and a second gateway.
     #[must_use]
     pub fn parse(bytes: &[u8; Self::LEN]) -> Option<Self> {
         if field(bytes, 0)? != MAGIC || field(bytes, CHECKSUM_AT)? != checksum(bytes) {
@@ -111,10 +120,12 @@ impl Page {
             interval: long(68).filter(|interval| *interval > 0)?,
             address: (address.port() != 0).then_some(address),
             channel: (channel.frequency != 0).then_some(channel),
+            host: None,
+            second: None,
         })
     }
 
-    /// The bytes to write to the flash.
+    /// The bytes to write to the flash. A page with a host or a second gateway needs [`write`](Self::write).
     #[must_use]
     pub fn to_bytes(&self) -> [u8; Self::LEN] {
         let mut bytes = [0; Self::LEN];
@@ -148,6 +159,7 @@ impl Page {
             put(90, &lora.delay.to_le_bytes());
             put(92, &[lora.spreading, lora.coding, power, packet]);
         }
+        self.mark_length(&mut bytes);
         let checksum = checksum(&bytes);
         bytes[CHECKSUM_AT..].copy_from_slice(&checksum);
         bytes
@@ -155,7 +167,7 @@ impl Page {
 }
 
 #[inline(always)]
-fn field<const LEN: usize>(bytes: &[u8; Page::LEN], at: usize) -> Option<[u8; LEN]> {
+pub(crate) fn field<const LEN: usize>(bytes: &[u8; Page::LEN], at: usize) -> Option<[u8; LEN]> {
     bytes.get(at..)?.first_chunk().copied()
 }
 

@@ -43,6 +43,12 @@ pub trait Records: Sealed {
         false
     }
 
+    /// 0 if there is no such record.
+    #[doc(hidden)]
+    fn version_of(&mut self, _: RecordKey) -> u32 {
+        0
+    }
+
     #[doc(hidden)]
     fn remove(&mut self, _: RecordKey) -> bool {
         true
@@ -99,6 +105,11 @@ mod flash {
         fn save(&mut self, record: &Record<'_>) -> bool {
             self.as_mut()
                 .is_some_and(|store| block_on(store.save(record)).is_ok())
+        }
+
+        fn version_of(&mut self, key: RecordKey) -> u32 {
+            let found = self.as_mut().map(|store| block_on(store.version_of(key)));
+            found.and_then(|version| version.ok()?).unwrap_or(0)
         }
 
         fn remove(&mut self, key: RecordKey) -> bool {

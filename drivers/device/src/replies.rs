@@ -19,6 +19,8 @@ pub(crate) enum Reply {
 pub(crate) struct Replies {
     waiting: [Option<Reply>; 16],
     pub(crate) has_failed_save: bool,
+    /// How often a reset has interrupted the handling of the message that is delivered next.
+    pub(crate) interruptions: u32,
 }
 
 impl Replies {

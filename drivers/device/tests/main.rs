@@ -3,6 +3,7 @@
 
 mod cell;
 mod common;
+mod hunt;
 mod lan;
 mod member;
 mod page;

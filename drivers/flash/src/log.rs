@@ -39,11 +39,19 @@ pub(crate) struct Log<F> {
 )]
 impl<F: NorFlash> Log<F> {
     /// Where the entries of a page begin.
-    const START: u32 = Medium::<F>::room(PAGE_HEAD);
+    const fn start(&self) -> u32 {
+        self.medium.room(PAGE_HEAD)
+    }
+
     /// The size of an entry without its record.
-    pub(crate) const ENTRY: u32 = Medium::<F>::room(HEAD);
+    pub(crate) const fn entry_len(&self) -> u32 {
+        self.medium.room(HEAD)
+    }
+
     /// The room for entries in a page.
-    pub(crate) const ROOM: u32 = Medium::<F>::PAGE - Self::START;
+    pub(crate) const fn room(&self) -> u32 {
+        self.medium.page - self.start()
+    }
 
     /// A log that has yet to look at its region: see [`Log::find`].
     pub(crate) const fn new(medium: Medium<F>) -> Self {
@@ -62,8 +70,8 @@ impl<F: NorFlash> Log<F> {
     }
 
     /// The size of this entry.
-    pub(crate) const fn span(head: &Head) -> u32 {
-        Self::ENTRY + Medium::<F>::room(head.len as usize)
+    pub(crate) const fn span(&self, head: &Head) -> u32 {
+        self.entry_len() + self.medium.room(head.len as usize)
     }
 
     /// The room left in the newest page.
@@ -71,7 +79,7 @@ impl<F: NorFlash> Log<F> {
         if self.closed {
             0
         } else {
-            Medium::<F>::PAGE - self.end
+            self.medium.page - self.end
         }
     }
 
@@ -83,8 +91,8 @@ impl<F: NorFlash> Log<F> {
     /// Where this page of the log lies.
     pub(crate) const fn page(&self, number: u32) -> Range<u32> {
         let behind = self.newest - number;
-        let start = (self.at + self.medium.pages - behind) % self.medium.pages * Medium::<F>::PAGE;
-        start..start + Medium::<F>::PAGE
+        let start = (self.at + self.medium.pages - behind) % self.medium.pages * self.medium.page;
+        start..start + self.medium.page
     }
 
     /// Finds the log in the region. One that is blank becomes a log.
@@ -125,7 +133,7 @@ impl<F: NorFlash> Log<F> {
         self.begin(0, self.newest + 1).await?;
         for page in 0..self.medium.pages {
             if page != self.at {
-                self.medium.erase(page * Medium::<F>::PAGE).await?;
+                self.medium.erase(page * self.medium.page).await?;
             }
         }
         Ok(())
@@ -135,7 +143,7 @@ impl<F: NorFlash> Log<F> {
     async fn newest(&mut self) -> Option<PageHead> {
         let mut newest: Option<PageHead> = None;
         for page in 0..self.medium.pages {
-            let head = self.page_head(page * Medium::<F>::PAGE).await;
+            let head = self.page_head(page * self.medium.page).await;
             if let Some(head) = head
                 && newest.is_none_or(|newest| newest.number < head.number)
             {
@@ -150,15 +158,15 @@ impl<F: NorFlash> Log<F> {
     async fn found(&mut self) -> Result<(), Error<F::Error>> {
         let mut free = None;
         for page in 0..self.medium.pages {
-            let start = page * Medium::<F>::PAGE;
+            let start = page * self.medium.page;
             let mut head = [0; CHUNK];
-            let (head, _) = head.split_at_mut(Self::START as usize);
+            let (head, _) = head.split_at_mut(self.start() as usize);
             self.medium.read(start, head).await;
             let first = PageHead::FIRST.to_bytes().into_iter();
             // Writing only clears bits: all that the whole head has are there, or cannot be read.
             let mut whole = head.iter().zip(first.chain(repeat(0xFF)));
             let cut_off = whole.all(|(is, whole)| is & whole == whole || *is == TORN);
-            let rest = start + Self::START..start + Medium::<F>::PAGE;
+            let rest = start + self.start()..start + self.medium.page;
             if !cut_off || !self.medium.is_blank(rest).await {
                 return Err(Error::Foreign);
             }
@@ -179,18 +187,20 @@ impl<F: NorFlash> Log<F> {
     /// invalid data is damage.
     async fn find_end(&mut self) -> Result<(), Error<F::Error>> {
         let page = self.page(self.newest);
-        let mut at = page.start + Self::START;
+        let mut at = page.start + self.start();
         self.closed = true;
-        while at + Self::ENTRY <= page.end {
+        while at + self.entry_len() <= page.end {
             let behind = match self.entry(at).await {
                 Found::Blank => {
                     self.closed = false;
                     break;
                 }
-                Found::Scrap if self.medium.is_blank(at + Self::ENTRY..page.end).await => break,
+                Found::Scrap if self.medium.is_blank(at + self.entry_len()..page.end).await => {
+                    break;
+                }
                 Found::Scrap => return Err(Error::Damaged),
                 Found::Entry(head) => {
-                    let behind = at + Self::span(&head);
+                    let behind = at + self.span(&head);
                     if !self.is_whole(at, &head).await
                         && self.medium.is_blank(behind..page.end).await
                     {
@@ -214,9 +224,9 @@ impl<F: NorFlash> Log<F> {
     async fn entry(&mut self, at: u32) -> Found {
         let mut bytes = [0; HEAD];
         self.medium.read(at, &mut bytes).await;
-        let rest = Medium::<F>::PAGE - at % Medium::<F>::PAGE;
+        let rest = self.medium.page - at % self.medium.page;
         match Head::from_bytes(&bytes) {
-            Some(head) if Self::span(&head) <= rest => Found::Entry(head),
+            Some(head) if self.span(&head) <= rest => Found::Entry(head),
             None if blank(&bytes) => Found::Blank,
             _ => Found::Scrap,
         }
@@ -232,12 +242,12 @@ impl<F: NorFlash> Log<F> {
 
     /// Whether the entry's record is as it was written.
     async fn is_whole(&mut self, at: u32, head: &Head) -> bool {
-        self.medium.sum(at + Self::ENTRY, head.len).await == head.body
+        self.medium.sum(at + self.entry_len(), head.len).await == head.body
     }
 
     /// Reads an entry's record into a buffer of its length; false: it is damaged.
     pub(crate) async fn body(&mut self, at: u32, head: &Head, into: &mut [u8]) -> bool {
-        self.medium.read(at + Self::ENTRY, into).await;
+        self.medium.read(at + self.entry_len(), into).await;
         sum(into) == head.body
     }
 
@@ -249,9 +259,9 @@ impl<F: NorFlash> Log<F> {
         } else {
             let next = self.page(number + 1).start;
             let next = self.page_head(next).await.ok_or(Error::Damaged)?;
-            next.before.min(Medium::<F>::PAGE)
+            next.before.min(self.medium.page)
         };
-        Ok(page.start + Self::START..page.start + end)
+        Ok(page.start + self.start()..page.start + end)
     }
 
     /// Appends an entry and returns its offset. The caller has made room.
@@ -262,8 +272,8 @@ impl<F: NorFlash> Log<F> {
     ) -> Result<u32, Error<F::Error>> {
         let at = self.page(self.newest).start + self.end;
         self.medium.write(at, &head.to_bytes()).await?;
-        self.medium.write(at + Self::ENTRY, body).await?;
-        self.end += Self::span(head);
+        self.medium.write(at + self.entry_len(), body).await?;
+        self.end += self.span(head);
         Ok(at)
     }
 
@@ -285,10 +295,10 @@ impl<F: NorFlash> Log<F> {
         let (mut at, mut copied) = (entries.start, 0);
         while at < entries.end {
             let head = self.head(at).await?;
-            let span = Self::span(&head);
+            let span = self.span(&head);
             if counts(at, &head) {
                 self.medium
-                    .copy(at, page + Self::START + copied, span)
+                    .copy(at, page + self.start() + copied, span)
                     .await?;
                 copied += span;
             }
@@ -299,7 +309,7 @@ impl<F: NorFlash> Log<F> {
 
     /// The page behind the newest: it never belongs to the log.
     const fn spare(&self) -> u32 {
-        (self.at + 1) % self.medium.pages * Medium::<F>::PAGE
+        (self.at + 1) % self.medium.pages * self.medium.page
     }
 
     /// Makes the spare page the newest one by writing its head.
@@ -311,9 +321,9 @@ impl<F: NorFlash> Log<F> {
             before: self.end,
         };
         self.medium.write(page, &head.to_bytes()).await?;
-        self.at = page / Medium::<F>::PAGE;
+        self.at = page / self.medium.page;
         (self.newest, self.oldest) = (head.number, oldest);
-        (self.end, self.closed) = (Self::START + copied, false);
+        (self.end, self.closed) = (self.start() + copied, false);
         Ok(())
     }
 }

@@ -30,6 +30,10 @@ pub(crate) fn sum(bytes: &[u8]) -> u32 {
 pub(crate) struct Medium<F> {
     pub(crate) flash: F,
     start: u32,
+    /// The smallest unit of access, in bytes.
+    word: u8,
+    /// The length of a page, in bytes.
+    pub(crate) page: u32,
     /// How many pages it has, at least two.
     pub(crate) pages: u32,
     /// A word that could not be read.
@@ -43,7 +47,7 @@ pub(crate) struct Medium<F> {
 )]
 impl<F: NorFlash> Medium<F> {
     /// The smallest unit of access, in bytes. Some drivers have a larger read size than write size.
-    const WORD: usize = {
+    pub(crate) const WORD: usize = {
         let (read, write) = (F::READ_SIZE, F::WRITE_SIZE);
         let word = if read > write { read } else { write };
         assert!(
@@ -65,24 +69,36 @@ impl<F: NorFlash> Medium<F> {
         SHORTEST.next_multiple_of(F::ERASE_SIZE) as u32
     };
 
-    /// Returns `None` unless the region consists of at least two whole pages.
-    pub(crate) fn new(flash: F, region: Range<u32>) -> Option<Self> {
+    /// Returns `None` unless the sizes are possible, and the region consists of at least two whole pages.
+    pub(crate) fn new(
+        flash: F,
+        region: Range<u32>,
+        write_len: u32,
+        erase_len: u32,
+    ) -> Option<Self> {
+        let word = write_len.max(Self::WORD as u32);
+        let page = (SHORTEST as u32).checked_next_multiple_of(erase_len)?;
         let len = region.end.checked_sub(region.start)?;
-        let whole =
-            region.start.is_multiple_of(F::ERASE_SIZE as u32) && len.is_multiple_of(Self::PAGE);
+        let possible = word.is_power_of_two()
+            && word as usize <= CHUNK
+            && erase_len.is_multiple_of(word)
+            && erase_len <= 1 << 24;
+        let whole = region.start.is_multiple_of(erase_len) && len.is_multiple_of(page);
         let inside = region.end as usize <= flash.capacity();
-        let pages = len / Self::PAGE;
-        (whole && inside && pages >= 2).then_some(Self {
+        let pages = len / page;
+        (possible && whole && inside && pages >= 2).then_some(Self {
             flash,
             start: region.start,
+            word: word as u8,
+            page,
             pages,
             unread: None,
         })
     }
 
     /// Rounds a length up to whole words.
-    pub(crate) const fn room(len: usize) -> u32 {
-        len.next_multiple_of(Self::WORD) as u32
+    pub(crate) const fn room(&self, len: usize) -> u32 {
+        len.next_multiple_of(self.word as usize) as u32
     }
 
     /// Reads from a word boundary. Chips with error correction cannot read a half-written word; it is
@@ -91,9 +107,12 @@ impl<F: NorFlash> Medium<F> {
         let mut chunk = Chunk([0; CHUNK]);
         let mut at = self.start + at;
         for part in into.chunks_mut(CHUNK) {
-            let (words, _) = chunk.0.split_at_mut(Self::room(part.len()) as usize);
+            let (words, _) = chunk.0.split_at_mut(self.room(part.len()) as usize);
             if self.flash.read(at, words).await.is_err() {
-                for (at, word) in (at..).step_by(Self::WORD).zip(words.chunks_mut(Self::WORD)) {
+                for (at, word) in (at..)
+                    .step_by(usize::from(self.word))
+                    .zip(words.chunks_mut(usize::from(self.word)))
+                {
                     if self.flash.read(at, word).await.is_err() {
                         self.unread = Some(at);
                         word.fill(TORN);
@@ -113,7 +132,7 @@ impl<F: NorFlash> Medium<F> {
             return Ok(());
         };
         let mut chunk = Chunk([0; CHUNK]);
-        let (word, _) = chunk.0.split_at_mut(Self::WORD);
+        let (word, _) = chunk.0.split_at_mut(usize::from(self.word));
         self.flash.read(at, word).await.map_err(Error::Flash)
     }
 
@@ -122,7 +141,7 @@ impl<F: NorFlash> Medium<F> {
         let mut at = self.start + at;
         for part in bytes.chunks(CHUNK) {
             let mut chunk = Chunk([0xFF; CHUNK]);
-            let (words, _) = chunk.0.split_at_mut(Self::room(part.len()) as usize);
+            let (words, _) = chunk.0.split_at_mut(self.room(part.len()) as usize);
             words
                 .iter_mut()
                 .zip(part)
@@ -142,7 +161,7 @@ impl<F: NorFlash> Medium<F> {
     /// Erases the page that begins there.
     pub(crate) async fn erase(&mut self, page: u32) -> Result<(), Error<F::Error>> {
         let from = self.start + page;
-        let erased = self.flash.erase(from, from + Self::PAGE).await;
+        let erased = self.flash.erase(from, from + self.page).await;
         erased.map_err(Error::Flash)
     }
 

@@ -8,7 +8,7 @@ use tom_core::api::{Record, RecordKey};
 use tom_core::entropy::{Drbg, Seed};
 use tom_core::time::UnixTime;
 
-use crate::entry::Head;
+use crate::entry::{HEAD, Head, PAGE_HEAD};
 use crate::error::Error;
 use crate::log::Log;
 use crate::medium::{Medium, sum};
@@ -62,17 +62,39 @@ pub struct Kept {
 impl<F: NorFlash, const RECORDS: usize> Store<F, RECORDS> {
     /// The longest record that fits, in bytes.
     pub const LONGEST: usize = {
-        let longest = Log::<F>::ROOM - 2 * Log::<F>::ENTRY;
-        if longest > u16::MAX as u32 {
+        let word = Medium::<F>::WORD;
+        let heads = PAGE_HEAD.next_multiple_of(word) + 2 * HEAD.next_multiple_of(word);
+        let longest = Medium::<F>::PAGE as usize - heads;
+        if longest > u16::MAX as usize {
             u16::MAX as usize
         } else {
-            longest as usize
+            longest
         }
+    };
+
+    #[expect(
+        clippy::cast_possible_truncation,
+        reason = "the page's length has checked it"
+    )]
+    const ERASE_LEN: u32 = {
+        assert!(Medium::<F>::PAGE > 0);
+        F::ERASE_SIZE as u32
     };
 
     /// Opens the store in a byte range of the flash. Formats the region if it is blank.
     pub async fn open(flash: F, region: Range<u32>) -> Result<Self, Error<F::Error>> {
-        let mut store = Self::over(flash, region)?;
+        Self::open_sized(flash, region, 0, Self::ERASE_LEN).await
+    }
+
+    /// Like [`Self::open`], for a chip whose sizes are known only when the program runs. They are multiples of the
+    /// driver's, and must stay the same for as long as the store does. `write_len` is a power of two up to 64.
+    pub async fn open_sized(
+        flash: F,
+        region: Range<u32>,
+        write_len: u32,
+        erase_len: u32,
+    ) -> Result<Self, Error<F::Error>> {
+        let mut store = Self::over(flash, region, write_len, erase_len)?;
         store.look().await?;
         Ok(store)
     }
@@ -80,15 +102,21 @@ impl<F: NorFlash, const RECORDS: usize> Store<F, RECORDS> {
     /// Creates an empty store and discards the region's contents. This is atomic unless the region was
     /// damaged; in that case, call it again after an interruption.
     pub async fn anew(flash: F, region: Range<u32>) -> Result<Self, Error<F::Error>> {
-        let mut store = Self::over(flash, region)?;
+        let mut store = Self::over(flash, region, 0, Self::ERASE_LEN)?;
         store.log.anew().await?;
         store.sure = true;
         Ok(store)
     }
 
-    fn over(flash: F, region: Range<u32>) -> Result<Self, Error<F::Error>> {
+    fn over(
+        flash: F,
+        region: Range<u32>,
+        write_len: u32,
+        erase_len: u32,
+    ) -> Result<Self, Error<F::Error>> {
+        let medium = Medium::new(flash, region, write_len, erase_len);
         Ok(Self {
-            log: Log::new(Medium::new(flash, region).ok_or(Error::Region)?),
+            log: Log::new(medium.ok_or(Error::Region)?),
             slots: Vec::new(),
             next: 0,
             now: 0,
@@ -130,12 +158,7 @@ impl<F: NorFlash, const RECORDS: usize> Store<F, RECORDS> {
     ///
     /// The counter takes the room of one record, and starts over with [`Self::anew`]. After an error, start no node.
     pub async fn count_boot(&mut self, seed: &Seed) -> Result<Seed, Error<F::Error>> {
-        self.look().await?;
-        let known = self.find(&BOOTS).await?;
-        let last = match known.and_then(|idx| self.slots.get(idx)) {
-            Some(slot) => self.log.head(slot.at).await?.version,
-            None => 0,
-        };
+        let last = self.version(&BOOTS).await?.unwrap_or(0);
         let boot = last.checked_add(1).ok_or(Error::Full)?;
         // Twice, since damage to the last entry brings back the one before it.
         for _ in 0..2 {
@@ -148,6 +171,20 @@ impl<F: NorFlash, const RECORDS: usize> Store<F, RECORDS> {
         Ok(stream.seed())
     }
 
+    /// The version of a record, if there is one with this key.
+    pub async fn version_of(&mut self, key: RecordKey) -> Result<Option<u32>, Error<F::Error>> {
+        self.version(&key.to_bytes()).await
+    }
+
+    async fn version(&mut self, key: &[u8; 17]) -> Result<Option<u32>, Error<F::Error>> {
+        self.look().await?;
+        let known = self.find(key).await?;
+        match known.and_then(|idx| self.slots.get(idx)) {
+            Some(slot) => Ok(Some(self.log.head(slot.at).await?.version)),
+            None => Ok(None),
+        }
+    }
+
     async fn write(
         &mut self,
         key: [u8; 17],
@@ -155,7 +192,8 @@ impl<F: NorFlash, const RECORDS: usize> Store<F, RECORDS> {
         end: u32,
         bytes: &[u8],
     ) -> Result<(), Error<F::Error>> {
-        let max = Self::LONGEST;
+        let heads = self.log.entry_len().saturating_mul(2);
+        let max = self.log.room().saturating_sub(heads).min(u16::MAX.into()) as usize;
         let len = u16::try_from(bytes.len()).ok();
         let len = len.filter(|len| usize::from(*len) <= max);
         let len = len.ok_or(Error::TooLong { max })?;
@@ -178,7 +216,7 @@ impl<F: NorFlash, const RECORDS: usize> Store<F, RECORDS> {
             body: sum(bytes),
         };
         // Forgetting always has to find room.
-        let room = Log::<F>::span(&head).saturating_add(Log::<F>::ENTRY);
+        let room = self.log.span(&head).saturating_add(self.log.entry_len());
         self.make_room(room).await?;
         self.add(&head, bytes).await
     }
@@ -190,7 +228,7 @@ impl<F: NorFlash, const RECORDS: usize> Store<F, RECORDS> {
         if self.find(&key).await?.is_none() {
             return Ok(());
         }
-        self.make_room(Log::<F>::ENTRY).await?;
+        self.make_room(self.log.entry_len()).await?;
         self.add(&Head::forget(key), &[]).await
     }
 
@@ -267,7 +305,7 @@ impl<F: NorFlash, const RECORDS: usize> Store<F, RECORDS> {
         while !entries.is_empty() {
             let head = self.log.head(entries.start).await?;
             self.learn(entries.start, &head).await?;
-            entries.start = entries.start.saturating_add(Log::<F>::span(&head));
+            entries.start = entries.start.saturating_add(self.log.span(&head));
         }
         Ok(())
     }
@@ -348,7 +386,7 @@ impl<F: NorFlash, const RECORDS: usize> Store<F, RECORDS> {
         }
         // Nothing is copied in vain: which page has the room once what counts no more is gone?
         let mut last = self.log.oldest;
-        while self.counting(last).await?.saturating_add(room) > Log::<F>::ROOM {
+        while self.counting(last).await?.saturating_add(room) > self.log.room() {
             if last == self.log.newest {
                 return Err(Error::Full);
             }
@@ -369,7 +407,7 @@ impl<F: NorFlash, const RECORDS: usize> Store<F, RECORDS> {
             {
                 let head = self.log.head(slot.at).await?;
                 if !ended(&head, self.now) {
-                    sum = sum.saturating_add(Log::<F>::span(&head));
+                    sum = sum.saturating_add(self.log.span(&head));
                 }
             }
         }
@@ -395,7 +433,7 @@ impl<F: NorFlash, const RECORDS: usize> Store<F, RECORDS> {
             if let Some(slot) = self.slots.get(idx).copied() {
                 let head = self.log.head(slot.at).await?;
                 if ended(&head, self.now) {
-                    self.make_room(Log::<F>::ENTRY).await?;
+                    self.make_room(self.log.entry_len()).await?;
                     return self.add(&Head::forget(head.key), &[]).await;
                 }
             }

@@ -191,7 +191,17 @@ fn nodes_wait_for_a_serial_line_and_open_it_again() {
     let config = format!("carrier = ['serial:{},460800']", ends[1]);
     std::fs::write(ben.path().join("config.toml"), config).unwrap();
     let address = status(&ann)["address"].as_str().unwrap().to_owned();
-    let alone = ben.run(&["send", "--wait", "0", "--listen", "127.0.0.1:0", "--no-lan", "--no-port-mapping", &address, "early"]);
+    let alone = ben.run(&[
+        "send",
+        "--wait",
+        "0",
+        "--listen",
+        "127.0.0.1:0",
+        "--no-lan",
+        "--no-port-mapping",
+        &address,
+        "early",
+    ]);
     assert!(alone.2.contains("only `tom node` opens the carrier"));
     let _ben = Node::start(&ben, &QUIET);
     assert!(ann.run(&["status"]).1.contains("is it plugged in?"));

@@ -118,10 +118,20 @@ impl Context<'_> {
 
     /// Rejects an envelope that has expired, or whose expiry is too far ahead. Spec ENV-23, ENV-24.
     pub(crate) fn check_life(&self, head: &Head, mine: bool) -> Result<(), DropReason> {
+        // Spec DEV-5.
+        let is_strict = mine && self.config.is_punctual;
         let Some(unix) = self.unix() else {
-            return Ok(());
+            return if is_strict {
+                Err(DropReason::Expired)
+            } else {
+                Ok(())
+            };
         };
-        if self.is_over(unix, head.expiry, mine || head.kind.is_answer()) {
+        if self.is_over(
+            unix,
+            head.expiry,
+            mine && !is_strict || head.kind.is_answer(),
+        ) {
             return Err(DropReason::Expired);
         }
         let skew = self.config.skew.as_secs();

@@ -80,6 +80,18 @@ pub(super) fn wake<K, C>(world: &mut World<'_, K, C>, to: Lane) {
     }
 }
 
+/// A small device has written, so it listens now, and perhaps only for two seconds. Spec DEV-4.
+#[inline]
+pub(super) fn note_heard<K, C>(world: &mut World<'_, K, C>, from: ContactRef) -> Option<()> {
+    let lane = Lane::ordinary(from);
+    let queue = SendQueue::of(&mut world.delivery, &mut world.session.contacts, lane);
+    let mut queue = queue.filter(SendQueue::is_for_small_device)?;
+    queue.pass_expired(&world.cx);
+    let leader = queue.leader()?;
+    world.delivery.hasten(&world.cx, leader, RetryCause::Route);
+    Some(())
+}
+
 /// Leaves a waiting message no timer but its expiry, once its record is stored.
 pub(super) fn let_wait<K, C>(world: &mut World<'_, K, C>, idx: Idx) {
     let Some(message) = world.delivery.outbox.get(idx) else {
@@ -97,6 +109,9 @@ pub(super) fn let_wait<K, C>(world: &mut World<'_, K, C>, idx: Idx) {
 /// Sends the oldest waiting messages, as far as the window allows. Bounded work. Spec FLW-7, FLW-8.
 #[inline(never)]
 pub(super) fn release<K: Keys, C: Suite>(world: &mut World<'_, K, C>, to: Lane) {
+    if let Some(mut queue) = SendQueue::of(&mut world.delivery, &mut world.session.contacts, to) {
+        queue.pass_expired(&world.cx);
+    }
     for _ in 0..WORK {
         if !world.cx.out.has_room() {
             break;

@@ -129,6 +129,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                 let wait = until.since(self.cx.now);
                 return self.delivery.wake_at(&self.cx, idx, wait);
             }
+            queue.pass_expired(&self.cx);
             is_window_closed = queue.on_timeout(&self.cx, idx);
         }
         if let Some(link) = lost_on {

@@ -128,6 +128,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             LinkJob::Passed(reference) => emit(&Frame::Passed(reference), space),
             #[cfg(feature = "open")]
             LinkJob::Slow(slow) => slow.emit(space).map_or(Encoded::NoRoom, Encoded::Done),
+            #[cfg(feature = "open")]
+            LinkJob::Withdraw(withdraw) => self.encode_withdraw(withdraw, space),
             LinkJob::Ack {
                 reference,
                 secret,

@@ -15,7 +15,7 @@ use crate::error::DropReason;
 use crate::flow::{self, IfHeap};
 use crate::identity::Keys;
 use crate::open::Concerns;
-use crate::session::{DataRefused, Decrypted, is_for_application};
+use crate::session::{Contact, DataRefused, Decrypted, is_for_application};
 use crate::time::Past;
 use crate::wire::port::{PortContent, PortHeader};
 use crate::wire::{Commit, Content, ContentBody, ContentKind, NackCode, Reference, Sid};
@@ -103,10 +103,15 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         trace: &Trace,
     ) -> Step {
         let sender = decrypted.contact.handle;
-        let stranger =
-            (self.session.contacts.get(decrypted.contact)).is_none_or(|contact| !contact.chosen);
+        let contact = self.session.contacts.get(decrypted.contact);
+        let stranger = contact.is_none_or(|contact| !contact.chosen);
+        // Spec DEV-6.
+        let seen = &self.delivery.decrypted;
+        let is_kept_for_owner = 2 * seen.len() >= seen.capacity()
+            && contact.is_some_and(|contact| self.cx.config.is_not_owner(&contact.key));
         let plaintext = bytes.get(decrypted.content.clone()).unwrap_or_default();
-        let has_room = self.delivery.decrypted_room(Some(sender))
+        let has_room = !is_kept_for_owner
+            && self.delivery.decrypted_room(Some(sender))
             && flow::admits_zero_rtt(&self.delivery, stranger) != Some(false);
         // A newcomer still needs a key, and the exchange survives a replay. Spec HYB-28.
         if !has_room && !self.is_exchange(plaintext) {
@@ -199,6 +204,10 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             commit,
             room,
             |contacts, session, content| {
+                let is_shut_out = |contact: &Contact| self.cx.config.shuts_out(&contact.key);
+                if contacts.get(session.contact).is_some_and(is_shut_out) {
+                    return Err(DropReason::UnknownContent);
+                }
                 if is_too_weak(refuses_classical, session.is_hybrid, content) {
                     lacks_key = IfHeap::new(Some(session.contact));
                     return Err(DropReason::UnknownContent);
@@ -322,6 +331,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                 .store_in_inbox(&mut self.cx, &mut self.session, receipt, body, trace);
         if step.is_ok() {
             ports::note_message(self, receipt);
+            super::flow::note_heard(self, receipt.contact);
             self.note_received(receipt, body.len());
         }
         step

@@ -62,6 +62,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         {
             contact.renew = true;
         }
+        let terms = restored.session.peer;
+        crate::flow::note_terms(self.cx.config, &mut self.session.contacts, contact, terms);
         if !self
             .session
             .restore_session(contact, restored.session, version)

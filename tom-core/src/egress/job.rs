@@ -19,6 +19,8 @@ pub(crate) enum LinkJob {
     Passed(Reference),
     #[cfg(feature = "open")]
     Slow(crate::wire::open::Slow),
+    #[cfg(feature = "open")]
+    Withdraw(crate::wire::open::Withdraw),
     Ack {
         reference: Reference,
         secret: Secret,

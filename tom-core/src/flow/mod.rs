@@ -5,6 +5,7 @@
 
 mod bbr;
 mod congestion;
+mod devices;
 mod live;
 mod position;
 mod queue;
@@ -16,6 +17,9 @@ mod window;
 use crate::bounded::BLOCK;
 use crate::session::{ContactRef, Contacts};
 pub use bbr::{Bbr, Delivery};
+#[cfg(feature = "heap")]
+pub(crate) use devices::size_of_peer;
+pub(crate) use devices::{Size, note_terms};
 #[cfg(feature = "heap")]
 pub(crate) use live::LiveWindow;
 pub(crate) use position::Position;

@@ -66,6 +66,8 @@ pub(crate) struct Outgoing {
     pub(super) last_proof: Option<Instant>,
     /// When the newest copy left that has been proven. Earlier ones have been overtaken.
     pub(super) newest_proven: Option<Instant>,
+    /// Only the ordinary queue knows it.
+    pub(super) size: super::Size,
 }
 
 impl Outgoing {
@@ -212,6 +214,9 @@ impl<'b, 'a> SendQueue<'b, 'a> {
     }
 
     fn has_room(&self) -> bool {
+        if self.is_for_small_device() {
+            return self.has_none_under_way();
+        }
         let live = self.live.as_deref();
         let window = live.map_or(self.state.window.blocks(), LiveWindow::blocks);
         let in_flight = self.state.in_flight;

@@ -174,6 +174,12 @@ impl<C: Suite> NoiseLink<C> {
         }
     }
 
+    /// Changes whose handshakes the link answers.
+    #[doc(hidden)]
+    pub const fn set_accept(&mut self, accept: Accept) {
+        self.accept = accept;
+    }
+
     /// Ends all sessions and handshakes, and stops dialling. Nothing is sent, so the peer notices
     /// by a timeout.
     pub fn hang_up(&mut self) {

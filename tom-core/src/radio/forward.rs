@@ -107,6 +107,15 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
         Ok(())
     }
 
+    /// Takes an envelope out of the mailbox, and off the air. Spec DEV-9.
+    #[cfg(feature = "open")]
+    pub(super) fn withdraw(&mut self, reference: Reference) -> Option<bool> {
+        self.gateway.forget_mail(reference);
+        let trail = self.router.trails.find(reference)?;
+        let id = self.router.trails.get(trail)?.id;
+        Some(self.router.hop.cancel(id))
+    }
+
     /// Takes a SEAL or DATA from the node. Spec RAD-29, RAD-30.
     pub(super) fn send_envelope(&mut self, link: LinkId, envelope: &[u8]) -> Option<()> {
         let router = &mut self.router;

@@ -9,6 +9,8 @@ use crate::api::{Input, LinkEvent, LinkId};
 use crate::crypto::Suite;
 use crate::identity::PublicKey;
 use crate::time::{Instant, Span};
+#[cfg(feature = "open")]
+use crate::wire::open::Withdraw;
 use crate::wire::{
     ENVELOPE_AT, Envelope, Frame, Frames, Hello, Profile, TakenWriter, Trailers, wrap_envelope,
 };
@@ -88,6 +90,13 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
                     let _or_repeated =
                         self.router
                             .answer_from_node::<C>(&envelope.head, envelope.body, bytes);
+                }
+                #[cfg(feature = "open")]
+                Ok(envelope)
+                    if GUESTS > 0
+                        && let Some(named) = Withdraw::named_by(&envelope.body) =>
+                {
+                    self.withdraw(named);
                 }
                 Ok(_) if self.send_envelope(link, bytes).is_some() => {}
                 Ok(_) | Err(_) => {

@@ -289,6 +289,30 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
         self.stay.pin(&self.router, keys, gateway);
     }
 
+    /// Makes a sensor the guest of another gateway, to which it is pinned from now on.
+    #[doc(hidden)]
+    pub fn change_gateway(&mut self, now: Instant, keys: &impl Keys, gateway: &PublicKey) {
+        self.tick(now);
+        self.stay = Stay::new(now);
+        self.router.ways.forget_all();
+        self.pin_gateway(keys, gateway);
+    }
+
+    /// The longest time that an envelope and its proof should take.
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn round_trip(&self) -> Span {
+        Span::from_millis(self.router.times().round_trip)
+    }
+
+    /// How long a sleeper rests, if its last copy has brought no proof. Spec SLP-14.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn retry_pause(&self) -> Option<Span> {
+        let has_failed = self.stay.lacks_proof();
+        has_failed.then(|| self.stay.retry_pause(&self.router.hop.air))
+    }
+
     /// Until when the receiver has to stay on. `None`: for ever, since the mesh does not
     /// [sleep](MeshSettings::sleeps). Ask again after each other call. Spec SLP-1.
     #[must_use]

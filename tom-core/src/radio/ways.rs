@@ -42,6 +42,10 @@ impl<const N: usize, const GUESTS: usize> Ways<N, GUESTS> {
         let _has_room = self.routes.push((dst, via));
     }
 
+    pub(super) fn forget_all(&mut self) {
+        self.routes.clear();
+    }
+
     pub(super) fn forget(&mut self, dst: Handle) {
         self.routes.retain(|route| route.0 != dst);
         if let Some(guest) = self.roster.get_mut(dst) {

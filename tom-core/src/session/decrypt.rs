@@ -122,8 +122,8 @@ impl Sessions<'_> {
         if sender == *me.public {
             return Err(DropReason::BadContent);
         }
-        // A RESP would show that this node is there. Spec PRT-14.
-        if admission.is_some_and(|admission| admission.is_blocked(&sender)) {
+        // A RESP would show that this node is there. Spec PRT-14, DEV-7.
+        if config.shuts_out(&sender) || admission.is_some_and(|it| it.is_blocked(&sender)) {
             return Err(DropReason::UnknownContent);
         }
         let contact = self

@@ -294,6 +294,7 @@ impl Sessions<'_> {
         if !crossed {
             contact.send = Some(sid);
         }
+        crate::flow::note_terms(config, &mut self.contacts, at, peer);
         if cfg!(feature = "heap")
             && let Some(count) = crate::flow::unanswered_requests(&mut self.contacts, at)
         {

@@ -1,6 +1,6 @@
 //! Wall time: what the driver's clock shows, and the corrected time that the node uses.
 
-use tom_core::identity::Keys;
+use tom_core::identity::{Keys, PublicKey};
 use tom_core::time::{Instant, Span, UnixTime};
 
 use super::Base;
@@ -52,7 +52,11 @@ impl<K: Keys> Base<K> {
     }
 
     /// When a message with this expiry was written. Most messages live for as long as they can.
-    pub(crate) fn written(&self, ends: UnixTime) -> UnixTime {
+    /// Those of a small device seldom do, and it sends them at once.
+    pub(crate) fn written(&mut self, from: &PublicKey, ends: UnixTime) -> UnixTime {
+        if self.node.is_small_device(from) {
+            return ends.min(self.time());
+        }
         let lifetime = self.node.settings().max_lifetime().as_secs();
         UnixTime::from_secs(ends.as_secs().saturating_sub(lifetime)).min(self.time())
     }

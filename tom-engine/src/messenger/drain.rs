@@ -117,7 +117,7 @@ impl<K: Keys> Messenger<K> {
             class: message.class,
             neighbour: message.neighbour,
             relays: trace.map_or(Vec::new(), |trace| trace.entries().collect()),
-            written: base.written(ends),
+            written: base.written(&message.from, ends),
             ends,
             expiry: base.now.plus(left),
             late: false,

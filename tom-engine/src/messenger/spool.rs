@@ -122,7 +122,7 @@ impl<K: Keys> Messenger<K> {
             // It must not hold up the others.
             Loaded::Lost => _ = self.confirm_spooled(delivery_id(id)),
             Loaded::Message(mut message) => {
-                message.written = self.base.written(message.ends);
+                message.written = self.base.written(&message.from, message.ends);
                 self.arrivals
                     .note_read_back(clock.now, on_port(message.port, message.id));
                 self.hand_over(message);

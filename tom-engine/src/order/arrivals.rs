@@ -46,7 +46,7 @@ struct Sender {
     handle: Handle,
     /// The last number that was handed over in each of its latest runs, the newest first.
     tips: [Option<Number>; TIPS],
-    /// The newest message that was handed over after a gap, and when it was written.
+    /// The newest message that was handed over after a gap, and its expiry.
     skipped_to: Option<(Number, u64)>,
     /// When the last one was handed over, or when its pause ends.
     moved: Instant,
@@ -75,14 +75,14 @@ impl Sender {
     /// Spec ORD-6.
     fn is_late(&self, message: &Message) -> bool {
         let number = Number::of(message.id.reference);
-        let written = message.written.as_secs();
+        let ends = message.ends.as_secs();
         self.tips
             .iter()
             .flatten()
             .any(|tip| tip.is_after(number, NEAR))
             || self
                 .skipped_to
-                .is_some_and(|(to, then)| to.is_later_than(number) && written <= then)
+                .is_some_and(|(to, then)| to.is_later_than(number) && ends <= then)
     }
 
     fn hand_over(&mut self, now: Instant, message: Message, out: &mut VecDeque<Message>) {
@@ -108,7 +108,7 @@ impl Sender {
             let Some(held) = self.held.pop_front() else {
                 break;
             };
-            self.skipped_to = Some((held.number(), held.message.written.as_secs()));
+            self.skipped_to = Some((held.number(), held.message.ends.as_secs()));
             self.hand_over(now, held.message, out);
         }
         self.release_next(now, out);

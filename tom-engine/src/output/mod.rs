@@ -224,6 +224,7 @@ pub struct Message {
     /// The relays that named themselves, if the sender asked for a trace. Nothing verifies this.
     pub relays: Vec<TraceEntry>,
     /// When the message was written, by the sender's clock. The time is too early if the sender shortened the lifetime.
+    /// For a small device it is the time of arrival. If the message has waited in the store, it may be as late as `ends`.
     pub written: UnixTime,
     /// When the message expires, by the sender's clock.
     pub ends: UnixTime,

@@ -61,6 +61,7 @@ impl Seat {
         config.windows = ask.object("config")?.is_set("windows")?;
         config.hardened = ask.object("config")?.is_set("hardened")?;
         config.merit = ask.object("config")?.is_set("merit")?;
+        config.devices = false;
         let limits = limits(ask.object("config")?, Capacities::desktop())?;
         let identity = ask.array("seed")?;
         let open = ask.object("config")?.maybe("open");

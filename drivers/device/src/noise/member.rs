@@ -188,31 +188,31 @@ impl Link for Member {
         }))
     }
 
-    fn receive(
+    fn receive<'p>(
         &mut self,
         turn: &mut Turn<'_, impl Storage>,
-        packet: &mut [u8],
+        packet: &'p mut [u8],
         from: SocketAddrV4,
-    ) {
+    ) -> Option<(LinkId, &'p mut [u8])> {
         let admitted = match self.gate.admit(turn.now, &encoded(from), packet) {
             Admit::Pass(admitted) => admitted,
-            Admit::Reply(cookie) => return turn.app.transmit(&cookie, Some(from.into())),
-            Admit::Drop(_) => return,
+            Admit::Reply(cookie) => {
+                turn.app.transmit(&cookie, Some(from.into()));
+                return None;
+            }
+            Admit::Drop(_) => return None,
         };
         let proves_address = matches!(admitted.packet(), Packet::Resp { .. } | Packet::Data { .. });
-        let Some(slot) = self.slot_for(turn, admitted.packet(), from) else {
-            return;
-        };
-        let Ok(heard) = slot.peer.noise.handle(turn.now, turn.node.keys(), admitted) else {
-            return;
-        };
-        if proves_address {
+        let slot = self.slot_for(turn, admitted.packet(), from)?;
+        let heard = slot.peer.noise.handle(turn.now, turn.node.keys(), admitted);
+        if heard.is_ok() && proves_address {
             slot.addresses = [Some(from), None, None];
         }
-        if let Heard::Datagram(bytes) = heard {
-            while slot.report(turn) {}
-            slot.peer.deliver(turn, bytes);
-        }
+        let Ok(Heard::Datagram(bytes)) = heard else {
+            return None;
+        };
+        while slot.report(turn) {}
+        slot.peer.datagram(bytes)
     }
 
     fn advance(&mut self, turn: &mut Turn<'_, impl Storage>, _: &mut [u8]) -> bool {

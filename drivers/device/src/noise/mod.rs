@@ -82,13 +82,9 @@ impl Peer {
         true
     }
 
-    fn deliver(&self, turn: &mut Turn<'_, impl Storage>, bytes: &mut [u8]) {
-        if self.session.is_some() {
-            turn.feed(Input::Datagram {
-                link: self.id,
-                bytes,
-            });
-        }
+    /// The node takes no datagram before it knows the link.
+    fn datagram<'p>(&self, bytes: &'p mut [u8]) -> Option<(LinkId, &'p mut [u8])> {
+        self.session.map(|_| (self.id, bytes))
     }
 
     fn transmit(

@@ -4,7 +4,7 @@ use core::mem::MaybeUninit;
 
 use tom_core::api::LinkId;
 use tom_core::entropy::Seed;
-use tom_core::identity::PublicKey;
+use tom_core::identity::{PublicKey, SoftKeys};
 use tom_core::link::{Accept, Admit, Gate, GateConfig, Heard, NoiseLink};
 use tom_core::storage::Storage;
 use tom_core::time::{Instant, Span, UnixTime};
@@ -12,7 +12,7 @@ use tom_core::wire::{Frame, Frames};
 
 use super::Peer;
 use crate::link::{Link, Turn};
-use crate::{Error, Sleep};
+use crate::{Error, Page, Sleep};
 
 /// Mail that waits at the gateway comes within this time.
 const LINGER: Span = Span::from_secs(2);
@@ -20,6 +20,10 @@ const LINGER: Span = Span::from_secs(2);
 const PATIENCE: Span = Span::from_secs(20);
 const FIRST_PAUSE: Span = Span::from_secs(30);
 const LONGEST_PAUSE: Span = Span::from_secs(3_600);
+/// A device that listens asks after so much silence, and then so often before it dials again. Spec NLK-26.
+const SILENCE: Span = Span::from_secs(25);
+const ASK_AGAIN: Span = Span::from_secs(5);
+const ASKS: u8 = 3;
 
 /// The settings of an [`Uplink`].
 #[derive(Clone, Copy, Debug)]
@@ -55,10 +59,14 @@ pub struct Uplink {
     settings: UplinkSettings,
     /// While it is awake: when its patience ends.
     gives_up_at: Option<Instant>,
+    /// When it may fall asleep, or has.
     quiet_at: Instant,
     /// When it next falls asleep or wakes.
     due: Option<Instant>,
     pause: Span,
+    asks_at: Instant,
+    /// The keep-alives that have had no answer.
+    asks: u8,
 }
 
 impl Uplink {
@@ -71,9 +79,11 @@ impl Uplink {
     ) -> Option<&'p mut [u8]> {
         match self.gate.admit(turn.now, &[], packet) {
             Admit::Pass(admitted) => {
-                if let Ok(Heard::Datagram(bytes)) =
-                    self.peer.noise.handle(turn.now, turn.node.keys(), admitted)
-                {
+                let heard = self.peer.noise.handle(turn.now, turn.node.keys(), admitted);
+                let heard = heard.ok()?;
+                self.asks_at = turn.now.plus(SILENCE);
+                self.asks = 0;
+                if let Heard::Datagram(bytes) = heard {
                     return Some(bytes);
                 }
             }
@@ -83,9 +93,30 @@ impl Uplink {
         None
     }
 
+    fn keep_alive_due(&self) -> Option<Instant> {
+        (!self.settings.sleeps && self.peer.session.is_some()).then_some(self.asks_at)
+    }
+
+    /// It keeps a NAT's mapping, and shows a gateway that has restarted.
+    fn keep_alive(&mut self, turn: &mut Turn<'_, impl Storage>, buf: &mut [u8]) {
+        self.asks_at = turn.now.plus(ASK_AGAIN);
+        if self.asks < ASKS {
+            self.asks += 1;
+            self.peer.transmit(turn, buf, 0, None);
+        } else {
+            self.dial_again(turn.now);
+        }
+    }
+
+    fn dial_again(&mut self, now: Instant) {
+        self.fall_asleep(now, false);
+        self.wake(now);
+    }
+
     fn fall_asleep(&mut self, now: Instant, is_waiting: bool) {
         self.peer.noise.hang_up();
         self.gives_up_at = None;
+        self.quiet_at = now;
         self.due = is_waiting.then(|| now.plus(self.pause));
         self.pause = if is_waiting {
             self.pause.times(2).min(LONGEST_PAUSE)
@@ -116,17 +147,20 @@ impl Link for Uplink {
             quiet_at: now,
             due: Some(now),
             pause: FIRST_PAUSE,
+            asks_at: now,
+            asks: 0,
         }))
     }
 
-    fn receive(&mut self, turn: &mut Turn<'_, impl Storage>, packet: &mut [u8], (): ()) {
+    fn receive<'p>(
+        &mut self,
+        turn: &mut Turn<'_, impl Storage>,
+        packet: &'p mut [u8],
+        (): (),
+    ) -> Option<(LinkId, &'p mut [u8])> {
         let now = turn.now;
-        if self.gives_up_at.is_none() {
-            return;
-        }
-        let Some(bytes) = self.open(turn, packet) else {
-            return;
-        };
+        self.gives_up_at?;
+        let bytes = self.open(turn, packet)?;
         while self.peer.report(turn, &[]) {}
         // The node itself would keep the first time that it was told, right or wrong.
         if let Some(Ok(Frame::Hello(hello))) = Frames::new(bytes).next()
@@ -135,11 +169,14 @@ impl Link for Uplink {
             turn.node.clock(now, UnixTime::from_secs(unix.into()));
         }
         self.quiet_at = now.plus(LINGER);
-        self.peer.deliver(turn, bytes);
+        self.peer.datagram(bytes)
     }
 
-    fn advance(&mut self, turn: &mut Turn<'_, impl Storage>, _: &mut [u8]) -> bool {
+    fn advance(&mut self, turn: &mut Turn<'_, impl Storage>, buf: &mut [u8]) -> bool {
         let now = turn.now;
+        if self.keep_alive_due().is_some_and(|at| at <= now) {
+            self.keep_alive(turn, buf);
+        }
         if self.gives_up_at.is_none() && self.due.is_some_and(|at| at <= now) {
             self.wake(now);
         }
@@ -188,6 +225,10 @@ impl Link for Uplink {
         }
     }
 
+    fn has_rested(&self, now: Instant) -> bool {
+        self.gives_up_at.is_none() && now.since(self.quiet_at) >= FIRST_PAUSE
+    }
+
     fn sleep(&self, _: Instant) -> Sleep {
         let listens = self.gives_up_at.is_some();
         let sleep = Sleep {
@@ -195,6 +236,22 @@ impl Link for Uplink {
             listens,
             may_power_off: !listens,
         };
+        let sleep = sleep.at_most_until(self.keep_alive_due());
         sleep.at_most_until(self.peer.noise.deadline())
+    }
+
+    fn is_cut_off(&self) -> bool {
+        !self.settings.sleeps && self.peer.session.is_none()
+    }
+
+    /// A serial line needs no address, but nobody moves a device on one.
+    fn can_follow(&self, page: &Page) -> bool {
+        page.address.is_some() && page.second.is_none_or(|second| second.address.is_some())
+    }
+
+    fn change_gateway(&mut self, now: Instant, _: &SoftKeys, gateway: &PublicKey) {
+        self.settings.gateway = *gateway;
+        self.peer.noise.set_accept(Accept::Only(*gateway));
+        self.dial_again(now);
     }
 }

@@ -14,7 +14,7 @@ fn a_page_holds_its_options_and_replaces_only_another_page() {
         let command = ["provision", file.to_str().unwrap(), "--gateway", &gateway];
         dir.run(&[&command, options].concat()).0
     };
-    let page = || Page::parse(&std::fs::read(&file).unwrap().try_into().unwrap()).unwrap();
+    let page = || Page::read(&std::fs::read(&file).unwrap()).unwrap();
 
     assert_eq!(provision(&["--udp", "127.0.0.1:9", "--every", "60"]), 0);
     assert_eq!(page().address, "127.0.0.1:9".parse().ok());
@@ -22,7 +22,21 @@ fn a_page_holds_its_options_and_replaces_only_another_page() {
     assert_eq!(provision(&["--radio", "--region", "EU868"]), 0);
     assert_eq!(page().channel.unwrap().frequency, 868_300_000);
 
+    let second = ["--udp", "one.example:9", "--second-gateway", &gateway];
+    assert_eq!(provision(&second), 2);
+    assert_eq!(
+        provision(&[&second[..], &["--second-udp", "[::1]:8"]].concat()),
+        0
+    );
+    assert_eq!(page().host.unwrap().as_str(), "one.example");
+    assert_eq!(page().second.unwrap().host.unwrap().as_str(), "::1");
+    assert_eq!(page().second.unwrap().address.unwrap().port(), 8);
+    assert_eq!(provision(&["--udp", "127.0.0.1:9"]), 0);
+    assert_eq!(file.metadata().unwrap().len(), 128);
+
     assert_eq!(provision(&[]), 2);
+    assert_eq!(provision(&["--udp", "192.168.1:9"]), 2);
+    assert_eq!(provision(&["--udp", &format!("{}:9", "a".repeat(44))]), 2);
     assert_eq!(provision(&["--udp", "0.0.0.0:9"]), 2);
     std::fs::write(&file, "an image").unwrap();
     assert_eq!(provision(&["--udp", "127.0.0.1:9"]), 2);

@@ -4,8 +4,8 @@ use crate::bounded::Idx;
 use crate::context::Step;
 use crate::crypto::{self, Suite};
 use crate::delivery::{self, Found, Settled};
-use crate::dispatch::World;
 use crate::dispatch::door::{Hybrid, Prekeys};
+use crate::dispatch::{World, flow};
 use crate::egress::LinkRef;
 use crate::error::DropReason;
 use crate::flow::SendQueue;
@@ -16,7 +16,7 @@ use crate::open::ring::Via;
 use crate::session::{SealRequest, Sealed, Sealing};
 use crate::time::{Instant, Span};
 use crate::wire::open::{CustodyFrame, CustodyFrameType};
-use crate::wire::{Acks, MessageId, Proof};
+use crate::wire::{Acks, Handle, MessageId, Proof, Reference};
 
 /// How often a queue that moves is checked for a stall.
 const LOOK_AGAIN: Span = Span::from_secs(1);
@@ -34,6 +34,13 @@ fn awaits_slow_hop<K: Keys, C: Suite>(world: &mut World<'_, K, C>, idx: Idx) -> 
     }
     let is_on_slow_hop = world.awaits_spare_link(idx) || world.time_left_on_slow_hop(idx).is_some();
     is_on_slow_hop && !is_hurried(world, idx)
+}
+
+/// Holders would hand a small device its messages in any order. Spec DEV-3.
+fn is_behind_leader<K, C>(world: &mut World<'_, K, C>, idx: Idx) -> bool {
+    let to = world.delivery.outbox.get(idx).map(delivery::Message::lane);
+    let queue = to.and_then(|to| flow::queue(world, to));
+    queue.is_some_and(|queue| queue.is_behind_leader(idx)) && !is_hurried(world, idx)
 }
 
 /// Whether the recipient of a message is taking its queue. Spec FLW-15.
@@ -96,6 +103,7 @@ impl<'a, K: Keys, C: Suite> custody::Host<'a> for World<'a, K, C> {
             }) {
                 Due::Done => None,
                 Due::At(at) => Some(at),
+                Due::Now if is_behind_leader(self, idx) => Some(now.plus(LATER)),
                 Due::Now if is_moving(self, idx) => Some(now.plus(LOOK_AGAIN)),
                 Due::Now if awaits_slow_hop(self, idx) => Some(now.plus(LATER)),
                 Due::Now if self.must_leave_room(idx) => Some(now.plus(LATER)),
@@ -121,8 +129,12 @@ impl<'a, K: Keys, C: Suite> custody::Host<'a> for World<'a, K, C> {
     }
 
     #[cfg(not(target_family = "wasm"))]
-    fn gateway_of(&mut self, dst: crate::wire::Handle, turn: u32) -> Option<LinkRef> {
+    fn gateway_of(&mut self, dst: Handle, turn: u32) -> Option<LinkRef> {
         self.mail_to_guest(dst, turn)
+    }
+
+    fn on_recall_round(&mut self, id: MessageId, dst: Handle, deposited: Reference) {
+        self.withdraw_from_mailbox(id, dst, Some(deposited), None);
     }
 
     fn remember_own(&mut self, id: MessageId, Proof { reference, secret }: Proof) -> bool {

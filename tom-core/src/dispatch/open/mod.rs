@@ -15,6 +15,7 @@ mod presence;
 mod ring;
 mod slow;
 mod traversal;
+mod withdraw;
 
 use crate::context::{Context, Step};
 use crate::crypto::{Suite, Tom1};
@@ -53,12 +54,16 @@ impl<K: Keys, C: Suite> Door for World<'_, K, C> {
             return Err(Refusal::Misuse(Misuse::UnknownId).into());
         };
         // The caller need know only the first half of the id.
-        let whole_id = self.delivery.outbox.get(idx).map(|message| message.id);
-        if let Some((mut custody, id)) = self.open.custody().zip(whole_id) {
+        let message = self.delivery.outbox.get(idx);
+        let recalled = message.map(|it| (it.id, it.contact.handle, it.link()));
+        if let Some((mut custody, (id, ..))) = self.open.custody().zip(recalled) {
             let void = |reference| self.delivery.forget_proof(reference);
             custody.recall(&mut self.cx, id, void);
         }
         self.delivery.expire(&mut self.cx, &mut self.session, idx);
+        if let Some((id, dst, last_link @ Some(_))) = recalled {
+            self.withdraw_from_mailbox(id, dst, None, last_link);
+        }
         Ok(None)
     }
 

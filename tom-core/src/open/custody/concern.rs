@@ -35,6 +35,8 @@ pub(crate) trait Host<'a>: ring::Host<'a> + Lend<'a, Store> {
     fn gateway_of(&mut self, _dst: Handle, _turn: u32) -> Option<LinkRef> {
         None
     }
+    /// A round of a recall has run for this deposited envelope. Spec DEV-8.
+    fn on_recall_round(&mut self, id: MessageId, dst: Handle, deposited: crate::wire::Reference);
     /// A deposited envelope was read back, and can prove its message. False: the message is settled.
     fn remember_own(&mut self, id: MessageId, proof: Proof) -> bool;
 }

@@ -261,14 +261,14 @@ impl Custody<'_> {
         cx: &mut Context<'_>,
         routing: &routing::Router<'_>,
         ring: &mut ring::Ring<'_>,
-        first: Idx,
+        dst: Handle,
+        due: &[Idx],
     ) -> Option<()> {
-        let dst = self.withdrawn.get(first)?.dst;
         let mut asked = Self::holders_for(cx, ring, dst, true, core::iter::empty());
         let holders = asked.clone();
         let mut frame = [0; 8 + 8 * MAX_CHECKED];
         let mut check = CheckWriter::start(&mut frame, ring.draw_nonce()).ok()?;
-        for idx in self.due_recalls(cx.now, first) {
+        for &idx in due {
             let recalled = self.withdrawn.get_mut(idx)?;
             let is_way = |holder: &Handle| !holder.is_none() || holders.contains(holder);
             recalled.unconfirmed.retain(is_way);
@@ -324,10 +324,15 @@ pub(super) fn turn<'a>(host: &mut impl Host<'a>, idx: Idx) -> Option<()> {
         custody.store_recall(cx, idx);
     } else {
         custody.state.recalls_from = cx.now.plus(PACE);
-        custody.run_recall_round(cx, routing, &mut ring, idx);
+        let due = custody.due_recalls(cx.now, idx);
+        custody.run_recall_round(cx, routing, &mut ring, dst, &due);
         // Spec BRG-7.
         if ring.peers.is_among_old_nodes() {
             host.look_up_among_old_nodes(place_of(dst, expiry), 0);
+        }
+        for idx in due {
+            let Withdrawn { id, proof, .. } = *host.custody()?.0.withdrawn.get(idx)?;
+            host.on_recall_round(id, dst, proof.reference);
         }
     }
     Some(())

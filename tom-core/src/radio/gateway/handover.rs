@@ -81,6 +81,11 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize> Gateway<N, BYTES, 
         )
     }
 
+    #[cfg(feature = "open")]
+    pub(in crate::radio) fn forget_mail(&mut self, reference: Reference) {
+        self.mailbox.remove(reference);
+    }
+
     /// A new routed item shows that its origin is awake. Spec SLP-8.
     pub(in crate::radio) fn hear_guests(
         &mut self,

@@ -149,6 +149,10 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize> Stay<N, BYTES, GUE
         });
     }
 
+    pub(super) const fn lacks_proof(&self) -> bool {
+        self.unproven > 0
+    }
+
     /// How long after its last copy the node's retry is ignored. Spec RAD-30, SLP-14.
     pub(super) fn retry_pause(&self, air: &Air) -> Span {
         let failures = if air.settings.sleeps {

@@ -20,6 +20,7 @@ mod roles;
 mod slow;
 #[cfg(test)]
 mod tests;
+mod withdraw;
 
 pub use beat::{
     BEAT_HEAD_LEN, Beat, BeatHead, BeatWriter, MAX_ADDRESSES, MAX_BEAT, MAX_NAME, MAX_RELAYS,
@@ -50,3 +51,4 @@ pub use roles::{
     Claim, MAX_CLAIMS, MAX_ROLE_FRAME, Order, Presence, RoleFrame, RoleFrameType, Vitals,
 };
 pub(crate) use slow::Slow;
+pub(crate) use withdraw::Withdraw;

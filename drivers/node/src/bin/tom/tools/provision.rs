@@ -1,13 +1,12 @@
-//! `tom provision`: writes the page that makes one firmware image serve a fleet. Spec: sleep, "The page".
+//! `tom provision`: writes the page that makes one firmware image serve a fleet. Spec: devices, "The page".
 
-use std::io::Read;
-use std::net::SocketAddrV4;
+use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4};
 use std::path::{Path, PathBuf};
 
 use anyhow::Context;
 use clap::{ArgGroup, Args, value_parser};
 use serde_json::json;
-use tom_device::{Channel, Page};
+use tom_device::{Channel, Host, Page, SecondGateway};
 
 use crate::shared::options::headings;
 use crate::shared::output::say;
@@ -29,9 +28,15 @@ pub(crate) struct ProvisionArgs {
     /// The time between two readings
     #[arg(long, value_name = "SECONDS", default_value_t = 3_600, value_parser = value_parser!(u32).range(1..=86_400))]
     every: u32,
-    /// Sensors reach the gateway at this IPv4 address
-    #[arg(long, value_name = "IP:PORT", value_parser = reachable)]
-    udp: Option<SocketAddrV4>,
+    /// Sensors reach the gateway there. Their firmware has to resolve a name or an IPv6 address
+    #[arg(long, value_name = "HOST:PORT", value_parser = reachable)]
+    udp: Option<Place>,
+    /// The gateway to which a device turns when the first one fails
+    #[arg(long, value_name = "WHO")]
+    second_gateway: Option<String>,
+    /// Where sensors reach that one
+    #[arg(long, value_name = "HOST:PORT", value_parser = reachable, requires_all = ["udp", "second_gateway"])]
+    second_udp: Option<Place>,
     /// Sensors reach the gateway over LoRa. Give the same options as to its `tom node --radio`
     #[arg(long, help_heading = headings::RADIO)]
     radio: bool,
@@ -39,10 +44,54 @@ pub(crate) struct ProvisionArgs {
     channel: ChannelArgs,
 }
 
-fn reachable(text: &str) -> Result<SocketAddrV4, &'static str> {
-    let address = text.parse::<SocketAddrV4>().ok();
-    let address = address.filter(|address| address.port() != 0 && !address.ip().is_unspecified());
-    address.ok_or("write an address that sensors can dial, such as 192.168.1.1:4433")
+/// With a host, only the address's port counts.
+#[derive(Clone, Copy, Debug)]
+struct Place {
+    address: SocketAddrV4,
+    host: Option<Host>,
+}
+
+fn reachable(text: &str) -> Result<Place, &'static str> {
+    const FORM: &str = "write an address that sensors can dial, such as 192.168.1.1:4433 or gateway.example.org:4433";
+    let (name, port) = match text.parse::<SocketAddr>() {
+        Ok(address) if address.port() == 0 || address.ip().is_unspecified() => return Err(FORM),
+        Ok(SocketAddr::V4(address)) => {
+            return Ok(Place {
+                address,
+                host: None,
+            });
+        }
+        Ok(address) => (address.ip().to_string(), address.port()),
+        Err(_) => {
+            let (name, port) = text.split_once(':').ok_or(FORM)?;
+            let port = port.parse().ok().filter(|port| *port != 0);
+            // Digits alone are a mistyped address.
+            let is_name = name.contains(|it: char| it.is_ascii_alphabetic());
+            (name.to_owned(), port.filter(|_| is_name).ok_or(FORM)?)
+        }
+    };
+    let host =
+        Host::new(&name).ok_or("a host name has at most 43 letters, digits, dots and hyphens")?;
+    Ok(Place {
+        address: SocketAddrV4::new(Ipv4Addr::UNSPECIFIED, port),
+        host: Some(host),
+    })
+}
+
+fn second_gateway(common: &Common, args: &ProvisionArgs) -> anyhow::Result<Option<SecondGateway>> {
+    let Some(who) = &args.second_gateway else {
+        return Ok(None);
+    };
+    if args.udp.is_some() && args.second_udp.is_none() {
+        return Err(WrongInput(
+            "say with --second-udp where sensors reach the second gateway".into(),
+        )
+        .into());
+    }
+    let mut second = SecondGateway::new(who::entitled(common, who, "the second gateway")?.address);
+    second.address = args.second_udp.map(|place| place.address);
+    second.host = args.second_udp.and_then(|place| place.host);
+    Ok(Some(second))
 }
 
 pub(crate) fn run(common: &Common, args: &ProvisionArgs) -> anyhow::Result<u8> {
@@ -53,7 +102,9 @@ pub(crate) fn run(common: &Common, args: &ProvisionArgs) -> anyhow::Result<u8> {
     };
     let mut page = Page::new(recipient, gateway);
     page.interval = args.every;
-    page.address = args.udp;
+    page.address = args.udp.map(|place| place.address);
+    page.host = args.udp.and_then(|place| place.host);
+    page.second = second_gateway(common, args)?;
     if args.radio {
         args.channel.check()?;
         if let Some(text) = args.channel.assumption() {
@@ -66,9 +117,11 @@ pub(crate) fn run(common: &Common, args: &ProvisionArgs) -> anyhow::Result<u8> {
     if holds_something_else(&args.file) {
         return Err(WrongInput(format!("{file} exists, and is no page; name another file")).into());
     }
-    std::fs::write(&args.file, page.to_bytes()).with_context(|| format!("cannot write {file}"))?;
-    let json = json!({ "file": file.to_string(), "bytes": Page::LEN });
-    let text = format!("wrote {} bytes to {file}", Page::LEN);
+    let mut room = [0; Page::LONG_LEN];
+    let bytes = page.write(&mut room);
+    std::fs::write(&args.file, bytes).with_context(|| format!("cannot write {file}"))?;
+    let json = json!({ "file": file.to_string(), "bytes": bytes.len() });
+    let text = format!("wrote {} bytes to {file}", bytes.len());
     common.report(json, text);
     Ok(DONE)
 }
@@ -76,7 +129,9 @@ pub(crate) fn run(common: &Common, args: &ProvisionArgs) -> anyhow::Result<u8> {
 /// Somebody may name the firmware's image, in the belief that the page is added to it.
 fn holds_something_else(path: &Path) -> bool {
     let len = path.metadata().map_or(0, |metadata| metadata.len());
-    let mut bytes = [0; Page::LEN];
-    let mut read = || std::fs::File::open(path)?.read_exact(&mut bytes);
-    len > 0 && (len != Page::LEN as u64 || read().is_err() || Page::parse(&bytes).is_none())
+    let has_page_len = [Page::LEN, Page::LONG_LEN]
+        .map(|it| it as u64)
+        .contains(&len);
+    let is_page = || std::fs::read(path).is_ok_and(|bytes| Page::read(&bytes).is_some());
+    len > 0 && !(has_page_len && is_page())
 }

@@ -1,0 +1,228 @@
+//! The owner moves a device with a new page, and a device turns to its second gateway. Spec: devices, "Moving".
+
+use tom_core::api::{Incoming, MessageState, Outgoing};
+use tom_core::storage::Storage;
+use tom_core::time::{Instant, Span};
+use tom_core::wire::MessageId;
+
+use crate::{Device, Link, Page, Records, Sleep};
+
+/// A new page is tried for so many of the link's patiences, which suffices for both of its gateways.
+const TRIAL: u64 = 4;
+/// The proof of the command leaves within this part of a patience.
+const FAREWELL: u64 = 10;
+const LONGEST_STAY: Span = Span::from_secs(3_600);
+
+/// What [`Pages::review`] has done.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Change {
+    /// Send packets to the gateway of [`Pages::current`] from now on.
+    Moved,
+    /// A proof has come with the current page. Store it, for the next start.
+    Kept,
+    /// No proof has come with the new page. Send packets to the gateway of the current one again.
+    Reverted,
+    /// The owner has sent a page that is damaged, or that this link cannot follow. Nothing has changed.
+    Refused,
+}
+
+/// A page from the owner that is not followed yet.
+#[derive(Clone, Copy, Debug)]
+struct Offer {
+    /// `None`: it is damaged.
+    page: Option<Page>,
+    due: Option<Instant>,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Trial {
+    earlier: Page,
+    ends: Instant,
+    probe: Option<MessageId>,
+}
+
+/// The page that a device follows, and a new one while that is on trial. Only the firmware stores a page, and only one
+/// that has worked. So a power cut during a trial brings the earlier page back.
+#[derive(Debug)]
+pub struct Pages {
+    current: Page,
+    offer: Option<Offer>,
+    trial: Option<Trial>,
+    /// Since when the device has waited for its gateway without a proof.
+    waits_since: Option<Instant>,
+    /// Since the last proof.
+    failovers: u8,
+    proofs: u64,
+}
+
+impl Pages {
+    /// `page` is the one with which the device has started.
+    #[must_use]
+    pub const fn new(page: Page) -> Self {
+        Self {
+            current: page,
+            offer: None,
+            trial: None,
+            waits_since: None,
+            failovers: 0,
+            proofs: 0,
+        }
+    }
+
+    /// The page to follow. Its first gateway is the one in use.
+    #[must_use]
+    pub const fn current(&self) -> &Page {
+        &self.current
+    }
+
+    /// Give it each message that arrives. Returns whether that was a page from the owner, and so no other command.
+    pub fn offer(&mut self, message: &Incoming<'_>) -> bool {
+        self.offer_bytes(message.from.as_bytes(), message.payload)
+    }
+
+    #[doc(hidden)]
+    pub fn offer_bytes(&mut self, from: &[u8; 32], payload: &[u8]) -> bool {
+        if from != self.current.recipient.as_bytes() || !Page::is_meant(payload) {
+            return false;
+        }
+        let page = Page::read(payload);
+        self.offer = Some(Offer { page, due: None });
+        true
+    }
+
+    /// Call it after each [`Device::run`], with what that has returned. Follow the change, if there is one, and then
+    /// the sleep that this returns.
+    pub fn review<T: Storage, L: Link, R: Records>(
+        &mut self,
+        device: &mut Device<'_, T, L, R>,
+        now: Instant,
+        mut sleep: Sleep,
+    ) -> (Sleep, Option<Change>) {
+        let change = match self.trial {
+            Some(_) => self.judge_trial(device, now),
+            None => self.take_offer(device, now),
+        };
+        let change = change.or_else(|| self.watch_gateway(device, now));
+        let has_new_probe = change.is_none() && self.send_probe(device, now).is_some();
+        let move_due = match self.trial {
+            _ if change.is_some() || has_new_probe => Some(now),
+            Some(trial) => Some(trial.ends),
+            None => self.offer.and_then(|offer| offer.due),
+        };
+        let failover_due = self.failover_due(device.link.patience());
+        let may_try_second = failover_due.is_some() && self.failovers == 0;
+        sleep.may_power_off &= move_due.is_none() && !may_try_second;
+        (
+            sleep.at_most_until(move_due).at_most_until(failover_due),
+            change,
+        )
+    }
+
+    /// Spec DEV-13.
+    fn take_offer<T: Storage, L: Link, R: Records>(
+        &mut self,
+        device: &mut Device<'_, T, L, R>,
+        now: Instant,
+    ) -> Option<Change> {
+        let offer = self.offer.as_mut()?;
+        let Some(page) = offer.page.filter(|page| device.can_follow(page)) else {
+            self.offer = None;
+            return Some(Change::Refused);
+        };
+        let patience = device.link.patience();
+        let farewell = Span::from_millis(patience.as_millis() / FAREWELL);
+        if now < *offer.due.get_or_insert(now.plus(farewell)) {
+            return None;
+        }
+        self.offer = None;
+        self.trial = Some(Trial {
+            earlier: self.current,
+            ends: now.plus(patience.times(TRIAL)),
+            probe: None,
+        });
+        self.failovers = 0;
+        self.follow(device, now, &page);
+        Some(Change::Moved)
+    }
+
+    /// Only the new recipient can prove it, and only through the new gateway. Spec DEV-13.
+    fn send_probe<T: Storage, L: Link, R: Records>(
+        &mut self,
+        device: &mut Device<'_, T, L, R>,
+        now: Instant,
+    ) -> Option<MessageId> {
+        let trial = self.trial.as_mut().filter(|trial| trial.probe.is_none())?;
+        let lifetime = Some(trial.ends.since(now));
+        let message = Outgoing::new(self.current.recipient, &[]).lifetime(lifetime);
+        trial.probe = device.accept(now, message).ok();
+        trial.probe
+    }
+
+    /// Spec DEV-14.
+    fn judge_trial<T: Storage, L: Link, R: Records>(
+        &mut self,
+        device: &mut Device<'_, T, L, R>,
+        now: Instant,
+    ) -> Option<Change> {
+        let is_proven = self.trial?.probe.is_some_and(|id| is_proven(device, id));
+        let trial = self.trial.take_if(|trial| is_proven || trial.ends <= now)?;
+        self.failovers = 0;
+        if is_proven {
+            return Some(Change::Kept);
+        }
+        self.follow(device, now, &trial.earlier);
+        Some(Change::Reverted)
+    }
+
+    /// Spec DEV-15.
+    fn watch_gateway<T: Storage, L: Link, R: Records>(
+        &mut self,
+        device: &mut Device<'_, T, L, R>,
+        now: Instant,
+    ) -> Option<Change> {
+        let proofs = device.node.stats().delivered;
+        if core::mem::replace(&mut self.proofs, proofs) != proofs {
+            self.waits_since = None;
+            let has_failed_over = core::mem::take(&mut self.failovers) % 2 == 1;
+            if has_failed_over && self.trial.is_none() {
+                return Some(Change::Kept);
+            }
+        }
+        let waits = device.waits_for_gateway(now);
+        self.waits_since = waits.then(|| self.waits_since.unwrap_or(now));
+        self.failover_due(device.link.patience())
+            .filter(|due| *due <= now)?;
+        // The count keeps its parity, which says whether the gateways have changed places.
+        self.failovers = self.failovers.checked_add(1).unwrap_or(u8::MAX - 1);
+        let swapped = self.current.with_gateways_swapped();
+        self.follow(device, now, &swapped);
+        Some(Change::Moved)
+    }
+
+    /// Both gateways get as long, and twice as long in the next round.
+    fn failover_due(&self, patience: Span) -> Option<Instant> {
+        let since = self.waits_since.filter(|_| self.current.second.is_some())?;
+        let rounds = (self.failovers / 2).min(16);
+        Some(since.plus(patience.times(1 << rounds).min(LONGEST_STAY.max(patience))))
+    }
+
+    fn follow<T: Storage, L: Link, R: Records>(
+        &mut self,
+        device: &mut Device<'_, T, L, R>,
+        now: Instant,
+        page: &Page,
+    ) {
+        self.current = *page;
+        self.waits_since = None;
+        device.follow(now, page);
+    }
+}
+
+fn is_proven<T: Storage, L: Link, R: Records>(
+    device: &mut Device<'_, T, L, R>,
+    id: MessageId,
+) -> bool {
+    let path = device.node.message_path(id);
+    path.is_some_and(|path| matches!(path.state, MessageState::Delivered | MessageState::Read))
+}

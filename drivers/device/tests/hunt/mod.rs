@@ -1,0 +1,19 @@
+//! The hunt for devices: the real [`Device`](tom_device::Device) beside default engines, in stories drawn from seeds.
+//! `TOM_DEVICE_SEEDS=FIRST..LAST` chooses them, and `--nocapture` tells each story.
+
+mod computer;
+mod firmware;
+mod story;
+mod world;
+
+use story::Story;
+
+#[test]
+fn devices_keep_their_promises_in_each_story() {
+    let seeds = std::env::var("TOM_DEVICE_SEEDS").unwrap_or_else(|_| "1..40".into());
+    let (first, last) = seeds.split_once("..").unwrap_or((&seeds, &seeds));
+    let seeds = first.parse().unwrap()..=last.parse().unwrap();
+    let fails = |seed: &u64| std::panic::catch_unwind(|| Story::tell(*seed)).is_err();
+    let failed: Vec<_> = seeds.filter(fails).collect();
+    assert!(failed.is_empty(), "these seeds fail: {failed:?}");
+}

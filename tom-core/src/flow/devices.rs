@@ -1,0 +1,85 @@
+//! A small device cannot hold messages back, so its sender keeps them in order. Spec: devices, "Commands".
+
+use super::position::Stage;
+use super::queue::SendQueue;
+use crate::bounded::Idx;
+use crate::config::Settings;
+use crate::context::Context;
+use crate::session::{ContactRef, Contacts};
+use crate::wire::{MaxEnvelope, Terms, Window};
+
+/// What the terms of its latest session say of a peer. Spec DEV-1.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Size {
+    #[default]
+    Unknown,
+    Small,
+    Large,
+}
+
+#[inline(always)]
+pub(crate) fn note_terms(
+    config: &Settings,
+    contacts: &mut Contacts<'_>,
+    at: ContactRef,
+    terms: Terms,
+) {
+    if config.serves_devices()
+        && let Some(flow) = contacts.get_mut(at).and_then(|it| it.flow.get_mut())
+    {
+        let is_small = terms.window == Window::Narrow && terms.max_envelope == MaxEnvelope::B1200;
+        flow.outgoing.size = if is_small { Size::Small } else { Size::Large };
+    }
+}
+
+#[cfg(feature = "heap")]
+pub(crate) fn size_of_peer(contacts: &Contacts<'_>, at: ContactRef) -> Size {
+    let flow = contacts.get(at).and_then(|contact| contact.flow.get());
+    flow.map_or(Size::Unknown, |flow| flow.outgoing.size)
+}
+
+impl SendQueue<'_, '_> {
+    pub(crate) fn is_for_small_device(&self) -> bool {
+        self.state.size == Size::Small
+    }
+
+    /// The oldest message to which the window applies.
+    pub(crate) fn leader(&self) -> Option<Idx> {
+        let mut idx = self.state.first;
+        loop {
+            let (_, position) = self.entry(idx)?;
+            if position.stage != Stage::Exempt {
+                return Some(idx);
+            }
+            idx = position.after;
+        }
+    }
+
+    /// Spec DEV-2.
+    #[cold]
+    pub(super) fn has_none_under_way(&self) -> bool {
+        let leader = self.leader().and_then(|idx| self.entry(idx));
+        leader.is_none_or(|(_, position)| position.stage == Stage::Waiting)
+    }
+
+    /// Whether a message has to wait for the proof of an earlier one. Spec DEV-2.
+    #[cfg(feature = "open")]
+    pub(crate) fn is_behind_leader(&self, idx: Idx) -> bool {
+        let waits = |(_, position): (_, super::Position)| position.stage == Stage::Waiting;
+        self.is_for_small_device()
+            && self.entry(idx).is_some_and(waits)
+            && self.leader() != Some(idx)
+    }
+
+    /// Lets the others pass the messages that a device would refuse by now. Spec DEV-2.
+    #[inline]
+    pub(crate) fn pass_expired(&mut self, cx: &Context<'_>) {
+        while self.is_for_small_device()
+            && let Some(idx) = self.leader()
+            && let Some(((message, _), unix)) = self.entry(idx).zip(cx.unix())
+            && cx.is_over(unix, message.expiry, false)
+        {
+            self.exempt(cx.now, idx);
+        }
+    }
+}
