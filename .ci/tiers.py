@@ -71,7 +71,7 @@ def browser_jobs() -> list[Job]:
 
 
 def waiting_jobs() -> list[Job]:
-    found = [waiting(step) for step in ("examples", "recording", "api", "wheel", "nat_smoke")]
+    found = [waiting(step) for step in ("examples", "recording", "api", "wheel", "nat_smoke", "bridge")]
     # In the main queue it would run last, and leave a core idle.
     found.append(waiting("conformance released"))
     found += [waiting(step, "javascript_build") for step in ("matrix", "doors")]

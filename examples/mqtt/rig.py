@@ -1,0 +1,146 @@
+"""For the tests: a broker, nodes and the bridge, on loopback in a temporary folder."""
+
+import getpass
+import json
+import os
+import socket
+import subprocess
+import sys
+import tempfile
+import time
+from collections.abc import Callable
+from contextlib import closing
+from pathlib import Path
+from typing import Any, TypeVar
+
+from node import Node
+
+PATIENCE_S = 60
+BRIDGE = Path(__file__).with_name("bridge.py")
+T = TypeVar("T")
+
+
+def wait_for(what: str, condition: Callable[[], T]) -> T:
+    end = time.monotonic() + PATIENCE_S
+    while not (result := condition()):
+        if time.monotonic() > end:
+            raise TimeoutError(f"waited in vain for {what}")
+        time.sleep(0.05)
+    return result
+
+
+def free_port() -> int:
+    with socket.create_server(("127.0.0.1", 0)) as server:
+        return int(server.getsockname()[1])
+
+
+class Rig:
+    def __init__(self) -> None:
+        self.tom = str(Path(os.environ["TOM"]).resolve())
+        self.temporary = tempfile.TemporaryDirectory()
+        self.folder = Path(self.temporary.name)
+        self.processes: dict[str, subprocess.Popen[bytes]] = {}
+        self.port = free_port()
+        self.listen = "127.0.0.1:0"
+        self.gateway = ""
+
+    def close(self) -> None:
+        for name in list(self.processes):
+            self.kill(name)
+        self.temporary.cleanup()
+
+    def start(self, name: str, *words: str, **variables: str) -> None:
+        with (self.folder / f"{name}.log").open("wb") as log:
+            self.processes[name] = subprocess.Popen(
+                words,
+                cwd=self.folder,
+                env=os.environ | variables,
+                stdin=subprocess.DEVNULL,
+                stdout=log,
+                stderr=log,
+            )
+
+    def kill(self, name: str) -> None:
+        process = self.processes.pop(name)
+        process.kill()
+        process.wait()
+
+    def lines(self, name: str, part: str = "") -> list[str]:
+        text = (self.folder / f"{name}.log").read_text(errors="replace")
+        return [line for line in text.split("\n")[:-1] if part in line]
+
+    def await_line(self, name: str, part: str) -> str:
+        return wait_for(f"{part!r} from {name}", lambda: self.lines(name, part))[0]
+
+    def logs(self) -> str:
+        names = sorted(path.stem for path in self.folder.glob("*.log"))
+        tails = [(name, self.lines(name)[-15:]) for name in names]
+        return "\n".join(f"{name}: {it[:300]}" for name, tail in tails for it in tail)
+
+    def ask(self, node_name: str, **request: Any) -> Any:
+        with closing(Node(self.folder / node_name)) as node:
+            return node.ask(**request)
+
+    def start_node(self, name: str, *options: str) -> Any:
+        words = [self.tom, "--data", name, "--json", "node", "--no-lan", *options]
+        self.start(name, *words)
+        return json.loads(self.await_line(name, '{"ready"'))["ready"]
+
+    def start_gateway(self) -> None:
+        ready = self.start_node("gateway", "--listen", self.listen)
+        self.gateway = ready["address"]
+        self.listen = ready["listen"]
+
+    def start_sensor(self, name: str) -> str:
+        """A node stands for it. The log `NAME-got` has its commands."""
+        peer = f"{self.gateway}@{self.listen}"
+        ready = self.start_node(name, "--listen", "127.0.0.1:0", "--peer", peer)
+        self.start(f"{name}-got", self.tom, "--data", name, "listen")
+        return str(ready["address"])
+
+    def address_of(self, name: str) -> str:
+        words = [self.tom, "--data", name, "id"]
+        return subprocess.check_output(words, cwd=self.folder, text=True).strip()
+
+    def report(self, sensor: str, reading: bytes) -> None:
+        self.ask(sensor, do="submit", to=self.gateway, hex=reading.hex())
+
+    def start_broker(self, *settings: str) -> None:
+        lines = [f"user {getpass.getuser()}", "allow_anonymous true"]
+        lines += ["set_tcp_nodelay true", f"listener {self.port} 127.0.0.1", *settings]
+        (self.folder / "broker.conf").write_text("\n".join(lines) + "\n")
+        self.start("broker", "mosquitto", "-c", "broker.conf")
+        self.await_line("broker", " running")
+
+    def client(self) -> list[str]:
+        return ["-h", "127.0.0.1", "-p", str(self.port), "-V", "5", "-q", "1"]
+
+    def publish(self, topic: str, text: str, *options: str) -> None:
+        words = ["mosquitto_pub", *self.client(), "-t", topic, "-m", text, *options]
+        subprocess.run(words, check=True)
+
+    def watch(self) -> None:
+        """Each line of the log `watcher` has a topic, a payload and its labels."""
+        words = ["mosquitto_sub", *self.client(), "-t", "#", "-F", "%t\t%p\t%P"]
+        self.start("watcher", *words)
+
+        def is_watching() -> list[str]:
+            self.publish("homeassistant/probe", "probe")
+            return self.published("homeassistant/probe")
+
+        wait_for("the watcher", is_watching)
+
+    def published(self, topic: str) -> list[str]:
+        return [line.split("\t")[1] for line in self.lines("watcher", f"{topic}\t")]
+
+    def await_published(self, topic: str, part: str = "") -> str:
+        def found() -> list[str]:
+            return [it for it in self.published(topic) if part in it]
+
+        return wait_for(f"{part!r} in {topic}", found)[-1]
+
+    def start_bridge(self, sensors: str, *options: str, **variables: str) -> None:
+        (self.folder / "sensors.txt").write_text(sensors, encoding="utf-8")
+        words = [sys.executable, "-B", str(BRIDGE), "gateway", "sensors.txt"]
+        words += ["--broker", "127.0.0.1", "--port", str(self.port), *options]
+        self.start("bridge", *words, **variables)
