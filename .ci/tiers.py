@@ -117,7 +117,7 @@ def release_tier() -> list[Job]:
     background += " spin verifpal constant_time"
     return [
         *other_compat_jobs(),
-        *jobs(f"{first} cluster readme crates dist", after="other_compat"),
+        *jobs(f"{first} home_assistant cluster readme crates dist", after="other_compat"),
         *jobs(background, Queue.BACKGROUND, after="other_compat"),
         # These need what was built in the background, or an idle machine.
         *jobs("systems routers data_sets ignored timed web throughput load", after=background),
