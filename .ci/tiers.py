@@ -71,7 +71,7 @@ def browser_jobs() -> list[Job]:
 
 
 def waiting_jobs() -> list[Job]:
-    found = [waiting(step) for step in ("examples", "recording", "api", "wheel", "nat_smoke")]
+    found = [waiting(step) for step in ("examples", "recording", "api", "wheel", "nat_smoke", "bridge")]
     # In the main queue it would run last, and leave a core idle.
     found.append(waiting("conformance released"))
     found += [waiting(step, "javascript_build") for step in ("matrix", "doors")]
@@ -118,7 +118,7 @@ def release_tier() -> list[Job]:
     background += " spin verifpal constant_time"
     return [
         *other_compat_jobs(),
-        *jobs(f"{first} cluster readme crates dist", after="other_compat"),
+        *jobs(f"{first} home_assistant cluster readme crates dist", after="other_compat"),
         *jobs(background, Queue.BACKGROUND, after="other_compat"),
         # These need what was built in the background, or an idle machine.
         *jobs("systems routers data_sets ignored timed web throughput load", after=background),
