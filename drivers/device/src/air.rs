@@ -157,6 +157,11 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize> Link for Mesh<N, B
         self.round_trip().times(PATIENCE)
     }
 
+    /// Another gateway may pass its readings on, but keeps no commands for it.
+    fn is_cut_off(&self) -> bool {
+        self.is_stranger()
+    }
+
     /// The frequency and the power are the firmware's to change. The mesh's times follow from the rest.
     fn can_follow(&self, page: &Page) -> bool {
         let own = self.settings();

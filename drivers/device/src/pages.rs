@@ -54,6 +54,8 @@ pub struct Pages {
     /// Since the last proof.
     failovers: u8,
     proofs: u64,
+    /// The owner has yet to learn that the device is back, or is somewhere else.
+    owes_greeting: bool,
 }
 
 impl Pages {
@@ -67,6 +69,7 @@ impl Pages {
             waits_since: None,
             failovers: 0,
             proofs: 0,
+            owes_greeting: false,
         }
     }
 
@@ -104,7 +107,8 @@ impl Pages {
             None => self.take_offer(device, now),
         };
         let change = change.or_else(|| self.watch_gateway(device, now));
-        let has_new_probe = change.is_none() && self.send_probe(device, now).is_some();
+        let has_new_probe =
+            change.is_none() && (self.send_probe(device, now).is_some() || self.greet(device, now));
         let move_due = match self.trial {
             _ if change.is_some() || has_new_probe => Some(now),
             Some(trial) => Some(trial.ends),
@@ -157,6 +161,22 @@ impl Pages {
         let message = Outgoing::new(self.current.recipient, &[]).lifetime(lifetime);
         trial.probe = device.accept(now, message).ok();
         trial.probe
+    }
+
+    /// Any message brings the owner's commands, so an empty one is needed only if there is no other. Spec DEV-16.
+    fn greet<T: Storage, L: Link, R: Records>(
+        &mut self,
+        device: &mut Device<'_, T, L, R>,
+        now: Instant,
+    ) -> bool {
+        self.owes_greeting |= device.link.is_cut_off();
+        if device.link.is_cut_off() || device.time(now).is_none() {
+            return false;
+        }
+        let message = Outgoing::new(self.current.recipient, &[]).lifetime(Some(LONGEST_STAY));
+        core::mem::take(&mut self.owes_greeting)
+            && !device.node.has_unsettled()
+            && device.accept(now, message).is_ok()
     }
 
     /// Spec DEV-14.
@@ -215,6 +235,7 @@ impl Pages {
     ) {
         self.current = *page;
         self.waits_since = None;
+        self.owes_greeting = true;
         device.follow(now, page);
     }
 }

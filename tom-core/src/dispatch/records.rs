@@ -63,7 +63,14 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             contact.renew = true;
         }
         let terms = restored.session.peer;
-        crate::flow::note_terms(self.cx.config, &mut self.session.contacts, contact, terms);
+        let is_initiator = restored.session.handshake.is_initiator();
+        crate::flow::note_terms(
+            self.cx.config,
+            &mut self.session.contacts,
+            contact,
+            terms,
+            is_initiator,
+        );
         if !self
             .session
             .restore_session(contact, restored.session, version)

@@ -17,18 +17,21 @@ pub(crate) enum Size {
     Large,
 }
 
+/// `has_begun_it`: this node is the initiator of the session.
 #[inline(always)]
 pub(crate) fn note_terms(
     config: &Settings,
     contacts: &mut Contacts<'_>,
     at: ContactRef,
     terms: Terms,
+    has_begun_it: bool,
 ) {
     if config.serves_devices()
         && let Some(flow) = contacts.get_mut(at).and_then(|it| it.flow.get_mut())
     {
         let is_small = terms.window == Window::Narrow && terms.max_envelope == MaxEnvelope::B1200;
         flow.outgoing.size = if is_small { Size::Small } else { Size::Large };
+        flow.outgoing.calls_in |= is_small && !has_begun_it;
     }
 }
 
@@ -69,6 +72,12 @@ impl SendQueue<'_, '_> {
         self.is_for_small_device()
             && self.entry(idx).is_some_and(waits)
             && self.leader() != Some(idx)
+    }
+
+    /// Whether the recipient is a small device that has begun a session, and so comes for its commands. Spec DEV-3.
+    #[cfg(feature = "open")]
+    pub(crate) fn is_fetched(&self) -> bool {
+        self.is_for_small_device() && self.state.calls_in
     }
 
     /// Lets the others pass the messages that a device would refuse by now. Spec DEV-2.

@@ -68,6 +68,7 @@ pub(crate) struct Outgoing {
     pub(super) newest_proven: Option<Instant>,
     /// Only the ordinary queue knows it.
     pub(super) size: super::Size,
+    pub(super) calls_in: bool,
 }
 
 impl Outgoing {

@@ -298,6 +298,13 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
         self.pin_gateway(keys, gateway);
     }
 
+    /// Whether the last answer came from a gateway that does not have this sensor as its guest. Spec SLP-12.
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn is_stranger(&self) -> bool {
+        self.stay.is_stranger
+    }
+
     /// The longest time that an envelope and its proof should take.
     #[doc(hidden)]
     #[must_use]

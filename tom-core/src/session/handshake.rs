@@ -287,6 +287,7 @@ impl Sessions<'_> {
             persist_queued: false,
         };
         let crossed = self.crossed_by(own, at, &session);
+        let is_initiator = session.handshake.is_initiator();
         self.sessions.insert(session).ok()?;
         let contact = self.contacts.get_mut(at)?;
         contact.sessions += 1;
@@ -294,7 +295,7 @@ impl Sessions<'_> {
         if !crossed {
             contact.send = Some(sid);
         }
-        crate::flow::note_terms(config, &mut self.contacts, at, peer);
+        crate::flow::note_terms(config, &mut self.contacts, at, peer, is_initiator);
         if cfg!(feature = "heap")
             && let Some(count) = crate::flow::unanswered_requests(&mut self.contacts, at)
         {

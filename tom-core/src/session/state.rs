@@ -45,7 +45,7 @@ impl Handshake {
         }
     }
 
-    pub(super) const fn is_initiator(self) -> bool {
+    pub(crate) const fn is_initiator(self) -> bool {
         matches!(self, Self::Open(Side::Initiator))
     }
 

@@ -63,6 +63,7 @@ impl Story {
             story.tell_episode();
             story.calm_down();
         }
+        story.await_readings();
         story.check_commands();
         story.check_readings();
     }
@@ -314,6 +315,15 @@ impl Story {
             "a reading never gets its proof"
         );
         self.world.run(MINUTE);
+    }
+
+    /// A reading whose pauses have grown may be overtaken by later ones.
+    fn await_readings(&mut self) {
+        let have_arrived = |world: &World| {
+            let mut accepted = world.firmware.witness().accepted.iter();
+            accepted.all(|(_, payload)| world.computers[OWNER].received.contains(payload))
+        };
+        self.world.run_until(2 * HOUR, have_arrived);
     }
 
     fn runs_of(&self, command: &Command) -> Vec<&Run> {

@@ -36,11 +36,14 @@ fn awaits_slow_hop<K: Keys, C: Suite>(world: &mut World<'_, K, C>, idx: Idx) -> 
     is_on_slow_hop && !is_hurried(world, idx)
 }
 
-/// Holders would hand a small device its messages in any order. Spec DEV-3.
-fn is_behind_leader<K, C>(world: &mut World<'_, K, C>, idx: Idx) -> bool {
-    let to = world.delivery.outbox.get(idx).map(delivery::Message::lane);
-    let queue = to.and_then(|to| flow::queue(world, to));
-    queue.is_some_and(|queue| queue.is_behind_leader(idx)) && !is_hurried(world, idx)
+/// Holders would hand a small device its messages in any order, and perhaps after it has forgotten their ids.
+/// Spec DEV-3.
+fn stays_with_sender<K, C>(world: &mut World<'_, K, C>, idx: Idx) -> Option<bool> {
+    let lane = world.delivery.outbox.get(idx)?.lane();
+    let queue = flow::queue(world, lane).filter(SendQueue::is_for_small_device)?;
+    let (is_behind, is_fetched) = (queue.is_behind_leader(idx), queue.is_fetched());
+    let is_member = world.open.ring()?.peers.get(lane.to.handle).is_some();
+    Some(!is_member && (is_behind || is_fetched && !is_hurried(world, idx)))
 }
 
 /// Whether the recipient of a message is taking its queue. Spec FLW-15.
@@ -103,7 +106,7 @@ impl<'a, K: Keys, C: Suite> custody::Host<'a> for World<'a, K, C> {
             }) {
                 Due::Done => None,
                 Due::At(at) => Some(at),
-                Due::Now if is_behind_leader(self, idx) => Some(now.plus(LATER)),
+                Due::Now if stays_with_sender(self, idx) == Some(true) => Some(now.plus(LATER)),
                 Due::Now if is_moving(self, idx) => Some(now.plus(LOOK_AGAIN)),
                 Due::Now if awaits_slow_hop(self, idx) => Some(now.plus(LATER)),
                 Due::Now if self.must_leave_room(idx) => Some(now.plus(LATER)),

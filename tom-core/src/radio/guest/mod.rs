@@ -55,6 +55,8 @@ pub(super) struct Stay<const N: usize, const BYTES: usize, const GUESTS: usize> 
     /// Mail may come until then.
     lingers_until: Instant,
     pub(super) has_own_clock: bool,
+    /// The last answer has said that its gateway does not know this node.
+    pub(super) is_stranger: bool,
     /// The node has yet to get a new wall time.
     pub(super) tell_time: bool,
 }
@@ -256,9 +258,10 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize> Stay<N, BYTES, GUE
 
     /// Follows the mark of an answer to one of this node's items. Spec SLP-12.
     pub(super) fn heed(&mut self, router: &mut Router<N, BYTES, GUESTS>, mark: Option<Mark>) {
+        self.is_stranger = mark == Some(Mark::Stranger(router.short()));
         if mark == Some(Mark::Mail(router.short())) {
             self.linger(&router.hop.air);
-        } else if mark == Some(Mark::Stranger(router.short())) && self.rested_at <= router.now() {
+        } else if self.is_stranger && self.rested_at <= router.now() {
             self.rejoin(router);
             self.rested_at = router.now().plus(LONGEST_REST);
         }
