@@ -8,7 +8,7 @@ use crate::config::{CARRIED_BY_ALL, MAX_LIFE};
 use crate::context::WORK;
 use crate::crypto::Suite;
 use crate::delivery::{Phase, Purpose, RetryCause, SEAL_OVERHEAD, STORE_AGAIN, attempts_spent};
-use crate::egress::LocalJob;
+use crate::egress::{LinkRef, LocalJob};
 use crate::flow::{Lane, SendQueue};
 use crate::identity::{Keys, PublicKey};
 use crate::session::{ContactRef, SealRequest};
@@ -82,13 +82,33 @@ pub(super) fn wake<K, C>(world: &mut World<'_, K, C>, to: Lane) {
 
 /// A small device has written, so it listens now, and perhaps only for two seconds. Spec DEV-4.
 #[inline]
-pub(super) fn note_heard<K, C>(world: &mut World<'_, K, C>, from: ContactRef) -> Option<()> {
-    let lane = Lane::ordinary(from);
+pub(super) fn note_heard<K, C>(
+    world: &mut World<'_, K, C>,
+    from: ContactRef,
+    over: LinkRef,
+) -> Option<()> {
+    let (cx, lane) = (&world.cx, Lane::ordinary(from));
     let queue = SendQueue::of(&mut world.delivery, &mut world.session.contacts, lane);
     let mut queue = queue.filter(SendQueue::is_for_small_device)?;
-    queue.pass_expired(&world.cx);
+    queue.pass_expired(cx);
+    // It may have moved, and its earlier gateway would keep the copy.
+    if cx
+        .out
+        .link_is(over, |link| link.relays && link.handle != from.handle)
+    {
+        world.routing.proven(from.handle, over, None, cx.now);
+        #[cfg(feature = "open")]
+        world.routing.prefer(from.handle, over);
+    }
     let leader = queue.leader()?;
-    world.delivery.hasten(&world.cx, leader, RetryCause::Route);
+    let session = world
+        .session
+        .sending(cx.now, cx.config, from)
+        .map(|it| it.sid);
+    let message = world.delivery.outbox.get_mut(leader)?;
+    // It begins a session only when it has lost the last one.
+    message.wants_new_keys |= message.session.is_some() && message.session != session;
+    world.delivery.hasten(cx, leader, RetryCause::Route);
     Some(())
 }
 

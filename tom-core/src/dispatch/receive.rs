@@ -331,7 +331,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                 .store_in_inbox(&mut self.cx, &mut self.session, receipt, body, trace);
         if step.is_ok() {
             ports::note_message(self, receipt);
-            super::flow::note_heard(self, receipt.contact);
+            super::flow::note_heard(self, receipt.contact, receipt.arrival.link);
             self.note_received(receipt, body.len());
         }
         step

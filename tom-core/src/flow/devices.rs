@@ -31,7 +31,7 @@ pub(crate) fn note_terms(
     {
         let is_small = terms.window == Window::Narrow && terms.max_envelope == MaxEnvelope::B1200;
         flow.outgoing.size = if is_small { Size::Small } else { Size::Large };
-        flow.outgoing.calls_in |= is_small && !has_begun_it;
+        flow.outgoing.calls_in = is_small && (flow.outgoing.calls_in || !has_begun_it);
     }
 }
 
@@ -39,6 +39,13 @@ pub(crate) fn note_terms(
 pub(crate) fn size_of_peer(contacts: &Contacts<'_>, at: ContactRef) -> Size {
     let flow = contacts.get(at).and_then(|contact| contact.flow.get());
     flow.map_or(Size::Unknown, |flow| flow.outgoing.size)
+}
+
+/// Whether a contact is a small device that has begun a session, and so comes for its commands. Spec DEV-1.
+#[cfg(feature = "open")]
+pub(crate) fn calls_in(contacts: &Contacts<'_>, at: ContactRef) -> bool {
+    let flow = contacts.get(at).and_then(|contact| contact.flow.get());
+    flow.is_some_and(|flow| flow.outgoing.calls_in)
 }
 
 impl SendQueue<'_, '_> {
@@ -72,12 +79,6 @@ impl SendQueue<'_, '_> {
         self.is_for_small_device()
             && self.entry(idx).is_some_and(waits)
             && self.leader() != Some(idx)
-    }
-
-    /// Whether the recipient is a small device that has begun a session, and so comes for its commands. Spec DEV-3.
-    #[cfg(feature = "open")]
-    pub(crate) fn is_fetched(&self) -> bool {
-        self.is_for_small_device() && self.state.calls_in
     }
 
     /// Lets the others pass the messages that a device would refuse by now. Spec DEV-2.

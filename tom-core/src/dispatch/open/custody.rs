@@ -41,9 +41,10 @@ fn awaits_slow_hop<K: Keys, C: Suite>(world: &mut World<'_, K, C>, idx: Idx) -> 
 fn stays_with_sender<K, C>(world: &mut World<'_, K, C>, idx: Idx) -> Option<bool> {
     let lane = world.delivery.outbox.get(idx)?.lane();
     let queue = flow::queue(world, lane).filter(SendQueue::is_for_small_device)?;
-    let (is_behind, is_fetched) = (queue.is_behind_leader(idx), queue.is_fetched());
+    let is_behind = queue.is_behind_leader(idx);
+    let calls_in = crate::flow::calls_in(&world.session.contacts, lane.to);
     let is_member = world.open.ring()?.peers.get(lane.to.handle).is_some();
-    Some(!is_member && (is_behind || is_fetched && !is_hurried(world, idx)))
+    Some(!is_member && (is_behind || calls_in && !is_hurried(world, idx)))
 }
 
 /// Whether the recipient of a message is taking its queue. Spec FLW-15.

@@ -129,6 +129,7 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize> Gateway<N, BYTES, 
             guest.misses = 0;
         }
         guest.awake_until = awake_until;
+        self.lingering = (dst, awake_until);
         self.hand_over(router, dst)
     }
 
@@ -220,7 +221,8 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize> Gateway<N, BYTES, 
                 item.mark = Some(Mark::Mail(name));
             } else {
                 let is_dismissed = |guest: &&mut Guest| {
-                    guest.habit == Habit::Sleeps && guests.contains(&guest.handle)
+                    let lingers = self.lingering.0 == guest.handle && now < self.lingering.1;
+                    guest.habit == Habit::Sleeps && guests.contains(&guest.handle) && !lingers
                 };
                 for guest in router.ways.roster.guests.iter_mut().filter(is_dismissed) {
                     guest.awake_until = now;

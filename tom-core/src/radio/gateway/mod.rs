@@ -13,7 +13,7 @@ use super::packet::tag;
 use super::queue::NEVER;
 use super::router::Router;
 use crate::time::{Instant, Span};
-use crate::wire::MAX_HOPS;
+use crate::wire::{Handle, MAX_HOPS};
 use mailbox::Mailbox;
 
 const BEACON_LEN: usize = 43;
@@ -27,6 +27,8 @@ pub(super) struct Gateway<const N: usize, const BYTES: usize, const GUESTS: usiz
     beacon_at: Instant,
     /// No beacon leaves before this.
     rested_at: Instant,
+    /// The guest that has last answered its mail, and until when it waits for more.
+    lingering: (Handle, Instant),
 }
 
 impl<const N: usize, const BYTES: usize, const GUESTS: usize> Gateway<N, BYTES, GUESTS> {
@@ -36,6 +38,7 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize> Gateway<N, BYTES, 
             run,
             beacon_at,
             rested_at: now,
+            lingering: (Handle::NONE, now),
         }
     }
 

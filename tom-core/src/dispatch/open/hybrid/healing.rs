@@ -38,9 +38,9 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         if now < due_at || !self.cx.out.has_room() {
             return None;
         }
-        let wish = self.wish(Cover::default(), false);
+        let lacks_fast_link = self.lacks_fast_link();
         let mut hybrid = self.open.hybrid()?;
-        if !wish.has_link || wish.is_slow {
+        if lacks_fast_link {
             hybrid.state.errands_from = None;
             return None;
         }
@@ -63,7 +63,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             policy: self.cx.config.policy(),
             ..Cover::default()
         };
-        self.ask_for(at, self.wish(cover, false), false);
+        self.ask_for(at, self.wish(at, cover, false), false);
         // A peer that is online answers sooner, also one that knows no letters.
         self.offer_after(at, PATIENCE)
     }

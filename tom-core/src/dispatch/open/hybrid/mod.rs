@@ -71,7 +71,11 @@ impl<K: Keys, C: Suite> Hybrid for World<'_, K, C> {
         let silence = SILENCE.plus(self.exchange_slack(message.contact));
         let is_unproven = message.sends > 1 && self.cx.now.since(message.accepted) >= silence;
         if is_unproven || cover.sealing != Sealing::InHybridSession {
-            self.ask_for(message.contact, self.wish(cover, false), is_unproven);
+            self.ask_for(
+                message.contact,
+                self.wish(message.contact, cover, false),
+                is_unproven,
+            );
         }
     }
 
@@ -85,7 +89,7 @@ impl<K: Keys, C: Suite> Hybrid for World<'_, K, C> {
             policy: Some(Policy::Require),
             ..Cover::default()
         };
-        self.ask_for(at, self.wish(cover, false), true);
+        self.ask_for(at, self.wish(at, cover, false), true);
     }
 
     fn apply_pair_key(&mut self, idx: Idx) -> bool {
@@ -377,11 +381,15 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         (!is_exempt).then_some((message.contact, cover))
     }
 
-    fn wish(&self, cover: Cover, is_mail: bool) -> Wish {
+    fn lacks_fast_link(&self) -> bool {
+        let mut links = self.cx.out.links.values();
+        links.all(|link| link.is_scarce() || link.max_frame < CARRIED_BY_ALL)
+    }
+
+    fn wish(&self, to: ContactRef, cover: Cover, is_mail: bool) -> Wish {
         let has_link = !self.cx.out.links.is_empty();
-        let mut links = self.cx.out.links.iter();
-        let is_slow =
-            has_link && links.all(|(_, link)| link.is_scarce() || link.max_frame < CARRIED_BY_ALL);
+        // One that wants a key asks for it. Spec DEV-17.
+        let is_slow = has_link && self.lacks_fast_link() || crate::flow::calls_in(&self.session.contacts, to);
         // A node that roams may meet a carrier for only a moment.
         let roams = self.cx.config.open.is_some_and(|open| open.roaming);
         let is_hopeless = is_slow || roams && !has_link;
@@ -415,7 +423,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
 
     /// Spec HYB-9, HYB-11.
     fn choose(&mut self, at: ContactRef, cover: Cover, is_mail: bool) -> Choice {
-        let (now, wish) = (self.cx.now, self.wish(cover, is_mail));
+        let (now, wish) = (self.cx.now, self.wish(at, cover, is_mail));
         let look = |pair: &mut Pair| (pair.choose(wish, now), pair.serial(now).is_some());
         let (choice, has_key) = match self.with_pair(at, wish.policy, look) {
             Some(found) => found,
