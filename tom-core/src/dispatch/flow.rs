@@ -91,6 +91,7 @@ pub(super) fn note_heard<K, C>(
     let queue = SendQueue::of(&mut world.delivery, &mut world.session.contacts, lane);
     let mut queue = queue.filter(SendQueue::is_for_small_device)?;
     queue.pass_expired(cx);
+    let mut next = queue.first();
     // It may have moved, and its earlier gateway would keep the copy.
     if cx
         .out
@@ -100,15 +101,16 @@ pub(super) fn note_heard<K, C>(
         #[cfg(feature = "open")]
         world.routing.prefer(from.handle, over);
     }
-    let leader = queue.leader()?;
-    let session = world
-        .session
-        .sending(cx.now, cx.config, from)
-        .map(|it| it.sid);
-    let message = world.delivery.outbox.get_mut(leader)?;
-    // It begins a session only when it has lost the last one.
-    message.wants_new_keys |= message.session.is_some() && message.session != session;
-    world.delivery.hasten(cx, leader, RetryCause::Route);
+    let session = world.session.sending(cx.now, cx.config, from).map(|it| it.sid);
+    // Those that wait behind the leader stay as they are. A request for a session does not wait.
+    while let Some(idx) = next {
+        let message = world.delivery.outbox.get_mut(idx)?;
+        next = message.position.after();
+        // The device begins a session only when it has lost the last one.
+        let is_outdated = message.session.is_some() && message.session != session;
+        message.wants_new_keys |= is_outdated && !message.position.waits();
+        world.delivery.hasten(cx, idx, RetryCause::Route);
+    }
     Some(())
 }
 

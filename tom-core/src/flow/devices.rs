@@ -53,8 +53,12 @@ impl SendQueue<'_, '_> {
         self.state.size == Size::Small
     }
 
+    pub(crate) const fn first(&self) -> Option<Idx> {
+        self.state.first.some()
+    }
+
     /// The oldest message to which the window applies.
-    pub(crate) fn leader(&self) -> Option<Idx> {
+    fn leader(&self) -> Option<Idx> {
         let mut idx = self.state.first;
         loop {
             let (_, position) = self.entry(idx)?;

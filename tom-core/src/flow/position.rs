@@ -91,6 +91,11 @@ impl IfHeap<Position> {
             .is_some_and(|position| position.stage == Stage::Waiting)
     }
 
+    /// The next message of its queue.
+    pub(crate) fn after(&self) -> Option<Idx> {
+        self.get()?.after.some()
+    }
+
     #[inline]
     pub(crate) fn note_sent(&mut self) {
         if let Some(position) = self.get_mut() {
