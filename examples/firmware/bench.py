@@ -4,7 +4,7 @@ import json
 import subprocess
 import tempfile
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
@@ -12,14 +12,18 @@ from typing import Any
 # Seconds for anything that should happen. A busy machine needs many.
 PATIENCE = 180
 PAGE_AT = 0x7F000
+# As in c/board/board.h.
+SECTOR = 4096
+SLOT_AT = 4 * SECTOR
+SLOT_LEN = 64 * SECTOR
 
 
-def wait_for(what: str, condition: Callable[[], Any]) -> Any:
+def wait_for(what: str, condition: Callable[[], Any], pause_s: float = 0.1) -> Any:
     end = time.monotonic() + PATIENCE
     while not (result := condition()):
         if time.monotonic() > end:
             raise TimeoutError(f"waited in vain for {what}")
-        time.sleep(0.1)
+        time.sleep(pause_s)
     return result
 
 
@@ -28,6 +32,11 @@ def sizes(image: str) -> tuple[int, int]:
     row = subprocess.check_output(["arm-none-eabi-size", image], text=True).splitlines()[1]
     text, data, bss = (int(word) for word in row.split()[:3])
     return text + data, data + bss
+
+
+def through_nat(listen: str) -> str:
+    """QEMU's user network is a NAT, in which 10.0.2.2 is this machine's loopback."""
+    return listen.replace("127.0.0.1", "10.0.2.2")
 
 
 class Bench:
@@ -49,21 +58,72 @@ class Bench:
         """The rest of each whole line that starts with `prefix`."""
         if self.processes[name].poll() is not None:
             raise RuntimeError(f"{name} has ended")
+        return self.logged(name, prefix)
+
+    def logged(self, name: str, prefix: str = "") -> list[str]:
+        """As `lines`, for a process that may have ended."""
         lines = (self.folder / f"{name}.log").read_text(errors="replace").split("\n")[:-1]
         return [line.removeprefix(prefix) for line in lines if line.startswith(prefix)]
 
-    def tom(self, name: str, *words: str) -> None:
-        subprocess.run([self.binary, "--data", name, *words], cwd=self.folder, check=True, capture_output=True)
+    def tom(self, name: str, *words: str, stdin: bytes = b"") -> bytes:
+        command = [self.binary, "--data", name, *words]
+        return subprocess.run(command, cwd=self.folder, input=stdin, check=True, capture_output=True).stdout
 
-    def start_node(self, name: str, *options: str) -> dict[str, str]:
-        self.start(name, self.binary, "--data", name, "--json", "node", *options)
-        ready = wait_for(name, lambda: [line for line in self.lines(name) if line.startswith('{"ready"')])
-        return json.loads(ready[0])["ready"]
+    def start_node(self, name: str, *options: str, environment: Sequence[str] = ()) -> dict[str, str]:
+        (self.folder / f"{name}.log").unlink(missing_ok=True)
+        node = [self.binary, "--data", name, "--json", "node", "--no-lan", "--no-port-mapping", *options]
+        self.start(name, "env", *environment, *node)
+        found = wait_for(name, lambda: [line for line in self.lines(name) if line.startswith('{"ready"')])
+        ready: dict[str, str] = json.loads(found[0])["ready"]
+        return ready
+
+    def provision(self, node: str, gateway: dict[str, str], udp: str, *options: str, file: str = "page.bin") -> bytes:
+        self.tom(node, "provision", file, "--gateway", gateway["address"], "--udp", udp, *options)
+        return (self.folder / file).read_bytes()
+
+    def erase_flash(self) -> None:
+        (self.folder / "flash.bin").write_bytes(b"\xff" * (SLOT_AT + SLOT_LEN))
+
+    def board_address(self) -> str:
+        address: str = wait_for("the device's address", lambda: self.lines("board", "address "))[0]
+        return address
 
     def start_board(self, image: str, nic: str) -> None:
         """It has page.bin in its flash."""
         board = "qemu-system-arm -M mps2-an386 -display none -monitor none -serial none -semihosting".split()
         self.start("board", *board, "-nic", nic, "-device", f"loader,file=page.bin,addr={PAGE_AT}", "-kernel", image)
+
+
+class Owner:
+    """The running node that gets a device's messages, and commands it."""
+
+    def __init__(self, bench: Bench, node: str, device: str):
+        self.bench = bench
+        self.node = node
+        self.device = device
+        self.expected: list[str] = []
+        bench.start("inbox", bench.binary, "--data", node, "--json", "listen")
+
+    def messages(self) -> list[Any]:
+        found = (json.loads("{" + line) for line in self.bench.lines("inbox", "{"))
+        return [message for message in found if message.get("from") == self.device]
+
+    def reports(self) -> list[str]:
+        """A device tries a new page with an empty message."""
+        return [message["text"] for message in self.messages() if message["text"]]
+
+    def expect(self, *reports: str) -> None:
+        """Exactly these come next."""
+        self.expected += reports
+        wait_for(f"the reports {reports}", lambda: len(self.reports()) >= len(self.expected))
+        assert self.reports() == self.expected, self.reports()
+
+    def submit(self, command: bytes) -> None:
+        self.bench.tom(self.node, "send", "--no-wait", self.device, "-", stdin=command)
+
+    def send(self, command: bytes) -> None:
+        """Returns with the proof."""
+        self.bench.tom(self.node, "send", "--wait", str(PATIENCE), self.device, "-", stdin=command)
 
 
 @contextmanager

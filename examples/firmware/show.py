@@ -1,4 +1,4 @@
-"""usage: show.py TOM IMAGE. `examples/firmware/run` runs this. Everything stays on loopback."""
+"""usage: show.py TOM IMAGES. `examples/firmware/run` runs this. Everything stays on loopback."""
 
 import getpass
 import json
@@ -8,7 +8,7 @@ import sys
 import time
 from pathlib import Path
 
-from bench import Bench, open_bench, sizes, wait_for
+from bench import Bench, Owner, open_bench, sizes, through_nat, wait_for
 
 BRIDGE = Path(__file__).resolve().parents[1] / "mqtt" / "bridge.py"
 OUTAGE_S = 60
@@ -28,24 +28,22 @@ def free_port() -> str:
         return str(server.getsockname()[1])
 
 
-def show(bench: Bench, image: str) -> None:
+def show_sensor(bench: Bench, image: str) -> None:
     port = free_port()
     client = ["-h", "127.0.0.1", "-p", port, "-q", "1"]
     start_broker(bench, port)
     bench.start("subscriber", "mosquitto_sub", *client, "-c", "-i", "show", "-v", "-t", "#")
     gateway = bench.start_node("gateway", "--listen", "127.0.0.1:0")
-    # In QEMU's network, 10.0.2.2 is this machine's loopback.
-    udp = gateway["listen"].replace("127.0.0.1", "10.0.2.2")
-    bench.tom("gateway", "provision", "page.bin", "--gateway", gateway["address"], "--udp", udp, "--every", "5")
+    bench.provision("gateway", gateway, through_nat(gateway["listen"]), "--every", "5")
     bench.start_board(image, "user")
-    sensor = wait_for("the sensor's address", lambda: bench.lines("board", "address "))[0]
+    sensor = bench.board_address()
     print(f"An emulated Cortex-M4 with FreeRTOS and lwIP has made its key. Its label: {sensor}")
 
     topic = f"tom/{sensor}"
     (bench.folder / "sensors.txt").write_text(f"{sensor} {NAME}\n")
     subprocess.run(["mosquitto_pub", *client, "-t", f"{topic}/command", "--retain", "-m", "stale"], check=True)
     wait_for("the subscriber", lambda: bench.lines("subscriber", topic))
-    bench.tom("stranger", "send", "--listen", "127.0.0.1:0", gateway["peer"], "not listed")
+    bench.tom("stranger", "send", "--no-port-mapping", "--listen", "127.0.0.1:0", gateway["peer"], "not listed")
     bench.start("bridge", sys.executable, str(BRIDGE), "gateway", "sensors.txt", "--broker", "127.0.0.1", "--port", port)
 
     def published() -> list[str]:
@@ -78,6 +76,56 @@ def show(bench: Bench, image: str) -> None:
     print(f"The whole image takes {flash // 1000} kB of flash and {ram // 1000} kB of RAM, with its task's stack.")
 
 
+def show_switch(bench: Bench, image: str) -> None:
+    first = bench.start_node("first", "--listen", "127.0.0.1:0")
+    second = bench.start_node("second", "--listen", "127.0.0.1:0", "--seed", first["peer"])
+    server = bench.start_node("server", "--listen", "127.0.0.1:0", "--seed", first["peer"], "--seed", second["peer"])
+    bench.provision("server", first, through_nat(first["listen"]), "--to", server["address"])
+    bench.erase_flash()
+    bench.start_board(image, "user")
+    owner = Owner(bench, "server", bench.board_address())
+
+    def has_link(node: str) -> bool:
+        return owner.device in json.dumps(json.loads(bench.tom(node, "--json", "status"))["links"])
+
+    def relay() -> list[str]:
+        return bench.lines("board", "relay ")
+
+    owner.expect("started off")
+    assert has_link("first")
+    print("\nA switch listens behind a NAT, which QEMU's user network is. Its owner, a server beyond its gateway, got `started off`.")
+
+    # Even the gateway is not its owner.
+    bench.tom("first", "send", "--no-wait", owner.device, "on")
+    burst = ["on", "off", "toggle", "toggle", "off", "on"]
+    states = ["on", "off", "on", "off", "off", "on"]
+    for command in burst:
+        owner.submit(command.encode())
+    owner.expect(*states)
+    assert relay() == ["off", *states]
+    print(f"The server sent `{' '.join(burst)}` without waiting. The relay and the reports went `{' '.join(states)}`.")
+
+    owner.send(b"reboot")
+    owner.expect("started on")
+    print("It sent `reboot`, got the proof, and then `started on`.")
+
+    owner.send(bench.provision("server", second, through_nat(second["listen"]), "--to", server["address"], file="new.bin"))
+    owner.expect("page kept")
+    bench.kill("first")
+    print("It sent a page that names a second gateway, and got `page kept`. The first gateway is now stopped.")
+
+    owner.send(b"off")
+    owner.expect("off")
+    owner.send(b"reboot")
+    owner.expect("started off")
+    assert relay() == ["off", *states, "on", "off", "off"]
+    assert len(bench.lines("board", "address ")) == 3
+    assert has_link("second")
+    assert not has_link("server")
+    print("`off` still arrived, and the new page outlived another reboot. The server has no link to the switch.")
+
+
 if __name__ == "__main__":
-    with open_bench(sys.argv[1]) as running:
-        show(running, sys.argv[2])
+    for show, program in ((show_sensor, "sensor"), (show_switch, "switch")):
+        with open_bench(sys.argv[1]) as running:
+            show(running, str(Path(sys.argv[2], program).resolve()))

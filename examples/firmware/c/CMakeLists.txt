@@ -1,15 +1,40 @@
-# ./build runs this. FREERTOS and LWIP are the folders of their sources.
+# ./build runs this. FREERTOS, LWIP and MBEDTLS are the folders of their sources.
 cmake_minimum_required(VERSION 3.21)
-project(sensor C)
+project(devices C)
 find_package(TomDevice REQUIRED)
 
-set(PORT ${FREERTOS}/portable/GCC/ARM_CM4F)
-file(GLOB LWIP_SOURCES ${LWIP}/src/core/*.c ${LWIP}/src/core/ipv4/*.c ${LWIP}/src/netif/ethernet.c)
-add_library(system OBJECT ${LWIP_SOURCES} ${FREERTOS}/tasks.c ${FREERTOS}/list.c ${PORT}/port.c)
-target_include_directories(system PUBLIC board ${LWIP}/src/include ${FREERTOS}/include ${PORT})
+if(CMAKE_CROSSCOMPILING)
+  set(PORT ${FREERTOS}/portable/GCC/ARM_CM4F)
+  file(GLOB LWIP_SOURCES ${LWIP}/src/core/*.c ${LWIP}/src/core/ipv4/*.c ${LWIP}/src/netif/ethernet.c)
+  add_library(system OBJECT ${LWIP_SOURCES} ${FREERTOS}/tasks.c ${FREERTOS}/list.c ${PORT}/port.c)
+  target_include_directories(system PUBLIC board ${LWIP}/src/include ${FREERTOS}/include ${PORT})
+endif()
 
-add_executable(sensor sensor.c board/board.c board/network.c)
-target_compile_options(sensor PRIVATE -Wall -Wextra -Werror -Wno-unused-parameter)
-target_link_libraries(sensor PRIVATE system tom::device)
-target_link_options(sensor PRIVATE -nostartfiles --specs=nano.specs -T${CMAKE_SOURCE_DIR}/board/link.ld)
-target_link_options(sensor PRIVATE LINKER:--fatal-warnings)
+add_library(sha256 OBJECT ${MBEDTLS}/library/sha256.c ${MBEDTLS}/library/platform_util.c)
+target_include_directories(sha256 SYSTEM PUBLIC ${MBEDTLS}/include)
+target_compile_definitions(sha256 PUBLIC MBEDTLS_CONFIG_FILE="${CMAKE_SOURCE_DIR}/board/mbedtls_options.h")
+
+# The sizes hold on the microcontroller. The link fails if a program outgrows its RAM.
+function(add_program name ram_kib stack_kib)
+  add_executable(${name} ${name}.c device.c ring.c board/emulated.c)
+  target_include_directories(${name} PRIVATE board)
+  target_compile_options(${name} PRIVATE -Wall -Wextra -Werror -Wno-unused-parameter)
+  target_link_libraries(${name} PRIVATE tom::device)
+  target_link_options(${name} PRIVATE LINKER:--fatal-warnings)
+  if(CMAKE_CROSSCOMPILING)
+    target_sources(${name} PRIVATE board/board.c board/network.c)
+    target_compile_definitions(${name} PRIVATE STACK_KIB=${stack_kib})
+    target_link_libraries(${name} PRIVATE system)
+    target_link_options(${name} PRIVATE -nostartfiles --specs=nano.specs LINKER:--defsym=ram_kib=${ram_kib}
+      LINKER:-T${CMAKE_SOURCE_DIR}/board/link.ld)
+  else()
+    target_sources(${name} PRIVATE board/pc.c)
+  endif()
+endfunction()
+
+add_program(sensor 32 10)
+# These write to the flash in a callback, on top of the library's stack.
+add_program(switch 36 11)
+add_program(logger 36 11)
+add_program(update 36 11)
+target_link_libraries(update PRIVATE sha256)

@@ -1,10 +1,10 @@
 MEMORY {
   FLASH : ORIGIN = 0x00000000, LENGTH = 508K
-  RAM   : ORIGIN = 0x20000000, LENGTH = 32K
+  RAM   : ORIGIN = 0x20000000, LENGTH = ram_kib * 1K
 }
 
 ENTRY(on_reset)
-board_page = ORIGIN(FLASH) + LENGTH(FLASH);
+page_in_flash = ORIGIN(FLASH) + LENGTH(FLASH);
 stack_top = ORIGIN(RAM) + LENGTH(RAM);
 
 SECTIONS {
