@@ -19,7 +19,7 @@ PREFIX = {"conventions": "CON", "identity": "IDN", "link": "LNK", "link-noise": 
           "delivery": "DLV", "routing": "RTE", "driver": "DRV", "entropy": "ENT", "drops": "DRP", "memory": "MEM", "flow": "FLW", "congestion": "BBR", "order": "ORD", "hardening": "HRD",
           "conformance": "CNF", "overlay": "OVL", "ring": "RNG", "bridge": "BRG",
           "accounts": "ACC", "presence": "PRS", "audits": "AUD", "merit": "MRT", "pacing": "PAC", "gossip": "GSP",
-          "link-quic": "QLK", "carriers": "CAR", "custody": "CUS", "guests": "GST", "prekeys": "PRE", "hybrid": "HYB", "letters": "LET", "traversal": "NAT", "invites": "INV", "rendezvous": "RDV", "radio": "RAD", "sleep": "SLP",
+          "link-quic": "QLK", "carriers": "CAR", "custody": "CUS", "guests": "GST", "prekeys": "PRE", "hybrid": "HYB", "letters": "LET", "traversal": "NAT", "invites": "INV", "rendezvous": "RDV", "radio": "RAD", "sleep": "SLP", "devices": "DEV",
           "encounters": "ENC", "ports": "PRT", "streams": "STR", "services": "SRV", "files": "FIL",
           "groups": "GRP", "topics": "TOP", "web": "WEB"}
 # The sections of driver.md that have a table of stable numbers, each with its enum in the core.
@@ -152,7 +152,7 @@ def driver():
 
 def traceability(found):
     want = [*expand("L", 7), *expand("FR", 45), *expand("NFR", 14), *expand("PF", 21), *expand("PP", 5), *expand("PS", 5), *expand("PR", 5), *expand("PU", 6)]
-    want += ["B-" + b for b in "group topic port stream path pop anchor golden probation spam vitals imposed light demo tui web phone ext embed sensor member scale nat driver flow order model source hybrid hide why sim return meet carrier".split()]
+    want += ["B-" + b for b in "group topic port stream path pop anchor golden probation spam vitals imposed light demo tui web phone ext embed sensor member scale nat driver flow order model source hybrid hide why sim return meet carrier device".split()]
     want += ["P-words", "P-quality", "P-metrics"]
     have = []
     for line in (SPEC / "traceability.md").read_text().splitlines():

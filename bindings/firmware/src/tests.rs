@@ -2,7 +2,7 @@
 
 use std::cell::{Cell, RefCell};
 use std::ffi::c_void;
-use std::mem::MaybeUninit;
+use std::mem::{MaybeUninit, offset_of};
 use std::{ptr, slice};
 
 use tom_core::driver_check::{self, Plan};
@@ -13,7 +13,7 @@ use tom_device::{Channel, Page};
 use crate::calls::*;
 use crate::handle::Handle;
 use crate::start::{tom_device_start_radio, tom_device_start_udp};
-use crate::structs::{Callbacks, Code, Config, Flash, SleepFields};
+use crate::structs::{Callbacks, Code, Command, Config, Flash, SizedFlash, SleepFields};
 
 const MEMORY: usize = 65_536;
 const FLASH: usize = 16_384;
@@ -28,6 +28,7 @@ struct Board {
     packets: RefCell<Vec<Vec<u8>>>,
     received: Cell<u32>,
     proven: Cell<u32>,
+    command_ids: RefCell<Vec<[u8; 8]>>,
 }
 
 fn board<'a>(context: *mut c_void) -> &'a Board {
@@ -53,6 +54,10 @@ extern "C" fn is_clear(_: *mut c_void) -> bool {
 
 extern "C" fn on_message(context: *mut c_void, _: &[u8; 32], _: *const u8, _: usize) {
     board(context).received.update(|count| count + 1);
+}
+
+extern "C" fn on_command(context: *mut c_void, command: &Command<'_>) {
+    board(context).command_ids.borrow_mut().push(*command.id);
 }
 
 extern "C" fn on_outcome(context: *mut c_void, _: &[u8; 16], is_proven: bool) {
@@ -94,6 +99,7 @@ impl Board {
             packets: RefCell::default(),
             received: Cell::new(0),
             proven: Cell::new(0),
+            command_ids: RefCell::default(),
         }))
     }
 
@@ -241,6 +247,10 @@ fn each_misuse_has_its_code() {
         board.start(udp, 0, |config, _| config.page = Some(&[0xFF; Page::LEN])),
         Code::Page
     );
+    for blank in [&[0; 32], &[0xFF; 32]] {
+        let code = board.start(udp, 0, |config, _| config.secret = Some(blank));
+        assert_eq!(code, Code::Secret);
+    }
     assert_eq!(board.run(0).0, Code::NotStarted);
     assert_eq!(
         board.start(udp, 0, |config, _| config.unix_time = 0),
@@ -293,4 +303,65 @@ fn a_message_that_the_flash_refuses_is_not_called_accepted() {
     board.is_worn.set(true);
     assert_eq!(board.send(0, 41, b"21.5 C", 0), Code::Storage);
     assert_eq!(board.run(0).0, Code::Storage);
+}
+
+#[test]
+fn a_command_has_the_start_of_the_id_that_its_sender_sees() {
+    let (boards, udp) = ([Board::new(50), Board::new(51)], tom_device_start_udp);
+    for board in boards {
+        let code = board.start(udp, 0, |config, _| config.on_command = Some(on_command));
+        assert_eq!(code, Code::Ok);
+    }
+    let (to, mut id) = (key(51), MaybeUninit::uninit());
+    let (sender, to) = (boards[0].memory, Some(to.as_bytes()));
+    // SAFETY: the payload has that length, and a send that succeeds writes the id.
+    let id = unsafe {
+        let code = tom_device_send(sender, 0, to, b"on".as_ptr(), 2, 0, Some(&mut id));
+        assert_eq!(code, Code::Ok);
+        id.assume_init()
+    };
+    talk(boards, 0, 60_000);
+    assert_eq!(*boards[1].command_ids.borrow(), [&id[..8]]);
+    assert_eq!(boards[1].received.get(), 0);
+}
+
+#[test]
+fn what_lies_behind_a_configuration_of_release_0_5_is_not_read() {
+    let boards = [Board::new(60), Board::new(61)];
+    for board in boards {
+        let code = board.start(tom_device_start_udp, 0, |config, _| {
+            config.size = offset_of!(Config<'_>, on_command) as u32;
+            config.on_command = Some(on_command);
+        });
+        assert_eq!(code, Code::Ok);
+    }
+    assert_eq!(boards[0].send(0, 61, b"on", 0), Code::Ok);
+    talk(boards, 0, 60_000);
+    assert_eq!(boards[1].received.get(), 1);
+    assert!(boards[1].command_ids.borrow().is_empty());
+}
+
+#[test]
+fn a_flash_may_have_other_sizes_but_no_impossible_ones() {
+    let sizes = [
+        (16, 4_096, Code::Ok),
+        (32, 8_192, Code::Ok),
+        (24, 4_096, Code::Storage),
+        (128, 4_096, Code::Storage),
+        (8, 16_384, Code::Storage),
+        (8, 5_001, Code::Storage),
+    ];
+    for (write_len, erase_len, expected) in sizes {
+        let code = Board::new(70).start(tom_device_start_udp, 0, |config, _| {
+            // SAFETY: the board has put a `Flash` there.
+            let mut flash = unsafe { config.flash.cast::<Flash>().read() };
+            flash.size = size_of::<SizedFlash>() as u32;
+            config.flash = Box::leak(Box::new(SizedFlash {
+                flash,
+                write_len,
+                erase_len,
+            }));
+        });
+        assert_eq!(code, expected, "{write_len} and {erase_len}");
+    }
 }

@@ -64,7 +64,7 @@ async fn main() -> Result<(), Box<dyn Error>> {
     let mut link = AirSettings::sleeper(channel.mesh());
     link.gateway = Some(page.gateway);
     let secret = tom_host::random()?;
-    let start = Start::new(&secret, tom_host::seed()?, clock::now());
+    let start = Start::new(&secret, tom_host::seed()?, clock::now()).owned_by(page.recipient);
     let mut memory = Memory::<_, Air>::new(Sensor::new());
     let mut device = Device::start(&mut memory, &start, &link, Volatile, &mut Printer)?;
     println!("I am {}", device.address());

@@ -113,6 +113,8 @@ pub(crate) struct Cell {
     pub(crate) is_pinned: bool,
     /// Whether sensors and gateway hear only the repeater. Otherwise nobody hears it.
     pub(crate) has_repeater: bool,
+    /// Whether sensors hear only the gateway, and so cannot wait for each other.
+    pub(crate) are_hidden: bool,
     pub(crate) loss_percent: u64,
     /// The seconds by which the gateway's clock is wrong from its next start.
     pub(crate) clock_error: i64,
@@ -149,10 +151,19 @@ impl Cell {
             keeps: Keeps::Ram,
             is_pinned: true,
             has_repeater: false,
+            are_hidden: false,
             loss_percent: 0,
             clock_error: 0,
             air: Vec::new(),
             rng,
+        }
+    }
+
+    /// Each sensor takes its readings within two seconds of the full hour.
+    pub(crate) fn wake_together(&mut self) {
+        for station in &mut self.stations[SENSOR..] {
+            station.next_reading = self.rng.below(2_000);
+            station.due = station.next_reading;
         }
     }
 
@@ -216,7 +227,8 @@ impl Cell {
     }
 
     fn hears(&self, one: usize, other: usize) -> bool {
-        one != other && self.has_repeater == [one, other].contains(&REPEATER)
+        let is_hidden = self.are_hidden && one.min(other) >= SENSOR;
+        one != other && !is_hidden && self.has_repeater == [one, other].contains(&REPEATER)
     }
 
     fn boot(&mut self, number: usize) {

@@ -130,6 +130,19 @@ fn readings_and_commands_cross_a_channel_that_loses_a_tenth() {
     assert_eq!(cell.stations[GATEWAY].log.proven.len(), 10);
 }
 
+/// DEV-11.
+#[test]
+fn fifty_meters_that_wake_on_the_hour_spread_out_by_themselves() {
+    let mut cell = Cell::new(50);
+    cell.keeps = Keeps::MemoAndFlash;
+    cell.are_hidden = true;
+    cell.wake_together();
+    cell.run(24 * HOUR);
+    let proven = cell.proven_in(24);
+    println!("{proven} of 1200 readings");
+    assert!(100 * proven >= 95 * 1_200);
+}
+
 /// Switches all on within an hour, sends each a command, and restarts the gateway without its state.
 fn recovers(sensors: usize, duty: u16, hours: u64) {
     let mut cell = Cell::new(sensors);

@@ -24,6 +24,8 @@ type Outcome<T> = Result<T, RadioError>;
 
 /// In the lead byte: an RNode has split a long packet, and this is one half. No packet of the mesh is that long.
 const SPLIT: u8 = 1;
+/// One sample of the power would miss a signal with gaps. LoRaWAN stacks sense for as long in `AS923`.
+const SENSE_MS: u8 = 6;
 const LISTENING: RadioMode = RadioMode::Receive(RxMode::Continuous);
 
 /// Where and how to transmit. The law of your country limits frequency and power.
@@ -224,8 +226,11 @@ impl<C: Chip, D: DelayNs> Radio for Phy<C, D> {
             Receiver::Busy | Receiver::Done => return Ok(false),
             Receiver::Idle | Receiver::Damaged => {}
         }
-        if self.chip.rssi(self.tuning.frequency)? > self.tuning.busy_above {
-            return Ok(false);
+        for _ in 0..SENSE_MS {
+            self.delay.delay_ms(1).await;
+            if self.chip.rssi(self.tuning.frequency)? > self.tuning.busy_above {
+                return Ok(false);
+            }
         }
         let (mode, mut active) = (RadioMode::ChannelActivityDetection, true);
         self.prepare(mode, u8::MAX)?;

@@ -101,7 +101,10 @@ pub(super) fn note_heard<K, C>(
         #[cfg(feature = "open")]
         world.routing.prefer(from.handle, over);
     }
-    let session = world.session.sending(cx.now, cx.config, from).map(|it| it.sid);
+    let session = world
+        .session
+        .sending(cx.now, cx.config, from)
+        .map(|it| it.sid);
     // Those that wait behind the leader stay as they are. A request for a session does not wait.
     while let Some(idx) = next {
         let message = world.delivery.outbox.get_mut(idx)?;

@@ -112,7 +112,7 @@ pub(super) struct History {
     pub(super) breaches: Vec<Breach>,
     pub(super) provoked: Provoked,
     pub(super) nodes: BTreeMap<PublicKey, Watched>,
-    /// The fingerprint and sender of every datagram.
+    /// The fingerprint and sender of every datagram, and of each of its frames.
     pub(super) ledger: BTreeSet<(u64, PublicKey)>,
     draw: u64,
 }

@@ -4,7 +4,7 @@ use super::history::{History, Watched, print};
 use crate::api::{Deadline, Event, MessageState, Output, Transmit};
 use crate::identity::{Keys, PublicKey, SoftKeys};
 use crate::time::Span;
-use crate::wire::{Candidate, CandidateList};
+use crate::wire::{Candidate, CandidateList, FRAME_HEAD_LEN};
 
 impl History {
     pub(super) fn short(&mut self, who: &PublicKey) {
@@ -25,6 +25,8 @@ impl History {
             Some(Output::Transmit(transmit)) => {
                 let hash = self.transmit(who, transmit);
                 self.ledger.insert((hash, *who));
+                let frames = frames_of(transmit.bytes).map(|frame| (print(frame), *who));
+                self.ledger.extend(frames);
             }
             Some(Output::Dial { peer, .. }) => {
                 life.dials.insert(*peer, life.last);
@@ -126,4 +128,12 @@ pub(super) fn stranger(seed: u64) -> SoftKeys {
         *start = seed.to_le_bytes();
     }
     SoftKeys::from_seed(bytes)
+}
+
+/// Each with its head, since a driver may feed it alone. Spec DRV-25.
+fn frames_of(mut datagram: &[u8]) -> impl Iterator<Item = &[u8]> {
+    core::iter::from_fn(move || {
+        let [_, low, high] = *datagram.first_chunk()?;
+        datagram.split_off(..FRAME_HEAD_LEN + usize::from(u16::from_le_bytes([low, high])))
+    })
 }

@@ -31,6 +31,8 @@ pub(super) struct Computer {
     pub(super) running: Option<Running>,
     pub(super) due: u64,
     pub(super) received: Vec<Vec<u8>>,
+    /// The date of the last of those, in seconds.
+    pub(super) last_written: u64,
     pub(super) proven: Vec<MessageId>,
     number: usize,
     radio: Option<MeshSettings>,
@@ -47,6 +49,7 @@ impl Computer {
             running: None,
             due: u64::MAX,
             received: Vec::new(),
+            last_written: 0,
             proven: Vec::new(),
             number,
             radio,
@@ -156,6 +159,7 @@ impl Computer {
             match (output.contacts_as_record(), &mut *mesh) {
                 (Output::Message(message), _) => {
                     engine.confirm(now, message.id).unwrap();
+                    self.last_written = message.written.as_secs();
                     self.received.push(message.payload);
                 }
                 (Output::Event(Event::Message { id, state, .. }), _) => {

@@ -200,9 +200,11 @@ pub(super) struct Firmware {
     pub(super) stored_page: Page,
     pub(super) listens: bool,
     pub(super) due: u64,
-    pub(super) next_reading: u64,
+    /// Of its messages, in milliseconds.
+    pub(super) lifetime: Option<u64>,
+    next_reading: u64,
     /// What it sends once it may, before any reading.
-    pub(super) requests: Vec<Vec<u8>>,
+    requests: Vec<Vec<u8>>,
     device: Option<AnyDevice>,
     booted: u64,
     memo: Option<([u8; MEMO_LEN], u64)>,
@@ -219,6 +221,7 @@ impl Firmware {
             stored_page: page,
             listens: false,
             due: starts,
+            lifetime: None,
             next_reading: starts,
             requests: Vec::new(),
             device: None,
@@ -246,6 +249,11 @@ impl Firmware {
 
     pub(super) const fn page(&self) -> &Page {
         self.app.pages.current()
+    }
+
+    pub(super) fn request(&mut self, now: u64, payload: Vec<u8>) {
+        self.requests.push(payload);
+        self.due = now;
     }
 
     /// The supply fails after so many further callbacks, writes and erasures, or with `None` no more.
@@ -353,7 +361,8 @@ impl Firmware {
         let Some(payload) = self.requests.first().cloned().or(reading) else {
             return;
         };
-        let message = Outgoing::new(self.page().recipient, &payload);
+        let lifetime = self.lifetime.map(Span::from_millis);
+        let message = Outgoing::new(self.page().recipient, &payload).lifetime(lifetime);
         let id = match with!(device, it => it.send(clock, message, &mut self.app)) {
             Ok(id) | Err(SendError::NotStored(id)) => id,
             Err(_) => return,

@@ -2,8 +2,10 @@
 //! `TOM_DEVICE_SEEDS=FIRST..LAST` chooses them, and `--nocapture` tells each story.
 
 mod computer;
+mod episodes;
 mod firmware;
 mod story;
+mod update;
 mod world;
 
 use story::Story;

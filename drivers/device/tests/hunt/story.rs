@@ -63,9 +63,13 @@ impl Story {
             story.tell_episode();
             story.calm_down();
         }
-        story.await_readings();
-        story.check_commands();
-        story.check_readings();
+        story.judge();
+    }
+
+    pub(super) fn judge(&mut self) {
+        self.await_readings();
+        self.check_commands();
+        self.check_readings();
     }
 
     fn below(&mut self, bound: u64) -> u64 {
@@ -144,7 +148,7 @@ impl Story {
         );
     }
 
-    fn bursts_with_loss(&mut self) {
+    pub(super) fn bursts_with_loss(&mut self) {
         self.note("bursts with loss");
         self.world.loss_percent = 20;
         for _ in 0..3 {
@@ -153,7 +157,7 @@ impl Story {
         }
     }
 
-    fn resets(&mut self) {
+    pub(super) fn resets(&mut self) {
         self.note("resets");
         for _ in 0..=self.below(4) {
             self.burst();
@@ -170,14 +174,14 @@ impl Story {
     }
 
     /// Without a flash, such a command comes after each start until it expires.
-    fn poison(&mut self) {
+    pub(super) fn poison(&mut self) {
         self.note("a command that resets the device");
         let life = (!self.world.firmware.model.has_flash).then_some(2 * MINUTE);
         self.command(0, POISON, life);
         self.burst();
     }
 
-    fn outage(&mut self) {
+    pub(super) fn outage(&mut self) {
         let gateway = self.gateway_in_use();
         let stopped = [None, Some(gateway), Some(OWNER)][self.below(3) as usize];
         self.note(&format!("an outage of {stopped:?}"));
@@ -215,7 +219,7 @@ impl Story {
         self.wait_a_while();
     }
 
-    fn strangers(&mut self) {
+    pub(super) fn strangers(&mut self) {
         self.note("strangers");
         let some = STRANGERS.take(1 + self.below(10) as usize);
         for number in some.clone() {
@@ -332,7 +336,7 @@ impl Story {
             .collect()
     }
 
-    pub(super) fn check_commands(&self) {
+    fn check_commands(&self) {
         let model = self.world.firmware.model;
         let mut latest = 0;
         for (number, command) in self.commands.iter().enumerate() {
@@ -381,7 +385,7 @@ impl Story {
         );
     }
 
-    pub(super) fn check_readings(&self) {
+    fn check_readings(&self) {
         let (witness, received) = (
             self.world.firmware.witness(),
             &self.world.computers[OWNER].received,

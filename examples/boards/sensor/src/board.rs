@@ -58,6 +58,7 @@ pub async fn run(
         })
         && let Ok(radio) = Phy::new(chip, Delay, tuning).await
     {
+        let start = start.owned_by(page.recipient);
         if cfg!(feature = "repeater") {
             repeater::run(REPEATER.take(), &start, &page, radio, Embassy).await;
         } else {

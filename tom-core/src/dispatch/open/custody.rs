@@ -38,12 +38,12 @@ fn awaits_slow_hop<K: Keys, C: Suite>(world: &mut World<'_, K, C>, idx: Idx) -> 
 
 /// Holders would hand a small device its messages in any order, and perhaps after it has forgotten their ids.
 /// Spec DEV-3.
-fn stays_with_sender<K, C>(world: &mut World<'_, K, C>, idx: Idx) -> Option<bool> {
+fn stays_with_sender<K: Keys, C: Suite>(world: &mut World<'_, K, C>, idx: Idx) -> Option<bool> {
     let lane = world.delivery.outbox.get(idx)?.lane();
     let queue = flow::queue(world, lane).filter(SendQueue::is_for_small_device)?;
     let is_behind = queue.is_behind_leader(idx);
     let calls_in = crate::flow::calls_in(&world.session.contacts, lane.to);
-    let is_member = world.open.ring()?.peers.get(lane.to.handle).is_some();
+    let is_member = world.has_peer_record(lane.to.handle);
     Some(!is_member && (is_behind || calls_in && !is_hurried(world, idx)))
 }
 
@@ -138,7 +138,7 @@ impl<'a, K: Keys, C: Suite> custody::Host<'a> for World<'a, K, C> {
     }
 
     fn on_recall_round(&mut self, id: MessageId, dst: Handle, deposited: Reference) {
-        self.withdraw_from_mailbox(id, dst, Some(deposited), None);
+        self.withdraw_recalled(id, dst, Some(deposited), None);
     }
 
     fn remember_own(&mut self, id: MessageId, Proof { reference, secret }: Proof) -> bool {

@@ -62,7 +62,7 @@ impl<K: Keys, C: Suite> Door for World<'_, K, C> {
         }
         self.delivery.expire(&mut self.cx, &mut self.session, idx);
         if let Some((id, dst, last_link @ Some(_))) = recalled {
-            self.withdraw_from_mailbox(id, dst, None, last_link);
+            self.withdraw_recalled(id, dst, None, last_link);
         }
         Ok(None)
     }

@@ -200,6 +200,13 @@ impl<K: Keys, C: Suite> Relaying for World<'_, K, C> {
             let took = self.cx.now.since(settled.accepted);
             accounts.note_proof(took, settled.session.is_some());
         }
+        if crate::flow::calls_in(&self.session.contacts, settled.contact) {
+            self.withdraw_proven(settled, at);
+            // It has only its gateway. Spec DEV-18.
+            if !self.has_peer_record(settled.contact.handle) {
+                return false;
+            }
+        }
         self.shorten_route(settled, at)
     }
 
@@ -211,6 +218,11 @@ impl<K: Keys, C: Suite> Relaying for World<'_, K, C> {
 }
 
 impl<K: Keys, C: Suite> World<'_, K, C> {
+    pub(super) fn has_peer_record(&mut self, peer: Handle) -> bool {
+        let ring = self.open.ring();
+        ring.is_some_and(|ring| ring.peers.get(peer).is_some())
+    }
+
     /// A stranger's message counts for nothing, or anybody could earn credit and steer this node's links.
     /// Spec ACC-4, MRT-6, RNG-39.
     fn note_relayed(&mut self, receipt: &Receipt, len: usize) -> Option<()> {

@@ -389,7 +389,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
     fn wish(&self, to: ContactRef, cover: Cover, is_mail: bool) -> Wish {
         let has_link = !self.cx.out.links.is_empty();
         // One that wants a key asks for it. Spec DEV-17.
-        let is_slow = has_link && self.lacks_fast_link() || crate::flow::calls_in(&self.session.contacts, to);
+        let is_slow =
+            has_link && self.lacks_fast_link() || crate::flow::calls_in(&self.session.contacts, to);
         // A node that roams may meet a carrier for only a moment.
         let roams = self.cx.config.open.is_some_and(|open| open.roaming);
         let is_hopeless = is_slow || roams && !has_link;

@@ -1,0 +1,118 @@
+//! Each episode by itself, for a listener and a sleeper on each link.
+
+use super::firmware::Model;
+use super::story::Story;
+use super::world::OWNER;
+use crate::common::{EPOCH, HOUR, MINUTE};
+
+pub(super) const fn model(has_radio: bool, sleeps: bool) -> Model {
+    Model {
+        has_radio,
+        sleeps,
+        powers_off: sleeps,
+        has_flash: true,
+        has_clock: false,
+        only_owner: true,
+        flash_sizes: (16, 4_096),
+    }
+}
+
+fn tell_each(episode: impl Fn(&mut Story)) {
+    let kinds = [(false, false), (false, true), (true, false), (true, true)];
+    for (seed, (has_radio, sleeps)) in (1..).zip(kinds) {
+        println!("radio: {has_radio}, sleeps: {sleeps}");
+        let mut story = Story::begin(seed, model(has_radio, sleeps));
+        story.world.run(5 * MINUTE);
+        episode(&mut story);
+        story.calm_down();
+        story.judge();
+    }
+}
+
+/// DEV-1, DEV-2, DEV-3, DEV-4, DEV-17, DEV-18, NLK-26.
+#[test]
+fn commands_from_beyond_the_gateway_come_in_order_at_the_next_wake_up() {
+    tell_each(|story| (0..3).for_each(|_| story.burst_at_next_wake_up()));
+}
+
+#[test]
+fn commands_keep_their_order_when_a_fifth_of_the_packets_is_lost() {
+    tell_each(Story::bursts_with_loss);
+}
+
+/// DEV-5, DEV-8, DEV-9.
+#[test]
+fn no_command_runs_after_its_expiry_or_its_recall() {
+    tell_each(|story| {
+        for _ in 0..6 {
+            story.expire_and_recall();
+            story.calm_down();
+        }
+    });
+}
+
+/// DEV-10.
+#[test]
+fn a_command_that_resets_the_device_runs_twice_and_then_lets_the_others_pass() {
+    tell_each(|story| {
+        story.poison();
+        story.calm_down();
+        let runs = &story.world.firmware.witness().runs;
+        let fatal = runs.iter().filter(|run| run.payload.ends_with(b"!"));
+        let marks: Vec<_> = fatal.map(|run| run.is_repeat).collect();
+        assert_eq!(marks, [false, true]);
+    });
+}
+
+/// DEV-10, DEV-12.
+#[test]
+fn resets_and_outages_lose_no_reading_and_no_command() {
+    tell_each(|story| {
+        story.resets();
+        story.calm_down();
+        story.outage();
+    });
+}
+
+/// DEV-6, DEV-7.
+#[test]
+fn strangers_do_not_lock_the_owner_out() {
+    for only_owner in [false, true] {
+        let model = Model {
+            only_owner,
+            ..model(false, false)
+        };
+        let mut story = Story::begin(1, model);
+        (0..4).for_each(|_| story.strangers());
+        story.burst_at_next_wake_up();
+        story.calm_down();
+        story.judge();
+    }
+}
+
+/// DEV-13, DEV-14, DEV-16.
+#[test]
+fn a_device_keeps_a_new_page_only_if_a_proof_follows() {
+    tell_each(|story| {
+        for _ in 0..4 {
+            story.move_device();
+            story.calm_down();
+        }
+    });
+}
+
+/// DEV-15.
+#[test]
+fn a_device_turns_to_its_second_gateway() {
+    tell_each(Story::fail_over);
+}
+
+#[test]
+fn a_reading_with_a_short_lifetime_is_dated_by_its_arrival() {
+    let mut story = Story::begin(1, model(false, true));
+    story.world.firmware.lifetime = Some(HOUR);
+    let from = EPOCH + story.world.now / 1_000;
+    story.world.run(30 * MINUTE);
+    let written = story.world.computers[OWNER].last_written;
+    assert!((from..=from + 1_800).contains(&written));
+}
