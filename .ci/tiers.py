@@ -113,9 +113,9 @@ def merge_tier() -> list[Job]:
 
 def release_tier() -> list[Job]:
     first = "workflows advisories manual radio carriers natlab mcp groups files firmware archives fuzz instructions"
-    first += " benches ports mutants"
+    first += " devices benches ports mutants"
     background = "sim engines large soak mixed coverage semver features all_bare boards system_builds router_builds"
-    background += " spin verifpal constant_time"
+    background += " spin verifpal constant_time device_hunt"
     return [
         *other_compat_jobs(),
         *jobs(f"{first} home_assistant cluster readme crates dist", after="other_compat"),

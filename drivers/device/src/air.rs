@@ -171,6 +171,10 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize> Link for Mesh<N, B
         })
     }
 
+    fn leave_gateway(&mut self, now: Instant) {
+        self.leave_gateway(now);
+    }
+
     fn change_gateway(&mut self, now: Instant, keys: &SoftKeys, gateway: &PublicKey) {
         self.change_gateway(now, keys, gateway);
     }

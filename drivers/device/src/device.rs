@@ -296,10 +296,6 @@ impl<'m, T: Storage, L: Link, R: Records> Device<'m, T, L, R> {
         Some(at.plus(Span::from_millis(delay)))
     }
 
-    pub(crate) fn waits_for_gateway(&mut self, now: Instant) -> bool {
-        self.time(now).is_none() || self.node.has_unsettled() || self.link.is_cut_off()
-    }
-
     pub(crate) fn can_follow(&self, page: &Page) -> bool {
         page.recipient != *self.address() && self.link.can_follow(page)
     }

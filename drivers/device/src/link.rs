@@ -138,6 +138,10 @@ pub trait Link: Sized {
         false
     }
 
+    /// Its owner is about to move it to another gateway.
+    #[doc(hidden)]
+    fn leave_gateway(&mut self, _now: Instant) {}
+
     #[doc(hidden)]
     fn change_gateway(&mut self, _: Instant, _: &SoftKeys, _: &PublicKey) {}
 }

@@ -54,6 +54,8 @@ pub struct Pages {
     /// Since the last proof.
     failovers: u8,
     proofs: u64,
+    /// How many messages it had sent at the last proof. If those still wait, the gateway is not to blame.
+    sent_before_proof: Option<u64>,
     /// The owner has yet to learn that the device is back, or is somewhere else.
     owes_greeting: bool,
 }
@@ -69,6 +71,7 @@ impl Pages {
             waits_since: None,
             failovers: 0,
             proofs: 0,
+            sent_before_proof: None,
             owes_greeting: false,
         }
     }
@@ -146,7 +149,7 @@ impl Pages {
             probe: None,
         });
         self.failovers = 0;
-        self.follow(device, now, &page);
+        self.move_to(device, now, &page);
         Some(Change::Moved)
     }
 
@@ -191,7 +194,7 @@ impl Pages {
         if is_proven {
             return Some(Change::Kept);
         }
-        self.follow(device, now, &trial.earlier);
+        self.move_to(device, now, &trial.earlier);
         Some(Change::Reverted)
     }
 
@@ -201,15 +204,17 @@ impl Pages {
         device: &mut Device<'_, T, L, R>,
         now: Instant,
     ) -> Option<Change> {
-        let proofs = device.node.stats().delivered;
+        let (proofs, sent) = (device.node.stats().delivered, device.node.stats().sent);
         if core::mem::replace(&mut self.proofs, proofs) != proofs {
             self.waits_since = None;
+            self.sent_before_proof = Some(sent);
             let has_failed_over = core::mem::take(&mut self.failovers) % 2 == 1;
             if has_failed_over && self.trial.is_none() {
                 return Some(Change::Kept);
             }
         }
-        let waits = device.waits_for_gateway(now);
+        let lacks_proof = device.node.has_unsettled() && self.sent_before_proof != Some(sent);
+        let waits = lacks_proof || device.time(now).is_none() || device.link.is_cut_off();
         self.waits_since = waits.then(|| self.waits_since.unwrap_or(now));
         self.failover_due(device.link.patience())
             .filter(|due| *due <= now)?;
@@ -225,6 +230,19 @@ impl Pages {
         let since = self.waits_since.filter(|_| self.current.second.is_some())?;
         let rounds = (self.failovers / 2).min(16);
         Some(since.plus(patience.times(1 << rounds).min(LONGEST_STAY.max(patience))))
+    }
+
+    /// After a failover it stays the guest of both, since it cannot tell which has failed. Spec DEV-20.
+    fn move_to<T: Storage, L: Link, R: Records>(
+        &mut self,
+        device: &mut Device<'_, T, L, R>,
+        now: Instant,
+        page: &Page,
+    ) {
+        if page.gateway != self.current.gateway {
+            device.link.leave_gateway(now);
+        }
+        self.follow(device, now, page);
     }
 
     fn follow<T: Storage, L: Link, R: Records>(

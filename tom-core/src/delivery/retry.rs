@@ -6,7 +6,7 @@ use super::{Message, Messages, Phase, PhaseEvent};
 use crate::api::LinkId;
 use crate::bounded::Idx;
 use crate::context::Context;
-use crate::egress::{Egress, Link};
+use crate::egress::{Egress, Link, LinkRef};
 use crate::session::ContactRef;
 use crate::time::Span;
 use crate::wire::Handle;
@@ -113,12 +113,14 @@ impl Messages<'_> {
 
     /// Lets stranded messages try a new neighbour: those with no out-link, or whose out-link is
     /// gone or does not relay. Spec DLV-28.
-    pub(crate) fn retry_stranded(&mut self, cx: &Context<'_>) {
+    pub(crate) fn retry_stranded(&mut self, cx: &Context<'_>, new: Option<LinkRef>) {
         self.retry(cx, RetryCause::Route, |message, out| {
             let leads = |link: &Link| {
                 link.relays || link.handle == message.contact.handle || planted!(NowhereSleeps)
             };
-            let last = message.link().and_then(|last| out.link(last));
+            // A driver may give a new link the id of one that is gone.
+            let last = message.link().filter(|last| Some(*last) != new);
+            let last = last.and_then(|last| out.link(last));
             let stranded = !last.is_some_and(leads);
             stranded && message.phase() != Phase::Probing
         });

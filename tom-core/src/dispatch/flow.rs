@@ -82,7 +82,7 @@ pub(super) fn wake<K, C>(world: &mut World<'_, K, C>, to: Lane) {
 
 /// A small device has written, so it listens now, and perhaps only for two seconds. Spec DEV-4.
 #[inline]
-pub(super) fn note_heard<K, C>(
+pub(super) fn note_heard<K: Keys, C: Suite>(
     world: &mut World<'_, K, C>,
     from: ContactRef,
     over: LinkRef,
@@ -107,12 +107,18 @@ pub(super) fn note_heard<K, C>(
         .map(|it| it.sid);
     // Those that wait behind the leader stay as they are. A request for a session does not wait.
     while let Some(idx) = next {
+        #[cfg(feature = "open")]
+        world.note_way(idx);
         let message = world.delivery.outbox.get_mut(idx)?;
         next = message.position.after();
+        // Its last link has not failed, so the next copy must not avoid it.
+        if message.phase() != Phase::Queued {
+            message.out_link = None;
+        }
         // The device begins a session only when it has lost the last one.
         let is_outdated = message.session.is_some() && message.session != session;
         message.wants_new_keys |= is_outdated && !message.position.waits();
-        world.delivery.hasten(cx, idx, RetryCause::Route);
+        world.delivery.hasten(&world.cx, idx, RetryCause::Route);
     }
     Some(())
 }

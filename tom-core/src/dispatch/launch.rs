@@ -111,6 +111,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
 
     /// Sends the next copy of a sealed message. An earlier copy without a proof now counts as lost.
     fn retry(&mut self, idx: Idx) {
+        #[cfg(feature = "open")]
+        self.note_way(idx);
         let Some(message) = self.delivery.outbox.get(idx) else {
             return;
         };

@@ -134,7 +134,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         self.session.on_direct_link(&mut self.cx, peer);
         Concerns::on_link_up(self, at);
         self.delivery.retry_for(&self.cx, handle, RetryCause::Route);
-        self.delivery.retry_stranded(&self.cx);
+        self.delivery.retry_stranded(&self.cx, Some(at));
         Ok(None)
     }
 
@@ -225,7 +225,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         let first = neighbour::on_hello(&mut self.cx, at, &hello)?;
         // Any other HELLO opens no way, and would let a neighbour have the outbox searched at will. Spec DLV-28.
         if first || changes_role {
-            self.delivery.retry_stranded(&self.cx);
+            self.delivery.retry_stranded(&self.cx, None);
         }
         self.greet(at, &hello, first);
         Ok(None)

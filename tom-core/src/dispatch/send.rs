@@ -332,8 +332,20 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         let Ok(sealed) = self.seal(request) else {
             return false;
         };
-        self.delivery
-            .replace(&mut self.cx, &mut self.session, idx, sealed, request)
+        #[cfg(feature = "open")]
+        let old = self
+            .delivery
+            .outbox
+            .get(idx)
+            .map(|it| (it.reference, it.link()));
+        let is_replaced =
+            self.delivery
+                .replace(&mut self.cx, &mut self.session, idx, sealed, request);
+        #[cfg(feature = "open")]
+        if let Some((reference, last_link)) = old.filter(|_| is_replaced) {
+            self.withdraw_replaced(request.contact, reference, last_link);
+        }
+        is_replaced
     }
 }
 

@@ -5,6 +5,8 @@ use super::queue::SendQueue;
 use crate::bounded::Idx;
 use crate::config::Settings;
 use crate::context::Context;
+#[cfg(feature = "open")]
+use crate::egress::LinkRef;
 use crate::session::{ContactRef, Contacts};
 use crate::wire::{MaxEnvelope, Terms, Window};
 
@@ -46,6 +48,30 @@ pub(crate) fn size_of_peer(contacts: &Contacts<'_>, at: ContactRef) -> Size {
 pub(crate) fn calls_in(contacts: &Contacts<'_>, at: ContactRef) -> bool {
     let flow = contacts.get(at).and_then(|contact| contact.flow.get());
     flow.is_some_and(|flow| flow.outgoing.calls_in)
+}
+
+/// The last two links that have had a copy without bringing its proof. A mailbox behind them may keep it. Spec DEV-8.
+#[cfg(feature = "open")]
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Ways([Option<LinkRef>; 2]);
+
+#[cfg(feature = "open")]
+impl Ways {
+    /// `None`: the peer is no small device.
+    pub(crate) fn to<'c>(contacts: &'c mut Contacts<'_>, at: ContactRef) -> Option<&'c mut Self> {
+        let outgoing = &mut contacts.get_mut(at)?.flow.get_mut()?.outgoing;
+        (outgoing.size != Size::Large).then_some(&mut outgoing.ways)
+    }
+
+    pub(crate) fn note(&mut self, link: Option<LinkRef>) {
+        if link.is_some() && !self.0.contains(&link) {
+            self.0 = [link, self.0[0]];
+        }
+    }
+
+    pub(crate) fn other_than(self, link: Option<LinkRef>) -> impl Iterator<Item = LinkRef> + Clone {
+        self.0.into_iter().filter(move |way| *way != link).flatten()
+    }
 }
 
 impl SendQueue<'_, '_> {

@@ -1,6 +1,6 @@
 //! Who gets a routed item: the router, the gateway's mailbox, or a role that its notice is for.
 
-use super::gateway::{Habit, on_join, on_rejoin};
+use super::gateway::{Habit, on_join, on_leave, on_rejoin};
 use super::guest::own_mark;
 use super::notice::Notice;
 use super::packet::{Short, tag};
@@ -82,7 +82,12 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
         match *notice {
             Notice::Call if router.is_gateway() => self.gateway.on_call(router.now()),
             Notice::Rejoin(rejoin) if router.is_gateway() && rejoin.dst == router.handle => {
-                on_rejoin(router, keys, &rejoin, reference)?;
+                if rejoin.leaves() {
+                    let guest = on_leave(router, keys, &rejoin)?;
+                    self.gateway.forget_mail_for(guest);
+                } else {
+                    on_rejoin(router, keys, &rejoin, reference)?;
+                }
             }
             Notice::Call | Notice::Rejoin(_) => {}
             Notice::Beacon { unix, run, key } => {

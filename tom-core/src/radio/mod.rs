@@ -289,6 +289,13 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
         self.stay.pin(&self.router, keys, gateway);
     }
 
+    /// Tells a sensor's gateway that it will have another. Spec DEV-20.
+    #[doc(hidden)]
+    pub fn leave_gateway(&mut self, now: Instant) {
+        self.tick(now);
+        self.stay.leave(&mut self.router);
+    }
+
     /// Makes a sensor the guest of another gateway, to which it is pinned from now on.
     #[doc(hidden)]
     pub fn change_gateway(&mut self, now: Instant, keys: &impl Keys, gateway: &PublicKey) {

@@ -12,7 +12,8 @@ use crate::wire::{Handle, MAX_HOPS};
 const REJOIN_LEN: usize = 64;
 /// What a TIME holds after its name.
 pub(super) const TIME_BODY: usize = 13;
-const SLEEPS: u8 = 1;
+pub(super) const SLEEPS: u8 = 1;
+pub(super) const LEAVES: u8 = 2;
 const IS_GUEST: u8 = 1;
 
 pub(super) type Mac = [u8; 8];
@@ -67,6 +68,10 @@ impl Rejoin {
     pub(super) const fn sleeps(&self) -> bool {
         self.flags & SLEEPS != 0
     }
+
+    pub(super) const fn leaves(&self) -> bool {
+        self.flags & LEAVES != 0
+    }
 }
 
 /// What a gateway says in a TIME.
@@ -101,10 +106,9 @@ impl GuestKey {
         guest: &PublicKey,
         dst: Handle,
         unix: u32,
-        sleeps: bool,
+        flags: u8,
         nonce: [u8; 8],
     ) -> Rejoin {
-        let flags = if sleeps { SLEEPS } else { 0 };
         let mac = self.mac(tag::REJOIN, unix, flags, nonce);
         Rejoin {
             unix,

@@ -21,8 +21,6 @@ mod waiting;
 pub(crate) use forward::{Copy, Forward, Return};
 pub(crate) use policy::{Choice, RouteHint, RouteQuery};
 pub(crate) use probe::{Asker, Outcome, PROBES_PER_MINUTE, Probe};
-#[cfg(feature = "open")]
-pub(crate) use routes::VIAS;
 pub(crate) use routes::{Route, Source};
 
 use crate::bounded::{Table, Timers};

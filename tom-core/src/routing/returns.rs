@@ -126,7 +126,10 @@ impl Router<'_> {
         if entry.expiry != head.expiry {
             return Err(DropReason::RespMismatch.into());
         }
-        if entry.to.is_none_or(|to| to.id != link.id) {
+        // A sleeper answers long after the copy that its mailbox has kept. Spec DEV-19.
+        let is_from_recipient =
+            cx.config.serves_devices() && cx.out.link_is(link, |it| it.handle == entry.dst);
+        if entry.to.is_none_or(|to| to.id != link.id) && !is_from_recipient {
             return Err(DropReason::WrongLink.into());
         }
         if u32::from(entry.answers) >= entry.attempts.count_ones() {

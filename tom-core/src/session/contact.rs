@@ -105,6 +105,13 @@ impl Contacts<'_> {
             .filter(|contact| contact.handle == at.handle)
     }
 
+    /// This scans the whole table.
+    #[cfg(feature = "open")]
+    pub(crate) fn find_handle(&self, handle: Handle) -> Option<ContactRef> {
+        let (idx, _) = self.0.iter().find(|(_, it)| it.handle == handle)?;
+        Some(ContactRef { idx, handle })
+    }
+
     pub(crate) fn find(&self, key: &PublicKey) -> Option<ContactRef> {
         let idx = self.0.find_recent(key.as_bytes())?;
         Some(ContactRef {

@@ -35,6 +35,19 @@ fn commands_from_beyond_the_gateway_come_in_order_at_the_next_wake_up() {
     tell_each(|story| (0..3).for_each(|_| story.burst_at_next_wake_up()));
 }
 
+/// DEV-8, DEV-19. It needs a new session first.
+#[test]
+fn an_owner_that_has_restarted_commands_at_the_next_wake_up() {
+    tell_each(|story| {
+        for _ in 0..6 {
+            story.world.computers[OWNER].stop();
+            story.world.start(OWNER);
+            story.burst_at_next_wake_up();
+            story.calm_down();
+        }
+    });
+}
+
 #[test]
 fn commands_keep_their_order_when_a_fifth_of_the_packets_is_lost() {
     tell_each(Story::bursts_with_loss);
@@ -90,13 +103,14 @@ fn strangers_do_not_lock_the_owner_out() {
     }
 }
 
-/// DEV-13, DEV-14, DEV-16.
+/// DEV-13, DEV-14, DEV-16, DEV-20.
 #[test]
 fn a_device_keeps_a_new_page_only_if_a_proof_follows() {
     tell_each(|story| {
         for _ in 0..4 {
             story.move_device();
             story.calm_down();
+            story.burst_at_next_wake_up();
         }
     });
 }

@@ -138,7 +138,8 @@ impl<'a, K: Keys, C: Suite> custody::Host<'a> for World<'a, K, C> {
     }
 
     fn on_recall_round(&mut self, id: MessageId, dst: Handle, deposited: Reference) {
-        self.withdraw_recalled(id, dst, Some(deposited), None);
+        let contact = self.session.contacts.find_handle(dst);
+        self.withdraw_recalled(id, dst, contact, Some(deposited), None);
     }
 
     fn remember_own(&mut self, id: MessageId, Proof { reference, secret }: Proof) -> bool {

@@ -55,14 +55,17 @@ impl<K: Keys, C: Suite> Door for World<'_, K, C> {
         };
         // The caller need know only the first half of the id.
         let message = self.delivery.outbox.get(idx);
-        let recalled = message.map(|it| (it.id, it.contact.handle, it.link()));
+        let recalled = message.map(|it| (it.id, it.contact, it.link()));
         if let Some((mut custody, (id, ..))) = self.open.custody().zip(recalled) {
             let void = |reference| self.delivery.forget_proof(reference);
             custody.recall(&mut self.cx, id, void);
         }
         self.delivery.expire(&mut self.cx, &mut self.session, idx);
-        if let Some((id, dst, last_link @ Some(_))) = recalled {
-            self.withdraw_recalled(id, dst, None, last_link);
+        // A copy for a device may have left before a restart.
+        if let Some((id, to, last_link)) = recalled
+            && (last_link.is_some() || crate::flow::calls_in(&self.session.contacts, to))
+        {
+            self.withdraw_recalled(id, to.handle, Some(to), None, last_link);
         }
         Ok(None)
     }

@@ -1,13 +1,14 @@
-//! A message that is recalled or proven may still wait in the mailbox of a gateway. Spec DEV-8.
+//! A message that is recalled, proven or sealed again may still wait in the mailbox of a gateway. Spec DEV-8.
 
+use crate::bounded::Idx;
 use crate::crypto::Suite;
-use crate::delivery::Settled;
+use crate::delivery::{Purpose, Settled};
 use crate::dispatch::World;
 use crate::egress::{Encoded, LinkJob, LinkRef};
-use crate::flow::{self, Size};
+use crate::flow::{self, Ways};
 use crate::identity::Keys;
 use crate::open::ring::{Aim, point};
-use crate::routing::VIAS;
+use crate::session::ContactRef;
 use crate::wire::open::Withdraw;
 use crate::wire::{Handle, MessageId, Reference};
 
@@ -15,56 +16,93 @@ use crate::wire::{Handle, MessageId, Reference};
 const MOST_ENVELOPES: usize = 8;
 
 impl<K: Keys, C: Suite> World<'_, K, C> {
+    /// Remembers where the last copy of a message went, before the next takes another way.
+    pub(in crate::dispatch) fn note_way(&mut self, idx: Idx) -> Option<()> {
+        let message = self.delivery.outbox.get(idx)?;
+        Ways::to(&mut self.session.contacts, message.contact)?.note(message.link());
+        Some(())
+    }
+
     /// `deposited` is an envelope of the message that only custody knows.
     pub(super) fn withdraw_recalled(
         &mut self,
         id: MessageId,
         dst: Handle,
+        contact: Option<ContactRef>,
         deposited: Option<Reference>,
         last_link: Option<LinkRef>,
-    ) {
-        let first = last_link.or_else(|| self.first_hop_to(dst));
-        let mut links = self.other_ways_to(dst, first);
-        links.extend(first);
-        self.send_withdraws(id, dst, deposited, &links);
+    ) -> Option<()> {
+        let ways = match contact {
+            Some(at) => *Ways::to(&mut self.session.contacts, at)?,
+            None => Ways::default(),
+        };
+        let last_link = last_link.or_else(|| self.first_hop_to(dst));
+        let links = ways.other_than(last_link).chain(last_link);
+        self.send_withdraws(dst, &self.envelopes_of(id, deposited), links);
+        Some(())
     }
 
     /// A device that has changed its gateway may meet the earlier one again, when it has forgotten this message.
     #[cold]
-    pub(super) fn withdraw_proven(&mut self, settled: &Settled, proven_over: LinkRef) {
-        let links = self.other_ways_to(settled.contact.handle, Some(proven_over));
-        if !links.is_empty() {
-            self.send_withdraws(settled.id, settled.contact.handle, None, &links);
+    pub(super) fn withdraw_proven(
+        &mut self,
+        settled: &Settled,
+        proven_over: LinkRef,
+    ) -> Option<()> {
+        let mut ways = *Ways::to(&mut self.session.contacts, settled.contact)?;
+        ways.note(settled.link);
+        let links = ways.other_than(Some(proven_over));
+        // Only those that were retried need the search for their envelopes.
+        links.clone().next()?;
+        self.send_withdraws(
+            settled.contact.handle,
+            &self.envelopes_of(settled.id, None),
+            links,
+        );
+        if settled.purpose == Purpose::Application {
+            *Ways::to(&mut self.session.contacts, settled.contact)? = Ways::default();
         }
+        Some(())
     }
 
-    fn other_ways_to(
+    /// Otherwise a sleeper's mailbox would fill with old requests for a session, whose answers are of no use.
+    pub(in crate::dispatch) fn withdraw_replaced(
+        &mut self,
+        to: ContactRef,
+        old: Reference,
+        last_link: Option<LinkRef>,
+    ) -> Option<()> {
+        flow::calls_in(&self.session.contacts, to).then_some(())?;
+        let ways = *Ways::to(&mut self.session.contacts, to)?;
+        self.send_withdraws(
+            to.handle,
+            &[old],
+            ways.other_than(last_link).chain(last_link),
+        );
+        Some(())
+    }
+
+    fn envelopes_of(
         &self,
-        dst: Handle,
-        but: Option<LinkRef>,
-    ) -> heapless::Vec<LinkRef, { VIAS + 1 }> {
-        let vias = self.routing.route(dst).into_iter().flat_map(|it| &it.vias);
-        let links = vias.map(|via| via.link);
-        links.filter(|link| Some(*link) != but).collect()
+        id: MessageId,
+        deposited: Option<Reference>,
+    ) -> heapless::Vec<Reference, MOST_ENVELOPES> {
+        let sent = self.delivery.proofs.filter(|proof| proof.id == id);
+        let all = deposited.into_iter().chain(sent.map(|it| it.reference));
+        all.take(MOST_ENVELOPES).collect()
     }
 
-    /// Sends a WITHDRAW over each link, for each envelope of a message that is still known.
     fn send_withdraws(
         &mut self,
-        id: MessageId,
         dst: Handle,
-        deposited: Option<Reference>,
-        links: &[LinkRef],
+        references: &[Reference],
+        links: impl Iterator<Item = LinkRef>,
     ) {
-        let sent = self.delivery.proofs.filter(|proof| proof.id == id);
-        let is_large = |to| flow::size_of_peer(&self.session.contacts, to) == Size::Large;
-        if !self.cx.config.serves_devices() || sent.clone().any(|proof| is_large(proof.contact)) {
+        if !self.cx.config.serves_devices() {
             return;
         }
-        let all = deposited.into_iter().chain(sent.map(|it| it.reference));
-        let references: heapless::Vec<_, MOST_ENVELOPES> = all.take(MOST_ENVELOPES).collect();
-        for &at in links {
-            for &reference in &references {
+        for at in links {
+            for &reference in references {
                 let job = LinkJob::Withdraw(Withdraw { dst, reference });
                 self.cx.out.push_control(at, job);
             }

@@ -11,7 +11,7 @@ use crate::radio::packet::tag;
 use crate::radio::receive::Step;
 use crate::radio::rejoin::{GuestKey, Mac, Rejoin};
 use crate::radio::router::Router;
-use crate::wire::Reference;
+use crate::wire::{Handle, Reference};
 
 /// How many seconds a guest's clock may be ahead in a REJOIN.
 const AHEAD: u32 = 300;
@@ -60,6 +60,28 @@ pub(in crate::radio) fn on_rejoin<const N: usize, const BYTES: usize, const GUES
         router.pass_back(trail, tag::TIME, &time, None);
     }
     Ok(())
+}
+
+/// Gives up a guest that has another gateway now, and returns its handle. Spec DEV-20.
+pub(in crate::radio) fn on_leave<const N: usize, const BYTES: usize, const GUESTS: usize>(
+    router: &mut Router<N, BYTES, GUESTS>,
+    keys: &impl Keys,
+    rejoin: &Rejoin,
+) -> Result<Handle, DropReason> {
+    let guest = PublicKey::from_bytes(rejoin.key).map_err(|_| DropReason::WeakKey)?;
+    GuestKey::agree(keys, &guest, [&guest, &router.own])?.check(rejoin)?;
+    let handle = guest.handle();
+    let is_recent = router
+        .unix()
+        .is_some_and(|unix| unix.abs_diff(rejoin.unix) <= AHEAD);
+    let roster = &mut router.ways.roster;
+    // One that has come back may have done so within the second.
+    let is_newest = roster.get(handle).is_some_and(|it| it.unix < rejoin.unix);
+    if !is_recent || !is_newest {
+        return Err(DropReason::Replay);
+    }
+    roster.dismiss(handle);
+    Ok(handle)
 }
 
 /// Takes a guest whose JOIN or REJOIN is authentic, if that is also fresh. Spec RAD-42, SLP-5.

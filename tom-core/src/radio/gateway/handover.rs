@@ -86,6 +86,12 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize> Gateway<N, BYTES, 
         self.mailbox.remove(reference);
     }
 
+    pub(in crate::radio) fn forget_mail_for(&mut self, guest: Handle) {
+        while let Some(entry) = self.mailbox.next_for(guest) {
+            self.mailbox.remove(entry.reference);
+        }
+    }
+
     /// A new routed item shows that its origin is awake. Spec SLP-8.
     pub(in crate::radio) fn hear_guests(
         &mut self,

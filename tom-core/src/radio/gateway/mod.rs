@@ -6,7 +6,7 @@ mod mailbox;
 mod roster;
 mod rows;
 
-pub(super) use admission::{on_join, on_rejoin};
+pub(super) use admission::{on_join, on_leave, on_rejoin};
 pub(super) use roster::{Habit, Roster};
 
 use super::packet::tag;

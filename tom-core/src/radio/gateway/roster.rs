@@ -221,6 +221,12 @@ impl<const GUESTS: usize> Roster<GUESTS> {
         self.links.push(link).ok()
     }
 
+    pub(super) fn dismiss(&mut self, handle: Handle) {
+        if let Some(at) = self.guests.iter().position(|guest| guest.handle == handle) {
+            self.give_up(at);
+        }
+    }
+
     fn give_up(&mut self, at: usize) {
         let Some(guest) = self.guests.get(at) else {
             return;

@@ -8,7 +8,7 @@ use super::air::Air;
 use super::packet::{Mark, Short};
 use super::queue::{NEVER, Stage};
 use super::receive::Step;
-use super::rejoin::{GuestKey, Mac};
+use super::rejoin::{GuestKey, LEAVES, Mac, SLEEPS};
 use super::router::Router;
 use super::trail::{Back, Trail};
 use crate::config::MAX_LIFE;
@@ -187,14 +187,25 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize> Stay<N, BYTES, GUE
         self.rejoin_at = air.after(wait);
     }
 
+    /// Otherwise the gateway would go on drawing this node's mail. Spec DEV-20.
+    pub(super) fn leave(&mut self, router: &mut Router<N, BYTES, GUESTS>) {
+        self.send_rejoin(router, LEAVES);
+    }
+
+    #[inline(always)]
     fn rejoin(&mut self, router: &mut Router<N, BYTES, GUESTS>) -> Option<()> {
+        self.send_rejoin(router, 0)
+    }
+
+    fn send_rejoin(&mut self, router: &mut Router<N, BYTES, GUESTS>, flags: u8) -> Option<()> {
         let home = self.home.as_ref()?;
+        let habit = if router.settings().sleeps { SLEEPS } else { 0 };
         let unix = router.unix().unwrap_or(0);
         let rejoin = home.key.rejoin(
             &router.own,
             home.handle,
             unix,
-            router.settings().sleeps,
+            flags | habit,
             router.hop.air.rng.array(),
         );
         let life = Span::from_millis(2 * router.times().round_trip);
