@@ -21,6 +21,8 @@
 //! | [`Air`] | a sensor or a repeater on LoRa |
 //! | [`Uplink`] | a leaf with one gateway, over UDP or a serial line |
 //! | `Member` | a member of the open network, over UDP |
+//!
+//! A device that takes commands should be [owned](Start::owned_by). With [`Pages`], its owner can move it.
 #![no_std]
 #![warn(clippy::indexing_slicing)]
 
