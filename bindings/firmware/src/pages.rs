@@ -88,9 +88,9 @@ pub(crate) unsafe extern "C" fn tom_device_pages_run(
         // SAFETY: as before.
         let pages = unsafe { entered(kept) }?;
         let device = core::ptr::from_mut(call.device).cast::<()>();
-        // SAFETY: the link says which type the device has, and the call has borrowed it.
         let (sleep, changed) = match call.link {
             #[cfg(feature = "udp")]
+            // SAFETY: the link says which type the device has, and the call has borrowed it.
             Link::Udp => unsafe {
                 pages.review(
                     &mut *device.cast::<Device<tom_device::Uplink>>(),
@@ -99,6 +99,7 @@ pub(crate) unsafe extern "C" fn tom_device_pages_run(
                 )
             },
             #[cfg(feature = "radio")]
+            // SAFETY: as for the other link.
             Link::Radio => unsafe {
                 pages.review(&mut *device.cast::<Device<tom_device::Air>>(), now, sleep)
             },

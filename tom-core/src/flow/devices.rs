@@ -6,7 +6,7 @@ use crate::bounded::Idx;
 use crate::config::Settings;
 use crate::context::Context;
 #[cfg(feature = "open")]
-use crate::egress::LinkRef;
+use crate::egress::{Egress, LinkRef};
 use crate::session::{ContactRef, Contacts};
 use crate::wire::{MaxEnvelope, Terms, Window};
 
@@ -51,26 +51,36 @@ pub(crate) fn calls_in(contacts: &Contacts<'_>, at: ContactRef) -> bool {
 }
 
 /// The last two links that have had a copy without bringing its proof. A mailbox behind them may keep it. Spec DEV-8.
+///
+/// Every contact has this, so it keeps only their slots. A link that takes one over gets a needless WITHDRAW at worst.
 #[cfg(feature = "open")]
 #[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Ways([Option<LinkRef>; 2]);
+pub(crate) struct Ways([Idx; 2]);
 
 #[cfg(feature = "open")]
 impl Ways {
     /// `None`: the peer is no small device.
     pub(crate) fn to<'c>(contacts: &'c mut Contacts<'_>, at: ContactRef) -> Option<&'c mut Self> {
-        let outgoing = &mut contacts.get_mut(at)?.flow.get_mut()?.outgoing;
-        (outgoing.size != Size::Large).then_some(&mut outgoing.ways)
+        let flow = contacts.get_mut(at)?.flow.get_mut()?;
+        (flow.outgoing.size != Size::Large).then_some(&mut flow.ways)
     }
 
     pub(crate) fn note(&mut self, link: Option<LinkRef>) {
-        if link.is_some() && !self.0.contains(&link) {
-            self.0 = [link, self.0[0]];
+        if let Some(link) = link.filter(|link| !self.0.contains(&link.idx)) {
+            self.0 = [link.idx, self.0[0]];
         }
     }
 
-    pub(crate) fn other_than(self, link: Option<LinkRef>) -> impl Iterator<Item = LinkRef> + Clone {
-        self.0.into_iter().filter(move |way| *way != link).flatten()
+    /// Those of the links that are up.
+    pub(crate) fn other_than(
+        self,
+        out: &Egress<'_>,
+        link: Option<LinkRef>,
+    ) -> [Option<LinkRef>; 2] {
+        self.0.map(|idx| {
+            let id = out.links.get(idx)?.id;
+            Some(LinkRef { idx, id }).filter(|way| Some(*way) != link)
+        })
     }
 }
 

@@ -40,6 +40,8 @@ pub(crate) use ways_back::{Waiter, spare_others};
 pub(crate) struct ContactFlow {
     outgoing: queue::Outgoing,
     live: queue::Outgoing,
+    #[cfg(feature = "open")]
+    ways: Ways,
     /// Until then, a pause that the recipient has announced explains the lack of proofs. Spec PAC-8.
     paused_until: crate::time::Instant,
     incoming: shares::Incoming,

@@ -69,8 +69,6 @@ pub(crate) struct Outgoing {
     /// Only the ordinary queue knows it.
     pub(super) size: super::Size,
     pub(super) calls_in: bool,
-    #[cfg(feature = "open")]
-    pub(super) ways: super::devices::Ways,
 }
 
 impl Outgoing {

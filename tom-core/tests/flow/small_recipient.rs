@@ -1,4 +1,4 @@
-//! A computer sends as fast as it can to a leaf with small tables. Spec FLW-7, FLW-31.
+//! A computer sends as fast as it can to a leaf with small tables. Spec FLW-7, FLW-31, DEV-2.
 
 use tom_core::config::{Profile, Settings};
 use tom_core::error::DropReason;
@@ -13,14 +13,22 @@ use crate::common::{Village, Wire};
 const LEAF: usize = 0;
 const SENDER: usize = 1;
 
+/// A leaf that takes only 1,200 bytes would be a small device, which gets one message at a time.
 fn leaf_and_sender(seed: u64) -> Village {
+    pair(seed, 4_096)
+}
+
+fn pair(seed: u64, max_envelope: u32) -> Village {
     let mut tables = Capacities::desktop();
     tables.opened = 64;
     // Two entries for each message that was held: its id and its `ref`.
     tables.delivered = 256;
     let mut village = Village::new(seed);
     let leaf = Settings::default();
-    village.add_with(leaf.profile(Profile::Leaf).max_envelope(1_200), tables);
+    village.add_with(
+        leaf.profile(Profile::Leaf).max_envelope(max_envelope),
+        tables,
+    );
     village.add_with(Settings::default(), Capacities::desktop());
     village.link(SENDER, LEAF, Wire::default());
     village.run(Span::from_millis(100));
@@ -90,4 +98,18 @@ fn a_lost_resp_does_not_stall_a_burst_beyond_the_quota() {
     lose_first_resp(&mut village);
     burst(&mut village, 100, Span::from_secs(3));
     assert!(village.drops(LEAF, DropReason::OpenedFull) > 0);
+}
+
+#[test]
+fn a_small_device_gets_a_burst_in_order_despite_loss() {
+    let mut village = pair(1, 1_200);
+    prove(&mut village, SENDER, LEAF);
+    let lossy = Wire {
+        loss_percent: 10,
+        ..Wire::default()
+    };
+    village.rewire(SENDER, village.links(SENDER, LEAF)[0], lossy);
+    burst(&mut village, 700, Span::from_secs(180));
+    assert!(numbers(&village, LEAF).is_sorted());
+    assert_eq!(village.sessions(SENDER), 1);
 }

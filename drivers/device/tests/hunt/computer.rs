@@ -17,6 +17,8 @@ use crate::common::{EPOCH, address, secret};
 pub(super) const SEED: usize = 0;
 const RADIO_LINKS: LinkId = LinkId(0x7000_0000);
 
+type Datagram = (SocketAddr, Vec<u8>);
+
 pub(super) fn socket(number: usize) -> SocketAddr {
     ([11, number as u8, 0, 1], 4433).into()
 }
@@ -101,7 +103,7 @@ impl Computer {
         &mut self,
         now: Instant,
         is_clear: bool,
-    ) -> (Vec<(SocketAddr, Vec<u8>)>, Option<Vec<u8>>) {
+    ) -> (Vec<Datagram>, Option<Vec<u8>>) {
         let Some(Running { engine, .. }) = &mut self.running else {
             return (Vec::new(), None);
         };
@@ -149,10 +151,6 @@ impl Computer {
         }
     }
 
-    #[expect(
-        clippy::wildcard_enum_match_arm,
-        reason = "the others need no driver here"
-    )]
     fn drain(&mut self, now: Instant) {
         let Running { engine, mesh } = self.running.as_mut().unwrap();
         while let Some(output) = engine.poll() {

@@ -105,7 +105,6 @@ impl NorFlash for Chip {
 
 type Records = Option<Store<Chip, 32>>;
 
-#[expect(clippy::large_enum_variant, reason = "there is one at a time")]
 enum AnyDevice {
     Udp(Device<'static, Sensor, Uplink, Records>),
     Radio(Device<'static, Sensor, Air, Records>),

@@ -37,8 +37,12 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             None => Ways::default(),
         };
         let last_link = last_link.or_else(|| self.first_hop_to(dst));
-        let links = ways.other_than(last_link).chain(last_link);
-        self.send_withdraws(dst, &self.envelopes_of(id, deposited), links);
+        let [one, other] = ways.other_than(&self.cx.out, last_link);
+        self.send_withdraws(
+            dst,
+            &self.envelopes_of(id, deposited),
+            &[last_link, one, other],
+        );
         Some(())
     }
 
@@ -51,13 +55,13 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
     ) -> Option<()> {
         let mut ways = *Ways::to(&mut self.session.contacts, settled.contact)?;
         ways.note(settled.link);
-        let links = ways.other_than(Some(proven_over));
+        let links = ways.other_than(&self.cx.out, Some(proven_over));
         // Only those that were retried need the search for their envelopes.
-        links.clone().next()?;
+        links.iter().flatten().next()?;
         self.send_withdraws(
             settled.contact.handle,
             &self.envelopes_of(settled.id, None),
-            links,
+            &links,
         );
         if settled.purpose == Purpose::Application {
             *Ways::to(&mut self.session.contacts, settled.contact)? = Ways::default();
@@ -74,11 +78,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
     ) -> Option<()> {
         flow::calls_in(&self.session.contacts, to).then_some(())?;
         let ways = *Ways::to(&mut self.session.contacts, to)?;
-        self.send_withdraws(
-            to.handle,
-            &[old],
-            ways.other_than(last_link).chain(last_link),
-        );
+        let [one, other] = ways.other_than(&self.cx.out, last_link);
+        self.send_withdraws(to.handle, &[old], &[last_link, one, other]);
         Some(())
     }
 
@@ -92,16 +93,11 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         all.take(MOST_ENVELOPES).collect()
     }
 
-    fn send_withdraws(
-        &mut self,
-        dst: Handle,
-        references: &[Reference],
-        links: impl Iterator<Item = LinkRef>,
-    ) {
+    fn send_withdraws(&mut self, dst: Handle, references: &[Reference], links: &[Option<LinkRef>]) {
         if !self.cx.config.serves_devices() {
             return;
         }
-        for at in links {
+        for &at in links.iter().flatten() {
             for &reference in references {
                 let job = LinkJob::Withdraw(Withdraw { dst, reference });
                 self.cx.out.push_control(at, job);
