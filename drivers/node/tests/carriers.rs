@@ -197,7 +197,6 @@ fn nodes_wait_for_a_serial_line_and_open_it_again() {
         "0",
         "--listen",
         "127.0.0.1:0",
-        "--no-lan",
         "--no-port-mapping",
         &address,
         "early",
