@@ -252,6 +252,22 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
         self.world().delivery.outbox.oldest().is_some()
     }
 
+    /// Lets all messages for this recipient expire now. Drain the outputs before. Spec DEV-14.
+    #[doc(hidden)]
+    pub fn give_up_messages_to(&mut self, to: &PublicKey) {
+        let (mut world, to) = (self.world(), to.handle());
+        let mut next = world.delivery.outbox.oldest();
+        while let Some(idx) = next.filter(|_| world.cx.out.has_room()) {
+            next = world.delivery.outbox.after(idx);
+            let message = world.delivery.outbox.get(idx);
+            if message.is_some_and(|message| message.contact.handle == to) {
+                world
+                    .delivery
+                    .expire(&mut world.cx, &mut world.session, idx);
+            }
+        }
+    }
+
     /// Keeps room for the messages of this node. With `is_alone`, it takes no others. Spec DEV-6, DEV-7.
     #[doc(hidden)]
     pub fn set_owner(&mut self, owner: &PublicKey, is_alone: bool) {

@@ -150,7 +150,7 @@ impl Page {
 
     /// Whether the sender of these bytes has meant them as a page.
     pub(crate) fn is_meant(bytes: &[u8]) -> bool {
-        bytes.starts_with(&MAGIC) && bytes.len() >= Self::LEN
+        bytes.starts_with(&MAGIC)
     }
 
     pub(crate) const fn with_gateways_swapped(&self) -> Self {

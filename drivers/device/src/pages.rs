@@ -194,6 +194,10 @@ impl Pages {
         if is_proven {
             return Some(Change::Kept);
         }
+        // They would take the device's two places for up to a day.
+        if self.current.recipient != trial.earlier.recipient {
+            device.node.give_up_messages_to(&self.current.recipient);
+        }
         self.move_to(device, now, &trial.earlier);
         Some(Change::Reverted)
     }

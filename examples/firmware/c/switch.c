@@ -19,6 +19,8 @@ static ring states = {.start = 0, .record_len = sizeof state};
 static tom_device_pages pages;
 static tom_device_page page = {.size = sizeof page};
 static uint64_t reboot_at = UINT64_MAX;
+/* A reboot would forget a page that is on trial, so it waits for the verdict. */
+static bool is_moving;
 
 /* Reports wait here, since the library holds only two, and a callback must not call it. */
 static const char *reports[MAX_REPORTS];
@@ -58,7 +60,10 @@ static void switch_to(bool is_on, const tom_device_command *command) {
 }
 
 static void on_command(void *context, const tom_device_command *command) {
-    if (tom_device_pages_offer(&pages, command)) return;
+    if (tom_device_pages_offer(&pages, command)) {
+        is_moving = true;
+        return;
+    }
     /* If a reset swallows the proof, the command comes again: `toggle` would undo itself, and `reboot` might never
      * end. The owner sends one command at a time, so the last id is enough. */
     if (memcmp(command->id, state.last_command, sizeof state.last_command) == 0) {
@@ -88,6 +93,7 @@ static void follow_page(void) {
 }
 
 static void on_page_change(int32_t change) {
+    if (change != TOM_DEVICE_UNCHANGED && change != TOM_DEVICE_MOVED) is_moving = false;
     switch (change) {
     case TOM_DEVICE_MOVED:
         follow_page();
@@ -128,6 +134,7 @@ void program_main(void) {
     for (;;) {
         const uint64_t now = board_now_ms();
         expect_ok(tom_device_pages_run(&pages, device, now, &sleep, &change), "the device does not run");
+        if (is_moving && reboot_at != UINT64_MAX) reboot_at = now + REBOOT_DELAY_MS;
         on_page_change(change);
         if (reboot_at <= now) board_reboot();
         if (send_report(now)) continue;

@@ -44,7 +44,7 @@ pub(crate) fn size_of_peer(contacts: &Contacts<'_>, at: ContactRef) -> Size {
 }
 
 /// Whether a contact is a small device that has begun a session, and so comes for its commands. Spec DEV-1.
-#[cfg(feature = "open")]
+#[inline(always)]
 pub(crate) fn calls_in(contacts: &Contacts<'_>, at: ContactRef) -> bool {
     let flow = contacts.get(at).and_then(|contact| contact.flow.get());
     flow.is_some_and(|flow| flow.outgoing.calls_in)

@@ -17,11 +17,11 @@ mod window;
 use crate::bounded::BLOCK;
 use crate::session::{ContactRef, Contacts};
 pub use bbr::{Bbr, Delivery};
+#[cfg(feature = "open")]
+pub(crate) use devices::Ways;
 #[cfg(feature = "heap")]
 pub(crate) use devices::size_of_peer;
-pub(crate) use devices::{Size, note_terms};
-#[cfg(feature = "open")]
-pub(crate) use devices::{Ways, calls_in};
+pub(crate) use devices::{Size, calls_in, note_terms};
 #[cfg(feature = "heap")]
 pub(crate) use live::LiveWindow;
 pub(crate) use position::Position;

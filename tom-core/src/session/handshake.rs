@@ -286,8 +286,10 @@ impl Sessions<'_> {
             version: 0,
             persist_queued: false,
         };
-        let crossed = self.crossed_by(own, at, &session);
         let is_initiator = session.handshake.is_initiator();
+        // A device begins a session only when it has lost the last one. Spec DEV-21.
+        let has_restarted = !is_initiator && crate::flow::calls_in(&self.contacts, at);
+        let crossed = !has_restarted && self.crossed_by(own, at, &session);
         self.sessions.insert(session).ok()?;
         let contact = self.contacts.get_mut(at)?;
         contact.sessions += 1;

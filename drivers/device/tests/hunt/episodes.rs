@@ -1,12 +1,16 @@
 //! Each episode by itself, for a listener and a sleeper on each link.
 
-use super::firmware::Model;
-use super::story::Story;
-use super::world::OWNER;
-use crate::common::{EPOCH, HOUR, MINUTE};
+use tom_core::api::{Outgoing, Policy};
+use tom_device::Change;
+
+use super::firmware::{DEVICE, Model};
+use super::story::{NOWHERE, Story};
+use super::world::{OWNER, World};
+use crate::common::{EPOCH, HOUR, MINUTE, address};
 
 pub(super) const fn model(has_radio: bool, sleeps: bool) -> Model {
     Model {
+        identity: DEVICE,
         has_radio,
         sleeps,
         powers_off: sleeps,
@@ -129,4 +133,77 @@ fn a_reading_with_a_short_lifetime_is_dated_by_its_arrival() {
     story.world.run(30 * MINUTE);
     let written = story.world.computers[OWNER].last_written;
     assert!((from..=from + 1_800).contains(&written));
+}
+
+/// Sleepers on UDP that keep nothing, with keys above and below those of their gateway and their owner.
+fn forgetful_sleepers() -> impl Iterator<Item = Story> {
+    (DEVICE..DEVICE + 8).map(|identity| {
+        let model = Model {
+            identity,
+            has_flash: false,
+            ..model(false, true)
+        };
+        Story::begin(1, model)
+    })
+}
+
+/// DEV-21.
+#[test]
+fn a_sleeper_that_restarts_twice_in_a_row_gets_its_commands_at_once() {
+    for mut story in forgetful_sleepers() {
+        story.world.run(15_000);
+        story.burst();
+        let last = story.burst();
+        story.world.run(3_000);
+        story.world.firmware.wake_early(story.world.now);
+        let has_run = |it: &World| !it.firmware.witness().runs.is_empty();
+        assert!(story.world.run_until(2_000, has_run));
+        story.world.loss_percent = 100;
+        story.world.run(1_000);
+        story.world.loss_percent = 0;
+        story.world.firmware.cut_power(story.world.now);
+        story.world.firmware.wake_early(story.world.now);
+        assert!(story.await_proof(last, 5_000));
+    }
+}
+
+/// NLK-20.
+#[test]
+fn a_sleeper_links_within_two_seconds_while_its_gateway_dials_it() {
+    for mut story in forgetful_sleepers() {
+        for pause in [25_000, 29_000, 40_000, 60_000] {
+            story.world.run(pause);
+            let proofs = story.world.firmware.witness().proven.len();
+            story.world.firmware.wake_early(story.world.now);
+            story.world.run(2_000);
+            assert_eq!(story.world.firmware.witness().proven.len(), proofs + 1);
+        }
+    }
+}
+
+/// DEV-2.
+#[test]
+fn a_command_that_requires_hybrid_encryption_does_not_hold_up_the_others() {
+    let mut story = Story::begin(1, model(false, false));
+    let stuck = Outgoing::new(story.world.device(), b"never").policy(Some(Policy::Require));
+    story.world.submit(OWNER, stuck);
+    let last = story.burst();
+    assert!(story.await_proof(last, 10_000));
+    let runs = &story.world.firmware.witness().runs;
+    assert!(runs.iter().all(|run| run.payload != b"never"));
+}
+
+/// DEV-14.
+#[test]
+fn pages_for_an_absent_owner_leave_room_for_an_alarm() {
+    let mut story = Story::begin(1, model(false, false));
+    let mut page = *story.world.firmware.page();
+    page.recipient = address(NOWHERE);
+    for _ in 0..2 {
+        assert_eq!(story.send_page(&page), Change::Reverted);
+    }
+    let alarm = b"alarm".to_vec();
+    story.world.firmware.request(story.world.now, alarm.clone());
+    story.world.run(5_000);
+    assert!(story.world.computers[OWNER].received.contains(&alarm));
 }

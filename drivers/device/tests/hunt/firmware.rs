@@ -29,6 +29,8 @@ const BOOT_MS: u64 = 500;
 #[derive(Clone, Copy, Debug)]
 #[expect(clippy::struct_excessive_bools, reason = "each is drawn by itself")]
 pub(super) struct Model {
+    /// The number of its key. Two nodes break their ties by their keys.
+    pub(super) identity: usize,
     pub(super) has_radio: bool,
     pub(super) sleeps: bool,
     pub(super) powers_off: bool,
@@ -260,6 +262,12 @@ impl Firmware {
         self.app.supply.fails_in.set(after);
     }
 
+    /// It takes its next reading now.
+    pub(super) const fn wake_early(&mut self, now: u64) {
+        self.next_reading = now;
+        self.due = now;
+    }
+
     pub(super) fn cut_power(&mut self, now: u64) {
         self.app.witness.cuts += 1;
         self.device = None;
@@ -268,7 +276,7 @@ impl Firmware {
     }
 
     fn boot(&mut self, now: u64, seed: Seed) -> Option<AnyDevice> {
-        let (model, page, secret) = (self.model, self.stored_page, secret(DEVICE));
+        let (model, page, secret) = (self.model, self.stored_page, secret(self.model.identity));
         self.booted = now;
         self.app.supply.has_failed.set(false);
         self.app.pages = Pages::new(page);

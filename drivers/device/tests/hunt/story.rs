@@ -5,7 +5,7 @@ use tom_core::radio::MeshSettings;
 use tom_core::wire::MessageId;
 use tom_device::{Change, Page};
 
-use super::firmware::{Model, POISON, Run};
+use super::firmware::{DEVICE, Model, POISON, Run};
 use super::world::{GATEWAYS, OWNER, STRANGERS, World};
 use crate::common::{HOUR, MINUTE, address};
 
@@ -15,7 +15,7 @@ const CLOCK_ERROR: u64 = 3_000;
 /// A recall is in time if it has so long to reach the gateway.
 const RECALL_TAKES: u64 = 10_000;
 /// No computer has this number.
-const NOWHERE: usize = 50;
+pub(super) const NOWHERE: usize = 50;
 
 #[derive(Debug)]
 struct Command {
@@ -48,6 +48,7 @@ impl Story {
         let mut one_in = |count| rng.below(count) == 0;
         let sleeps = !one_in(3);
         let model = Model {
+            identity: DEVICE + seed as usize,
             has_radio: one_in(3),
             sleeps,
             powers_off: sleeps && one_in(2),
@@ -129,7 +130,7 @@ impl Story {
         }
     }
 
-    fn await_proof(&mut self, id: MessageId, within: u64) -> bool {
+    pub(super) fn await_proof(&mut self, id: MessageId, within: u64) -> bool {
         let is_proven = |world: &World| world.computers[OWNER].proven.contains(&id);
         self.world.run_until(within, is_proven)
     }
@@ -246,7 +247,7 @@ impl Story {
     }
 
     /// Returns the change with which its trial ends.
-    fn send_page(&mut self, page: &Page) -> Change {
+    pub(super) fn send_page(&mut self, page: &Page) -> Change {
         let known = self.world.firmware.witness().changes.len();
         self.send(page.write(&mut [0; _]).to_vec(), None);
         let end = |world: &World| {

@@ -5,6 +5,7 @@ use std::net::SocketAddr;
 
 use tom_core::api::{Outgoing, SocketId};
 use tom_core::entropy::{Drbg, Seed};
+use tom_core::identity::PublicKey;
 use tom_core::radio::MeshSettings;
 use tom_core::time::{Instant, Span};
 use tom_core::wire::MessageId;
@@ -119,8 +120,16 @@ impl World {
     }
 
     pub(super) fn send(&mut self, from: usize, payload: &[u8], life: Option<u64>) -> MessageId {
-        let (now, life) = (self.instant(), life.map(Span::from_millis));
-        let message = Outgoing::new(address(DEVICE), payload).lifetime(life);
+        let life = life.map(Span::from_millis);
+        self.submit(from, Outgoing::new(self.device(), payload).lifetime(life))
+    }
+
+    pub(super) fn device(&self) -> PublicKey {
+        address(self.firmware.model.identity)
+    }
+
+    pub(super) fn submit(&mut self, from: usize, message: Outgoing<'_>) -> MessageId {
+        let now = self.instant();
         let engine = &mut self.computers[from].running.as_mut().unwrap().engine;
         let id = engine.send(now, message).unwrap();
         self.step_computer(from);

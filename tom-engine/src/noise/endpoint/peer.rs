@@ -86,6 +86,8 @@ pub(super) struct Peer {
     pub(super) addresses: Vec<SocketAddr>,
     /// The newest INIT to it, until a session is there.
     pub(super) init: Option<[u8; INIT_LEN]>,
+    /// Whether a handshake of the peer has lost against that one.
+    pub(super) was_crossed: bool,
     /// The source of the last authenticated packet.
     pub(super) path: Option<Path>,
     /// The unverified source of the last answered handshake.
@@ -125,6 +127,7 @@ impl Peer {
             last_closed_by_peer: None,
             addresses: Vec::new(),
             init: None,
+            was_crossed: false,
             path: None,
             asked_from: None,
             answered: None,
@@ -268,10 +271,14 @@ impl Peer {
     }
 
     /// The reply to a handshake that lost the tie-break against ours. Its source may be the peer's only
-    /// working address. Spec NLK-20.
-    pub(super) fn call_back(&self, from: Path) -> Option<&[u8]> {
-        let new = self.places().all(|path| path.remote != from.remote);
-        self.init.as_ref().filter(|_| new).map(<[u8; _]>::as_slice)
+    /// working address, and a sleeper has missed what went there before. Spec NLK-20.
+    pub(super) fn call_back(&mut self, from: Path) -> Option<&[u8]> {
+        let is_new = self.places().all(|path| path.remote != from.remote);
+        let is_due = core::mem::replace(&mut self.was_crossed, true) || is_new;
+        self.init
+            .as_ref()
+            .filter(|_| is_due)
+            .map(<[u8; _]>::as_slice)
     }
 
     /// The destinations of our handshake: the peer's last address and all its candidates.

@@ -95,6 +95,7 @@ impl<K: Keys> Endpoint<K> {
             Packet::Init { .. } | Packet::Init2 { .. } => {
                 if let Ok(init) = packet.try_into() {
                     peer.init = Some(init);
+                    peer.was_crossed = false;
                 }
                 for path in peer.places() {
                     self.outgoing.push(path, packet);

@@ -12,7 +12,7 @@ use crate::dispatch::door::Hybrid;
 use crate::dispatch::send::Post;
 use crate::dispatch::{World, flow, ports};
 use crate::error::{DropReason, Refusal};
-use crate::flow::IfHeap;
+use crate::flow::{IfHeap, SendQueue};
 use crate::identity::{Keys, PublicKey};
 use crate::open::hybrid::{
     Answer, Choice, Ends, Errand, LIFE, Letter, NoKeyCause, PATIENCE, Pad, Pair, Reply, Wish,
@@ -104,6 +104,7 @@ impl<K: Keys, C: Suite> Hybrid for World<'_, K, C> {
             Choice::Wait(wait) if !message.is_sealed() => {
                 message.cover = message.cover.with(Sealing::AwaitsKey);
                 self.delivery.wake_at(&self.cx, idx, wait);
+                self.step_aside_if_hopeless(at, idx);
                 return true;
             }
             _ if !message.is_sealed() => cover.sealing == Sealing::AwaitsKey,
@@ -379,6 +380,16 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         let cover = message.cover.with_policy()?;
         let is_exempt = matches!(cover.sealing, Sealing::InHybridSession | Sealing::Exchange);
         (!is_exempt).then_some((message.contact, cover))
+    }
+
+    /// A command that needs a key which its device cannot make must not hold up the others. Spec DEV-2.
+    fn step_aside_if_hopeless(&mut self, at: ContactRef, idx: Idx) -> Option<()> {
+        let (now, lane) = (self.cx.now, self.delivery.outbox.get(idx)?.lane());
+        flow::queue(self, lane).filter(SendQueue::is_for_small_device)?;
+        let status = self.with_pair(at, Policy::Any, |pair| pair.status(now))?;
+        let mut queue = flow::queue(self, lane).filter(|_| status.is_classical)?;
+        queue.exempt(now, idx);
+        Some(())
     }
 
     fn lacks_fast_link(&self) -> bool {
