@@ -114,11 +114,12 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
 
     /// Takes an envelope out of the mailbox, and off the air. Spec DEV-9.
     #[cfg(feature = "open")]
-    pub(super) fn withdraw(&mut self, reference: Reference) -> Option<bool> {
-        self.gateway.forget_mail(reference);
-        let trail = self.router.trails.find(reference)?;
-        let id = self.router.trails.get(trail)?.id;
-        Some(self.router.hop.cancel(id))
+    pub(super) fn withdraw(&mut self, reference: Reference) {
+        let trails = &self.router.trails;
+        if let Some(trail) = trails.find(reference).and_then(|at| trails.get(at)) {
+            self.router.hop.cancel(trail.id);
+        }
+        self.gateway.forget_mail(&mut self.router, reference);
     }
 
     /// Takes a SEAL or DATA from the node. Spec RAD-29, RAD-30.

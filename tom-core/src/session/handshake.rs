@@ -68,9 +68,10 @@ impl Sessions<'_> {
             return session.handshake.has_resp().then_some(session.sid);
         }
         let contact = self.contacts.get(at)?;
-        let recent = contact
-            .answered
-            .is_some_and(|last| now.since(last) < ANSWER_EVERY);
+        let is_recent = |last| now.since(last) < ANSWER_EVERY;
+        // Spec DEV-21.
+        let recent =
+            contact.answered.is_some_and(is_recent) && !crate::flow::calls_in(&self.contacts, at);
         // A session that has used up its counters must be replaced, however young it is.
         let idx = contact.send.and_then(|sid| self.sessions.find(&sid.0));
         let current = idx.and_then(|idx| self.sessions.get(idx));

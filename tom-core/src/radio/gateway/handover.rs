@@ -81,9 +81,16 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize> Gateway<N, BYTES, 
         )
     }
 
+    /// If it was under way, its guest still listens for the next.
     #[cfg(feature = "open")]
-    pub(in crate::radio) fn forget_mail(&mut self, reference: Reference) {
+    pub(in crate::radio) fn forget_mail(
+        &mut self,
+        router: &mut Router<N, BYTES, GUESTS>,
+        reference: Reference,
+    ) -> Option<()> {
+        let dst = self.mailbox.get(reference)?.0.dst;
         self.mailbox.remove(reference);
+        self.hand_over(router, dst)
     }
 
     pub(in crate::radio) fn forget_mail_for(&mut self, guest: Handle) {
