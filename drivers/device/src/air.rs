@@ -171,6 +171,10 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize> Link for Mesh<N, B
         })
     }
 
+    fn ignore_gateway(&mut self, gateway: Option<&PublicKey>) {
+        self.ignore_gateway(gateway);
+    }
+
     fn leave_gateway(&mut self, now: Instant) {
         self.leave_gateway(now);
     }

@@ -138,6 +138,10 @@ pub trait Link: Sized {
         false
     }
 
+    /// This gateway stands by.
+    #[doc(hidden)]
+    fn ignore_gateway(&mut self, _gateway: Option<&PublicKey>) {}
+
     /// Its owner is about to move it to another gateway.
     #[doc(hidden)]
     fn leave_gateway(&mut self, _now: Instant) {}

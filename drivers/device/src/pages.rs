@@ -110,6 +110,8 @@ impl Pages {
             None => self.take_offer(device, now),
         };
         let change = change.or_else(|| self.watch_gateway(device, now));
+        let second = self.current.second.as_ref();
+        device.link.ignore_gateway(second.map(|second| &second.key));
         let has_new_probe =
             change.is_none() && (self.send_probe(device, now).is_some() || self.greet(device, now));
         let move_due = match self.trial {

@@ -289,6 +289,12 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
         self.stay.pin(&self.router, keys, gateway);
     }
 
+    /// Makes a sensor deaf to the gateway that it does not use now. Spec DEV-22.
+    #[doc(hidden)]
+    pub fn ignore_gateway(&mut self, gateway: Option<&PublicKey>) {
+        self.stay.ignore(gateway);
+    }
+
     /// Tells a sensor's gateway that it will have another. Spec DEV-20.
     #[doc(hidden)]
     pub fn leave_gateway(&mut self, now: Instant) {

@@ -119,7 +119,7 @@ fn a_device_keeps_a_new_page_only_if_a_proof_follows() {
     });
 }
 
-/// DEV-15.
+/// DEV-15, DEV-22.
 #[test]
 fn a_device_turns_to_its_second_gateway() {
     tell_each(Story::fail_over);

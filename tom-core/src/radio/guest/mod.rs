@@ -57,6 +57,8 @@ pub(super) struct Stay<const N: usize, const BYTES: usize, const GUESTS: usize> 
     pub(super) has_own_clock: bool,
     /// The last answer has said that its gateway does not know this node.
     pub(super) is_stranger: bool,
+    /// Its second gateway, whose mailbox may keep commands that have run long ago. Spec DEV-22.
+    pub(super) ignored: Option<Short>,
     /// The node has yet to get a new wall time.
     pub(super) tell_time: bool,
 }
@@ -80,6 +82,12 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize> Stay<N, BYTES, GUE
 
     fn is_pinned(&self) -> bool {
         self.home.as_ref().is_some_and(|home| home.is_pinned)
+    }
+
+    pub(super) fn ignore(&mut self, gateway: Option<&PublicKey>) {
+        let home = self.home.as_ref().map(|home| Short::of(home.handle));
+        let name = gateway.map(|key| Short::of(key.handle()));
+        self.ignored = name.filter(|_| name != home);
     }
 
     pub(super) fn pin(
