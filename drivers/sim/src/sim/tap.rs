@@ -165,6 +165,7 @@ impl Sim {
             if let Body::Data {
                 sid, n16, sealed, ..
             } = body
+                && !is_withdraw(sid.0, sealed)
             {
                 let digest = digest(sealed);
                 // A copy has the keys of its time, also if another RESP has left since.
@@ -229,4 +230,10 @@ fn full_tables(engine: &mut Engine<SoftKeys>) -> impl Iterator<Item = &'static s
     let tables = engine.core().table_usage();
     let full = tables.filter(|it| it.capacity > 0 && it.high_water == it.capacity);
     full.map(|it| it.table.name())
+}
+
+/// It has the form of a DATA, and is sealed by no key. Spec DEV-8.
+fn is_withdraw(sid: [u8; 4], sealed: &[u8]) -> bool {
+    let reference = sealed.strip_prefix(b"withdraw!");
+    sid == [0; 4] && reference.is_some_and(|it| it.len() == 8)
 }
