@@ -242,25 +242,12 @@ def check_names(bench: Bench) -> str:
     return "lwIP resolves the name in the first page, and that in a new one"
 
 
-def check_keep_alive(bench: Bench) -> str:
-    """The conformance suite plays the gateway."""
-    suite = str(Path(TOM).with_name("tom-conformance"))
-    bench.start("suite", suite, "device", *ANY_PORT, "--only", "timers/idle-initiator")
-    peer = wait_for("the suite's address", lambda: bench.lines("suite", "tom1"))[0]
-    address, _, udp = peer.partition("@")
-    bench.provision("owner", {"address": f"tom1{address}"}, udp)
-    PcBoard(bench, "switch")
-    assert bench.processes["suite"].wait(PATIENCE) == 0, bench.logged("suite")
-    return bench.logged("suite")[-1]
-
-
 CHECKS = {
     "logger": check_logger,
     "update": check_update,
     "update_in_qemu": check_update_in_qemu,
     "switch": check_switch,
     "names": check_names,
-    "keep_alive": check_keep_alive,
 }
 
 

@@ -67,7 +67,7 @@ def a_sleeper_gets_a_command_at_its_next_reading_also_after_a_restart(lab: Lab) 
     options = ["--seed", neighbour.peer, "--radio", ports[0], *FAST]
     gateway = Node(lab, "gateway", *options)
     page = lab.folder / "page.bin"
-    gateway.ask("provision", str(page), "--gateway", gateway.address, "--radio", *FAST)
+    gateway.ask("provision", str(page), "--gateway", gateway.address, "--to", neighbour.address, "--radio", *FAST)
     sleeper = lab.start("sleeper", os.environ["SLEEPER"], ports[1], page)
     address = sleeper.line(0).split()[-1]
     sleeper.say("21.5 C")
@@ -87,12 +87,14 @@ def a_sleeper_gets_a_command_at_its_next_reading_also_after_a_restart(lab: Lab) 
         wait_for(text, lambda: f"command: {text}" in sleeper.lines())
         wait_for("its proof", lambda: not sender.request({"do": "outbox"}))
 
-    commands(gateway, "open")
+    commands(neighbour, "open")
+    assert gateway.run("send", "--no-wait", address, "not from its owner").returncode == 0
     commands(neighbour, "from afar")
     gateway.process.end()
     gateway = Node(lab, "gateway", *options)
     assert gateway.guests() == [address]
-    commands(gateway, "close")
+    commands(neighbour, "close")
+    assert "command: not from its owner" not in sleeper.lines()
 
 
 def idle_gateways_in_the_open_network_send_nothing(lab: Lab) -> None:
