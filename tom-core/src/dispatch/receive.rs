@@ -75,6 +75,9 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                     self.cx.nack_unreadable_seal(arrival);
                 } else if admission.is_some() {
                     ports::refuse(self, arrival, reason);
+                } else if reason == DropReason::UnknownContent && self.cx.config.owner.is_some() {
+                    // Its gateway would wait for an answer, and hold the owner's mail back. Spec DEV-7.
+                    self.cx.nack(arrival, NackCode::Full, 0);
                 }
                 return Err(reason.into());
             }

@@ -5,7 +5,7 @@ use tom_device::Change;
 
 use super::firmware::{DEVICE, Model};
 use super::story::{NOWHERE, Story};
-use super::world::{OWNER, World};
+use super::world::{GATEWAYS, OWNER, World};
 use crate::common::{EPOCH, HOUR, MINUTE, address};
 
 pub(super) const fn model(has_radio: bool, sleeps: bool) -> Model {
@@ -105,6 +105,19 @@ fn strangers_do_not_lock_the_owner_out() {
         story.calm_down();
         story.judge();
     }
+}
+
+/// DEV-7.
+#[test]
+fn mail_from_others_does_not_cost_the_owner_a_wake_up() {
+    let mut story = Story::begin(1, model(true, true));
+    for gateway in GATEWAYS {
+        story.world.send(gateway, b"not from the owner", None);
+    }
+    story.world.run(MINUTE);
+    story.burst_at_next_wake_up();
+    story.calm_down();
+    story.judge();
 }
 
 /// DEV-13, DEV-14, DEV-16, DEV-20.
