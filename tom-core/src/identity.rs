@@ -8,11 +8,13 @@ use bech32::{Bech32m, Hrp};
 use curve25519_dalek::edwards::{CompressedEdwardsY, EdwardsPoint};
 use curve25519_dalek::montgomery::MontgomeryPoint;
 use ed25519_dalek::{Signer, SigningKey, VerifyingKey};
-use sha2::{Digest, Sha256, Sha512};
+use sha2::{Digest, Sha512};
 use subtle::ConstantTimeEq;
 use zeroize::{Zeroize, ZeroizeOnDrop};
 
-use crate::crypto::{Key, Suite, Tom1, wipe};
+#[cfg(feature = "sim-suites")]
+use crate::crypto::memo;
+use crate::crypto::{Key, Suite, Tom1, sha256, wipe};
 
 /// The human-readable part of an address.
 const HRP: Hrp = Hrp::parse_unchecked("tom");
@@ -117,6 +119,12 @@ impl PublicKey {
     /// # Errors
     /// [`WeakKey`] when the bytes are not a canonical point, or one of small order.
     pub fn from_bytes(bytes: [u8; 32]) -> Result<Self, WeakKey> {
+        #[cfg(feature = "sim-suites")]
+        if let Some(key) =
+            memo::recall(&[b"edpt", &bytes], || Some(Self::from_bytes(bytes).ok()?.0))
+        {
+            return key.map(Self).ok_or(WeakKey);
+        }
         let point = CompressedEdwardsY(bytes).decompress().ok_or(WeakKey)?;
         if point.is_small_order() || !is_canonical(&bytes) {
             return Err(WeakKey);
@@ -131,6 +139,12 @@ impl PublicKey {
     /// [`WeakKey`] when `x` is not canonical, belongs to no Ed25519 key, or is of small order.
     #[cfg_attr(not(feature = "heap"), inline(never))]
     pub fn from_x(x: &XPublic, sign: bool) -> Result<Self, WeakKey> {
+        #[cfg(feature = "sim-suites")]
+        if let Some(key) = memo::recall(&[b"toed", &x.0, &[sign.into()]], || {
+            Some(Self::from_x(x, sign).ok()?.0)
+        }) {
+            return key.map(Self).ok_or(WeakKey);
+        }
         // Accept only the canonical encoding. Otherwise one sender could appear under several keys.
         let [.., high] = x.0;
         if high & 0x80 != 0 || !is_canonical(&x.0) {
@@ -170,6 +184,10 @@ impl PublicKey {
     /// The X25519 form. This costs a field inversion, so cache it if you need it often.
     #[must_use]
     pub fn to_x(&self) -> XPublic {
+        #[cfg(feature = "sim-suites")]
+        if let Some(Some(x)) = memo::recall(&[b"to_x", &self.0], || Some(self.to_x().0)) {
+            return XPublic(x);
+        }
         match CompressedEdwardsY(self.0).decompress() {
             Some(point) => XPublic(point.to_montgomery().0),
             // Unreachable, since the key was checked; agreement refuses the zero key.
@@ -200,6 +218,12 @@ impl PublicKey {
     /// # Errors
     /// [`BadSignature`] if the signature is invalid.
     pub fn verify(&self, message: &[u8], signature: &Signature) -> Result<(), BadSignature> {
+        #[cfg(feature = "sim-suites")]
+        if let Some(answer) = memo::recall(&[b"sign", &self.0, &signature.0, message], || {
+            self.verify(message, signature).ok().and(memo::VALID)
+        }) {
+            return answer.map(drop).ok_or(BadSignature);
+        }
         VerifyingKey::from_bytes(&self.0)
             .and_then(|key| key.verify_strict(message, &signature.0.into()))
             .map_err(|_| BadSignature)
@@ -208,11 +232,7 @@ impl PublicKey {
 
 /// The handle of a key that has not been validated.
 pub(crate) fn handle_of(key: &[u8; 32]) -> Handle {
-    let hash: [u8; 32] = Sha256::new()
-        .chain_update(b"tom-hdl")
-        .chain_update(key)
-        .finalize()
-        .into();
+    let hash = sha256(&[b"tom-hdl", key]);
     Handle(hash.first_chunk().copied().unwrap_or_default())
 }
 
@@ -292,11 +312,12 @@ impl Keys for SoftKeys {
     }
 
     fn sign(&self, message: &[u8]) -> Signature {
-        Signature(
-            SigningKey::from_bytes(self.seed.as_bytes())
-                .sign(message)
-                .to_bytes(),
-        )
+        let signature = SigningKey::from_bytes(self.seed.as_bytes())
+            .sign(message)
+            .to_bytes();
+        #[cfg(feature = "sim-suites")]
+        memo::note(&[b"sign", &self.public.0, &signature, message], memo::VALID);
+        Signature(signature)
     }
 
     fn agree(&self, their: &XPublic) -> Result<SharedSecret, WeakKey> {

@@ -157,7 +157,7 @@
 //! | `alloc` | both `heap` and `open` |
 //! | `hybrid` | post-quantum encryption with ML-KEM-768, which `Settings::hybrid` turns on; implies `open` |
 //! | `tables` | precomputed curve tables, which are faster but take more flash |
-//! | `simd` | faster X25519 and ChaCha20-Poly1305 on x86-64 and AArch64, chosen at run time. It needs `std` and a C compiler |
+//! | `simd` | faster X25519, ChaCha20-Poly1305 and SHA-256 on x86-64 and AArch64, chosen at run time. It needs `std` and a C compiler |
 //! | `driver-check` | the test kit for drivers |
 #![no_std]
 #![cfg_attr(
@@ -172,7 +172,12 @@
 
 #[cfg(feature = "heap")]
 extern crate alloc;
-#[cfg(any(test, feature = "driver-check", feature = "simd"))]
+#[cfg(any(
+    test,
+    feature = "driver-check",
+    feature = "simd",
+    feature = "sim-suites"
+))]
 extern crate std;
 
 /// Whether a planted bug is active. Without `--cfg tom_planted` there are none, and this is `false`.

@@ -11,6 +11,9 @@ mod aad;
 #[cfg(feature = "hybrid")]
 #[doc(hidden)]
 pub mod kem;
+#[cfg(feature = "sim-suites")]
+#[doc(hidden)]
+pub mod memo;
 pub mod noise;
 mod portable;
 mod proof;
@@ -28,8 +31,7 @@ core::cfg_select! {
 }
 
 pub use aad::{DataAad, SEAL_PROLOGUE_LEN, data_aad, seal_prologue};
-/// For envelopes, which every node on the way hashes whole.
-pub(crate) use backend::sha256 as bulk_sha256;
+pub(crate) use backend::sha256;
 #[doc(hidden)]
 pub use proof::{ack_secret_bound, binding_sids, hedged_ephemeral, hybrid_agreement};
 pub use proof::{ack_secret_data, ack_secret_seal, commit, verify_proof};

@@ -4,6 +4,7 @@ use chacha20poly1305::aead::AeadInOut;
 use chacha20poly1305::{ChaCha20Poly1305, KeyInit};
 use curve25519_dalek::constants::X25519_BASEPOINT;
 use curve25519_dalek::montgomery::MontgomeryPoint;
+use hmac::{Hmac, Mac};
 use sha2::{Digest, Sha256};
 
 use super::{BadTag, TAG_LEN};
@@ -14,6 +15,21 @@ pub(crate) fn sha256(parts: &[&[u8]]) -> [u8; 32] {
         hash.update(part);
     }
     hash.finalize().into()
+}
+
+pub(super) fn hmac(key: &[u8; 32], parts: &[&[u8]]) -> [u8; 32] {
+    // HMAC pads a short key with zeros to its block; doing it here leaves no error to handle.
+    let mut block = [0; 64];
+    block
+        .iter_mut()
+        .zip(key)
+        .for_each(|(slot, byte)| *slot = *byte);
+    let mut mac = <Hmac<Sha256> as KeyInit>::new(&block.into());
+    zeroize::Zeroize::zeroize(&mut block);
+    for part in parts {
+        mac.update(part);
+    }
+    mac.finalize().into_bytes().into()
 }
 
 /// Noise's nonce for ChaCha20-Poly1305: four zero bytes, then `n` little endian.

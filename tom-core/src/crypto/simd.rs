@@ -3,6 +3,7 @@
 use graviola::key_agreement::x25519::{PublicKey, StaticPrivateKey};
 use ring::aead::{Aad, CHACHA20_POLY1305, LessSafeKey, Nonce, Tag, UnboundKey};
 use ring::digest::{Context, SHA256};
+use ring::hmac;
 
 use super::{BadTag, TAG_LEN, portable};
 
@@ -47,6 +48,22 @@ fn ring_sha256(parts: &[&[u8]]) -> [u8; 32] {
     }
     let digest = hash.finish().as_ref().try_into();
     digest.unwrap_or_else(|_| portable::sha256(parts))
+}
+
+pub(super) fn hmac(key: &[u8; 32], parts: &[&[u8]]) -> [u8; 32] {
+    if has_sha_instructions() {
+        return portable::hmac(key, parts);
+    }
+    ring_hmac(key, parts)
+}
+
+fn ring_hmac(key: &[u8; 32], parts: &[&[u8]]) -> [u8; 32] {
+    let mut mac = hmac::Context::with_key(&hmac::Key::new(hmac::HMAC_SHA256, key));
+    for part in parts {
+        mac.update(part);
+    }
+    let tag = mac.sign().as_ref().try_into();
+    tag.unwrap_or_else(|_| portable::hmac(key, parts))
 }
 
 pub(super) fn x25519(secret: &[u8; 32], public: &[u8; 32]) -> [u8; 32] {
@@ -111,7 +128,8 @@ mod tests {
         #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), failure_persistence: None, ..ProptestConfig::default() })]
 
         #[test]
-        fn it_hashes_as_the_portable_code_does(first: Vec<u8>, second: Vec<u8>) {
+        fn it_hashes_as_the_portable_code_does(key: [u8; 32], first: Vec<u8>, second: Vec<u8>) {
+            prop_assert_eq!(ring_hmac(&key, &[&first, &second]), portable::hmac(&key, &[&first, &second]));
             prop_assert_eq!(ring_sha256(&[&first, &second]), portable::sha256(&[&first, &second]));
         }
 

@@ -1,9 +1,6 @@
 //! Suite 1: X25519, ChaCha20-Poly1305, SHA-256, HMAC-SHA256. Spec: conventions, "Functions".
 
-use hmac::{Hmac, KeyInit, Mac};
-use sha2::Sha256;
-
-use super::{BadTag, Suite, TAG_LEN, backend, portable, sealed};
+use super::{BadTag, Suite, TAG_LEN, backend, sealed};
 
 /// The suite of protocol version 1.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -13,10 +10,18 @@ impl sealed::Sealed for Tom1 {}
 
 impl Suite for Tom1 {
     fn x25519(secret: &[u8; 32], public: &[u8; 32]) -> [u8; 32] {
+        #[cfg(feature = "sim-suites")]
+        if let Some(shared) = super::memo::x25519(secret, public) {
+            return shared;
+        }
         backend::x25519(secret, public)
     }
 
     fn x25519_base(secret: &[u8; 32]) -> [u8; 32] {
+        #[cfg(feature = "sim-suites")]
+        if let Some(public) = super::memo::x25519_base(secret) {
+            return public;
+        }
         backend::x25519_base(secret)
     }
 
@@ -35,21 +40,10 @@ impl Suite for Tom1 {
     }
 
     fn sha256(parts: &[&[u8]]) -> [u8; 32] {
-        portable::sha256(parts)
+        backend::sha256(parts)
     }
 
     fn hmac(key: &[u8; 32], parts: &[&[u8]]) -> [u8; 32] {
-        // HMAC pads a short key with zeros to its block; doing it here leaves no error to handle.
-        let mut block = [0; 64];
-        block
-            .iter_mut()
-            .zip(key)
-            .for_each(|(slot, byte)| *slot = *byte);
-        let mut mac = <Hmac<Sha256> as KeyInit>::new(&block.into());
-        zeroize::Zeroize::zeroize(&mut block);
-        for part in parts {
-            mac.update(part);
-        }
-        mac.finalize().into_bytes().into()
+        backend::hmac(key, parts)
     }
 }

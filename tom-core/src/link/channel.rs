@@ -122,14 +122,45 @@ impl<C: Suite> NoiseLink<C> {
     /// Every link needs its own seed: two links with one seed would draw the same ephemeral keys.
     #[must_use]
     pub fn new(own: &PublicKey, accept: Accept, seed: &Seed, now: Instant) -> Self {
+        let own_x = own.to_x();
+        let remote = match accept {
+            Accept::Only(peer) => Some(Remote::new(peer)),
+            Accept::Nobody | Accept::Anybody => None,
+        };
+        Self::with_remote((own, own_x), accept, remote, seed, now)
+    }
+
+    /// Like [`new`](Self::new), for a caller that has the keys' X25519 forms. Without a peer it accepts anybody.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn of_converted(
+        own: (&PublicKey, XPublic),
+        peer: Option<(PublicKey, XPublic)>,
+        seed: &Seed,
+        now: Instant,
+    ) -> Self {
+        let accept = peer.map_or(Accept::Anybody, |(public, _)| Accept::Only(public));
+        let remote = peer.map(|(public, x)| Remote {
+            public,
+            x,
+            ss: None,
+        });
+        Self::with_remote(own, accept, remote, seed, now)
+    }
+
+    #[inline(always)]
+    fn with_remote(
+        (own, own_x): (&PublicKey, XPublic),
+        accept: Accept,
+        remote: Option<Remote>,
+        seed: &Seed,
+        now: Instant,
+    ) -> Self {
         Self {
             own: *own,
-            own_x: own.to_x(),
+            own_x,
             accept,
-            remote: match accept {
-                Accept::Only(peer) => Some(Remote::new(peer)),
-                Accept::Nobody | Accept::Anybody => None,
-            },
+            remote,
             keep: false,
             drbg: Drbg::new(seed, "link"),
             clock: None,

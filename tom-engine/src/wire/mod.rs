@@ -18,7 +18,7 @@ pub mod web;
 
 use alloc::vec::Vec;
 
-use sha2::{Digest, Sha256};
+use tom_core::crypto::{Suite, Tom1};
 use tom_core::identity::PublicKey;
 
 pub type Hash = [u8; 32];
@@ -29,11 +29,7 @@ const KEY_LEN: usize = 32;
 
 /// The spec's H: SHA-256 of the parts, one after the other.
 pub(crate) fn hash(parts: &[&[u8]]) -> Hash {
-    let mut hasher = Sha256::new();
-    for part in parts {
-        hasher.update(part);
-    }
-    hasher.finalize().into()
+    Tom1::sha256(parts)
 }
 
 /// The first `N` bytes of a hash.

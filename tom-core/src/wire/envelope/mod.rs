@@ -81,7 +81,7 @@ pub fn message_id(envelope: &[u8]) -> Option<MessageId> {
     }
     let (before, from_path) = envelope.split_at_checked(PATH_AT)?;
     let (_, after) = from_path.split_first()?;
-    let digest = crate::crypto::bulk_sha256(&[b"tom-id", before, after]);
+    let digest = crate::crypto::sha256(&[b"tom-id", before, after]);
     digest.first_chunk().copied().map(MessageId)
 }
 

@@ -2,6 +2,7 @@
 
 use sha2::{Digest, Sha256};
 
+use crate::crypto::sha256;
 use crate::error::DropReason;
 use crate::wire::bytes::{Reader, TooShort, Writer};
 use crate::wire::frame::FRAME_HEAD_LEN;
@@ -34,12 +35,7 @@ coded! {
 #[must_use]
 pub fn place_of(dst: Handle, expiry: u32) -> Handle {
     let day = (expiry / DAY).to_le_bytes();
-    Handle(head(
-        Sha256::new()
-            .chain_update(b"tom-cust")
-            .chain_update(dst.0)
-            .chain_update(day),
-    ))
+    Handle(head(sha256(&[b"tom-cust", &dst.0, &day])))
 }
 
 /// The answer to `nonce` that proves possession of an envelope. `parts` are the envelope's bytes
@@ -52,11 +48,10 @@ pub fn proof_of<'a>(nonce: u32, parts: impl Iterator<Item = &'a [u8]>) -> [u8; 8
     for part in parts {
         hash.update(part);
     }
-    head(hash)
+    head(hash.finalize().into())
 }
 
-fn head(hash: Sha256) -> [u8; 8] {
-    let digest: [u8; 32] = hash.finalize().into();
+const fn head(digest: [u8; 32]) -> [u8; 8] {
     let [a, b, c, d, e, f, g, h, ..] = digest;
     [a, b, c, d, e, f, g, h]
 }

@@ -1,7 +1,6 @@
 //! The frames of the broadcast tree. Spec: gossip, "Frames".
 
-use sha2::{Digest, Sha256};
-
+use crate::crypto::sha256;
 use crate::error::DropReason;
 use crate::wire::bytes::{Reader, TooShort, Writer};
 use crate::wire::frame::FRAME_HEAD_LEN;
@@ -39,12 +38,7 @@ impl GossipId {
     /// The id of a broadcast. Spec GSP-3.
     #[must_use]
     pub fn of(expiry: u32, payload: &[u8]) -> Self {
-        let digest: [u8; 32] = Sha256::new()
-            .chain_update(b"tom-gsp")
-            .chain_update(expiry.to_le_bytes())
-            .chain_update(payload)
-            .finalize()
-            .into();
+        let digest = sha256(&[b"tom-gsp", &expiry.to_le_bytes(), payload]);
         let [a, b, c, d, e, f, g, h, ..] = digest;
         Self([a, b, c, d, e, f, g, h])
     }

@@ -1,7 +1,6 @@
 //! From an address to a position on the ring. Spec: ring, "Members".
 
-use sha2::{Digest, Sha256};
-
+use crate::crypto::sha256;
 use crate::wire::{Candidate, Handle};
 
 /// The /24 or /36 of a public address, as a family byte and five bytes of prefix. Spec RNG-3.
@@ -35,8 +34,7 @@ pub(crate) fn deciding_block(addresses: impl Iterator<Item = Candidate>) -> Opti
 #[must_use]
 pub fn position_of(handle: Handle, addresses: impl Iterator<Item = Candidate>) -> u64 {
     let sector = deciding_block(addresses).map_or(handle.head(), |block| {
-        let hash = Sha256::new().chain_update(b"tom-posn").chain_update(block);
-        let [a, b, c, d, ..]: [u8; 32] = hash.finalize().into();
+        let [a, b, c, d, ..] = sha256(&[b"tom-posn", &block]);
         [a, b, c, d]
     });
     u64::from(u32::from_be_bytes(sector).max(1)) << 32

@@ -1,10 +1,9 @@
 //! The frames of accounts, presence and audits. Spec ACC-2.
 
-use sha2::{Digest, Sha256};
-
 use super::frame::{close, open};
 use super::ring::Locator;
 use crate::crypto::Suite;
+use crate::crypto::sha256;
 use crate::error::DropReason;
 use crate::identity::{Keys, PublicKey, Signature};
 use crate::wire::bytes::{Reader, TooShort, Writer};
@@ -210,7 +209,7 @@ impl Order<'_> {
     /// The point on the ring whose nearest member is the validator.
     #[must_use]
     pub fn point(&self) -> u64 {
-        let hash: [u8; 32] = Sha256::digest(self.signature).into();
+        let hash = sha256(&[self.signature.as_slice()]);
         u64::from_be_bytes(hash.first_chunk().copied().unwrap_or_default())
     }
 

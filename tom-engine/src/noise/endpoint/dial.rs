@@ -3,8 +3,8 @@
 use core::net::SocketAddr;
 
 use tom_core::api::LinkId;
-use tom_core::identity::{Keys, PublicKey};
-use tom_core::link::{Accept, NoiseLink};
+use tom_core::identity::{Keys, PublicKey, XPublic};
+use tom_core::link::NoiseLink;
 use tom_core::time::{Instant, Span};
 
 use super::peer::{MAX_ADDRESSES, Peer};
@@ -70,7 +70,7 @@ impl<K: Keys> Endpoint<K> {
         peer: &PublicKey,
         remote: SocketAddr,
     ) -> Result<(), DialError> {
-        let at = match self.entry_of(peer)? {
+        let at = match self.entry_of(peer, &peer.to_x())? {
             Some(at) => at,
             None => self.entry_to_dial(now, peer, &[remote])?,
         };
@@ -111,7 +111,7 @@ impl<K: Keys> Endpoint<K> {
 
     /// Stops dialling and keeping a peer. A link to it stays.
     pub(crate) fn abandon(&mut self, peer: &PublicKey) {
-        if let Ok(Some(at)) = self.entry_of(peer)
+        if let Ok(Some(at)) = self.entry_of(peer, &peer.to_x())
             && let Some(known) = self.peers.get_mut(at).filter(|known| known.is_wanted())
         {
             known.kept = false;
@@ -123,8 +123,8 @@ impl<K: Keys> Endpoint<K> {
 
     /// Finds a peer's table entry. A key shares that with its negation, which anybody can name. So this fails if the
     /// entry is in use for the other of the two.
-    fn entry_of(&self, peer: &PublicKey) -> Result<Option<PeerIndex>, DialError> {
-        let at = self.peers.with_key(&peer.to_x());
+    fn entry_of(&self, peer: &PublicKey, x: &XPublic) -> Result<Option<PeerIndex>, DialError> {
+        let at = self.peers.with_key(x);
         let known = at.and_then(|at| self.peers.get(at));
         let in_use = known.filter(|known| known.kept || known.live.is_some());
         match in_use.and_then(|known| known.who) {
@@ -146,12 +146,13 @@ impl<K: Keys> Endpoint<K> {
         if addresses.is_empty() {
             return Err(DialError::Nowhere);
         }
-        let at = match self.entry_of(peer)? {
+        let x = peer.to_x();
+        let at = match self.entry_of(peer, &x)? {
             Some(at) => at,
             None => {
                 self.make_room(now);
-                let noise = self.noise(now, Accept::Only(*peer));
-                let fresh = Peer::new(peer.to_x(), noise, now);
+                let noise = self.noise(now, Some((*peer, x)));
+                let fresh = Peer::new(x, noise, now);
                 self.peers.insert(fresh).ok_or(DialError::Full)?
             }
         };
@@ -219,9 +220,10 @@ impl<K: Keys> Endpoint<K> {
         self.arm(at);
     }
 
-    pub(super) fn noise(&mut self, now: Instant, accept: Accept) -> NoiseLink {
+    pub(super) fn noise(&mut self, now: Instant, peer: Option<(PublicKey, XPublic)>) -> NoiseLink {
         let seed = self.drbg.seed();
-        let mut noise = NoiseLink::new(self.keys.public(), accept, &seed, now);
+        let own = (self.keys.public(), self.own_x);
+        let mut noise = NoiseLink::of_converted(own, peer, &seed, now);
         if let Some((at, unix_ms)) = self.wall {
             noise.clock(at, unix_ms);
         }

@@ -25,7 +25,7 @@ use core::net::SocketAddr;
 
 use tom_core::api::LinkId;
 use tom_core::entropy::{Drbg, Seed};
-use tom_core::identity::{Keys, PublicKey};
+use tom_core::identity::{Keys, PublicKey, XPublic};
 use tom_core::link::packet::{DATA_HEAD, DATA_OVERHEAD};
 use tom_core::link::{Gate, Reject};
 use tom_core::time::{Instant, Span};
@@ -98,6 +98,7 @@ pub struct Datagram<'b> {
 #[derive(Debug)]
 pub struct Endpoint<K> {
     keys: K,
+    own_x: XPublic,
     config: Config,
     drbg: Drbg,
     gate: Gate,
@@ -121,10 +122,11 @@ impl<K: Keys> Endpoint<K> {
     /// Creates an endpoint for an identity. `seed` must be fresh at every start.
     #[must_use]
     pub fn new(keys: K, config: Config, seed: &Seed, now: Instant) -> Self {
-        let own = keys.public().to_x();
+        let own_x = keys.public().to_x();
         Self {
-            gate: Gate::new(&own, config.gate, seed, now),
+            gate: Gate::new(&own_x, config.gate, seed, now),
             keys,
+            own_x,
             drbg: Drbg::new(seed, "endpoint"),
             peers: Peers::new(config.peers),
             alarms: SortedSet::new(),

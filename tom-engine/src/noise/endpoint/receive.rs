@@ -4,9 +4,9 @@ use core::net::{IpAddr, SocketAddr};
 
 use tom_core::crypto::Tom1;
 use tom_core::crypto::noise::Read1;
-use tom_core::identity::{Keys, XPublic};
+use tom_core::identity::{Keys, PublicKey, SharedSecret, Signature, WeakKey, XPublic};
 use tom_core::link::packet::{INIT_LEN, MAC_LEN};
-use tom_core::link::{Accept, Admit, Admitted, Heard, LinkSid, Packet, Reject};
+use tom_core::link::{Admit, Admitted, Heard, LinkSid, Packet, Reject};
 use tom_core::time::Instant;
 
 use super::peer::Peer;
@@ -14,6 +14,32 @@ use super::{Datagram, Endpoint, Path};
 
 /// The offset of Noise message 1 in an INIT.
 const NOISE1_AT: usize = 5;
+
+/// The agreement with an INIT's ephemeral key.
+type Agreement = (XPublic, SharedSecret);
+
+/// Keys that do not repeat the agreement which has shown an INIT's sender.
+struct Agreed<'a, K> {
+    keys: &'a K,
+    agreement: Option<&'a Agreement>,
+}
+
+impl<K: Keys> Keys for Agreed<'_, K> {
+    fn public(&self) -> &PublicKey {
+        self.keys.public()
+    }
+
+    fn sign(&self, message: &[u8]) -> Signature {
+        self.keys.sign(message)
+    }
+
+    fn agree(&self, their: &XPublic) -> Result<SharedSecret, WeakKey> {
+        match self.agreement {
+            Some((ephemeral, shared)) if ephemeral == their => Ok(shared.clone()),
+            _ => self.keys.agree(their),
+        }
+    }
+}
 
 impl<K: Keys> Endpoint<K> {
     /// Processes a packet. Drain all events before using the returned datagram, because its link may be new.
@@ -45,7 +71,7 @@ impl<K: Keys> Endpoint<K> {
             return Err(Reject::Overloaded);
         }
         // Who sent an INIT stands in it sealed, and the gate lends the packet out whole.
-        let mut init: Option<[u8; INIT_LEN]> = packet.first_chunk().copied();
+        let init: Option<[u8; INIT_LEN]> = packet.first_chunk().copied();
         let admitted = match self.gate.admit(now, &source(path.remote), packet) {
             Admit::Pass(admitted) => admitted,
             Admit::Reply(cookie) => {
@@ -59,19 +85,24 @@ impl<K: Keys> Endpoint<K> {
             Admit::Drop(reject) => return Err(reject),
         };
         let clear = *admitted.packet();
-        let at = match clear.to() {
-            Some(name) => self.peers.named(name).ok_or(Reject::UnknownSid)?,
+        let (at, agreement) = match clear.to() {
+            Some(name) => (self.peers.named(name).ok_or(Reject::UnknownSid)?, None),
             None => {
-                let init = init.as_mut().ok_or(Reject::BadLength)?;
-                let x = sender(&self.keys, init).ok_or(Reject::BadTag)?;
-                match self.peers.with_key(&x) {
-                    Some(at) => at,
-                    None => return self.accept_stranger(now, path, x, admitted).map(|()| None),
-                }
+                let init = init.as_ref().ok_or(Reject::BadLength)?;
+                let (x, agreement) = self.sender(init).ok_or(Reject::BadTag)?;
+                let Some(at) = self.peers.with_key(&x) else {
+                    self.accept_stranger(now, path, (x, agreement), admitted)?;
+                    return Ok(None);
+                };
+                (at, Some(agreement))
             }
         };
         let peer = self.peers.get_mut(at).ok_or(Reject::UnknownSid)?;
-        let heard = peer.noise.handle(now, &self.keys, admitted);
+        let keys = Agreed {
+            keys: &self.keys,
+            agreement: agreement.as_ref(),
+        };
+        let heard = peer.noise.handle(now, &keys, admitted);
         if heard == Err(Reject::Crossed)
             && let Some(init) = peer.call_back(path)
         {
@@ -98,11 +129,15 @@ impl<K: Keys> Endpoint<K> {
         &mut self,
         now: Instant,
         path: Path,
-        x: XPublic,
+        (x, agreement): (XPublic, Agreement),
         init: Admitted<'_>,
     ) -> Result<(), Reject> {
-        let mut noise = self.noise(now, Accept::Anybody);
-        noise.handle(now, &self.keys, init)?;
+        let mut noise = self.noise(now, None);
+        let keys = Agreed {
+            keys: &self.keys,
+            agreement: Some(&agreement),
+        };
+        noise.handle(now, &keys, init)?;
         // Only now is it certain that it has the key it shows, and nobody makes way for less.
         let strangers = self.peers.iter().filter(|(_, peer)| peer.is_stranger());
         if strangers.count() >= self.config.strangers {
@@ -115,23 +150,29 @@ impl<K: Keys> Endpoint<K> {
         self.settle(at, false);
         Ok(())
     }
-}
 
-/// Identifies the sender of an INIT with one key agreement. Overwrites the copy.
-fn sender(keys: &impl Keys, init: &mut [u8; INIT_LEN]) -> Option<XPublic> {
-    let own = keys.public();
-    let (head, rest) = init.split_at_mut(NOISE1_AT);
-    let name = LinkSid(*head.last_chunk()?);
-    // NLK-3.
-    let mut prologue = [0; 45];
-    let parts = b"ToM1-link".iter().chain(&name.0).chain(own.as_bytes());
-    prologue
-        .iter_mut()
-        .zip(parts)
-        .for_each(|(to, from)| *to = *from);
-    let noise1 = rest.get_mut(..INIT_LEN - MAC_LEN - NOISE1_AT)?;
-    let read = Read1::start::<Tom1>(keys, &own.to_x(), &prologue, noise1).ok()?;
-    Some(*read.sender_x())
+    /// Identifies the sender of an INIT with one key agreement.
+    fn sender(&self, init: &[u8; INIT_LEN]) -> Option<(XPublic, Agreement)> {
+        let own = self.keys.public();
+        let (head, rest) = init.split_at(NOISE1_AT);
+        let name = LinkSid(*head.last_chunk()?);
+        // NLK-3.
+        let mut prologue = [0; 45];
+        let parts = b"ToM1-link".iter().chain(&name.0).chain(own.as_bytes());
+        prologue
+            .iter_mut()
+            .zip(parts)
+            .for_each(|(to, from)| *to = *from);
+        let noise1 = rest.get(..INIT_LEN - MAC_LEN - NOISE1_AT)?;
+        let ephemeral = XPublic(*noise1.first_chunk()?);
+        let agreement = (ephemeral, self.keys.agree(&ephemeral).ok()?);
+        let keys = Agreed {
+            keys: &self.keys,
+            agreement: Some(&agreement),
+        };
+        let read = Read1::start::<Tom1>(&keys, &self.own_x, &prologue, noise1).ok()?;
+        Some((*read.sender_x(), agreement))
+    }
 }
 
 /// An address as cookies are bound to it. Spec NLK-8.
