@@ -16,11 +16,13 @@ mod contacts;
 mod dials;
 mod room;
 mod seek;
+mod spares;
 
 use alloc::collections::BTreeSet;
 use alloc::vec::Vec;
 use core::net::SocketAddr;
 
+use tom_core::api::{Command, Input};
 use tom_core::identity::{Keys, PublicKey};
 use tom_core::report::NetworkStatus;
 
@@ -32,6 +34,7 @@ use crate::sorted::SortedSet;
 use crate::{Output, Peer};
 pub use contacts::Contacts;
 pub(crate) use seek::{Motive, Seeker};
+pub(crate) use spares::Spares;
 
 /// Where a node looks for its first link.
 #[derive(Clone, Debug, Default)]
@@ -113,6 +116,7 @@ impl<K: Keys> Network<K> {
             self.seeker
                 .note_served_at(self.candidates.as_deref().unwrap_or_default());
         }
+        self.seek_spares(base, &status);
         let met = self.peers_to_remember(base);
         let Some(text) = self.seeker.remember(met, base.now) else {
             return;
@@ -124,6 +128,18 @@ impl<K: Keys> Network<K> {
         base.outputs.push(output);
     }
 
+    /// A member hears of enough others, and an address is of no use to a node that has only a carrier.
+    fn seek_spares(&mut self, base: &mut Base<K>, status: &NetworkStatus) {
+        let is_outside = ring_is_large(status) && status.position.is_none();
+        if is_outside
+            && self.seeker.remembers_few()
+            && self.links().any(|(_, link)| link.remote.port() != 0)
+            && let Some(search) = self.spares.search(base.now)
+        {
+            base.feed(Input::Command(search));
+        }
+    }
+
     pub(crate) fn seek_links(&mut self, base: &mut Base<K>) {
         if self.seeker.wants_report(base.now)
             && let Some(event) = self
@@ -131,6 +147,11 @@ impl<K: Keys> Network<K> {
                 .note_report(&base.node.network_status(), base.now)
         {
             base.outputs.emit(event);
+        }
+        while let Some(member) = self.spares.next_member() {
+            if self.seeker.remembered().all(|peer| peer != member) {
+                base.feed(Input::Command(Command::LookUp(member.handle())));
+            }
         }
         self.remember_peers(base);
         while let Some((peer, motive)) = self.seeker.next_dial(base.now) {

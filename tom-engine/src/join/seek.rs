@@ -168,6 +168,10 @@ impl Seeker {
         peers.map(|peer| peer.address)
     }
 
+    pub(super) fn remembers_few(&self) -> bool {
+        self.contacts.as_ref().map_or(0, |it| it.peers().len()) < ENOUGH_REMEMBERED
+    }
+
     /// While a rendezvous looks for friends, those who have long been absent are seldom dialled.
     pub(crate) const fn ration_dials(&mut self, is_rationed: bool) {
         self.dials.is_rationed = is_rationed;
@@ -210,8 +214,7 @@ impl Seeker {
 
     /// In a large network links come and go all the time, and remembering each would keep the disk busy.
     fn note_change(&mut self, peer: &PublicKey, now: Instant) {
-        let remembered = self.contacts.as_ref().map_or(0, |it| it.peers().len());
-        let knows_enough = remembered >= ENOUGH_REMEMBERED && self.circle.links() > ENOUGH_LINKS;
+        let knows_enough = !self.remembers_few() && self.circle.links() > ENOUGH_LINKS;
         if !knows_enough || self.is_friend(peer) {
             self.remember_soon(now);
         }

@@ -21,7 +21,7 @@ use crate::address::{AddressKind, may_be_dialled};
 use crate::base::Base;
 use crate::carrier::Carriers;
 use crate::invite::OwnPlaces;
-use crate::join::Seeker;
+use crate::join::{Seeker, Spares};
 
 /// Changes the datagrams between the core and its links, for a node that misbehaves in a demonstration or a simulation.
 #[doc(hidden)]
@@ -44,6 +44,7 @@ pub(crate) struct Network<K> {
     pub(crate) tcp: Schedule,
     pub(super) rest: Rest,
     pub(crate) seeker: Seeker,
+    pub(crate) spares: Spares,
     pub(crate) own_places: OwnPlaces,
     /// What contacts are told, once the driver has said it.
     pub(crate) candidates: Option<Vec<SocketAddr>>,
@@ -84,6 +85,7 @@ impl<K: Keys> Network<K> {
                     .and_then(|transport| transport.rest_interval),
             ),
             own_places: OwnPlaces::new(hosts, config.join.invites_tabs),
+            spares: Spares::new(Drbg::new(seed, "spares"), now),
             seeker: Seeker::new(
                 base.address(),
                 is_open,

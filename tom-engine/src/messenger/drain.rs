@@ -187,6 +187,9 @@ impl<K: Keys> Messenger<K> {
                 self.backlog.may_have_room = true;
             }
             Core::Live { id, proven } => return self.live.note_settled(id, proven, &mut self.news),
+            Core::Near { tag, member } if self.network.spares.note_member(tag, member) => {
+                self.base.wake()
+            }
             Core::Near { tag, member } if HAS_STREAMS => {
                 self.news.members.push((tag, member));
                 self.news.is_due = true;
