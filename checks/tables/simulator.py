@@ -1,5 +1,6 @@
 """Runs `tom-sim`, and reads what it prints."""
 
+import csv
 import functools
 import hashlib
 import json
@@ -13,6 +14,7 @@ ROOT = Path(__file__).resolve().parents[2]
 SCENARIOS = ROOT / "drivers/sim/scenarios"
 
 Metrics = dict[str, float]
+Row = dict[str, str]
 
 
 def output(*command: str | Path) -> str:
@@ -72,6 +74,17 @@ class Simulator:
         """The value of each `[[assert]]` in that run. Unlike a metric, it can be of one window or class."""
         values: list[float] = json.loads(self.report(command))["measured"]
         return values
+
+    def rows(self, scenario: str, seed: int, table: str) -> list[Row]:
+        """The table `messages` or `nodes` of a run."""
+        key = hashlib.sha256(self._program_hash + (SCENARIOS / scenario).read_bytes())
+        folder = self._cache.resolve() / f"{key.hexdigest()}-{seed}"
+        file = folder / f"{table}.csv"
+        if not file.exists():
+            print("tom-sim run", scenario, "--seed", seed, file=sys.stderr)
+            output(self.program, "run", scenario, "--seed", str(seed), "--tables", folder)
+        with file.open(newline="") as lines:
+            return list(csv.DictReader(lines))
 
     def paper(self, command: str) -> Metrics:
         """The medians of `tom-sim paper COMMAND`, by the titles of their rows."""

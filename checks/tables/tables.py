@@ -5,6 +5,7 @@ from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from . import everyday as life
 from .simulator import ROOT, Metrics, Simulator, output
 
 SIZES = [30, 300, 1_000, 3_000]
@@ -55,6 +56,33 @@ def markdown(header: list[str], rows: Iterable[list[str]], align: str = "---:") 
 
 def row(title: str, runs: list[Metrics], metric: str, show: Format) -> list[str]:
     return [title, *(show(run[metric]) for run in runs)]
+
+
+def everyday(simulator: Simulator) -> Table:
+    def column(seeds: list[int]) -> dict[str, str]:
+        messages = [row for seed in seeds for row in simulator.rows("everyday.toml", seed, "messages")]
+        nodes = [row for seed in seeds for row in simulator.rows("everyday.toml", seed, "nodes")]
+        met = life.could_arrive(messages)
+        arrived = [message for message in met if message["delivery_s"]]
+        cells = {
+            "messages": whole(len(messages)),
+            "whose recipient had 30 s online": whole(len(met)),
+            "of those, not delivered": whole(len(met) - len(arrived)),
+            "of those, delivered": f"{100 * len(arrived) / len(met):.2f} %",
+            "of the delivered, hybrid": percent(sum(message["hybrid"] == "true" for message in arrived) / len(arrived)),
+        }
+        for kind, waits in life.waits(messages).items():
+            cells[f"wait, {kind}: median, s"] = hundredths(life.quantile(waits, 0.5))
+            cells[f"wait, {kind}: P99, s"] = tenths(life.quantile(waits, 0.99))
+        for kind, prefix in [("phone", "phone"), ("computer behind a NAT", "home"), ("public computer", "public"), ("seed", "server")]:
+            cells[f"sent by the median {kind}, MB"] = tenths(life.median_bytes_sent(nodes, prefix) / 1e6)
+        return cells
+
+    columns = [column(seeds) for seeds in [*([seed] for seed in life.SEEDS), life.SEEDS]]
+    rows = [[title, *(cells[title] for cells in columns)] for title in columns[0]]
+    messages = [row for seed in life.SEEDS for row in simulator.rows("everyday.toml", seed, "messages")]
+    text = markdown(["seed", *map(str, life.SEEDS), "all"], rows)
+    return Table(text, {ROOT / "spec/src/everyday.svg": life.plot(messages)})
 
 
 def first_messages(simulator: Simulator) -> Table:
@@ -172,6 +200,7 @@ def sensors(simulator: Simulator) -> Table:
 
 
 TABLES: dict[str, Callable[[Simulator], Table]] = {
+    "everyday": everyday,
     "first-messages": first_messages,
     "size": size,
     "scale": scale,

@@ -34,7 +34,7 @@
 //! | [`net`], [`adversary`], [`suite`] | network models; misbehaving nodes; cryptography |
 //! | [`check`] | invariants and metrics |
 //! | [`repro`], [`travel`], [`shrink`], [`tape`] | saving, debugging and shrinking failures; replaying real nodes |
-//! | [`trace`], [`report`] | traces and reports |
+//! | [`tables`], [`trace`], [`report`] | results as tables; traces and reports |
 //! | [`oracle`] | validation against known results |
 //! | [`paper`] | comparison with published results |
 //!
@@ -55,6 +55,7 @@
 )]
 
 pub mod adversary;
+mod cache;
 pub mod check;
 #[cfg(tools)]
 pub mod cli;
@@ -85,7 +86,13 @@ pub mod shrink;
 pub mod sim;
 mod stats;
 #[cfg(tools)]
+mod steps;
+#[cfg(tools)]
+mod study;
+#[cfg(tools)]
 pub mod suite;
+#[cfg(tools)]
+pub mod tables;
 #[cfg(tools)]
 pub mod tape;
 pub mod time;

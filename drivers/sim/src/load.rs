@@ -6,15 +6,15 @@ use std::sync::Arc;
 use anyhow::Context;
 
 use crate::net::latency::Table;
-use crate::run::{Outcome, Progress, QueueKind};
+use crate::play::Run;
+use crate::run::{Outcome, QueueKind};
 use crate::scenario::error::Bad;
 use crate::scenario::model::{Latency, Pattern, SuiteKind};
 use crate::scenario::vary::{self, Setting};
 use crate::scenario::{
     CarrierEntry, EngineOptions, Event, Files, Fleet, HuntOptions, HybridOptions, PathEntry, Plan,
-    Scenario, ScenarioError, Schedule, decode, expand,
+    Scenario, ScenarioError, Schedule, SessionsEntry, decode, expand,
 };
-use crate::sim::Lanes;
 use crate::world::{Restores, Setup};
 
 /// A scenario, read once, for any number of seeds.
@@ -34,6 +34,7 @@ pub struct Loaded {
     events: Vec<Event>,
     paths: Vec<PathEntry>,
     carriers: Vec<CarrierEntry>,
+    sessions: Vec<SessionsEntry>,
     fleet: Option<Fleet>,
     hybrid: Option<HybridOptions>,
     pub(crate) hunt: Option<HuntOptions>,
@@ -111,6 +112,7 @@ impl Loaded {
             events,
             paths,
             carriers,
+            sessions,
             hybrid,
             hunt,
             fleet,
@@ -134,6 +136,7 @@ impl Loaded {
             events,
             paths,
             carriers,
+            sessions,
             hybrid,
             hunt,
             fleet,
@@ -149,6 +152,7 @@ impl Loaded {
             events: self.events.clone(),
             paths: self.paths.clone(),
             carriers: self.carriers.clone(),
+            sessions: self.sessions.clone(),
             hybrid: self.hybrid.clone(),
             fleet: self.fleet.clone(),
             hunt: self.hunt.clone(),
@@ -272,36 +276,6 @@ impl Loaded {
             seed,
             Arc::clone(&self.table),
         )
-    }
-}
-
-/// A plan with one seed, ready to be played.
-#[derive(Clone)]
-pub(crate) struct Run {
-    pub(crate) setup: Setup,
-    /// The source of `[engine]` and `[[event]]`, which a setup cannot hold.
-    pub(crate) plan: Plan,
-    pub(crate) lanes: Lanes,
-}
-
-impl Run {
-    pub(crate) fn new(setup: Setup, plan: Plan, files: &Files) -> Result<Self, ScenarioError> {
-        let lanes = Lanes::new(&plan.paths, setup.seed, files)?;
-        Ok(Self { setup, plan, lanes })
-    }
-
-    pub(crate) fn play(&self, queue: QueueKind, progress: Progress<'_>) -> Outcome {
-        match self.plan.engine {
-            Some(_) => crate::play::run(self, queue, None, progress).0,
-            None => crate::run::run_plan(&self.setup, queue, &self.plan, progress),
-        }
-    }
-
-    pub(crate) const fn fits_setup(&self) -> bool {
-        self.plan.engine.is_none()
-            && self.plan.hybrid.is_none()
-            && self.plan.fleet.is_none()
-            && self.plan.events.is_empty()
     }
 }
 

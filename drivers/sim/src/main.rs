@@ -2,6 +2,10 @@
 
 use std::process::ExitCode;
 
+/// Nodes change threads all the time, so most memory is freed by another thread than has allocated it.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 fn main() -> ExitCode {
     tom_sim::cli::main()
 }

@@ -11,13 +11,19 @@ pub(crate) fn threads(jobs: usize) -> usize {
     }
 }
 
+/// The number of threads for one run of whole engines. A smaller network has too little to do at once.
+pub(crate) fn threads_for(nodes: u32) -> usize {
+    const NODES_PER_THREAD: usize = 250;
+    threads(0).min(nodes as usize / NODES_PER_THREAD)
+}
+
 /// Calls `run` for each seed and returns the results in the order of seeds. `finished` sees each
 /// result as soon as it is ready. After an error, each thread stops at the end of its current seed.
 pub(crate) fn each_seed<T: Send, E: Send>(
     seeds: &RangeInclusive<u64>,
     jobs: usize,
     run: impl Fn(u64) -> Result<T, E> + Sync,
-    mut finished: impl FnMut(&T) -> Result<(), E>,
+    mut finished: impl FnMut(&mut T) -> Result<(), E>,
 ) -> Result<Vec<T>, E> {
     let seeds = Mutex::new(seeds.clone());
     let (next, run) = (|| seeds.lock().ok()?.next(), &run);

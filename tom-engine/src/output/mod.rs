@@ -203,6 +203,7 @@ pub struct Transmit {
 }
 
 /// A decrypted and authenticated message.
+#[derive(Clone)]
 #[non_exhaustive]
 pub struct Message {
     /// The message's stable id.

@@ -1,5 +1,6 @@
 //! The native part of `tom_sim.Sim`. Requests, replies, events and faults cross as JSON.
 
+use std::path::PathBuf;
 use std::sync::{Mutex, PoisonError};
 
 use pyo3::exceptions::PyValueError;
@@ -10,7 +11,7 @@ use serde_json::{Value, json};
 use tom_engine::Setup;
 use tom_engine::api::{Hex, Id, Request, RequestId, reply};
 use tom_sim::sim::{self, Error, Event};
-use tom_sim::time::Time;
+use tom_sim::time::{Span, Time};
 
 import_exception!(tom_sim._errors, SimError);
 import_exception!(tom_sim._errors, Violation);
@@ -20,6 +21,13 @@ pub(crate) struct Sim(Mutex<sim::Sim>);
 
 fn parse<T: DeserializeOwned>(json: &str) -> PyResult<T> {
     serde_json::from_str(json).map_err(|error| PyValueError::new_err(error.to_string()))
+}
+
+fn raised(error: Error) -> PyErr {
+    match error {
+        Error::Violation(_) => Violation::new_err(error.to_string()),
+        _ => SimError::new_err(error.to_string()),
+    }
 }
 
 fn to_json(sim: &sim::Sim, event: Event) -> Value {
@@ -52,10 +60,7 @@ impl Sim {
         call: impl FnOnce(&mut sim::Sim) -> Result<T, Error> + Send,
     ) -> PyResult<T> {
         let result = py.detach(|| call(&mut self.0.lock().unwrap_or_else(PoisonError::into_inner)));
-        result.map_err(|error| match error {
-            Error::Violation(_) => Violation::new_err(error.to_string()),
-            _ => SimError::new_err(error.to_string()),
-        })
+        result.map_err(raised)
     }
 }
 
@@ -64,6 +69,39 @@ impl Sim {
     #[new]
     fn new(seed: u64) -> Self {
         Self(Mutex::new(sim::Sim::new(seed)))
+    }
+
+    #[staticmethod]
+    #[pyo3(signature = (text, seed, data, name))]
+    fn from_scenario(py: Python<'_>, text: &str, seed: u64, data: Option<PathBuf>, name: &str) -> PyResult<Self> {
+        let suite = None;
+        let loaded = crate::Asked { text, suite, data, name }.load(py)?;
+        let sim = py.detach(|| sim::Sim::from_scenario(&loaded, seed));
+        Ok(Self(Mutex::new(sim.map_err(raised)?)))
+    }
+
+    fn run_for(&self, py: Python<'_>, span_ns: u64) -> PyResult<()> {
+        self.call(py, |sim| sim.run_for(Span(span_ns)))
+    }
+
+    fn record(&self, py: Python<'_>, limit: usize) -> PyResult<()> {
+        self.call(py, |sim| {
+            sim.record(limit);
+            Ok(())
+        })
+    }
+
+    fn outcome(&self, py: Python<'_>) -> PyResult<String> {
+        self.call(py, |sim| Ok(json!(sim.outcome()).to_string()))
+    }
+
+    fn tables(&self, py: Python<'_>) -> PyResult<String> {
+        let tables = self.call(py, |sim| Ok(sim.tables()))?;
+        serde_json::to_string(&tables).map_err(|error| PyValueError::new_err(error.to_string()))
+    }
+
+    fn view(&self, py: Python<'_>) -> PyResult<String> {
+        self.call(py, sim::Sim::view)
     }
 
     fn now_ns(&self, py: Python<'_>) -> PyResult<u64> {

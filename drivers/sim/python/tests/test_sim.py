@@ -49,3 +49,27 @@ def test_the_hunt_is_a_scenario_like_any_other() -> None:
     outcome = tom_sim.run(hunt.read_text(), 1)
     assert outcome["verdict"] == "passed"
     assert any(name.startswith("fault.") for name in outcome["situations"])
+
+
+SCENARIO = """
+scenario = { schema = 3, name = "three", duration = "1min" }
+topology.nodes = 3
+event = [{ at = "20s", kind = "send", from = 1, to = 2 }]
+"""
+
+
+def test_a_scenario_gives_its_outcome_tables_and_view() -> None:
+    sim = Sim.from_scenario(SCENARIO, 7)
+    sim.record()
+    assert sim.run_until(60, lambda node, event: node == 2 and event["event"] == "received")
+    sim.run_for(60 - sim.now)
+    assert sim.outcome()["hash"] == tom_sim.run(SCENARIO, 7)["hash"]
+    tables = sim.tables()
+    assert [(row["sender"], row["fate"]) for row in tables["messages"]] == [(1, "proven")]
+    assert [row["node"] for row in tables["nodes"]] == [0, 1, 2]
+    assert "three seed 7" in sim.view()
+
+
+def test_a_scenario_of_bare_cores_is_refused() -> None:
+    with pytest.raises(SimError, match="schema = 3"):
+        Sim.from_scenario('scenario = { name = "bare", duration = "1min" }\ntopology.nodes = 3', 1)

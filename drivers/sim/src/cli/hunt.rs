@@ -12,10 +12,10 @@ use tom_engine::api::Request;
 
 use super::output::Output;
 use super::{code, replay, say};
-use crate::hunt::FAULTS;
 use crate::load::Loaded;
 use crate::play::{PROMISES, with_effects};
 use crate::run::{Outcome, QueueKind, Verdict};
+use crate::scenario::FAULTS;
 use crate::shrink::{shrink_run, signature};
 
 const BUILT_IN: &str = include_str!("../../scenarios/hunt.toml");

@@ -58,7 +58,7 @@ impl Overrides {
 }
 
 /// Prints what a run leaves out of its scenario.
-pub(super) fn warn(run: &crate::load::Run, loaded: &Loaded) {
+pub(super) fn warn(run: &crate::play::Run, loaded: &Loaded) {
     let name = &loaded.scenario.scenario.name;
     for warning in crate::scenario::warnings(&run.plan, &run.setup.schedule, &loaded.files) {
         say::error(&format!("warning: {name}: {warning}"));

@@ -1,6 +1,8 @@
 //! `tom-sim run`.
 
+use std::mem::ManuallyDrop;
 use std::path::{Path, PathBuf};
+use std::time::Instant;
 
 use anyhow::Context;
 use indicatif::{ProgressBar, ProgressFinish, ProgressStyle};
@@ -9,11 +11,17 @@ use super::output::{Output, essence};
 use super::overrides::{Overrides, warn};
 use super::{code, replay, say, trace};
 use crate::check::Account;
-use crate::load::Run;
+use crate::parallel::threads_for;
+use crate::play::{Played, Run};
 use crate::report::shown;
 use crate::run::{Outcome, QueueKind, Verdict};
 use crate::scenario::model::Head;
 use crate::scenario::names::{MESSAGES, Measure, SPENT, TABLE, measure, unit};
+use crate::sim::Sim;
+use crate::tables::Tables;
+use crate::time::Time;
+
+const MAX_THREADS: usize = 1_024;
 
 #[derive(Debug, clap::Args)]
 pub(super) struct Args {
@@ -27,6 +35,18 @@ pub(super) struct Args {
     /// Order events with the plain heap: slower, with the same result
     #[arg(long)]
     heap: bool,
+    /// Threads for whole engines, with the same result for any number; 0: one per core, in a large network
+    #[arg(long, default_value_t = 0, value_name = "N", value_parser = threads)]
+    threads: usize,
+    /// Let each whole engine compute all its cryptography: slower, with the same result
+    #[arg(long)]
+    no_memo: bool,
+    /// Report the progress also if standard error is no terminal
+    #[arg(long)]
+    progress: bool,
+    /// Write metrics.csv into this directory, and for whole engines messages.csv and nodes.csv
+    #[arg(long, value_name = "DIR")]
+    tables: Option<PathBuf>,
     /// Write the outcome as JSON into this directory, and a failure as .repro
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
@@ -56,18 +76,52 @@ pub(super) fn run(args: &Args) -> anyhow::Result<u8> {
     } else {
         QueueKind::Wheel
     };
-    let run = loaded.prepare(args.seed)?;
+    let mut run = loaded.prepare(args.seed)?;
     warn(&run, &loaded);
+    run.has_memo = !args.no_memo;
+    run.threads = match args.threads {
+        0 => threads_for(run.plan.scenario.topology.nodes),
+        threads => threads,
+    };
+    if run.plan.engine.is_none() && (args.threads > 1 || args.no_memo) {
+        say::error(
+            "warning: --threads and --no-memo are for whole engines, and this scenario has bare cores",
+        );
+    }
+    if let Some(dir) = &args.tables {
+        make_dir(dir)?;
+    }
+    let began = Instant::now();
     let bar = progress_bar(&run.plan.scenario.scenario);
-    let (outcome, film) = args
+    let (played, film) = args
         .look
-        .play(&run, queue, &|now| bar.set_position(now.as_secs()));
+        .play(&run, queue, &|now| advance(&bar, now, args.progress));
     drop(bar);
+    let Played {
+        outcome,
+        sim,
+        serial_share,
+    } = played;
+    // The process ends soon, and freeing thousands of nodes takes seconds.
+    let mut sim = ManuallyDrop::new(sim);
+    // First, since a reader that stops early ends the command.
+    let written = args
+        .tables
+        .iter()
+        .try_for_each(|dir| write_tables(dir, &outcome, sim.as_mut(), args.output));
     if args.json {
         say::line(&json(&outcome));
     } else {
         print(&outcome);
+        if let Some(share) = serial_share {
+            let (threads, seconds, percent) =
+                (run.threads, began.elapsed().as_secs_f64(), 100.0 * share);
+            say::line(&format!(
+                "  {threads} threads took {seconds:.1} s; {percent:.1} % of the work was serial"
+            ));
+        }
     }
+    written?;
     if let Some(dir) = &args.out {
         save(dir, &run, &outcome, args.output)?;
     }
@@ -98,6 +152,45 @@ pub(super) fn run(args: &Args) -> anyhow::Result<u8> {
     Ok(exit)
 }
 
+fn threads(text: &str) -> Result<usize, String> {
+    let count = text.parse().ok().filter(|count| *count <= MAX_THREADS);
+    count.ok_or_else(|| format!("write 0 to {MAX_THREADS}"))
+}
+
+fn make_dir(dir: &Path) -> anyhow::Result<()> {
+    std::fs::create_dir_all(dir).with_context(|| format!("{}: cannot be made", dir.display()))
+}
+
+/// A file that holds another result does not keep the others from being written.
+fn write_tables(
+    dir: &Path,
+    outcome: &Outcome,
+    sim: Option<&mut Sim>,
+    output: Output,
+) -> anyhow::Result<()> {
+    let count = if sim.is_some() { 3 } else { 1 };
+    if sim.is_none() {
+        say::error(
+            "warning: only metrics.csv is written, since messages.csv and nodes.csv need whole engines",
+        );
+    }
+    let tables = Tables::new(outcome, sim);
+    let files = tables.files().into_iter().take(count);
+    let written: Vec<_> = files
+        .map(|(name, table)| output.write(&dir.join(name), &table.to_csv()))
+        .collect();
+    written.into_iter().collect()
+}
+
+/// In place of a hidden bar, a line can mark each tenth of the run.
+fn advance(bar: &ProgressBar, now: Time, prints_lines: bool) {
+    let (seconds, all) = (now.as_secs(), bar.length().unwrap_or(0).max(1));
+    if prints_lines && bar.is_hidden() && 10 * seconds / all > 10 * bar.position() / all {
+        say::error(&format!("{seconds} of {all} simulated s"));
+    }
+    bar.set_position(seconds);
+}
+
 /// Only a terminal shows it.
 fn progress_bar(head: &Head) -> ProgressBar {
     let bar = ProgressBar::new(head.duration.as_secs()).with_finish(ProgressFinish::AndClear);
@@ -110,7 +203,7 @@ fn progress_bar(head: &Head) -> ProgressBar {
 }
 
 fn save(dir: &Path, run: &Run, outcome: &Outcome, output: Output) -> anyhow::Result<()> {
-    std::fs::create_dir_all(dir).with_context(|| format!("{}: cannot be made", dir.display()))?;
+    make_dir(dir)?;
     let name = outcome.scenario.replace(['/', '\\'], "_");
     let path = dir.join(format!("{name}-{}.json", outcome.seed));
     let text = json(outcome);

@@ -1,4 +1,4 @@
-//! The folder of a sweep: `outcomes.jsonl` and `outcomes.csv`, to which outcomes are added as they come.
+//! The folder of a sweep: `outcomes.jsonl`, `outcomes.csv` and the tables, to which outcomes are added as they come.
 
 use std::collections::BTreeMap;
 use std::fs::{File, OpenOptions, TryLockError};
@@ -15,6 +15,7 @@ use crate::check::{Account, Metric};
 use crate::run::Outcome;
 use crate::scenario::names::{MESSAGES, REFUSED_RATE, THREE_HOPS};
 use crate::scenario::vary::unlabel;
+use crate::tables::{Tables, as_text};
 
 const FIRST_COLUMNS: [&str; 8] = [
     "scenario", "seed", "suite", "hash", "verdict", "nodes", "events", "cpu_s",
@@ -28,6 +29,8 @@ pub(super) struct Sink {
     lines: File,
     table: File,
     dir: PathBuf,
+    /// Those that get rows: the metrics, and perhaps the messages and the nodes.
+    tables: Vec<File>,
     /// The metrics that have a column.
     metrics: Vec<String>,
     /// The fingerprint of each outcome in the folder.
@@ -36,7 +39,12 @@ pub(super) struct Sink {
 
 impl Sink {
     /// Each of the `keys` of `--set` gets a column.
-    pub(super) fn open(dir: &Path, keys: &[&str], output: Output) -> anyhow::Result<Self> {
+    pub(super) fn open(
+        dir: &Path,
+        keys: &[&str],
+        has_all_tables: bool,
+        output: Output,
+    ) -> anyhow::Result<Self> {
         std::fs::create_dir_all(dir)
             .with_context(|| format!("{}: cannot be made", dir.display()))?;
         let lines_path = dir.join("outcomes.jsonl");
@@ -45,6 +53,7 @@ impl Sink {
             lines: open_to_append(&lines_path)?,
             table: open_to_append(&table_path)?,
             dir: dir.to_owned(),
+            tables: Vec::new(),
             metrics: metric_columns(),
             known: BTreeMap::new(),
         };
@@ -72,10 +81,48 @@ impl Sink {
         if has_content(&lines_path) {
             sink.read_known(&lines_path)?;
         }
+        sink.open_tables(has_all_tables, output)?;
         if is_new {
             sink.append(&header, "")?;
         }
         Ok(sink)
+    }
+
+    fn open_tables(&mut self, has_all: bool, output: Output) -> anyhow::Result<()> {
+        for (index, (name, header)) in Tables::headers().enumerate() {
+            let path = self.dir.join(name);
+            if output.overwrite && has_content(&path) {
+                truncate(&path, 0)?;
+            }
+            if index > 0 && !has_all {
+                continue;
+            }
+            let mut file = open_to_append(&path)?;
+            let mut first_line = String::new();
+            BufReader::new(&file)
+                .read_line(&mut first_line)
+                .with_context(|| format!("{}: cannot be read", path.display()))?;
+            if first_line.is_empty() {
+                file.write_all(header.as_bytes())?;
+            } else {
+                let is_ours = first_line == header && !self.known.is_empty();
+                let has_only_header = file.metadata()?.len() == header.len() as u64;
+                ensure!(
+                    is_ours || has_only_header,
+                    "{} is not of a sweep; {REMEDY}",
+                    path.display()
+                );
+            }
+            let lacks_rows = first_line.is_empty() && !self.known.is_empty();
+            if lacks_rows {
+                say::error(&format!(
+                    "warning: {} gets no rows for the runs that are there already",
+                    path.display()
+                ));
+            }
+            self.tables.push(file);
+        }
+        Ok(())
     }
 
     fn read_known(&mut self, path: &Path) -> anyhow::Result<()> {
@@ -106,7 +153,12 @@ impl Sink {
     }
 
     /// Adds an outcome, unless the same is there. Fails if its run is there with another result.
-    pub(super) fn put(&mut self, outcome: &Outcome, has_settings: bool) -> anyhow::Result<()> {
+    pub(super) fn put(
+        &mut self,
+        outcome: &Outcome,
+        tables: &Tables,
+        has_settings: bool,
+    ) -> anyhow::Result<()> {
         let line = serde_json::to_string(outcome)? + "\n";
         let (id, fingerprint) = identify(&line)?;
         if let Some(known) = self.known.insert(id, fingerprint) {
@@ -137,7 +189,17 @@ impl Sink {
             let (_, settings) = unlabel(&outcome.scenario);
             row.extend(settings.iter().map(|setting| as_text(setting.value)));
         }
-        self.append(&csv_line(row.iter().map(String::as_str))?, &line)
+        self.append(&csv_line(row.iter().map(String::as_str))?, &line)?;
+        for (file, (name, table)) in self.tables.iter_mut().zip(tables.files()) {
+            let written = file.write_all(table.csv_rows().as_bytes());
+            written.with_context(|| {
+                format!(
+                    "{}: cannot be written any further",
+                    self.dir.join(name).display()
+                )
+            })?;
+        }
+        Ok(())
     }
 
     fn append(&mut self, row: &[u8], line: &str) -> anyhow::Result<()> {
@@ -186,12 +248,4 @@ fn csv_line<'a>(cells: impl Iterator<Item = &'a str>) -> anyhow::Result<Vec<u8>>
     let mut writer = csv::Writer::from_writer(Vec::new());
     writer.write_record(cells)?;
     Ok(writer.into_inner().map_err(|error| error.into_error())?)
-}
-
-/// Keeps a spreadsheet from taking a name for a formula.
-fn as_text(name: &str) -> String {
-    match name.trim_start().starts_with(['=', '+', '-', '@']) {
-        true => format!("'{name}"),
-        false => name.to_owned(),
-    }
 }

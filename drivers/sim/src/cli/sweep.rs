@@ -13,9 +13,11 @@ use super::overrides::{Overrides, warn};
 use super::sink::Sink;
 use super::{code, say};
 use crate::check::Account;
+use crate::play::Played;
 use crate::report::{Runs, families, shown, without_unit};
 use crate::run::{Outcome, QueueKind, Verdict};
 use crate::scenario::model::Assert;
+use crate::tables::Tables;
 
 #[derive(Debug, clap::Args)]
 pub(super) struct Args {
@@ -30,11 +32,14 @@ pub(super) struct Args {
     jobs: usize,
     #[command(flatten)]
     overrides: Overrides,
-    /// Add to outcomes.jsonl and outcomes.csv in this directory as runs end, and write a .repro for
-    /// each failure
+    /// Add to outcomes.jsonl, outcomes.csv and metrics.csv in this directory as runs end, and write a
+    /// .repro for each failure
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
-    /// Run each seed twice, once with the plain heap, and compare
+    /// Also add the rows of whole engines to messages.csv and nodes.csv there
+    #[arg(long, requires = "out")]
+    tables: bool,
+    /// Run each seed again with the plain heap, whole engines also on eight threads and without the memo, and compare
     #[arg(long)]
     twice: bool,
     /// Fail only if an invariant breaks or a run crashes. On new seeds, rates and other goals can be
@@ -77,7 +82,7 @@ pub(super) fn run(args: &Args) -> anyhow::Result<u8> {
         warn(&loaded.prepare(*args.seeds.start())?, loaded);
     }
     let keys = args.overrides.keys();
-    let open = |dir: &PathBuf| Sink::open(dir, &keys, args.output);
+    let open = |dir: &PathBuf| Sink::open(dir, &keys, args.tables, args.output);
     let mut sink = args.out.as_ref().map(open).transpose()?;
     let mut worst = 0;
     let mut varied = Runs::default();
@@ -124,30 +129,40 @@ fn sweep(
     bar.set_message(loaded.scenario.scenario.name.clone());
     let has_settings = !args.overrides.keys().is_empty();
     // Outcomes are written at once, so that they survive whatever happens later.
-    let finished = |outcome: &Outcome| {
+    let finished = |(outcome, tables): &mut (Outcome, Option<Tables>)| {
         bar.inc(1);
-        sink.as_mut()
-            .map_or(Ok(()), |sink| sink.put(outcome, has_settings))
+        match (sink.as_mut(), tables.take()) {
+            (Some(sink), Some(tables)) => sink.put(outcome, &tables, has_settings),
+            _ => Ok(()),
+        }
     };
     let play = |seed| one(loaded, seed, args);
-    let outcomes = crate::parallel::each_seed(&args.seeds, args.jobs, play, finished);
+    let results = crate::parallel::each_seed(&args.seeds, args.jobs, play, finished);
     bar.finish_and_clear();
-    outcomes
+    Ok(results?.into_iter().map(|(outcome, _)| outcome).collect())
 }
 
-/// Runs one seed, with both queues if requested. A failure is saved.
-fn one(loaded: &Loaded, seed: u64, args: &Args) -> anyhow::Result<Outcome> {
-    let run = loaded
+/// Runs one seed, twice if requested. A failure is saved. There are tables if there is a folder for them.
+fn one(loaded: &Loaded, seed: u64, args: &Args) -> anyhow::Result<(Outcome, Option<Tables>)> {
+    let mut run = loaded
         .prepare(seed)
         .with_context(|| format!("seed {seed}"))?;
-    let mut outcome = run.play(QueueKind::Wheel, &|_| {});
+    let Played {
+        mut outcome,
+        mut sim,
+        ..
+    } = run.play_and_keep(QueueKind::Wheel, &|_| {});
+    let engines = sim.as_mut().filter(|_| args.tables);
+    let tables = args.out.is_some().then(|| Tables::new(&outcome, engines));
+    drop(sim);
     if args.twice {
+        (run.threads, run.has_memo) = (8, false);
         crate::shrink::compare_with_heap(&mut outcome, &run.play(QueueKind::Heap, &|_| {}));
     }
     if let Some(dir) = &args.out {
         super::replay::keep(dir, &run, &outcome, args.output)?;
     }
-    Ok(outcome)
+    Ok((outcome, tables))
 }
 
 /// Prints a sweep's summary and returns the exit code.

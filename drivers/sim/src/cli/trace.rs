@@ -4,9 +4,9 @@ use std::path::PathBuf;
 
 use super::output::Output;
 use super::say;
-use crate::load::Run;
+use crate::play::{Played, Run};
 use crate::report::{Film, page, perfetto, watch_run};
-use crate::run::{Outcome, Progress, QueueKind};
+use crate::run::{Progress, QueueKind};
 
 #[derive(Debug, clap::Args)]
 pub(super) struct Look {
@@ -28,15 +28,15 @@ impl Look {
         run: &Run,
         queue: QueueKind,
         progress: Progress<'_>,
-    ) -> (Outcome, Option<Film>) {
+    ) -> (Played, Option<Film>) {
         if self.html.is_none() && self.perfetto.is_none() {
-            return (run.play(queue, progress), None);
+            return (run.play_and_keep(queue, progress), None);
         }
-        let (outcome, film) = watch_run(run, queue, self.trace_limit, progress);
+        let (played, film) = watch_run(run, queue, self.trace_limit, progress);
         if film.is_none() {
             say::error("the run did not begin: there is nothing to look at");
         }
-        (outcome, film)
+        (played, film)
     }
 
     pub(super) fn export(&self, film: &Film, output: Output) -> anyhow::Result<()> {

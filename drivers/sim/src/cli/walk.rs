@@ -6,8 +6,8 @@ use super::replay::time;
 use super::say;
 
 use crate::scenario::line::seconds;
+use crate::steps::Steps;
 use crate::time::Time;
-use crate::travel::Steps;
 
 /// The limit on upcoming events shown.
 const NEXT: usize = 8;

@@ -5,7 +5,6 @@
 //! its own fingerprint. A divergence is located by window, then by node, then by event.
 
 use std::collections::BTreeMap;
-use std::hash::Hasher;
 
 use siphasher::sip::SipHasher13;
 
@@ -72,13 +71,11 @@ impl RunHash {
 
     /// Adds an event at `node` to the hash.
     pub fn event(&mut self, node: u32, key: Key, kind: u32, bytes: &[u8]) {
-        let bytes = if bytes.is_empty() {
-            0
-        } else {
-            let mut hasher = SipHasher13::new();
-            hasher.write(bytes);
-            hasher.finish()
-        };
+        self.digested(node, key, kind, digest(bytes));
+    }
+
+    /// Like [`Self::event`], with the [`digest`] of the bytes.
+    pub(crate) fn digested(&mut self, node: u32, key: Key, kind: u32, bytes: u64) {
         if self.chains.len() <= node as usize {
             self.chains.resize(node as usize + 1, 0);
         }
@@ -170,6 +167,13 @@ impl RunHash {
             watched: None,
         }
     }
+}
+
+pub(crate) fn digest(bytes: &[u8]) -> u64 {
+    if bytes.is_empty() {
+        return 0;
+    }
+    SipHasher13::new().hash(bytes)
 }
 
 /// The first window in which two runs differ.

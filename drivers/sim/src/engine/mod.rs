@@ -3,9 +3,6 @@
 //! Events are ordered by [`Key`] alone: time, then source, then the source's sequence number. Insertion
 //! order never matters. [`Wheel`] is the fast queue, and [`Heap`] is the reference that it must agree
 //! with.
-//!
-//! This would allow a parallel simulation: each partition could [`run`] ahead by the shortest delay
-//! between partitions. That is not implemented, because running two seeds uses two cores better.
 
 #[cfg(tools)]
 pub mod bench;

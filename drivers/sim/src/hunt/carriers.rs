@@ -1,11 +1,10 @@
 //! Adds carriers to a story that has been told: spare lines beside UDP, and guests behind a gateway.
 
-use super::NODES;
 use super::dice::Dice;
 use super::features::message;
 use crate::draw::Chance;
 use crate::play::{SETTLING, TURN};
-use crate::scenario::{Action, CarrierEntry, Event, Medium, Plan};
+use crate::scenario::{Action, CarrierEntry, Event, HUNT_NODES, Medium, Plan};
 use crate::time::Span;
 
 /// One seed in so many has carriers.
@@ -114,7 +113,7 @@ impl Subplot<'_> {
     /// One on a line, or a few on a bus. They are new nodes, so the rest of the story leaves them out.
     fn add_guests(&mut self) {
         let first = self.plan.scenario.topology.nodes;
-        if first + MAX_GUESTS > *NODES.end() {
+        if first + MAX_GUESTS > *HUNT_NODES.end() {
             return;
         }
         let anybody = self.dice.below(first);

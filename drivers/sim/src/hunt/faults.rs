@@ -8,34 +8,6 @@ use crate::scenario::{Action, Behaviour, Settings};
 use crate::sim::Restore;
 use crate::time::Span;
 
-/// What a run counts as having struck, and what a known failure can name as its cause.
-pub(crate) const FAULTS: [&str; 24] = [
-    "stop",
-    "crash",
-    "move",
-    "pause",
-    "suspend",
-    "image",
-    "folder",
-    "backup",
-    "wipe",
-    "upgrade",
-    "old-records",
-    "full-disk",
-    "wrong-clock",
-    "partition",
-    "cut",
-    "weather",
-    "turn",
-    "fill",
-    "crowd",
-    "block",
-    "unpin",
-    "start-with",
-    "stay-away",
-    "unplug",
-];
-
 /// The requests that add an entry to a table, those that remove it again, and how often each is made.
 const FILLING: [(&str, Option<&str>, u32); 9] = [
     ("submit", Some("recall"), 1_100),

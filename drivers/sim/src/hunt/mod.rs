@@ -10,20 +10,15 @@ mod features;
 mod network;
 mod town;
 
-use std::ops::RangeInclusive;
-
 use strum::VariantArray;
 
 use crate::play::{SETTLING, TURN};
 use crate::scenario::{Action, Event, Plan, Settings};
 use crate::time::Span;
 use dice::Dice;
-pub(crate) use faults::FAULTS;
 use faults::{TROUBLES, Trouble};
 use features::Feature;
 
-/// What a hunt's file may give as the most nodes.
-pub(crate) const NODES: RangeInclusive<u32> = 4..=200;
 const CROWD: u32 = 10;
 const JOINING: Span = Span::from_secs(20);
 
@@ -50,12 +45,16 @@ pub(crate) fn draw(mut plan: Plan, seed: u64) -> Plan {
     let mut dice = Dice::new(seed);
     let town_every = plan.hunt.as_ref().map_or(0, |hunt| hunt.town_every);
     let is_town = town_every > 0 && seed.is_multiple_of(town_every.into());
+    let file = plan.clone();
     if is_town {
         network::draw_town(&mut plan.scenario, &mut dice);
     } else {
         network::draw(&mut plan.scenario, &mut dice);
     }
+    plan.keep_given(&file);
     network::draw_settings(&mut plan, &mut dice);
+    plan.keep_given(&file);
+    plan.hunt.iter_mut().for_each(|hunt| hunt.given = None);
     network::draw_board(&mut plan, &mut Dice::for_board(seed));
     let mut story = Story {
         nodes: plan.scenario.topology.nodes,

@@ -2,17 +2,16 @@
 
 use strum::VariantArray;
 
-use super::NODES;
 use super::dice::Dice;
 use crate::draw::Chance;
 use crate::scenario::model::{Dist, Loss, Nat, Profile, Shape, Size};
-use crate::scenario::{Plan, Scenario, assign};
+use crate::scenario::{HUNT_NODES, Plan, Scenario, assign};
 use crate::sim::{BoardOptions, Release};
 
 pub(super) fn draw(scenario: &mut Scenario, dice: &mut Dice) {
     let topology = &mut scenario.topology;
     // Most faults need few nodes, and a run's cost grows with its links.
-    let least = *NODES.start();
+    let least = *HUNT_NODES.start();
     let range = topology.nodes - least;
     topology.nodes =
         least + range * dice.pick(&[0, 0, 0, 0, 0, 0, 0, 0, 2, 2, 2, 3, 4, 4, 10, 12]) / 12;

@@ -265,6 +265,12 @@ impl Path {
         })
     }
 
+    /// Whether [`Self::land`] may delay or drop this node's packets.
+    pub(crate) fn limits_downlink(&mut self, node: u32) -> bool {
+        let line = self.lines.down(node);
+        line.is_some_and(|(rate, _)| rate.bits_per_second > 0)
+    }
+
     /// The earliest time at which a node's uplink has room for this many bytes.
     pub fn room_at(&mut self, src: u32, now: Time, bytes: u32) -> Time {
         self.lines

@@ -8,11 +8,11 @@ use std::ops::RangeInclusive;
 use tom_core::link::packet::{DATA_OVERHEAD, INIT};
 
 use super::Player;
-use crate::load::{Loaded, Run};
+use crate::load::Loaded;
 use crate::net::cost::{IP_UDP, REST};
+use crate::play::Run;
 use crate::run::QueueKind;
 use crate::scenario::EngineOptions;
-use crate::sim::{Due, Sim};
 use crate::time::{Span, Time};
 use crate::world::{Setup, Stop};
 
@@ -95,14 +95,9 @@ fn play_on_engines(mut run: Run, phases: &mut [Counts]) {
     let mut end = Time::ZERO;
     for (phase, counts) in PHASES.iter().zip(phases) {
         end = end.plus(phase.lasts);
-        while let at = player.next_task_at()
-            && at < end
-        {
-            count_packets_until(&mut player.sim, at, counts);
-            player.do_next_task();
-        }
-        count_packets_until(&mut player.sim, end, counts);
+        player.sim.network.log = Some(Vec::new());
         player.run_before(end);
+        count_packets(&player.sim.network.log.take().unwrap_or_default(), counts);
         assert_eq!(player.violation, None);
         for node in 0..player.sim.node_count() {
             let engine = player.sim.host(node).running().expect("it runs");
@@ -111,11 +106,9 @@ fn play_on_engines(mut run: Run, phases: &mut [Counts]) {
     }
 }
 
-/// The scenario loses nothing, so every packet arrives, and each INIT is a dial.
-fn count_packets_until(sim: &mut Sim, end: Time, counts: &mut Counts) {
-    while let Some(due) = sim.step_before(end) {
-        let Due::Arrive(packet) = due else { continue };
-        let packet = sim.network.bytes_of(packet);
+/// The scenario loses nothing, so each INIT is a dial.
+fn count_packets(packets: &[Vec<u8>], counts: &mut Counts) {
+    for packet in packets {
         counts.dials += u64::from(packet[0] == INIT);
         if packet.len() == DATA_OVERHEAD {
             counts.keep_alives += 1;

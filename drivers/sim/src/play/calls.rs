@@ -273,7 +273,7 @@ impl Calls {
     }
 }
 
-impl Player<'_> {
+impl Player {
     fn serve(&mut self, node: u32, number: u32, is_public: bool) -> Done {
         let serve = request::Serve::new(name(number)).public(is_public);
         self.query(node, serve.list(true))?;

@@ -4,9 +4,15 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Done, Player, Task, machines};
 use crate::check::Invariant;
-use crate::scenario::{Action, Deed, Settings};
+use crate::scenario::{Action, Deed, Origin, Overlaps, Settings};
 use crate::sim::{Fault, Restore};
 use crate::time::{Span, Time};
+
+/// The origin of all that the scenario has drawn. Its overlaps are resolved already.
+pub(super) const SCHEDULE: Origin = 0;
+pub(super) const SESSIONS: Origin = 1;
+/// Each event that lasts has an origin from here on. That also names its partition, apart from those of the schedule.
+const FIRST_EVENT: Origin = 1 << 31;
 
 /// Faults that may overlap.
 #[derive(Clone, Copy, Default)]
@@ -57,6 +63,10 @@ pub(super) struct Faults {
     pub(super) network: Spells,
     /// When any relay last came, left or moved.
     pub(super) ring_changed: Time,
+    pub(super) overlaps: Overlaps,
+    /// How many events that last have begun.
+    begun: u32,
+    paused_until: Time,
     nodes: BTreeMap<u32, OfNode>,
     adversaries: BTreeSet<u32>,
     /// The kinds of fault so far, each with its node if it has one.
@@ -79,7 +89,7 @@ impl Faults {
     }
 }
 
-impl Player<'_> {
+impl Player {
     pub(super) fn note_fault(&mut self, kind: &'static str, node: Option<u32>) {
         self.faults.changed = self.now();
         node.into_iter().for_each(|node| self.note_change(node));
@@ -93,7 +103,7 @@ impl Player<'_> {
 
     /// Call it before a node leaves or moves.
     fn note_departure(&mut self, node: u32) {
-        if !self.is_relay(node) {
+        if !self.is_hunt() || !self.is_relay(node) {
             return;
         }
         self.faults.ring_changed = self.now();
@@ -122,26 +132,53 @@ impl Player<'_> {
         self.faults.has_struck("fill", &[node])
     }
 
-    fn strike(&mut self, kind: &'static str, node: Option<u32>, fault: Fault) -> Done {
+    pub(super) fn strike(&mut self, kind: &'static str, node: Option<u32>, fault: Fault) -> Done {
         self.sim.inject(fault)?;
         self.note_fault(kind, node);
         Ok(())
     }
 
+    /// Begins a fault that [`Self::mend_after`] ends.
+    fn begin(&mut self, kind: &'static str, node: Option<u32>, fault: Fault) -> Done {
+        self.faults.begun += 1;
+        self.inject_beside_others(FIRST_EVENT + self.faults.begun, fault)?;
+        self.note_fault(kind, node);
+        Ok(())
+    }
+
+    fn inject_beside_others(&mut self, origin: Origin, fault: Fault) -> Done {
+        let deed = fault
+            .to_deed()
+            .and_then(|deed| self.faults.overlaps.resolve(origin, deed));
+        match deed {
+            None => {}
+            Some(Deed::Cut { side, one_way, .. }) => self.sim.befall(Deed::Cut {
+                cut: origin,
+                side,
+                one_way,
+            }),
+            Some(Deed::Mend { .. }) => self.sim.befall(Deed::Mend { cut: origin }),
+            Some(weather @ Deed::Weather(_)) => self.sim.befall(weather),
+            Some(_) => self.sim.inject(fault)?,
+        }
+        Ok(())
+    }
+
+    /// `end` is for the fault that was begun last.
     fn mend_after(&mut self, lasts: Span, end: Option<Fault>) {
         self.spells_of(end.as_ref()).active += 1;
         self.faults.network.active += u32::from(self.is_in_the_way(end.as_ref()));
-        self.later(lasts, 0, Task::Mend(end));
+        self.later(lasts, 0, Task::Mend(FIRST_EVENT + self.faults.begun, end));
     }
 
-    pub(super) fn mend(&mut self, end: Option<Fault>) -> Done {
+    pub(super) fn mend(&mut self, origin: Origin, end: Option<Fault>) -> Done {
         let now = self.now();
         self.spells_of(end.as_ref()).end(now);
         if self.is_in_the_way(end.as_ref()) {
             self.faults.network.end(now);
         }
         if let Some(end) = end {
-            self.sim.inject(end)?;
+            self.inject_beside_others(origin, end)?;
         }
         Ok(())
     }
@@ -183,8 +220,8 @@ impl Player<'_> {
                 self.start_as(node, moves, false)
             }
             Action::Upgrade { node } => {
-                let profile = machines::profile_of(self.run, node);
-                let usual = machines::setup_of(self.run, &profile);
+                let profile = machines::profile_of(&self.run, node);
+                let usual = machines::setup_of(&self.run, &profile);
                 let setup = self.sim.setup_mut(node);
                 setup.settings.hybrid = usual.settings.hybrid;
                 setup.config.stores_contacts = usual.config.stores_contacts;
@@ -232,16 +269,16 @@ impl Player<'_> {
         let kind = action.into();
         match action {
             Action::Cut { node, peer, lasts } => {
-                self.strike(kind, Some(node), Fault::Cut(node, peer))?;
+                self.begin(kind, Some(node), Fault::Cut(node, peer))?;
                 let lasts = lasts.unwrap_or(Span(u64::MAX));
                 self.mend_after(lasts, Some(Fault::Repair(node, peer)));
             }
             Action::Partition { below, lasts } => {
-                self.strike(kind, None, Fault::Partition((0..below).collect()))?;
+                self.begin(kind, None, Fault::Partition((0..below).collect()))?;
                 self.mend_after(lasts, Some(Fault::Heal));
             }
             Action::Weather { chance, lasts } => {
-                self.strike(kind, None, Fault::Loss(Some(chance)))?;
+                self.begin(kind, None, Fault::Loss(Some(chance)))?;
                 self.mend_after(lasts, Some(Fault::Loss(None)));
             }
             Action::Suspend { node, lasts } => {
@@ -250,7 +287,7 @@ impl Player<'_> {
                 self.mend_after(lasts, None);
             }
             Action::FullDisk { node, lasts } => {
-                self.strike(kind, Some(node), Fault::FullDisk(node, true))?;
+                self.begin(kind, Some(node), Fault::FullDisk(node, true))?;
                 self.mend_after(lasts, Some(Fault::FullDisk(node, false)));
                 self.note_unsound(node, lasts);
             }
@@ -261,7 +298,7 @@ impl Player<'_> {
                 lasts,
             } => {
                 let by_ms = by.as_millis() as i64 * if behind { -1 } else { 1 };
-                self.strike(kind, Some(node), Fault::StepClock(node, by_ms))?;
+                self.begin(kind, Some(node), Fault::StepClock(node, by_ms))?;
                 self.mend_after(lasts, Some(Fault::StepClock(node, -by_ms)));
                 let of_node = self.note_unsound(node, lasts);
                 of_node.wrong_clock_until = Some(of_node.unsound_until);
@@ -283,7 +320,10 @@ impl Player<'_> {
 
     /// Plays what the scenario's churn, faults, adversaries and traffic have drawn.
     #[expect(clippy::wildcard_enum_match_arm, reason = "the others change paths")]
-    pub(super) fn befall(&mut self, deed: Deed) -> Done {
+    pub(super) fn befall(&mut self, origin: Origin, deed: Deed) -> Done {
+        let Some(deed) = self.faults.overlaps.resolve(origin, deed) else {
+            return Ok(());
+        };
         let deed = match Action::try_from(deed) {
             Ok(action) => return self.act(action),
             Err(deed) => deed,
@@ -300,6 +340,7 @@ impl Player<'_> {
 
     fn calm(&mut self) -> Done {
         self.sim.befall(Deed::Calm);
+        self.faults.overlaps = Overlaps::default();
         for node in self.faults.adversaries.clone() {
             self.act(Action::Turn { node, into: None })?;
         }
@@ -344,8 +385,8 @@ impl Player<'_> {
         if self.state(node).is_up {
             self.stop(node, true)?;
         }
-        let profile = machines::profile_of(self.run, node);
-        let usual = machines::setup_of(self.run, &profile);
+        let profile = machines::profile_of(&self.run, node);
+        let usual = machines::setup_of(&self.run, &profile);
         let setup = self.sim.setup_mut(node);
         *setup = machines::changed(setup, usual, settings);
         if !setup.settings.durable {
@@ -425,12 +466,21 @@ impl Player<'_> {
 
     fn pause(&mut self, lasts: Span) -> Done {
         self.note_fault("pause", None);
+        self.faults.paused_until = self.faults.paused_until.max(self.now().plus(lasts));
         for node in 0..self.sim.node_count() {
             if self.state(node).is_up {
                 self.stop(node, true)?;
-                self.later(lasts, node, Task::Act(Action::start(node)));
+                self.later(lasts, node, Task::Resume);
             }
         }
         Ok(())
+    }
+
+    pub(super) fn resume(&mut self, node: u32) {
+        let rest = self.faults.paused_until.since(self.now());
+        if rest > Span::ZERO {
+            return self.later(rest, node, Task::Resume);
+        }
+        self.try_to_act(Action::start(node));
     }
 }

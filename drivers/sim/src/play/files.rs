@@ -58,7 +58,7 @@ impl Files {
     }
 }
 
-impl Player<'_> {
+impl Player {
     fn create_file(&mut self, node: u32, size: u32) -> Done<(usize, String)> {
         let path = self.sim.create_file(node, size.into())?;
         Ok((file_number(&path).ok_or("a file has no number")?, path))

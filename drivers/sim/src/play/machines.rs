@@ -6,9 +6,8 @@ use tom_core::config::TraversalSettings;
 use tom_core::storage::Capacities;
 use tom_engine::Setup;
 
-use super::{Player, Task};
+use super::{Player, Run, Task};
 use crate::draw::{Stream, happens};
-use crate::load::Run;
 use crate::net::clock::Clock;
 use crate::net::path::Path;
 use crate::run::QueueKind;
@@ -40,6 +39,9 @@ pub(super) fn build(run: &Run, users: &BTreeSet<u32>, queue: QueueKind) -> Sim {
     let path = Path::new(topology, seed, &run.setup.table, &mut bandwidth);
     let path = path.expect("a loaded scenario has its latency table");
     let mut sim = Sim::on(seed, path, run.lanes.clone(), queue);
+    if !run.has_memo {
+        sim.forgo_memo();
+    }
     sim.board.options = options.board.unwrap_or_default();
     let mut choices = Stream::new(seed, "users of the board");
     for node in 0..topology.nodes {
@@ -50,6 +52,7 @@ pub(super) fn build(run: &Run, users: &BTreeSet<u32>, queue: QueueKind) -> Sim {
             .board
             .is_some_and(|board| happens(choices.bits(), board.share));
         sim.add_machine(Machine {
+            class: profile.class.clone(),
             setup: setup_of(run, &profile),
             nat: if has_udp { profile.nat } else { Nat::Blocked },
             has_udp,
@@ -59,6 +62,15 @@ pub(super) fn build(run: &Run, users: &BTreeSet<u32>, queue: QueueKind) -> Sim {
             takes_after_ms: profile.takes_after_ms,
             reads: profile.reads,
         });
+    }
+    // The effects of such a request are looked for at both of its ends, as soon as it has a reply.
+    let requests = run
+        .plan
+        .events
+        .iter()
+        .filter(|event| matches!(event.action, Action::Ask { .. }));
+    for (_, node) in requests.flat_map(|event| event.action.users()) {
+        sim.keep_in_step(node);
     }
     for carrier in &run.plan.carriers {
         sim.add_carrier(carrier.clone());
@@ -163,7 +175,7 @@ fn shrink_tables(setup: &mut Setup) {
     }
 }
 
-impl Player<'_> {
+impl Player {
     /// An invite from behind a NAT works only once its maker has relays, so the inviters are public nodes.
     pub(super) fn join_all(&mut self, over: Span) {
         let nodes = self.sim.node_count();
@@ -171,8 +183,8 @@ impl Player<'_> {
         let public: Vec<_> = (0..nodes).filter(is_public).collect();
         let first = public.first().copied().unwrap_or(0);
         let mut draws = Stream::new(self.run.setup.seed, "inviters");
-        let plan = &self.run.plan;
-        for node in (0..nodes).filter(|node| *node != first && plan.has_udp(*node)) {
+        let run = std::sync::Arc::clone(&self.run);
+        for node in (0..nodes).filter(|node| *node != first && run.plan.has_udp(*node)) {
             let earlier = public.partition_point(|other| *other < node);
             let drawn = public.get(draws.below(earlier as u64) as usize);
             let inviter = drawn.copied().unwrap_or(first);

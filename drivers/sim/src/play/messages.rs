@@ -126,7 +126,7 @@ fn port_name(number: u32) -> String {
     format!("port-{number}")
 }
 
-impl Player<'_> {
+impl Player {
     #[expect(clippy::wildcard_enum_match_arm, reason = "it passes the others on")]
     pub(super) fn act_on_messages(&mut self, action: Action) -> Done {
         let now = self.now();
@@ -302,6 +302,10 @@ impl Player<'_> {
         let Some((told, entry)) = self.sim.ledger.find(message.id) else {
             return;
         };
+        // A user's own application may have opened ports of its own.
+        if !self.is_hunt() && !self.doors.ports.contains_key(&told.number) {
+            return;
+        }
         let sender = told.from;
         let is_earlier = entry.admitted <= Some(self.doors.changed(node));
         if !is_earlier && !self.doors.admits(node, sender, message.port) {

@@ -8,6 +8,7 @@ mod agreement;
 mod calls;
 mod effects;
 mod faults;
+mod figures;
 mod files;
 mod group;
 mod machines;
@@ -20,33 +21,37 @@ mod recovery;
 mod replay;
 mod requests;
 mod samples;
+mod script;
 mod served;
+mod sessions;
 mod tasks;
 mod topic;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use tom_engine::api::{Address, RequestId};
 
 use crate::check::Violation;
 use crate::draw::mix;
-use crate::load::Run;
 use crate::run::{QueueKind, Wrong};
 use crate::scenario::{Action, EngineOptions, Scenario};
 use crate::sim::{Check, Error, NodeState, Sim};
 use crate::time::{Span, Time};
 use crate::trace::Trace;
 pub(crate) use effects::with_effects;
-pub(crate) use outcome::run;
+pub(crate) use figures::outcome_without_script;
+pub(crate) use outcome::{Played, Run};
 pub(crate) use recovery::{PROMISES, SETTLING, TURN, TURNS};
 pub(crate) use replay::Replay;
+pub(crate) use script::{accompany, outcome_so_far};
 use tasks::{Asked, Task};
 
 /// The error says why something could not be done.
 type Done<T = ()> = Result<T, Box<dyn std::error::Error>>;
 
-struct Player<'a> {
-    run: &'a Run,
+struct Player {
+    run: Arc<Run>,
     options: EngineOptions,
     sim: Sim,
     /// By time and number. Each has its node, and the number of that node's start.
@@ -75,23 +80,25 @@ struct Player<'a> {
     /// The first violation that is not known, which ends the run.
     violation: Option<Violation>,
     /// The known failures that have come up.
-    known: BTreeSet<&'a str>,
+    known: BTreeSet<String>,
     /// The plan's events that could not happen or did not hold.
     failures: Vec<Wrong>,
     /// How many repetitions of each kind of event could not happen.
     skipped: BTreeMap<&'static str, u64>,
 }
 
-impl<'a> Player<'a> {
+impl Player {
     /// The run at its first moment, with all nodes up.
-    fn new(run: &'a Run, queue: QueueKind, trace: Option<Trace>) -> Self {
+    fn new(run: &Run, queue: QueueKind, trace: Option<Trace>) -> Self {
         let users = machines::users(&run.plan);
         let mut sim = machines::build(run, &users, queue);
-        sim.tap.trace = trace;
+        if let Some(trace) = trace {
+            sim.begin_trace(trace);
+        }
         sim.tap.checks_envelopes = run.plan.hunt.is_some();
         sim.board.writes = run.plan.hunt.is_some().then(Vec::new);
         let mut player = Self {
-            run,
+            run: Arc::new(run.clone()),
             options: run.plan.engine.unwrap_or_default(),
             sim,
             agenda: BTreeMap::new(),
@@ -126,7 +133,7 @@ impl<'a> Player<'a> {
         player
     }
 
-    fn scenario(&self) -> &'a Scenario {
+    fn scenario(&self) -> &Scenario {
         &self.run.setup.scenario
     }
 
@@ -142,7 +149,7 @@ impl<'a> Player<'a> {
         self.sim.state(node).expect("the scenario is valid")
     }
 
-    const fn is_hunt(&self) -> bool {
+    fn is_hunt(&self) -> bool {
         self.run.plan.hunt.is_some()
     }
 
@@ -170,6 +177,18 @@ impl<'a> Player<'a> {
             }
             self.do_next_task();
         }
+    }
+
+    /// Handles one entry of the simulation or one task. Returns false if there was none before `end`.
+    fn step_before(&mut self, end: Time) -> bool {
+        let until = self.next_task_at().min(end);
+        if self.sim.step_before(until) {
+            return true;
+        }
+        if until < end {
+            self.do_next_task();
+        }
+        until < end
     }
 
     /// Returns false if there was none before `until`.
@@ -270,7 +289,7 @@ impl<'a> Player<'a> {
         let listed = self.run.plan.hunt.iter().flat_map(|hunt| &hunt.known);
         let mut fitting = listed.filter(|known| known.explains(&violation.what, has_met));
         match fitting.find(|known| known.full.iter().all(|table| self.sim.was_full(table))) {
-            Some(known) => _ = self.known.insert(&known.name),
+            Some(known) => _ = self.known.insert(known.name.clone()),
             None => _ = self.violation.get_or_insert(violation),
         }
     }

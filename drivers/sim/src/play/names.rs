@@ -13,9 +13,9 @@ fn name(number: u32) -> String {
     format!("name-{number}")
 }
 
-impl Player<'_> {
+impl Player {
     fn draw_new_nodes(&self, count: u32) -> Done<(Vec<u32>, Stream)> {
-        let old = old_nodes(self.run, &self.users);
+        let old = old_nodes(&self.run, &self.users);
         let has_ports = |node: &u32| !old.contains(node);
         let new: Vec<_> = (0..self.sim.node_count()).filter(has_ports).collect();
         let mut draws = Stream::new(self.run.setup.seed, &format!("names {}", self.tasks_made));

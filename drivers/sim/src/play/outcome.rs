@@ -1,73 +1,141 @@
 //! Plays a run to its end, and says what came of it.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::sync::Arc;
 
-use super::Player;
-use crate::load::Run;
-use crate::net::Why;
-use crate::report::Film;
+use super::{Player, figures};
+use crate::check::Violation;
 use crate::run::{Outcome, Progress, QueueKind, Verdict, milestones};
 use crate::scenario::model::SuiteKind;
 use crate::scenario::names::SKIPPED;
+use crate::scenario::{Files, Plan, ScenarioError};
+use crate::sim::{Lanes, Sim};
+use crate::suite::cpu_ns;
 use crate::trace::Trace;
+use crate::world::Setup;
 
-/// Plays a run of whole engines, to its end or to the first violation. With a trace there is a film too.
-pub(crate) fn run(
-    run: &Run,
-    queue: QueueKind,
-    trace: Option<Trace>,
-    progress: Progress<'_>,
-) -> (Outcome, Option<Film>) {
-    let started = crate::suite::cpu_ns();
-    let mut outcome = Outcome::blank(&run.setup, SuiteKind::Real);
-    let mut player = None;
-    let played = catch_unwind(AssertUnwindSafe(|| {
-        let player = player.insert(Player::new(run, queue, trace));
-        for end in milestones(&run.setup.scenario) {
-            player.run_before(end);
-            progress(player.now());
-        }
-        player.conclude(&mut outcome);
-    }));
-    if let Err(panic) = played {
-        outcome.crashed(panic.as_ref(), player.as_ref().map(Player::now));
-    }
-    outcome.cpu_s = crate::suite::cpu_ns().saturating_sub(started) as f64 / 1e9;
-    let film = player.and_then(|player| player.into_film(&outcome));
-    (outcome, film)
+/// A plan with one seed, ready to be played.
+#[derive(Clone)]
+pub(crate) struct Run {
+    pub(crate) setup: Setup,
+    /// The source of `[engine]` and `[[event]]`, which a setup cannot hold.
+    pub(crate) plan: Plan,
+    pub(crate) lanes: Lanes,
+    /// How many share the work of whole engines. That changes no result.
+    pub(crate) threads: usize,
+    /// Nor does it, if they share results.
+    pub(crate) has_memo: bool,
 }
 
-impl Player<'_> {
-    fn conclude(&mut self, outcome: &mut Outcome) {
-        outcome.hash = format!("{:016x}", self.sim.hash.total());
-        outcome.events = self.sim.hash.events();
-        outcome.simulated_s = self.now().0 as f64 / 1e9;
-        let lost = self.sim.network.path.counts();
-        outcome.lost = Why::ALL
-            .map(|why| (why.name().to_owned(), lost.of(why)))
-            .into();
+/// A run that has ended.
+pub(crate) struct Played {
+    pub(crate) outcome: Outcome,
+    /// The whole engines, as they were at the end.
+    pub(crate) sim: Option<Sim>,
+    /// The share of the processor time that only one thread could spend, if there were several.
+    pub(crate) serial_share: Option<f64>,
+}
+
+impl From<Outcome> for Played {
+    fn from(outcome: Outcome) -> Self {
+        Self {
+            outcome,
+            sim: None,
+            serial_share: None,
+        }
+    }
+}
+
+impl Run {
+    pub(crate) fn new(setup: Setup, plan: Plan, files: &Files) -> Result<Self, ScenarioError> {
+        let lanes = Lanes::new(&plan.paths, setup.seed, files)?;
+        Ok(Self {
+            setup,
+            plan,
+            lanes,
+            threads: 1,
+            has_memo: true,
+        })
+    }
+
+    pub(crate) fn play(&self, queue: QueueKind, progress: Progress<'_>) -> Outcome {
+        self.play_and_keep(queue, progress).outcome
+    }
+
+    pub(crate) fn play_and_keep(&self, queue: QueueKind, progress: Progress<'_>) -> Played {
+        match self.plan.engine {
+            Some(_) => self.play_engines(queue, None, progress),
+            None => crate::run::run_plan(&self.setup, queue, &self.plan, progress).into(),
+        }
+    }
+
+    pub(crate) const fn fits_setup(&self) -> bool {
+        self.plan.engine.is_none()
+            && self.plan.hybrid.is_none()
+            && self.plan.fleet.is_none()
+            && self.plan.events.is_empty()
+    }
+
+    /// Plays whole engines, to the end or to the first violation.
+    pub(crate) fn play_engines(
+        &self,
+        queue: QueueKind,
+        trace: Option<Trace>,
+        progress: Progress<'_>,
+    ) -> Played {
+        let started = cpu_ns();
+        let mut player = None;
+        let mut spent = None;
+        let played = catch_unwind(AssertUnwindSafe(|| {
+            let player = player.insert(Player::new(self, queue, trace));
+            if let Err(why) = player.sim.start_threads(self.threads) {
+                player.fail("threads", None, &why);
+            }
+            for end in milestones(&self.setup.scenario) {
+                player.run_before(end);
+                progress(player.now());
+            }
+            spent = player.sim.end_threads();
+            player.conclude(player.violation.clone().as_ref())
+        }));
+        let mut outcome = played.unwrap_or_else(|panic| {
+            let mut outcome = Outcome::blank(&self.setup, SuiteKind::Real);
+            outcome.crashed(panic.as_ref(), player.as_ref().map(Player::now));
+            outcome
+        });
+        let total = cpu_ns().saturating_sub(started) + spent.map_or(0, |spent| spent.by_helpers);
+        outcome.cpu_s = total as f64 / 1e9;
+        Played {
+            outcome,
+            sim: player.map(|player| player.sim),
+            serial_share: spent.map(|spent| 1.0 - spent.side_by_side as f64 / total as f64),
+        }
+    }
+}
+
+impl Player {
+    pub(super) fn conclude(&mut self, violation: Option<&Violation>) -> Outcome {
+        let mut outcome = figures::blank(&self.sim, &self.run.setup);
         for (kind, &count) in &self.skipped {
             let name = format!("{SKIPPED}{kind}");
             outcome.metrics.insert(name, count as f64);
         }
         outcome.wrong.clone_from(&self.failures);
         self.take_last_samples();
+        outcome.metrics.extend(self.traffic_by_class());
         let figure = |name: &str, window| self.sampled_figure(name, window);
-        let ledger = &self.sim.ledger;
-        ledger.judge(self.now(), self.scenario(), figure, outcome);
+        figures::judge(&self.sim, self.scenario(), figure, &mut outcome);
         if self.is_hunt() {
-            self.report_coverage(outcome);
+            self.report_coverage(&mut outcome);
         } else {
-            let unsent = ledger.nothing_sent(self.now());
-            outcome.wrong.extend(unsent);
+            outcome.wrong.extend(figures::nothing_sent(&self.sim));
         }
-        if let Some(violation) = &self.violation {
+        if let Some(violation) = violation {
             outcome.verdict = Verdict::of(violation);
             outcome.wrong = vec![violation.into()];
         } else if !outcome.wrong.is_empty() {
             outcome.verdict = Verdict::Failed;
         }
+        outcome
     }
 
     fn report_coverage(&mut self, outcome: &mut Outcome) {
@@ -82,17 +150,5 @@ impl Player<'_> {
         for name in &self.known {
             outcome.situations.insert(format!("known.{name}"), 1);
         }
-    }
-
-    fn into_film(mut self, outcome: &Outcome) -> Option<Film> {
-        let trace = self.sim.tap.trace.take()?;
-        let path = &self.sim.network.path;
-        let mut film = Film::new(&self.run.setup, outcome, self.now(), &|node| {
-            path.point(node)
-        });
-        film.trace = trace;
-        film.told = self.sim.ledger.truth.all().cloned().collect();
-        Arc::make_mut(&mut film.schedule).externals = self.sim.tap.externals;
-        Some(film)
     }
 }

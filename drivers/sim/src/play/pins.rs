@@ -56,7 +56,7 @@ impl Pins {
     }
 }
 
-impl Player<'_> {
+impl Player {
     /// Returns whether the peer has to be pinned.
     fn look_at_pin(&mut self, node: u32, peer: u32) -> bool {
         let is_shown = self.sim.is_pinned(node, peer) && !self.faults.of(node).had_small_tables;

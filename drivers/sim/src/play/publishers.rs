@@ -62,7 +62,7 @@ impl Publishers {
     }
 }
 
-impl Player<'_> {
+impl Player {
     pub(super) fn own_topic(&mut self, owner: u32) -> Done {
         if !self.topic.is_unused() {
             return Err("the topic has had a subscriber".into());

@@ -1,21 +1,20 @@
 //! Steps through a run of whole engines. An engine cannot be copied, so going back plays the run from its start.
 
-use super::{Player, Task};
+use super::{Player, Run, Task};
 use crate::check::Violation;
-use crate::load::Run;
 use crate::run::QueueKind;
 use crate::scenario::line::seconds;
+use crate::steps::Steps;
 use crate::time::{Span, Time};
-use crate::travel::Steps;
 
-pub(crate) struct Replay<'a> {
-    player: Player<'a>,
+pub(crate) struct Replay {
+    player: Player,
     /// The run itself may be a nanosecond further.
     now: Time,
 }
 
-impl<'a> Replay<'a> {
-    pub(crate) fn new(run: &'a Run) -> Self {
+impl Replay {
+    pub(crate) fn new(run: &Run) -> Self {
         Self {
             player: Player::new(run, QueueKind::Wheel, None),
             now: Time::ZERO,
@@ -23,7 +22,7 @@ impl<'a> Replay<'a> {
     }
 
     fn describe(&self, task: &Task) -> String {
-        let run = self.player.run;
+        let run = &self.player.run;
         if let Task::Event(index) = task {
             format!("outside: {:?}", run.plan.events[*index].action)
         } else if let Task::External(index) = task {
@@ -34,7 +33,7 @@ impl<'a> Replay<'a> {
     }
 }
 
-impl Steps for Replay<'_> {
+impl Steps for Replay {
     fn now(&self) -> Time {
         self.now
     }
@@ -58,7 +57,7 @@ impl Steps for Replay<'_> {
     fn go(&mut self, to: Time) {
         let to = to.min(self.end());
         if to < self.now {
-            *self = Self::new(self.player.run);
+            *self = Self::new(&self.player.run);
         }
         self.player.run_before(to.plus(Span(1)).min(self.end()));
         self.now = self.player.now().min(to);
@@ -68,9 +67,7 @@ impl Steps for Replay<'_> {
         let line = self.upcoming(1).pop();
         let line = line.filter(|_| self.violation().is_none())?;
         let player = &mut self.player;
-        if player.sim.step_before(player.next_task_at()).is_none() {
-            player.do_next_task();
-        }
+        player.step_before(Time::NEVER);
         self.now = player.now();
         while player.take_event(self.now) {}
         Some(line)

@@ -162,7 +162,7 @@ const MAKERS: [Maker; Request::NAMES.len()] = [
     |a| r::Publications::new(a.topic).into(),
 ];
 
-impl Player<'_> {
+impl Player {
     /// Without a peer, the request has an address and a name that are new each time, so repeating it fills a table.
     pub(super) fn make_request(&mut self, node: u32, name: RequestName, peer: Option<u32>) -> Done {
         self.ensure_runs(node)?;

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use crate::check::quantile;
 use crate::play::{Player, Task};
-use crate::scenario::names::{FILE_SHARE, sampled};
+use crate::scenario::names::{CLASS_RATE, FILE_SHARE, sampled};
 use crate::time::{Span, Time};
 
 pub(super) const WEIGH_EVERY: Span = Span::from_secs(3_600);
@@ -14,12 +14,12 @@ const DAY: Span = Span::from_secs(86_400);
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Sample(&'static str, usize);
 
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(super) struct Samples {
     /// Each sample with the time at which its subject began.
     series: BTreeMap<&'static str, Vec<(Time, f64)>>,
-    /// The bytes that each node had sent by the end of the warm-up.
-    sent_in_warm_up: Vec<u64>,
+    /// The bytes that each node had sent and received by the end of the warm-up.
+    bytes_in_warm_up: Vec<(u64, u64)>,
 }
 
 impl Samples {
@@ -51,7 +51,7 @@ impl Samples {
     }
 }
 
-impl Player<'_> {
+impl Player {
     /// What stands for the time of something that never ends.
     pub(super) fn for_ever(&self) -> f64 {
         self.scenario().scenario.duration.0 as f64 / 1e9
@@ -59,7 +59,40 @@ impl Player<'_> {
 
     pub(super) fn end_warm_up(&mut self) {
         let nodes = 0..self.sim.node_count();
-        self.samples.sent_in_warm_up = nodes.map(|node| self.sim.host(node).bytes_sent).collect();
+        let hosts = nodes.map(|node| self.sim.host(node));
+        self.samples.bytes_in_warm_up = hosts
+            .map(|host| (host.bytes_sent, host.bytes_received))
+            .collect();
+    }
+
+    /// The bytes per second that each node has sent and received since the warm-up.
+    fn node_traffic(&self) -> Vec<(f64, f64)> {
+        let warm = Time(self.scenario().scenario.warmup.0);
+        let seconds = self.now().since(warm).0.max(1) as f64 / 1e9;
+        let rates = |(node, (sent, received)): (u32, &(u64, u64))| {
+            let host = self.sim.host(node);
+            (
+                (host.bytes_sent - sent) as f64 / seconds,
+                (host.bytes_received - received) as f64 / seconds,
+            )
+        };
+        (0..)
+            .zip(&self.samples.bytes_in_warm_up)
+            .map(rates)
+            .collect()
+    }
+
+    pub(super) fn traffic_by_class(&self) -> BTreeMap<String, f64> {
+        let mut classes = BTreeMap::<&str, (f64, f64)>::new();
+        for (node, (sent, received)) in (0..).zip(self.node_traffic()) {
+            let (sum, count) = classes
+                .entry(&self.sim.host(node).machine.class)
+                .or_default();
+            *sum += sent + received;
+            *count += 1.0;
+        }
+        let mean = |(class, (sum, count))| (format!("{CLASS_RATE}{class}"), sum / count);
+        classes.into_iter().map(mean).collect()
     }
 
     pub(super) fn weigh_disks(&mut self) {
@@ -92,17 +125,16 @@ impl Player<'_> {
         self.sample_group();
         self.sample_topic();
         for (told, entry) in self.sim.ledger.all() {
-            if told.delivered.is_some() {
+            if let Some(wait) = self.sim.online_wait(told) {
+                self.samples
+                    .begin("online_wait", told.accepted, wait.0 as f64 / 1e9);
                 let share = entry.is_classical.into();
                 self.samples.begin("classical", told.accepted, share);
             }
         }
         let warm = Time(self.scenario().scenario.warmup.0);
-        let seconds = self.now().since(warm).0.max(1) as f64 / 1e9;
-        for (node, earlier) in (0..).zip(std::mem::take(&mut self.samples.sent_in_warm_up)) {
-            let bytes = self.sim.host(node).bytes_sent - earlier;
-            self.samples
-                .begin("node_traffic", warm, bytes as f64 / seconds);
+        for (sent, _) in self.node_traffic() {
+            self.samples.begin("node_traffic", warm, sent);
         }
     }
 

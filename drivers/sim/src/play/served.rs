@@ -48,7 +48,7 @@ pub(super) struct Promise {
     to: End,
 }
 
-impl Player<'_> {
+impl Player {
     /// Promises what is about to begin, if it has to finish.
     pub(super) fn promise(&mut self, subject: Subject, from: u32, to: u32) {
         let is_promised = self.has_good_network()
@@ -144,13 +144,13 @@ impl Player<'_> {
         let to = self.lasting_neighbours(&promise.to);
         let is_direct = from.contains(&promise.to.node) && to.contains(&promise.from.node);
         let mut common = from.intersection(&to);
-        is_direct || common.any(|node| profile_of(self.run, *node).relays)
+        is_direct || common.any(|node| profile_of(&self.run, *node).relays)
     }
 
     /// Smaller tables are not divided, and a slow or changing path promises no time. Spec FLW-1.
     fn is_well_equipped(&self, node: u32) -> bool {
         let host = self.sim.host(node);
-        let profile = profile_of(self.run, node);
+        let profile = profile_of(&self.run, node);
         let as_relay = self
             .options
             .relay_bandwidth

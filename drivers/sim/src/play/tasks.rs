@@ -2,8 +2,10 @@
 
 use tom_engine::api::{self, Code, Reply, Request, RequestError, TypedRequest, request};
 
+use super::faults::SCHEDULE;
+use super::sessions::Session;
 use super::{Done, Player, recovery, samples, served};
-use crate::scenario::Action;
+use crate::scenario::{Action, Origin};
 use crate::sim::{Event, Fault};
 use crate::time::{Span, Time};
 
@@ -15,7 +17,10 @@ pub(super) enum Task {
     /// It may find its node down.
     Act(Action),
     /// A fault ends with this.
-    Mend(Option<Fault>),
+    Mend(Origin, Option<Fault>),
+    /// A node starts again after the pauses.
+    Resume,
+    Session(Box<Session>),
     ListSeeds,
     Prepare(u32),
     EndWarmUp,
@@ -57,10 +62,11 @@ pub(super) enum Asked {
     FetchFile(usize, samples::Sample),
 }
 
-impl Player<'_> {
+impl Player {
     pub(super) fn fill_agenda(&mut self) {
-        let scenario = self.scenario();
-        for (index, external) in self.run.setup.schedule.externals.iter().enumerate() {
+        let run = std::sync::Arc::clone(&self.run);
+        let scenario = &run.setup.scenario;
+        for (index, external) in run.setup.schedule.externals.iter().enumerate() {
             self.later(Span(external.at.0), 0, Task::External(index));
             if let Some(ahead) = self.options.prepare
                 && let Ok(Action::Send { from, to, .. }) = Action::try_from(external.deed.clone())
@@ -69,7 +75,7 @@ impl Player<'_> {
                 self.later(at, from, Task::Prepare(to));
             }
         }
-        for (index, event) in self.run.plan.events.iter().enumerate() {
+        for (index, event) in run.plan.events.iter().enumerate() {
             self.later(event.at, 0, Task::Event(index));
         }
         self.later(scenario.scenario.warmup, 0, Task::EndWarmUp);
@@ -139,20 +145,21 @@ impl Player<'_> {
             Task::Event(index) => self.begin_event(index),
             Task::External(index) => {
                 let deed = self.run.setup.schedule.externals[index].deed.clone();
-                let _drawn_without_knowing_who_is_down = self.befall(deed);
+                let _drawn_without_knowing_who_is_down = self.befall(SCHEDULE, deed);
             }
-            Task::Act(action) => {
-                if self.act(action).is_err() {
-                    *self.skipped.entry(action.into()).or_default() += 1;
-                }
-            }
-            Task::Mend(fault) => self.mend(fault)?,
+            Task::Act(action) => self.try_to_act(action),
+            Task::Mend(origin, fault) => self.mend(origin, fault)?,
+            Task::Resume => self.resume(node),
+            Task::Session(session) => self.follow_session(node, session)?,
             Task::ListSeeds => self.sim.list_seeds(node, self.scenario().seeds()),
             Task::Prepare(peer) => {
                 let prepare = request::Prepare::new(self.address(peer));
                 let _may_be_down = self.ask(node, prepare, Asked::Perhaps);
             }
-            Task::EndWarmUp => self.end_warm_up(),
+            Task::EndWarmUp => {
+                self.end_warm_up();
+                self.begin_sessions();
+            }
             Task::WeighDisks => self.weigh_disks(),
             Task::Find(name) => {
                 let _may_be_down = self.find(node, name);
@@ -166,8 +173,14 @@ impl Player<'_> {
         Ok(())
     }
 
+    pub(super) fn try_to_act(&mut self, action: Action) {
+        if self.act(action).is_err() {
+            *self.skipped.entry(action.into()).or_default() += 1;
+        }
+    }
+
     fn begin_event(&mut self, index: usize) {
-        let event = &self.run.plan.events[index];
+        let event = self.run.plan.events[index].clone();
         let apart = event.apart.unwrap_or(Span::from_secs(1));
         for time in 1..event.times.unwrap_or(1) {
             let wait = Span(apart.0.saturating_mul(time.into()));

@@ -37,7 +37,7 @@ impl Topic {
     }
 }
 
-impl Player<'_> {
+impl Player {
     pub(super) fn subscribe_all(&mut self, people: u32, over: Span) {
         for node in 0..people {
             let wait = Self::spread(over, node, people);

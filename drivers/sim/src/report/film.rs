@@ -4,9 +4,10 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 
 use crate::check::Told;
-use crate::load::Run;
+use crate::play::{Played, Run};
 use crate::run::{Outcome, Progress, QueueKind, plan_of, play_world, run_plan};
 use crate::scenario::{Plan, Scenario, Schedule};
+use crate::sim::Sim;
 use crate::time::Time;
 use crate::trace::Trace;
 use crate::world::Setup;
@@ -54,12 +55,18 @@ pub(crate) fn watch_run(
     queue: QueueKind,
     most: usize,
     progress: Progress<'_>,
-) -> (Outcome, Option<Film>) {
+) -> (Played, Option<Film>) {
     let trace = Trace::of_story(most);
-    match run.plan.engine {
-        Some(_) => crate::play::run(run, queue, Some(trace), progress),
-        None => watch_cores(&run.setup, &run.plan, queue, trace, progress),
+    if run.plan.engine.is_none() {
+        let (outcome, film) = watch_cores(&run.setup, &run.plan, queue, trace, progress);
+        return (outcome.into(), film);
     }
+    let played = run.play_engines(queue, Some(trace), progress);
+    let film = played
+        .sim
+        .as_ref()
+        .and_then(|sim| Film::of_engines(&run.setup, &played.outcome, sim));
+    (played, film)
 }
 
 fn watch_cores(
@@ -94,8 +101,32 @@ fn watch_cores(
 }
 
 impl Film {
+    /// `None` if the simulation has no trace.
+    pub(crate) fn of_engines(setup: &Setup, outcome: &Outcome, sim: &Sim) -> Option<Self> {
+        let node = |node| {
+            let machine = &sim.host(node).machine;
+            FilmNode {
+                class: machine.class.clone(),
+                relays: machine.setup.settings.profile != tom_core::config::Profile::Leaf,
+                point: sim.network.path.point(node),
+            }
+        };
+        Some(Self {
+            trace: sim.tap.trace.clone()?,
+            outcome: outcome.clone(),
+            scenario: Arc::clone(&setup.scenario),
+            schedule: Arc::new(Schedule {
+                externals: sim.tap.externals.clone(),
+                ..Schedule::clone(&setup.schedule)
+            }),
+            end: sim.now(),
+            nodes: (0..sim.node_count()).map(node).collect(),
+            told: sim.ledger.truth.all().cloned().collect(),
+        })
+    }
+
     /// A film without facts and messages.
-    pub(crate) fn new(
+    fn new(
         setup: &Setup,
         outcome: &Outcome,
         end: Time,

@@ -17,7 +17,7 @@ pub(super) const DAY: Span = Span::from_secs(24 * 3_600);
 
 pub(super) fn draw(draft: &mut Draft<'_>) -> Result<(), ScenarioError> {
     for (at, churn) in draft.scenario.churn.iter().enumerate() {
-        let mut stream = draft.stream("churn", at);
+        let mut stream = draft.begin("churn", at);
         one(draft, churn, &mut stream)?;
     }
     Ok(())

@@ -10,7 +10,7 @@ use super::error::{Bad, ScenarioError};
 use super::files::Files;
 use super::graph::{choose, links, shuffle};
 use super::model::{Adversary, Nat, Pick, Profile, Scenario, Shape, Transport};
-use super::{churn, fault, traffic};
+use super::{Origin, Overlaps, churn, fault, traffic};
 use crate::draw::{Chance, Stream};
 use crate::time::{Span, Time};
 
@@ -41,7 +41,9 @@ pub(super) struct Draft<'a> {
     /// How many links each node has.
     degrees: Vec<u32>,
     /// So far, in the order of generators.
-    pub(super) externals: Vec<External>,
+    externals: Vec<(Origin, External)>,
+    /// Counts the generators.
+    origin: Origin,
     /// The event limit was exceeded.
     too_many: bool,
     /// The end of all events.
@@ -93,12 +95,12 @@ pub fn expand(scenario: &Scenario, seed: u64, files: &Files) -> Result<Schedule,
         kinds,
         degrees,
         externals: Vec::new(),
+        origin: 0,
         too_many: false,
         end,
         calm: scenario.scenario.faults_until.map_or(end, |s| Time(s.0)),
     };
-    draft.all()?;
-    let externals = draft.externals;
+    let externals = draft.all()?;
     Ok(Schedule {
         externals,
         profiles,
@@ -159,11 +161,12 @@ fn mix_tail(profiles: &mut [u16], scenario: &Scenario, seed: u64) {
 }
 
 impl Draft<'_> {
-    fn all(&mut self) -> Result<(), ScenarioError> {
+    fn all(&mut self) -> Result<Vec<External>, ScenarioError> {
         churn::draw(self)?;
         fault::draw(self);
         for (at, adversary) in self.scenario.adversary.iter().enumerate() {
-            self.adversary(adversary, &mut self.stream("adversary", at));
+            let mut stream = self.begin("adversary", at);
+            self.adversary(adversary, &mut stream);
         }
         self.contacts()?;
         traffic::draw(self)?;
@@ -172,12 +175,26 @@ impl Draft<'_> {
             let remedy = "write a shorter or calmer scenario";
             return Err(Bad::new(problem, remedy).at(&self.scenario.scenario.name, 1));
         }
-        self.externals.sort_by_key(|external| external.at);
+        self.externals.sort_by_key(|(_, external)| external.at);
+        let mut overlaps = Overlaps::default();
+        let resolve = |(origin, External { at, deed })| {
+            Some(External {
+                at,
+                deed: overlaps.resolve(origin, deed)?,
+            })
+        };
+        let mut externals = self.externals.drain(..).filter_map(resolve).collect();
         if self.scenario.scenario.faults_until.is_some() {
-            self.settle();
+            self.settle(&mut externals);
         }
-        traffic::number(&mut self.externals);
-        Ok(())
+        traffic::number(&mut externals);
+        Ok(externals)
+    }
+
+    /// The faults that are added from now on are those of another generator. Returns its stream.
+    pub(super) fn begin(&mut self, kind: &str, at: usize) -> Stream {
+        self.origin += 1;
+        self.stream(kind, at)
     }
 
     /// The stream of one generator.
@@ -193,7 +210,7 @@ impl Draft<'_> {
     /// Adds an event if it is within the run.
     pub(super) fn add(&mut self, at: Time, deed: Deed) {
         if at < self.end && !self.is_full() {
-            self.externals.push(External { at, deed });
+            self.externals.push((self.origin, External { at, deed }));
         }
     }
 
@@ -292,16 +309,16 @@ impl Draft<'_> {
     }
 
     /// When faults end, repairs each one with its own event, then starts the liveness phase.
-    fn settle(&mut self) {
-        let first = self.externals.partition_point(|e| e.at < self.calm);
+    fn settle(&self, externals: &mut Vec<External>) {
+        let first = externals.partition_point(|e| e.at < self.calm);
         let mut open = Open::default();
-        for external in self.externals.iter().take(first) {
+        for external in externals.iter().take(first) {
             open.note(&external.deed, self.scenario.topology.mtu);
         }
         let (at, mtu) = (self.calm, self.scenario.topology.mtu);
         let deeds = open.close(mtu).into_iter();
         let calm = deeds.map(|deed| External { at, deed });
-        self.externals.splice(first..first, calm);
+        externals.splice(first..first, calm);
     }
 }
 

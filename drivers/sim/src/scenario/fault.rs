@@ -11,7 +11,7 @@ use crate::time::{Span, Time};
 
 pub(super) fn draw(draft: &mut Draft<'_>) {
     for (at, fault) in (0_u32..).zip(&draft.scenario.fault) {
-        let mut stream = draft.stream("fault", at as usize);
+        let mut stream = draft.begin("fault", at as usize);
         one(draft, at, fault, &mut stream);
     }
 }

@@ -1,12 +1,109 @@
 //! The table `[hunt]`: the seed draws the network and the events, and the promises of recovery judge them.
 
+use std::ops::RangeInclusive;
+
 use serde::{Deserialize, Serialize};
+
+use super::Plan;
+
+/// What a hunt's file may give as the most nodes.
+pub(crate) const HUNT_NODES: RangeInclusive<u32> = 4..=200;
+
+/// What a run counts as having struck, and what a known failure can name as its cause.
+pub(crate) const FAULTS: [&str; 24] = [
+    "stop",
+    "crash",
+    "move",
+    "pause",
+    "suspend",
+    "image",
+    "folder",
+    "backup",
+    "wipe",
+    "upgrade",
+    "old-records",
+    "full-disk",
+    "wrong-clock",
+    "partition",
+    "cut",
+    "weather",
+    "turn",
+    "fill",
+    "crowd",
+    "block",
+    "unpin",
+    "start-with",
+    "stay-away",
+    "unplug",
+];
+
+/// What a seed draws unless the file gives it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, Serialize, strum::VariantArray)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Drawn {
+    Profile,
+    Shape,
+    Bandwidth,
+    Clock,
+    Loss,
+    Duplicate,
+    Hybrid,
+    Traversal,
+    RecordsOf,
+}
+
+impl Drawn {
+    pub(super) const fn key(self) -> &'static str {
+        match self {
+            Self::Profile => "profile",
+            Self::Shape => "topology.shape",
+            Self::Bandwidth => "topology.bandwidth",
+            Self::Clock => "topology.clock",
+            Self::Loss => "topology.loss",
+            Self::Duplicate => "topology.duplicate",
+            Self::Hybrid => "engine.hybrid",
+            Self::Traversal => "engine.traversal",
+            Self::RecordsOf => "engine.records_of",
+        }
+    }
+}
+
+impl Plan {
+    /// Takes back from a hunt's file all that this gives.
+    pub(crate) fn keep_given(&mut self, file: &Self) {
+        let (drawn, given) = (&mut self.scenario.topology, &file.scenario.topology);
+        let (engine, given_engine) = (
+            self.engine.get_or_insert_default(),
+            file.engine.unwrap_or_default(),
+        );
+        for part in file.hunt.iter().flat_map(|hunt| &hunt.given).flatten() {
+            match part {
+                Drawn::Profile => self.scenario.profile.clone_from(&file.scenario.profile),
+                Drawn::Shape => {
+                    drawn.shape.clone_from(&given.shape);
+                    drawn.nodes = drawn
+                        .nodes
+                        .max(file.scenario.seeds() + HUNT_NODES.start() - 1);
+                }
+                Drawn::Bandwidth => drawn.bandwidth = given.bandwidth,
+                Drawn::Clock => drawn.clock = given.clock,
+                Drawn::Loss => drawn.loss = given.loss,
+                Drawn::Duplicate => drawn.duplicate = given.duplicate,
+                Drawn::Hybrid => engine.hybrid = given_engine.hybrid,
+                Drawn::Traversal => engine.traversal = given_engine.traversal,
+                Drawn::RecordsOf => engine.records_of = given_engine.records_of,
+            }
+        }
+    }
+}
 
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(default, deny_unknown_fields)]
 pub(crate) struct HuntOptions {
     /// The seeds that are multiples of this draw a town. With 0 none does.
     pub(crate) town_every: u32,
+    /// What the file gives, and no seed draws. A printed scenario has all keys, so it needs this list.
+    pub(crate) given: Option<Vec<Drawn>>,
     pub(crate) known: Vec<KnownFailure>,
 }
 
@@ -14,6 +111,7 @@ impl Default for HuntOptions {
     fn default() -> Self {
         Self {
             town_every: 30,
+            given: None,
             known: Vec::new(),
         }
     }

@@ -32,6 +32,8 @@ pub(crate) mod line;
 pub mod model;
 pub mod names;
 #[cfg(tools)]
+mod overlap;
+#[cfg(tools)]
 pub(crate) mod parse;
 #[cfg(tools)]
 mod path;
@@ -41,6 +43,8 @@ mod plan;
 mod readers;
 #[cfg(tools)]
 mod request_name;
+#[cfg(tools)]
+mod sessions;
 #[cfg(tools)]
 mod table;
 #[cfg(tools)]
@@ -81,11 +85,13 @@ pub(crate) use files::decode;
 #[cfg(tools)]
 pub(crate) use fleet::Fleet;
 #[cfg(tools)]
-pub(crate) use hunt::HuntOptions;
+pub(crate) use hunt::{FAULTS, HUNT_NODES, HuntOptions};
 #[cfg(tools)]
 pub(crate) use hybrid::HybridOptions;
 pub use line::{LineError, read_externals};
 pub use model::Scenario;
+#[cfg(tools)]
+pub(crate) use overlap::{Origin, Overlaps};
 #[cfg(tools)]
 pub use parse::parse;
 #[cfg(tools)]
@@ -96,5 +102,7 @@ pub use plan::{EngineOptions, Event, Plan};
 pub use readers::{Contact, Matrix, Point, UpDown, Write};
 #[cfg(tools)]
 pub use request_name::RequestName;
+#[cfg(tools)]
+pub(crate) use sessions::SessionsEntry;
 #[cfg(tools)]
 pub(crate) use warnings::warnings;

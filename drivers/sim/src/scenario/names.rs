@@ -415,8 +415,9 @@ pub(crate) fn is_open_metric(name: &str) -> bool {
 /// The share of its path's capacity that a file gets.
 pub(crate) const FILE_SHARE: &str = "file_share";
 /// What the applications of whole engines measure. A metric is one of these, a dot, and a statistic.
-const SERIES: [(&str, Measure); 20] = [
+const SERIES: [(&str, Measure); 21] = [
     ("classical", Measure::Ratio),
+    ("online_wait", Measure::Seconds),
     ("node_traffic", Measure::Number),
     ("stored", Measure::Number),
     ("stored_growth", Measure::Number),

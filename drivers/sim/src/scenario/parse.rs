@@ -2,12 +2,14 @@
 
 use std::path::Path;
 
+use strum::VariantArray;
 use toml::de::{DeTable, DeValue};
 
 use super::defaults;
 use super::error::{Bad, ScenarioError};
 use super::files::find;
 use super::format::{read, tree::Item};
+use super::hunt::Drawn;
 use super::model::{Churn, Latency, Pattern, Scenario, Shape, Size, SuiteKind, Transport};
 use super::vary::{self, Setting};
 use super::{Action, CapacityModel, Plan, Schedule, valid};
@@ -104,6 +106,10 @@ impl<'a> Source<'a> {
         let lacks = |path| self.get(path).is_err();
         if lacks("topology.nodes") {
             return Err(self.error("topology", Bad::missing("[topology]", "nodes")));
+        }
+        if let Some(hunt) = plan.hunt.as_mut().filter(|_| plan.events.is_empty()) {
+            let given = Drawn::VARIANTS.iter().filter(|part| !lacks(part.key()));
+            hunt.given.get_or_insert_with(|| given.copied().collect());
         }
         if plan.scenario.runs_native_nodes() {
             self.default_to_native_nodes(&mut plan);

@@ -4,7 +4,10 @@
 use serde::{Deserialize, Serialize};
 
 use super::model::{Bandwidth, Scenario};
-use super::{Action, Behaviour, CarrierEntry, Deed, Fleet, HuntOptions, HybridOptions, PathEntry};
+use super::{
+    Action, Behaviour, CarrierEntry, Deed, Fleet, HuntOptions, HybridOptions, PathEntry,
+    SessionsEntry,
+};
 use crate::draw::Chance;
 use crate::time::Span;
 
@@ -22,6 +25,8 @@ pub struct Plan {
     pub(crate) paths: Vec<PathEntry>,
     /// The tables `[[carrier]]`.
     pub(crate) carriers: Vec<CarrierEntry>,
+    /// The tables `[[sessions]]`.
+    pub(crate) sessions: Vec<SessionsEntry>,
     /// The table `[hybrid]`.
     pub(crate) hybrid: Option<HybridOptions>,
     /// The table `[fleet]`.
@@ -38,6 +43,7 @@ impl From<Scenario> for Plan {
             events: Vec::new(),
             paths: Vec::new(),
             carriers: Vec::new(),
+            sessions: Vec::new(),
             hybrid: None,
             fleet: None,
             hunt: None,

@@ -151,6 +151,9 @@ pub(super) fn points(text: &str, file: &str) -> Read<Vec<Point>> {
     // Words below the names of the columns are broken points, not titles.
     let is_header = |row: &table::Row| row.cells.iter().any(|cell| cell.eq_ignore_ascii_case("x"));
     let header = rows[..heads].iter().position(is_header);
+    rows[..heads]
+        .iter()
+        .try_for_each(|row| plain_units(row, file))?;
     for row in &rows[header.map_or(heads, |header| header + 1)..] {
         let cells = row.cells.iter().filter(|cell| table::is_numeric(cell));
         let numbers: Vec<f64> = cells.map(|cell| cell.parse().unwrap_or(f64::NAN)).collect();
@@ -176,6 +179,40 @@ pub(super) fn points(text: &str, file: &str) -> Read<Vec<Point>> {
         ));
     }
     Ok(points)
+}
+
+/// Refuses a header of degrees or of another unit, whose numbers would be taken for metres or milliseconds.
+fn plain_units(row: &table::Row, file: &str) -> Read<()> {
+    const OTHER_UNITS: [&str; 16] = [
+        "lat",
+        "latitude",
+        "lon",
+        "lng",
+        "long",
+        "longitude",
+        "deg",
+        "degrees",
+        "km",
+        "kilometres",
+        "kilometers",
+        "mi",
+        "miles",
+        "ft",
+        "feet",
+        "cm",
+    ];
+    let names_one = |cell: &&str| {
+        let mut words = cell.split(|c: char| !c.is_alphabetic());
+        words.any(|word| OTHER_UNITS.contains(&word.to_lowercase().as_str()))
+    };
+    // A title has one cell, and a header names a unit for both axes.
+    let named: Vec<&str> = row.cells().into_iter().filter(names_one).collect();
+    let [first, second, ..] = named[..] else {
+        return Ok(());
+    };
+    let problem = format!("`{first}` and `{second}` are not in the unit of coordinates");
+    let remedy = "write `x,y` on a plane: metres for radios, or else milliseconds of delay";
+    Err(wrong(file, row.line, problem, remedy))
 }
 
 /// A capacity trace as Mahimahi has them: each line is a millisecond at which 1,500 bytes may pass.

@@ -14,8 +14,9 @@ use super::units::read_share;
 
 const MAX_VARIANTS: usize = 10_000;
 /// The tables that a file may have several of.
-const LISTS: [&str; 9] = [
+const LISTS: [&str; 10] = [
     "profile",
+    "sessions",
     "churn",
     "fault",
     "traffic",

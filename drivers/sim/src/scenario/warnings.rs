@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::model::{Churn, Fault, Latency, Pattern, Shape, Traffic};
-use super::{Files, Plan, Schedule, Write};
+use super::{Deed, Files, Plan, Schedule, Write};
 use crate::time::Span;
 
 /// The schedule has been drawn from these files, so they can be read.
@@ -65,6 +65,7 @@ pub(crate) fn warnings(plan: &Plan, schedule: &Schedule, files: &Files) -> Vec<S
             ));
         }
     }
+    warnings.extend(double_adversaries(schedule));
     for (index, event) in plan.events.iter().enumerate() {
         let apart = event.apart.unwrap_or(Span::from_secs(1));
         let repeats = u64::from(event.times.unwrap_or(1).saturating_sub(1));
@@ -73,6 +74,26 @@ pub(crate) fn warnings(plan: &Plan, schedule: &Schedule, files: &Files) -> Vec<S
         }
     }
     warnings
+}
+
+/// A node has one behaviour at a time.
+fn double_adversaries(schedule: &Schedule) -> Option<String> {
+    let (mut adversaries, mut doubles) = (BTreeSet::new(), BTreeSet::new());
+    for external in &schedule.externals {
+        if let Deed::Turn { node, into } = external.deed {
+            if into.is_none() {
+                adversaries.remove(&node);
+            } else if !adversaries.insert(node) {
+                doubles.insert(node);
+            }
+        }
+    }
+    let count = doubles.len();
+    (count > 0).then(|| {
+        format!(
+            "two adversaries overlap on {count} of the nodes, which meanwhile act as the later one"
+        )
+    })
 }
 
 /// People are mapped onto the nodes, and a node cannot write to itself.

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use super::{NoFailure, hunt::now, nodes_of};
-use crate::load::Run;
+use crate::play::Run;
 use crate::repro::moment;
 use crate::run::{Outcome, QueueKind, Verdict};
 use crate::scenario::model::{Profile, Topology};

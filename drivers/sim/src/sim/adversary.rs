@@ -7,9 +7,9 @@ use tom_core::identity::Handle;
 use tom_core::wire::Reference;
 use tom_engine::Tamperer;
 
-use super::driver::Job;
+use super::jobs::Job;
 use super::tap::{Shared, lock};
-use super::{Error, Sim};
+use super::{Error, Host, Sim};
 use crate::adversary::{Adversary, Scene};
 use crate::scenario::Behaviour;
 use crate::time::{Span, Time};
@@ -67,6 +67,17 @@ impl Tamperer for Filter {
     }
 }
 
+impl Host {
+    /// Tells it the time and its links, before its engine gets an input.
+    pub(super) fn brief_adversary(&self, now: Time) {
+        if let (Some(engine), Some(filter)) = (&self.engine, &self.filter) {
+            let mut state = lock(&filter.0);
+            state.now = now;
+            state.links = engine.links().map(|(id, _)| id.0).collect();
+        }
+    }
+}
+
 impl Sim {
     pub(super) fn turn(&mut self, node: u32, into: Option<Behaviour>) {
         if into.is_none() && self.host(node).filter.is_none() {
@@ -74,14 +85,15 @@ impl Sim {
         }
         let state = State {
             adversary: into.map(|behaviour| Adversary::with_behaviour(behaviour, self.now)),
-            seed: self.seed,
+            seed: self.world.seed,
             node,
             me: self.host(node).address().handle(),
             now: self.now,
             links: Vec::new(),
-            envelopes: self.tap.envelopes.get_or_insert_default().clone(),
+            envelopes: self.tap.envelopes.clone(),
             outward: Vec::new(),
         };
+        self.world.names_envelopes = true;
         self.host_mut(node).filter = Some(Filter(Shared::new(state.into())));
         self.install_adversary(node);
     }
@@ -96,16 +108,6 @@ impl Sim {
         if let (Some(engine), Some(filter)) = (&mut host.engine, &host.filter) {
             engine.tamper(Box::new(filter.clone()));
             self.later(Span::ZERO, node, Job::Spam);
-        }
-    }
-
-    /// Tells it the time and its links, before its engine gets an input.
-    pub(super) fn brief_adversary(&self, node: u32) {
-        let host = self.host(node);
-        if let (Some(engine), Some(filter)) = (&host.engine, &host.filter) {
-            let mut state = lock(&filter.0);
-            state.now = self.now;
-            state.links = engine.links().map(|(id, _)| id.0).collect();
         }
     }
 
@@ -129,7 +131,7 @@ impl Sim {
     }
 
     pub(super) fn spam(&mut self, node: u32) {
-        self.brief_adversary(node);
+        self.host(node).brief_adversary(self.now);
         let Some(filter) = &self.host(node).filter else {
             return;
         };

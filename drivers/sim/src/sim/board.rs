@@ -11,7 +11,7 @@ use tom_core::time::UnixTime;
 use tom_engine::{BoardAnswer, Slot};
 
 use super::Sim;
-use super::driver::Job;
+use super::jobs::Job;
 use crate::check::Invariant;
 use crate::draw::{Chance, Stream, happens};
 use crate::time::{Span, Time};

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use tom_core::identity::SoftKeys;
-use tom_engine::{CarrierId, Engine};
+use tom_engine::CarrierId;
 
-use super::driver::{Hashed, Job};
+use super::driver::Hashed;
+use super::jobs::Job;
 use super::{Due, Sim};
 use crate::check::Invariant;
 use crate::draw::{Stream, happens};
@@ -41,12 +41,13 @@ pub(crate) struct Wire {
     pub(crate) entry: CarrierEntry,
     pub(crate) bytes_sent: u64,
     bursts: BTreeMap<u32, Burst>,
+    bursts_sent: u32,
     noise: Stream,
 }
 
 impl Wire {
-    /// On a bus, bursts that overlap destroy each other. Nobody listens before sending.
-    fn put(&mut self, number: u32, mut burst: Burst) {
+    /// On a bus, bursts that overlap destroy each other. Nobody listens before sending. Returns the burst's number.
+    fn put(&mut self, mut burst: Burst) -> u32 {
         self.bytes_sent += burst.bytes.len() as u64;
         if self.entry.medium == Medium::Bus {
             for other in self.bursts.values_mut() {
@@ -55,7 +56,9 @@ impl Wire {
                 burst.has_collided |= overlaps;
             }
         }
-        self.bursts.insert(number, burst);
+        self.bursts_sent = self.bursts_sent.wrapping_add(1);
+        self.bursts.insert(self.bursts_sent, burst);
+        self.bursts_sent
     }
 
     /// The reads in which one listener gets a burst.
@@ -96,7 +99,8 @@ impl Sim {
             entry,
             bytes_sent: 0,
             bursts: BTreeMap::new(),
-            noise: Stream::new(self.seed, &format!("carrier {carrier}")),
+            bursts_sent: 0,
+            noise: Stream::new(self.world.seed, &format!("carrier {carrier}")),
         });
     }
 
@@ -147,24 +151,22 @@ impl Sim {
         self.later(lasts, node, Job::Attach);
     }
 
-    /// Sends what an engine has for its carriers, as far as their queues have room. Returns whether there was any.
-    pub(super) fn write_carriers(&mut self, node: u32, engine: &mut Engine<SoftKeys>) -> bool {
-        let mut has_written = false;
-        for index in 0..self.host(node).plugs.len() {
-            while let Some(bytes) = self.next_output(node, index, engine) {
-                self.send_burst(node, index, bytes);
-                has_written = true;
+    /// Sends what an engine has for its carriers, as far as their queues have room, and drains it again.
+    pub(super) fn write_carriers(&mut self, node: u32) {
+        let carriers = self.host(node).plugs.len();
+        let mut may_have_more = carriers > 0;
+        while std::mem::take(&mut may_have_more) {
+            for index in 0..carriers {
+                while let Some(bytes) = self.next_output(node, index) {
+                    self.send_burst(node, index, bytes);
+                    may_have_more = true;
+                }
             }
+            self.drive(node, |driver| driver.drain_without_carriers());
         }
-        has_written
     }
 
-    fn next_output(
-        &mut self,
-        node: u32,
-        index: usize,
-        engine: &mut Engine<SoftKeys>,
-    ) -> Option<Vec<u8>> {
+    fn next_output(&mut self, node: u32, index: usize) -> Option<Vec<u8>> {
         let host = &mut self.hosts[node as usize];
         let now = host.instant(self.now);
         let plug = &mut host.plugs[index];
@@ -178,7 +180,7 @@ impl Sim {
             return None;
         }
         let mut bytes = vec![0; entry.longest.unwrap_or(STREAM_PIECE) as usize];
-        let len = engine.carrier_output(now, id, &mut bytes)?;
+        let len = host.engine.as_mut()?.carrier_output(now, id, &mut bytes)?;
         bytes.truncate(len);
         Some(bytes)
     }
@@ -191,12 +193,11 @@ impl Sim {
 
     fn send_burst(&mut self, sender: u32, index: usize, bytes: Vec<u8>) {
         let len = bytes.len() as u64;
-        self.ledger.bytes_sent += len;
         let host = &mut self.hosts[sender as usize];
         host.bytes_sent += len;
         let plug = &mut host.plugs[index];
-        let (carrier, number) = (plug.carrier, self.sequence);
-        let wire = &mut self.wires[carrier];
+        let carrier = plug.carrier as u32;
+        let wire = &mut self.wires[plug.carrier];
         let begins = plug.idle_at.max(self.now);
         let ends = begins.plus(wire.entry.time_for(len));
         plug.idle_at = ends;
@@ -207,9 +208,9 @@ impl Sim {
             ends,
             has_collided: false,
         };
-        wire.put(number, burst);
+        let number = wire.put(burst);
         let arrival = ends.plus(wire.entry.delay);
-        self.schedule(arrival, Due::Burst { carrier, number });
+        self.schedule(arrival, sender, Due::Burst { carrier, number });
     }
 
     /// A burst reaches the other nodes of its carrier.
@@ -225,7 +226,9 @@ impl Sim {
                 continue;
             };
             // The trace would take it for the source of these bytes.
-            self.tap.last_packet = None;
+            let host = self.host_mut(node);
+            host.last_packet = None;
+            host.bytes_received += burst.bytes.len() as u64;
             for read in self.wires[carrier].hear(&burst) {
                 self.hash.event(node, key, Hashed::Burst as u32, &read);
                 let _runs = self.feed(node, |engine, now| engine.carrier_input(now, id, &read));

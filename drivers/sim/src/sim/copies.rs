@@ -10,21 +10,22 @@ use super::Sim;
 const OF_ANOTHER: u8 = 0;
 const OWN: u8 = 1;
 
+/// The message whose envelope a record has, if the node has sent that. Nothing else shows it.
+pub(super) fn deposited(key: StoreKey, record: &[u8]) -> Option<Reference> {
+    let [_format, OWN, rest @ ..] = record else {
+        return None;
+    };
+    let reference = Reference(*rest.first_chunk()?);
+    (key.0[0] == RecordKind::Custody.code()).then_some(reference)
+}
+
 impl Sim {
-    /// A sender's record names the message in its envelope. Nothing else shows that.
-    pub(super) fn note_deposit(&mut self, node: u32, key: StoreKey, record: &[u8]) -> Option<()> {
-        let [_format, OWN, rest @ ..] = record else {
-            return None;
-        };
-        if key.0[0] != RecordKind::Custody.code() {
-            return None;
-        }
+    pub(super) fn note_deposit(&mut self, node: u32, key: StoreKey, reference: Reference) {
         let sender = self.host(node).address().handle();
-        let reference = Reference(*rest.first_chunk()?);
-        let (told, _) = self.ledger.find(DeliveryId { sender, reference })?;
-        let deposits = self.ledger.deposits.entry(told.number).or_default();
-        deposits.insert(key);
-        Some(())
+        if let Some((told, _)) = self.ledger.find(DeliveryId { sender, reference }) {
+            let deposits = self.ledger.deposits.entry(told.number).or_default();
+            deposits.insert(key);
+        }
     }
 
     /// The other nodes that have stored one of a message's envelopes, also those that are down.

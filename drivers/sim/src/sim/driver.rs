@@ -1,20 +1,35 @@
-//! What a driver does for each engine: it carries out the outputs, and keeps the timer.
+//! What a driver does for one engine: it gives it inputs, carries out its outputs, and keeps its timer.
+//!
+//! It changes only its own host. All else becomes an [`Effect`], so that the drivers of several nodes can work at once.
 
-use tom_core::api::{DeliveryId, LinkId, RecordKind};
-use tom_core::identity::{PublicKey, SoftKeys};
-use tom_engine::api::{self, request};
-use tom_engine::{Engine, FileJob, Message, Output, StoreKey};
+use std::cell::Cell;
 
-use super::board::Question;
-use super::disk::WRITE_TIME;
-use super::disk::{Answer, Operation, Record};
-use super::{Due, Event, Sim};
+use tom_core::api::RecordKind;
+use tom_core::crypto::memo;
+use tom_core::identity::SoftKeys;
+use tom_core::time::Instant;
+use tom_engine::{Engine, Message, Output, StoreKey};
+
+use super::disk::{Answer, Operation, Record, WRITE_TIME};
+use super::effect::Effect;
+use super::jobs::Job;
+use super::network::Packet;
+use super::{Due, Error, Host, World, copies};
 use crate::check::Invariant;
 use crate::draw::{Purpose, draw, happens, mix};
 use crate::engine::Key;
+use crate::engine::hash::digest;
+use crate::net::clock::true_wall_ms;
 use crate::net::sample::sample;
 use crate::time::{Span, Time};
-use crate::trace::Fact;
+
+/// Spec DRV-26.
+const CLOCK_INTERVAL: Span = Span::from_secs(60);
+
+thread_local! {
+    /// Lent to the engine that is at work.
+    static OUTPUT_BUFFER: Cell<Vec<u8>> = const { Cell::new(Vec::new()) };
+}
 
 /// The kinds of inputs in the run's hash.
 pub(super) enum Hashed {
@@ -24,65 +39,92 @@ pub(super) enum Hashed {
     Burst,
 }
 
-/// What a driver does later. It waits while its node sleeps, and is dropped if that stops.
-pub(super) enum Job {
-    File(FileJob),
-    Board(Question),
-    Confirm(DeliveryId),
-    MarkRead(PublicKey, DeliveryId),
-    SendTampered(LinkId, Vec<u8>),
-    Spam,
-    Sleep,
-    Resume,
-    Attach,
-    /// One of the node's carriers has room again.
-    Write(usize),
+/// An entry of the queue that concerns one node alone.
+pub(super) enum Input {
+    Wake,
+    Disk,
+    Packet(Packet),
 }
 
-impl Sim {
-    pub(super) fn later(&mut self, wait: Span, node: u32, job: Job) {
-        let start = self.host(node).starts;
-        self.jobs.insert(self.sequence, (node, start, job));
-        self.schedule(self.now.plus(wait), Due::Job(self.sequence));
-    }
+pub(super) struct Driver<'a> {
+    pub(super) host: &'a mut Host,
+    pub(super) world: &'a World,
+    pub(super) now: Time,
+    pub(super) effects: Vec<Effect>,
+}
 
-    pub(super) fn do_job(&mut self, number: u32) {
-        let Some((node, start, job)) = self.jobs.remove(&number) else {
-            return;
+impl<'a> Driver<'a> {
+    /// Lets a driver do some work, and returns the effects of that.
+    pub(super) fn run<T>(
+        host: &'a mut Host,
+        world: &'a World,
+        now: Time,
+        work: impl FnOnce(&mut Self) -> T,
+    ) -> (T, Vec<Effect>) {
+        let mut driver = Self {
+            host,
+            world,
+            now,
+            effects: Vec::new(),
         };
-        let host = self.host(node);
-        if host.starts != start || !host.is_up() {
-            return;
-        }
-        if host.asleep_until > self.now {
-            return self.later(host.asleep_until.since(self.now), node, job);
-        }
-        match job {
-            Job::File(job) => self.do_file_job(node, job),
-            Job::Board(question) => self.answer_from_board(node, question),
-            Job::Confirm(id) => {
-                let _may_have_expired = self.feed(node, |engine, now| engine.confirm(now, id));
+        let result = memo::with(world.memo, || work(&mut driver));
+        (result, driver.effects)
+    }
+
+    pub(super) fn handle(&mut self, key: Key, input: Input) {
+        match input {
+            Input::Wake => self.wake(key),
+            Input::Disk => {
+                while let Some(name) = self.finish_disk_operation(self.now) {
+                    self.hash(key, Hashed::Write, &name.0);
+                }
             }
-            Job::MarkRead(from, id) => {
-                let read = request::Read::new(from.into(), id.reference.into());
-                let _may_be_busy = self.feed(node, |engine, now| engine.request(now, read.into()));
-            }
-            Job::SendTampered(link, bytes) => {
-                let _runs = self.feed(node, |engine, now| engine.send_tampered(now, link, &bytes));
-            }
-            Job::Spam => self.spam(node),
-            Job::Sleep => self.follow_duty_cycle(node),
-            Job::Resume => self.resume(node),
-            Job::Attach => {
-                self.attach_carriers(node);
-                let _runs = self.feed(node, |_, _| ());
-            }
-            Job::Write(index) => self.resume_writing(node, index),
+            Input::Packet(packet) => self.receive(key, packet),
         }
     }
 
-    pub(super) fn wake(&mut self, key: Key, node: u32) {
-        let host = &mut self.hosts[node as usize];
+    pub(super) fn hash(&mut self, key: Key, kind: Hashed, bytes: &[u8]) {
+        self.effects.push(Effect::Hash(key, kind, digest(bytes)));
+    }
+
+    fn schedule(&mut self, at: Time, due: Due) {
+        let key = self.host.next_key(at);
+        self.effects.push(Effect::Schedule(key, due));
+    }
+
+    fn later(&mut self, wait: Span, job: Job) {
+        self.effects.push(Effect::Later(wait, Box::new(job)));
+    }
+
+    /// Gives a running engine an input with its own time. The caller drains it.
+    pub(super) fn call<T>(
+        &mut self,
+        input: impl FnOnce(&mut Engine<SoftKeys>, Instant) -> T,
+    ) -> Result<T, Error> {
+        self.host.brief_adversary(self.now);
+        let (node, now) = (self.host.node, self.host.instant(self.now));
+        match &mut self.host.engine {
+            Some(engine) if self.host.asleep_until <= self.now => {
+                borrow_output_buffer(engine);
+                Ok(input(engine, now))
+            }
+            Some(_) => Err(Error::impossible(format!("node {node} is asleep"))),
+            None => Err(Error::impossible(format!("node {node} is down"))),
+        }
+    }
+
+    /// Like [`Self::call`], and carries out what follows.
+    pub(super) fn feed<T>(
+        &mut self,
+        input: impl FnOnce(&mut Engine<SoftKeys>, Instant) -> T,
+    ) -> Result<T, Error> {
+        let result = self.call(input)?;
+        self.drain();
+        Ok(result)
+    }
+
+    fn wake(&mut self, key: Key) {
+        let host = &mut *self.host;
         // The queue cannot cancel an entry, so one whose deadline has moved still comes.
         let Some(engine) = host.engine.as_ref().filter(|_| host.wake_at == self.now) else {
             return;
@@ -91,25 +133,32 @@ impl Sim {
         let linked = engine.links().map(|(_, link)| link.remote);
         host.sockets.sweep(self.now, linked);
         if host.clock_at <= self.now {
-            self.tell_time(node);
+            self.tell_time();
         }
-        self.hash.event(node, key, Hashed::Tick as u32, &[]);
-        let _ticks_when_it_resumes = self.feed(node, Engine::tick);
+        self.hash(key, Hashed::Tick, &[]);
+        let _ticks_when_it_resumes = self.feed(Engine::tick);
     }
 
-    pub(super) fn serve_disk(&mut self, key: Key, node: u32) {
-        while let Some(name) = self.finish_disk_operation(node, self.now) {
-            self.hash.event(node, key, Hashed::Write as u32, &name.0);
-        }
+    /// Gives the engine its machine's wall time, if there is one, and purges its store. The caller drains it.
+    pub(super) fn tell_time(&mut self) {
+        self.host.clock_at = self.now.plus(CLOCK_INTERVAL);
+        self.host.disk.purge(self.now);
+        let Some(unix_ms) = self.host.machine.clock.wall_ms(self.now) else {
+            return;
+        };
+        let error = Span::from_millis(unix_ms.abs_diff(true_wall_ms(self.now)));
+        self.effects.push(Effect::ClockError(error));
+        let unix_ms = unix_ms.saturating_add(self.world.later_ms);
+        let _is_told_when_it_runs = self.call(|engine, now| engine.clock(now, unix_ms));
     }
 
     /// Carries out the oldest operation if it is due by then, and returns its key.
-    pub(super) fn finish_disk_operation(&mut self, node: u32, by: Time) -> Option<StoreKey> {
-        if !self.runs(node) {
+    pub(super) fn finish_disk_operation(&mut self, by: Time) -> Option<StoreKey> {
+        if !self.host.runs(self.now) {
             return None;
         }
-        let (key, answer) = self.write(node, by)?;
-        let _runs = self.feed(node, |engine, now| match answer {
+        let (key, answer) = self.write(by)?;
+        let _runs = self.feed(|engine, now| match answer {
             Answer::Stored(version) => {
                 let _only_refused_while_restoring = engine.stored(now, key, version, true);
             }
@@ -120,65 +169,63 @@ impl Sim {
     }
 
     /// Like [`Self::finish_disk_operation`], without telling the engine.
-    pub(super) fn write(&mut self, node: u32, by: Time) -> Option<(StoreKey, Answer)> {
-        let (key, answer) = self.host_mut(node).disk.finish_one(by)?;
+    pub(super) fn write(&mut self, by: Time) -> Option<(StoreKey, Answer)> {
+        let (key, answer) = self.host.disk.finish_one(by)?;
         let StoreKey([kind, id @ ..]) = key;
         if kind == RecordKind::Inbox.code() && matches!(answer, Answer::Stored(_)) {
-            self.ledger.note_stored(self.now, node, id);
+            self.effects.push(Effect::Stored(id));
         }
         Some((key, answer))
     }
 
     /// Carries out all that an engine wants, and sets its timer.
-    pub(super) fn drain(&mut self, node: u32) {
-        let Some(mut engine) = self.host_mut(node).engine.take() else {
+    pub(super) fn drain(&mut self) {
+        self.drain_without_carriers();
+        if self.world.names_envelopes || self.host.shares_state() {
+            self.effects.push(Effect::Drained);
+        }
+    }
+
+    pub(super) fn drain_without_carriers(&mut self) {
+        let Some(mut engine) = self.host.engine.take() else {
             return;
         };
+        borrow_output_buffer(&mut engine);
         loop {
             while let Some(output) = engine.poll() {
-                self.read_tap(node);
-                self.carry_out(node, &mut engine, output);
+                self.read_tap();
+                self.carry_out(&mut engine, output);
             }
             let Some(batch) = engine.packets() else {
-                if self.write_carriers(node, &mut engine) {
-                    continue;
-                }
                 break;
             };
             let remote = batch.path.remote;
-            let socket = self.host(node).sockets.routes.socket(remote);
+            let socket = self.host.sockets.routes.socket(remote);
             for packet in batch.packets() {
-                self.transmit(node, socket, remote, packet);
+                self.transmit(socket, remote, packet);
             }
             engine.packets_sent();
         }
-        self.read_tap(node);
-        self.name_envelopes(node, &mut engine);
-        self.send_for_adversary(node);
-        let host = &mut self.hosts[node as usize];
+        self.read_tap();
+        let host = &mut *self.host;
         let deadline = engine.deadline();
         let due = deadline.map(|at| host.machine.clock.true_time_of(at.as_millis()));
         let wake_at = due.unwrap_or(Time::NEVER).max(self.now);
-        self.output_buffer = std::mem::take(engine.output_buffer());
+        OUTPUT_BUFFER.set(std::mem::take(engine.output_buffer()));
         host.engine = Some(engine);
         if std::mem::replace(&mut host.wake_at, wake_at) != wake_at && wake_at != Time::NEVER {
-            self.schedule(wake_at, Due::Wake(node));
+            self.schedule(wake_at, Due::Wake(self.host.node));
         }
     }
 
     #[expect(
         clippy::wildcard_enum_match_arm,
-        reason = "there is no other transport and no local network"
+        reason = "the others concern more than this machine"
     )]
-    fn carry_out(&mut self, node: u32, engine: &mut Engine<SoftKeys>, output: Output) {
+    fn carry_out(&mut self, engine: &mut Engine<SoftKeys>, output: Output) {
         match output {
-            Output::Message(message) => self.hand_over(node, engine, message),
-            Output::Event(event) => self.report(node, event),
-            Output::Reply { id, result, .. } => self.reply(node, id, result),
-            Output::Broadcast { payload, .. } => {
-                self.events.push_back((node, Event::Broadcast(payload)));
-            }
-            Output::File(job) => self.later(WRITE_TIME, node, Job::File(job)),
+            Output::Message(message) => self.hand_over(engine, message),
+            Output::File(job) => self.later(WRITE_TIME, Job::File(job)),
             Output::Store {
                 key,
                 version,
@@ -186,7 +233,9 @@ impl Sim {
                 bytes,
                 ..
             } => {
-                self.note_deposit(node, key, &bytes);
+                if let Some(message) = copies::deposited(key, &bytes) {
+                    self.effects.push(Effect::Deposit(key, message));
+                }
                 // The real store, too, does not follow a wall clock that jumps.
                 let life = expires.map(|at| at.as_secs().saturating_sub(engine.time().as_secs()));
                 let record = Record {
@@ -195,75 +244,68 @@ impl Sim {
                     first_stored: self.now.plus(WRITE_TIME),
                     expires: life.map(|seconds| self.now.plus(Span::from_secs(seconds))),
                 };
-                self.ask_disk(node, key, Operation::Store(record));
+                self.ask_disk(key, Operation::Store(record));
             }
-            Output::Forget(key) => self.ask_disk(node, key, Operation::Forget),
-            Output::Load(key) => self.ask_disk(node, key, Operation::Load),
-            Output::ReadSlot { slot, .. } => self.read_slot(node, slot),
-            Output::WriteSlot { slot, record, .. } => {
-                self.write_slot(node, slot, record, engine.time());
-            }
+            Output::Forget(key) => self.ask_disk(key, Operation::Forget),
+            Output::Load(key) => self.ask_disk(key, Operation::Load),
             // No host has a name.
-            Output::Resolve(peer) => engine.resolved(self.host(node).instant(self.now), &peer, &[]),
+            Output::Resolve(peer) => engine.resolved(self.host.instant(self.now), &peer, &[]),
             Output::Check {
                 socket,
                 remote,
                 bytes,
                 ..
             } => {
-                self.host_mut(node).sockets.routes.checked(socket.0, remote);
-                self.transmit(node, socket.0, remote, &bytes);
+                self.host.sockets.routes.checked(socket.0, remote);
+                self.transmit(socket.0, remote, &bytes);
             }
             Output::Connect { socket, remote, .. } => {
-                self.host_mut(node).sockets.routes.set(socket.0, remote);
+                self.host.sockets.routes.set(socket.0, remote);
             }
-            _ => {}
+            other => self.pass_on(engine, other),
         }
     }
 
-    fn ask_disk(&mut self, node: u32, key: StoreKey, operation: Operation) {
-        let at = self.now.plus(WRITE_TIME);
-        let disk = &mut self.host_mut(node).disk;
-        disk.pending.push_back((at, key, operation));
-        self.schedule(at, Due::Disk(node));
+    fn pass_on(&mut self, engine: &Engine<SoftKeys>, output: Output) {
+        let effect = Effect::Output(Box::new(output), engine.time());
+        self.effects.push(effect);
     }
 
-    fn hand_over(&mut self, node: u32, engine: &mut Engine<SoftKeys>, message: Message) {
-        self.enter_delivery(node, &message);
-        let host = self.host(node);
-        let reference = u64::from_le_bytes(message.id.reference.0);
-        let bits = draw(self.seed, node, 0, reference, Purpose::Application);
+    fn ask_disk(&mut self, key: StoreKey, operation: Operation) {
+        let at = self.now.plus(WRITE_TIME);
+        self.host.disk.pending.push_back((at, key, operation));
+        self.schedule(at, Due::Disk(self.host.node));
+    }
+
+    fn hand_over(&mut self, engine: &mut Engine<SoftKeys>, message: Message) {
+        let (id, from) = (message.id, message.from);
+        self.pass_on(engine, Output::Message(message));
+        let host = &*self.host;
+        let reference = u64::from_le_bytes(id.reference.0);
+        let bits = draw(
+            self.world.seed,
+            host.node,
+            0,
+            reference,
+            Purpose::Application,
+        );
         let wait = Span::from_millis(sample(host.machine.takes_after_ms, bits) as u64);
         let wait = wait.max(host.reads_from.since(self.now));
         let is_read = happens(mix(bits), host.machine.reads);
-        if wait == Span::ZERO {
-            let confirmed = engine.confirm(host.instant(self.now), message.id);
-            let bug = |refusal| (Invariant::NoBug, format!("cannot confirm: {refusal}"));
-            self.check(node, confirmed.map_err(bug));
-        } else {
-            self.later(wait, node, Job::Confirm(message.id));
+        if wait > Span::ZERO {
+            self.later(wait, Job::Confirm(id));
+        } else if let Err(refusal) = engine.confirm(host.instant(self.now), id) {
+            let what = format!("cannot confirm: {refusal}");
+            self.effects.push(Effect::Violation(Invariant::NoBug, what));
         }
         if is_read {
-            self.later(wait, node, Job::MarkRead(message.from, message.id));
+            self.later(wait, Job::MarkRead(from, id));
         }
-        self.events.push_back((node, Event::Message(message)));
     }
+}
 
-    #[expect(clippy::wildcard_enum_match_arm, reason = "the others are passed on")]
-    fn report(&mut self, node: u32, event: api::Event) {
-        match event {
-            api::Event::Message { id, state, .. } => self.enter_report(node, id, state.0),
-            api::Event::Bug { bug, .. } => {
-                self.check(node, Err((Invariant::NoBug, format!("{bug:?}"))));
-            }
-            api::Event::NeighbourUp { peer, .. } | api::Event::NeighbourDown { peer, .. } => {
-                let up = matches!(event, api::Event::NeighbourUp { .. });
-                if let Some(peer) = self.node_at(peer) {
-                    self.note(node, Fact::Link { peer, up });
-                }
-            }
-            _ => {}
-        }
-        self.events.push_back((node, Event::Report(event)));
+fn borrow_output_buffer(engine: &mut Engine<SoftKeys>) {
+    if engine.output_buffer().is_empty() {
+        *engine.output_buffer() = OUTPUT_BUFFER.take();
     }
 }

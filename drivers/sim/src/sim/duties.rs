@@ -45,7 +45,7 @@ impl Subject for Sim {
 
     fn wait(&mut self, span: tom_core::time::Span) {
         let end = self.now.plus(Span::from_millis(span.as_millis()));
-        while self.step_before(end).is_some() {}
+        while self.step_before(end) {}
     }
 }
 

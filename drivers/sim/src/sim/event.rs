@@ -6,7 +6,7 @@ use tom_engine::api::{self, Reply, RequestError, RequestId};
 use crate::check::Violation;
 
 /// What a node hands to its application.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 #[non_exhaustive]
 pub enum Event {
     /// A message has arrived. The simulator confirms it.

@@ -8,7 +8,7 @@ use crate::scenario::model::Loss;
 use crate::scenario::{Behaviour, Deed, External};
 use crate::time::Span;
 
-/// The partitions that a scenario draws have the low numbers.
+/// The partitions of a scenario have lower numbers.
 const PARTITION: u32 = u32::MAX;
 
 /// Something that happens to a node or to the network. A variant's first number is the node.
@@ -86,7 +86,7 @@ impl Fault {
     }
 
     /// How the network's model and a trace know it, if they do.
-    fn to_deed(&self) -> Option<Deed> {
+    pub(crate) fn to_deed(&self) -> Option<Deed> {
         let one_way = false;
         Some(match *self {
             Self::Stop(node) | Self::Crash(node) => Deed::Crash { node },

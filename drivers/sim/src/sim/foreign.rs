@@ -14,7 +14,7 @@ impl Sim {
     /// Adds the one foreign machine. The faults of the network apply to it, but its messages are not judged.
     pub fn add_foreign(&mut self, keys: SoftKeys, nat: Nat) -> u32 {
         let node = self.add_host(keys, Machine::new(Setup::native(), nat));
-        self.foreign = Some(node);
+        self.world.foreign = Some(node);
         node
     }
 
@@ -32,15 +32,17 @@ impl Sim {
     }
 
     pub fn send_foreign(&mut self, to: SocketAddr, packet: &[u8]) {
-        if let Some(node) = self.foreign {
-            self.transmit(node, 0, to, packet);
+        if let Some(node) = self.world.foreign {
+            self.drive(node, |driver| driver.transmit(0, to, packet));
         }
     }
 
     /// Lets time pass until a packet reaches the foreign machine, and returns it with its source.
     pub fn receive_foreign(&mut self, until: Time) -> Option<(SocketAddr, Vec<u8>)> {
         while self.foreign_packets.is_empty() && self.violations.is_empty() {
-            self.step_before(until)?;
+            if !self.advance(until) {
+                return None;
+            }
         }
         self.foreign_packets.pop_front()
     }

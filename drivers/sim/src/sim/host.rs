@@ -13,14 +13,23 @@ use super::carriers::Plug;
 use super::disk::Disk;
 use super::requests::Pending;
 use super::sockets::Sockets;
+use super::tap::{Heard, Shared};
+use super::uptime::Uptime;
 use crate::draw::Chance;
+use crate::engine::Key;
 use crate::net::clock::Clock;
 use crate::net::sleep::Duty;
 use crate::scenario::model::{Dist, Nat};
 use crate::time::{Span, Time};
 
+/// Sets the source of a node's own entries apart from that of its packets. Of entries at one moment, they come after
+/// all packets, so none comes before the entry that has caused it.
+const OWN_ENTRIES: u32 = 1 << 31;
+
 /// What kind of node a host is.
 pub(crate) struct Machine {
+    /// The name of its profile.
+    pub(crate) class: String,
     pub(crate) setup: Setup,
     pub(crate) nat: Nat,
     /// Without it, only carriers reach it.
@@ -39,6 +48,7 @@ pub(crate) struct Machine {
 impl Machine {
     pub(crate) fn new(setup: Setup, nat: Nat) -> Self {
         Self {
+            class: "node".to_owned(),
             setup,
             nat,
             has_udp: true,
@@ -52,6 +62,7 @@ impl Machine {
 }
 
 pub(crate) struct Host {
+    pub(super) node: u32,
     pub(crate) keys: SoftKeys,
     pub(crate) machine: Machine,
     pub(super) engine: Option<Box<Engine<SoftKeys>>>,
@@ -73,14 +84,26 @@ pub(crate) struct Host {
     pub(super) wake_at: Time,
     /// When it is next told the wall time.
     pub(super) clock_at: Time,
-    pub(super) packets_sent: u64,
-    /// With IP and UDP headers.
+    /// Counts the entries that it has put into the queue.
+    sequence: u32,
+    /// It never works ahead of other nodes.
+    pub(super) stays_in_step: bool,
+    /// The time of the last entry that it has taken ahead of them.
+    pub(super) ran_until: Time,
+    pub(super) heard: Shared<Vec<Heard>>,
+    /// Who has sent it, and when.
+    pub(super) last_packet: Option<(u32, Time)>,
+    pub(crate) uptime: Uptime,
+    pub(crate) packets_sent: u64,
+    /// With IP and UDP headers, as are those received.
     pub(crate) bytes_sent: u64,
+    pub(crate) bytes_received: u64,
 }
 
 impl Host {
-    pub(super) fn new(keys: SoftKeys, ip: Ipv4Addr, machine: Machine) -> Self {
+    pub(super) fn new(node: u32, keys: SoftKeys, ip: Ipv4Addr, machine: Machine) -> Self {
         Self {
+            node,
             keys,
             sockets: Sockets::new(ip, machine.nat),
             machine,
@@ -97,8 +120,15 @@ impl Host {
             reads_from: Time::ZERO,
             wake_at: Time::NEVER,
             clock_at: Time::ZERO,
+            sequence: 0,
+            stays_in_step: false,
+            ran_until: Time::ZERO,
+            heard: Shared::default(),
+            last_packet: None,
+            uptime: Uptime::default(),
             packets_sent: 0,
             bytes_sent: 0,
+            bytes_received: 0,
         }
     }
 
@@ -108,6 +138,20 @@ impl Host {
 
     pub(crate) const fn is_up(&self) -> bool {
         self.engine.is_some()
+    }
+
+    pub(super) fn runs(&self, now: Time) -> bool {
+        self.is_up() && self.asleep_until <= now
+    }
+
+    /// Whether its work depends on others at the same moment, through a carrier or as an adversary.
+    pub(super) const fn shares_state(&self) -> bool {
+        !self.plugs.is_empty() || self.filter.is_some()
+    }
+
+    pub(super) const fn next_key(&mut self, at: Time) -> Key {
+        self.sequence = self.sequence.wrapping_add(1);
+        Key::new(at, OWN_ENTRIES | self.node, self.sequence)
     }
 
     pub(crate) fn running(&self) -> Option<&Engine<SoftKeys>> {

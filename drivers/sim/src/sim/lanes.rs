@@ -20,8 +20,8 @@ pub(super) enum Direction {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Lanes {
     seed: u64,
-    lanes: BTreeMap<(u32, Direction), Lane>,
-    packets: u64,
+    /// Each with the number of packets that it has seen.
+    lanes: BTreeMap<(u32, Direction), (Lane, u64)>,
 }
 
 impl Lanes {
@@ -37,11 +37,12 @@ impl Lanes {
         now: Time,
         bytes: u32,
     ) -> Option<Time> {
-        let Some(lane) = self.lanes.get_mut(&(node, direction)) else {
+        let Some((lane, packets)) = self.lanes.get_mut(&(node, direction)) else {
             return Some(now);
         };
-        self.packets += 1;
-        let drawn = draw(self.seed, node, node, self.packets, Purpose::Jitter);
+        *packets += 1;
+        let sequence = 2 * *packets + direction as u64;
+        let drawn = draw(self.seed, node, node, sequence, Purpose::Jitter);
         lane.cross(now, bytes, drawn)
     }
 
@@ -54,7 +55,7 @@ impl Lanes {
     ) -> Option<u64> {
         [(sender, Direction::Up), (recipient, Direction::Down)]
             .iter()
-            .filter_map(|key| self.lanes.get(key)?.capacity(from, until))
+            .filter_map(|key| self.lanes.get(key)?.0.capacity(from, until))
             .min()
     }
 }

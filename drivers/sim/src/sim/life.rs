@@ -4,57 +4,20 @@ use tom_core::entropy::Seed;
 use tom_core::time as core_time;
 use tom_engine::Setup;
 
-use super::driver::Job;
+use super::driver::Driver;
+use super::jobs::Job;
 use super::sockets::Sockets;
 use super::{Due, Error, Sim};
 use crate::draw::Stream;
-use crate::net::clock::true_wall_ms;
 use crate::net::sleep;
 use crate::scenario::model::Nat;
 use crate::time::{Span, Time};
 use crate::trace::Fact;
 
-/// Spec DRV-26.
-const CLOCK_INTERVAL: Span = Span::from_secs(60);
-
-impl Sim {
-    pub(super) fn start(&mut self, node: u32) -> Result<(), Error> {
-        if self.host(node).is_up() {
-            return Err(Error::impossible(format!("node {node} is up")));
-        }
-        self.build_engine(node)?;
-        self.note(node, Fact::Life { up: true });
-        self.tell_time(node);
-        let host = &mut self.hosts[node as usize];
-        let now = host.instant(self.now);
-        if let Some(engine) = &mut host.engine {
-            for (key, record) in &host.disk.records {
-                let age = self.now.since(record.first_stored);
-                let age = core_time::Span::from_millis(age.as_millis());
-                let _may_have_expired =
-                    engine.restore(now, *key, record.version, &record.bytes, age);
-            }
-            let local = host.sockets.local();
-            if host.machine.has_udp {
-                engine.set_interfaces(&[local.ip()]);
-                engine.advertise(now, &[local]);
-            }
-            if host.machine.uses_board {
-                engine.use_board(false);
-            }
-        }
-        self.attach_carriers(node);
-        self.install_adversary(node);
-        self.drain(node);
-        self.keep_invite_ready(node);
-        if self.host(node).machine.duty.is_some() {
-            self.later(Span::ZERO, node, Job::Sleep);
-        }
-        Ok(())
-    }
-
-    fn build_engine(&mut self, node: u32) -> Result<(), Error> {
-        let host = &mut self.hosts[node as usize];
+impl Driver<'_> {
+    fn build_engine(&mut self) -> Result<(), Error> {
+        let host = &mut *self.host;
+        let node = host.node;
         host.starts += 1;
         host.started_at = self.now;
         host.asleep_until = self.now;
@@ -67,13 +30,59 @@ impl Sim {
         // A node without a store leaves that news for the next one that has one.
         setup.settings.copied =
             setup.settings.durable && std::mem::take(&mut host.disk.is_known_copy);
-        let mut entropy = Stream::new(self.seed, &format!("node {node} start {}", host.starts));
+        let mut entropy = Stream::new(
+            self.world.seed,
+            &format!("node {node} start {}", host.starts),
+        );
         let seed = Seed::new(entropy.array());
-        let mut engine = setup
+        let engine = setup
             .build(host.keys.clone(), &seed, host.instant(self.now))
             .map_err(|error| Error::impossible(format!("node {node} cannot be built: {error}")))?;
-        engine.record(self.tap.recorder());
+        host.uptime.begin(self.now);
         host.engine = Some(Box::new(engine));
+        Ok(())
+    }
+
+    /// Gives a new engine the time, its records and its addresses.
+    fn restore(&mut self) {
+        self.tell_time();
+        let host = &mut *self.host;
+        let now = host.instant(self.now);
+        let Some(engine) = &mut host.engine else {
+            return;
+        };
+        for (key, record) in &host.disk.records {
+            let age = self.now.since(record.first_stored);
+            let age = core_time::Span::from_millis(age.as_millis());
+            let _may_have_expired = engine.restore(now, *key, record.version, &record.bytes, age);
+        }
+        let local = host.sockets.local();
+        if host.machine.has_udp {
+            engine.set_interfaces(&[local.ip()]);
+            engine.advertise(now, &[local]);
+        }
+        if host.machine.uses_board {
+            engine.use_board(false);
+        }
+    }
+}
+
+impl Sim {
+    pub(super) fn start(&mut self, node: u32) -> Result<(), Error> {
+        if self.host(node).is_up() {
+            return Err(Error::impossible(format!("node {node} is up")));
+        }
+        self.drive(node, |driver| driver.build_engine())?;
+        self.listen_to(node);
+        self.note(node, Fact::Life { up: true });
+        self.drive(node, |driver| driver.restore());
+        self.attach_carriers(node);
+        self.install_adversary(node);
+        self.drain(node);
+        self.keep_invite_ready(node);
+        if self.host(node).machine.duty.is_some() {
+            self.later(Span::ZERO, node, Job::Sleep);
+        }
         Ok(())
     }
 
@@ -96,7 +105,7 @@ impl Sim {
             return Err(Error::impossible(format!("node {node} is down")));
         }
         if is_clean {
-            while self.write(node, Time::NEVER).is_some() {}
+            self.drive(node, |driver| while driver.write(Time::NEVER).is_some() {});
         } else {
             self.files.lose_unsynced_writes(node);
         }
@@ -105,6 +114,7 @@ impl Sim {
         if !host.machine.setup.settings.durable {
             host.disk.lost_at = Some(self.now);
         }
+        host.uptime.end(self.now);
         host.wake_at = Time::NEVER;
         host.requests.clear();
         host.sockets.routes = tom_udp::Routes::default();
@@ -113,26 +123,16 @@ impl Sim {
         Ok(())
     }
 
-    /// Gives the engine its machine's wall time, if there is one, and purges its store. The caller drains it.
     pub(super) fn tell_time(&mut self, node: u32) {
-        let host = &mut self.hosts[node as usize];
-        host.clock_at = self.now.plus(CLOCK_INTERVAL);
-        host.disk.purge(self.now);
-        let Some(unix_ms) = host.machine.clock.wall_ms(self.now) else {
-            return;
-        };
-        let error = Span::from_millis(unix_ms.abs_diff(true_wall_ms(self.now)));
-        self.ledger.clock_error = self.ledger.clock_error.max(error);
-        let unix_ms = unix_ms.saturating_add(self.later_ms);
-        if let Ok((engine, now)) = self.engine(node) {
-            engine.clock(now, unix_ms);
-        }
+        self.drive(node, |driver| driver.tell_time());
     }
 
     pub(super) fn suspend(&mut self, node: u32, lasts: Span) {
         let until = self.now.plus(lasts);
-        let host = self.host_mut(node);
+        let host = &mut self.hosts[node as usize];
         if host.is_up() && host.asleep_until < until {
+            host.uptime.end(self.now);
+            host.uptime.begin(until);
             host.asleep_until = until;
             self.later(lasts, node, Job::Resume);
             self.note(node, Fact::Still { until });
@@ -158,7 +158,7 @@ impl Sim {
     }
 
     pub(super) fn move_elsewhere(&mut self, node: u32) {
-        let ip = self.network.new_address(node);
+        let ip = self.world.addresses.assign(node);
         let host = self.host_mut(node);
         host.sockets = Sockets::new(ip, host.machine.nat);
         self.tell_network(node);
@@ -171,7 +171,7 @@ impl Sim {
         if nat == Nat::None {
             return self.move_elsewhere(node);
         }
-        let ip = self.network.new_address(node);
+        let ip = self.world.addresses.assign(node);
         self.host_mut(node).sockets.renumber(ip, nat);
     }
 
@@ -187,7 +187,7 @@ impl Sim {
     pub(super) fn tell_disk(&mut self, node: u32) {
         let fails = self.host(node).disk.fails;
         let _is_told_when_it_runs = self.feed(node, |engine, _| engine.set_store_fails(fails));
-        self.schedule(self.now, Due::Disk(node));
+        self.schedule(self.now, node, Due::Disk(node));
     }
 
     /// Gives a node the addresses of the nodes below `seeds`, now and at each later start.

@@ -22,6 +22,8 @@
 //! ```
 
 mod adversary;
+#[cfg(tools)]
+mod ahead;
 mod board;
 mod carriers;
 mod copies;
@@ -29,26 +31,33 @@ mod disk;
 mod driver;
 #[cfg(test)]
 mod duties;
+mod effect;
 mod event;
 mod fault;
 mod files;
 mod foreign;
 mod host;
+mod jobs;
 mod lanes;
 mod ledger;
 mod life;
+mod memo;
 mod network;
 mod releases;
 mod requests;
+mod script;
 #[cfg(tools)]
 mod show;
 mod sockets;
 mod state;
 mod tap;
+mod uptime;
 
 use std::collections::{BTreeMap, VecDeque};
 use std::net::SocketAddr;
 
+use slab::Slab;
+use tom_core::crypto::memo::Memo;
 use tom_core::identity::{Handle, SoftKeys};
 use tom_engine::api::Address;
 use tom_engine::{Engine, Setup};
@@ -66,19 +75,20 @@ use board::Board;
 pub(crate) use board::{BoardOptions, Written};
 use carriers::Wire;
 pub(crate) use disk::WRITE_TIME;
-use driver::Job;
+use driver::Input;
 pub use event::{Error, Event};
 pub use fault::{Fault, Restore};
 use files::Files;
 pub(crate) use files::file_number;
 pub(crate) use host::{Host, Machine};
+use jobs::Job;
 pub(crate) use lanes::Lanes;
-use ledger::Ledger;
-#[cfg(tools)]
-pub(crate) use ledger::METRICS;
-pub(crate) use ledger::{Check, INVARIANTS};
-use network::{Network, Packet};
+pub(crate) use ledger::Ledger;
+pub(crate) use ledger::{Check, INVARIANTS, METRICS};
+use network::{Addresses, Network};
 pub(crate) use releases::Release;
+pub(crate) use script::Script;
+use script::Stage;
 pub use state::NodeState;
 use tap::Tap;
 
@@ -96,38 +106,50 @@ pub(crate) enum Due {
     /// A disk may have finished an operation.
     Disk(u32),
     /// A driver's job, by its number.
-    Job(u32),
-    /// A packet reaches its receiver's access link.
-    Arrive(Packet),
+    Job { node: u32, number: usize },
+    /// The packet with this number reaches its receiver's access link.
+    Arrive(usize),
     /// It is through that link.
-    Receive(Packet),
+    Receive(usize),
     /// What a node has put on a carrier reaches the others there.
-    Burst { carrier: usize, number: u32 },
+    Burst { carrier: u32, number: u32 },
+    /// The effects of an entry that a node has taken ahead of time, by their number.
+    #[cfg(tools)]
+    Step(usize),
+}
+
+/// What drivers know beyond their own machines. It does not change while they work.
+struct World {
+    seed: u64,
+    /// How much later than usual the run is dated, in milliseconds.
+    later_ms: u64,
+    addresses: Addresses,
+    /// The machine that has no engine.
+    foreign: Option<u32>,
+    /// A trace or an adversary needs to know which envelopes carry messages.
+    names_envelopes: bool,
+    memo: Option<&'static dyn Memo>,
 }
 
 /// A simulated network of whole nodes, which are numbered from 0.
 pub struct Sim {
-    seed: u64,
+    world: World,
     now: Time,
     queue: EitherQueue<Due>,
-    /// Counts the queue's entries, so that those of one moment keep their order.
-    sequence: u32,
+    #[cfg(tools)]
+    threads: Option<ahead::Threads>,
     /// How many entries in a row were due at this moment.
     at_once: u32,
     identities: Stream,
     hosts: Vec<Host>,
     numbers: BTreeMap<Handle, u32>,
-    /// Each with its node, and the number of that node's start.
-    jobs: BTreeMap<u32, (u32, u32, Job)>,
+    /// Each with the number of its node's start.
+    jobs: Slab<(u32, Job)>,
     last_request: u64,
-    /// Lent to the engine that is at work.
-    output_buffer: Vec<u8>,
-    /// How much later than usual the run is dated, in milliseconds.
-    later_ms: u64,
     events: VecDeque<(u32, Event)>,
-    violations: VecDeque<Violation>,
-    /// The machine that has no engine, and what has reached it.
-    foreign: Option<u32>,
+    stage: Stage,
+    pub(crate) violations: VecDeque<Violation>,
+    /// What has reached the foreign machine.
     foreign_packets: VecDeque<(SocketAddr, Vec<u8>)>,
     pub(crate) network: Network,
     pub(crate) wires: Vec<Wire>,
@@ -163,21 +185,27 @@ impl Sim {
 
     pub(crate) fn on(seed: u64, path: Path, lanes: Lanes, queue: QueueKind) -> Self {
         Self {
-            seed,
+            world: World {
+                seed,
+                later_ms: 0,
+                addresses: Addresses::default(),
+                foreign: None,
+                names_envelopes: false,
+                memo: Some(memo::shared()),
+            },
             now: Time::ZERO,
             queue: EitherQueue::new(queue),
-            sequence: 0,
+            #[cfg(tools)]
+            threads: None,
             at_once: 0,
             identities: Stream::new(seed, "identities"),
             hosts: Vec::new(),
             numbers: BTreeMap::new(),
-            jobs: BTreeMap::new(),
+            jobs: Slab::new(),
             last_request: 0,
-            output_buffer: Vec::new(),
-            later_ms: 0,
             events: VecDeque::new(),
+            stage: Stage::default(),
             violations: VecDeque::new(),
-            foreign: None,
             foreign_packets: VecDeque::new(),
             network: Network::new(path, lanes),
             wires: Vec::new(),
@@ -222,10 +250,19 @@ impl Sim {
 
     fn add_host(&mut self, keys: SoftKeys, machine: Machine) -> u32 {
         let node = self.node_count();
-        let host = Host::new(keys, self.network.new_address(node), machine);
+        let host = Host::new(node, keys, self.world.addresses.assign(node), machine);
         self.numbers.insert(host.address().handle(), node);
         self.hosts.push(host);
         node
+    }
+
+    /// Each node computes all its cryptography by itself. The run stays the same.
+    pub(crate) const fn forgo_memo(&mut self) {
+        self.world.memo = None;
+    }
+
+    pub(crate) const fn seed(&self) -> u64 {
+        self.world.seed
     }
 
     /// The simulated time.
@@ -258,7 +295,7 @@ impl Sim {
             if let Some(violation) = self.violations.pop_front() {
                 return Err(Error::Violation(violation));
             }
-            if !self.events.is_empty() || self.step_before(until).is_none() {
+            if !self.events.is_empty() || !self.advance(until) {
                 return Ok(self.events.pop_front());
             }
         }
@@ -283,11 +320,15 @@ impl Sim {
         Ok(false)
     }
 
-    /// Handles the next entry, and returns it. If none is due before `end`, the clock moves there.
-    pub(crate) fn step_before(&mut self, end: Time) -> Option<Due> {
-        let Some((key, due)) = self.queue.pop_before(end) else {
+    /// Handles the next entry. If none is due before `end`, the clock moves there and this returns false.
+    pub(crate) fn step_before(&mut self, end: Time) -> bool {
+        let next = core::cfg_select! {
+            tools => self.pop_before(end),
+            _ => self.queue.pop_before(end),
+        };
+        let Some((key, due)) = next else {
             self.now = self.now.max(end);
-            return None;
+            return false;
         };
         if key.time == self.now {
             self.at_once += 1;
@@ -295,24 +336,56 @@ impl Sim {
             self.at_once = 0;
         }
         self.now = key.time;
-        match due {
-            Due::Wake(node) => self.wake(key, node),
-            Due::Disk(node) => self.serve_disk(key, node),
-            Due::Job(number) => self.do_job(number),
-            Due::Arrive(packet) => self.arrive(packet),
-            Due::Receive(packet) => self.receive(key, packet),
-            Due::Burst { carrier, number } => self.land_burst(key, carrier, number),
-        }
+        self.handle(key, due);
         if let (Due::Wake(node), MAX_EVENTS_AT_ONCE..) = (due, self.at_once) {
             let what = "its deadline does not move".to_owned();
             self.check(node, Err((Invariant::NoLivelock, what)));
         }
-        Some(due)
+        true
     }
 
-    fn schedule(&mut self, at: Time, due: Due) {
-        self.sequence = self.sequence.wrapping_add(1);
-        self.queue.push(Key::new(at, 0, self.sequence), due);
+    fn handle(&mut self, key: Key, due: Due) {
+        match due {
+            Due::Wake(_) | Due::Disk(_) | Due::Receive(_) => {
+                if let Some((node, input)) = self.input_of(due) {
+                    self.drive(node, |driver| driver.handle(key, input));
+                }
+            }
+            Due::Job { node, number } => self.do_job(node, number),
+            Due::Arrive(packet) => {
+                if let Some((sender, effect)) = self.arrive(key, packet) {
+                    self.apply_all(sender, vec![effect]);
+                }
+            }
+            Due::Burst { carrier, number } => self.land_burst(key, carrier as usize, number),
+            #[cfg(tools)]
+            Due::Step(number) => {
+                if let Some((node, effects)) =
+                    self.threads.as_mut().map(|it| it.steps.remove(number))
+                {
+                    self.apply_all(node, effects);
+                }
+            }
+        }
+    }
+
+    /// An entry's node and its input, if it concerns that node alone.
+    #[expect(clippy::wildcard_enum_match_arm, reason = "the others concern more")]
+    fn input_of(&mut self, due: Due) -> Option<(u32, Input)> {
+        match due {
+            Due::Wake(node) => Some((node, Input::Wake)),
+            Due::Disk(node) => Some((node, Input::Disk)),
+            Due::Receive(number) => {
+                let packet = self.network.under_way.remove(number);
+                Some((packet.receiver, Input::Packet(packet)))
+            }
+            _ => None,
+        }
+    }
+
+    fn schedule(&mut self, at: Time, node: u32, due: Due) {
+        let key = self.host_mut(node).next_key(at);
+        self.queue.push(key, due);
     }
 
     fn check(&mut self, node: u32, result: Check) {
@@ -354,38 +427,19 @@ impl Sim {
         node: u32,
         input: impl FnOnce(&mut Engine<SoftKeys>, tom_core::time::Instant) -> T,
     ) -> Result<T, Error> {
-        let (engine, now) = self.engine(node)?;
-        let result = input(engine, now);
-        self.drain(node);
-        Ok(result)
+        self.ensure_exists(node)?;
+        self.drive(node, |driver| driver.feed(input))
     }
 
-    /// A running engine, and the time on its clock.
-    fn engine(
-        &mut self,
-        node: u32,
-    ) -> Result<(&mut Engine<SoftKeys>, tom_core::time::Instant), Error> {
-        self.ensure_exists(node)?;
-        self.brief_adversary(node);
-        let host = &mut self.hosts[node as usize];
-        let now = host.instant(self.now);
-        match &mut host.engine {
-            Some(engine) if host.asleep_until <= self.now => {
-                if engine.output_buffer().is_empty() {
-                    *engine.output_buffer() = std::mem::take(&mut self.output_buffer);
-                }
-                Ok((engine, now))
-            }
-            Some(_) => Err(Error::impossible(format!("node {node} is asleep"))),
-            None => Err(Error::impossible(format!("node {node} is down"))),
-        }
+    fn drain(&mut self, node: u32) {
+        self.drive(node, |driver| driver.drain());
     }
 }
 
 impl std::fmt::Debug for Sim {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("Sim")
-            .field("seed", &self.seed)
+            .field("seed", &self.world.seed)
             .field("now", &self.now)
             .field("nodes", &self.node_count())
             .finish_non_exhaustive()

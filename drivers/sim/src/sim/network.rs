@@ -1,42 +1,64 @@
 //! The way of a packet from one engine to another.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::collections::BTreeSet;
+use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4};
 
+use slab::Slab;
 use tom_core::wire::punch::is_check;
 
-use super::driver::Hashed;
+use super::driver::{Driver, Hashed};
+use super::effect::Effect;
 use super::lanes::{Direction, Lanes};
 use super::{Due, Sim};
-use crate::engine::Key;
-use crate::engine::payload::{Handle, Payloads};
+use crate::engine::{Key, Queue};
 use crate::net::Why;
 use crate::net::cost::IP_UDP;
-use crate::net::path::Path;
+use crate::net::path::{Arrival, Path};
 use crate::time::Time;
 use crate::trace::Fact;
 
 /// Public addresses begin here, each in a /24 of its own.
 const FIRST_IP: Ipv4Addr = Ipv4Addr::new(11, 0, 0, 1);
 
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Packet {
+#[derive(Clone, Debug)]
+pub(super) struct Packet {
     pub(super) sender: u32,
     pub(super) receiver: u32,
-    pub(super) sent: Time,
-    from: SocketAddr,
-    to: SocketAddr,
-    bytes: Handle,
+    /// Counts its sender's packets.
+    number: u64,
+    sent: Time,
+    from: SocketAddrV4,
+    to: SocketAddrV4,
+    pub(super) bytes: Vec<u8>,
+}
+
+/// The node that has or had each public address. None is given out twice.
+#[derive(Default)]
+pub(super) struct Addresses(Vec<u32>);
+
+impl Addresses {
+    pub(super) fn assign(&mut self, node: u32) -> Ipv4Addr {
+        let ip = Ipv4Addr::from_bits(FIRST_IP.to_bits() + ((self.0.len() as u32) << 8));
+        self.0.push(node);
+        ip
+    }
+
+    fn owner(&self, ip: Ipv4Addr) -> Option<u32> {
+        let offset = ip.to_bits().checked_sub(FIRST_IP.to_bits())?;
+        let owner = self.0.get(offset as usize >> 8).copied();
+        owner.filter(|_| offset as u8 == 0)
+    }
 }
 
 pub(crate) struct Network {
     pub(crate) path: Path,
     pub(crate) lanes: Lanes,
-    payloads: Payloads,
-    /// The node that has or had each address. None is given out twice.
-    owners: BTreeMap<IpAddr, u32>,
+    pub(super) under_way: Slab<Packet>,
     /// The pairs of nodes between which no packet passes, both ways.
     pub(crate) cut: BTreeSet<(u32, u32)>,
+    /// The packets that have left, for a test that counts them.
+    #[cfg(test)]
+    pub(crate) log: Option<Vec<Vec<u8>>>,
 }
 
 impl Network {
@@ -44,20 +66,11 @@ impl Network {
         Self {
             path,
             lanes,
-            payloads: Payloads::default(),
-            owners: BTreeMap::new(),
+            under_way: Slab::new(),
             cut: BTreeSet::new(),
+            #[cfg(test)]
+            log: None,
         }
-    }
-
-    pub(super) fn new_address(&mut self, node: u32) -> Ipv4Addr {
-        let ip = Ipv4Addr::from_bits(FIRST_IP.to_bits() + ((self.owners.len() as u32) << 8));
-        self.owners.insert(ip.into(), node);
-        ip
-    }
-
-    pub(crate) fn bytes_of(&self, packet: Packet) -> &[u8] {
-        self.payloads.get(packet.bytes)
     }
 }
 
@@ -65,95 +78,140 @@ const fn len_on_wire(packet: &[u8]) -> u32 {
     packet.len() as u32 + IP_UDP
 }
 
-impl Sim {
-    pub(super) fn transmit(&mut self, sender: u32, socket: u16, to: SocketAddr, bytes: &[u8]) {
-        let len = len_on_wire(bytes);
-        let host = &mut self.hosts[sender as usize];
+impl Driver<'_> {
+    pub(super) fn transmit(&mut self, socket: u16, to: SocketAddr, bytes: &[u8]) {
+        let host = &mut *self.host;
         host.packets_sent += 1;
-        host.bytes_sent += u64::from(len);
-        self.ledger.bytes_sent += u64::from(len);
-        let network = &mut self.network;
-        let Some(&receiver) = network.owners.get(&to.ip()) else {
+        host.bytes_sent += u64::from(len_on_wire(bytes));
+        let SocketAddr::V4(to) = to else {
             return;
         };
-        let Some(from) = host.sockets.send(self.now, socket, to) else {
-            return self.lose(sender, receiver, Why::Nat);
+        let Some(receiver) = self.world.addresses.owner(*to.ip()) else {
+            return;
         };
+        let Some(SocketAddr::V4(from)) = host.sockets.send(self.now, socket, to.into()) else {
+            return self
+                .effects
+                .push(Effect::Lose(host.node, receiver, Why::Nat));
+        };
+        self.effects.push(Effect::Transmit(Packet {
+            sender: host.node,
+            receiver,
+            number: host.packets_sent,
+            sent: self.now,
+            from,
+            to,
+            bytes: bytes.to_vec(),
+        }));
+    }
+
+    pub(super) fn receive(&mut self, key: Key, mut packet: Packet) {
+        let host = &mut *self.host;
+        let (from, to) = (packet.from.into(), packet.to.into());
+        let lose = |why| Effect::Lose(packet.sender, packet.receiver, why);
+        let is_foreign = self.world.foreign == Some(host.node);
+        let listens = is_foreign || host.runs(self.now);
+        if !listens || !host.sockets.is_at(to) {
+            return self.effects.push(lose(Why::Asleep));
+        }
+        let reached = host.sockets.receive(self.now, from, to);
+        let routes = &mut host.sockets.routes;
+        let Some(socket) =
+            reached.filter(|socket| is_check(&packet.bytes) || routes.admit(socket.0, from))
+        else {
+            return self.effects.push(lose(Why::Nat));
+        };
+        if is_foreign {
+            return self.effects.push(Effect::Foreign(from, packet.bytes));
+        }
+        host.bytes_received += u64::from(len_on_wire(&packet.bytes));
+        host.last_packet = Some((packet.sender, packet.sent));
+        self.hash(key, Hashed::Packet, &packet.bytes);
+        let _lost_if_refused =
+            self.feed(|engine, now| engine.packet(now, socket, from.into(), &mut packet.bytes));
+    }
+}
+
+impl Sim {
+    /// A packet leaves its sender's machine.
+    pub(super) fn launch(&mut self, packet: Packet) {
+        let Packet {
+            sender,
+            receiver,
+            number,
+            ..
+        } = packet;
+        let len = len_on_wire(&packet.bytes);
+        let network = &mut self.network;
+        #[cfg(test)]
+        network
+            .log
+            .iter_mut()
+            .for_each(|log| log.push(packet.bytes.clone()));
         if network.cut.contains(&(sender, receiver)) {
             return self.lose(sender, receiver, Why::Cut);
         }
         let Some(through) = network.lanes.cross(sender, Direction::Up, self.now, len) else {
             return self.lose(sender, receiver, Why::Queue);
         };
-        // The network's model needs its calls in time order, so the lane's time is added afterwards.
-        let in_lane = through.since(self.now);
-        let flight = network
-            .path
-            .fly(sender, receiver, host.packets_sent, self.now, len);
+        let flight = network.path.fly(sender, receiver, number, self.now, len);
         if let Some(why) = flight.lost {
             self.note_loss(sender, receiver, why);
         }
-        for arrival in flight.arrivals.into_iter().flatten() {
-            let payloads = &mut self.network.payloads;
-            let mut bytes = payloads.put(bytes);
-            arrival.damage.apply(payloads.change(&mut bytes));
-            let packet = Packet {
-                sender,
-                receiver,
-                sent: self.now,
-                from,
-                to,
-                bytes,
-            };
-            self.schedule(arrival.at.plus(in_lane), Due::Arrive(packet));
-        }
-    }
-
-    pub(super) fn arrive(&mut self, packet: Packet) {
-        let network = &mut self.network;
-        let node = packet.receiver;
-        let len = len_on_wire(network.bytes_of(packet));
-        let landed = network.path.land(node, self.now, len);
-        match landed.map(|at| network.lanes.cross(node, Direction::Down, at, len)) {
-            Ok(Some(through)) => return self.schedule(through, Due::Receive(packet)),
-            Ok(None) => self.lose(packet.sender, node, Why::Queue),
-            Err(why) => self.note_loss(packet.sender, node, why),
-        }
-        self.network.payloads.free(packet.bytes);
-    }
-
-    pub(super) fn receive(&mut self, key: Key, packet: Packet) {
-        let node = packet.receiver;
-        let mut bytes = Vec::new();
-        self.network.payloads.take(packet.bytes, &mut bytes);
-        let is_foreign = self.foreign == Some(node);
-        let listens = is_foreign || self.runs(node);
-        if !listens || !self.host(node).sockets.is_at(packet.to) {
-            return self.lose(packet.sender, node, Why::Asleep);
-        }
-        let sockets = &mut self.hosts[node as usize].sockets;
-        let reached = sockets.receive(self.now, packet.from, packet.to);
-        let Some(socket) = reached
-            .filter(|socket| is_check(&bytes) || sockets.routes.admit(socket.0, packet.from))
-        else {
-            return self.lose(packet.sender, node, Why::Nat);
+        // The network's model needs its calls in time order, so the lane's time is added afterwards.
+        let in_lane = through.since(self.now);
+        let key = |arrival: Arrival, copy| {
+            Key::new(arrival.at.plus(in_lane), sender, (2 * number + copy) as u32)
         };
-        if is_foreign {
-            return self.foreign_packets.push_back((packet.from, bytes));
+        let [first, second] = flight.arrivals;
+        if let Some(arrival) = second {
+            self.expect_arrival(key(arrival, 1), arrival, packet.clone());
         }
-        self.hash.event(node, key, Hashed::Packet as u32, &bytes);
-        self.tap.last_packet = Some(packet);
-        let _lost_if_refused = self.feed(node, |engine, now| {
-            engine.packet(now, socket, packet.from.into(), &mut bytes)
-        });
+        if let Some(arrival) = first {
+            self.expect_arrival(key(arrival, 0), arrival, packet);
+        }
     }
 
-    fn lose(&mut self, sender: u32, receiver: u32, why: Why) {
+    fn expect_arrival(&mut self, key: Key, arrival: Arrival, mut packet: Packet) {
+        arrival.damage.apply(&mut packet.bytes);
+        let network = &mut self.network;
+        let may_wait =
+            network.path.limits_downlink(packet.receiver) || network.lanes.has_any(packet.receiver);
+        let number = network.under_way.insert(packet);
+        let due = if may_wait {
+            Due::Arrive(number)
+        } else {
+            Due::Receive(number)
+        };
+        self.queue.push(key, due);
+    }
+
+    /// A packet reaches its receiver's access link. If that is full, returns the sender and the effect for it.
+    pub(super) fn arrive(&mut self, key: Key, number: usize) -> Option<(u32, Effect)> {
+        let network = &mut self.network;
+        let packet = &network.under_way[number];
+        let (node, len) = (packet.receiver, len_on_wire(&packet.bytes));
+        let landed = network.path.land(node, key.time, len);
+        match landed.map(|at| network.lanes.cross(node, Direction::Down, at, len)) {
+            Ok(Some(time)) => {
+                self.queue.push(Key { time, ..key }, Due::Receive(number));
+                return None;
+            }
+            Ok(None) => network.path.count(Why::Queue),
+            Err(_counted) => {}
+        }
+        Some((
+            network.under_way.remove(number).sender,
+            Effect::Overflow(node),
+        ))
+    }
+
+    pub(super) fn lose(&mut self, sender: u32, receiver: u32, why: Why) {
         self.network.path.count(why);
         self.note_loss(sender, receiver, why);
     }
 
-    fn note_loss(&mut self, sender: u32, to: u32, why: Why) {
+    pub(super) fn note_loss(&mut self, sender: u32, to: u32, why: Why) {
         // The link has encrypted them.
         let frames = Vec::new();
         self.note(sender, Fact::Lost { to, why, frames });

@@ -22,6 +22,7 @@ pub(crate) struct Pending {
     id: RequestId,
     pub(crate) name: &'static str,
     pub(crate) since: Time,
+    pub(super) is_scripts: bool,
 }
 
 impl Sim {
@@ -41,9 +42,11 @@ impl Sim {
             id,
             name: request.name(),
             since: self.now,
+            is_scripts: self.stage.is_scripts_turn,
         };
-        let (engine, now) = self.engine(node)?;
-        let accepted = engine.request(now, request.clone());
+        let accepted = self.drive(node, |driver| {
+            driver.call(|engine, now| engine.request(now, request.clone()))
+        })?;
         let own_id = accepted.map_err(RequestError::from)?;
         self.host_mut(node).requests.insert(own_id, pending);
         if let Request::Submit(submit) = &request {
@@ -64,7 +67,13 @@ impl Sim {
         result: Result<Reply, RequestError>,
     ) {
         // The driver's own requests have no entry.
-        let Some(Pending { id, name, .. }) = self.host_mut(node).requests.remove(&own_id) else {
+        let Some(Pending {
+            id,
+            name,
+            is_scripts,
+            ..
+        }) = self.host_mut(node).requests.remove(&own_id)
+        else {
             return;
         };
         if let Some(draft) = self.ledger.drafts.remove(&id)
@@ -75,7 +84,7 @@ impl Sim {
         if result.is_ok() {
             self.tap.count("request", name, 1);
         }
-        self.events.push_back((node, Event::Reply(id, result)));
+        self.emit_reply(node, Event::Reply(id, result), is_scripts);
     }
 
     /// Makes a request, and lets time pass until its reply. Other events wait for [`next_event`](Self::next_event).
@@ -93,8 +102,7 @@ impl Sim {
     /// The request fails, or has no reply for ten minutes.
     pub fn wait_for(&mut self, id: RequestId) -> Result<Reply, Error> {
         let until = self.now.plus(PATIENCE);
-        let mut step =
-            |sim: &mut Self| sim.violations.is_empty() && sim.step_before(until).is_some();
+        let mut step = |sim: &mut Self| sim.violations.is_empty() && sim.advance(until);
         let reply = self.take_reply(id, &mut step);
         match self.violations.pop_front() {
             Some(violation) => Err(Error::Violation(violation)),
@@ -112,7 +120,11 @@ impl Sim {
         request: R,
     ) -> Result<R::Reply, Error> {
         let id = self.request(node, request)?;
-        let mut step = |sim: &mut Self| sim.finish_disk_operation(node, Time::NEVER).is_some();
+        let mut step = |sim: &mut Self| {
+            sim.drive(node, |driver| {
+                driver.finish_disk_operation(Time::NEVER).is_some()
+            })
+        };
         typed::<R>(self.take_reply(id, &mut step)?)
     }
 
@@ -191,11 +203,12 @@ impl Sim {
         self.ensure_exists(from)?;
         self.ledger.sender_down += u64::from(!self.runs(from));
         let draft = self.draft(from, &message);
-        let (engine, now) = self.engine(from)?;
-        let sent = engine.send_on(now, port, false, message);
+        let sent = self.drive(from, |driver| {
+            driver.call(|engine, now| engine.send_on(now, port, false, message))
+        })?;
         match sent {
             Ok(id) => self.enter_message(draft, id),
-            Err(refusal) => self.ledger.refusals.push((self.now, refusal)),
+            Err(refusal) => self.ledger.refusals.push((self.now, refusal, draft)),
         }
         // A pool refuses a message before its last block is in use.
         if let Err(tom_core::error::Refusal::Full(full)) = sent {
@@ -226,7 +239,7 @@ impl Sim {
             number, from, to, ..
         } = *told;
         // Nothing here sees it arrive, so its proof is taken on trust.
-        if self.foreign == Some(to) {
+        if self.world.foreign == Some(to) {
             self.ledger.truth.safe(number, self.now);
         }
         self.note(from, fact);

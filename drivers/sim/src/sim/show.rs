@@ -2,11 +2,12 @@
 
 use std::fmt::Write as _;
 
+use super::network::Packet;
 use super::{Due, Sim};
 use crate::engine::Queue;
 use crate::scenario::line::seconds;
+use crate::steps::{counters, drops};
 use crate::time::Time;
-use crate::travel::{counters, drops};
 
 impl Sim {
     /// The entries of the queue in order, each with its time.
@@ -16,18 +17,26 @@ impl Sim {
     }
 
     fn describe(&self, due: Due) -> String {
+        let packets = &self.network.under_way;
         match due {
             Due::Wake(node) => format!("node {node}: its deadline"),
             Due::Disk(node) => format!("node {node}: its disk is done with a write"),
-            Due::Job(number) => format!("node {}: its driver acts", self.jobs[&number].0),
-            Due::Arrive(packet) => format!("node {}: a packet reaches its line", packet.receiver),
-            Due::Burst { carrier, .. } => format!("carrier {carrier}: bytes arrive"),
-            Due::Receive(packet) => format!(
-                "node {}: {} bytes from node {}",
-                packet.receiver,
-                self.network.bytes_of(packet).len(),
-                packet.sender
+            Due::Job { node, .. } => format!("node {node}: its driver acts"),
+            Due::Arrive(packet) => format!(
+                "node {}: a packet reaches its line",
+                packets[packet].receiver
             ),
+            Due::Burst { carrier, .. } => format!("carrier {carrier}: bytes arrive"),
+            Due::Receive(packet) => {
+                let Packet {
+                    sender,
+                    receiver,
+                    bytes,
+                    ..
+                } = &packets[packet];
+                format!("node {receiver}: {} bytes from node {sender}", bytes.len())
+            }
+            Due::Step(_) => "a node's work takes effect".to_owned(),
         }
     }
 

@@ -3,7 +3,8 @@
 use tom_engine::Peer;
 
 use super::{Error, Sim};
-use crate::time::Time;
+use crate::check::Told;
+use crate::time::{Span, Time};
 
 const ONE_PACKET: u32 = 1_200;
 
@@ -43,8 +44,28 @@ impl Sim {
     /// Whether a node is up and awake.
     #[must_use]
     pub fn runs(&self, node: u32) -> bool {
-        let state = self.state(node);
-        state.is_ok_and(|state| state.is_up && state.asleep_until <= self.now)
+        let host = self.hosts.get(node as usize);
+        host.is_some_and(|host| host.runs(self.now))
+    }
+
+    /// The bytes of all packets, with their headers.
+    pub(crate) fn bytes_sent(&self) -> u64 {
+        self.hosts.iter().map(|host| host.bytes_sent).sum()
+    }
+
+    /// How long a message's recipient has been online within the message's life so far.
+    pub(crate) fn recipient_online(&self, told: &Told) -> Span {
+        let uptime = &self.host(told.to).uptime;
+        uptime.between(told.accepted, told.ends.min(self.now))
+    }
+
+    /// How long it was online until it had the message.
+    pub(crate) fn online_wait(&self, told: &Told) -> Option<Span> {
+        Some(
+            self.host(told.to)
+                .uptime
+                .between(told.accepted, told.delivered?),
+        )
     }
 
     pub(crate) fn is_in_ring(&mut self, node: u32) -> bool {

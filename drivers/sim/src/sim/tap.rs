@@ -11,23 +11,26 @@ use tom_core::time::Instant;
 use tom_core::wire::{Body, Envelope, Frame, Frames, Kind, MAX_HOPS, Reference};
 use tom_engine::{Engine, Recorder};
 
-use super::ledger::digest;
-use super::network::Packet;
+use super::driver::Driver;
+use super::effect::Effect;
 use super::{Check, Sim};
 use crate::check::Invariant;
+use crate::engine::hash::digest;
 use crate::net::clock::true_wall_ms;
 use crate::scenario::External;
+use crate::time::Time;
 use crate::trace::{Fact, Trace};
 
-/// An engine owns its hooks, and they must be `Sync`, although a run has one thread.
+/// An engine owns its hooks, and they must be `Sync`.
 pub(super) type Shared<T> = Arc<Mutex<T>>;
 
-pub(super) fn lock<T>(shared: &Shared<T>) -> MutexGuard<'_, T> {
+pub(super) fn lock<T>(shared: &Mutex<T>) -> MutexGuard<'_, T> {
     shared.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-enum Heard {
-    Received(Vec<u8>),
+pub(super) enum Heard {
+    /// A datagram, with the sender of its packet and the time of sending, if it came in one.
+    Received(Vec<u8>, Option<(u32, Time)>),
     Dropped(DropReason),
     Admitted(DeliveryId),
     Sent(Vec<u8>),
@@ -36,7 +39,7 @@ enum Heard {
 /// The sender, the session's id, the digest of its RESP if the sender has made that, and the low bits of the counter.
 type Nonce = (u32, [u8; 4], Option<u64>, u16);
 
-/// Set `trace` and `checks_envelopes` before any node starts.
+/// Set `checks_envelopes` before any node starts.
 #[derive(Default)]
 pub(crate) struct Tap {
     pub(crate) trace: Option<Trace>,
@@ -46,10 +49,8 @@ pub(crate) struct Tap {
     pub(crate) checks_envelopes: bool,
     /// How often something has come up, by kind and name.
     pub(crate) reached: BTreeMap<(&'static str, &'static str), u64>,
-    pub(super) last_packet: Option<Packet>,
     /// The envelopes that carry messages of applications, once a trace or an adversary needs them.
-    pub(super) envelopes: Option<Shared<BTreeSet<Reference>>>,
-    heard: Shared<Vec<Heard>>,
+    pub(super) envelopes: Shared<BTreeSet<Reference>>,
     /// The digest of what each has encrypted.
     nonces: BTreeMap<Nonce, u64>,
     /// Those digests alone.
@@ -59,17 +60,6 @@ pub(crate) struct Tap {
 }
 
 impl Tap {
-    pub(super) fn recorder(&mut self) -> Box<dyn Recorder> {
-        if self.trace.is_some() {
-            self.envelopes.get_or_insert_default();
-        }
-        Box::new(Listener {
-            heard: Arc::clone(&self.heard),
-            hears_inputs: self.trace.is_some(),
-            hears_outputs: self.checks_envelopes,
-        })
-    }
-
     pub(crate) fn count(&mut self, kind: &'static str, name: &'static str, times: u64) {
         *self.reached.entry((kind, name)).or_default() += times;
     }
@@ -86,7 +76,7 @@ impl Recorder for Listener {
         if self.hears_inputs
             && let Input::Datagram { bytes, .. } = input
         {
-            lock(&self.heard).push(Heard::Received(bytes.to_vec()));
+            lock(&self.heard).push(Heard::Received(bytes.to_vec(), None));
         }
     }
 
@@ -109,36 +99,75 @@ impl Recorder for Listener {
     }
 }
 
+impl Driver<'_> {
+    pub(super) fn read_tap(&mut self) {
+        for mut heard in lock(&self.host.heard).drain(..) {
+            if let Heard::Received(_, source) = &mut heard {
+                *source = self.host.last_packet;
+            }
+            self.effects.push(Effect::Heard(heard));
+        }
+    }
+}
+
 impl Sim {
+    pub(super) fn listen_to(&mut self, node: u32) {
+        let host = &mut self.hosts[node as usize];
+        if let Some(engine) = &mut host.engine {
+            engine.record(Box::new(Listener {
+                heard: Arc::clone(&host.heard),
+                hears_inputs: self.tap.trace.is_some(),
+                hears_outputs: self.tap.checks_envelopes,
+            }));
+        }
+    }
+
+    /// The trace begins with the nodes and links as they are now.
+    pub(crate) fn begin_trace(&mut self, trace: Trace) {
+        self.tap.trace = Some(trace);
+        self.world.names_envelopes = true;
+        for node in 0..self.node_count() {
+            self.listen_to(node);
+            let host = self.host(node);
+            let Some(engine) = host.running() else {
+                continue;
+            };
+            let mut facts = vec![Fact::Life { up: true }];
+            let peers = engine
+                .links()
+                .filter_map(|(_, link)| self.node_at(link.peer));
+            facts.extend(peers.map(|peer| Fact::Link { peer, up: true }));
+            let until = host.asleep_until;
+            facts.extend((until > self.now).then_some(Fact::Still { until }));
+            for fact in facts {
+                self.note(node, fact);
+            }
+        }
+    }
+
     pub(super) fn note(&mut self, node: u32, fact: Fact) {
         if let Some(trace) = &mut self.tap.trace {
             trace.put(self.now, node, fact);
         }
     }
 
-    /// All that was heard since the last call is of this node.
-    pub(super) fn read_tap(&mut self, node: u32) {
-        let all = std::mem::take(&mut *lock(&self.tap.heard));
-        for heard in all {
-            match heard {
-                Heard::Received(bytes) => self.note_arrival(node, &bytes),
-                Heard::Dropped(reason) => self.note(node, Fact::Dropped(reason)),
-                Heard::Admitted(id) => {
-                    let result = self.ledger.note_admitted(self.now, node, id);
-                    self.check(node, result);
-                }
-                Heard::Sent(bytes) => {
-                    let result = self.check_envelopes(node, &bytes);
-                    self.check(node, result);
+    pub(super) fn take_heard(&mut self, node: u32, heard: Heard) {
+        match heard {
+            Heard::Received(bytes, source) => {
+                if let (Some(trace), Some((sender, sent))) = (&mut self.tap.trace, source) {
+                    let micros = u32::try_from(self.now.since(sent).0 / 1_000).unwrap_or(u32::MAX);
+                    trace.arrived(self.now, node, sender, micros, &bytes);
                 }
             }
-        }
-    }
-
-    fn note_arrival(&mut self, node: u32, bytes: &[u8]) {
-        if let (Some(trace), Some(packet)) = (&mut self.tap.trace, self.tap.last_packet) {
-            let micros = u32::try_from(self.now.since(packet.sent).0 / 1_000).unwrap_or(u32::MAX);
-            trace.arrived(self.now, node, packet.sender, micros, bytes);
+            Heard::Dropped(reason) => self.note(node, Fact::Dropped(reason)),
+            Heard::Admitted(id) => {
+                let result = self.ledger.note_admitted(self.now, node, id);
+                self.check(node, result);
+            }
+            Heard::Sent(bytes) => {
+                let result = self.check_envelopes(node, &bytes);
+                self.check(node, result);
+            }
         }
     }
 
@@ -151,7 +180,7 @@ impl Sim {
                 continue;
             };
             let last_ms = u64::from(head.expiry) * 1_000 + self.ledger.grace().as_millis();
-            let now_ms = true_wall_ms(self.now) + self.later_ms;
+            let now_ms = true_wall_ms(self.now) + self.world.later_ms;
             if matches!(head.kind, Kind::Seal | Kind::Data) && now_ms > last_ms {
                 return Err((Invariant::Ttl, "it sends a copy after its expiry".into()));
             }
@@ -184,13 +213,14 @@ impl Sim {
     }
 
     /// Learns which envelopes carry a node's messages now. Nothing on the wire shows that.
-    pub(super) fn name_envelopes(&mut self, node: u32, engine: &mut Engine<SoftKeys>) {
-        let Some(envelopes) = &self.tap.envelopes else {
+    pub(super) fn name_envelopes(&mut self, node: u32) {
+        let engine = self.hosts[node as usize].engine.as_mut();
+        let Some(engine) = engine.filter(|_| self.world.names_envelopes) else {
             return;
         };
         for (number, id) in self.ledger.truth.open_of(node) {
             if let Some(path) = engine.core().message_path(id)
-                && lock(envelopes).insert(path.reference)
+                && lock(&self.tap.envelopes).insert(path.reference)
                 && path.reference != id.reference()
                 && let Some(trace) = &mut self.tap.trace
             {

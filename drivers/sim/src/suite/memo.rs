@@ -10,8 +10,8 @@ use siphasher::sip128::{Hasher128, SipHasher13};
 use tom_core::crypto::{BadTag, Sealed, Suite, TAG_LEN, Tom1};
 use tom_core::identity::{Keys, PublicKey, SharedSecret, Signature, SoftKeys, WeakKey, XPublic};
 
-use super::cache::{Cache, Spread};
 use super::{SimKeys, SimSuite, SuiteKind};
+use crate::cache::{Cache, Spread};
 
 /// The real suite, with a cache per thread.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

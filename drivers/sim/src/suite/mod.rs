@@ -6,7 +6,6 @@
 
 #[cfg(unix)]
 mod bench;
-mod cache;
 mod chosen;
 mod fast;
 mod keys;

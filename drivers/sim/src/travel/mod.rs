@@ -16,9 +16,7 @@ use crate::time::{Span, Time};
 use crate::world::{Item, Setup, World};
 
 pub use blame::{Blame, blame, knee};
-pub(crate) use show::{counters, drops};
 pub use show::{describe, show_message, show_node};
-pub(crate) use steps::Steps;
 
 /// The maximum number of snapshots besides the first.
 pub const MOST: usize = 16;

@@ -2,11 +2,11 @@
 
 use std::fmt::Write as _;
 
-use tom_core::error::DropReason;
 use tom_core::wire::{FrameType, Handle};
 
 use crate::engine::{Key, Queue};
 use crate::scenario::line::seconds;
+use crate::steps::{counters, drops};
 use crate::suite::SimSuite;
 use crate::time::Time;
 use crate::trace::seen_in;
@@ -97,47 +97,6 @@ fn links<C: SimSuite>(out: &mut String, member: &Member<C>, now: Time) {
             if end.stuck.is_some() { ", full" } else { "" },
         );
     }
-}
-
-/// The core's drops, by reason.
-pub(crate) fn drops(out: &mut String, stats: &tom_core::stats::Stats) {
-    let counted = DropReason::ALL
-        .iter()
-        .map(|reason| (reason, stats.drops(*reason)));
-    let list: Vec<String> = counted
-        .filter(|(_, times)| *times > 0)
-        .map(|(reason, times)| format!("{reason:?} {times}"))
-        .collect();
-    if !list.is_empty() {
-        let _ = writeln!(out, "  drops     {}", list.join(", "));
-    }
-}
-
-pub(crate) fn counters(out: &mut String, stats: &tom_core::stats::Stats) {
-    let counts = [
-        ("sent", stats.sent),
-        ("delivered", stats.delivered),
-        ("expired", stats.expired),
-        ("late", stats.late),
-        ("retries", stats.retries),
-        ("resealed", stats.resealed),
-        ("received", stats.received),
-        ("duplicates", stats.duplicates),
-        ("forwarded", stats.forwarded),
-        ("acks passed", stats.acks_passed),
-        ("seals opened", stats.seals_opened),
-        ("sessions", stats.sessions),
-        ("bytes out", stats.bytes_out),
-        ("bytes in", stats.bytes_in),
-        ("clock steps back", stats.clock_steps_back),
-        ("bugs", stats.bugs),
-    ];
-    let some: Vec<String> = counts
-        .iter()
-        .filter(|(_, count)| *count > 0)
-        .map(|(name, count)| format!("{name} {count}"))
-        .collect();
-    let _ = writeln!(out, "  counters  {}", some.join(", "));
 }
 
 /// Describes a message and the path that its sender knows.

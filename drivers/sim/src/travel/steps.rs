@@ -1,24 +1,9 @@
-//! What `tom-sim replay` asks of a run, whether of cores or of whole engines.
+//! Steps through a run of bare cores.
 
 use super::{ChosenTraveller, describe, show_message, show_node};
 use crate::check::Violation;
+use crate::steps::Steps;
 use crate::time::Time;
-
-pub(crate) trait Steps {
-    fn now(&self) -> Time;
-    fn end(&self) -> Time;
-    fn events(&self) -> u64;
-    fn hash(&self) -> u64;
-    fn violation(&self) -> Option<&Violation>;
-    /// Goes forwards or back to just after this moment, but not past the first violation or the end.
-    fn go(&mut self, to: Time);
-    /// Plays one event and describes it. `None`: the run is over.
-    fn step(&mut self) -> Option<String>;
-    /// Describes the next events, one in each line.
-    fn upcoming(&self, count: usize) -> Vec<String>;
-    fn node(&mut self, node: u32) -> String;
-    fn message(&self, number: u32) -> String;
-}
 
 impl Steps for ChosenTraveller {
     fn now(&self) -> Time {

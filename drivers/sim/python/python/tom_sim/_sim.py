@@ -2,12 +2,15 @@
 
 import json
 from collections.abc import Callable, Iterator
+from os import PathLike
 from typing import Any, Literal
 
 from ._tom_sim import Sim as NativeSim
+from ._types import Outcome
 
 NANOSECONDS = 10**9
 Event = dict[str, Any]
+Row = dict[str, str | float | None]
 
 
 class Sim:
@@ -18,6 +21,15 @@ class Sim:
 
     def __init__(self, seed: int) -> None:
         self._native = NativeSim(seed)
+
+    @classmethod
+    def from_scenario(
+        cls, scenario_toml: str, seed: int, *, data: str | PathLike[str] | None = None, name: str = "scenario.toml"
+    ) -> "Sim":
+        """The nodes of a scenario of whole engines. Its sessions, faults and traffic happen as time passes."""
+        sim = cls(seed)
+        sim._native = NativeSim.from_scenario(scenario_toml, seed, data, name)
+        return sim
 
     @property
     def now(self) -> float:
@@ -71,6 +83,29 @@ class Sim:
     def run_until(self, seconds: float, application: Callable[[int, Event], object] | None = None) -> bool:
         """Give each event to the application, until that returns true or the time is over. Return whether it did."""
         return any(application and application(node, event) for node, event in self.events(seconds))
+
+    def run_for(self, seconds: float) -> None:
+        """Let time pass, and drop the events, also those that wait. A large network uses all cores."""
+        end = self._native.now_ns() + round(seconds * NANOSECONDS)
+        while (left := end - self._native.now_ns()) > 0:
+            self._native.run_for(min(left, NANOSECONDS))
+
+    def outcome(self) -> Outcome:
+        """The result so far, as `run` returns it."""
+        outcome: Outcome = json.loads(self._native.outcome())
+        return outcome
+
+    def tables(self) -> dict[Literal["messages", "nodes", "metrics"], list[Row]]:
+        """The rows so far, as in `pandas.DataFrame(sim.tables()["messages"])`."""
+        return dict(json.loads(self._native.tables()))
+
+    def record(self, limit: int = 200_000) -> None:
+        """Record the run from now on, for `view`. Beyond so many entries, early packets make room."""
+        self._native.record(limit)
+
+    def view(self) -> str:
+        """What has been recorded, as an HTML page."""
+        return str(self._native.view())
 
     def create_file(self, node: int, size: int) -> str:
         """Put a file with made-up contents on a node, and return its path."""

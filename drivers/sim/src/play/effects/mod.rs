@@ -55,7 +55,7 @@ pub(super) struct Effects {
     pub(super) heard: BTreeSet<(u32, Vec<u8>)>,
 }
 
-impl Player<'_> {
+impl Player {
     pub(super) fn count_effect(&mut self, request: &'static str) {
         debug_assert!(effect_of(request).is_some(), "`{request}` has no effect");
         self.sim.tap.count("effect", request, 1);

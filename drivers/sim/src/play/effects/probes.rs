@@ -14,25 +14,25 @@ use crate::play::Player;
 use crate::scenario::model::Nat;
 
 /// The node at which a request has its effect. `None`: it has none, as things stand.
-type OtherEnd = fn(&mut Player<'_>, &Watch) -> Option<u32>;
+type OtherEnd = fn(&mut Player, &Watch) -> Option<u32>;
 
 #[derive(Clone, Copy)]
 pub(in crate::play) enum Probe {
     /// The effect is a state, which holds once it is due. `None`: that cannot be told any more.
     State {
         at: OtherEnd,
-        holds: fn(&mut Player<'_>, &Watch) -> Option<bool>,
+        holds: fn(&mut Player, &Watch) -> Option<bool>,
     },
     /// The effect is a reply at the other end, to its own request or else to this one.
     Reply {
         at: OtherEnd,
-        ask: fn(&mut Player<'_>, &Watch) -> Option<Request>,
-        shows: fn(&Player<'_>, &Watch, &Reply) -> bool,
+        ask: fn(&mut Player, &Watch) -> Option<Request>,
+        shows: fn(&Player, &Watch, &Reply) -> bool,
     },
 }
 
 impl Probe {
-    pub(super) fn other_end(self, player: &mut Player<'_>, watch: &Watch) -> Option<u32> {
+    pub(super) fn other_end(self, player: &mut Player, watch: &Watch) -> Option<u32> {
         let (Self::State { at, .. } | Self::Reply { at, .. }) = self;
         at(player, watch)
     }
@@ -245,7 +245,7 @@ fn group_of(watch: &Watch) -> Option<Hex> {
 }
 
 /// How a node lists the group of a request, and any invitations to it.
-fn states_at(player: &mut Player<'_>, node: u32, watch: &Watch) -> Option<Vec<GroupState>> {
+fn states_at(player: &mut Player, node: u32, watch: &Watch) -> Option<Vec<GroupState>> {
     let group = group_of(watch)?;
     let all = player.query(node, request::Groups::new()).ok()?;
     let same = all.iter().filter(|it| it.group == group);
@@ -253,7 +253,7 @@ fn states_at(player: &mut Player<'_>, node: u32, watch: &Watch) -> Option<Vec<Gr
 }
 
 /// The role that the other end lists for a node. The outer `None`: the other end is no member.
-fn role_of(player: &mut Player<'_>, node: u32, watch: &Watch) -> Option<Option<MemberRole>> {
+fn role_of(player: &mut Player, node: u32, watch: &Watch) -> Option<Option<MemberRole>> {
     if !states_at(player, watch.peer, watch)?.contains(&GroupState::Member) {
         return None;
     }

@@ -51,7 +51,7 @@ fn body(number: usize, size: u32) -> Vec<u8> {
     body
 }
 
-impl Player<'_> {
+impl Player {
     pub(super) fn group_id(&self) -> Hex {
         Hex(self.group.id.clone())
     }

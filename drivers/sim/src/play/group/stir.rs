@@ -11,7 +11,7 @@ use crate::scenario::Action;
 use crate::sim::Restore;
 use crate::time::Span;
 
-impl Player<'_> {
+impl Player {
     /// One deed of a node, which may well be impossible.
     pub(super) fn stir(&mut self) -> Done {
         let [node, other] = [(); 2].map(|()| self.draw(self.group.people.into()) as u32);

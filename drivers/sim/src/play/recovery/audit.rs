@@ -13,7 +13,7 @@ const INTERVAL: Span = Span::from_secs(5);
 /// These wait for another application, which may never act.
 const OPEN_ENDED: [&str; 4] = ["accept", "stream_read", "stream_wait", "publications"];
 
-impl Player<'_> {
+impl Player {
     pub(in crate::play) fn resume_audits(&mut self) {
         if self.is_hunt() && !std::mem::replace(&mut self.recovery.is_auditing, true) {
             self.later(INTERVAL, 0, Task::Audit);

@@ -22,7 +22,7 @@ fn slack_on(carrier: &CarrierEntry) -> Span {
     Span(carrier.time_for(LOAD * senders).0 + carrier.round_trip().0 * ROUND_TRIPS)
 }
 
-impl Player<'_> {
+impl Player {
     pub(super) fn is_guest(&self, node: u32) -> bool {
         !self.sim.host(node).machine.has_udp
     }

@@ -6,7 +6,7 @@ use crate::scenario::Settings;
 use crate::scenario::model::Nat;
 use crate::time::Time;
 
-impl Player<'_> {
+impl Player {
     /// Since when a node has run with nothing wrong with it. [`Time::NEVER`] if it does not.
     pub(super) fn sound_since(&self, node: u32) -> Time {
         let host = self.sim.host(node);

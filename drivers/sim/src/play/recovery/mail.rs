@@ -46,7 +46,7 @@ impl Mail {
     }
 }
 
-impl Player<'_> {
+impl Player {
     pub(in crate::play) fn expect_message(&mut self, number: u32, from: u32, to: u32, port: Port) {
         if let Some(promise) = self.expect(Subject::Message(number), from, to) {
             self.recovery.mail.push(Mail::new(number, port, promise));

@@ -88,7 +88,7 @@ pub(super) struct Recovery {
     is_auditing: bool,
 }
 
-impl Player<'_> {
+impl Player {
     pub(super) fn count_promise(&mut self, kind: &'static str) {
         self.sim.tap.count("made", kind, 1);
     }

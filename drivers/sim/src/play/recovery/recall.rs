@@ -14,7 +14,7 @@ pub(super) struct Recall {
     in_force: Option<Time>,
 }
 
-impl Player<'_> {
+impl Player {
     pub(in crate::play) fn recall(&mut self, node: u32, id: Id) -> Done {
         self.decide(node, request::Recall::new(id))?;
         if let Some(number) = self.number_of_sent(node, id).filter(|_| self.is_hunt()) {

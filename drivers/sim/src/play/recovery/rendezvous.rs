@@ -23,7 +23,7 @@ pub(super) struct Rendezvous {
     linked: BTreeMap<(u32, u32), Time>,
 }
 
-impl Player<'_> {
+impl Player {
     /// Spec RDV-3, RDV-6.
     pub(super) fn audit_cards(&mut self) {
         let writes = self.sim.board.writes.as_mut().map(std::mem::take);

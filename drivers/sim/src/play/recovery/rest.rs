@@ -18,7 +18,7 @@ pub(super) struct Meter {
     carried: Vec<u64>,
 }
 
-impl Player<'_> {
+impl Player {
     /// A node that has lost its records, or has no room for its peers, cannot know whom its NAT still admits. Spec OVL-12, OVL-43.
     pub(super) fn audit_ring(&mut self) {
         for node in 0..self.sim.node_count() {

@@ -6,7 +6,7 @@ use toml::de::DeValue;
 use super::tree::{Item, entries, shorthand, tag};
 use crate::scenario::{
     CarrierEntry, EngineOptions, Event, Fleet, HuntOptions, HybridOptions, PathEntry, Plan,
-    Scenario,
+    Scenario, SessionsEntry,
 };
 
 impl Scenario {
@@ -32,6 +32,7 @@ impl Plan {
             hybrid: Option<&'a HybridOptions>,
             fleet: Option<&'a Fleet>,
             hunt: Option<&'a HuntOptions>,
+            sessions: &'a [SessionsEntry],
             event: &'a [Event],
             path: &'a [PathEntry],
             carrier: &'a [CarrierEntry],
@@ -41,6 +42,7 @@ impl Plan {
             hybrid: self.hybrid.as_ref(),
             fleet: self.fleet.as_ref(),
             hunt: self.hunt.as_ref(),
+            sessions: &self.sessions,
             event: &self.events,
             path: &self.paths,
             carrier: &self.carriers,

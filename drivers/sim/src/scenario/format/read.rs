@@ -17,8 +17,8 @@ type Names = &'static [&'static str];
 type Result<T, E = Error> = std::result::Result<T, E>;
 
 /// The tables that a [`Plan`] has beside those of its scenario.
-pub(crate) const PLAN_TABLES: [&str; 7] = [
-    "engine", "event", "path", "carrier", "hybrid", "hunt", "fleet",
+pub(crate) const PLAN_TABLES: [&str; 8] = [
+    "engine", "event", "path", "carrier", "sessions", "hybrid", "hunt", "fleet",
 ];
 
 /// Reads a whole file. An error comes with its byte offset.
@@ -31,16 +31,27 @@ pub(crate) fn plan<'a>(item: &'a Item<'a>) -> Result<Plan, (usize, Bad)> {
     };
     let table = |key| Some(root.child(key, item.get_ref().get(key)?));
     let read = || {
-        let [engine, events, paths, carriers, hybrid, hunt, fleet] = PLAN_TABLES.map(table);
+        let [
+            engine,
+            events,
+            paths,
+            carriers,
+            sessions,
+            hybrid,
+            hunt,
+            fleet,
+        ] = PLAN_TABLES.map(table);
         let events = events.map(|events| events.read(PhantomData));
         let paths = paths.map(|paths| paths.read(PhantomData));
         let carriers = carriers.map(|carriers| carriers.read(PhantomData));
+        let sessions = sessions.map(|sessions| sessions.read(PhantomData));
         Ok(Plan {
             scenario: de::Deserialize::deserialize(&root)?,
             engine: engine.map(|table| table.read(PhantomData)).transpose()?,
             events: events.transpose()?.unwrap_or_default(),
             paths: paths.transpose()?.unwrap_or_default(),
             carriers: carriers.transpose()?.unwrap_or_default(),
+            sessions: sessions.transpose()?.unwrap_or_default(),
             fleet: fleet.map(|table| table.read(PhantomData)).transpose()?,
             hunt: hunt.map(|table| table.read(PhantomData)).transpose()?,
             hybrid: hybrid.map(|table| table.read(PhantomData)).transpose()?,

@@ -5,12 +5,12 @@ use std::ops::RangeInclusive;
 use tom_core::error::TableName;
 
 use super::{Check, carrier, ensure, events, in_range};
-use crate::hunt::FAULTS;
 use crate::scenario::error::Bad;
-use crate::scenario::model::{Assert, Fault, Shape, SuiteKind, Transport};
+use crate::scenario::model::{Assert, Fault, Pick, Shape, SuiteKind, Transport};
 use crate::scenario::names::{Invariant, Metric, READ, is_of_account, sampled};
 use crate::scenario::{
-    Action, CapacityModel, Event, Fleet, HuntOptions, HybridOptions, Plan, Scenario,
+    Action, CapacityModel, Event, FAULTS, Fleet, HUNT_NODES, HuntOptions, HybridOptions, Plan,
+    Scenario,
 };
 use crate::sim::{INVARIANTS, MAX_NODES, METRICS, Release};
 use crate::time::Span;
@@ -64,6 +64,9 @@ pub(in crate::scenario) fn check(plan: &Plan) -> Check {
     for index in 0..plan.carriers.len() {
         carrier::check(plan, index)?;
     }
+    for index in 0..plan.sessions.len() {
+        sessions(plan, index)?;
+    }
     if let Some(options) = &plan.hybrid {
         hybrid(plan, options)?;
     }
@@ -80,11 +83,7 @@ fn hunt(scenario: &Scenario, options: &HuntOptions) -> Check {
         "a hunt needs native nodes that know seed nodes",
         "write `schema = 3`, and no shape",
     )?;
-    in_range(
-        "topology.nodes",
-        scenario.topology.nodes,
-        crate::hunt::NODES,
-    )?;
+    in_range("topology.nodes", scenario.topology.nodes, HUNT_NODES)?;
     for (table, is_empty) in [
         ("churn", scenario.churn.is_empty()),
         ("fault", scenario.fault.is_empty()),
@@ -174,6 +173,43 @@ fn hybrid(plan: &Plan, options: &HybridOptions) -> Check {
         )?;
     }
     Ok(())
+}
+
+fn sessions(plan: &Plan, index: usize) -> Check {
+    let entry = &plan.sessions[index];
+    let key = |key: &str| format!("sessions[{index}].{key}");
+    let path = format!("sessions[{index}]");
+    ensure(
+        plan.engine.is_some(),
+        &path,
+        "[[sessions]] needs whole engines",
+        "write `schema = 3`, or use [[churn]]",
+    )?;
+    ensure(
+        plan.hunt.is_none(),
+        path,
+        "a hunt draws its own",
+        "leave it out",
+    )?;
+    ensure(
+        !entry.classes.is_empty(),
+        key("classes"),
+        "this names no profile",
+        "name the `class` of a [[profile]]",
+    )?;
+    for class in &entry.classes {
+        events::pick(&plan.scenario, &key("classes"), &Pick::Class(class.clone()))?;
+        ensure(
+            plan.sessions[..index]
+                .iter()
+                .all(|earlier| !earlier.classes.contains(class)),
+            key("classes"),
+            format!("`{class}` has its sessions already"),
+            "name it in one table",
+        )?;
+    }
+    super::dist(&key("up"), &entry.up_s, true)?;
+    super::dist(&key("down"), &entry.down_s, true)
 }
 
 fn path_entry(plan: &Plan, index: usize) -> Check {

@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use super::{Check, Finding, ensure};
 use crate::draw::Chance;
 use crate::scenario::error::Bad;
-use crate::scenario::model::{Assert, Churn, Fault, Pattern, Pick, Scenario, Traffic};
+use crate::scenario::model::{Assert, Churn, Fault, Loss, Pattern, Pick, Scenario, Traffic};
 use crate::scenario::names::{Scope, scope};
 use crate::scenario::traffic::MAX_SIZE;
 use crate::scenario::units::show_span;
@@ -41,7 +41,33 @@ pub(in crate::scenario) fn check(
     for (index, assert) in scenario.assert.iter().enumerate() {
         measurable(plan, &format!("assert[{index}]"), assert)?;
     }
+    bursts(scenario)?;
     disturbances(scenario, is_written)
+}
+
+/// A path has one model of its good and bad spells at a time.
+fn bursts(scenario: &Scenario) -> Check {
+    let mut earlier: Vec<(Time, Time)> = Vec::new();
+    for (index, fault) in scenario.fault.iter().enumerate() {
+        if let Fault::Weather {
+            at,
+            lasts,
+            loss: Loss::Burst { .. },
+        } = fault
+        {
+            let (begin, end) = (Time(at.0), Time(at.0).plus(*lasts));
+            ensure(
+                earlier
+                    .iter()
+                    .all(|(from, until)| *until <= begin || end <= *from),
+                format!("fault[{index}]"),
+                "this weather overlaps another, and both have bursts",
+                "let one end first, or give one a steady loss",
+            )?;
+            earlier.push((begin, end));
+        }
+    }
+    Ok(())
 }
 
 fn has_send_events(plan: &Plan) -> bool {

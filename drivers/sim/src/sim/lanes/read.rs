@@ -17,7 +17,7 @@ impl Lanes {
         seed: u64,
         files: &Files,
     ) -> Result<Self, ScenarioError> {
-        let mut lanes = BTreeMap::<_, Lane>::new();
+        let mut lanes = BTreeMap::<_, (Lane, u64)>::new();
         for (index, entry) in entries.iter().enumerate() {
             let draws = Stream::new(seed, &format!("path {index}"));
             let up = Stage {
@@ -34,14 +34,14 @@ impl Lanes {
                 ..up
             };
             for (direction, stage) in [(Direction::Up, up), (Direction::Down, down)] {
-                lanes.entry((entry.node, direction)).or_default().add(stage);
+                lanes
+                    .entry((entry.node, direction))
+                    .or_default()
+                    .0
+                    .add(stage);
             }
         }
-        Ok(Self {
-            seed,
-            lanes,
-            packets: 0,
-        })
+        Ok(Self { seed, lanes })
     }
 }
 

@@ -2,14 +2,11 @@
 //!
 //! The payloads are an application's own and carry no number, so a message is known by its id and a digest.
 
-#[cfg(tools)]
-mod figures;
 #[cfg(test)]
 mod tests;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use siphasher::sip::SipHasher13;
 use tom_core::api::{DeliveryId, MessageState, Protection};
 use tom_core::error::Refusal;
 use tom_core::identity::Handle;
@@ -19,11 +16,10 @@ use tom_engine::{Message, StoreKey};
 
 use super::Sim;
 use crate::check::truth::Truth;
-use crate::check::{Invariant, SKEW, Told};
+use crate::check::{Invariant, Metric, SKEW, Told};
+use crate::engine::hash::digest;
 use crate::time::{Span, Time};
 use crate::trace::Fact;
-#[cfg(tools)]
-pub(crate) use figures::METRICS;
 
 /// What every run of whole engines checks.
 pub(crate) const INVARIANTS: [Invariant; 8] = [
@@ -37,24 +33,34 @@ pub(crate) const INVARIANTS: [Invariant; 8] = [
     Invariant::Converges,
 ];
 
+/// What such a run measures.
+pub(crate) const METRICS: [Metric; 10] = [
+    Metric::DeliveryRate,
+    Metric::MetRate,
+    Metric::ProvenRate,
+    Metric::LatencyP50,
+    Metric::LatencyP99,
+    Metric::LatencyMax,
+    Metric::ProofLatencyP50,
+    Metric::ProofLatencyP99,
+    Metric::Duplicates,
+    Metric::Overhead,
+];
+
 /// Both ends count whole seconds, and round down twice.
 const ROUNDING: Span = Span::from_secs(4);
 
 /// The invariant that is violated, if any, and how.
 pub(crate) type Check = Result<(), (Invariant, String)>;
 
-pub(super) fn digest(bytes: &[u8]) -> u64 {
-    SipHasher13::new().hash(bytes)
-}
-
 /// A message as its application has written it.
 #[derive(Clone, Copy)]
-pub(super) struct Draft {
-    from: u32,
+pub(crate) struct Draft {
+    pub(crate) from: u32,
     sender: Handle,
     /// `None` if no node has the address.
-    to: Option<u32>,
-    len: u32,
+    pub(crate) to: Option<u32>,
+    pub(crate) len: u32,
     digest: u64,
     lifetime: Span,
     pub(super) requires_hybrid: bool,
@@ -101,11 +107,9 @@ pub(crate) struct Ledger {
     /// These have sent past their engines, which take such a message for the application's.
     pub(crate) liars: BTreeSet<u32>,
     /// Each with its time.
-    pub(super) refusals: Vec<(Time, Refusal)>,
+    pub(crate) refusals: Vec<(Time, Refusal, Draft)>,
     /// The messages that were due while their sender did not run.
-    pub(super) sender_down: u64,
-    /// The bytes of all packets, with their headers.
-    pub(super) bytes_sent: u64,
+    pub(crate) sender_down: u64,
     /// The furthest that any wall clock has been off.
     pub(crate) clock_error: Span,
 }
@@ -140,8 +144,17 @@ impl Ledger {
         Some((self.truth.get(entry.number)?, entry))
     }
 
+    pub(crate) fn entry(&self, number: u32) -> Option<&Entry> {
+        self.entries.get(&self.ids.get(&number)?.to_bytes())
+    }
+
     pub(crate) fn admitted_at(&self, number: u32) -> Option<Time> {
-        self.find(*self.ids.get(&number)?)?.1.admitted
+        self.entry(number)?.admitted
+    }
+
+    /// Whether a node has a message that is not settled.
+    pub(super) fn has_open(&self, node: u32) -> bool {
+        !self.truth.open_of(node).is_empty() || self.drafts.values().any(|draft| draft.from == node)
     }
 
     pub(crate) fn all(&self) -> impl Iterator<Item = (&Told, &Entry)> {
@@ -255,6 +268,7 @@ fn delivery_id(sender: Handle, id: MessageId) -> DeliveryId {
 impl Sim {
     pub(super) fn enter_delivery(&mut self, node: u32, message: &Message) {
         if self
+            .world
             .foreign
             .is_some_and(|it| self.host(it).address() == message.from)
         {

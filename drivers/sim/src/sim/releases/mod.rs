@@ -70,7 +70,7 @@ impl Sim {
     /// Gives the first [`Release::NODES`] nodes their identities and records. No node may have started yet.
     pub(crate) fn inherit(&mut self, release: Release) {
         let Folders { killed, nodes } = release.folders();
-        self.later_ms = (killed + PAUSE_S) * 1_000 - DAWN_MS;
+        self.world.later_ms = (killed + PAUSE_S) * 1_000 - DAWN_MS;
         for (node, folder) in (0..).zip(nodes) {
             self.install_folder(node, folder);
         }

@@ -7,7 +7,7 @@ const WAYS: usize = 4;
 
 /// Cached results.
 #[derive(Debug)]
-pub(super) struct Cache<K, V> {
+pub(crate) struct Cache<K, V> {
     slots: Box<[Option<(K, V)>]>,
     /// The slot of each bucket that is overwritten next.
     next: Box<[u8]>,
@@ -15,7 +15,7 @@ pub(super) struct Cache<K, V> {
 }
 
 /// A cache key.
-pub(super) trait Spread: Eq {
+pub(crate) trait Spread: Eq {
     /// A number that differs for most keys.
     fn spread(&self) -> u64;
 }
@@ -23,7 +23,7 @@ pub(super) trait Spread: Eq {
 impl<K: Spread, V> Cache<K, V> {
     /// Empty, with room for up to `room` entries: a power of two, at least four. Nothing is
     /// allocated before the first entry.
-    pub(super) fn new(room: usize) -> Self {
+    pub(crate) fn new(room: usize) -> Self {
         assert!(room.is_power_of_two() && room >= WAYS, "whole buckets");
         Self {
             slots: Box::new([]),
@@ -38,7 +38,7 @@ impl<K: Spread, V> Cache<K, V> {
         (mix(key.spread()) as usize & (buckets - 1)) * WAYS
     }
 
-    pub(super) fn get(&self, key: &K) -> Option<&V> {
+    pub(crate) fn get(&self, key: &K) -> Option<&V> {
         let at = self.bucket(key);
         let bucket = self.slots.get(at..at + WAYS)?;
         let mut entries = bucket.iter().flatten();
@@ -48,7 +48,7 @@ impl<K: Spread, V> Cache<K, V> {
     }
 
     /// Remembers `value`, and forgets the bucket's oldest entry when it is full.
-    pub(super) fn put(&mut self, key: K, value: V) {
+    pub(crate) fn put(&mut self, key: K, value: V) {
         if self.slots.is_empty() {
             self.slots = (0..self.room).map(|_| None).collect();
             self.next = vec![0; self.room / WAYS].into();
@@ -68,7 +68,7 @@ impl<K: Spread, V> Cache<K, V> {
     }
 
     /// How many entries there are.
-    pub(super) fn len(&self) -> usize {
+    pub(crate) fn len(&self) -> usize {
         self.slots.iter().flatten().count()
     }
 }
