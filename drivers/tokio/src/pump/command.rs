@@ -137,9 +137,7 @@ impl Pump {
                 self.on_durable.push(Box::new(move || _ = gone.send(())));
             }
         }
-        self.is_confirming = true;
-        self.drain();
-        self.is_confirming = false;
+        self.drain_confirmations();
     }
 
     pub(super) fn command(&mut self, command: Command) {

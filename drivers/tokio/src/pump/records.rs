@@ -25,6 +25,10 @@ impl DueCallbacks {
     }
 }
 
+fn is_of_inbox(answer: &Answer) -> bool {
+    matches!(answer, Answer::Persisted { key, .. } if key.kind == RecordKind::Inbox)
+}
+
 impl Pump {
     /// Feeds the wall clock and the stored records, before any other input. Records use the clock that they were
     /// written under, so their messages survive if it has been set since. Spec DRV-16, DRV-31.
@@ -103,15 +107,34 @@ impl Pump {
                     .loaded(self.now, StoreKey(key), bytes.as_deref());
             }
         }
-        for answer in answers {
-            if let Answer::Persisted { key, version, ok } = answer {
-                let _restoring_has_ended = self.engine.stored(self.now, key.into(), version, ok);
-            } else if let Answer::PersistedAbove { key, version, ok } = answer {
-                let _never_refused = self.engine.stored(self.now, key, version, ok);
-            } else {
-                self.engine.set_store_fails(answer == Answer::Fails);
-            }
+        for answer in answers.extract_if(.., |answer| !is_of_inbox(answer)) {
+            self.feed_answer(answer);
         }
+        // A confirmation that was quicker than the disk takes effect with its message's answer.
+        if !answers.is_empty() {
+            self.drain();
+            for answer in answers {
+                self.feed_answer(answer);
+            }
+            self.drain_confirmations();
+        }
+    }
+
+    fn feed_answer(&mut self, answer: Answer) {
+        if let Answer::Persisted { key, version, ok } = answer {
+            let _restoring_has_ended = self.engine.stored(self.now, key.into(), version, ok);
+        } else if let Answer::PersistedAbove { key, version, ok } = answer {
+            let _never_refused = self.engine.stored(self.now, key, version, ok);
+        } else {
+            self.engine.set_store_fails(answer == Answer::Fails);
+        }
+    }
+
+    /// Drains outputs that all follow from the application's confirmations.
+    pub(super) fn drain_confirmations(&mut self) {
+        self.is_confirming = true;
+        self.drain();
+        self.is_confirming = false;
     }
 
     /// Is told when all confirmations so far are durable.
