@@ -15,7 +15,7 @@ COLUMNS = ("engine", "crypto", "misses")
 CACHES = ["--cache-sim=yes", "--I1=32768,8,64", "--D1=32768,8,64", "--LL=262144,64,64"]
 MISS_TOLERANCE = 0.25
 CRYPTO = re.compile(
-    r"\b(sha2|hmac|digest|cipher|aead|universal_hash|chacha20\w*|poly1305|\w+_dalek|subtle|core_arch|tom1|portable)::"
+    r"\b(sha2|hmac|digest|cipher|aead|universal_hash|chacha20\w*|poly1305|\w+_dalek|subtle|core_arch|tom1|portable|simd)::"
     r"|(?<!::)\b(ring|graviola)::|\bring_core_|chacha20_poly1305_|poly_hash_"
 )
 # Callgrind counts `rep movsb` and `rep stosb` once per byte, so libc must not use them.
