@@ -1,4 +1,4 @@
-"""Runs the simulator, and writes the simulated tables of MEASUREMENTS.md and the plot of relays.
+"""Runs the simulator, and writes the simulated tables of MEASUREMENTS.md and their plots.
 
 It also fails if README or the manual misquotes a table. `--only quotes` checks just that, without the simulator.
 """

@@ -15,14 +15,14 @@ def cell(table: str, row: str, column: str) -> str:
 
 def phrases(tables: dict[str, str]) -> list[tuple[str, str]]:
     """Each page with a phrase that it must have."""
-    prepared = cell(tables["first-messages"], "prepared: P99, ms", "3,000")
-    unprepared = cell(tables["first-messages"], "unprepared: P99, ms", "3,000")
+    delivered = cell(tables["everyday"], "of those, delivered", "all")
+    median = cell(tables["everyday"], "wait, online: median, s", "all")
+    slowest = cell(tables["everyday"], "wait, online: P99, s", "all")
     flood = round(int(cell(tables["attacks"], "`sprinkler`", "result").split()[0].replace(",", "")), -2)
     lost = cell(tables["scale"], "first attempts that do not arrive", "3,000,000, model")
     return [
-        ("README.md", "Among 3,000 simulated"),
-        ("README.md", f"within {prepared} ms if"),
-        ("README.md", f"within {unprepared} ms if not"),
+        ("README.md", f"{delivered} of the messages arrive"),
+        ("README.md", f"half arrive within {median} s, and 99 % within {slowest} s"),
         ("README.md", f"about {flood:,} messages"),
         ("spec/src/manual/features.md", f"and {flood:,} in an hour"),
         ("spec/src/manual/features.md", f"{lost} of first attempts"),

@@ -164,3 +164,47 @@ fn what_cannot_be_done_says_why() -> Result {
     assert!(matches!(too_long, Err(Error::Request(_))));
     Ok(())
 }
+
+#[test]
+fn nodes_behind_nats_find_the_ring_again_after_their_seeds_have_died_and_most_members_have_moved()
+-> Result {
+    const SEEDS: u32 = 3;
+    const MEMBERS: u32 = 24;
+    const NODES: u32 = 44;
+    let mut sim = Sim::new(1);
+    for node in 0..NODES {
+        let mut setup = if node < SEEDS {
+            Setup::native().server()
+        } else {
+            Setup::native()
+        };
+        setup.config.join.seeds = (0..node.min(SEEDS))
+            .map(|seed| sim.peer(seed))
+            .collect::<Result<_>>()?;
+        sim.add_node_with(
+            setup,
+            if node < MEMBERS {
+                Nat::None
+            } else {
+                Nat::PortRestricted
+            },
+        )?;
+        sim.run_for(Span::from_secs(1))?;
+    }
+    sim.run_for(Span::from_secs(7 * 60))?;
+    for node in 0..NODES {
+        sim.inject(Fault::Crash(node))?;
+    }
+    for node in SEEDS..NODES {
+        if node % 3 != 0 {
+            sim.inject(Fault::Move(node))?;
+        }
+        sim.inject(Fault::Start(node))?;
+    }
+    sim.run_for(Span::from_secs(60))?;
+    for node in SEEDS..NODES {
+        let links = sim.ask_at_once(node, request::Status::new())?.links;
+        assert!(!links.is_empty(), "node {node} has no link");
+    }
+    Ok(())
+}

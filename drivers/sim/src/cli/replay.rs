@@ -150,7 +150,7 @@ pub(super) fn run(args: &Args) -> anyhow::Result<u8> {
         .as_ref()
         .is_some_and(|expect| expect.what == "determinism");
     if parting {
-        let with_heap = again.run.play(QueueKind::Heap, &|_| {});
+        let with_heap = again.run.play_otherwise();
         crate::shrink::compare_with_heap(&mut outcome, &with_heap);
     }
     say::line(&told(&outcome));

@@ -91,6 +91,7 @@ pub(super) fn run(args: &Args) -> anyhow::Result<u8> {
     if let Some(dir) = &args.tables {
         make_dir(dir)?;
     }
+    #[expect(clippy::disallowed_methods, reason = "it is only printed")]
     let began = Instant::now();
     let bar = progress_bar(&run.plan.scenario.scenario);
     let (played, film) = args
@@ -121,7 +122,6 @@ pub(super) fn run(args: &Args) -> anyhow::Result<u8> {
             ));
         }
     }
-    written?;
     if let Some(dir) = &args.out {
         save(dir, &run, &outcome, args.output)?;
     }
@@ -131,6 +131,7 @@ pub(super) fn run(args: &Args) -> anyhow::Result<u8> {
     if let Some(film) = &film {
         args.look.export(film, args.output)?;
     }
+    written?;
     let xfail = loaded.scenario.scenario.xfail.as_deref();
     let mut exit = match (outcome.verdict, xfail) {
         (Verdict::Passed, Some(waits_for)) => {

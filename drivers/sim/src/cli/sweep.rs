@@ -144,7 +144,7 @@ fn sweep(
 
 /// Runs one seed, twice if requested. A failure is saved. There are tables if there is a folder for them.
 fn one(loaded: &Loaded, seed: u64, args: &Args) -> anyhow::Result<(Outcome, Option<Tables>)> {
-    let mut run = loaded
+    let run = loaded
         .prepare(seed)
         .with_context(|| format!("seed {seed}"))?;
     let Played {
@@ -156,8 +156,7 @@ fn one(loaded: &Loaded, seed: u64, args: &Args) -> anyhow::Result<(Outcome, Opti
     let tables = args.out.is_some().then(|| Tables::new(&outcome, engines));
     drop(sim);
     if args.twice {
-        (run.threads, run.has_memo) = (8, false);
-        crate::shrink::compare_with_heap(&mut outcome, &run.play(QueueKind::Heap, &|_| {}));
+        crate::shrink::compare_with_heap(&mut outcome, &run.play_otherwise());
     }
     if let Some(dir) = &args.out {
         super::replay::keep(dir, &run, &outcome, args.output)?;

@@ -61,6 +61,16 @@ impl Run {
         self.play_and_keep(queue, progress).outcome
     }
 
+    /// Plays it with all that must make no difference: the heap, many threads and no memo.
+    pub(crate) fn play_otherwise(&self) -> Outcome {
+        let other = Self {
+            threads: 8,
+            has_memo: false,
+            ..self.clone()
+        };
+        other.play(QueueKind::Heap, &|_| {})
+    }
+
     pub(crate) fn play_and_keep(&self, queue: QueueKind, progress: Progress<'_>) -> Played {
         match self.plan.engine {
             Some(_) => self.play_engines(queue, None, progress),

@@ -83,11 +83,16 @@ impl Turn {
 
     /// An entry that the node makes for itself may fall into the same window.
     fn takes_over(&mut self, effect: &Effect, end: Key) -> bool {
-        let (key, input) = match effect {
-            Effect::Schedule(key, Due::Wake(_)) if *key < end => (*key, Input::Wake),
-            Effect::Schedule(key, Due::Disk(_)) if *key < end => (*key, Input::Disk),
-            _ => return false,
+        let (key, input) = if let Effect::Schedule(key, Due::Wake(_)) = effect {
+            (*key, Input::Wake)
+        } else if let Effect::Schedule(key, Due::Disk(_)) = effect {
+            (*key, Input::Disk)
+        } else {
+            return false;
         };
+        if key >= end {
+            return false;
+        }
         self.inputs.push((key, input));
         self.inputs.sort_unstable_by_key(|(key, _)| Reverse(*key));
         true
