@@ -107,16 +107,16 @@ impl Pump {
                     .loaded(self.now, StoreKey(key), bytes.as_deref());
             }
         }
-        for answer in answers.extract_if(.., |answer| !is_of_inbox(answer)) {
-            self.feed_answer(answer);
-        }
-        // A confirmation that was quicker than the disk takes effect with its message's answer.
-        if !answers.is_empty() {
-            self.drain();
-            for answer in answers {
+        let has_lone_message = answers.iter().filter(|answer| is_of_inbox(answer)).count() == 1;
+        for answer in answers {
+            // A confirmation that was quicker than the disk takes effect now. Those of a burst share a sync anyway.
+            if has_lone_message && is_of_inbox(&answer) {
+                self.drain();
+                self.feed_answer(answer);
+                self.drain_confirmations();
+            } else {
                 self.feed_answer(answer);
             }
-            self.drain_confirmations();
         }
     }
 
