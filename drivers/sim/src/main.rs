@@ -3,6 +3,7 @@
 use std::process::ExitCode;
 
 /// Nodes change threads all the time, so most memory is freed by another thread than has allocated it.
+#[cfg(unix)]
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
