@@ -73,9 +73,21 @@ impl Sim {
 
     #[staticmethod]
     #[pyo3(signature = (text, seed, data, name))]
-    fn from_scenario(py: Python<'_>, text: &str, seed: u64, data: Option<PathBuf>, name: &str) -> PyResult<Self> {
+    fn from_scenario(
+        py: Python<'_>,
+        text: &str,
+        seed: u64,
+        data: Option<PathBuf>,
+        name: &str,
+    ) -> PyResult<Self> {
         let suite = None;
-        let loaded = crate::Asked { text, suite, data, name }.load(py)?;
+        let loaded = crate::Asked {
+            text,
+            suite,
+            data,
+            name,
+        }
+        .load(py)?;
         let sim = py.detach(|| sim::Sim::from_scenario(&loaded, seed));
         Ok(Self(Mutex::new(sim.map_err(raised)?)))
     }
