@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 """Checks the specification against itself and the code. Run from anywhere; prints what is wrong.
 
-* every rule id is unique, its chapter's numbers have no gap but those in its line "Retired numbers", it says MUST; every MUST has an id
+* every rule id is unique, its chapter's numbers have no gap but those in its line "Retired numbers"; every MUST has an id
+* every rule has a class; one of the class tuning stands in the part "Tuning" and says SHOULD, and any other says MUST
 * every rule cited, here or in the code, exists; every page and heading the code names; every link and anchor
 * drops.md lists exactly the reasons of tom-core/src/error.rs, names and numbers
 * driver.md lists exactly the calls of Node, and the inputs, commands, outputs, events, wake reasons and record kinds with their numbers
@@ -41,10 +42,27 @@ def items(text):
         yield text.count("\n", 0, item.start()) + 1, item[0]
 
 
+def check_class(where, name, page, text):
+    marked = re.match(r"- \S+ \*\((wire|safety|duty|tuning)(; part of `[A-Z]+-\d+`)?\)\* ", text)
+    is_tuning = page.startswith("tuning-")
+    if not marked:
+        say(where, f"{name} has no class")
+    elif (marked[1] == "tuning") != is_tuning:
+        say(where, f"{name} is of the class {marked[1]}, and in the wrong part")
+    elif is_tuning and ("MUST" in text or "SHOULD" not in text):
+        say(where, f"{name} is tuning, so it says SHOULD and never MUST")
+    elif not is_tuning and "MUST" not in text:
+        say(where, f"{name} does not say MUST")
+    if "Modified by" in text:
+        say(where, f"{name} does not stand whole in one place")
+
+
 def rules():
-    found = {}
+    """The chapter of each rule. A rule of the part "Tuning" belongs to the chapter that it tunes."""
+    found, numbers = {}, {prefix: [] for prefix in PREFIX.values()}
+    chapter_of = {prefix: page for page, prefix in PREFIX.items()}
     for path in sorted((SPEC / "src").glob("*.md")):
-        numbers = []
+        own = PREFIX.get(path.stem.replace("profiles-0.1", "conformance"))
         for no, line in items(path.read_text()):
             where = f"{path.name}:{no}"
             rule = re.match(r"- \*\*([A-Z]+)-(\d+)\*\* ", line)
@@ -52,19 +70,25 @@ def rules():
                 name = f"{rule[1]}-{rule[2]}"
                 if name in found:
                     say(where, f"{name} stands twice")
-                found[name] = path.stem
-                numbers.append(int(rule[2]))
-                if PREFIX.get(path.stem) != rule[1]:
+                found[name] = chapter_of.get(rule[1])
+                numbers.get(rule[1], []).append(int(rule[2]))
+                if rule[1] not in (numbers if path.stem.startswith("tuning-") else [own]):
                     say(where, f"{name} is in the wrong chapter")
-                if "MUST" not in line:
-                    say(where, f"{name} does not say MUST")
-            elif re.search(r"\bMUST\b", line) and not (path.stem == "conventions" and ("RFC 2119" in line or "Every MUST" in line)):
+                check_class(where, name, path.stem, line)
+            elif re.search(r"\bMUST\b", line) and not (path.stem == "conventions" and explains_must(path, no)):
                 say(where, "a MUST without an id")
             elif line.startswith("Retired numbers:"):
-                numbers += map(int, re.findall(r"\d+", line))
-        if sorted(numbers) != list(range(1, len(numbers) + 1)):
-            say(path.name, f"rule numbers, with the retired ones, are not 1..={len(numbers)}")
+                numbers[own] += map(int, re.findall(r"\d+", line))
+    for prefix, used in numbers.items():
+        if sorted(used) != list(range(1, len(used) + 1)):
+            say(f"{chapter_of[prefix]}.md", f"rule numbers, with the retired ones, are not 1..={len(used)}")
     return found
+
+
+def explains_must(path, no):
+    """Whether a line is in the section "Rules"."""
+    headings = [line for line in path.read_text().splitlines()[:no] if line.startswith("#")]
+    return headings[-1] == "## Rules"
 
 
 def references(found):
