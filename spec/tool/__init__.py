@@ -1,4 +1,4 @@
-"""What `spec/wire.py`, `spec/states.py`, `spec/cases.py` and `spec/dissect.py` are made of."""
+"""What `spec/wire.py`, `spec/states.py` and `spec/dissect.py` are made of."""
 import sys
 
 if sys.version_info < (3, 11):
