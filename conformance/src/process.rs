@@ -1,5 +1,7 @@
 //! Runs a port as a subprocess. Each request must get one line back in time. Spec CNF-1.
 
+mod v2;
+
 use std::io::{BufRead, BufReader, Read, Write};
 use std::process::{Child, Command, Stdio};
 use std::sync::mpsc::{Receiver, RecvTimeoutError, SyncSender, TryRecvError, sync_channel};
@@ -7,6 +9,10 @@ use std::time::Duration;
 
 use jsonschema::Validator;
 use serde_json::{Map, Value};
+
+use crate::profile::{Asked, ProfileV2};
+use crate::run::Plan;
+use v2::{Translated, Translator};
 
 /// The longest line a port may write, in bytes.
 const LONGEST: u64 = 4 << 20;
@@ -45,6 +51,8 @@ pub struct Process {
     next: u64,
     /// Whether each request so far got one line with its `id`.
     in_step: bool,
+    /// Set for a port of version 0.2.
+    translator: Option<Translator>,
 }
 
 /// The schema of replies.
@@ -103,7 +111,19 @@ impl Process {
             patience,
             next: 1,
             in_step: true,
+            translator: None,
         })
+    }
+
+    /// Starts a plan's port, for the requests of the version that is asked for.
+    pub(crate) fn start_for(plan: &Plan<'_>, asked: &Asked) -> Result<Self, Fault> {
+        let mut process = Self::start(plan.port, plan.patience)?;
+        process.translator = asked.v2().map(Translator::new);
+        Ok(process)
+    }
+
+    pub(crate) fn v2(&self) -> Option<ProfileV2> {
+        self.translator.as_ref().map(|it| it.profile)
     }
 
     /// Sends a request and waits for the reply. After a fault the process may be unusable.
@@ -111,6 +131,20 @@ impl Process {
     /// # Errors
     /// No valid reply came in time.
     pub fn ask(&mut self, request: &Map<String, Value>) -> Result<Value, Fault> {
+        let Some(translator) = &self.translator else {
+            return self.exchange(request.clone());
+        };
+        let mut reply = match translator.request(request.clone()) {
+            Translated::Request(request) => self.exchange(request)?,
+            Translated::Reply(reply) => reply,
+        };
+        if let Some(translator) = &mut self.translator {
+            translator.note_reply(&mut reply);
+        }
+        Ok(reply)
+    }
+
+    fn exchange(&mut self, mut request: Map<String, Value>) -> Result<Value, Fault> {
         self.in_step = false;
         match self.lines.try_recv() {
             Ok(_) => return Err(Fault::Flood),
@@ -119,7 +153,6 @@ impl Process {
         }
         let id = self.next;
         self.next += 1;
-        let mut request = request.clone();
         request.insert("id".to_owned(), id.into());
         let mut line = Value::Object(request).to_string();
         line.push('\n');

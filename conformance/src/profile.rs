@@ -1,4 +1,6 @@
-//! The profiles and add-ons that a port can claim. Spec: conformance, "Profiles".
+//! The profiles and add-ons that a port can claim. See profiles-0.1.md, "Profiles".
+
+mod v2;
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -6,7 +8,9 @@ use std::str::FromStr;
 
 use serde::{Deserialize, Serialize};
 
-/// The version of all profiles of this suite.
+pub(crate) use v2::{Asked, ProfileV2};
+
+/// The version of the profiles and add-ons in this module's public types.
 pub const VERSION: &str = "0.1";
 
 /// A profile. Each includes the ones before it.
@@ -201,7 +205,7 @@ impl Extension {
     }
 
     /// The name in reports. It says "codec" if no case asks for a node.
-    const fn full_name(self) -> &'static str {
+    pub(crate) const fn full_name(self) -> &'static str {
         match self {
             Self::Encounters => "encounters-codec",
             Self::Ports => "ports-codec",
@@ -253,12 +257,19 @@ pub struct Selection {
     pub extensions: BTreeSet<Extension>,
 }
 
-impl fmt::Display for Selection {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+impl Selection {
+    /// The profile and each add-on, as reports name them.
+    pub(crate) fn names(&self) -> Vec<&'static str> {
         let mut names = vec![self.wanted.profile.name()];
         names.extend(self.wanted.addons.iter().map(|it| it.name()));
         names.extend(self.extensions.iter().map(|it| it.full_name()));
-        write!(f, "{}@{VERSION}", names.join("+"))
+        names
+    }
+}
+
+impl fmt::Display for Selection {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}@{VERSION}", self.names().join("+"))
     }
 }
 

@@ -1,5 +1,8 @@
 //! Runs all cases of a profile against a port.
 
+mod tally;
+pub(crate) mod vectors_v2;
+
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
@@ -11,8 +14,9 @@ use crate::cases::{Case, File, Group, request, story};
 use crate::files::stem;
 use crate::judge::{Diff, Status, judge};
 use crate::process::{Fault, Process};
-use crate::profile::{Addon, Extension, Profile, Selection, Wanted};
+use crate::profile::{Addon, Asked, Extension, Profile, Selection, Wanted};
 use crate::transcript::{self, Seat as _, Transcript};
+pub(crate) use tally::{Support, Tally};
 
 /// How often a port may keep the runner waiting in vain. Other faults cost no time, and have no limit.
 const HANGS: u32 = 20;
@@ -74,14 +78,18 @@ pub struct Hello {
 }
 
 impl Hello {
-    /// A port may answer `unsupported` to all that it does not claim.
-    pub(crate) fn claims_all(&self, selection: &Selection) -> bool {
-        let profile = selection.wanted.profile;
-        let mut addons = selection.wanted.addons.iter();
-        let mut extensions = selection.extensions.iter();
-        self.claims(profile, None, "")
-            && addons.all(|addon| self.claims(profile, Some(*addon), ""))
-            && extensions.all(|it| self.profiles.iter().any(|name| it.is_named(name)))
+    /// The names that are asked for, and that it does not claim.
+    pub(crate) fn unclaimed(&self, asked: &Asked) -> Vec<&'static str> {
+        let is_claimed = |name: &str| match name.parse() {
+            Ok(profile) => self.claims(profile, None, ""),
+            Err(_) => {
+                let alias = name.trim_end_matches("-codec");
+                self.profiles.iter().any(|it| it == name || it == alias)
+            }
+        };
+        let mut names = asked.names();
+        names.retain(|name| !is_claimed(name));
+        names
     }
 
     /// Whether it claims to do this.
@@ -127,7 +135,7 @@ pub struct Results {
     pub port: Hello,
     /// Wall time of the whole, in milliseconds.
     pub took_ms: u64,
-    /// Each case.
+    /// Each case. Those in the area `left out` say what did not run.
     pub cases: Vec<Outcome>,
 }
 
@@ -139,7 +147,7 @@ impl Results {
         same.count()
     }
 
-    /// Nothing failed, and no list of failures is wrong.
+    /// Nothing failed, and no list of failures is wrong. The run may still be incomplete, which its reports say.
     #[must_use]
     pub fn is_green(&self) -> bool {
         self.count(Status::Fail) == 0 && self.count(Status::Xpass) == 0
@@ -150,6 +158,48 @@ impl Results {
 enum Selected<'a> {
     Vector(&'a Path, &'a Group, &'a Case),
     Transcript(&'a Path, &'a Transcript),
+}
+
+impl Selected<'_> {
+    fn is_named(&self, plan: &Plan<'_>) -> bool {
+        match self {
+            Self::Vector(path, _, case) => {
+                plan.names(&name(path, case)) || plan.names(&case.comment)
+            }
+            Self::Transcript(path, _) => plan.names(&stem(path)),
+        }
+    }
+
+    /// Whether it is among the cases that are asked for.
+    fn belongs(&self, plan: &Plan<'_>, asked: &Asked) -> bool {
+        let Asked::V1(Selection { extensions, .. }) = asked else {
+            return matches!(self, Self::Vector(..));
+        };
+        let (profile, addon, extension) = self.needs();
+        plan.includes(profile, addon) && extension.is_none_or(|it| extensions.contains(&it))
+    }
+
+    fn needs(&self) -> (Profile, Option<Addon>, Option<Extension>) {
+        match self {
+            Self::Vector(_, group, case) => {
+                (group.profile, group.addon, Extension::of(&case.spec_ref))
+            }
+            Self::Transcript(_, it) => (it.profile, it.addon, Extension::of(&it.spec_ref)),
+        }
+    }
+
+    /// The profiles and add-ons that it tries. A function tries only those that have no behaviour.
+    fn tries(&self) -> Vec<&'static str> {
+        let (profile, addon, extension) = self.needs();
+        let mut names = vec![profile.name()];
+        names.extend(addon.map(Addon::name));
+        names.extend(extension.map(Extension::full_name));
+        if matches!(self, Self::Vector(_, group, _) if group.kind == "inspect" && group.what != "mesh")
+        {
+            names.retain(|name| name.ends_with("codec") || *name == Addon::Stream.name());
+        }
+        names
+    }
 }
 
 /// A port that is restarted after a fault.
@@ -198,18 +248,21 @@ pub fn run_with(
     files: &[(PathBuf, File)],
     transcripts: &[(PathBuf, Transcript)],
 ) -> Result<Results, Fault> {
-    run_observed(plan, extensions, files, transcripts, |_, _| {})
+    let asked = Asked::V1(Selection {
+        wanted: plan.profile.clone(),
+        extensions: extensions.clone(),
+    });
+    run_observed(plan, &asked, files, transcripts, |_, _| {}).map(Tally::finish)
 }
 
-/// Like [`run_with`]. After each case, `observe` gets the outcomes so far and the number of all cases.
-pub(crate) fn run_observed(
-    plan: &Plan<'_>,
-    extensions: &BTreeSet<Extension>,
+/// Runs the vectors and transcripts. After each case, `observe` gets the outcomes so far and the number of all cases.
+pub(crate) fn run_observed<'a>(
+    plan: &'a Plan<'a>,
+    asked: &'a Asked,
     files: &[(PathBuf, File)],
     transcripts: &[(PathBuf, Transcript)],
     mut observe: impl FnMut(&[Outcome], usize),
-) -> Result<Results, Fault> {
-    let asked = |spec_ref: &str| Extension::of(spec_ref).is_none_or(|it| extensions.contains(&it));
+) -> Result<Tally<'a>, Fault> {
     let begun = now();
     let mut seat = Seat {
         plan,
@@ -219,45 +272,30 @@ pub(crate) fn run_observed(
     let hello = seat.ask(&request("hello", &Value::Null))?;
     let hello: Hello =
         serde_json::from_value(hello).map_err(|error| Fault::Rubbish(error.to_string()))?;
+    let mut tally = Tally::new(plan, asked, hello, begun);
     let mut selected = Vec::new();
     for (path, file) in files {
-        let groups = file.test_groups.iter();
-        for group in groups.filter(|group| plan.includes(group.profile, group.addon)) {
-            for case in &group.tests {
-                let named = plan.names(&name(path, case)) || plan.names(&case.comment);
-                if named && asked(&case.spec_ref) {
-                    selected.push(Selected::Vector(path, group, case));
-                }
-            }
+        for group in &file.test_groups {
+            let cases = group.tests.iter();
+            selected.extend(cases.map(|case| Selected::Vector(path, group, case)));
         }
     }
-    for (path, transcript) in transcripts {
-        let included = plan.includes(transcript.profile, transcript.addon);
-        if included && plan.names(&stem(path)) && asked(&transcript.spec_ref) {
-            selected.push(Selected::Transcript(path, transcript));
-        }
-    }
-    let mut cases = Vec::new();
+    let transcripts = transcripts.iter();
+    selected.extend(transcripts.map(|(path, it)| Selected::Transcript(path, it)));
+    selected.retain(|it| it.belongs(plan, asked));
+    selected.retain(|it| tally.admits(it.is_named(plan)));
     for next in &selected {
-        let outcome = match *next {
-            Selected::Vector(path, group, case) => one(&mut seat, &hello, path, group, case),
-            Selected::Transcript(path, transcript) => course(&mut seat, &hello, path, transcript),
-        };
-        let ends = plan.first && outcome.status == Status::Fail;
-        cases.push(outcome);
-        observe(&cases, selected.len());
-        if ends {
-            break;
+        if !tally.admits(true) {
+            continue;
         }
+        let (outcome, support) = match *next {
+            Selected::Vector(path, group, case) => one(&mut seat, &tally, path, group, case),
+            Selected::Transcript(path, it) => replay(&mut seat, &tally.port, path, it),
+        };
+        tally.add(outcome, support, &next.tries());
+        observe(tally.cases(), selected.len());
     }
-    let (wanted, extensions) = (plan.profile.clone(), extensions.clone());
-    Ok(Results {
-        suite: tom_engine::RELEASE.to_owned(),
-        profile: Selection { wanted, extensions }.to_string(),
-        port: hello,
-        took_ms: u64::try_from(begun.elapsed().as_millis()).unwrap_or(u64::MAX),
-        cases,
-    })
+    Ok(tally)
 }
 
 /// The wall clock, for the report and for progress alone.
@@ -295,22 +333,43 @@ fn answer(seat: &mut Seat<'_>, group: &Group, case: &Case) -> Result<Value, Faul
     Ok(last)
 }
 
-fn one(seat: &mut Seat<'_>, hello: &Hello, path: &Path, group: &Group, case: &Case) -> Outcome {
-    let name = name(path, case);
+fn one(
+    seat: &mut Seat<'_>,
+    tally: &Tally<'_>,
+    path: &Path,
+    group: &Group,
+    case: &Case,
+) -> (Outcome, Support) {
+    let is_v2 = tally.asked.v2().is_some();
     let (status, diff) = put(seat, |seat| {
-        answer(seat, group, case).map(|reply| judge(case, &reply))
+        let mut reply = answer(seat, group, case)?;
+        if let Some(fields) = reply.as_object_mut().filter(|_| is_v2) {
+            vectors_v2::forget_drop_numbers(fields);
+        }
+        Ok(judge(case, &reply))
     });
-    // Such nodes belong to no profile.
-    let claimed = hello.claims(group.profile, group.addon, &case.spec_ref) && !case.asks_for_more();
-    Outcome {
-        status: counted(seat.plan, claimed, &name, status),
-        case: name,
+    let is_required = if is_v2 {
+        tally.port.unclaimed(tally.asked).is_empty()
+    } else {
+        tally
+            .port
+            .claims(group.profile, group.addon, &case.spec_ref)
+            && !case.asks_for_more()
+    };
+    let is_optional = case
+        .ask
+        .get("reset")
+        .is_some_and(|it| sets_limits(&it["config"]));
+    let outcome = Outcome {
+        status,
+        case: name(path, case),
         area: group.what.clone(),
         comment: case.comment.clone(),
         spec_ref: case.spec_ref.clone(),
         rules: case.rules.clone(),
         diff,
-    }
+    };
+    (outcome, Support::of(is_required, is_optional))
 }
 
 /// Runs one case. A fault of the port counts as a failure.
@@ -328,63 +387,39 @@ fn put(
     what(seat).unwrap_or_else(|fault| failed(&fault))
 }
 
-/// Adjusts a status for the port's claims and its known failures.
-pub(crate) fn counted(plan: &Plan<'_>, claimed: bool, name: &str, status: Status) -> Status {
-    // A port must support what it claims.
-    let broken = claimed && status == Status::Unsupported;
-    let status = if broken { Status::Fail } else { status };
-    if !plan.known.contains(name) {
-        return status;
-    }
-    match status {
-        Status::Fail | Status::NonStrict => Status::Xfail,
-        Status::Pass => Status::Xpass,
-        Status::Unsupported | Status::Xfail | Status::Xpass => status,
-    }
-}
-
-fn sets_limits(transcript: &Transcript) -> bool {
-    let config = transcript.reset.get("config");
-    let limits = config.and_then(|config| config["limits"].as_object());
+/// Whether the `config` of a `reset` sets capacities, which no profile requires.
+pub(crate) fn sets_limits(config: &Value) -> bool {
+    let limits = config["limits"].as_object();
     limits.is_some_and(|limits| !limits.is_empty())
 }
 
-/// Whether the port has declined a transcript that applies to any node of its profile, such as one of the open network.
-pub(crate) fn has_declined(results: &Results, transcripts: &[(PathBuf, Transcript)]) -> bool {
-    let applicable: BTreeSet<String> = transcripts
-        .iter()
-        .filter(|(_, transcript)| !sets_limits(transcript))
-        .map(|(path, _)| stem(path))
-        .collect();
-    let mut cases = results.cases.iter();
-    cases.any(|it| it.status == Status::Unsupported && applicable.contains(&it.case))
-}
-
-fn course(seat: &mut Seat<'_>, hello: &Hello, path: &Path, transcript: &Transcript) -> Outcome {
-    let name = stem(path);
+fn replay(
+    seat: &mut Seat<'_>,
+    hello: &Hello,
+    path: &Path,
+    transcript: &Transcript,
+) -> (Outcome, Support) {
     let (status, diff) = put(seat, |seat| {
         transcript::play_to_fault(seat, transcript).or_else(|stopped| {
             let diff = Diff::new(stopped.place + ": the port", "an answer", stopped.fault);
             Ok((Status::Fail, Some(diff)))
         })
     });
-    // Nodes of the open network belong to no profile, nor do those with given capacities.
+    // Nodes of the open network belong to no profile.
     let Transcript { profile, addon, .. } = *transcript;
     let open = addon.is_some_and(|it| it != Addon::Radio);
-    let claimed =
-        hello.claims(profile, addon, &transcript.spec_ref) && !open && !sets_limits(transcript);
+    let is_required = hello.claims(profile, addon, &transcript.spec_ref) && !open;
+    let is_optional = transcript.reset.get("config").is_some_and(sets_limits);
     let area = addon.map_or(profile.name(), Addon::name);
     let area = Extension::of(&transcript.spec_ref).map_or(area, Extension::name);
-    Outcome {
-        status: counted(seat.plan, claimed, &name, status),
-        case: name,
-        area: format!("courses, {area}"),
+    let outcome = Outcome {
+        status,
+        case: stem(path),
+        area: format!("transcripts, {area}"),
         comment: format!("{}: {}", transcript.name, transcript.seat),
         spec_ref: transcript.spec_ref.clone(),
         rules: transcript.rules.clone(),
         diff,
-    }
+    };
+    (outcome, Support::of(is_required, is_optional))
 }
-
-#[cfg(test)]
-mod tests;

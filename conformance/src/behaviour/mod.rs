@@ -27,8 +27,8 @@ use anyhow::Result;
 
 use crate::judge::{Diff, Status};
 use crate::process::Process;
-use crate::profile::Selection;
-use crate::run::{Outcome, Plan, Results, counted, now};
+use crate::profile::Asked;
+use crate::run::{Outcome, Support, Tally, now};
 use dialogue::Dialogue;
 use network::Network;
 use node::{Node, Unsupported};
@@ -49,7 +49,7 @@ trait Setting: Sized + 'static {
 
 struct Case<S> {
     area: &'static str,
-    /// A profile with add-ons.
+    /// The profiles that it belongs to, separated by spaces. One of version 0.1 may have add-ons.
     needs: &'static str,
     function: &'static str,
     rules: &'static str,
@@ -59,6 +59,13 @@ struct Case<S> {
 impl<S> Case<S> {
     fn name(&self) -> String {
         format!("{}-{}", self.area, self.function.replace('_', "-"))
+    }
+
+    /// What it needs of a port, if it is among the cases that are asked for.
+    fn needs_within(&self, asked: &Asked) -> Option<Asked> {
+        let all = self.needs.split_whitespace();
+        all.map(|it| it.parse().expect("each case names profiles"))
+            .find(|needs| asked.includes(needs))
     }
 
     fn rules(&self) -> Vec<String> {
@@ -94,27 +101,28 @@ pub(crate) fn cited() -> Vec<(String, Vec<String>)> {
     dialogues.chain(networks).collect()
 }
 
-pub(crate) fn run_dialogues(plan: &Plan<'_>, asked: &Selection, seed: u64, results: &mut Results) {
-    run::<Dialogue>(plan, asked, seed, results);
+pub(crate) fn run_dialogues(tally: &mut Tally<'_>, seed: u64) {
+    run::<Dialogue>(tally, seed);
 }
 
-pub(crate) fn run_networks(plan: &Plan<'_>, asked: &Selection, seed: u64, results: &mut Results) {
-    run::<Network>(plan, asked, seed, results);
+pub(crate) fn run_networks(tally: &mut Tally<'_>, seed: u64) {
+    run::<Network>(tally, seed);
 }
 
-fn includes(asked: &Selection, needs: &Selection) -> bool {
-    needs.wanted.profile <= asked.wanted.profile
-        && needs.wanted.addons.is_subset(&asked.wanted.addons)
-        && needs.extensions.is_subset(&asked.extensions)
+pub(crate) fn count_networks(asked: &Asked) -> usize {
+    let needs = all::<Network>().filter_map(|case| case.needs_within(asked));
+    needs.count()
 }
 
-fn run<S: Setting>(plan: &Plan<'_>, asked: &Selection, seed: u64, results: &mut Results) {
+fn run<S: Setting>(tally: &mut Tally<'_>, seed: u64) {
+    let (plan, asked) = (tally.plan, tally.asked);
     let mut process = None;
     for case in all::<S>() {
         let name = case.name();
-        let needs: Selection = case.needs.parse().expect("each case names a profile");
-        let has_ended = plan.first && results.count(Status::Fail) > 0;
-        if has_ended || !includes(asked, &needs) || !plan.names(&name) {
+        let Some(needs) = case.needs_within(asked) else {
+            continue;
+        };
+        if !tally.admits(plan.names(&name)) {
             continue;
         }
         let mut outcome = Outcome {
@@ -128,22 +136,22 @@ fn run<S: Setting>(plan: &Plan<'_>, asked: &Selection, seed: u64, results: &mut 
         };
         let begun = now();
         // A port would ignore the switches that it does not know.
-        if results.port.claims_all(&needs) {
+        let is_claimed = tally.port.unclaimed(&needs).is_empty();
+        if is_claimed {
             let started = process
                 .take()
-                .map_or_else(|| Process::start(plan.port, plan.patience), Ok);
+                .map_or_else(|| Process::start_for(plan, asked), Ok);
             match started {
                 Ok(started) => process = play(case, started, seed, &mut outcome),
                 Err(fault) => judge(&fault.into(), "", &mut outcome),
             }
         }
-        outcome.status = counted(plan, false, &name, outcome.status);
-        let took = begun.elapsed();
-        if took.as_secs() > 0 {
-            eprintln!("{name}: {}, {} s", outcome.status.word(), took.as_secs());
+        // A case that was played is unsupported only for its capacities.
+        let status = tally.add(outcome, Support::of(false, is_claimed), &needs.names());
+        let took = begun.elapsed().as_secs();
+        if took > 0 {
+            eprintln!("{name}: {}, {took} s", status.word());
         }
-        results.took_ms += u64::try_from(took.as_millis()).unwrap_or(0);
-        results.cases.push(outcome);
     }
 }
 

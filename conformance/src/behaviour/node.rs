@@ -10,7 +10,8 @@ use super::{SECOND, check, require};
 use crate::cases::request;
 use crate::craft::{Draw, Peer, hex, input, seeded, unhex, with};
 use crate::process::Process;
-use crate::profile::Profile;
+use crate::profile::{Profile, ProfileV2};
+use crate::run::sets_limits;
 
 /// The simulator's wall time at its start.
 const DAWN: u64 = tom_sim::net::clock::DAWN_MS / SECOND;
@@ -75,6 +76,11 @@ impl Node {
         }
     }
 
+    /// Its profile, in a run of version 0.2.
+    pub(super) fn v2(&self) -> Option<ProfileV2> {
+        self.process.v2()
+    }
+
     pub(super) const fn unix(&self) -> u32 {
         (DAWN + self.now / SECOND) as u32
     }
@@ -111,8 +117,7 @@ impl Node {
 
     fn ask(&mut self, what: &str, fields: &Value) -> Result<Value> {
         let reply = self.process.ask(&request(what, fields))?;
-        let sets_limits = what == "reset" && fields["config"]["limits"] != json!({});
-        if sets_limits && !reply["unsupported"].is_null() {
+        if sets_limits(&fields["config"]) && !reply["unsupported"].is_null() {
             return Err(Unsupported(reply["unsupported"].clone()).into());
         }
         let ends = ["unsupported", "error", "starved"];

@@ -7,7 +7,8 @@ use anyhow::{Context, Result};
 
 use crate::files;
 use crate::judge::Status;
-use crate::run::Results;
+use crate::report::Verdict;
+use crate::run::{Outcome, Results};
 
 #[derive(Debug, clap::Args)]
 pub(super) struct Args {
@@ -22,11 +23,15 @@ fn read(path: &Path) -> Result<Results> {
     serde_json::from_str(&text).with_context(|| path.display().to_string())
 }
 
+fn cases(results: &Results) -> impl Iterator<Item = &Outcome> {
+    results.cases.iter().filter(|case| !case.is_left_out())
+}
+
 pub(super) fn run(args: &Args) -> Result<u8> {
     let (old, new) = (read(&args.old)?, read(&args.new)?);
-    let mut before = BTreeMap::from_iter(old.cases.iter().map(|it| (&it.case, it.status)));
+    let mut before = BTreeMap::from_iter(cases(&old).map(|it| (&it.case, it.status)));
     let mut worse = false;
-    for case in &new.cases {
+    for case in cases(&new) {
         let was = before.remove(&case.case);
         if was != Some(case.status) {
             worse |= case.status == Status::Fail;
@@ -36,6 +41,11 @@ pub(super) fn run(args: &Args) -> Result<u8> {
     }
     for gone in before.keys() {
         println!("{gone}: gone");
+    }
+    let (was, now) = (Verdict::of(&old), Verdict::of(&new));
+    if was != now {
+        println!("verdict: {} -> {}", was.grade.word(), now.grade.word());
+        print!("{}", now.list());
     }
     Ok(u8::from(worse))
 }

@@ -1,6 +1,6 @@
 //! The command line.
 //!
-//! Exit codes: 0 success; 1 something failed; 2 bad input; 3 the port does not answer `hello`, or
+//! Exit codes: 0 success; 1 something failed, or `--require-green` is not met; 2 bad input; 3 the port does not answer `hello`, or
 //! the device no handshake.
 
 mod device;
@@ -89,14 +89,21 @@ impl Sources {
         (vectors, or_home(self.transcripts.as_ref(), "transcripts"))
     }
 
-    fn load(&self) -> Result<Loaded> {
-        let (vectors, courses) = self.directories();
-        let (mut files, mut transcripts) = Loaded::default();
-        for path in cases::files(&vectors)? {
+    fn vectors(&self) -> Result<Vec<(PathBuf, File)>> {
+        let (directory, _) = self.directories();
+        let mut files = Vec::new();
+        for path in cases::files(&directory)? {
             files.push((path.clone(), cases::read(&path)?));
         }
-        anyhow::ensure!(!files.is_empty(), "{}: no vectors", vectors.display());
-        for path in cases::files(&courses)? {
+        anyhow::ensure!(!files.is_empty(), "{}: no vectors", directory.display());
+        Ok(files)
+    }
+
+    fn load(&self) -> Result<Loaded> {
+        let files = self.vectors()?;
+        let (_, directory) = self.directories();
+        let mut transcripts = Vec::new();
+        for path in cases::files(&directory)? {
             transcripts.push((path.clone(), transcript::read(&path)?));
         }
         Ok((files, transcripts))

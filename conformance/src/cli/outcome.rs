@@ -1,30 +1,57 @@
-//! What `run` and `watch` show in a terminal: their progress, and each failure with its timeline.
+//! What `run` and `watch` share: they play the cases, and show their progress and each failure with its timeline.
 
-use std::collections::BTreeSet;
+use anyhow::Result;
 
-use super::Loaded;
 use super::progress::Progress;
+use super::{Loaded, Sources};
+use crate::behaviour;
 use crate::files::stem;
 use crate::judge::Status;
 use crate::process::Fault;
-use crate::profile::Extension;
+use crate::profile::Asked;
+use crate::record::soak;
 use crate::report::failures_with;
-use crate::run::{Outcome, Plan, Results, name, run_observed};
+use crate::run::{Outcome, Plan, Results, name, run_observed, vectors_v2};
 use crate::transcript::timeline;
+
+/// What a plan does not say.
+pub(super) struct Scope<'a> {
+    pub(super) asked: &'a Asked,
+    pub(super) seed: u64,
+    /// Whether the networks and soak tests run.
+    pub(super) soaks: bool,
+}
+
+/// The vectors and transcripts of the version that is asked for.
+pub(super) fn load(sources: &Sources, asked: &Asked) -> Result<Loaded> {
+    match asked {
+        Asked::V1(_) => sources.load(),
+        Asked::V2(profile) => Ok((vectors_v2::of(*profile, &sources.vectors()?)?, Vec::new())),
+    }
+}
 
 /// Runs the cases, and shows the progress.
 pub(super) fn play(
     plan: &Plan<'_>,
-    extensions: &BTreeSet<Extension>,
+    scope: &Scope<'_>,
     (files, transcripts): &Loaded,
 ) -> Result<Results, Fault> {
     let mut progress = Progress::start();
-    run_observed(plan, extensions, files, transcripts, |done, all| {
+    let mut tally = run_observed(plan, scope.asked, files, transcripts, |done, all| {
         progress.report(|| {
             let failed = done.iter().filter(|case| case.status == Status::Fail);
             format!("{} of {all} cases, {} failed", done.len(), failed.count())
         });
-    })
+    })?;
+    behaviour::run_dialogues(&mut tally, scope.seed);
+    if scope.soaks {
+        behaviour::run_networks(&mut tally, scope.seed);
+        soak::run(&mut tally, scope.seed);
+    } else {
+        let count = behaviour::count_networks(scope.asked) + soak::count(scope.asked);
+        tally.leave_out("no-soak", count);
+    }
+    Ok(tally.finish())
 }
 
 /// Lists up to `most` failures.

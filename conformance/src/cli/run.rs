@@ -6,22 +6,20 @@ use std::time::Duration;
 
 use anyhow::{Context, Result};
 
-use super::outcome::{failures, play};
-use crate::judge::Status;
-use crate::profile::{Profile, Selection};
-use crate::record::soak;
-use crate::report::{self, Verdict};
-use crate::run::{Plan, has_declined};
-use crate::{behaviour, files};
+use super::outcome::{Scope, failures, load, play};
+use crate::files;
+use crate::profile::Asked;
+use crate::report::{self, Grade, Verdict};
+use crate::run::{Plan, Results};
 
 #[derive(Debug, clap::Args)]
 pub(super) struct Args {
     /// The command that starts the port
     #[arg(long, value_name = "COMMAND")]
     port: String,
-    /// The profile to ask for, with add-ons: `relay`, `relay+stream@0.1`
+    /// The profile to ask for: `sensor`, `client` or `member`; or one of version 0.1, as in `relay+stream`
     #[arg(long, default_value = "codec")]
-    profile: Selection,
+    profile: Asked,
     #[command(flatten)]
     sources: super::Sources,
     /// Only cases with this in their name or comment
@@ -48,6 +46,9 @@ pub(super) struct Args {
     /// Leave out the networks and soak tests, which take most of the time
     #[arg(long)]
     no_soak: bool,
+    /// Exit with 1 also if the run is incomplete
+    #[arg(long)]
+    require_green: bool,
 }
 
 /// The names in a list of known failures.
@@ -59,53 +60,49 @@ fn known(path: Option<&Path>) -> Result<BTreeSet<String>> {
 }
 
 pub(super) fn run(args: &Args) -> Result<u8> {
-    let loaded = args.sources.load()?;
+    let loaded = load(&args.sources, &args.profile)?;
     let plan = Plan {
         port: &args.port,
-        profile: args.profile.wanted.clone(),
+        profile: args.profile.wanted(),
         patience: Duration::from_millis(args.patience),
         known: known(args.known.as_deref())?,
         first: args.fail_fast,
         only: args.only.as_deref(),
     };
-    let mut results = match play(&plan, &args.profile.extensions, &loaded) {
+    let scope = Scope {
+        asked: &args.profile,
+        seed: args.seed,
+        soaks: !args.no_soak,
+    };
+    let results = match play(&plan, &scope, &loaded) {
         Ok(results) => results,
         Err(fault) => {
             eprintln!("tom-conformance: {}: {fault}", args.port);
             return Ok(3);
         }
     };
-    behaviour::run_dialogues(&plan, &args.profile, args.seed, &mut results);
-    if !args.no_soak {
-        behaviour::run_networks(&plan, &args.profile, args.seed, &mut results);
-        soak::run(&plan, &args.profile.extensions, args.seed, &mut results);
-    }
     print!("{}", failures(&results, &loaded, args.show));
-    let lacks_soak = args.no_soak && plan.profile.profile > Profile::Codec;
-    let (_, transcripts) = &loaded;
-    let port_falls_short =
-        !results.port.claims_all(&args.profile) || has_declined(&results, transcripts);
-    let left_out = lacks_soak || args.only.is_some() || port_falls_short;
-    let verdict = Verdict::of(&results, left_out);
-    let table = report::markdown_with(&results, verdict);
-    println!("{table}");
+    println!("{}", report::markdown(&results));
     if let Some(out) = &args.out {
-        std::fs::create_dir_all(out).with_context(|| out.display().to_string())?;
-        let passed = results.count(Status::Pass);
-        let badge = serde_json::json!({
-            "schemaVersion": 1, "label": format!("ToM {}", results.profile),
-            "message": format!("{passed} of {}", results.cases.len()),
-            "color": verdict.badge_colour(),
-        });
-        for (name, text) in [
-            ("results.json", serde_json::to_string_pretty(&results)?),
-            ("results.md", table),
-            ("results.xml", report::junit(&results)),
-            ("results.html", report::page(std::slice::from_ref(&results))),
-            ("badge.json", badge.to_string()),
-        ] {
-            files::write(&out.join(name), &text)?;
-        }
+        write_reports(out, &results)?;
     }
-    Ok(u8::from(!results.is_green()))
+    Ok(match Verdict::of(&results).grade {
+        Grade::Green => 0,
+        Grade::Incomplete => u8::from(args.require_green),
+        Grade::Red => 1,
+    })
+}
+
+fn write_reports(out: &Path, results: &Results) -> Result<()> {
+    std::fs::create_dir_all(out).with_context(|| out.display().to_string())?;
+    for (name, text) in [
+        ("results.json", format!("{:#}", report::json(results))),
+        ("results.md", report::markdown(results)),
+        ("results.xml", report::junit(results)),
+        ("results.html", report::page(std::slice::from_ref(results))),
+        ("badge.json", report::badge(results).to_string()),
+    ] {
+        files::write(&out.join(name), &text)?;
+    }
+    Ok(())
 }

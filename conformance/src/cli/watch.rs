@@ -8,9 +8,10 @@ use anyhow::{Context, Result};
 use notify::{Event, RecursiveMode, Watcher};
 
 use super::Loaded;
-use super::outcome::{failures, play};
+use super::outcome::{Scope, failures, load, play};
 use crate::judge::Status;
-use crate::profile::Selection;
+use crate::profile::Asked;
+use crate::report::Verdict;
 use crate::run::Plan;
 
 /// How long to wait for more of the same save, which may touch several files.
@@ -32,9 +33,9 @@ pub(super) struct Args {
     /// The folder to watch, including its subfolders
     #[arg(long, value_name = "DIR", default_value = ".")]
     folder: PathBuf,
-    /// The profile to ask for, with add-ons: `relay`, `relay+stream@0.1`
+    /// The profile to ask for: `sensor`, `client` or `member`; or one of version 0.1, as in `relay+stream`
     #[arg(long, default_value = "codec")]
-    profile: Selection,
+    profile: Asked,
     /// Only cases with this in their name or comment
     #[arg(long)]
     only: Option<String>,
@@ -58,13 +59,18 @@ fn is_source(folder: &Path, path: &Path) -> bool {
     })
 }
 
-/// Runs the cases, prints a summary and returns the number of failures.
+/// Runs the cases as `run --no-soak` does, prints a summary and returns the number of failures.
 fn once(args: &Args, loaded: &Loaded, before: Option<usize>) -> Option<usize> {
     let plan = Plan {
         only: args.only.as_deref(),
-        ..Plan::new(&args.port, args.profile.wanted.clone())
+        ..Plan::new(&args.port, args.profile.wanted())
     };
-    let results = match play(&plan, &args.profile.extensions, loaded) {
+    let scope = Scope {
+        asked: &args.profile,
+        seed: 0,
+        soaks: false,
+    };
+    let results = match play(&plan, &scope, loaded) {
         Ok(results) => results,
         Err(fault) => {
             println!("{}: {fault}", args.port);
@@ -77,13 +83,19 @@ fn once(args: &Args, loaded: &Loaded, before: Option<usize>) -> Option<usize> {
         Some(before) if before != failed => format!(" ({before} before)"),
         Some(_) | None => String::new(),
     };
+    let verdict = Verdict::of(&results);
+    let cases = results.cases.iter().filter(|case| !case.is_left_out());
     println!(
-        "{}: {} pass, {failed} fail{change}, {} unsupported; {} ms",
+        "{}: {} pass, {failed} fail{change}, {} unsupported; {} ms; {}",
         results.profile,
         results.count(Status::Pass),
-        results.count(Status::Unsupported),
-        results.took_ms
+        cases
+            .filter(|case| case.status == Status::Unsupported)
+            .count(),
+        results.took_ms,
+        verdict.grade.word()
     );
+    print!("{}", verdict.list());
     Some(failed)
 }
 
@@ -105,7 +117,7 @@ fn saved(folder: &Path, changes: &Receiver<notify::Result<Event>>) -> Result<boo
 }
 
 pub(super) fn run(args: &Args) -> Result<u8> {
-    let loaded = super::Sources::default().load()?;
+    let loaded = load(&super::Sources::default(), &args.profile)?;
     let folder = args
         .folder
         .canonicalize()

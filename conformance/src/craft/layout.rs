@@ -59,6 +59,8 @@ pub(crate) const NACK_FULL: u8 = 3;
 pub(crate) const NACK_NO_ROUTE: u8 = 4;
 /// The offset of the code in a NACK.
 pub(crate) const NACK_CODE_AT: usize = 23;
+/// The place of `dst` in a header.
+pub(crate) const DST: std::ops::Range<usize> = 7..15;
 /// The offset of the key id in a SEAL.
 pub(crate) const KID_AT: usize = 15;
 /// The longest frame that any link carries.

@@ -20,6 +20,9 @@ pub(crate) const UNIX: u32 = 1_800_000_000;
 /// The day of that moment, which is 08:00 UTC.
 pub(crate) const TODAY: u16 = (UNIX / 86_400) as u16;
 
+/// The port of every address that a case makes up.
+pub(crate) const UDP_PORT: u16 = 4_711;
+
 /// A JSON object with more fields.
 pub(crate) fn with(mut value: serde_json::Value, more: serde_json::Value) -> serde_json::Value {
     if let (Some(value), serde_json::Value::Object(more)) = (value.as_object_mut(), more) {
@@ -35,6 +38,6 @@ pub(crate) const fn unix_at(now: u64) -> u32 {
 
 /// The candidates with these IP addresses, which spaces separate.
 pub(crate) fn addresses(ips: &str) -> serde_json::Value {
-    let candidate = |ip| serde_json::json!({ "ip": ip, "port": 4_711 });
+    let candidate = |ip| serde_json::json!({ "ip": ip, "port": UDP_PORT });
     ips.split_whitespace().map(candidate).collect()
 }

@@ -225,6 +225,13 @@ impl Session {
         )
     }
 
+    /// The secret that the node's DATA with the counter `n` would have if the session were not bound.
+    pub(crate) fn unbound_secret(&self, to: &Peer, n: &Value) -> Result<Vec<u8>> {
+        let ask = with(self.direction(1 - self.dir, to), usual_header(1));
+        let data = json!({ "bound": false, "n": n, "sid": self.sid, "content": "00" });
+        unhex(&inspect("data", &with(ask, data))?["ackSecret"])
+    }
+
     /// Decrypts a DATA from the node. `top` is the highest counter that the peer has seen.
     pub(crate) fn decrypt(&self, to: &Peer, data: Vec<u8>, top: Option<u32>) -> Result<Sealed> {
         let body = json!({ "top": top, "bytes": hex(&data) });

@@ -2,13 +2,15 @@
 
 use std::fmt::Write as _;
 
+use super::{Grade, Verdict};
 use crate::judge::Status;
 use crate::run::Results;
 
-/// A test suite per area.
+/// A test suite for the verdict, and one per area.
 #[must_use]
 pub fn junit(results: &Results) -> String {
     let mut out = String::from("<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuites>\n");
+    out.push_str(&verdict_suite(&Verdict::of(results)));
     for (area, row) in super::by_area(results) {
         let count = |of: &[Status]| of.iter().filter_map(|it| row.get(it)).sum::<usize>();
         let class = xml(area);
@@ -43,6 +45,21 @@ pub fn junit(results: &Results) -> String {
     }
     out.push_str("</testsuites>\n");
     out
+}
+
+/// Its one test passes only in a green run.
+fn verdict_suite(verdict: &Verdict) -> String {
+    let reasons = xml(&verdict.reasons.join("; "));
+    let (failures, skipped, result) = match verdict.grade {
+        Grade::Green => (0, 0, String::new()),
+        Grade::Incomplete => (0, 1, format!("<skipped message=\"{reasons}\"/>")),
+        Grade::Red => (1, 0, format!("<failure message=\"{reasons}\"/>")),
+    };
+    format!(
+        "<testsuite name=\"verdict\" tests=\"1\" failures=\"{failures}\" skipped=\"{skipped}\">\n\
+         <testcase classname=\"verdict\" name=\"{}\">{result}</testcase>\n</testsuite>\n",
+        verdict.grade.name()
+    )
 }
 
 /// Escapes text for XML. Control characters become spaces or question marks.

@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
-use super::by_area;
 use super::junit::xml;
+use super::{Grade, Verdict, by_area};
 use crate::judge::Status;
 use crate::run::Results;
 
@@ -31,6 +31,11 @@ pub fn page(all: &[Results]) -> String {
             xml(&results.profile)
         );
     }
+    out.push_str("</tr>\n<tr><td>verdict</td>");
+    out.extend(
+        all.iter()
+            .map(|results| verdict_cell(&Verdict::of(results))),
+    );
     out.push_str("</tr>\n");
     let areas: BTreeSet<&str> = all
         .iter()
@@ -61,6 +66,24 @@ pub fn page(all: &[Results]) -> String {
         }
     }
     out
+}
+
+fn verdict_cell(verdict: &Verdict) -> String {
+    let shade = match verdict.grade {
+        Grade::Green => Status::Pass,
+        Grade::Incomplete => Status::NonStrict,
+        Grade::Red => Status::Fail,
+    };
+    let reasons: String = verdict
+        .reasons
+        .iter()
+        .map(|it| format!("<br>{}", xml(it)))
+        .collect();
+    format!(
+        "<td class=\"{}\"><b>{}</b>{reasons}</td>",
+        shade.word(),
+        verdict.grade.word()
+    )
 }
 
 fn cases(out: &mut String, results: &Results, area: &str) {

@@ -6,13 +6,17 @@ use super::{Verdict, by_area};
 use crate::judge::{Diff, Status};
 use crate::run::{Outcome, Results};
 
-/// A table: areas by statuses.
+/// The verdict with its reasons, and a table of areas by statuses.
 #[must_use]
 pub fn markdown(results: &Results) -> String {
-    markdown_with(results, Verdict::of(results, false))
-}
-
-pub(crate) fn markdown_with(results: &Results, verdict: Verdict) -> String {
+    let verdict = Verdict::of(results);
+    let areas = by_area(results);
+    let total = |status: &Status| {
+        areas
+            .values()
+            .filter_map(|row| row.get(status))
+            .sum::<usize>()
+    };
     let mut out = String::new();
     let port = &results.port;
     let _ = writeln!(
@@ -22,24 +26,27 @@ pub(crate) fn markdown_with(results: &Results, verdict: Verdict) -> String {
         port.version,
         port.language,
         results.profile,
-        verdict.word(),
+        verdict.grade.word(),
         results.took_ms
     );
+    if !verdict.reasons.is_empty() {
+        let _ = writeln!(out, "{}", verdict.list());
+    }
     let used: Vec<Status> = Status::ALL
         .into_iter()
-        .filter(|status| *status == Status::Pass || results.count(*status) > 0)
+        .filter(|status| *status == Status::Pass || total(status) > 0)
         .collect();
     let words: Vec<&str> = used.iter().map(|status| status.word()).collect();
     let _ = writeln!(out, "| area | {} |", words.join(" | "));
     let _ = writeln!(out, "|---|{}", "---:|".repeat(used.len()));
-    for (area, row) in by_area(results) {
+    for (area, row) in &areas {
         let cells = used.iter().map(|status| row.get(status).unwrap_or(&0));
         let cells: Vec<String> = cells.map(usize::to_string).collect();
         let _ = writeln!(out, "| {area} | {} |", cells.join(" | "));
     }
     let sums: Vec<String> = used
         .iter()
-        .map(|status| results.count(*status).to_string())
+        .map(|status| total(status).to_string())
         .collect();
     let _ = writeln!(out, "| all | {} |", sums.join(" | "));
     out

@@ -1,4 +1,4 @@
-//! Compares the HELLO on a new link with what the node does. Spec: conformance, "Fields for the runner".
+//! Compares the HELLO on a new link with what the node does. See profiles-0.1.md, "Fields for the runner".
 
 use serde_json::{Value, json};
 

@@ -1,4 +1,4 @@
-//! Options of the book that change all that follows. Spec: conformance, "Choices".
+//! Options of the book that change all that follows. See profiles-0.1.md, "Choices".
 //!
 //! A transcript shows only what the reference chose. If a port differs after such a choice came up,
 //! a short trial shows whether it chooses otherwise. So a port that chooses like the reference is

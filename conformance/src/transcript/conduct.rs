@@ -1,5 +1,5 @@
 //! Rules for every datagram that a node sends. The comparison of outputs cannot see them, because it
-//! ignores the order of frames and how they share datagrams. Spec: conformance, "Transcripts".
+//! ignores the order of frames and how they share datagrams. See profiles-0.1.md, "Transcripts".
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,4 +1,4 @@
-//! A step that lasts a while, in which the runner plays the neighbours. Spec: conformance, "Roles".
+//! A step that lasts a while, in which the runner plays the neighbours. See profiles-0.1.md, "Roles".
 
 use std::collections::VecDeque;
 

@@ -14,7 +14,7 @@ use super::{Disk, Outputs, Step, announced};
 use crate::cases::request;
 use crate::craft::input::tick;
 
-/// Rounds of feedback that one step may cause. Spec conformance, "Transcripts".
+/// Rounds of feedback that one step may cause. See profiles-0.1.md, "Transcripts".
 const ROUNDS: usize = 32;
 /// Ticks that a node may ask for between two steps.
 pub(super) const IDLE_TICKS: usize = 10_000;
@@ -92,7 +92,7 @@ pub(crate) fn ask<S: Seat>(
     Ok(reply)
 }
 
-/// One input with all its feedback, and what its fields for the runner ask. Spec conformance,
+/// One input with all its feedback, and what its fields for the runner ask. See profiles-0.1.md,
 /// "Fields for the runner".
 pub(crate) fn step<S: Seat>(
     seat: &mut S,
@@ -302,7 +302,7 @@ pub(crate) fn until<S: Seat>(
 }
 
 /// Like `step`, but includes the outputs of all ticks since the step before. This is for nodes with
-/// random timers. Spec conformance, "Transcripts".
+/// random timers. See profiles-0.1.md, "Transcripts".
 pub(crate) fn since<S: Seat>(
     seat: &mut S,
     mut wake: Option<u64>,

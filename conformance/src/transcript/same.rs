@@ -213,7 +213,7 @@ impl Outputs {
     }
 }
 
-/// The body of a LINKS without what a node may choose. Spec: conformance, "Ring".
+/// The body of a LINKS without what a node may choose. See profiles-0.1.md, "Ring".
 fn plain_links(body: &[u8]) -> Option<Vec<u8>> {
     let mut body = body.to_vec();
     let mut count_at = 17;

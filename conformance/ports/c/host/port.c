@@ -19,12 +19,13 @@ static void do_hello(json request) {
     put_text("name", "tom-c-leaf");
     put_text("version", "0.1");
     put_text("language", "C99");
-    put_text("spec", "0.1");
+    put_text("spec", "0.2");
     put_open("profiles", '[');
     put_text(NULL, "codec");
     put_text(NULL, "leaf");
     put_text(NULL, "stream");
     put_text(NULL, "hardening");
+    put_text(NULL, "sensor");
     put_close(']');
 }
 

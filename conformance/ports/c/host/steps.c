@@ -2,7 +2,7 @@
 #include "internal.h"
 #include "port.h"
 
-enum { LISTS = TOM_DRAW_NONCE + 1 };
+enum { LISTS = TOM_DRAW_NONCE + 1, SENSOR_SKEW = 300 };
 
 static const char *const LIST_NAMES[LISTS] = {"e", "sid", "id", "nonce"};
 static const char *const OUTPUTS[] = {"transmit", "dial", "close", "deliver", "state", "session"};
@@ -29,6 +29,21 @@ static void draw(void *context, tom_draw purpose, uint8_t *out, size_t len) {
     entropy.drawn[purpose]++;
 }
 
+// A sensor makes its own random values. They follow from the reset, so that a run can be repeated.
+static struct {
+    tom_key seed;
+    uint64_t start, draws;
+} generator;
+
+static void draw_own(void *context, tom_draw purpose, uint8_t *out, size_t len) {
+    (void)context;
+    (void)purpose;
+    uint8_t block[crypto_hash_sha256_BYTES];
+    generator.draws++;
+    crypto_hash_sha256(block, (const uint8_t *)&generator, sizeof generator);
+    randombytes_buf_deterministic(out, len, block);
+}
+
 // Returns false if the runner asks for more than the table holds. `unit` is the size of what the runner counts.
 static bool lower(size_t *limit, json limits, const char *name, size_t unit) {
     size_t wanted = json_get(limits, name) ? get_int(limits, name) * unit : *limit;
@@ -50,11 +65,18 @@ static bool set_limits(json limits) {
 void do_reset(json request) {
     json config = json_get(request, "config");
     tom_key seed = get_key(request, "seed");
-    tom_node_init(node, &seed, &(tom_config){get_int(config, "skew"), get_bool(config, "hardened"), draw, NULL});
+    bool is_sensor = json_is(json_get(request, "profile"), "sensor");
+    bool is_leaf = is_sensor || json_is(json_get(request, "profile"), "leaf");
+    generator.seed = seed;
+    generator.start = get_int(request, "now");
+    generator.draws = 0;
+    if (is_sensor)
+        tom_node_init(node, &seed, &(tom_config){SENSOR_SKEW, true, draw_own, NULL});
+    else
+        tom_node_init(node, &seed, &(tom_config){get_int(config, "skew"), get_bool(config, "hardened"), draw, NULL});
     if (json_get(request, "unix"))
         tom_node_clock(node, get_int(request, "now"), get_int(request, "unix"));
-    if (!json_is(json_get(request, "profile"), "leaf") || get_bool(config, "durable") || json_get(config, "open") ||
-        json_get(config, "traversal"))
+    if (!is_leaf || get_bool(config, "durable") || json_get(config, "open") || json_get(config, "traversal"))
         put_text("unsupported", "this is a volatile leaf");
     else if (!set_limits(json_get(config, "limits")))
         put_text("unsupported", "a capacity cannot be set");

@@ -13,7 +13,7 @@ from tom.entropy import Stream
 from tom.envelope import DataBody, Envelope, RespBody, SealBody
 from tom.identity import Identity, address_of, check_pk, handle_of, pk_of_address, x_pk_of
 
-from . import above, fields, groups, radio, ring, roles, traversal
+from . import above, fields, groups, invite, radio, ring, roles, traversal
 
 Request = dict[str, Any]
 Fields = dict[str, Any]
@@ -296,6 +296,7 @@ _WHAT: dict[str, Callable[[Request], Fields]] = {
     "identity": _identity_of,
     "address": _address,
     "key": _key,
+    "invite": lambda request: invite.read(request["text"]),
     "commit": _commit,
     "draw": _draw,
     "seal": _seal,

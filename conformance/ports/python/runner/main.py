@@ -11,16 +11,16 @@ from .radio import Station
 
 # The add-ons are among them.
 PROFILES = ["codec", "leaf", "relay", "full", "stream", "open", "custody", "traversal", "ring", "roles", "radio", "sleep", "encounters", "ports", "groups", "hardening", "merit"]
-PROFILES += ["flow-node", "ports-node"]
+PROFILES += ["flow-node", "ports-node", "sensor", "client"]
 if HAS_ML_KEM:
-    PROFILES += ["hybrid", "letters", "hybrid-node"]
+    PROFILES += ["hybrid", "letters", "hybrid-node", "member"]
 
 Request = dict[str, Any]
 Reply = dict[str, Any]
 
 
 def hello() -> Reply:
-    return {"name": "tom-python", "version": "0.1.0", "language": "python", "spec": "0.1", "profiles": PROFILES}
+    return {"name": "tom-python", "version": "0.1.0", "language": "python", "spec": "0.2", "profiles": PROFILES}
 
 
 class Port:

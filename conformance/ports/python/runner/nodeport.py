@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import hashlib
 import json
 from typing import Any
 
+from net.drawn import Drawn
 from tom import outputs
 from tom.candidates import Candidate, from_text
 from tom.conventions import MS
@@ -17,6 +19,7 @@ from tom.node import Node
 
 from . import roles
 from .inspect import HAS_ML_KEM, Unsupported
+from .profiles import NODES, spelled_out
 from .traversal import address
 
 Request = dict[str, Any]
@@ -65,6 +68,7 @@ class NodePort:
         self._node: Node | None = None
         self._reset: tuple[Identity, Config] | None = None
         self._reports_roles = False
+        self._own_entropy: Entropy | None = None  # in version 0.2, the runner supplies none
 
     @property
     def _it(self) -> Node:
@@ -73,6 +77,9 @@ class NodePort:
         return self._node
 
     def reset(self, request: Request) -> Reply:
+        start = hashlib.sha256(f"{request['seed']} {request['now']}".encode()).digest()
+        self._own_entropy = Drawn(start) if request["profile"] in NODES else None
+        request = spelled_out(request)
         me, config = Identity(bytes.fromhex(request["seed"])), _config(request)
         self._reset = (me, config)
         self._reports_roles = config.open is not None and request["config"]["open"].get("reportRoles") is True
@@ -83,7 +90,7 @@ class NodePort:
         node = self._it
         given = request["in"]
         try:
-            entropy = _entropy(request.get("entropy"))
+            entropy = self._own_entropy or _entropy(request.get("entropy"))
             node.begin(request["now"], entropy)
             reply = self._feed(node, given)
             out = [_output(it, node.config) for it in node.finish() if self._reports(it)]
@@ -135,7 +142,7 @@ class NodePort:
         went_on = unix if None in (unix, disk["unix"]) else disk["unix"] + max(0, now - disk["now"]) // MS
         node = Node(me, config, now, went_on)
         try:
-            node.begin(now, _entropy(request.get("entropy")))
+            node.begin(now, self._own_entropy or _entropy(request.get("entropy")))
             if config.durable:
                 node.records.restore(disk["records"])
             if unix is not None:

@@ -1,4 +1,4 @@
-//! Encodes JSON fields as wire structures. Spec: conformance, "Fields".
+//! Encodes JSON fields as wire structures. See profiles-0.1.md, "Fields".
 
 use std::net::IpAddr;
 

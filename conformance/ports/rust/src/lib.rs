@@ -10,6 +10,7 @@
 //! | `parts` | the verdict on a partly used datagram |
 //! | `radio` | a mesh, for the add-on of that name |
 //! | `traversal` | the add-on for NAT traversal |
+//! | `v2` | the nodes of version 0.2 |
 //! | `whole` | an engine, step by step |
 
 mod ask;
@@ -20,6 +21,7 @@ mod node;
 mod parts;
 mod radio;
 mod traversal;
+mod v2;
 #[cfg(feature = "engine")]
 mod whole;
 
@@ -63,10 +65,11 @@ impl Port {
     /// The answer to one line.
     #[must_use]
     pub fn answer(&mut self, line: &str) -> Value {
-        let asked: Value = match serde_json::from_str(line) {
+        let mut asked: Value = match serde_json::from_str(line) {
             Ok(asked) => asked,
             Err(error) => return json!({ "id": null, "error": error.to_string() }),
         };
+        v2::spell_out(&mut asked);
         let mut answer = match self.reply(&Ask::new(&asked)) {
             Ok(answer) => answer,
             Err(Not::Drop(drop)) => json!({ "drop": drop.code() }),
@@ -114,7 +117,7 @@ impl Port {
                 "name": "tom-core",
                 "version": env!("CARGO_PKG_VERSION"),
                 "language": "Rust",
-                "spec": "0.1",
+                "spec": "0.2",
                 "profiles": profiles(),
             })),
             "inspect" if ask.text("what")? == "node" => Ok(json!({ "is": self.seat()?.tables() })),
@@ -140,13 +143,15 @@ impl Port {
 
 /// The profiles and add-ons that it claims.
 fn profiles() -> Vec<&'static str> {
-    let of_core = "codec leaf relay full stream open custody traversal ring roles radio encounters hardening hybrid letters sleep sleeper merit";
+    let of_core = "codec leaf relay full stream open custody traversal ring roles radio encounters hardening hybrid letters sleep sleeper merit sensor";
     let of_engine = cfg!(feature = "engine").then_some([
         "ports",
         "groups",
         "hybrid-node",
         "flow-node",
         "ports-node",
+        "client",
+        "member",
     ]);
     of_core
         .split(' ')

@@ -12,7 +12,7 @@ use tom_core::api::{
     SendResult, Ticket, Verdict,
 };
 use tom_core::config::Settings;
-use tom_core::entropy::Seed;
+use tom_core::entropy::{Drbg, Seed};
 use tom_core::error::DropReason;
 use tom_core::identity::{PublicKey, SoftKeys};
 use tom_core::storage::{Capacities, Heap};
@@ -35,6 +35,8 @@ pub(crate) struct Seat {
     config: Settings,
     limits: Capacities,
     reports_roles: bool,
+    /// Whether the runner supplies no random values.
+    has_own_entropy: bool,
     disk: Disk,
     /// Records that were output and are not durable yet.
     offered: BTreeMap<(u8, [u8; 16]), (u32, Vec<u8>)>,
@@ -65,8 +67,16 @@ impl Seat {
         let limits = limits(ask.object("config")?, Capacities::desktop())?;
         let identity = ask.array("seed")?;
         let open = ask.object("config")?.maybe("open");
+        let has_own_entropy = ask.object("config")?.is_set("ownEntropy")?;
+        let seed = if has_own_entropy {
+            let label = format!("start at {}", at(ask)?.as_millis());
+            Drbg::new(&Seed::new(identity), &label).seed()
+        } else {
+            Seed::new(UNNAMED)
+        };
         let mut seat = Self {
-            node: node(identity, config, limits, at(ask)?)?,
+            node: node(identity, config, limits, seed, at(ask)?)?,
+            has_own_entropy,
             identity,
             config,
             limits,
@@ -95,7 +105,9 @@ impl Seat {
     /// One input, all outputs.
     pub(crate) fn step(&mut self, ask: Ask<'_>) -> Result<Value, Not> {
         let now = at(ask)?;
-        self.node.name_draws(named(ask.object("entropy")?)?);
+        if !self.has_own_entropy {
+            self.node.name_draws(named(ask.object("entropy")?)?);
+        }
         let before = self.dropped();
         let verdict = self.input(now, ask.object("in")?)?;
         let mut out = self.drain()?;
@@ -265,7 +277,13 @@ impl Seat {
         let blob: Value = serde_json::from_slice(&ask.bytes("blob")?)
             .map_err(|_| unclear("blob", "is none of this port's"))?;
         let now = at(ask)?;
-        self.node = node(self.identity, self.config, self.limits, now)?;
+        self.node = node(
+            self.identity,
+            self.config,
+            self.limits,
+            Seed::new(UNNAMED),
+            now,
+        )?;
         self.node.name_draws(named(ask.object("entropy")?)?);
         (self.disk, self.offered, self.tickets) = (Vec::new(), BTreeMap::new(), BTreeMap::new());
         self.clock(ask)?;
@@ -301,10 +319,10 @@ fn node(
     identity: [u8; 32],
     config: Settings,
     limits: Capacities,
+    seed: Seed,
     now: Instant,
 ) -> Result<Node<Heap>, Not> {
     let keys = SoftKeys::from_seed(identity);
-    let seed = Seed::new(UNNAMED);
     let node = Node::with_settings(Heap::with_capacities(limits), keys, config, seed, now);
     node.map_err(|error| Not::Unclear(error.to_string()))
 }

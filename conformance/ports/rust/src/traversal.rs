@@ -1,4 +1,4 @@
-//! The requests of the add-on `traversal`. Spec: conformance, "Traversal".
+//! The requests of the add-on `traversal`. See profiles-0.1.md, "Traversal".
 
 use std::net::SocketAddr;
 

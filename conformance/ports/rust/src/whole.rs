@@ -1,4 +1,4 @@
-//! A whole engine behind the same requests as a core. Spec: conformance, "Whole nodes".
+//! A whole engine behind the same requests as a core. See profiles-0.1.md, "Whole nodes".
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -266,7 +266,8 @@ fn socket(ask: Ask<'_>) -> Result<SocketAddr, Not> {
 }
 
 fn new_link(ask: Ask<'_>) -> Result<Link, Not> {
-    let remote = socket(ask.object("observed")?)?;
+    let observed = ask.optional("observed", |ask, name| socket(ask.object(name)?))?;
+    let remote = observed.unwrap_or_else(|| SocketAddr::from(([0; 4], 0)));
     let (dialed, mtu) = (ask.truth("dialed")?, ask.number("mtu")?);
     let mut link = Link::new(key(ask, "pk")?, remote, dialed, TransportKind::Noise, mtu);
     link.max_frame = ask.number("maxFrame")?;

@@ -9,7 +9,7 @@ use crate::craft::neighbour::NEED;
 use crate::craft::*;
 use crate::profile::Profile;
 
-pub(super) const CASES: &[Case<Dialogue>] = cases! { "accounts", "full+open+custody+ring+roles";
+pub(super) const CASES: &[Case<Dialogue>] = cases! { "accounts", "full+open+custody+ring+roles member";
     duplicates_and_mail_count: "ACC-3 ACC-7 ACC-17",
     light_user_goes_first_and_keeps_its_room: "ACC-11 ACC-12 MEM-10",
     copies_without_room_count: "ACC-3 ACC-17",
@@ -22,7 +22,7 @@ pub(super) const CASES: &[Case<Dialogue>] = cases! { "accounts", "full+open+cust
     holding_mail_may_raise_an_allowance: "ACC-28",
 };
 
-pub(super) const OVERLOAD_CASES: &[Case<Dialogue>] = cases! { "accounts", "full+open+custody+ring+roles+flow-node";
+pub(super) const OVERLOAD_CASES: &[Case<Dialogue>] = cases! { "accounts", "full+open+custody+ring+roles+flow-node member";
     flooding_block_gets_no_answers: "ACC-26",
     newcomer_gets_past_a_flood: "ACC-25",
     crowded_relay_answers_no_newcomer: "ACC-27",

@@ -11,7 +11,7 @@ use super::{ANN, BEN, Dialogue, Heard};
 use crate::behaviour::{Case, SECOND, check};
 use crate::craft::{hex, with};
 
-pub(super) const CASES: &[Case<Dialogue>] = cases! { "caller", "full+ports-node";
+pub(super) const CASES: &[Case<Dialogue>] = cases! { "caller", "full+ports-node member";
     calls_are_numbered_from_the_token: "SRV-3 SRV-5 STR-2 STR-3 STR-5 STR-9",
     token_that_was_lost_earlier_is_replaced: "STR-3 STR-5 STR-7",
     call_that_may_have_run_is_unknown: "SRV-3 SRV-4 SRV-5 STR-7",

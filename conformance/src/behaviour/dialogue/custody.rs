@@ -11,7 +11,7 @@ use super::{ANN, Dialogue, bytes};
 use crate::behaviour::{Case, HOUR, MINUTE, SECOND, check};
 use crate::craft::*;
 
-pub(super) const CASES: &[Case<Dialogue>] = cases! { "custody", "full+open+custody+ring";
+pub(super) const CASES: &[Case<Dialogue>] = cases! { "custody", "full+open+custody+ring member";
     sender_keeps_asking_its_holders: "CUS-3 CUS-9 CUS-12",
     read_receipt_goes_into_custody: "CUS-3",
     holder_repeats_and_remembers_the_proof: "CUS-6 CUS-7 CUS-8 CUS-9 CUS-15",

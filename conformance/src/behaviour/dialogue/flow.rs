@@ -9,7 +9,7 @@ use super::{ANN, BEN, BYTES, Dialogue, Heard, MOMENT, bytes, pad};
 use crate::behaviour::{Case, MINUTE, SECOND, check, require};
 use crate::craft::*;
 
-pub(super) const CASES: &[Case<Dialogue>] = cases! { "flow", "full+flow-node";
+pub(super) const CASES: &[Case<Dialogue>] = cases! { "flow", "full+flow-node member";
     window_limits_a_burst_and_grows: "FLW-7 FLW-9 FLW-11",
     silence_shrinks_the_window: "FLW-7 FLW-10 FLW-16",
     overtaken_message_is_repeated_early: "FLW-7 FLW-13",

@@ -8,7 +8,7 @@ use super::{ANN, ASKS, BEN, BYTES, Dialogue, Heard, MARK, MOMENT, bytes, pad};
 use crate::behaviour::{Case, DAY, HOUR, MINUTE, SECOND, check, require};
 use crate::craft::*;
 
-pub(super) const CASES: &[Case<Dialogue>] = cases! { "hybrid", "full+hybrid-node";
+pub(super) const CASES: &[Case<Dialogue>] = cases! { "hybrid", "full+hybrid-node member";
     first_message_waits_for_a_key: "HYB-1 HYB-3 HYB-6 HYB-8 HYB-9 HYB-12 HYB-17",
     answerer_reports_the_true_protection: "HYB-2 HYB-4 HYB-5 HYB-6 HYB-8 HYB-10 HYB-17 HYB-21 HYB-26",
     volatile_node_promises_nothing: "HYB-4 HYB-5 HYB-6 HYB-17",
@@ -39,7 +39,7 @@ pub(super) const CASES: &[Case<Dialogue>] = cases! { "hybrid", "full+hybrid-node
     each_asker_has_its_own_secret: "HYB-4 HYB-5 HYB-6 HYB-18",
 };
 
-pub(super) const CUSTODY_CASES: &[Case<Dialogue>] = cases! { "hybrid", "full+open+custody+ring+hybrid-node";
+pub(super) const CUSTODY_CASES: &[Case<Dialogue>] = cases! { "hybrid", "full+open+custody+ring+hybrid-node member";
     pin_replaces_classical_mail: "CUS-3 HYB-12",
     mail_waits_for_its_key_to_be_confirmed: "HYB-16",
 };

@@ -7,11 +7,15 @@ mod custody;
 mod flow;
 mod grants;
 mod hybrid;
+mod member;
 mod open;
 mod order;
 mod peer;
 mod ports;
 mod provider;
+mod receiving;
+mod relays;
+mod sending;
 mod stream_frames;
 
 use std::collections::VecDeque;
@@ -23,6 +27,7 @@ use super::{Case, Node, Setting, check};
 use crate::craft::*;
 use crate::profile::Profile;
 use peer::{Heard, ScriptedPeer};
+use relays::Relays;
 
 /// The two peers that most dialogues have.
 const ANN: usize = 0;
@@ -56,10 +61,17 @@ pub(super) struct Dialogue {
     last_link: u32,
     /// Whether new links count as dialled by the node.
     is_dialling: bool,
+    /// Set if Ann and Ben are behind relays.
+    relays: Option<Relays>,
 }
 
 impl Setting for Dialogue {
     const CASES: &[&[Case<Self>]] = &[
+        receiving::CASES,
+        receiving::LEAF_CASES,
+        sending::CASES,
+        sending::SESSION_CASES,
+        member::CASES,
         open::CASES,
         custody::CASES,
         accounts::CASES,
@@ -82,6 +94,7 @@ impl Setting for Dialogue {
             answers: VecDeque::new(),
             last_link: 0,
             is_dialling: false,
+            relays: None,
         }
     }
 
@@ -116,7 +129,7 @@ impl Dialogue {
         it.link = self.last_link;
         let mut up = input::up(it.link, &it.identity.pk, MAX_FRAME, self.is_dialling);
         up["observed"] = addresses(&it.ip)[0].take();
-        let profile = if it.features == 0 { 1 } else { 3 };
+        let profile = if it.forwards { 3 } else { 1 };
         let greeting = hello(profile, MAX_FRAME, None, it.features);
         self.node.feed(up)?;
         self.datagram(peer, &greeting)
@@ -165,11 +178,16 @@ impl Dialogue {
                 self.answers
                     .push_back((arrival, json!({ "is": "dialFailed", "pk": output["pk"] })));
             }
-            let peer = self.peers.iter_mut().find(|it| output["link"] == it.link);
-            match peer {
-                Some(peer) if output["is"] == "close" => peer.was_closed = true,
-                Some(peer) => peer.receive(&mut self.node, &unhex(&output["bytes"])?)?,
-                None => {}
+            // The peers behind a relay come before it, and share its link.
+            let Some(peer) = self.peers.iter().rposition(|it| output["link"] == it.link) else {
+                continue;
+            };
+            if output["is"] == "close" {
+                self.peers[peer].was_closed = true;
+            } else if self.relays.is_some() {
+                self.relay(peer, &unhex(&output["bytes"])?)?;
+            } else {
+                self.peers[peer].receive(&mut self.node, &unhex(&output["bytes"])?)?;
             }
         }
         for peer in &mut self.peers {
@@ -189,7 +207,9 @@ impl Dialogue {
 
     /// A peer sends an envelope, and the node gets time to answer.
     fn give(&mut self, peer: usize, envelope: &[u8]) -> Result<()> {
-        self.datagram(peer, &framed(envelope))?;
+        let hops_spent = u8::from(self.is_behind_relays(peer));
+        let envelope = patched(envelope, 2, &[envelope[2] - hops_spent]);
+        self.datagram(peer, &framed(&envelope))?;
         self.wait(MOMENT)
     }
 

@@ -4,13 +4,14 @@ use anyhow::Result;
 use serde_json::{Value, json};
 
 use super::accounts::{add_neighbour, envelope};
+use super::relays::ROUTES;
 use super::{ANN, Dialogue, bytes};
 use crate::behaviour::{Case, HOUR, MINUTE, SECOND, check, require};
 use crate::craft::neighbour::{BYE, NEED};
 use crate::craft::*;
 use crate::profile::Profile;
 
-pub(super) const CASES: &[Case<Dialogue>] = cases! { "open", "full+open+custody+ring";
+pub(super) const CASES: &[Case<Dialogue>] = cases! { "open", "full+open+custody+ring member";
     lists_are_mended_and_kept_true: "RNG-17 RNG-18",
     only_a_stranger_shows_that_it_serves: "OVL-12 OVL-21",
     prekeys_follow_each_other: "PRE-6 PRE-8 PRE-10",
@@ -22,8 +23,6 @@ pub(super) const CASES: &[Case<Dialogue>] = cases! { "open", "full+open+custody+
     dead_link_is_closed_under_steady_traffic: "RNG-31",
 };
 
-/// Those of the open network and of the ring.
-const ROUTES: u32 = 0b1001;
 // Flags of a LINKS.
 const KEEPS_LINK: u8 = 2;
 const RESEND: u8 = 4;

@@ -8,7 +8,7 @@ use super::{ANN, ASKS, BYTES, Dialogue, MOMENT, ORIG, bytes, pad};
 use crate::behaviour::{Case, MINUTE, SECOND, check, require};
 use crate::craft::*;
 
-pub(super) const CASES: &[Case<Dialogue>] = cases! { "order", "full+flow-node";
+pub(super) const CASES: &[Case<Dialogue>] = cases! { "order", "full+flow-node member";
     sender_numbers_its_messages: "ORD-1 ORD-2",
     recipient_waits_for_a_gap: "ORD-3 ORD-6",
     gap_is_given_up: "ORD-4 ORD-5 ORD-6",

@@ -50,6 +50,16 @@ impl Heard {
     }
 }
 
+/// How a peer chooses its session ids.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Sid {
+    Random,
+    /// The same one as any other such peer.
+    Fixed,
+    /// As a hardened node does, so its sessions are bound.
+    Binding,
+}
+
 struct OwnSession {
     session: Session,
     own_sid: Value,
@@ -63,6 +73,8 @@ pub(super) struct ScriptedPeer {
     pub(super) identity: Peer,
     pub(super) ip: String,
     pub(super) features: u32,
+    pub(super) forwards: bool,
+    pub(super) sid: Sid,
     pub(super) link: u32,
     pub(super) proves: fn(&Heard) -> bool,
     /// Whether its RESPs reach the node.
@@ -93,6 +105,8 @@ impl ScriptedPeer {
             identity,
             ip: ip.to_owned(),
             features,
+            forwards: features != 0,
+            sid: Sid::Random,
             link: 0,
             proves: |heard| !heard.is_question(),
             responds: true,
@@ -128,9 +142,33 @@ impl ScriptedPeer {
                 .seal(&node.identity, &ephemeral, node.unix() + LIFETIME, content);
         ask["pairKey"] = json!(key);
         if offers_session {
-            ask["fields"] = with(ask["fields"].take(), session_terms(node));
+            ask["fields"] = with(ask["fields"].take(), self.session_terms(node));
+        }
+        if offers_session && self.sid == Sid::Binding {
+            // Binding ids do not depend on the payload.
+            let draft = Sealed::make("seal", ask.clone())?;
+            let mut ids = inspect("bindingIds", &node.identity.receiving(&draft.bytes))?;
+            ask["fields"]["sid"] = ids["initiator"][0].take();
         }
         Sealed::make("seal", ask)
+    }
+
+    fn session_terms(&self, node: &mut Node) -> Value {
+        let sid = match self.sid {
+            Sid::Fixed => "01020304".to_owned(),
+            Sid::Random | Sid::Binding => node.rng.hex(4),
+        };
+        json!({ "sid": sid, "persists": true, "window": 1_024, "maxEnvelope": 65_535 })
+    }
+
+    /// The secret that a DATA of the node would have if its session were not bound.
+    pub(super) fn unbound_secret(&self, heard: &Heard) -> Result<Vec<u8>> {
+        let own = self
+            .sessions
+            .iter()
+            .find(|it| it.own_sid == heard.head["sid"]);
+        let session = &own.context("no session")?.session;
+        session.unbound_secret(&self.identity, &heard.sealed.fields["n"])
     }
 
     pub(super) fn data(&mut self, node: &mut Node, content: &[u8]) -> Result<Sealed> {
@@ -159,6 +197,8 @@ impl ScriptedPeer {
 
     fn add_session(&mut self, session: Session, terms: &Value, key: Option<Value>) {
         let own_sid = terms["sid"].clone();
+        let is_bound = self.sid == Sid::Binding;
+        let session = if is_bound { session.bound() } else { session };
         self.sessions.push(OwnSession {
             session,
             own_sid,
@@ -223,7 +263,10 @@ impl ScriptedPeer {
         let secret = unhex(&opened["ackSecret"]).unwrap_or_default();
         let sealed = Sealed::new(seal, secret, opened["payload"].clone())?;
         if !sealed.fields["sid"].is_null() && !self.resps.contains_key(&sealed.reference) {
-            ask["fields"] = session_terms(node);
+            ask["fields"] = self.session_terms(node);
+            if self.sid == Sid::Binding {
+                ask["fields"]["sid"] = inspect("bindingIds", &ask)?["responder"][0].take();
+            }
             ask["ephemeral"] = node.rng.hex(32).into();
             let keys = inspect("answer", &ask)?;
             self.resps
@@ -290,10 +333,6 @@ impl ScriptedPeer {
         self.heard.push(heard);
         Ok(())
     }
-}
-
-fn session_terms(node: &mut Node) -> Value {
-    json!({ "sid": node.rng.hex(4), "persists": true, "window": 1_024, "maxEnvelope": 65_535 })
 }
 
 /// The start of a content, in hex and as text.

@@ -8,7 +8,7 @@ use super::{ANN, ASKS, BEN, BYTES, Dialogue, ORIG, PORT, bytes, flow, pad};
 use crate::behaviour::{Case, SECOND, check};
 use crate::craft::*;
 
-pub(super) const CASES: &[Case<Dialogue>] = cases! { "ports", "full+ports-node";
+pub(super) const CASES: &[Case<Dialogue>] = cases! { "ports", "full+ports-node member";
     closed_port_gives_no_proof: "PRT-5 PRT-6 PRT-12 PRT-17",
     blocked_key_gets_no_answer: "PRT-12 PRT-14",
     quiet_message_brings_no_addresses: "PRT-4",

@@ -9,7 +9,7 @@ use super::{ANN, BEN, Dialogue, PORT};
 use crate::behaviour::{Case, MINUTE, SECOND, check};
 use crate::craft::{Draw, hex, unhex};
 
-pub(super) const CASES: &[Case<Dialogue>] = cases! { "provider", "full+ports-node";
+pub(super) const CASES: &[Case<Dialogue>] = cases! { "provider", "full+ports-node member";
     call_runs_once: "SRV-2 SRV-3 STR-2 STR-4 STR-6 STR-9",
     opens_may_come_in_any_order: "STR-2 STR-6",
     stale_token_tells_its_age: "STR-2 STR-4 STR-6",

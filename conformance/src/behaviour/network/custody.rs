@@ -10,7 +10,7 @@ use super::{BEHIND_NAT, EPOCH, Network, PORT, PUBLIC, with_custody};
 use crate::behaviour::{Case, HOUR, MINUTE, SECOND, check};
 use crate::craft::{CHECK, Draw, ENVELOPE, STORE};
 
-pub(super) const CASES: &[Case<Network>] = cases! { "network", "full+open+custody+ring";
+pub(super) const CASES: &[Case<Network>] = cases! { "network", "full+open+custody+ring member";
     sender_leaves_mail_and_learns_of_its_delivery: "CUS-3 CUS-4 CUS-12 CUS-14",
     recipient_gets_its_mail_the_next_day: "DLV-17 RNG-7 RNG-21",
     mail_outlives_its_holders: "CUS-9",

@@ -1,5 +1,6 @@
 //! The node among the simulator's, which have the recipe of `tom node`. Spec: conformance, "Networks".
 
+mod client;
 mod custody;
 mod geometry;
 mod links;
@@ -22,7 +23,7 @@ use tom_sim::time::{Span, Time};
 
 use super::{Case, MINUTE, Node, SECOND, Setting};
 use crate::craft::{Draw, Peer, input, unhex, with};
-use crate::profile::Profile;
+use crate::profile::{Profile, ProfileV2};
 use links::{Links, candidate, keys_of, link_of};
 use wiretap::Wiretap;
 
@@ -43,6 +44,8 @@ pub(super) struct Network {
     links: Option<Links>,
     /// What the port had stored when it last stopped.
     disk: Value,
+    /// When the port last had a link, or the runner last dialled for it.
+    linked_at: u64,
     wiretap: Wiretap,
     /// The real nodes that strangers can dial, and the others.
     members: Vec<u32>,
@@ -54,6 +57,7 @@ pub(super) struct Network {
 impl Setting for Network {
     const CASES: &[&[Case<Self>]] = &[
         whole::LEAF_CASES,
+        client::CASES,
         ring::CASES,
         custody::CASES,
         roles::CASES,
@@ -68,6 +72,7 @@ impl Setting for Network {
             node,
             links: None,
             disk: Value::Null,
+            linked_at: 0,
             wiretap: Wiretap::default(),
             members: Vec::new(),
             clients: Vec::new(),
@@ -184,7 +189,20 @@ impl Network {
         self.tell_address()
     }
 
+    /// A client has no invite to dial again, so the runner does that for it.
+    fn rescue_client(&mut self) -> Result<()> {
+        if self.links.as_ref().is_none_or(|it| !it.peers.is_empty()) {
+            self.linked_at = self.node.now;
+        }
+        let is_client = self.node.v2() == Some(ProfileV2::Client);
+        if is_client && self.node.now >= self.linked_at + MINUTE {
+            self.dial_entrance()?;
+        }
+        Ok(())
+    }
+
     fn dial_entrance(&mut self) -> Result<()> {
+        self.linked_at = self.node.now;
         if let (Some(member), Some(links)) = (self.entrance(), &mut self.links) {
             links.dial(self.sim.address(member)?.0, &[self.sim.socket(member)]);
         }
@@ -229,6 +247,7 @@ impl Network {
                     links.receive(from, &mut packet);
                 }
             }
+            self.rescue_client()?;
             self.settle()?;
         }
         Ok(())

@@ -16,7 +16,7 @@ use crate::craft::neighbour::{ASK, BYE, NEED};
 use crate::craft::*;
 use crate::profile::Profile;
 
-pub(super) const CASES: &[Case<Network>] = cases! { "network", "full+open+ring";
+pub(super) const CASES: &[Case<Network>] = cases! { "network", "full+open+ring member";
     client_is_reached_through_its_homes: "OVL-4 OVL-12 OVL-21 OVL-41 RNG-4 RNG-7 RNG-9 RNG-21 RNG-31",
     client_follows_a_growing_ring: "OVL-15 RNG-7 RNG-9 RNG-12 RNG-21",
     client_takes_a_shortcut: "OVL-22 OVL-42 RNG-21",
@@ -31,11 +31,11 @@ pub(super) const CASES: &[Case<Network>] = cases! { "network", "full+open+ring";
     member_varies_the_way_of_a_retry: "RNG-7 RNG-20",
 };
 
-fn homes(n: &Network) -> Result<BTreeSet<u32>> {
+pub(super) fn homes(n: &Network) -> Result<BTreeSet<u32>> {
     Ok(&n.possible_homes()? & &n.neighbours())
 }
 
-fn has_homes_within(n: &mut Network, limit: u64) -> Result<bool> {
+pub(super) fn has_homes_within(n: &mut Network, limit: u64) -> Result<bool> {
     let possible = n.possible_homes()?;
     n.node
         .note(&format!("the members around its handle are {possible:?}"));
@@ -68,7 +68,7 @@ fn published(n: &Network) -> Result<Value> {
     )
 }
 
-fn names_its_relays(n: &Network) -> Result<bool> {
+pub(super) fn names_its_relays(n: &Network) -> Result<bool> {
     let neighbours: Vec<_> = n
         .neighbours()
         .into_iter()
@@ -105,7 +105,7 @@ fn give_copy(n: &mut Network, dst: &[u8], attempts: u8) -> Result<Vec<u8>> {
     Ok(body)
 }
 
-fn crash_all(n: &mut Network, nodes: &BTreeSet<u32>) -> Result<()> {
+pub(super) fn crash_all(n: &mut Network, nodes: &BTreeSet<u32>) -> Result<()> {
     nodes
         .iter()
         .try_for_each(|node| n.inject(Fault::Crash(*node)))

@@ -12,17 +12,17 @@ use crate::behaviour::{Case, HOUR, MINUTE, SECOND, check};
 use crate::craft::{CHECK, Draw, hex, with};
 use crate::profile::Profile;
 
-pub(super) const LEAF_CASES: &[Case<Network>] = cases! { "network", "leaf";
+pub(super) const LEAF_CASES: &[Case<Network>] = cases! { "network", "leaf sensor";
     nobody_waits_for_a_leaf: "CNT-4 DLV-15",
 };
 
-pub(super) const HYBRID_CASES: &[Case<Network>] = cases! { "network", "full+open+custody+ring+hybrid-node";
+pub(super) const HYBRID_CASES: &[Case<Network>] = cases! { "network", "full+open+custody+ring+hybrid-node member";
     mail_in_custody_is_hybrid: "HYB-9 HYB-16",
     mail_for_a_volatile_peer_is_classical: "HYB-16",
     letters_mend_a_lost_key: "LET-1 LET-3 LET-5",
 };
 
-pub(super) const PORTS_CASES: &[Case<Network>] = cases! { "network", "full+open+custody+ring+hybrid-node+flow-node+ports-node";
+pub(super) const PORTS_CASES: &[Case<Network>] = cases! { "network", "full+open+custody+ring+hybrid-node+flow-node+ports-node member";
     bursts_arrive_in_order: "FLW-7 FLW-15 ORD-1 ORD-3",
     calls_cross_lossy_relays: "SRV-2 SRV-3",
     whole_client_loses_nothing_in_churn: "CUS-9 DLV-15",

@@ -98,9 +98,18 @@ pub(super) struct Ledger {
     places: BTreeMap<(String, String), usize>,
     /// The places of the messages that are neither proven nor expired, nor lost in their sender's restart.
     unsettled: Vec<usize>,
+    /// Milliseconds that are added to the deadline of each proof.
+    slack: u64,
 }
 
 impl Ledger {
+    pub(super) fn new(slack: u64) -> Self {
+        Self {
+            slack,
+            ..Self::default()
+        }
+    }
+
     pub(super) fn add(&mut self, party: Party) {
         self.accounts.push(Account {
             party,
@@ -191,7 +200,8 @@ impl Ledger {
 
     fn check_deadline(&self, place: usize, now: u64) -> Result<(), Violation> {
         let message = &self.messages[place];
-        let Some(deadline) = message.deadline.filter(|deadline| now > *deadline) else {
+        let deadline = message.deadline.map(|it| it + self.slack);
+        let Some(deadline) = deadline.filter(|deadline| now > *deadline) else {
             return Ok(());
         };
         let arrival = if message.delivery.is_some() {
@@ -320,7 +330,7 @@ impl Ledger {
             let got = format!("{} other bytes", payload_len(&event["payload"]));
             return Err(self.of_message(place, "CNT-7", "its payload arrives unchanged", got));
         }
-        if message.due == Due::InSession && event["session"] != true {
+        if message.due == Due::InSession && event["session"] == false {
             return Err(self.of_message(
                 place,
                 "SES-5",

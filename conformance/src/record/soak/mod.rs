@@ -16,13 +16,11 @@ mod timeline;
 mod trial;
 mod wire;
 
-use std::collections::BTreeSet;
-
 use crate::judge::{Diff, Status};
 use crate::process::Process;
-use crate::profile::Extension;
+use crate::profile::Asked;
 use crate::record::Player;
-use crate::run::{Outcome, Plan, Results, counted, now};
+use crate::run::{Outcome, Support, Tally};
 use scenarios::Scenario;
 use trial::{Trial, Unsupported};
 
@@ -48,56 +46,43 @@ struct Verdict {
     messages: usize,
 }
 
-/// Runs the soak tests of the plan's profile, and adds them to the results.
-pub(crate) fn run(
-    plan: &Plan<'_>,
-    extensions: &BTreeSet<Extension>,
-    seed: u64,
-    results: &mut Results,
-) {
-    let begun = now();
-    let mut scenarios = scenarios::all();
-    scenarios.retain(|scenario| is_selected(scenario, plan, extensions));
+pub(crate) fn count(asked: &Asked) -> usize {
+    scenarios::of(asked).len()
+}
+
+/// Runs the soak tests that are asked for.
+pub(crate) fn run(tally: &mut Tally<'_>, seed: u64) {
+    let plan = tally.plan;
+    let mut scenarios = scenarios::of(tally.asked);
+    scenarios.retain(|scenario| tally.admits(plan.names(&scenario.case())));
     for (index, scenario) in scenarios.iter().enumerate() {
-        if plan.first && results.count(Status::Fail) > 0 {
-            break;
+        if !tally.admits(true) {
+            continue;
         }
         let name = scenario.case();
         eprint!("[{}/{}] {name}: ", index + 1, scenarios.len());
-        let verdict = judge(scenario, plan, seed);
-        let spec_ref = if scenario.is_hardened {
-            "hardening.md"
-        } else {
-            SPEC_REF
-        };
-        let claimed =
-            results.port.claims(scenario.profile, None, spec_ref) && !scenario.is_optional();
-        let status = counted(plan, claimed, &name, verdict.status);
-        eprintln!("{}, {} messages", status.word(), verdict.messages);
-        results.cases.push(Outcome {
+        let verdict = judge(scenario, tally, seed);
+        let outcome = Outcome {
             case: name,
             area: "soak".to_owned(),
             comment: format!("{}; seed {seed}", scenario.comment),
             spec_ref: SPEC_REF.to_owned(),
             rules: verdict.rule.into_iter().map(str::to_owned).collect(),
-            status,
+            status: verdict.status,
             diff: verdict.diff,
-        });
+        };
+        let needs = scenario.needs();
+        let is_claimed = tally.port.unclaimed(&needs).is_empty();
+        let support = Support::of(is_claimed, scenario.is_optional());
+        let status = tally.add(outcome, support, &needs.names());
+        eprintln!("{}, {} messages", status.word(), verdict.messages);
     }
-    let took_ms = u64::try_from(begun.elapsed().as_millis()).unwrap_or(u64::MAX);
-    results.took_ms = results.took_ms.saturating_add(took_ms);
-}
-
-fn is_selected(scenario: &Scenario, plan: &Plan<'_>, extensions: &BTreeSet<Extension>) -> bool {
-    scenario.profile <= plan.profile.profile
-        && (!scenario.is_hardened || extensions.contains(&Extension::Hardening))
-        && plan.only.is_none_or(|only| scenario.case().contains(only))
 }
 
 /// Plays a scenario with the port, and then with the reference in its place if their traffic needs comparing.
-fn judge(scenario: &Scenario, plan: &Plan<'_>, seed: u64) -> Verdict {
+fn judge(scenario: &Scenario, tally: &Tally<'_>, seed: u64) -> Verdict {
     let mut trial = Trial::new(scenario, seed);
-    let outcome = play(&mut trial, scenario, plan, seed);
+    let outcome = play(&mut trial, scenario, tally, seed);
     let mut verdict = Verdict {
         status: Status::Fail,
         diff: None,
@@ -123,8 +108,13 @@ fn judge(scenario: &Scenario, plan: &Plan<'_>, seed: u64) -> Verdict {
     verdict
 }
 
-fn play(trial: &mut Trial, scenario: &Scenario, plan: &Plan<'_>, seed: u64) -> anyhow::Result<()> {
-    let process = Process::start(plan.port, plan.patience)?;
+fn play(
+    trial: &mut Trial,
+    scenario: &Scenario,
+    tally: &Tally<'_>,
+    seed: u64,
+) -> anyhow::Result<()> {
+    let process = Process::start_for(tally.plan, tally.asked)?;
     trial.play(scenario, Player::Port(Box::new(process)))?;
     if trial.is_frugal() {
         return Ok(());

@@ -29,6 +29,10 @@ pub(super) const LONGEST_PAYLOAD: usize = 1_066;
 
 /// The ids that a node is expected to remember, unless the scenario sets a capacity.
 const DELIVERED: u64 = 1_024;
+/// The same in version 0.2, where capacities are tuning.
+const DELIVERED_V2: u64 = 256;
+/// In version 0.2, each proof may come so much later, since the port chooses its timers.
+const TUNING_SLACK: u64 = 2 * MINUTE;
 /// Entries of that table for one message: its id, and the `ref` of each envelope (DLV-30).
 const ENTRIES_PER_MESSAGE: u64 = 4;
 /// Any node may send so many frames for each message of the trial. Without loss, each end needs 1.5.
@@ -60,6 +64,8 @@ pub(super) struct Trial {
     ledger: Ledger,
     sender: Sender,
     tallies: Vec<Tally>,
+    /// Whether the port chooses its own tuning, and has only the inputs of version 0.2.
+    is_v2: bool,
 }
 
 impl Trial {
@@ -67,12 +73,14 @@ impl Trial {
         let name = format!("{seed:x} {}", scenario.name);
         let mut village = Village::new(&name);
         village.supply_entropy();
+        let is_v2 = scenario.v2.is_some();
         Self {
             village,
             rng: seeded(&name, 0),
-            ledger: Ledger::default(),
+            ledger: Ledger::new(if is_v2 { TUNING_SLACK } else { 0 }),
             sender: Sender::default(),
             tallies: Vec::new(),
+            is_v2,
         }
     }
 
@@ -107,7 +115,8 @@ impl Trial {
     ) -> Result<usize> {
         let at = self.tallies.len();
         let is_durable = config["durable"] == true;
-        let delivered = config["limits"]["delivered"].as_u64().unwrap_or(DELIVERED);
+        let usual = if self.is_v2 { DELIVERED_V2 } else { DELIVERED };
+        let delivered = config["limits"]["delivered"].as_u64().unwrap_or(usual);
         self.village.seat_with(profile, player, config)?;
         self.tallies.push(Tally::default());
         self.ledger.add(Party {
@@ -211,7 +220,11 @@ impl Trial {
     }
 
     /// An application marks its latest message as read, and the sender has to learn of that at once.
+    /// Version 0.2 has no such input.
     pub(super) fn read(&mut self, at: usize) -> Result<()> {
+        if self.is_v2 {
+            return Ok(());
+        }
         self.village.read(at)?;
         self.wait(SECOND)?;
         Ok(self.ledger.check_read_receipts()?)

@@ -15,6 +15,7 @@
 //! | `encounters.rs` | the frames of encounters |
 //! | `ports.rs` | names, streams, grants, the directory and files; needs the feature `engine` |
 //! | `groups.rs` | rosters, posts and topics; needs it too |
+//! | `invite.rs` | invites; needs it too |
 
 mod custody;
 mod encounters;
@@ -23,6 +24,8 @@ mod gossip;
 mod groups;
 mod hardening;
 mod hybrid;
+#[cfg(feature = "engine")]
+mod invite;
 mod keys;
 mod letters;
 mod oneshot;
@@ -92,6 +95,8 @@ pub(crate) fn inspect(ask: &Ask<'_>) -> Result<Value, Not> {
         "decapsulate" => hybrid::decapsulate(*ask),
         "data" => session::data(*ask),
         "openData" => session::open_data(*ask),
+        #[cfg(feature = "engine")]
+        "invite" => invite::read(*ask),
         #[cfg(feature = "engine")]
         _ => ports::inspect(*ask),
         #[cfg(not(feature = "engine"))]

@@ -1,4 +1,4 @@
-//! Frames and signatures of the add-on `roles`. Spec: conformance, "Roles".
+//! Frames and signatures of the add-on `roles`. See profiles-0.1.md, "Roles".
 
 use serde_json::{Value, json};
 use tom_core::crypto::Tom1;

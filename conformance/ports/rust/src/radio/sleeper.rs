@@ -1,5 +1,5 @@
 //! The bytes of REJOIN and TIME that depend on the mesh's nonce, which the runner cannot know.
-//! Spec: conformance, "Sleeper".
+//! See profiles-0.1.md, "Sleeper".
 
 use tom_core::crypto::{Suite, Tom1};
 

@@ -10,6 +10,7 @@ use serde_json::{Value, json};
 use super::ledger::Due;
 use super::trial::{PORT, SECOND, Trial};
 use crate::profile::Profile::{self, Full, Leaf, Relay};
+use crate::profile::{Asked, Extension, ProfileV2, Selection};
 
 /// Over a link without loss, a handshake is done by then.
 const PROMPT: Due = Due::Within(SECOND);
@@ -22,7 +23,9 @@ pub(super) struct Scenario {
     pub(super) comment: &'static str,
     /// The profile of the port's node.
     pub(super) profile: Profile,
-    pub(super) is_hardened: bool,
+    /// The profile of version 0.2 in which it runs, if any.
+    pub(super) v2: Option<ProfileV2>,
+    is_hardened: bool,
     is_durable: bool,
     has_small_tables: bool,
     pub(super) script: Script,
@@ -39,6 +42,7 @@ impl Scenario {
             name,
             comment,
             profile,
+            v2: None,
             is_hardened: false,
             is_durable: false,
             has_small_tables: false,
@@ -69,7 +73,27 @@ impl Scenario {
 
     /// Whether it asks for a node that no profile requires.
     pub(super) const fn is_optional(&self) -> bool {
-        self.is_durable || self.has_small_tables
+        self.v2.is_none() && (self.is_durable || self.has_small_tables)
+    }
+
+    pub(super) fn needs(&self) -> Asked {
+        let hardening = self.is_hardened.then_some(Extension::Hardening);
+        let selection = Selection {
+            wanted: self.profile.into(),
+            extensions: hardening.into_iter().collect(),
+        };
+        self.v2.map_or(Asked::V1(selection), Asked::V2)
+    }
+
+    /// Its hardened form, if it belongs to this profile. No test of version 0.2 depends on a capacity.
+    fn within(mut self, profile: ProfileV2) -> Option<Self> {
+        let belongs = match profile {
+            ProfileV2::Sensor => self.profile == Leaf && !self.is_durable,
+            ProfileV2::Client => false,
+            ProfileV2::Member => self.name != "wide-window",
+        };
+        self.v2 = Some(profile);
+        (belongs && !self.is_hardened && !self.has_small_tables).then(|| self.hardened())
     }
 
     /// The port's settings.
@@ -86,7 +110,15 @@ impl Scenario {
     }
 }
 
-pub(super) fn all() -> Vec<Scenario> {
+pub(super) fn of(asked: &Asked) -> Vec<Scenario> {
+    let all = all().into_iter();
+    match asked.v2() {
+        Some(profile) => all.filter_map(|it| it.within(profile)).collect(),
+        None => all.filter(|it| asked.includes(&it.needs())).collect(),
+    }
+}
+
+fn all() -> Vec<Scenario> {
     let new = Scenario::new;
     vec![
         new(

@@ -1,4 +1,4 @@
-//! A node among peers that keep accounts and presence entries. Spec: conformance, "Roles".
+//! A node among peers that keep accounts and presence entries. See profiles-0.1.md, "Roles".
 
 pub(super) mod accounts;
 pub(super) mod audits;

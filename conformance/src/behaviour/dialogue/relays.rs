@@ -1,0 +1,134 @@
+//! Two scripted relays between the node and its peers. They are also the whole ring, so a client finds its homes.
+
+use anyhow::Result;
+use serde_json::json;
+
+use super::Dialogue;
+use super::peer::{ScriptedPeer, Sid};
+use crate::behaviour::SECOND;
+use crate::craft::neighbour::{ASK, NEED, YES};
+use crate::craft::*;
+use crate::profile::{Profile, ProfileV2};
+
+/// The relays' numbers among the peers. Ann and Ben come before them.
+pub(super) const RELAYS: [usize; 2] = [2, 3];
+/// The features of the open network and of the ring.
+pub(super) const ROUTES: u32 = 0b1001;
+/// The flags of a LINKS of a member that needs its link.
+const MEMBER_KEEPS: u8 = 0b11;
+const COMPUTER: u8 = 3;
+const NONCE_LEN: usize = 4;
+/// The offset of the request in the body of a ROUTE.
+const REQUEST_AT: usize = 13;
+
+#[derive(Default)]
+pub(super) struct Relays {
+    /// Whether they lose each SEAL and DATA, without a TAKEN.
+    pub(super) lose_copies: bool,
+    /// Each SEAL and DATA that the node has given them.
+    pub(super) copies: Vec<Vec<u8>>,
+}
+
+impl Dialogue {
+    /// Starts a volatile node of version 0.2. Ann and Ben are hardened, and have no link to it.
+    pub(super) fn start_behind_relays(&mut self) -> Result<()> {
+        self.node.start(Profile::Leaf, json!({}))?;
+        self.relays = Some(Relays::default());
+        self.is_dialling = true;
+        let is_client = self.node.v2() == Some(ProfileV2::Client);
+        for (number, ip) in ["", "", "11.0.0.1", "11.0.1.1"].into_iter().enumerate() {
+            let features = if is_client { ROUTES } else { 0 };
+            let mut peer = ScriptedPeer::new(number, self.node.rng.peer()?, ip, features);
+            peer.forwards = true;
+            peer.sid = Sid::Binding;
+            self.peers.push(peer);
+        }
+        for relay in RELAYS {
+            self.link(relay)?;
+        }
+        for peer in 0..RELAYS[0] {
+            self.peers[peer].link = self.peers[RELAYS[0]].link;
+        }
+        self.wait(10 * SECOND)
+    }
+
+    pub(super) const fn is_behind_relays(&self, peer: usize) -> bool {
+        self.relays.is_some() && peer < RELAYS[0]
+    }
+
+    /// A relay gets a datagram of the node.
+    pub(super) fn relay(&mut self, relay: usize, datagram: &[u8]) -> Result<()> {
+        for (ftype, body) in split_frames(datagram) {
+            let envelope = (SEAL..=NACK).find_map(|kind| unframed(body, kind));
+            let answer = match (ftype, envelope, body) {
+                (ENVELOPE, Some(envelope), _) => self.carry(relay, &envelope)?,
+                (REACH_ASK, _, [question @ .., _]) => frame(REACH_ANSWER, &cat![question, [1]]),
+                (NEIGHBOUR, _, [ASK | NEED]) => {
+                    cat![
+                        frame(NEIGHBOUR, &[YES]),
+                        links_of_member(&self.peers[relay])?
+                    ]
+                }
+                (ROUTE, ..) if body.get(REQUEST_AT) == Some(&NEAR) => self.members(relay, body)?,
+                _ => {
+                    self.peers[relay].receive(&mut self.node, &frame(ftype, body))?;
+                    continue;
+                }
+            };
+            if !answer.is_empty() {
+                self.peers[relay].answers.push(answer);
+            }
+        }
+        Ok(())
+    }
+
+    /// Gives an envelope to whom it concerns. Returns the TAKEN, if there is one.
+    fn carry(&mut self, relay: usize, envelope: &[u8]) -> Result<Vec<u8>> {
+        let is_copy = matches!(envelope[0] & 15, SEAL | DATA);
+        if let Some(relays) = self.relays.as_mut().filter(|_| is_copy) {
+            relays.copies.push(envelope.to_vec());
+            if relays.lose_copies {
+                self.node.note("a relay loses a copy");
+                return Ok(Vec::new());
+            }
+        }
+        let link = self.peers[relay].link;
+        for peer in &mut self.peers[..RELAYS[0]] {
+            if !is_copy {
+                peer.receive(&mut self.node, &framed(envelope))?;
+            } else if envelope.get(DST) == Some(&peer.identity.handle) {
+                peer.link = link;
+                peer.receive(&mut self.node, &framed(envelope))?;
+            }
+        }
+        Ok(if is_copy {
+            frame(TAKEN, &cat![[1], reference_of(envelope)?])
+        } else {
+            Vec::new()
+        })
+    }
+
+    /// The REPLY to a ROUTE with NEAR.
+    fn members(&self, relay: usize, route: &[u8]) -> Result<Vec<u8>> {
+        let mut members = vec![RELAYS.len() as u8];
+        for member in &self.peers[RELAYS[0]..] {
+            members.extend(cat![member.identity.key()?, locator(member)?]);
+        }
+        let (nonce_and_hop, from) = (&route[..=NONCE_LEN], &self.peers[relay].identity.handle);
+        let body = cat![nonce_and_hop, from, frame(MEMBERS, &members)];
+        Ok(frame(REPLY, &body))
+    }
+}
+
+fn locator(member: &ScriptedPeer) -> Result<Vec<u8>> {
+    let ip: std::net::Ipv4Addr = member.ip.parse()?;
+    let candidate = cat![[4, 6], ip.octets(), UDP_PORT.to_le_bytes()];
+    Ok(cat![[COMPUTER], [0; 6], [1], candidate])
+}
+
+/// The first LINKS of a member. Its list is empty.
+pub(super) fn links_of_member(member: &ScriptedPeer) -> Result<Vec<u8>> {
+    let (since, version) = (0_u32.to_le_bytes(), 1_u32.to_le_bytes());
+    let body = cat![[MEMBER_KEEPS], since, version, locator(member)?, [0]];
+    Ok(frame(LINKS, &body))
+}

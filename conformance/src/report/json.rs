@@ -1,0 +1,30 @@
+//! `results.json` and the badge.
+
+use serde_json::{Value, json};
+
+use super::{Grade, Verdict};
+use crate::craft::with;
+use crate::judge::Status;
+use crate::run::Results;
+
+/// The results, behind their verdict.
+pub(crate) fn json(results: &Results) -> Value {
+    let Verdict { grade, reasons } = Verdict::of(results);
+    let verdict = json!({ "verdict": grade.name(), "reasons": reasons });
+    with(verdict, json!(results))
+}
+
+/// An endpoint for shields.io.
+pub(crate) fn badge(results: &Results) -> Value {
+    let cases = results.cases.iter().filter(|case| !case.is_left_out());
+    let score = format!("{} of {}", results.count(Status::Pass), cases.count());
+    let (message, colour) = match Verdict::of(results).grade {
+        Grade::Green => (score, "brightgreen"),
+        Grade::Incomplete => (format!("incomplete, {score}"), "yellow"),
+        Grade::Red => (format!("failing, {score}"), "red"),
+    };
+    json!({
+        "schemaVersion": 1, "label": format!("ToM {}", results.profile),
+        "message": message, "color": colour,
+    })
+}

@@ -1,0 +1,171 @@
+//! The outcomes of a run so far. It also records what the run leaves out, so that the verdict needs nothing else.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Instant;
+
+use super::{Hello, Outcome, Plan, Results, now};
+use crate::judge::{Diff, Status};
+use crate::profile::Asked;
+
+/// The area of the outcomes that are no cases. Each says in its comment what was left out.
+const LEFT_OUT: &str = "left out";
+/// Stands in the `at` of a case that a port may decline.
+const DOES_NOT_APPLY: &str = "a setting that no profile requires";
+
+/// What it means if a port answers a case with `unsupported`.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Support {
+    /// The case fails.
+    Required,
+    /// The run is incomplete.
+    Expected,
+    /// The case does not apply.
+    Optional,
+}
+
+impl Support {
+    pub(crate) const fn of(is_required: bool, is_optional: bool) -> Self {
+        match (is_optional, is_required) {
+            (true, _) => Self::Optional,
+            (false, true) => Self::Required,
+            (false, false) => Self::Expected,
+        }
+    }
+}
+
+impl Outcome {
+    pub(crate) fn is_left_out(&self) -> bool {
+        self.area == LEFT_OUT
+    }
+
+    /// Whether the port has not run a case that applies to it.
+    pub(crate) fn is_declined(&self) -> bool {
+        let applies = self.diff.as_ref().is_none_or(|it| it.at != DOES_NOT_APPLY);
+        self.status == Status::Unsupported && applies && !self.is_left_out()
+    }
+
+    fn left_out(subject: &str, comment: String) -> Self {
+        Self {
+            case: format!("left-out:{subject}"),
+            area: LEFT_OUT.to_owned(),
+            comment,
+            spec_ref: "conformance.md#verdicts".to_owned(),
+            rules: Vec::new(),
+            status: Status::Unsupported,
+            diff: None,
+        }
+    }
+}
+
+pub(crate) struct Tally<'a> {
+    pub(crate) plan: &'a Plan<'a>,
+    pub(crate) asked: &'a Asked,
+    pub(crate) port: Hello,
+    cases: Vec<Outcome>,
+    begun: Instant,
+    has_failure: bool,
+    /// The profiles and add-ons of which a case has run.
+    tried: BTreeSet<&'static str>,
+    /// How many cases each flag has left out.
+    left_out: BTreeMap<&'static str, usize>,
+}
+
+impl<'a> Tally<'a> {
+    pub(super) const fn new(
+        plan: &'a Plan<'a>,
+        asked: &'a Asked,
+        port: Hello,
+        begun: Instant,
+    ) -> Self {
+        Self {
+            plan,
+            asked,
+            port,
+            cases: Vec::new(),
+            begun,
+            has_failure: false,
+            tried: BTreeSet::new(),
+            left_out: BTreeMap::new(),
+        }
+    }
+
+    pub(super) fn cases(&self) -> &[Outcome] {
+        &self.cases
+    }
+
+    /// Whether the next case is to run. If not, it counts as left out.
+    pub(crate) fn admits(&mut self, is_named: bool) -> bool {
+        if !is_named {
+            self.leave_out("only", 1);
+            return false;
+        }
+        if self.plan.first && self.has_failure {
+            self.leave_out("fail-fast", 1);
+            return false;
+        }
+        true
+    }
+
+    pub(crate) fn leave_out(&mut self, flag: &'static str, count: usize) {
+        if count > 0 {
+            *self.left_out.entry(flag).or_default() += count;
+        }
+    }
+
+    /// Adds the outcome of a case that tries these profiles and add-ons. Returns the status that counts.
+    pub(crate) fn add(
+        &mut self,
+        mut outcome: Outcome,
+        support: Support,
+        tries: &[&'static str],
+    ) -> Status {
+        match (outcome.status, support, &mut outcome.diff) {
+            (Status::Unsupported, Support::Required, _) => outcome.status = Status::Fail,
+            (Status::Unsupported, Support::Optional, Some(diff)) => {
+                *diff = Diff::new(DOES_NOT_APPLY, &diff.expected, &diff.got);
+            }
+            _ => {}
+        }
+        if outcome.status != Status::Unsupported {
+            self.tried.extend(tries);
+        }
+        if self.plan.known.contains(&outcome.case) {
+            outcome.status = of_known_failure(outcome.status);
+        }
+        let status = outcome.status;
+        self.has_failure |= status == Status::Fail;
+        self.cases.push(outcome);
+        status
+    }
+
+    pub(crate) fn finish(mut self) -> Results {
+        for (flag, count) in &self.left_out {
+            let comment = format!("cases left out by --{flag}: {count}");
+            self.cases.push(Outcome::left_out(flag, comment));
+        }
+        // Otherwise the case that would have tried a name may be among those left out.
+        if self.left_out.is_empty() {
+            let names = self.asked.names().into_iter();
+            for name in names.filter(|name| !self.tried.contains(name)) {
+                let comment = format!("no case has tried what `{name}` does");
+                self.cases.push(Outcome::left_out(name, comment));
+            }
+        }
+        let took = now().duration_since(self.begun);
+        Results {
+            suite: tom_engine::RELEASE.to_owned(),
+            profile: self.asked.to_string(),
+            port: self.port,
+            took_ms: u64::try_from(took.as_millis()).unwrap_or(u64::MAX),
+            cases: self.cases,
+        }
+    }
+}
+
+const fn of_known_failure(status: Status) -> Status {
+    match status {
+        Status::Fail | Status::NonStrict => Status::Xfail,
+        Status::Pass => Status::Xpass,
+        Status::Unsupported | Status::Xfail | Status::Xpass => status,
+    }
+}
