@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"crypto/hmac"
 	"math/bits"
-	"math/rand"
 	"net/netip"
 	"time"
 )
@@ -309,7 +308,7 @@ func (t *transport) poll() {
 }
 
 func (t *transport) backOff(p *peer) time.Time {
-	next := t.in(p.pause + time.Duration(rand.Int63n(int64(p.pause/8))))
+	next := t.in(p.pause + p.pause/8*time.Duration(random(1)[0])/256)
 	p.pause = doubled(p.pause, longestPause)
 	return next
 }

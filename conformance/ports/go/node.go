@@ -15,7 +15,8 @@ const (
 
 var hello = frame(frameHello, 1, 1, 0xe7, 0x09, 0, 9)
 
-// A Driver does the I/O of a Node. Its functions must not call the Node, except Down.
+// A Driver does the I/O of a Node. Its functions must not call the Node,
+// except that Dial may report the link that it evicts as Down.
 type Driver struct {
 	Now      func() time.Time
 	Transmit func(peer Address, datagram []byte)
@@ -181,7 +182,8 @@ func (n *Node) onFrame(l *link, kind int, r *reader) {
 
 func (n *Node) onHello(l *link, r *reader) {
 	if version := r.u8(); version != 1 && !r.bad {
-		n.Down(l.peer)
+		n.unlink(l)
+		n.history(l.peer).lost = n.in(time.Minute) // An early redial would meet the same version.
 		n.driver.Close(l.peer)
 		return
 	}

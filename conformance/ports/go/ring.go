@@ -183,12 +183,12 @@ func (n *Node) onMembers(q *question, r *reader) {
 
 func (n *Node) setHome(l *link, home bool) {
 	if home && !l.home {
-		l.needs, l.linksAt = 0, n.now()
+		l.linksAt = n.now()
 		n.driver.Home(l.peer)
 	} else if !home && l.home {
 		n.nearPause, n.nearAt = time.Second, n.now()
 	}
-	l.home = home
+	l.home, l.needs = home, 0
 }
 
 func (n *Node) dial(m *member) {
