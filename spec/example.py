@@ -251,13 +251,13 @@ def selfcheck(a, b):
 NOTES = {
     "The handshake of the SEAL, step by step": "The result of each step of the [handshake](session.md#handshake), with the new values of `h`, `ck` and `k`.",
     "The handshake of the RESP, step by step": "The handshake continues with the `ck` and `h` above.",
-    "DATA, n = 65": "The second counter of epoch 1.",
+    "DATA, n = 65": "The second counter of epoch 1, in a session that is not bound.",
     "Contents": "The plaintext in a SEAL's payload or a DATA.",
     "The Noise link": "A dials B. These are the packets of the [Noise link](link-noise.md). The stamp is the first valid one, counting up from 0.",
     "Counters rebuilt": "Edge cases of `SES-22`.",
-    "Retries": "The times at which copies leave over a link with a round trip of 50 ms, if no reply ever arrives (`DLV-8` to `DLV-10`).",
+    "Retries": "The times at which the reference sends copies over a link with a round trip of 50 ms, if no reply ever arrives (`DLV-8` to `DLV-10`).",
     "Entropy": "Draws from one stream, before and after reseeding; see [Entropy](entropy.md).",
-    "A conformance port's lines": "The [conformance runner](conformance.md#inspect) asks an implementation to parse the ACK above, first whole and then truncated.",
+    "A conformance port's lines": "The [conformance runner](profiles-0.1.md#inspect) asks an implementation to parse the ACK above, first whole and then truncated.",
 }
 
 
