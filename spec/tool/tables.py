@@ -1,7 +1,9 @@
 """A layout as a table with offsets and a diagram, for the book."""
-from .layout import TAG
+from .layout import TAG, Struct
 
 WIDE = 96
+# A table of fewer fields is read at a glance, and needs no diagram.
+MIN_DIAGRAM_FIELDS = 4
 
 
 def cell(text):
@@ -96,15 +98,24 @@ class Tables:
         for b in bits.bit:
             yield [b.at, f"0x{b.mask:02X}", f"`{b.name}`" if b.name else "reserved", self.values(b, True), b.note]
 
+    def first_with_bits(self, page: str, bits: str) -> Struct:
+        """The first layout on a page that has this byte of bits."""
+        on_page = (struct for struct in self.layout.structs.values() if struct.page == page and not struct.hashed)
+        return next(struct for struct in on_page if any(f.bits == bits for f in struct.fields))
+
     def rows(self, struct):
         for f, at in zip(struct.fields, self.offsets(struct), strict=True):
             note = f.note
             bits = self.layout.bits.get(f.bits) if f.type == "bits" and not struct.hashed else None
             if bits and not note:
                 note = bits.told or ("below" if bits.page else "")
+            has_bit_rows = bits and not bits.page and not bits.told
+            if has_bit_rows and (first := self.first_with_bits(struct.page, f.bits)) is not struct:
+                has_bit_rows = False
+                note = "; ".join(filter(None, [note, f"as in `{first.name}`"]))
             name = f"`{f.name}*`" if f.times else f"`{f.name}`"
             yield [at, self.size(f), name, self.kind(struct, f), self.condition(f) if f.iff else "", self.values(f), note]
-            if bits and not bits.page and not bits.told:
+            if has_bit_rows:
                 for at_bits, mask, name, values, told in self.bits(bits):
                     yield ["", mask, name, ("bits " if "-" in at_bits else "bit ") + at_bits.replace("-", "–"), "", values, told]
 
@@ -132,7 +143,9 @@ class Tables:
     def struct(self, name):
         struct = self.layout.structs[name]
         caption = f"`{name}`: {struct.title}" + (", in postcard" if struct.coding == "postcard" else "") + (", never sent" if struct.hashed else "")
-        out = [caption, "", "```text", *self.boxes(struct), "```", ""] if len(struct.fields) > 1 else [caption, ""]
+        out = [caption, ""]
+        if len(struct.fields) >= MIN_DIAGRAM_FIELDS:
+            out += ["```text", *self.boxes(struct), "```", ""]
         return ["", *out] + table(["offset", "bytes", "field", "type", "when", "value", "note"], list(self.rows(struct))) + [""]
 
     def bits_page(self, name):
