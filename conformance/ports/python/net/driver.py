@@ -7,6 +7,7 @@ from collections.abc import Callable
 from ipaddress import ip_address
 from typing import Any, Protocol, TypeVar
 
+from tom import tuning
 from tom.api.request import Fields
 from tom.candidates import Candidate, from_text
 from tom.drops import Drop, Reason, Refused
@@ -46,7 +47,6 @@ from .drawn import Drawn
 from .kept import Keeper
 
 PACKET = 1_207  # bytes of a datagram that one packet on UDP holds
-PROBES = 25_000  # milliseconds: a NAT forgets who is silent for half a minute, and a neighbour that restarted does not dial
 STEP = 500  # milliseconds: wall time that went another way than the monotonic clock was set (DRV-26)
 TELL = 60_000
 
@@ -98,7 +98,7 @@ class Driver:
         self.node.reseed(Stream(seed, "open").draw(32))
         if self.node.company is not None:
             self.node.company.reseed_from(fresh)
-        self.end = LongEnd(End(me, seed, config.room("links"), probes=PROBES, fresh=fresh), PACKET)
+        self.end = LongEnd(End(me, seed, config.room("links"), probes=tuning.IDLE_CHECK_INTERVAL, fresh=fresh), PACKET)
         self.end.clock(at.now, at.unix_ms)
         self.drops: Counter[Reason] = Counter()
         self._ahead, self._told_at, self._start = at.ahead, at.now, at.start

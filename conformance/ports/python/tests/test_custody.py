@@ -10,14 +10,13 @@ from medium import Medium, Station
 from network import UNIX
 from test_company import PEOPLE, Played
 
-from tom import custody, envelope, handshake, link
+from tom import custody, envelope, handshake, link, tuning
 from tom.content import SealPayload, Traits
 from tom.custody import NOT_HERE, Check, Store, Stored
 from tom.drops import Reason
 from tom.envelope import AckBody, Envelope
 from tom.handshake import Sealed
 from tom.identity import Identity
-from tom.keeping import BYTES_PER_RECIPIENT
 from tom.memory import FULL, Config, Open
 
 
@@ -227,7 +226,7 @@ class Holder(unittest.TestCase):
         big = [seal(self.recipient, n, size=1_000) for n in range(60)]
         size = len(big[0].env.raw)
         taken = [self.store(it) for it in big]
-        self.assertEqual(taken.index(False), BYTES_PER_RECIPIENT // size)
+        self.assertEqual(taken.index(False), tuning.PLACE_QUOTA.short_bytes // size)
         self.assertTrue(self.store(seal(PEOPLE[41], 100)))
 
     def test_it_is_taken_from_a_stranger_however_many_nodes_are_nearer(self) -> None:

@@ -4,12 +4,11 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from . import custody
+from . import custody, tuning
 from .custody import Stored
 from .keeping import Keeping
 from .message import DELIVERED, READ, Message, Waits
 from .neighbour import Link
-from .outbox import UNPROVEN
 from .outputs import KeptBy
 from .rounds import Rounds
 
@@ -17,7 +16,7 @@ if TYPE_CHECKING:
     from .company import Company
     from .node import Node
 
-FIRST_AGAIN, LAST_AGAIN = 60_000, 600_000  # CUS-9
+FIRST_AGAIN = 60_000  # CUS-12
 BACK = 1_000  # CUS-12
 
 
@@ -69,7 +68,8 @@ class Absent:
         envelopes = [m.deposit.env for m in messages if m.deposit is not None]
         self._rounds.begin(envelopes, self._found, is_sender=True)
         for m in messages:
-            m.keep_at, m.keep_pause = self._node.now + m.keep_pause, min(2 * m.keep_pause, LAST_AGAIN)
+            m.keep_at = self._node.now + m.keep_pause
+            m.keep_pause = min(2 * m.keep_pause, tuning.SENDERS_ROUND_INTERVAL.longest)
 
     def _found(self, ref: bytes, holder: bytes) -> None:
         """One more holder: no proof of delivery, and no state."""
@@ -91,7 +91,8 @@ class Absent:
         self._company.chores.soon(self._come_back, BACK)
         for m in self._node.outbox.messages.values():
             if m.keeps:
-                m.keep_at, m.keep_pause = max(self._node.now + BACK, m.since + UNPROVEN), FIRST_AGAIN
+                m.keep_at = max(self._node.now + BACK, m.since + tuning.CUSTODY_WAIT)
+                m.keep_pause = tuning.SENDERS_ROUND_INTERVAL.first
 
     def _come_back(self) -> None:
         if self._node.config.letters:

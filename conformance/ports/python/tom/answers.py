@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from . import binding, handshake
+from . import binding, handshake, tuning
 from .content import ASKS_ACK, PAD, RespPayload, SealPayload
 from .drops import Drop, Reason
 from .envelope import FULL, NACK_NO_ROUTE, NO_KEY, Envelope, NackBody, RespBody, SealBody
@@ -18,7 +18,6 @@ if TYPE_CHECKING:
     from .node import Node
 
 MINUTE = 60_000
-RENEWALS = 10_000  # at most one in so long (SES-32)
 
 
 def _is_empty_pad(payload: SealPayload) -> bool:
@@ -110,7 +109,7 @@ class Answers:
                 self._node.send_answer(k, session.resp)
 
     def purge(self) -> None:
-        for times, lasts in ((self._answered, MINUTE), (self._renewed, RENEWALS)):
+        for times, lasts in ((self._answered, MINUTE), (self._renewed, tuning.RENEWAL_PAUSE)):
             for peer in [peer for peer, at in times.items() if self._node.now - at >= lasts]:
                 del times[peer]
 
@@ -203,7 +202,7 @@ class Answers:
         kid = body.kid if isinstance(body, SealBody) else 0
         node.prekeys.refused(m.to, kid)
         last = self._renewed.get(m.to)
-        renew = last is None or node.now - last >= RENEWALS
+        renew = last is None or node.now - last >= tuning.RENEWAL_PAUSE
         if renew:
             self._renewed[m.to] = node.now
             for session in node.sessions.of(m.to):

@@ -6,7 +6,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 
-from . import link
+from . import link, tuning
 from .drops import Drop, Reason
 from .neighbour import FIRST, Link
 from .routing import Query
@@ -15,7 +15,6 @@ if TYPE_CHECKING:
     from .node import Node
 
 OWN_WAIT = 400
-PASSED_WAIT = 300  # leaves the answer time to come within the asker's 400 (RTE-17)
 NOBODY_KNEW_MS = 30_000
 MOST_ASKED = 16
 GONE = -1  # no link: in place of one that went down before it answered
@@ -89,7 +88,7 @@ class Asks:
         distance = self._know(k, q.handle)
         if distance is None and q.ttl > 1 and len(self._asks) < self._node.config.room("asks"):
             others = self._node.routes.candidates(Query(q.handle, 0, 0, in_link=k))
-            if self._put(q.handle, others, q.ttl - 1, PASSED_WAIT, (k.number, q.nonce)) is not None:
+            if self._put(q.handle, others, q.ttl - 1, tuning.ONWARD_PROBE_WAIT, (k.number, q.nonce)) is not None:
                 return
         self._answer(k.number, q.handle, q.nonce, link.UNREACHABLE if distance is None else distance)
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, TypeVar
 
-from . import codec, custody, gossip, link, overlay
+from . import codec, custody, gossip, link, overlay, tuning
 from .absent import Absent
 from .accounts.ledger import Ledger
 from .accounts.roles import Roles
@@ -51,8 +51,6 @@ if TYPE_CHECKING:
     from .node import Node
 
 PART, ROUTES, ACCOUNTS = 1, 8, 16  # bits of HELLO's features (OVL-1, RNG-1, ACC-1)
-GREET_AGAIN = 2_000
-LONGEST_GREETING_PAUSE = 4_096_000
 BURST = 250
 MINUTE = 60_000
 
@@ -82,10 +80,10 @@ class Bond:
     used: int | None = None  # when it last carried an envelope
     answered: int | None = None  # when somebody who greeted again was greeted last
     answers: int = 0  # how often
-    beats: Bucket = field(default_factory=lambda: Bucket(64, MINUTE // 240))  # OVL-8
-    requests: Bucket = field(default_factory=lambda: Bucket(32, MINUTE // 120))
-    stores: Bucket = field(default_factory=lambda: Bucket(128, MINUTE // 600))  # CUS-10, RNG-26
-    proofs: Bucket = field(default_factory=lambda: Bucket(512, MINUTE // 1_200))  # ENC-9
+    beats: Bucket = field(default_factory=lambda: Bucket.of(tuning.PEER_RECORD_BUDGET))  # OVL-8
+    requests: Bucket = field(default_factory=lambda: Bucket.of(tuning.REQUEST_BUDGET))
+    stores: Bucket = field(default_factory=lambda: Bucket.of(tuning.STORE_BUDGET))  # CUS-10, RNG-26
+    proofs: Bucket = field(default_factory=lambda: Bucket.of(tuning.PROOF_BUDGET))  # ENC-9
 
     def budget(self, frame: codec.AnyFrame) -> Bucket | None:
         """OVL-8, RNG-26, PRS-2."""
@@ -174,7 +172,7 @@ class Company:
     def link_up(self, k: Link) -> None:
         now, dialled = self._node.now, k.pk in self.dials
         expected = dialled or self._node.meeting.introduced(k.pk)
-        bond = self.bonds[k.number] = Bond(now, now + GREET_AGAIN, visit=k.dialed and dialled)
+        bond = self.bonds[k.number] = Bond(now, now + tuning.HELLO_INTERVAL, visit=k.dialed and dialled)
         k.encounter = bond.roams = self.roaming is not None and not bond.visit  # ENC-1
         if not k.dialed and not expected and self.dials.is_stranger(k.handle):
             self.own.reached(k)
@@ -241,7 +239,7 @@ class Company:
     def _greet_again(self, k: Link) -> bool:
         """It has no greeting of ours. Whether it gets one now (OVL-26)."""
         bond, now = self.bonds[k.number], self._node.now
-        pause = min(GREET_AGAIN << max(bond.answers - 7, 0), LONGEST_GREETING_PAUSE)
+        pause = min(tuning.HELLO_PAUSE.first << max(bond.answers - 7, 0), tuning.HELLO_PAUSE.longest)
         if bond.answered is not None and now - bond.answered < pause:
             return False
         bond.answered = now
@@ -351,7 +349,7 @@ class Company:
         self.beats.purge()
         for number, bond in self.bonds.items():
             if bond.greet is not None and bond.greet <= now:
-                bond.greet = now + GREET_AGAIN
+                bond.greet = now + tuning.HELLO_INTERVAL
                 self._node.greet(self._node.links[number])
         self.silence.run()
         self.dials.run()

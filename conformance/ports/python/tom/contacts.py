@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from . import tuning
+
 if TYPE_CHECKING:
     from .node import Node
 
@@ -32,7 +34,8 @@ class Contacts:
         """False where there is no room. A stranger unused for longest goes; for a message of this node's own anybody
         with nothing under way. Those with open messages stay."""
         if pk not in self._used and len(self._used) >= self._node.config.room("contacts"):
-            few_strangers = self._node.config.windows and 4 * len(self._sent_to) > 3 * len(self._used)  # FLW-35
+            strangers = len(self._used) - len(self._sent_to)
+            few_strangers = self._node.config.windows and strangers < len(self._used) * tuning.STRANGER_SHARE  # FLW-35
             idle = [other for other in self._used if not self._busy(other, own or few_strangers)]
             if not idle:
                 return False

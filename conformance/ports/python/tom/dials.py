@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 
+from . import tuning
 from .candidates import Candidate
 from .identity import handle_of
 from .neighbour import Link
@@ -16,7 +17,6 @@ if TYPE_CHECKING:
 
 LIFE = 60_000
 MET = 300_000  # OVL-12
-IDLE, IDLE_USED = 15_000, 300_000  # OVL-15
 YOUNG = 1_000  # no link goes before it could be used
 
 
@@ -90,7 +90,7 @@ class Dials:
         has_room = 4 * len(self._node.links) <= 3 * self._node.config.room("links")
         if self._node.punches is not None and has_room and self._node.routes.is_standby(k):
             return None
-        return bond.since + IDLE if bond.used is None else bond.used + IDLE_USED
+        return bond.since + tuning.SHORT_IDLE_TIME if bond.used is None else bond.used + tuning.LONG_IDLE_TIME
 
     def make_way(self) -> None:
         """When there is no room for a new link the one of no use for longest goes (OVL-15)."""

@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
+from . import tuning
 from .above.names import port_of
 from .above.strict import require
 from .drops import Drop, Reason
@@ -89,17 +90,18 @@ class Doors:
         node = self._node
         unread = [it for it in node.inbox.waiting.values() if it.port == door.name]
         own = [it for it in unread if it.sender == pk]
-        entries = max(node.config.room("inbox") // 8, 1)
+        entries = max(int(node.config.room("inbox") * tuning.PORT_INBOX_SHARE.entries), 1)
         for messages, quarters in ((unread, 4 if node.contacts.is_friend(pk) else 3), (own, 2)):
             blocks = sum(blocks_of(it.body) for it in messages)
-            if 4 * len(messages) >= quarters * entries or 4 * blocks >= quarters * (BLOCK_ROOM // 16):
+            if 4 * len(messages) >= quarters * entries or 4 * blocks >= quarters * BLOCK_ROOM * tuning.PORT_INBOX_SHARE.size:
                 raise Drop(Reason.INBOX_FULL)
 
     def check_outbox(self, message: Message) -> None:
         """PRT-8."""
         sizes = [it.blocks for it in self._node.outbox.to_peer(message.to) if it.port == message.port]
-        has_entry = len(sizes) < max(self._node.config.room("outbox") // 16, 1)
-        require(has_entry and sum(sizes) + message.blocks <= BLOCK_ROOM // 32, "the port's share of the outbox is full")
+        has_entry = len(sizes) < max(int(self._node.config.room("outbox") * tuning.PORT_OUTBOX_SHARE.entries), 1)
+        has_blocks = sum(sizes) + message.blocks <= BLOCK_ROOM * tuning.PORT_OUTBOX_SHARE.size
+        require(has_entry and has_blocks, "the port's share of the outbox is full")
 
     # Restart
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 
-from . import content, handshake, transport
+from . import content, handshake, transport, tuning
 from .above import ports
 from .admission import Admission, Arrival
 from .content import Content
@@ -148,9 +148,10 @@ class Inbox:
     def _can_remember(self, sender: bytes) -> bool:
         """SES-8, FLW-6."""
         room = self.node.config.room("opened")
-        reserved = 0 if self.node.flow is None or self.node.contacts.is_friend(sender) else room // 8
+        may_fill = self.node.flow is None or self.node.contacts.is_friend(sender)
+        reserved = 0 if may_fill else int(room * tuning.RESERVE_FOR_FRIENDS)
         mine = sum(o.sender == sender for o in self.opened.values())
-        return mine < room // 4 and len(self.opened) < room - reserved
+        return mine < int(room * tuning.SEAL_QUOTA) and len(self.opened) < room - reserved
 
     # Data, in the order of SES-26
 
@@ -199,7 +200,7 @@ class Inbox:
         self._use(arrival, self._admission.parse(arrival), due)
 
     def no_key(self, k: Link, env: Envelope) -> None:
-        """At most once per in-link and second, with bursts of up to 8 (SES-31)."""
+        """At most at the no-key rate on each in-link (SES-31)."""
         if k.no_keys.take(self.node.now):
             self.node.nack(k, env.ref, env.expiry, NO_KEY)
 

@@ -7,7 +7,7 @@ from dataclasses import dataclass, field, replace
 from fractions import Fraction
 from typing import TYPE_CHECKING
 
-from . import custody, link
+from . import custody, link, tuning
 from .accounts.ledger import BLOCK_WEIGHT, Payer
 from .conventions import LIFE, LIFE_MS, same_secret
 from .custody import NOT_HERE, Check, Store, Stored
@@ -23,13 +23,9 @@ if TYPE_CHECKING:
     from .company import Company
     from .node import Node
 
-PER_RECIPIENT, BYTES_PER_RECIPIENT = 256, 65_536
-SHORT, LONG_BYTES_PER_RECIPIENT = 1_200, 131_072  # CUS-16
+SHORT = 1_200  # CUS-16
 OWN = b"own"  # the giver of this node's letters
 UNREADABLE, UNREADABLE_PER_RECIPIENT = 1_024, 64  # LET-5
-FIRST_PAUSE, LONGEST_PAUSE = 2_000, 600_000  # CUS-7
-AGAIN = 600_000  # CUS-9, give or take a quarter
-SPREAD, MOVE, MOVE_EACH, MOVE_AGAIN = 500, 5_000, 250, 30_000  # CUS-9
 
 
 @dataclass
@@ -38,7 +34,7 @@ class Kept:
     giver: bytes  # a random alias of its payer (ACC-9)
     at: int
     due: int | None = None  # when it is handed over again
-    pause: int = FIRST_PAUSE
+    pause: int = tuning.HAND_OVER_INTERVAL.first
     tries: int = 0
     payer: Payer | None = None  # as it was when it last gave one; unknown after a restart
     holders: set[bytes] = field(default_factory=set)  # the others that its rounds found
@@ -124,7 +120,7 @@ class Keeping:
             return False
         self._take(env, payer)
         if spreads or self._rounds.asks_leaves(env.dst):
-            self._look_within(self.kept[env.ref].place, SPREAD)
+            self._look_within(self.kept[env.ref].place, tuning.ROUND_DELAY.after_envelope)
         return True
 
     def _answer(self, nonce: int, ref: bytes) -> Stored | link.EnvelopeFrame:
@@ -145,11 +141,11 @@ class Keeping:
         """CUS-10: what an envelope says never counts, but for whom it is."""
         place = custody.place_of(env.dst, env.expiry)
         same = [len(it.env.raw) for it in self.kept.values() if it.place == place]
-        if len(same) >= PER_RECIPIENT:
+        if len(same) >= tuning.PLACE_QUOTA.envelopes:
             return False
         is_long = len(env.raw) > SHORT
         used = sum(size for size in same if (size > SHORT) == is_long)
-        if used + len(env.raw) > (LONG_BYTES_PER_RECIPIENT if is_long else BYTES_PER_RECIPIENT):
+        if used + len(env.raw) > (tuning.PLACE_QUOTA.long_bytes if is_long else tuning.PLACE_QUOTA.short_bytes):
             return False
         return len(self.kept) < self._room or self._evict_for(payer)
 
@@ -180,7 +176,7 @@ class Keeping:
         self._looks.setdefault(self.kept[env.ref].place, self._node.now + self._again())
 
     def _again(self) -> int:
-        return AGAIN * 3 // 4 + self._company.below(AGAIN // 2)
+        return tuning.ROUND_INTERVAL * 3 // 4 + self._company.below(tuning.ROUND_INTERVAL // 2)
 
     def restored(self, ref: bytes, it: Kept | Proven) -> None:
         if isinstance(it, Proven):
@@ -195,7 +191,7 @@ class Keeping:
         """Its link greeted, or a way to it was found (CUS-7)."""
         for it in self.kept.values():
             if it.env.dst == handle:
-                it.due, it.pause = self._node.now, FIRST_PAUSE
+                it.due, it.pause = self._node.now, tuning.HAND_OVER_INTERVAL.first
 
     def _hand_over(self, it: Kept) -> None:
         """As it is, under one attempt after the other: relays pass each on once (RTE-4)."""
@@ -206,7 +202,7 @@ class Keeping:
         frame = link.EnvelopeFrame(with_path(it.env.raw, it.tries % 16, MAX_HOP))
         k.put(queue_of(it.env.class_), Outgoing(link.encode(frame), it))
         it.tries += 1
-        it.due, it.pause = self._node.now + it.pause, min(2 * it.pause, LONGEST_PAUSE)
+        it.due, it.pause = self._node.now + it.pause, min(2 * it.pause, tuning.HAND_OVER_INTERVAL.longest)
 
     def _way(self, env: Envelope) -> Link | None:
         """A link to it that greeted or, with wall time, a neighbour that is known to lead there (CUS-11)."""
@@ -311,11 +307,11 @@ class Keeping:
         if leaves != self._leaves:
             self._leaves = leaves
             self._move()
-            self._company.chores.postpone(self._move, MOVE_AGAIN)
+            self._company.chores.postpone(self._move, tuning.ROUND_DELAY.until_second_round)
 
     def _move(self) -> None:
         for n, place in enumerate(self._looks):
-            self._look_within(place, MOVE + n * MOVE_EACH)
+            self._look_within(place, tuning.ROUND_DELAY.after_change + n * tuning.ROUND_DELAY.between_places)
 
     def _look_within(self, place: bytes, wait: int) -> None:
         self._looks[place] = min(self._looks[place], self._node.now + wait)

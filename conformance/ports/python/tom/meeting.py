@@ -6,7 +6,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
-from . import candidates, content
+from . import candidates, content, tuning
 from .candidates import Candidate
 from .drops import Drop, Reason, Refused
 from .identity import handle_of
@@ -17,8 +17,6 @@ if TYPE_CHECKING:
     from .node import Node
 
 MINUTE = 60_000
-FIRST_REPEAT = 10_000
-LAST_REPEAT = 600_000
 REMEMBERED = 4
 LIFE_S = 60
 
@@ -30,7 +28,7 @@ class Peer:
     known: tuple[Candidate, ...] = ()
     dialled: bool = False  # and its driver has not said yet what came of it (DRV-24)
     next_dial: int = 0
-    pause: int = FIRST_REPEAT
+    pause: int = tuning.INTRODUCTION_BACK_OFF.first
 
 
 class Meeting:
@@ -145,7 +143,7 @@ class Meeting:
         if peer is not None:
             peer.dialled = False
             peer.next_dial = self._node.now + peer.pause
-            peer.pause = min(2 * peer.pause, LAST_REPEAT)
+            peer.pause = min(2 * peer.pause, tuning.INTRODUCTION_BACK_OFF.longest)
 
     def introduced(self, pk: bytes) -> bool:
         """Whether the two have been told of each other a moment ago."""
@@ -165,4 +163,4 @@ class Meeting:
             self._node.punches.link_up(k)
         peer = self._peers.get(k.pk)
         if peer is not None:
-            peer.dialled, peer.pause, peer.next_dial = False, FIRST_REPEAT, 0
+            peer.dialled, peer.pause, peer.next_dial = False, tuning.INTRODUCTION_BACK_OFF.first, 0

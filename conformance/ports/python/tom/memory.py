@@ -6,7 +6,7 @@ from collections.abc import Container, Mapping
 from dataclasses import dataclass, field
 from typing import TypeVar
 
-from . import content, link
+from . import content, link, tuning
 from .content import Traits
 from .conventions import SKEW_IP
 
@@ -90,7 +90,7 @@ class Config:
 
     @property
     def handshakes_per_peer(self) -> int:
-        return 4 if self.profile == FULL else 1
+        return tuning.PENDING_LIMIT.full if self.profile == FULL else tuning.PENDING_LIMIT.other
 
     @property
     def parked_epochs(self) -> int:
@@ -132,6 +132,10 @@ class Bucket:
         self._period = period
         self._credit = size * period
         self._at: int | None = None
+
+    @classmethod
+    def of(cls, budget: tuning.Budget, ticks_per_ms: int = 1) -> Bucket:
+        return cls(budget.burst, int(tuning.MINUTE * ticks_per_ms / budget.per_minute))
 
     def take(self, now: int) -> bool:
         if self._at is not None:

@@ -6,6 +6,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from enum import Enum
 
+from . import tuning
 from .above import ports
 from .beat import Prekey
 from .content import PAD, Content
@@ -132,7 +133,7 @@ class Message:
     read: bool = False  # READ came before the ACK
     keeps: bool = False  # others are to keep it, if it is not proven soon (CUS-3)
     keep_at: int | None = None  # when they are asked next
-    keep_pause: int = 60_000
+    keep_pause: int = tuning.SENDERS_ROUND_INTERVAL.first
     deposit: Sealed | None = None  # the envelope that they keep
     holders: set[bytes] = field(default_factory=set)
     barrier: set[tuple[int, bytes, int]] = field(default_factory=set)  # records to be durable first

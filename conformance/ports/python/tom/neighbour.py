@@ -6,7 +6,7 @@ from collections import deque
 from collections.abc import Callable
 from dataclasses import dataclass, field
 
-from . import link
+from . import link, tuning
 from .candidates import Candidate
 from .envelope import BULK
 from .identity import handle_of
@@ -61,7 +61,7 @@ class Link:
     asked: Bucket = field(default_factory=lambda: Bucket(8, MINUTE // 8))  # LNK-24
     answered: Bucket = field(default_factory=lambda: Bucket(8, MINUTE // 8))
     pings: Bucket = field(default_factory=lambda: Bucket(8, MINUTE // 8))  # LNK-29
-    no_keys: Bucket = field(default_factory=lambda: Bucket(8, 1_000))  # SES-31
+    no_keys: Bucket = field(default_factory=lambda: Bucket.of(tuning.NO_KEY_RATE))  # SES-31
     seals: Bucket = field(default_factory=lambda: Bucket(256, 62))  # SES-9
 
     def __post_init__(self) -> None:
@@ -89,7 +89,7 @@ class Link:
 
     def patience(self, envelope: int) -> int | None:
         """DLV-44."""
-        return 3 * self.told_trip + envelope * 1_000 // self.speed if self.speed else None
+        return int(tuning.RETRY_FACTOR * self.told_trip) + envelope * 1_000 // self.speed if self.speed else None
 
     def put(self, queue: int, item: Outgoing) -> None:
         self.queues[queue].append(item)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import TYPE_CHECKING, NoReturn
 
-from . import content, gossip, link
+from . import content, gossip, link, tuning
 from .above import ports
 from .answers import Answers
 from .api.desk import Api
@@ -37,7 +37,7 @@ from .services.services import Services
 from .sessions import Sessions
 from .traversal.punches import Punches
 from .twins import Twins
-from .walltime import SETTLED, WallTime
+from .walltime import WallTime
 
 if TYPE_CHECKING:
     from .hybrid.policy import Hybrid
@@ -361,7 +361,8 @@ class Node:
         """A step of wall time moves no timer (CON-10)."""
         if self._wall.set(self.now, unix, self.links.values()):
             self._stepped_at = self.now
-        if not self._time_stepped() and self._stepped_at is not None and self.now - self._stepped_at < SETTLED:
+        is_recent = self._stepped_at is not None and self.now - self._stepped_at < tuning.CLOCK_NOTICE_TIME
+        if not self._time_stepped() and is_recent:
             self._greet_all()  # CON-17; and the HELLO of then may be lost
         if self.company is not None:
             self.company.owner.review()  # its claim may have waited for wall time (MRT-3)

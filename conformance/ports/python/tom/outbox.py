@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from . import content, link
+from . import content, link, tuning
 from .content import Content
 from .conventions import LIFE_MS, same_secret
 from .drops import Drop, Reason, Refused
@@ -15,7 +15,7 @@ from .message import DELIVERED, READ, Message, Sealed, Settled, Waits
 from .neighbour import Link, queue_of
 from .outputs import StateIs
 from .routing import Query
-from .schedule import LAST_ATTEMPT, PAD_EVERY, Schedule
+from .schedule import LAST_ATTEMPT, Schedule
 from .sealing import Sealer, check_length
 from .sessions import Session
 
@@ -26,7 +26,6 @@ GIVEN_UP_AFTER = 60_000  # SES-11
 BARE_PAD_LIFE = 60  # HRD-13
 AROUND_PAYLOAD = 139  # DLV-45
 ENVELOPES = 256  # of one message, whose proofs still count
-UNPROVEN = 5_000  # then others are to keep it (CUS-3)
 LATE = 24 * 3_600  # a proof may come so long past expiry (DLV-4)
 
 
@@ -79,7 +78,7 @@ class Outbox:
         company = self._node.company
         is_mail = m.visible or m.content.type == content.READ
         if is_mail and self._node.config.relayed and company is not None and company.absent is not None:
-            m.keeps, m.keep_at = True, self._node.now + UNPROVEN
+            m.keeps, m.keep_at = True, self._node.now + tuning.CUSTODY_WAIT
 
     def deposit(self, m: Message) -> bool:
         """The envelope that others keep; its proof settles the message like any other's (CUS-3)."""
@@ -110,7 +109,7 @@ class Outbox:
             self._trim(m)
         m.deposit = None
         m.holders = set()
-        m.keep_at = max(self._node.now, m.since + UNPROVEN)
+        m.keep_at = max(self._node.now, m.since + tuning.CUSTODY_WAIT)
 
     def _trim(self, m: Message) -> None:
         """A peer can cause new keys, and so new envelopes, without end."""
@@ -193,7 +192,7 @@ class Outbox:
         """One PAD per peer and minute, or a retry of the SEAL that offers a session already (DLV-24). Returns when to look
         again."""
         node, now = self._node, self._node.now
-        again = now + PAD_EVERY
+        again = now + tuning.SESSION_REQUEST_INTERVAL
         if node.unix is None or node.unix >= m.expiry:
             return again  # nothing is sealed that has no life left (ENV-22)
         session = node.sessions.usable(m.to, now)
@@ -205,7 +204,7 @@ class Outbox:
         under_way = [owner for owner, sealed in offers if owner.now is sealed]
         has_room = len(self.messages) < node.config.room("outbox")
         eager = node.flow.handshakes if node.flow is not None and has_room and not under_way else None  # FLW-34
-        pause = PAD_EVERY if eager is None else eager.pause(m.to)
+        pause = tuning.SESSION_REQUEST_INTERVAL if eager is None else eager.pause(m.to)
         last = self._padded.get(m.to)
         if last is not None and now - last < pause:
             return last + pause
@@ -245,7 +244,8 @@ class Outbox:
     def replace_lost_resp(self, peer: bytes) -> None:
         """Requests a session if there is none and no SEAL in flight offers one (NAT-34)."""
         node, last = self._node, self._padded.get(peer)
-        if node.unix is None or node.sessions.of(peer) or (last is not None and node.now - last < PAD_EVERY):
+        has_asked = last is not None and node.now - last < tuning.SESSION_REQUEST_INTERVAL
+        if node.unix is None or node.sessions.of(peer) or has_asked:
             return
         offers = {p.ref for p in node.sessions.pending.values() if p.peer == peer}
         in_flight = any(m.now is not None and m.now.ref in offers for m in self.messages.values())
@@ -478,7 +478,8 @@ class Outbox:
             m.expiry = min(m.expiry, latest)
             if m.deposit is not None:  # whoever keeps it goes by its old end
                 m.sealed.insert(0, m.deposit)
-                m.deposit, m.holders, m.keep_at, m.keep_pause = None, set(), node.now + UNPROVEN, 60_000
+                m.deposit, m.holders = None, set()
+                m.keep_at, m.keep_pause = node.now + tuning.CUSTODY_WAIT, tuning.SENDERS_ROUND_INTERVAL.first
             if m.now is not None and node.unix < m.expiry:
                 self.seal_again(m)
             elif node.config.durable:
@@ -487,7 +488,7 @@ class Outbox:
     def end_over(self) -> None:
         """DLV-3: Expired at expiry + SKEW by this node's clock, and not before."""
         unix = self._node.unix
-        self._padded = {pk: at for pk, at in self._padded.items() if self._node.now - at < PAD_EVERY}
+        self._padded = {pk: at for pk, at in self._padded.items() if self._node.now - at < tuning.SESSION_REQUEST_INTERVAL}
         if unix is None:
             for m in [m for m in self.messages.values() if self._node.now - m.since >= LIFE_MS]:
                 self._end(m, "end")  # CON-13: no message lives longer

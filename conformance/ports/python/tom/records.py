@@ -7,7 +7,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
-from . import doors, stored
+from . import doors, stored, tuning
 from .conventions import MS
 from .delivered import Was
 from .drops import Refused
@@ -19,7 +19,7 @@ from .message import Message
 from .outputs import Forget, Persist
 from .prekeys import Own
 from .presence.entry import Entry
-from .sessions import BLOCK, GONE_MS, Session
+from .sessions import GONE_MS, Session
 
 if TYPE_CHECKING:
     from .node import Node
@@ -97,7 +97,7 @@ class Records:
 
     def save_proven(self, s: Session) -> None:
         """A restart counts from what was proven (SES-27). The record may lag, but by less than ends the session."""
-        if s.proven - s.proven_saved >= BLOCK // 2 and self._node.sessions.by_sid.get(s.sid_in) is s:
+        if s.proven - s.proven_saved >= tuning.COUNTER_BLOCK // 2 and self._node.sessions.by_sid.get(s.sid_in) is s:
             self.save_session(s)
 
     def open_version(self, s: Session) -> Version | None:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 
-from . import link
+from . import link, tuning
 from .accounts import sharing
 from .accounts.ledger import Ledger
 from .accounts.overload import Overload
@@ -18,7 +18,6 @@ from .routing import Query, Verdict
 if TYPE_CHECKING:
     from .node import Node
 
-HOLD_MS = 2_000  # RTE-6
 LONGEST_MS = 65_535  # of a trace entry
 
 
@@ -91,7 +90,8 @@ class Relay:
             raise Drop(Reason.NO_HOPS)  # RTE-5
         room = node.config.room("forwards")
         mine = [h for h in self.held if h.in_link is k]
-        if not (self._make_room(held, mine, max(1, 3 * (room // 4))) and self._make_room(held, self.held, room)):
+        share = int((room - room % 4) * tuning.IN_LINK_SHARE)
+        if not (self._make_room(held, mine, max(1, share)) and self._make_room(held, self.held, room)):
             raise Drop(Reason.FORWARD_FULL)
         if entry is not None and entry.out_newest is not None and entry.acks < entry.copies:
             if env.attempt > max(entry.attempts, default=0):
@@ -202,7 +202,8 @@ class Relay:
     def _put(self, held: Held, out: Link) -> None:
         """Into the out-link's queue; the return entry stands before the copy leaves (RTE-9)."""
         env, room = held.env, self._node.config.room("forwards")
-        if out.blocked and not self._make_room(held, [h for h in self.held if h.queued is out], max(1, room // 4)):
+        share = int(room * tuning.BLOCKED_LINK_SHARE)
+        if out.blocked and not self._make_room(held, [h for h in self.held if h.queued is out], max(1, share)):
             self._unremember(held)
             raise Drop(Reason.FORWARD_FULL)  # MEM-3: a quarter for one that takes nothing
         self._remember(held, out)
@@ -258,7 +259,7 @@ class Relay:
 
     def run(self) -> None:
         """2 s at most; the attempt is then not remembered (RTE-6)."""
-        for held in [h for h in self.held if self._node.now - h.since >= HOLD_MS]:
+        for held in [h for h in self.held if self._node.now - h.since >= tuning.RELAY_HOLD_TIME]:
             self._give_up(held, Reason.FORWARD_FULL if held.queued else Reason.NO_ROUTE)
 
     def expire(self) -> None:
@@ -290,7 +291,7 @@ class Relay:
             entry.copies -= held.queued is not None
 
     def deadline(self) -> int | None:
-        return min((h.since + HOLD_MS for h in self.held), default=None)
+        return min((h.since + tuning.RELAY_HOLD_TIME for h in self.held), default=None)
 
     def link_down(self, k: Link) -> None:
         for held in [h for h in self.held if h.queued is k]:

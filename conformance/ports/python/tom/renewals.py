@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from . import tuning
 from .drops import Drop, Reason
 from .envelope import SealBody
 from .message import Message, Sealed
@@ -11,8 +12,6 @@ from .sessions import Session
 
 if TYPE_CHECKING:
     from .node import Node
-
-PAUSE = 10_000  # SES-44
 
 
 class Renewals:
@@ -58,7 +57,7 @@ class Renewals:
         """Whether SES-44 counts this NO_KEY for a DATA."""
         node = self._node
         last = self._counted_at.get(peer)
-        if last is None or node.now - last >= PAUSE:
+        if last is None or node.now - last >= tuning.RENEWAL_PAUSE:
             self._counted_at[peer] = node.now
             self._start(peer)
             return True

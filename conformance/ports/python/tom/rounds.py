@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from functools import partial
 from typing import TYPE_CHECKING
 
-from . import custody, envelope, link
+from . import custody, envelope, link, tuning
 from .codec import AnyFrame
 from .conventions import same_secret
 from .custody import MAX_REFS, NOT_HERE, Check, Store, Stored
@@ -23,8 +23,7 @@ if TYPE_CHECKING:
     from .node import Node
 
 LIFE = 30_000
-AGAIN, REPEATS, MOST_ASKED = 5_000, 3, 8  # CUS-4
-TELL = 1_000  # after a proof (CUS-9)
+REPEATS, MOST_ASKED = 3, 8  # CUS-4
 MOST = 256
 
 
@@ -98,7 +97,7 @@ class Rounds:
         it.given -= {(ref, None) for ref in refs}
         self._check(it, None, refs)
         if refs and repeats and not self.is_nearest(it.dst):
-            self._company.chores.soon(partial(self._ask_ring, it, repeats - 1), AGAIN)
+            self._company.chores.soon(partial(self._ask_ring, it, repeats - 1), tuning.CHECK_INTERVAL)
 
     def _check(self, it: Round, via: Link | None, refs: tuple[bytes, ...]) -> None:
         for at in range(0, len(refs), MAX_REFS):
@@ -162,4 +161,4 @@ class Rounds:
             give([k for k in self._node.links.values() if k in direct or k.handle in holders])
             self._company.bridge.find_holders(custody.place_of(dst, env.expiry), give)
 
-        self._company.chores.soon(send, TELL)
+        self._company.chores.soon(send, tuning.ROUND_DELAY.after_proof)

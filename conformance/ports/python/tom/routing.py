@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from enum import Enum
 from typing import TYPE_CHECKING
 
+from . import tuning
 from .link import UNREACHABLE
 from .neighbour import Link, smoothed
 
@@ -15,7 +16,6 @@ if TYPE_CHECKING:
 FIRST_PROOF, TOP_RANK = 1_024, 8_192
 FAILED_RANK = 128  # at most that: failed since it last answered or brought a proof
 MOST_WAYS = 4  # per destination (RTE-40)
-VOUCH_MS = 10 * 60_000
 UNUSED_MS = 6 * 3_600_000
 
 
@@ -202,7 +202,7 @@ class Routes:
         found: list[int] = []
         for (dst, number), way in self.ways.items():
             if dst == handle and number != asker.number and way.proven and way.proven_at is not None:
-                if self._node.now - way.proven_at <= VOUCH_MS:
+                if self._node.now - way.proven_at <= tuning.VOUCHING_TIME:
                     found.append(min((1 if way.distance is None else way.distance) + 2, UNREACHABLE - 1))
         return min(found, default=None)
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from . import link
+from . import link, tuning
 from .envelope import MAX_HOP, with_path
 from .message import HELD, Copy, Message, Sealed, Waits
 from .neighbour import Link, Outgoing, queue_of, smoothed
@@ -13,13 +13,8 @@ from .routing import Query, Verdict
 if TYPE_CHECKING:
     from .node import Node
 
-FIRST_WAIT = 300
-PROOF_WAIT = 700
 LOOK_AGAIN = 300  # DLV-29
-LONGEST_WAIT = 3_600_000
-HASTENED_AFTER = 1_000  # DLV-13
 LAST_ATTEMPT = 15
-PAD_EVERY = 60_000
 PUNCH_AGAIN = 10_000
 
 
@@ -106,7 +101,7 @@ class Schedule:
 
     @staticmethod
     def _first_wait(now: Sealed, k: Link) -> int:
-        return max(FIRST_WAIT, k.patience(len(now.env.raw)) or 3 * (k.round_trip or 0))
+        return max(tuning.TAKEN_WAIT, k.patience(len(now.env.raw)) or int(tuning.RETRY_FACTOR * (k.round_trip or 0)))
 
     def _left(self, m: Message, now: Sealed, k: Link) -> None:
         m.due, m.look_at = m.look_at, None
@@ -134,8 +129,8 @@ class Schedule:
 
     @staticmethod
     def _wait(doublings: int, base: int) -> int:
-        """Up to 1 h (DLV-9)."""
-        return min(base << min(doublings, 40), LONGEST_WAIT)
+        """DLV-9, DLV-31."""
+        return min(base << min(doublings, 40), tuning.LONGEST_RETRY_WAIT)
 
     def _still_queued(self, m: Message, now: Sealed) -> None:
         """Its link takes nothing, and perhaps another one does (DLV-29). The copy has not left: it keeps its attempt."""
@@ -164,9 +159,10 @@ class Schedule:
             way = self._node.routes.ways.get((m.handle, k.number))
             company = self._node.company
             assumed = company.signs.round_trip if company is not None and company.routes(k) and k.pk != m.to else 0
-            base = max(PROOF_WAIT, 3 * (assumed if way is None or way.round_trip is None else way.round_trip))
+            round_trip = assumed if way is None or way.round_trip is None else way.round_trip
+            base = max(tuning.PROOF_WAIT, int(tuning.RETRY_FACTOR * round_trip))
             if k.speed and m.now is not None:
-                base = max(PROOF_WAIT, k.patience(len(m.now.env.raw)) or 0)
+                base = max(tuning.PROOF_WAIT, k.patience(len(m.now.env.raw)) or 0)
             m.due = self._node.now + self._wait(m.doublings, base)
 
     def speed(self, number: int, bytes_per_second: int, round_trip: int) -> None:
@@ -180,12 +176,12 @@ class Schedule:
                 m.due, m.hastened = self._node.now + (k.patience(len(m.now.env.raw)) or 0), False
 
     def hasten(self, m: Message, knows: bool = False) -> None:
-        """Not sooner than one second after the last copy left (DLV-13), and never later than it was due. What waits
+        """Not sooner than the early retry gap after the last copy left (DLV-13), and never later than it was due. What waits
         for an answer waits no longer (DLV-28)."""
         if m.waits is Waits.ANSWER:
             self._answered(m, knows)
         elif m.due is not None:
-            at = max(self._node.now, m.left_at + HASTENED_AFTER)
+            at = max(self._node.now, m.left_at + tuning.EARLY_RETRY_GAP)
             if at < m.due:
                 m.due, m.hastened = at, True
 
@@ -222,9 +218,9 @@ class Schedule:
         return k is None or not (k.forwards or k.pk == m.to)
 
     def _look_again(self, m: Message) -> None:
-        """It leaves now, but not sooner than one second after its last copy (DLV-13)."""
+        """It leaves now, but not sooner than the early retry gap after its last copy (DLV-13)."""
         m.early = True
-        m.due = max(self._node.now, m.left_at + HASTENED_AFTER) if m.sends else self._node.now
+        m.due = max(self._node.now, m.left_at + tuning.EARLY_RETRY_GAP) if m.sends else self._node.now
         if m.due <= self._node.now:
             self.dispatch(m)
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from functools import partial
 from typing import TYPE_CHECKING
 
-from . import binding, content, envelope, handshake, transport
+from . import binding, content, envelope, handshake, transport, tuning
 from .above import ports
 from .content import Content, SealPayload
 from .drops import Refused
@@ -13,7 +13,7 @@ from .hybrid.pairs import Key
 from .identity import handle_of
 from .memory import REQUIRE
 from .message import Message, Sealed, Waits
-from .sessions import BLOCK, Pending, Session
+from .sessions import Pending, Session
 
 if TYPE_CHECKING:
     from .node import Node
@@ -134,7 +134,7 @@ class Sealer:
         if not self._node.config.durable:
             return
         if session.next_n >= session.reserved:
-            session.reserved = session.next_n + 1 + BLOCK  # behind the one that leaves
+            session.reserved = session.next_n + 1 + tuning.COUNTER_BLOCK  # behind the one that leaves
             self._node.records.save_session(session)
         waited = self._node.records.open_version(session)
         if waited is not None:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import dataclass, field
 
+from . import tuning
 from .content import Traits
 from .conventions import REKEY
 from .handshake import Keys
@@ -17,9 +18,7 @@ AGE_MS = 24 * 3_600_000  # SES-27
 GONE_MS = 48 * 3_600_000  # SES-28
 LAST_N = 2**20
 CROSSED_MS = 120_000
-PER_PEER = 3
 EVICTS_FROM = 64  # FLW-17
-BLOCK = 64  # counters reserved ahead (SES-20)
 
 
 @dataclass
@@ -50,7 +49,7 @@ class Session:
     order: int
     send_epoch: int = 0
     next_n: int = 0
-    reserved: int = BLOCK  # counters below it may leave (SES-20); the first record has the first block
+    reserved: int = tuning.COUNTER_BLOCK  # counters below it may leave (SES-20); the first record has the first block
     proven: int = -1
     proven_saved: int = -1  # as its record has it
     unsettled: set[int] = field(default_factory=set)
@@ -153,7 +152,7 @@ class Sessions:
         session = Session(peer, initiator, *sids, keys.ack_root, send, window, traits, now, self._order)
         self.by_sid[session.sid_in] = session
         mine = sorted(self.of(peer), key=lambda s: s.order)
-        if len(mine) > PER_PEER:
+        if len(mine) > tuning.PEER_SESSION_LIMIT:
             current = self.current(peer)
             self.drop(next(s for s in mine if s is not current))  # SES-29
         return session

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 
-from . import gossip
+from . import gossip, tuning
 from .conventions import LAST_SECOND
 from .drops import Drop, Reason, Refused
 from .gossip import Gossip, Graft, Ihave, Prune
@@ -18,7 +18,6 @@ if TYPE_CHECKING:
 
 LIFE = 90  # seconds
 BATCH = 50  # GSP-6
-LEAST_WAIT, LONGEST_WAIT = 80, 500  # GSP-7
 TIMES = 3
 SHORTER = 7  # GSP-8
 MOST_IDS = 4_096
@@ -220,8 +219,8 @@ class Tree:
     def _patience(self, number: int) -> int:
         k = self._node.links.get(number)
         if k is None or k.round_trip is None:
-            return LONGEST_WAIT
-        return min(max(2 * k.round_trip, LEAST_WAIT), LONGEST_WAIT)
+            return tuning.BROADCAST_REPAIR_WAIT.most
+        return min(max(2 * k.round_trip, tuning.BROADCAST_REPAIR_WAIT.least), tuning.BROADCAST_REPAIR_WAIT.most)
 
     # Time
 

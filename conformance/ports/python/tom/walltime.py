@@ -5,16 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 
+from . import tuning
 from .conventions import LAST_SECOND, MS
 from .link import Hello
 from .memory import Bucket
-from .neighbour import MINUTE, Link
+from .neighbour import Link
 
 ENOUGH = 3  # neighbours for a median
-MOST = 15  # neighbours that are listened to
-SETTLED = 10 * MINUTE  # after that the median moves the time slowly
-SLOWNESS = 16
-WAS_SET = 60 * MS  # a clock that shows so much more or less did not get there by itself
 OUTVOTED = 2  # the bit of HELLO's features (CON-17)
 UNIT = 256 * MS  # in which they say how far the clock is ahead
 FAR = 2**23  # of these no more fit
@@ -40,7 +37,7 @@ class WallTime:
         self._first_median: int | None = None
         self._reached = now
         self._counted: int | None = None  # the time by which the ends of messages go (CON-16)
-        self._steps = Bucket(8, MINUTE // 8)
+        self._steps = Bucket.of(tuning.CLOCK_STEP_RATE)
         if unix is not None:
             self.set(now, unix, ())
 
@@ -77,7 +74,7 @@ class WallTime:
         """The driver's clock. What neighbours corrected lasts, unless that was set meanwhile: then true."""
         clock = unix * MS - now
         by = None if self._clock is None else clock - self._clock
-        was_set = by is not None and abs(by) > WAS_SET
+        was_set = by is not None and abs(by) > tuning.CLOCK_JUMP
         if self._ahead is None or by is None or was_set:
             self._ahead, self._outvoted = clock, False
         else:
@@ -116,8 +113,8 @@ class WallTime:
         if self._first_median is None:
             self._first_median = self._reached = now
         by = median - self._ahead
-        if now - self._first_median >= SETTLED:
-            most = (now - self._reached) // SLOWNESS
+        if now - self._first_median >= tuning.SETTLING_TIME:
+            most = int((now - self._reached) * tuning.CLOCK_SLEW)
             by = max(-most, min(most, by))
         self._ahead += by
         self._reached = now
@@ -162,4 +159,4 @@ def _who_said(links: Iterable[Link]) -> list[Link]:
     for k in links:
         if k.ahead is not None:
             said.setdefault(k.pk, k)
-    return list(said.values())[:MOST]
+    return list(said.values())[:tuning.CLOCK_VOTERS]

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+from .. import tuning
 from ..memory import Bucket, remember
-from ..neighbour import MINUTE, Link
+from ..neighbour import Link
 from .ledger import BLOCKS, Payer
 
 OVERLOAD, DENSE = 2_000, 2_000  # ACC-23
@@ -13,7 +14,7 @@ CROWD = 32  # ACC-27
 
 class Overload:
     def __init__(self) -> None:
-        self._losses = Bucket(256, MINUTE // 600)
+        self._losses = Bucket.of(tuning.OVERLOAD_RATE)
         self._until = 0
         self.last_copy: dict[bytes, int] = {}  # by block
         self._dense_until: dict[bytes, int] = {}  # by block

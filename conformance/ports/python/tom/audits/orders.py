@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
+from .. import tuning
 from ..beat import EPOCH_MS
 from ..conventions import HOUR
 from ..drops import Drop, Reason
@@ -79,7 +80,7 @@ class Orders:
         it.point = None
         if frame.passed:
             self.passed += 1
-            it.unpassed, it.failed, it.due = 0, 0, self._in_about(DAY)
+            it.unpassed, it.failed, it.due = 0, 0, self._in_about(tuning.AUDIT_INTERVAL)
         else:
             self.failed += 1
             it.failed += 1

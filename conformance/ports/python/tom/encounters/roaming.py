@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 
-from ..conventions import HOUR
+from .. import tuning
 from ..drops import Drop, Reason
 from ..envelope import Envelope
 from ..message import DELIVERED, READ
@@ -40,7 +40,7 @@ class Roaming:
         self.copies: dict[bytes, Copy] = {}  # by ref, the oldest first
         self._encounters: dict[Link, int] = {}  # when each is counted again
         self._news = False  # an envelope was deposited or carried here in this step
-        company.chores.soon(self._forget_offers, HOUR)
+        company.chores.soon(self._forget_offers, tuning.OFFER_MEMORY)
 
     # Encounters
 
@@ -99,7 +99,7 @@ class Roaming:
     def _forget_offers(self) -> None:
         for it in self.copies.values():
             it.told.clear()
-        self._company.chores.soon(self._forget_offers, HOUR)
+        self._company.chores.soon(self._forget_offers, tuning.OFFER_MEMORY)
 
     # Frames
 

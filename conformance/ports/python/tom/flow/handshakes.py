@@ -4,15 +4,16 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from .. import tuning
 from ..conventions import MS
 from ..memory import remember
 from ..message import Message, Waits
-from ..schedule import PAD_EVERY
 
 if TYPE_CHECKING:
     from ..node import Node
 
-MOST_DOUBLINGS = 6  # with which the pause is over a minute
+MOST_DOUBLINGS = 7  # with which the pause is over any session request interval
+REQUEST_LIFE = 60  # seconds (FLW-31)
 
 
 class Handshakes:
@@ -37,7 +38,7 @@ class Handshakes:
 
     def pause(self, pk: bytes) -> int:
         """FLW-34."""
-        return min(MS << self._unanswered.get(pk, 0), PAD_EVERY)
+        return min(MS << self._unanswered.get(pk, 0), tuning.SESSION_REQUEST_INTERVAL)
 
     def make_room(self, pk: bytes, newest: bool = False) -> None:
         if not self._node.outbox.may_offer(pk):
@@ -62,7 +63,7 @@ class Handshakes:
         lost_resp = not all(map(self._in_flight, self._pending(pk)))
         if lost_resp and node.sessions.usable(pk, node.now) is None and node.outbox.take_request(pk):
             self.make_room(pk, newest=True)
-            node.outbox.notice(pk, b"", PAD_EVERY // MS)
+            node.outbox.notice(pk, b"", REQUEST_LIFE)
 
     def session_stands(self, pk: bytes) -> None:
         self._unanswered.pop(pk, None)

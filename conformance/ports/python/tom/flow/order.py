@@ -6,6 +6,7 @@ from collections import deque
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 
+from .. import tuning
 from ..content import PAD
 from ..conventions import H, earliest
 from ..memory import remember
@@ -16,13 +17,11 @@ if TYPE_CHECKING:
     from ..inbox import Waiting
     from ..node import Node
 
-PATIENCE = 5_000  # ORD-5
 NEAR = 2**20  # ORD-6
 FAR = 2**50
 LANES = 2_048
 RUNS = 16
 GAPS = 16  # ORD-7
-FIRST_NOTICE = 25
 NOTICE_LIFE = 5
 UNKNOWN = 255
 
@@ -55,7 +54,7 @@ class Lane:
 
     def patient_until(self) -> int:
         oldest = next(iter(self.held.values()))
-        return max(oldest.since, self.handed_at) + PATIENCE
+        return max(oldest.since, self.handed_at) + tuning.GAP_WAIT
 
 
 class Order:
@@ -94,7 +93,8 @@ class Order:
         elif ahead(number, 1) in lane.lasts:
             self._hand_over(lane, message)
         else:
-            lane.held[number] = Held(message, node.now, None if node.config.durable else node.now + FIRST_NOTICE)  # ORD-3
+            notice_at = None if node.config.durable else node.now + tuning.GAP_NOTICE_DELAY
+            lane.held[number] = Held(message, node.now, notice_at)  # ORD-3
 
     def _hand_over(self, lane: Lane, message: Waiting) -> None:
         """With all that were held back for it."""
@@ -125,7 +125,7 @@ class Order:
         node = self._node
         if any(link.speed for link in node.links.values()):
             return False
-        if sum(it.content.type == PAD for it in node.outbox.to_peer(pk)) >= GAPS:
+        if sum(it.content.type == PAD for it in node.outbox.to_peer(pk)) >= tuning.NOTICE_LIMIT:
             return False
         return node.contacts.is_friend(pk) or 4 * len(node.outbox.messages) < node.config.room("outbox")
 
@@ -152,7 +152,7 @@ class Order:
         for lane in self._holding():
             if lane.patient_until() <= now:  # ORD-5
                 numbers = lane.in_order()
-                last = max(at for at, number in enumerate(numbers) if now - lane.held[number].since >= PATIENCE)
+                last = max(at for at, number in enumerate(numbers) if now - lane.held[number].since >= tuning.GAP_WAIT)
                 self._force(lane, numbers[: last + 1])
             for held in self._gaps(lane):
                 if held.notice_at is not None and held.notice_at <= now:

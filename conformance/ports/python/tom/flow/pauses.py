@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from .. import tuning
 from ..conventions import LIFE, MS
 from ..memory import remember
 
@@ -11,7 +12,6 @@ if TYPE_CHECKING:
     from ..node import Node
 
 REPORTED = 30_000  # PAC-7
-NO_CUSTODY = 5_000  # PAC-8
 
 
 class Pauses:
@@ -34,7 +34,7 @@ class Pauses:
                 self._node.outbox.deposit_anew(message)
 
     def custody_from(self, pk: bytes) -> int:
-        return self._ends[pk] + NO_CUSTODY if pk in self._ends else 0
+        return self._ends[pk] + tuning.PAUSE_GRACE if pk in self._ends else 0
 
     def slowed_by(self) -> list[bytes]:
         return [pk for pk, end in self._ends.items() if self._node.now < end + REPORTED]

@@ -7,7 +7,6 @@ from typing import TYPE_CHECKING
 from ..conventions import earliest
 from ..message import PASSED, SENT, Message, Waits
 from ..outputs import NotKept
-from ..schedule import PROOF_WAIT
 from .handshakes import Handshakes
 from .pauses import Pauses
 from .queue import MANY_COPIES, PER_BLOCK, Queue, waits
@@ -19,6 +18,7 @@ if TYPE_CHECKING:
 
 IDLE = 5_000  # FLW-7, FLW-15, FLW-28
 STUCK = 10_000  # FLW-16, FLW-28
+QUIET = 700  # FLW-11
 OVERTAKES = 64  # FLW-13
 MARGIN = 10
 NOT_KEPT = 8_000  # FLW-27
@@ -184,7 +184,7 @@ class Flow:
         if not message.flight.overtaken:
             times.append(message.left_at + 3 * self._usual_delay())  # FLW-28
             if queue.is_busy():
-                times.append(max(queue.proven_at or 0, message.left_at) + max(PROOF_WAIT, transfer))  # FLW-11
+                times.append(max(queue.proven_at or 0, message.left_at) + max(QUIET, transfer))  # FLW-11
         return max(times)
 
     def defers(self, message: Message) -> bool:

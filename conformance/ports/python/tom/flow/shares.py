@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from .. import tuning
 from ..drops import Drop, Reason, Refused
 from ..memory import BLOCK_ROOM, blocks_of, remember
 from ..message import Message
@@ -19,7 +20,7 @@ NOTICE_LIFE = 60  # FLW-5
 
 def _fits(size: int, left: int, has: int, is_modest: bool, fills_gap: bool) -> bool:
     """FLW-2, and the exception of FLW-4."""
-    if left >= size // (8 if fills_gap else 4):
+    if left >= (size // 8 if fills_gap else int(size * tuning.PARTY_RESERVE)):
         return True
     return has <= left // 32 and (is_modest or left >= size // 8)
 
@@ -63,14 +64,15 @@ class Shares:
         waiting = node.inbox.waiting.values()
         own = [] if is_named else self._unread(pk)  # PRT-7
         senders = {it.sender for it in waiting}
-        if 2 * len(senders) >= node.config.room("contacts") and pk not in senders and not node.contacts.is_friend(pk):
+        is_crowded = len(senders) >= node.config.room("contacts") * tuning.UNREAD_SENDER_SHARE
+        if is_crowded and pk not in senders and not node.contacts.is_friend(pk):
             raise Drop(Reason.INBOX_FULL)  # FLW-3
         if own and pk in self._refused and not fills_gap:
             raise Drop(Reason.INBOX_FULL)  # FLW-4
         if self._has_room("inbox", pk, [blocks_of(it.body) for it in waiting], own, blocks_of(body), fills_gap):
             return
         if own and pk not in self._refused:
-            remember(self._refused, pk, len(own) - len(own) // 4, node.config.room("inbox"))
+            remember(self._refused, pk, len(own) - int(len(own) * tuning.RESUME_SHARE), node.config.room("inbox"))
         raise Drop(Reason.INBOX_FULL)
 
     def taken(self, pk: bytes) -> None:

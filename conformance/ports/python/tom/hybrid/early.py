@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
+from .. import tuning
 from ..envelope import SMALL_ENVELOPE, Envelope
 from ..neighbour import Link
 
@@ -14,7 +15,6 @@ if TYPE_CHECKING:
 
 MOST = 256
 PER_PEER = 4
-WAIT = 2_000
 
 
 @dataclass
@@ -36,7 +36,7 @@ class Early:
             return False
         of_peer = sum(it.claimed == claimed for it in self._seals.values())
         if len(self._seals) < MOST and of_peer < PER_PEER:
-            self._seals.setdefault(env.ref, Seal(claimed, link, env, self._node.now + WAIT))
+            self._seals.setdefault(env.ref, Seal(claimed, link, env, self._node.now + tuning.CIPHERTEXT_WAIT))
         return env.ref in self._seals
 
     def deadline(self) -> int | None:

@@ -5,12 +5,12 @@ from __future__ import annotations
 from contextlib import suppress
 from typing import TYPE_CHECKING
 
+from .. import tuning
 from ..conventions import earliest
 from ..drops import Drop, Reason, Refused
 from ..envelope import SealBody
 from ..memory import Bucket, remember
 from ..message import Message, Sealed
-from ..neighbour import MINUTE
 from ..outputs import KeptBy
 from . import letters
 from .letters import Letter
@@ -23,7 +23,6 @@ if TYPE_CHECKING:
 
 MAIL_AGAIN = 23 * 3_600  # LET-2
 SECRET_LIFE = 48 * 3_600
-REPLIES = 32  # LET-3
 
 
 def _letter(body: bytes) -> Letter | None:
@@ -39,8 +38,8 @@ class Mail:
         self._hybrid = hybrid
         self._pairs = hybrid.pairs
         self._wanted: dict[bytes, tuple[int, bool]] = {}  # when an offer is due, and whether despite a key for mail
-        self._for_friends = Bucket(REPLIES, MINUTE)
-        self._for_strangers = Bucket(REPLIES, MINUTE)
+        self._for_friends = Bucket.of(tuning.LETTER_BUDGET)
+        self._for_strangers = Bucket.of(tuning.LETTER_BUDGET)
 
     @property
     def _keeping(self) -> Keeping | None:

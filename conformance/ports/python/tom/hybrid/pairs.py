@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
+from .. import tuning
 from ..conventions import LIFE, H
 from ..memory import remember
 from ..neighbour import MINUTE
@@ -17,7 +18,6 @@ KEPT = 4_096  # HYB-17
 PAIRS = KEPT + KEPT // 4
 BARE_PINS = 16 * KEPT  # HYB-27
 STALE = 90 * LIFE
-FIRST_PAUSE = 500  # HYB-15
 
 
 def unsigned(pk: bytes) -> bytes:
@@ -62,7 +62,7 @@ class Pair:
     classical: bool = False
     asked_at: int | None = None
     no_key_at: int = 0
-    no_key_pause: int = FIRST_PAUSE
+    no_key_pause: int = tuning.QUESTION_PAUSE.first
 
     def current(self, now: int) -> Key | None:
         """HYB-10."""

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from ..conventions import HOUR, earliest
+from .. import tuning
+from ..conventions import HOUR, MS, earliest
 from ..drops import Refused
 from ..envelope import SMALL_ENVELOPE, Envelope
 from ..identity import pk_of
@@ -14,15 +15,15 @@ from ..neighbour import MINUTE, Link
 from . import pads
 from .early import Early
 from .mail import Mail
-from .pairs import FIRST_PAUSE, Key, Pairs
+from .pairs import Key, Pairs
 from .talks import Talks
 
 if TYPE_CHECKING:
     from ..node import Node
 
-PATIENCE = 5_000  # HYB-9, HYB-15, LET-2
+PATIENCE = 5_000  # HYB-15, LET-2
 SELDOM = 10 * MINUTE
-OLD_KEY = 23 * 3_600  # HYB-13
+OLD_KEY = tuning.PAIR_KEY_AGE // MS  # HYB-13
 
 
 def _claimed(x_sender: bytes) -> bytes | None:
@@ -83,11 +84,11 @@ class Hybrid:
         now = self._node.now
         pair = self.pairs.enter(pk)
         if now - pair.no_key_at >= SELDOM:
-            pair.no_key_pause = FIRST_PAUSE
+            pair.no_key_pause = tuning.QUESTION_PAUSE.first
         before = pair.asked_at
-        if self.ask(pk, SELDOM if self._spares_links() else pair.no_key_pause, is_own) != before:
+        if self.ask(pk, tuning.SILENCE_RECHECK if self._spares_links() else pair.no_key_pause, is_own) != before:
             pair.no_key_at = now
-            pair.no_key_pause = min(2 * pair.no_key_pause, MINUTE)
+            pair.no_key_pause = min(2 * pair.no_key_pause, tuning.QUESTION_PAUSE.longest)
 
     def prepare(self, pk: bytes) -> None:
         """HYB-24."""
@@ -114,7 +115,7 @@ class Hybrid:
         is_classical = self.pairs.get(pk).classical
         if not node.links:
             return None if is_classical else node.now + MINUTE
-        until = self._ask_politely(pk, MINUTE) + PATIENCE
+        until = self._ask_politely(pk, MINUTE) + tuning.KEY_WAIT
         return until if node.now < until and not is_classical else None
 
     def key_for_seal(self, pk: bytes) -> Key | None:
@@ -148,7 +149,7 @@ class Hybrid:
         if message.of_exchange or self._node.now - message.since < PATIENCE or self._spares_links():
             return
         if message.policy != ANY or self.bars_classical(message.to):
-            self._ask_politely(message.to, SELDOM)
+            self._ask_politely(message.to, tuning.SILENCE_RECHECK)
 
     def on_no_key(self, message: Message, sealed: Sealed) -> bool:
         """Whether HYB-15 has dealt with the NACK in full."""

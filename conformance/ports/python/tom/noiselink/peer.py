@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
+from .. import tuning
 from . import agreement, session
 from .agreement import Begun, Read
 from .events import Address, Datagram, DialFailed, Down, Up
@@ -15,17 +16,15 @@ from .session import Session
 if TYPE_CHECKING:
     from .end import End
 
-FIRST_PAUSE, LONGEST_PAUSE = 1_000, 32_000  # NLK-19
 TIMES = 4
 COOKIES = 2  # NLK-9
 PLACES = 16  # that a peer is looked for at
 TRIES = 4_096  # stamps looked at in one go
 UNCONFIRMED = 60_000  # NLK-12
 CROSSED = 10_000  # NLK-21
-AFTERLIFE = 30_000
 KEEP_ALIVE = 10_000  # NLK-22
-SILENCE = {True: 15_000, False: 22_000}  # by whether this end is the initiator
-DOWN = 60_000
+# By whether this end is the initiator.
+SILENCE = {True: tuning.REDIAL_SILENCE.initiator, False: tuning.REDIAL_SILENCE.responder}
 DIAL = 45_000  # long enough for a handshake without a time (NLK-4), and within DRV-24's minute
 
 
@@ -56,7 +55,7 @@ class Peer:
         self.dialled: int | None = None  # since when the driver waits for a link
         self.named: set[bytes] = set()  # its names as `End` knows them
         self._unanswered = 0  # handshakes begun since one was answered
-        self._pause = FIRST_PAUSE
+        self._pause = tuning.HANDSHAKE_PAUSE
         self._owes: int | None = None  # a datagram came then, and nothing was sent since
         self._silent: int | None = None  # a datagram left then, and nothing authenticated since
         self._sent = 0  # when something left last
@@ -101,7 +100,7 @@ class Peer:
         for address in own.to:
             self._end.put(address, own.raw)
         own.next = now + self._pause + self._end.below(self._pause // 8 + 1)
-        self._pause = min(2 * self._pause, LONGEST_PAUSE)
+        self._pause = min(2 * self._pause, tuning.LONGEST_HANDSHAKE_PAUSE)
 
     def on_cookie(self, now: int, cookie: Cookie) -> None:
         own = self.own
@@ -141,7 +140,7 @@ class Peer:
     def _use(self, now: int, new: Session, anew: bool) -> None:
         """It takes the place of the one in use, if the two did not cross (NLK-21). `anew`: not for that one's age."""
         old, self.own = self.current, None
-        self._unanswered, self._pause = 0, FIRST_PAUSE
+        self._unanswered, self._pause = 0, tuning.HANDSHAKE_PAUSE
         if old is None:
             self.current = new
             self._end.emit(Up(self.pk, self.at, self.dialled is not None))
@@ -203,7 +202,7 @@ class Peer:
         if self.current is not None:
             times += [self.current.knock, self.current.ends, self._probe_at(self.current)]
         if self.before is not None:
-            times.append(self.before.last + AFTERLIFE)
+            times.append(self.before.last + tuning.OLD_SESSION_LIFE)
         if self._owes is not None:
             times.append(self._owes + KEEP_ALIVE)
         return min((t for t in times if t is not None), default=None)
@@ -217,12 +216,12 @@ class Peer:
         """When the link is given up, or the dial."""
         if self.current is None:
             return None if self.dialled is None else self.dialled + DIAL
-        return None if self._silent is None else self._silent + DOWN
+        return None if self._silent is None else self._silent + tuning.LINK_TIMEOUT
 
     def run(self, now: int) -> None:
         if self.answered is not None and now >= self.answered.began + UNCONFIRMED:
             self.answered = None
-        if self.before is not None and now >= self.before.last + AFTERLIFE:
+        if self.before is not None and now >= self.before.last + tuning.OLD_SESSION_LIFE:
             self.before = None
         over = self._over()
         if (over is not None and now >= over) or (self.current is not None and now >= self.current.ends):
@@ -237,7 +236,7 @@ class Peer:
         """What the peer began stays: it may come yet."""
         self._end.emit(DialFailed(self.pk) if self.current is None else Down(self.pk))
         self.own = self.current = self.before = self.dialled = self._owes = self._silent = None
-        self._pause, self._unanswered = FIRST_PAUSE, 0
+        self._pause, self._unanswered = tuning.HANDSHAKE_PAUSE, 0
 
     def _run_session(self, now: int, s: Session) -> None:
         if s.knock is not None and now >= s.knock:

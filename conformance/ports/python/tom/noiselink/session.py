@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 
+from .. import tuning
 from ..conventions import REKEY, aead_open, aead_seal
 from .agreement import Keys
 from .packets import Data, Init, LinkDrop, Resp, Why
@@ -83,7 +84,7 @@ class Session:
     heard: bool = False  # a DATA of the other end authenticated
     last: int = 0  # when one last did
     knock: int | None = None  # when the first DATA is sent again (NLK-12)
-    pause: int = field(default=1_000)
+    pause: int = field(default=tuning.HANDSHAKE_PAUSE)
 
     @property
     def _used(self) -> int:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 
+from .. import tuning
 from ..accounts.ledger import block_of
 from ..beat import EPOCH_MS
 from ..conventions import HMAC, HOUR
@@ -20,7 +21,7 @@ if TYPE_CHECKING:
 
 MOST = 512
 SIDE = 4  # PRS-7
-BATCH, PAUSE, ALL_AGAIN = 4, 2_000, 6 * HOUR  # PRS-11
+BATCH, PAUSE = 4, 2_000  # PRS-11
 UNOBSERVED = 6 * HOUR  # PRS-12
 
 
@@ -120,7 +121,7 @@ class Observer:
         now = self._node.now
         for k, leaf in self._leaves.items():
             if leaf.all_at <= now:
-                leaf.all_at, leaf.owed = now + ALL_AGAIN, set(filter(self.observes, self.entries))
+                leaf.all_at, leaf.owed = now + tuning.ENTRY_REFRESH, set(filter(self.observes, self.entries))
             if leaf.owed and leaf.next_at <= now:
                 leaf.next_at = now + PAUSE
                 for pk in sorted(leaf.owed)[:BATCH]:

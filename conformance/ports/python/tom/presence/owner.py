@@ -5,6 +5,7 @@ from __future__ import annotations
 from functools import partial
 from typing import TYPE_CHECKING
 
+from .. import tuning
 from ..beat import EPOCH_MS
 from ..conventions import HOUR
 from ..drops import Refused
@@ -86,12 +87,12 @@ class Owner:
                 self._store(*claim.anchor)
             if claim.version == self.version and self._pause is not None:
                 self._pause = None
-                self._company.chores.postpone(self._announce, HOUR)
+                self._company.chores.postpone(self._announce, tuning.CLAIM_INTERVAL)
 
     def _announce(self, *observers: Link) -> None:
         """PRS-4."""
         node, company = self._node, self._company
-        company.chores.postpone(self._announce, self._pause or HOUR)
+        company.chores.postpone(self._announce, self._pause or tuning.CLAIM_INTERVAL)
         if self._pause is not None:
             self._pause = min(2 * self._pause, HOUR)
         if node.unix is None:

@@ -6,6 +6,7 @@ from dataclasses import dataclass, field
 from statistics import median_low
 from typing import TYPE_CHECKING
 
+from .. import tuning
 from ..drops import Refused
 from ..identity import check_pk, handle_of
 from ..neighbour import FIRST, Link
@@ -21,7 +22,7 @@ if TYPE_CHECKING:
     from ..company import Company
     from ..node import Node
 
-PATIENCE, LIFE, MOST_ASKED, GUIDES = 5_000, 30_000, 32, 2  # PRS-13
+LIFE, MOST_ASKED, GUIDES = 30_000, 32, 2  # PRS-13
 SEARCH = 2_000  # how long it waits for the answers to NEAR
 POLL = 250
 MOST = 4  # and one of its own anchor
@@ -101,7 +102,7 @@ class Readings:
         nearest = self._nearest(it)
         for member in nearest:
             if member.pk not in it.asked and len(it.asked) < MOST_ASKED:
-                it.asked[member.pk] = Asked(member, now + PATIENCE)
+                it.asked[member.pk] = Asked(member, now + tuning.OBSERVER_WAIT)
                 self._company.members.dial(member)
         waiting = [asked for asked in it.asked.values() if asked.answer is None and asked.member in nearest]
         for asked in waiting:

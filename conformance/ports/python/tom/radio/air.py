@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import dataclass, field
 
+from .. import tuning
 from ..conventions import un_le
 from ..entropy import Stream
 from . import wire
@@ -63,7 +64,8 @@ class Air:
     def has_room(self, size: int, routed: bool) -> bool:
         """RAD-36."""
         waiting = [it for it in self.items if it.routed and not it.kept]
-        if routed and (len(waiting) >= ITEMS * 5 // 8 or sum(len(it.raw) for it in waiting) + size > BYTES // 2):
+        share, used = tuning.MESH_QUEUE_SHARE, sum(len(it.raw) for it in waiting)
+        if routed and (len(waiting) >= ITEMS * share.entries or used + size > BYTES * share.size):
             return False
         fits = size <= wire.MOST_PARTS * self._s.part
         return fits and len(self.items) < ITEMS and sum(len(it.raw) for it in self.items) + size <= BYTES

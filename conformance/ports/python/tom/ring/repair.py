@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from .. import tuning
 from ..beat import EPOCH_MS
 from ..chores import Backoff
 from ..neighbour import Link
@@ -21,8 +22,8 @@ class Repair:
     def __init__(self, node: Node, company: Company) -> None:
         self._node = node
         self._company = company
-        self._gaps = Backoff(node, company, 1_000, 60_000)  # RNG-9
-        self._place = Backoff(node, company, 4_000, EPOCH_MS, waits=True)  # RNG-10
+        self._gaps = Backoff(node, company, *tuning.SEARCH_INTERVAL)  # RNG-9
+        self._place = Backoff(node, company, *tuning.POSITION_CHECK_INTERVAL, waits=True)  # RNG-10
         self._routine = Backoff(node, company, EPOCH_MS, EPOCH_MS, waits=True)  # RNG-15, like the next two
         self._lacking = Backoff(node, company, 500, EPOCH_MS, waits=True)
         self._alone = Backoff(node, company, 500, 30_000, waits=True)

@@ -5,6 +5,7 @@ from __future__ import annotations
 from functools import partial
 from typing import TYPE_CHECKING
 
+from .. import tuning
 from ..beat import EPOCH_MS
 from ..chores import Backoff, Embargo
 from ..conventions import HOUR
@@ -18,7 +19,7 @@ if TYPE_CHECKING:
     from ..node import Node
 
 HOMES = 2
-LONG, LONG_OF_SERVER, MEMBERS_PER_LONG = 2, 14, 4
+MEMBERS_PER_LONG = 4
 CHOICE = 4  # a long link goes to one of this many members nearest to its point
 
 
@@ -104,7 +105,7 @@ class Standing:
 
     def _review_long(self, eligible: set[bytes]) -> None:
         members = self._company.members
-        most = LONG_OF_SERVER if members.locator.service == SERVER else LONG
+        most = tuning.LONG_LINK_COUNT.server if members.locator.service == SERVER else tuning.LONG_LINK_COUNT.other
         most += 2 * self._company.signs.is_slow  # ACC-19
         count = min(most, members.size // MEMBERS_PER_LONG) if members.position else 0
         kept = {n: pk for n, pk in self.long.items() if n < count and pk in eligible and pk not in self._no_long}

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
-from .. import content, handshake, link
+from .. import content, handshake, link, tuning
 from ..chores import Embargo
 from ..conventions import HOUR, same_secret
 from ..drops import Drop, Reason
@@ -17,11 +17,10 @@ if TYPE_CHECKING:
     from ..company import Company
     from ..node import Node
 
-PROOF_WAIT = 2_000  # RNG-27
 SUSPECT, FAILED = 2, 4  # lost probes in a row (RNG-28, RNG-29)
 COUNTED, PERCENT = 6, 60  # RNG-30
 HISTORY = 16  # copies in a score
-SILENT, DEAD, SLOW = 1_000, 8_000, 500  # RNG-31
+PING_EVERY, SLOW = 1_000, 500  # RNG-31
 MOST = 256
 
 
@@ -45,7 +44,7 @@ class Probe:
     sealed: handshake.Sealed | None = None  # in flight
     began: int = 0  # when that one left
     sent: int | None = None  # until TAKEN
-    pause: int = PROOF_WAIT  # while no recipient is known
+    pause: int = tuning.RELAY_PROBE_WAIT  # while no recipient is known
 
 
 class Trust:
@@ -97,7 +96,7 @@ class Trust:
     def probe_all(self) -> None:
         """Brings the hourly probes forward, spread over the next minute (ACC-19)."""
         for bond in self._company.bonds.values():
-            bond.probe.due = min(bond.probe.due, self._node.now + PROOF_WAIT + self._company.jitter(MINUTE))
+            bond.probe.due = min(bond.probe.due, self._node.now + tuning.RELAY_PROBE_WAIT + self._company.jitter(MINUTE))
 
     def _lost(self, k: Link) -> None:
         self._company.health.probe_ended(None)
@@ -122,7 +121,7 @@ class Trust:
         to, expiry = company.any_of(keys), node.unix + node.config.skew + 60
         probe.sealed = handshake.seal(node.me, to, node.entropy.ephemeral(), payload, expiry=expiry, class_=NORMAL)
         probe.began = node.now
-        probe.sent, probe.due = node.now, node.now + max(PROOF_WAIT, 4 * (k.round_trip or 0))
+        probe.sent, probe.due = node.now, node.now + max(tuning.RELAY_PROBE_WAIT, 4 * (k.round_trip or 0))
         node.put(k, ENVELOPES, link.EnvelopeFrame(probe.sealed.env.raw))
         company.silence.expect(k)
 
@@ -144,7 +143,7 @@ class Trust:
                 if not same_secret(secret, sealed.ack_secret):
                     raise Drop(Reason.BAD_PROOF)
                 self._company.health.probe_ended(self._node.now - bond.probe.began)
-                bond.probe = Probe(self._node.now + HOUR)
+                bond.probe = Probe(self._node.now + tuning.RELAY_PROBE_INTERVAL)
                 record = self._record(self._node.links[number].pk)
                 record.lost, record.passed, record.suspect, record.has_failed = 0, True, False, False
                 self._company.validator.probed(self._node.links[number], passed=True)
@@ -183,13 +182,13 @@ class Silence:
 
     def expect(self, k: Link) -> None:
         if self._company.routes(k) and (k.round_trip or 0) < SLOW:
-            self._owing.setdefault(k.number, (self._node.now, self._node.now + SILENT))
+            self._owing.setdefault(k.number, (self._node.now, self._node.now + tuning.SILENCE_TIME))
 
     def end(self, k: Link) -> None:
         self._owing.pop(k.number, None)
 
     def is_silent(self, k: Link) -> bool:
-        return k.number in self._owing and self._node.now - self._owing[k.number][0] >= SILENT
+        return k.number in self._owing and self._node.now - self._owing[k.number][0] >= tuning.SILENCE_TIME
 
     def deadline(self) -> int | None:
         return min((due for _, due in self._owing.values()), default=None)
@@ -200,8 +199,8 @@ class Silence:
             k = node.links[number]
             if k.blocked:
                 self.end(k)
-            elif due <= node.now and due - since >= DEAD:
+            elif due <= node.now and due - since >= tuning.DEAD_LINK_TIME:
                 node.close(k)
             elif due <= node.now:
-                self._owing[number] = since, node.now + SILENT
+                self._owing[number] = since, node.now + PING_EVERY
                 node.put(k, FIRST, link.Ping(node.now % (1 << 32), False))

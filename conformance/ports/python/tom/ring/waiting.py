@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from .. import tuning
 from ..chores import Backoff, Embargo
 from ..conventions import HOUR
 from ..neighbour import Link
@@ -14,9 +15,7 @@ if TYPE_CHECKING:
     from ..company import Company
     from ..node import Node
 
-REFUSALS = 6  # RNG-34
 MINUTE, TEN_MINUTES = 60_000, 600_000
-FIRST_TRIAL = 15_000
 CROWDED_LIST = 32  # RNG-23
 
 
@@ -28,8 +27,8 @@ class Waiting:
         self._refusals = 0
         self._around: list[Member] = []  # nearest first, full ones included
         self._trial: bytes | None = None  # until it answers, or the dial fails
-        self._redials = Backoff(node, company, FIRST_TRIAL, TEN_MINUTES)
-        self._trials = Backoff(node, company, TEN_MINUTES, TEN_MINUTES, waits=True)
+        self._redials = Backoff(node, company, *tuning.TRIAL_INTERVAL)
+        self._trials = Backoff(node, company, tuning.TRIAL_INTERVAL.longest, tuning.TRIAL_INTERVAL.longest, waits=True)
         self._searches = Backoff(node, company, MINUTE, MINUTE)
         self.host: bytes | None = None  # the member at which it waits
 
@@ -61,7 +60,7 @@ class Waiting:
         return None if self.host is None else self._node.routes.direct_link(self.host)
 
     def backs_off(self) -> bool:
-        return self._refusals >= REFUSALS
+        return self._refusals >= tuning.REFUSAL_LIMIT
 
     def dials_nobody_else(self) -> bool:
         """RNG-34, in place of RNG-15."""

@@ -5,6 +5,7 @@ from __future__ import annotations
 from functools import partial
 from typing import TYPE_CHECKING
 
+from .. import tuning
 from ..above.grants import Grant
 from ..above.streams import ABORTED, VIOLATION, Credit, Frame, Open, Reset, Segment
 from ..conventions import le, un_le
@@ -17,7 +18,6 @@ if TYPE_CHECKING:
 
 CALL = 120_000  # the most bytes of a request, and of a reply
 WINDOW = 131_072  # there is memory for that in every stream, so STR-20 never applies
-SILENCE = 10_000  # STR-15, STR-16
 GIVE_UP = 120_000
 
 
@@ -164,13 +164,13 @@ class Stream:
     # Time
 
     def _nudge_at(self) -> int:
-        return max(self._heard_at, self._nudged_at) + SILENCE
+        return max(self._heard_at, self._nudged_at) + tuning.STREAM_SILENCE
 
     def deadline(self) -> int | None:
         if self.reset is not None:
             return None
         due = min(self._nudge_at(), self._heard_at + GIVE_UP)
-        return min(due, self._proven_at + SILENCE) if self._unproven else due
+        return min(due, self._proven_at + tuning.STREAM_SILENCE) if self._unproven else due
 
     def run(self) -> None:
         now = self._node.now
@@ -178,7 +178,7 @@ class Stream:
             self.abort()  # STR-16
         if self.reset is not None:
             return
-        if self._unproven and now - self._proven_at >= SILENCE:
+        if self._unproven and now - self._proven_at >= tuning.STREAM_SILENCE:
             self._write_again()
         if now >= self._nudge_at():
             self._nudged_at = now

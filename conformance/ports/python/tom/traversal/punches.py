@@ -6,7 +6,7 @@ from dataclasses import dataclass, field, replace
 from enum import Enum, auto
 from typing import TYPE_CHECKING
 
-from .. import link
+from .. import link, tuning
 from ..candidates import Candidate
 from ..drops import Drop, Reason
 from ..identity import handle_of
@@ -22,14 +22,13 @@ if TYPE_CHECKING:
     from ..node import Node
 
 CAPACITY = 64  # NAT-9
-TIMEOUT = 5_000  # for a session, an answer or a link
+TIMEOUT = 5_000  # for a session or a link
 RESP_WAIT = 100  # NAT-34
 LONGEST_WAIT = 250
 OFFER_INTERVAL = 1_000
 ROUND_INTERVAL, REPLY_INTERVAL, PING_INTERVAL = 20, 100, 15_000
 SEARCH_ROUND, SEARCH_BATCH = 15, 32
-FIRST_BACKOFF, LAST_BACKOFF = 10_000, 600_000
-CHECKS_PER_MINUTE = 1_024
+TICKS_PER_MS = 1_024
 
 
 class Phase(Enum):
@@ -44,7 +43,7 @@ class Phase(Enum):
 class Punch:
     ours: Entry
     until: int  # the end of the phase, except for ROUNDS
-    backoff: int = FIRST_BACKOFF
+    backoff: int = tuning.PUNCH_BACK_OFF.first
     accepted_at: int | None = None  # of the peer's latest offer
     phase: Phase = Phase.UNSENT
     theirs: Entry | None = None
@@ -75,7 +74,8 @@ class Punches:
         self.by_peer: dict[bytes, Punch] = {}
         self._pinged_at: int | None = None
         # NAT-20. These buckets count time in 1/1,024 ms, so that a token costs a whole number of units.
-        self._search_budget, self._budget = Bucket(4_096, 60_000), Bucket(1_024, 60_000)
+        self._search_budget = Bucket.of(tuning.SEARCH_BUDGET, TICKS_PER_MS)
+        self._budget = Bucket.of(tuning.CHECK_BUDGET, TICKS_PER_MS)
 
     # Addresses
 
@@ -148,7 +148,7 @@ class Punches:
         if not meeting.send_list(pk, wire.encode(meeting.own_candidates(), punch.ours)):
             return
         if punch.theirs is None:
-            punch.phase, punch.until, punch.due = Phase.OFFERED, self._node.now + TIMEOUT, None
+            punch.phase, punch.until, punch.due = Phase.OFFERED, self._node.now + tuning.OFFER_TIMEOUT, None
         else:
             self._start_rounds(punch, punch.theirs, min(punch.theirs.wait, LONGEST_WAIT))
 
@@ -206,7 +206,7 @@ class Punches:
         punch.round, punch.due = number + 1, self._node.now + ROUND_INTERVAL
 
     def _check(self, punch: Punch, path: Path, budget: Bucket) -> None:
-        if budget.take(self._node.now * CHECKS_PER_MINUTE):
+        if budget.take(self._node.now * TICKS_PER_MS):
             self._node.emit(Check(*path, wire.check(punch.dialler, punch.ours.token)))
 
     def _ping(self) -> None:
@@ -252,7 +252,7 @@ class Punches:
             self._offer(pk, second=True)
             return
         punch.phase, punch.until, punch.due = Phase.BACKOFF, self._node.now + punch.backoff, None
-        punch.backoff, punch.search = min(2 * punch.backoff, LAST_BACKOFF), []
+        punch.backoff, punch.search = min(2 * punch.backoff, tuning.PUNCH_BACK_OFF.longest), []
 
     # Time
 

@@ -4,7 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-EVERY, LIFE = 2_000, 20_000
+from ... import tuning
+
+LIFE = 20_000
 TIMES = 8
 
 
@@ -21,7 +23,7 @@ class Greeting:
     def sent(self, now: int, datagram: bytes) -> None:
         if not self._datagram:
             self._datagram, self._left = datagram, TIMES
-            self._next, self._ends = now + EVERY, now + LIFE
+            self._next, self._ends = now + tuning.GREETING_PAUSE, now + LIFE
 
     def heard(self, now: int) -> None:
         if self._heard:
@@ -41,5 +43,5 @@ class Greeting:
             self._left = 0
         if self._left and now >= self._next:
             self._left -= 1
-            self._next = now + EVERY
+            self._next = now + tuning.GREETING_PAUSE
             self._put(self._datagram)
