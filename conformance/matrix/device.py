@@ -21,8 +21,9 @@ from pathlib import Path
 from seats import BUILT, HERE, PORT, Missing, Process
 
 TESTER: list[str | Path] = [BUILT / "tom-conformance", "device", "--patience", "20000"]
+TEST_MESSAGE = "a test message from tom-conformance"
 # With one identity the timers run in turn, for over a minute.
-NO_TIMERS = ["--only", "responder/,counters/,initiator/,frames/,messages/,hybrid/"]
+NO_TIMERS = ["--only", "responder/,counters/,initiator/,frames/,messages/,hybrid/,engine/"]
 
 
 @dataclass(frozen=True)
@@ -34,6 +35,7 @@ class Fault:
     new: str
 
 
+EARLY_MOVE = "self.at = source\n        datagram = s.receiving.open(data)"
 # They are planted in one node, so none may fail the case of another.
 FAULTS = [
     Fault("NLK-6", "responder/bad-mac1", "end.py", "check_mac1(self.me, init)", "pass"),
@@ -46,6 +48,8 @@ FAULTS = [
     Fault("NLK-39", "timers/init-again", "peer.py", "if self._unanswered % 2", "if False"),
     Fault("NLK-32", "timers/silence", "peer.py", "False: 22_000", "False: 5_000"),
     Fault("NLK-48", "fragments/closed", "long/link.py", "self.down = True", "pass"),
+    Fault("NLK-16", "responder/forged-address", "peer.py", "datagram = s.receiving.open(data)", EARLY_MOVE),
+    Fault("CNT-5", "messages/orig", "../content.py", "at = 9 if has_orig else 1", "at = 99 if has_orig else 1"),
 ]
 
 
@@ -80,8 +84,9 @@ def tom(ends: ExitStack) -> str:
 def chat(ends: ExitStack, *command: str | Path) -> str:
     node = start(ends, *command, *HERE, "chat")
     said = report_of(start_tester(ends, node.wait("^tom1.*@")))
-    if any(re.match(r"tom1\w+: ", line) for line in node.lines()):
-        raise Missing("its application got a message")
+    messages = [line for line in node.lines() if re.match(r"tom1\w+: ", line)]
+    if len(messages) != 1 or TEST_MESSAGE not in messages[0]:
+        raise Missing(f"its application got {messages} instead of one test message")
     return said
 
 

@@ -16,9 +16,12 @@ TABLE = re.compile(r"(?<=<!-- generated: ports begin -->\n).*(?=<!-- generated: 
 
 def profiles() -> list[str]:
     """The profiles and add-ons, in the order of the book."""
-    chapter = (ROOT / "spec/src/conformance.md").read_text("utf-8")
-    section = chapter.partition("## Profiles\n")[2].partition("\n#")[0]
-    return re.findall(r"^\| `([a-z-]+)` \|", section, re.MULTILINE)
+    names = []
+    for page in "conformance.md", "profiles-0.1.md":
+        chapter = (ROOT / "spec/src" / page).read_text("utf-8")
+        section = chapter.partition("\n## Profiles\n")[2].partition("\n#")[0]
+        names += re.findall(r"^\| `([a-z-]+)` \|", section, re.MULTILINE)
+    return names
 
 
 def claims(command: str) -> tuple[str, set[str]]:

@@ -15,6 +15,7 @@
 //! | `device` | tests a running node over its Noise link |
 //! | `mutants` | broken variants of the reference, and what noticed each |
 //! | `musts` | how each rule of the book is tested |
+//! | `book` | the book's rules with their classes, and its terms |
 //! | `profile` | what a port can claim |
 //!
 //! `generate`, `mutants`, `musts` and the recording of the transcripts need the default feature `generators`.
@@ -28,6 +29,7 @@
 )]
 
 mod behaviour;
+mod book;
 pub mod cases;
 pub mod cli;
 mod craft;

@@ -6,6 +6,7 @@ use std::path::Path;
 use anyhow::{Context, Result, bail, ensure};
 use serde::Deserialize;
 
+use crate::book::Clause;
 use crate::files;
 
 /// A rule and its section.
@@ -169,6 +170,15 @@ column covers what the suite cannot observe: a test or check in this repository,
 /// # Errors
 /// A rule has no evidence, or evidence names an unknown rule.
 pub fn table(rules: &[Rule], known: &Known) -> Result<String> {
+    table_with_classes(rules, known, &BTreeMap::new())
+}
+
+/// Like [`table`], with each rule's class behind its id.
+pub(crate) fn table_with_classes(
+    rules: &[Rule],
+    known: &Known,
+    clauses: &BTreeMap<String, Clause>,
+) -> Result<String> {
     let is_rule = |id: &str| rules.iter().any(|rule| rule.id == id);
     let said = known.mutants.keys().chain(known.named.keys());
     let said = said.chain(known.outside.iter().flat_map(|it| &it.ids));
@@ -176,7 +186,7 @@ pub fn table(rules: &[Rule], known: &Known) -> Result<String> {
     ensure!(strangers.is_empty(), "no rules: {}", strangers.join(", "));
     let (mut lines, mut census, mut bare) = (String::new(), Census::default(), Vec::new());
     for rule in rules {
-        match line(rule, known, &mut census) {
+        match line(rule, clauses.get(&rule.id), known, &mut census) {
             Some(line) => lines.push_str(&line),
             None => bare.push(rule.id.as_str()),
         }
@@ -193,7 +203,12 @@ pub fn table(rules: &[Rule], known: &Known) -> Result<String> {
     ))
 }
 
-fn line(rule: &Rule, known: &Known, census: &mut Census) -> Option<String> {
+fn line(
+    rule: &Rule,
+    clause: Option<&Clause>,
+    known: &Known,
+    census: &mut Census,
+) -> Option<String> {
     let mutants = known.mutants.get(&rule.id).map_or(&[][..], Vec::as_slice);
     let named = known.named.get(&rule.id).map_or(&[][..], Vec::as_slice);
     let outside = known.outside.iter().find(|it| it.ids.contains(&rule.id));
@@ -225,9 +240,10 @@ fn line(rule: &Rule, known: &Known, census: &mut Census) -> Option<String> {
         parts.join("; ")
     });
     let Rule { id, place } = rule;
+    let class = clause.map_or(String::new(), |it| format!(" {}", it.class));
     let (mutants, elsewhere) = (mutants.join("; "), elsewhere.unwrap_or_default());
     Some(format!(
-        "| [{id}](../spec/src/{place}) | {mutants} | {named} | {elsewhere} |\n"
+        "| [{id}](../spec/src/{place}){class} | {mutants} | {named} | {elsewhere} |\n"
     ))
 }
 

@@ -10,6 +10,7 @@ use std::time::{Duration, Instant};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
+use crate::book::in_its_terms;
 use crate::cases::{Case, File, Group, request, story};
 use crate::files::stem;
 use crate::judge::{Diff, Status, judge};
@@ -363,13 +364,21 @@ fn one(
     let outcome = Outcome {
         status,
         case: name(path, case),
-        area: group.what.clone(),
-        comment: case.comment.clone(),
+        area: area_of(group),
+        comment: in_its_terms(&case.comment),
         spec_ref: case.spec_ref.clone(),
         rules: case.rules.clone(),
         diff,
     };
     (outcome, Support::of(is_required, is_optional))
+}
+
+/// The name of the group's function or subject, and the book's term if that is another.
+fn area_of(group: &Group) -> String {
+    match group.what.as_str() {
+        what @ ("beat" | "signBeat" | "beatRoutes") => format!("peer record, `{what}`"),
+        what => in_its_terms(what),
+    }
 }
 
 /// Runs one case. A fault of the port counts as a failure.
@@ -416,7 +425,7 @@ fn replay(
         status,
         case: stem(path),
         area: format!("transcripts, {area}"),
-        comment: format!("{}: {}", transcript.name, transcript.seat),
+        comment: in_its_terms(&format!("{}: {}", transcript.name, transcript.seat)),
         spec_ref: transcript.spec_ref.clone(),
         rules: transcript.rules.clone(),
         diff,

@@ -39,7 +39,7 @@ fn a_false_expired_is_found_and_shrunk_to_a_transcript_that_only_the_liar_fails(
     let ran = wander_with(&liar, &out);
     let told = String::from_utf8_lossy(&ran.stdout).into_owned();
     assert_eq!(ran.status.code(), Some(1), "{told}");
-    assert!(told.contains("parts from the reference: salt"), "{told}");
+    assert!(told.contains("differs from the reference: salt"), "{told}");
     let course = read(&out).unwrap();
     assert!(course.steps.len() <= 8, "{} steps", course.steps.len());
     let (status, diff) = play(&mut process(&liar), &course).unwrap();

@@ -9,4 +9,5 @@ mod other_ports;
 mod reference;
 mod soak;
 mod vectors;
+mod verdicts;
 mod watch;

@@ -110,7 +110,7 @@ fn a_transcript_explains_itself_by_its_name_or_its_path() {
             "out  SEAL link=1",
             "in   over link 1: RESP",
             "state=delivered",
-            "DLV-1 A message",
+            "DLV-1 (safety)",
         ] {
             assert!(told.contains(part), "{part}: {told}");
         }

@@ -25,6 +25,7 @@ mod node;
 
 use anyhow::Result;
 
+use crate::book;
 use crate::judge::{Diff, Status};
 use crate::process::Process;
 use crate::profile::Asked;
@@ -79,15 +80,52 @@ impl<S> Case<S> {
 struct Violation {
     rule: &'static str,
     expected: String,
+    scope: Scope,
+}
+
+/// Whom an expectation binds in version 0.2. In version 0.1, it binds every node.
+#[derive(Clone, Copy, Debug)]
+enum Scope {
+    EveryNode,
+    /// Every node, unless its rule is tuning.
+    ByRule,
+    /// Only a node with the reference's tuning.
+    Tuning,
+}
+
+impl Violation {
+    fn is_tuning(&self) -> bool {
+        match self.scope {
+            Scope::EveryNode => false,
+            Scope::ByRule => book::is_tuning(self.rule),
+            Scope::Tuning => true,
+        }
+    }
 }
 
 fn check(rule: &'static str, holds: bool, expected: &str) -> Result<()> {
     require(rule, holds.then_some(()), expected)
 }
 
+/// A check that depends on a tuning value without a bound on that side.
+fn check_tuning(rule: &'static str, holds: bool, expected: &str) -> Result<()> {
+    require_of(Scope::Tuning, rule, holds.then_some(()), expected)
+}
+
 fn require<T>(rule: &'static str, found: Option<T>, expected: &str) -> Result<T> {
+    require_of(Scope::ByRule, rule, found, expected)
+}
+
+fn require_of<T>(scope: Scope, rule: &'static str, found: Option<T>, expected: &str) -> Result<T> {
     let expected = expected.to_owned();
-    found.ok_or_else(|| Violation { rule, expected }.into())
+    found.ok_or_else(|| {
+        Violation {
+            rule,
+            expected,
+            scope,
+        }
+        .into()
+    })
 }
 
 fn all<S: Setting>() -> impl Iterator<Item = &'static Case<S>> {
@@ -99,6 +137,15 @@ pub(crate) fn cited() -> Vec<(String, Vec<String>)> {
     let dialogues = all::<Dialogue>().map(|case| (case.name(), case.rules()));
     let networks = all::<Network>().map(|case| (case.name(), case.rules()));
     dialogues.chain(networks).collect()
+}
+
+/// The section and the rules of the case with this name.
+pub(crate) fn citations(name: &str) -> Option<(&'static str, Vec<String>)> {
+    fn among<S: Setting>(name: &str) -> Option<(&'static str, Vec<String>)> {
+        let case = all::<S>().find(|case| case.name() == name)?;
+        Some((S::SPEC_REF, case.rules()))
+    }
+    among::<Dialogue>(name).or_else(|| among::<Network>(name))
 }
 
 pub(crate) fn run_dialogues(tally: &mut Tally<'_>, seed: u64) {
@@ -168,7 +215,13 @@ fn play<S: Setting>(
     let node = setting.into_node();
     match result {
         Ok(()) => outcome.status = Status::Pass,
-        Err(error) => judge(&error, &node.timeline(), outcome),
+        Err(error) => {
+            judge(&error, &node.timeline(), outcome);
+            // The rest of the script would assume the reference's tuning too.
+            if node.v2().is_some() && error.downcast_ref().is_some_and(Violation::is_tuning) {
+                outcome.status = Status::NonStrict;
+            }
+        }
     }
     Some(node.process).filter(Process::is_usable)
 }
@@ -176,7 +229,7 @@ fn play<S: Setting>(
 fn judge(error: &anyhow::Error, timeline: &str, outcome: &mut Outcome) {
     outcome.status = Status::Fail;
     outcome.diff = Some(
-        if let Some(Violation { rule, expected }) = error.downcast_ref() {
+        if let Some(Violation { rule, expected, .. }) = error.downcast_ref() {
             outcome.rules = vec![(*rule).to_owned()];
             Diff::new(
                 format!("probably {rule}"),

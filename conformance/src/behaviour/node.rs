@@ -81,6 +81,15 @@ impl Node {
         self.process.v2()
     }
 
+    /// What the reference's tuning gives, or in version 0.2 what its bounds allow.
+    pub(super) fn tuned<T>(&self, reference: T, bound: T) -> T {
+        if self.v2().is_some() {
+            bound
+        } else {
+            reference
+        }
+    }
+
     pub(super) const fn unix(&self) -> u32 {
         (DAWN + self.now / SECOND) as u32
     }

@@ -5,12 +5,14 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result, ensure};
 use serde_json::json;
 
-use crate::cases;
+use crate::book::{self, in_its_terms};
+use crate::run::vectors_v2;
 use crate::transcript::{self, timeline};
+use crate::{behaviour, cases};
 
 #[derive(Debug, clap::Args)]
 pub(super) struct Args {
-    /// A vector as `file:number` or a transcript by its name, as in results; or the path of a transcript
+    /// A case by its name in the results, the path of a transcript, or the id of a rule
     case: String,
     /// Where the vectors are
     #[arg(long, value_name = "DIR")]
@@ -29,12 +31,18 @@ pub(super) fn run(args: &Args) -> Result<u8> {
         explain_transcript(args, given)?;
     } else if let Some((stem, _)) = args.case.split_once(':') {
         explain_vector(args, stem)?;
+    } else if let Some((spec_ref, rules)) = behaviour::citations(&args.case) {
+        cite(args, spec_ref, &rules);
+    } else if args.case.starts_with(char::is_uppercase) {
+        let clause = book::clauses(&book_folder(args))?.remove(&args.case);
+        let clause = clause.with_context(|| format!("{}: there is no such rule", args.case))?;
+        println!("spec/src/{}: {}", clause.page, clause.text);
     } else {
         let directory = super::or_home(args.transcripts.as_ref(), "transcripts");
         let path = directory.join(format!("{}.json", args.case));
         ensure!(
             path.is_file(),
-            "{}: there is no such transcript; write NAME.SEAT, a path, or FILE:NUMBER for a vector",
+            "{}: there is no such transcript; write NAME.NODE, a path, or FILE:NUMBER for a vector",
             args.case
         );
         explain_transcript(args, &path)?;
@@ -44,7 +52,12 @@ pub(super) fn run(args: &Args) -> Result<u8> {
 
 fn explain_transcript(args: &Args, path: &Path) -> Result<()> {
     let course = transcript::read(path)?;
-    println!("{}: {}: {}", args.case, course.name, course.seat);
+    println!(
+        "{}: {}: {}",
+        args.case,
+        in_its_terms(&course.name),
+        course.seat
+    );
     println!("profile  {}@{}", course.profile, crate::profile::VERSION);
     println!("reset    {}", json!(course.reset));
     print!("{}", timeline::whole(&course));
@@ -55,13 +68,17 @@ fn explain_transcript(args: &Args, path: &Path) -> Result<()> {
 fn explain_vector(args: &Args, stem: &str) -> Result<()> {
     let directory = super::or_home(args.vectors.as_ref(), "vectors");
     let path = directory.join(format!("{stem}.json"));
-    let file = cases::read(&path)?;
+    let file = if stem == vectors_v2::INVITES {
+        vectors_v2::invites()?
+    } else {
+        cases::read(&path)?
+    };
     let groups = file.test_groups.iter();
     let (group, case) = groups
         .flat_map(|group| group.tests.iter().map(move |case| (group, case)))
         .find(|(_, case)| crate::run::name(&path, case) == args.case)
         .with_context(|| format!("{}: there is no such case", args.case))?;
-    println!("{}: {}", args.case, case.comment);
+    println!("{}: {}", args.case, in_its_terms(&case.comment));
     println!("profile  {}@{}", group.profile, crate::profile::VERSION);
     println!("asked    {} {} {}", group.kind, group.what, json!(case.ask));
     println!("expected {}", json!(case.expect));
@@ -79,19 +96,15 @@ fn explain_vector(args: &Args, stem: &str) -> Result<()> {
 /// Prints the section of the book and the rules.
 fn cite(args: &Args, spec_ref: &str, rules: &[String]) {
     println!("book     spec/src/{spec_ref}");
-    let book = super::or_home(args.book.as_ref(), "../spec/src");
+    let clauses = book::clauses(&book_folder(args)).unwrap_or_default();
     for rule in rules {
-        println!("{}", clause(&book, rule).unwrap_or_else(|| rule.clone()));
+        match clauses.get(rule) {
+            Some(clause) => println!("spec/src/{}: {}", clause.page, clause.text),
+            None => println!("{rule}"),
+        }
     }
 }
 
-/// The line of the book with this rule.
-fn clause(book: &Path, rule: &str) -> Option<String> {
-    let mark = format!("- **{rule}** ");
-    let chapters = std::fs::read_dir(book).ok()?;
-    chapters.flatten().find_map(|chapter| {
-        let text = std::fs::read_to_string(chapter.path()).ok()?;
-        let line = text.lines().find(|line| line.starts_with(&mark))?;
-        Some(line.trim_start_matches("- ").replace("**", ""))
-    })
+fn book_folder(args: &Args) -> PathBuf {
+    super::or_home(args.book.as_ref(), "../spec/src")
 }

@@ -51,7 +51,7 @@ enum What {
     Wander(wander::Args),
     /// Test a running node over its Noise link
     Device(device::Args),
-    /// Show a vector or a transcript, and the rules it cites
+    /// Show a case and the rules it cites, or one rule
     Explain(explain::Args),
     /// Compare two results
     Diff(diff::Args),

@@ -3,7 +3,7 @@
 use anyhow::{Context, Result, ensure};
 
 use crate::files;
-use crate::musts::{Known, Rule, outside, rules, table};
+use crate::musts::{Known, Rule, outside, rules, table_with_classes};
 use crate::mutants;
 use crate::run::name;
 
@@ -74,7 +74,10 @@ pub(super) fn run(args: &Args) -> Result<u8> {
         }
     }
     let rules = rules(&root.join("spec/src"))?;
-    let drawn = match explained(&rules, &known).and_then(|()| table(&rules, &known)) {
+    let clauses = crate::book::clauses(&root.join("spec/src"))?;
+    let drawn = match explained(&rules, &known)
+        .and_then(|()| table_with_classes(&rules, &known, &clauses))
+    {
         Ok(drawn) => drawn,
         Err(error) => {
             eprintln!("tom-conformance: {error:#}");

@@ -115,7 +115,7 @@ fn network(
             files::write(&args.out, &text(&small)?)?;
             let (_, shown) = play(beside, &small)?;
             return Ok(Some(format!(
-                "parts from the reference: {place}, {}, {} steps\n{}{} steps do as well: {}\n{}{}",
+                "differs from the reference: {place}, {}, {} steps\n{}{} steps do as well: {}\n{}{}",
                 course.seat,
                 course.steps.len(),
                 diff.as_ref().map(Diff::lines).unwrap_or_default(),
@@ -136,7 +136,7 @@ fn network(
     let wrong = wandered.wrong.join("\n  ");
     let courses = args.out.with_extension("node-*.json");
     Ok(Some(format!(
-        "not true: {place}\n  {wrong}\n{} is what each node was told and did; `explain` shows such a file",
+        "an invariant is broken: {place}\n  {wrong}\n{} is what each node was told and did; `explain` shows such a file",
         courses.display()
     )))
 }
@@ -159,7 +159,7 @@ pub(super) fn run(args: &Args) -> Result<u8> {
         }
     }
     println!(
-        "{} networks from salt {salt}, the port in {} seats, {} steps: all alike, all true",
+        "{} networks from salt {salt}, the port as {} nodes, {} steps: no difference, and no invariant broken",
         tally.networks, tally.seats, tally.steps
     );
     Ok(0)

@@ -54,15 +54,38 @@ pub(crate) fn cited() -> Vec<(String, Vec<String>)> {
 /// Runs the cases with these names, and reports each with its name and rules.
 pub(crate) fn run(target: &Target, names: &[String], mut report: impl FnMut(&str, &str, Verdict)) {
     let chosen = cases::all().filter(|case| names.contains(&case.title()));
-    let (beside, in_turn): (Vec<_>, Vec<_>) =
-        chosen.partition(|case| case.is_slow && target.takes_strangers());
+    let (last, others): (Vec<_>, Vec<_>) = chosen.partition(|case| case.is_last());
+    if !run_together(target, others, &mut report) {
+        return;
+    }
+    for case in last {
+        // The device may hold a pair key for the usual identity, which a new engine lacks.
+        let identity = if target.takes_strangers() {
+            stranger()
+        } else {
+            Ok(target.options.identity.clone())
+        };
+        report(&case.title(), case.rules, play(case, target, identity));
+    }
+}
+
+/// Runs the slow cases beside the others. Returns whether the device still makes links.
+fn run_together(
+    target: &Target,
+    cases: Vec<&Case>,
+    report: &mut impl FnMut(&str, &str, Verdict),
+) -> bool {
+    let (beside, in_turn): (Vec<_>, Vec<_>) = cases
+        .into_iter()
+        .partition(|case| case.is_slow && target.takes_strangers());
     std::thread::scope(|scope| {
         let start = |case| (case, scope.spawn(move || play(case, target, stranger())));
         let waiting = Vec::from_iter(beside.into_iter().map(start));
+        let mut is_gone = false;
         for case in in_turn {
             // With one identity, each link replaces the last, so no table of the device fills.
             let verdict = play(case, target, Ok(target.options.identity.clone()));
-            let is_gone = matches!(verdict, Verdict::NoLink(_));
+            is_gone = matches!(verdict, Verdict::NoLink(_));
             report(&case.title(), case.rules, verdict);
             if is_gone {
                 break;
@@ -74,7 +97,8 @@ pub(crate) fn run(target: &Target, names: &[String], mut report: impl FnMut(&str
                 .unwrap_or_else(|panic| std::panic::resume_unwind(panic));
             report(&case.title(), case.rules, verdict);
         }
-    });
+        !is_gone
+    })
 }
 
 fn play(case: &Case, target: &Target, identity: Result<Peer>) -> Verdict {

@@ -9,6 +9,8 @@ use crate::cases::{Case, Expected, File, Group};
 use crate::files;
 use crate::profile::{Addon, Extension, Profile, ProfileV2};
 
+/// Stands for a file in the names of the vectors for invites.
+pub(crate) const INVITES: &str = "invite";
 /// The functions of a sensor and a client, each with the fields that are compared.
 const FUNCTIONS: [(&str, &[&str]); 6] = [
     ("identity", &["pk", "handle", "address"]),
@@ -32,7 +34,7 @@ const OF_MEMBERS: [Extension; 6] = [
 pub(crate) fn of(profile: ProfileV2, all: &[(PathBuf, File)]) -> Result<Vec<(PathBuf, File)>> {
     let mut files = all.to_vec();
     if profile != ProfileV2::Sensor {
-        files.push((PathBuf::from("invite"), invites()?));
+        files.push((PathBuf::from(INVITES), invites()?));
     }
     for group in files.iter_mut().flat_map(|(_, it)| &mut it.test_groups) {
         let mut cases = std::mem::take(&mut group.tests);

@@ -164,6 +164,14 @@ impl Whole {
                 engine.advertise(now, &addresses?);
             }
             "taken" => return Ok(engine.confirm(now, delivery(ask, &key(ask, "from")?)?)),
+            "read" => {
+                let (from, id) = (
+                    key(ask, "from")?.to_string(),
+                    ask.text("message")?.repeat(2),
+                );
+                let text = json!({ "do": "read", "from": from, "id": id }).to_string();
+                return Ok(engine.request_json(now, text.as_bytes()).map(drop));
+            }
             "persisted" => return self.persisted(now, ask),
             "request" => {
                 let number = ask.number("number")?;

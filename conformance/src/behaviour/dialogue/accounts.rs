@@ -4,7 +4,7 @@ use anyhow::Result;
 use serde_json::{Value, json};
 
 use super::{Dialogue, MOMENT, bytes};
-use crate::behaviour::{Case, HOUR, MINUTE, SECOND, check, require};
+use crate::behaviour::{Case, HOUR, MINUTE, SECOND, check, check_tuning, require};
 use crate::craft::neighbour::NEED;
 use crate::craft::*;
 use crate::profile::Profile;
@@ -17,9 +17,13 @@ pub(super) const CASES: &[Case<Dialogue>] = cases! { "accounts", "full+open+cust
     backlog_gives_way_to_a_lone_copy: "ACC-11",
     turns_go_by_bytes: "ACC-12",
     account_outlives_a_restart_and_fades: "ACC-3 ACC-5 ACC-6 ACC-8 ACC-9 ACC-11 ACC-17 ACC-23 ACC-24",
-    standing_takes_one_voice_from_each_block: "ACC-14",
     lone_copy_leaves_before_a_backlog: "ACC-12",
     holding_mail_may_raise_an_allowance: "ACC-28",
+};
+
+/// No peer sees a score.
+pub(super) const SCORE_CASES: &[Case<Dialogue>] = cases! { "accounts", "full+open+custody+ring+roles";
+    standing_takes_one_voice_from_each_block: "ACC-14",
 };
 
 pub(super) const OVERLOAD_CASES: &[Case<Dialogue>] = cases! { "accounts", "full+open+custody+ring+roles+flow-node member";
@@ -170,7 +174,7 @@ fn light_user_goes_first_and_keeps_its_room(d: &mut Dialogue) -> Result<()> {
     forward(d, heavy, 40, SHORT)?;
     forward(d, light, 40, SHORT)?;
     let givers = drain(d)?;
-    check(
+    check_tuning(
         "MEM-10",
         givers.len() == 32,
         "a quarter of the table for a blocked link",
@@ -260,7 +264,12 @@ fn holding_mail_may_raise_an_allowance(d: &mut Dialogue) -> Result<()> {
     d.wait(25 * HOUR + MINUTE)?;
     let absent = d.node.rng.peer()?;
     d.node.send(&absent.pk, b"mail", Value::Null)?;
-    d.wait(7 * SECOND)?;
+    d.wait_for(7 * SECOND, 35 * SECOND, |d| {
+        d.peers[holder]
+            .frames
+            .iter()
+            .any(|(ftype, _)| *ftype == CHECK)
+    })?;
     hold_mail(d, holder)?;
     d.wait(HOUR)?;
     forward(d, holder, 160, LONG)?;
@@ -428,7 +437,7 @@ fn flooding_block_gets_no_answers(d: &mut Dialogue) -> Result<()> {
     let next_door = add_neighbour(d, "11.0.1.2")?;
     let bystander = add_neighbour(d, "11.0.2.1")?;
     forward(d, flooder, 400, SHORT)?;
-    check(
+    check_tuning(
         "ACC-26",
         !gets_an_answer(d, next_door)?,
         "no answer to a PING from the flooding block",

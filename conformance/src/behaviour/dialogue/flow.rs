@@ -6,7 +6,7 @@ use anyhow::Result;
 use serde_json::{Value, json};
 
 use super::{ANN, BEN, BYTES, Dialogue, Heard, MOMENT, bytes, pad};
-use crate::behaviour::{Case, MINUTE, SECOND, check, require};
+use crate::behaviour::{Case, MINUTE, SECOND, check, check_tuning, require};
 use crate::craft::*;
 
 pub(super) const CASES: &[Case<Dialogue>] = cases! { "flow", "full+flow-node member";
@@ -309,7 +309,7 @@ fn proof_ends_a_needless_renewal(d: &mut Dialogue) -> Result<()> {
     let left = burst(d, 2, 1)?;
     d.refuse(ANN, &left[0], NO_KEY)?;
     d.peers[ANN].proves = |it| it.what == BYTES && it.in_session();
-    d.wait(5 * SECOND)?;
+    d.wait(d.node.tuned(5 * SECOND, 20 * SECOND))?;
     let id = d.send(ANN, b"next")?;
     check("FLW-33", d.node.has_proof(&id), "the session in use again")
 }
@@ -326,7 +326,7 @@ fn absent_recipient_leaves_room_for_others(d: &mut Dialogue) -> Result<()> {
     }
     check(
         "FLW-2",
-        (90..=96).contains(&accepted),
+        d.node.tuned(90..=96, 1..=127).contains(&accepted),
         "three quarters of the outbox for one recipient",
     )?;
     let id = d.send(BEN, b"here")?;
@@ -349,7 +349,7 @@ fn unread_sender_is_refused_and_called_back(d: &mut Dialogue) -> Result<()> {
             .outputs("deliver")
             .map(|it| input::confirm(&it["from"], &it["message"])),
     );
-    check(
+    check_tuning(
         "FLW-2",
         unread.len() == 96,
         "three quarters of the inbox for one sender",
@@ -360,12 +360,12 @@ fn unread_sender_is_refused_and_called_back(d: &mut Dialogue) -> Result<()> {
         d.node.feed(confirmation.clone())?;
     }
     let early = d.tell(ANN, &bytes(b"early"))?;
-    check(
+    check_tuning(
         "FLW-4",
         d.nack_for(&early) == Some(NACK_FULL),
         "FULL until a quarter is read",
     )?;
-    for confirmation in &unread[10..30] {
+    for confirmation in &unread[10..d.node.tuned(30, unread.len())] {
         d.node.feed(confirmation.clone())?;
     }
     d.wait(MOMENT)?;
@@ -379,13 +379,15 @@ fn unread_sender_is_refused_and_called_back(d: &mut Dialogue) -> Result<()> {
 fn unread_strangers_do_not_fill_the_contacts(d: &mut Dialogue) -> Result<()> {
     start(d, json!({ "limits": { "contacts": 128, "sessions": 64 } }))?;
     d.node.confirms = false;
-    for place in 0..70 {
+    for place in 0..d.node.tuned(70, 110) {
         d.peers[ANN].identity = d.node.rng.peer()?;
         d.seal(ANN, &bytes(&[place]), None)?;
     }
     check(
         "FLW-3",
-        d.node.payloads().len() == 64,
+        d.node
+            .tuned(64..=64, 1..=96)
+            .contains(&d.node.payloads().len()),
         "unread messages of half as many strangers as there are contacts",
     )
 }

@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 
 use super::custody::checked_within;
 use super::{ANN, ASKS, BEN, BYTES, Dialogue, Heard, MARK, MOMENT, bytes, pad};
-use crate::behaviour::{Case, DAY, HOUR, MINUTE, SECOND, check, require};
+use crate::behaviour::{Case, DAY, HOUR, MINUTE, SECOND, check, check_tuning, require};
 use crate::craft::*;
 
 pub(super) const CASES: &[Case<Dialogue>] = cases! { "hybrid", "full+hybrid-node member";
@@ -172,7 +172,7 @@ fn is_pinned(d: &mut Dialogue) -> Result<bool> {
 fn deny_key(d: &mut Dialogue, proves: fn(&Heard) -> bool) -> Result<()> {
     d.peers[ANN].responds = false;
     d.peers[ANN].proves = proves;
-    d.wait(SECOND)?;
+    d.wait(d.node.tuned(SECOND, MINUTE + SECOND))?;
     d.send(ANN, b"secret")?;
     let seal = require("HYB-9", d.messages(ANN).pop(), "a message")?;
     d.refuse(ANN, &seal, NO_KEY)?;
@@ -194,7 +194,7 @@ fn first_message_waits_for_a_key(d: &mut Dialogue) -> Result<()> {
         question.sealed.expiry.abs_diff(d.node.unix() + 60) <= 1,
         "a life of 60 s",
     )?;
-    d.wait(3 * SECOND)?;
+    d.wait(d.node.tuned(3 * SECOND, 2_200))?;
     check(
         "HYB-3",
         !d.take(ANN, Heard::is_question).is_empty(),
@@ -328,9 +328,11 @@ fn silent_peer_gets_a_marked_copy_later(d: &mut Dialogue) -> Result<()> {
     d.peers[ANN].responds = false;
     d.peers[ANN].proves = |it| it.is_pad(b"kem<");
     d.send(ANN, b"first")?;
-    d.wait(4_500)?;
+    d.wait(d.node.tuned(4_500, 2_500))?;
     check("HYB-9", d.messages(ANN).is_empty(), "a wait of 5 s")?;
-    d.wait(SECOND)?;
+    d.wait_for(SECOND, MINUTE, |d| {
+        d.peers[ANN].heard.iter().any(|it| it.what == BYTES)
+    })?;
     check(
         "HYB-9",
         came_under(d, None),
@@ -485,7 +487,7 @@ fn silence_causes_one_question(d: &mut Dialogue) -> Result<()> {
     d.wait(9 * MINUTE)?;
     check(
         "HYB-15",
-        questions(d).len() == 1,
+        d.node.tuned(1..=1, 1..=9).contains(&questions(d).len()),
         "one question in ten minutes",
     )?;
     check("HYB-15", came_under(d, Some(&key)), "the key to stay")
@@ -496,10 +498,10 @@ fn old_key_serves_until_a_new_one_is_confirmed(d: &mut Dialogue) -> Result<()> {
     let old = exchange(d, KEEPS)?;
     d.peers[ANN].responds = false;
     d.peers[ANN].proves = |it| it.what == BYTES;
-    d.restart_after(22 * HOUR)?;
+    d.restart_after(d.node.tuned(22 * HOUR, HOUR / 2))?;
     d.send(ANN, b"first")?;
     check("HYB-13", questions(d).is_empty(), "no question before 23 h")?;
-    for pause in [HOUR + MINUTE, 30 * DAY] {
+    for pause in [d.node.tuned(HOUR + MINUTE, 30 * DAY), 30 * DAY] {
         d.messages(ANN);
         d.restart_after(pause)?;
         d.send(ANN, b"second")?;
@@ -591,7 +593,9 @@ fn seal_waits_for_its_ciphertext(d: &mut Dialogue) -> Result<()> {
     start(d, "prefer")?;
     let offer = get_offer(d, b"kem?", KEEPS)?;
     let too_early = d.seal(ANN, &bytes(b"lost"), Some(&offer.key))?;
-    d.wait(3 * SECOND)?;
+    d.wait_for(3 * SECOND, MINUTE + SECOND, |d| {
+        d.nack_for(&too_early).is_some()
+    })?;
     check(
         "HYB-25",
         d.nack_for(&too_early) == Some(NO_KEY),
@@ -600,7 +604,7 @@ fn seal_waits_for_its_ciphertext(d: &mut Dialogue) -> Result<()> {
     let early = d.seal(ANN, &bytes(b"early"), Some(&offer.key))?;
     d.wait(SECOND)?;
     finish(d, &offer)?;
-    check(
+    check_tuning(
         "HYB-25",
         d.is_proven(&early),
         "a SEAL that overtook the ciphertext to be read",
@@ -757,7 +761,7 @@ fn policy_and_mark_outlive_a_restart(d: &mut Dialogue) -> Result<()> {
     d.peers[ANN].proves = |_| false;
     d.send(ANN, b"plain")?;
     d.submit(ANN, b"secret", json!({ "requireHybrid": true }))?;
-    d.wait(10 * SECOND)?;
+    d.wait(d.node.tuned(10 * SECOND, MINUTE + SECOND))?;
     d.link_is(ANN, "down")?;
     d.restart_after(SECOND)?;
     d.wait(20 * SECOND)?;

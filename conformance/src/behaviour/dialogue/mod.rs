@@ -75,6 +75,7 @@ impl Setting for Dialogue {
         open::CASES,
         custody::CASES,
         accounts::CASES,
+        accounts::SCORE_CASES,
         accounts::OVERLOAD_CASES,
         hybrid::CASES,
         hybrid::CUSTODY_CASES,
@@ -168,6 +169,21 @@ impl Dialogue {
             self.node
                 .feed(answer.map_or_else(input::tick, |(_, input)| input))?;
         }
+    }
+
+    /// Waits as long as the reference needs. In version 0.2 it goes on, up to the bound, until something has happened.
+    fn wait_for(
+        &mut self,
+        reference: u64,
+        bound: u64,
+        has_happened: impl Fn(&Self) -> bool,
+    ) -> Result<()> {
+        let end = self.node.now + self.node.tuned(reference, bound);
+        self.wait(reference)?;
+        while self.node.now < end && !has_happened(self) {
+            self.wait(MOMENT)?;
+        }
+        Ok(())
     }
 
     /// Gives the peers what the node has sent, and puts their answers on their way.

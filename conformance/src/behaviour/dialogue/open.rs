@@ -299,7 +299,7 @@ fn dead_link_is_closed_under_steady_traffic(d: &mut Dialogue) -> Result<()> {
     let (dead, alive) = (add_client(d, "11.0.1.1")?, add_client(d, "11.0.2.1")?);
     d.wait(MINUTE)?;
     d.peers[dead].answers_pings = false;
-    for peer in [dead, alive].repeat(24) {
+    for peer in [dead, alive].repeat(d.node.tuned(24, 48)) {
         let dst = d.peers[peer].identity.handle.clone();
         let copy = envelope(d, DATA, ANN, &dst, 64);
         d.datagram(ANN, &framed(&copy))?;

@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 
 use super::flow::{start, start_in_session};
 use super::{ANN, ASKS, BYTES, Dialogue, MOMENT, ORIG, bytes, pad};
-use crate::behaviour::{Case, MINUTE, SECOND, check, require};
+use crate::behaviour::{Case, MINUTE, SECOND, check, check_tuning, require};
 use crate::craft::*;
 
 pub(super) const CASES: &[Case<Dialogue>] = cases! { "order", "full+flow-node member";
@@ -101,7 +101,7 @@ fn recipient_waits_for_a_gap(d: &mut Dialogue) -> Result<()> {
         d.is_proven(&held),
         "an ACK for a stored message that is held back",
     )?;
-    d.wait(4 * SECOND)?;
+    d.wait(d.node.tuned(4 * SECOND, SECOND))?;
     follow(d, &first, 1)?;
     check(
         "ORD-3",
@@ -120,7 +120,7 @@ fn gap_is_given_up(d: &mut Dialogue) -> Result<()> {
     let first = d.tell(ANN, &bytes(&[0]))?;
     follow(d, &first, 4)?;
     follow(d, &first, 2)?;
-    d.wait(11 * SECOND)?;
+    d.wait(d.node.tuned(11 * SECOND, 2 * MINUTE + SECOND))?;
     check(
         "ORD-5",
         d.node.payloads().concat() == [0, 2, 4],
@@ -170,7 +170,7 @@ fn volatile_recipient_reports_a_gap(d: &mut Dialogue) -> Result<()> {
         "no ACK for what only memory holds",
     )?;
     let notice = cat![b"gap:", id_after(&first.reference, 3), [2]];
-    check(
+    check_tuning(
         "ORD-7",
         d.take(ANN, |it| it.is_pad(&notice)).len() > 1,
         "repeated gap notices",

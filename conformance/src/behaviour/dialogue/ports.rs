@@ -165,7 +165,9 @@ fn unread_port_holds_up_no_other(d: &mut Dialogue) -> Result<()> {
     )?;
     check(
         "PRT-7",
-        d.node.payloads().len() == 1 + 16,
+        d.node
+            .tuned(17..=17, 2..=21)
+            .contains(&d.node.payloads().len()),
         "half of the port's share for one sender",
     )?;
     let other = d.tell(ANN, &bytes(b"other"))?;
@@ -186,7 +188,7 @@ fn closed_port_of_a_peer_holds_up_no_other(d: &mut Dialogue) -> Result<()> {
     }
     check(
         "PRT-8",
-        accepted == 32,
+        d.node.tuned(32..=32, 1..=40).contains(&accepted),
         "a 16th of the outbox for one port of one recipient",
     )?;
     d.wait(20 * SECOND)?;

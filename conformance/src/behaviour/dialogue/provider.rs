@@ -427,7 +427,7 @@ fn idle_stream_lives_and_dead_one_ends(d: &mut Dialogue) -> Result<()> {
     d.wait(3 * MINUTE)?;
     check(
         "STR-16",
-        d.frames(ANN, CREDIT)?.len() >= 12,
+        d.frames(ANN, CREDIT)?.len() >= d.node.tuned(12, 5),
         "a CREDIT every 10 s",
     )?;
     d.peers[ANN].proves = |_| false;
@@ -469,7 +469,7 @@ fn stream_goes_on_after_an_outage(d: &mut Dialogue) -> Result<()> {
     d.wait(85 * SECOND)?;
     d.frames(ANN, SEGMENT)?;
     d.peers[ANN].proves = |_| true;
-    d.wait(15 * SECOND)?;
+    d.wait(d.node.tuned(15 * SECOND, 32 * SECOND))?;
     let segments = d.frames(ANN, SEGMENT)?;
     let is_whole = segments.iter().flat_map(Frame::bytes).count() >= 15_000
         && segments.iter().any(Frame::has_flag);

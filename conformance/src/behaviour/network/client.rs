@@ -21,8 +21,8 @@ pub(super) const CASES: &[Case<Network>] = cases! { "network", "client";
     client_loses_nothing_over_lossy_links: "DLV-8 DLV-17 SES-22 SES-31",
 };
 
-/// For a link to time out, a failed member to be left out, and two searches, with any tuning.
-const NEW_HOMES: u64 = 8 * MINUTE;
+/// For a link to time out, a failed member to be left out, and two searches. Each wait for it allows twice that.
+const NEW_HOMES: u64 = 4 * MINUTE;
 /// For a change to reach the ring in a peer record.
 const NEW_RECORD: u64 = 2 * MINUTE;
 
@@ -90,7 +90,7 @@ fn client_returns_after_an_outage(n: &mut Network) -> Result<()> {
     n.inject(Fault::Partition(vec![PORT]))?;
     n.wait(10 * MINUTE)?;
     n.inject(Fault::Heal)?;
-    expect_homes(n, "RNG-15", "homes after an outage of ten minutes")?;
+    expect_homes(n, "RNG-7", "homes after an outage of ten minutes")?;
     n.inject(Fault::Crash(PORT))?;
     n.pause(3 * DAY)?;
     n.wait(2 * MINUTE)?;

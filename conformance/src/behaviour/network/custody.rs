@@ -54,7 +54,7 @@ fn sender_leaves_mail_and_learns_of_its_delivery(n: &mut Network) -> Result<()> 
     n.wait(7 * SECOND)?;
     n.wiretap.loses.clear();
     n.wiretap.sent.clear();
-    n.wait(20 * SECOND)?;
+    n.wait(n.node.tuned(20 * SECOND, 45 * SECOND))?;
     check(
         "CUS-4",
         n.wiretap
@@ -63,7 +63,7 @@ fn sender_leaves_mail_and_learns_of_its_delivery(n: &mut Network) -> Result<()> 
             .is_some(),
         "a lost CHECK along the ring to be repeated",
     )?;
-    n.wait(MINUTE)?;
+    n.wait(n.node.tuned(MINUTE, 6 * MINUTE))?;
     let holders = n.holders()?;
     let at_homes = n
         .neighbours()
@@ -125,7 +125,9 @@ fn mail_outlives_its_holders(n: &mut Network) -> Result<()> {
     )?;
     n.wait(MINUTE)?;
     n.wiretap.sent.clear();
-    let has_checked = n.within(EPOCH, |n| n.wiretap.all(CHECK).next().is_some())?;
+    let has_checked = n.within(n.node.tuned(EPOCH, 2 * EPOCH), |n| {
+        n.wiretap.all(CHECK).next().is_some()
+    })?;
     check("CUS-9", has_checked, "a round every ten minutes")?;
     leave(n, PORT)?;
     n.inject(Fault::Start(recipient))?;

@@ -8,7 +8,7 @@ use tom_engine::api::{self, request};
 use tom_sim::sim::Event;
 
 use super::{Network, PORT};
-use crate::behaviour::{SECOND, check};
+use crate::behaviour::{SECOND, Scope, require_of};
 use crate::craft::{Draw, hex};
 
 /// Less than the 5 s after which a sender turns to custody, or stops waiting for a pair key.
@@ -124,6 +124,10 @@ impl Network {
         limit: u64,
         (what, holds): (&str, fn(&Self, &Mail) -> bool),
     ) -> Result<()> {
+        // A timer may take twice as long as the reference's, and a prompt message waits for none.
+        let limit = self
+            .node
+            .tuned(limit, if limit == PROMPTLY { limit } else { 2 * limit });
         let end = self.node.now + limit;
         for it in mail {
             let is_in_time = self.within(end.saturating_sub(self.node.now), |network| {
@@ -133,7 +137,7 @@ impl Network {
                 "a message from node {} to node {} to {what} within {limit} ms (the port is node 0)",
                 it.from, it.to
             );
-            check(rule, is_in_time, &expected)?;
+            require_of(Scope::EveryNode, rule, is_in_time.then_some(()), &expected)?;
         }
         Ok(())
     }

@@ -35,18 +35,27 @@ pub(super) fn homes(n: &Network) -> Result<BTreeSet<u32>> {
     Ok(&n.possible_homes()? & &n.neighbours())
 }
 
+/// The timers of the ring may take twice as long as the reference's.
+fn with_slack(n: &Network, limit: u64) -> u64 {
+    n.node.tuned(limit, 2 * limit + MINUTE)
+}
+
 pub(super) fn has_homes_within(n: &mut Network, limit: u64) -> Result<bool> {
     let possible = n.possible_homes()?;
     n.node
         .note(&format!("the members around its handle are {possible:?}"));
-    n.within(limit, |n| (&possible & &n.neighbours()).len() >= 2)
+    n.within(with_slack(n, limit), |n| {
+        (&possible & &n.neighbours()).len() >= 2
+    })
 }
 
 fn has_leaf_set_within(n: &mut Network, limit: u64) -> Result<bool> {
     let leaf_set = n.leaf_set()?;
     n.node
         .note(&format!("the members around its position are {leaf_set:?}"));
-    n.within(limit, |n| leaf_set.is_subset(&n.neighbours()))
+    n.within(with_slack(n, limit), |n| {
+        leaf_set.is_subset(&n.neighbours())
+    })
 }
 
 /// The last peer record that the port has sent along the ring.
@@ -140,7 +149,7 @@ fn client_is_reached_through_its_homes(n: &mut Network) -> Result<()> {
     crash_all(n, &lost)?;
     let stranger = n.stranger()?;
     let mail = n.send(PORT, stranger)?;
-    n.wait(20 * SECOND)?;
+    n.wait(n.node.tuned(20 * SECOND, 40 * SECOND))?;
     let has_noticed = !n.wiretap.recipients(PING).is_empty() && !lost.is_subset(&n.linked());
     check("RNG-31", has_noticed, "a silent link to be closed")?;
     check("RNG-9", has_homes_within(n, 3 * MINUTE)?, "two new homes")?;
@@ -296,12 +305,8 @@ fn member_does_its_upkeep(n: &mut Network) -> Result<()> {
     n.wiretap.parted.clear();
     n.wiretap.dials = 0;
     let before = n.neighbours();
-    n.wait(EPOCH)?;
-    check(
-        "RNG-15",
-        n.wiretap.dials > 0,
-        "a dial of a remembered node in each epoch",
-    )?;
+    n.wait(with_slack(n, EPOCH))?;
+    let has_dialled = n.wiretap.dials > 0;
     let lasting = &before & &n.neighbours();
     check(
         "RNG-12",
@@ -328,7 +333,12 @@ fn member_does_its_upkeep(n: &mut Network) -> Result<()> {
         n.wiretap.routed(NEAR, n.position(PORT)?).next().is_some(),
         "NEAR for its own position in each epoch",
     )?;
-    n.meet_strangers("RNG-21")
+    n.meet_strangers("RNG-21")?;
+    check(
+        "RNG-15",
+        has_dialled,
+        "a dial of a remembered node in each epoch",
+    )
 }
 
 fn member_keeps_long_links(n: &mut Network) -> Result<()> {

@@ -133,7 +133,8 @@ fn letters_mend_a_lost_key(n: &mut Network) -> Result<()> {
         leave(n, friend)?;
         n.inject(loss)?;
         let mail = [n.send(PORT, friend)?];
-        for _ in 0..3 {
+        // Three turns each suffice, unless the two offers cross and the mail is sealed once more.
+        for _ in 0..4 {
             take_turns(n, PORT, friend)?;
             n.sim.join(friend, n.members[0])?;
             take_turns(n, friend, PORT)?;

@@ -14,6 +14,7 @@ pub(super) const CASES: &[Case] = &[
         "CNT-4 DLV-19 DLV-39 LNK-2 LNK-17 SES-1",
         first,
     ),
+    case("messages/orig", "CNT-5 CNT-6", sealed_again),
     case("messages/bad-tag", "SES-4", forged),
     case("messages/expiry", "ENV-23 ENV-24", expiry),
     case(
@@ -25,6 +26,8 @@ pub(super) const CASES: &[Case] = &[
 
 /// A PAD that asks for an ACK.
 const PAD: [u8; 1] = [0x80];
+/// The same with `orig`.
+const PAD_WITH_ORIG: [u8; 1] = [0xC0];
 /// Short, since the device remembers each SEAL until it expires.
 const LIFETIME: u32 = 120;
 const DAY: u32 = 86_400;
@@ -87,6 +90,12 @@ fn first(probe: &mut Probe<'_>) -> Result<()> {
     probe.datagrams.clear();
     seal.bytes = attempt(&seal.bytes, 1);
     proves(probe, &seal, "its retry")
+}
+
+fn sealed_again(probe: &mut Probe<'_>) -> Result<()> {
+    let mut ask = from_stranger(probe, &[])?;
+    ask["fields"]["content"] = hex(&cat![PAD_WITH_ORIG, random(8)?]).into();
+    proves(probe, &Sealed::make("seal", ask)?, "a SEAL with `orig`")
 }
 
 fn forged(probe: &mut Probe<'_>) -> Result<()> {

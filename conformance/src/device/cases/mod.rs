@@ -1,6 +1,7 @@
 //! The cases. Each starts on a new link, and cites only rules whose break would fail it.
 
 mod counters;
+mod engine;
 mod forwarding;
 mod fragments;
 mod frames;
@@ -29,6 +30,11 @@ pub(super) struct Case {
 }
 
 impl Case {
+    /// It runs alone, when all others are over.
+    pub(super) fn is_last(&self) -> bool {
+        self.name == engine::NAME
+    }
+
     pub(super) fn title(&self) -> String {
         format!("device:{}", self.name)
     }
@@ -64,6 +70,7 @@ pub(super) fn all() -> impl Iterator<Item = &'static Case> {
         hybrid::CASES,
         forwarding::CASES,
         timers::CASES,
+        engine::CASES,
     ];
     families.into_iter().flatten()
 }

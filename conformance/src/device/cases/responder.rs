@@ -2,7 +2,7 @@
 
 use anyhow::{Result, bail, ensure};
 
-use super::{Case, NotOffered, case, needs};
+use super::{Case, NotOffered, case, needs, slow};
 use crate::craft::*;
 use crate::device::clock::{SECOND, unix_ms};
 use crate::device::crypto::{random, with_mac, x_public};
@@ -32,6 +32,7 @@ pub(super) const CASES: &[Case] = &[
     case("responder/new-session", "NLK-2 NLK-21", new_session),
     case("responder/previous-session", "NLK-31", previous_session),
     case("responder/new-address", "", new_address),
+    slow("responder/forged-address", "NLK-16 NLK-24", forged_address),
 ];
 
 /// Checks that an INIT gets no RESP.
@@ -217,4 +218,27 @@ fn new_address(probe: &mut Probe<'_>) -> Result<()> {
     let nonce = probe.nonce();
     probe.send(&ping(nonce))?;
     probe.await_pong(nonce, "a PING from a new port (link-noise.md#on-a-medium)")
+}
+
+/// A valid packet would move the address back, so the tester waits for the empty DATA of NLK-22.
+fn forged_address(probe: &mut Probe<'_>) -> Result<()> {
+    const UNKNOWN_FRAME: u8 = 200;
+    needs(
+        probe.target.takes_strangers(),
+        "it may hear only one address",
+    )?;
+    let mut elsewhere = probe.target.wire()?;
+    // What the device says on a new link would count as its answer.
+    probe.idle(3 * SECOND)?;
+    let valid = probe.session()?.seal(&frame(UNKNOWN_FRAME, &[]))?;
+    let forged = bad_tag(&probe.session()?.seal(&[])?);
+    probe.wire.send(&valid)?;
+    elsewhere.send(&valid)?;
+    elsewhere.send(&forged)?;
+    probe.idle(12 * SECOND)?;
+    ensure!(
+        elsewhere.receive()?.is_none(),
+        "it sends to the source of a packet that was replayed or has a wrong tag"
+    );
+    Ok(())
 }

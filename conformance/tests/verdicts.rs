@@ -1,0 +1,262 @@
+//! No report calls a port green that has not shown all that was asked for.
+#![cfg(unix)]
+
+use std::path::Path;
+use std::process::Command;
+
+use serde_json::{Value, json};
+use tempfile::TempDir;
+
+use crate::common::reference;
+
+const PROFILES: &str = "codec leaf relay full sensor client member";
+const ADD_ONS: &str = "stream open custody traversal ring roles merit radio sleep sleeper hardening encounters-codec \
+    ports-codec groups-codec hybrid-codec letters-codec hybrid-node flow-node ports-node";
+
+const UNSUPPORTED: &str = r#""unsupported":"not written""#;
+
+struct Run {
+    folder: TempDir,
+    code: Option<i32>,
+    said: String,
+}
+
+impl Run {
+    fn new(port: &str, profile: &str, flags: &[&str]) -> Self {
+        let folder = tempfile::tempdir().unwrap();
+        let ran = Command::new(env!("CARGO_BIN_EXE_tom-conformance"))
+            .args([
+                "run",
+                "--patience",
+                "60000",
+                "--port",
+                port,
+                "--profile",
+                profile,
+            ])
+            .args(flags)
+            .arg("--out")
+            .arg(folder.path())
+            .output()
+            .unwrap();
+        Self {
+            folder,
+            code: ran.status.code(),
+            said: String::from_utf8_lossy(&ran.stdout).into_owned(),
+        }
+    }
+
+    fn file(&self, name: &str) -> String {
+        std::fs::read_to_string(self.folder.path().join(name)).unwrap()
+    }
+
+    fn results(&self) -> Value {
+        serde_json::from_str(&self.file("results.json")).unwrap()
+    }
+
+    fn cases_with(&self, status: &str) -> Vec<String> {
+        let results = self.results();
+        let cases = results["cases"].as_array().unwrap().iter();
+        let fitting = cases.filter(|case| case["status"] == status);
+        fitting
+            .map(|case| case["case"].as_str().unwrap().to_owned())
+            .collect()
+    }
+
+    #[track_caller]
+    fn assert_incomplete(&self, reason: &str) {
+        assert_eq!(self.results()["verdict"], "incomplete", "{}", self.said);
+        assert!(self.file("badge.json").contains("incomplete"));
+        for name in ["results.json", "results.md", "results.xml", "results.html"] {
+            let report = self.file(name);
+            assert!(
+                report.contains("incomplete") && report.contains(reason),
+                "{name}: {}",
+                self.said
+            );
+        }
+        assert!(
+            self.said.contains(reason) && !self.said.contains("green"),
+            "{}",
+            self.said
+        );
+    }
+}
+
+/// A port that claims everything. `script` gives `sed` its other replies.
+fn claiming_all(folder: &Path, script: &str) -> String {
+    let claims = json!(Vec::from_iter(
+        PROFILES.split(' ').chain(ADD_ONS.split_whitespace())
+    ));
+    let hello =
+        format!(r#""name":"idle","version":"0","language":"sed","spec":"0.2","profiles":{claims}"#);
+    let path = folder.join("port.sed");
+    std::fs::write(&path, format!("{}{script}", reply("hello", &hello))).unwrap();
+    format!("sed -uE -f {}", path.display())
+}
+
+/// The lines for `sed` that answer each request whose `do` begins like this. The runner writes `id` last.
+fn reply(to: &str, fields: &str) -> String {
+    format!("/\"do\":\"{to}/{{s/.*\"id\":([0-9]+)\\}}$/{{\"id\":\\1,{fields}}}/;b}}\n")
+}
+
+/// The reference, whose replies pass through this `sed` script.
+fn edited(script: &str) -> String {
+    let pipe = format!("{} | sed -uE {}", reference(), shell_words::quote(script));
+    shell_words::join(["sh", "-c", &pipe])
+}
+
+/// One file of vectors and no transcript, so that a run loads quickly.
+fn few_cases(folder: &Path) -> [String; 2] {
+    let home = Path::new(env!("CARGO_MANIFEST_DIR"));
+    for kind in ["vectors", "transcripts"] {
+        std::fs::create_dir(folder.join(kind)).unwrap();
+    }
+    std::fs::copy(
+        home.join("vectors/keys.json"),
+        folder.join("vectors/keys.json"),
+    )
+    .unwrap();
+    ["vectors", "transcripts"].map(|kind| format!("--{kind}={}", folder.join(kind).display()))
+}
+
+#[test]
+fn a_port_that_supports_nothing_passes_no_case_of_any_profile_or_add_on() {
+    let folder = tempfile::tempdir().unwrap();
+    let port = claiming_all(folder.path(), &reply("", UNSUPPORTED));
+    let everything = format!(
+        "full+{}",
+        Vec::from_iter(ADD_ONS.split_whitespace()).join("+")
+    );
+    for profile in [everything.as_str(), "sensor", "client", "member"] {
+        let run = Run::new(&port, profile, &[]);
+        assert_eq!(run.results()["verdict"], "red", "{profile}");
+        assert_eq!(run.cases_with("PASS"), [""; 0], "{profile}");
+    }
+}
+
+#[test]
+fn a_node_that_does_nothing_passes_no_dialogue_network_or_soak_test() {
+    let folder = tempfile::tempdir().unwrap();
+    let pk = "d04ab232742bb4ab3a1368bd4615e4e6d0224ab71a016baf8520a332c9778737";
+    let script = [
+        reply("res", &format!(r#""pk":"{pk}""#)),
+        reply("step", r#""verdict":"accepted","out":[]"#),
+        reply("snapshot", r#""blob":"""#),
+        reply("", UNSUPPORTED),
+    ];
+    let port = claiming_all(folder.path(), &script.concat());
+    let [vectors, transcripts] = few_cases(folder.path());
+    // A member's networks take minutes. These cases only forbid something.
+    let forbidding = [
+        "basics-leaf-forwards-nothing",
+        "open-closed-peer-gets-no-open-frames",
+    ];
+    for (profile, flags) in [
+        ("sensor", "--seed=0"),
+        ("client", "--no-soak"),
+        ("member", "--no-soak"),
+    ] {
+        let run = Run::new(&port, profile, &[&vectors, &transcripts, flags]);
+        assert_eq!(run.results()["verdict"], "red", "{profile}");
+        let mut passed = run.cases_with("PASS");
+        passed.retain(|case| !forbidding.contains(&case.as_str()));
+        assert_eq!(passed, [""; 0], "{profile}");
+    }
+}
+
+#[test]
+fn an_add_on_that_no_case_has_tried_makes_a_run_incomplete() {
+    let folder = tempfile::tempdir().unwrap();
+    let [vectors, transcripts] = few_cases(folder.path());
+    let profile = format!(
+        "codec+{}",
+        Vec::from_iter(ADD_ONS.split_whitespace()).join("+")
+    );
+    let run = Run::new(&reference(), &profile, &[&vectors, &transcripts]);
+    for name in ADD_ONS.split_whitespace() {
+        run.assert_incomplete(&format!("no case has tried what `{name}` does"));
+    }
+    let functions_alone = Run::new(&reference(), "codec+hardening", &[]);
+    functions_alone.assert_incomplete("no case has tried what `hardening` does");
+}
+
+#[test]
+fn known_failures_left_out_cases_and_missing_claims_each_make_a_run_incomplete() {
+    let folder = tempfile::tempdir().unwrap();
+    let [vectors, transcripts] = few_cases(folder.path());
+    let run = |port: &str, flags: &[&str]| {
+        Run::new(
+            port,
+            "codec",
+            &[&[vectors.as_str(), &transcripts], flags].concat(),
+        )
+    };
+    let whole = run(&reference(), &["--require-green"]);
+    assert_eq!(
+        (whole.code, &whole.results()["verdict"]),
+        (Some(0), &json!("green"))
+    );
+
+    let part = run(&reference(), &["--only=keys:1", "--require-green"]);
+    part.assert_incomplete("cases left out by --only");
+    assert_eq!(part.code, Some(1));
+
+    let unclaimed = run(&edited(r#"s/"codec","leaf","relay","full",//"#), &[]);
+    unclaimed.assert_incomplete("does not claim `codec`");
+    assert_eq!(unclaimed.code, Some(0));
+
+    let idle = claiming_all(folder.path(), &reply("", UNSUPPORTED));
+    let known = folder.path().join("known.txt");
+    std::fs::write(&known, run(&idle, &[]).cases_with("FAIL").join("\n")).unwrap();
+    let excused = run(&idle, &[&format!("--known={}", known.display())]);
+    excused.assert_incomplete("known failures: ");
+    assert_eq!(excused.code, Some(0));
+
+    let stopped = run(&idle, &["--fail-fast"]);
+    assert!(
+        stopped.said.contains("cases left out by --fail-fast"),
+        "{}",
+        stopped.said
+    );
+
+    let changes = Command::new(env!("CARGO_BIN_EXE_tom-conformance"))
+        .arg("diff")
+        .args([&whole, &unclaimed].map(|it| it.folder.path().join("results.json")))
+        .output()
+        .unwrap();
+    assert!(String::from_utf8_lossy(&changes.stdout).contains("verdict: green -> incomplete"));
+}
+
+#[test]
+fn a_port_may_decline_a_capacity_but_not_the_open_network() {
+    let port = edited(r#"s/"pk":"[0-9a-f]*","id"/"unsupported":"no such node","id"/"#);
+    for (case, applies) in [
+        ("recipients-turn-over.node", false),
+        ("kept-for-somebody-away.node", true),
+    ] {
+        let run = Run::new(&port, "full+open+custody", &["--only", case]);
+        assert!(
+            run.cases_with("UNSUPPORTED").contains(&case.to_owned()),
+            "{}",
+            run.said
+        );
+        assert_eq!(
+            run.said.contains("cases that apply but are unsupported"),
+            applies,
+            "{}",
+            run.said
+        );
+    }
+}
+
+#[test]
+fn version_0_2_takes_any_refusal_and_has_no_add_ons() {
+    let port = edited(r#"s/"drop":[0-9]+/"drop":1/"#);
+    let run = Run::new(&port, "client@0.2", &["--only", "oneshot:"]);
+    assert_eq!(run.code, Some(0), "{}", run.said);
+    assert!(run.cases_with("PASS").len() > 50);
+    for wrong in ["client+stream", "client@0.1", "leaf@0.2"] {
+        assert_eq!(Run::new(&port, wrong, &[]).code, Some(2), "{wrong}");
+    }
+}
