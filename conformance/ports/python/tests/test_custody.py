@@ -200,6 +200,23 @@ class Holder(unittest.TestCase):
             body = envelope.parse(raw).body
             self.assertEqual((number, body), (2, AckBody(((sealed.env.ref, sealed.ack_secret),))))
 
+    def test_a_recall_keeps_its_mark(self) -> None:
+        """CUS-23, also after a restart."""
+        self.node = Played(wanted=1, room=16, durable=True)
+        self.node.neighbour(1, PEOPLE[0])
+        self.node.said.clear()
+        sealed = seal(self.recipient)
+        self.assertTrue(self.store(sealed))
+        mark = bytes(255 - byte for byte in sealed.env.ref)
+        recall = AckBody(((mark, sealed.ack_secret), (sealed.env.ref, sealed.ack_secret)))
+        self.node.hear(1, link.EnvelopeFrame(envelope.encode(Envelope(recall, sealed.env.expiry))))
+        self.node.net.run(100)  # the disk has it
+        self.node.host.restart()
+        self.node.neighbour(2, PEOPLE[0])
+        self.node.said.clear()
+        self.node.hear(2, Check(1, (sealed.env.ref,)))
+        self.assertEqual([envelope.parse(raw).body for _, raw in self.copies()], [recall])
+
     def test_it_ends_to_the_second(self) -> None:
         """CUS-11."""
         self.store(seal(self.recipient, expiry=UNIX + 100))

@@ -4,7 +4,9 @@ from __future__ import annotations
 
 import json
 import unittest
+from functools import partial
 from typing import Any
+from unittest.mock import patch
 
 from network import Host, Net
 
@@ -13,6 +15,7 @@ from tom.content import SealPayload, Traits
 from tom.drops import Reason
 from tom.envelope import NO_KEY, AckBody, DataBody, Envelope, NackBody, SealBody
 from tom.identity import Identity
+from tom.memory import Config
 
 SECRET = "for the session only"
 
@@ -186,6 +189,18 @@ class Copies(Relayed):
         self.assertTrue(self.a.delivered[-1]["session"])
         self.deliver("two")
         self.assertEqual(self.sent_by(self.a, DataBody), [])
+
+    def test_a_node_that_could_be_put_back_spends_no_counter_twice(self) -> None:
+        """HRD-14."""
+        with patch("runner.nodeport.Config", partial(Config, resumes=False)):
+            self.begin()
+            backup = self.backup()
+            for text in ("two", "three"):
+                self.restart(self.a, backup)
+                self.deliver(text)
+        sids = {env.body.sid for env in self.sent_by(self.a, DataBody) if isinstance(env.body, DataBody)}
+        self.assertEqual(len(sids), 2, "each message has a session of its own")
+        self.assertEqual(self.stolen(), [b"first"])
 
     def test_a_known_copy_makes_new_envelopes_for_custody(self) -> None:
         net = Net()

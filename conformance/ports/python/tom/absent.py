@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from . import custody, tuning
+from .conventions import same_secret
 from .custody import Stored
 from .keeping import Keeping
 from .message import DELIVERED, READ, Message, Waits
@@ -32,6 +33,17 @@ class Absent:
             self._rounds.on_stored(k, k.handle, frame)
         else:
             self.keeping.on_request(k, frame)
+
+    def on_recall(self, k: Link, ref: bytes, secret: bytes) -> bool:
+        """Whether a marked ACK is of use. One for an own envelope shows that this node was put back (CUS-23)."""
+        found = self._node.outbox.envelope(ref)
+        if found is None:
+            return self.keeping.on_proof(k, ref, secret, is_recall=True)
+        m, sealed = found
+        if sealed is not m.deposit or not same_secret(secret, sealed.secret):
+            return False
+        self._node.outbox.deposit_anew(m)
+        return True
 
     # Own messages
 
@@ -84,7 +96,8 @@ class Absent:
         if m.deposit is not None:
             self._rounds.forget(m.deposit.ref)
             if m.state in (DELIVERED, READ):
-                self._rounds.tell(m.deposit.env, m.deposit.secret, m.holders, is_sender=True)
+                ack = custody.ack_of(m.deposit.ref, m.deposit.secret, is_recall=False)
+                self._rounds.tell(m.deposit.env, ack, m.holders, is_sender=True)
 
     def first_neighbour(self) -> None:
         """CUS-12."""

@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from . import gossip, link, overlay
 from .conventions import LIFE, H, le
 from .drops import Drop, Reason
+from .envelope import AckBody
 from .link import encode as encode
 from .reader import Reader
 
@@ -46,6 +47,16 @@ class Stored:
 
 Frame = Check | Store | Stored
 AnyFrame = Frame | gossip.Frame | overlay.Frame | link.Frame
+
+
+def ack_of(ref: bytes, secret: bytes, is_recall: bool) -> AckBody:
+    """The ACK that ends the custody of an envelope. That of a recall begins with the mark (CUS-23)."""
+    mark = bytes(byte ^ 0xFF for byte in ref)
+    return AckBody(((mark, secret), (ref, secret)) if is_recall else ((ref, secret),))
+
+
+def is_marked(ack: AckBody) -> bool:
+    return len(ack.proofs) == 2 and ack == ack_of(*ack.proofs[1], is_recall=True)
 
 
 def place_of(handle: bytes, expiry: int) -> bytes:

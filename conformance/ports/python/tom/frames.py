@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from . import envelope, link
+from . import custody, envelope, link
 from .conventions import LIFE
 from .drops import Drop, Reason
 from .envelope import FULL, NO_KEY, AckBody, DataBody, Envelope, NackBody, RespBody, SealBody
@@ -191,6 +191,8 @@ class Frames:
         used = False
         company = self._node.company
         absent = None if company is None else company.absent
+        if custody.is_marked(body):  # CUS-23
+            return absent is not None and absent.on_recall(k, *body.proofs[1])
         for ref, secret in body.proofs:
             try:
                 probe = company is not None and company.trust.on_proof(ref, secret)

@@ -12,7 +12,7 @@ from .accounts.ledger import BLOCK_WEIGHT, Payer
 from .conventions import LIFE, LIFE_MS, same_secret
 from .custody import NOT_HERE, Check, Store, Stored
 from .drops import Drop, Reason
-from .envelope import MAX_HOP, NO_KEY, AckBody, Envelope, NackBody, SealBody, commit_of, encode, parse, with_path
+from .envelope import MAX_HOP, NO_KEY, Envelope, NackBody, SealBody, commit_of, encode, parse, with_path
 from .memory import remember
 from .neighbour import FIRST, Link, Outgoing, queue_of
 from .ring.requests import Answer
@@ -51,6 +51,10 @@ class Proven:
     secret: bytes
     expiry: int
     payer: bytes = b""  # who gave the envelope; those that were read back share one name
+    is_recall: bool = False  # its sender gave the secret, which then proves nothing (CUS-23)
+
+    def ack(self, ref: bytes) -> link.EnvelopeFrame:
+        return link.EnvelopeFrame(encode(Envelope(custody.ack_of(ref, self.secret, self.is_recall), self.expiry)))
 
 
 class Keeping:
@@ -127,7 +131,7 @@ class Keeping:
         """The proof that it is here or that its recipient has it, or that it is not here (CUS-6, CUS-8)."""
         known, kept = self.proven.get(ref), self.kept.get(ref)
         if known is not None:
-            return link.EnvelopeFrame(encode(Envelope(AckBody(((ref, known.secret),)), known.expiry)))
+            return known.ack(ref)
         return Stored(nonce, ref, NOT_HERE if kept is None else custody.proof_of(nonce, kept.env.raw))
 
     def _wants(self, env: Envelope) -> bool:
@@ -216,7 +220,7 @@ class Keeping:
         chosen = node.routes.choose(Query(env.dst, len(env.raw), 0), may_ask=False)
         return chosen if isinstance(chosen, Link) else None
 
-    def on_proof(self, k: Link, ref: bytes, secret: bytes) -> bool:
+    def on_proof(self, k: Link, ref: bytes, secret: bytes, is_recall: bool = False) -> bool:
         """Whether it ended the keeping of an envelope (CUS-8)."""
         it = self.kept.get(ref)
         if it is None:
@@ -225,12 +229,12 @@ class Keeping:
         if env.commit is None or not same_secret(env.commit, commit_of(env.expiry, env.dst, secret)):
             raise Drop(Reason.BAD_PROOF)
         self._wipe(ref, forget=False)
-        if it.tries or self._rounds.is_nearest(env.dst):
-            self._rounds.tell(env, secret, it.holders, is_sender=False)
+        if is_recall or it.tries or self._rounds.is_nearest(env.dst):
+            self._rounds.tell(env, custody.ack_of(ref, secret, is_recall), it.holders, is_sender=False)
         if len(self.proven) >= self._node.config.room("proofs"):
             self._evict_proof()
         payer = it.giver if it.payer is None else it.payer.name
-        self.proven[ref] = Proven(it.place, secret, env.expiry, payer)
+        self.proven[ref] = Proven(it.place, secret, env.expiry, payer, is_recall)
         self._node.records.save_kept(ref, self.proven[ref])
         return True
 

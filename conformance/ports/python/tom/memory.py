@@ -70,6 +70,7 @@ class Config:
     hardened: bool = True  # it follows the chapter "Hardening"
     merit: bool = True  # it follows the chapter "Merit"
     copied: bool = False  # its driver knows that the records it reads back are a copy (HRD-6)
+    resumes: bool = True  # it sends in sessions that it reads back, which only firmware may do (HRD-14)
     hybrid: str | None = None  # its policy; None: it is classical
     letters: bool = False
     windows: bool = False  # it keeps windows and shares, and heeds pause notices

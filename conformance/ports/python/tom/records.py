@@ -256,6 +256,8 @@ class Records:
         if self._node.config.hardened:
             if self._node.config.copied:
                 self._distrust()
+            if not self._node.config.resumes:
+                self._only_receive()
             self._node.renewals.resume()
         for m in list(self._node.outbox.messages.values()):
             self._node.outbox.resume(m)
@@ -269,6 +271,12 @@ class Records:
         for m in self._node.outbox.messages.values():
             if self._node.outbox.discard_deposits(m):
                 self.save_message(m)
+
+    def _only_receive(self) -> None:
+        """The records may have been put back unnoticed, so their counters may be spent (HRD-14)."""
+        for session in self._node.sessions.by_sid.values():
+            session.dead = True
+            session.refused |= session.bound or self._node.hybrid is None
 
     def _restore(self, kind: int, key: bytes, value: Any) -> None:
         node = self._node

@@ -147,9 +147,9 @@ class Rounds:
         for it in self._open.values():
             it.envelopes.pop(ref, None)
 
-    def tell(self, env: Envelope, secret: bytes, holders: set[bytes], is_sender: bool) -> None:
+    def tell(self, env: Envelope, body: AckBody, holders: set[bytes], is_sender: bool) -> None:
         """Gives the ACK to those that a round asks, and to the holders that earlier rounds found (CUS-9)."""
-        dst, ack = env.dst, link.EnvelopeFrame(envelope.encode(Envelope(AckBody(((env.ref, secret),)), env.expiry)))
+        dst, ack = env.dst, link.EnvelopeFrame(envelope.encode(Envelope(body, env.expiry)))
 
         def give(links: list[Link]) -> None:
             for k in links:
@@ -161,4 +161,4 @@ class Rounds:
             give([k for k in self._node.links.values() if k in direct or k.handle in holders])
             self._company.bridge.find_holders(custody.place_of(dst, env.expiry), give)
 
-        self._company.chores.soon(send, tuning.ROUND_DELAY.after_proof)
+        self._company.chores.soon(send, 0 if custody.is_marked(body) else tuning.ROUND_DELAY.after_proof)

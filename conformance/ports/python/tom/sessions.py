@@ -58,7 +58,7 @@ class Session:
     resp: bytes | None = None
     seal_ref: bytes = b""
     bound: bool = False  # its proofs depend on the ciphertext (HRD-2)
-    refused: bool = False  # NO_KEY started a renewal at a hardened node (HRD-8)
+    refused: bool = False  # NO_KEY or a restart began a renewal at a hardened node (HRD-8, HRD-14)
     refused_at: int | None = None  # when, if it was in use until then (FLW-33)
     hybrid: bool = False  # HYB-1
 

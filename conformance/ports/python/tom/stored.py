@@ -174,13 +174,13 @@ def opened_in(f: Fields, now: int, unix: int | None) -> OneShot:
 
 def kept_out(it: Kept | Proven) -> Fields:
     if isinstance(it, Proven):
-        return {"place": it.place.hex(), "secret": it.secret.hex(), "expiry": it.expiry}
+        return {"place": it.place.hex(), "secret": it.secret.hex(), "expiry": it.expiry, "recall": it.is_recall}
     return {"envelope": it.env.raw.hex(), "giver": it.giver.hex()}
 
 
 def kept_in(f: Fields, now: int) -> Kept | Proven:
     if "secret" in f:
-        return Proven(bytes.fromhex(f["place"]), bytes.fromhex(f["secret"]), f["expiry"])
+        return Proven(bytes.fromhex(f["place"]), bytes.fromhex(f["secret"]), f["expiry"], is_recall=f.get("recall", False))
     return Kept(parse(bytes.fromhex(f["envelope"])), bytes.fromhex(f["giver"]), now)
 
 

@@ -45,7 +45,8 @@ class Roaming:
     # Encounters
 
     def begin(self, k: Link) -> None:
-        self.acquaintances.encounter_begins(self._node.now)
+        if self._node.unix is not None:  # ENC-10
+            self.acquaintances.encounter_begins(self._node.now)
         self._meet(k, begins=True)
 
     def link_down(self, k: Link) -> None:
@@ -123,7 +124,9 @@ class Roaming:
     def _prove(self, k: Link, ref: bytes) -> bool:
         """Sends the ACK if it is known: as a holder remembers it (CUS-8), or as the sender of a proven message does."""
         proven, own = self._keeping.proven.get(ref), self._node.outbox.settled.get(ref)
-        if proven is not None:
+        if proven is not None and proven.is_recall:
+            self._node.put(k, FIRST, proven.ack(ref))  # a marked ACK shares its envelope with no other (CUS-23)
+        elif proven is not None:
             self._node.acknowledge([k.number], ref, proven.secret, proven.expiry)
         elif own is not None and own.state in (DELIVERED, READ):
             self._node.acknowledge([k.number], ref, own.secrets[ref], own.expiry)

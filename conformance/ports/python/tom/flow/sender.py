@@ -226,6 +226,8 @@ class Flow:
 
     def custody_from(self, message: Message) -> int:
         """FLW-15, FLW-28, PAC-8."""
+        if self._node.flow_of(message) is None:  # a read receipt is in no queue
+            return self.pauses.custody_from(message.to)
         queue = self._of(message)
         oldest = queue.messages[0]
         delayed = min(oldest.since + 10 * self._usual_delay(), self._delay_at + IDLE)

@@ -66,6 +66,8 @@ class Roster:
     def take(self, data: bytes) -> None:
         """GRP-1. An entry that is known already changes nothing."""
         entry = parse_entry(data)
+        if entry.hash in self._entries:
+            return
         require(entry.parent in self._logs, "an unknown parent")
         log = self._logs[entry.parent]
         require(entry.kind in (ADD, REMOVE) or log in self._owners_logs, "a kind that is an owner's")

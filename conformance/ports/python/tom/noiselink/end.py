@@ -13,7 +13,7 @@ from .gate import Gate
 from .packets import Cookie, Data, Init, Init2, LinkDrop, Resp, Why, parse
 from .peer import Peer
 
-REMEMBERED = 4_096  # peers whose newest time is known (NLK-11)
+REMEMBERED = 4_096  # peers whose newest time is known, beyond those with a link (NLK-11)
 
 
 class End:
@@ -141,8 +141,8 @@ class End:
 
     def _remember(self, pk: bytes, t_ms: int) -> None:
         newest = max(t_ms, self._newest.pop(pk, 0))
-        if len(self._newest) >= REMEMBERED:
-            del self._newest[next(iter(self._newest))]
+        if len(self._newest) >= REMEMBERED + self._room:
+            del self._newest[next(it for it in self._newest if it not in self._peers)]  # NLK-29
         self._newest[pk] = newest
 
     # Tables

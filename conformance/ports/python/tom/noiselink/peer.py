@@ -166,6 +166,7 @@ class Peer:
         self._authentic(source)
         if s is self.answered:
             self.answered = None
+            s.began = now  # at the responder, a session begins with the first DATA
             self._use(now, s, self.current is not None and not self.current.aged(now))
         if datagram:
             self._owes = now if self._owes is None else self._owes

@@ -30,6 +30,7 @@ class Item:
     kept: bool = False  # only for a MISSING (RAD-18)
     heard: int = 0  # repeats by others (RAD-22)
     mark: bytes = b""  # that is passed on with it
+    relayed: bool = False  # an answer that came over the air, which gets no mark of this node (SLP-12)
     mail: bool = False  # a copy from the mailbox, which gets no further repeats and never turns into a flood
     prompt: bool = False  # without the wait of RAD-14 (SLP-10)
 

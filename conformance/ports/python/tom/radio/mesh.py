@@ -166,7 +166,7 @@ class Mesh:
         """SLP-12."""
         trail = self.trails.all.get(item.ref)
         answers = self.settings.gateway and item.raw[0] in (wire.ACK, wire.ACK_AND_GOT, wire.TIME)
-        if answers and not item.mark and trail is not None and trail.item.mark:
+        if answers and not item.relayed and not item.mark and trail is not None and trail.item.mark:
             return self.handovers.mark_answer(trail.item.mark[1:])
         return item.mark
 

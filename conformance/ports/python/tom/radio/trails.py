@@ -103,7 +103,7 @@ class Trails:
         if trail.sender is None:
             self._to_node(trail, record)
         elif ours and trail.carried and trail.sender != sender:
-            self.pass_back(now, trail, record)
+            self.pass_back(now, trail, record, relayed=True)
 
     def _proven(self, trail: Trail, secret: bytes, by: bytes, ours: bool) -> None:
         """RAD-26. An answer to a flood that still waits is no longer needed (RAD-28)."""
@@ -112,7 +112,7 @@ class Trails:
         mesh.air.remove(lambda it: it.ref == trail.item.ref and (it.routed or it.heard > 0 and not it.left))
         if dst is not None and dst != mesh.me.handle:
             mesh.guests.proven(dst)
-            if ours:
+            if ours or trail.sender is None:  # RAD-24
                 self.learn(dst, by)
 
     def _to_node(self, trail: Trail, record: bytes) -> None:
@@ -128,7 +128,7 @@ class Trails:
             body = NackBody(ref, record[3], envelope.SMALL_ENVELOPE * (record[3] == envelope.NACK_TOO_BIG))
         self._mesh.give(trail.link, link.EnvelopeFrame(envelope.encode(Envelope(body, trail.item.expiry or 0))))
 
-    def pass_back(self, now: int, trail: Trail, record: bytes, delay: int = 0) -> None:
+    def pass_back(self, now: int, trail: Trail, record: bytes, delay: int = 0, relayed: bool = False) -> None:
         """RAD-27. An answer with a `delay` gives way to another node's (RAD-28)."""
         mesh, id_ = self._mesh, wire.id_of(trail.item.raw)
         if record[0] in trail.answered or trail.sender is None:
@@ -139,7 +139,8 @@ class Trails:
             record = bytes([wire.ACK_AND_GOT]) + record[1:]
         mesh.air.remove(lambda it: it.raw == record and it.to == trail.sender)
         ref, mark = trail.item.ref, trail.mark_back
-        mesh.queue(Item(record, trail.sender, now + delay, now + HOUR, ref, REPEATS, heard=int(delay > 0), mark=mark))
+        due, heard = now + delay, int(delay > 0)
+        mesh.queue(Item(record, trail.sender, due, now + HOUR, ref, REPEATS, heard=heard, mark=mark, relayed=relayed))
 
     def from_node(self, now: int, env: Envelope) -> None:
         """RAD-33."""
