@@ -8,7 +8,7 @@ import subprocess
 import sys
 import tempfile
 import tomllib
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
@@ -22,6 +22,7 @@ class Variant:
     file: str
     old: str
     new: str
+    profile: str = PROFILE
 
 
 FAULTS = [
@@ -57,7 +58,7 @@ def report(suite: str, variant: Variant, folder: Path) -> str:
         sys.exit(f"{variant} no longer fits its file")
     source.write_text(text.replace(variant.old, variant.new), "utf-8")
     command = [suite, "run", "--port", shlex.join([sys.executable, str(port / "port.py")]), "--patience", "60000"]
-    command += ["--profile", PROFILE, "--only", variant.case]
+    command += ["--profile", variant.profile, "--only", variant.case]
     # Loading all cases would take longer than the run. The runner needs one file of vectors.
     for kind, name in ("vectors", "prekeys"), ("transcripts", f"{variant.case}.node"):
         (folder / kind).mkdir()
@@ -69,15 +70,22 @@ def report(suite: str, variant: Variant, folder: Path) -> str:
 
 
 def planted() -> list[Variant]:
-    faults = tomllib.loads((HERE / "faults.toml").read_text("utf-8"))["fault"]
-    return [Variant(it["case"], it["file"], it["old"], it["new"]) for it in faults]
+    """Each fault of faults.toml under version 0.1, and again under `member` if a peer would notice it."""
+    variants = []
+    for it in tomllib.loads((HERE / "faults.toml").read_text("utf-8"))["fault"]:
+        variant = Variant(it["case"], it["file"], it["old"], it["new"])
+        variants.append(variant)
+        if it["noticed"]:
+            variants.append(replace(variant, case=it.get("member_case", it["case"]), profile="member"))
+    return variants
 
 
 def gets(status: str, suite: str, variant: Variant) -> bool:
     with tempfile.TemporaryDirectory() as folder:
         said = report(suite, variant, Path(folder))
     has_crashed = "expected an answer\n" in said
-    if said.startswith(f"{status} {variant.case}") and not has_crashed:
+    has_status = any(line.startswith(f"{status} {variant.case}") for line in said.splitlines())
+    if has_status and not has_crashed:
         return True
     print(f"{variant} is not {status}:\n{said}", file=sys.stderr)
     return False
@@ -87,13 +95,22 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("suite", help="the program tom-conformance")
     parser.add_argument("--planted", action="store_true", help="also try those of faults.toml, which takes minutes")
+    parser.add_argument("--member", action="store_true", help="only try the planted faults under the profile `member`")
+    parser.add_argument("--only", default="", help="only variants whose case has this in its name")
     options = parser.parse_args()
     faults = FAULTS + planted() if options.planted else FAULTS
-    results = [gets("NON-STRICT", options.suite, choice) for choice in CHOICES]
+    choices = CHOICES
+    if options.member:
+        faults, choices = [it for it in planted() if it.profile == "member"], []
+    faults = [it for it in faults if options.only in it.case]
+    choices = [it for it in choices if options.only in it.case]
+    if not faults and not choices:
+        sys.exit(f"no variant has {options.only} in its case")
+    results = [gets("NON-STRICT", options.suite, choice) for choice in choices]
     results += [gets("FAIL", options.suite, fault) for fault in faults]
     if not all(results):
         sys.exit(1)
-    print(f"{len(faults)} faults are reported, and {len(CHOICES)} choices are allowed")
+    print(f"{len(faults)} faults are reported, and {len(choices)} choices are allowed")
 
 
 if __name__ == "__main__":
