@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"math/big"
 	"net"
+	"net/netip"
 	"net/url"
 	"regexp"
 	"strconv"
@@ -122,14 +123,15 @@ type Contact struct {
 }
 
 var (
-	placeSyntax = regexp.MustCompile(`^([\w.-]+|\[[[:xdigit:].]*:[[:xdigit:]:.]+\]):\d+$`)
+	placeSyntax = regexp.MustCompile(`^([\w.-]{1,253}|\[[[:xdigit:]:.]+(%[\w.-]{1,253})?\]):\d+$`)
 	nameSyntax  = regexp.MustCompile(`^\P{Cc}+$`)
 )
 
 func validPlace(place string) bool {
 	host, port, _ := net.SplitHostPort(place)
 	n, err := strconv.ParseUint(port, 10, 16)
-	return placeSyntax.MatchString(place) && err == nil && n != 0 && (place[0] != '[' || net.ParseIP(host) != nil)
+	ip, _ := netip.ParseAddr(host)
+	return placeSyntax.MatchString(place) && err == nil && n != 0 && (place[0] != '[' || ip.Is6())
 }
 
 func parseContact(text string) (Contact, bool) {
@@ -142,6 +144,7 @@ func parseContact(text string) (Contact, bool) {
 // ParseInvite returns an invite's maker, followed by its relays.
 func ParseInvite(text string) ([]Contact, error) {
 	head, query, _ := strings.Cut(strings.TrimPrefix(text, "tom://"), "?")
+	head, _ = url.PathUnescape(head)
 	maker, ok := parseContact(head)
 	contacts, named := []Contact{maker}, false
 	for _, parameter := range strings.Split(query, "&") {
@@ -155,7 +158,7 @@ func ParseInvite(text string) ([]Contact, error) {
 			contacts[0].Places, ok = append(contacts[0].Places, value), ok && validPlace(value)
 		case "via":
 			relay, valid := parseContact(value)
-			contacts, ok = append(contacts, relay), ok && valid
+			contacts, ok = append(contacts, relay), ok && valid && len(relay.Places) == 1
 		default:
 			ok = ok && (parameter == "" || strings.HasPrefix(key, "opt-"))
 		}

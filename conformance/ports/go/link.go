@@ -216,15 +216,14 @@ func (t *transport) session(hs handshake, resp []byte, initiator bool) *linkSess
 // use puts s in use, unless it crossed the present session and lost.
 func (t *transport) use(p *peer, s *linkSession) {
 	old := p.current
+	s.began, s.last = t.now(), t.now()
 	crossed := old != nil && old.initiator != s.initiator && old.window == 0 && s.began.Sub(old.began).Abs() <= 10*time.Second
 	p.dial, p.timed, p.repeat = nil, false, time.Time{}
 	if crossed && bytes.Compare(old.h, s.h) < 0 {
 		p.previous = s
 		return
 	}
-	if old != nil {
-		old.last = t.now()
-	}
+	p.expected = time.Time{}
 	p.current, p.previous, p.pause, p.probe = s, old, firstPause, t.now()
 	t.node.Up(p.id, p.at, p.dialed)
 }
@@ -324,7 +323,7 @@ func (t *transport) maintain(p *peer, s *linkSession) {
 	if s.initiator {
 		age, count, patience = 18*time.Hour, 786432, 13*time.Second
 	}
-	silent := t.elapsed(p.expected, patience) && t.elapsed(s.began, patience)
+	silent := t.elapsed(p.expected, patience)
 	if p.dial == nil && (silent || t.elapsed(s.began, age) || s.sent >= count || s.top >= count) {
 		t.dial(p, []netip.AddrPort{p.at})
 	}

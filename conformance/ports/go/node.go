@@ -193,15 +193,10 @@ func (n *Node) onHello(l *link, r *reader) {
 	}
 	features, _ := binary.Uvarint(r.varint())
 	switch {
-	case !r.done() || timed > 1 || profile > 3:
+	case !r.done() || timed > 1:
+		return
 	case !l.greeted:
-		l.greeted, l.helloAt, l.relay, l.ringBit = true, n.now(), profile >= 2, features&8 != 0
-		if l.ring = l.relay && features&9 == 9; l.ring {
-			if n.record == nil {
-				n.sign()
-			}
-			n.queue(l, frame(frameKeep, n.record))
-		}
+		l.greeted, l.helloAt = true, n.now()
 	case n.due(l.helloAt):
 		n.queue(l, hello)
 		if l.hellos++; l.hellos < 8 {
@@ -209,5 +204,15 @@ func (n *Node) onHello(l *link, r *reader) {
 		} else {
 			l.helloAt = n.in(4 * time.Second << (l.hellos - 8))
 		}
+	}
+	wasRing := l.ring
+	l.relay = profile == 2 || profile == 3
+	l.ringBit = features&8 != 0
+	l.ring = l.relay && features&9 == 9
+	if l.ring && !wasRing {
+		if n.record == nil {
+			n.sign()
+		}
+		n.queue(l, frame(frameKeep, n.record))
 	}
 }

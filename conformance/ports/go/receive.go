@@ -57,9 +57,9 @@ func (n *Node) sweep() {
 			}
 		}
 	}
-	n.sessions = filter(n.sessions, func(s *session) bool { return !n.elapsed(s.began, 48*time.Hour) })
+	n.sessions = filter(n.sessions, func(s *session) bool { return !n.elapsed(s.began, 47*time.Hour) })
 	for _, s := range n.sessions {
-		s.epochs = filter(s.epochs, func(e *epoch) bool { return !n.elapsed(e.superseded, 24*time.Hour) })
+		s.epochs = filter(s.epochs, func(e *epoch) bool { return !n.elapsed(e.superseded, 23*time.Hour) })
 	}
 }
 

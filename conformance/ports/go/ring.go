@@ -129,9 +129,9 @@ func (n *Node) onRingFrame(l *link, kind int, r *reader) {
 		case !r.done():
 		case what == sayYes:
 			welcome()
-		case what == sayNo:
+		case what == sayNo && l.chosen && !l.home:
 			n.history(l.peer).barred = n.in(10 * time.Minute)
-			n.setHome(l, false)
+			l.needs = 0
 		case what == sayBye:
 			n.setHome(l, false)
 		case (what == sayAsk || what == sayNeed) && l.home:
@@ -141,7 +141,9 @@ func (n *Node) onRingFrame(l *link, kind int, r *reader) {
 		}
 	case frameLinks:
 		flags, _, version, _ := r.u8(), r.u32(), r.u32(), r.locator()
-		if r.take(10 * r.u8()); !r.done() {
+		slots := r.u8()
+		r.take(10 * slots)
+		if !r.done() || flags > 7 || slots > 112 {
 			return
 		}
 		if l.member, l.outsider = flags&1 != 0, flags&1 == 0; l.home && flags&4 != 0 {
@@ -154,11 +156,12 @@ func (n *Node) onRingFrame(l *link, kind int, r *reader) {
 		nonce, hop, _ := r.u32(), r.u8(), r.take(8)
 		kind, find := r.frame()
 		asked, handle := find.u32(), find.take(8)
-		if r.done() && find.done() && kind == frameFind && bytes.Equal(handle, n.me.handle) && n.record != nil {
+		if r.done() && find.done() && hop <= 16 && kind == frameFind && bytes.Equal(handle, n.me.handle) && n.record != nil {
 			reply(frame(frameReply, nonce, hop, handle, frame(frameFound, asked, 1, n.record, 0)))
 		}
 	case frameReply:
-		q, _ := n.questions.get(r.u32()), r.take(9)
+		q, hop, _ := n.questions.get(r.u32()), r.u8(), r.take(8)
+		r.need(hop <= 16)
 		if kind, list := r.frame(); r.done() && kind == frameMembers && q != nil && q.link == l && !n.now().After(q.until) {
 			n.onMembers(q, list)
 		}
@@ -260,7 +263,7 @@ func (n *Node) keepHomes() {
 			} else {
 				l.needs, n.history(l.peer).barred = 0, n.in(30*time.Second)
 			}
-		case !l.chosen && !l.home && settled && l.wanted && l.dialed && l.peer != nearest && n.elapsed(l.used, 45*time.Second):
+		case !l.chosen && !l.home && l.wanted && l.dialed && l.peer != nearest && n.elapsed(l.used, time.Minute):
 			n.unlink(l)
 			n.driver.Close(l.peer)
 		}
