@@ -1,5 +1,5 @@
 // Package tom is a client of ToM, a messaging protocol with proof of delivery.
-// Most programs need only a Client. A Node is the same protocol without I/O.
+// Most programs need only a Client. A Node is the protocol above the links, without I/O.
 package tom
 
 import (
@@ -11,6 +11,8 @@ import (
 	"time"
 )
 
+const maxUnreadHomes = 16
+
 // A Client is a node on a UDP socket. It is safe for concurrent use.
 type Client struct {
 	// Messages yields what arrives. Confirm each message, or its sender gets no proof.
@@ -18,43 +20,42 @@ type Client struct {
 	// Homes yields each new home. Reading it is optional.
 	Homes <-chan Address
 
-	mu      sync.Mutex
-	now     time.Time
-	conn    *net.UDPConn
-	node    *Node
-	links   *transport
-	waiting map[uint64]chan bool
-	closed  chan struct{}
+	conn   *net.UDPConn
+	closed chan struct{}
+
+	mu        sync.Mutex // guards the fields below
+	stepTime  time.Time
+	node      *Node
+	transport *transport
+	outcomes  map[uint64]chan bool // for each waiting Send: whether its message was delivered
 }
 
 // NewClient runs a client on conn. Closing conn ends the client, and closes its channels.
-func NewClient(me *Identity, conn *net.UDPConn) *Client {
-	messages, homes := make(chan Message, maxUnconfirmed), make(chan Address, 16)
-	c := &Client{Messages: messages, Homes: homes, conn: conn, waiting: map[uint64]chan bool{}, closed: make(chan struct{})}
-	t := &transport{me: me, secrets: [2][]byte{random(32), random(32)}}
-	t.now, t.processed.size = func() time.Time { return c.now }, 80*240
-	t.write = func(b []byte, to netip.AddrPort) { conn.WriteToUDPAddrPort(b, to) } // An error is a loss.
-	t.node = NewNode(me, Driver{
-		Now:      t.now,
-		Transmit: func(peer Address, b []byte) { t.send(t.peer(peer), b, true) },
-		Dial: func(peer Address, places []netip.AddrPort) {
-			t.peer(peer).dialed = true
-			t.dial(t.peer(peer), places)
-		},
-		Close:   func(peer Address) { t.peer(peer).close() },
-		Deliver: func(m Message) { offer(messages, m) },
-		Settle:  func(id uint64, delivered bool) { offer(c.waiting[id], delivered) },
-		Home:    func(peer Address) { offer(homes, peer) },
+func NewClient(self *Identity, conn *net.UDPConn) *Client {
+	// The node takes no more unconfirmed messages than this channel holds, so none is lost.
+	messages := make(chan Message, maxUnconfirmed)
+	homes := make(chan Address, maxUnreadHomes)
+	c := &Client{
+		Messages: messages,
+		Homes:    homes,
+		conn:     conn,
+		closed:   make(chan struct{}),
+		outcomes: map[uint64]chan bool{},
+	}
+	links := newTransport(self, c.now, c.write)
+	c.transport = links
+	c.node = NewNode(self, Driver{
+		Now:      c.now,
+		Transmit: func(peer Address, datagram []byte) { links.sendExpectingAnswer(links.peer(peer), datagram) },
+		Dial:     links.connect,
+		Close:    func(peer Address) { links.peer(peer).close() },
+		Deliver:  func(m Message) { trySend(messages, m) },
+		Settle:   func(id uint64, delivered bool) { trySend(c.outcomes[id], delivered) },
+		Home:     func(peer Address) { trySend(homes, peer) },
 	})
-	c.node, c.links = t.node, t
+	links.node = c.node
 	go func() {
-		for buffer := make([]byte, 1281); ; {
-			size, from, err := conn.ReadFromUDPAddrPort(buffer)
-			if errors.Is(err, net.ErrClosed) {
-				break
-			}
-			c.step(func() { t.receive(buffer[:size], unmapped(from)) })
-		}
+		c.readUntilClosed()
 		close(c.closed)
 		close(messages)
 		close(homes)
@@ -62,64 +63,44 @@ func NewClient(me *Identity, conn *net.UDPConn) *Client {
 	return c
 }
 
-func offer[T any](to chan T, v T) {
-	select {
-	case to <- v:
-	default:
-	}
-}
-
-func unmapped(a netip.AddrPort) netip.AddrPort { return netip.AddrPortFrom(a.Addr().Unmap(), a.Port()) }
-
-// step gives the node an input, and lets the socket's deadline wake it for the next timer.
-func (c *Client) step(input func()) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.now = time.Now()
-	input()
-	c.links.poll()
-	c.links.wake = c.node.Poll()
-	c.links.poll()
-	c.conn.SetReadDeadline(c.links.wake)
-}
-
 // Join resolves an invite, and dials its nodes whenever no relay is linked. It does not wait for a link.
-func (c *Client) Join(invite string) error {
-	contacts, err := ParseInvite(invite)
+func (c *Client) Join(text string) error {
+	invite, err := ParseInvite(text)
 	if err != nil {
 		return err
 	}
-	err = errors.New("tom: the invite has no place to dial")
-	for _, contact := range contacts {
-		var places []netip.AddrPort
-		for _, place := range filter(contact.Places, func(p string) bool { return p != "0.0.0.0:1" && p != "tab.invalid:1" }) {
-			if at, err := net.ResolveUDPAddr("udp", place); err == nil {
-				places = append(places, unmapped(at.AddrPort()))
-			}
-		}
-		if places != nil && contact.Address != c.node.me.Address {
+	joined := false
+	for _, contact := range concat([]Contact{invite.Maker}, invite.Relays) {
+		places := resolve(contact.Places)
+		if len(places) > 0 && contact.Address != c.node.self.Address {
 			c.step(func() { c.node.Join(contact.Address, places) })
-			err = nil
+			joined = true
 		}
 	}
-	return err
+	if !joined {
+		return errors.New("tom: the invite has no place to dial")
+	}
+	return nil
 }
 
 // Send sends a message and waits. It returns nil only once the recipient has proven delivery.
 // If ctx ends first, the message stays under way.
-func (c *Client) Send(ctx context.Context, to Address, body []byte) (err error) {
-	id, settled := uint64(0), make(chan bool, 1)
+func (c *Client) Send(ctx context.Context, to Address, body []byte) error {
+	var id uint64
+	var err error
+	outcome := make(chan bool, 1)
 	c.step(func() {
-		if id, err = c.node.Send(to, body); err == nil {
-			c.waiting[id] = settled
+		id, err = c.node.Send(to, body)
+		if err == nil {
+			c.outcomes[id] = outcome
 		}
 	})
 	if err != nil {
 		return err
 	}
-	defer c.step(func() { delete(c.waiting, id) })
+	defer c.step(func() { delete(c.outcomes, id) })
 	select {
-	case delivered := <-settled:
+	case delivered := <-outcome:
 		if !delivered {
 			return ErrExpired
 		}
@@ -133,3 +114,63 @@ func (c *Client) Send(ctx context.Context, to Address, body []byte) (err error) 
 
 // Confirm gives the sender of m its proof. Call it once m is safe.
 func (c *Client) Confirm(m Message) { c.step(func() { c.node.Confirm(m) }) }
+
+// now stands still during a step, so that no timer falls due between two checks.
+func (c *Client) now() time.Time { return c.stepTime }
+
+// write treats an error as a lost packet, which the protocol repairs.
+func (c *Client) write(packet []byte, to netip.AddrPort) {
+	_, _ = c.conn.WriteToUDPAddrPort(packet, to)
+}
+
+func (c *Client) readUntilClosed() {
+	buffer := make([]byte, maxPacket+1) // One more byte shows that a packet is too long.
+	for {
+		size, from, err := c.conn.ReadFromUDPAddrPort(buffer)
+		if errors.Is(err, net.ErrClosed) {
+			return
+		}
+		// After a timeout the packet is empty, and the step only runs the timers.
+		c.step(func() { c.transport.receive(buffer[:size], unmapped(from)) })
+	}
+}
+
+// step applies an input, and sets the socket's deadline to the next timer.
+func (c *Client) step(input func()) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.stepTime = time.Now()
+	input()
+	// The node has to see which links went down, and the transport what the node then dialled.
+	c.transport.poll()
+	c.transport.wake = c.node.Poll()
+	c.transport.poll()
+	_ = c.conn.SetReadDeadline(c.transport.wake) // The next read notices a closed socket.
+}
+
+// resolve leaves out the placeholders, and the names that it cannot find.
+func resolve(places []string) []netip.AddrPort {
+	var resolved []netip.AddrPort
+	for _, place := range places {
+		if place == ticketPlace || place == tabPlace {
+			continue
+		}
+		found, err := net.ResolveUDPAddr("udp", place)
+		if err == nil {
+			resolved = append(resolved, unmapped(found.AddrPort()))
+		}
+	}
+	return resolved
+}
+
+// unmapped undoes the IPv6 form in which a socket for both families reports an IPv4 address.
+func unmapped(place netip.AddrPort) netip.AddrPort {
+	return netip.AddrPortFrom(place.Addr().Unmap(), place.Port())
+}
+
+func trySend[T any](channel chan T, value T) {
+	select {
+	case channel <- value:
+	default:
+	}
+}

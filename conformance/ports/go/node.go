@@ -1,19 +1,11 @@
 package tom
 
 import (
-	"bytes"
-	"encoding/binary"
 	"net/netip"
 	"time"
 )
 
-const (
-	frameHello, frameEnvelope, frameTaken, frameReach, frameReached, framePing = 1, 2, 3, 5, 6, 8
-	frameNeighbour, frameKeep, frameLinks, frameRoute, frameReply              = 11, 16, 24, 25, 26
-	frameFind, frameFound, frameNear, frameMembers                             = 14, 15, 27, 28
-)
-
-var hello = frame(frameHello, 1, 1, 0xe7, 0x09, 0, 9)
+const maxDatagram = 1207
 
 // A Driver does the I/O of a Node. Its functions must not call the Node,
 // except that Dial may report the link that it evicts as Down.
@@ -31,188 +23,134 @@ type Driver struct {
 // Call Poll after each input. It is not safe for concurrent use.
 type Node struct {
 	clock
-	inbox
-	ring
-	me     *Identity
-	driver Driver
-	links  []*link
-	outbox []*outgoing
+	self      *Identity
+	driver    Driver
+	links     []*link
+	outbox    []*outgoing
+	inbox     inbox
+	sessions  []*session // oldest first
+	invited   []*member
+	histories recent[Address, *history]
+	search    search
+	record    record
 }
 
+// A link is what the node knows of a linked peer. A new link to the same peer starts afresh.
 type link struct {
-	peer                                  Address
-	at                                    netip.AddrPort
-	dialed, greeted, relay, ring, ringBit bool
-	out                                   []byte // the datagram being filled
-	hellos, needs                         int
-	helloAt, needAt, linksAt, used        time.Time
-	pings, reaches, noKeys, seals, upkeep time.Time // token buckets
-	home, chosen, wanted                  bool      // wanted: chosen now or earlier
-	member, outsider                      bool      // what its latest LINKS says
-	chosenAs                              *member
+	greeting
+	standing
+	peer         Address
+	place        netip.AddrPort
+	dialed       bool
+	pending      []byte // the datagram being filled
+	lastEnvelope time.Time
+
+	pings, reaches, noKeys, seals, ringAnswers bucket
 }
 
 // NewNode returns a node without links.
-func NewNode(me *Identity, driver Driver) *Node {
-	return &Node{clock: clock{now: driver.Now}, inbox: newInbox(), ring: newRing(), me: me, driver: driver}
-}
-
-func (n *Node) link(peer Address) *link {
-	for _, l := range n.links {
-		if l.peer == peer {
-			return l
-		}
+func NewNode(self *Identity, driver Driver) *Node {
+	return &Node{
+		clock:     clock{now: driver.Now},
+		self:      self,
+		driver:    driver,
+		inbox:     newInbox(),
+		histories: newRecent[Address, *history](maxHistories),
+		search:    newSearch(),
 	}
-	return nil
 }
 
-// Up reports a new link, which replaces any other to that peer. It is false if refused.
-func (n *Node) Up(peer Address, at netip.AddrPort, dialed bool) bool {
-	l, old := &link{peer: peer, at: at, dialed: dialed, used: n.now()}, n.link(peer)
-	if old != nil {
-		l.wanted = old.wanted
+// Up reports a new link, which replaces any other to that peer. It returns false if it refuses the link.
+func (n *Node) Up(peer Address, place netip.AddrPort, dialed bool) bool {
+	l := &link{peer: peer, place: place, dialed: dialed, lastEnvelope: n.now()}
+	if old := n.linkTo(peer); old != nil {
+		l.everChosen = old.everChosen
 		n.unlink(old)
 	}
-	if peer == n.me.Address || len(n.links) >= maxPeers {
+	if peer == n.self.Address || len(n.links) >= maxPeers {
 		return false
 	}
-	l.wanted = l.wanted || n.history(peer).dialing && len(n.members) > 0
-	n.links, n.history(peer).dialing = append(n.links, l), false
-	l.out, l.helloAt = cat(hello), n.in(2*time.Second)
+	history := n.history(peer)
+	// The choice may have changed during the dial. Such a link has to be closed too.
+	if history.dialing && len(n.search.members) > 0 {
+		l.everChosen = true
+	}
+	history.dialing = false
+	n.links = append(n.links, l)
+	n.greet(l)
 	return true
 }
 
 // Down reports that the link to a peer is down, or that a dial to it has failed.
 func (n *Node) Down(peer Address) {
-	if l := n.link(peer); l != nil {
+	if l := n.linkTo(peer); l != nil {
 		n.unlink(l)
 	}
-	h := n.history(peer)
-	h.dialing, h.lost = false, n.now()
-}
-
-func (n *Node) unlink(l *link) {
-	n.setHome(l, false)
-	n.links = filter(n.links, func(other *link) bool { return other != l })
-}
-
-// queue adds a frame to the next datagram of l, which may be nil.
-func (n *Node) queue(l *link, frame []byte) {
-	if l != nil {
-		if len(l.out)+len(frame) > 1207 {
-			n.flush(l)
-		}
-		l.out = append(l.out, frame...)
-	}
-}
-
-func (n *Node) flush(l *link) {
-	if len(l.out) > 0 {
-		n.driver.Transmit(l.peer, l.out)
-		l.out = nil
-	}
+	n.history(peer).dialing = false
+	n.avoid(peer, redialPause)
 }
 
 // Poll runs the timers and transmits. It returns when to call it next, or the zero time.
 func (n *Node) Poll() time.Time {
 	n.sweep()
-	for pass := 0; pass < 2; pass++ { // The second pass sees the timers that the first has set.
-		n.wake = time.Time{}
-		for _, l := range n.links {
-			if !l.greeted && n.due(l.helloAt) {
-				n.queue(l, hello)
-				l.helloAt = n.in(2 * time.Second)
-			}
-		}
-		n.pollRing()
-		n.pollOutbox()
-	}
+	n.runTimers()
+	// One timer can start or stop another, so only a second run knows the next one.
+	n.wake = time.Time{}
+	n.runTimers()
 	for _, l := range n.links {
 		n.flush(l)
 	}
 	return n.wake
 }
 
-// Receive handles a datagram from a linked peer.
-func (n *Node) Receive(peer Address, datagram []byte) {
-	frames := reader{rest: datagram}
-	for len(frames.rest) > 0 && datagram[0] != 0 {
-		l := n.link(peer)
-		if kind, r := frames.frame(); l != nil && !frames.bad && 3+len(r.rest) <= 1255 {
-			n.onFrame(l, kind, r)
-		}
+func (n *Node) runTimers() {
+	n.repeatHellos()
+	n.rejoin()
+	n.keepHomes()
+	relays := filter(n.links, func(l *link) bool { return l.isRingRelay })
+	if len(relays) == 0 {
+		n.restartSearch()
+	} else {
+		n.askForMembers(relays)
+		n.publishRecord(relays)
+	}
+	n.expireMessages()
+	n.sendMessages()
+}
+
+func (n *Node) linkTo(peer Address) *link {
+	return find(n.links, func(l *link) bool { return l.peer == peer })
+}
+
+func (n *Node) unlink(l *link) {
+	n.loseHome(l)
+	n.links = without(n.links, l)
+}
+
+func (n *Node) closeLink(l *link) {
+	n.unlink(l)
+	n.driver.Close(l.peer)
+}
+
+// queue adds a frame to the link's next datagram.
+func (n *Node) queue(l *link, frame []byte) {
+	if len(l.pending)+len(frame) > maxDatagram {
+		n.flush(l)
+	}
+	l.pending = append(l.pending, frame...)
+}
+
+// queueLimited drops the frame if the bucket is empty.
+func (n *Node) queueLimited(l *link, frame []byte, tokens *bucket, limit rate) {
+	allowed := tokens.allow(n.now(), limit)
+	if allowed {
+		n.queue(l, frame)
 	}
 }
 
-func (n *Node) onFrame(l *link, kind int, r *reader) {
-	switch kind {
-	case frameHello:
-		n.onHello(l, r)
-	case framePing:
-		nonce, reply, limit := r.varint(), r.u8(), time.Duration(8)
-		if l.ringBit {
-			limit = 60
-		}
-		if r.done() && reply == 0 && n.allow(&l.pings, limit, time.Minute) {
-			n.queue(l, frame(framePing, nonce, 1))
-		}
-	case frameReach:
-		handle, nonce, ttl, distance := r.take(8), r.varint(), r.u8(), 255
-		if bytes.Equal(handle, n.me.handle) {
-			distance = 0
-		}
-		if r.done() && ttl <= 2 && n.allow(&l.reaches, 8, time.Minute) {
-			n.queue(l, frame(frameReached, handle, nonce, distance))
-		}
-	case frameEnvelope:
-		raw := r.take(r.u16())
-		for last := -1; len(r.rest) > 0; {
-			tag, size := r.u8(), len(r.take(r.u8()))
-			r.need(tag > last && (tag != 1 || size%6 == 0 && size >= 6 && size <= 48) && (tag != 2 || size == 8))
-			last = tag
-		}
-		if e, ok := parseEnvelope(raw); ok && r.done() {
-			l.used = n.now()
-			n.onEnvelope(l, e)
-		}
-	default:
-		n.onRingFrame(l, kind, r)
-	}
-}
-
-func (n *Node) onHello(l *link, r *reader) {
-	if version := r.u8(); version != 1 && !r.bad {
-		n.unlink(l)
-		n.history(l.peer).lost = n.in(time.Minute) // An early redial would meet the same version.
-		n.driver.Close(l.peer)
-		return
-	}
-	profile, _, timed := r.u8(), r.varint(), r.u8()
-	if timed == 1 {
-		r.varint()
-	}
-	features, _ := binary.Uvarint(r.varint())
-	switch {
-	case !r.done() || timed > 1:
-		return
-	case !l.greeted:
-		l.greeted, l.helloAt = true, n.now()
-	case n.due(l.helloAt):
-		n.queue(l, hello)
-		if l.hellos++; l.hellos < 8 {
-			l.helloAt = n.in(2 * time.Second)
-		} else {
-			l.helloAt = n.in(4 * time.Second << (l.hellos - 8))
-		}
-	}
-	wasRing := l.ring
-	l.relay = profile == 2 || profile == 3
-	l.ringBit = features&8 != 0
-	l.ring = l.relay && features&9 == 9
-	if l.ring && !wasRing {
-		if n.record == nil {
-			n.sign()
-		}
-		n.queue(l, frame(frameKeep, n.record))
+func (n *Node) flush(l *link) {
+	if len(l.pending) > 0 {
+		n.driver.Transmit(l.peer, l.pending)
+		l.pending = nil
 	}
 }

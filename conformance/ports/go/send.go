@@ -10,9 +10,15 @@ import (
 const MaxMessage = 1066
 
 const (
-	maxOutbox, maxUnderWay = 2048, 12
-	firstWait, longestWait = 800 * time.Millisecond, 12 * time.Minute
-	lifetime, grace        = 90 * time.Minute, 300 * time.Second
+	maxOutbox       = 2048
+	maxUnderWay     = 12 // to one recipient
+	attemptsPerSeal = 16
+	directAttempts  = 2
+	lifetime        = 90 * time.Minute
+	lateProofSpan   = 24 * time.Hour
+	firstWait       = 800 * time.Millisecond
+	longestWait     = 12 * time.Minute
+	earlyRetryGap   = time.Second
 )
 
 // Errors of sending.
@@ -23,101 +29,153 @@ var (
 	ErrExpired   = errors.New("tom: no proof came in time; the message may still have arrived")
 )
 
+// An outgoing is a message that awaits its proof.
 type outgoing struct {
-	id             uint64
-	to             Address
-	body, envelope []byte
-	secrets        map[uint64][]byte // by ref; at most one more every 16 s until the expiry
-	expiry         time.Time
-	expired        bool
-	attempt, turn  int
-	link           *link // that of the last copy
-	sent           time.Time
-	wait           time.Duration
+	id      uint64
+	to      Address
+	body    []byte
+	expiry  time.Time
+	expired bool
+
+	envelope []byte
+	secrets  map[uint64][]byte // by ref; the lifetime bounds their number
+	attempt  int
+	turn     int // counts through the links
+	lastLink *link
+	lastSent time.Time
+	wait     time.Duration
 }
 
 // Send queues a message, and returns the id under which the driver learns its fate.
 func (n *Node) Send(to Address, body []byte) (uint64, error) {
-	if to == n.me.Address || !to.Valid() {
+	if to == n.self.Address || !to.Valid() {
 		return 0, ErrRecipient
-	} else if len(body) > MaxMessage {
+	}
+	if len(body) > MaxMessage {
 		return 0, ErrTooLong
 	}
 	if len(n.outbox) >= maxOutbox {
-		if n.outbox = filter(n.outbox, func(m *outgoing) bool { return !m.expired }); len(n.outbox) >= maxOutbox {
-			return 0, ErrBusy
-		}
+		// A new message is worth more than the chance of a late proof.
+		n.outbox = filter(n.outbox, func(m *outgoing) bool { return !m.expired })
 	}
-	m := &outgoing{to: to, body: cat(body), secrets: map[uint64][]byte{}, expiry: n.in(lifetime), wait: firstWait / 2}
-	m.id, n.outbox = n.seal(m, cat(0x81, body)), append(n.outbox, m)
+	if len(n.outbox) >= maxOutbox {
+		return 0, ErrBusy
+	}
+	m := &outgoing{to: to, body: pack(body), expiry: n.after(lifetime), secrets: map[uint64][]byte{}}
+	n.seal(m, pack(contentBytes|contentWantsAck, body))
+	m.id = refOf(m.envelope)
+	n.outbox = append(n.outbox, m)
 	return m.id, nil
 }
 
-// seal gives m a new envelope, and returns its ref.
-func (n *Node) seal(m *outgoing, content []byte) uint64 {
-	expiry, x, handle := uint32(m.expiry.Unix()), m.to.X25519(), m.to.Handle()
-	prologue := cat("ToM1-seal", kindSeal, 0x22, expiry, 0, m.to[:])
-	hs, payload := newHandshake(prologue, x), cat(int(n.me.Address[31]>>7), content)
-	message := hs.write1(n.me, x, mac(random(32), prologue, payload), payload)
-	secret := mac(hs.ck, "tom-ack")[:16]
-	m.envelope = cat(kindSeal, 0x22, 8, expiry, handle, 0, commit(expiry, handle, secret), message)
-	m.secrets[ref(m.envelope)], m.attempt = secret, 0
-	return ref(m.envelope)
+// seal gives m a new envelope.
+func (n *Node) seal(m *outgoing, content []byte) {
+	payload := pack(n.self.Address.signBit(), content)
+	raw, secret := writeSeal(n.self, m.to, uint32(m.expiry.Unix()), payload)
+	m.envelope = raw
+	m.secrets[refOf(raw)] = secret
+	m.attempt = 0
 }
 
-func (n *Node) pollOutbox() {
-	n.outbox = filter(n.outbox, func(m *outgoing) bool { return !m.expired || !n.elapsed(m.expiry, grace+24*time.Hour) })
-	underWay := map[Address]int{}
+func (n *Node) expireMessages() {
+	n.outbox = filter(n.outbox, func(m *outgoing) bool {
+		return !m.expired || !n.elapsed(m.expiry, clockSkew+lateProofSpan)
+	})
 	for _, m := range n.outbox {
-		if !m.expired && n.elapsed(m.expiry, grace) {
-			m.expired, m.body, m.envelope = true, nil, nil
+		if !m.expired && n.elapsed(m.expiry, clockSkew) {
+			m.expired = true
+			m.body = nil
+			m.envelope = nil
 			n.driver.Settle(m.id, false)
 		}
-		if n.due(m.expiry) || underWay[m.to] >= maxUnderWay {
+	}
+}
+
+func (n *Node) sendMessages() {
+	underWay := map[Address]int{}
+	for _, m := range n.outbox {
+		if m.expired || n.due(m.expiry) || underWay[m.to] >= maxUnderWay {
 			continue
 		}
 		underWay[m.to]++
-		if m.link == nil || n.elapsed(m.sent, m.wait) || n.link(m.link.peer) != m.link && n.elapsed(m.sent, time.Second) {
-			n.transmit(m)
+		if n.needsCopy(m) {
+			n.sendCopy(m)
 		}
 	}
 }
 
-// transmit sends the next copy of m, if there is a link for it.
-func (n *Node) transmit(m *outgoing) {
-	l := n.link(m.to)
-	if l == nil || m.attempt%16 > 1 {
-		ways := filter(n.links, func(l *link) bool { return l.home })
-		ways = append(ways, filter(n.links, func(l *link) bool { return !l.home && (l.relay || l.peer == m.to) })...)
-		if len(ways) == 0 {
-			return
-		}
-		if l = ways[m.turn%len(ways)]; l == m.link && len(ways) > 1 { // The links have changed.
-			m.turn++
-			l = ways[m.turn%len(ways)]
-		}
+func (n *Node) needsCopy(m *outgoing) bool {
+	if m.lastLink == nil || n.elapsed(m.lastSent, m.wait) {
+		return true
+	}
+	linkIsGone := !contains(n.links, m.lastLink)
+	return linkIsGone && n.elapsed(m.lastSent, earlyRetryGap)
+}
+
+func (n *Node) sendCopy(m *outgoing) {
+	l := n.nextLink(m)
+	if l == nil {
+		return
+	}
+	// Relays forward each attempt only once, so further copies need another ref.
+	if m.attempt == attemptsPerSeal {
+		n.seal(m, pack(contentBytes|contentWantsAck|contentHasOrig, m.id, m.body))
+	}
+	m.envelope[pathOffset] = byte(pathRadix*m.attempt + maxHops)
+	n.queueEnvelope(l, m.envelope)
+	if m.lastLink == nil {
+		m.wait = firstWait
+	} else {
+		m.wait = doubled(m.wait, longestWait)
+	}
+	m.attempt++
+	m.lastLink = l
+	m.lastSent = n.now()
+}
+
+// nextLink returns the link whose turn it is, or nil if m has to wait for one.
+func (n *Node) nextLink(m *outgoing) *link {
+	direct := n.linkTo(m.to)
+	if direct != nil && m.attempt%attemptsPerSeal < directAttempts {
+		return direct
+	}
+	others := filter(n.links, func(l *link) bool { return !l.isHome && (l.isRelay || l == direct) })
+	links := concat(n.homes(), others)
+	if len(links) == 0 {
+		return nil
+	}
+	// If the links have changed, the turn can fall on the one that has just failed.
+	if len(links) > 1 && links[m.turn%len(links)] == m.lastLink {
 		m.turn++
 	}
-	if m.attempt == 16 {
-		n.seal(m, cat(0xC1, m.id, m.body))
-	}
-	m.envelope[2] = byte(m.attempt<<4 | 8)
-	n.queueEnvelope(l, m.envelope)
-	m.attempt, m.link, m.sent, m.wait = m.attempt+1, l, n.now(), doubled(m.wait, longestWait)
+	next := links[m.turn%len(links)]
+	m.turn++
+	return next
 }
 
 // onAck is the only place where a message becomes delivered.
-func (n *Node) onAck(pairs []byte) {
-	if len(pairs) == 48 && le.Uint64(pairs) == ^le.Uint64(pairs[24:]) {
-		return // recalled mail
+func (n *Node) onAck(proofs []byte) {
+	if marksRecall(proofs) {
+		return
 	}
-	for ; len(pairs) > 0; pairs = pairs[24:] {
-		for i, m := range n.outbox {
-			if hmac.Equal(m.secrets[le.Uint64(pairs)], pairs[8:24]) {
-				n.outbox = append(n.outbox[:i], n.outbox[i+1:]...)
-				n.driver.Settle(m.id, true)
-				break
-			}
+	r := newReader(proofs)
+	for len(r.rest) > 0 {
+		ref := r.u64()
+		secret := r.take(secretSize)
+		proven := find(n.outbox, func(m *outgoing) bool { return hmac.Equal(m.secrets[ref], secret) })
+		if proven != nil {
+			n.outbox = without(n.outbox, proven)
+			n.driver.Settle(proven.id, true)
 		}
 	}
+}
+
+// marksRecall reports whether an ACK withdraws mail instead of proving it.
+func marksRecall(proofs []byte) bool {
+	r := newReader(proofs)
+	firstRef := r.u64()
+	r.take(secretSize)
+	secondRef := r.u64()
+	r.take(secretSize)
+	return r.done() && firstRef == ^secondRef
 }

@@ -17,57 +17,90 @@ import (
 )
 
 func main() {
-	file := flag.String("seed", "", "the `file` with the secret 32 bytes; made if missing")
+	seedFile := flag.String("seed", "", "the `file` with the secret 32 bytes; made if missing")
 	invite := flag.String("join", "", "the `invite` by which to join")
 	listen := flag.String("listen", ":0", "the UDP `host:port`")
 	flag.Parse()
-	seed, err := os.ReadFile(*file)
-	if errors.Is(err, os.ErrNotExist) {
-		seed = make([]byte, 32)
-		if _, err = rand.Read(seed); err == nil {
-			err = os.WriteFile(*file, seed, 0o600)
-		}
-	}
-	if err != nil || len(seed) != 32 {
-		log.Fatalf("-seed needs a file of 32 bytes: read %d, error %v", len(seed), err)
+
+	seed, err := loadSeed(*seedFile)
+	if err != nil {
+		log.Fatalf("-seed needs a file of 32 bytes: %v", err)
 	}
 	conn, err := net.ListenPacket("udp", *listen)
 	if err != nil {
 		log.Fatal(err)
 	}
-	me := tom.NewIdentity(*(*[32]byte)(seed))
-	client := tom.NewClient(me, conn.(*net.UDPConn))
-	fmt.Println("address", me.Address)
-	if err := client.Join(*invite); err != nil {
+	self := tom.NewIdentity(seed)
+	client := tom.NewClient(self, conn.(*net.UDPConn))
+	fmt.Println("address", self.Address)
+	err = client.Join(*invite)
+	if err != nil {
 		log.Fatal(err)
 	}
-	go func() {
-		for lines := bufio.NewScanner(os.Stdin); lines.Scan(); {
-			go send(client, lines.Text())
-		}
-	}()
+	go sendLines(client)
+	printEvents(client)
+}
+
+// loadSeed makes the file if it is missing.
+func loadSeed(path string) ([32]byte, error) {
+	var seed [32]byte
+	stored, err := os.ReadFile(path)
+	if errors.Is(err, os.ErrNotExist) {
+		return makeSeed(path)
+	}
+	if err != nil {
+		return seed, err
+	}
+	if len(stored) != len(seed) {
+		return seed, fmt.Errorf("%s has %d", path, len(stored))
+	}
+	copy(seed[:], stored)
+	return seed, nil
+}
+
+func makeSeed(path string) ([32]byte, error) {
+	var seed [32]byte
+	_, err := rand.Read(seed[:])
+	if err != nil {
+		return seed, err
+	}
+	return seed, os.WriteFile(path, seed[:], 0o600)
+}
+
+func printEvents(client *tom.Client) {
 	for {
 		select {
 		case home := <-client.Homes:
 			fmt.Println("home", home)
 		case m := <-client.Messages:
-			if _, err := fmt.Printf("got %s %q\n", m.From, m.Body); err == nil {
+			_, err := fmt.Printf("got %s %q\n", m.From, m.Body)
+			// A message that was not shown must not be proven.
+			if err == nil {
 				client.Confirm(m)
 			}
 		}
 	}
 }
 
+func sendLines(client *tom.Client) {
+	lines := bufio.NewScanner(os.Stdin)
+	for lines.Scan() {
+		go send(client, lines.Text()) // Send waits for the proof.
+	}
+}
+
 func send(client *tom.Client, line string) {
 	address, text, _ := strings.Cut(line, " ")
 	to, err := tom.ParseAddress(address)
-	if err == nil {
-		err = client.Send(context.Background(), to, []byte(text))
+	if err != nil {
+		log.Print(err)
+		return
 	}
-	switch err {
-	case nil:
+	err = client.Send(context.Background(), to, []byte(text))
+	switch {
+	case err == nil:
 		fmt.Println("proven", text)
-	case tom.ErrExpired:
+	case errors.Is(err, tom.ErrExpired):
 		fmt.Println("expired", text)
 	default:
 		log.Print(err)

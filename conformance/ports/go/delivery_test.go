@@ -1,0 +1,63 @@
+package tom
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"testing"
+	"time"
+)
+
+func TestMessageIsDeliveredOnceAndProvenOnlyWhenConfirmed(t *testing.T) {
+	sender := newTestNode(alice, bob)
+	recipient := newTestNode(bob, alice)
+	_, err := sender.Send(bob.Address, []byte("hi"))
+	expect(t, "send", err, nil)
+	talk(sender, recipient, lifetime-2*time.Minute)
+	expect(t, "envelopes", len(sender.outbox[0].secrets), 2)
+	expect(t, "deliveries", len(recipient.delivered), 1)
+	expect(t, "before the confirmation", sender.settled, []bool{})
+	recipient.Confirm(recipient.delivered[0])
+	talk(sender, recipient, 2*time.Second)
+	expect(t, "after it", sender.settled, []bool{true})
+}
+
+func TestOnlyTheRightSecretProvesEvenAfterTheExpiry(t *testing.T) {
+	n := newTestNode(alice, bob)
+	ref, _ := n.Send(bob.Address, nil)
+	secret := n.outbox[0].secrets[ref]
+	n.hearEnvelope(answerEnvelope(kindAck, 0, 1, ref, make([]byte, secretSize)))
+	n.hearEnvelope(answerEnvelope(kindAck, 0, 1, ref+1, secret))
+	n.hearEnvelope(answerEnvelope(kindAck, 0, 2, ref, secret, ^ref, secret))
+	n.hearEnvelope(answerEnvelope(kindAck, 0, 2, ref, secret))
+	expect(t, "after false proofs", n.settled, []bool{})
+	n.wait(lifetime + clockSkew)
+	n.hearEnvelope(answerEnvelope(kindAck, 0, 1, ref, secret))
+	expect(t, "expired, then proven", n.settled, []bool{false, true})
+}
+
+// startClient returns a client on loopback that confirms every message.
+func startClient(t *testing.T, self *Identity) (client *Client, invite string) {
+	conn, err := net.ListenUDP("udp", &net.UDPAddr{IP: net.IPv4(127, 0, 0, 1)})
+	expect(t, "listen", err, nil)
+	t.Cleanup(func() { conn.Close() })
+	client = NewClient(self, conn)
+	go func() {
+		for m := range client.Messages {
+			client.Confirm(m)
+		}
+	}()
+	return client, fmt.Sprintf("tom://%s@%s", self.Address, conn.LocalAddr())
+}
+
+func TestTwoClientsThatDialEachOtherExchangeMessages(t *testing.T) {
+	first, firstInvite := startClient(t, alice)
+	second, secondInvite := startClient(t, bob)
+	expect(t, "join", first.Join(secondInvite), nil)
+	expect(t, "join", second.Join(firstInvite), nil)
+	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
+	defer cancel()
+	expect(t, "longest", first.Send(ctx, bob.Address, make([]byte, MaxMessage)), nil)
+	expect(t, "empty", second.Send(ctx, alice.Address, nil), nil)
+	expect(t, "too long", second.Send(ctx, alice.Address, make([]byte, MaxMessage+1)), ErrTooLong)
+}
