@@ -46,7 +46,7 @@ FAULTS = [
     Fault("NLK-10", "initiator/cookies", "gate.py", ">= self.cookie.difficulty", "== self.cookie.difficulty - 1"),
     Fault("NLK-20", "initiator/crossed-and-larger", "peer.py", "raise LinkDrop(Why.CROSSED)", "pass"),
     Fault("NLK-39", "timers/init-again", "peer.py", "if self._unanswered % 2", "if False"),
-    Fault("NLK-32", "timers/silence", "peer.py", "False: 22_000", "False: 5_000"),
+    Fault("NLK-32", "timers/silence", "peer.py", "False: tuning.REDIAL_SILENCE.responder", "False: 5_000"),
     Fault("NLK-48", "fragments/closed", "long/link.py", "self.down = True", "pass"),
     Fault("NLK-16", "responder/forged-address", "peer.py", "datagram = s.receiving.open(data)", EARLY_MOVE),
     Fault("CNT-5", "messages/orig", "../content.py", "at = 9 if has_orig else 1", "at = 99 if has_orig else 1"),

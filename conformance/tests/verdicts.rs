@@ -136,7 +136,7 @@ fn a_port_that_supports_nothing_passes_no_case_of_any_profile_or_add_on() {
 }
 
 #[test]
-fn a_node_that_does_nothing_passes_no_dialogue_network_or_soak_test() {
+fn a_node_that_does_nothing_fails_in_each_profile_of_version_0_2() {
     let folder = tempfile::tempdir().unwrap();
     let pk = "d04ab232742bb4ab3a1368bd4615e4e6d0224ab71a016baf8520a332c9778737";
     let script = [
@@ -147,20 +147,17 @@ fn a_node_that_does_nothing_passes_no_dialogue_network_or_soak_test() {
     ];
     let port = claiming_all(folder.path(), &script.concat());
     let [vectors, transcripts] = few_cases(folder.path());
-    // A member's networks take minutes. These cases only forbid something.
-    let forbidding = [
-        "basics-leaf-forwards-nothing",
-        "open-closed-peer-gets-no-open-frames",
-    ];
+    // The networks, and the other dialogues of a member, would take minutes.
     for (profile, flags) in [
         ("sensor", "--seed=0"),
         ("client", "--no-soak"),
-        ("member", "--no-soak"),
+        ("member", "--only=basics-"),
     ] {
         let run = Run::new(&port, profile, &[&vectors, &transcripts, flags]);
         assert_eq!(run.results()["verdict"], "red", "{profile}");
         let mut passed = run.cases_with("PASS");
-        passed.retain(|case| !forbidding.contains(&case.as_str()));
+        // That case only forbids something.
+        passed.retain(|case| case != "basics-leaf-forwards-nothing");
         assert_eq!(passed, [""; 0], "{profile}");
     }
 }

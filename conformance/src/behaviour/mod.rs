@@ -112,6 +112,11 @@ fn check_tuning(rule: &'static str, holds: bool, expected: &str) -> Result<()> {
     require_of(Scope::Tuning, rule, holds.then_some(()), expected)
 }
 
+/// A check of what even the bound of a tuning rule demands.
+fn check_always(rule: &'static str, holds: bool, expected: &str) -> Result<()> {
+    require_of(Scope::EveryNode, rule, holds.then_some(()), expected)
+}
+
 fn require<T>(rule: &'static str, found: Option<T>, expected: &str) -> Result<T> {
     require_of(Scope::ByRule, rule, found, expected)
 }

@@ -79,7 +79,10 @@ fn explain_vector(args: &Args, stem: &str) -> Result<()> {
         .find(|(_, case)| crate::run::name(&path, case) == args.case)
         .with_context(|| format!("{}: there is no such case", args.case))?;
     println!("{}: {}", args.case, in_its_terms(&case.comment));
-    println!("profile  {}@{}", group.profile, crate::profile::VERSION);
+    // Version 0.1 has no invites.
+    if stem != vectors_v2::INVITES {
+        println!("profile  {}@{}", group.profile, crate::profile::VERSION);
+    }
     println!("asked    {} {} {}", group.kind, group.what, json!(case.ask));
     println!("expected {}", json!(case.expect));
     for also in &case.also {

@@ -436,8 +436,8 @@ fn flooding_block_gets_no_answers(d: &mut Dialogue) -> Result<()> {
     let flooder = add_neighbour(d, "11.0.1.1")?;
     let next_door = add_neighbour(d, "11.0.1.2")?;
     let bystander = add_neighbour(d, "11.0.2.1")?;
-    forward(d, flooder, 400, SHORT)?;
-    check_tuning(
+    forward(d, flooder, d.node.tuned(400, 1_600), SHORT)?;
+    check(
         "ACC-26",
         !gets_an_answer(d, next_door)?,
         "no answer to a PING from the flooding block",
@@ -459,7 +459,7 @@ fn newcomer_gets_past_a_flood(d: &mut Dialogue) -> Result<()> {
     start_blocked(d)?;
     for block in 1..=8 {
         let flooder = add_neighbour(d, &format!("11.0.{block}.1"))?;
-        forward(d, flooder, 50, SHORT)?;
+        forward(d, flooder, d.node.tuned(50, 200), SHORT)?;
     }
     let newcomer = add_neighbour(d, "11.1.0.1")?;
     forward(d, newcomer, 1, 4 * SHORT)?;

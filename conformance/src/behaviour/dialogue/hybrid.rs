@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 
 use super::custody::checked_within;
 use super::{ANN, ASKS, BEN, BYTES, Dialogue, Heard, MARK, MOMENT, bytes, pad};
-use crate::behaviour::{Case, DAY, HOUR, MINUTE, SECOND, check, check_tuning, require};
+use crate::behaviour::{Case, DAY, HOUR, MINUTE, SECOND, check, require};
 use crate::craft::*;
 
 pub(super) const CASES: &[Case<Dialogue>] = cases! { "hybrid", "full+hybrid-node member";
@@ -602,9 +602,9 @@ fn seal_waits_for_its_ciphertext(d: &mut Dialogue) -> Result<()> {
         "NO_KEY after 2 s",
     )?;
     let early = d.seal(ANN, &bytes(b"early"), Some(&offer.key))?;
-    d.wait(SECOND)?;
+    d.wait(d.node.tuned(SECOND, 500))?;
     finish(d, &offer)?;
-    check_tuning(
+    check(
         "HYB-25",
         d.is_proven(&early),
         "a SEAL that overtook the ciphertext to be read",

@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 
 use super::flow::{start, start_in_session};
 use super::{ANN, ASKS, BYTES, Dialogue, MOMENT, ORIG, bytes, pad};
-use crate::behaviour::{Case, MINUTE, SECOND, check, check_tuning, require};
+use crate::behaviour::{Case, MINUTE, SECOND, check, require};
 use crate::craft::*;
 
 pub(super) const CASES: &[Case<Dialogue>] = cases! { "order", "full+flow-node member";
@@ -163,16 +163,16 @@ fn volatile_recipient_reports_a_gap(d: &mut Dialogue) -> Result<()> {
     d.shake_hands(ANN)?;
     let first = d.tell(ANN, &bytes(&[0]))?;
     let held = follow(d, &first, 3)?;
-    d.wait(SECOND)?;
+    d.wait(d.node.tuned(SECOND, 1_500))?;
     check(
         "DLV-15",
         !d.is_proven(&held),
         "no ACK for what only memory holds",
     )?;
     let notice = cat![b"gap:", id_after(&first.reference, 3), [2]];
-    check_tuning(
+    check(
         "ORD-7",
-        d.take(ANN, |it| it.is_pad(&notice)).len() > 1,
+        d.take(ANN, |it| it.is_pad(&notice)).len() > d.node.tuned(1, 0),
         "repeated gap notices",
     )
 }

@@ -8,7 +8,7 @@ use tom_engine::api::{self, request};
 use tom_sim::sim::Event;
 
 use super::{Network, PORT};
-use crate::behaviour::{SECOND, Scope, require_of};
+use crate::behaviour::{SECOND, check_always};
 use crate::craft::{Draw, hex};
 
 /// Less than the 5 s after which a sender turns to custody, or stops waiting for a pair key.
@@ -137,7 +137,7 @@ impl Network {
                 "a message from node {} to node {} to {what} within {limit} ms (the port is node 0)",
                 it.from, it.to
             );
-            require_of(Scope::EveryNode, rule, is_in_time.then_some(()), &expected)?;
+            check_always(rule, is_in_time, &expected)?;
         }
         Ok(())
     }

@@ -11,7 +11,7 @@ use tom_sim::sim::Fault;
 
 use super::wiretap::Sent;
 use super::{BEHIND_NAT, CLIENTS, EPOCH, MEMBERS, Network, PORT, PUBLIC, open};
-use crate::behaviour::{Case, DAY, MINUTE, SECOND, check, require};
+use crate::behaviour::{Case, DAY, MINUTE, SECOND, check, check_always, require};
 use crate::craft::neighbour::{ASK, BYE, NEED};
 use crate::craft::*;
 use crate::profile::Profile;
@@ -239,7 +239,7 @@ fn client_comes_back_after_outages(n: &mut Network) -> Result<()> {
     crash_all(n, &former)?;
     n.wait(5 * MINUTE)?;
     n.inject(Fault::Heal)?;
-    check(
+    check_always(
         "RNG-15",
         has_homes_within(n, 3 * MINUTE)?,
         "homes after an outage of ten minutes",

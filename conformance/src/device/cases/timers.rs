@@ -1,8 +1,9 @@
 //! What the device does while the tester is silent. Spec: link-noise, "Time".
 //!
-//! "Too early" counts from before the tester gave the cause, so no delay can fail a sound device.
+//! "Too early" counts from before the tester gave the cause, so no delay can fail a sound device. The times are the
+//! bounds of the book's tuning.
 
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use anyhow::{Result, ensure};
 
@@ -21,12 +22,15 @@ pub(super) const CASES: &[Case] = &[
     slow("timers/idle-initiator", "NLK-26", idle_initiator),
 ];
 
+const SHORTEST_HANDSHAKE_PAUSE: Duration = Duration::from_millis(250);
+const LONGEST_HANDSHAKE_PAUSE: Duration = Duration::from_secs(4);
+
 /// Allows for a clock that runs a tenth fast.
-fn not_before(since: Instant, seconds: u32, what: &str) -> Result<()> {
+fn not_before(since: Instant, least: Duration, what: &str) -> Result<()> {
     let passed = now() - since;
     ensure!(
-        passed >= seconds * SECOND * 9 / 10,
-        "{what} came after {passed:.1?} instead of {seconds} s"
+        passed >= least * 9 / 10,
+        "{what} came after {passed:.1?} instead of at least {least:?}"
     );
     Ok(())
 }
@@ -47,7 +51,7 @@ fn hello_again(probe: &mut Probe<'_>) -> Result<()> {
     )?;
     probe.round_trip()?;
     probe.handshake()?;
-    probe.wait_for("second HELLO", 2 * SECOND, |it| {
+    probe.wait_for("second HELLO", 5 * SECOND, |it| {
         it.bodies(HELLO).nth(1).map(drop)
     })
 }
@@ -61,12 +65,13 @@ fn init_again(probe: &mut Probe<'_>) -> Result<()> {
     let began = now();
     let first = probe.wear_out()?;
     for count in 1..=4 {
-        let pause = (1 << (count - 1)) * SECOND;
+        let pause = (1 << (count - 1)) * LONGEST_HANDSHAKE_PAUSE;
         probe.echo()?;
         probe.wait_for("further INIT", pause * 9 / 8, |it| {
             it.inits().get(count).map(drop)
         })?;
-        not_before(began, (1 << count) - 1, "a further INIT")?;
+        let least = ((1 << count) - 1) * SHORTEST_HANDSHAKE_PAUSE;
+        not_before(began, least, "a further INIT")?;
     }
     let inits = probe.inits();
     ensure!(
@@ -88,8 +93,8 @@ fn init_again(probe: &mut Probe<'_>) -> Result<()> {
 fn silence(probe: &mut Probe<'_>) -> Result<()> {
     let began = now();
     probe.round_trip()?;
-    let init = probe.wait_for("INIT", 22 * SECOND, |it| it.inits().pop())?;
-    not_before(began, 22, "its INIT")?;
+    let init = probe.wait_for("INIT", 30 * SECOND, |it| it.inits().pop())?;
+    not_before(began, 11 * SECOND, "its INIT")?;
     probe.accept(&init)
 }
 
