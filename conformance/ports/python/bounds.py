@@ -137,6 +137,6 @@ def changed(row: Row, direction: Direction) -> Any:
     """The port's value with each of its numbers scaled, in the other direction where the bound forbids this one."""
     value = getattr(tuning, constant_of(row))
     direction = ONE_WAY.get(row.name, direction)
-    if isinstance(value, tuple):
-        return type(value)(*(scale_within(row, part, direction) for part in value))
-    return scale_within(row, value, direction)
+    if isinstance(value, int | float):
+        return scale_within(row, value, direction)
+    return value._make(scale_within(row, part, direction) for part in value)

@@ -132,7 +132,7 @@ class Files(unittest.TestCase):
 
 class Killed(Processes):
     def test_whoever_is_killed_goes_on_where_it_was(self) -> None:
-        """A's message had left and was not proven, and goes on in the session that both still have."""
+        """A's message was stored and held for a new session (HRD-14), and goes on once there is one."""
         relay = self.start("relay", "--closed", "listen")
         kept = [("--closed", "--peer", relay.place, "--store", f"{self.dir.name}/{name}.records") for name in "ab"]
         b = self.start("b", *kept[1], "listen")
@@ -142,7 +142,7 @@ class Killed(Processes):
         self.assertFalse(b.wait("message")["session"])
         b.kill()
         a = self.start("a", *kept[0], "send", b.address, "two")
-        id_ = a.wait("state", state="sent")["message"]
+        id_ = a.wait("state", state="pending")["message"]
         a.kill()
         b = self.start("b", *kept[1], "listen")
         b.wait("link", up=True)
