@@ -232,7 +232,7 @@ fn a_port_may_decline_a_capacity_but_not_the_open_network() {
         ("recipients-turn-over.node", false),
         ("kept-for-somebody-away.node", true),
     ] {
-        let run = Run::new(&port, "full+open+custody", &["--only", case]);
+        let run = Run::new(&port, "full+open+custody+ring", &["--only", case]);
         assert!(
             run.cases_with("UNSUPPORTED").contains(&case.to_owned()),
             "{}",
