@@ -457,9 +457,16 @@ fn flooding_block_gets_no_answers(d: &mut Dialogue) -> Result<()> {
 
 fn newcomer_gets_past_a_flood(d: &mut Dialogue) -> Result<()> {
     start_blocked(d)?;
+    let mut flooders = Vec::new();
+    // Whatever the overload rate, no flooder may be a newcomer itself when the overload begins.
+    let (at_first, later) = d.node.tuned((50, 0), (1, 200));
     for block in 1..=8 {
         let flooder = add_neighbour(d, &format!("11.0.{block}.1"))?;
-        forward(d, flooder, d.node.tuned(50, 200), SHORT)?;
+        forward(d, flooder, at_first, SHORT)?;
+        flooders.push(flooder);
+    }
+    for flooder in flooders {
+        forward(d, flooder, later, SHORT)?;
     }
     let newcomer = add_neighbour(d, "11.1.0.1")?;
     forward(d, newcomer, 1, 4 * SHORT)?;
