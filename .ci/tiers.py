@@ -96,7 +96,7 @@ def merge_tier() -> list[Job]:
         *jobs("tools deny book", Queue.WAITING),
         *jobs(f"{QUICK} paths lints docs first_command build protocol_tests tests"),
         *browser_jobs(),
-        *(Job(f"conformance {part}") for part in ("rust", "c")),
+        *(Job(f"conformance {part}") for part in ("rust", "c", "go")),
         *jobs("c", after="c_build"),
         *jobs("javascript", after="javascript_build"),
         # These use the core that a browser leaves.

@@ -164,3 +164,8 @@ need_release() (
   chmod +x "$tom.part"
   mv "$tom.part" "$tom"
 )
+
+need_go() {
+  need_packages go golang-go
+  [ -d /usr/share/gocode/src/golang.org/x/crypto ] || install_packages golang-golang-x-crypto-dev
+}

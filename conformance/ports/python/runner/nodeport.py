@@ -43,6 +43,7 @@ def _config(request: Request) -> Config:
     given: dict[str, Any] = {"hardened": asked.get("hardened") is True, "copied": asked.get("copied") is True}
     for switch in ("merit", "windows", "order", "ports"):
         given[switch] = asked.get(switch) is True
+    given["resumes"] = asked.get("resumes") is not False
     given["sheds"] = given["windows"]
     if asked.get("hybrid") is not None:
         if asked["hybrid"] not in POLICIES or not HAS_ML_KEM:

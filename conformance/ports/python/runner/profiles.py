@@ -8,7 +8,7 @@ from typing import Any
 NODES: dict[str, tuple[str, dict[str, Any]]] = {
     "sensor": ("leaf", {}),
     "client": ("leaf", {"open": {"wanted": 2, "most": 16, "class": 0}}),
-    "member": ("full", {"merit": True, "windows": True, "order": True, "ports": True}),
+    "member": ("full", {"merit": True, "windows": True, "order": True, "ports": True, "resumes": False}),
 }
 
 

@@ -32,6 +32,12 @@ pub(super) const OVERLOAD_CASES: &[Case<Dialogue>] = cases! { "accounts", "full+
     crowded_relay_answers_no_newcomer: "ACC-27",
 };
 
+/// Version 0.1 has transcripts for these.
+pub(super) const MEMBER_CASES: &[Case<Dialogue>] = cases! { "accounts", "member";
+    debt_of_a_block_fades: "ACC-5",
+    many_blocks_lose_before_a_node: "ACC-24",
+};
+
 /// Those of the open network and of accounts.
 const FEATURES: u32 = 0b1_0001;
 const PROBATION: u8 = 0x80;
@@ -511,5 +517,36 @@ fn lone_copy_leaves_before_a_backlog(d: &mut Dialogue) -> Result<()> {
         "ACC-12",
         drain(d)?.first() == Some(&LONE),
         "first the destination for which a payer has fewest",
+    )
+}
+
+fn debt_of_a_block_fades(d: &mut Dialogue) -> Result<()> {
+    start(d, Value::Null)?;
+    let newcomer = add_neighbour(d, "11.0.1.1")?;
+    forward(d, newcomer, 8, LONG)?;
+    d.wait(11 * HOUR)?;
+    let [account] = accounts(d, [newcomer])?;
+    check(
+        "ACC-5",
+        (PROBATION | 64..=PROBATION | 70).contains(&account),
+        "half of a block's debt after 11 hours",
+    )
+}
+
+fn many_blocks_lose_before_a_node(d: &mut Dialogue) -> Result<()> {
+    start(d, json!({ "limits": { "forwards": 256 } }))?;
+    let elder = add_neighbour(d, "11.0.1.1")?;
+    d.wait(25 * HOUR + MINUTE)?;
+    d.link_is(RECIPIENT, "blocked")?;
+    forward(d, elder, 128, SHORT)?;
+    for block in 0..64 {
+        let stranger = d.add_peer(&format!("11.1.{block}.1"), FEATURES)?;
+        forward(d, stranger, 1, SHORT)?;
+    }
+    let givers = drain(d)?;
+    check(
+        "ACC-24",
+        !givers.is_empty() && 3 * count(&givers, elder) >= 2 * givers.len(),
+        "most of the room for a node, beside all blocks",
     )
 }

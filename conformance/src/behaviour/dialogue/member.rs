@@ -4,9 +4,9 @@ use anyhow::Result;
 use serde_json::{Value, json};
 
 use super::relays::{ROUTES, links_of_member};
-use super::{ANN, BEN, Dialogue, bytes, open};
+use super::{ANN, BEN, Dialogue, MOMENT, bytes, open};
 use crate::behaviour::{Case, SECOND, check, require};
-use crate::craft::neighbour::NEED;
+use crate::craft::neighbour::{BYE, NEED, YES};
 use crate::craft::*;
 
 pub(super) const CASES: &[Case<Dialogue>] = cases! { "basics", "member";
@@ -14,7 +14,12 @@ pub(super) const CASES: &[Case<Dialogue>] = cases! { "basics", "member";
     each_proof_returns_to_its_sender: "RTE-10 RTE-11",
     marked_proof_settles_nothing: "CUS-23",
     near_names_the_nearest_members: "RNG-3 RNG-24",
+    need_exceeds_the_neighbour_limit: "OVL-31",
+    list_keeps_its_unchanged_slots: "RNG-18 RNG-19",
+    relay_passes_every_reply: "RNG-25",
 };
+
+const NONCE: [u8; 4] = [9; 4];
 
 /// Starts a node between Ann, Ben and a recipient, whose number it returns.
 fn start_with_recipient(d: &mut Dialogue) -> Result<usize> {
@@ -188,4 +193,77 @@ fn near_names_the_nearest_members(d: &mut Dialogue) -> Result<()> {
         }
     }
     Ok(())
+}
+
+fn need_exceeds_the_neighbour_limit(d: &mut Dialogue) -> Result<()> {
+    open::start(d)?;
+    for block in 0..24 {
+        open::add_client(d, &format!("11.{block}.0.1"))?;
+    }
+    d.wait(MOMENT)?;
+    for peer in 0..24 {
+        let words = d.bodies(peer, NEIGHBOUR).concat();
+        let is_neighbour = words.contains(&YES) && !words.contains(&BYE);
+        check("OVL-31", is_neighbour, "YES to each of 24 NEEDs")?;
+    }
+    Ok(())
+}
+
+/// A LINKS of a computer that is no member. It sets one slot to a node whose handle begins with `head`.
+fn list_change(since: u32, slot: u8, head: [u8; 4]) -> Vec<u8> {
+    let (keep, locator) = ([2], [3, 0, 0, 0, 0, 0, 0, 0]);
+    let (delay, no_sector) = (1, [0; 4]);
+    let versions = cat![since.to_le_bytes(), (since + 1).to_le_bytes()];
+    let listed = cat![[slot, delay], no_sector, head];
+    frame(LINKS, &cat![keep, versions, locator, [1], listed])
+}
+
+/// How many frames of this type, with the nonce of Ann's request, a peer gets.
+fn count_with_nonce(d: &mut Dialogue, peer: usize, ftype: u8) -> Result<usize> {
+    d.wait(MOMENT)?;
+    let bodies = d.bodies(peer, ftype);
+    Ok(bodies.iter().filter(|it| it.starts_with(&NONCE)).count())
+}
+
+fn list_keeps_its_unchanged_slots(d: &mut Dialogue) -> Result<()> {
+    open::start(d)?;
+    open::add_client(d, "11.0.0.1")?;
+    let relay = open::add_client(d, "11.0.1.1")?;
+    d.datagram(relay, &list_change(1, 0, [7; 4]))?;
+    d.datagram(relay, &list_change(2, 1, [8; 4]))?;
+    let handle = [7; 8];
+    let find = frame(FIND, &cat![[1; 4], handle]);
+    d.datagram(ANN, &frame(ROUTE, &cat![NONCE, [8], handle, find]))?;
+    check(
+        "RNG-18",
+        count_with_nonce(d, relay, ROUTE)? == 1,
+        "a FIND to follow a slot that the last LINKS has not changed",
+    )
+}
+
+fn relay_passes_every_reply(d: &mut Dialogue) -> Result<()> {
+    open::start(d)?;
+    open::add_client(d, "11.0.0.1")?;
+    let holder = d.add_peer("11.1.0.1", ROUTES)?;
+    let links = links_of_member(&d.peers[holder])?;
+    d.datagram(holder, &cat![frame(NEIGHBOUR, &[NEED]), links])?;
+    let beside_holder = (position(d, holder)? ^ 1).to_be_bytes();
+    let references = [[1; 8], [2; 8]];
+    let request = frame(CHECK, &cat![[1; 4], [2], references.concat()]);
+    d.datagram(
+        ANN,
+        &frame(ROUTE, &cat![NONCE, [8], beside_holder, request]),
+    )?;
+    let is_forwarded = count_with_nonce(d, holder, ROUTE)? == 1;
+    check("RNG-24", is_forwarded, "the CHECK at the nearest member")?;
+    let source = d.peers[holder].identity.handle.clone();
+    for reference in references {
+        let not_held = frame(STORED, &cat![[1; 4], reference, [0; 8]]);
+        d.datagram(holder, &frame(REPLY, &cat![NONCE, [7], source, not_held]))?;
+    }
+    check(
+        "RNG-25",
+        count_with_nonce(d, ANN, REPLY)? == 2,
+        "both REPLYs to be passed back",
+    )
 }

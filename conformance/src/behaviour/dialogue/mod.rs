@@ -77,6 +77,7 @@ impl Setting for Dialogue {
         accounts::CASES,
         accounts::SCORE_CASES,
         accounts::OVERLOAD_CASES,
+        accounts::MEMBER_CASES,
         hybrid::CASES,
         hybrid::CUSTODY_CASES,
         flow::CASES,

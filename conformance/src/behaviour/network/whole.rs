@@ -133,8 +133,7 @@ fn letters_mend_a_lost_key(n: &mut Network) -> Result<()> {
         leave(n, friend)?;
         n.inject(loss)?;
         let mail = [n.send(PORT, friend)?];
-        // Three turns each suffice, unless the two offers cross and the mail is sealed once more.
-        for _ in 0..4 {
+        for _ in 0..3 {
             take_turns(n, PORT, friend)?;
             n.sim.join(friend, n.members[0])?;
             take_turns(n, friend, PORT)?;
