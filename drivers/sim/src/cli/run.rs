@@ -238,7 +238,7 @@ pub(super) fn json(outcome: &Outcome) -> String {
 
 fn print(outcome: &Outcome) {
     say::line(&format!(
-        "{} seed {}: {:?}, {} nodes, {:.0} simulated s in {:.2} s, {} events, hash {}",
+        "{} seed {}: {:?}, {} nodes, {:.0} simulated s in {:.2} s of CPU time, {} events, hash {}",
         outcome.scenario,
         outcome.seed,
         outcome.verdict,

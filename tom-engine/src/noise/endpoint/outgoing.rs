@@ -13,6 +13,8 @@ const BATCH_BYTES: usize = 65_000;
 const LOOK_BACK: usize = 16;
 /// Buffers kept to be used again.
 const SPARE: usize = 16;
+/// Smaller buffers are cheap to allocate, and a quiet node should keep none.
+const WORTH_KEEPING: usize = 4_096;
 
 /// Where packets come from and go to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -119,7 +121,7 @@ impl Outgoing {
     pub(super) fn sent(&mut self) {
         if let Some(mut batch) = self.batches.pop_front() {
             self.waiting -= batch.bytes.len();
-            if self.spare.len() < SPARE {
+            if self.spare.len() < SPARE && batch.bytes.capacity() >= WORTH_KEEPING {
                 batch.bytes.clear();
                 self.spare.push(batch.bytes);
             }
@@ -193,9 +195,14 @@ mod tests {
         assert!(outgoing.has_room() && !outgoing.is_low());
         outgoing.sent();
         assert!(outgoing.is_low());
-        while outgoing.first().is_some() {
-            outgoing.sent();
-        }
-        assert_eq!(outgoing.spare.len(), 10, "buffers are used again");
+    }
+
+    #[test]
+    fn only_the_buffers_of_large_batches_are_kept() {
+        let mut outgoing = Outgoing::new(8, 100_000);
+        outgoing.push(to(1), &[0; 1_200]);
+        (0..8).for_each(|_| outgoing.push(to(2), &[0; 1_200]));
+        drain(&mut outgoing);
+        assert_eq!(outgoing.spare.len(), 1);
     }
 }
