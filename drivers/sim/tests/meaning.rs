@@ -140,3 +140,27 @@ fn coordinates_in_degrees_or_kilometres_are_refused() {
         );
     }
 }
+
+#[test]
+fn a_fault_that_does_nothing_or_less_than_it_says_gives_a_warning() {
+    let folder = Folder::with("");
+    let head = "scenario = { name = 'a', duration = '10s' }
+        topology.nodes = 4
+        profile = [{ class = 'one', share = '50%' }, { class = 'other', share = '50%' }]";
+    let partition = "fault = [{ kind = 'partition', side = 'VALUE' }]";
+    let crash = "churn = [{ kind = 'mass', pick = 'class:one', fraction = 'VALUE' }]";
+    for (table, idle, sound) in [
+        (partition, "1%", "50%"),
+        (partition, "100%", "50%"),
+        ("fault = [{ kind = 'weather', loss = 'VALUE' }]", "0%", "5%"),
+        ("fault = [{ kind = 'mtu', mtu = VALUE }]", "1452", "1280"),
+        (crash, "75%", "50%"),
+    ] {
+        for value in [idle, sound] {
+            let table = table.replace("VALUE", value);
+            folder.write("a.toml", &format!("{head}\n{table}"));
+            let said = folder.expect(0, "explain a.toml");
+            assert_eq!(said.contains("warning"), value == idle, "{table}: {said}");
+        }
+    }
+}

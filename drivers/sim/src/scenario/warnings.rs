@@ -2,8 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use super::model::{Churn, Fault, Latency, Pattern, Shape, Traffic};
-use super::{Deed, Files, Plan, Schedule, Write};
+use super::model::{Churn, Fault, Latency, Loss, Pattern, Pick, Shape, Traffic};
+use super::{Deed, Files, Plan, Scenario, Schedule, Write};
+use crate::draw::Chance;
 use crate::time::Span;
 
 /// The schedule has been drawn from these files, so they can be read.
@@ -59,18 +60,83 @@ pub(crate) fn warnings(plan: &Plan, schedule: &Schedule, files: &Files) -> Vec<S
         }
     }
     for (index, fault) in scenario.fault.iter().enumerate() {
-        if matches!(fault, Fault::Links { .. }) && schedule.links.is_empty() {
-            warnings.push(format!(
-                "fault[{index}] does nothing: the shape has no links to break"
-            ));
+        if let Some(why) = why_idle(scenario, schedule, index, fault) {
+            warnings.push(format!("fault[{index}] does nothing: {why}"));
         }
     }
+    warnings.extend(small_classes(scenario, schedule));
     warnings.extend(double_adversaries(schedule));
     for (index, event) in plan.events.iter().enumerate() {
         let apart = event.apart.unwrap_or(Span::from_secs(1));
         let repeats = u64::from(event.times.unwrap_or(1).saturating_sub(1));
         if event.at.0.saturating_add(apart.0.saturating_mul(repeats)) >= end.0 {
             warnings.push(format!("event[{index}] repeats beyond the end of the run"));
+        }
+    }
+    warnings
+}
+
+/// Why a fault has no effect, if so.
+fn why_idle(
+    scenario: &Scenario,
+    schedule: &Schedule,
+    index: usize,
+    fault: &Fault,
+) -> Option<&'static str> {
+    let nodes = scenario.topology.nodes as usize;
+    match fault {
+        Fault::Links { .. } => schedule
+            .links
+            .is_empty()
+            .then_some("the shape has no links to break"),
+        Fault::Partition { .. } => {
+            let mut deeds = schedule.externals.iter().map(|external| &external.deed);
+            let is_lopsided = deeds.any(|deed| {
+                matches!(deed, Deed::Cut { cut, side, .. }
+                    if *cut as usize == index && [0, nodes].contains(&side.len()))
+            });
+            is_lopsided.then_some("all nodes are on one side")
+        }
+        Fault::Weather { loss, .. } => {
+            (*loss == Loss::Bernoulli(Chance::NEVER)).then_some("it has no `loss`")
+        }
+        Fault::Mtu { mtu, .. } => {
+            let mut faults = scenario.fault.iter();
+            let has_other =
+                faults.any(|it| matches!(it, Fault::Mtu { mtu: other, .. } if other != mtu));
+            (*mtu == scenario.topology.mtu && !has_other).then_some("paths have that `mtu` already")
+        }
+        Fault::ClockStep { .. } | Fault::Suspend { .. } | Fault::Disk { .. } => None,
+    }
+}
+
+/// A share counts all nodes, so the class from which they are picked may have too few.
+fn small_classes(scenario: &Scenario, schedule: &Schedule) -> Vec<String> {
+    let mut picks = Vec::new();
+    for (index, adversary) in scenario.adversary.iter().enumerate() {
+        picks.push(("adversary", index, adversary.fraction, &adversary.pick));
+    }
+    for (index, churn) in scenario.churn.iter().enumerate() {
+        if let Churn::Mass { fraction, pick, .. } = churn {
+            picks.push(("churn", index, *fraction, pick));
+        }
+    }
+    for (index, fault) in scenario.fault.iter().enumerate() {
+        if let Fault::Partition { side, pick, .. } = fault {
+            picks.push(("fault", index, *side, pick));
+        }
+    }
+    let profiles = scenario.profiles();
+    let mut warnings = Vec::new();
+    for (table, index, share, pick) in picks {
+        let Pick::Class(class) = pick else { continue };
+        let wanted = libm::round(share.as_unit() * f64::from(scenario.topology.nodes)) as usize;
+        let of_nodes = schedule.profiles.iter().map(|at| &profiles[*at as usize]);
+        let size = of_nodes.filter(|profile| profile.class == *class).count();
+        if wanted > size {
+            warnings.push(format!(
+                "{table}[{index}] asks for {wanted} nodes, as a share of all, but `{class}` has only {size}"
+            ));
         }
     }
     warnings
