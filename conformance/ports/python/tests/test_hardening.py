@@ -4,9 +4,7 @@ from __future__ import annotations
 
 import json
 import unittest
-from functools import partial
 from typing import Any
-from unittest.mock import patch
 
 from network import Host, Net
 
@@ -15,7 +13,6 @@ from tom.content import SealPayload, Traits
 from tom.drops import Reason
 from tom.envelope import NO_KEY, AckBody, DataBody, Envelope, NackBody, SealBody
 from tom.identity import Identity
-from tom.memory import Config
 
 SECRET = "for the session only"
 
@@ -192,12 +189,14 @@ class Copies(Relayed):
 
     def test_a_node_that_could_be_put_back_spends_no_counter_twice(self) -> None:
         """HRD-14."""
-        with patch("runner.nodeport.Config", partial(Config, resumes=False)):
-            self.begin()
-            backup = self.backup()
-            for text in ("two", "three"):
-                self.restart(self.a, backup)
-                self.deliver(text)
+        self.begin(resumes=False)
+        backup = self.backup()
+        for text in ("two", "three"):
+            self.restart(self.a, backup)
+            self.deliver(text)
+        sent = {env.ref: env.body for env in self.sent_by(self.a, DataBody)}
+        counters = [(body.sid, body.n16) for body in sent.values() if isinstance(body, DataBody)]
+        self.assertEqual(len(set(counters)), len(counters), "each envelope has a counter of its own")
         sids = {env.body.sid for env in self.sent_by(self.a, DataBody) if isinstance(env.body, DataBody)}
         self.assertEqual(len(sids), 2, "each message has a session of its own")
         self.assertEqual(self.stolen(), [b"first"])
