@@ -100,12 +100,15 @@ pub(super) struct Ledger {
     unsettled: Vec<usize>,
     /// Milliseconds that are added to the deadline of each proof.
     slack: u64,
+    /// Whether a delivery has to say that it came in a session. Version 0.2 has no such field.
+    requires_session_field: bool,
 }
 
 impl Ledger {
-    pub(super) fn new(slack: u64) -> Self {
+    pub(super) fn new(slack: u64, requires_session_field: bool) -> Self {
         Self {
             slack,
+            requires_session_field,
             ..Self::default()
         }
     }
@@ -330,7 +333,10 @@ impl Ledger {
             let got = format!("{} other bytes", payload_len(&event["payload"]));
             return Err(self.of_message(place, "CNT-7", "its payload arrives unchanged", got));
         }
-        if message.due == Due::InSession && event["session"] == false {
+        let is_in_session = event["session"]
+            .as_bool()
+            .unwrap_or(!self.requires_session_field);
+        if message.due == Due::InSession && !is_in_session {
             return Err(self.of_message(
                 place,
                 "SES-5",

@@ -77,7 +77,7 @@ impl Trial {
         Self {
             village,
             rng: seeded(&name, 0),
-            ledger: Ledger::new(if is_v2 { TUNING_SLACK } else { 0 }),
+            ledger: Ledger::new(if is_v2 { TUNING_SLACK } else { 0 }, !is_v2),
             sender: Sender::default(),
             tallies: Vec::new(),
             is_v2,
