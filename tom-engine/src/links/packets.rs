@@ -177,12 +177,17 @@ impl<K: Keys> Network<K> {
 
     /// The core has the HELLO of this link's peer.
     pub(crate) fn note_greeted(&mut self, link: LinkId) {
-        if let Some(noise) = &mut self.noise
-            && let Some(greetings) = &mut noise.greetings
-            && is_noise(link)
-            && !crate::carrier::is_carried(link)
-        {
-            greetings.note_greeted(in_endpoint(link));
+        let is_on_udp = is_noise(link) && !crate::carrier::is_carried(link);
+        let Some(noise) = self.noise.as_mut().filter(|_| is_on_udp) else {
+            return;
+        };
+        let link = in_endpoint(link);
+        if let Some(greetings) = &mut noise.greetings {
+            greetings.note_greeted(link);
+        }
+        // Released firmware sends no keep-alives, and takes no fragments. Spec NLK-58.
+        if (noise.fragments.as_ref()).is_some_and(|fragments| fragments.is_supported(link)) {
+            noise.endpoint.expect_keep_alives(link);
         }
     }
 

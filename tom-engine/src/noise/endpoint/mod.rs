@@ -268,6 +268,16 @@ impl<K: Keys> Endpoint<K> {
         }
     }
 
+    /// From now on, a long silence of this link's dialling end takes it down.
+    pub(crate) fn expect_keep_alives(&mut self, link: LinkId) {
+        if let Some(at) = self.peers.linked(link)
+            && let Some(live) = self.peers.get_mut(at).and_then(|peer| peer.live.as_mut())
+        {
+            live.sends_keep_alives = true;
+            self.arm(at);
+        }
+    }
+
     fn lose_link(&mut self, now: Instant, at: PeerIndex) {
         let Some(peer) = self.peers.get_mut(at) else {
             return;

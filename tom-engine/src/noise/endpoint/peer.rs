@@ -23,11 +23,13 @@ const KEEP_ALIVE_TIMEOUT: Span = Span::from_secs(5);
 const MAX_KEEP_ALIVES: u8 = 3;
 /// The whole of that time.
 const GIVEN_UP_AFTER: Span = Span::from_secs(40);
+/// The dialled end waits so long for a keep-alive. Spec NLK-58.
+const ABANDONED_AFTER: Span = Span::from_secs(60);
 
 /// Whether a quiet link is still there.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Liveness {
-    /// It was active recently, or the other end checks it.
+    /// It was active recently, or may stay silent.
     Fine,
     /// A keep-alive is due.
     Ask,
@@ -42,6 +44,8 @@ pub(super) struct LiveLink {
     pub(super) peer: PublicKey,
     /// It was told that there is no room.
     pub(super) blocked: bool,
+    /// Whether the peer is known to send keep-alives when it is the dialling end.
+    pub(super) sends_keep_alives: bool,
 }
 
 /// The usage of the current session, which determines when it is renewed.
@@ -162,7 +166,7 @@ impl Peer {
     /// Its next deadline.
     pub(super) fn deadline(&self) -> Option<Instant> {
         let own = self.until.into_iter().chain(self.closed);
-        let own = own.chain(self.question());
+        let own = own.chain(self.question()).chain(self.abandoned_at());
         own.chain(self.noise.deadline()).min()
     }
 
@@ -177,12 +181,21 @@ impl Peer {
         asks.then_some(due)
     }
 
+    /// When the dialled end concludes that the other is gone. Spec NLK-58.
+    fn abandoned_at(&self) -> Option<Instant> {
+        let is_expected = !self.dialed && self.live?.sends_keep_alives;
+        is_expected.then(|| self.heard.plus(ABANDONED_AFTER))
+    }
+
     /// Whether its link has been silent for so long that a dialling end would have ended it. Spec NLK-55.
     pub(super) fn is_given_up(&self, now: Instant) -> bool {
         self.live.is_some() && now.since(self.heard) >= GIVEN_UP_AFTER
     }
 
     pub(super) fn quiet(&mut self, now: Instant) -> Liveness {
+        if self.abandoned_at().is_some_and(|at| at <= now) {
+            return Liveness::Lost;
+        }
         if self.question().is_none_or(|at| now < at) {
             return Liveness::Fine;
         }

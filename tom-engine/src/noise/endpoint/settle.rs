@@ -50,6 +50,7 @@ impl<K: Keys> Endpoint<K> {
                 link,
                 peer: who,
                 blocked: false,
+                sends_keep_alives: false,
             });
             peer.until = None;
             let dialed = peer.dialed;

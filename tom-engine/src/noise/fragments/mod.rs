@@ -154,6 +154,11 @@ impl Fragments {
         self.inbound.retain(|(other, _), _| *other != link);
     }
 
+    /// Whether the peer's HELLO has come, and has the feature.
+    pub(crate) fn is_supported(&self, link: LinkId) -> bool {
+        self.links.get(&link).and_then(|state| state.supported) == Some(true)
+    }
+
     pub(crate) fn is_full(&self, link: LinkId) -> bool {
         of_link(&self.outbound, link).count() >= WINDOW
     }
