@@ -198,8 +198,8 @@ impl Custody<'_> {
         while let Some(idx) = next {
             next = self.withdrawn.after(idx);
             let withdrawn = self.withdrawn.get_mut(idx);
-            if let Some(recalled) = withdrawn.filter(|it| it.stage == Stage::Recalled) {
-                recalled.rounds = 0;
+            if let Some(withdrawn) = withdrawn.filter(|it| it.stage != Stage::Storing) {
+                withdrawn.rounds = 0;
                 self.recall_turns.set(idx, now);
             }
         }
@@ -217,7 +217,13 @@ impl Custody<'_> {
         counts.max().unwrap_or(0) as u32
     }
 
-    /// Takes a node's word on whether it holds an envelope. `None`: this node has not recalled that one. Spec CUS-22.
+    #[cfg(feature = "hybrid")]
+    pub(crate) fn has_withdrawn(&self, reference: Reference) -> bool {
+        self.withdrawn.find(&reference.0).is_some()
+    }
+
+    /// Takes a node's word on whether it holds an envelope. `None`: this node has not asked about that one.
+    /// Spec CUS-12, CUS-22.
     pub(crate) fn on_recall_answer(
         &mut self,
         cx: &Context<'_>,
@@ -228,7 +234,7 @@ impl Custody<'_> {
         let idx = self.withdrawn.find(&reference.0)?;
         let recalled = self.withdrawn.get_mut(idx)?;
         if recalled.stage != Stage::Recalled {
-            return None;
+            return (recalled.stage == Stage::Replaced).then_some(());
         }
         let holder = match via {
             Via::Link(at) => cx.out.link(at)?.handle,
@@ -244,18 +250,18 @@ impl Custody<'_> {
         Some(())
     }
 
-    /// The recalled envelopes for a recipient whose round is due, as far as one CHECK can name them.
+    /// The envelopes of one recipient and stage whose round is due, as far as one CHECK can name them.
     fn due_recalls(&self, now: Instant, first: Idx) -> heapless::Vec<Idx, MAX_CHECKED> {
-        let dst = self.withdrawn.get(first).map(|it| it.dst);
+        let kind = self.withdrawn.get(first).map(|it| (it.dst, it.stage));
         let others = self.withdrawn.iter().filter(|(idx, it)| {
             let is_due = self.recall_turns.get(*idx).is_some_and(|at| at <= now);
-            *idx != first && Some(it.dst) == dst && it.stage == Stage::Recalled && is_due
+            *idx != first && Some((it.dst, it.stage)) == kind && is_due
         });
         let all = core::iter::once(first).chain(others.map(|(idx, _)| idx));
         all.take(MAX_CHECKED).collect()
     }
 
-    /// Gives the secrets to those who may hold their envelopes, and asks all holders. Spec CUS-22.
+    /// Gives the secrets of recalled envelopes to those who may hold them, and asks all holders. Spec CUS-12, CUS-22.
     fn run_recall_round(
         &mut self,
         cx: &mut Context<'_>,
@@ -270,6 +276,13 @@ impl Custody<'_> {
         let mut check = CheckWriter::start(&mut frame, ring.draw_nonce()).ok()?;
         for &idx in due {
             let recalled = self.withdrawn.get_mut(idx)?;
+            let reference = recalled.proof.reference;
+            let _they_are_few_enough = check.push(reference);
+            if recalled.stage == Stage::Replaced {
+                let end = proof_end(cx, recalled.expiry, true);
+                self.recall_turns.set(idx, end);
+                continue;
+            }
             let is_way = |holder: &Handle| !holder.is_none() || holders.contains(holder);
             recalled.unconfirmed.retain(is_way);
             if recalled.rounds == 0 {
@@ -282,9 +295,7 @@ impl Custody<'_> {
                 backoff(FIRST_WAIT, TURN, recalled.rounds)
             };
             self.recall_turns.set(idx, cx.now.plus(wait));
-            let (reference, unconfirmed) = (recalled.proof.reference, recalled.unconfirmed.clone());
-            let _they_are_few_enough = check.push(reference);
-            for holder in unconfirmed {
+            for holder in recalled.unconfirmed.clone() {
                 if holder.is_none() {
                     route_proofs(self, cx, ring, dst, &[reference]);
                 } else if let Some(at) = routing.well_linked_to(cx, holder) {
@@ -318,7 +329,9 @@ pub(super) fn turn<'a>(host: &mut impl Host<'a>, idx: Idx) -> Option<()> {
     let Withdrawn {
         dst, expiry, stage, ..
     } = *custody.withdrawn.get(idx)?;
-    if stage == Stage::Replaced || proof_end(cx, expiry, true) <= cx.now {
+    // Without wall time, the end would move on with each turn.
+    let has_no_end = stage == Stage::Replaced && cx.unix().is_none();
+    if has_no_end || proof_end(cx, expiry, true) <= cx.now {
         custody.drop_withdrawn(cx, idx);
     } else if stage == Stage::Storing {
         custody.store_recall(cx, idx);
@@ -330,7 +343,7 @@ pub(super) fn turn<'a>(host: &mut impl Host<'a>, idx: Idx) -> Option<()> {
         if ring.peers.is_among_old_nodes() {
             host.look_up_among_old_nodes(place_of(dst, expiry), 0);
         }
-        for idx in due {
+        for idx in due.into_iter().filter(|_| stage == Stage::Recalled) {
             let Withdrawn { id, proof, .. } = *host.custody()?.0.withdrawn.get(idx)?;
             host.on_recall_round(id, dst, proof.reference);
         }

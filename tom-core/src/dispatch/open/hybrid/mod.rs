@@ -149,7 +149,9 @@ impl<K: Keys, C: Suite> Hybrid for World<'_, K, C> {
     }
 
     fn claims_no_key(&mut self, reference: Reference) -> bool {
-        self.on_refused_mail(reference).is_some()
+        // A withdrawn envelope has been dealt with. Spec CUS-12.
+        let is_withdrawn = (self.open.custody()).is_some_and(|it| it.has_withdrawn(reference));
+        is_withdrawn || self.on_refused_mail(reference).is_some()
     }
 
     fn defers_unreadable(&mut self, arrival: Arrival, bytes: &[u8], trace: &Trace) -> Option<Step> {
