@@ -236,6 +236,7 @@ impl Messages<'_> {
         receipt: &Receipt,
     ) {
         self.remember_delivered(receipt.contact.handle, receipt.id);
+        self.remember_envelope(receipt.contact.handle, receipt.arrival.reference);
         acknowledge(cx, routing, receipt);
     }
 }
