@@ -27,7 +27,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             Handle::NONE
         };
         accounts.credit(&self.cx, by, settled.envelope?.len() as usize);
-        if lacks_relay_probes {
+        // Anybody can make a node send the protocol's messages.
+        if lacks_relay_probes && !settled.purpose.is_protocol() {
             accounts.note_work(by);
         }
         Some(())
