@@ -101,13 +101,12 @@ def summary(book: Book) -> str:
 def contents(book: Book) -> Iterator[str]:
     for part in book.parts:
         has_rules = all(chapter.needed_for for chapter in part.chapters)
-        head = ["chapter", "subject", "needed for", "rules"] if has_rules else ["page", "subject"]
+        head = ["chapter", "subject", "rules"] if has_rules else ["page", "subject"]
         yield from ["", f"### {part.title}", "", part.about, "", f"| {' | '.join(head)} |", "|---" * len(head) + "|"]
         for chapter in part.chapters:
             cells = [f"[{chapter.title}]({chapter.page}.md)", chapter.subject]
             if has_rules:
-                needs = f"`{chapter.profile}`" if chapter.profile else "optional"
-                cells += [needs, f"`{chapter.rules[0][:3]}`"]
+                cells.append(f"`{chapter.rules[0][:3]}`")
             yield f"| {' | '.join(cells)} |"
     yield ""
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Makes of wire.toml, the layouts of the protocol: the book's tables and diagrams, the Wireshark dissector tom.lua, the skeletons' field lists.
+"""Makes of wire.toml, the layouts of the protocol: the book's tables, the Wireshark dissector tom.lua, the skeletons' field lists.
 
 Usage: wire.py [--check]. With --check nothing is written; exit status 1 when anything differs from what is committed.
 Either way every accepted conformance vector and the worked example are read by the layouts and compared. Needs Python 3.11.

@@ -1,9 +1,5 @@
-"""A layout as a table with offsets and a diagram, for the book."""
+"""A layout as a table with offsets, for the book."""
 from .layout import TAG, Struct
-
-WIDE = 96
-# A table of fewer fields is read at a glance, and needs no diagram.
-MIN_DIAGRAM_FIELDS = 4
 
 
 def cell(text):
@@ -119,50 +115,27 @@ class Tables:
                 for at_bits, mask, name, values, told in self.bits(bits):
                     yield ["", mask, name, ("bits " if "-" in at_bits else "bit ") + at_bits.replace("-", "–"), "", values, told]
 
-    def boxes(self, struct):
-        """One box per field, with its offset above and its size below, on as many lines as it takes."""
-        cells = []
-        for f, at in zip(struct.fields, self.offsets(struct), strict=True):
-            name = f'"{f.value}"' if f.type == "text" else f.name + ("?" if f.iff or f.type == "option" else "*" if f.times else "")
-            size = self.size(f)
-            cells.append((at.replace(" or ", "/").replace(" ", ""), name, size, max(len(name), len(size), len(at.replace(" or ", "/"))) + 2))
-        lines, row = [], []
-        for c in [*cells, None]:
-            if row and (c is None or sum(w + 1 for *_, w in row) + c[3] > WIDE):
-                lines += self.line(row)
-                row = []
-            row.append(c)
-        return lines
-
-    def line(self, row):
-        draw = lambda left, mid, right: left + mid.join("─" * w for *_, w in row) + right
-        text = lambda i, gap, end: (gap + gap.join(c[i].center(c[3]) for c in row) + end).rstrip()
-        above = " " + "".join(c[0].ljust(c[3] + 1) for c in row).rstrip()
-        return [above, draw("┌", "┬", "┐"), text(1, "│", "│"), draw("└", "┴", "┘"), text(2, " ", "")]
-
     def struct(self, name):
         struct = self.layout.structs[name]
         caption = f"`{name}`: {struct.title}" + (", in postcard" if struct.coding == "postcard" else "") + (", never sent" if struct.hashed else "")
-        out = [caption, ""]
-        if len(struct.fields) >= MIN_DIAGRAM_FIELDS:
-            out += ["```text", *self.boxes(struct), "```", ""]
-        return ["", *out] + table(["offset", "bytes", "field", "type", "when", "value", "note"], list(self.rows(struct))) + [""]
+        return ["", caption, ""] + table(["offset", "bytes", "field", "type", "when", "value", "note"], list(self.rows(struct))) + [""]
 
     def bits_page(self, name):
         return ["", *table(["bits", "mask", "name", "value", "means"], [list(row) for row in self.bits(self.layout.bits[name])]), ""]
 
-    def body(self, v):
-        struct = self.layout.structs[v["of"]] if v.get("of") else None
-        if struct is None:
-            return v.get("note", "")
-        return ", ".join(f"`{f.name}{'?' if f.type == 'option' or f.iff else '*' if f.times else ''}`" for f in struct.fields)
+    def chapter(self, value: dict[str, str]) -> str:
+        """A link to the page that has the layout of a value's body."""
+        if "of" not in value:
+            return value.get("note", "")
+        page = self.layout.structs[value["of"]].page
+        return f"[{page}]({page}.md)" if page else "no body"
 
     def enum_page(self, name):
         enum = self.layout.enums[name]
-        show = {"size": "bytes", "body": "body", "coded": "coded", "note": enum.heads.get("note", "note")}
+        show = {"size": "bytes", "chapter": "body", "note": enum.heads.get("note", "note")}
         rows = []
         for v in enum.values:
             struct = self.layout.structs[v["of"]] if v.get("of") else None
-            has = {"size": self.total(struct) if struct else "", "body": self.body(v), "note": v.get("note", ""), "coded": struct.coding if struct else ""}
+            has = {"size": self.total(struct) if struct else "", "chapter": self.chapter(v), "note": v.get("note", "")}
             rows.append([f"0x{v['value']:X}" if enum.hex else str(v["value"]), v["name"]] + [has[s] for s in enum.show])
         return ["", f"{enum.title.capitalize()}:", "", *table([enum.heads.get("value", "value"), "name"] + [show[s] for s in enum.show], rows), ""]
