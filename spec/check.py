@@ -5,7 +5,7 @@
 * every rule has a class; one of the class tuning stands in the part "Tuning" and says SHOULD, and any other says MUST
 * every rule cited, here or in the code, exists; every page and heading the code names; every link and anchor
 * drops.md lists exactly the reasons of tom-core/src/error.rs, names and numbers
-* driver.md lists exactly the calls of Node, and the inputs, commands, outputs, events, wake reasons and record kinds with their numbers
+* tom-core/README.md lists exactly the calls of Node, and driver.md the inputs, commands, outputs, events, wake reasons and record kinds with their numbers
 * security.md: each line of "What holds" names a model or a test that exists
 * traceability.md: one line per requirement, rules in the chapter named, every path exists
 Exit status 1 when anything is wrong. With --uncited it also lists the rules that neither code nor
@@ -25,6 +25,8 @@ PREFIX = {"conventions": "CON", "identity": "IDN", "link": "LNK", "link-noise": 
           "groups": "GRP", "topics": "TOP", "web": "WEB"}
 # The sections of driver.md that have a table of stable numbers, each with its enum in the core.
 NUMBERED = {"Inputs": "Input", "Commands": "Command", "Outputs": "Output", "Events": "Event", "Wake reasons": "WakeReason", "Records": "RecordKind"}
+CALLS_PAGE = "tom-core/README.md"
+DRIVER_PAGE = "spec/src/driver.md"
 wrong = []
 
 
@@ -145,33 +147,33 @@ def drops():
             say("drops.md", f"number {n} is {in_spec.get(n)} here and {in_code.get(n)} in the code")
 
 
-def driver_section(heading):
-    return (SPEC / "src/driver.md").read_text().partition(f"# {heading}\n")[2].partition("\n#")[0]
+def section_of(page, heading):
+    return (ROOT / page).read_text().partition(f"# {heading}\n")[2].partition("\n#")[0]
 
 
-def compare(heading, in_code, in_spec):
+def compare(page, heading, in_code, in_spec):
     if not in_code:
-        say("driver.md", f"found nothing in the code to compare {heading!r} with")
+        say(page, f"found nothing in the code to compare {heading!r} with")
     for name in sorted(in_code - in_spec):
-        say("driver.md", f"{heading!r} lacks {name}")
+        say(page, f"{heading!r} lacks {name}")
     for name in sorted(in_spec - in_code):
-        say("driver.md", f"{heading!r} lists {name}, which the code does not have")
+        say(page, f"{heading!r} lists {name}, which the code does not have")
 
 
 def driver():
-    """Compares the tables of driver.md with the core's interface, except for the deprecated layer and test hooks."""
+    """Compares the tables of calls, inputs and outputs with the core's interface, except for the deprecated layer and test hooks."""
     core = ROOT / "tom-core/src"
     code = "\n".join(path.read_text() for path in sorted(core.rglob("*.rs")) if core / "legacy" not in path.parents)
     blocks = "".join(re.findall(r"^impl\b[^{]* Node<.*?^}", code, re.M | re.S))
     methods = re.findall(r"((?:^ +#\[.*\n)*) +pub (?:const )?fn (\w+)", blocks, re.M)
     calls = {name for attributes, name in methods if not re.search(r"deprecated|doc\(hidden\)|named-draws", attributes)}
-    first_column = "".join(re.findall(r"^\|[^|]*", driver_section("Calls"), re.M))
-    compare("Calls", calls, set(re.findall(r"`(\w+)`", first_column)))
+    first_column = "".join(re.findall(r"^\|[^|]*", section_of(CALLS_PAGE, "Calls"), re.M))
+    compare(CALLS_PAGE, "Calls", calls, set(re.findall(r"`(\w+)`", first_column)))
     for heading, enum in NUMBERED.items():
         bodies = re.findall(rf"(?:variant_codes! {{\s+{enum}\b|pub enum {enum} {{)[^}}]*", code)
         in_code = {f"{no} {name}" for name, no in re.findall(r"(\w+) = (\d+),", "".join(bodies))}
-        rows = re.findall(r"^\| (\d+) \| `(\w+)`", driver_section(heading), re.M)
-        compare(heading, in_code, {f"{no} {name}" for no, name in rows})
+        rows = re.findall(r"^\| (\d+) \| `(\w+)`", section_of(DRIVER_PAGE, heading), re.M)
+        compare(DRIVER_PAGE, heading, in_code, {f"{no} {name}" for no, name in rows})
 
 
 def traceability(found):
