@@ -66,6 +66,23 @@ fn after_a_move_the_first_mail_arrives_both_ways() {
     }
 }
 
+/// CUS-12. His offer replaces her envelope before she has asked the holders about it.
+#[test]
+fn mail_that_was_read_before_a_move_is_proven_in_its_senders_next_turn() {
+    for seed in 0..4 {
+        let mut village = absent_friends(seed);
+        come_back(&mut village, ANN, true);
+        let id = village.send(ANN, BEN, b"secret mail");
+        village.run(MINUTE);
+        village.stop(ANN);
+        turn(&mut village, BEN, None);
+        assert_eq!(village.times(BEN, b"secret mail"), 1);
+        move_house(&mut village, BEN);
+        turn(&mut village, ANN, None);
+        assert!(village.is_delivered(ANN, id), "{seed}");
+    }
+}
+
 /// LET-3.
 #[test]
 fn both_may_move_at_once() {

@@ -286,6 +286,23 @@ fn a_quiet_link_is_asked_after_and_stays() {
     assert_eq!(packets, 2 * cycles, "a question and an answer every 25 s");
 }
 
+/// NLK-58.
+#[test]
+fn a_dialled_end_gives_up_only_a_peer_whose_keep_alives_it_expects() {
+    for is_expected in [false, true] {
+        let mut world = World::connected(2);
+        let link = world.ends[1].link().unwrap();
+        if is_expected {
+            world.ends[1].endpoint.expect_keep_alives(link);
+        }
+        world.run(Span::from_secs(600));
+        assert_eq!(world.ends[1].link(), Some(link));
+        world.ends[0] = world.start(1, Config::default());
+        world.run(Span::from_secs(61));
+        assert_eq!(world.ends[1].link().is_none(), is_expected);
+    }
+}
+
 /// Nobody sends anything: a node that only listens still has to be found over its relay.
 #[test]
 fn a_relay_that_restarts_is_noticed_by_who_says_nothing() {
