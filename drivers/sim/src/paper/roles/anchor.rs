@@ -151,7 +151,9 @@ pub(super) fn evidence(seed: u64) -> Result<Vec<Figure>> {
 /// The shares of observers that agree with their median on an owner's days, and of medians that are right.
 fn count_days(seed: u64, votes: bool) -> Result<(f64, f64)> {
     const NODES: u32 = 24;
-    let churn = r#"churn = [{ kind = "sessions", up = "exp(8h)", down = "exp(2h)" }]"#;
+    // An observer that keeps its disk hardly needs the votes. Spec MRT-4.
+    let churn =
+        r#"churn = [{ kind = "sessions", up = "exp(8h)", down = "exp(2h)", forget = true }]"#;
     let mut lab = Lab::ring(seed, NODES, 0..0, churn)?;
     if !votes {
         // Node 0 asks the questions at the end.

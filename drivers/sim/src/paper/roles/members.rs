@@ -39,7 +39,7 @@ pub(super) fn join(seed: u64) -> Result<Vec<Figure>> {
     )])
 }
 
-/// The share of a member's leaves that name it when a client asks them with NEAR.
+/// The share of a member's leaves that name it when the last node asks them with NEAR.
 fn named(lab: &Lab, member: u32) -> Result<f64> {
     let mut lab = lab.clone();
     let (key, position) = (
@@ -62,10 +62,11 @@ fn named(lab: &Lab, member: u32) -> Result<f64> {
         };
         Some(all.any(|it| it.0 == *key.as_bytes()))
     };
+    let client = lab.world.scenario.topology.nodes - 1;
     let mut answers = Vec::new();
     for leaf in lab.around(position, 2) {
         answers.push(
-            lab.ask(MEMBERS, leaf, &near)?
+            lab.ask(client, leaf, &near)?
                 .iter()
                 .find_map(names)
                 .context("NEAR was not answered")?,
@@ -99,12 +100,20 @@ fn cheat(mut lab: Lab, audits: bool, remembers: bool) -> Result<Lab> {
     Ok(lab)
 }
 
-pub(super) fn audit(seed: u64) -> Result<Vec<Figure>> {
-    let mut lab = Lab::ring(seed, MEMBERS + 1, MEMBERS..MEMBERS + 1, "")?;
-    lab.start(0..=MEMBERS)?;
+fn with_one_client(seed: u64, members: u32) -> Result<Lab> {
+    let mut lab = Lab::ring(seed, members + 1, members..members + 1, "")?;
+    lab.start(0..=members)?;
     lab.wait(5 * MINUTE)?;
+    Ok(lab)
+}
+
+pub(super) fn audit(seed: u64) -> Result<Vec<Figure>> {
+    // An order that ends at a neighbour of the cheat brings no verdict. Among few members, about half do.
+    let small = with_one_client(seed, MEMBERS)?;
+    let among_few = cheat(small.clone(), true, false)?;
+    let remembering = cheat(small, true, true)?;
+    let lab = with_one_client(seed, 3 * MEMBERS)?;
     let unaudited = cheat(lab.clone(), false, false)?;
-    let remembering = cheat(lab.clone(), true, true)?;
     let mut lab = cheat(lab, true, false)?;
     let cheating = named(&lab, CHEAT)?;
     let honest = (0..CHEAT)
@@ -125,7 +134,11 @@ pub(super) fn audit(seed: u64) -> Result<Vec<Figure>> {
         AtLeast(1.0).of("control: no audit order arrives", named(&unaudited, CHEAT)?),
         AtLeast(1.0).of("control: ten honest members", honest),
         Shown.of(
-            "leaves that name it if it also serves former neighbours",
+            "leaves that name it among 40 members",
+            named(&among_few, CHEAT)?,
+        ),
+        Shown.of(
+            "the same if it also serves former neighbours",
             named(&remembering, CHEAT)?,
         ),
     ])
