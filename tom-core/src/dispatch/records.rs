@@ -162,6 +162,10 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                     record.bytes,
                     record.version,
                 )?;
+                #[cfg(feature = "open")]
+                if let Some(custody) = self.open.custody() {
+                    custody.state.restored_at = Some(self.cx.now);
+                }
                 Concerns::on_message_accepted(self);
                 Ok(id)
             }

@@ -32,8 +32,14 @@ fn awaits_slow_hop<K: Keys, C: Suite>(world: &mut World<'_, K, C>, idx: Idx) -> 
     if !world.cx.own.has_met_slow_link {
         return false;
     }
-    let is_on_slow_hop = world.awaits_spare_link(idx) || world.time_left_on_slow_hop(idx).is_some();
-    is_on_slow_hop && !is_hurried(world, idx)
+    let is_beyond_relay = world.time_left_on_slow_hop(idx).is_some() && !is_restored(world, idx);
+    (is_beyond_relay || world.awaits_spare_link(idx)) && !is_hurried(world, idx)
+}
+
+/// The age of such a message is unknown, and its sender may never stay for long.
+fn is_restored<K, C>(world: &mut World<'_, K, C>, idx: Idx) -> bool {
+    let both = world.open.custody().zip(world.delivery.outbox.get(idx));
+    both.is_some_and(|(custody, message)| Some(message.accepted) <= custody.state.restored_at)
 }
 
 /// Holders would hand a small device its messages in any order, and perhaps after it has forgotten their ids.

@@ -201,6 +201,8 @@ pub(crate) struct State {
     pub(crate) deposit_at: Option<Instant>,
     /// The messages that were accepted until then are due at once.
     hurried_at: Option<Instant>,
+    /// The messages that were accepted until then come from an earlier run.
+    pub(crate) restored_at: Option<Instant>,
     /// No round of a recall runs earlier.
     recalls_from: Instant,
     proof_shares: proofs::Shares,
@@ -269,6 +271,7 @@ impl Store {
             state: State {
                 deposit_at: None,
                 hurried_at: None,
+                restored_at: None,
                 recalls_from: Instant::ZERO,
                 refusals: refusals::Refusals::default(),
                 proof_shares: proofs::Shares::EMPTY,
