@@ -2,6 +2,7 @@
 
 mod accounts;
 mod bad_input;
+mod balances;
 mod command;
 mod engines;
 mod events;
@@ -13,7 +14,10 @@ mod paths;
 mod relays;
 mod restores;
 mod results;
+mod ring;
+mod roles;
 mod settings;
+mod subnets;
 mod suites_agree;
 mod tables;
 mod tape_replays;

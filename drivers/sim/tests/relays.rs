@@ -1,50 +1,19 @@
 //! Default engines that can talk only through relays.
 
 use tom_core::api::Outgoing;
+use tom_engine::Port;
 use tom_engine::api::Hex;
 use tom_engine::api::request::{OpenPort, Status, Submit};
-use tom_engine::{Port, Setup};
-use tom_sim::scenario::model::Nat;
-use tom_sim::sim::{Error, Event, Fault, Sim};
-use tom_sim::time::Span;
+use tom_sim::sim::{Error, Fault, Sim};
 
-fn wait(sim: &mut Sim, seconds: u64) -> Result<(), Error> {
-    sim.run_until(Span::from_secs(seconds), |_, _, _| Ok(false))?;
-    Ok(())
-}
-
-/// The relays are the nodes from 0 on, and the users follow them.
-fn network(relays: u32, users: u32) -> Result<Sim, Error> {
-    let mut sim = Sim::new(1);
-    sim.add_node()?;
-    for node in 1..relays + users {
-        let nat = if node < relays {
-            Nat::None
-        } else {
-            Nat::Symmetric
-        };
-        sim.add_node_with(Setup::native(), nat)?;
-        sim.join(node, (node / 2).min(relays - 1))?;
-        wait(&mut sim, 1)?;
-    }
-    wait(&mut sim, 300)?;
-    Ok(sim)
-}
+use crate::ring::{deliver, network, wait};
 
 /// Each user writes to its partner in turn. Returns the sum of the delays, and the relay of the last message.
 fn round(sim: &mut Sim, users: std::ops::Range<u32>) -> Result<(u64, Option<u32>), Error> {
     let begin = sim.now();
     let mut relay = None;
     for user in users {
-        sim.send(user, user ^ 1, b"hello")?;
-        let has_arrived = sim.run_until(Span::from_secs(10), |sim, _, event| {
-            let Event::Message(message) = event else {
-                return Ok(false);
-            };
-            relay = sim.node_at(message.neighbour);
-            Ok(true)
-        })?;
-        assert!(has_arrived);
+        relay = Some(deliver(sim, user, user ^ 1, b"hello")?);
     }
     let took = sim.now().since(begin);
     wait(sim, 5)?;

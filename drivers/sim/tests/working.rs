@@ -13,6 +13,8 @@ use tom_sim::scenario::model::Nat;
 use tom_sim::sim::{Error, Event, Fault, Sim};
 use tom_sim::time::Span;
 
+use crate::ring::wait;
+
 const RELAY: u32 = 0;
 const WORKER: u32 = 1;
 const HIDER: u32 = 2;
@@ -22,11 +24,6 @@ const CLIENT: u32 = 4;
 const OTHER_MEMBERS: std::ops::Range<u32> = 5..9;
 /// The messages that each rival sends at once.
 const BURST: u32 = 200;
-
-fn wait(sim: &mut Sim, seconds: u64) -> Result<(), Error> {
-    sim.run_until(Span::from_secs(seconds), |_, _, _| Ok(false))?;
-    Ok(())
-}
 
 fn join_only(sim: &mut Sim, node: u32, home: u32) -> Result<(), Error> {
     for other in (0..OTHER_MEMBERS.end).filter(|it| ![node, home].contains(it)) {
