@@ -13,6 +13,7 @@ use crate::net::cost::{IP_UDP, REST};
 use crate::play::Run;
 use crate::run::QueueKind;
 use crate::scenario::EngineOptions;
+use crate::sim::Packet;
 use crate::time::{Span, Time};
 use crate::world::{Setup, Stop};
 
@@ -107,8 +108,8 @@ fn play_on_engines(mut run: Run, phases: &mut [Counts]) {
 }
 
 /// The scenario loses nothing, so each INIT is a dial.
-fn count_packets(packets: &[Vec<u8>], counts: &mut Counts) {
-    for packet in packets {
+fn count_packets(packets: &[Packet], counts: &mut Counts) {
+    for packet in packets.iter().map(|packet| &packet.bytes) {
         counts.dials += u64::from(packet[0] == INIT);
         if packet.len() == DATA_OVERHEAD {
             counts.keep_alives += 1;

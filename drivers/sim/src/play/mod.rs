@@ -6,6 +6,8 @@
 #[cfg(test)]
 mod agreement;
 mod calls;
+#[cfg(test)]
+mod dials;
 mod effects;
 mod faults;
 mod figures;

@@ -85,6 +85,8 @@ use jobs::Job;
 pub(crate) use lanes::Lanes;
 pub(crate) use ledger::Ledger;
 pub(crate) use ledger::{Check, INVARIANTS, METRICS};
+#[cfg(test)]
+pub(crate) use network::Packet;
 use network::{Addresses, Network};
 pub(crate) use releases::Release;
 pub(crate) use script::Script;

@@ -21,15 +21,15 @@ use crate::trace::Fact;
 const FIRST_IP: Ipv4Addr = Ipv4Addr::new(11, 0, 0, 1);
 
 #[derive(Clone, Debug)]
-pub(super) struct Packet {
-    pub(super) sender: u32,
-    pub(super) receiver: u32,
+pub(crate) struct Packet {
+    pub(crate) sender: u32,
+    pub(crate) receiver: u32,
     /// Counts its sender's packets.
     number: u64,
     sent: Time,
     from: SocketAddrV4,
     to: SocketAddrV4,
-    pub(super) bytes: Vec<u8>,
+    pub(crate) bytes: Vec<u8>,
 }
 
 /// The node that has or had each public address. None is given out twice.
@@ -58,7 +58,7 @@ pub(crate) struct Network {
     pub(crate) cut: BTreeSet<(u32, u32)>,
     /// The packets that have left, for a test that counts them.
     #[cfg(test)]
-    pub(crate) log: Option<Vec<Vec<u8>>>,
+    pub(crate) log: Option<Vec<Packet>>,
 }
 
 impl Network {
@@ -147,7 +147,7 @@ impl Sim {
         network
             .log
             .iter_mut()
-            .for_each(|log| log.push(packet.bytes.clone()));
+            .for_each(|log| log.push(packet.clone()));
         if network.cut.contains(&(sender, receiver)) {
             return self.lose(sender, receiver, Why::Cut);
         }
