@@ -1,11 +1,19 @@
 //! The rules of the book, and its terms. Spec: conventions, "Rules".
 
-use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 use std::path::Path;
+use std::str::Lines;
+use std::sync::LazyLock;
 
-use anyhow::{Context, Result};
+use anyhow::Result;
 
 use crate::files;
+
+/// The ids of the rules whose class is tuning. They are built in, so that no verdict depends on a checkout's text.
+static TUNING: LazyLock<BTreeSet<&str>> = LazyLock::new(|| {
+    let lines = include_str!("tuning-rules.txt").lines();
+    lines.filter(|line| !line.starts_with('#')).collect()
+});
 
 /// Words in the names of layouts and in the comments of vectors, each with the book's term.
 const TERMS: [(&str, &str); 4] = [
@@ -17,46 +25,73 @@ const TERMS: [(&str, &str); 4] = [
 
 /// A rule as the book has it.
 pub(crate) struct Clause {
+    pub(crate) id: String,
     /// The name of its page's file.
     pub(crate) page: String,
-    /// `wire`, `safety`, `duty` or `tuning`.
-    pub(crate) class: String,
+    /// The anchor of the heading above it.
+    pub(crate) section: String,
+    /// `wire`, `safety`, `duty` or `tuning`. The books of releases up to 0.5 have no classes.
+    pub(crate) class: Option<String>,
     /// All its lines, from its id on.
     pub(crate) text: String,
 }
 
-/// The rules of all pages, by their ids.
-pub(crate) fn clauses(book: &Path) -> Result<BTreeMap<String, Clause>> {
-    let mut clauses = BTreeMap::new();
-    for path in files::list(book, "md").with_context(|| book.display().to_string())? {
-        let page = format!("{}.md", files::stem(&path));
-        for item in files::read(&path)?.split("\n- **").skip(1) {
-            clauses.extend(clause(&page, item));
+/// All rules, in the order of the book.
+pub(crate) fn clauses(book: &Path) -> Result<Vec<Clause>> {
+    let summary = files::read(&book.join("SUMMARY.md"))?;
+    let links = summary.split("](").skip(1);
+    let mut clauses = Vec::new();
+    for page in links.filter_map(|link| link.split(')').next()) {
+        let text = files::read(&book.join(page))?;
+        let mut section = String::new();
+        let mut lines = text.lines();
+        while let Some(line) = lines.next() {
+            if line.starts_with('#') {
+                section = anchor(line);
+            }
+            clauses.extend(clause(page, &section, line, lines.clone()));
         }
     }
     Ok(clauses)
 }
 
-/// Reads a list item that begins with an id, as in `DLV-1** *(safety)* A message`.
-fn clause(page: &str, item: &str) -> Option<(String, Clause)> {
-    let (id, rest) = item.split_once("** *(")?;
-    let (class, _) = rest.split_once([';', ')'])?;
-    let mut lines = item.lines();
-    let first = lines.next()?.replacen("*(", "(", 1).replacen(")*", ")", 1);
-    let further = lines.take_while(|line| line.is_empty() || line.starts_with(' '));
+/// Reads a list item that begins with an id, as in `- **DLV-1** *(safety)* A message`.
+fn clause(page: &str, section: &str, line: &str, following: Lines<'_>) -> Option<Clause> {
+    let item = line.strip_prefix("- **")?;
+    let (id, rest) = item.split_once("**").filter(|(id, _)| is_rule_id(id))?;
+    let label = rest.strip_prefix(" *(");
+    let class = label.and_then(|label| label.split([';', ')']).next());
+    let first = item.replacen("*(", "(", 1).replacen(")*", ")", 1);
+    let further = following.take_while(|line| line.is_empty() || line.starts_with(' '));
     let text = further.fold(first, |text, line| text + "\n" + line);
-    let clause = Clause {
+    Some(Clause {
+        id: id.to_owned(),
         page: page.to_owned(),
-        class: class.to_owned(),
+        section: section.to_owned(),
+        class: class.map(str::to_owned),
         text: text.trim_end().replace("**", ""),
-    };
-    (!id.contains(char::is_whitespace)).then(|| (id.to_owned(), clause))
+    })
 }
 
-/// Whether the book in this checkout classes a rule as tuning.
+/// Other list items begin in bold too.
+fn is_rule_id(text: &str) -> bool {
+    let Some((prefix, number)) = text.split_once('-') else {
+        return false;
+    };
+    prefix.bytes().all(|byte| byte.is_ascii_uppercase()) && number.parse::<u32>().is_ok()
+}
+
+/// A heading as its anchor.
+fn anchor(heading: &str) -> String {
+    let plain = heading.trim_start_matches('#').trim().to_lowercase();
+    let kept = plain
+        .chars()
+        .filter(|c| c.is_alphanumeric() || " -_".contains(*c));
+    kept.map(|c| if c == ' ' { '-' } else { c }).collect()
+}
+
 pub(crate) fn is_tuning(rule: &str) -> bool {
-    let clauses = clauses(&files::home("../spec/src")).unwrap_or_default();
-    clauses.get(rule).is_some_and(|it| it.class == "tuning")
+    TUNING.contains(rule)
 }
 
 /// The comment of a vector or the name of a transcript, as a report shows it.
@@ -84,8 +119,11 @@ mod tests {
     }
 
     #[test]
-    fn a_rule_on_a_tuning_page_has_its_class() {
-        assert!(is_tuning("FLW-11"));
-        assert!(!is_tuning("DLV-1"));
+    fn the_built_in_classes_are_those_of_the_book() {
+        let clauses = clauses(&files::home("../spec/src")).unwrap();
+        assert!(is_tuning("FLW-11") && !is_tuning("DLV-1"));
+        for Clause { id, class, .. } in clauses {
+            assert_eq!(is_tuning(&id), class.unwrap() == "tuning", "{id}");
+        }
     }
 }

@@ -6,7 +6,7 @@ use std::path::Path;
 use anyhow::{Context, Result, bail, ensure};
 use serde::Deserialize;
 
-use crate::book::Clause;
+use crate::book::{self, Clause};
 use crate::files;
 
 /// A rule and its section.
@@ -18,52 +18,21 @@ pub struct Rule {
     pub place: String,
 }
 
+impl Rule {
+    pub(crate) fn of(clause: &Clause) -> Self {
+        Self {
+            id: clause.id.clone(),
+            place: format!("{}#{}", clause.page, clause.section),
+        }
+    }
+}
+
 /// All rules, in the order of the book.
 ///
 /// # Errors
 /// A chapter cannot be read.
 pub fn rules(book: &Path) -> Result<Vec<Rule>> {
-    let summary = std::fs::read_to_string(book.join("SUMMARY.md"))?;
-    let chapters = summary
-        .split("](")
-        .skip(1)
-        .filter_map(|it| it.split(')').next());
-    let mut rules = Vec::new();
-    for chapter in chapters {
-        let text = std::fs::read_to_string(book.join(chapter))
-            .with_context(|| format!("the chapter {chapter}"))?;
-        let mut place = chapter.to_owned();
-        for line in text.lines() {
-            if line.starts_with('#') {
-                place = format!("{chapter}#{}", anchor(line));
-            }
-            let id = line.strip_prefix("- **").and_then(|it| it.split_once("**"));
-            if let Some((id, _)) = id.filter(|(id, _)| is_rule_id(id)) {
-                rules.push(Rule {
-                    id: id.to_owned(),
-                    place: place.clone(),
-                });
-            }
-        }
-    }
-    Ok(rules)
-}
-
-/// Other list items begin in bold too.
-fn is_rule_id(text: &str) -> bool {
-    let Some((prefix, number)) = text.split_once('-') else {
-        return false;
-    };
-    prefix.bytes().all(|byte| byte.is_ascii_uppercase()) && number.parse::<u32>().is_ok()
-}
-
-/// A heading as its anchor.
-fn anchor(heading: &str) -> String {
-    let plain = heading.trim_start_matches('#').trim().to_lowercase();
-    let kept = plain
-        .chars()
-        .filter(|c| c.is_alphanumeric() || " -_".contains(*c));
-    kept.map(|c| if c == ' ' { '-' } else { c }).collect()
+    Ok(book::clauses(book)?.iter().map(Rule::of).collect())
 }
 
 /// An entry of `outside.toml`: evidence for rules that the suite cannot observe.
@@ -170,14 +139,14 @@ column covers what the suite cannot observe: a test or check in this repository,
 /// # Errors
 /// A rule has no evidence, or evidence names an unknown rule.
 pub fn table(rules: &[Rule], known: &Known) -> Result<String> {
-    table_with_classes(rules, known, &BTreeMap::new())
+    table_with_classes(rules, known, &[])
 }
 
 /// Like [`table`], with each rule's class behind its id.
 pub(crate) fn table_with_classes(
     rules: &[Rule],
     known: &Known,
-    clauses: &BTreeMap<String, Clause>,
+    clauses: &[Clause],
 ) -> Result<String> {
     let is_rule = |id: &str| rules.iter().any(|rule| rule.id == id);
     let said = known.mutants.keys().chain(known.named.keys());
@@ -186,7 +155,8 @@ pub(crate) fn table_with_classes(
     ensure!(strangers.is_empty(), "no rules: {}", strangers.join(", "));
     let (mut lines, mut census, mut bare) = (String::new(), Census::default(), Vec::new());
     for rule in rules {
-        match line(rule, clauses.get(&rule.id), known, &mut census) {
+        let clause = clauses.iter().find(|it| it.id == rule.id);
+        match line(rule, clause, known, &mut census) {
             Some(line) => lines.push_str(&line),
             None => bare.push(rule.id.as_str()),
         }
@@ -240,7 +210,8 @@ fn line(
         parts.join("; ")
     });
     let Rule { id, place } = rule;
-    let class = clause.map_or(String::new(), |it| format!(" {}", it.class));
+    let class = clause.and_then(|it| it.class.as_ref());
+    let class = class.map_or(String::new(), |class| format!(" {class}"));
     let (mutants, elsewhere) = (mutants.join("; "), elsewhere.unwrap_or_default());
     Some(format!(
         "| [{id}](../spec/src/{place}){class} | {mutants} | {named} | {elsewhere} |\n"

@@ -34,7 +34,8 @@ pub(super) fn run(args: &Args) -> Result<u8> {
     } else if let Some((spec_ref, rules)) = behaviour::citations(&args.case) {
         cite(args, spec_ref, &rules);
     } else if args.case.starts_with(char::is_uppercase) {
-        let clause = book::clauses(&book_folder(args))?.remove(&args.case);
+        let clauses = book::clauses(&book_folder(args))?;
+        let clause = clauses.iter().find(|it| it.id == args.case);
         let clause = clause.with_context(|| format!("{}: there is no such rule", args.case))?;
         println!("spec/src/{}: {}", clause.page, clause.text);
     } else {
@@ -101,7 +102,7 @@ fn cite(args: &Args, spec_ref: &str, rules: &[String]) {
     println!("book     spec/src/{spec_ref}");
     let clauses = book::clauses(&book_folder(args)).unwrap_or_default();
     for rule in rules {
-        match clauses.get(rule) {
+        match clauses.iter().find(|it| it.id == *rule) {
             Some(clause) => println!("spec/src/{}: {}", clause.page, clause.text),
             None => println!("{rule}"),
         }

@@ -3,7 +3,7 @@
 use anyhow::{Context, Result, ensure};
 
 use crate::files;
-use crate::musts::{Known, Rule, outside, rules, table_with_classes};
+use crate::musts::{Known, Rule, outside, table_with_classes};
 use crate::mutants;
 use crate::run::name;
 
@@ -73,8 +73,8 @@ pub(super) fn run(args: &Args) -> Result<u8> {
             of.push(case.clone());
         }
     }
-    let rules = rules(&root.join("spec/src"))?;
     let clauses = crate::book::clauses(&root.join("spec/src"))?;
+    let rules = Vec::from_iter(clauses.iter().map(Rule::of));
     let drawn = match explained(&rules, &known)
         .and_then(|()| table_with_classes(&rules, &known, &clauses))
     {
