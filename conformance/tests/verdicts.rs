@@ -106,6 +106,12 @@ fn edited(script: &str) -> String {
     shell_words::join(["sh", "-c", &pipe])
 }
 
+/// The reference, whose requests pass through this `sed` script.
+fn misled(script: &str) -> String {
+    let pipe = format!("sed -uE {} | {}", shell_words::quote(script), reference());
+    shell_words::join(["sh", "-c", &pipe])
+}
+
 /// One file of vectors and no transcript, so that a run loads quickly.
 fn few_cases(folder: &Path) -> [String; 2] {
     let home = Path::new(env!("CARGO_MANIFEST_DIR"));
@@ -255,5 +261,54 @@ fn version_0_2_takes_any_refusal_and_has_no_add_ons() {
     assert!(run.cases_with("PASS").len() > 50);
     for wrong in ["client+stream", "client@0.1", "leaf@0.2"] {
         assert_eq!(Run::new(&port, wrong, &[]).code, Some(2), "{wrong}");
+    }
+}
+
+/// Runs one dialogue of the profile `member`. Returns the run and that case's outcome.
+fn one_dialogue(port: &str, name: &str) -> (Run, Value) {
+    let folder = tempfile::tempdir().unwrap();
+    let [vectors, transcripts] = few_cases(folder.path());
+    let run = Run::new(port, "member", &[&vectors, &transcripts, "--only", name]);
+    let results = run.results();
+    let mut cases = results["cases"].as_array().unwrap().iter();
+    let outcome = cases.find(|case| case["case"] == name).unwrap().clone();
+    (run, outcome)
+}
+
+#[test]
+fn a_miss_of_tuning_does_not_hide_a_later_break_of_safety() {
+    let name = "flow-unread-sender-is-refused-and-called-back";
+    let smaller_share = r#"s/"inbox":128/"inbox":112/"#;
+    let (run, outcome) = one_dialogue(&misled(smaller_share), name);
+    assert_eq!(outcome["status"], "NON-STRICT", "{}", run.said);
+    assert!(!run.said.contains("cannot go on"), "{}", run.said);
+
+    // Ben, who is on link 2, sends his first envelope after Ann has used up her share.
+    let locks_ben_out = r#"s/"link":2,"bytes":"02[0-9a-f]*"/"link":2,"bytes":""/"#;
+    let (run, outcome) = one_dialogue(&misled(&format!("{smaller_share};{locks_ben_out}")), name);
+    assert_eq!(run.results()["verdict"], "red", "{}", run.said);
+    assert_eq!(outcome["diff"]["expected"], "room for another sender");
+    assert!(run.said.contains("other tuning than FLW-2"), "{}", run.said);
+}
+
+#[test]
+fn the_weights_are_judged_with_any_share_that_can_show_them() {
+    let name = "accounts-light-user-goes-first-and-keeps-its-room";
+    // A blocked link gets a quarter of these, and the book allows it 64 copies.
+    for (forwards, status, is_cut_short) in [
+        (32, "NON-STRICT", true),
+        (64, "NON-STRICT", false),
+        (192, "NON-STRICT", false),
+        (256, "NON-STRICT", false),
+        (280, "FAIL", false),
+    ] {
+        let port = misled(&format!(r#"s/"forwards":128/"forwards":{forwards}/"#));
+        let (run, outcome) = one_dialogue(&port, name);
+        assert_eq!(outcome["status"], status, "{forwards}: {}", run.said);
+        let reason = format!("{name} cannot go on with other tuning of MEM-10");
+        assert_eq!(run.said.contains(&reason), is_cut_short, "{}", run.said);
+        if is_cut_short {
+            run.assert_incomplete(&reason);
+        }
     }
 }

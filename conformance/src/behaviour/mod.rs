@@ -23,6 +23,8 @@ mod dialogue;
 mod network;
 mod node;
 
+use std::collections::BTreeSet;
+
 use anyhow::Result;
 
 use crate::book;
@@ -32,7 +34,7 @@ use crate::profile::Asked;
 use crate::run::{Outcome, Support, Tally, now};
 use dialogue::Dialogue;
 use network::Network;
-use node::{Node, Unsupported};
+use node::{Miss, Node, Unsupported};
 
 const SECOND: u64 = 1_000;
 const MINUTE: u64 = 60 * SECOND;
@@ -75,7 +77,7 @@ impl<S> Case<S> {
 }
 
 /// What should have happened, and the rule that was probably broken.
-#[derive(Debug, thiserror::Error)]
+#[derive(Clone, Debug, thiserror::Error)]
 #[error("{rule}: {expected}")]
 struct Violation {
     rule: &'static str,
@@ -101,6 +103,37 @@ impl Violation {
             Scope::Tuning => true,
         }
     }
+
+    fn diff(&self, timeline: &str) -> Diff {
+        Diff::new(
+            format!("probably {}", self.rule),
+            &self.expected,
+            format!("this:{timeline}"),
+        )
+    }
+}
+
+/// Lets a case go on after a check that a node with other tuning may miss.
+trait OrNote<T> {
+    /// In version 0.2, notes such a miss instead of returning it. The rest of the case then has to hold for any tuning.
+    /// Where it cannot, the miss is returned, which leaves the run incomplete.
+    fn or_note(self, node: &mut Node) -> Result<T>;
+}
+
+impl<T: Default> OrNote<T> for Result<T> {
+    fn or_note(self, node: &mut Node) -> Self {
+        self.or_else(|error| {
+            let miss = tuning_miss(&error, node).cloned().ok_or(error)?;
+            node.note_miss(miss);
+            Ok(T::default())
+        })
+    }
+}
+
+/// The violation behind an error, if the node's version allows it as other tuning.
+fn tuning_miss<'a>(error: &'a anyhow::Error, node: &Node) -> Option<&'a Violation> {
+    let violation = error.downcast_ref::<Violation>()?;
+    (node.v2().is_some() && violation.is_tuning()).then_some(violation)
 }
 
 fn check(rule: &'static str, holds: bool, expected: &str) -> Result<()> {
@@ -194,7 +227,7 @@ fn run<S: Setting>(tally: &mut Tally<'_>, seed: u64) {
                 .take()
                 .map_or_else(|| Process::start_for(plan, asked), Ok);
             match started {
-                Ok(started) => process = play(case, started, seed, &mut outcome),
+                Ok(started) => process = play(case, started, seed, &mut outcome, tally),
                 Err(fault) => judge(&fault.into(), "", &mut outcome),
             }
         }
@@ -213,39 +246,43 @@ fn play<S: Setting>(
     process: Process,
     seed: u64,
     outcome: &mut Outcome,
+    tally: &mut Tally<'_>,
 ) -> Option<Process> {
     let label = format!("{seed:x} {}", case.function);
     let mut setting = S::around(Node::new(process, &label));
     let result = (case.script)(&mut setting);
-    let node = setting.into_node();
-    match result {
-        Ok(()) => outcome.status = Status::Pass,
-        Err(error) => {
-            judge(&error, &node.timeline(), outcome);
-            // The rest of the script would assume the reference's tuning too.
-            if node.v2().is_some() && error.downcast_ref().is_some_and(Violation::is_tuning) {
-                outcome.status = Status::NonStrict;
-            }
-        }
+    let mut node = setting.into_node();
+    if let Some(miss) = result.as_ref().err().and_then(|it| tuning_miss(it, &node)) {
+        tally.leave_unfinished(&outcome.case, miss.rule);
+    }
+    match result.or_note(&mut node) {
+        Ok(()) => judge_tuning(&node.misses, outcome),
+        Err(error) => judge(&error, &node.timeline(), outcome),
     }
     Some(node.process).filter(Process::is_usable)
 }
 
+/// For a case without a failure. It shows the first miss, and names the rules of all.
+fn judge_tuning(misses: &[Miss], outcome: &mut Outcome) {
+    let Some(first) = misses.first() else {
+        outcome.status = Status::Pass;
+        return;
+    };
+    let rules = BTreeSet::from_iter(misses.iter().map(|it| it.violation.rule));
+    outcome.status = Status::NonStrict;
+    outcome.rules = rules.into_iter().map(str::to_owned).collect();
+    outcome.diff = Some(first.violation.diff(&first.timeline));
+}
+
 fn judge(error: &anyhow::Error, timeline: &str, outcome: &mut Outcome) {
     outcome.status = Status::Fail;
-    outcome.diff = Some(
-        if let Some(Violation { rule, expected, .. }) = error.downcast_ref() {
-            outcome.rules = vec![(*rule).to_owned()];
-            Diff::new(
-                format!("probably {rule}"),
-                expected,
-                format!("this:{timeline}"),
-            )
-        } else if error.is::<Unsupported>() {
-            outcome.status = Status::Unsupported;
-            Diff::new("unsupported", "a node", error)
-        } else {
-            Diff::new("the port", "an answer", format!("{error:#}{timeline}"))
-        },
-    );
+    outcome.diff = Some(if let Some(violation) = error.downcast_ref::<Violation>() {
+        outcome.rules = vec![violation.rule.to_owned()];
+        violation.diff(timeline)
+    } else if error.is::<Unsupported>() {
+        outcome.status = Status::Unsupported;
+        Diff::new("unsupported", "a node", error)
+    } else {
+        Diff::new("the port", "an answer", format!("{error:#}{timeline}"))
+    });
 }

@@ -6,7 +6,7 @@ use anyhow::{Result, ensure};
 use rand_chacha::ChaCha8Rng;
 use serde_json::{Value, json};
 
-use super::{SECOND, check, require};
+use super::{SECOND, Violation, check, require};
 use crate::cases::request;
 use crate::craft::{Draw, Peer, hex, input, seeded, unhex, with};
 use crate::process::Process;
@@ -34,6 +34,13 @@ const ENTROPY: [(&str, usize, usize); 6] = [
 #[error("{0}")]
 pub(super) struct Unsupported(Value);
 
+/// A check that the node has missed only by its tuning.
+pub(super) struct Miss {
+    pub(super) violation: Violation,
+    /// The events before it.
+    pub(super) timeline: String,
+}
+
 pub(super) struct Node {
     pub(super) process: Process,
     pub(super) rng: ChaCha8Rng,
@@ -47,6 +54,7 @@ pub(super) struct Node {
     pub(super) for_links: VecDeque<Value>,
     /// All other outputs.
     outputs: Vec<Value>,
+    pub(super) misses: Vec<Miss>,
     reset: Value,
     entropy: BTreeMap<&'static str, Vec<String>>,
     unsettled: usize,
@@ -67,6 +75,7 @@ impl Node {
             disk_works: true,
             for_links: VecDeque::new(),
             outputs: Vec::new(),
+            misses: Vec::new(),
             reset: Value::Null,
             entropy: BTreeMap::new(),
             unsettled: 0,
@@ -280,6 +289,15 @@ impl Node {
         let (seconds, millis) = (self.now / SECOND, self.now % SECOND);
         self.timeline
             .push_back(format!("\n{seconds:>9}.{millis:03} s  {what:.150}"));
+    }
+
+    pub(super) fn note_miss(&mut self, violation: Violation) {
+        let timeline = self.timeline();
+        self.note(&format!("other tuning than {violation}"));
+        self.misses.push(Miss {
+            violation,
+            timeline,
+        });
     }
 
     pub(super) fn timeline(&self) -> String {

@@ -112,6 +112,12 @@ impl<'a> Tally<'a> {
         }
     }
 
+    /// A case has ended early, since its other checks need the reference's tuning of this rule.
+    pub(crate) fn leave_unfinished(&mut self, case: &str, rule: &str) {
+        let comment = format!("{case} cannot go on with other tuning of {rule}");
+        self.cases.push(Outcome::left_out(case, comment));
+    }
+
     /// Adds the outcome of a case that tries these profiles and add-ons. Returns the status that counts.
     pub(crate) fn add(
         &mut self,

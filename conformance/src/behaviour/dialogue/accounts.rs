@@ -4,7 +4,7 @@ use anyhow::Result;
 use serde_json::{Value, json};
 
 use super::{Dialogue, MOMENT, bytes};
-use crate::behaviour::{Case, HOUR, MINUTE, SECOND, check, check_tuning, require};
+use crate::behaviour::{Case, HOUR, MINUTE, OrNote, SECOND, check, check_tuning, require};
 use crate::craft::neighbour::NEED;
 use crate::craft::*;
 use crate::profile::Profile;
@@ -184,10 +184,24 @@ fn light_user_goes_first_and_keeps_its_room(d: &mut Dialogue) -> Result<()> {
         "MEM-10",
         givers.len() == 32,
         "a quarter of the table for a blocked link",
+    )
+    .or_note(&mut d.node)?;
+    let room = givers.len();
+    check(
+        "MEM-10",
+        (1..=64).contains(&room),
+        "some of the table for a blocked link, and at most half",
     )?;
+    check_tuning(
+        "MEM-10",
+        room >= 15,
+        "enough waiting copies to show the weights",
+    )?;
+    // The heavy user also gets the room for which the light one has no copies.
+    let most = room.div_ceil(4).max(room.saturating_sub(40));
     check(
         "ACC-11",
-        (5..=8).contains(&count(&givers, heavy)),
+        (room * 5 / 32..=most).contains(&count(&givers, heavy)),
         "room in proportion to the weights, 1 to 4",
     )?;
     check(
@@ -422,7 +436,7 @@ fn standing_takes_one_voice_from_each_block(d: &mut Dialogue) -> Result<()> {
     }
     d.node.feed(json!({ "is": "score" }))?;
     let is_median = d.node.outputs("score").any(|it| it["standing"] == 80);
-    check("ACC-14", is_median, "the median of the neighbours' blocks")
+    check("ACC-14", is_median, "the median of the neighbours' blocks").or_note(&mut d.node)
 }
 
 fn start_blocked(d: &mut Dialogue) -> Result<()> {

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use super::ports::{self, LIVE, QUIET, SESSION};
 use super::stream_frames::*;
 use super::{ANN, BEN, Dialogue, Heard};
-use crate::behaviour::{Case, SECOND, check};
+use crate::behaviour::{Case, OrNote, SECOND, check};
 use crate::craft::{hex, with};
 
 pub(super) const CASES: &[Case<Dialogue>] = cases! { "caller", "full+ports-node member";
@@ -61,8 +61,8 @@ fn give_tokens(d: &mut Dialogue, providers: &[usize], given: u64, ms: u64) -> Re
 /// Starts a call, which Ann gets. Returns the request's number and the stream.
 fn call(d: &mut Dialogue, providers: &[usize], options: Value) -> Result<(u64, u64)> {
     let number = d.request(with(call_request(d, providers)?, options))?;
-    // A node may ask its providers in any order.
-    for _ in 0..20 {
+    // A node may ask its providers in any order, and in version 0.2 at any pace.
+    for _ in 0..d.node.tuned(20, 100) {
         give_tokens(d, &[ANN], FIRST_TOKEN, 50)?;
         if let Some(open) = d.frames(ANN, OPEN)?.pop() {
             return Ok((number, open.stream()));
@@ -81,6 +81,11 @@ fn is_opened_again(d: &mut Dialogue, stream: u64) -> Result<bool> {
     give_tokens(d, &[ANN, BEN], SECOND_TOKEN, DEADLINE + SECOND)?;
     let at_ann = d.frames(ANN, OPEN)?.iter().any(|it| it.stream() != stream);
     Ok(at_ann || !d.frames(BEN, OPEN)?.is_empty())
+}
+
+/// The frame that the reference's pace of asking has sent by now, if the node has sent it too.
+fn frame_by_tuning(d: &mut Dialogue, peer: usize, kind: u8) -> Result<Option<Frame>> {
+    d.frame("SRV-5", peer, kind).map(Some).or_note(&mut d.node)
 }
 
 fn calls_are_numbered_from_the_token(d: &mut Dialogue) -> Result<()> {
@@ -220,8 +225,9 @@ fn idempotent_call_goes_on(d: &mut Dialogue) -> Result<()> {
     d.peers[ANN].proves = falls_silent;
     let (number, _) = call(d, &[ANN, BEN], json!({ "idempotent": true }))?;
     give_tokens(d, &[BEN], SECOND_TOKEN, 2 * SECOND)?;
-    let stream = d.frame("SRV-5", BEN, OPEN)?.stream();
-    d.say(BEN, &reset(stream, NOT_ALLOWED, UNSEEN, 0))?;
+    if let Some(open) = frame_by_tuning(d, BEN, OPEN)? {
+        d.say(BEN, &reset(open.stream(), NOT_ALLOWED, UNSEEN, 0))?;
+    }
     d.wait(DEADLINE)?;
     check(
         "SRV-3",
@@ -248,15 +254,11 @@ fn providers_are_asked_in_turn(d: &mut Dialogue) -> Result<()> {
     ports::start(d, Value::Null)?;
     let number = d.request(call_request(d, &[ANN, BEN])?)?;
     d.wait(600)?;
-    let times = [
-        d.frame("SRV-5", ANN, ASK)?.0.at,
-        d.frame("SRV-5", BEN, ASK)?.0.at,
-    ];
-    check(
-        "SRV-5",
-        times[0].abs_diff(times[1]) >= 400,
-        "500 ms between the two ASKs",
-    )?;
+    let asks = [frame_by_tuning(d, ANN, ASK)?, frame_by_tuning(d, BEN, ASK)?];
+    if let [Some(ann), Some(ben)] = asks {
+        let is_spaced = ann.0.at.abs_diff(ben.0.at) >= 400;
+        check("SRV-5", is_spaced, "500 ms between the two ASKs").or_note(&mut d.node)?;
+    }
     d.wait(DEADLINE)?;
     check(
         "SRV-3",
@@ -273,8 +275,9 @@ fn providers_are_asked_in_turn(d: &mut Dialogue) -> Result<()> {
         "SRV-5",
         d.frames(ANN, OPEN)?.is_empty(),
         "no OPEN for a provider that has been silent for 2 s",
-    )?;
-    d.frame("SRV-5", BEN, OPEN).map(drop)
+    )
+    .or_note(&mut d.node)?;
+    frame_by_tuning(d, BEN, OPEN).map(drop)
 }
 
 fn busy_provider_is_tried_again(d: &mut Dialogue) -> Result<()> {
@@ -372,12 +375,15 @@ fn idempotent_call_stays_with_a_slow_provider(d: &mut Dialogue) -> Result<()> {
     ports::start(d, Value::Null)?;
     let (number, stream) = call(d, &[ANN, BEN], json!({ "idempotent": true }))?;
     give_tokens(d, &[BEN], SECOND_TOKEN, 2 * SECOND)?;
+    let second = d.frames(BEN, OPEN)?.pop();
     check(
         "SRV-5",
-        d.frames(BEN, OPEN)?.is_empty(),
+        second.is_none(),
         "no second provider while the first sends proofs",
-    )?;
-    d.say(ANN, &segment(stream, 0, b"reply", END))?;
+    )
+    .or_note(&mut d.node)?;
+    let (provider, stream) = second.map_or((ANN, stream), |open| (BEN, open.stream()));
+    d.say(provider, &segment(stream, 0, b"reply", END))?;
     check(
         "SRV-3",
         d.node.reply(number)["outcome"] == "replied",
@@ -392,7 +398,13 @@ fn stream_goes_on_to_the_next_provider(d: &mut Dialogue) -> Result<()> {
     let number = d.request(json!({ "do": "connect", "service": SERVICE, "to": to }))?;
     give_tokens(d, &[ANN], FIRST_TOKEN, SECOND)?;
     give_tokens(d, &[BEN], SECOND_TOKEN, SECOND)?;
-    let stream = d.frame("SRV-5", BEN, OPEN)?.stream();
+    let stream = match frame_by_tuning(d, BEN, OPEN)? {
+        Some(open) => open.stream(),
+        None => {
+            give_tokens(d, &[BEN], SECOND_TOKEN, 5 * SECOND)?;
+            d.frame("SRV-5", BEN, OPEN)?.stream()
+        }
+    };
     check(
         "STR-8",
         d.node.reply(number).is_null(),

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use super::accounts::envelope;
 use super::open::{add_client, start};
 use super::{ANN, Dialogue, bytes};
-use crate::behaviour::{Case, HOUR, MINUTE, SECOND, check};
+use crate::behaviour::{Case, HOUR, MINUTE, OrNote, SECOND, check};
 use crate::craft::*;
 
 pub(super) const CASES: &[Case<Dialogue>] = cases! { "custody", "full+open+custody+ring member";
@@ -72,12 +72,14 @@ fn sender_keeps_asking_its_holders(d: &mut Dialogue) -> Result<()> {
         "CUS-12",
         checked_within(d, ANN, 10 * SECOND)?.len() == 20,
         "a round after its first neighbour",
-    )?;
+    )
+    .or_note(&mut d.node)?;
     check(
         "CUS-12",
         checked_within(d, ANN, MINUTE)?.len() == 20,
         "another a minute later",
     )
+    .or_note(&mut d.node)
 }
 
 fn read_receipt_goes_into_custody(d: &mut Dialogue) -> Result<()> {

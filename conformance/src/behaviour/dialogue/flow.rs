@@ -6,7 +6,7 @@ use anyhow::Result;
 use serde_json::{Value, json};
 
 use super::{ANN, BEN, BYTES, Dialogue, Heard, MOMENT, bytes, pad};
-use crate::behaviour::{Case, MINUTE, SECOND, check, check_tuning, require};
+use crate::behaviour::{Case, MINUTE, OrNote, SECOND, check, check_tuning, require};
 use crate::craft::*;
 
 pub(super) const CASES: &[Case<Dialogue>] = cases! { "flow", "full+flow-node member";
@@ -78,7 +78,8 @@ fn window_limits_a_burst_and_grows(d: &mut Dialogue) -> Result<()> {
         "FLW-9",
         (24..=33).contains(&second.len()),
         "about twice as many after prompt proofs",
-    )?;
+    )
+    .or_note(&mut d.node)?;
     check(
         "FLW-7",
         second.is_sorted_by_key(|it| &it.body),
@@ -89,13 +90,15 @@ fn window_limits_a_burst_and_grows(d: &mut Dialogue) -> Result<()> {
         "FLW-11",
         d.messages(ANN).is_empty(),
         "no repeat within 700 ms of a proof",
-    )?;
+    )
+    .or_note(&mut d.node)?;
     d.prove(ANN, &second)?;
     check(
         "FLW-9",
         d.messages(ANN).len() < second.len(),
         "fewer after slow proofs",
     )
+    .or_note(&mut d.node)
 }
 
 fn silence_shrinks_the_window(d: &mut Dialogue) -> Result<()> {
@@ -117,6 +120,7 @@ fn silence_shrinks_the_window(d: &mut Dialogue) -> Result<()> {
         places(&d.messages(ANN)).len() == 41,
         "a new message to get the queue moving",
     )
+    .or_note(&mut d.node)
 }
 
 fn overtaken_message_is_repeated_early(d: &mut Dialogue) -> Result<()> {
@@ -129,6 +133,7 @@ fn overtaken_message_is_repeated_early(d: &mut Dialogue) -> Result<()> {
         places(&d.messages(ANN)) == BTreeSet::from([0]),
         "only the lost message, within two round trips",
     )
+    .or_note(&mut d.node)
 }
 
 fn long_message_gets_its_transfer_time(d: &mut Dialogue) -> Result<()> {
@@ -139,9 +144,10 @@ fn long_message_gets_its_transfer_time(d: &mut Dialogue) -> Result<()> {
         "FLW-12",
         d.messages(ANN).len() == 1,
         "no repeat of 60 kB within 19 s",
-    )?;
+    )
+    .or_note(&mut d.node)?;
     d.wait(15 * SECOND)?;
-    check("FLW-12", !d.messages(ANN).is_empty(), "a repeat afterwards")
+    check("FLW-12", !d.messages(ANN).is_empty(), "a repeat afterwards").or_note(&mut d.node)
 }
 
 fn usual_delay_postpones_a_repeat(d: &mut Dialogue) -> Result<()> {
@@ -161,6 +167,7 @@ fn usual_delay_postpones_a_repeat(d: &mut Dialogue) -> Result<()> {
         d.messages(BEN).len() == 1,
         "no repeat within three times the usual delay",
     )
+    .or_note(&mut d.node)
 }
 
 fn taken_messages_leave_the_window(d: &mut Dialogue) -> Result<()> {
@@ -174,6 +181,7 @@ fn taken_messages_leave_the_window(d: &mut Dialogue) -> Result<()> {
         places(&d.messages(ANN)).contains(&16),
         "further messages while the first wait for the application",
     )
+    .or_note(&mut d.node)
 }
 
 fn return_notice_ends_a_refusal(d: &mut Dialogue) -> Result<()> {
@@ -212,7 +220,7 @@ fn oldest_messages_go_first_after_a_pause(d: &mut Dialogue) -> Result<()> {
             .iter()
             .zip(0..)
             .all(|(it, place)| it.body.first() == Some(&place));
-    check("PAC-9", is_in_order, "the oldest messages, in order")
+    check("PAC-9", is_in_order, "the oldest messages, in order").or_note(&mut d.node)
 }
 
 fn burst_without_a_session_waits_for_one(d: &mut Dialogue) -> Result<()> {
@@ -220,7 +228,7 @@ fn burst_without_a_session_waits_for_one(d: &mut Dialogue) -> Result<()> {
     d.peers[ANN].responds = false;
     d.peers[ANN].proves = |_| false;
     let left = burst(d, 30, 1)?;
-    check("FLW-8", left.len() <= 16, "at most 16 SEALs in flight")?;
+    check("FLW-8", left.len() <= 16, "at most 16 SEALs in flight").or_note(&mut d.node)?;
     d.refuse(ANN, &left[1], NACK_FULL)?;
     let resp = require(
         "SES-5",
@@ -233,7 +241,7 @@ fn burst_without_a_session_waits_for_one(d: &mut Dialogue) -> Result<()> {
     d.prove(ANN, &left[2..])?;
     d.wait(MOMENT)?;
     let in_session = places(&d.take(ANN, Heard::in_session));
-    check("FLW-8", in_session.contains(&29), "the rest in the session")?;
+    check("FLW-8", in_session.contains(&29), "the rest in the session").or_note(&mut d.node)?;
     check(
         "FLW-31",
         in_session.contains(&1),
@@ -271,6 +279,7 @@ fn lost_resp_costs_seconds(d: &mut Dialogue) -> Result<()> {
         d.node.has_proof(&id),
         "a second handshake long before a minute",
     )
+    .or_note(&mut d.node)
 }
 
 fn unconfirmed_session_is_used(d: &mut Dialogue) -> Result<()> {
@@ -341,7 +350,8 @@ fn unread_sender_is_refused_and_called_back(d: &mut Dialogue) -> Result<()> {
     start(d, json!({ "limits": { "inbox": 128 } }))?;
     d.shake_hands(ANN)?;
     d.node.confirms = false;
-    for place in 0..100 {
+    // With any tuning, Ann is refused in the end.
+    for place in 0..d.node.tuned(100, 129) {
         d.tell(ANN, &bytes(&[place]))?;
     }
     let unread = Vec::from_iter(
@@ -353,10 +363,12 @@ fn unread_sender_is_refused_and_called_back(d: &mut Dialogue) -> Result<()> {
         "FLW-2",
         unread.len() == 96,
         "three quarters of the inbox for one sender",
-    )?;
+    )
+    .or_note(&mut d.node)?;
     let other = d.seal(BEN, &bytes(b"other"), None)?;
     check("FLW-2", d.is_proven(&other), "room for another sender")?;
-    for confirmation in &unread[..10] {
+    let (first_read, rest) = unread.split_at(unread.len().min(10));
+    for confirmation in first_read {
         d.node.feed(confirmation.clone())?;
     }
     let early = d.tell(ANN, &bytes(b"early"))?;
@@ -364,8 +376,9 @@ fn unread_sender_is_refused_and_called_back(d: &mut Dialogue) -> Result<()> {
         "FLW-4",
         d.nack_for(&early) == Some(NACK_FULL),
         "FULL until a quarter is read",
-    )?;
-    for confirmation in &unread[10..d.node.tuned(30, unread.len())] {
+    )
+    .or_note(&mut d.node)?;
+    for confirmation in &rest[..d.node.tuned(20, rest.len())] {
         d.node.feed(confirmation.clone())?;
     }
     d.wait(MOMENT)?;

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use super::accounts::{add_neighbour, envelope};
 use super::relays::ROUTES;
 use super::{ANN, Dialogue, bytes};
-use crate::behaviour::{Case, HOUR, MINUTE, SECOND, check, require};
+use crate::behaviour::{Case, HOUR, MINUTE, OrNote, SECOND, check, require};
 use crate::craft::neighbour::{BYE, NEED};
 use crate::craft::*;
 use crate::profile::Profile;
@@ -283,7 +283,8 @@ fn lost_meet_is_repeated(d: &mut Dialogue) -> Result<()> {
             "OVL-34",
             d.bodies(ANN, MEET).len() >= 4,
             "four MEETs for each new address",
-        )?;
+        )
+        .or_note(&mut d.node)?;
     }
     d.wait(75 * MINUTE)?;
     check(
@@ -291,6 +292,7 @@ fn lost_meet_is_repeated(d: &mut Dialogue) -> Result<()> {
         !d.bodies(ANN, MEET).is_empty(),
         "a MEET at least hourly",
     )
+    .or_note(&mut d.node)
 }
 
 fn dead_link_is_closed_under_steady_traffic(d: &mut Dialogue) -> Result<()> {

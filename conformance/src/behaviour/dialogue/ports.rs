@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 
 use super::order::id_after;
 use super::{ANN, ASKS, BEN, BYTES, Dialogue, ORIG, PORT, bytes, flow, pad};
-use crate::behaviour::{Case, SECOND, check};
+use crate::behaviour::{Case, MINUTE, OrNote, SECOND, check};
 use crate::craft::*;
 
 pub(super) const CASES: &[Case<Dialogue>] = cases! { "ports", "full+ports-node member";
@@ -197,6 +197,13 @@ fn closed_port_of_a_peer_holds_up_no_other(d: &mut Dialogue) -> Result<()> {
         "PRT-10",
         d.node.has_proof(&id),
         "a message for port 0 to pass at once",
+    )
+    .or_note(&mut d.node)?;
+    d.wait_for(0, 10 * MINUTE, |d| d.node.has_proof(&id))?;
+    check(
+        "PRT-10",
+        d.node.has_proof(&id),
+        "that message to pass at last",
     )?;
     let on_port = d.take(ANN, |it| it.what == PORT);
     let follows = |id: &[u8]| on_port.iter().any(|it| id == id_after(it.id(), 1));

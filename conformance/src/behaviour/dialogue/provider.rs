@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use super::ports::{self, LIVE, QUIET, SESSION, on_port};
 use super::stream_frames::*;
 use super::{ANN, BEN, Dialogue, PORT};
-use crate::behaviour::{Case, MINUTE, SECOND, check};
+use crate::behaviour::{Case, MINUTE, OrNote, SECOND, check};
 use crate::craft::{Draw, hex, unhex};
 
 pub(super) const CASES: &[Case<Dialogue>] = cases! { "provider", "full+ports-node member";
@@ -465,7 +465,8 @@ fn stream_goes_on_after_an_outage(d: &mut Dialogue) -> Result<()> {
         "PRT-11",
         d.node.has_proof(&id),
         "a message to pass the frames that wait",
-    )?;
+    )
+    .or_note(&mut d.node)?;
     d.wait(85 * SECOND)?;
     d.frames(ANN, SEGMENT)?;
     d.peers[ANN].proves = |_| true;

@@ -11,7 +11,7 @@ use tom_sim::sim::Fault;
 
 use super::wiretap::Sent;
 use super::{BEHIND_NAT, CLIENTS, EPOCH, MEMBERS, Network, PORT, PUBLIC, open};
-use crate::behaviour::{Case, DAY, MINUTE, SECOND, check, check_always, require};
+use crate::behaviour::{Case, DAY, MINUTE, OrNote, SECOND, check, check_always, require};
 use crate::craft::neighbour::{ASK, BYE, NEED};
 use crate::craft::*;
 use crate::profile::Profile;
@@ -56,6 +56,15 @@ fn has_leaf_set_within(n: &mut Network, limit: u64) -> Result<bool> {
     n.within(with_slack(n, limit), |n| {
         leaf_set.is_subset(&n.neighbours())
     })
+}
+
+/// A node with other tuning gets more time, since a case cannot go on while it is away from its place.
+fn finds_its_place(n: &mut Network, rule: &'static str, limit: u64, expected: &str) -> Result<()> {
+    if has_leaf_set_within(n, limit)? {
+        return Ok(());
+    }
+    check(rule, false, expected).or_note(&mut n.node)?;
+    check(rule, has_leaf_set_within(n, EPOCH)?, expected)
 }
 
 /// The last peer record that the port has sent along the ring.
@@ -212,10 +221,11 @@ fn client_takes_a_shortcut(n: &mut Network) -> Result<()> {
             "OVL-22",
             !relays.is_disjoint(&n.linked()),
             "a link to a relay of its friend",
-        )?;
+        )
+        .or_note(&mut n.node)?;
         is_sought |= n.wiretap.routed(FIND, n.handle(friend)?).next().is_some();
     }
-    check("OVL-22", is_sought, "a FIND")?;
+    check("OVL-22", is_sought, "a FIND").or_note(&mut n.node)?;
     let absent = n.stranger()?;
     n.inject(Fault::Crash(absent))?;
     n.wait(MINUTE)?;
@@ -229,6 +239,7 @@ fn client_takes_a_shortcut(n: &mut Network) -> Result<()> {
         n.wiretap.routed(FIND, handle).count() >= 3,
         "a lost FIND to be repeated every 2 s",
     )
+    .or_note(&mut n.node)
 }
 
 fn client_comes_back_after_outages(n: &mut Network) -> Result<()> {
@@ -270,7 +281,8 @@ fn client_avoids_homes_that_fail(n: &mut Network) -> Result<()> {
         "RNG-13",
         has_homes_within(n, 3 * MINUTE)?,
         "other homes than those that it cannot dial",
-    )?;
+    )
+    .or_note(&mut n.node)?;
     n.inject(Fault::Crash(PORT))?;
     for home in &unreachable {
         n.inject(Fault::Repair(PORT, *home))?;
@@ -283,6 +295,7 @@ fn client_avoids_homes_that_fail(n: &mut Network) -> Result<()> {
         has_homes_within(n, 4 * MINUTE)?,
         "other homes than those that drop its relay probes",
     )
+    .or_note(&mut n.node)
 }
 
 fn member_does_its_upkeep(n: &mut Network) -> Result<()> {
@@ -339,6 +352,7 @@ fn member_does_its_upkeep(n: &mut Network) -> Result<()> {
         has_dialled,
         "a dial of a remembered node in each epoch",
     )
+    .or_note(&mut n.node)
 }
 
 fn member_keeps_long_links(n: &mut Network) -> Result<()> {
@@ -449,20 +463,12 @@ fn member_comes_back_after_outages(n: &mut Network) -> Result<()> {
         n.inject(Fault::Partition(side))?;
         n.wait(4 * MINUTE)?;
         n.inject(Fault::Heal)?;
-        check(
-            "RNG-15",
-            has_leaf_set_within(n, limit)?,
-            "its place after a partition",
-        )?;
+        finds_its_place(n, "RNG-15", limit, "its place after a partition")?;
         n.wait(2 * MINUTE)?;
         n.meet_strangers("RNG-15")?;
     }
     n.inject(Fault::Move(PORT))?;
-    check(
-        "OVL-34",
-        has_leaf_set_within(n, EPOCH)?,
-        "a new place at a new address",
-    )?;
+    finds_its_place(n, "OVL-34", EPOCH, "a new place at a new address")?;
     n.wait(MINUTE)?;
     let address = super::candidate(n.sim.socket(PORT));
     check(
@@ -540,4 +546,5 @@ fn member_varies_the_way_of_a_retry(n: &mut Network) -> Result<()> {
         varied >= 4,
         "another next hop for a second attempt, where there is one",
     )
+    .or_note(&mut n.node)
 }

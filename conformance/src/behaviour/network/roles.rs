@@ -7,7 +7,7 @@ use tom_sim::sim::Fault;
 
 use super::custody::deposit_at_port;
 use super::{BEHIND_NAT, EPOCH, Network, PORT, PUBLIC, with_custody};
-use crate::behaviour::{Case, MINUTE, SECOND, check};
+use crate::behaviour::{Case, MINUTE, OrNote, SECOND, check};
 use crate::craft::neighbour::ASK;
 use crate::craft::{CHECK, ENVELOPE, SEAL, VITALS, unframed};
 
@@ -35,7 +35,8 @@ fn member_heeds_bad_signs(n: &mut Network) -> Result<()> {
         "ACC-19",
         has_asked_more,
         "more holders than the leaf set while many links are lost",
-    )?;
+    )
+    .or_note(&mut n.node)?;
     for member in n.leaf_set()?.into_iter().take(3) {
         n.inject(Fault::Crash(member))?;
     }
@@ -54,7 +55,8 @@ fn member_heeds_bad_signs(n: &mut Network) -> Result<()> {
         "ACC-19",
         2 * (&lasting & &probed).len() > lasting.len(),
         "relay probes in each epoch while messages are slow",
-    )?;
+    )
+    .or_note(&mut n.node)?;
     let tells_of_losses = n
         .wiretap
         .all(VITALS)
@@ -82,4 +84,5 @@ fn client_stays_in_a_subnet(n: &mut Network) -> Result<()> {
         (1..=2).contains(&subnets),
         "one or two subnets, also after a quiet while",
     )
+    .or_note(&mut n.node)
 }

@@ -8,7 +8,7 @@ use tom_sim::sim::{Event, Fault, Restore};
 
 use super::custody::{leave, live_through_churn};
 use super::{BEHIND_NAT, Network, PORT, with_custody};
-use crate::behaviour::{Case, HOUR, MINUTE, SECOND, check};
+use crate::behaviour::{Case, HOUR, MINUTE, OrNote, SECOND, check};
 use crate::craft::{CHECK, Draw, hex, with};
 use crate::profile::Profile;
 
@@ -165,6 +165,7 @@ fn bursts_arrive_in_order(n: &mut Network) -> Result<()> {
         n.wiretap.all(CHECK).next().is_none(),
         "no custody for a queue that moves",
     )
+    .or_note(&mut n.node)
 }
 
 fn calls_cross_lossy_relays(n: &mut Network) -> Result<()> {
