@@ -16,9 +16,15 @@
 //! | `mutants` | broken variants of the reference, and what noticed each |
 //! | `musts` | how each rule of the book is tested |
 //! | `book` | the book's rules with their classes, and its terms |
+//! | `output` | all that the program prints |
 //! | `profile` | what a port can claim |
 //!
 //! `generate`, `mutants`, `musts` and the recording of the transcripts need the default feature `generators`.
+#![warn(
+    clippy::print_stdout,
+    clippy::print_stderr,
+    reason = "they panic on a closed pipe; use `output`"
+)]
 #![cfg_attr(
     not(feature = "generators"),
     allow(
@@ -42,6 +48,7 @@ pub mod judge;
 pub mod musts;
 #[cfg(feature = "generators")]
 pub mod mutants;
+mod output;
 pub mod process;
 pub mod profile;
 pub mod record;

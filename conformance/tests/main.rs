@@ -2,6 +2,7 @@
 #![expect(clippy::unwrap_used, reason = "a failing helper fails its test")]
 
 mod bad_ports;
+mod closed_output;
 mod common;
 mod lying_ports;
 mod musts;

@@ -29,6 +29,7 @@ use anyhow::Result;
 
 use crate::book;
 use crate::judge::{Diff, Status};
+use crate::output::remark;
 use crate::process::Process;
 use crate::profile::Asked;
 use crate::run::{Outcome, Support, Tally, now};
@@ -235,7 +236,7 @@ fn run<S: Setting>(tally: &mut Tally<'_>, seed: u64) {
         let status = tally.add(outcome, Support::of(false, is_claimed), &needs.names());
         let took = begun.elapsed().as_secs();
         if took > 0 {
-            eprintln!("{name}: {}, {took} s", status.word());
+            remark!("{name}: {}, {took} s", status.word());
         }
     }
 }

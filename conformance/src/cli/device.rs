@@ -10,6 +10,7 @@ use serde_json::json;
 use crate::craft::{Peer, inspect};
 use crate::device::{self, Options, Target, Verdict};
 use crate::files;
+use crate::output::{remark, say};
 
 #[derive(Debug, clap::Args)]
 pub(super) struct Args {
@@ -49,7 +50,7 @@ impl Tally {
             Verdict::NoLink(why) => (&mut self.failed, format!("FAIL {name} got no link: {why}")),
         };
         *count += 1;
-        println!("{line}");
+        say!("{line}");
     }
 }
 
@@ -79,7 +80,7 @@ fn listen(place: SocketAddr, me: &Peer) -> Result<UdpSocket> {
     let socket = UdpSocket::bind(place).context(place)?;
     let identity = inspect("identity", &json!({ "seed": me.seed }))?;
     let address = identity["address"].as_str().context("no address")?;
-    println!("{address}@{}", socket.local_addr()?);
+    say!("{address}@{}", socket.local_addr()?);
     Ok(socket)
 }
 
@@ -98,7 +99,7 @@ pub(super) fn run(args: &Args) -> Result<u8> {
     let target = match found {
         Ok(target) => target,
         Err(error) => {
-            eprintln!("tom-conformance: the device does not answer: {error:#}");
+            remark!("tom-conformance: the device does not answer: {error:#}");
             return Ok(3);
         }
     };
@@ -112,7 +113,7 @@ pub(super) fn run(args: &Args) -> Result<u8> {
         failed,
     } = tally;
     let left_out = device::cited().len() - passed - skipped - failed;
-    println!("\n{passed} passed, {failed} failed, {skipped} skipped, {left_out} not run\n");
-    println!("{}", device::UNSEEN);
+    say!("\n{passed} passed, {failed} failed, {skipped} skipped, {left_out} not run\n");
+    say!("{}", device::UNSEEN);
     Ok(u8::from(failed > 0))
 }

@@ -7,6 +7,7 @@ use anyhow::{Context, Result};
 
 use crate::files;
 use crate::judge::Status;
+use crate::output::{say, to_stdout};
 use crate::report::Verdict;
 use crate::run::{Outcome, Results};
 
@@ -36,16 +37,16 @@ pub(super) fn run(args: &Args) -> Result<u8> {
         if was != Some(case.status) {
             worse |= case.status == Status::Fail;
             let (was, now) = (was.map_or("new", Status::word), case.status.word());
-            println!("{}: {was} -> {now}: {}", case.case, case.comment);
+            say!("{}: {was} -> {now}: {}", case.case, case.comment);
         }
     }
     for gone in before.keys() {
-        println!("{gone}: gone");
+        say!("{gone}: gone");
     }
     let (was, now) = (Verdict::of(&old), Verdict::of(&new));
     if was != now {
-        println!("verdict: {} -> {}", was.grade.word(), now.grade.word());
-        print!("{}", now.list());
+        say!("verdict: {} -> {}", was.grade.word(), now.grade.word());
+        to_stdout(now.list());
     }
     Ok(u8::from(worse))
 }

@@ -6,6 +6,7 @@ use anyhow::{Context, Result, ensure};
 use serde_json::json;
 
 use crate::book::{self, in_its_terms};
+use crate::output::{say, to_stdout};
 use crate::run::vectors_v2;
 use crate::transcript::{self, timeline};
 use crate::{behaviour, cases};
@@ -37,7 +38,7 @@ pub(super) fn run(args: &Args) -> Result<u8> {
         let clauses = book::clauses(&book_folder(args))?;
         let clause = clauses.iter().find(|it| it.id == args.case);
         let clause = clause.with_context(|| format!("{}: there is no such rule", args.case))?;
-        println!("spec/src/{}: {}", clause.page, clause.text);
+        say!("spec/src/{}: {}", clause.page, clause.text);
     } else {
         let directory = super::or_home(args.transcripts.as_ref(), "transcripts");
         let path = directory.join(format!("{}.json", args.case));
@@ -53,15 +54,15 @@ pub(super) fn run(args: &Args) -> Result<u8> {
 
 fn explain_transcript(args: &Args, path: &Path) -> Result<()> {
     let course = transcript::read(path)?;
-    println!(
+    say!(
         "{}: {}: {}",
         args.case,
         in_its_terms(&course.name),
         course.seat
     );
-    println!("profile  {}@{}", course.profile, crate::profile::VERSION);
-    println!("reset    {}", json!(course.reset));
-    print!("{}", timeline::whole(&course));
+    say!("profile  {}@{}", course.profile, crate::profile::VERSION);
+    say!("reset    {}", json!(course.reset));
+    to_stdout(timeline::whole(&course));
     cite(args, &course.spec_ref, &course.rules);
     Ok(())
 }
@@ -79,32 +80,32 @@ fn explain_vector(args: &Args, stem: &str) -> Result<()> {
         .flat_map(|group| group.tests.iter().map(move |case| (group, case)))
         .find(|(_, case)| crate::run::name(&path, case) == args.case)
         .with_context(|| format!("{}: there is no such case", args.case))?;
-    println!("{}: {}", args.case, in_its_terms(&case.comment));
+    say!("{}: {}", args.case, in_its_terms(&case.comment));
     // Version 0.1 has no invites.
     if stem != vectors_v2::INVITES {
-        println!("profile  {}@{}", group.profile, crate::profile::VERSION);
+        say!("profile  {}@{}", group.profile, crate::profile::VERSION);
     }
-    println!("asked    {} {} {}", group.kind, group.what, json!(case.ask));
-    println!("expected {}", json!(case.expect));
+    say!("asked    {} {} {}", group.kind, group.what, json!(case.ask));
+    say!("expected {}", json!(case.expect));
     for also in &case.also {
-        println!("or       {}", json!(also));
+        say!("or       {}", json!(also));
     }
     for flag in &case.flags {
-        println!("{flag}: {}", file.notes[flag]);
+        say!("{flag}: {}", file.notes[flag]);
     }
-    print!("{}", timeline::of_story(case, usize::MAX));
+    to_stdout(timeline::of_story(case, usize::MAX));
     cite(args, &case.spec_ref, &case.rules);
     Ok(())
 }
 
 /// Prints the section of the book and the rules.
 fn cite(args: &Args, spec_ref: &str, rules: &[String]) {
-    println!("book     spec/src/{spec_ref}");
+    say!("book     spec/src/{spec_ref}");
     let clauses = book::clauses(&book_folder(args)).unwrap_or_default();
     for rule in rules {
         match clauses.iter().find(|it| it.id == *rule) {
-            Some(clause) => println!("spec/src/{}: {}", clause.page, clause.text),
-            None => println!("{rule}"),
+            Some(clause) => say!("spec/src/{}: {}", clause.page, clause.text),
+            None => say!("{rule}"),
         }
     }
 }

@@ -2,6 +2,7 @@
 
 use crate::cases;
 use crate::generate::{census, generate};
+use crate::output::{remark, say, to_stdout};
 use crate::record::record;
 
 #[derive(Debug, clap::Args)]
@@ -20,10 +21,10 @@ pub(super) fn run(args: &Args) -> anyhow::Result<u8> {
     for path in cases::files(&directory)? {
         files.push((path.display().to_string(), cases::read(&path)?));
     }
-    print!("{}", census(&files)?);
-    println!("{} transcripts", cases::files(&courses)?.len());
+    to_stdout(census(&files)?);
+    say!("{} transcripts", cases::files(&courses)?.len());
     if different > 0 && !args.bless {
-        eprintln!("tom-conformance: {different} files differ; --bless writes them");
+        remark!("tom-conformance: {different} files differ; --bless writes them");
         return Ok(1);
     }
     Ok(0)

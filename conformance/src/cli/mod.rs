@@ -29,6 +29,7 @@ use clap::{Parser, Subcommand};
 
 use crate::cases::{self, File};
 use crate::files;
+use crate::output::remark;
 use crate::transcript::{self, Transcript};
 #[cfg(not(feature = "generators"))]
 use {left_out as generate, left_out as musts, left_out as mutants};
@@ -128,7 +129,7 @@ pub fn main() -> ExitCode {
     match done {
         Ok(code) => ExitCode::from(code),
         Err(error) => {
-            eprintln!("tom-conformance: {error:#}");
+            remark!("tom-conformance: {error:#}");
             ExitCode::from(2)
         }
     }

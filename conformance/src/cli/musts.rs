@@ -5,6 +5,7 @@ use anyhow::{Context, Result, ensure};
 use crate::files;
 use crate::musts::{Known, Rule, outside, table_with_classes};
 use crate::mutants;
+use crate::output::remark;
 use crate::run::name;
 
 #[derive(Debug, clap::Args)]
@@ -80,7 +81,7 @@ pub(super) fn run(args: &Args) -> Result<u8> {
     {
         Ok(drawn) => drawn,
         Err(error) => {
-            eprintln!("tom-conformance: {error:#}");
+            remark!("tom-conformance: {error:#}");
             return Ok(1);
         }
     };
@@ -89,7 +90,7 @@ pub(super) fn run(args: &Args) -> Result<u8> {
         return Ok(0);
     }
     if !args.bless {
-        eprintln!("tom-conformance: conformance/MUSTS.md differs; --bless writes it");
+        remark!("tom-conformance: conformance/MUSTS.md differs; --bless writes it");
         return Ok(1);
     }
     std::fs::write(&path, drawn)?;

@@ -11,6 +11,7 @@ use crate::cases::Case;
 use crate::files;
 use crate::judge::Status;
 use crate::mutants::{self, Mutant, Noticed, Results};
+use crate::output::{remark, say};
 use crate::profile::Extension;
 use crate::run::{Plan, name, run_with as play};
 
@@ -64,7 +65,7 @@ pub(super) fn run(args: &Args) -> Result<u8> {
     let wanted = list.iter().enumerate().filter(wanted);
     let wanted: Vec<&Mutant> = wanted.map(|(_, mutant)| mutant).collect();
     let next = AtomicUsize::new(0);
-    println!("| mutant | breaks | noticed by |\n|---|---|---|");
+    say!("| mutant | breaks | noticed by |\n|---|---|---|");
     // Building takes most of the time, so each worker has its own tree.
     let workers = (0..args.jobs.max(1)).map(|number| tree.join(number.to_string()));
     let tried = std::thread::scope(|scope| {
@@ -75,7 +76,7 @@ pub(super) fn run(args: &Args) -> Result<u8> {
             while let Some(mutant) = wanted.get(next.fetch_add(1, Ordering::Relaxed)) {
                 let by = attempt(mutant, &tree, all, known.get(&mutant.name))?;
                 let shown = by.as_deref().unwrap_or("**nothing**");
-                println!("| {} | {} | {shown} |", mutant.name, mutant.rule);
+                say!("| {} | {} | {shown} |", mutant.name, mutant.rule);
                 tried.push((*mutant, by));
             }
             Ok(tried)
@@ -99,7 +100,7 @@ pub(super) fn run(args: &Args) -> Result<u8> {
             None => results.remove(&mutant.name),
         };
     }
-    println!("\n{} of {} noticed", wanted.len() - survived, wanted.len());
+    say!("\n{} of {} noticed", wanted.len() - survived, wanted.len());
     if args.bless {
         mutants::keep(&mutants::home(), &results)?;
     }
@@ -123,7 +124,7 @@ fn is_recorded(results: &Results, known: &Results) -> bool {
         .iter()
         .all(|(name, it)| known.get(name).is_some_and(|known| known.rule == it.rule));
     if !same {
-        eprintln!("tom-conformance: mutants/RESULTS.json lacks a mutant; --bless writes it");
+        remark!("tom-conformance: mutants/RESULTS.json lacks a mutant; --bless writes it");
     }
     same
 }
@@ -141,7 +142,7 @@ fn attempt(
     std::fs::write(&path, mutant.of(&whole)?)?;
     let noticed = build(tree).and_then(|port| {
         let Some(port) = port else {
-            eprintln!("tom-conformance: {} does not build", mutant.name);
+            remark!("tom-conformance: {} does not build", mutant.name);
             return Ok(None);
         };
         let before = known.map(|known| known.by.as_str());

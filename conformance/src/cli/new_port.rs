@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use anyhow::{Result, ensure};
 
 use crate::files;
+use crate::output::say;
 
 #[derive(Debug, clap::Args)]
 pub(super) struct Args {
@@ -36,6 +37,6 @@ pub(super) fn run(args: &Args) -> Result<u8> {
     let path = args.out.clone().unwrap_or_else(|| PathBuf::from(name));
     ensure!(!path.exists(), "{}: is there already", path.display());
     files::write(&path, text)?;
-    println!("{}", path.display());
+    say!("{}", path.display());
     Ok(0)
 }

@@ -2,6 +2,7 @@
 
 use std::time::{Duration, Instant};
 
+use crate::output::remark;
 use crate::run::now;
 
 /// The time between two lines. A shorter run prints none.
@@ -20,7 +21,7 @@ impl Progress {
     /// Prints the line if one is due.
     pub(super) fn report(&mut self, line: impl FnOnce() -> String) {
         if self.is_due(now()) {
-            eprintln!("{}", line());
+            remark!("{}", line());
         }
     }
 

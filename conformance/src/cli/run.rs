@@ -8,6 +8,7 @@ use anyhow::{Context, Result};
 
 use super::outcome::{Scope, failures, load, play};
 use crate::files;
+use crate::output::{remark, say, to_stdout};
 use crate::profile::Asked;
 use crate::report::{self, Grade, Verdict};
 use crate::run::{Plan, Results};
@@ -77,12 +78,12 @@ pub(super) fn run(args: &Args) -> Result<u8> {
     let results = match play(&plan, &scope, &loaded) {
         Ok(results) => results,
         Err(fault) => {
-            eprintln!("tom-conformance: {}: {fault}", args.port);
+            remark!("tom-conformance: {}: {fault}", args.port);
             return Ok(3);
         }
     };
-    print!("{}", failures(&results, &loaded, args.show));
-    println!("{}", report::markdown(&results));
+    to_stdout(failures(&results, &loaded, args.show));
+    say!("{}", report::markdown(&results));
     if let Some(out) = &args.out {
         write_reports(out, &results)?;
     }

@@ -8,6 +8,7 @@ use anyhow::{Context, Result};
 use super::progress::Progress;
 use crate::files;
 use crate::judge::{Diff, Status};
+use crate::output::{remark, say};
 use crate::process::Process;
 use crate::profile::Profile;
 use crate::record::{MOST, Player, wander};
@@ -107,7 +108,7 @@ fn network(
         tally.seats += 1;
         tally.steps += course.steps.len();
         if let Some((expected, diff)) = divergence(beside, course, port)? {
-            eprintln!(
+            remark!(
                 "{place}: shrinking a divergence of {} steps",
                 course.steps.len()
             );
@@ -152,15 +153,17 @@ pub(super) fn run(args: &Args) -> Result<u8> {
         for seating in SEATINGS {
             let salt = salt.wrapping_add(number);
             if let Some(wrong) = network(args, salt, seating, &mut processes, &mut tally)? {
-                println!("{wrong}");
+                say!("{wrong}");
                 return Ok(1);
             }
             progress.report(|| format!("{} of {networks} networks", tally.networks));
         }
     }
-    println!(
+    say!(
         "{} networks from salt {salt}, the port as {} nodes, {} steps: no difference, and no invariant broken",
-        tally.networks, tally.seats, tally.steps
+        tally.networks,
+        tally.seats,
+        tally.steps
     );
     Ok(0)
 }

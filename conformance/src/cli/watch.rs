@@ -10,6 +10,7 @@ use notify::{Event, RecursiveMode, Watcher};
 use super::Loaded;
 use super::outcome::{Scope, failures, load, play};
 use crate::judge::Status;
+use crate::output::{has_reader, say, to_stdout};
 use crate::profile::Asked;
 use crate::report::Verdict;
 use crate::run::Plan;
@@ -73,11 +74,11 @@ fn once(args: &Args, loaded: &Loaded, before: Option<usize>) -> Option<usize> {
     let results = match play(&plan, &scope, loaded) {
         Ok(results) => results,
         Err(fault) => {
-            println!("{}: {fault}", args.port);
+            say!("{}: {fault}", args.port);
             return before;
         }
     };
-    print!("{}", failures(&results, loaded, args.show));
+    to_stdout(failures(&results, loaded, args.show));
     let failed = results.count(Status::Fail);
     let change = match before {
         Some(before) if before != failed => format!(" ({before} before)"),
@@ -85,7 +86,7 @@ fn once(args: &Args, loaded: &Loaded, before: Option<usize>) -> Option<usize> {
     };
     let verdict = Verdict::of(&results);
     let cases = results.cases.iter().filter(|case| !case.is_left_out());
-    println!(
+    say!(
         "{}: {} pass, {failed} fail{change}, {} unsupported; {} ms; {}",
         results.profile,
         results.count(Status::Pass),
@@ -95,7 +96,7 @@ fn once(args: &Args, loaded: &Loaded, before: Option<usize>) -> Option<usize> {
         results.took_ms,
         verdict.grade.word()
     );
-    print!("{}", verdict.list());
+    to_stdout(verdict.list());
     Some(failed)
 }
 
@@ -130,7 +131,7 @@ pub(super) fn run(args: &Args) -> Result<u8> {
     let mut failed = None;
     for number in 1.. {
         failed = once(args, &loaded, failed);
-        if args.runs == Some(number) || !saved(&folder, &changes)? {
+        if args.runs == Some(number) || !has_reader() || !saved(&folder, &changes)? {
             break;
         }
     }

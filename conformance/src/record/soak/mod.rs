@@ -17,6 +17,7 @@ mod trial;
 mod wire;
 
 use crate::judge::{Diff, Status};
+use crate::output::{remark, to_stderr};
 use crate::process::Process;
 use crate::profile::Asked;
 use crate::record::Player;
@@ -60,7 +61,7 @@ pub(crate) fn run(tally: &mut Tally<'_>, seed: u64) {
             continue;
         }
         let name = scenario.case();
-        eprint!("[{}/{}] {name}: ", index + 1, scenarios.len());
+        to_stderr(format_args!("[{}/{}] {name}: ", index + 1, scenarios.len()));
         let verdict = judge(scenario, tally, seed);
         let outcome = Outcome {
             case: name,
@@ -75,7 +76,7 @@ pub(crate) fn run(tally: &mut Tally<'_>, seed: u64) {
         let is_claimed = tally.port.unclaimed(&needs).is_empty();
         let support = Support::of(is_claimed, scenario.is_optional());
         let status = tally.add(outcome, support, &needs.names());
-        eprintln!("{}, {} messages", status.word(), verdict.messages);
+        remark!("{}, {} messages", status.word(), verdict.messages);
     }
 }
 
