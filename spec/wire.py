@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Makes of wire.toml, the layouts of the protocol: the book's tables, the Wireshark dissector tom.lua, the skeletons' field lists.
+"""Makes of wire.toml, the layouts of the protocol: the book's tables and the Wireshark dissector tom.lua.
 
 Usage: wire.py [--check]. With --check nothing is written; exit status 1 when anything differs from what is committed.
 Either way every accepted conformance vector and the worked example are read by the layouts and compared. Needs Python 3.11.
@@ -10,7 +10,6 @@ import sys
 from tool.dissector import dissector
 from tool.layout import SPEC, Layout
 from tool.marked import Marked
-from tool.skeletons import skeletons
 from tool.tables import Tables
 from tool.vectors import prove, shown
 
@@ -40,7 +39,6 @@ def main():
     if wrong:
         sys.exit("\n".join(["the layouts do not read the vectors and the worked example:", *(line[:200] for line in wrong[:20])]))
     pages(layout, out)
-    skeletons(layout, out)
     out.put(SPEC / "tom.lua", dissector(layout))
     code = out.finish("--check" in sys.argv[1:], "spec/wire.py")
     print(f"{len(layout.structs)} structures; {fits} accepted vectors read as expected, {refused} of the others do not fit a layout; {rows} rows of the worked example")

@@ -81,10 +81,22 @@ fn a_new_port_runs_and_fails_nothing() {
             .success(),
         "never over a file"
     );
-    let ran = suite(&["run", "--port", &format!("python3 {path}")]);
+    let port = format!("python3 {path}");
+    let ran = suite(&["run", "--port", &port, "--profile", "client"]);
     let told = String::from_utf8_lossy(&ran.stdout).into_owned();
     assert!(ran.status.success(), "{told}");
-    assert!(told.contains("UNSUPPORTED"), "{told}");
+    assert!(told.contains("client@0.2: incomplete"), "{told}");
+    assert!(
+        told.contains("| address | ") && !told.contains("| address | 0 "),
+        "{told}"
+    );
+    assert!(!String::from_utf8_lossy(&ran.stderr).contains("--profile"));
+
+    let as_released = suite(&["run", "--port", &port]);
+    let told = String::from_utf8_lossy(&as_released.stdout).into_owned();
+    assert!(as_released.status.success(), "{told}");
+    assert!(told.contains("codec@0.1: incomplete"), "{told}");
+    assert!(String::from_utf8_lossy(&as_released.stderr).contains("--profile client"));
 }
 
 #[test]

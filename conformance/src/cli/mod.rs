@@ -16,6 +16,7 @@ mod musts;
 mod mutants;
 mod new_port;
 mod outcome;
+mod profile;
 mod progress;
 mod run;
 mod wander;

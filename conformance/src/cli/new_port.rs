@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use anyhow::{Result, ensure};
 
 use crate::files;
-use crate::output::say;
+use crate::output::{remark, say};
 
 #[derive(Debug, clap::Args)]
 pub(super) struct Args {
@@ -38,5 +38,6 @@ pub(super) fn run(args: &Args) -> Result<u8> {
     ensure!(!path.exists(), "{}: is there already", path.display());
     files::write(&path, text)?;
     say!("{}", path.display());
+    remark!("Its first lines say how to run it with `--profile client`.");
     Ok(0)
 }

@@ -7,9 +7,9 @@ use std::time::Duration;
 use anyhow::{Context, Result};
 
 use super::outcome::{Scope, failures, load, play};
+use super::profile::ProfileOption;
 use crate::files;
 use crate::output::{remark, say, to_stdout};
-use crate::profile::Asked;
 use crate::report::{self, Grade, Verdict};
 use crate::run::{Plan, Results};
 
@@ -18,9 +18,8 @@ pub(super) struct Args {
     /// The command that starts the port
     #[arg(long, value_name = "COMMAND")]
     port: String,
-    /// The profile to ask for: `sensor`, `client` or `member`; or one of version 0.1, as in `relay+stream`
-    #[arg(long, default_value = "codec")]
-    profile: Asked,
+    #[command(flatten)]
+    profile: ProfileOption,
     #[command(flatten)]
     sources: super::Sources,
     /// Only cases with this in their name or comment
@@ -61,17 +60,18 @@ fn known(path: Option<&Path>) -> Result<BTreeSet<String>> {
 }
 
 pub(super) fn run(args: &Args) -> Result<u8> {
-    let loaded = load(&args.sources, &args.profile)?;
+    let asked = args.profile.asked();
+    let loaded = load(&args.sources, &asked)?;
     let plan = Plan {
         port: &args.port,
-        profile: args.profile.wanted(),
+        profile: asked.wanted(),
         patience: Duration::from_millis(args.patience),
         known: known(args.known.as_deref())?,
         first: args.fail_fast,
         only: args.only.as_deref(),
     };
     let scope = Scope {
-        asked: &args.profile,
+        asked: &asked,
         seed: args.seed,
         soaks: !args.no_soak,
     };
@@ -84,6 +84,7 @@ pub(super) fn run(args: &Args) -> Result<u8> {
     };
     to_stdout(failures(&results, &loaded, args.show));
     say!("{}", report::markdown(&results));
+    args.profile.advise_if_absent();
     if let Some(out) = &args.out {
         write_reports(out, &results)?;
     }

@@ -9,9 +9,9 @@ use notify::{Event, RecursiveMode, Watcher};
 
 use super::Loaded;
 use super::outcome::{Scope, failures, load, play};
+use super::profile::ProfileOption;
 use crate::judge::Status;
 use crate::output::{has_reader, say, to_stdout};
-use crate::profile::Asked;
 use crate::report::Verdict;
 use crate::run::Plan;
 
@@ -34,9 +34,8 @@ pub(super) struct Args {
     /// The folder to watch, including its subfolders
     #[arg(long, value_name = "DIR", default_value = ".")]
     folder: PathBuf,
-    /// The profile to ask for: `sensor`, `client` or `member`; or one of version 0.1, as in `relay+stream`
-    #[arg(long, default_value = "codec")]
-    profile: Asked,
+    #[command(flatten)]
+    profile: ProfileOption,
     /// Only cases with this in their name or comment
     #[arg(long)]
     only: Option<String>,
@@ -62,12 +61,13 @@ fn is_source(folder: &Path, path: &Path) -> bool {
 
 /// Runs the cases as `run --no-soak` does, prints a summary and returns the number of failures.
 fn once(args: &Args, loaded: &Loaded, before: Option<usize>) -> Option<usize> {
+    let asked = args.profile.asked();
     let plan = Plan {
         only: args.only.as_deref(),
-        ..Plan::new(&args.port, args.profile.wanted())
+        ..Plan::new(&args.port, asked.wanted())
     };
     let scope = Scope {
-        asked: &args.profile,
+        asked: &asked,
         seed: 0,
         soaks: false,
     };
@@ -118,7 +118,8 @@ fn saved(folder: &Path, changes: &Receiver<notify::Result<Event>>) -> Result<boo
 }
 
 pub(super) fn run(args: &Args) -> Result<u8> {
-    let loaded = load(&super::Sources::default(), &args.profile)?;
+    args.profile.advise_if_absent();
+    let loaded = load(&super::Sources::default(), &args.profile.asked())?;
     let folder = args
         .folder
         .canonicalize()
