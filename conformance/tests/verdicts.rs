@@ -312,3 +312,26 @@ fn the_weights_are_judged_with_any_share_that_can_show_them() {
         }
     }
 }
+
+#[test]
+fn a_leaf_is_not_green_for_add_ons_whose_cases_need_a_full_node() {
+    let folder = tempfile::tempdir().unwrap();
+    let [vectors, transcripts] = few_cases(folder.path());
+    let port = claiming_all(folder.path(), &reply("", UNSUPPORTED));
+    let profile = "leaf+hybrid-node+flow-node+ports-node";
+    let run = Run::new(&port, profile, &[&vectors, &transcripts]);
+    for name in profile.split('+').skip(1) {
+        let reason = format!("no case has tried what `{name}` does");
+        assert!(run.said.contains(&reason), "{}", run.said);
+    }
+}
+
+#[test]
+fn a_sensor_that_can_only_be_hardened_is_green() {
+    // Any other `reset` becomes a request that no port knows.
+    let port = misled(r#"/"hardened":true/!s/"do":"reset"/"do":"unknown"/"#);
+    let run = Run::new(&port, "sensor", &["--require-green"]);
+    assert_eq!(run.code, Some(0), "{}", run.said);
+    let frozen = Run::new(&port, "leaf+hardening", &["--only=one-handshake-of-a-leaf"]);
+    assert_eq!(frozen.results()["verdict"], "red", "{}", frozen.said);
+}
