@@ -278,14 +278,14 @@ fn one_dialogue(port: &str, name: &str) -> (Run, Value) {
 #[test]
 fn a_miss_of_tuning_does_not_hide_a_later_break_of_safety() {
     let name = "flow-unread-sender-is-refused-and-called-back";
-    let smaller_share = r#"s/"inbox":128/"inbox":112/"#;
-    let (run, outcome) = one_dialogue(&misled(smaller_share), name);
+    let larger_share = r#"s/"inbox":128/"inbox":136/"#;
+    let (run, outcome) = one_dialogue(&misled(larger_share), name);
     assert_eq!(outcome["status"], "NON-STRICT", "{}", run.said);
     assert!(!run.said.contains("cannot go on"), "{}", run.said);
 
     // Ben, who is on link 2, sends his first envelope after Ann has used up her share.
     let locks_ben_out = r#"s/"link":2,"bytes":"02[0-9a-f]*"/"link":2,"bytes":""/"#;
-    let (run, outcome) = one_dialogue(&misled(&format!("{smaller_share};{locks_ben_out}")), name);
+    let (run, outcome) = one_dialogue(&misled(&format!("{larger_share};{locks_ben_out}")), name);
     assert_eq!(run.results()["verdict"], "red", "{}", run.said);
     assert_eq!(outcome["diff"]["expected"], "room for another sender");
     assert!(run.said.contains("other tuning than FLW-2"), "{}", run.said);
