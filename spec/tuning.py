@@ -12,8 +12,6 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
-from tool.marked import Marked
-
 PAGES = Path(__file__).resolve().parent / "src"
 SUITE_LIST = PAGES.parent.parent / "conformance/src/tuning-rules.txt"
 RULE_ID = r"[A-Z]{3}-\d+"
@@ -73,11 +71,13 @@ def main() -> int:
     found = list(faults(values, rules))
     for fault in found:
         print(f"spec/src/tuning-*.md: {fault}")
+    if SUITE_LIST.read_text() != suite_list(rules):
+        if "--check" in sys.argv[1:]:
+            print(f"{SUITE_LIST.name} is not what spec/tuning.py makes of the book; run it without --check")
+            return 1
+        SUITE_LIST.write_text(suite_list(rules))
     print(f"{len(values)} values of tuning")
-    out = Marked()
-    out.put(SUITE_LIST, suite_list(rules))
-    differs = out.finish("--check" in sys.argv[1:], "spec/tuning.py")
-    return 1 if found or differs else 0
+    return 1 if found else 0
 
 
 if __name__ == "__main__":
