@@ -3,10 +3,23 @@
 use std::io::Write;
 use std::net::TcpStream;
 
-use serde_json::json;
+use serde_json::{Value, json};
+use tom::api::Code;
 
 use super::{Person, Running, pair};
 use crate::common::{Dir, LOCAL, SOMEBODY, wait_for};
+use crate::local_api::Api;
+
+/// The code of a tool's answer, which must be a failure with a text for people and a cause for programs.
+fn failure_code(answer: &Value) -> String {
+    assert_eq!(answer["result"]["isError"], true, "{answer}");
+    let block = |at: usize| answer["result"]["content"][at]["text"].as_str().unwrap();
+    assert!(!block(0).is_empty(), "{answer}");
+    let cause: Value = serde_json::from_str(block(1)).unwrap();
+    let code = Code::from_name(cause["code"].as_str().unwrap()).unwrap();
+    assert_eq!(cause, json!({ "code": code, "retry": code.may_retry() }));
+    code.name().to_owned()
+}
 
 #[test]
 fn a_message_stays_until_a_client_has_named_it() {
@@ -59,15 +72,48 @@ fn its_own_node_reports_no_delivery_without_a_proof_and_ends_with_stdin() {
         mcp.result("status", json!({}))["outbox"][0]["id"],
         sent["id"]
     );
-    for (to, code) in [(json!("nobody"), "invalid"), (json!(7), "unreadable")] {
-        let refused = mcp.call("send", json!({ "to": to, "text": "hi" }));
-        assert_eq!(refused["result"]["isError"], true);
-        let cause = json!({ "code": code, "retry": false });
-        assert_eq!(refused["result"]["content"][1]["text"], cause.to_string());
-    }
     assert_eq!(mcp.call("send_file", json!({}))["error"]["code"], -32602);
     drop(mcp.process.stdin.take());
     assert_eq!(mcp.exit_code(), Some(0));
+}
+
+#[test]
+fn a_failed_tool_names_its_cause_by_a_code() {
+    let ann = Person::new("ann", &[]);
+    let shared = Dir::new("shared");
+    std::fs::create_dir_all(shared.path()).unwrap();
+    let mcp = ann.start(&["mcp", "--files", shared.text()]).initialized();
+    let code = |tool, arguments| failure_code(&mcp.call(tool, arguments));
+    let send = |to: Value, text: &str| code("send", json!({ "to": to, "text": text }));
+    let long = "x".repeat(130_000);
+
+    assert_eq!(send(json!(7), "hi"), "unreadable");
+    assert_eq!(send(json!("nobody"), "hi"), "invalid");
+    assert_eq!(send(json!(SOMEBODY), ""), "invalid");
+    assert_eq!(send(json!(SOMEBODY), &long), "too_large");
+    let long_call = json!({ "target": format!("{SOMEBODY}/echo"), "text": long });
+    assert_eq!(code("call_service", long_call), "too_large");
+    assert_eq!(code("get_file", json!({ "transfer": "00" })), "not_found");
+    assert_eq!(mcp.result("status", json!({}))["outbox"], json!([]));
+
+    drop(ann.node);
+    assert_eq!(code("status", json!({})), "node_stopped");
+}
+
+#[test]
+fn a_described_service_that_fails_passes_its_code_on() {
+    let ann = Person::new("ann", &[]);
+    let mut provider = Api::unix(&ann.dir);
+    let serve = json!({ "do": "serve", "service": "crash", "description": "Crashes." });
+    assert_eq!(provider.ask(serve)["ok"], true);
+    let mcp = ann.start(&["mcp"]).initialized();
+    let answer = std::thread::scope(|scope| {
+        // The handler hangs up without a reply.
+        let accept = json!({ "do": "accept", "service": "crash" });
+        scope.spawn(|| Api::unix(&ann.dir).ask(accept));
+        mcp.call("crash", json!({}))
+    });
+    assert_eq!(failure_code(&answer), "aborted");
 }
 
 #[test]
@@ -121,10 +167,8 @@ fn files_move_between_the_named_folders_and_no_others() {
     let sender = ann.start(&["mcp", "--files", &path("out")]).initialized();
     for outside in ["../private", &path("private"), "linked/link", "linked", "."] {
         let answer = sender.call("send_file", json!({ "to": "ben", "path": outside }));
-        assert!(
-            answer["result"]["isError"] == true && answer.to_string().contains("shared folder"),
-            "{answer}"
-        );
+        assert_eq!(failure_code(&answer), "invalid");
+        assert!(answer.to_string().contains("shared folder"), "{answer}");
     }
     sender.result("send_file", json!({ "to": "ben", "path": "note" }));
     let recipient = ben.start(&["mcp", "--files", &path("in")]).initialized();
@@ -154,10 +198,8 @@ fn a_model_takes_no_hidden_file() {
     let offer = || mcp.result("transfers", json!({}))["transfers"][0].clone();
     wait_for("the offer", || offer()["state"] == "offered");
     let answer = mcp.call("get_file", json!({ "transfer": offer()["id"] }));
-    assert!(
-        answer["result"]["isError"] == true && answer.to_string().contains("hidden"),
-        "{answer}"
-    );
+    assert_eq!(failure_code(&answer), "not_permitted");
+    assert!(answer.to_string().contains("hidden"), "{answer}");
     assert_eq!(offer()["state"], "offered");
 }
 

@@ -1,11 +1,11 @@
 //! The tools `find_service` and `call_service`, and custom tools.
 
-use anyhow::bail;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use tom::api::from_json::Named;
 use tom::api::{self, request};
+use tom::local_api::Failure;
 
 use super::server::Server;
 use super::tool::{Effect, MAX_WAIT_S, Tool, USUAL_WAIT_S, wait};
@@ -152,14 +152,16 @@ pub(super) async fn custom(
     let request = request::Call::new(service.into(), hex).to(vec![own]);
     let answer = call(common, request, MAX_WAIT_S).await?;
     let reason = answer.reason.unwrap_or_default();
+    let code = answer.code.and_then(api::Code::from_name);
+    let fail = |text| Err(Failure::new(code.unwrap_or(api::Code::Failed), text).into());
     match (answer.untrusted_text, answer.untrusted_hex) {
         (Some(text), _) => {
             Ok(serde_json::from_str(&text).map_or_else(|_| json!({ "text": text }), Value::Object))
         }
         (None, Some(hex)) => Ok(json!({ "hex": hex })),
         (None, None) if answer.outcome == api::Outcome::Refused.name() => {
-            bail!("refused, so it has not run: {reason}")
+            fail(format!("refused, so it has not run: {reason}"))
         }
-        (None, None) => bail!("no reply, and it may have run: {reason}"),
+        (None, None) => fail(format!("no reply, and it may have run: {reason}")),
     }
 }

@@ -6,7 +6,8 @@ use anyhow::{Context, ensure};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use tom::api::from_json::Named;
-use tom::api::{reply, request};
+use tom::api::{Code, reply, request};
+use tom::local_api::Failure;
 
 use super::server::Server;
 use super::tool::{Effect, Tool};
@@ -47,20 +48,25 @@ impl Folder {
     /// The path of something that is wholly inside. The error does not tell what exists outside.
     fn inside(&self, relative: &str) -> anyhow::Result<PathBuf> {
         let descends = |part| matches!(part, Component::Normal(_) | Component::CurDir);
-        let outside =
-            || format!("`{relative}` is no relative path of anything in the shared folder");
+        let outside = || {
+            WrongInput(format!(
+                "`{relative}` is no relative path of anything in the shared folder"
+            ))
+        };
         ensure!(Path::new(relative).components().all(descends), outside());
         // A link on the way may lead out, so the resolved path is checked too.
         let path = self.0.join(relative).canonicalize().ok();
         let path = path
             .filter(|path| path.starts_with(&self.0))
-            .with_context(outside)?;
+            .ok_or_else(outside)?;
         let mut left = vec![path.clone()];
         while let Some(next) = left.pop() {
             let kind = next.symlink_metadata()?.file_type();
             ensure!(
                 !kind.is_symlink(),
-                "`{relative}` holds a link, which may lead out of the shared folder"
+                WrongInput(format!(
+                    "`{relative}` holds a link, which may lead out of the shared folder"
+                ))
             );
             if kind.is_dir() {
                 for entry in next.read_dir()? {
@@ -198,15 +204,18 @@ impl Tool for GetFile {
         let folder = Folder::of(server)?;
         // The sender can talk a model into it, and an assistant's own settings are such files.
         let all = ask(&server.common, request::Transfers::new()).await?.typed;
+        let unknown = "there is no such transfer; offers are kept for a day";
         let offer = all
             .iter()
             .find(|offer| offer.id.to_string().eq_ignore_ascii_case(&self.transfer))
-            .context("there is no such transfer; offers are kept for a day")?;
-        ensure!(
-            !is_hidden(&offer.name),
-            "that file is hidden, and programs may run it unasked; only the user can take it, with `tom get {}`",
-            offer.id
-        );
+            .ok_or_else(|| Failure::input(Code::NotFound, unknown))?;
+        if is_hidden(&offer.name) {
+            let text = format!(
+                "that file is hidden, and programs may run it unasked; only the user can take it, with `tom get {}`",
+                offer.id
+            );
+            return Err(Failure::input(Code::NotPermitted, text).into());
+        }
         let get = request::GetFile::new(offer.id.clone(), as_text(&folder.0)?);
         Ok(folder.show(ask(&server.common, get).await?.typed))
     }

@@ -6,7 +6,8 @@ use anyhow::ensure;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use tokio::time::{Instant, timeout_at};
-use tom::local_api::answers;
+use tom::api::Code;
+use tom::local_api::{Failure, answers};
 
 use super::excerpt::{self, Budget};
 use super::server::Server;
@@ -54,10 +55,10 @@ impl Tool for SendMessage {
     type Output = Delivery;
 
     async fn run(self, server: &Server) -> anyhow::Result<Delivery> {
-        ensure!(
-            (1..=MAX_TEXT).contains(&self.text.len()),
-            "a message has 1 to {MAX_TEXT} bytes"
-        );
+        let wrong_size =
+            |code| Failure::input(code, format!("a message has 1 to {MAX_TEXT} bytes"));
+        ensure!(!self.text.is_empty(), wrong_size(Code::Invalid));
+        ensure!(self.text.len() <= MAX_TEXT, wrong_size(Code::TooLarge));
         let request = Request::Send {
             tag: None,
             port: None,
