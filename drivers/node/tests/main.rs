@@ -28,6 +28,8 @@ mod everyday;
 mod exit_codes;
 #[cfg(unix)]
 mod family;
+#[cfg(target_os = "linux")]
+mod fifteen;
 #[cfg(unix)]
 mod file_trees;
 #[cfg(unix)]

@@ -100,7 +100,6 @@ pub(crate) struct Node {
 
 impl Node {
     /// User and system time of its process so far, in hundredths of a second. Linux only.
-    #[allow(dead_code, reason = "only the benches measure")]
     pub(crate) fn cpu_ticks(&self) -> f64 {
         let stat = std::fs::read_to_string(format!("/proc/{}/stat", self.process.id())).unwrap();
         // The name in brackets may hold anything; behind it the times are fields 12 and 13.

@@ -125,7 +125,7 @@ impl Api {
     }
 
     /// Sends a message and waits for the proof.
-    fn deliver(&mut self, to: &Node, hex: &str) -> Value {
+    pub(crate) fn deliver(&mut self, to: &Node, hex: &str) -> Value {
         self.ask(send(to.address(), hex, 200_000));
         self.until("delivered", true)
     }
