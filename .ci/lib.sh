@@ -24,6 +24,12 @@ need_nat_lab() {
   python3 -m checks.natlab probe || fail 'the NAT lab needs nftables with NAT, IPv6, veth, bridges and tun devices'
 }
 
+# The NAT lab's lines with delay and loss.
+need_delay_lines() {
+  need_packages wirefilter vde-wirefilter
+  need_packages vde_plug vdeplug
+}
+
 # once COMMAND: runs it once in a run of the gate. A second caller waits for the first.
 once() (
   if [ -z "${TOM_RUN:-}" ]; then "$1"; return; fi

@@ -1,12 +1,12 @@
 """Runs real nodes behind NATs made of network namespaces and nftables."""
 
 import argparse
+import itertools
 import json
 import os
 import signal
 import subprocess
 import sys
-import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import asdict
@@ -17,7 +17,8 @@ from .lab import Lab
 from .network import RESOLVERS, SEED_NETWORKS, Internet
 from .nodes import Programs
 from .rendezvous import LINKED_BY_CHANCE, Meeting
-from .rows import ROWS, Story
+from .rows import ROWS
+from .runs import run_once
 from .trials import Result
 
 COMMANDS = """commands:
@@ -34,9 +35,6 @@ SEARCHES = 4
 NO_DIRECT_LINK = "no direct link"
 # The exit code of `probe` on a machine that lacks something.
 UNSUPPORTED = 77
-# Building a lab takes the most CPU time, so runs start this many seconds apart.
-STAGGER = 0.4
-STARTING = threading.Lock()
 
 
 def parse() -> argparse.Namespace:
@@ -63,7 +61,9 @@ def parse() -> argparse.Namespace:
     add("--rest", type=float, default=600, help="idle, meet-absent: seconds at rest (600)")
     add("--absent", type=float, default=3600, help="meet-absent: seconds before the rest begins (3600)")
     add("--pings", type=int, default=2752, help="soak: how many (2752)")
-    add("--change-every", type=float, default=300, help="soak: seconds between address changes (300)")
+    add("--ping-every", type=float, default=trials.PING_INTERVAL, help="soak: seconds between pings (1.18)")
+    add("--change-every", type=float, default=300, help="soak: seconds between changes of network (300)")
+    add("--troubles", action="store_true", help="soak: each home has one restart, one outage, and one move and return")
     add("--logs", type=Path, help="keep each run's logs, last status and result in this folder")
     add("--log-level", default="warn", help="of tom (warn)")
     add("--home-flags", default="", help="more flags for tom in the homes")
@@ -138,7 +138,8 @@ def run_inside(args: argparse.Namespace, name: str, number: str) -> Result:
         if args.command == "idle":
             trials.idle(lab, result, args.rest)
         elif args.command == "soak":
-            trials.soak(lab, result, args.pings, args.change_every)
+            changes = iter(trials.TROUBLES) if args.troubles else itertools.cycle(trials.RESTARTS)
+            trials.soak(lab, result, trials.Schedule(args.pings, args.ping_every, changes, args.change_every))
         else:
             trials.talk(lab, result, args.pause)
         (logs / "result.json").write_text(json.dumps(asdict(result)))
@@ -146,18 +147,6 @@ def run_inside(args: argparse.Namespace, name: str, number: str) -> Result:
     except (sandbox.Failure, OSError) as error:
         result.error = str(error)
     return result
-
-
-def run_once(name: str, number: int) -> Result:
-    with STARTING:
-        time.sleep(STAGGER)
-    command = sandbox.isolated(name, str(number), *sys.argv[1:])
-    # That row takes over an hour, and prints its progress.
-    errors = None if ROWS[name].story is Story.ABSENT else subprocess.PIPE
-    done = subprocess.run(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=errors, text=True)
-    if done.returncode:
-        return Result(error=(done.stderr or "").strip() or f"exit code {done.returncode}")
-    return Result(**json.loads(done.stdout))
 
 
 def fault(name: str, result: Result) -> str:
@@ -174,7 +163,7 @@ def check(name: str) -> bool:
     """Only a direct link that the row leaves to chance gets another try. Any other fault fails at once."""
     tries = SEARCHES if ROWS[name].has_random_ports else 1
     for number in range(1, tries + 1):
-        result = run_once(name, number)
+        result = run_once(name, number, sys.argv[1:])
         if result.direct is not None:
             print(f"{name}: direct {result.direct:.1f} s after the first proof")
         problem = fault(name, result)
@@ -185,7 +174,8 @@ def check(name: str) -> bool:
 
 
 def measure(args: argparse.Namespace, pool: ThreadPoolExecutor) -> bool:
-    runs = {name: [pool.submit(run_once, name, it + 1) for it in range(args.runs)] for name in args.rows}
+    numbers = range(1, args.runs + 1)
+    runs = {name: [pool.submit(run_once, name, it, sys.argv[1:]) for it in numbers] for name in args.rows}
     remarks, header = [""], ""
     for name, futures in runs.items():
         if header != report.header(name):

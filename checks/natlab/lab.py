@@ -65,8 +65,10 @@ class Lab:
                 routers[0].restart()
             case Change.FORGET:
                 routers[0].forget_mappings()
-            case Change.UNBLOCK:
-                routers[0].unblock_udp()
+            case Change.OUTAGE:
+                routers[0].block_all()
+            case Change.UNBLOCK | Change.REPAIR:
+                routers[0].unblock()
             case Change.MOBILE:
                 [carrier] = self.internet.home(f"m{name}", SYMMETRIC)
                 node.host.ip("link del wan")

@@ -187,7 +187,10 @@ class Router(Host):
         self.nft("""add rule inet firewall blocked meta l4proto tcp ct original proto-dst 443 return
             add rule inet firewall blocked drop""")
 
-    def unblock_udp(self) -> None:
+    def block_all(self) -> None:
+        self.nft("add rule inet firewall blocked drop")
+
+    def unblock(self) -> None:
         self.nft("flush chain inet firewall blocked")
 
     def forget_mappings(self) -> None:

@@ -24,6 +24,8 @@ class Change(Enum):
     WIFI = "back to Wi-Fi"
     SLEEP = "sleeps 40 s"
     UNBLOCK = "UDP unblocked"
+    OUTAGE = "the line fails"
+    REPAIR = "the line is back"
 
 
 class Story(Enum):

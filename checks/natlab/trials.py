@@ -1,6 +1,7 @@
 """What is done in a running lab. Times are in seconds, and None means never."""
 
 import time
+from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
 
@@ -12,6 +13,12 @@ from .sandbox import PATIENCE, Failure, wait_until
 
 # 2,752 pings take 54 minutes.
 PING_INTERVAL = 54 * 60 / 2752
+RESTARTS = (("a", Change.RESTART), ("b", Change.RESTART))
+# Each happens once. A line stays down until the next change.
+TROUBLES = (
+    *RESTARTS,
+    *((home, change) for home in "ab" for change in (Change.OUTAGE, Change.REPAIR, Change.MOBILE, Change.WIFI)),
+)
 
 
 @dataclass
@@ -95,17 +102,26 @@ def idle(lab: Lab, result: Result, seconds: float) -> None:
     result.notes.append(f"{state} after {seconds:g} s, in which a sent {sent:.1f} B/s and received {received:.1f} B/s")
 
 
-def soak(lab: Lab, result: Result, pings: int, change_every: float) -> None:
-    """Pings on a fixed schedule. The two routers take turns to restart with a new address."""
+@dataclass(frozen=True)
+class Schedule:
+    pings: int
+    ping_every: float
+    changes: Iterator[tuple[str, Change]]
+    change_every: float
+
+
+def soak(lab: Lab, result: Result, schedule: Schedule) -> None:
+    """Pings on a fixed schedule, while the homes' networks change."""
     started, changes, pending = time.monotonic(), 0, []
-    with ThreadPoolExecutor(64) as pool:
-        for index in range(pings):
-            due = index * PING_INTERVAL
+    # No ping may wait for a thread, since that time would not count.
+    with ThreadPoolExecutor(schedule.pings) as pool:
+        for index in range(schedule.pings):
+            due = index * schedule.ping_every
             time.sleep(max(0, started + due - time.monotonic()))
-            if due >= (changes + 1) * change_every:
-                lab.apply("ab"[changes % 2], Change.RESTART)
+            if due >= (changes + 1) * schedule.change_every and (change := next(schedule.changes, None)):
+                lab.apply(*change)
                 changes += 1
             pending.append(pool.submit(lab.a.ping, lab.b, PATIENCE))
     result.pings = [ping.result() for ping in pending]
     relayed = sum(seed.status()["counters"]["forwarded"] for seed in lab.seeds if isinstance(seed, Tom))
-    result.notes.append(f"{changes} address changes; the seeds relayed {relayed} envelopes")
+    result.notes.append(f"{changes} changes of network; the seeds relayed {relayed} envelopes")
