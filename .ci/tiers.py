@@ -122,6 +122,7 @@ def release_tier() -> list[Job]:
         *jobs(background, Queue.BACKGROUND, after="other_compat"),
         # These need what was built in the background, or an idle machine.
         *jobs("systems routers data_sets ignored timed web throughput load", after=background),
+        *jobs("links nat_goals beside_tcp", after=background),
     ]
 
 
