@@ -181,6 +181,7 @@ requests! {
         [/** What the service does. With a description, `tom mcp` offers the service as a tool. */ description: Option<String>],
         [/** The JSON Schema of the MCP tool's arguments, as text. */ input_schema: Option<String>],
         [/** Whether a stream's caller waits until its first read or write. Closing the stream before that refuses it, and the caller tries its next provider. */ deferred: bool],
+        [/** Whether it takes only streams. The node then refuses each call, so that its caller knows that it has not run. */ no_calls: bool],
     }
     /// Stops offering a service. Streams that were already accepted stay open.
     [skip] "unserve" Unserve -> reply::Done {

@@ -104,6 +104,10 @@ impl Rooms {
             }
         };
         let pass = Guard::new(cx, &self.ports, &self.services).ask(&caller.key, door)?;
+        // Only after the guard, so that nobody else learns of the service.
+        if caller.is_call && self.services.refuses_calls(caller.service) {
+            return Err(Reason::Aborted);
+        }
         let kind = if is_for_files {
             Kind::File
         } else if caller.is_call {

@@ -418,9 +418,12 @@ impl Attempt {
             })),
             End::Failed => {
                 let code = self.fail(streams);
-                let why = stream_text(code);
+                let mut why = stream_text(code);
                 if self.call.is_none() {
                     return Err(RequestError::NotConnected(why));
+                }
+                if code == Code::ProviderRefused {
+                    why = "the service takes no calls; connect to it instead".into();
                 }
                 let outcome = match self.doubt {
                     Some(_) => Outcome::Unknown,

@@ -53,6 +53,7 @@ struct Service {
     about: reply::Served,
     /// Its application may still refuse a stream that it has been handed. Spec SRV-22.
     is_deferred: bool,
+    refuses_calls: bool,
     /// The requests `accept` that wait, oldest first.
     accepting: VecDeque<RequestId>,
 }
@@ -135,6 +136,7 @@ impl Services {
             access,
             about,
             is_deferred: request.deferred,
+            refuses_calls: request.no_calls,
             accepting: VecDeque::new(),
         };
         self.all.insert(name.service, service);
@@ -173,6 +175,11 @@ impl Services {
 
     pub(crate) fn is_deferred(&self, id: ServiceId) -> bool {
         self.all.get(&id).is_some_and(|service| service.is_deferred)
+    }
+
+    pub(crate) fn refuses_calls(&self, id: ServiceId) -> bool {
+        let service = self.all.get(&id);
+        service.is_some_and(|service| service.refuses_calls)
     }
 
     /// The reply comes with the service's next stream or call.

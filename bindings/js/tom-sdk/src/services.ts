@@ -73,6 +73,7 @@ const SERVE_OPTIONS = [
   "grant",
   "input_schema",
   "list",
+  "no_calls",
   "public",
   "tags",
   "onCall",

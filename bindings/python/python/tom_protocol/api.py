@@ -819,6 +819,7 @@ class ServeRequest(_ServeRequest, total=False):
     grant: Hex | None  # A grant from the name's owner with right 31. It is needed to list a name that another address owns.
     input_schema: str | None  # The JSON Schema of the MCP tool's arguments, as text.
     list: bool  # Whether to list the service in the directory.
+    no_calls: bool  # Whether it takes only streams. The node then refuses each call, so that its caller knows that it has not run.
     public: bool  # Whether everybody may use the service.
     tags: list[str]  # The tags by which others can find the service in the directory.
 

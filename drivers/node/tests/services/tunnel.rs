@@ -63,6 +63,15 @@ fn connections_at_once_carry_their_own_bytes_to_the_end() {
     assert_eq!(piped.exit_code(), Some(0));
 }
 
+#[test]
+fn a_call_to_an_exposed_service_is_refused_and_told_to_connect() {
+    let (ann, ben) = pair();
+    let _exposed = ann.ready(&["expose", &echo_server(), "--as", "echo", "--allow", "ben"]);
+    let call = ["call", "--wait", "60", "ann/echo", "hello"];
+    ben.fails(&call, 1, "has not run: the service takes no calls");
+    ben.fails(&call, 1, "use `tom connect`");
+}
+
 /// Starts a command that may open 1,024 files, and cannot raise that limit. Its note for each connection is dropped.
 fn start_with_usual_limit(person: &Person, args: &[&str]) -> (Running, Value) {
     let mut shell = Command::new("sh");

@@ -242,6 +242,27 @@ fn a_stream_that_a_provider_refuses_goes_to_the_next() {
 }
 
 #[test]
+fn a_service_without_calls_refuses_them_and_takes_streams() {
+    let mut net = served();
+    let serve = request::Serve::new("echo".into()).allow(vec![address(1)]);
+    net.ok(4, serve.no_calls(true));
+    let accept = net.begin(4, request::Accept::new("echo".into()));
+    for len in [2, 100_000] {
+        let called = reply_of!(Called, net.call(1, call(&noise(len)).to(vec![address(4)])));
+        assert_eq!(called.outcome, Outcome::Refused);
+        assert!(called.reason.unwrap().contains("takes no calls"));
+    }
+    let stranger = reply_of!(Called, net.call(3, call(b"hi").to(vec![address(4)])));
+    assert_eq!(stranger.code, Some(crate::api::Code::NoService));
+    let called = net.echo(1, call(b"hi").to(vec![address(4), address(3)]));
+    assert_eq!(called.provider, Some(address(3)));
+    assert!(!net.has_reply(4, accept));
+
+    net.begin(1, connect().to(vec![address(4)]));
+    assert!(reply_of!(Accepted, net.finish(4, accept)).request.is_none());
+}
+
+#[test]
 fn a_node_that_is_about_to_stop_leaves_the_directory() {
     let mut net = ring();
     let owned = format!("owned@{}", address(3));

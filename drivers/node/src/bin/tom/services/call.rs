@@ -95,6 +95,9 @@ pub(super) async fn call(common: &Common, args: CallArgs) -> anyhow::Result<u8> 
     } else {
         let reason = say::printable(answer.reason.as_deref().unwrap_or_default());
         say::aside(format_args!("tom: {meaning}: {reason}"));
+        if answer.code == Some(Code::ProviderRefused) {
+            say::aside("tom: use `tom connect` for what `tom expose` offers");
+        }
     }
     Ok(code)
 }

@@ -70,7 +70,8 @@ impl OfferArgs {
             .list(self.list)
             .tags(self.tags.clone())
             .grant(self.grant.clone())
-            .deferred(true);
+            .deferred(true)
+            .no_calls(true);
         node.call(serve.clone()).await?;
         let channels = Channels::shared(common).await?;
         let target = format!("{}/{service}", own_address(common).await?);
@@ -156,7 +157,7 @@ impl Offer<'_> {
                 };
                 return Ok((caller, stream));
             }
-            // These services take no calls.
+            // A node of release 0.5 or earlier ignores `no_calls`.
             stream.close(self.common).await;
         }
     }
