@@ -228,6 +228,46 @@ fn nodes_wait_for_a_serial_line_and_open_it_again() {
     send(&ben, &ann, "again");
 }
 
+/// Starts two nodes on a cable, each with its options for the carrier.
+fn on_a_cable(dirs: [&Dir; 2], options: [&str; 2]) -> ([Node; 2], Cable) {
+    let ends = dirs.map(|dir| format!("{}/tty", dir.text()));
+    let nodes = [0, 1].map(|at| start(dirs[at], &format!("serial:{},{}", ends[at], options[at])));
+    (nodes, Cable::plug([&ends[0], &ends[1]]))
+}
+
+#[test]
+fn the_status_shows_a_bus_and_its_guests() {
+    let [ann, ben] = ["ann", "ben"].map(Dir::new);
+    let options = ["460800,bus,gateway", "460800,bus"];
+    let ([gateway, guest], _cable) = on_a_cable([&ann, &ben], options);
+    let (code, _, err) = ben.run(&["send", "--wait", "60", gateway.address(), "hi"]);
+    assert_eq!(code, 0, "{err}");
+    wait_for("the guest", || {
+        status(&ann)["bus"]["guests"] == json!([guest.address()])
+    });
+    assert!(ann.run(&["status"]).1.contains(guest.address()));
+    assert!(status(&ben)["bus"]["heard"].as_u64().unwrap() > 0);
+    let out = ben.run(&["status"]).1;
+    assert!(out.contains("\nbus  "), "{out}");
+    assert!(out.contains("links      0 besides the bus"), "{out}");
+}
+
+#[test]
+fn the_end_that_names_a_wrong_peer_says_so() {
+    let [ann, ben] = ["ann", "ben"].map(Dir::new);
+    let wrong = format!("460800,peer={SOMEBODY}");
+    let ([_ann, other], _cable) = on_a_cable([&ann, &ben], [&wrong, "460800"]);
+    let hint = "does not answer to the address given as `peer`";
+    wait_for("the reason", || {
+        let error = status(&ann)["carriers"][0]["error"].take();
+        error.as_str().is_some_and(|why| why.contains(hint))
+    });
+    assert!(ann.run(&["status"]).1.contains(hint));
+    let (_, _, err) = ann.run(&["send", "--wait", "1", other.address(), "hi"]);
+    assert!(err.contains(hint), "{err}");
+    assert_eq!(status(&ben)["carriers"][0]["error"], Value::Null);
+}
+
 fn program(dir: &Dir, words: &str) -> String {
     format!(
         "exec:'{}' --data '{}' {words}",

@@ -350,6 +350,20 @@ impl Line {
         }
     }
 
+    /// Why the peer that the user has named has no link, once it is reported as not answering.
+    pub(super) fn trouble(&self) -> Option<&'static str> {
+        let opening = self.opening.as_ref()?;
+        let is_dialling = self.carrier.peer.is_some() && matches!(opening.step, Step::Dial { .. });
+        if !is_dialling || opening.tries <= MAX_DIALS || self.link.is_some() {
+            return None;
+        }
+        Some(if opening.was_hurried() {
+            "a node is at its other end, but does not answer to the address given as `peer`; check that address"
+        } else {
+            "nobody answers at its other end; check that node, the connection and its speed"
+        })
+    }
+
     /// The KNOCK that has named the peer may have been damaged or forged.
     fn give_up_dial(&mut self, around: &mut Surroundings<'_>) {
         if self.link.is_some() && self.has_terms && self.sessions.is_fresh(around.now) {

@@ -212,6 +212,11 @@ impl Carriers {
         Some(&mut self.bus()?.1.mesh)
     }
 
+    pub(crate) fn trouble(&self, id: CarrierId) -> Option<&'static str> {
+        let (_, line) = self.lines.iter().find(|(other, _)| *other == id)?;
+        line.trouble()
+    }
+
     pub(crate) fn next_news(&mut self) -> Option<News> {
         self.reports.news.pop_front()
     }

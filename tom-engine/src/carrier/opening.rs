@@ -15,6 +15,7 @@ const LONGEST_PAUSE: Span = Span::from_secs(8);
 const LONGEST_METERED_PAUSE: Span = Span::from_secs(3_600);
 /// An end that has answered an INIT leaves its peer at least this long to go on.
 const ANSWERED_PAUSE: Span = Span::from_secs(60);
+const MAX_DOUBLINGS: u32 = 16;
 
 /// An end has no link. It names itself if the other end has knocked too. Spec CAR-4.
 pub(super) struct Knock(pub(super) Option<PublicKey>);
@@ -89,13 +90,18 @@ impl Opening {
         self.due = now.plus(pause.min(self.longest_pause));
         self.last_try = now;
         self.tries = self.tries.saturating_add(1);
-        self.doublings = (self.doublings + 1).min(16);
+        self.doublings = (self.doublings + 1).min(MAX_DOUBLINGS);
     }
 
     /// The peer is there, so the pauses start again.
     pub(super) fn hurry(&mut self) {
         self.due = self.due.min(self.last_try.plus(self.first_pause));
         self.doublings = 0;
+    }
+
+    /// Whether the other end was heard during the latest tries.
+    pub(super) fn was_hurried(&self) -> bool {
+        self.doublings < self.tries.min(MAX_DOUBLINGS)
     }
 
     /// This end has answered an INIT. A KNOCK would now make its peer begin again.

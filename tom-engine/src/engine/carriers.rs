@@ -2,6 +2,7 @@
 
 use tom_core::api::{self as core_api, Input};
 use tom_core::identity::Keys;
+use tom_core::radio::LargeMesh;
 use tom_core::time::Instant;
 
 use super::Engine;
@@ -55,6 +56,19 @@ impl<K: Keys> Engine<K> {
                 self.messenger.feed_or_drain(down);
             }
         }
+    }
+
+    /// Why a carrier has no link with the peer that it names, in words for people. `None` during the first tries.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn carrier_trouble(&self, id: CarrierId) -> Option<&'static str> {
+        self.messenger.network.carriers.trouble(id)
+    }
+
+    /// The mesh of the node's bus, whose nodes are not among the [`links`](Self::links).
+    #[doc(hidden)]
+    pub fn bus(&mut self) -> Option<&LargeMesh> {
+        self.messenger.network.carriers.mesh().map(|mesh| &*mesh)
     }
 
     /// Gives the core the next thing that a carrier has for it. Returns false if there is none.

@@ -14,7 +14,7 @@ use crate::pump::{Command, Io};
 /// A carrier that [`Client::attach`] has given to a node. Dropping this leaves it attached.
 #[derive(Debug)]
 pub struct Attachment {
-    id: CarrierId,
+    pub(crate) id: CarrierId,
     commands: mpsc::WeakSender<Command>,
     ended: oneshot::Receiver<io::Error>,
     cause: Option<io::Error>,

@@ -5,12 +5,14 @@ use std::time::Duration;
 
 use serde::Serialize;
 use serde_json::{Value, json};
+use tom_core::radio::LargeMesh;
 use tom_engine::api::{Hex, Id};
 
 use super::answers;
-use super::status::{self, DriverStatus, Mapping, Nat, Radio, Source};
+use super::status::{self, Bus, BusStatus, DriverStatus, Mapping, Nat, Radio, Source};
 use crate::{
     Address, AddressKind, Client, Error, Message, PortMapping, RadioStatus, Reachability, Sending,
+    flavour,
 };
 
 /// The engine's status, and that of the sockets, the store and the radio.
@@ -18,16 +20,16 @@ use crate::{
 /// # Errors
 /// The node was shut down.
 pub async fn status(client: &Client) -> Result<Value, Error> {
-    let (status, report, carriers) = client
+    let (mut status, report, carriers) = client
         .in_pump(|pump| {
-            (
-                pump.engine.status(),
-                pump.report(),
-                pump.carriers.states.clone(),
-            )
+            let mut status = json!(pump.engine.status());
+            if !flavour::ROUTER {
+                let bus = pump.engine.bus().map(bus);
+                add_fields(&mut status, json!(BusStatus { bus }));
+            }
+            (status, pump.report(), pump.carriers.states.clone())
         })
         .await?;
-    let mut status = json!(status);
     for (at, (link, transport)) in report.links.iter().zip(&report.transports).enumerate() {
         status["links"][at]["tcp_remote"] = json!(transport.tcp_remote);
         status["links"][at]["rtt_us"] = u64::try_from(link.rtt.as_micros())
@@ -154,6 +156,14 @@ fn radio(radio: &RadioStatus) -> Radio {
         heard: radio.heard.into(),
         rssi_dbm: radio.signal.map(|(rssi, _)| rssi.into()),
         snr_db: radio.signal.map(|(_, snr)| snr.into()),
+    }
+}
+
+fn bus(mesh: &LargeMesh) -> Bus {
+    Bus {
+        sent: mesh.stats().sent.into(),
+        heard: mesh.stats().heard.into(),
+        guests: mesh.guests().map(ToString::to_string).collect(),
     }
 }
 

@@ -49,8 +49,17 @@ answers! {
     /// A `--carrier` of `tom node`.
     CarrierState {
         name: String,
-        /// Why it is not open.
+        /// Why it is not open, or has no link with the peer that it names.
         error: Option<String>,
+    }
+    /// What the driver adds on a bus. It stands apart because a router's build has no room for it.
+    BusStatus {
+        bus: Option<Bus>,
+    }
+    Bus {
+        sent: u64,
+        heard: u64,
+        guests: Vec<String>,
     }
     Link {
         peer: String,

@@ -8,7 +8,7 @@ use tom_core::wire::Handle;
 use super::*;
 use crate::api::TransferState;
 use crate::tests::wires::{Model, Wire};
-use crate::{Carrier, CarrierError, Setup, Tamperer, TransportKind};
+use crate::{Carrier, CarrierError, CarrierId, Setup, Tamperer, TransportKind};
 
 const SEEDS: Range<u8> = 0..10;
 const GUEST: u8 = 1;
@@ -585,6 +585,43 @@ fn only_the_named_peer_gets_a_link_and_its_silence_is_reported() {
     let guest = lab.net.host(GUEST);
     assert_eq!(guest.engine.links().count(), 0);
     assert!(guest.unreachable()[0].contains("does not answer on the carrier"));
+}
+
+/// What the guest says of its carrier. It is the first that its engine has attached.
+fn trouble(lab: &mut Lab) -> Option<&'static str> {
+    lab.net.host(GUEST).engine.carrier_trouble(CarrierId(1))
+}
+
+#[test]
+fn a_wrong_peer_is_told_from_a_dead_line() {
+    let carrier = serial().carrier;
+    for gateways in [carrier, carrier.dial(key(GUEST)), carrier.dial(key(FAR))] {
+        let mut lab = Lab::new(0);
+        lab.start(GUEST);
+        lab.start(GATEWAY);
+        let ends = [(GUEST, carrier.dial(key(FAR))), (GATEWAY, gateways)];
+        lab.net.wires.push(Wire::new(serial(), ends));
+        lab.net.run(5);
+        assert_eq!(trouble(&mut lab), None);
+        for _ in 0..10 {
+            lab.net.run(40);
+            assert!(trouble(&mut lab).unwrap().contains("check that address"));
+        }
+        lab.wire().is_cut = true;
+        lab.net.run(200);
+        assert!(trouble(&mut lab).unwrap().contains("nobody answers"));
+    }
+}
+
+#[test]
+fn a_named_peer_that_answers_at_last_is_no_trouble() {
+    let mut lab = Lab::line(0, serial());
+    lab.wire().is_cut = true;
+    lab.net.run(60);
+    assert!(trouble(&mut lab).unwrap().contains("nobody answers"));
+    lab.wire().is_cut = false;
+    lab.await_link(30);
+    assert_eq!(trouble(&mut lab), None);
 }
 
 #[test]

@@ -123,6 +123,8 @@ fn status(model: &Model<'_>) -> String {
         .unwrap_or_else(|| model.name(&status.address));
     let links = match status.links.len() {
         _ if model.node_problem.is_some() => "no node".into(),
+        0 if model.is_on_bus => "on a bus".into(),
+        0 if status.driver.radio.is_some() => "on the air".into(),
         0 => "no link".into(),
         1 => "1 link".into(),
         count => format!("{count} links"),

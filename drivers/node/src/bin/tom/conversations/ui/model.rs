@@ -79,6 +79,7 @@ pub(super) struct Model<'a> {
     pub(super) history: History,
     pub(super) people: who::Directory,
     pub(super) status: Status,
+    pub(super) is_on_bus: bool,
     /// Why the window has no connection to its node.
     pub(super) node_problem: Option<String>,
     pub(super) peers: Vec<KnownPeer>,
@@ -112,6 +113,7 @@ impl<'a> Model<'a> {
             history,
             people: who::Directory::open(&common.dir()?, Vec::new())?,
             status: Answer::empty()?.typed,
+            is_on_bus: false,
             node_problem: None,
             peers: Vec::new(),
             contacts: BTreeSet::new(),

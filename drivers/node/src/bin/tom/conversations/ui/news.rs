@@ -32,10 +32,17 @@ impl Model<'_> {
         key
     }
 
+    async fn has_bus(&self) -> anyhow::Result<bool> {
+        let mut node = self.host.talk().await?;
+        let status = node.call_for_json(request::Status::new().into()).await?;
+        Ok(crate::shared::carrier::bus(&status)?.is_some())
+    }
+
     /// Asks for what no event reports, or what is cheaper to ask for than to follow.
     pub(super) async fn refresh(&mut self) -> anyhow::Result<()> {
         let status = patience::unless_silent(self.host.status()).await;
         self.status = status.context(patience::NO_ANSWER)??;
+        self.is_on_bus = self.status.links.is_empty() && self.has_bus().await?;
         self.peers = self.ask(request::Peers::new()).await?.typed;
         self.people = who::Directory::open(&self.common.dir()?, who::present(&self.peers))?;
         // A node of an earlier release has none of the following.

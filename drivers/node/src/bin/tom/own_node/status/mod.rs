@@ -7,7 +7,7 @@ mod roles;
 
 use tom::api::reply::Rendezvous;
 use tom::api::request;
-use tom::local_api::status::{Link, Network, Status};
+use tom::local_api::status::{Bus, Link, Network, Status};
 
 use crate::people::peers::size;
 use crate::shared::control::{self, Connection};
@@ -26,7 +26,8 @@ pub(crate) async fn run(common: &Common) -> anyhow::Result<u8> {
         return Ok(DONE);
     }
     let names = Directory::ask(&dir, Some(&mut node)).await?;
-    for line in lines(&control::read(&json)?, &names) {
+    let bus = crate::shared::carrier::bus(&json)?;
+    for line in lines(&control::read(&json)?, bus.as_ref(), &names) {
         say::line(line);
     }
     #[cfg(feature = "cli")]
@@ -53,7 +54,7 @@ fn meeting(rendezvous: &Rendezvous, names: &Directory) -> Vec<String> {
     lines
 }
 
-fn lines(status: &Status, names: &Directory) -> Vec<String> {
+fn lines(status: &Status, bus: Option<&Bus>, names: &Directory) -> Vec<String> {
     let counters = &status.counters;
     let network = &status.network;
     let listening = match &status.driver.proxy {
@@ -121,7 +122,16 @@ fn lines(status: &Status, names: &Directory) -> Vec<String> {
         lines.extend(crate::shared::radio::lines(radio, names));
     }
     lines.extend(crate::shared::carrier::lines(status));
-    lines.push(format!("links      {}", status.links.len()));
+    let mut links = format!("links      {}", status.links.len());
+    if !tom::flavour::ROUTER {
+        if let Some(bus) = bus {
+            lines.extend(crate::shared::carrier::bus_lines(bus, names));
+            links += " besides the bus, which reaches its nodes without one";
+        } else if status.driver.radio.is_some() {
+            links += " besides the radio, which reaches its nodes without one";
+        }
+    }
+    lines.push(links);
     lines.extend(status.links.iter().map(|entry| link(entry, names)));
     let unused: u64 = status.drops.iter().map(|drop| drop.count).sum();
     if unused > 0 {

@@ -87,7 +87,7 @@ pub(super) struct Node {
     address: String,
     /// The name that it shows to others.
     name: Option<String>,
-    /// Its direct links. Without one, it reaches nobody over the internet.
+    /// Its direct links. Without one, it reaches others only by bus or radio.
     links: usize,
     /// The estimated number of nodes that can be dialled in the open network.
     network_size: u64,

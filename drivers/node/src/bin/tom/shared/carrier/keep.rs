@@ -6,7 +6,7 @@ use serde_json::json;
 use tokio::sync::watch;
 use tokio::time::{Instant, timeout};
 use tom::Client;
-use tom::local_api::carrier::set_state;
+use tom::local_api::carrier::{set_state, watch_peer};
 use tom::local_api::status::CarrierState;
 
 use super::open::{GRACE, Open};
@@ -65,6 +65,7 @@ impl Keeper {
         let mut pause = FIRST_PAUSE;
         loop {
             if let Some(open) = open {
+                watch_peer(&self.client, &open.attachment, Some(self.number));
                 let since = Instant::now();
                 let why = open.lost().await;
                 if self.stop.has_changed().unwrap_or(true) {

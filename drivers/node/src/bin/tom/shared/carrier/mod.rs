@@ -11,11 +11,12 @@ mod keep;
 mod open;
 pub(crate) mod option;
 
-use tom::local_api::status::{Link, Status};
+use tom::local_api::status::{Bus, BusStatus, Link, Status};
 
 use crate::shared::Common;
-use crate::shared::control::Connection;
+use crate::shared::control::{self, Connection};
 use crate::shared::output::say;
+use crate::shared::people::who::Directory;
 pub(crate) use keep::Kept;
 pub(crate) use open::{check_stdio, stdio};
 
@@ -45,6 +46,25 @@ pub(crate) fn warnings(status: &Status) -> impl Iterator<Item = String> {
         );
         Some(say::printable(&line))
     })
+}
+
+/// The bus in the JSON of a status.
+pub(crate) fn bus(status: &serde_json::Value) -> anyhow::Result<Option<Bus>> {
+    if tom::flavour::ROUTER {
+        return Ok(None);
+    }
+    Ok(control::read::<BusStatus>(status)?.bus)
+}
+
+pub(crate) fn bus_lines(bus: &Bus, names: &Directory) -> Vec<String> {
+    let mut lines = vec![format!(
+        "bus        {} packets sent, {} heard",
+        bus.sent, bus.heard
+    )];
+    if !bus.guests.is_empty() {
+        lines.extend(crate::shared::radio::guest_lines(&bus.guests, names));
+    }
+    lines
 }
 
 pub(crate) fn carries(link: &Link) -> bool {

@@ -19,7 +19,7 @@ pub(super) const GRACE: Duration = Duration::from_secs(2);
 
 /// A carrier that the node has now.
 pub(super) struct Open {
-    attachment: Attachment,
+    pub(super) attachment: Attachment,
     program: Option<Process>,
     _lock: Option<std::fs::File>,
 }

@@ -2,7 +2,8 @@ use serde_json::json;
 use tom::api::reply::{KnownPeer, Path, Unsettled};
 use tom::local_api::answers::{Contact, Delivery, Version};
 use tom::local_api::status::{
-    DriverStatus, DropCount, Link, Mapping, Nat, Network, Radio, Reachability, Source,
+    Bus, BusStatus, DriverStatus, DropCount, Link, Mapping, Nat, Network, Radio, Reachability,
+    Source,
 };
 
 use super::*;
@@ -43,6 +44,8 @@ fn every_key_that_the_command_reads_is_in_the_schema() {
         Mapping::KEYS,
         Source::KEYS,
         Radio::KEYS,
+        BusStatus::KEYS,
+        Bus::KEYS,
     ] {
         assert!(has_object_with(&schema, keys), "{keys:?}");
     }

@@ -54,9 +54,14 @@ pub(crate) fn lines(radio: &Radio, names: &Directory) -> Vec<String> {
             "airtime    {} s{budget} used in the last hour; a short message may leave {wait}",
             decimal(radio.airtime_ms, THOUSANDTHS),
         ),
-        format!("guests     {}", radio.guests.len()),
     ];
-    for guest in &radio.guests {
+    lines.extend(guest_lines(&radio.guests, names));
+    lines
+}
+
+pub(crate) fn guest_lines(guests: &[String], names: &Directory) -> Vec<String> {
+    let mut lines = vec![format!("guests     {}", guests.len())];
+    for guest in guests {
         lines.push(format!("  {}", names.full_name(guest)));
     }
     lines
