@@ -7,7 +7,7 @@
 mod agreement;
 mod calls;
 #[cfg(test)]
-mod dials;
+mod dials_test;
 mod effects;
 mod faults;
 mod figures;
