@@ -60,6 +60,8 @@ pub struct Bbr {
     rounds_in_period: u8,
     /// The last round has raised the highest rate by a quarter, or met no queue.
     is_growing: bool,
+    /// The last round that was judged has started a probe.
+    follows_probe: bool,
     /// When the window was last cut for an overflow, until it is back at its target.
     cut_at: Option<Instant>,
 }
@@ -88,6 +90,7 @@ impl Bbr {
             rates: [0; 2],
             rounds_in_period: 0,
             is_growing: true,
+            follows_probe: false,
             cut_at: None,
         }
     }
@@ -235,7 +238,9 @@ impl Bbr {
             self.rates[0] = self.rates[0].max(summary.rate);
             return;
         }
-        self.is_growing = summary.rate / 5 >= highest / 4 || !self.has_queue();
+        // A queue that this sender has drained itself is no sign of room on the path.
+        let has_room = !self.has_queue() && !self.follows_probe;
+        self.is_growing = summary.rate / 5 >= highest / 4 || has_room;
         self.age_rates();
         self.rates[0] = self.rates[0].max(summary.rate);
         let (Some(target), Some(base_ms)) = (self.target(0), self.base.millis()) else {
@@ -247,6 +252,7 @@ impl Bbr {
         }
         self.base
             .probe_if_due(now, summary, self.target_ms(base_ms));
+        self.follows_probe = self.base.is_probing();
     }
 
     /// A slow round counts as several. Otherwise a rate that has fallen would be kept the longer, the more it queues.

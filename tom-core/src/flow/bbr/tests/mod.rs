@@ -37,6 +37,20 @@ fn it_fills_a_short_and_a_long_path_and_keeps_a_short_queue() {
 }
 
 #[test]
+fn the_queue_stays_short_after_a_probe() {
+    for delay in [30, 100, 220, 250] {
+        let path = Path {
+            capacity: &steady(10),
+            delay: &|_| delay,
+            queue: 1_500,
+            loss: 0,
+        };
+        let own = path.run(&[BBR], 5, 120);
+        assert!(own.longest_round_trip <= own.round_trip + 40, "{own:?}");
+    }
+}
+
+#[test]
 fn it_follows_a_fading_path_with_a_third_of_the_delay_of_cubic() {
     let fading = |now: u64| steady(1 + scramble(now / 700) % 9)(now);
     let (own, cubic) = keeps_up_with_cubic(&Path {

@@ -143,6 +143,7 @@ pub(super) struct Outcome {
     pub(super) shares: Vec<u64>,
     /// The median, in milliseconds.
     pub(super) round_trip: u64,
+    pub(super) longest_round_trip: u64,
 }
 
 /// The same number for the same input, and another for each other.
@@ -200,6 +201,7 @@ impl Path<'_> {
         Outcome {
             shares: senders.iter().map(share).collect(),
             round_trip: round_trips[round_trips.len() / 2],
+            longest_round_trip: round_trips[round_trips.len() - 1],
         }
     }
 }
