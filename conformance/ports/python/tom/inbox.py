@@ -9,7 +9,7 @@ from . import content, handshake, transport, tuning
 from .above import ports
 from .admission import Admission, Arrival
 from .content import Content
-from .conventions import LIFE, MS, same_secret
+from .conventions import LIFE, MS, H, same_secret
 from .delivered import Delivered, Key, Was
 from .drops import Drop, Reason
 from .envelope import NO_KEY, DataBody, Envelope, SealBody, commit_of
@@ -79,6 +79,7 @@ class Inbox:
         self.delivered = Delivered(self.node.config.room("delivered"))
         self._live: dict[Key, None] = {}  # acknowledged refs, kept apart so that a stream evicts no message's id
         self._admission = Admission(self.node)
+        self._checksums: dict[tuple[bytes, bytes], bytes] = {}  # by sender and `orig`
 
     # One-shots, in the order of SES-6
 
@@ -289,10 +290,15 @@ class Inbox:
             node.company.ledger.credit(arrival.link, len(payload))
 
     def id_of(self, arrival: Arrival, c: Content) -> bytes:
-        """CNT-6, HRD-7."""
-        if c.orig is None or self.node.order is None:
+        """CNT-6. Another content gets another id (HRD-7), also at a client, which keeps no order."""
+        config = self.node.config
+        if c.orig is None or not (config.hardened or config.order):
             return c.orig or arrival.ref
-        return self.node.order.id_of(arrival.sender, c.orig, c.body)
+        key = (arrival.sender, c.orig)
+        checksum = H(c.body)[:8]
+        known = self._checksums.get(key, checksum)
+        remember(self._checksums, key, known, config.room("delivered"))
+        return c.orig if known == checksum else numbers.following_none(H(c.orig + checksum)[:8])
 
     def _bytes(self, arrival: Arrival, c: Content, due: Due) -> None:
         k, sender = arrival.link, arrival.sender

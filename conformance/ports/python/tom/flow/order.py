@@ -8,10 +8,10 @@ from typing import TYPE_CHECKING
 
 from .. import tuning
 from ..content import PAD
-from ..conventions import H, earliest
+from ..conventions import earliest
 from ..memory import remember
 from .notices import GAP
-from .numbers import NUMBERS, Numbers, ahead, following_none, number_of
+from .numbers import NUMBERS, Numbers, ahead, number_of
 
 if TYPE_CHECKING:
     from ..inbox import Waiting
@@ -62,14 +62,6 @@ class Order:
         self._node = node
         self.numbers = Numbers(node)
         self._lanes: dict[tuple[bytes, str | None], Lane] = {}
-        self._checksums: dict[tuple[bytes, bytes], bytes] = {}
-
-    def id_of(self, sender: bytes, orig: bytes, body: bytes) -> bytes:
-        """Another id for another content (HRD-7)."""
-        checksum = H(body)[:8]
-        known = self._checksums.get((sender, orig), checksum)
-        remember(self._checksums, (sender, orig), known, self._node.config.room("delivered"))
-        return orig if known == checksum else following_none(H(orig + checksum)[:8])
 
     def _lane(self, message: Waiting) -> Lane:
         name = (message.sender, message.port)
