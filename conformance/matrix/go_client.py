@@ -127,7 +127,7 @@ def play(ends: ExitStack, tom: str, chat: str) -> None:
     # The NAT preserves ports, so the outside port is new too.
     clients = [Client(ends, chat, public, invite, 4000), Client(ends, chat, private, invite, 4001)]
     passed(f"{expect_shown(senders, clients, 'held')} held messages are shown after a restart")
-    # A restarted client remembers no node, so these are first messages.
+    # A restarted client has no session and no route, so these are first messages.
     passed(f"{write_to_strangers(nodes, clients, 'news')} first messages from the clients are shown and proven")
 
 

@@ -83,6 +83,12 @@ func (c *Client) Join(text string) error {
 	return nil
 }
 
+// Members returns invites to store, and to give to Join at the next start: the inviter may be gone by then.
+func (c *Client) Members() (invites []string) {
+	c.step(func() { invites = c.node.Members() })
+	return invites
+}
+
 // Send sends a message and waits. It returns nil only once the recipient has proven delivery.
 // If ctx ends first, the message stays under way.
 func (c *Client) Send(ctx context.Context, to Address, body []byte) error {

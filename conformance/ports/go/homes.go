@@ -86,7 +86,8 @@ func (n *Node) keepHomes() {
 
 // isLeftOver spares our only link, which would be dialled again at once.
 func (n *Node) isLeftOver(l *link) bool {
-	return l.everChosen && l.dialed && len(n.links) > 1 && n.elapsed(l.lastEnvelope, idleAfter)
+	isForRing := l.everChosen || l.isRingRelay
+	return isForRing && l.dialed && len(n.links) > 1 && n.elapsed(l.lastEnvelope, idleAfter)
 }
 
 func (n *Node) applyChoice(c choice) {

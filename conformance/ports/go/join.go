@@ -2,6 +2,7 @@ package tom
 
 import (
 	"net/netip"
+	"strings"
 	"time"
 )
 
@@ -46,6 +47,21 @@ func (n *Node) Join(peer Address, places []netip.AddrPort) {
 	if len(n.invited) > maxInvited {
 		n.invited = n.invited[1:]
 	}
+}
+
+// Members returns an invite for each member around this node, as far as it knows them.
+func (n *Node) Members() []string {
+	var invites []string
+	for _, m := range n.search.members {
+		var places []string
+		for _, place := range m.places {
+			places = append(places, place.String())
+		}
+		if len(places) > 0 {
+			invites = append(invites, inviteScheme+m.address.String()+"@"+strings.Join(places, ","))
+		}
+	}
+	return invites
 }
 
 func (n *Node) rejoin() {

@@ -18,7 +18,7 @@ import (
 
 func main() {
 	seedFile := flag.String("seed", "", "the `file` with the secret 32 bytes; made if missing")
-	invite := flag.String("join", "", "the `invite` by which to join")
+	invite := flag.String("join", "", "the `invite` by which to join; needed only at the first start")
 	listen := flag.String("listen", ":0", "the UDP `host:port`")
 	flag.Parse()
 
@@ -33,10 +33,12 @@ func main() {
 	self := tom.NewIdentity(seed)
 	client := tom.NewClient(self, conn.(*net.UDPConn))
 	fmt.Println("address", self.Address)
-	err = client.Join(*invite)
+	membersFile := *seedFile + ".members"
+	err = join(client, membersFile, *invite)
 	if err != nil {
 		log.Fatal(err)
 	}
+	go keepMembers(client, membersFile)
 	go sendLines(client)
 	printEvents(client)
 }
