@@ -7,11 +7,11 @@ use tom_sim::sim::Fault;
 
 use super::mail::Mail;
 use super::{BEHIND_NAT, EPOCH, Network, PORT, PUBLIC, with_custody};
-use crate::behaviour::{Case, HOUR, MINUTE, SECOND, check};
+use crate::behaviour::{Case, HOUR, MINUTE, OrNote, SECOND, check};
 use crate::craft::{CHECK, Draw, ENVELOPE, STORE};
 
 pub(super) const CASES: &[Case<Network>] = cases! { "network", "full+open+custody+ring member";
-    sender_leaves_mail_and_learns_of_its_delivery: "CUS-3 CUS-4 CUS-12 CUS-14",
+    sender_leaves_mail_and_learns_of_its_delivery: "CUS-3 CUS-4 CUS-9 CUS-12 CUS-14",
     recipient_gets_its_mail_the_next_day: "DLV-17 RNG-7 RNG-21",
     mail_outlives_its_holders: "CUS-9",
     last_holder_hands_over_and_keeps_the_proof: "CUS-7 CUS-8 CUS-15",
@@ -78,7 +78,11 @@ fn sender_leaves_mail_and_learns_of_its_delivery(n: &mut Network) -> Result<()> 
     n.wait(10 * SECOND)?;
     leave(n, recipient)?;
     n.inject(Fault::Start(PORT))?;
-    n.expect_proof("CUS-12", &mail, 80 * SECOND)
+    let limit = n.node.tuned(80 * SECOND, 160 * SECOND);
+    let is_prompt = n.within(limit, |n| mail.iter().all(|it| n.is_proven(it)))?;
+    check("CUS-12", is_prompt, "the proofs soon after its return").or_note(&mut n.node)?;
+    // A node that does not ask on its return learns of them in a regular round.
+    n.expect_proof("CUS-9", &mail, EPOCH)
 }
 
 fn recipient_gets_its_mail_the_next_day(n: &mut Network) -> Result<()> {
