@@ -164,7 +164,13 @@ impl Network {
         reason = "the simulator knows all others"
     )]
     fn inject(&mut self, fault: Fault) -> Result<()> {
-        self.node.note(&format!("{fault:?}"));
+        let event = match fault {
+            Fault::Start(node) => format!("node {node} starts"),
+            Fault::Crash(node) => format!("node {node} crashes"),
+            Fault::Move(node) => format!("node {node} gets another address"),
+            _ => format!("the network changes: {fault:?}"),
+        };
+        self.node.note(&event);
         match fault {
             Fault::Crash(PORT) => {
                 self.disk = self.node.snapshot()?;

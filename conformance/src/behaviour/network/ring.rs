@@ -44,18 +44,27 @@ pub(super) fn has_homes_within(n: &mut Network, limit: u64) -> Result<bool> {
     let possible = n.possible_homes()?;
     n.node
         .note(&format!("the members around its handle are {possible:?}"));
-    n.within(with_slack(n, limit), |n| {
+    let has_homes = n.within(with_slack(n, limit), |n| {
         (&possible & &n.neighbours()).len() >= 2
-    })
+    })?;
+    note_neighbours(n);
+    Ok(has_homes)
+}
+
+fn note_neighbours(n: &mut Network) {
+    let neighbours = n.neighbours();
+    n.node.note(&format!("its neighbours are {neighbours:?}"));
 }
 
 fn has_leaf_set_within(n: &mut Network, limit: u64) -> Result<bool> {
     let leaf_set = n.leaf_set()?;
     n.node
         .note(&format!("the members around its position are {leaf_set:?}"));
-    n.within(with_slack(n, limit), |n| {
+    let has_leaf_set = n.within(with_slack(n, limit), |n| {
         leaf_set.is_subset(&n.neighbours())
-    })
+    })?;
+    note_neighbours(n);
+    Ok(has_leaf_set)
 }
 
 /// A node with other tuning gets more time, since a case cannot go on while it is away from its place.
