@@ -18,7 +18,7 @@ const DAWN: u64 = tom_sim::net::clock::DAWN_MS / SECOND;
 /// A node that needs more steps for one input, or for one case, never rests.
 const MAX_STEPS_AT_ONCE: u32 = 10_000;
 const MAX_STEPS: u32 = 1_000_000;
-const TIMELINE_LINES: usize = 30;
+const TIMELINE_LINES: usize = 40;
 /// The name of each list, the bytes of a value, and how many a step gets at least.
 const ENTROPY: [(&str, usize, usize); 6] = [
     ("e", 32, 16),
@@ -209,6 +209,10 @@ impl Node {
             _ => {}
         }
         if output["state"] == "delivered" || output["state"] == "expired" {
+            self.note(&format!(
+                "the node reports message {} as {}",
+                output["message"], output["state"]
+            ));
             self.unsettled = self.unsettled.saturating_sub(1);
         }
         self.outputs.push(output);
@@ -277,8 +281,12 @@ impl Node {
     }
 
     pub(super) fn has_proof(&self, id: &Value) -> bool {
+        self.has_reported(id, "delivered")
+    }
+
+    pub(super) fn has_reported(&self, id: &Value, state: &str) -> bool {
         self.outputs("state")
-            .any(|it| it["message"] == *id && it["state"] == "delivered")
+            .any(|it| it["message"] == *id && it["state"] == state)
     }
 
     /// Adds a line to the timeline that a failure shows.

@@ -12,7 +12,6 @@ use crate::craft::*;
 pub(super) const CASES: &[Case<Dialogue>] = cases! { "basics", "member";
     relay_spends_one_hop: "LNK-17 RTE-4 RTE-5",
     each_proof_returns_to_its_sender: "RTE-10 RTE-11",
-    marked_proof_settles_nothing: "CUS-23",
     near_names_the_nearest_members: "RNG-3 RNG-24",
     need_exceeds_the_neighbour_limit: "OVL-31",
     list_keeps_its_unchanged_slots: "RNG-18 RNG-19",
@@ -107,23 +106,6 @@ fn each_proof_returns_to_its_sender(d: &mut Dialogue) -> Result<()> {
         )?;
     }
     Ok(())
-}
-
-fn marked_proof_settles_nothing(d: &mut Dialogue) -> Result<()> {
-    open::start(d)?;
-    open::add_client(d, "11.0.0.1")?;
-    d.peers[ANN].proves = |_| false;
-    let id = d.send(ANN, b"recalled")?;
-    let sealed = require("CNT-7", d.messages(ANN).pop(), "the message to arrive")?.sealed;
-    let mark = Vec::from_iter(sealed.reference.iter().map(|byte| !byte));
-    let pairs = cat![[2], mark, sealed.secret, sealed.reference, sealed.secret];
-    d.node.note("peer 0 sends a marked ACK");
-    d.give(ANN, &answer(ACK, sealed.expiry, &pairs))?;
-    check(
-        "CUS-23",
-        !d.node.has_proof(&id),
-        "no delivery on a marked ACK",
-    )
 }
 
 fn position(d: &Dialogue, member: usize) -> Result<u64> {

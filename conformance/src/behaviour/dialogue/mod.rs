@@ -8,6 +8,7 @@ mod flow;
 mod grants;
 mod hybrid;
 mod member;
+mod neighbours;
 mod open;
 mod order;
 mod peer;
@@ -17,13 +18,14 @@ mod receiving;
 mod relays;
 mod sending;
 mod stream_frames;
+mod timeline;
 
 use std::collections::VecDeque;
 
 use anyhow::{Context, Result};
 use serde_json::{Value, json};
 
-use super::{Case, Node, Setting, check};
+use super::{Case, Node, SECOND, Setting, check};
 use crate::craft::*;
 use crate::profile::Profile;
 use peer::{Heard, ScriptedPeer};
@@ -36,6 +38,10 @@ const BEN: usize = 1;
 const ROUND_TRIP: u64 = 10;
 /// Long enough for an ACK that waits, and for a handshake.
 const MOMENT: u64 = 100;
+const DAY_S: u32 = 86_400;
+const SKEW_S: u32 = 300;
+/// The longest message that every node sends and takes.
+const LONGEST_PAYLOAD: usize = 1_066;
 
 // Types of content, and the flags beside them.
 const PAD: u8 = 0;
@@ -69,8 +75,13 @@ impl Setting for Dialogue {
     const CASES: &[&[Case<Self>]] = &[
         receiving::CASES,
         receiving::LEAF_CASES,
+        receiving::SAME_ID_CASES,
         sending::CASES,
         sending::SESSION_CASES,
+        sending::RECALL_CASES,
+        neighbours::CASES,
+        neighbours::LEAF_CASES,
+        neighbours::OPEN_CASES,
         member::CASES,
         open::CASES,
         custody::CASES,
@@ -126,14 +137,23 @@ impl Dialogue {
     }
 
     fn link(&mut self, peer: usize) -> Result<()> {
+        self.link_without_hello(peer)?;
+        self.greet(peer)
+    }
+
+    fn link_without_hello(&mut self, peer: usize) -> Result<()> {
         self.last_link += 1;
         let it = &mut self.peers[peer];
         it.link = self.last_link;
         let mut up = input::up(it.link, &it.identity.pk, MAX_FRAME, self.is_dialling);
         up["observed"] = addresses(&it.ip)[0].take();
+        self.node.feed(up).map(drop)
+    }
+
+    fn greet(&mut self, peer: usize) -> Result<()> {
+        let it = &self.peers[peer];
         let profile = if it.forwards { 3 } else { 1 };
         let greeting = hello(profile, MAX_FRAME, None, it.features);
-        self.node.feed(up)?;
         self.datagram(peer, &greeting)
     }
 
@@ -172,6 +192,11 @@ impl Dialogue {
         }
     }
 
+    fn wait_until(&mut self, unix: u32) -> Result<()> {
+        let seconds = unix.saturating_sub(self.node.unix());
+        self.wait(u64::from(seconds) * SECOND)
+    }
+
     /// Waits as long as the reference needs. In version 0.2 it goes on, up to the bound, until something has happened.
     fn wait_for(
         &mut self,
@@ -200,11 +225,20 @@ impl Dialogue {
                 continue;
             };
             if output["is"] == "close" {
+                self.node
+                    .note(&format!("the node closes its link to peer {peer}"));
                 self.peers[peer].was_closed = true;
-            } else if self.relays.is_some() {
-                self.relay(peer, &unhex(&output["bytes"])?)?;
+                continue;
+            }
+            let datagram = unhex(&output["bytes"])?;
+            if let Some(names) = timeline::names_of_frames(&datagram) {
+                self.node
+                    .note(&format!("the node sends peer {peer} {names}"));
+            }
+            if self.relays.is_some() {
+                self.relay(peer, &datagram)?;
             } else {
-                self.peers[peer].receive(&mut self.node, &unhex(&output["bytes"])?)?;
+                self.peers[peer].receive(&mut self.node, &datagram)?;
             }
         }
         for peer in &mut self.peers {
@@ -217,6 +251,9 @@ impl Dialogue {
     }
 
     fn datagram(&mut self, peer: usize, frames: &[u8]) -> Result<()> {
+        if let Some(names) = timeline::names_of_frames(frames) {
+            self.node.note(&format!("peer {peer} sends {names}"));
+        }
         self.node
             .feed(input::datagram(self.peers[peer].link, frames))?;
         self.wait(0)

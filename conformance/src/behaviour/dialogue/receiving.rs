@@ -5,28 +5,38 @@ use serde_json::{Value, json};
 
 use super::peer::Sid;
 use super::relays::RELAYS;
-use super::{ANN, ASKS, BEN, BYTES, Dialogue, MOMENT, ORIG, bytes, pad};
+use super::{
+    ANN, ASKS, BEN, BYTES, DAY_S, Dialogue, LONGEST_PAYLOAD, MOMENT, ORIG, SKEW_S, bytes, pad,
+};
 use crate::behaviour::{Case, MINUTE, SECOND, check, require};
 use crate::craft::*;
 
 pub(super) const CASES: &[Case<Dialogue>] = cases! { "basics", "sensor client member";
     one_handshake_of_a_leaf: "CNT-4 CNT-7 HRD-1 HRD-2 HRD-3 HRD-11 SES-13",
     ack_waits_for_the_application: "DLV-15 DLV-40",
-    forged_seal_gets_no_ack: "ENV-20 ENV-23 ENV-24 SES-4",
-    forged_data_gets_no_ack: "ENV-20 ENV-24 HRD-4",
+    forged_seal_gets_no_ack: "ENV-20 ENV-23 ENV-24 RTE-8 SES-4",
+    forged_data_gets_no_ack: "ENV-20 ENV-24 HRD-4 RTE-8",
     duplicate_is_delivered_once: "CNT-6 DLV-17 DLV-19 DLV-39",
     replayed_data_is_delivered_once: "DLV-17 DLV-18 DLV-38",
     sessions_are_kept_apart: "SES-12 SES-19 SES-22",
     unknown_key_gets_a_nack: "ENV-10 SES-31",
     unknown_parts_are_skipped: "CNT-2 LNK-5 LNK-14 LNK-29",
+    each_copy_gets_taken: "LNK-17",
+    seal_is_remembered_until_it_expires: "CNT-3 LNK-17 SES-7",
+    id_is_remembered_behind_other_messages: "DLV-17 DLV-20",
+    only_bytes_reach_the_application: "CNT-1 CNT-4",
+    longest_message_is_delivered_whole: "CNT-7",
 };
 
 pub(super) const LEAF_CASES: &[Case<Dialogue>] = cases! { "basics", "sensor client";
     leaf_forwards_nothing: "RTE-8",
 };
 
-const DAY_S: u32 = 86_400;
-const SKEW_S: u32 = 300;
+pub(super) const SAME_ID_CASES: &[Case<Dialogue>] = cases! { "basics", "client member";
+    same_id_with_another_body_is_delivered: "DLV-17 HRD-7",
+};
+
+const UNKNOWN_CONTENT_TYPE: u8 = 31;
 /// A node that keeps order may hold a message so long for an earlier one.
 const LONGEST_GAP: u64 = MINUTE + SECOND;
 
@@ -208,6 +218,11 @@ fn forged_seal_gets_no_ack(d: &mut Dialogue) -> Result<()> {
                 "with a wrong commitment",
                 flipped(&sound.bytes, KID_AT + 1, 1),
             ),
+            (
+                "RTE-8",
+                "for another handle",
+                flipped(&sound.bytes, DST.start, 1),
+            ),
             ("ENV-11", "that is cut off", sound.bytes[..60].to_vec()),
             ("ENV-24", "that has expired", expired.bytes),
             ("ENV-23", "that expires too late", early.bytes),
@@ -253,6 +268,11 @@ fn forged_data_gets_no_ack(d: &mut Dialogue) -> Result<()> {
                 "ENV-20",
                 "with a wrong commitment",
                 flipped(&sound.bytes, COMMIT_AT, 1),
+            ),
+            (
+                "RTE-8",
+                "for another handle",
+                flipped(&sound.bytes, DST.start, 1),
             ),
             ("ENV-24", "that has expired", expired.bytes),
         ],
@@ -400,7 +420,6 @@ fn unknown_key_gets_a_nack(d: &mut Dialogue) -> Result<()> {
 
 fn unknown_parts_are_skipped(d: &mut Dialogue) -> Result<()> {
     const CAPABILITIES: u8 = 64;
-    const UNKNOWN_CONTENT_TYPE: u8 = 31;
     d.start_behind_relays()?;
     let mut seal = |payload: &[u8]| d.peers[ANN].seal(&mut d.node, &bytes(payload), None, false);
     let (behind_frames, with_trailers) = (seal(b"frames")?, seal(b"trailers")?);
@@ -457,4 +476,141 @@ fn leaf_forwards_nothing(d: &mut Dialogue) -> Result<()> {
     expect_nothing(d, &[("RTE-8", "for another node", seal.bytes)])?;
     let is_quiet = d.relays.iter().all(|it| it.copies.is_empty());
     check("RTE-8", is_quiet, "it not to be forwarded")
+}
+
+/// Ann sends an envelope. Returns whether the relay that brings it gets TAKEN.
+fn is_taken(d: &mut Dialogue, sealed: &Sealed, attempt_number: u8) -> Result<bool> {
+    d.bodies(RELAYS[0], TAKEN);
+    d.peers[ANN].link = d.peers[RELAYS[0]].link;
+    d.node
+        .note(&format!("peer 0 sends attempt {attempt_number}"));
+    d.give(ANN, &attempt(&sealed.bytes, attempt_number))?;
+    let bodies = d.bodies(RELAYS[0], TAKEN);
+    let lists = bodies.iter().filter_map(|body| body.get(1..));
+    let mut references = lists.flat_map(|list| list.chunks(8));
+    Ok(references.any(|it| it == sealed.reference))
+}
+
+fn each_copy_gets_taken(d: &mut Dialogue) -> Result<()> {
+    d.start_behind_relays()?;
+    d.shake_hands(ANN)?;
+    let seal = d.peers[ANN].seal(&mut d.node, &bytes(b"sealed"), None, false)?;
+    let data = d.peers[ANN].data(&mut d.node, &bytes(b"in a session"))?;
+    for (kind, sealed) in [("SEAL", seal), ("DATA", data)] {
+        for number in [0, 1] {
+            let expected = format!("TAKEN for attempt {number} of a {kind}");
+            check("LNK-17", is_taken(d, &sealed, number)?, &expected)?;
+        }
+    }
+    Ok(())
+}
+
+fn seal_is_remembered_until_it_expires(d: &mut Dialogue) -> Result<()> {
+    d.start_behind_relays()?;
+    // The table of ids would hide a forgotten SEAL with a message. One with an unknown content shows it by TAKEN.
+    let content = [ASKS | UNKNOWN_CONTENT_TYPE, 1];
+    let unknown = d.peers[ANN].seal(&mut d.node, &content, None, false)?;
+    check(
+        "LNK-17",
+        !is_taken(d, &unknown, 0)?,
+        "no TAKEN for an unknown content",
+    )?;
+    check(
+        "CNT-3",
+        is_taken(d, &unknown, 1)?,
+        "TAKEN for a copy of that SEAL",
+    )?;
+    d.wait_until(unknown.expiry + SKEW_S - 30)?;
+    check(
+        "SES-7",
+        is_taken(d, &unknown, 2)?,
+        "TAKEN for a copy until 300 s after its expiry",
+    )
+}
+
+fn id_is_remembered_behind_other_messages(d: &mut Dialogue) -> Result<()> {
+    /// The smallest table of ids has 64 entries, and a message may take two.
+    const OTHERS: u8 = 30;
+    d.start_behind_relays()?;
+    d.shake_hands(BEN)?;
+    let first = d.seal(ANN, &bytes(b"once"), None)?;
+    for number in 0..OTHERS {
+        d.tell(BEN, &bytes(&[number]))?;
+    }
+    d.wait(10 * MINUTE)?;
+    let again = d.seal(ANN, &with_orig(&first.reference, b"once"), None)?;
+    d.wait(LONGEST_GAP)?;
+    check(
+        "DLV-20",
+        has_once(d, ANN, b"once"),
+        "one delivery of a message that comes again after 30 others",
+    )?;
+    check(
+        "DLV-17",
+        d.is_proven(&again),
+        "a proof of its second envelope",
+    )
+}
+
+fn same_id_with_another_body_is_delivered(d: &mut Dialogue) -> Result<()> {
+    d.start_behind_relays()?;
+    let id = d.node.rng.bytes(8);
+    for payload in [b"before", b"beyond", b"beyond"] {
+        let sealed = d.seal(ANN, &with_orig(&id, payload), None)?;
+        d.wait(LONGEST_GAP)?;
+        check(
+            "HRD-7",
+            has_once(d, ANN, payload),
+            "one delivery of each body that comes with an id",
+        )?;
+        check("DLV-17", d.is_proven(&sealed), "a proof of each envelope")?;
+    }
+    Ok(())
+}
+
+fn only_bytes_reach_the_application(d: &mut Dialogue) -> Result<()> {
+    const READ: u8 = 2;
+    const CANDIDATE_LIST: u8 = 3;
+    d.start_behind_relays()?;
+    d.shake_hands(ANN)?;
+    for (what, content) in [
+        ("a PAD", pad(b"filler")),
+        ("a READ", cat![[ASKS | READ], [7; 8]]),
+        ("a list of candidates", vec![ASKS | CANDIDATE_LIST, 0]),
+    ] {
+        let sealed = d.tell(ANN, &content)?;
+        check("CNT-4", d.is_proven(&sealed), &format!("a proof of {what}"))?;
+        check(
+            "CNT-4",
+            d.node.payloads().is_empty(),
+            &format!("no delivery of {what}"),
+        )?;
+    }
+    let cut_off = d.tell(ANN, &cat![[ASKS | READ], [7; 7]])?;
+    check(
+        "CNT-1",
+        !d.is_proven(&cut_off),
+        "no ACK for a READ that is cut off",
+    )
+}
+
+fn longest_message_is_delivered_whole(d: &mut Dialogue) -> Result<()> {
+    d.start_behind_relays()?;
+    d.shake_hands(ANN)?;
+    let (in_seal, in_data) = (
+        d.node.rng.bytes(LONGEST_PAYLOAD),
+        d.node.rng.bytes(LONGEST_PAYLOAD),
+    );
+    d.seal(ANN, &bytes(&in_seal), None)?;
+    check(
+        "CNT-7",
+        has_once(d, ANN, &in_seal),
+        "all 1,066 bytes of a SEAL's message",
+    )?;
+    d.tell(ANN, &bytes(&in_data))?;
+    check(
+        "CNT-7",
+        has_once(d, ANN, &in_data),
+        "all 1,066 bytes of a DATA's message",
+    )
 }

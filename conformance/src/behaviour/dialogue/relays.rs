@@ -3,8 +3,8 @@
 use anyhow::Result;
 use serde_json::json;
 
-use super::Dialogue;
 use super::peer::{ScriptedPeer, Sid};
+use super::{Dialogue, open};
 use crate::behaviour::SECOND;
 use crate::craft::neighbour::{ASK, NEED, YES};
 use crate::craft::*;
@@ -43,13 +43,36 @@ impl Dialogue {
             peer.sid = Sid::Binding;
             self.peers.push(peer);
         }
+        self.link_relays()?;
+        self.wait(10 * SECOND)
+    }
+
+    /// Starts a client or a member in the open network. Returns one of its neighbours.
+    pub(super) fn start_in_open_network(&mut self) -> Result<usize> {
+        if self.node.v2() == Some(ProfileV2::Client) {
+            self.start_behind_relays()?;
+            return Ok(RELAYS[0]);
+        }
+        open::start(self)?;
+        open::add_client(self, "11.0.0.1")
+    }
+
+    /// Both relays lose their links, and get new ones at once.
+    pub(super) fn relink_relays(&mut self) -> Result<()> {
+        for relay in RELAYS {
+            self.link_is(relay, "down")?;
+        }
+        self.link_relays()
+    }
+
+    fn link_relays(&mut self) -> Result<()> {
         for relay in RELAYS {
             self.link(relay)?;
         }
         for peer in 0..RELAYS[0] {
             self.peers[peer].link = self.peers[RELAYS[0]].link;
         }
-        self.wait(10 * SECOND)
+        Ok(())
     }
 
     pub(super) const fn is_behind_relays(&self, peer: usize) -> bool {

@@ -3,10 +3,10 @@
 use std::collections::BTreeSet;
 
 use anyhow::Result;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::peer::Heard;
-use super::{ANN, BEN, Dialogue};
+use super::{ANN, BEN, DAY_S, Dialogue, LONGEST_PAYLOAD, SKEW_S};
 use crate::behaviour::{Case, HOUR, MINUTE, SECOND, check, require};
 use crate::craft::*;
 
@@ -15,12 +15,21 @@ pub(super) const CASES: &[Case<Dialogue>] = cases! { "basics", "sensor client me
     only_its_own_proof_settles_a_message: "DLV-1 ENV-21",
     unbound_proof_settles_nothing: "HRD-3",
     lost_copy_is_repeated_without_a_flood: "DLV-5 DLV-7 DLV-8 DLV-9",
+    message_sealed_again_keeps_its_id: "CNT-5 CNT-6 DLV-10 ENV-22 SES-33 SES-34",
+    message_expires_and_a_late_proof_counts: "DLV-3 DLV-4 ENV-22 ENV-25",
+    longest_message_leaves_and_impossible_ones_do_not: "CNT-7 DLV-27",
 };
 
 pub(super) const SESSION_CASES: &[Case<Dialogue>] = cases! { "basics", "sensor member";
     forged_nack_causes_no_downgrade: "HRD-8 HRD-9",
 };
 
+pub(super) const RECALL_CASES: &[Case<Dialogue>] = cases! { "basics", "client member";
+    marked_proof_settles_nothing: "CUS-23",
+};
+
+/// The attempt numbers of one envelope.
+const ATTEMPTS: usize = 16;
 /// Enough for a handshake and a few retries, with any tuning.
 const AMPLY: u64 = 30 * SECOND;
 
@@ -191,5 +200,164 @@ fn forged_nack_causes_no_downgrade(d: &mut Dialogue) -> Result<()> {
         "HRD-8",
         d.node.has_proof(&id),
         "the message to arrive in the end",
+    )
+}
+
+fn marked_proof_settles_nothing(d: &mut Dialogue) -> Result<()> {
+    d.start_in_open_network()?;
+    d.peers[ANN].proves = |_| false;
+    let id = d.send(ANN, b"recalled")?;
+    let sealed = require("CNT-7", d.messages(ANN).pop(), "the message to arrive")?.sealed;
+    let mark = Vec::from_iter(sealed.reference.iter().map(|byte| !byte));
+    let pairs = cat![[2], mark, sealed.secret, sealed.reference, sealed.secret];
+    d.node.note("peer 0 sends a marked ACK");
+    d.give(ANN, &answer(ACK, sealed.expiry, &pairs))?;
+    check(
+        "CUS-23",
+        !d.node.has_proof(&id),
+        "no delivery on a marked ACK",
+    )
+}
+
+/// Sends Ann a message, and gets neither a session nor a proof. Returns its id and its first envelope.
+fn send_unanswered(d: &mut Dialogue, lifetime: Option<u64>) -> Result<(Value, Heard)> {
+    d.peers[ANN].proves = |_| false;
+    d.peers[ANN].responds = false;
+    let id = d.submit(ANN, b"unanswered", json!({ "lifetime": lifetime }))?;
+    d.wait(AMPLY)?;
+    let first = envelopes_of_message(d).next().cloned();
+    let first = require("CNT-7", first, "the message to arrive")?;
+    let latest_expiry = d.node.unix() + DAY_S - SKEW_S;
+    check(
+        "ENV-22",
+        first.sealed.expiry <= latest_expiry,
+        "an expiry within a day, less the clock skew",
+    )?;
+    Ok((id, first))
+}
+
+/// Each copy of a message that Ann has got.
+fn envelopes_of_message(d: &Dialogue) -> impl Iterator<Item = &Heard> {
+    d.peers[ANN]
+        .heard
+        .iter()
+        .filter(|it| it.what == super::BYTES)
+}
+
+fn message_sealed_again_keeps_its_id(d: &mut Dialogue) -> Result<()> {
+    /// The bound of the longest retry wait, and room for jitter.
+    const LONGEST_SILENCE: u64 = 2 * HOUR + 30 * MINUTE;
+    d.start_behind_relays()?;
+    let (id, first) = send_unanswered(d, None)?;
+    let is_its_id = id
+        .as_str()
+        .is_some_and(|id| id.starts_with(&hex(first.id())));
+    check("CNT-6", is_its_id, "the same id at both ends")?;
+    let is_first = |it: &&Heard| it.sealed.reference == first.sealed.reference;
+    let second_envelope = |d: &Dialogue| envelopes_of_message(d).find(|it| !is_first(it)).cloned();
+    // Lost links bring retries forward. Waits alone would outlast a message that lives for an hour.
+    for _ in 0..2 * ATTEMPTS {
+        if second_envelope(d).is_some() {
+            break;
+        }
+        d.relink_relays()?;
+        d.wait(5 * SECOND)?;
+    }
+    while second_envelope(d).is_none() && d.node.unix() < first.sealed.expiry {
+        d.wait(MINUTE)?;
+    }
+    let copies = Vec::from_iter(envelopes_of_message(d).filter(is_first));
+    check(
+        "DLV-10",
+        copies.len() <= ATTEMPTS,
+        "at most 16 copies of one envelope",
+    )?;
+    let Some(second) = second_envelope(d) else {
+        // Other tuning may let the message expire first.
+        let silence = copies.last().map_or(0, |it| d.node.now - it.at);
+        return check(
+            "DLV-10",
+            silence <= LONGEST_SILENCE,
+            "retries until the message expires",
+        );
+    };
+    check(
+        "CNT-5",
+        second.id() == first.id(),
+        "the message's id as `orig` in its second envelope",
+    )?;
+    let is_same = second.body == first.body && second.sealed.expiry == first.sealed.expiry;
+    check(
+        "SES-33",
+        is_same,
+        "the same bytes and expiry in its second envelope",
+    )?;
+    d.give(ANN, &first.sealed.ack())?;
+    check(
+        "SES-34",
+        d.node.has_proof(&id),
+        "the proof of the first envelope to count",
+    )
+}
+
+fn message_expires_and_a_late_proof_counts(d: &mut Dialogue) -> Result<()> {
+    /// Wall time is counted in whole seconds.
+    const MARGIN_S: u32 = 3;
+    d.start_behind_relays()?;
+    let (id, first) = send_unanswered(d, Some(10 * MINUTE))?;
+    let expiry = first.sealed.expiry;
+    d.wait_until(expiry + SKEW_S - MARGIN_S)?;
+    check(
+        "DLV-3",
+        !d.node.has_reported(&id, "expired"),
+        "no `expired` until 300 s after the expiry",
+    )?;
+    d.wait_until(expiry + SKEW_S + MARGIN_S)?;
+    check(
+        "DLV-3",
+        d.node.has_reported(&id, "expired"),
+        "`expired` 300 s after the expiry",
+    )?;
+    d.wait_until(expiry + DAY_S - SKEW_S)?;
+    check(
+        "DLV-1",
+        !d.node.has_proof(&id),
+        "no delivery without a proof",
+    )?;
+    d.give(ANN, &first.sealed.ack())?;
+    check(
+        "DLV-4",
+        d.node.has_proof(&id),
+        "a proof to count for 24 h after the expiry",
+    )
+}
+
+fn longest_message_leaves_and_impossible_ones_do_not(d: &mut Dialogue) -> Result<()> {
+    /// One more than fits into the longest envelope that any node may have.
+    const TOO_LONG: usize = 65_533 - 134 + 1;
+    d.start_behind_relays()?;
+    let longest = d.node.rng.bytes(LONGEST_PAYLOAD);
+    let (ann, own) = (d.peers[ANN].identity.pk.clone(), d.node.identity.pk.clone());
+    d.node.note("the application sends 1,066 bytes to peer 0");
+    let id = d.node.try_send(&ann, &longest, Value::Null)?;
+    check(
+        "DLV-27",
+        id.is_some(),
+        "a message of 1,066 bytes to be accepted",
+    )?;
+    d.wait(AMPLY)?;
+    let has_arrived = d.messages(ANN).iter().any(|it| it.body == longest);
+    check("CNT-7", has_arrived, "it to arrive unchanged")?;
+    let id = d.node.try_send(&ann, &vec![7; TOO_LONG], Value::Null)?;
+    check(
+        "DLV-27",
+        id.is_none(),
+        "a message of 65,400 bytes to be refused",
+    )?;
+    let id = d.node.try_send(&own, b"to itself", Value::Null)?;
+    check(
+        "DLV-27",
+        id.is_none(),
+        "a message to its own key to be refused",
     )
 }
