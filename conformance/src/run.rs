@@ -3,7 +3,7 @@
 mod tally;
 pub(crate) mod vectors_v2;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
@@ -35,7 +35,7 @@ pub struct Plan<'a> {
     pub known: BTreeSet<String>,
     /// Stop at the first failure.
     pub first: bool,
-    /// Only cases whose `file:number` or comment has this in it.
+    /// Only cases whose `file:number` or comment has this in it, or whose area this names.
     pub only: Option<&'a str>,
 }
 
@@ -55,6 +55,13 @@ impl<'a> Plan<'a> {
     /// Whether `only` selects a case with this name or comment.
     pub(crate) fn names(&self, text: &str) -> bool {
         self.only.is_none_or(|only| text.contains(only))
+    }
+
+    /// Whether `only` selects this area: all of its name, or a part between commas.
+    pub(crate) fn names_area(&self, area: &str) -> bool {
+        let mut parts = area.split(", ").map(|part| part.trim_matches('`'));
+        self.only
+            .is_none_or(|only| only == area || parts.any(|part| part == only))
     }
 
     fn includes(&self, profile: Profile, addon: Option<Addon>) -> bool {
@@ -164,10 +171,14 @@ enum Selected<'a> {
 impl Selected<'_> {
     fn is_named(&self, plan: &Plan<'_>) -> bool {
         match self {
-            Self::Vector(path, _, case) => {
-                plan.names(&name(path, case)) || plan.names(&case.comment)
+            Self::Vector(path, group, case) => {
+                plan.names(&name(path, case))
+                    || plan.names(&case.comment)
+                    || plan.names_area(&area_of(group))
             }
-            Self::Transcript(path, _) => plan.names(&stem(path)),
+            Self::Transcript(path, it) => {
+                plan.names(&stem(path)) || plan.names_area(&area_of_transcript(it))
+            }
         }
     }
 
@@ -274,16 +285,7 @@ pub(crate) fn run_observed<'a>(
     let hello: Hello =
         serde_json::from_value(hello).map_err(|error| Fault::Rubbish(error.to_string()))?;
     let mut tally = Tally::new(plan, asked, hello, begun);
-    let mut selected = Vec::new();
-    for (path, file) in files {
-        for group in &file.test_groups {
-            let cases = group.tests.iter();
-            selected.extend(cases.map(|case| Selected::Vector(path, group, case)));
-        }
-    }
-    let transcripts = transcripts.iter();
-    selected.extend(transcripts.map(|(path, it)| Selected::Transcript(path, it)));
-    selected.retain(|it| it.belongs(plan, asked));
+    let mut selected = select(plan, asked, files, transcripts);
     selected.retain(|it| tally.admits(it.is_named(plan)));
     for next in &selected {
         if !tally.admits(true) {
@@ -297,6 +299,41 @@ pub(crate) fn run_observed<'a>(
         observe(tally.cases(), selected.len());
     }
     Ok(tally)
+}
+
+/// The vectors and transcripts of the profile that is asked for.
+fn select<'a>(
+    plan: &Plan<'_>,
+    asked: &Asked,
+    files: &'a [(PathBuf, File)],
+    transcripts: &'a [(PathBuf, Transcript)],
+) -> Vec<Selected<'a>> {
+    let mut selected = Vec::new();
+    for (path, file) in files {
+        for group in &file.test_groups {
+            let cases = group.tests.iter();
+            selected.extend(cases.map(|case| Selected::Vector(path, group, case)));
+        }
+    }
+    let transcripts = transcripts.iter();
+    selected.extend(transcripts.map(|(path, it)| Selected::Transcript(path, it)));
+    selected.retain(|it| it.belongs(plan, asked));
+    selected
+}
+
+/// The name of each vector and transcript of the profile, with its file.
+pub(crate) fn cases_of_profile<'a>(
+    plan: &Plan<'_>,
+    asked: &Asked,
+    files: &'a [(PathBuf, File)],
+    transcripts: &'a [(PathBuf, Transcript)],
+) -> BTreeMap<String, &'a Path> {
+    let selected = select(plan, asked, files, transcripts).into_iter();
+    let named = selected.map(|it| match it {
+        Selected::Vector(path, _, case) => (name(path, case), path),
+        Selected::Transcript(path, _) => (stem(path), path),
+    });
+    named.collect()
 }
 
 /// The wall clock, for the report and for progress alone.
@@ -381,6 +418,14 @@ fn area_of(group: &Group) -> String {
     }
 }
 
+fn area_of_transcript(transcript: &Transcript) -> String {
+    let area = transcript
+        .addon
+        .map_or(transcript.profile.name(), Addon::name);
+    let area = Extension::of(&transcript.spec_ref).map_or(area, Extension::name);
+    format!("transcripts, {area}")
+}
+
 /// Runs one case. A fault of the port counts as a failure.
 fn put(
     seat: &mut Seat<'_>,
@@ -419,12 +464,10 @@ fn replay(
     let open = addon.is_some_and(|it| it != Addon::Radio);
     let is_required = hello.claims(profile, addon, &transcript.spec_ref) && !open;
     let is_optional = transcript.reset.get("config").is_some_and(sets_limits);
-    let area = addon.map_or(profile.name(), Addon::name);
-    let area = Extension::of(&transcript.spec_ref).map_or(area, Extension::name);
     let outcome = Outcome {
         status,
         case: stem(path),
-        area: format!("transcripts, {area}"),
+        area: area_of_transcript(transcript),
         comment: in_its_terms(&format!("{}: {}", transcript.name, transcript.seat)),
         spec_ref: transcript.spec_ref.clone(),
         rules: transcript.rules.clone(),

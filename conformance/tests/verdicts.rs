@@ -23,7 +23,10 @@ struct Run {
 
 impl Run {
     fn new(port: &str, profile: &str, flags: &[&str]) -> Self {
-        let folder = tempfile::tempdir().unwrap();
+        Self::in_folder(tempfile::tempdir().unwrap(), port, profile, flags)
+    }
+
+    fn in_folder(folder: TempDir, port: &str, profile: &str, flags: &[&str]) -> Self {
         let ran = Command::new(env!("CARGO_BIN_EXE_tom-conformance"))
             .args([
                 "run",
@@ -195,7 +198,7 @@ fn known_failures_left_out_cases_and_missing_claims_each_make_a_run_incomplete()
             &[&[vectors.as_str(), &transcripts], flags].concat(),
         )
     };
-    let whole = run(&reference(), &["--require-green"]);
+    let whole = Run::new(&reference(), "codec", &["--require-green"]);
     assert_eq!(
         (whole.code, &whole.results()["verdict"]),
         (Some(0), &json!("green"))
@@ -334,4 +337,75 @@ fn a_sensor_that_can_only_be_hardened_is_green() {
     assert_eq!(run.code, Some(0), "{}", run.said);
     let frozen = Run::new(&port, "leaf+hardening", &["--only=one-handshake-of-a-leaf"]);
     assert_eq!(frozen.results()["verdict"], "red", "{}", frozen.said);
+}
+
+#[test]
+fn missing_vectors_or_transcripts_make_a_run_incomplete() {
+    let folder = tempfile::tempdir().unwrap();
+    let [vectors, transcripts] = few_cases(folder.path());
+    let few_vectors = Run::new(&reference(), "codec", &[&vectors, &transcripts]);
+    few_vectors.assert_incomplete("missing cases of content.json, ");
+    assert_eq!(few_vectors.code, Some(0));
+
+    let idle = claiming_all(folder.path(), &reply("", UNSUPPORTED));
+    let no_transcripts = Run::new(&idle, "leaf", &[&transcripts, "--no-soak", "--show=0"]);
+    let reasons = no_transcripts.results()["reasons"].to_string();
+    assert!(reasons.contains(".node.json and "), "{reasons}");
+
+    // The profile `codec` has no transcript.
+    let whole = Run::new(&reference(), "codec", &[&transcripts, "--require-green"]);
+    assert_eq!(whole.code, Some(0), "{}", whole.said);
+}
+
+#[test]
+fn a_run_that_does_not_finish_leaves_no_earlier_verdict() {
+    for (port, flag, code) in [
+        ("true", "--seed=0", 3),
+        (&reference(), "--known=nowhere", 2),
+    ] {
+        let earlier = Run::new(&reference(), "sensor", &["--only=keys:1"]);
+        let count_files = |run: &Run| run.folder.path().read_dir().unwrap().count();
+        assert_eq!(count_files(&earlier), 5);
+        let later = Run::in_folder(earlier.folder, port, "sensor", &[flag]);
+        assert_eq!(later.code, Some(code));
+        assert_eq!(count_files(&later), 0);
+    }
+}
+
+#[test]
+fn only_selects_an_area_and_the_badge_counts_what_it_leaves_out() {
+    let total = |run: &Run| {
+        let badge: Value = serde_json::from_str(&run.file("badge.json")).unwrap();
+        let (_, total) = badge["message"]
+            .as_str()
+            .unwrap()
+            .split_once(" of ")
+            .unwrap();
+        total.parse::<usize>().unwrap()
+    };
+    let area = Run::new(&reference(), "client", &["--only=openData"]);
+    let passed = area.cases_with("PASS").len();
+    assert!(
+        area.said.contains(&format!("| openData | {passed} |")),
+        "{}",
+        area.said
+    );
+    assert!(total(&area) > passed);
+
+    let nothing = Run::new(&reference(), "client", &["--only=soak"]);
+    nothing.assert_incomplete("--only matches no case or area of client@0.2");
+    assert_eq!(nothing.code, Some(0));
+    assert_eq!(total(&nothing), total(&area));
+}
+
+#[test]
+fn a_timeline_shows_what_the_node_was_asked_and_what_it_did() {
+    let ignores_pings = misled(r#"s/"bytes":"0802000700"/"bytes":""/"#);
+    let run = Run::new(&ignores_pings, "client", &["--only=basics-unknown-parts"]);
+    for event in ["peer 2 sends PING", "the node sends peer 2 ", "ACK\n"] {
+        assert!(run.said.contains(event), "{event}: {}", run.said);
+    }
+    let gives_up = edited(r#"s/"state":"expired"/"state":"delivered"/"#);
+    let run = Run::new(&gives_up, "sensor", &["--only=basics-message-expires"]);
+    assert!(run.said.contains(r#" as "delivered""#), "{}", run.said);
 }

@@ -208,12 +208,13 @@ fn run<S: Setting>(tally: &mut Tally<'_>, seed: u64) {
         let Some(needs) = case.needs_within(asked) else {
             continue;
         };
-        if !tally.admits(plan.names(&name)) {
+        let area = format!("behaviour, {}", case.area);
+        if !tally.admits(plan.names(&name) || plan.names_area(&area)) {
             continue;
         }
         let mut outcome = Outcome {
             case: name.clone(),
-            area: format!("behaviour, {}", case.area),
+            area,
             comment: format!("seed {seed}"),
             spec_ref: S::SPEC_REF.to_owned(),
             rules: case.rules(),

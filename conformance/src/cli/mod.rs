@@ -10,6 +10,7 @@ mod explain;
 mod generate;
 #[cfg(not(feature = "generators"))]
 mod left_out;
+mod missing;
 #[cfg(feature = "generators")]
 mod musts;
 #[cfg(feature = "generators")]
@@ -86,6 +87,10 @@ fn or_home(given: Option<&PathBuf>, default: &str) -> PathBuf {
 }
 
 impl Sources {
+    const fn are_default(&self) -> bool {
+        self.vectors.is_none() && self.transcripts.is_none()
+    }
+
     fn directories(&self) -> (PathBuf, PathBuf) {
         let vectors = or_home(self.vectors.as_ref(), "vectors");
         (vectors, or_home(self.transcripts.as_ref(), "transcripts"))

@@ -6,12 +6,24 @@ use std::time::Duration;
 
 use anyhow::{Context, Result};
 
+use super::missing::missing_cases;
 use super::outcome::{Scope, failures, load, play};
 use super::profile::ProfileOption;
 use crate::files;
 use crate::output::{remark, say, to_stdout};
 use crate::report::{self, Grade, Verdict};
 use crate::run::{Plan, Results};
+
+type Render = fn(&Results) -> String;
+
+/// The files of `--out`.
+const REPORTS: [(&str, Render); 5] = [
+    ("results.json", |it| format!("{:#}", report::json(it))),
+    ("results.md", report::markdown),
+    ("results.xml", report::junit),
+    ("results.html", |it| report::page(std::slice::from_ref(it))),
+    ("badge.json", |it| report::badge(it).to_string()),
+];
 
 #[derive(Debug, clap::Args)]
 pub(super) struct Args {
@@ -22,7 +34,7 @@ pub(super) struct Args {
     profile: ProfileOption,
     #[command(flatten)]
     sources: super::Sources,
-    /// Only cases with this in their name or comment
+    /// Only cases with this in their name or comment, or of this area
     #[arg(long)]
     only: Option<String>,
     /// Stop at the first failure
@@ -60,6 +72,9 @@ fn known(path: Option<&Path>) -> Result<BTreeSet<String>> {
 }
 
 pub(super) fn run(args: &Args) -> Result<u8> {
+    if let Some(out) = &args.out {
+        remove_reports(out)?;
+    }
     let asked = args.profile.asked();
     let loaded = load(&args.sources, &asked)?;
     let plan = Plan {
@@ -75,13 +90,18 @@ pub(super) fn run(args: &Args) -> Result<u8> {
         seed: args.seed,
         soaks: !args.no_soak,
     };
-    let results = match play(&plan, &scope, &loaded) {
+    let mut results = match play(&plan, &scope, &loaded) {
         Ok(results) => results,
         Err(fault) => {
             remark!("tom-conformance: {}: {fault}", args.port);
             return Ok(3);
         }
     };
+    // A selection is incomplete anyway, and loading all cases would take longer than running it.
+    let is_selection = results.cases.iter().any(|it| it.case == "left-out:only");
+    if !args.sources.are_default() && !is_selection {
+        results.cases.extend(missing_cases(&plan, &asked, &loaded));
+    }
     to_stdout(failures(&results, &loaded, args.show));
     say!("{}", report::markdown(&results));
     args.profile.advise_if_absent();
@@ -95,16 +115,21 @@ pub(super) fn run(args: &Args) -> Result<u8> {
     })
 }
 
+/// A run that does not finish must not leave an earlier verdict behind.
+fn remove_reports(out: &Path) -> Result<()> {
+    for (name, _) in REPORTS {
+        let path = out.join(name);
+        if path.exists() {
+            std::fs::remove_file(&path).with_context(|| path.display().to_string())?;
+        }
+    }
+    Ok(())
+}
+
 fn write_reports(out: &Path, results: &Results) -> Result<()> {
     std::fs::create_dir_all(out).with_context(|| out.display().to_string())?;
-    for (name, text) in [
-        ("results.json", format!("{:#}", report::json(results))),
-        ("results.md", report::markdown(results)),
-        ("results.xml", report::junit(results)),
-        ("results.html", report::page(std::slice::from_ref(results))),
-        ("badge.json", report::badge(results).to_string()),
-    ] {
-        files::write(&out.join(name), &text)?;
+    for (name, render) in REPORTS {
+        files::write(&out.join(name), &render(results))?;
     }
     Ok(())
 }

@@ -36,7 +36,7 @@ pub(super) struct Args {
     folder: PathBuf,
     #[command(flatten)]
     profile: ProfileOption,
-    /// Only cases with this in their name or comment
+    /// Only cases with this in their name or comment, or of this area
     #[arg(long)]
     only: Option<String>,
     /// Show at most this many failures

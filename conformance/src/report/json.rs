@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use super::{Grade, Verdict};
 use crate::craft::with;
 use crate::judge::Status;
-use crate::run::Results;
+use crate::run::{Outcome, Results};
 
 /// The results, behind their verdict.
 pub(crate) fn json(results: &Results) -> Value {
@@ -17,7 +17,9 @@ pub(crate) fn json(results: &Results) -> Value {
 /// An endpoint for shields.io.
 pub(crate) fn badge(results: &Results) -> Value {
     let cases = results.cases.iter().filter(|case| !case.is_left_out());
-    let score = format!("{} of {}", results.count(Status::Pass), cases.count());
+    let left_out: usize = results.cases.iter().map(Outcome::cases_left_out).sum();
+    let total = cases.count() + left_out;
+    let score = format!("{} of {total}", results.count(Status::Pass));
     let (message, colour) = match Verdict::of(results).grade {
         Grade::Green => (score, "brightgreen"),
         Grade::Incomplete => (format!("incomplete, {score}"), "yellow"),

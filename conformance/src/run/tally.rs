@@ -44,7 +44,16 @@ impl Outcome {
         self.status == Status::Unsupported && applies && !self.is_left_out()
     }
 
-    fn left_out(subject: &str, comment: String) -> Self {
+    /// How many cases an outcome of the area `left out` stands for. Its comment ends with that number, if it has one.
+    pub(crate) fn cases_left_out(&self) -> usize {
+        let count = self
+            .comment
+            .rsplit_once(": ")
+            .filter(|_| self.is_left_out());
+        count.and_then(|(_, count)| count.parse().ok()).unwrap_or(0)
+    }
+
+    pub(crate) fn left_out(subject: &str, comment: String) -> Self {
         Self {
             case: format!("left-out:{subject}"),
             area: LEFT_OUT.to_owned(),
@@ -145,6 +154,10 @@ impl<'a> Tally<'a> {
     }
 
     pub(crate) fn finish(mut self) -> Results {
+        if self.plan.only.is_some() && self.cases.is_empty() {
+            let comment = format!("--only matches no case or area of {}", self.asked);
+            self.cases.push(Outcome::left_out("no-match", comment));
+        }
         for (flag, count) in &self.left_out {
             let comment = format!("cases left out by --{flag}: {count}");
             self.cases.push(Outcome::left_out(flag, comment));
