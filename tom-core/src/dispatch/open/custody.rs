@@ -158,6 +158,14 @@ impl<'a, K: Keys, C: Suite> custody::Host<'a> for World<'a, K, C> {
     }
 }
 
+/// The entry behind the mark, if an ACK is that of a recall. Spec CUS-23.
+fn recalled_by(mut acks: Acks<'_>) -> Option<Proof> {
+    let mark = acks.next()?;
+    let proof = acks.next()?;
+    let is_marked = mark.reference == mark_of(proof).reference && acks.next().is_none();
+    is_marked.then_some(proof)
+}
+
 impl<K: Keys, C: Suite> World<'_, K, C> {
     /// Returns whether a proof is for an envelope in custody. Spec CUS-8.
     pub(super) fn prove_held(&mut self, link: LinkRef, proof: Proof) -> Result<bool, DropReason> {
@@ -185,15 +193,16 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
 
     /// Takes an ACK that is marked as a recall, and notes the nodes that confirm this node's. `None`: it has proofs.
     /// Spec CUS-22, CUS-23.
-    pub(super) fn on_recall(&mut self, via: Via, mut acks: Acks<'_>) -> Option<Step> {
-        let (mut custody, cx, _, mut ring) = self.custody()?;
+    pub(super) fn on_recall(&mut self, via: Via, acks: Acks<'_>) -> Option<Step> {
+        let recalled = recalled_by(acks);
+        let Some((mut custody, cx, _, mut ring)) = self.custody() else {
+            // A node without custody has nothing to end, but must not take the recall for a proof.
+            return recalled.map(|_| Ok(None));
+        };
         for proof in acks {
             custody.on_recall_answer(cx, via, proof.reference, false);
         }
-        let (mark, proof) = acks.next().zip(acks.next())?;
-        if mark.reference != mark_of(proof).reference || acks.next().is_some() {
-            return None;
-        }
+        let proof = recalled?;
         let was_own = custody.accept_recall::<C>(cx, &mut ring, proof);
         if was_own == Ok(true) {
             self.delivery.forget_proof(proof.reference);
