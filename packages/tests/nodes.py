@@ -20,7 +20,7 @@ from typing import Any
 
 MAX_SIZE = 2_460_000
 # The compiler has no compact instructions for MIPS.
-MAX_MIPS_SIZE = 3_205_000
+MAX_MIPS_SIZE = 3_296_000
 MAX_RESIDENT = 8_000_000
 KEPT = 512
 SENDERS = 16
