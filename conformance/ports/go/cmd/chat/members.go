@@ -40,7 +40,8 @@ func keepMembers(client *tom.Client, path string) {
 	stored := ""
 	for range time.Tick(storeInterval) {
 		members := strings.Join(client.Members(), "\n")
-		if members == stored {
+		// Outdated members are better than none.
+		if members == "" || members == stored {
 			continue
 		}
 		err := replaceFile(path, members+"\n")
