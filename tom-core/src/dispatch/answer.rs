@@ -29,6 +29,10 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
     /// Handles an ACK's proofs, for our own messages or for envelopes that we forwarded.
     #[inline(never)]
     pub(super) fn on_proofs(&mut self, link: LinkRef, expiry: u32, acks: Acks<'_>) -> Step {
+        // A node without custody has nothing to end, but must not take a recall for a proof. Spec CUS-23.
+        if acks.recalled().is_some() {
+            return Ok(None);
+        }
         let mut first = None;
         for proof in acks {
             if !self.cx.out.has_room() {

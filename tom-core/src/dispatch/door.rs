@@ -58,7 +58,7 @@ pub(super) trait Door {
     ) -> Option<Encoded> {
         None
     }
-    /// An ACK. `Some`: it is marked as a recall, and proves nothing. Spec CUS-23.
+    /// An ACK. `Some`: it is marked as a recall, and custody has taken it. Spec CUS-23.
     fn takes_recall(&mut self, link: LinkRef, acks: Acks<'_>) -> Option<Step> {
         None
     }

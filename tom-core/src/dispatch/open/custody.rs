@@ -10,7 +10,7 @@ use crate::egress::LinkRef;
 use crate::error::DropReason;
 use crate::flow::SendQueue;
 use crate::identity::Keys;
-use crate::open::custody::{self, Deposit, Due, Host as _, LATER, Proven, mark_of};
+use crate::open::custody::{self, Deposit, Due, Host as _, LATER, Proven};
 use crate::open::encounters::Host as _;
 use crate::open::ring::Via;
 use crate::session::{SealRequest, Sealed, Sealing};
@@ -158,14 +158,6 @@ impl<'a, K: Keys, C: Suite> custody::Host<'a> for World<'a, K, C> {
     }
 }
 
-/// The entry behind the mark, if an ACK is that of a recall. Spec CUS-23.
-fn recalled_by(mut acks: Acks<'_>) -> Option<Proof> {
-    let mark = acks.next()?;
-    let proof = acks.next()?;
-    let is_marked = mark.reference == mark_of(proof).reference && acks.next().is_none();
-    is_marked.then_some(proof)
-}
-
 impl<K: Keys, C: Suite> World<'_, K, C> {
     /// Returns whether a proof is for an envelope in custody. Spec CUS-8.
     pub(super) fn prove_held(&mut self, link: LinkRef, proof: Proof) -> Result<bool, DropReason> {
@@ -191,18 +183,14 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         Ok(true)
     }
 
-    /// Takes an ACK that is marked as a recall, and notes the nodes that confirm this node's. `None`: it has proofs.
-    /// Spec CUS-22, CUS-23.
+    /// Takes an ACK that is marked as a recall, and notes the nodes that confirm this node's. `None`: it has proofs,
+    /// or this node has no custody. Spec CUS-22, CUS-23.
     pub(super) fn on_recall(&mut self, via: Via, acks: Acks<'_>) -> Option<Step> {
-        let recalled = recalled_by(acks);
-        let Some((mut custody, cx, _, mut ring)) = self.custody() else {
-            // A node without custody has nothing to end, but must not take the recall for a proof.
-            return recalled.map(|_| Ok(None));
-        };
+        let (mut custody, cx, _, mut ring) = self.custody()?;
         for proof in acks {
             custody.on_recall_answer(cx, via, proof.reference, false);
         }
-        let proof = recalled?;
+        let proof = acks.recalled()?;
         let was_own = custody.accept_recall::<C>(cx, &mut ring, proof);
         if was_own == Ok(true) {
             self.delivery.forget_proof(proof.reference);

@@ -35,7 +35,6 @@ pub(crate) use deposit::{Deposit, Due, LATER, SealedTo};
 pub(crate) use frames::{Proven, STORES_PER_MINUTE};
 pub(crate) use keep::NewItem;
 pub(crate) use proofs::StoredProof;
-pub(crate) use recall::mark_of;
 pub(crate) use record::{Restored, custody_end, read as read_record};
 pub(crate) use share::Source;
 

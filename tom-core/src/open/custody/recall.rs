@@ -72,12 +72,6 @@ impl Withdrawn {
     }
 }
 
-/// What stands before a proof in an ACK to say that its message was recalled. Spec CUS-23.
-pub(crate) fn mark_of(Proof { reference, secret }: Proof) -> Proof {
-    let reference = Reference(reference.0.map(|byte| !byte));
-    Proof { reference, secret }
-}
-
 impl Custody<'_> {
     /// Drops a message's deposited envelope, so that it is deposited again or recalled.
     pub(crate) fn withdraw(&mut self, cx: &mut Context<'_>, id: MessageId) -> Option<()> {

@@ -2,7 +2,7 @@
 
 use super::burst::{ASK_AGAIN, ROUND_STEP, ROUND_UNITS};
 use super::encode::write_check;
-use super::{ASKED, Custody, mark_of};
+use super::{ASKED, Custody};
 use crate::bounded::Idx;
 use crate::context::Context;
 use crate::egress::{CustodyJob, Encoded, LinkJob, LinkRef, Queue};
@@ -213,7 +213,7 @@ impl Custody<'_> {
         let proof = Proof { reference, secret };
         let space = out.get_mut(ENVELOPE_AT..)?;
         let ack = if stored.is_recalled {
-            let mut ack = AckWriter::start(space, &head, mark_of(proof)).ok()?;
+            let mut ack = AckWriter::start(space, &head, proof.mark()).ok()?;
             ack.push(proof).then_some(ack)?
         } else {
             AckWriter::start(space, &head, proof).ok()?

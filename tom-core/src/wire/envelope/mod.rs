@@ -189,10 +189,33 @@ pub struct Proof {
     pub secret: Secret,
 }
 
+impl Proof {
+    /// What stands before this entry in an ACK to say that its message was recalled. Spec CUS-23.
+    pub(crate) const fn mark(self) -> Self {
+        let inverted = !u64::from_ne_bytes(self.reference.0);
+        Self {
+            reference: Reference(inverted.to_ne_bytes()),
+            secret: self.secret,
+        }
+    }
+}
+
 /// An iterator over the 1..=49 proofs of an ACK, in wire order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Acks<'a> {
     entries: &'a [[u8; PROOF_LEN]],
+}
+
+impl Acks<'_> {
+    /// The entry behind the mark, if this ACK is that of a recall. Spec CUS-23.
+    pub(crate) fn recalled(mut self) -> Option<Proof> {
+        if self.len() != 2 {
+            return None;
+        }
+        let mark = self.next()?;
+        let proof = self.next()?;
+        (mark.reference == proof.mark().reference).then_some(proof)
+    }
 }
 
 impl Iterator for Acks<'_> {
