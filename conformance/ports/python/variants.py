@@ -70,12 +70,12 @@ def report(suite: str, variant: Variant, folder: Path) -> str:
 
 
 def planted() -> list[Variant]:
-    """Each fault of faults.toml under version 0.1, and again under `member` if a peer would notice it."""
+    """Each fault of faults.toml under its own profile or version 0.1, and again under `member` if a peer would notice it."""
     variants = []
     for it in tomllib.loads((HERE / "faults.toml").read_text("utf-8"))["fault"]:
-        variant = Variant(it["case"], it["file"], it["old"], it["new"])
+        variant = Variant(it["case"], it["file"], it["old"], it["new"], it.get("profile", PROFILE))
         variants.append(variant)
-        if it["noticed"]:
+        if it.get("noticed"):
             variants.append(replace(variant, case=it.get("member_case", it["case"]), profile="member"))
     return variants
 
