@@ -20,6 +20,9 @@ pub(crate) const UNIX: u32 = 1_800_000_000;
 /// The day of that moment, which is 08:00 UTC.
 pub(crate) const TODAY: u16 = (UNIX / 86_400) as u16;
 
+/// The longest payload that every node sends and takes. Spec DLV-27.
+pub(crate) const LONGEST_PAYLOAD: usize = 1_066;
+
 /// The port of every address that a case makes up.
 pub(crate) const UDP_PORT: u16 = 4_711;
 

@@ -40,8 +40,6 @@ const ROUND_TRIP: u64 = 10;
 const MOMENT: u64 = 100;
 const DAY_S: u32 = 86_400;
 const SKEW_S: u32 = 300;
-/// The longest message that every node sends and takes.
-const LONGEST_PAYLOAD: usize = 1_066;
 
 // Types of content, and the flags beside them.
 const PAD: u8 = 0;

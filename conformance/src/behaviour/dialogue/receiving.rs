@@ -5,9 +5,7 @@ use serde_json::{Value, json};
 
 use super::peer::Sid;
 use super::relays::RELAYS;
-use super::{
-    ANN, ASKS, BEN, BYTES, DAY_S, Dialogue, LONGEST_PAYLOAD, MOMENT, ORIG, SKEW_S, bytes, pad,
-};
+use super::{ANN, ASKS, BEN, BYTES, DAY_S, Dialogue, MOMENT, ORIG, SKEW_S, bytes, pad};
 use crate::behaviour::{Case, MINUTE, SECOND, check, require};
 use crate::craft::*;
 

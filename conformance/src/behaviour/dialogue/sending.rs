@@ -6,7 +6,7 @@ use anyhow::Result;
 use serde_json::{Value, json};
 
 use super::peer::Heard;
-use super::{ANN, BEN, DAY_S, Dialogue, LONGEST_PAYLOAD, SKEW_S};
+use super::{ANN, BEN, DAY_S, Dialogue, SKEW_S};
 use crate::behaviour::{Case, HOUR, MINUTE, SECOND, check, require};
 use crate::craft::*;
 

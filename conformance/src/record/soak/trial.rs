@@ -24,8 +24,6 @@ pub(super) const DAY: u64 = 24 * HOUR;
 
 /// The node that is tested.
 pub(super) const PORT: usize = 0;
-/// The longest payload that every node sends.
-pub(super) const LONGEST_PAYLOAD: usize = 1_066;
 
 /// The ids that a node is expected to remember, unless the scenario sets a capacity.
 const DELIVERED: u64 = 1_024;

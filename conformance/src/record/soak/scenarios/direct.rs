@@ -4,9 +4,9 @@ use anyhow::Result;
 use serde_json::json;
 
 use super::super::ledger::Due::{self, AfterRecovery, InSession, Within};
-use super::super::trial::{LONGEST_PAYLOAD, MINUTE, PORT, SECOND, Trial};
+use super::super::trial::{MINUTE, PORT, SECOND, Trial};
 use super::{PROMPT, add_neighbour, establish};
-use crate::craft::{ENVELOPE, RESP, split_frames, unframed};
+use crate::craft::{ENVELOPE, LONGEST_PAYLOAD, RESP, split_frames, unframed};
 use crate::profile::Profile::Leaf;
 
 /// Lengths at which a block, a cipher's block or a length field ends.

@@ -4,8 +4,9 @@ use anyhow::Result;
 use serde_json::json;
 
 use super::super::ledger::Due::{AfterRecovery, InSession, Within};
-use super::super::trial::{LONGEST_PAYLOAD, MINUTE, PORT, SECOND, Trial};
+use super::super::trial::{MINUTE, PORT, SECOND, Trial};
 use super::{PROMPT, establish, full_core};
+use crate::craft::LONGEST_PAYLOAD;
 use crate::profile::Profile::{Full, Leaf, Relay};
 
 pub(super) fn failover(trial: &mut Trial) -> Result<()> {

@@ -22,8 +22,6 @@ pub(super) const STORIES: &[Story] = &[
     ("read-is-sent-and-retried", Leaf, sends_read),
 ];
 
-/// The longest payload that a leaf sends. Spec DLV-27.
-const LONGEST_PAYLOAD: usize = 1_066;
 /// What a DATA adds to the application's bytes, and a SEAL without a sid.
 const DATA_OVERHEAD: usize = 46;
 const SEAL_OVERHEAD: usize = 122;
