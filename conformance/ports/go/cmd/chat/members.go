@@ -37,7 +37,7 @@ func join(client *tom.Client, membersFile, invite string) error {
 
 // keepMembers stores the members whenever they have changed.
 func keepMembers(client *tom.Client, path string) {
-	stored := ""
+	stored, hasFailed := "", false
 	for range time.Tick(storeInterval) {
 		members := strings.Join(client.Members(), "\n")
 		// Outdated members are better than none.
@@ -46,9 +46,14 @@ func keepMembers(client *tom.Client, path string) {
 		}
 		err := replaceFile(path, members+"\n")
 		if err != nil {
-			log.Print(err)
+			// The next tick tries again. A lasting fault is reported once.
+			if !hasFailed {
+				log.Print(err)
+			}
+			hasFailed = true
+			continue
 		}
-		stored = members
+		stored, hasFailed = members, false
 	}
 }
 
