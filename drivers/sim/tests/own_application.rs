@@ -5,6 +5,12 @@ use std::collections::BTreeSet;
 use tom_sim::sim::{Error, Event, Fault, Sim};
 use tom_sim::time::Span;
 
+// A test may expect a panic of its application.
+const _: () = {
+    const fn is_unwind_safe<T: std::panic::UnwindSafe + std::panic::RefUnwindSafe>() {}
+    is_unwind_safe::<Sim>();
+};
+
 fn spread_news_through_a_partition(count: u32) -> Result<(), Error> {
     let mut sim = Sim::new(1);
     sim.add_node()?;

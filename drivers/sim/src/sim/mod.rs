@@ -55,6 +55,7 @@ mod uptime;
 
 use std::collections::{BTreeMap, VecDeque};
 use std::net::SocketAddr;
+use std::panic::{RefUnwindSafe, UnwindSafe};
 
 use slab::Slab;
 use tom_core::crypto::memo::Memo;
@@ -161,6 +162,11 @@ pub struct Sim {
     pub(crate) tap: Tap,
     pub(crate) hash: RunHash,
 }
+
+// Released programs may take a simulation across `catch_unwind`. The memo, the thread pool and a script lack these
+// traits, but a panic leaves them no worse than the rest of the run.
+impl UnwindSafe for Sim {}
+impl RefUnwindSafe for Sim {}
 
 impl Sim {
     /// An empty network, in which a packet takes 5 to 150 ms and none is lost.
