@@ -22,5 +22,12 @@ pub fn storage_of(node: &dyn Inhabitant) -> Vec<u8> {
 /// Whether any 16 bytes of `needle` stand in `hay`.
 pub fn remains(hay: &[u8], needle: &[u8]) -> bool {
     let windows: BTreeSet<_> = needle.windows(16).collect();
-    hay.windows(16).any(|bytes| windows.contains(bytes))
+    // Its first two bytes rule out most of the hay, much faster than the set can.
+    let start_of = |bytes: &[u8]| usize::from(u16::from_le_bytes([bytes[0], bytes[1]]));
+    let mut is_start = vec![false; 1 << 16];
+    for window in &windows {
+        is_start[start_of(window)] = true;
+    }
+    hay.windows(16)
+        .any(|bytes| is_start[start_of(bytes)] && windows.contains(bytes))
 }
