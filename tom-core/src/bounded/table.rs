@@ -126,6 +126,7 @@ impl<'a, T: Entry> Table<'a, T> {
 
     /// The slot of the entry with this key.
     #[must_use]
+    #[inline]
     pub fn find(&self, key: &T::Key) -> Option<Idx> {
         // Saves the hash.
         if cfg!(feature = "heap") && self.is_empty() {
