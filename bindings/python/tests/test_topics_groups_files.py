@@ -4,6 +4,8 @@ import asyncio
 import gc
 import random
 from pathlib import Path
+from typing import Any
+from unittest.mock import patch
 
 from test_client import PATIENCE, Nodes
 from test_services import cancel_after, soon
@@ -51,6 +53,24 @@ class Topics(Nodes):
             await topic.publish(bytes([number]))
         await soon(readers)
         self.assertEqual(sorted(heard), list(range(50)))
+
+    async def test_a_reader_that_is_always_cancelled_before_the_node_answers_still_gets_a_publication(self) -> None:
+        node = await self.node()
+        topic = await node.subscribe("news")
+        await topic.publish(b"hi")
+        call = node.call
+
+        async def call_slowly(request: Any) -> Any:
+            await asyncio.sleep(0.05)
+            return await call(request)
+
+        async def read() -> bytes:
+            while not (publication := await cancel_after(3, topic.receive())):
+                await asyncio.sleep(0.01)
+            return publication.data
+
+        with patch.object(node, "call", call_slowly):
+            self.assertEqual(await soon(read()), b"hi")
 
     async def test_closing_ends_only_that_subscription(self) -> None:
         node = await self.node()

@@ -42,7 +42,9 @@ class Pages(Generic[Entry]):
         self._fetch: Callable[[int, bool], Coroutine[Any, Any, list[Entry]]] = fetch
         self._entries: deque[Entry] = deque()
         self._fetching: set[asyncio.Task[None]] = set()
+        self._catching_up: asyncio.Task[None] | None = None
         self._after = 0
+        self._was_cancelled = False
         self._has_ended = False
 
     async def next(self, timeout: float | None = None) -> Entry:
@@ -51,7 +53,9 @@ class Pages(Generic[Entry]):
             if self._entries:
                 return self._entries.popleft()
             left = None if deadline is None else deadline - asyncio.get_running_loop().time()
-            if left is None or left > 0:
+            if self._was_cancelled:
+                await self._catch_up()
+            elif left is None or left > 0:
                 await self._wait_for_page(left)
             else:
                 # What the node has already is in time.
@@ -72,9 +76,22 @@ class Pages(Generic[Entry]):
             await asyncio.wait([task], timeout=timeout)
             if task.done() and not task.cancelled():
                 task.result()
+        except asyncio.CancelledError:
+            self._was_cancelled = True
+            raise
         finally:
             self._fetching.discard(task)
             task.cancel()
+
+    async def _catch_up(self) -> None:
+        """This read outlives a cancellation. Otherwise a reader that never waits for the node's answer would starve."""
+        if self._catching_up is None or self._catching_up.done():
+            self._catching_up = spawn(self._read_page(wait=False))
+        task = self._catching_up
+        await asyncio.wait([task])
+        self._was_cancelled = False
+        if not task.cancelled():
+            task.result()
 
     async def _read_page(self, wait: bool) -> None:
         try:
