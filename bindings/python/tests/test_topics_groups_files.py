@@ -9,7 +9,7 @@ from unittest.mock import patch
 
 from test_client import PATIENCE, Nodes
 from test_services import cancel_after, soon
-from tom_protocol import Client, ClosedError, CodedError, Group, Member, RefusedError, UnprovenError
+from tom_protocol import Client, ClosedError, CodedError, Group, Member, RefusedError, Topic, UnprovenError
 
 
 class Topics(Nodes):
@@ -56,21 +56,22 @@ class Topics(Nodes):
 
     async def test_a_reader_that_is_always_cancelled_before_the_node_answers_still_gets_a_publication(self) -> None:
         node = await self.node()
-        topic = await node.subscribe("news")
-        await topic.publish(b"hi")
         call = node.call
 
         async def call_slowly(request: Any) -> Any:
             await asyncio.sleep(0.05)
             return await call(request)
 
-        async def read() -> bytes:
-            while not (publication := await cancel_after(3, topic.receive())):
+        async def read(topic: Topic, timeout: float | None) -> bytes:
+            while not (publication := await cancel_after(3, topic.receive(timeout=timeout))):
                 await asyncio.sleep(0.01)
             return publication.data
 
         with patch.object(node, "call", call_slowly):
-            self.assertEqual(await soon(read()), b"hi")
+            for name, timeout in ("waited", None), ("polled", 0):
+                topic = await node.subscribe(name)
+                await topic.publish(b"hi")
+                self.assertEqual(await soon(read(topic, timeout)), b"hi")
 
     async def test_closing_ends_only_that_subscription(self) -> None:
         node = await self.node()

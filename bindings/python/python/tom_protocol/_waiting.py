@@ -48,7 +48,13 @@ class Pages(Generic[Entry]):
         self._has_ended = False
 
     async def next(self, timeout: float | None = None) -> Entry:
-        deadline = deadline_after(timeout)
+        try:
+            return await self._next_by(deadline_after(timeout))
+        except asyncio.CancelledError:
+            self._was_cancelled = True
+            raise
+
+    async def _next_by(self, deadline: float | None) -> Entry:
         while not self._has_ended:
             if self._entries:
                 return self._entries.popleft()
@@ -76,9 +82,6 @@ class Pages(Generic[Entry]):
             await asyncio.wait([task], timeout=timeout)
             if task.done() and not task.cancelled():
                 task.result()
-        except asyncio.CancelledError:
-            self._was_cancelled = True
-            raise
         finally:
             self._fetching.discard(task)
             task.cancel()
