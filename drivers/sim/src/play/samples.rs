@@ -103,24 +103,25 @@ impl Player {
         self.later(WEIGH_EVERY, 0, Task::WeighDisks);
     }
 
-    /// The first day does not count, since nothing has expired by then.
-    fn sample_growth(&mut self) {
-        let bounds = |day: u64| (Time(day * DAY.0), Time((day + 1) * DAY.0));
-        let second_day = self.sampled_figure("stored.mean", bounds(1));
-        let Some(second_day) = second_day.filter(|bytes| *bytes > 0.0) else {
+    /// Divides the stored bytes of each later day by those of `base_day`, which counts from 1.
+    fn sample_growth(&mut self, series: &'static str, base_day: u64) {
+        let bounds = |day: u64| (Time((day - 1) * DAY.0), Time(day * DAY.0));
+        let base = self.sampled_figure("stored.mean", bounds(base_day));
+        let Some(base) = base.filter(|bytes| *bytes > 0.0) else {
             return;
         };
-        for day in 2..self.now().0 / DAY.0 {
+        for day in base_day + 1..=self.now().0 / DAY.0 {
             let (begin, end) = bounds(day);
             if let Some(bytes) = self.sampled_figure("stored.mean", (begin, end)) {
-                self.samples
-                    .begin("stored_growth", begin, bytes / second_day);
+                self.samples.begin(series, begin, bytes / base);
             }
         }
     }
 
     pub(super) fn take_last_samples(&mut self) {
-        self.sample_growth();
+        // Messages first expire on day 2, and the proofs that holders keep on day 3. Spec CUS-8.
+        self.sample_growth("stored_growth", 2);
+        self.sample_growth("stored_drift", 3);
         self.sample_files();
         self.sample_group();
         self.sample_topic();

@@ -386,6 +386,7 @@ pub(crate) fn unit(metric: &str) -> &'static str {
         "goodput" | "node_traffic" => "B/s",
         "kept" | "stored" => "B per node",
         "stored_growth" => "times the second day",
+        "stored_drift" => "times the third day",
         "kept_growth" => "times the start",
         "relays_mean" | "relays_deviation" => "relays",
         "table" => "entries",
@@ -415,12 +416,13 @@ pub(crate) fn is_open_metric(name: &str) -> bool {
 /// The share of its path's capacity that a file gets.
 pub(crate) const FILE_SHARE: &str = "file_share";
 /// What the applications of whole engines measure. A metric is one of these, a dot, and a statistic.
-const SERIES: [(&str, Measure); 21] = [
+const SERIES: [(&str, Measure); 22] = [
     ("classical", Measure::Ratio),
     ("online_wait", Measure::Seconds),
     ("node_traffic", Measure::Number),
     ("stored", Measure::Number),
     ("stored_growth", Measure::Number),
+    ("stored_drift", Measure::Number),
     ("file_time", Measure::Seconds),
     ("file_speed", Measure::Number),
     (FILE_SHARE, Measure::Ratio),
