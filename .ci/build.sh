@@ -3,9 +3,10 @@
 TARGET=$(realpath -m "${CARGO_TARGET_DIR:-target}")
 # Checks that run beside other builds use this folder, where they do not lock those out.
 CHECK=$TARGET/check
-# The commits of releases 0.1 to 0.5.
-RELEASES=(98f6eca 4d8f416b 10b29516 a5567549 b11cd38d)
+# The commits of releases 0.1 to 0.6.
+RELEASES=(98f6eca 4d8f416b 10b29516 a5567549 b11cd38d 904abe6a)
 FIRST_RELEASE=${RELEASES[0]}
+PREVIOUS_RELEASE=${RELEASES[-1]}
 # Lints, sizes and instruction counts depend on the compiler. A rust-toolchain.toml would make every user download this one.
 RUST=${TOM_RUST:-1.95.0}
 # With a fixed seed only a change can fail a step. `.ci/run release` draws a new one.
