@@ -30,6 +30,9 @@ need_delay_lines() {
   need_packages vde_plug vdeplug
 }
 
+# For a private BitTorrent DHT. Only Debian's own Python has the module.
+need_libtorrent() { /usr/bin/python3 -c 'import libtorrent' 2>/dev/null || install_packages python3-libtorrent; }
+
 # once COMMAND: runs it once in a run of the gate. A second caller waits for the first.
 once() (
   if [ -z "${TOM_RUN:-}" ]; then "$1"; return; fi

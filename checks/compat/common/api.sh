@@ -8,7 +8,7 @@ uses() { bounded "$python" -I -S -B "$work/program/uses.py" "$1" "$work"; }
 
 copy_program
 node ann "$tom" --listen 127.0.0.1:4001 --name Ann --api 127.0.0.1:0
-node ben "$tom" --listen 127.0.0.1:4002 --name Ben --seed "${peer[ann]}"
+node ben "$tom" --listen 127.0.0.1:4002 --name Ben --seed "${peer[ann]}" --dht-router 127.0.0.1:9
 node cat "$tom" --listen 127.0.0.1:4003 --closed
 node dan "$tom" --listen 127.0.0.1:4004 --closed
 each_case uses

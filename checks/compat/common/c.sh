@@ -11,18 +11,16 @@ read -ra libs < <(pkg-config --libs tom)
 export LD_LIBRARY_PATH=$lib
 uses=$work/uses
 
-numbers() { grep -E '^#define TOM_\w+ ' "$1" | grep -vE 'TOM_(MAJOR|MINOR|PATCH) ' | sort; }
-same_numbers() { ! comm -23 <(numbers "$base/tom.h") <(numbers "$include/tom.h") | grep .; }
 run_case() { bounded "$uses" "$1" "$work"; }
 
 copy_program
 check "programs linked with $RELEASE find their library, libtom.so.0.1" test -e "$lib/libtom.so.0.1"
-check "the new header has the old numbers" same_numbers
 check "the program compiles with the new header" cc -std=c11 -Wall -Werror -Wno-deprecated-declarations -fsyntax-only -I"$include" program/uses.c
 check "it compiles with the old one" cc -std=c11 -c -I"$base" program/uses.c -o "$uses.o" || finish
 check "it links with the shared library" cc "$uses.o" "${libs[@]}" -o "$uses" || finish
 each_case run_case
 
-[ -z "$save" ] || "$uses" write >"$base/records-$RELEASE.txt"
+[ -z "$save" ] || "$uses" write >"$(saved_file "records-$RELEASE.txt")"
 # Each file is what this program wrote with the library of the release in whose folder it lies.
-for file in "$COMPAT"/*/c/"records-$RELEASE.txt"; do check "${file#"$COMPAT/"}" bounded "$uses" restore "$file"; done
+mapfile -t files < <(saved_files "records-$RELEASE.txt")
+for file in "${files[@]}"; do check "${file#"$COMPAT_HOME/"}" bounded "$uses" restore "$file"; done

@@ -1,6 +1,5 @@
 # shellcheck shell=bash
-# What the command-line sessions share. It compares the help texts with help/, and loads scenarios/.
-# --save writes help/, json/ and what `keeps` names.
+# What the command-line sessions share. It loads the release's scenarios, and --save writes the keys in json/.
 . "$ROOT/checks/compat/common/lib.sh"
 
 sim=$TOM_SIM
@@ -41,7 +40,10 @@ has_keys() {
     shift
     "$@" >"$work/json" || { echo "exit code $?"; cat "$work/json"; return 1; }
     keys <"$work/json" >"$work/keys"
-    [ -z "$save" ] || cp "$work/keys" "$base/json/$name.txt"
+    if [ -n "$save" ]; then
+        install -Dm644 "$work/keys" "$COMPAT_HOME/$RELEASE/cli/json/$name.txt"
+        return
+    fi
     [ -s "$work/keys" ] && awk -v name="$name" '
         NR == FNR { now[$1] = now[$1] " " $2; next }
         !($1 in now) { print name ": no key " $1; bad = 1; next }
@@ -53,28 +55,10 @@ has_keys() {
 holds() { jq -en "input | $1" "$work/json" || { cat "$work/json"; return 1; }; }
 shows() { as "$1" --json status | jq -en "input | $2"; }
 
-promises() { awk -f "$COMPAT/common/promises.awk" "$1"; }
+# With these and `used`, the sessions of 0.1 and 0.2 check that they have used each flag.
+promises() { awk -f "$COMPAT_HOME/interfaces/help.awk" "$1"; }
 subcommands() { promises "$1" | awk '$1 == "subcommand" && $2 != "help" { print $2 }'; }
-
-# nothing_gone OLD NEW: every line of the first is in the second.
-nothing_gone() { [ -e "$1" ] && ! comm -23 <(sort -u "$1") <(sort -u "$2") | sed 's/^/gone: /' | grep .; }
-
-# has_help SAVED COMMAND...: it exists, and its help promises at least what it did.
-has_help() {
-    local saved=$1
-    "${@:2}" --help >"$work/help" || return
-    [ -z "$save" ] || cp "$work/help" "$saved"
-    [ -s "$saved" ] || return
-    nothing_gone <(promises "$saved") <(promises "$work/help")
-}
-
-# helps NAME COMMAND...: checks its help, and that of each subcommand.
-helps() {
-    local name=$1 sub
-    shift
-    check "$name --help" has_help "$base/help/$name.txt" "$@"
-    for sub in $(subcommands "$base/help/$name.txt"); do helps "$name-$sub" "$@" "$sub"; done
-}
+flags_of() { [ ! -e "$1" ] || promises "$1" | sed -nE "s/^flag (--[a-z0-9-]+).*/$2 \1/p" | sort -u; }
 
 # says TEXT COMMAND...: it succeeds, and its output has this text.
 says() {
@@ -105,7 +89,6 @@ ends() {
 # keeps FILE COMMAND...: it prints at least the lines that it did.
 keeps() {
     "${@:2}" >"$work/lines" || return
-    [ -z "$save" ] || cp "$work/lines" "$base/$1"
     nothing_gone "$base/$1" "$work/lines"
 }
 
@@ -134,20 +117,6 @@ tool_fields() {
 
 metrics() { curl -sf http://127.0.0.1:4000/metrics | sed -nE 's/^# TYPE //p'; }
 
-flags_of() { [ ! -e "$1" ] || promises "$1" | sed -nE "s/^flag (--[a-z0-9-]+).*/$2 \1/p" | sort -u; }
-
-# uses_new_flags EARLIER_RELEASE: the session has used each flag that came since. Those of all subcommands are left out.
-uses_new_flags() {
-    local file name
-    for file in "$base"/help/tom-*.txt; do
-        name=${file##*/tom-}
-        comm -23 <(flags_of "$file" "${name%.txt}") <(flags_of "$COMPAT/$1/cli/help/tom-$name" "${name%.txt}")
-    done | grep -vE -- '--(help|json|log|data|api-file|unlock-command)$' >"$work/new"
-    nothing_gone "$work/new" "$work/used"
-}
-
-[ -z "$save" ] || mkdir -p "$base"/{help,json}
-echo "# help texts and scenarios"
-helps tom "$tom"
-helps sim "$sim"
-for file in "$base"/scenarios/*.toml; do check "tom-sim explain $(basename "$file")" "$sim" explain "$file" --seed 3; done
+for file in "$base"/scenarios/*.toml; do
+    [ ! -e "$file" ] || check "tom-sim explain $(basename "$file")" "$sim" explain "$file" --seed 3
+done

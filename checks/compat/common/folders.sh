@@ -9,14 +9,14 @@ faked=$(faketime -f +0 printenv LD_PRELOAD)
 pack() {
     rm -f "$work"/*/control
     # A transfer compares times to the nanosecond, which only this format keeps.
-    tar -C "$work" --format=posix -c when "${@:2}" | zstd -19 -q -f -o "$base/$1.tar.zst"
+    tar -C "$work" --format=posix -c when "${@:2}" | zstd -19 -q -f -o "$(saved_file "$1.tar.zst")"
 }
 
 # unpack NAME [VARIABLE=VALUE]: the folders anew, and a `tom` whose clock goes on a minute after they were written.
 unpack() {
     local offset
     rm -rf "$work"/{ann,ben,cat,dan}
-    tar -C "$work" --zstd --no-same-owner -xf "$base/$1.tar.zst" || exit 1
+    tar -C "$work" --zstd --no-same-owner -xf "$data/$1.tar.zst" || exit 1
     offset=$(($(cat "$work/when") + 60 - $(date +%s)))
     tom=$work/tom
     cat >"$tom" <<END

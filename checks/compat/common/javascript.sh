@@ -14,9 +14,15 @@ cp "$base/uses.mjs" .
 for package in tom-protocol tom-sdk; do check "$package unpacks" unpack $package || finish; done
 each_case uses
 
-check "folders are written" uses save state || finish
-[ -z "$save" ] || tar -c state | zstd -19 -q -f -o "$base/state-$RELEASE.tar.zst"
-check "they open again" uses reopen state
-rm -r state
-check "the archive unpacks" tar --zstd --no-same-owner -xf "$base/state-$RELEASE.tar.zst" || finish
-check "folders of $RELEASE open, with what they stored" uses reopen state
+# Each archive is what this program wrote with the packages of the release in whose folder it lies.
+mapfile -t archives < <(saved_files "state-$RELEASE.tar.zst")
+if [[ -n $save || ${#archives[@]} != 0 ]]; then
+    check "folders are written" uses save state || finish
+    [ -z "$save" ] || tar -c state | zstd -19 -q -f -o "$(saved_file "state-$RELEASE.tar.zst")"
+    check "they open again" uses reopen state
+fi
+for archive in "${archives[@]}"; do
+    rm -r state
+    check "the archive unpacks" tar --zstd --no-same-owner -xf "$archive" || finish
+    check "${archive#"$COMPAT_HOME/"} opens, with what it stored" uses reopen state
+done

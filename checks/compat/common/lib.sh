@@ -4,7 +4,9 @@
 set -u
 
 work=${WORK:?start a check with checks/compat/run}
+# The release's program for this check, and the data that the release has written.
 base=$COMPAT/$RELEASE/$CHECK
+data=$COMPAT_HOME/data/$CHECK/$RELEASE
 save=${SAVE:-}
 tom=${TOM:?}
 # Seconds after which a wait counts as a hang. Speed is not judged here, and the machine may be very busy.
@@ -29,7 +31,7 @@ declare -A pid peer address
 check() {
     local what=$1
     shift
-    if grep -qxF "$RELEASE $CHECK: $what" "$COMPAT/corrected.txt"; then set -- is_corrected "$@"; fi
+    if grep -qxF "$RELEASE $CHECK: $what" "$COMPAT_HOME/corrected.txt"; then set -- is_corrected "$@"; fi
     if "$@" >"$work/said" 2>&1; then
         passed=$((passed + 1))
         [ -z "${VERBOSE:-}" ] || echo "ok    $what ($SECONDS s)"
@@ -97,6 +99,18 @@ each_case() {
     mapfile -t names <"$base/cases" || exit 2
     for name in "${names[@]}"; do check "${name//_/ }" "$@" "$name"; done
 }
+
+# saved_file NAME: prints the path for a new file of stored data. It lies under the release whose build writes it.
+saved_file() {
+    mkdir -p "$COMPAT_HOME/data/$CHECK/$NEWEST"
+    echo "$COMPAT_HOME/data/$CHECK/$NEWEST/$1"
+}
+
+# saved_files NAME: prints the paths of all files of that name, whichever release wrote them.
+saved_files() { find "$COMPAT_HOME/data/$CHECK" -name "$1" | sort; }
+
+# nothing_gone OLD NEW: every line of the first is in the second.
+nothing_gone() { [ -s "$1" ] && ! comm -23 <(sort -u "$1") <(sort -u "$2") | sed 's/^/gone: /' | grep .; }
 
 # Copies the release's program to $work/program. It finds that of 0.2, on which it may build, in ../CHECK.
 copy_program() {

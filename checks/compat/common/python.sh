@@ -5,5 +5,4 @@
 needs "$TOM_PYTHON" "set TOM_PYTHON to an interpreter that has the wheel installed"
 uses() { bounded "$TOM_PYTHON" -I -B "$base/uses.py" "$@"; }
 
-[ -z "$save" ] || uses print_names >"$base/names.txt"
 each_case uses

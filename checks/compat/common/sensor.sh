@@ -26,7 +26,7 @@ build_sensor() {
 }
 
 start_modems() {
-    python3 -I -B "$COMPAT/0.2/cli/rnode_emulator.py" "$work/modems" --modems 2 >/dev/null 2>&1 &
+    python3 -I -B "$ROOT/drivers/radio/rnode_emulator.py" "$work/modems" --modems 2 >/dev/null 2>&1 &
     pid[modems]=$!
     check "the modems are there" until_true test -e "$work/modems/1" || finish
 }

@@ -1,1 +1,0 @@
-//! Cargo needs a target. The check compiles nothing.
