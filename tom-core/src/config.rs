@@ -262,7 +262,8 @@ pub struct Settings {
     #[cfg(feature = "named-draws")]
     #[doc(hidden)]
     pub merit: bool,
-    /// Whether the node follows the sender's rules in the chapter on devices. No conformance profile describes them.
+    /// Whether the node follows the rules that are newer than the frozen conformance profiles, such as the sender's in
+    /// the chapter on devices. A further such rule uses this switch, and gets none of its own.
     #[cfg(feature = "named-draws")]
     #[doc(hidden)]
     pub devices: bool,
