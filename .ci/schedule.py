@@ -8,7 +8,7 @@ import subprocess
 import sys
 import tempfile
 import time
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from typing import IO
 
@@ -35,6 +35,8 @@ class Job:
     queue: Queue = Queue.MAIN
     # The job starts once no job of these steps is left.
     after: tuple[str, ...] = ()
+    # It starts once all jobs before it have ended.
+    is_alone: bool = False
 
     @property
     def step(self) -> str:
@@ -68,12 +70,13 @@ class Schedule:
         self.results: list[Result] = []
         self.started = time.monotonic()
 
-    def run(self, keep_going: bool) -> bool:
+    def run(self, keep_going: bool, on_result: Callable[[Result], None] = lambda _: None) -> bool:
         """Returns whether all jobs have run and passed."""
         try:
             self.start_ready()
             while self.running:
                 result = self.wait_for_one()
+                on_result(result)
                 if not result.passed and not keep_going:
                     return False
                 self.start_ready()
@@ -83,6 +86,8 @@ class Schedule:
 
     def is_ready(self, job: Job) -> bool:
         running = [it.job for it in self.running.values()]
+        if job.is_alone and (running or job != self.pending[0]):
+            return False
         has_room = sum(other.queue == job.queue for other in running) < WIDTHS[job.queue]
         return has_room and not any(other.step in job.after for other in running + self.pending)
 

@@ -45,6 +45,10 @@ class ScheduleTest(unittest.TestCase):
         passed, output = run(Job("use", Queue.WAITING, after=("build",)), Job("build"))
         self.assertTrue(passed, output)
 
+    def test_a_job_that_needs_an_idle_machine_waits_for_all_queues(self) -> None:
+        passed, output = run(Job("pass"), Job("build", Queue.BACKGROUND, ("pass",)), Job("use", is_alone=True))
+        self.assertTrue(passed, output)
+
     def test_jobs_that_wait_for_each_other_fail_the_run(self) -> None:
         passed, output = run(Job("a", after=("b",)), Job("b", after=("a",)))
         self.assertFalse(passed)

@@ -1,10 +1,8 @@
 """The tiers of the gate, and its command line. Start it with .ci/run."""
 
 import argparse
-import math
 import os
 import random
-import subprocess
 import sys
 import tempfile
 import textwrap
@@ -13,15 +11,26 @@ from dataclasses import replace
 from pathlib import Path
 
 import cache
+import release
+from ledger import Ledger
 from schedule import Job, Queue, Result, Schedule, exit_on_signals
 
 DURATIONS = Path(".ci/durations.txt")
+LEDGER = Path(".ci/release.txt")
+# A job without a recorded time starts behind those that take longer than this, and before the many short ones.
+UNRECORDED_SECONDS = 60
 QUICK = "format spec sizes rooms floors versions one_build schedule python added"
 CASE_FOLDERS = (".", "everyday", "guards", "presence", "proxy", "scripts", "simulator")
 WEB_SMOKE_IN_NODE = ("node", "sdk", "local")
 WEB_SMOKE_IN_BROWSER = ("demo", "packages")
-# The checks of earlier releases that use a package, and the step that builds it.
-PACKAGE_BUILDS = {"c": "c_build", "javascript": "javascript_build"}
+# The groups of checks/compat that mostly wait, and the builds that they use.
+COMPAT_GROUPS = {
+    "interfaces": "c_build javascript_build",
+    "commands": "",
+    "libraries": "c_build javascript_build",
+    "data": "",
+    "nodes": "",
+}
 
 
 def jobs(steps: str, queue: Queue = Queue.MAIN, after: str = "") -> list[Job]:
@@ -33,28 +42,10 @@ def waiting(name: str, after: str = "") -> Job:
     return Job(name, Queue.WAITING, ("tools", "build", "tests", "web_smoke", *after.split()))
 
 
-def compat_checks(option: str = "--list-merge") -> list[list[str]]:
-    """Each is a release and the name of a check."""
-    listed = subprocess.check_output(["checks/compat/run", option], text=True)
-    return [line.split() for line in listed.splitlines()]
-
-
-def compat_names(kind: str) -> list[str]:
-    return [f"compat {release} {check}" for release, check in compat_checks() if check == kind]
-
-
-def other_compat_jobs() -> list[Job]:
-    """Before a merge, only stored data is checked of the releases between the oldest and the newest."""
-    before_merge = compat_checks()
-    others = (check for check in compat_checks("--list") if check not in before_merge)
-    return [Job(f"other_compat {release} {check}", Queue.WAITING) for release, check in others]
-
-
 def longest_first(unsorted: Iterable[Job]) -> list[Job]:
-    """A job that was never recorded may be long, so it comes first."""
     rows = (line.split(maxsplit=1) for line in DURATIONS.read_text().splitlines() if not line.startswith("#"))
     seconds = {name: float(duration) for duration, name in rows}
-    return sorted(unsorted, key=lambda job: -seconds.get(job.name, math.inf))
+    return sorted(unsorted, key=lambda job: -seconds.get(job.name, UNRECORDED_SECONDS))
 
 
 def record_durations(results: Iterable[Result]) -> None:
@@ -65,8 +56,7 @@ def record_durations(results: Iterable[Result]) -> None:
 
 def browser_jobs() -> list[Job]:
     """A browser computes. Beside a full queue it gets a fifth of a core, and a page takes minutes to open."""
-    names = compat_names("browser")
-    names += [f"web_smoke {name}" for name in WEB_SMOKE_IN_BROWSER]
+    names = ["compat browser", *(f"web_smoke {name}" for name in WEB_SMOKE_IN_BROWSER)]
     return [Job(name, after=("javascript_build",)) for name in names]
 
 
@@ -76,9 +66,7 @@ def waiting_jobs() -> list[Job]:
     found.append(waiting("conformance released"))
     found += [waiting(step, "javascript_build") for step in ("matrix", "doors")]
     found += [waiting(step, "firmware_builds") for step in ("footprint", "sensor")]
-    for release, check in compat_checks():
-        if check not in ("features", "browser"):
-            found.append(waiting(f"compat {release} {check}", PACKAGE_BUILDS.get(check, "")))
+    found += [waiting(f"compat {group}", builds) for group, builds in COMPAT_GROUPS.items()]
     for folder in CASE_FOLDERS:
         cases = sorted(Path("checks/cases", folder).glob("[0-9]*.sh"))
         if not cases:
@@ -105,24 +93,9 @@ def merge_tier() -> list[Job]:
         *waiting_jobs(),
         # First those that other jobs wait for.
         *jobs("javascript_build c_build firmware_builds bare", Queue.BACKGROUND, after="tools"),
-        *(Job(name, Queue.BACKGROUND, ("tools",)) for name in compat_names("features")),
+        Job("compat features", Queue.BACKGROUND, ("tools",)),
         *jobs("sim_smoke", Queue.BACKGROUND, after="build"),
         *(Job(f"hunt {first}..{first + 29}", Queue.BACKGROUND, ("build",)) for first in range(1, 120, 30)),
-    ]
-
-
-def release_tier() -> list[Job]:
-    first = "workflows advisories manual radio carriers natlab mcp groups files firmware archives fuzz instructions"
-    first += " devices benches ports mutants"
-    background = "sim engines large soak mixed coverage semver features all_bare boards system_builds router_builds"
-    background += " spin verifpal constant_time device_hunt"
-    return [
-        *other_compat_jobs(),
-        *jobs(f"{first} home_assistant cluster readme crates dist", after="other_compat"),
-        *jobs(background, Queue.BACKGROUND, after="other_compat"),
-        # These need what was built in the background, or an idle machine.
-        *jobs("systems routers data_sets ignored timed web throughput load", after=background),
-        *jobs("links nat_goals beside_tcp", after=background),
     ]
 
 
@@ -133,46 +106,58 @@ def named_jobs(steps: list[str], known: list[Job]) -> list[Job]:
         of_step = list({job.name: job for job in known if job.step == step}.values())
         for job in of_step:
             queue = job.queue if len(of_step) > 1 else Queue.MAIN
-            chosen.append(replace(job, queue=queue, after=tuple(steps[:at])))
+            chosen.append(replace(job, queue=queue, after=tuple(steps[:at]), is_alone=False))
     return chosen
 
 
 def make_parser(tiers: dict[str, list[Job]]) -> argparse.ArgumentParser:
-    lists = [f"{name}: {' '.join(dict.fromkeys(job.step for job in tier))}" for name, tier in tiers.items()]
+    listed = {name: tier for name, tier in tiers.items() if name != "release"}
+    listed |= {f"release {name}": part for name, part in release.PARTS.items()}
+    lists = [f"{name}: {' '.join(dict.fromkeys(job.step for job in tier))}" for name, tier in listed.items()]
     parser = argparse.ArgumentParser(
         ".ci/run",
-        description="Run `check` while you work, `merge` before a merge, and `release` before a release.",
+        description="Run `check` while you work, `merge` before a merge, and `release` before a release. "
+        f"That one may be followed by its parts, and skips what {LEDGER} has as passed.",
         epilog="\n\n".join(textwrap.fill(steps, 120) for steps in lists),
         formatter_class=argparse.RawDescriptionHelpFormatter,
     )
     parser.add_argument("words", nargs="*", default=["merge"], metavar="WORD", help="a tier, or steps (default: merge)")
     parser.add_argument("--keep-going", action="store_true", help="run the remaining steps after a failure")
     parser.add_argument("--record", action="store_true", help=f"rewrite {DURATIONS}")
+    parser.add_argument("--open", action="store_true", help="only print what is open of `release`, and fail if any is")
+    parser.add_argument("--again", action="store_true", help="also run the jobs of `release` that have passed")
     return parser
 
 
-def main() -> bool:
-    tiers = {"check": check_tier(), "merge": merge_tier(), "release": release_tier(), "night": jobs("long_hunt")}
-    parser = make_parser(tiers)
-    options = parser.parse_args()
-    tier = " ".join(options.words)
-    if tier in tiers:
-        chosen = tiers[tier]
-    else:
-        known = [job for tier_jobs in tiers.values() for job in tier_jobs]
-        for word in set(options.words) - {job.step for job in known}:
-            parser.error(f"{word} is no step")
-        chosen = named_jobs(list(dict.fromkeys(options.words)), known)
-    if options.record and tier != "merge":
-        parser.error("--record needs the whole tier `merge`")
+def choose_jobs(words: list[str], tiers: dict[str, list[Job]], parser: argparse.ArgumentParser) -> list[Job]:
+    first, *rest = words
+    if first in tiers and not rest:
+        return tiers[first]
+    if first == "release":
+        for word in set(rest) - set(release.PARTS):
+            parser.error(f"{word} is no part of `release`; they are: {' '.join(release.PARTS)}")
+        return release.jobs_of(dict.fromkeys(rest))
+    known = [job for tier_jobs in tiers.values() for job in tier_jobs]
+    for word in set(words) - {job.step for job in known}:
+        parser.error(f"{word} is no step")
+    return named_jobs(list(dict.fromkeys(words)), known)
 
-    seed = os.environ.get("TOM_SEED") or str(random.randrange(2**30) if tier in ("release", "night") else 1)
-    os.environ.update(TOM_SEED=seed, PROPTEST_RNG_SEED=seed)
+
+def run_jobs(chosen: list[Job], tier: str, keep_going: bool, ledger: Ledger) -> tuple[bool, list[Result]]:
+    seed = int(os.environ.get("TOM_SEED") or (random.randrange(2**30) if tier in ("release", "night") else 1))
+    os.environ.update(TOM_SEED=str(seed), PROPTEST_RNG_SEED=str(seed))
     # A test that cannot run says so. With this it also fails, except while somebody works without root.
     if tier != "check":
         os.environ["TOM_GATE"] = "1"
-    if options.keep_going:
+    if keep_going:
         os.environ["TOM_KEEP_GOING"] = "1"
+    of_release = {job.name for job in release.jobs_of(release.PARTS)}
+
+    def record(result: Result) -> None:
+        if result.job.name in of_release and result.passed:
+            ledger.record_pass(result.job.name, seed, result.seconds)
+        elif result.job.name in of_release:
+            ledger.record_failure(result.job.name)
 
     exit_on_signals()
     cache.restore()
@@ -180,14 +165,41 @@ def main() -> bool:
     with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as shared:
         os.environ["TOM_RUN"] = shared
         try:
-            passed = schedule.run(options.keep_going)
+            passed = schedule.run(keep_going, record)
         finally:
             print(f"\n==> summary, with TOM_SEED={seed}")
             schedule.print_summary()
+            if tier == "release":
+                print(f"\n==> the release check\n{release.report(ledger)}")
+    return passed, schedule.results
+
+
+def main() -> bool:
+    whole_release = release.jobs_of(release.PARTS)
+    tiers = {"check": check_tier(), "merge": merge_tier(), "release": whole_release, "night": jobs("long_hunt")}
+    parser = make_parser(tiers)
+    options = parser.parse_args()
+    tier = options.words[0]
+    chosen = choose_jobs(options.words, tiers, parser)
+    if options.record and tier != "merge":
+        parser.error("--record needs the whole tier `merge`")
+    if (options.open or options.again) and tier != "release":
+        parser.error("--open and --again need the tier `release`")
+
+    ledger = Ledger(LEDGER)
+    if tier == "release" and not options.again:
+        chosen = [job for job in chosen if not ledger.has_passed(job.name)]
+    if options.open or not chosen:
+        print(release.report(ledger))
+        return not chosen
+    if tier == "release" and not ledger.commit:
+        parser.error("commit your changes first: the release check records on which commit each job has passed")
+
+    passed, results = run_jobs(chosen, tier, options.keep_going, ledger)
     if tier == "merge":
         cache.save()
     if options.record:
-        record_durations(schedule.results)
+        record_durations(results)
     return passed
 
 

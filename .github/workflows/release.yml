@@ -13,5 +13,7 @@ jobs:
     uses: ./.github/workflows/tier.yml
     with:
       tier: release
+      # Each week has a new seed, also for a commit that has passed.
+      options: --again
       minutes: 330
     secrets: inherit

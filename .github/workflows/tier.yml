@@ -8,6 +8,10 @@ on:
         description: The word for .ci/run
         type: string
         default: ''
+      options:
+        description: Further words for .ci/run
+        type: string
+        default: ''
       rust:
         description: Another toolchain than the pinned one. Such a job may fail.
         type: string
@@ -58,6 +62,6 @@ jobs:
           mkdir "$RUNNER_TEMP/data"
           curl --fail --silent --location "$URL" | tar -x -C "$RUNNER_TEMP/data"
           echo "TOM_SIM_DATA=$RUNNER_TEMP/data" >>"$GITHUB_ENV"
-      - run: .ci/run --keep-going ${{ inputs.tier }}
+      - run: .ci/run --keep-going ${{ inputs.tier }} ${{ inputs.options }}
         env:
           TOM_RUST: ${{ inputs.rust }}
