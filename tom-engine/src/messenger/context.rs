@@ -11,6 +11,7 @@ use tom_core::wire::port::PortHeader;
 use tom_core::wire::{MessageId, Reference};
 
 use super::Messenger;
+use super::path::PeerPath;
 use crate::api::Id;
 use crate::contacts::ContactList;
 use crate::context::{Context, Live, News, Reach};
@@ -65,15 +66,15 @@ impl<K: Keys> Context for Messenger<K> {
     }
 
     fn long_segment_len(&mut self, peer: &PublicKey) -> Option<usize> {
-        self.long_segment_len_to(peer)
+        PeerPath::new(&mut self.base, &mut self.network, peer).long_segment_len()
     }
 
     fn has_live_window(&mut self, peer: &PublicKey) -> bool {
-        self.has_window_to(peer)
+        PeerPath::new(&mut self.base, &mut self.network, peer).can_send(&self.live, &mut self.news)
     }
 
     fn slack(&mut self, peer: &PublicKey, bytes: u64) -> Span {
-        self.slack_to(peer, bytes)
+        PeerPath::new(&mut self.base, &mut self.network, peer).slack(bytes)
     }
 
     fn is_friend(&self, peer: &PublicKey) -> bool {

@@ -9,7 +9,8 @@
 //! | `drain.rs` | carries out the core's outputs |
 //! | `send.rs`, `spool.rs`, `backlog.rs` | a message on its way to the core, those that wait in the store, and those that wait for room |
 //! | `records.rs`, `confirmed.rs` | restoring, and the confirmations that wait for the store |
-//! | `links.rs`, `carriers.rs` | links that come and go; those over carriers, and slow ways |
+//! | `links.rs`, `carriers.rs` | links that come and go; those over carriers |
+//! | `path.rs` | the window to one peer |
 //! | `rendezvous.rs` | meeting without a relay |
 //! | `pacing.rs` | strangers are slowed |
 //! | `pins.rs` | the pins that a backup keeps, and keys that are fetched ahead |
@@ -26,6 +27,7 @@ mod deposit;
 mod drain;
 mod links;
 mod pacing;
+mod path;
 mod pins;
 mod records;
 mod rendezvous;
@@ -33,7 +35,6 @@ mod requests;
 mod send;
 mod spool;
 mod waits;
-mod window;
 
 use alloc::vec::Vec;
 
