@@ -14,6 +14,7 @@ use super::Engine;
 use crate::api::Event;
 use crate::guard::Guard;
 use crate::links::{is_noise, report_lost};
+use crate::messenger::Messenger;
 use crate::noise::fragments::Received;
 use crate::noise::{Batch, DialError, Path};
 use crate::rooms::Doorman;
@@ -148,7 +149,13 @@ impl<K: Keys> Engine<K> {
         if is_check(bytes) {
             if self.messenger.rendezvous.expects_check(bytes) {
                 let path = crate::rendezvous::Path { socket, remote };
-                self.messenger.take_rendezvous_check(path, bytes);
+                let Messenger {
+                    rendezvous,
+                    base,
+                    network,
+                    ..
+                } = &mut self.messenger;
+                rendezvous.on_check(base, network, path, bytes);
                 return Ok(());
             }
             let check = Check {

@@ -146,7 +146,7 @@ impl<K: Keys> Engine<K> {
                 let ticket = request
                     .at
                     .is_empty()
-                    .then(|| messenger.issue_ticket())
+                    .then(|| messenger.rendezvous.issue_ticket(&mut messenger.base))
                     .flatten();
                 let invite = messenger
                     .network

@@ -42,7 +42,7 @@ impl<K: Keys> Engine<K> {
         let candidates = self.candidates().iter().map(ToString::to_string).collect();
         let twin = self.twin().map(Address);
         let doubts_grants = HAS_STREAMS && self.doubts_grants();
-        let rendezvous = self.messenger.rendezvous_status();
+        let rendezvous = self.messenger.rendezvous.status(base.now);
         let queues = self.queues();
         let base = &mut self.messenger.base;
         Status {

@@ -91,7 +91,8 @@ impl<K: Keys> Context for Messenger<K> {
             self.pacing
                 .forgive(self.base.now, &|sender| *sender == peer);
         }
-        self.seek_now(peer);
+        self.rendezvous
+            .seek_now(&mut self.base, &mut self.network, peer);
     }
 
     fn note_traffic(&mut self, peer: PublicKey) {

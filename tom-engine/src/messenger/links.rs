@@ -96,7 +96,8 @@ impl<K: Keys> Messenger<K> {
     fn offer_link(&mut self, id: LinkId, link: &Link) -> bool {
         self.resume_place();
         // The dials of a kept peer go on without the engine, and the core does not see the checks of a rendezvous.
-        if self.network.is_kept(&link.peer) || self.progress_with(&link.peer).is_some() {
+        let search = || self.rendezvous.progress_with(self.base.now, &link.peer);
+        if self.network.is_kept(&link.peer) || search().is_some() {
             announce_dial(&mut self.base, &link.peer);
         }
         if !link.has_address() {

@@ -11,7 +11,6 @@
 //! | `records.rs`, `confirmed.rs` | restoring, and the confirmations that wait for the store |
 //! | `links.rs`, `carriers.rs` | links that come and go; those over carriers |
 //! | `path.rs` | the window to one peer |
-//! | `rendezvous.rs` | meeting without a relay |
 //! | `pacing.rs` | strangers are slowed |
 //! | `pins.rs` | the pins that a backup keeps, and keys that are fetched ahead |
 //! | `deposit.rs` | mail goes to holders before the node stops |
@@ -30,7 +29,6 @@ mod pacing;
 mod path;
 mod pins;
 mod records;
-mod rendezvous;
 mod requests;
 mod send;
 mod spool;
@@ -197,7 +195,8 @@ impl<K: Keys> Messenger<K> {
         self.continue_retry_dials();
         self.continue_anchors();
         if crate::HAS_RENDEZVOUS {
-            self.continue_rendezvous(ports);
+            self.rendezvous
+                .tick(&mut self.base, &mut self.network, &self.contacts, ports);
         }
         self.network.keep_dialling(&mut self.base);
         let deadlines = [

@@ -98,7 +98,7 @@ impl<K: Keys> Messenger<K> {
         let now = self.base.time().as_secs();
         let mut listed = Vec::new();
         for message in self.outbox() {
-            let search = self.progress_with(&message.to);
+            let search = self.rendezvous.progress_with(self.base.now, &message.to);
             let (code, reason) = waits::explain(&message, &self.encryption(&message.to), search);
             listed.push(reply::Unsettled {
                 id: message.id.into(),

@@ -28,7 +28,7 @@ pub(super) fn explain(
         Wait::Outbox | Wait::Storage | Wait::Window | Wait::Link | _ => false,
     };
     if let Some(progress) = search.filter(|_| needs_peer) {
-        return explain_search(progress);
+        return progress.explain();
     }
     match wait {
         Wait::PairKey if pair.peer_is_classical => (
@@ -48,26 +48,5 @@ pub(super) fn explain(
         Wait::Window | Wait::Link => (Code::AwaitsTurn, "it waits for its turn"),
         Wait::Route => (Code::AwaitsRoute, "no neighbour can take it"),
         Wait::Session | Wait::Proof | _ => (Code::AwaitsPeer, "its recipient has not answered"),
-    }
-}
-
-pub(super) const fn explain_search(progress: Progress) -> (Code, &'static str) {
-    match progress {
-        Progress::BoardIsSilent => (
-            Code::AwaitsDht,
-            "the DHT does not answer, so its recipient cannot be found; is UDP blocked here?",
-        ),
-        Progress::Looking => (
-            Code::AwaitsRoute,
-            "its recipient is being looked for in the DHT",
-        ),
-        Progress::Away => (
-            Code::AwaitsPeer,
-            "its recipient does not answer in the DHT: they are away, or do not look for you there",
-        ),
-        Progress::NoPath => (
-            Code::AwaitsRelay,
-            "its recipient is online, but your two NATs let no link through; join a node that both can reach",
-        ),
     }
 }

@@ -3,8 +3,10 @@
 //! This decides what to read and write, and when. The driver has the board, and is trusted with nothing but that.
 
 mod meeting;
+mod node;
 mod punch;
 mod record;
+mod status;
 mod task;
 mod tickets;
 mod whereabouts;
@@ -126,7 +128,7 @@ impl Rendezvous {
         crate::HAS_RENDEZVOUS && self.is_on
     }
 
-    pub(crate) const fn has_board(&self) -> bool {
+    const fn has_board(&self) -> bool {
         self.is_on() && !self.is_board_silent
     }
 
@@ -139,15 +141,6 @@ impl Rendezvous {
         self.tickets.listen(own, None, now);
     }
 
-    pub(crate) fn issue_ticket(
-        &mut self,
-        keys: &dyn Keys,
-        now: Instant,
-        time: UnixTime,
-    ) -> Option<PublicKey> {
-        self.tickets.issue(keys, now, time)
-    }
-
     /// The ticket is kept even while this is off, since the user may turn it on next.
     pub(crate) fn note_invite(&mut self, maker: &Peer, now: Instant) {
         if crate::HAS_RENDEZVOUS
@@ -158,7 +151,7 @@ impl Rendezvous {
     }
 
     /// The user has written to a contact and friend to whom there is no link.
-    pub(crate) fn note_written_to(&mut self, peer: PublicKey, now: Instant, time: UnixTime) {
+    fn note_written_to(&mut self, peer: PublicKey, now: Instant, time: UnixTime) {
         self.written_to.retain(|other| *other != peer);
         push_bounded(&mut self.written_to, MAX_WRITTEN_TO, peer);
         if let Some(meeting) = self.meeting_with(&peer) {
@@ -196,7 +189,7 @@ impl Rendezvous {
         self.is_on() && self.meetings.iter().any(|meeting| meeting.expects(bytes))
     }
 
-    pub(crate) fn take_check(&mut self, now: Instant, path: Path, bytes: &[u8]) -> Option<Action> {
+    fn take_check(&mut self, now: Instant, path: Path, bytes: &[u8]) -> Option<Action> {
         let meeting = self
             .meetings
             .iter_mut()
@@ -204,7 +197,7 @@ impl Rendezvous {
         meeting.take_check(now, path, &mut self.budgets)
     }
 
-    pub(crate) fn run(&mut self, around: &Surroundings<'_>) -> Vec<Action> {
+    fn run(&mut self, around: &Surroundings<'_>) -> Vec<Action> {
         self.tickets.review(around);
         if !self.is_on() {
             return Vec::new();
@@ -305,11 +298,11 @@ impl Rendezvous {
         meetings.chain(self.next_task_at(now)).min()
     }
 
-    pub(crate) const fn outside(&self) -> Option<SocketAddrV4> {
+    const fn outside(&self) -> Option<SocketAddrV4> {
         self.whereabouts.card.signal.outside
     }
 
-    pub(crate) fn sought(&self, now: Instant) -> impl Iterator<Item = (PublicKey, Progress)> {
+    fn sought(&self, now: Instant) -> impl Iterator<Item = (PublicKey, Progress)> {
         self.meetings.iter().map(move |meeting| {
             let progress = if self.is_board_silent {
                 Progress::BoardIsSilent
