@@ -1,16 +1,16 @@
-//! Requests that wait for an anchor to be read or set. Spec: presence.
+//! Requests that wait for an anchor to be read or set. The core reads from several observers; a write is then read back
+//! until they agree. Spec PRS-6, PRS-13.
 
 use alloc::{format, vec::Vec};
 
-use tom_core::api::Command;
 use tom_core::error::Refusal;
 use tom_core::identity::{Keys, PublicKey};
 use tom_core::report::AnchorReport;
 use tom_core::time::{Instant, Span};
 
-use super::Messenger;
 use crate::api::reply::{Anchor, AnchorChange, Claim};
-use crate::api::{Hex, Reply, RequestError, RequestId, date, request};
+use crate::api::{Hex, Reply, RequestError, RequestId, date};
+use crate::base::Base;
 
 /// The most requests that wait for readings. Those for one identity share a reading.
 const MAX_READERS: usize = 64;
@@ -23,9 +23,9 @@ const READ_BACKS: u8 = 3;
 const READ_BACK_PAUSE: Span = Span::from_secs(2);
 
 #[derive(Debug)]
-struct Reader {
+pub(super) struct Reader {
     id: RequestId,
-    of: PublicKey,
+    pub(super) of: PublicKey,
     /// `None` while the core reads.
     due: Option<Instant>,
     read_back: Option<ReadBack>,
@@ -66,103 +66,56 @@ impl Anchors {
         self.readers.retain(|reader| reader.id != id);
         self.setter.take_if(|setter| setter.id == id);
     }
-}
 
-impl<K: Keys> Messenger<K> {
-    pub(crate) fn read_anchor(
-        &mut self,
-        id: RequestId,
-        request: &request::Anchor,
-    ) -> Result<(), RequestError> {
-        if self.anchors.readers.len() >= MAX_READERS {
-            return Err(Refusal::Backpressure.into());
+    /// A reader for this request, to be given to [`on_read_started`](Self::on_read_started).
+    pub(super) fn new_reader(&self, id: RequestId, of: PublicKey) -> Result<Reader, Refusal> {
+        if self.readers.len() >= MAX_READERS {
+            return Err(Refusal::Backpressure);
         }
-        let of = request.of.map_or(self.base.address(), |of| of.0);
-        self.start_reading(Reader {
+        Ok(Reader {
             id,
             of,
             due: None,
             read_back: None,
-        });
-        Ok(())
+        })
     }
 
-    pub(crate) fn set_anchor(
+    /// Takes the core's refusal of a reader's command, if there was one.
+    pub(super) fn on_read_started<K: Keys>(
         &mut self,
-        id: RequestId,
-        request: request::SetAnchor,
-    ) -> Result<(), RequestError> {
-        let digits = 2 * request.hex.0.len();
-        let wrong = |_| {
-            RequestError::Input(format!(
-                "a state has 64 hexadecimal digits, and this has {digits}"
-            ))
-        };
-        let state = request.hex.0.try_into().map_err(wrong)?;
-        // The event of an earlier change must not answer this request.
-        self.drain_core();
-        if self.anchors.setter.is_some() {
-            return Err(Refusal::Backpressure.into());
-        }
-        self.command(Command::SetAnchor(state))?;
-        self.anchors.setter = Some(Setter {
-            id,
-            state,
-            timeout: self.base.now.plus(SIGNING_TIMEOUT),
-            reads_back: !request.unconfirmed,
-        });
-        self.base.wake();
-        Ok(())
-    }
-
-    fn start_reading(&mut self, reader: Reader) {
-        match self.command(Command::ReadAnchor(reader.of)) {
-            Ok(_) => self.anchors.readers.push(Reader {
+        base: &mut Base<K>,
+        reader: Reader,
+        refusal: Option<Refusal>,
+    ) {
+        match refusal {
+            None => self.readers.push(Reader {
                 due: None,
                 ..reader
             }),
-            Err(Refusal::Full(_) | Refusal::Backpressure) => self.read_later(reader, RETRY),
-            Err(refusal) => self.base.outputs.reply(reader.id, Err(refusal.into())),
+            Some(Refusal::Full(_) | Refusal::Backpressure) => self.read_later(base, reader, RETRY),
+            Some(refusal) => base.outputs.reply(reader.id, Err(refusal.into())),
         }
     }
 
-    fn read_later(&mut self, reader: Reader, wait: Span) {
-        let due = Some(self.base.now.plus(wait));
-        self.anchors.readers.push(Reader { due, ..reader });
-        self.base.wake();
+    fn read_later<K: Keys>(&mut self, base: &mut Base<K>, reader: Reader, wait: Span) {
+        let due = Some(base.now.plus(wait));
+        self.readers.push(Reader { due, ..reader });
+        base.wake();
     }
 
-    pub(super) fn continue_anchors(&mut self) {
-        let now = self.base.now;
-        let anchors = &mut self.anchors;
-        let has_passed = |at: Option<Instant>| at.is_some_and(|at| at <= now);
-        let late = anchors.setter.take_if(|setter| setter.timeout <= now);
-        let due: Vec<_> = anchors
-            .readers
-            .extract_if(.., |reader| has_passed(reader.due))
-            .collect();
-        for reader in due {
-            self.start_reading(reader);
-        }
-        if let Some(setter) = late {
-            self.base
-                .outputs
-                .reply(setter.id, Err(RequestError::NotSigned));
-        }
+    pub(super) fn take_due_readers(&mut self, now: Instant) -> Vec<Reader> {
+        let is_due = |reader: &mut Reader| reader.due.is_some_and(|at| at <= now);
+        self.readers.extract_if(.., is_due).collect()
     }
 
-    pub(super) fn anchor_read(&mut self, of: PublicKey) {
+    /// The core has finished a reading.
+    pub(super) fn on_read<K: Keys>(&mut self, base: &mut Base<K>, of: PublicKey) {
         // `None` if another reading has displaced the report already.
-        let report = self.base.node.anchor(&of);
+        let report = base.node.anchor(&of);
         let waits = |reader: &mut Reader| reader.of == of && reader.due.is_none();
-        for mut reader in self
-            .anchors
-            .readers
-            .extract_if(.., waits)
-            .collect::<Vec<_>>()
-        {
+        for mut reader in self.readers.extract_if(.., waits).collect::<Vec<_>>() {
             let Some(report) = report else {
-                self.read_later(reader, RETRY);
+                self.read_later(base, reader, RETRY);
                 continue;
             };
             let mut change = None;
@@ -175,7 +128,7 @@ impl<K: Keys> Messenger<K> {
                 *readings += 1;
                 let settled = report.version >= *version && report.agree == report.answered;
                 if !settled && *readings < READ_BACKS {
-                    self.read_later(reader, READ_BACK_PAUSE);
+                    self.read_later(base, reader, READ_BACK_PAUSE);
                     continue;
                 }
                 let confirmed =
@@ -185,15 +138,13 @@ impl<K: Keys> Messenger<K> {
                     confirmed,
                 });
             }
-            self.base
-                .outputs
+            base.outputs
                 .reply(reader.id, Ok(anchor(of, Some(report), change)));
         }
-        let own = report.filter(|own| {
-            of == self.base.address() && (own.answered == 0 || own.version == u32::MAX)
-        });
+        let own = report
+            .filter(|own| of == base.address() && (own.answered == 0 || own.version == u32::MAX));
         if let Some(own) = own
-            && let Some(setter) = self.anchors.setter.take()
+            && let Some(setter) = self.setter.take()
         {
             let unsigned = anchor(
                 of,
@@ -203,7 +154,7 @@ impl<K: Keys> Messenger<K> {
                     confirmed: false,
                 }),
             );
-            self.base.outputs.reply(
+            base.outputs.reply(
                 setter.id,
                 (own.answered == 0)
                     .then_some(unsigned)
@@ -212,42 +163,75 @@ impl<K: Keys> Messenger<K> {
         }
     }
 
-    pub(super) fn anchor_signed(&mut self, version: u32) {
+    pub(super) const fn is_writing(&self) -> bool {
+        self.setter.is_some()
+    }
+
+    /// The core has taken the command to set this state.
+    pub(super) fn on_write_started<K: Keys>(
+        &mut self,
+        base: &mut Base<K>,
+        id: RequestId,
+        state: [u8; 32],
+        reads_back: bool,
+    ) {
+        self.setter = Some(Setter {
+            id,
+            state,
+            timeout: base.now.plus(SIGNING_TIMEOUT),
+            reads_back,
+        });
+        base.wake();
+    }
+
+    /// Returns the request whose write has timed out.
+    pub(super) fn take_expired_write(&mut self, now: Instant) -> Option<RequestId> {
+        let expired = self.setter.take_if(|setter| setter.timeout <= now)?;
+        Some(expired.id)
+    }
+
+    pub(super) fn on_signed<K: Keys>(&mut self, base: &mut Base<K>, version: u32) {
         let Some(Setter {
             id,
             state,
             reads_back,
             ..
-        }) = self.anchors.setter.take()
+        }) = self.setter.take()
         else {
             return;
         };
-        let of = self.base.address();
+        let of = base.address();
         if reads_back {
             let read_back = Some(ReadBack {
                 version,
                 state,
                 readings: 0,
             });
-            self.read_later(
-                Reader {
-                    id,
-                    of,
-                    due: None,
-                    read_back,
-                },
-                Span::ZERO,
-            );
+            let reader = Reader {
+                id,
+                of,
+                due: None,
+                read_back,
+            };
+            self.read_later(base, reader, Span::ZERO);
         } else {
             let change = AnchorChange {
                 version: Some(version),
                 confirmed: false,
             };
-            self.base
-                .outputs
-                .reply(id, Ok(anchor(of, None, Some(change))));
+            base.outputs.reply(id, Ok(anchor(of, None, Some(change))));
         }
     }
+}
+
+pub(super) fn parse_state(hex: Hex) -> Result<[u8; 32], RequestError> {
+    let digits = 2 * hex.0.len();
+    let wrong = |_| {
+        RequestError::Input(format!(
+            "a state has 64 hexadecimal digits, and this has {digits}"
+        ))
+    };
+    hex.0.try_into().map_err(wrong)
 }
 
 fn anchor(of: PublicKey, report: Option<AnchorReport>, set: Option<AnchorChange>) -> Reply {

@@ -177,8 +177,8 @@ impl<K: Keys> Messenger<K> {
                 self.news.is_due = true;
             }
             Core::NeighbourGone { .. } => self.news.is_due = true,
-            Core::AnchorRead { peer } => self.anchor_read(peer),
-            Core::AnchorSet { version } => self.anchor_signed(version),
+            Core::AnchorRead { peer } => self.anchors.on_read(&mut self.base, peer),
+            Core::AnchorSet { version } => self.anchors.on_signed(&mut self.base, version),
             Core::Message { id, state } => {
                 if state == core_api::MessageState::Delivered {
                     self.news.note_proven(id);

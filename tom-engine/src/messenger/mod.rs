@@ -172,7 +172,11 @@ impl<K: Keys> Messenger<K> {
         }
         self.base.outputs.writes.tick(now);
         self.report_unkept();
-        self.continue_deposits();
+        // The core's ages are those of its last input.
+        if self.deposits.is_due(now) {
+            self.feed_or_drain(|| Input::Tick);
+            self.deposits.poll(&mut self.base, &self.spool);
+        }
         self.base.report_full_tables();
         self.expire_backlog();
         if self.base.upkeep_at.is_some_and(|at| at <= now) {

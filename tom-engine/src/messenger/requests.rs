@@ -9,6 +9,8 @@ use tom_core::report::{PeerInfo, UnsettledMessage};
 use tom_core::time::{Instant, Span};
 use tom_core::wire::{Handle, MessageId};
 
+use super::anchors::{Reader, parse_state};
+use super::deposit::youngest_unkept;
 use super::{Caller, Messenger, Submission, waits};
 use crate::api::{Id, Reply, RequestError, RequestId, reply, request};
 use crate::context::Context;
@@ -226,6 +228,68 @@ impl<K: Keys> Messenger<K> {
             } else {
                 self.retry_dials.push(dial);
             }
+        }
+    }
+
+    /// Returns false if this node cannot reach any holder. Spec CUS-19.
+    pub(crate) fn deposit_now(&mut self) -> bool {
+        self.network.links().next().is_some() && self.command(Command::Deposit).is_ok()
+    }
+
+    /// The reply says whether every message is proven or has a holder.
+    pub(crate) fn deposit_on_request(&mut self, id: RequestId) -> Result<(), Refusal> {
+        self.deposits.check_room()?;
+        let is_safe = youngest_unkept(&mut self.base, &self.spool).is_none();
+        if is_safe || !self.deposit_now() {
+            self.base.outputs.reply(id, Ok(Reply::done(is_safe)));
+        } else {
+            self.deposits.push(self.base.now, id);
+        }
+        Ok(())
+    }
+
+    pub(crate) fn read_anchor(
+        &mut self,
+        id: RequestId,
+        request: &request::Anchor,
+    ) -> Result<(), RequestError> {
+        let of = request.of.map_or(self.base.address(), |of| of.0);
+        let reader = self.anchors.new_reader(id, of)?;
+        self.start_reading(reader);
+        Ok(())
+    }
+
+    fn start_reading(&mut self, reader: Reader) {
+        let refusal = self.command(Command::ReadAnchor(reader.of)).err();
+        self.anchors
+            .on_read_started(&mut self.base, reader, refusal);
+    }
+
+    pub(crate) fn set_anchor(
+        &mut self,
+        id: RequestId,
+        request: request::SetAnchor,
+    ) -> Result<(), RequestError> {
+        let state = parse_state(request.hex)?;
+        // The event of an earlier change must not answer this request.
+        self.drain_core();
+        if self.anchors.is_writing() {
+            return Err(Refusal::Backpressure.into());
+        }
+        self.command(Command::SetAnchor(state))?;
+        let reads_back = !request.unconfirmed;
+        self.anchors
+            .on_write_started(&mut self.base, id, state, reads_back);
+        Ok(())
+    }
+
+    pub(super) fn continue_anchors(&mut self) {
+        let expired = self.anchors.take_expired_write(self.base.now);
+        for reader in self.anchors.take_due_readers(self.base.now) {
+            self.start_reading(reader);
+        }
+        if let Some(id) = expired {
+            self.base.outputs.reply(id, Err(RequestError::NotSigned));
         }
     }
 
