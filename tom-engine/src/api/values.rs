@@ -10,6 +10,7 @@ use tom_core::api::{DeliveryId, MessageState};
 use tom_core::identity::{Handle, PublicKey};
 use tom_core::wire::{MessageId, Reference};
 
+use super::RequestError;
 use crate::invite::maker_in;
 use crate::{ParsePeerError, Peer};
 
@@ -123,6 +124,15 @@ impl FromStr for Address {
             }),
         };
         key.map(Self)
+    }
+}
+
+impl Hex {
+    pub(crate) fn to_handle(&self) -> Result<Handle, RequestError> {
+        let Ok(handle) = self.0[..].try_into() else {
+            return Err(RequestError::input("not a handle of 16 digits"));
+        };
+        Ok(Handle(handle))
     }
 }
 

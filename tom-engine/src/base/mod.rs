@@ -2,6 +2,7 @@
 
 mod fullness;
 mod jumps;
+mod reports;
 mod time;
 
 use alloc::boxed::Box;
@@ -10,7 +11,7 @@ use core::panic::{RefUnwindSafe, UnwindSafe};
 
 use tom_core::Node;
 use tom_core::api::ports::Admission;
-use tom_core::api::{self as core_api, Input, Verdict};
+use tom_core::api::{self as core_api, Input, RecordKey, Verdict};
 use tom_core::error::TableName;
 use tom_core::identity::{Keys, PublicKey};
 use tom_core::storage::Heap;
@@ -77,6 +78,18 @@ impl<K: Keys> Base<K> {
     /// Makes the next tick look at the timers of links, dials and requests, because one may have moved.
     pub(crate) const fn wake(&mut self) {
         self.upkeep_at = Some(self.now);
+    }
+
+    /// Passes the result of writing a message's record to the replies that wait for it. Spec DRV-34.
+    pub(crate) fn note_stored_outgoing(&mut self, key: RecordKey, ok: bool) {
+        if ok {
+            return self.outputs.note_settled_message(key.into());
+        }
+        // One that has ended meanwhile is not offered again, so no reply must wait for it.
+        let unsettled = self.node.unsettled();
+        if unsettled.iter().any(|message| message.id.0 == key.id) {
+            self.outputs.note_unstored_message(key.into());
+        }
     }
 
     /// Feeds an input that may be lost, and that is no datagram.

@@ -1,6 +1,7 @@
 //! Who is a contact: only the user's own act makes one. Spec PRT-13.
 
 mod earlier;
+mod pins;
 
 use alloc::vec::Vec;
 
@@ -38,6 +39,8 @@ pub(crate) struct ContactList {
     is_exclusive: bool,
     /// Those whom the settings join, until all records are restored.
     joined: Vec<PublicKey>,
+    /// Those whose keys are to be fetched, once all blocks are restored.
+    to_prepare: Vec<PublicKey>,
     /// `None` once the node has started, or the store has shown that it has a list.
     pub(crate) earlier: Option<Earlier>,
 }
@@ -58,6 +61,7 @@ impl ContactList {
             people: StoredBook::default(),
             is_exclusive: false,
             joined: config.join.friends.iter().copied().collect(),
+            to_prepare: config.join.friends.iter().copied().collect(),
             earlier: Some(earlier),
         }
     }
@@ -67,7 +71,7 @@ impl ContactList {
     }
 
     /// All whose pins belong in a backup: the contacts, and whoever is verified. Some may come twice.
-    pub(crate) fn known(&self) -> impl Iterator<Item = &PublicKey> {
+    fn known(&self) -> impl Iterator<Item = &PublicKey> {
         let in_book = self.people.addresses();
         self.made.keys().chain(self.named.iter()).chain(in_book)
     }
@@ -142,7 +146,7 @@ impl ContactList {
     }
 
     /// Does nothing for somebody who is not [known](Self::known). A pin outlasts its name while there is room.
-    pub(crate) fn pin(&mut self, peer: PublicKey, outputs: &mut Outputs) {
+    fn pin(&mut self, peer: PublicKey, outputs: &mut Outputs) {
         if !self.is_kept || !self.knows(&peer) || self.pinned.contains(&peer) {
             return;
         }

@@ -98,7 +98,7 @@ impl<K: Keys> Engine<K> {
         self.advance(now);
         watched!(self.watch => confirmed(id));
         let messenger = &mut self.messenger;
-        let is_charged = messenger.is_charged(id);
+        let is_charged = messenger.inbound().is_charged(id);
         messenger.confirm(id)?;
         if is_charged {
             messenger.pacing.note_taken(messenger.base.now, id.sender);
@@ -108,7 +108,10 @@ impl<K: Keys> Engine<K> {
 
     /// The messages under way, oldest first, and then those that wait in the store. Their ages include earlier runs.
     pub fn outbox(&mut self) -> Vec<UnsettledMessage> {
-        self.messenger.outbox()
+        let messenger = &mut self.messenger;
+        messenger
+            .outbox
+            .unsettled(&mut messenger.base, &messenger.spool)
     }
 
     /// The messages that wait in the store because the core has no room for them. `None` without

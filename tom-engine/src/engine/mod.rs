@@ -17,7 +17,7 @@ use alloc::vec::Vec;
 use core::fmt;
 
 use tom_core::Node;
-use tom_core::api::{Input, LinkId};
+use tom_core::api::{Command, Input, LinkId};
 use tom_core::entropy::Seed;
 use tom_core::error::TableName;
 use tom_core::identity::{Keys, PublicKey};
@@ -158,9 +158,9 @@ impl<K: Keys> Engine<K> {
         messenger
             .contacts
             .complete(&engine_writes_to, &mut messenger.base.outputs);
-        while let Some(peer) = messenger.to_prepare.pop() {
+        while let Some(peer) = messenger.contacts.next_to_prepare() {
             if !rooms.ports.is_blocked(&peer) {
-                messenger.prepare(peer);
+                messenger.command_if_hybrid(Command::Prepare(peer));
             }
         }
     }

@@ -37,7 +37,7 @@ impl<K: Keys> Engine<K> {
     /// # Errors
     /// The node has reached its limit of friends.
     pub fn join(&mut self, peer: Peer) -> Result<(), RequestError> {
-        self.messenger.join(&peer)
+        self.messenger.peering().join(&peer)
     }
 
     /// Sets additional seeds, such as those in a file. They replace those of the last call.
@@ -89,8 +89,7 @@ impl<K: Keys> Engine<K> {
     pub fn admit_only_contacts(&mut self, named: Option<Vec<PublicKey>>) {
         self.messenger.contacts.set_exclusive(named.is_some());
         self.messenger.contacts.set_named(named.unwrap_or_default());
-        self.messenger.forgive_contacts();
-        self.messenger.note_all_pins();
+        self.messenger.peering().on_contacts_changed();
     }
 
     /// The address book as the requests have left it.
@@ -104,7 +103,6 @@ impl<K: Keys> Engine<K> {
     #[doc(hidden)]
     pub fn set_address_book(&mut self, book: AddressBook) {
         self.messenger.contacts.people.take_from_file(book);
-        self.messenger.forgive_contacts();
-        self.messenger.note_all_pins();
+        self.messenger.peering().on_contacts_changed();
     }
 }

@@ -13,7 +13,7 @@ use tom_core::time::Instant;
 use super::Engine;
 use crate::HAS_STREAMS;
 use crate::api::{Code, Reply, Request, RequestError, RequestId};
-use crate::messenger::submitted;
+use crate::messenger::{Submission, submitted};
 use crate::safety_number;
 
 /// What a request has come to by the time that it is started.
@@ -91,34 +91,42 @@ impl<K: Keys> Engine<K> {
         }
         for peer in request.invites().into_iter().flatten() {
             if peer.address != messenger.base.address() {
-                messenger.join_and_store(peer)?;
+                messenger.peering().join_and_store(peer)?;
             }
         }
         Ok(match request {
             // Messages.
-            Request::Submit(request) => match messenger.submit(id, &request, &rooms.ports)? {
-                Some(message) => Now(submitted(message)),
-                None => Later,
-            },
+            Request::Submit(request) => {
+                let (submission, message) =
+                    Submission::from_request(id, &request, messenger.base.now, &rooms.ports)?;
+                match messenger.send_or_wait(submission, message)? {
+                    Some(message) => Now(submitted(message)),
+                    None => Later,
+                }
+            }
             Request::Read(request) => {
                 let from = request.from.0;
                 let id = request.id.sent_by(from.handle());
                 messenger.command(Command::Read { from, id })?;
                 Handled::OK
             }
-            Request::Outbox(_) => Now(Reply::Outbox(messenger.list_outbox())),
+            Request::Outbox(_) => Now(Reply::Outbox(messenger.outbox.list(
+                &mut messenger.base,
+                &messenger.spool,
+                &messenger.rendezvous,
+            ))),
             Request::Recall(request) => {
                 messenger.recall(request.id)?;
                 Handled::OK
             }
-            Request::Path(request) => Now(Reply::Path(messenger.path(request.id))),
-            Request::Encryption(request) => {
-                Now(Reply::Encryption(messenger.encryption(&request.address.0)))
-            }
+            Request::Path(request) => Now(Reply::Path(messenger.base.path(request.id))),
+            Request::Encryption(request) => Now(Reply::Encryption(
+                messenger.base.encryption(&request.address.0),
+            )),
             Request::Prepare(request) => {
                 // A question would show that this node is there. Spec PRT-14.
                 if !rooms.ports.is_blocked(&request.address.0) {
-                    messenger.prepare(request.address.0);
+                    messenger.command_if_hybrid(Command::Prepare(request.address.0));
                 }
                 Handled::OK
             }
@@ -137,9 +145,9 @@ impl<K: Keys> Engine<K> {
 
             // The node and its peers.
             Request::Status(_) => Now(Reply::Status(Box::new(self.status()))),
-            Request::Peers(_) => Now(Reply::Peers(messenger.list_peers())),
+            Request::Peers(_) => Now(Reply::Peers(messenger.base.list_peers())),
             Request::LookUp(request) => {
-                messenger.look_up(&request)?;
+                messenger.command(Command::LookUp(request.handle.to_handle()?))?;
                 Handled::OK
             }
             Request::Invite(request) => {
@@ -153,13 +161,15 @@ impl<K: Keys> Engine<K> {
                     .make_invite(&mut messenger.base, request, ticket)?;
                 Now(Reply::Invite(invite))
             }
-            Request::Join(request) => Now(Reply::Joining(messenger.join_by_invite(&request)?)),
+            Request::Join(request) => Now(Reply::Joining(
+                messenger.peering().join_by_invite(&request)?,
+            )),
             Request::Keep(request) => {
-                messenger.keep_on_request(id, &request)?;
+                messenger.peering().keep(id, &request)?;
                 Later
             }
             Request::Dial(request) => {
-                messenger.dial_on_request(id, &request)?;
+                messenger.peering().dial(id, &request)?;
                 Later
             }
             Request::Anchor(request) => {
@@ -199,7 +209,7 @@ impl<K: Keys> Engine<K> {
             Request::Block(request) => {
                 let peer = request.address.0;
                 rooms.ports.block(&mut messenger.base.outputs, peer)?;
-                messenger.unprepare(peer);
+                messenger.command_if_hybrid(Command::Unprepare(peer));
                 messenger.base.wake();
                 if HAS_STREAMS {
                     rooms.drop_peer(messenger, &peer);
@@ -215,7 +225,10 @@ impl<K: Keys> Engine<K> {
             }
             Request::Blocked(_) => Now(Reply::Blocked(rooms.ports.list_blocked())),
             Request::SlowStrangers(request) => {
-                messenger.slow_strangers(&request);
+                let base = &mut messenger.base;
+                messenger
+                    .pacing
+                    .configure(base.now, &mut base.outputs, &request);
                 Handled::OK
             }
 
@@ -260,8 +273,10 @@ impl<K: Keys> Engine<K> {
             Request::SetName(request) => {
                 let people = &mut messenger.contacts.people;
                 let person = people.set_name(&mut messenger.base.outputs, request)?;
-                messenger.forgive_contacts();
-                messenger.note_pin(person.address.0);
+                messenger.peering().forgive_contacts();
+                messenger
+                    .contacts
+                    .copy_pin(&mut messenger.base, person.address.0);
                 Now(Reply::Person(person))
             }
             Request::RemoveName(request) => {
@@ -272,7 +287,9 @@ impl<K: Keys> Engine<K> {
             Request::SetVerified(request) => {
                 let people = &mut messenger.contacts.people;
                 let person = people.set_verified(&mut messenger.base.outputs, &request)?;
-                messenger.note_pin(request.address.0);
+                messenger
+                    .contacts
+                    .copy_pin(&mut messenger.base, request.address.0);
                 Now(Reply::Person(person))
             }
             Request::SafetyNumber(request) => {

@@ -1,6 +1,7 @@
 //! Messages whose callers wait for room in the outbox. They are not accepted yet, and have no id. Spec FLW-2.
 //!
-//! Each port of each recipient has a share of the outbox, and so a queue here: one that is full holds up no other.
+//! Each port of each recipient has a share of the outbox, and so a FIFO queue here. That avoids head-of-line blocking:
+//! one that is full holds up no other.
 
 use alloc::collections::VecDeque;
 use alloc::vec::Vec;
@@ -11,10 +12,11 @@ use tom_core::identity::{Keys, PublicKey};
 use tom_core::time::{Instant, Span};
 use tom_core::wire::{Class, MessageId};
 
-use super::Messenger;
-use crate::api::durable::Change;
-use crate::api::{Reply, RequestError, RequestId, reply};
-use crate::context::Context;
+use crate::api::{Reply, RequestError, RequestId, reply, request};
+use crate::base::Base;
+use crate::output::Outputs;
+use crate::ports::Ports;
+use crate::spool::MaybeSpool;
 use crate::{Output, Port};
 
 /// A queue gets no more than all queues together leave free, so half of this at most.
@@ -40,6 +42,65 @@ pub(crate) struct Submission {
     pub(crate) is_automatic: bool,
 }
 
+impl Submission {
+    /// Splits the request `submit` into the message and the rest.
+    pub(crate) fn from_request<'a>(
+        id: RequestId,
+        request: &'a request::Submit,
+        now: Instant,
+        ports: &Ports,
+    ) -> Result<(Self, Outgoing<'a>), RequestError> {
+        let message = Outgoing::new(request.to.0, &request.hex.0)
+            .lifetime(request.life_s.map(Span::from_secs))
+            .trace(request.trace)
+            .policy(request.require_hybrid.then_some(Policy::Require));
+        let port = match &request.port {
+            Some(name) => Port::named(name)?,
+            None => Port::default(),
+        };
+        let until = now.plus(Span::from_millis(request.wait_ms.into()));
+        let submission = Self {
+            id,
+            caller: Caller::Request { until },
+            port,
+            is_quiet: request.quiet,
+            is_automatic: request.automatic,
+        };
+        Ok((submission, ports.protect(port, message)))
+    }
+
+    /// What the caller is told of an attempt to send the message. `None` while it should wait.
+    pub(super) fn outcome(
+        &self,
+        attempt: Result<MessageId, Refusal>,
+        now: Instant,
+        to: &PublicKey,
+        spool: &MaybeSpool,
+    ) -> Option<Result<MessageId, RequestError>> {
+        let refusal = match attempt {
+            Ok(id) => return Some(Ok(id)),
+            Err(refusal @ (Refusal::Full(_) | Refusal::Backpressure)) => refusal,
+            Err(refusal) => return Some(Err(refusal.into())),
+        };
+        let is_full = matches!(refusal, Refusal::Full(_));
+        let stalled = spool.stalled_queue(now, to).filter(|_| is_full);
+        match self.caller {
+            Caller::Request { until } if now < until => None,
+            Caller::Request { .. } => Some(Err(stalled.unwrap_or(refusal.into()))),
+            Caller::Driver => stalled.map(Err),
+        }
+    }
+
+    /// Answers a caller that has waited.
+    pub(super) fn answer(&self, outputs: &mut Outputs, result: Result<MessageId, RequestError>) {
+        let id = self.id;
+        match self.caller {
+            Caller::Request { .. } => outputs.reply(id, result.map(submitted)),
+            Caller::Driver => outputs.push(Output::Accepted { id, result }),
+        }
+    }
+}
+
 #[derive(Debug)]
 struct Waiting {
     submission: Submission,
@@ -51,10 +112,26 @@ struct Waiting {
 }
 
 #[derive(Debug)]
-struct Queue {
+pub(super) struct Queue {
     to: PublicKey,
     port: Port,
     waiting: VecDeque<Waiting>,
+}
+
+impl Queue {
+    pub(super) fn front(&self) -> Option<(Submission, Outgoing<'_>)> {
+        let first = self.waiting.front()?;
+        let message = Outgoing::new(self.to, &first.payload)
+            .lifetime(first.lifetime)
+            .class(first.class)
+            .trace(first.trace)
+            .policy(first.policy);
+        Some((first.submission, message))
+    }
+
+    pub(super) fn pop_front(&mut self) {
+        self.waiting.pop_front();
+    }
 }
 
 #[derive(Debug, Default)]
@@ -77,7 +154,17 @@ impl Backlog {
         self.queues.iter().position(is_it)
     }
 
-    fn push(&mut self, submission: Submission, message: &Outgoing<'_>) -> Result<(), Refusal> {
+    /// A message must not overtake those that wait, unless it cannot wait at all.
+    pub(super) fn may_bypass(&self, now: Instant, submission: &Submission, to: &PublicKey) -> bool {
+        let is_first = self.find(to, submission.port).is_none();
+        is_first || submission.caller == Caller::Request { until: now }
+    }
+
+    pub(super) fn push(
+        &mut self,
+        submission: Submission,
+        message: &Outgoing<'_>,
+    ) -> Result<(), Refusal> {
         let found = self.find(&message.to, submission.port);
         let own = found.map_or(0, |at| self.queues[at].waiting.len());
         let all: usize = self.queues.iter().map(|queue| queue.waiting.len()).sum();
@@ -142,140 +229,38 @@ impl Backlog {
         }
         self.queues.retain(|queue| !queue.waiting.is_empty());
     }
-}
 
-impl<K: Keys> Messenger<K> {
-    /// Accepts a message, and returns its id. It has none yet if it waits for room.
-    pub(crate) fn send_or_wait(
-        &mut self,
-        submission: Submission,
-        message: Outgoing<'_>,
-    ) -> Result<Option<MessageId>, RequestError> {
-        // It must not overtake those that wait, unless it cannot wait at all.
-        let is_first = self.backlog.find(&message.to, submission.port).is_none();
-        let is_impatient = submission.caller
-            == Caller::Request {
-                until: self.base.now,
-            };
-        if (is_first || is_impatient)
-            && let Some(result) = self.offer(submission, message)
-        {
-            return result.map(Some);
-        }
-        self.backlog.push(submission, &message)?;
-        Ok(None)
+    /// Lends out the queues, if a message in them may find room now. [Put them back](Self::put_back) afterwards.
+    #[inline]
+    pub(super) fn take_ready(&mut self) -> Option<Vec<Queue>> {
+        let is_ready = self.may_have_room && !self.queues.is_empty();
+        is_ready.then(|| core::mem::take(&mut self.queues))
     }
 
-    /// Has no result while the message should wait.
-    fn offer(
-        &mut self,
-        submission: Submission,
-        message: Outgoing<'_>,
-    ) -> Option<Result<MessageId, RequestError>> {
-        let refusal = match self.accept_submission(submission, message) {
-            Ok(id) => return Some(Ok(id)),
-            Err(refusal @ (Refusal::Full(_) | Refusal::Backpressure)) => refusal,
-            Err(refusal) => return Some(Err(refusal.into())),
-        };
-        let now = self.base.now;
-        let is_full = matches!(refusal, Refusal::Full(_));
-        let stalled = self
-            .spool
-            .stalled_queue(now, &message.to)
-            .filter(|_| is_full);
-        match submission.caller {
-            Caller::Request { until } if now < until => None,
-            Caller::Request { .. } => Some(Err(stalled.unwrap_or(refusal.into()))),
-            Caller::Driver => stalled.map(Err),
-        }
-    }
-
-    fn accept_submission(
-        &mut self,
-        submission: Submission,
-        message: Outgoing<'_>,
-    ) -> Result<MessageId, Refusal> {
-        let has_reply = submission.caller != Caller::Driver;
-        // While it waits, it must not count among the replies that wait for the disk: one absent recipient could use
-        // those up. So it takes its place here.
-        if has_reply {
-            self.base.outputs.check_room_for_reply(Change::Mail)?;
-        }
-        let id = self.send(submission.port, submission.is_quiet, message)?;
-        if !submission.is_quiet {
-            self.note_written_to(message.to);
-        }
-        if !submission.is_automatic {
-            self.make_contact(message.to);
-        }
-        if has_reply {
-            self.base.outputs.hold_reply(submission.id, Change::Mail);
-            // So that the message's first event comes before the reply.
-            self.drain_core();
-        }
-        Ok(id)
-    }
-
-    /// Offers each queue's messages in order, until one has to wait. Returns whether any has left.
-    pub(super) fn offer_backlog(&mut self) -> bool {
-        if !self.backlog.may_have_room || self.backlog.queues.is_empty() {
-            return false;
-        }
-        let mut has_moved = false;
-        let mut queues = core::mem::take(&mut self.backlog.queues);
-        for queue in &mut queues {
-            while let Some(first) = queue.waiting.front() {
-                let message = Outgoing::new(queue.to, &first.payload)
-                    .lifetime(first.lifetime)
-                    .class(first.class)
-                    .trace(first.trace)
-                    .policy(first.policy);
-                let Some(result) = self.offer(first.submission, message) else {
-                    break;
-                };
-                self.answer_caller(first.submission, result);
-                queue.waiting.pop_front();
-                has_moved = true;
-            }
-        }
+    pub(super) fn put_back(&mut self, mut queues: Vec<Queue>, has_moved: bool) {
         queues.retain(|queue| !queue.waiting.is_empty());
         if queues.is_empty() {
-            self.backlog.expire_at = None;
+            self.expire_at = None;
         }
-        self.backlog.queues = queues;
-        // The outputs that it has made may have been all that stopped the next.
-        self.backlog.may_have_room = has_moved;
-        has_moved
+        self.queues = queues;
+        // The outputs that a message has made may have been all that stopped the next.
+        self.may_have_room = has_moved;
     }
 
-    /// Refuses the requests whose time is up.
-    pub(super) fn expire_backlog(&mut self) {
-        let now = self.base.now;
-        if self.backlog.expire_at.is_none_or(|at| now < at) {
+    /// Refuses the requests that have timed out.
+    pub(super) fn expire<K: Keys>(&mut self, base: &mut Base<K>, spool: &MaybeSpool) {
+        let now = base.now;
+        if self.expire_at.is_none_or(|at| now < at) {
             return;
         }
         let is_late =
             |late: &Submission| matches!(late.caller, Caller::Request { until } if until <= now);
-        for (to, submission) in self.backlog.remove(&is_late) {
-            let error = self
-                .spool
-                .stalled_queue(now, &to)
-                .unwrap_or(self.outbox_full().into());
-            self.answer_caller(submission, Err(error));
-        }
-    }
-
-    fn outbox_full(&self) -> Refusal {
-        let table = TableName::Outbox;
-        let capacity = self.base.capacity(table);
-        Refusal::Full(Full { table, capacity })
-    }
-
-    fn answer_caller(&mut self, submission: Submission, result: Result<MessageId, RequestError>) {
-        let id = submission.id;
-        match submission.caller {
-            Caller::Request { .. } => self.base.outputs.reply(id, result.map(submitted)),
-            Caller::Driver => self.base.outputs.push(Output::Accepted { id, result }),
+        for (to, submission) in self.remove(&is_late) {
+            let table = TableName::Outbox;
+            let capacity = base.capacity(table);
+            let full = Refusal::Full(Full { table, capacity });
+            let error = spool.stalled_queue(now, &to).unwrap_or(full.into());
+            submission.answer(&mut base.outputs, Err(error));
         }
     }
 }

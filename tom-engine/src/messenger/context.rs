@@ -86,13 +86,7 @@ impl<K: Keys> Context for Messenger<K> {
     }
 
     fn make_contact(&mut self, peer: PublicKey) {
-        if self.contacts.make(peer, &mut self.base.outputs) {
-            self.note_pin(peer);
-            self.pacing
-                .forgive(self.base.now, &|sender| *sender == peer);
-        }
-        self.rendezvous
-            .seek_now(&mut self.base, &mut self.network, peer);
+        self.peering().make_contact(peer);
     }
 
     fn note_traffic(&mut self, peer: PublicKey) {
@@ -119,7 +113,8 @@ impl<K: Keys> Context for Messenger<K> {
     }
 
     fn awaited_under_way(&mut self) -> SortedSet<MessageId> {
-        let all = self.outbox().into_iter().map(|message| message.id);
+        let unsettled = self.outbox.unsettled(&mut self.base, &self.spool);
+        let all = unsettled.into_iter().map(|message| message.id);
         all.filter(|id| self.news.awaited.contains(id)).collect()
     }
 

@@ -3,15 +3,13 @@
 use alloc::{vec, vec::Vec};
 use core::net::SocketAddr;
 
-use tom_core::api::{self as core_api, Incoming};
+use tom_core::api as core_api;
 use tom_core::identity::Keys;
-use tom_core::time::Span;
-use tom_core::wire::port::PortHeader;
-use tom_core::wire::{Candidates, Trace};
+use tom_core::wire::Candidates;
 
 use super::Messenger;
-use crate::api::{Event, Id};
-use crate::{HAS_STREAMS, Message, Output, Port};
+use crate::api::Event;
+use crate::{HAS_STREAMS, Output};
 
 impl<K: Keys> Messenger<K> {
     pub(crate) fn drain_core(&mut self) {
@@ -72,7 +70,7 @@ impl<K: Keys> Messenger<K> {
                 socket,
                 remote,
             } if network.may_dial(remote) => network.connect(base, peer, socket, remote),
-            Core::Deliver(message) => self.deliver(&message),
+            Core::Deliver(message) => self.inbound().receive(&message),
             Core::Heard { payload, neighbour } => {
                 let payload = payload.to_vec();
                 base.outputs.push(Output::Broadcast { payload, neighbour });
@@ -81,82 +79,16 @@ impl<K: Keys> Messenger<K> {
             Core::Persist(record) => {
                 self.records.persist(&mut base.outputs, &record);
                 if record.key.kind == core_api::RecordKind::Pair {
-                    self.note_changed_pair(record.key);
+                    self.contacts.on_pair_changed(base, record.key);
                 }
             }
-            Core::Forget(key) => self.records.forget(&mut base.outputs, key),
+            Core::Forget(key) => {
+                self.outbox.on_forgotten(key);
+                self.records.forget(&mut base.outputs, key);
+            }
             // Another node has named an address that must not be dialled.
             Core::Check(_) | Core::Connect { .. } | _ => {}
         }
-    }
-
-    fn deliver(&mut self, message: &Incoming<'_>) {
-        let on_port = PortHeader::split(message.payload).filter(|_| message.on_port);
-        let (header, payload) = on_port.unwrap_or((PortHeader::default(), message.payload));
-        if header.has(PortHeader::LIVE) {
-            self.news
-                .note_arrived(message.from, Some(message.id), message.payload);
-            return;
-        }
-        if self.records.is_redelivery(message.id) {
-            return;
-        }
-        self.network.note_traffic(&mut self.base, message.from);
-        let base = &mut self.base;
-        let time = base.time();
-        let ends = base.node.end_of(message.id).unwrap_or(time);
-        let left = Span::from_secs(ends.as_secs().saturating_sub(time.as_secs()));
-        let trace = Trace::parse(message.declared_path);
-        let arrived = Message {
-            id: message.id,
-            from: message.from,
-            port: Port(header.port),
-            payload: payload.to_vec(),
-            in_session: message.in_session,
-            protection: message.protection,
-            class: message.class,
-            neighbour: message.neighbour,
-            relays: trace.map_or(Vec::new(), |trace| trace.entries().collect()),
-            written: base.written(&message.from, ends),
-            ends,
-            expiry: base.now.plus(left),
-            late: false,
-            restored: self.records.is_restoring(),
-        };
-        if arrived.restored {
-            let age = Span::from_secs(time.as_secs().saturating_sub(arrived.written.as_secs()));
-            self.charge_restored(&arrived.from, arrived.port, age);
-        }
-        self.arrivals
-            .arrive(self.base.now, arrived, message.has_orig);
-    }
-
-    /// Passes on the next message whose turn it is. Returns false if there is none.
-    pub(super) fn take_arrived(&mut self) -> bool {
-        let Some(message) = self.arrivals.take_ready() else {
-            return false;
-        };
-        if message.port.own().is_some() {
-            self.news.notices.push_back(message);
-            self.news.is_due = true;
-        } else if !self.spool_incoming(&message) {
-            self.hand_over(message);
-        }
-        true
-    }
-
-    pub(super) fn hand_over(&mut self, message: Message) {
-        let outputs = &mut self.base.outputs;
-        let id = Id(message.id.reference);
-        let from = message.from.into();
-        if !message.relays.is_empty() {
-            let relays = message.relays.iter().copied().map(Into::into).collect();
-            outputs.emit(Event::Traced { id, from, relays });
-        }
-        if message.late {
-            outputs.emit(Event::Late { id, from });
-        }
-        outputs.push(Output::Message(message));
     }
 
     #[expect(

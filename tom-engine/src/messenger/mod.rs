@@ -1,21 +1,30 @@
 //! All of a node below the rooms: it moves messages between the application, the core, the links and the store.
 //!
-//! The parts that it joins do not call each other. What makes it a type of its own is *draining*: the core refuses an
-//! input while its outputs are in the way, and carrying those out may concern any part. So whatever must not be lost is
-//! fed from here.
+//! The tables and the logic are in its parts. What makes it a type of its own is *draining*: the core refuses an input
+//! while its outputs are in the way, and carrying those out may concern any part. So no part drains the core. Whatever
+//! must not be lost is fed from these files:
 //!
-//! | file | subject |
+//! | file | connects |
 //! |---|---|
-//! | `drain.rs` | carries out the core's outputs |
-//! | `send.rs`, `spool.rs`, `backlog.rs` | a message on its way to the core, those that wait in the store, and those that wait for room |
-//! | `records.rs`, `confirmed.rs` | restoring, and the confirmations that wait for the store |
-//! | `links.rs`, `carriers.rs` | links that come and go; those over carriers |
-//! | `path.rs` | the window to one peer |
-//! | `pacing.rs` | strangers are slowed |
-//! | `pins.rs` | the pins that a backup keeps, and keys that are fetched ahead |
-//! | `deposit.rs` | mail goes to holders before the node stops |
-//! | `requests.rs`, `anchors.rs` | the requests about messages, peers and anchors |
-//! | `context.rs` | what the rooms see of it |
+//! | `drain.rs` | the core's outputs to the parts that carry them out |
+//! | `send.rs`, `receive.rs`, `spool.rs` | messages that leave, that arrive, and that wait in the store |
+//! | `store.rs` | records that are restored or written |
+//! | `links.rs`, `carriers.rs` | links that come and go |
+//! | `requests.rs` | the requests that give the core a command |
+//! | `context.rs` | the rooms |
+//!
+//! The smaller parts are in this folder:
+//!
+//! | file | type | has |
+//! |---|---|---|
+//! | `backlog.rs` | `Backlog` | the messages whose callers wait for room |
+//! | `outbox.rs`, `waits.rs` | `Outbox` | the ids and ages of outgoing messages, and what each waits for |
+//! | `unkept.rs` | `UnkeptTimer` | the timer for messages that find no holder |
+//! | `records.rs`, `confirmed.rs` | `Records` | how far restoring has come, and the confirmations |
+//! | `anchors.rs`, `deposit.rs`, `retry.rs` | `Anchors`, `Deposits`, `RetryDials` | requests that wait |
+//! | `inbound.rs` | `Inbound` | a borrow of the parts that a received message passes |
+//! | `peering.rs` | `Peering` | a borrow of those that a join or a new contact changes |
+//! | `path.rs` | `PeerPath` | a borrow of the core and the links, for the window to one peer |
 
 mod anchors;
 mod backlog;
@@ -24,14 +33,19 @@ mod confirmed;
 mod context;
 mod deposit;
 mod drain;
+mod inbound;
 mod links;
-mod pacing;
+mod outbox;
 mod path;
-mod pins;
+mod peering;
+mod receive;
 mod records;
 mod requests;
+mod retry;
 mod send;
 mod spool;
+mod store;
+mod unkept;
 mod waits;
 
 use alloc::vec::Vec;
@@ -51,7 +65,7 @@ use crate::base::Base;
 use crate::contacts::ContactList;
 use crate::context::{Live, News};
 use crate::links::Network;
-use crate::order::{Arrivals, Numbering};
+use crate::order::Arrivals;
 use crate::pacing::Pacing;
 use crate::ports::{Ports, Shares};
 use crate::rendezvous::Rendezvous;
@@ -60,9 +74,12 @@ use anchors::Anchors;
 use backlog::Backlog;
 pub(crate) use backlog::{Caller, Submission, submitted};
 use deposit::Deposits;
+use inbound::Inbound;
+use outbox::Outbox;
+use peering::Peering;
 use records::Records;
-use requests::RetryDial;
-use send::Unchecked;
+use retry::RetryDials;
+use unkept::UnkeptTimer;
 
 pub(crate) struct Messenger<K: Keys> {
     pub(crate) base: Base<K>,
@@ -79,16 +96,13 @@ pub(crate) struct Messenger<K: Keys> {
     /// The neighbour that has reported a second node with this identity.
     pub(crate) twin: Option<PublicKey>,
     pub(crate) records: Records,
-    /// The order of the messages that leave, unless the core draws their ids, and of those that arrive.
-    numbering: Numbering,
-    numbers_messages: bool,
+    pub(crate) outbox: Outbox,
+    /// The order of the messages that arrive.
     arrivals: Arrivals,
-    unchecked: Option<Unchecked>,
+    unkept: UnkeptTimer,
     deposits: Deposits,
-    /// Those whose keys are to be fetched, once all blocks are restored.
-    pub(crate) to_prepare: Vec<PublicKey>,
     anchors: Anchors,
-    retry_dials: Vec<RetryDial>,
+    retry_dials: RetryDials,
     /// Holds any output of the core.
     pub(crate) scratch: Zeroizing<Vec<u8>>,
 }
@@ -124,17 +138,39 @@ impl<K: Keys> Messenger<K> {
             news: News::default(),
             twin: None,
             records: Records::new(is_durable, config),
-            numbering: Numbering::new(Drbg::new(seed, "ids")),
-            numbers_messages: config.numbers_messages,
+            outbox: Outbox::new(Drbg::new(seed, "ids"), config.numbers_messages),
             arrivals: Arrivals::new(!is_durable),
-            unchecked: None,
+            unkept: UnkeptTimer::default(),
             deposits: Deposits::default(),
-            to_prepare: config.join.friends.iter().copied().collect(),
             anchors: Anchors::default(),
-            retry_dials: Vec::new(),
+            retry_dials: RetryDials::default(),
             scratch: Zeroizing::default(),
             network: Network::new(&base, keys, config, seed),
             base,
+        }
+    }
+
+    pub(crate) const fn inbound(&mut self) -> Inbound<'_, K> {
+        Inbound {
+            base: &mut self.base,
+            network: &mut self.network,
+            records: &mut self.records,
+            arrivals: &mut self.arrivals,
+            spool: &mut self.spool,
+            pacing: &mut self.pacing,
+            news: &mut self.news,
+        }
+    }
+
+    pub(crate) const fn peering(&mut self) -> Peering<'_, K> {
+        Peering {
+            base: &mut self.base,
+            network: &mut self.network,
+            rendezvous: &mut self.rendezvous,
+            contacts: &mut self.contacts,
+            pacing: &mut self.pacing,
+            retry_dials: &mut self.retry_dials,
+            is_restoring: self.records.is_restoring(),
         }
     }
 
@@ -171,14 +207,17 @@ impl<K: Keys> Messenger<K> {
             spool.sweep(now, &mut self.base.outputs);
         }
         self.base.outputs.writes.tick(now);
-        self.report_unkept();
-        // The core's ages are those of its last input.
+        // These two need a tick first, since the core's ages are those of its last input.
+        if self.unkept.is_due(now) {
+            self.feed_or_drain(|| Input::Tick);
+            self.unkept.report(&mut self.base);
+        }
         if self.deposits.is_due(now) {
             self.feed_or_drain(|| Input::Tick);
             self.deposits.poll(&mut self.base, &self.spool);
         }
         self.base.report_full_tables();
-        self.expire_backlog();
+        self.backlog.expire(&mut self.base, &self.spool);
         if self.base.upkeep_at.is_some_and(|at| at <= now) {
             self.upkeep(ports);
         }
@@ -196,7 +235,7 @@ impl<K: Keys> Messenger<K> {
     fn upkeep(&mut self, ports: &Ports) {
         self.expire_early_links();
         self.network.keep_links(&mut self.base);
-        self.continue_retry_dials();
+        self.retry_dials.tick(&mut self.base, &self.network.links);
         self.continue_anchors();
         if crate::HAS_RENDEZVOUS {
             self.rendezvous
@@ -206,7 +245,7 @@ impl<K: Keys> Messenger<K> {
         let deadlines = [
             self.network.deadline(),
             self.rendezvous.deadline(self.base.now),
-            self.retry_dials.iter().map(|dial| dial.until).min(),
+            self.retry_dials.deadline(),
             self.anchors.deadline(),
         ];
         self.base.upkeep_at = deadlines.into_iter().flatten().min();
@@ -224,7 +263,7 @@ impl<K: Keys> Messenger<K> {
             self.backlog.deadline(),
             self.deposits.deadline(),
             self.base.outputs.writes.deadline(),
-            self.unchecked.map(Unchecked::deadline),
+            self.unkept.deadline(),
         ];
         deadlines.into_iter().flatten().min()
     }

@@ -1,4 +1,7 @@
-//! Records, and the confirmations that depend on them. Spec: driver, "Records".
+//! The core's records, and the confirmations that depend on them. Spec: driver, "Records".
+//!
+//! It follows the write-ahead rule: a confirmation goes to the store before the core is told, and so before the core
+//! removes the message's record.
 
 use alloc::collections::{BTreeMap, VecDeque};
 use alloc::vec::Vec;
@@ -7,18 +10,15 @@ use tom_core::api::{DeliveryId, Input, Record, RecordKey, RecordKind};
 use tom_core::error::{Misuse, Refusal};
 use tom_core::identity::Keys;
 use tom_core::time::Span;
-use tom_core::wire::MessageId;
 
 use super::confirmed::Confirmed;
-use super::{Messenger, accepted};
-use crate::order::delivery_id;
+use crate::base::Base;
 use crate::output::Outputs;
-use crate::sorted::SortedMap;
 use crate::store_key::BadRecord;
-use crate::{Config, Contacts, Output, Port, StoreKey};
+use crate::{Config, Output, StoreKey};
 
 /// The first byte of the key of a confirmed message. Kinds of the core's records begin at 1.
-const CONFIRMED: u8 = 0;
+pub(super) const CONFIRMED: u8 = 0;
 /// No copy of a message comes later: it lives for 24 hours, and two clocks may be off by one each.
 const CONFIRMED_LIFETIME: Span = Span::from_secs(26 * 3_600);
 /// The most answers that wait until all records are restored: twice the core's longest output queue.
@@ -30,14 +30,24 @@ fn confirmed_key(id: [u8; 16]) -> StoreKey {
     StoreKey(key)
 }
 
+/// What the core waits to hear of a message or a record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Answer {
+pub(super) enum Answer {
     Taken(DeliveryId),
     Persisted {
         key: RecordKey,
         version: u32,
         ok: bool,
     },
+}
+
+impl Answer {
+    pub(super) const fn input(self) -> Input<'static> {
+        match self {
+            Self::Taken(id) => Input::Taken(id),
+            Self::Persisted { key, version, ok } => Input::Persisted { key, version, ok },
+        }
+    }
 }
 
 /// A received message whose record is not durable yet.
@@ -59,8 +69,6 @@ pub(crate) struct Records {
     /// A subset of the core's inbox. `None` if nothing waits for the store.
     unstored: Option<BTreeMap<[u8; 16], Unstored>>,
     proof_waits: bool,
-    /// How old the messages of the outbox were when the core got them.
-    pub(super) earlier_age: SortedMap<MessageId, Span>,
 }
 
 impl Records {
@@ -73,7 +81,6 @@ impl Records {
             redelivered: Vec::new(),
             unstored: (config.proof_waits_for_store || config.spool.is_some()).then(BTreeMap::new),
             proof_waits: config.proof_waits_for_store,
-            earlier_age: SortedMap::new(),
         }
     }
 
@@ -125,7 +132,6 @@ impl Records {
 
     pub(super) fn forget(&mut self, outputs: &mut Outputs, key: RecordKey) {
         if key.kind == RecordKind::Outbox {
-            self.earlier_age.remove(&MessageId(key.id));
             outputs.note_settled_message(key.into());
         }
         if let (RecordKind::Inbox, Some(unstored)) = (key.kind, &mut self.unstored) {
@@ -135,135 +141,87 @@ impl Records {
     }
 
     /// A received message is durable. Returns its id if the application has confirmed it meanwhile.
-    fn note_stored_message(&mut self, id: &[u8; 16], version: u32) -> Option<DeliveryId> {
+    pub(super) fn note_stored_message(
+        &mut self,
+        id: &[u8; 16],
+        version: u32,
+    ) -> Option<DeliveryId> {
         let unstored = self.unstored.as_mut()?;
         if unstored.get(id)?.version != version {
             return None;
         }
         unstored.remove(id)?.confirmed
     }
-}
 
-impl<K: Keys> Messenger<K> {
-    /// Reads back a record about messages, sessions or peers. `age` is the time since it was first stored.
-    pub(crate) fn restore(
+    pub(super) fn restore_confirmed(&mut self, id: [u8; 16]) -> Result<(), BadRecord> {
+        self.confirmed.as_mut().ok_or(BadRecord)?.add(id);
+        Ok(())
+    }
+
+    /// Returns the answers that were deferred, or `None` if restoring has ended before.
+    #[inline]
+    pub(super) fn end_restoring(&mut self) -> Option<VecDeque<Answer>> {
+        self.restoring.take()?;
+        Some(core::mem::take(&mut self.deferred))
+    }
+
+    pub(super) fn defer(&mut self, answer: Answer) -> Result<(), Refusal> {
+        if self.deferred.len() >= MAX_DEFERRED {
+            return Err(Refusal::Backpressure);
+        }
+        self.deferred.push_back(answer);
+        Ok(())
+    }
+
+    #[inline]
+    pub(super) fn next_redelivered(&mut self) -> Option<DeliveryId> {
+        self.redelivered.pop()
+    }
+
+    /// Confirms a message of the core's inbox. Returns the answer for the core, unless that waits for the store.
+    pub(super) fn confirm<K: Keys>(
         &mut self,
-        key: StoreKey,
-        version: u32,
-        bytes: &[u8],
-        age: Span,
-    ) -> Result<(), Refusal> {
-        let now = self.base.now;
-        let StoreKey([kind, id @ ..]) = key;
-        if kind == CONFIRMED {
-            self.records.confirmed.as_mut().ok_or(BadRecord)?.add(id);
-            self.arrivals.restore(now, delivery_id(id));
-        } else if key.is_spooled() {
-            self.restore_spooled(key, bytes, age)?;
-        } else if key == StoreKey::CONTACTS {
-            let memory = Contacts::parse(str::from_utf8(bytes).map_err(|_| BadRecord)?);
-            if let Some(earlier) = &mut self.contacts.earlier {
-                earlier.note_friends(&memory);
-            }
-            self.network.seeker.restore(memory, now);
-        } else {
-            let key = RecordKey::from_bytes(key.0).ok_or(BadRecord)?;
-            accepted(self.feed_or_drain(|| {
-                Input::Restored(Record {
-                    key,
-                    version,
-                    bytes,
-                })
-            }))?;
-            if key.kind == RecordKind::Outbox {
-                let id = MessageId(id);
-                self.records.earlier_age.insert(id, age);
-                let port = self.base.node.port_of(id).unwrap_or_default();
-                self.base.outputs.note_message(id, Port(port));
-            }
-            if let (RecordKind::Session, Some(earlier)) = (key.kind, &mut self.contacts.earlier) {
-                earlier.note_session(bytes);
-            }
-        }
-        Ok(())
-    }
-
-    /// No record may be restored from now on. Spec DRV-16.
-    pub(crate) fn end_restoring(&mut self) {
-        if self.records.restoring.take().is_some() {
-            self.forgive_contacts();
-            self.note_all_pins();
-            for answer in core::mem::take(&mut self.records.deferred) {
-                let _not_deferred_again = self.feed_or_defer(answer);
-            }
-        }
-    }
-
-    /// Takes the driver's answer for a record of the core.
-    pub(crate) fn stored(&mut self, key: RecordKey, version: u32, ok: bool) -> Result<(), Refusal> {
-        if key.kind == RecordKind::Outbox {
-            self.note_stored_outgoing(key, ok);
-        }
-        self.feed_or_defer(Answer::Persisted { key, version, ok })?;
-        if ok
-            && key.kind == RecordKind::Inbox
-            && let Some(id) = self.records.note_stored_message(&key.id, version)
-        {
-            self.feed_or_defer(Answer::Taken(id))?;
-        }
-        Ok(())
-    }
-
-    fn note_stored_outgoing(&mut self, key: RecordKey, ok: bool) {
-        if ok {
-            return self.base.outputs.note_settled_message(key.into());
-        }
-        // One that has ended meanwhile is not offered again, so no reply must wait for it.
-        let unsettled = self.base.node.unsettled();
-        if unsettled.iter().any(|message| message.id.0 == key.id) {
-            self.base.outputs.note_unstored_message(key.into());
-        }
-    }
-
-    /// The application has a message safely. Spec DRV-12.
-    pub(crate) fn confirm(&mut self, id: DeliveryId) -> Result<(), Refusal> {
-        if self.confirm_spooled(id) {
-            return Ok(());
-        }
-        self.confirm_in_core(id)
-    }
-
-    fn confirm_in_core(&mut self, id: DeliveryId) -> Result<(), Refusal> {
-        let unstored = self.records.unstored(&id.to_bytes());
+        base: &mut Base<K>,
+        id: DeliveryId,
+    ) -> Result<Option<Answer>, Refusal> {
+        let unstored = self.unstored(&id.to_bytes());
         let waits_for_store = unstored.is_some_and(|message| message.confirmed.is_some());
-        let is_repeated = waits_for_store || self.records.deferred.contains(&Answer::Taken(id));
-        if is_repeated || self.base.node.end_of(id).is_none() {
+        let is_repeated = waits_for_store || self.deferred.contains(&Answer::Taken(id));
+        if is_repeated || base.node.end_of(id).is_none() {
             return Err(Refusal::Misuse(Misuse::UnknownId));
         }
-        self.take(id, self.records.proof_waits)
+        Ok(self.take(base, id, self.proof_waits))
     }
 
-    /// Frees the core's entry of a message that waits in the store. Its proof waits until it is durable.
-    pub(super) fn release_from_core(&mut self, id: DeliveryId) {
-        let _delivered_again_after_a_restart = self.take(id, true);
+    /// The same for a message that now waits in the spool. Its proof always waits until it is durable.
+    pub(super) fn release<K: Keys>(
+        &mut self,
+        base: &mut Base<K>,
+        id: DeliveryId,
+    ) -> Option<Answer> {
+        self.take(base, id, true)
     }
 
-    fn take(&mut self, id: DeliveryId, once_stored: bool) -> Result<(), Refusal> {
+    fn take<K: Keys>(
+        &mut self,
+        base: &mut Base<K>,
+        id: DeliveryId,
+        once_stored: bool,
+    ) -> Option<Answer> {
         // First, so that it is durable before the message's own record is gone.
-        self.store_confirmation(id.to_bytes());
-        if once_stored && let Some(message) = self.records.unstored(&id.to_bytes()) {
+        self.store_confirmation(base, id.to_bytes());
+        if once_stored && let Some(message) = self.unstored(&id.to_bytes()) {
             message.confirmed = Some(id);
-            return Ok(());
+            return None;
         }
-        self.feed_or_defer(Answer::Taken(id))
+        Some(Answer::Taken(id))
     }
 
-    fn store_confirmation(&mut self, id: [u8; 16]) {
-        let Some(confirmed) = self.records.confirmed.as_mut().filter(|ids| !ids.has(&id)) else {
+    fn store_confirmation<K: Keys>(&mut self, base: &mut Base<K>, id: [u8; 16]) {
+        let Some(confirmed) = self.confirmed.as_mut().filter(|ids| !ids.has(&id)) else {
             return;
         };
         let evicted = confirmed.add(id);
-        let base = &mut self.base;
         if !base.node.settings().durable {
             return;
         }
@@ -276,32 +234,5 @@ impl<K: Keys> Messenger<K> {
         if let Some(evicted) = evicted {
             base.outputs.push(Output::Forget(confirmed_key(evicted)));
         }
-    }
-
-    /// Confirms a message that the application had before. Returns false if there is none.
-    pub(super) fn take_redelivered(&mut self) -> bool {
-        let Some(id) = self.records.redelivered.pop() else {
-            return false;
-        };
-        let _may_have_come_twice = self.confirm_in_core(id);
-        true
-    }
-
-    /// Gives the core an answer. While records are restored it must get no other input, so the answer then waits.
-    /// Spec DRV-16.
-    fn feed_or_defer(&mut self, answer: Answer) -> Result<(), Refusal> {
-        if self.records.is_restoring() {
-            if self.records.deferred.len() >= MAX_DEFERRED {
-                return Err(Refusal::Backpressure);
-            }
-            self.records.deferred.push_back(answer);
-            return Ok(());
-        }
-        // The core refuses it only if the message or the record has ended meanwhile, and then nothing is owed.
-        self.feed_or_drain(|| match answer {
-            Answer::Taken(id) => Input::Taken(id),
-            Answer::Persisted { key, version, ok } => Input::Persisted { key, version, ok },
-        });
-        Ok(())
     }
 }

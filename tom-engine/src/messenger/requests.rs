@@ -1,65 +1,15 @@
-//! The application's requests about messages and peers.
+//! The application's requests that give the core a command, and that a part has to prepare or follow up.
 
-use alloc::vec::Vec;
-
-use tom_core::api::{Command, MessageState, Outgoing, Policy, Protection};
+use tom_core::api::Command;
 use tom_core::error::{Misuse, Refusal};
 use tom_core::identity::{Keys, PublicKey};
-use tom_core::report::{PeerInfo, UnsettledMessage};
-use tom_core::time::{Instant, Span};
-use tom_core::wire::{Handle, MessageId};
 
+use super::Messenger;
 use super::anchors::{Reader, parse_state};
 use super::deposit::youngest_unkept;
-use super::{Caller, Messenger, Submission, waits};
-use crate::api::{Id, Reply, RequestError, RequestId, reply, request};
-use crate::context::Context;
-use crate::links::Purpose;
-use crate::ports::Ports;
-use crate::{Invite, Peer, Port};
-
-/// How long a `dial` with `retry` waits for a link.
-const RETRY_PATIENCE: Span = Span::from_secs(5);
-/// The most such requests that wait.
-const MAX_RETRY_DIALS: usize = 256;
-
-#[derive(Debug)]
-pub(super) struct RetryDial {
-    id: RequestId,
-    peer: Peer,
-    pub(super) until: Instant,
-}
+use crate::api::{Id, Reply, RequestError, RequestId, request};
 
 impl<K: Keys> Messenger<K> {
-    /// Returns the message's id, unless it waits for room. The reply then comes later.
-    pub(crate) fn submit(
-        &mut self,
-        id: RequestId,
-        request: &request::Submit,
-        ports: &Ports,
-    ) -> Result<Option<MessageId>, RequestError> {
-        let message = Outgoing::new(request.to.0, &request.hex.0)
-            .lifetime(request.life_s.map(Span::from_secs))
-            .trace(request.trace)
-            .policy(request.require_hybrid.then_some(Policy::Require));
-        let port = match &request.port {
-            Some(name) => Port::named(name)?,
-            None => Port::default(),
-        };
-        let until = self
-            .base
-            .now
-            .plus(Span::from_millis(request.wait_ms.into()));
-        let submission = Submission {
-            id,
-            caller: Caller::Request { until },
-            port,
-            is_quiet: request.quiet,
-            is_automatic: request.automatic,
-        };
-        self.send_or_wait(submission, ports.protect(port, message))
-    }
-
     pub(crate) fn recall(&mut self, id: Id) -> Result<(), Refusal> {
         let spool = self.spool.get_mut();
         if spool.is_some_and(|spool| spool.recall(id.0, &mut self.base.outputs)) {
@@ -69,166 +19,6 @@ impl<K: Keys> Messenger<K> {
         let id = id.ok_or(Refusal::Misuse(Misuse::UnknownId))?;
         self.command(Command::Recall(id))?;
         Ok(())
-    }
-
-    pub(crate) fn path(&mut self, id: Id) -> Option<reply::Path> {
-        let node = &mut self.base.node;
-        let id = node.whole_id(id.0)?;
-        let mut path = reply::Path::from(node.message_path(id)?);
-        if path.state.0 == MessageState::Expired {
-            path.recalling_at = Some(node.unconfirmed_holders(id));
-        }
-        Some(path)
-    }
-
-    /// The messages under way, oldest first, and then those that wait in the store. Their ages include earlier runs.
-    pub(crate) fn outbox(&mut self) -> Vec<UnsettledMessage> {
-        let mut messages = self.base.node.unsettled();
-        for message in &mut messages {
-            if let Some(earlier) = self.records.earlier_age.get(&message.id) {
-                let millis = message.age.as_millis().saturating_add(earlier.as_millis());
-                message.age = Span::from_millis(millis);
-            }
-        }
-        if let Some(spool) = self.spool.get() {
-            spool.list_outgoing(self.base.now, self.base.time(), &mut messages);
-        }
-        messages
-    }
-
-    pub(crate) fn list_outbox(&mut self) -> Vec<reply::Unsettled> {
-        let now = self.base.time().as_secs();
-        let mut listed = Vec::new();
-        for message in self.outbox() {
-            let search = self.rendezvous.progress_with(self.base.now, &message.to);
-            let (code, reason) = waits::explain(&message, &self.encryption(&message.to), search);
-            listed.push(reply::Unsettled {
-                id: message.id.into(),
-                to: message.to.into(),
-                state: message.state.into(),
-                age_s: message.age.as_secs(),
-                left_s: message.end.as_secs().saturating_sub(now),
-                bytes: message.len,
-                holders: message.holders,
-                carriers: message.carriers,
-                awaits_key: message.awaits_key,
-                code,
-                reason: reason.into(),
-            });
-        }
-        listed
-    }
-
-    pub(crate) fn encryption(&mut self, peer: &PublicKey) -> reply::Encryption {
-        let pair = self.base.node.pair_status(peer);
-        let protection = pair.map_or(Protection::Classical, |pair| pair.protection);
-        reply::Encryption {
-            protection: protection.into(),
-            pinned: pair.is_some_and(|pair| pair.is_pinned),
-            peer_is_classical: pair.is_some_and(|pair| pair.is_classical),
-        }
-    }
-
-    pub(crate) fn list_peers(&mut self) -> Vec<reply::KnownPeer> {
-        let peers = self.base.node.known_peers().into_iter();
-        let describe = |peer: PeerInfo| reply::KnownPeer {
-            protection: self
-                .base
-                .node
-                .pair_status(&peer.key)
-                .map(|pair| pair.protection.into()),
-            ..peer.into()
-        };
-        peers.map(describe).collect()
-    }
-
-    pub(crate) fn look_up(&mut self, request: &request::LookUp) -> Result<(), RequestError> {
-        let Ok(handle) = request.handle.0[..].try_into() else {
-            return Err(RequestError::input("not a handle of 16 digits"));
-        };
-        self.command(Command::LookUp(Handle(handle)))?;
-        Ok(())
-    }
-
-    /// Dials a peer until it answers, and again whenever it is lost.
-    pub(crate) fn join(&mut self, peer: &Peer) -> Result<(), RequestError> {
-        self.base.wake();
-        if !self.network.seeker.invited_by(peer, self.base.now) {
-            return Err(RequestError::TooManyPeers);
-        }
-        self.rendezvous.note_invite(peer, self.base.now);
-        self.make_contact(peer.address);
-        if !self.to_prepare.contains(&peer.address) {
-            self.to_prepare.push(peer.address);
-        }
-        Ok(())
-    }
-
-    /// Stores the invite before the request's reply, so that a crash after that does not lose it. Spec DRV-34.
-    pub(crate) fn join_and_store(&mut self, peer: &Peer) -> Result<(), RequestError> {
-        self.join(peer)?;
-        self.rendezvous.store(&mut self.base.outputs);
-        if self.network.stores_peers {
-            self.network.remember_peers(&mut self.base);
-        }
-        Ok(())
-    }
-
-    pub(crate) fn join_by_invite(
-        &mut self,
-        request: &request::Join,
-    ) -> Result<reply::Joining, RequestError> {
-        let Invite { peer, name } = request.invite.parse().map_err(RequestError::bad_invite)?;
-        self.join_and_store(&peer)?;
-        let address = peer.address.into();
-        Ok(reply::Joining { address, name })
-    }
-
-    /// The reply comes once the peer's host names are resolved.
-    pub(crate) fn keep_on_request(
-        &mut self,
-        id: RequestId,
-        request: &request::Keep,
-    ) -> Result<(), RequestError> {
-        let peer = Peer::parse(&request.peer).map_err(RequestError::bad_invite)?;
-        self.network
-            .dial(&mut self.base, peer, Purpose::Keep(Some(id)));
-        Ok(())
-    }
-
-    /// The reply says whether a link has come up.
-    pub(crate) fn dial_on_request(
-        &mut self,
-        id: RequestId,
-        request: &request::Dial,
-    ) -> Result<(), RequestError> {
-        let peer = Peer::parse(&request.peer).map_err(RequestError::bad_invite)?;
-        if !request.retry {
-            self.network
-                .dial(&mut self.base, peer, Purpose::Request(id));
-            return Ok(());
-        }
-        if self.retry_dials.len() >= MAX_RETRY_DIALS {
-            return Err(Refusal::Backpressure.into());
-        }
-        self.join(&peer)?;
-        let until = self.base.now.plus(RETRY_PATIENCE);
-        self.retry_dials.push(RetryDial { id, peer, until });
-        Ok(())
-    }
-
-    pub(super) fn continue_retry_dials(&mut self) {
-        let links = &self.network.links;
-        for dial in core::mem::take(&mut self.retry_dials) {
-            let is_linked = dial.peer.address == self.base.address()
-                || links.has(&dial.peer.address)
-                || dial.peer.relays().any(|relay| links.has(&relay.address));
-            if is_linked || dial.until <= self.base.now {
-                self.base.outputs.reply(dial.id, Ok(Reply::done(is_linked)));
-            } else {
-                self.retry_dials.push(dial);
-            }
-        }
     }
 
     /// Returns false if this node cannot reach any holder. Spec CUS-19.
@@ -245,6 +35,19 @@ impl<K: Keys> Messenger<K> {
         } else {
             self.deposits.push(self.base.now, id);
         }
+        Ok(())
+    }
+
+    /// For `Prepare` and `Unprepare`. A refusal does no harm: the first message then asks for the key. Spec HYB-24.
+    pub(crate) fn command_if_hybrid(&mut self, command: Command<'_>) {
+        if self.base.node.settings().hybrid.is_some() {
+            let _only_a_prefetch = self.command(command);
+        }
+    }
+
+    pub(crate) fn unpin(&mut self, peer: PublicKey) -> Result<(), Refusal> {
+        self.command(Command::Unpin(peer))?;
+        self.contacts.unpin(peer, &mut self.base.outputs);
         Ok(())
     }
 
@@ -298,7 +101,7 @@ impl<K: Keys> Messenger<K> {
         self.backlog.cancel(id);
         self.anchors.cancel(id);
         self.deposits.cancel(id);
-        self.retry_dials.retain(|dial| dial.id != id);
+        self.retry_dials.cancel(id);
         self.base.outputs.cancel_reply(id);
     }
 }

@@ -1,35 +1,84 @@
-//! A message gets its id, and goes to the core or waits in the store.
+//! A message's way to the core: it may wait in the backlog, gets its id, and may wait in the store.
 
-use tom_core::api::{Command, Input, Outgoing};
+use tom_core::api::{Command, Outgoing};
 use tom_core::error::{Misuse, Refusal};
-use tom_core::identity::{Keys, PublicKey};
-use tom_core::time::{Instant, Span};
+use tom_core::identity::Keys;
 use tom_core::wire::MessageId;
 use tom_core::wire::port::PortHeader;
 
-use super::Messenger;
+use super::{Caller, Messenger, Submission};
 use crate::Port;
-use crate::api::Event;
-
-/// By this age a message has found its holders, if it finds any. Spec FLW-27.
-const KEPT_WITHIN: Span = Span::from_secs(8);
-const LOOK_EVERY: Span = Span::from_secs(1);
-
-/// Which messages are still to be checked for holders.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Unchecked {
-    /// Those accepted from then on.
-    from: Instant,
-    newest: Instant,
-}
-
-impl Unchecked {
-    pub(super) const fn deadline(self) -> Instant {
-        self.from.plus(KEPT_WITHIN).plus(LOOK_EVERY)
-    }
-}
+use crate::api::RequestError;
+use crate::api::durable::Change;
+use crate::context::Context;
 
 impl<K: Keys> Messenger<K> {
+    /// Accepts a message, and returns its id. It has none yet if it waits for room.
+    pub(crate) fn send_or_wait(
+        &mut self,
+        submission: Submission,
+        message: Outgoing<'_>,
+    ) -> Result<Option<MessageId>, RequestError> {
+        let now = self.base.now;
+        if self.backlog.may_bypass(now, &submission, &message.to) {
+            let attempt = self.accept_submission(submission, message);
+            if let Some(result) = submission.outcome(attempt, now, &message.to, &self.spool) {
+                return result.map(Some);
+            }
+        }
+        self.backlog.push(submission, &message)?;
+        Ok(None)
+    }
+
+    /// Offers each queue's messages in order, until one has to wait. Returns whether any has left.
+    pub(super) fn offer_backlog(&mut self) -> bool {
+        let Some(mut queues) = self.backlog.take_ready() else {
+            return false;
+        };
+        let now = self.base.now;
+        let mut has_moved = false;
+        for queue in &mut queues {
+            while let Some((submission, message)) = queue.front() {
+                let attempt = self.accept_submission(submission, message);
+                let Some(result) = submission.outcome(attempt, now, &message.to, &self.spool)
+                else {
+                    break;
+                };
+                submission.answer(&mut self.base.outputs, result);
+                queue.pop_front();
+                has_moved = true;
+            }
+        }
+        self.backlog.put_back(queues, has_moved);
+        has_moved
+    }
+
+    fn accept_submission(
+        &mut self,
+        submission: Submission,
+        message: Outgoing<'_>,
+    ) -> Result<MessageId, Refusal> {
+        let has_reply = submission.caller != Caller::Driver;
+        // While it waits, it must not count among the replies that wait for the disk: one absent recipient could use
+        // those up. So it takes its place here.
+        if has_reply {
+            self.base.outputs.check_room_for_reply(Change::Mail)?;
+        }
+        let id = self.send(submission.port, submission.is_quiet, message)?;
+        if !submission.is_quiet {
+            self.note_written_to(message.to);
+        }
+        if !submission.is_automatic {
+            self.make_contact(message.to);
+        }
+        if has_reply {
+            self.base.outputs.hold_reply(submission.id, Change::Mail);
+            // So that the message's first event comes before the reply.
+            self.drain_core();
+        }
+        Ok(id)
+    }
+
     /// Takes a message of the application. With `quiet`, neither end tells the other its addresses.
     pub(crate) fn send(
         &mut self,
@@ -53,36 +102,27 @@ impl<K: Keys> Messenger<K> {
             .spool
             .get()
             .and_then(|spool| spool.newest_outgoing(&message.to, port));
-        // Its id follows that of the last message under way, which lets the recipient put them in order.
-        let id = match spooled.or_else(|| self.newest_in_core(&message.to, port)) {
-            Some(last) if self.numbers_messages => Some(self.numbering.following(party, last)),
-            Some(_) | None => None,
-        };
+        let last = spooled.or_else(|| self.base.newest_unsettled(&message.to, port));
+        let id = self.outbox.next_id(party, last);
         let mut message: Outgoing<'_> = message;
         message.id = id.as_ref();
         let id = if spooled.is_some() {
             // It must not overtake those that wait.
-            self.spool_outgoing(header, message)?
+            self.outbox
+                .spool(&mut self.base, &mut self.spool, header, message)?
         } else {
             match self.send_to_core(header, message) {
                 Err(Refusal::Full(_)) if self.spool.get().is_some() => {
-                    self.spool_outgoing(header, message)?
+                    self.outbox
+                        .spool(&mut self.base, &mut self.spool, header, message)?
                 }
                 result => result?,
             }
         };
-        self.numbering.note_accepted(party, id);
+        self.outbox.on_accepted(party, id);
         self.contacts
             .begin(self.base.address(), &mut self.base.outputs);
         Ok(id)
-    }
-
-    fn newest_in_core(&mut self, to: &PublicKey, port: Port) -> Option<MessageId> {
-        if port == Port::default() {
-            self.base.node.newest_unsettled(to)
-        } else {
-            self.base.node.port_queue(to, port.0).newest
-        }
     }
 
     pub(super) fn send_to_core(
@@ -105,7 +145,7 @@ impl<K: Keys> Messenger<K> {
         match self.command(Command::Send(message)) {
             Ok(Some(id)) => {
                 self.base.outputs.note_message(id, Port(header.port));
-                self.watch_for_holders();
+                self.unkept.on_sent(&self.base);
                 Ok(id)
             }
             Err(Refusal::Misuse(Misuse::TooLong { max })) if message.on_port => {
@@ -116,33 +156,5 @@ impl<K: Keys> Messenger<K> {
             // The core never takes a message without giving it an id.
             Ok(None) => Err(Refusal::Backpressure),
         }
-    }
-
-    /// Only the open network has holders.
-    fn watch_for_holders(&mut self) {
-        if self.base.node.settings().open.is_some() {
-            let newest = self.base.now;
-            let from = self.unchecked.map_or(newest, |known| known.from);
-            self.unchecked = Some(Unchecked { from, newest });
-        }
-    }
-
-    /// Reports the messages that have reached their age without a proof or a holder.
-    pub(super) fn report_unkept(&mut self) {
-        let now = self.base.now;
-        let is_due = |unchecked: &mut Unchecked| unchecked.deadline() <= now;
-        let Some(Unchecked { from, newest }) = self.unchecked.take_if(is_due) else {
-            return;
-        };
-        // The core's ages are those of its last input.
-        self.feed_or_drain(|| Input::Tick);
-        for message in self.base.node.unsettled() {
-            let has_reached_age = message.age > KEPT_WITHIN && message.age <= now.since(from);
-            if has_reached_age && message.holders == 0 {
-                self.base.outputs.emit(Event::NotKept { id: message.id });
-            }
-        }
-        let from = Instant::from_millis(now.as_millis() - KEPT_WITHIN.as_millis());
-        self.unchecked = (from <= newest).then_some(Unchecked { from, newest });
     }
 }

@@ -11,7 +11,10 @@ use tom_core::time::{Instant, Span};
 
 use crate::api::Address;
 use crate::api::reply::Slowed;
+use crate::api::request::SlowStrangers;
+use crate::output::Outputs;
 use crate::sorted::SortedMap;
+use crate::store_key::Kind;
 use stranger::Stranger;
 
 const MAX_STRANGERS: usize = 1_024;
@@ -78,7 +81,34 @@ impl Pacing {
         }
     }
 
-    pub(crate) fn is_on(&self) -> bool {
+    /// Carries out the request `slow_strangers`. Only the decision to turn it off is stored.
+    pub(crate) fn configure(
+        &mut self,
+        now: Instant,
+        outputs: &mut Outputs,
+        request: &SlowStrangers,
+    ) {
+        let was_on = self.is_on();
+        let is_on = if request.only_taken {
+            was_on
+        } else {
+            request.on
+        };
+        let key = Kind::Unslowed.only_key();
+        if !request.only_taken && !is_on {
+            outputs.store(key, Vec::new());
+        } else if is_on && !was_on {
+            outputs.unstore(key);
+        }
+        let counted = match (is_on, request.taken) {
+            (false, _) => Counted::None,
+            (true, false) => Counted::Unread,
+            (true, true) => Counted::All,
+        };
+        self.count(now, counted);
+    }
+
+    fn is_on(&self) -> bool {
         self.counted != Counted::None
     }
 

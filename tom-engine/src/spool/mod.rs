@@ -7,12 +7,13 @@ mod outgoing;
 mod queues;
 mod record;
 
-use tom_core::identity::PublicKey;
+use tom_core::identity::{Keys, PublicKey};
 use tom_core::time::{Instant, Span, UnixTime};
 
 use crate::StoreKey;
 use crate::api::RequestError;
 use crate::api::reply::{Queue, Queues};
+use crate::base::Base;
 use crate::output::Outputs;
 pub(crate) use incoming::{Loaded, on_port};
 pub(crate) use outgoing::expired;
@@ -75,6 +76,18 @@ pub(crate) struct Clock {
     pub(crate) steady_time: UnixTime,
     /// The longest lifetime of a message.
     pub(crate) longest: Span,
+}
+
+impl Clock {
+    pub(crate) fn of<K: Keys>(base: &Base<K>) -> Self {
+        let longest = base.node.settings().max_lifetime();
+        Self {
+            now: base.now,
+            time: base.time(),
+            steady_time: base.steady_time(longest),
+            longest,
+        }
+    }
 }
 
 #[derive(Debug)]

@@ -158,7 +158,12 @@ impl Homes {
     }
 
     fn wait_of(&mut self, number: u8) -> Code {
-        self.net.host(number).engine.messenger.list_outbox()[0].code
+        let messenger = &mut self.net.host(number).engine.messenger;
+        let outbox =
+            messenger
+                .outbox
+                .list(&mut messenger.base, &messenger.spool, &messenger.rendezvous);
+        outbox[0].code
     }
 
     fn sought_by(&mut self, number: u8) -> usize {

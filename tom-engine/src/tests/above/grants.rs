@@ -167,7 +167,7 @@ fn a_revocation_is_listed_and_repeated_until_its_provider_has_proven_it() {
         }
         net.start_end(1);
         net.run(10);
-        assert_eq!(net.host(1).engine.messenger.outbox().len(), 1);
+        assert_eq!(net.host(1).engine.outbox().len(), 1);
         net.run(90_000);
         assert_eq!(revoking_at(&mut net), [[address(3)]]);
 

@@ -1,0 +1,177 @@
+//! The receive path. A message is checked for being a duplicate, waits in the reorder buffer, and is then demultiplexed by
+//! its port: to a room, into the spool, or to the application. Spec: order, "Receiving", and DLV-20, FLW-25.
+
+use alloc::vec::Vec;
+
+use tom_core::api::{DeliveryId, Incoming};
+use tom_core::config::MAX_LIFE;
+use tom_core::identity::{Keys, PublicKey};
+use tom_core::time::Span;
+use tom_core::wire::Trace;
+use tom_core::wire::port::PortHeader;
+
+use super::records::{Answer, Records};
+use crate::api::{Event, Id};
+use crate::base::Base;
+use crate::context::News;
+use crate::links::Network;
+use crate::order::{Arrivals, delivery_id};
+use crate::pacing::Pacing;
+use crate::ports::Shares;
+use crate::spool::{Clock, Loaded, MaybeSpool, on_port};
+use crate::store_key::BadRecord;
+use crate::{Message, Output, Port};
+
+/// Borrows the parts that a received message passes. It never drains the core, and so returns what the core must hear.
+pub(crate) struct Inbound<'a, K: Keys> {
+    pub(super) base: &'a mut Base<K>,
+    pub(super) network: &'a mut Network<K>,
+    pub(super) records: &'a mut Records,
+    pub(super) arrivals: &'a mut Arrivals,
+    pub(super) spool: &'a mut MaybeSpool,
+    pub(super) pacing: &'a mut Pacing,
+    pub(super) news: &'a mut News,
+}
+
+impl<K: Keys> Inbound<'_, K> {
+    /// Takes a message that the core has delivered.
+    pub(super) fn receive(&mut self, message: &Incoming<'_>) {
+        let on_port = PortHeader::split(message.payload).filter(|_| message.on_port);
+        let (header, payload) = on_port.unwrap_or((PortHeader::default(), message.payload));
+        if header.has(PortHeader::LIVE) {
+            self.news
+                .note_arrived(message.from, Some(message.id), message.payload);
+            return;
+        }
+        if self.records.is_redelivery(message.id) {
+            return;
+        }
+        self.network.note_traffic(self.base, message.from);
+        let base = &mut *self.base;
+        let time = base.time();
+        let ends = base.node.end_of(message.id).unwrap_or(time);
+        let left = Span::from_secs(ends.as_secs().saturating_sub(time.as_secs()));
+        let trace = Trace::parse(message.declared_path);
+        let arrived = Message {
+            id: message.id,
+            from: message.from,
+            port: Port(header.port),
+            payload: payload.to_vec(),
+            in_session: message.in_session,
+            protection: message.protection,
+            class: message.class,
+            neighbour: message.neighbour,
+            relays: trace.map_or(Vec::new(), |trace| trace.entries().collect()),
+            written: base.written(&message.from, ends),
+            ends,
+            expiry: base.now.plus(left),
+            late: false,
+            restored: self.records.is_restoring(),
+        };
+        if arrived.restored {
+            let age = Span::from_secs(time.as_secs().saturating_sub(arrived.written.as_secs()));
+            self.charge_restored(&arrived.from, arrived.port, age);
+        }
+        self.arrivals
+            .arrive(self.base.now, arrived, message.has_orig);
+    }
+
+    /// Passes on a message whose turn it is. The answer frees the core's entry of one that now waits in the store.
+    pub(super) fn demultiplex(&mut self, message: Message, shares: &Shares) -> Option<Answer> {
+        if message.port.own().is_some() {
+            self.news.notices.push_back(message);
+            self.news.is_due = true;
+            return None;
+        }
+        if let Some(spool) = self.spool.get_mut() {
+            let Base {
+                node, outputs, now, ..
+            } = self.base;
+            let is_friend = self.network.seeker.is_friend(&message.from);
+            let has_room = spool.has_room_for(&message, is_friend);
+            let waits = spool.must_queue(&message).unwrap_or_else(|| {
+                let is_named = message.port != Port::default();
+                has_room
+                    && (node.is_crowding_inbox(&message.from)
+                        || is_named && shares.is_crowded(node.port_inbox(message.port.0)))
+            });
+            if waits {
+                if !spool.store_incoming(*now, outputs, &message, has_room) {
+                    return None;
+                }
+                return self.records.release(self.base, message.id);
+            }
+        }
+        self.hand_over(message);
+        None
+    }
+
+    /// Takes a spooled message that was read back. It fails if the record is missing or damaged.
+    pub(super) fn on_loaded(
+        &mut self,
+        id: [u8; 16],
+        bytes: Option<&[u8]>,
+    ) -> Result<(), BadRecord> {
+        let Some(spool) = self.spool.get_mut() else {
+            return Ok(());
+        };
+        match spool.loaded_incoming(Clock::of(self.base), id, bytes) {
+            Loaded::NotAskedFor => {}
+            Loaded::Lost => return Err(BadRecord),
+            Loaded::Message(mut message) => {
+                message.written = self.base.written(&message.from, message.ends);
+                self.arrivals
+                    .note_read_back(self.base.now, on_port(message.port, message.id));
+                self.hand_over(message);
+            }
+        }
+        Ok(())
+    }
+
+    fn hand_over(&mut self, message: Message) {
+        let outputs = &mut self.base.outputs;
+        let id = Id(message.id.reference);
+        let from = message.from.into();
+        if !message.relays.is_empty() {
+            let relays = message.relays.iter().copied().map(Into::into).collect();
+            outputs.emit(Event::Traced { id, from, relays });
+        }
+        if message.late {
+            outputs.emit(Event::Late { id, from });
+        }
+        outputs.push(Output::Message(message));
+    }
+
+    pub(super) fn restore_spooled(
+        &mut self,
+        id: [u8; 16],
+        head: &[u8],
+        age: Span,
+    ) -> Result<(), BadRecord> {
+        let now = self.base.now;
+        let spool = self.spool.get_mut().ok_or(BadRecord)?;
+        let (from, port) = spool.restore_incoming(now, id, head)?;
+        self.charge_restored(&from, port, age);
+        // The core may have it too.
+        if self.records.note_spooled(id) {
+            self.arrivals.restore(now, on_port(port, delivery_id(id)));
+        }
+        Ok(())
+    }
+
+    /// The contacts are not restored yet, so they are forgiven afterwards. Spec PAC-1.
+    fn charge_restored(&mut self, from: &PublicKey, port: Port, age: Span) {
+        if port == Port::default() && age < MAX_LIFE {
+            self.pacing.charge_restored(self.base.now, from);
+        }
+    }
+
+    /// Whether taking this message lowers a debt. One on a named port must not buy any for port 0.
+    pub(crate) fn is_charged(&mut self, id: DeliveryId) -> bool {
+        if !self.pacing.knows(id.sender) {
+            return false;
+        }
+        let in_core = self.base.node.port_of_received(id).map(Port);
+        in_core.or_else(|| self.spool.get()?.port_of(id)) == Some(Port::default())
+    }
+}

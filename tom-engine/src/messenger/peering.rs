@@ -1,0 +1,109 @@
+//! Peering on the user's word: joining by an invite, dialling, and all that follows when a peer becomes a contact.
+//! Spec PRT-13, DRV-34.
+
+use tom_core::identity::{Keys, PublicKey};
+
+use super::retry::RetryDials;
+use crate::api::{RequestError, RequestId, reply, request};
+use crate::base::Base;
+use crate::contacts::ContactList;
+use crate::links::{Network, Purpose};
+use crate::pacing::Pacing;
+use crate::rendezvous::Rendezvous;
+use crate::{Invite, Peer};
+
+/// Borrows the parts that treat a chosen peer differently from a stranger. It never drains the core.
+pub(crate) struct Peering<'a, K: Keys> {
+    pub(super) base: &'a mut Base<K>,
+    pub(super) network: &'a mut Network<K>,
+    pub(super) rendezvous: &'a mut Rendezvous,
+    pub(super) contacts: &'a mut ContactList,
+    pub(super) pacing: &'a mut Pacing,
+    pub(super) retry_dials: &'a mut RetryDials,
+    pub(super) is_restoring: bool,
+}
+
+impl<K: Keys> Peering<'_, K> {
+    pub(super) fn make_contact(&mut self, peer: PublicKey) {
+        if self.contacts.make(peer, &mut self.base.outputs) {
+            self.contacts.copy_pin(self.base, peer);
+            self.pacing
+                .forgive(self.base.now, &|sender| *sender == peer);
+        }
+        self.rendezvous.seek_now(self.base, self.network, peer);
+    }
+
+    /// Call it when all records are restored, and when the driver has named others.
+    pub(crate) fn on_contacts_changed(&mut self) {
+        self.forgive_contacts();
+        if !self.is_restoring {
+            self.contacts.copy_all_pins(self.base);
+        }
+    }
+
+    /// Spec PAC-1.
+    pub(crate) fn forgive_contacts(&mut self) {
+        let is_known = |peer: &PublicKey| self.contacts.has(peer) || self.network.is_kept(peer);
+        self.pacing.forgive(self.base.now, &is_known);
+    }
+
+    /// Dials a peer until it answers, and again whenever it is lost.
+    pub(crate) fn join(&mut self, peer: &Peer) -> Result<(), RequestError> {
+        self.base.wake();
+        if !self.network.seeker.invited_by(peer, self.base.now) {
+            return Err(RequestError::TooManyPeers);
+        }
+        self.rendezvous.note_invite(peer, self.base.now);
+        self.make_contact(peer.address);
+        self.contacts.prepare_later(peer.address);
+        Ok(())
+    }
+
+    /// Stores the invite before the request's reply, so that a crash after that does not lose it. Spec DRV-34.
+    pub(crate) fn join_and_store(&mut self, peer: &Peer) -> Result<(), RequestError> {
+        self.join(peer)?;
+        self.rendezvous.store(&mut self.base.outputs);
+        if self.network.stores_peers {
+            self.network.remember_peers(self.base);
+        }
+        Ok(())
+    }
+
+    pub(crate) fn join_by_invite(
+        &mut self,
+        request: &request::Join,
+    ) -> Result<reply::Joining, RequestError> {
+        let Invite { peer, name } = request.invite.parse().map_err(RequestError::bad_invite)?;
+        self.join_and_store(&peer)?;
+        let address = peer.address.into();
+        Ok(reply::Joining { address, name })
+    }
+
+    /// The reply comes once the peer's host names are resolved.
+    pub(crate) fn keep(
+        &mut self,
+        id: RequestId,
+        request: &request::Keep,
+    ) -> Result<(), RequestError> {
+        let peer = Peer::parse(&request.peer).map_err(RequestError::bad_invite)?;
+        self.network.dial(self.base, peer, Purpose::Keep(Some(id)));
+        Ok(())
+    }
+
+    /// The reply says whether a link has come up.
+    pub(crate) fn dial(
+        &mut self,
+        id: RequestId,
+        request: &request::Dial,
+    ) -> Result<(), RequestError> {
+        let peer = Peer::parse(&request.peer).map_err(RequestError::bad_invite)?;
+        if !request.retry {
+            self.network.dial(self.base, peer, Purpose::Request(id));
+            return Ok(());
+        }
+        self.retry_dials.check_room()?;
+        self.join(&peer)?;
+        self.retry_dials.push(self.base.now, id, peer);
+        Ok(())
+    }
+}

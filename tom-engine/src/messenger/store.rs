@@ -1,0 +1,111 @@
+//! What comes back from the driver's store: records after a restart, and the results of writes. Spec: driver, "Records".
+
+use tom_core::api::{Command, Input, Record, RecordKey, RecordKind};
+use tom_core::error::Refusal;
+use tom_core::identity::Keys;
+use tom_core::time::Span;
+use tom_core::wire::MessageId;
+
+use super::records::{Answer, CONFIRMED};
+use super::{Messenger, accepted};
+use crate::order::delivery_id;
+use crate::spool::Direction;
+use crate::store_key::BadRecord;
+use crate::{Contacts, StoreKey};
+
+impl<K: Keys> Messenger<K> {
+    /// Reads back a record about messages, sessions or peers. `age` is the time since it was first stored.
+    pub(crate) fn restore(
+        &mut self,
+        key: StoreKey,
+        version: u32,
+        bytes: &[u8],
+        age: Span,
+    ) -> Result<(), Refusal> {
+        let now = self.base.now;
+        let StoreKey([kind, id @ ..]) = key;
+        if kind == CONFIRMED {
+            self.records.restore_confirmed(id)?;
+            self.arrivals.restore(now, delivery_id(id));
+        } else if key.is_spooled() {
+            match Direction::of(key).ok_or(BadRecord)? {
+                Direction::Outgoing => {
+                    let Self { base, spool, .. } = self;
+                    self.outbox.restore_spooled(base, spool, key, bytes, age)?;
+                }
+                Direction::Incoming => self.inbound().restore_spooled(id, bytes, age)?,
+            }
+        } else if key == StoreKey::CONTACTS {
+            let memory = Contacts::parse(str::from_utf8(bytes).map_err(|_| BadRecord)?);
+            if let Some(earlier) = &mut self.contacts.earlier {
+                earlier.note_friends(&memory);
+            }
+            self.network.seeker.restore(memory, now);
+        } else {
+            let key = RecordKey::from_bytes(key.0).ok_or(BadRecord)?;
+            accepted(self.feed_or_drain(|| {
+                Input::Restored(Record {
+                    key,
+                    version,
+                    bytes,
+                })
+            }))?;
+            if key.kind == RecordKind::Outbox {
+                self.outbox.on_restored(&mut self.base, MessageId(id), age);
+            }
+            if let (RecordKind::Session, Some(earlier)) = (key.kind, &mut self.contacts.earlier) {
+                earlier.note_session(bytes);
+            }
+        }
+        Ok(())
+    }
+
+    /// The core has had all its records by now. Spec HYB-22.
+    pub(crate) fn restore_contact(&mut self, record: &[u8]) -> Result<(), BadRecord> {
+        let (peer, was_pinned) = self.contacts.restore(record)?;
+        if !was_pinned {
+            return Ok(());
+        }
+        if !self.base.is_pinned(&peer) {
+            let _has_room_after_draining = self.command(Command::Pin(peer));
+        }
+        self.contacts.on_pin_restored(&mut self.base, peer);
+        Ok(())
+    }
+
+    /// No record may be restored from now on. Spec DRV-16.
+    pub(crate) fn end_restoring(&mut self) {
+        if let Some(deferred) = self.records.end_restoring() {
+            self.peering().on_contacts_changed();
+            for answer in deferred {
+                let _not_deferred_again = self.feed_or_defer(answer);
+            }
+        }
+    }
+
+    /// Takes the driver's answer for a record of the core.
+    pub(crate) fn stored(&mut self, key: RecordKey, version: u32, ok: bool) -> Result<(), Refusal> {
+        if key.kind == RecordKind::Outbox {
+            self.base.note_stored_outgoing(key, ok);
+        }
+        self.feed_or_defer(Answer::Persisted { key, version, ok })?;
+        if ok
+            && key.kind == RecordKind::Inbox
+            && let Some(id) = self.records.note_stored_message(&key.id, version)
+        {
+            self.feed_or_defer(Answer::Taken(id))?;
+        }
+        Ok(())
+    }
+
+    /// Gives the core an answer. While records are restored it must get no other input, so the answer then waits.
+    /// Spec DRV-16.
+    pub(super) fn feed_or_defer(&mut self, answer: Answer) -> Result<(), Refusal> {
+        if self.records.is_restoring() {
+            return self.records.defer(answer);
+        }
+        // The core refuses it only if the message or the record has ended meanwhile, and then nothing is owed.
+        self.feed_or_drain(|| answer.input());
+        Ok(())
+    }
+}
