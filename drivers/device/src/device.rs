@@ -140,6 +140,7 @@ impl<'m, T: Storage, L: Link, R: Records> Device<'m, T, L, R> {
         if [[0; 32], [0xFF; 32]].contains(start.secret) {
             return Err(Error::BlankSecret);
         }
+        tom_core::crypto::forbid_memo();
         let cursor = records.cursor();
         let counted = cursor
             .as_ref()

@@ -33,6 +33,8 @@ impl Identity {
     /// Derives an identity from a 32-byte secret, for tests and for keys kept elsewhere.
     #[must_use]
     pub fn from_seed(mut seed: [u8; 32]) -> Self {
+        // Every real node on a computer has an identity, and no simulated one does.
+        tom_core::crypto::forbid_memo();
         let keys = SoftKeys::from_seed(seed);
         seed.zeroize();
         Self(Arc::new(keys))

@@ -1,6 +1,10 @@
-//! Lets a simulator compute once what many of its nodes compute alike. Never for production: a memo holds secrets.
+//! Lets a simulator compute once what many of its nodes compute alike.
+//!
+//! A memo holds secrets, and its answers are not checked. So a process that has a real node uses none: see
+//! [`forbid_memo`](super::forbid_memo).
 
 use core::cell::Cell;
+use core::sync::atomic::{AtomicBool, Ordering};
 
 use curve25519_dalek::scalar::{Scalar, clamp_integer};
 
@@ -25,6 +29,18 @@ std::thread_local! {
     static CURRENT: Cell<Option<&'static dyn Memo>> = const { Cell::new(None) };
 }
 
+/// Never cleared. Relaxed order suffices, since it is set before a real node's keys exist.
+static IS_FORBIDDEN: AtomicBool = AtomicBool::new(false);
+
+pub(super) fn forbid() {
+    IS_FORBIDDEN.store(true, Ordering::Relaxed);
+}
+
+fn current() -> Option<&'static dyn Memo> {
+    let memo = CURRENT.get()?;
+    (!IS_FORBIDDEN.load(Ordering::Relaxed)).then_some(memo)
+}
+
 /// Puts the earlier memo back, also after a panic.
 struct Earlier(Option<&'static dyn Memo>);
 
@@ -34,7 +50,7 @@ impl Drop for Earlier {
     }
 }
 
-/// Does `work` with a memo beneath this thread's curve arithmetic. That changes no result.
+/// Does `work` with a memo beneath this thread's curve arithmetic, unless memos are forbidden. That changes no result.
 pub fn with<T>(memo: Option<&'static dyn Memo>, work: impl FnOnce() -> T) -> T {
     let _earlier = Earlier(CURRENT.replace(memo));
     work()
@@ -42,7 +58,7 @@ pub fn with<T>(memo: Option<&'static dyn Memo>, work: impl FnOnce() -> T) -> T {
 
 /// Returns `None` if this thread has no memo. `compute` runs without one, so it may call its own caller.
 pub(crate) fn recall(question: &[&[u8]], compute: impl FnOnce() -> Answer) -> Option<Answer> {
-    let memo = CURRENT.get()?;
+    let memo = current()?;
     Some(memo.get(question).unwrap_or_else(|| {
         let answer = with(None, compute);
         memo.put(question, answer);
@@ -52,13 +68,13 @@ pub(crate) fn recall(question: &[&[u8]], compute: impl FnOnce() -> Answer) -> Op
 
 /// Keeps an answer that follows from another operation.
 pub(crate) fn note(question: &[&[u8]], answer: Answer) {
-    if let Some(memo) = CURRENT.get() {
+    if let Some(memo) = current() {
         memo.put(question, answer);
     }
 }
 
 pub(super) fn x25519_base(secret: &[u8; 32]) -> Answer {
-    let memo = CURRENT.get()?;
+    let memo = current()?;
     recall(&[b"base", secret], || {
         let public = backend::x25519_base(secret);
         memo.put(&[b"priv", &public], Some(*secret));
@@ -68,7 +84,7 @@ pub(super) fn x25519_base(secret: &[u8; 32]) -> Answer {
 
 /// Both ends of an agreement ask the same question: that of their two public keys.
 pub(super) fn x25519(secret: &[u8; 32], public: &[u8; 32]) -> Answer {
-    let memo = CURRENT.get()?;
+    let memo = current()?;
     let own = x25519_base(secret)?;
     let (low, high) = (public.min(&own), public.max(&own));
     recall(&[b"pair", low, high], || {

@@ -41,9 +41,18 @@ pub use tom1::Tom1;
 #[cfg(feature = "sim-suites")]
 pub use sealed::Sealed;
 
-/// Whether this build allows the simulator's insecure suites. A program that carries real messages
-/// should assert that this is false, because Cargo unifies features across a workspace.
+/// Whether this build lets the simulator define its insecure suites. Cargo unifies features, so this is true for
+/// all that is built together with the simulator. A node uses such a suite only if its type names it.
 pub const SIM_SUITES: bool = cfg!(feature = "sim-suites");
+
+/// Turns the simulator's memo off for good, on every thread of this process. A driver calls this before it makes the
+/// keys of a real node. Simulations in the same process then take longer, and give the same results.
+#[doc(hidden)]
+#[inline]
+pub fn forbid_memo() {
+    #[cfg(feature = "sim-suites")]
+    memo::forbid();
+}
 
 /// The number of bytes that the AEAD adds to a plaintext.
 pub const TAG_LEN: usize = 16;
