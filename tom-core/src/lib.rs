@@ -159,6 +159,7 @@
 //! | `tables` | precomputed curve tables, which are faster but take more flash |
 //! | `simd` | faster X25519, ChaCha20-Poly1305 and SHA-256 on x86-64 and AArch64, chosen at run time. It needs `std` and a C compiler |
 //! | `driver-check` | the test kit for drivers |
+#![cfg_attr(docsrs, feature(doc_cfg))]
 #![no_std]
 #![cfg_attr(
     not(feature = "open"),
@@ -179,6 +180,18 @@ extern crate alloc;
     feature = "sim-suites"
 ))]
 extern crate std;
+
+// The scripts that build packages set this variable.
+#[cfg(any(
+    feature = "driver-check",
+    feature = "fuzzing",
+    feature = "named-draws",
+    feature = "sim-suites"
+))]
+const _: () = assert!(
+    option_env!("TOM_PACKAGING").is_none(),
+    "a package must not have the simulator's fake ciphers, or any other feature of the core that is for tests"
+);
 
 /// Whether a planted bug is active. Without `--cfg tom_planted` there are none, and this is `false`.
 #[cfg(tom_planted)]

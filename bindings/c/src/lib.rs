@@ -29,9 +29,3 @@ pub use errors::*;
 pub use node::tom_node;
 pub use numbers::*;
 pub use structs::*;
-
-// Features add up over all that is built together. The simulator's must not end up in this library.
-const _: () = assert!(
-    !tom_core::crypto::SIM_SUITES || cfg!(debug_assertions),
-    "build with `-p tom-c`, or the simulator's fake ciphers would be built in"
-);

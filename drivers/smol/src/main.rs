@@ -17,12 +17,6 @@ use tom_core::api::MessageState;
 use tom_core::identity::PublicKey;
 use tom_smol::{Client, Driver, Identity, Message, Options};
 
-// Features add up over all that is built together: the simulator's must not end up in this program.
-const _: () = assert!(
-    !tom_core::crypto::SIM_SUITES || cfg!(debug_assertions),
-    "build with `-p tom-smol`: together with the simulator its suites without secrecy would be built in"
-);
-
 /// Bytes from A to B without a server, over Noise and UDP.
 #[derive(Debug, Parser)]
 #[command(version = tom_engine::RELEASE)]

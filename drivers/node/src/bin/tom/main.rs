@@ -6,12 +6,6 @@
 //! Exit codes: 0 done; 1 could not be done; 2 wrong input; 3 a message that is not proven delivered
 //! yet, or a new anchor that no observer has shown yet.
 
-// Cargo unifies features across a build. The simulator's must not end up in this program.
-const _: () = assert!(
-    !tom_core::crypto::SIM_SUITES || cfg!(debug_assertions),
-    "build with `-p tom`: together with the simulator its suites without secrecy would be built in"
-);
-
 mod conversations;
 mod help;
 mod messages;
