@@ -56,6 +56,7 @@
 //! answer. With the feature `driver-check`, the module `driver_check` tests a driver and names the duty that it breaks.
 //!
 //! The chapter "Architecture" of the book shows how the engine's parts fit together.
+#![cfg_attr(docsrs, feature(doc_cfg))]
 #![cfg_attr(not(test), no_std)]
 
 extern crate alloc;

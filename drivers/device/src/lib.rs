@@ -23,6 +23,7 @@
 //! | `Member` | a member of the open network, over UDP |
 //!
 //! A device that takes commands should be [owned](Start::owned_by). With [`Pages`], its owner can move it.
+#![cfg_attr(docsrs, feature(doc_cfg))]
 #![no_std]
 #![warn(clippy::indexing_slicing)]
 

@@ -261,5 +261,6 @@
 //!
 //! This crate re-exports `tom-tokio`, which drives `tom-engine` on computers: it adds QUIC (`tom-quinn`), time,
 //! randomness, the identity file and the store. The protocol is specified in the repository's folder `spec/`.
+#![cfg_attr(docsrs, feature(doc_cfg))]
 
 pub use tom_tokio::*;

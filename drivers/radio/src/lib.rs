@@ -24,6 +24,7 @@
 //!     Ok(end.await? == Some(true))
 //! }
 //! ```
+#![cfg_attr(docsrs, feature(doc_cfg))]
 #![no_std]
 #![allow(
     async_fn_in_trait,

@@ -54,6 +54,7 @@
 //! | `socket` | the UDP socket |
 //! | `driver/` | the loop between engine and socket |
 //! | `client`, `error` | the application's side |
+#![cfg_attr(docsrs, feature(doc_cfg))]
 
 #[cfg(feature = "node")]
 mod client;

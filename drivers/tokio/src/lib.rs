@@ -12,6 +12,7 @@
 //!
 //! Use it through the crate `tom`, which re-exports all of it and has the guide. It is a crate of its own so that it
 //! can be optimised without the command, most of whose code runs once.
+#![cfg_attr(docsrs, feature(doc_cfg))]
 
 // | module | subject |
 // |---|---|
