@@ -1,6 +1,7 @@
 """A preprocessor for mdBook. It puts a package's own page into the manual.
 
-The book holds no other file of the checkout, so a link to one becomes that file's path.
+The book holds no other file of the checkout, so a link to one becomes that file's path. A package holds no chapter,
+so its page names one by its path, which becomes a link.
 """
 
 import json
@@ -14,13 +15,23 @@ SOURCES = Path(__file__).resolve().parent / "src"
 ROOT = SOURCES.parents[1]
 EMBEDS = re.compile(r"\A(# .*\n)\nThis page is \[.*\]\((.*)\)\.\n\Z")
 LINK = re.compile(r"\[(?P<label>[^][]*)\]\((?P<path>[^)#:]+)(?P<anchor>#[^)]*)?\)")
+CHAPTER = re.compile(r"\(`(?P<path>spec/src/[^`#]+\.md)(?P<anchor>#[^`]*)?`\)")
+
+
+def link_chapters(origin: Path, text: str) -> str:
+    def link(match: re.Match[str]) -> str:
+        chapter = ROOT / match["path"]
+        title = chapter.read_text().partition("\n")[0].removeprefix("# ")
+        return f"(see [{title}]({os.path.relpath(chapter, origin.parent)}{match['anchor'] or ''}))"
+
+    return CHAPTER.sub(link, text)
 
 
 def convert(page: Path, text: str) -> str:
     origin = page
     if embeds := EMBEDS.match(text):
         origin = (page.parent / embeds[2]).resolve()
-        text = embeds[1] + origin.read_text().partition("\n")[2]
+        text = embeds[1] + link_chapters(origin, origin.read_text().partition("\n")[2])
 
     def link(match: re.Match[str]) -> str:
         label = match["label"]
