@@ -1,4 +1,6 @@
-"""Checks that the commands for trying and testing share one build, and that a release gets none of its features.
+"""Checks that the commands for trying and testing share one build, and that no package gets its features.
+
+It also checks what could break `cargo build --release --workspace` or `cargo doc --workspace`, and no other build.
 
 It only asks Cargo for its plans, and compiles nothing.
 """
@@ -9,9 +11,12 @@ import re
 import subprocess
 import sys
 import tomllib
-from collections.abc import Iterator
+from collections import Counter
+from collections.abc import Iterable, Iterator
 from pathlib import Path
 from typing import Any
+
+import packaged
 
 ALIASES = tomllib.loads(Path(".cargo/config.toml").read_text())["alias"]
 # Cargo shows no plan for `run`, so these ask for the same build without it.
@@ -34,7 +39,7 @@ SHARED_PACKAGES = {"tom-core", "tom-engine"}
 SPARED = {
     DEMO: {"tom/cli", "ratatui", "rmcp", "tom-sim"},
     SUITE: {"tom-conformance/generators", "tom-sim/tools"},
-    "build --release": {"tom-core/sim-suites", "tom-core/named-draws", "tom-core/driver-check"},
+    "build --release": packaged.FOR_TESTS,
 }
 
 
@@ -49,7 +54,10 @@ class Unit:
         self.features = set(unit["features"])
         indexes = [it["index"] for it in unit["dependencies"]]
         self.needs = [made.get(index) or Unit(units, made, index) for index in indexes]
-        self.what = (unit["pkg_id"], unit["target"]["name"], unit["mode"])
+        self.target, self.mode = unit["target"]["name"], unit["mode"]
+        self.what = (unit["pkg_id"], self.target, self.mode)
+        self.kind = unit["target"]["kind"][0]
+        self.panic = unit["profile"]["panic"]
         how = (unit["features"], {**unit["profile"], "name": ""}, sorted(it.key for it in self.needs))
         self.key: int = hash(str((self.what, how)))
 
@@ -70,7 +78,7 @@ def causes(unit: Unit, workspace: list[Unit]) -> set[str]:
     return below or {f"{unit.package} differs in the features {min(differences, key=len, default=[])}"}
 
 
-def faults() -> Iterator[str]:
+def sharing_faults() -> Iterator[str]:
     workspace = plan("test --workspace")
     for command in SHARING:
         shared = [unit for unit in plan(command) if unit.package in SHARED_PACKAGES]
@@ -84,6 +92,31 @@ def faults() -> Iterator[str]:
         compiled |= {f"{unit.package}/{feature}" for unit in units for feature in unit.features}
         for name in sorted(spared & compiled):
             yield f"`cargo {command}` compiles {name}"
+
+
+def repeated(names: Iterable[str]) -> list[str]:
+    return [name for name, count in Counter(names).items() if count > 1]
+
+
+def usual_command_faults() -> Iterator[str]:
+    release = plan("build --release --workspace")
+    programs = (unit.target for unit in release if unit.kind == "bin")
+    for name in repeated(programs):
+        yield f"`cargo build --release --workspace` writes two programs named {name}"
+    documented = (unit.target.replace("-", "_") for unit in plan("doc --workspace") if unit.mode == "doc")
+    for name in repeated(documented):
+        yield f"`cargo doc --workspace` writes two folders named {name}; set `doc = false` for one"
+    if any(unit.panic == "abort" for unit in release):
+        yield "`cargo build --release --workspace` aborts on a panic, so bindings/firmware has a second panic handler"
+    search = ["git", "grep", "--files-with-matches", "debug_assertions", "--", "*.rs"]
+    for file in subprocess.run(search, stdout=subprocess.PIPE, text=True, check=False).stdout.splitlines():
+        yield f"{file} depends on `debug_assertions`, so a release build has code that the gate does not compile"
+
+
+def faults() -> Iterator[str]:
+    yield from sharing_faults()
+    yield from usual_command_faults()
+    yield from packaged.faults()
 
 
 if __name__ == "__main__":
