@@ -14,6 +14,7 @@ mod concern;
 mod duplicates;
 mod expiry;
 mod inbox;
+mod offers;
 mod outbox;
 mod persist;
 mod prove;

@@ -103,7 +103,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             }
             self.session.contacts.unpin(settled.contact);
         }
-        self.check_handshake(&settled);
+        self.handshakes().check_handshake(&settled);
         let dst = settled.contact.handle;
         #[cfg(feature = "open")]
         if self.cx.own.has_met_slow_link {
@@ -176,7 +176,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                 .routing
                 .pass_resp(&mut self.cx, link, bytes, head, reference, keeps_hop);
         }
-        self.purge_handshakes();
+        self.delivery.purge_handshakes(&self.cx, &mut self.session);
         let answered = self.session.on_resp::<K, C>(
             self.cx.now,
             self.cx.config,
@@ -186,13 +186,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             sid,
             noise,
         )?;
-        self.cx.stats.sessions += 1;
-        if let Some(contact) = self.session.contacts.get(answered.contact) {
-            self.cx.out.notify(Event::Session { peer: contact.key });
-        }
-        if self.cx.config.keeps_records() {
-            self.session.persist(&mut self.cx, answered.sid);
-        }
+        self.session
+            .on_established(&mut self.cx, answered.contact, answered.sid);
         self.send_signal(answered.contact);
         flow::session_ready(self, answered.contact);
         Ok(None)

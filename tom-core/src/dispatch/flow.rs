@@ -63,13 +63,7 @@ pub(super) fn must_hold<K, C>(
 /// Releases the messages that waited for a session with this contact.
 #[inline]
 pub(super) fn session_ready<K, C>(world: &mut World<'_, K, C>, with: ContactRef) {
-    let cx = &world.cx;
-    // Only a session's reservation can be missing now.
-    let can_send =
-        !cx.config.keeps_records() || world.session.sending(cx.now, cx.config, with).is_some();
-    world.delivery.session_ready(cx, with, can_send);
-    wake(world, Lane::ordinary(with));
-    wake(world, Lane::new(with, Purpose::Live));
+    world.handshakes().session_ready(with);
 }
 
 #[inline]

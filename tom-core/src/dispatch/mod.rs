@@ -7,8 +7,8 @@ mod answer;
 mod door;
 mod flow;
 mod frames;
+mod handshakes;
 mod introduce;
-mod late_resp;
 mod launch;
 mod link;
 #[cfg(feature = "open")]

@@ -236,7 +236,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                 // It may come from another session with this id. Spec HRD-4.
                 let lost = lost || reason == DropReason::BadTag && self.cx.config.is_hardened();
                 if lost || reason == DropReason::UnknownSession {
-                    if !self.awaits_resp_for(sid) {
+                    if !self.handshakes().awaits_resp_for(sid) {
                         self.cx.nack(arrival, NackCode::NoKey, 0);
                     }
                 } else {
@@ -249,7 +249,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         self.session.contacts.0.touch(decrypted.contact.idx);
         self.session.on_confirmed(&mut self.cx, &decrypted);
         if decrypted.confirmed {
-            self.end_renewal_of(decrypted.contact, decrypted.sid);
+            self.handshakes()
+                .end_renewal_of(decrypted.contact, decrypted.sid);
         }
         let parsed = self.content(bytes, &decrypted.content)?;
         let mut receipt = Receipt {

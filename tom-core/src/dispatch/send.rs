@@ -281,7 +281,9 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
     /// Seals the content at the start of the scratch buffer. Expired handshakes are removed first
     /// if they would block an offer. Spec SES-11.
     pub(super) fn seal(&mut self, request: SealRequest) -> Result<Sealed, Refusal> {
-        let _may = self.ready_to_offer(request.contact);
+        let _may = self
+            .delivery
+            .ready_to_offer(&self.cx, &mut self.session, request.contact);
         let is_exchange = request.cover.is(Sealing::Exchange);
         let request = if is_exchange {
             request

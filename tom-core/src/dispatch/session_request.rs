@@ -26,7 +26,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
     /// may leave. Spec DLV-35.
     pub(super) fn request_if_due(&mut self, at: ContactRef, expiry: u32) -> Span {
         let now = self.cx.now;
-        let interval = self.request_interval(at);
+        let interval = self.handshakes().request_interval(at);
         let Some(contact) = self.session.contacts.get(at) else {
             return REQUEST_EVERY;
         };
@@ -44,7 +44,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         if !due || left == 0 || stands {
             return wait;
         }
-        self.make_room_for_offer(at);
+        self.handshakes().make_room_for_offer(at);
         self.post_request(
             at,
             to,
@@ -53,27 +53,19 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         wait
     }
 
-    /// Requests a session if a proof came without its RESP. Spec NAT-34.
-    pub(super) fn replace_lost_resp(&mut self, at: ContactRef) {
-        if let Some(contact) = self.session.contacts.get(at)
-            && contact.send.is_none()
-            && contact
-                .requested
-                .is_none_or(|last| self.cx.now.since(last) >= REQUEST_EVERY)
-            && self.session_request(at).is_none()
-        {
-            self.post_request(at, contact.key, REQUEST_EVERY);
-        }
-    }
-
-    fn post_request(&mut self, at: ContactRef, to: PublicKey, lifetime: Span) {
+    pub(super) fn post_request(&mut self, at: ContactRef, to: PublicKey, lifetime: Span) {
         let post = Post::session_request(to, lifetime);
-        let asked = match self.session_request(at) {
+        let asked = match self.handshakes().session_request(at) {
             Some(request) => {
                 self.delivery.hasten(&self.cx, request, RetryCause::Route);
                 true
             }
-            None if !self.ready_to_offer(at) => false,
+            None if !self
+                .delivery
+                .ready_to_offer(&self.cx, &mut self.session, at) =>
+            {
+                false
+            }
             None => {
                 self.post(post).is_ok() || self.cx.config.is_hardened() && self.request_once(at)
             }
@@ -81,20 +73,5 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         if asked {
             self.session.contacts.note_request(self.cx.now, at);
         }
-    }
-
-    /// The unsettled message that already offers this contact a session, if any.
-    pub(super) fn session_request(&self, at: ContactRef) -> Option<Idx> {
-        let mut asked = self.session.pending.iter().filter(|(_, p)| p.contact == at);
-        asked.find_map(|(_, p)| {
-            let request = self.delivery.outbox.find(&p.reference.0);
-            request.filter(|idx| !self.cx.config.has_windows() || self.passes_relays(*idx))
-        })
-    }
-
-    /// Its sender repeats a message for a while after relays have begun to drop it. Spec FLW-38.
-    fn passes_relays(&self, idx: Idx) -> bool {
-        let message = self.delivery.outbox.get(idx).zip(self.cx.unix());
-        message.is_none_or(|(message, unix)| unix <= message.expiry.into())
     }
 }

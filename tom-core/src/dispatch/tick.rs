@@ -8,12 +8,7 @@ use crate::context::{HOUSEKEEPING, Step, WORK};
 use crate::crypto::Suite;
 use crate::identity::Keys;
 use crate::open::Concerns;
-use crate::session::ContactRef;
-use crate::time::Span;
 use crate::timer::{Deadlines, Timer};
-
-/// A handshake outlives its message by this much.
-const PENDING_GRACE: Span = Span::from_secs(60);
 
 impl<K: Keys, C: Suite> World<'_, K, C> {
     /// Processes at most [`WORK`] due entries. If more are due, the next deadline shows it.
@@ -41,7 +36,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         if self.has_ageing() && self.cx.own.housekeeping <= self.cx.now {
             self.cx.own.housekeeping = self.cx.now.plus(HOUSEKEEPING);
             each_concern!(self.housekeeping(&mut self.cx));
-            self.purge_handshakes();
+            self.delivery.purge_handshakes(&self.cx, &mut self.session);
             if self.cx.config.keeps_records() && self.cx.own.offer_again {
                 self.cx.own.offer_again = false;
                 self.session.offer_again(&mut self.cx);
@@ -58,36 +53,6 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             || self.delivery.has_ageing()
             || self.routing.has_ageing()
             || self.open.has_ageing()
-    }
-
-    /// Whether a 0-RTT message may offer a session. Expired handshakes do not count against the
-    /// limit. Spec SES-11.
-    #[inline(never)]
-    pub(super) fn ready_to_offer(&mut self, contact: ContactRef) -> bool {
-        if !self.session.may_offer(self.cx.config, contact) {
-            self.purge_handshakes();
-        }
-        self.session.may_offer(self.cx.config, contact)
-    }
-
-    /// Forgets handshakes whose answer will not come. Spec SES-11.
-    pub(super) fn purge_handshakes(&mut self) {
-        let (now, unix) = (self.cx.now, self.cx.unix());
-        let skew = self.cx.config.skew.as_secs();
-        let (outbox, links) = (&self.delivery.outbox, &self.cx.out.links);
-        // Spec SES-39.
-        let is_late = |age: Span| {
-            age >= PENDING_GRACE
-                && links
-                    .iter()
-                    .all(|(_, link)| age >= link.patience(0).times(4))
-        };
-        self.session.purge_pending(|pending| {
-            // RESP travels with the proof, so it is unlikely to come a minute later.
-            let gone = outbox.find(&pending.reference.0).is_none();
-            let end = u64::from(pending.expiry) + skew;
-            (gone && is_late(now.since(pending.created))) || unix.is_some_and(|unix| end < unix)
-        });
     }
 
     /// The next moment at which something is due.

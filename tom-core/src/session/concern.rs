@@ -118,15 +118,19 @@ impl Sessions<'_> {
     }
 
     pub(crate) fn on_confirmed(&mut self, cx: &mut Context<'_>, decrypted: &DecryptedData) {
-        if !decrypted.confirmed {
-            return;
+        if decrypted.confirmed {
+            self.on_established(cx, decrypted.contact, decrypted.sid);
         }
+    }
+
+    /// Counts, reports and stores a session whose handshake is complete.
+    pub(crate) fn on_established(&mut self, cx: &mut Context<'_>, with: ContactRef, sid: Sid) {
         cx.stats.sessions += 1;
-        if let Some(contact) = self.contacts.get(decrypted.contact) {
+        if let Some(contact) = self.contacts.get(with) {
             cx.out.notify(Event::Session { peer: contact.key });
         }
         if cx.config.keeps_records() {
-            self.persist(cx, decrypted.sid);
+            self.persist(cx, sid);
         }
     }
 }

@@ -7,6 +7,7 @@ use crate::crypto::Suite;
 use crate::delivery::{FRAMING, Message, Receipt};
 use crate::dispatch::World;
 use crate::dispatch::door::Traversal;
+use crate::dispatch::session_request::REQUEST_EVERY;
 use crate::egress::LinkRef;
 use crate::error::DropReason;
 use crate::identity::{Keys, PublicKey};
@@ -50,8 +51,10 @@ impl<'a, K: Keys, C: Suite> Host<'a> for World<'a, K, C> {
     }
 
     fn session_missing(&mut self, peer: &PublicKey) {
-        if let Some(at) = self.session.contacts.find(peer) {
-            self.replace_lost_resp(at);
+        if let Some(at) = self.session.contacts.find(peer)
+            && self.handshakes().has_lost_resp(at)
+        {
+            self.post_request(at, *peer, REQUEST_EVERY);
         }
     }
 

@@ -1,11 +1,10 @@
-//! A RESP that is overtaken or lost must not keep two nodes apart for a minute. Spec: flow, "A late RESP".
+//! Recovery from a reordered or lost RESP: early retransmission of the handshake, with exponential backoff.
+//! Without it, two nodes would stay apart for a minute. Spec: flow, "A late RESP".
 
-use super::session_request::REQUEST_EVERY;
-use super::{World, flow};
-use crate::crypto::Suite;
+use super::Handshakes;
 use crate::delivery::{Purpose, RetryCause, Settled};
+use crate::dispatch::session_request::REQUEST_EVERY;
 use crate::flow::unanswered_requests;
-use crate::identity::Keys;
 use crate::session::ContactRef;
 use crate::time::Span;
 use crate::wire::Sid;
@@ -15,10 +14,10 @@ const MIN_REQUEST_INTERVAL: Span = Span::from_secs(1);
 /// This many doublings exceed [`REQUEST_EVERY`].
 const MAX_DOUBLINGS: u8 = 6;
 
-impl<K: Keys, C: Suite> World<'_, K, C> {
+impl Handshakes<'_, '_> {
     /// Whether a SEAL in flight offers this sid. It is then retried soon, which brings its RESP again. Spec FLW-32.
     #[inline]
-    pub(super) fn awaits_resp_for(&mut self, sid: Sid) -> bool {
+    pub(in crate::dispatch) fn awaits_resp_for(&mut self, sid: Sid) -> bool {
         if !self.cx.config.has_windows() {
             return false;
         }
@@ -29,27 +28,27 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             .find(|(_, offer)| offer.sid == sid);
         let seal = offer.and_then(|(_, offer)| self.delivery.outbox.find(&offer.reference.0));
         if let Some(seal) = seal {
-            self.delivery.hasten(&self.cx, seal, RetryCause::Route);
+            self.delivery.hasten(self.cx, seal, RetryCause::Route);
         }
         seal.is_some()
     }
 
     /// The peer has shown that it has this session, whatever a NACK has said before. Spec FLW-33.
     #[inline]
-    pub(super) fn end_renewal_of(&mut self, at: ContactRef, sid: Sid) {
+    pub(in crate::dispatch) fn end_renewal_of(&mut self, at: ContactRef, sid: Sid) {
         if self.cx.config.has_windows()
             && let Some(contact) = self.session.contacts.get_mut(at)
             && contact.renew
             && contact.send == Some(sid)
         {
             contact.renew = false;
-            flow::session_ready(self, at);
+            self.session_ready(at);
         }
     }
 
     /// Learns from a proof whether a session stands, or has failed to come about. Spec FLW-33, FLW-34.
     #[inline]
-    pub(super) fn check_handshake(&mut self, settled: &Settled) {
+    pub(in crate::dispatch) fn check_handshake(&mut self, settled: &Settled) {
         if !self.cx.config.has_windows() || !settled.current {
             return;
         }
@@ -76,12 +75,12 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         {
             *count = count.saturating_add(1);
         }
-        self.delivery.session_ready(&self.cx, at, false);
+        self.delivery.session_ready(self.cx, at, false);
     }
 
     /// How long after the last request for a session the next may leave. Spec DLV-35, FLW-34.
     #[inline]
-    pub(super) fn request_interval(&mut self, at: ContactRef) -> Span {
+    pub(in crate::dispatch) fn request_interval(&mut self, at: ContactRef) -> Span {
         if !self.cx.config.has_windows()
             || self.delivery.outbox.is_full()
             || self.session_request(at).is_some()
@@ -95,9 +94,9 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
 
     /// Forgets the oldest handshake, if only those whose SEALs have gone stand in the way of another. Spec FLW-34.
     #[inline]
-    pub(super) fn make_room_for_offer(&mut self, at: ContactRef) {
+    pub(in crate::dispatch) fn make_room_for_offer(&mut self, at: ContactRef) {
         if self.cx.config.has_windows()
-            && !self.ready_to_offer(at)
+            && !self.delivery.ready_to_offer(self.cx, self.session, at)
             && self.session_request(at).is_none()
             && let Some(oldest) = self.session.pending_of(at.handle)
         {
