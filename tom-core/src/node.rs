@@ -328,7 +328,7 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
     /// The longest payload a message may have, in bytes.
     #[must_use]
     pub fn max_payload(&mut self) -> usize {
-        self.world().max_payload()
+        crate::delivery::max_payload(&self.world().cx)
     }
 
     /// What is known about the path of one of this node's messages, or `None` if it is forgotten.

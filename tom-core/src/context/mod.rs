@@ -15,7 +15,7 @@ use crate::error::{DropReason, Full, Misuse, Refusal, TableName};
 use crate::identity::PublicKey;
 use crate::stats::Stats;
 use crate::time::{Instant, Span};
-use crate::wire::{Handle, Head, MessageId};
+use crate::wire::{ContentHead, Handle, Head, MessageId};
 
 /// The part of a node that belongs to no concern, borrowed for one input.
 pub(crate) struct Context<'a> {
@@ -151,5 +151,16 @@ impl Context<'_> {
         self.out
             .find(link)
             .ok_or(Refusal::Misuse(Misuse::UnknownLink))
+    }
+
+    /// Writes content to the start of the scratch buffer.
+    #[inline]
+    pub(crate) fn put_content(&mut self, head: ContentHead, body: &[u8]) -> Result<usize, Fault> {
+        let too_long = Refusal::Misuse(Misuse::TooLong { max: 0 });
+        self.scratch.complete();
+        let at = head.emit(&mut self.scratch).map_err(|_| too_long)?;
+        let slot = self.scratch.get_mut(at..at + body.len()).ok_or(too_long)?;
+        slot.copy_from_slice(body);
+        Ok(at + body.len())
     }
 }

@@ -3,10 +3,11 @@
 use super::{Evidence, Messages, OnPort, Phase};
 use crate::api::{MessageState, Policy};
 use crate::bounded::{Chain, Idx};
+use crate::config::Settings;
 use crate::egress::LinkRef;
 use crate::flow::{IfHeap, Lane, Position};
 use crate::report::Transmissions;
-use crate::session::{ContactRef, Cover, Recover};
+use crate::session::{ContactRef, Cover, Recover, Sealing};
 use crate::time::{Instant, Span};
 use crate::wire::{Class, MessageId, Reference, Secret, Sid};
 
@@ -47,6 +48,22 @@ impl Purpose {
     #[inline(always)]
     pub(crate) const fn is_protocol(self) -> bool {
         matches!(self, Self::Protocol) || self.is_exchange()
+    }
+
+    /// The protection that a new message is to get.
+    #[inline(always)]
+    pub(crate) fn cover(self, config: &Settings, wanted: Option<Policy>) -> IfHeap<Cover> {
+        let own = config.policy();
+        let sealing = if self.is_exchange() {
+            Sealing::Exchange
+        } else {
+            Sealing::Unsealed
+        };
+        IfHeap::new(Cover {
+            policy: own.map(|own| self.policy(own, wanted)),
+            sealing,
+            ..Cover::default()
+        })
     }
 }
 

@@ -10,7 +10,7 @@ use crate::bounded::Idx;
 use crate::context::Context;
 use crate::egress::{LocalJob, Prepared};
 use crate::time::Span;
-use crate::wire::{MessageId, Reference};
+use crate::wire::{MessageId, Reference, Sid};
 use crate::{routing, session};
 
 /// The delay before a record that storage refused is offered again.
@@ -191,5 +191,29 @@ impl Messages<'_> {
                 cx.out.push_local(LocalJob::PersistInbox { idx, id });
             }
         }
+    }
+
+    /// A session's record also holds the newest ids that were delivered from its contact.
+    #[inline]
+    pub(crate) fn session_record(
+        &self,
+        cx: &Context<'_>,
+        session: &mut session::Sessions<'_>,
+        sid: Sid,
+        buf: &mut [u8],
+    ) -> Option<Prepared> {
+        let unix = cx.unix().unwrap_or(0);
+        let idx = session.sessions.find(&sid.0)?;
+        let sender = session.sessions.get(idx)?.contact.handle;
+        let known = self.newest_from(sender);
+        let (len, version) = session.write_session(cx.now, unix, sid, &known, buf)?;
+        Some(Prepared::Persist(session::session_key(sid), version, len))
+    }
+
+    /// Offers the record of a message again, since storage has not confirmed it in time.
+    #[inline]
+    pub(crate) fn retry_persist(&mut self, cx: &mut Context<'_>, idx: Idx, id: Reference) {
+        cx.out.push_local(LocalJob::PersistOutbox { idx, id });
+        self.wake_at(cx, idx, STORE_AGAIN);
     }
 }

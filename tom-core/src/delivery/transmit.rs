@@ -2,9 +2,10 @@
 
 use super::outbox::OutLink;
 use super::{Evidence, Message, Messages, Phase, PhaseEvent};
+use crate::api::LinkId;
 use crate::bounded::Idx;
-use crate::context::Context;
-use crate::egress::{DeliveryJob, Encoded, LinkRef, queue};
+use crate::context::{Context, Step};
+use crate::egress::{DeliveryJob, Encoded, LinkRef, Speed, queue};
 use crate::policy::backoff;
 use crate::routing::{self, Choice, RouteQuery};
 use crate::time::Span;
@@ -51,8 +52,23 @@ impl Messages<'_> {
         self.wake_at(cx, idx, backoff(first, cx.config.retry_max, rounds));
     }
 
+    /// The driver says how slow a link is. Spec LNK-35.
+    #[inline]
+    pub(crate) fn on_link_speed(&mut self, cx: &mut Context<'_>, id: LinkId, speed: Speed) -> Step {
+        let at = cx.known(id)?;
+        if let Some(link) = cx.out.link_mut(at) {
+            link.speed = Some(speed);
+        }
+        #[cfg(feature = "open")]
+        {
+            cx.own.has_met_slow_link = true;
+        }
+        self.slow_down(cx, at);
+        Ok(None)
+    }
+
     /// Gives the messages that were put on a link before its speed was known their full wait. Spec DLV-44.
-    pub(crate) fn slow_down(&mut self, cx: &Context<'_>, at: LinkRef) {
+    fn slow_down(&mut self, cx: &Context<'_>, at: LinkRef) {
         let mut next = self.outbox.oldest();
         while let Some(idx) = next {
             next = self.outbox.after(idx);

@@ -121,7 +121,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                     self.proven_quietly(&settled, link);
                 } else if may_introduce
                     && self.proven_over_relay(&settled, link)
-                    && !self.is_way_dear(settled.contact, link)
+                    && !self.session.is_path_costly(&self.cx, settled.contact, link)
                 {
                     self.introduce(settled.contact);
                 }

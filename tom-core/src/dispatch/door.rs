@@ -36,10 +36,6 @@ pub(super) trait Door {
     }
     /// The table of links is full, and another link has come up.
     fn make_room_for_link(&mut self) {}
-    /// In seconds. Spec CON-25.
-    fn lag_behind_relays(&self, unix: u64) -> u64 {
-        0
-    }
     fn twins_deadline(&self) -> Option<Instant> {
         None
     }

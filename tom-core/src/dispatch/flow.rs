@@ -1,7 +1,7 @@
 //! Messages leave their recipient's queue: `flow` says which, and `session` seals them. Spec: flow.
 
 use super::World;
-use super::send::Post;
+use super::post::Post;
 use super::session_request::REQUEST_EVERY;
 use crate::bounded::Idx;
 use crate::config::{CARRIED_BY_ALL, MAX_LIFE};

@@ -2,16 +2,14 @@
 
 use super::World;
 use super::door::Traversal;
-use super::send::Post;
+use super::post::Post;
 use crate::concern::Inputs;
 use crate::context::{CANDIDATES_LEN, Step};
 use crate::crypto::Suite;
 use crate::delivery::Purpose;
-use crate::egress::{Link, LinkRef};
 use crate::error::{Misuse, Refusal};
 use crate::identity::{Keys, PublicKey};
 use crate::open::Concerns;
-use crate::session::Contact;
 use crate::session::{ContactRef, TELL_EVERY};
 use crate::wire::{Candidates, Class, ContentKind};
 
@@ -35,13 +33,6 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         if !self.linked(at) {
             self.session.dial(&mut self.cx, at);
         }
-    }
-
-    /// Whether an introduction would spend a slow link in vain, as its peer has only that. Spec CAR-23.
-    #[inline(always)]
-    pub(super) fn is_way_dear(&self, to: ContactRef, over: LinkRef) -> bool {
-        let contact = self.session.contacts.get(to);
-        contact.is_some_and(Contact::has_slow_hop) || self.cx.out.link_is(over, Link::is_metered)
     }
 
     /// Sends our candidates to a contact, only in a session and with a rate limit. Spec CNT-9.

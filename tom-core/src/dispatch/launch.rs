@@ -15,20 +15,18 @@ use crate::crypto::Suite;
 use crate::delivery::{
     FRAMING, Phase, PhaseEvent, RetryCause, STORE_AGAIN, attempts_spent, end_of,
 };
-use crate::egress::{LinkRef, LocalJob};
+use crate::egress::LinkRef;
 use crate::error::DropReason;
 use crate::flow::{Lane, SendQueue};
 use crate::identity::Keys;
-use crate::routing::{Asker, Choice, Outcome, RouteQuery};
+use crate::routing::{Choice, Outcome, RouteQuery};
 use crate::time::Span;
-use crate::wire::{Handle, ReachAnswer, Reference};
+use crate::wire::{ReachAnswer, Reference};
 
 /// The retry interval of a message that has no usable neighbour.
 const NOWHERE_WAIT: Span = Span::from_secs(30);
 /// The same for one that found no room for a new envelope.
 const NO_ROOM_WAIT: Span = Span::from_secs(60);
-/// A probe reaches the neighbours, and theirs. Spec RTE-15.
-const PROBE_HOPS: u8 = 2;
 
 /// A build without `open` does not move its expiries with its clock, so one from a wrong year would stay. Spec SLP-19.
 const fn is_misdated(end: u64, unix: u64) -> bool {
@@ -72,7 +70,9 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         match message.wait() {
             // A window that opens fires the timer of the first in its queue, even while that is being stored.
             Wait::Storage if message.position.waits() => self.wait_for_window(idx, lane),
-            Wait::Storage => self.store_again(idx, message.reference),
+            Wait::Storage => self
+                .delivery
+                .retry_persist(&mut self.cx, idx, message.reference),
             Wait::Window => self.wait_for_window(idx, lane),
             Wait::PairKey | Wait::Session => {
                 self.ask_for_key_if_due(idx);
@@ -96,11 +96,6 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             }
             Wait::Outbox => {}
         }
-    }
-
-    fn store_again(&mut self, idx: Idx, id: Reference) {
-        self.cx.out.push_local(LocalJob::PersistOutbox { idx, id });
-        self.delivery.wake_at(&self.cx, idx, STORE_AGAIN);
     }
 
     /// Leaves a message to its recipient's queue, which releases as many as fit now.
@@ -193,7 +188,10 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         query.asked = has_probed || !self.may_probe_reach(query.dst);
         let mut choice = self.routing.choose(&self.cx.out, self.cx.now, query);
         if choice == Choice::Probe {
-            if self.start_probe(idx, query.dst) {
+            if self
+                .delivery
+                .start_probe(&mut self.cx, &mut self.routing, idx, query.dst)
+            {
                 return;
             }
             query.asked = true;
@@ -206,26 +204,6 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             // A new link wakes the message, so the timer can be long.
             Choice::Probe | Choice::Nowhere => self.delivery.wake_at(&self.cx, idx, NOWHERE_WAIT),
         }
-    }
-
-    /// Asks the neighbours who reaches `dst`. Returns false if none can be asked.
-    fn start_probe(&mut self, idx: Idx, dst: Handle) -> bool {
-        let now = self.cx.now;
-        let wait = self.cx.config.ask_wait;
-        let has_started = self.routing.probe(
-            &mut self.cx.out,
-            now,
-            dst,
-            Asker::Here,
-            PROBE_HOPS,
-            now.plus(wait),
-        );
-        if has_started {
-            self.delivery.step(idx, PhaseEvent::ProbeStarted);
-            // The probe's end wakes the message, so this timer is only a fallback.
-            self.delivery.wake_at(&self.cx, idx, wait.times(2));
-        }
-        has_started
     }
 
     /// Seals a held message if its pair key or its session has come, and otherwise asks for a session.

@@ -9,12 +9,12 @@ use crate::crypto::Suite;
 use crate::delivery::RetryCause;
 #[cfg(feature = "open")]
 use crate::egress::HAS_SPARE_LINKS;
-use crate::egress::{Link, LinkJob, LinkRef, LocalJob, Queue, Speed, relays};
+use crate::egress::{Link, LinkJob, LinkRef, LocalJob, Queue, relays};
 use crate::error::{Full, Misuse, Refusal, TableName};
 use crate::identity::{Keys, PublicKey};
 use crate::neighbour;
 use crate::open::Concerns;
-use crate::wire::{Candidates, Handle, Hello};
+use crate::wire::{Candidates, Hello};
 
 impl<K: Keys, C: Suite> World<'_, K, C> {
     #[inline(never)]
@@ -61,20 +61,6 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                 Ok(None)
             }
         }
-    }
-
-    /// Spec LNK-35.
-    pub(super) fn link_speed(&mut self, id: LinkId, speed: Speed) -> Step {
-        let at = self.cx.known(id)?;
-        if let Some(link) = self.cx.out.link_mut(at) {
-            link.speed = Some(speed);
-        }
-        #[cfg(feature = "open")]
-        {
-            self.cx.own.has_met_slow_link = true;
-        }
-        self.delivery.slow_down(&self.cx, at);
-        Ok(None)
     }
 
     pub(super) fn link_up(
@@ -128,7 +114,14 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                 .link(*twin)
                 .is_some_and(|link| link.peer == peer)
         }) {
-            Some(twin) => self.choose_link(&peer, handle, twin, at),
+            Some(twin) => match self.routing.choose_link(&self.cx, &peer, handle, twin, at) {
+                // The node that dialled the redundant link closes it.
+                Some(redundant) if self.cx.out.link_is(redundant, |link| link.dialed) => {
+                    self.close(redundant.id)
+                }
+                Some(_) => Concerns::on_second_link(self, &peer),
+                None => {}
+            },
             None => self.routing.direct_up(handle, at),
         }
         self.session.on_direct_link(&mut self.cx, peer);
@@ -136,43 +129,6 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         self.delivery.retry_for(&self.cx, handle, RetryCause::Route);
         self.delivery.retry_stranded(&self.cx, Some(at));
         Ok(None)
-    }
-
-    /// Chooses between two links to one peer. The link dialled by the lower key stays, and the node
-    /// that dialled the other closes it. If the same node dialled both, the newer stays, because
-    /// the older is probably dead. Spec RTE-29, CON-4.
-    fn choose_link(&mut self, peer: &PublicKey, handle: Handle, old: LinkRef, new: LinkRef) {
-        if self.cx.out.link_is(old, Link::is_spare) || self.cx.out.link_is(new, Link::is_spare) {
-            // Both stay. Spec CAR-21.
-            if let Some(best) = self.best_link_to(peer) {
-                self.routing.direct_up(handle, best);
-            }
-            return;
-        }
-        let lower_is_me = self.me.public.as_bytes() < peer.as_bytes();
-        let dialed = |at: LinkRef| self.cx.out.link(at).is_some_and(|link| link.dialed);
-        let (old_dialed, new_dialed) = (dialed(old), dialed(new));
-        let keep_new = old_dialed == new_dialed || new_dialed == lower_is_me;
-        let (keep, go) = if keep_new { (new, old) } else { (old, new) };
-        self.routing.direct_up(handle, keep);
-        let go_dialed = self.cx.out.link(go).is_some_and(|link| link.dialed);
-        if go_dialed {
-            self.close(go.id);
-        } else {
-            Concerns::on_second_link(self, peer);
-        }
-    }
-
-    /// The oldest link to a peer that is not spare, or else the best spare one. Spec CAR-21.
-    fn best_link_to(&self, peer: &PublicKey) -> Option<LinkRef> {
-        let links = self.cx.out.links.iter();
-        let to_peer = links.filter(|(_, link)| link.peer == *peer);
-        let cost = |link: &Link| {
-            link.is_spare()
-                .then(|| (link.is_metered(), link.patience(0)))
-        };
-        let (idx, link) = to_peer.min_by_key(|(_, link)| cost(link))?;
-        Some(LinkRef { idx, id: link.id })
     }
 
     /// Closes the link to a neighbour that speaks another version. Spec LNK-10.
@@ -202,7 +158,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         relays::relink(&mut self.cx.out.links);
         let peer = gone.peer;
         // Another link to the same peer takes over.
-        let successor = self.best_link_to(&peer);
+        let successor = self.cx.out.best_link_to(&peer);
         match successor {
             Some(at) => self.routing.direct_up(gone.handle, at),
             None => self.cx.out.notify(Event::NeighbourGone { peer }),

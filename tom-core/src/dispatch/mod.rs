@@ -15,6 +15,7 @@ mod link;
 mod open;
 mod poll;
 mod ports;
+mod post;
 mod receive;
 mod records;
 mod renewal;
@@ -116,7 +117,10 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                 link,
                 bytes_per_second,
                 round_trip,
-            } => self.link_speed(link, Speed::new(bytes_per_second, round_trip)),
+            } => {
+                let speed = Speed::new(bytes_per_second, round_trip);
+                self.delivery.on_link_speed(&mut self.cx, link, speed)
+            }
             Input::Reseed(seed) => {
                 self.streams(|rng| rng.reseed(&seed));
                 Ok(None)

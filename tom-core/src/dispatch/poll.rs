@@ -104,7 +104,10 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             {
                 None
             }
-            LocalJob::PersistSession(sid) => self.session_record(sid, buf),
+            LocalJob::PersistSession(sid) => {
+                self.delivery
+                    .session_record(&self.cx, &mut self.session, sid, buf)
+            }
             LocalJob::PersistOutbox { idx, id } => {
                 self.delivery
                     .message_record(&self.cx, &self.session, idx, id, buf)

@@ -133,7 +133,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             return Err(DropReason::UnknownContent.into());
         }
         ports::admit_zero_rtt(self, arrival, &decrypted, bytes)?;
-        let content = self.content(bytes, &decrypted.content);
+        let has_ports = IfHeap::new(ports::admission(self).is_some());
+        let content = Parsed::parse(self.cx.config, has_ports, bytes, &decrypted.content);
         let parsed = content.as_ref().ok().copied();
         let mut receipt = Receipt {
             arrival,
@@ -252,7 +253,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             self.handshakes()
                 .end_renewal_of(decrypted.contact, decrypted.sid);
         }
-        let parsed = self.content(bytes, &decrypted.content)?;
+        let has_ports = IfHeap::new(admission.is_some());
+        let parsed = Parsed::parse(self.cx.config, has_ports, bytes, &decrypted.content)?;
         let mut receipt = Receipt {
             arrival,
             id: parsed.orig.unwrap_or(arrival.reference),
@@ -295,37 +297,6 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                 Err(DropReason::AlreadyDelivered.into())
             }
         }
-    }
-
-    /// Parses the header of an authenticated content.
-    fn content(&self, bytes: &[u8], range: &Range<usize>) -> Result<Parsed, DropReason> {
-        let content = bytes.get(range.clone()).ok_or(DropReason::BadContent)?;
-        let checksum = |orig: Option<Reference>| match orig {
-            Some(_) if self.cx.config.is_hardened() => Checksum::of(content),
-            // Any other id is a hash of the envelope.
-            _ => Checksum::default(),
-        };
-        if let Some(port) = ports::parse(self, content) {
-            let PortContent {
-                asks_ack,
-                orig,
-                header,
-                ..
-            } = port?;
-            return Ok(Parsed {
-                asks_ack,
-                orig,
-                port: Some(header),
-                checksum: checksum(orig),
-            });
-        }
-        let Content { asks_ack, orig, .. } = Content::parse(content)?;
-        Ok(Parsed {
-            asks_ack,
-            orig,
-            port: None,
-            checksum: checksum(orig),
-        })
     }
 
     #[inline(always)]
@@ -424,6 +395,47 @@ struct Parsed {
     orig: Option<Reference>,
     port: Option<PortHeader>,
     checksum: Checksum,
+}
+
+impl Parsed {
+    /// Parses the header of an authenticated content.
+    #[inline]
+    fn parse(
+        config: &Settings,
+        has_ports: IfHeap<bool>,
+        bytes: &[u8],
+        range: &Range<usize>,
+    ) -> Result<Self, DropReason> {
+        let content = bytes.get(range.clone()).ok_or(DropReason::BadContent)?;
+        let checksum = |orig: Option<Reference>| match orig {
+            Some(_) if config.is_hardened() => Checksum::of(content),
+            // Any other id is a hash of the envelope.
+            _ => Checksum::default(),
+        };
+        if has_ports.is_set()
+            && let Some(port) = PortContent::parse(content)
+        {
+            let PortContent {
+                asks_ack,
+                orig,
+                header,
+                ..
+            } = port?;
+            return Ok(Self {
+                asks_ack,
+                orig,
+                port: Some(header),
+                checksum: checksum(orig),
+            });
+        }
+        let Content { asks_ack, orig, .. } = Content::parse(content)?;
+        Ok(Self {
+            asks_ack,
+            orig,
+            port: None,
+            checksum: checksum(orig),
+        })
+    }
 }
 
 /// Whether a message is in the inbox now, or was before.

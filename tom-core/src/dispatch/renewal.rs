@@ -6,12 +6,11 @@ use super::door::Prekeys;
 use crate::bounded::Idx;
 use crate::context::Step;
 use crate::crypto::{self, Suite};
-use crate::delivery::{FRAMING, Purpose, SEAL_OVERHEAD};
-use crate::egress::{Encoded, LinkJob};
+use crate::delivery::{Purpose, SEAL_OVERHEAD, expiry_after};
+use crate::egress::Encoded;
 use crate::error::DropReason;
 use crate::flow::IfHeap;
 use crate::identity::Keys;
-use crate::routing::{Choice, RouteQuery};
 use crate::session::{ContactRef, SealRequest};
 use crate::time::Span;
 use crate::wire::{Class, ContentHead, ContentKind, ENVELOPE_AT, Trailers, wrap_envelope};
@@ -64,24 +63,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         session.is_some() && !message.purpose.is_exchange() && self.reseal(idx)
     }
 
-    /// Queues a request for a session that needs no room in the outbox, which the messages that wait for it may
-    /// have filled. Returns whether there is a link for it. Spec HRD-13.
-    pub(super) fn request_once(&mut self, at: ContactRef) -> bool {
-        let query = RouteQuery {
-            dst: at.handle,
-            from: None,
-            last: None,
-            attempt: 0,
-            frame: SEAL_OVERHEAD + FRAMING,
-            asked: true,
-        };
-        match self.routing.choose(&self.cx.out, self.cx.now, query) {
-            Choice::Over(link) => self.cx.out.push_control(link, LinkJob::Request(at)),
-            Choice::Probe | Choice::Nowhere => false,
-        }
-    }
-
-    /// Seals that request when it leaves.
+    /// Seals a request for a session that is not in the outbox, when it leaves. Spec HRD-13.
     #[inline(never)]
     pub(super) fn encode_request(&mut self, at: ContactRef, space: &mut [u8]) -> Encoded {
         if space.len() < ENVELOPE_AT + SEAL_OVERHEAD {
@@ -102,17 +84,17 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             asks_ack: false,
             orig: None,
         };
-        let expiry = self.expiry_after(REQUEST_LIFE, Purpose::Protocol)?;
+        let expiry = expiry_after(&self.cx, REQUEST_LIFE, Purpose::Protocol)?;
         let request = SealRequest {
             contact: at,
-            content_len: self.put_content(head, &[]).ok()?,
+            content_len: self.cx.put_content(head, &[]).ok()?,
             class: Class::Control,
             trace: false,
             expiry,
             wants_ack: false,
             #[cfg(feature = "open")]
             prekey: None,
-            cover: self.cover_for(Purpose::Protocol, None),
+            cover: Purpose::Protocol.cover(self.cx.config, None),
             pair_key: IfHeap::default(),
         };
         let sealed = self.seal(request);

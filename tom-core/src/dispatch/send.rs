@@ -1,23 +1,22 @@
 //! From the application's bytes to a sealed message in the outbox. Spec: delivery, "Sending".
 
 use super::World;
-use super::door::{Door, Hybrid, Prekeys};
+use super::door::{Hybrid, Prekeys};
 use super::flow::{must_hold, reserve_counters};
+use super::post::Post;
 use crate::api::{Outgoing, Policy};
 use crate::bounded::{BLOCK, Idx};
 use crate::concern::Inputs;
-use crate::config::CARRIED_BY_ALL;
 use crate::context::{Fault, Step, full};
 use crate::crypto::{self, Suite};
-use crate::delivery::{FRAMING, Message, OnPort, Purpose, SEAL_OVERHEAD};
+use crate::delivery::{Message, OnPort, Purpose, SEAL_OVERHEAD, check_frame_size, max_payload};
 use crate::egress::LocalJob;
 use crate::error::{Misuse, Refusal, TableName};
 use crate::flow::{self, IfHeap};
 use crate::identity::{Keys, PublicKey};
 use crate::open::Concerns;
-use crate::session::{Cover, Recover, SealRequest, Sealed, Sealing};
-use crate::time::Span;
-use crate::wire::port::{Port, PortHeader, swap_with_bytes};
+use crate::session::{Recover, SealRequest, Sealed, Sealing};
+use crate::wire::port::{PortHeader, swap_with_bytes};
 use crate::wire::{Class, ContentHead, ContentKind, MessageId, Reference};
 
 impl<K: Keys, C: Suite> World<'_, K, C> {
@@ -31,12 +30,12 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         if over_one >= self.cx.config.max_lifetime().as_millis() {
             return Err(Refusal::Misuse(Misuse::Lifetime).into());
         }
-        let max = self.max_payload();
+        let max = max_payload(&self.cx);
         if send.payload.len() > max {
             let max = u32::try_from(max).unwrap_or(u32::MAX);
             return Err(Refusal::Misuse(Misuse::TooLong { max }).into());
         }
-        self.check_links(send.payload.len())?;
+        check_frame_size(&self.cx, send.payload.len())?;
         if send.policy == Some(Policy::Require) && self.cx.config.policy().is_none() {
             return Err(Refusal::Misuse(Misuse::NotOpen).into());
         }
@@ -61,39 +60,6 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         Ok(id)
     }
 
-    /// Refuses a message that none of the node's links could carry, if all of them are small or slow. Spec DLV-45.
-    fn check_links(&self, len: usize) -> Result<(), Refusal> {
-        let mut most = None;
-        for (_, link) in self.cx.out.links.iter() {
-            let room = (link.max_frame as usize).saturating_sub(FRAMING + SEAL_OVERHEAD);
-            let usual = link.speed.is_none() && link.max_frame >= CARRIED_BY_ALL + FRAMING as u32;
-            if usual || (len <= room && room > 0) {
-                return Ok(());
-            }
-            most = most.max(Some(room as u32));
-        }
-        most.map_or(Ok(()), |max| Err(Refusal::Misuse(Misuse::TooLong { max })))
-    }
-
-    /// The longest payload a message may have, in bytes.
-    pub(crate) fn max_payload(&self) -> usize {
-        let longest = self.cx.scratch.limit().min(self.cx.config.max_envelope) as usize;
-        longest.saturating_sub(SEAL_OVERHEAD)
-    }
-
-    /// Relays allow no skew, so with a slow clock a short lifetime would be over at once. Spec CON-25.
-    #[inline(always)]
-    pub(super) fn expiry_after(&self, lifetime: Span, purpose: Purpose) -> Option<u32> {
-        let unix = self.cx.unix()?;
-        let is_brief = purpose != Purpose::Application && lifetime <= self.cx.config.skew;
-        let lag = if is_brief {
-            self.lag_behind_relays(unix)
-        } else {
-            0
-        };
-        u32::try_from(unix.saturating_add(lifetime.as_secs() + lag)).ok()
-    }
-
     /// False: nothing has ever come from this peer, so it gets none of the last room. Spec HYB-28.
     pub(super) fn has_answered(&mut self, peer: &PublicKey) -> bool {
         let contacts = &self.session.contacts;
@@ -101,50 +67,6 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         contact.is_some_and(|contact| contact.sessions > 0)
             || self.routing.linked_to(&self.cx, peer.handle()).is_some()
             || self.has_answered_exchange(peer)
-    }
-
-    /// Checks that a message can be accepted, and returns its expiry. Spec CON-11, DLV-25.
-    fn check_post(&self, post: &Post<'_>, port: OnPort) -> Result<u32, Fault> {
-        if !self.cx.out.has_room() {
-            return Err(Refusal::Backpressure.into());
-        }
-        if post.to == *self.me.public {
-            return Err(Refusal::Misuse(Misuse::ToSelf).into());
-        }
-        let expiry = self
-            .expiry_after(post.lifetime, post.purpose)
-            .ok_or(Refusal::NoClock)?;
-        if self.delivery.outbox.is_full() {
-            let capacity = self.delivery.outbox.capacity();
-            return Err(full(TableName::Outbox, capacity));
-        }
-        check_share(self, post, port)?;
-        // Without rooms, reserve a quarter for incoming messages. Otherwise two nodes with full pools would
-        // deadlock.
-        let quarter = self.cx.out.pool.capacity() as usize / 4 * BLOCK;
-        let reserve = if flow::is_shared(&self.cx.out) {
-            0
-        } else {
-            quarter
-        };
-        if !self
-            .cx
-            .out
-            .pool
-            .room_for(post.body.len() + SEAL_OVERHEAD + reserve)
-        {
-            return Err(full(TableName::Blocks, self.cx.out.pool.capacity()));
-        }
-        // Every peer accepts a short message, so that needs no search.
-        if post.body.len() + SEAL_OVERHEAD > CARRIED_BY_ALL as usize
-            && let Some(known) = self.session.contacts.find(&post.to)
-            && let Some(max) = self.session.accepts(known, self.cx.config)
-            && post.body.len() + SEAL_OVERHEAD > max
-        {
-            let max = u32::try_from(max.saturating_sub(SEAL_OVERHEAD)).unwrap_or(u32::MAX);
-            return Err(Refusal::Misuse(Misuse::TooLong { max }).into());
-        }
-        Ok(expiry)
     }
 
     /// Mail for many who never answer must leave room for those who do. Spec HYB-28.
@@ -178,7 +100,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         port: OnPort,
         wanted: IfHeap<Option<Policy>>,
     ) -> Result<MessageId, Fault> {
-        let expiry = self.check_post(&post, port)?;
+        let expiry = post.check(&self.cx, &self.session, &self.delivery, port)?;
         let chosen = post.purpose == Purpose::Application;
         if !post.purpose.is_protocol() {
             self.check_recipients(&post.to)?;
@@ -192,7 +114,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             asks_ack: true,
             orig: id.map(|id| id.reference()),
         };
-        let content_len = self.put_content(head, post.body)?;
+        let content_len = self.cx.put_content(head, post.body)?;
         if port.header().is_some() {
             swap_with_bytes(&mut self.cx.scratch);
         }
@@ -209,7 +131,9 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             wants_ack: true,
             #[cfg(feature = "open")]
             prekey: None,
-            cover: self.cover_for(post.purpose, wanted.get().copied().flatten()),
+            cover: post
+                .purpose
+                .cover(self.cx.config, wanted.get().copied().flatten()),
             pair_key: IfHeap::default(),
         };
         let sealed = if must_hold(self, &request, post.purpose) {
@@ -247,35 +171,6 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             Concerns::on_message_accepted(self);
         }
         Ok(id)
-    }
-
-    #[inline(always)]
-    pub(super) fn cover_for(&self, purpose: Purpose, wanted: Option<Policy>) -> IfHeap<Cover> {
-        let own = self.cx.config.policy();
-        let sealing = if purpose.is_exchange() {
-            Sealing::Exchange
-        } else {
-            Sealing::Unsealed
-        };
-        IfHeap::new(Cover {
-            policy: own.map(|own| purpose.policy(own, wanted)),
-            sealing,
-            ..Cover::default()
-        })
-    }
-
-    /// Writes content to the start of the scratch buffer.
-    pub(super) fn put_content(&mut self, head: ContentHead, body: &[u8]) -> Result<usize, Fault> {
-        let too_long = Refusal::Misuse(Misuse::TooLong { max: 0 });
-        self.cx.scratch.complete();
-        let at = head.emit(&mut self.cx.scratch).map_err(|_| too_long)?;
-        let slot = self
-            .cx
-            .scratch
-            .get_mut(at..at + body.len())
-            .ok_or(too_long)?;
-        slot.copy_from_slice(body);
-        Ok(at + body.len())
     }
 
     /// Seals the content at the start of the scratch buffer. Expired handshakes are removed first
@@ -380,58 +275,4 @@ fn check_room_to_hold<K, C>(world: &World<'_, K, C>, len: usize) -> Result<(), F
         return Err(full(TableName::Blocks, pool.capacity()));
     }
     Ok(())
-}
-
-/// Refuses a message whose recipient has its share of the room. A session request may use what is left. Spec FLW-2,
-/// PRT-8.
-#[inline]
-fn check_share<K, C>(world: &World<'_, K, C>, post: &Post<'_>, port: OnPort) -> Result<(), Fault> {
-    if cfg!(not(feature = "heap")) {
-        return Ok(());
-    }
-    let (contacts, out) = (&world.session.contacts, &world.cx.out);
-    let is_own = post.purpose == Purpose::Application;
-    let to = contacts.find(&post.to).and_then(|at| contacts.get(at));
-    let stranger = !is_own && to.is_none_or(|contact| !contact.chosen);
-    let has_own_share = port
-        .header()
-        .is_some_and(|header| header.port != Port::default());
-    let to = to.filter(|_| !has_own_share && (is_own || post.class != Class::Control));
-    match flow::admits_outgoing(
-        out,
-        &world.delivery,
-        to,
-        post.body.len() + SEAL_OVERHEAD,
-        stranger,
-    ) {
-        Ok(()) => Ok(()),
-        Err(TableName::Outbox) => Err(full(TableName::Outbox, world.delivery.outbox.capacity())),
-        Err(table) => Err(full(table, out.pool.capacity())),
-    }
-}
-
-/// A message to be accepted.
-pub(super) struct Post<'a> {
-    pub(super) to: PublicKey,
-    pub(super) kind: ContentKind,
-    pub(super) body: &'a [u8],
-    pub(super) class: Class,
-    pub(super) trace: bool,
-    pub(super) lifetime: Span,
-    pub(super) purpose: Purpose,
-}
-
-impl Post<'_> {
-    /// The empty PAD that asks for a session. Spec DLV-35.
-    pub(super) const fn session_request(to: PublicKey, lifetime: Span) -> Self {
-        Self {
-            to,
-            kind: ContentKind::Pad,
-            body: &[],
-            class: Class::Control,
-            trace: false,
-            lifetime,
-            purpose: Purpose::Protocol,
-        }
-    }
 }

@@ -1,10 +1,11 @@
 //! An empty 0-RTT message fetches the session that held messages need. Spec: delivery, "Sending".
 
-use super::send::Post;
+use super::post::Post;
 use super::{World, flow};
 use crate::bounded::Idx;
 use crate::crypto::Suite;
-use crate::delivery::RetryCause;
+use crate::delivery::{FRAMING, RetryCause, SEAL_OVERHEAD};
+use crate::egress::LinkJob;
 use crate::identity::{Keys, PublicKey};
 use crate::session::ContactRef;
 use crate::time::Span;
@@ -54,21 +55,21 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
     }
 
     pub(super) fn post_request(&mut self, at: ContactRef, to: PublicKey, lifetime: Span) {
-        let post = Post::session_request(to, lifetime);
-        let asked = match self.handshakes().session_request(at) {
-            Some(request) => {
-                self.delivery.hasten(&self.cx, request, RetryCause::Route);
-                true
+        let asked = if let Some(request) = self.handshakes().session_request(at) {
+            self.delivery.hasten(&self.cx, request, RetryCause::Route);
+            true
+        } else {
+            let may_offer = (self.delivery).ready_to_offer(&self.cx, &mut self.session, at);
+            if !may_offer {
+                return;
             }
-            None if !self
-                .delivery
-                .ready_to_offer(&self.cx, &mut self.session, at) =>
-            {
-                false
-            }
-            None => {
-                self.post(post).is_ok() || self.cx.config.is_hardened() && self.request_once(at)
-            }
+            let is_posted = self.post(Post::session_request(to, lifetime)).is_ok();
+            // The messages that wait for the session may have filled the outbox, and this job needs no room there.
+            // Spec HRD-13.
+            let (job, frame) = (LinkJob::Request(at), SEAL_OVERHEAD + FRAMING);
+            is_posted
+                || self.cx.config.is_hardened()
+                    && (self.routing).send_control(&mut self.cx, at.handle, frame, job)
         };
         if asked {
             self.session.contacts.note_request(self.cx.now, at);

@@ -18,6 +18,7 @@ pub(crate) use link::{FRAME_EXTRA, FRAME_FLOOR, Link, LinkRef, Speed, Told};
 use crate::api::{Event, LinkId, Ticket};
 use crate::bounded::{List, Pool, Slab, Table};
 use crate::flow::{IfHeap, Rooms};
+use crate::identity::PublicKey;
 use crate::time::Instant;
 use crate::wire::{Class, Ping, Reference};
 
@@ -336,5 +337,18 @@ impl Egress<'_> {
         if let Some(link) = self.link_mut(at) {
             link.saw_rtt(now.since(sent));
         }
+    }
+
+    /// The oldest link to a peer that is not spare, or else the best spare one. Spec CAR-21.
+    #[inline]
+    pub(crate) fn best_link_to(&self, peer: &PublicKey) -> Option<LinkRef> {
+        let links = self.links.iter();
+        let to_peer = links.filter(|(_, link)| link.peer == *peer);
+        let cost = |link: &Link| {
+            link.is_spare()
+                .then(|| (link.is_metered(), link.patience(0)))
+        };
+        let (idx, link) = to_peer.min_by_key(|(_, link)| cost(link))?;
+        Some(LinkRef { idx, id: link.id })
     }
 }

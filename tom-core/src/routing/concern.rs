@@ -3,7 +3,7 @@
 use super::{Choice, PROBES_PER_MINUTE, RouteQuery, Router};
 use crate::concern::Concern;
 use crate::context::{Context, Step, WORK};
-use crate::egress::{Encoded, FRAME_FLOOR, LinkRef, Queue, RoutingJob, emit};
+use crate::egress::{Encoded, FRAME_FLOOR, LinkJob, LinkRef, Queue, RoutingJob, emit};
 use crate::entropy::Drbg;
 use crate::error::DropReason;
 use crate::time::Span;
@@ -139,6 +139,29 @@ impl Router<'_> {
         match self.choose(&cx.out, cx.now, query) {
             Choice::Over(at) => Some(at),
             Choice::Probe | Choice::Nowhere => None,
+        }
+    }
+
+    /// Queues a control job of `frame` bytes on the next hop towards `dst`, without a probe. Returns whether it is queued.
+    #[inline]
+    pub(crate) fn send_control(
+        &self,
+        cx: &mut Context<'_>,
+        dst: Handle,
+        frame: usize,
+        job: LinkJob,
+    ) -> bool {
+        let query = RouteQuery {
+            dst,
+            from: None,
+            last: None,
+            attempt: 0,
+            frame,
+            asked: true,
+        };
+        match self.choose(&cx.out, cx.now, query) {
+            Choice::Over(link) => cx.out.push_control(link, job),
+            Choice::Probe | Choice::Nowhere => false,
         }
     }
 }

@@ -9,6 +9,7 @@
 //! This concern never decrypts an envelope, and knows messages only by reference.
 
 mod concern;
+mod duplicate_links;
 mod forward;
 mod policy;
 mod probe;

@@ -1,8 +1,8 @@
 //! A contact's candidates, and the dials made to them. Spec: routing, "Introduction".
 
-use super::{ContactRef, Sessions};
+use super::{Contact, ContactRef, Sessions};
 use crate::context::Context;
-use crate::egress::{LocalJob, Prepared};
+use crate::egress::{Link, LinkRef, LocalJob, Prepared};
 use crate::identity::PublicKey;
 use crate::time::Span;
 
@@ -99,5 +99,12 @@ impl Sessions<'_> {
             }
             contact.intro.wait = 0;
         }
+    }
+
+    /// Whether an introduction would spend a slow link in vain, as its peer has only that. Spec CAR-23.
+    #[inline(always)]
+    pub(crate) fn is_path_costly(&self, cx: &Context<'_>, to: ContactRef, over: LinkRef) -> bool {
+        let contact = self.contacts.get(to);
+        contact.is_some_and(Contact::has_slow_hop) || cx.out.link_is(over, Link::is_metered)
     }
 }

@@ -16,6 +16,7 @@ mod introduction;
 pub(crate) mod keys;
 mod persist;
 pub(crate) mod record;
+mod restore;
 mod seal;
 mod state;
 

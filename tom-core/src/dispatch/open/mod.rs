@@ -78,14 +78,6 @@ impl<K: Keys, C: Suite> Door for World<'_, K, C> {
         }
     }
 
-    fn lag_behind_relays(&self, unix: u64) -> u64 {
-        if self.cx.config.has_windows() {
-            crate::neighbour::clocks::lag_behind_relays(&self.cx, unix)
-        } else {
-            0
-        }
-    }
-
     fn twins_deadline(&self) -> Option<Instant> {
         twins::deadline(&self.cx)
     }

@@ -7,7 +7,7 @@ use crate::context::{Step, Trace};
 use crate::crypto::Suite;
 use crate::delivery::{Found, Purpose, Receipt, RetryCause};
 use crate::dispatch::flow::{self, BACK};
-use crate::dispatch::send::Post;
+use crate::dispatch::post::Post;
 use crate::dispatch::{World, ports};
 use crate::flow::{Lane, SendQueue};
 use crate::identity::{Keys, PublicKey};

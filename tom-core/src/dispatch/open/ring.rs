@@ -301,7 +301,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         };
         let request = SealRequest {
             contact: self.session.obtain_contact(&mut self.cx, to, false).ok()?,
-            content_len: self.put_content(head, body).ok()?,
+            content_len: self.cx.put_content(head, body).ok()?,
             class: Class::Normal,
             trace: false,
             expiry,

@@ -165,7 +165,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         };
         let request = SealRequest {
             contact: at,
-            content_len: self.put_content(head, body).ok()?,
+            content_len: self.cx.put_content(head, body).ok()?,
             class: Class::Normal,
             trace: false,
             expiry: u32::try_from(self.cx.unix()?.saturating_add(life)).ok()?,

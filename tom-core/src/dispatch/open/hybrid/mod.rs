@@ -9,7 +9,7 @@ use crate::context::{Arrival, Fault, Step, Trace};
 use crate::crypto::{self, Suite};
 use crate::delivery::{Found, Phase, Purpose, Receipt, RetryCause, STORE_AGAIN, Settled};
 use crate::dispatch::door::Hybrid;
-use crate::dispatch::send::Post;
+use crate::dispatch::post::Post;
 use crate::dispatch::{World, flow, ports};
 use crate::error::{DropReason, Refusal};
 use crate::flow::{IfHeap, SendQueue};
