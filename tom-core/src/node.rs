@@ -342,7 +342,7 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
     #[doc(hidden)]
     #[must_use]
     pub fn whole_id(&mut self, name: crate::wire::Reference) -> Option<MessageId> {
-        self.world().whole_id(name)
+        self.world().delivery.whole_id(name)
     }
 
     /// How many nodes have yet to confirm that they do not hold a recalled message. Spec CUS-22.
@@ -376,7 +376,7 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
     #[cfg(feature = "open")]
     #[must_use]
     pub fn unsettled(&mut self) -> alloc::vec::Vec<UnsettledMessage> {
-        self.world().unsettled()
+        self.world().unsettled().all()
     }
 
     /// One of [`Self::unsettled`], without a walk through all.
@@ -384,7 +384,7 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
     #[doc(hidden)]
     #[must_use]
     pub fn unsettled_message(&mut self, id: MessageId) -> Option<UnsettledMessage> {
-        self.world().unsettled_message(id)
+        self.world().unsettled().get(id)
     }
 
     /// What this node knows about hybrid encryption with a peer, if anything.
@@ -419,20 +419,23 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
     #[cfg(feature = "open")]
     #[must_use]
     pub fn known_peers(&mut self) -> alloc::vec::Vec<crate::open::peers::PeerInfo> {
-        self.world().peers()
+        let mut world = self.world();
+        world.open.peers(&world.cx, &world.routing)
     }
 
     /// The open network as this node sees it. All values are zero if the node takes no part in one.
     #[cfg(feature = "open")]
     #[must_use]
     pub fn network_status(&mut self) -> crate::open::overlay::NetworkStatus {
-        self.world().network_status()
+        let mut world = self.world();
+        world.open.status(&world.cx)
     }
 
     /// How neighbours see this node, and the kind of NAT that it is behind. Unknown without traversal.
     #[cfg(feature = "open")]
     pub fn nat(&mut self) -> crate::report::NatStatus {
-        self.world().nat()
+        let mut world = self.world();
+        world.open.nat(&world.cx)
     }
 
     /// The node's storage, for tests that search it for leftover secrets.

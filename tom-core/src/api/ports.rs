@@ -180,6 +180,6 @@ impl<S: crate::storage::Storage, K: crate::identity::Keys, C: crate::crypto::Sui
         if !world.cx.own.has_met_slow_link {
             return None;
         }
-        world.slow_way(to)
+        world.slow_paths().slow_way(to)
     }
 }

@@ -15,19 +15,21 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
     /// change.
     #[must_use]
     pub fn role(&mut self) -> Role {
-        self.world().role()
+        self.world().open.role()
     }
 
     /// What this node has given and taken, and how its neighbours rate it. All zero outside an open network.
     #[must_use]
     pub fn score(&mut self) -> Score {
-        self.world().score()
+        let mut world = self.world();
+        world.open.score(&world.cx)
     }
 
     /// The health of the open network.
     #[must_use]
     pub fn vital_signs(&mut self) -> VitalSigns {
-        self.world().vital_signs()
+        let mut world = self.world();
+        world.open.vital_signs(&world.cx)
     }
 
     /// Publishes `state` as the next version of this node's anchor. The node first asks its observers for the

@@ -61,6 +61,14 @@ impl Messages<'_> {
         let ended = self.proofs.position(|proof| proof.is_end_of(name));
         ended.map(Found::Past)
     }
+
+    #[cfg(feature = "open")]
+    pub(crate) fn whole_id(&self, name: Reference) -> Option<MessageId> {
+        match self.find_named(name)? {
+            Found::Live(idx) => Some(self.outbox.get(idx)?.id),
+            Found::Past(idx) => Some(self.proofs.get(idx)?.id),
+        }
+    }
 }
 
 #[cfg(feature = "heap")]

@@ -115,8 +115,27 @@ impl Messages<'_> {
         }
     }
 
+    /// After wall time has stepped, accepted messages live as long as before, in new envelopes. `on_outdated` gets each
+    /// one whose copies have the old expiry. Spec CON-16.
+    #[cfg(feature = "open")]
+    pub(crate) fn shift_expiries(
+        &mut self,
+        cx: &mut Context<'_>,
+        by: i64,
+        mut on_outdated: impl FnMut(&mut Context<'_>, MessageId),
+    ) {
+        self.move_proof_ends(by);
+        let mut next = self.outbox.oldest();
+        while let Some(idx) = next {
+            next = self.outbox.after(idx);
+            if let Some(id) = self.move_end(cx, idx, by) {
+                on_outdated(cx, id);
+            }
+        }
+    }
+
     /// Shifts the expiry of proof entries after wall time stepped. Spec CON-16.
-    pub(crate) fn move_proof_ends(&mut self, by: i64) {
+    fn move_proof_ends(&mut self, by: i64) {
         let mut next = self.proofs.oldest();
         while let Some(idx) = next {
             next = self.proofs.after(idx);
@@ -126,12 +145,7 @@ impl Messages<'_> {
         }
     }
 
-    pub(crate) fn move_end(
-        &mut self,
-        cx: &mut Context<'_>,
-        idx: Idx,
-        by: i64,
-    ) -> Option<MessageId> {
+    fn move_end(&mut self, cx: &mut Context<'_>, idx: Idx, by: i64) -> Option<MessageId> {
         let latest = cx.unix()? + cx.config.max_lifetime().as_secs();
         let message = self.outbox.get_mut(idx)?;
         let end = u64::from(message.expiry).saturating_add_signed(by);

@@ -9,6 +9,8 @@ use crate::context::WORK;
 use crate::crypto::Suite;
 use crate::delivery::{Phase, Purpose, RetryCause, SEAL_OVERHEAD, STORE_AGAIN, attempts_spent};
 use crate::egress::{LinkRef, LocalJob};
+#[cfg(feature = "open")]
+use crate::flow::Ways;
 use crate::flow::{Lane, SendQueue};
 use crate::identity::{Keys, PublicKey};
 use crate::session::{ContactRef, SealRequest};
@@ -102,7 +104,7 @@ pub(super) fn note_heard<K: Keys, C: Suite>(
     // Those that wait behind the leader stay as they are. A request for a session does not wait.
     while let Some(idx) = next {
         #[cfg(feature = "open")]
-        world.note_way(idx);
+        Ways::note_last_hop(&mut world.session.contacts, &world.delivery, idx);
         let message = world.delivery.outbox.get_mut(idx)?;
         next = message.position.after();
         // Its last link has not failed, so the next copy must not avoid it.

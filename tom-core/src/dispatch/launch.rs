@@ -17,6 +17,8 @@ use crate::delivery::{
 };
 use crate::egress::LinkRef;
 use crate::error::DropReason;
+#[cfg(feature = "open")]
+use crate::flow::Ways;
 use crate::flow::{Lane, SendQueue};
 use crate::identity::Keys;
 use crate::routing::{Choice, Outcome, RouteQuery};
@@ -107,7 +109,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
     /// Sends the next copy of a sealed message. An earlier copy without a proof now counts as lost.
     fn retry(&mut self, idx: Idx) {
         #[cfg(feature = "open")]
-        self.note_way(idx);
+        Ways::note_last_hop(&mut self.session.contacts, &self.delivery, idx);
         let Some(message) = self.delivery.outbox.get(idx) else {
             return;
         };
@@ -148,7 +150,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
     fn renew_envelope(&mut self, idx: Idx) {
         // A gateway would not know the new envelope for a copy. Spec CAR-25.
         #[cfg(feature = "open")]
-        if let Some(wait) = self.time_left_on_slow_hop(idx) {
+        if let Some(wait) = self.slow_paths().time_left_on_slow_hop(idx) {
             return self.delivery.wake_at(&self.cx, idx, wait);
         }
         if !self.reseal(idx) {

@@ -83,7 +83,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         let _bounded = link.observed.extend_from_slice(observed);
         #[cfg(feature = "open")]
         if HAS_SPARE_LINKS {
-            self.mark_if_spare(&mut link);
+            crate::open::spare::mark_if_spare(&mut self.cx, &mut link);
         }
         let handle = link.handle;
         if self.cx.out.links.is_full() {

@@ -150,7 +150,9 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
 
             Command::Recall(id) => self.recall(id),
             #[cfg(feature = "open")]
-            Command::Spare(spare) if crate::egress::HAS_SPARE_LINKS => self.describe_spare(spare),
+            Command::Spare(spare) if crate::egress::HAS_SPARE_LINKS => {
+                crate::open::spare::describe(&mut self.cx, spare)
+            }
             Command::Spare(_) => NOT_OPEN,
             Command::Unpin(peer) => self.set_pin(&peer, false),
             Command::Pin(peer) => self.set_pin(&peer, true),

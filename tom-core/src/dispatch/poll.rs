@@ -132,7 +132,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             #[cfg(feature = "open")]
             LinkJob::Slow(slow) => slow.emit(space).map_or(Encoded::NoRoom, Encoded::Done),
             #[cfg(feature = "open")]
-            LinkJob::Withdraw(withdraw) => self.encode_withdraw(withdraw, space),
+            LinkJob::Withdraw(withdraw) => super::open::withdraw::encode(&self.cx, withdraw, space),
             LinkJob::Ack {
                 reference,
                 secret,

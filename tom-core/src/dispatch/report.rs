@@ -2,10 +2,9 @@
 
 use super::World;
 use crate::crypto::Suite;
-use crate::delivery::{Found, Purpose};
+use crate::delivery::Found;
 use crate::identity::Keys;
-use crate::report::{MessagePath, UnsettledMessage};
-use crate::time::UnixTime;
+use crate::report::MessagePath;
 use crate::wire::MessageId;
 
 impl<K: Keys, C: Suite> World<'_, K, C> {
@@ -32,7 +31,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                         .custody()
                         .map_or(0, |custody| custody.copies(id).holders),
                     #[cfg(feature = "open")]
-                    declared: self.declared_path(id),
+                    declared: self.open.declared_path(id),
                 })
             }
             Found::Past(idx) => {
@@ -53,65 +52,9 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                     #[cfg(feature = "open")]
                     holders: 0,
                     #[cfg(feature = "open")]
-                    declared: self.declared_path(id),
+                    declared: self.open.declared_path(id),
                 })
             }
         }
-    }
-
-    #[cfg(feature = "open")]
-    pub(crate) fn whole_id(&mut self, name: crate::wire::Reference) -> Option<MessageId> {
-        match self.delivery.find_named(name)? {
-            Found::Live(idx) => Some(self.delivery.outbox.get(idx)?.id),
-            Found::Past(idx) => Some(self.delivery.proofs.get(idx)?.id),
-        }
-    }
-
-    #[cfg(feature = "open")]
-    pub(crate) fn unsettled(&mut self) -> alloc::vec::Vec<UnsettledMessage> {
-        let mut all = alloc::vec::Vec::new();
-        let mut next = self.delivery.outbox.oldest();
-        while let Some(idx) = next {
-            next = self.delivery.outbox.after(idx);
-            all.extend(self.unsettled_at(idx));
-        }
-        all
-    }
-
-    #[cfg(feature = "open")]
-    pub(crate) fn unsettled_message(&mut self, id: MessageId) -> Option<UnsettledMessage> {
-        match self.delivery.find_id(id)? {
-            Found::Live(idx) => self.unsettled_at(idx),
-            Found::Past(_) => None,
-        }
-    }
-
-    #[cfg(feature = "open")]
-    fn unsettled_at(&mut self, idx: crate::bounded::Idx) -> Option<UnsettledMessage> {
-        let message = self.delivery.outbox.get(idx)?;
-        if message.purpose != Purpose::Application {
-            return None;
-        }
-        let custody = self.open.custody();
-        let copies = custody
-            .map(|custody| custody.copies(message.id))
-            .unwrap_or_default();
-        Some(UnsettledMessage {
-            id: message.id,
-            to: self.session.contacts.get(message.contact)?.key,
-            state: message.state,
-            wait: message.wait(),
-            age: self.cx.now.since(message.accepted),
-            end: UnixTime::from_secs(message.expiry.into()),
-            len: message.envelope.len(),
-            holders: copies.holders,
-            carriers: copies.carriers,
-            awaits_key: message.cover.is(crate::session::Sealing::AwaitsKey)
-                || copies.is_refused
-                || message
-                    .cover
-                    .get()
-                    .is_some_and(|cover| cover.mail_awaits_key),
-        })
     }
 }

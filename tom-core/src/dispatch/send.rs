@@ -3,6 +3,8 @@
 use super::World;
 use super::door::{Hybrid, Prekeys};
 use super::flow::{must_hold, reserve_counters};
+#[cfg(feature = "open")]
+use super::open::withdraw::Withdrawals;
 use super::post::Post;
 use crate::api::{Outgoing, Policy};
 use crate::bounded::{BLOCK, Idx};
@@ -240,7 +242,11 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                 .replace(&mut self.cx, &mut self.session, idx, sealed, request);
         #[cfg(feature = "open")]
         if let Some((reference, last_link)) = old.filter(|_| is_replaced) {
-            self.withdraw_replaced(request.contact, reference, last_link);
+            Withdrawals::of(&mut self.cx, &mut self.session, &self.delivery).on_replaced(
+                request.contact,
+                reference,
+                last_link,
+            );
         }
         is_replaced
     }

@@ -6,6 +6,8 @@ use crate::bounded::Idx;
 use crate::config::Settings;
 use crate::context::Context;
 #[cfg(feature = "open")]
+use crate::delivery::Messages;
+#[cfg(feature = "open")]
 use crate::egress::{Egress, LinkRef};
 use crate::session::{ContactRef, Contacts};
 use crate::wire::{MaxEnvelope, Terms, Window};
@@ -69,6 +71,17 @@ impl Ways {
         if let Some(link) = link.filter(|link| !self.0.contains(&link.idx)) {
             self.0 = [link.idx, self.0[0]];
         }
+    }
+
+    /// Remembers where the last copy of a message went, before its retransmission takes another path.
+    pub(crate) fn note_last_hop(
+        contacts: &mut Contacts<'_>,
+        delivery: &Messages<'_>,
+        idx: Idx,
+    ) -> Option<()> {
+        let message = delivery.outbox.get(idx)?;
+        Self::to(contacts, message.contact)?.note(message.link());
+        Some(())
     }
 
     /// Those of the links that are up.

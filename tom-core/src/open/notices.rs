@@ -35,6 +35,26 @@ impl Store {
     }
 }
 
+impl Notices<'_> {
+    /// Keeps the first path that is reported for a message. The oldest entry makes room.
+    pub(crate) fn note_path(&mut self, id: Reference, trace: Trace) {
+        let paths = &mut self.state.paths;
+        if paths.iter().any(|(known, _)| *known == id) {
+            return;
+        }
+        if paths.is_full() {
+            paths.remove(0);
+        }
+        let _has_room = paths.push((id, trace));
+    }
+
+    /// The path that came back for a message.
+    pub(crate) fn path_of(&self, id: Reference) -> Option<Trace> {
+        let found = self.state.paths.iter().find(|(known, _)| *known == id);
+        found.map(|(_, trace)| trace.clone())
+    }
+}
+
 impl Concern for Notices<'_> {
     fn deadlines(&mut self, _: &mut Deadlines) {}
 

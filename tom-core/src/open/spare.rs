@@ -1,6 +1,7 @@
 //! Spare links: those over a carrier, which are used only where nothing better leads. Spec: carriers, "Spare links".
 
 use crate::api::{LinkId, SpareLink};
+use crate::context::{Context, Step};
 use crate::egress::{Link, Speed};
 use crate::time::Instant;
 
@@ -55,5 +56,23 @@ impl SlowHop {
 
     pub(crate) fn told(self) -> Instant {
         Instant::from_millis(1_000 * u64::from(self.told))
+    }
+}
+
+/// Updates the figures of a spare link, or keeps them for the link that comes up next.
+pub(crate) fn describe(cx: &mut Context<'_>, spare: SpareLink) -> Step {
+    cx.own.has_met_slow_link = true;
+    let figures = Figures::of(spare);
+    let at = cx.out.find(spare.link);
+    match at.and_then(|at| cx.out.link_mut(at)) {
+        Some(link) => figures.apply_to(link),
+        None => cx.own.next_spare = Some(figures),
+    }
+    Ok(None)
+}
+
+pub(crate) fn mark_if_spare(cx: &mut Context<'_>, link: &mut Link) {
+    if let Some(figures) = cx.own.next_spare.take_if(|it| it.link == link.id) {
+        figures.apply_to(link);
     }
 }

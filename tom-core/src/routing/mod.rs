@@ -16,6 +16,8 @@ mod probe;
 mod relay;
 mod returns;
 mod routes;
+#[cfg(feature = "open")]
+mod slow;
 mod standby;
 mod waiting;
 

@@ -14,6 +14,8 @@ mod decrypt;
 mod handshake;
 mod introduction;
 pub(crate) mod keys;
+#[cfg(feature = "open")]
+mod one_off;
 mod persist;
 pub(crate) mod record;
 mod restore;

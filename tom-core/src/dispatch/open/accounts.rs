@@ -1,13 +1,19 @@
 //! Where messages meet the accounts. Spec: accounts.
 
-use crate::api::Role;
+use crate::context::Context;
 use crate::crypto::Suite;
-use crate::delivery::Settled;
+use crate::delivery::{Receipt, Settled};
 use crate::dispatch::World;
 use crate::egress::LinkRef;
+use crate::flow::is_quiet;
 use crate::identity::Keys;
-use crate::open::accounts::{self, Score, VitalSigns};
+use crate::open::Network;
+use crate::open::accounts;
+use crate::open::overlay::Overlay;
+use crate::routing::Router;
+use crate::session::Contacts;
 use crate::wire::Handle;
+use crate::wire::port::PortHeader;
 
 impl<'a, K: Keys, C: Suite> accounts::Host<'a> for World<'a, K, C> {
     #[inline]
@@ -16,17 +22,23 @@ impl<'a, K: Keys, C: Suite> accounts::Host<'a> for World<'a, K, C> {
     }
 }
 
-impl<K: Keys, C: Suite> World<'_, K, C> {
+impl Network<'_> {
     /// A relay has returned the proof of this node's message. Spec ACC-4, ACC-28.
-    pub(super) fn credit_proof(&mut self, settled: &Settled, at: LinkRef) -> Option<()> {
-        let lacks_relay_probes = self.open.ring()?.is_small();
-        let (mut accounts, link) = (self.open.accounts()?, self.cx.out.link(at)?);
+    #[inline]
+    pub(super) fn credit_proof(
+        &mut self,
+        cx: &Context<'_>,
+        settled: &Settled,
+        at: LinkRef,
+    ) -> Option<()> {
+        let lacks_relay_probes = self.ring()?.is_small();
+        let (mut accounts, link) = (self.accounts()?, cx.out.link(at)?);
         let by = if settled.link == Some(at) {
             link.handle
         } else {
             Handle::NONE
         };
-        accounts.credit(&self.cx, by, settled.envelope?.len() as usize);
+        accounts.credit(cx, by, settled.envelope?.len() as usize);
         // Anybody can make a node send the protocol's messages.
         if lacks_relay_probes && !settled.purpose.is_protocol() {
             accounts.note_work(by);
@@ -34,35 +46,33 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         Some(())
     }
 
-    pub(crate) fn role(&mut self) -> Role {
-        self.open
-            .accounts()
-            .map_or(Role::Client, |accounts| accounts.role())
-    }
-
-    pub(crate) fn score(&mut self) -> Score {
-        self.open
-            .accounts()
-            .map(|accounts| accounts.score(&self.cx))
-            .unwrap_or_default()
-    }
-
-    pub(crate) fn vital_signs(&mut self) -> VitalSigns {
-        let accounts = self.open.accounts();
-        let signs = accounts.map(|accounts| accounts.vital_signs(&self.cx));
-        let size = self.open.ring().map_or(0, |ring| ring.state.place.size);
-        let presence = self.open.presence();
-        let (observed, evidence) = presence.map_or((0, 0), |presence| presence.counts());
-        let health = self
-            .open
-            .ring()
-            .map(|ring| ring.state.health.report(self.cx.now));
-        VitalSigns {
-            health: health.unwrap_or_default(),
-            size,
-            observed,
-            evidence,
-            ..signs.unwrap_or_default()
+    /// A stranger's message counts for nothing, or anybody could earn credit and steer this node's links.
+    /// Spec ACC-4, MRT-6, RNG-39.
+    #[inline]
+    pub(super) fn credit_relayed(
+        &mut self,
+        cx: &Context<'_>,
+        contacts: &Contacts<'_>,
+        routing: &Router<'_>,
+        receipt: &Receipt,
+        len: usize,
+    ) -> Option<()> {
+        let sender = receipt.contact;
+        let relay = cx.out.link(receipt.arrival.link)?.handle;
+        if relay == sender.handle || !contacts.get(sender)?.chosen {
+            return None;
         }
+        self.accounts()?.credit(cx, relay, len);
+        let is_conversation = receipt.in_session
+            && !receipt.port.has(PortHeader::LIVE)
+            && !is_quiet(contacts, sender)
+            && routing.linked_to(cx, sender.handle).is_none();
+        if is_conversation && cx.config.has_windows() {
+            let Overlay {
+                mut ring, upkeep, ..
+            } = self.overlay()?;
+            upkeep.relay.note_message(&mut ring, cx);
+        }
+        Some(())
     }
 }

@@ -32,7 +32,12 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         let Some(by) = clocks::compare_clocks(&mut self.cx) else {
             return false;
         };
-        self.move_ends(by);
+        self.delivery.shift_expiries(&mut self.cx, by, |cx, id| {
+            if let Some(mut custody) = self.open.custody() {
+                custody.withdraw(cx, id);
+            }
+        });
+        Concerns::on_message_accepted(self);
         if let Some(ring) = self.open.ring() {
             // The peer record has the wrong time, and would block one with an earlier time.
             ring.peers.state.own.clear();
@@ -40,20 +45,5 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         note_change(self);
         clocks::greet_all(&mut self.cx);
         true
-    }
-
-    /// Accepted messages live as long as before, in new envelopes. Spec CON-16.
-    fn move_ends(&mut self, by: i64) {
-        self.delivery.move_proof_ends(by);
-        let mut next = self.delivery.outbox.oldest();
-        while let Some(idx) = next {
-            next = self.delivery.outbox.after(idx);
-            if let Some(id) = self.delivery.move_end(&mut self.cx, idx, by)
-                && let Some(mut custody) = self.open.custody()
-            {
-                custody.withdraw(&mut self.cx, id);
-            }
-        }
-        Concerns::on_message_accepted(self);
     }
 }

@@ -1,7 +1,8 @@
 //! Messages of the outbox go into custody: `session` seals them once more. Spec CUS-3.
 
+use super::withdraw::Withdrawals;
 use crate::bounded::Idx;
-use crate::context::Step;
+use crate::context::{Context, Step};
 use crate::crypto::{self, Suite};
 use crate::delivery::{self, Found, Settled};
 use crate::dispatch::door::{Hybrid, Prekeys};
@@ -10,10 +11,13 @@ use crate::egress::LinkRef;
 use crate::error::DropReason;
 use crate::flow::SendQueue;
 use crate::identity::Keys;
+use crate::open::Network;
 use crate::open::custody::{self, Deposit, Due, Host as _, LATER, Proven};
 use crate::open::encounters::Host as _;
+#[cfg(not(target_family = "wasm"))]
+use crate::open::guests::Host as _;
 use crate::open::ring::Via;
-use crate::session::{SealRequest, Sealed, Sealing};
+use crate::session::Sealing;
 use crate::time::{Instant, Span};
 use crate::wire::open::{CustodyFrame, CustodyFrameType};
 use crate::wire::{Acks, Handle, MessageId, Proof, Reference};
@@ -32,8 +36,9 @@ fn awaits_slow_hop<K: Keys, C: Suite>(world: &mut World<'_, K, C>, idx: Idx) -> 
     if !world.cx.own.has_met_slow_link {
         return false;
     }
-    let is_beyond_relay = world.time_left_on_slow_hop(idx).is_some() && !is_restored(world, idx);
-    (is_beyond_relay || world.awaits_spare_link(idx)) && !is_hurried(world, idx)
+    let is_beyond_relay =
+        world.slow_paths().time_left_on_slow_hop(idx).is_some() && !is_restored(world, idx);
+    (is_beyond_relay || world.slow_paths().awaits_spare_link(idx)) && !is_hurried(world, idx)
 }
 
 /// The age of such a message is unknown, and its sender may never stay for long.
@@ -49,7 +54,7 @@ fn stays_with_sender<K: Keys, C: Suite>(world: &mut World<'_, K, C>, idx: Idx) -
     let queue = flow::queue(world, lane).filter(SendQueue::is_for_small_device)?;
     let is_behind = queue.is_behind_leader(idx);
     let calls_in = crate::flow::calls_in(&world.session.contacts, lane.to);
-    let is_member = world.has_peer_record(lane.to.handle);
+    let is_member = world.open.has_peer_record(lane.to.handle);
     Some(!is_member && (is_behind || calls_in && !is_hurried(world, idx)))
 }
 
@@ -140,12 +145,20 @@ impl<'a, K: Keys, C: Suite> custody::Host<'a> for World<'a, K, C> {
 
     #[cfg(not(target_family = "wasm"))]
     fn gateway_of(&mut self, dst: Handle, turn: u32) -> Option<LinkRef> {
-        self.mail_to_guest(dst, turn)
+        let (mut guests, cx, routing, mut ring) = self.guests()?;
+        guests.route_mail(cx, routing, &mut ring, dst, turn)
     }
 
     fn on_recall_round(&mut self, id: MessageId, dst: Handle, deposited: Reference) {
         let contact = self.session.contacts.find_handle(dst);
-        self.withdraw_recalled(id, dst, contact, Some(deposited), None);
+        let first_hop = self.open.first_hop_to(&self.cx, &self.routing, dst);
+        Withdrawals::of(&mut self.cx, &mut self.session, &self.delivery).on_recalled(
+            id,
+            dst,
+            contact,
+            Some(deposited),
+            first_hop,
+        );
     }
 
     fn remember_own(&mut self, id: MessageId, Proof { reference, secret }: Proof) -> bool {
@@ -170,7 +183,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             Proven::Held { place, dst, own } => (place, dst, own),
         };
         #[cfg(not(target_family = "wasm"))]
-        self.prove_pointer(dst, link);
+        self.open.prove_pointer(&self.cx, dst, link);
         // This may be our own message, whose proof entry was evicted.
         if let Some(Found::Live(live)) = own.and_then(|id| self.delivery.find_id(id))
             && let Some(settled) = self.delivery.settle(live, self.cx.now)
@@ -183,21 +196,6 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         Ok(true)
     }
 
-    /// Takes an ACK that is marked as a recall, and notes the nodes that confirm this node's. `None`: it has proofs,
-    /// or this node has no custody. Spec CUS-22, CUS-23.
-    pub(super) fn on_recall(&mut self, via: Via, acks: Acks<'_>) -> Option<Step> {
-        let (mut custody, cx, _, mut ring) = self.custody()?;
-        for proof in acks {
-            custody.on_recall_answer(cx, via, proof.reference, false);
-        }
-        let proof = acks.recalled()?;
-        let was_own = custody.accept_recall::<C>(cx, &mut ring, proof);
-        if was_own == Ok(true) {
-            self.delivery.forget_proof(proof.reference);
-        }
-        Some(was_own.map(|_| None).map_err(Into::into))
-    }
-
     /// Whether a message is for somebody who has never answered, and such mail has its share. Spec HYB-28.
     fn must_leave_room(&mut self, idx: Idx) -> bool {
         let message = self.delivery.outbox.get(idx);
@@ -207,20 +205,6 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         };
         let me = self.cx.me;
         self.open.custody().is_some_and(|it| it.is_crowded_by(me)) && !self.has_answered(&to)
-    }
-
-    /// Seals the content in the scratch buffer as a 0-RTT message that offers no session.
-    pub(super) fn seal_for_custody(&mut self, request: SealRequest) -> Option<Sealed> {
-        let cx = &mut self.cx;
-        let sealed = self.session.seal_for_custody::<K, C>(
-            cx.now,
-            cx.config,
-            &self.me,
-            &mut cx.scratch,
-            request,
-        );
-        crypto::scrub();
-        sealed
     }
 
     /// Seals a message as a 0-RTT message, which needs no session, and gives that to custody.
@@ -237,7 +221,10 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             return Deposit::NoRoom;
         }
         let request = self.with_prekey(request);
-        let Some(sealed) = self.seal_for_custody(request) else {
+        let Some(sealed) = self
+            .session
+            .seal_one_off::<K, C>(&mut self.cx, &self.me, request)
+        else {
             return Deposit::Impossible;
         };
         self.note_sealed(&request, &sealed);
@@ -254,5 +241,30 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             }
         }
         deposit
+    }
+}
+
+impl Network<'_> {
+    /// Takes an ACK that is marked as a recall, and notes the nodes that confirm this node's. `None`: it has proofs,
+    /// or this node has no custody. Spec CUS-22, CUS-23.
+    pub(super) fn on_recall<C: Suite>(
+        &mut self,
+        cx: &mut Context<'_>,
+        via: Via,
+        acks: Acks<'_>,
+        forget_proof: impl FnOnce(Reference),
+    ) -> Option<Step> {
+        let stores = self.0.as_mut()?;
+        let mut custody = stores.custody.as_mut()?.view();
+        let mut ring = stores.overlay.as_mut()?.view().ring;
+        for proof in acks {
+            custody.on_recall_answer(cx, via, proof.reference, false);
+        }
+        let proof = acks.recalled()?;
+        let was_own = custody.accept_recall::<C>(cx, &mut ring, proof);
+        if was_own == Ok(true) {
+            forget_proof(proof.reference);
+        }
+        Some(was_own.map(|_| None).map_err(Into::into))
     }
 }

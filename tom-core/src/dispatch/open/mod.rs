@@ -14,8 +14,11 @@ mod prekeys;
 mod presence;
 mod ring;
 mod slow;
+mod slow_paths;
+mod status;
 mod traversal;
-mod withdraw;
+mod unsettled;
+pub(super) mod withdraw;
 
 use crate::context::{Context, Step};
 use crate::crypto::{Suite, Tom1};
@@ -34,6 +37,7 @@ use crate::open::ring::{Via, on_relay_probe_proof};
 use crate::open::{Stores, assert_disjoint};
 use crate::time::Instant;
 use crate::wire::{Acks, Hello, MessageId, NackCode, Proof, Reference};
+use withdraw::Withdrawals;
 
 // The tables are the same for every host, so any one will do.
 const _: () = assert_disjoint::<World<'static, SoftKeys, Tom1>>();
@@ -65,7 +69,15 @@ impl<K: Keys, C: Suite> Door for World<'_, K, C> {
         if let Some((id, to, last_link)) = recalled
             && (last_link.is_some() || crate::flow::calls_in(&self.session.contacts, to))
         {
-            self.withdraw_recalled(id, to.handle, Some(to), None, last_link);
+            let last_link =
+                last_link.or_else(|| self.open.first_hop_to(&self.cx, &self.routing, to.handle));
+            Withdrawals::of(&mut self.cx, &mut self.session, &self.delivery).on_recalled(
+                id,
+                to.handle,
+                Some(to),
+                None,
+                last_link,
+            );
         }
         Ok(None)
     }
@@ -126,7 +138,9 @@ impl<K: Keys, C: Suite> Door for World<'_, K, C> {
 
     #[inline]
     fn takes_recall(&mut self, link: LinkRef, acks: Acks<'_>) -> Option<Step> {
-        self.on_recall(Via::Link(link), acks)
+        let forget_proof = |reference| self.delivery.forget_proof(reference);
+        self.open
+            .on_recall::<C>(&mut self.cx, Via::Link(link), acks, forget_proof)
     }
 
     fn claims_proof(&mut self, link: LinkRef, proof: Proof) -> Result<bool, DropReason> {

@@ -5,12 +5,13 @@ use crate::api::Command;
 use crate::concern::{ContentPattern, Inputs};
 use crate::context::{Step, Trace};
 use crate::crypto::Suite;
-use crate::delivery::{Found, Purpose, Receipt, RetryCause};
+use crate::delivery::{Found, Messages, Purpose, Receipt, RetryCause};
 use crate::dispatch::flow::{self, BACK};
 use crate::dispatch::post::Post;
 use crate::dispatch::{World, ports};
 use crate::flow::{Lane, SendQueue};
 use crate::identity::{Keys, PublicKey};
+use crate::open::Network;
 use crate::open::notices;
 use crate::open::ring::Aim;
 use crate::session::{Contact, ContactRef};
@@ -66,7 +67,11 @@ impl<K: Keys, C: Suite> Inputs<World<'_, K, C>> for notices::Store {
     }
 
     fn content(world: &mut World<'_, K, C>, receipt: &Receipt, _: ContentKind, pad: &[u8]) -> bool {
-        world.note_path_receipt(receipt.contact, pad);
+        if let Some((id, trace)) = parse_path_receipt(&world.delivery, receipt.contact, pad)
+            && let Some(mut notices) = world.open.notices()
+        {
+            notices.note_path(id, trace);
+        }
         on_gap_notice(world, receipt, pad);
         on_pause_notice(world, receipt, pad);
         if pad == BACK {
@@ -165,6 +170,22 @@ fn on_pause_notice<K, C>(world: &mut World<'_, K, C>, receipt: &Receipt, pad: &[
     Some(())
 }
 
+/// The message and the path that a PAD names, if it is a receipt from that message's recipient.
+fn parse_path_receipt(
+    delivery: &Messages<'_>,
+    from: ContactRef,
+    pad: &[u8],
+) -> Option<(Reference, Trace)> {
+    let (id, trace) = pad.strip_prefix(PATH)?.split_first_chunk()?;
+    let trace = Trace::from_slice(wire::Trace::parse(trace).ok()?.as_bytes()).ok()?;
+    let id = Reference(*id);
+    let to = match delivery.find_named(id)? {
+        Found::Live(idx) => delivery.outbox.get(idx)?.contact,
+        Found::Past(idx) => delivery.proofs.get(idx)?.contact,
+    };
+    (to == from).then_some((id, trace))
+}
+
 /// Spec ORD-8.
 fn on_gap_notice<K, C>(world: &mut World<'_, K, C>, receipt: &Receipt, pad: &[u8]) -> Option<()> {
     let (before, &[missing]) = pad.strip_prefix(GAP)?.split_first_chunk()? else {
@@ -204,25 +225,6 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         });
     }
 
-    /// Keeps the path in a PAD, if it is a receipt for a message to its sender.
-    fn note_path_receipt(&mut self, from: ContactRef, pad: &[u8]) -> Option<()> {
-        let (id, trace) = pad.strip_prefix(PATH)?.split_first_chunk()?;
-        let trace = Trace::from_slice(wire::Trace::parse(trace).ok()?.as_bytes()).ok()?;
-        let id = Reference(*id);
-        let to = match self.delivery.find_named(id)? {
-            Found::Live(idx) => self.delivery.outbox.get(idx)?.contact,
-            Found::Past(idx) => self.delivery.proofs.get(idx)?.contact,
-        };
-        let paths = &mut self.open.notices()?.state.paths;
-        if to != from || paths.iter().any(|(known, _)| *known == id) {
-            return None;
-        }
-        if paths.is_full() {
-            paths.remove(0);
-        }
-        paths.push((id, trace)).ok()
-    }
-
     /// Tells the sender of a message from custody that this node is back. Spec: custody, "Coming back".
     fn send_return_notice(&mut self, receipt: &Receipt) -> Option<()> {
         let (sender, now) = (receipt.contact.handle, self.cx.now);
@@ -241,14 +243,20 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         };
         let at = self.open.ring()?.sight().first_hop(&self.cx, aim)?;
         let key = self.session.contacts.get(receipt.contact)?.key;
-        self.send_pad_once(at, &key, BACK).map(drop)
+        let sealed = self
+            .session
+            .seal_pad::<K, C>(&mut self.cx, &self.me, &key, BACK)?;
+        let mut neighbours = self.open.ring()?.neighbours;
+        neighbours
+            .queue_envelope(&mut self.cx, at, &sealed)
+            .map(drop)
     }
+}
 
+impl Network<'_> {
     /// The trace that came back for a message; empty if none did.
-    pub(crate) fn declared_path(&mut self, id: MessageId) -> Trace {
-        let notices = self.open.notices();
-        let mut paths = notices.iter().flat_map(|notices| &notices.state.paths);
-        let found = paths.find(|(known, _)| *known == id.reference());
-        found.map(|(_, trace)| trace.clone()).unwrap_or_default()
+    pub(in crate::dispatch) fn declared_path(&mut self, id: MessageId) -> Trace {
+        let path = self.notices().and_then(|it| it.path_of(id.reference()));
+        path.unwrap_or_default()
     }
 }

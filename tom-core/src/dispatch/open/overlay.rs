@@ -5,12 +5,12 @@ use crate::context::{Context, Step};
 use crate::crypto::Suite;
 use crate::dispatch::World;
 use crate::dispatch::door::Hybrid;
-use crate::egress::{Link, LinkRef};
+use crate::egress::LinkRef;
 use crate::error::DropReason;
 use crate::identity::{Keys, PublicKey};
 use crate::open::custody::Host as _;
-use crate::open::overlay::{self, NetworkStatus};
-use crate::open::peers::{DIAL_LIFE, PeerInfo};
+use crate::open::overlay;
+use crate::open::peers::DIAL_LIFE;
 use crate::open::presence::Host as _;
 use crate::open::ring::Via;
 use crate::routing;
@@ -105,7 +105,10 @@ impl<'a, K: Keys, C: Suite> overlay::Host<'a> for World<'a, K, C> {
         if let Some(Ok(Frame::Envelope { bytes, .. })) = Frames::new(frame).next() {
             let Envelope { head, body, .. } = Envelope::parse(bytes)?;
             if let Body::Ack(acks) = body {
-                let recall = self.on_recall(via, acks);
+                let forget_proof = |reference| self.delivery.forget_proof(reference);
+                let recall = self
+                    .open
+                    .on_recall::<C>(&mut self.cx, via, acks, forget_proof);
                 return recall.unwrap_or_else(|| self.on_proofs(via.link(), head.expiry, acks));
             }
             if let Body::Nack {
@@ -137,38 +140,6 @@ impl<'a, K: Keys, C: Suite> overlay::Host<'a> for World<'a, K, C> {
     fn tidy(&mut self) {
         if let Some(mut gossip) = self.open.gossip() {
             gossip.tidy(&self.cx);
-        }
-    }
-}
-
-impl<K: Keys, C: Suite> World<'_, K, C> {
-    /// All nodes whose peer record is stored here.
-    pub(crate) fn peers(&mut self) -> alloc::vec::Vec<PeerInfo> {
-        let Some(ring) = self.open.ring() else {
-            return alloc::vec::Vec::new();
-        };
-        let near = |handle: Handle| {
-            let at = self.routing.well_linked_to(&self.cx, handle);
-            at.and_then(|at| self.cx.out.link(at))
-                .is_some_and(Link::is_active)
-        };
-        let peers = ring.peers.values();
-        peers
-            .filter_map(|peer| peer.info(near(peer.handle)))
-            .collect()
-    }
-
-    /// How the open network looks from here.
-    pub(crate) fn network_status(&mut self) -> NetworkStatus {
-        let custody = self.open.custody();
-        let (kept, kept_bytes) = custody.map_or((0, 0), |custody| custody.for_others());
-        let Some(overlay) = self.open.overlay() else {
-            return NetworkStatus::default();
-        };
-        NetworkStatus {
-            kept,
-            kept_bytes,
-            ..overlay.status(self.cx.now)
         }
     }
 }

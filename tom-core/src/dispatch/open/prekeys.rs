@@ -2,12 +2,13 @@
 
 use crate::api::Event;
 use crate::bounded::Idx;
-use crate::context::Arrival;
+use crate::context::{Arrival, Context};
 use crate::crypto::Suite;
 use crate::dispatch::door::Prekeys;
 use crate::dispatch::{World, pair_keys, ports};
 use crate::error::DropReason;
 use crate::identity::Keys;
+use crate::open::Network;
 use crate::open::ring::note_change;
 use crate::open::{overlay, prekeys};
 use crate::session::{Contact, ContactRef, Decrypted, Me, Recover, SealRequest, Sealed};
@@ -24,7 +25,9 @@ impl<'a, K: Keys, C: Suite> prekeys::Host<'a> for World<'a, K, C> {
 
 impl<K: Keys, C: Suite> Prekeys for World<'_, K, C> {
     fn with_prekey(&mut self, request: SealRequest) -> SealRequest {
-        let prekey = self.prekey_for(request.contact, request.expiry);
+        let prekey = self
+            .open
+            .prekey_for(&self.cx, request.contact, request.expiry);
         SealRequest { prekey, ..request }
     }
 
@@ -105,31 +108,6 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         }
     }
 
-    /// Gives up a contact's prekey that is older than the newest of which its letter speaks. Spec LET-1.
-    #[cfg(feature = "hybrid")]
-    pub(super) fn outdate_prekey(&mut self, contact: ContactRef, newest: u32) {
-        let known = self.prekey_for(contact, 0);
-        if known.is_some_and(|prekey| prekey.created < newest)
-            && let Some(mut prekeys) = self.open.prekeys()
-        {
-            prekeys.lost(contact.handle);
-        }
-    }
-
-    pub(super) fn prekey_for(&mut self, contact: ContactRef, expiry: u32) -> Option<Prekey> {
-        let handle = contact.handle;
-        let stores = self.open.0.as_mut()?;
-        let mut prekeys = stores.prekeys.as_mut()?.view();
-        // It may have become a contact after its peer record came.
-        if let Some(overlay) = stores.overlay.as_mut().map(overlay::Store::view)
-            && let Some(peer) = overlay.ring.peers.get(handle)
-            && let Some(peer_record) = peer.peer_record()
-        {
-            prekeys.learn(self.cx.config, handle, &peer_record);
-        }
-        prekeys.of(handle, u64::from(expiry) + self.cx.config.skew.as_secs())
-    }
-
     /// Decrypts a 0-RTT message with the prekey it names. Spec PRE-6.
     fn decrypt_with(
         &mut self,
@@ -160,5 +138,46 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             pair_keys!(self),
             evicted,
         )
+    }
+}
+
+impl Network<'_> {
+    #[inline]
+    pub(super) fn prekey_for(
+        &mut self,
+        cx: &Context<'_>,
+        contact: ContactRef,
+        expiry: u32,
+    ) -> Option<Prekey> {
+        let handle = contact.handle;
+        let stores = self.0.as_mut()?;
+        let mut prekeys = stores.prekeys.as_mut()?.view();
+        // It may have become a contact after its peer record came.
+        if let Some(overlay) = stores.overlay.as_mut().map(overlay::Store::view)
+            && let Some(peer) = overlay.ring.peers.get(handle)
+            && let Some(peer_record) = peer.peer_record()
+        {
+            prekeys.learn(cx.config, handle, &peer_record);
+        }
+        prekeys.of(handle, u64::from(expiry) + cx.config.skew.as_secs())
+    }
+
+    /// Gives up a contact's prekey that is older than the newest of which its letter speaks. Spec LET-1.
+    #[cfg(feature = "hybrid")]
+    pub(super) fn outdate_prekey(&mut self, cx: &Context<'_>, contact: ContactRef, newest: u32) {
+        let known = self.prekey_for(cx, contact, 0);
+        if known.is_some_and(|prekey| prekey.created < newest)
+            && let Some(mut prekeys) = self.prekeys()
+        {
+            prekeys.lost(contact.handle);
+        }
+    }
+
+    /// When the newest prekey of this node was made. 0: it has none.
+    #[cfg(feature = "hybrid")]
+    pub(super) fn own_prekey_date(&mut self, cx: &Context<'_>) -> u32 {
+        let unix = cx.unix().unwrap_or_default();
+        let newest = self.prekeys().and_then(|all| all.newest(unix));
+        newest.map_or(0, |prekey| prekey.created)
     }
 }

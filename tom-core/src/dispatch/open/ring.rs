@@ -1,33 +1,29 @@
 //! Where envelopes meet the ring. Spec: ring, "Messages".
 
+use super::withdraw::Withdrawals;
 use crate::api::LinkId;
 use crate::bounded::Idx;
 use crate::concern::{Concern, NewCopy};
-use crate::context::Arrival;
+use crate::context::{Arrival, Context};
 use crate::crypto::Suite;
 use crate::delivery::{Purpose, Receipt, RetryCause, Settled};
 use crate::dispatch::door::Relaying;
 use crate::dispatch::{World, each_concern};
 use crate::egress::{Encoded, LinkRef, Queue, RoutingJob};
-use crate::flow::{IfHeap, is_quiet};
 use crate::identity::{Keys, PublicKey};
+use crate::open::Network;
+#[cfg(not(target_family = "wasm"))]
+use crate::open::guests::Host as _;
 use crate::open::neighbours::head;
 use crate::open::overlay::Overlay;
-use crate::open::ring::{self, dial_relays, find_shortcut};
-use crate::routing::{Choice, RouteHint, RouteQuery};
-use crate::session::SealRequest;
-use crate::wire::port::PortHeader;
-use crate::wire::{
-    Class, ContentHead, ContentKind, ENVELOPE_AT, Handle, Head, MAX_HOPS, Proof, Reference,
-    Trailers, set_path, wrap_envelope,
-};
+use crate::open::ring::{self, Aim, dial_relays, find_shortcut, point};
+use crate::routing::{Choice, RouteHint, RouteQuery, Router};
+use crate::wire::{Handle, Head, Proof, Reference, set_path};
 
 /// From this session counter on, a conversation is worth a lasting link. Spec ACC-20.
 const SUBNET_FROM: u32 = 8;
 /// From this one on, its recipient may have found a nearer relay. Spec RNG-40.
 const FOLLOW_FROM: u32 = 4;
-/// The lifetime of a probe in seconds. Its recipient has to remember it for that long.
-const RELAY_PROBE_LIFE: u64 = 60;
 
 impl<'a, K: Keys, C: Suite> ring::Host<'a> for World<'a, K, C> {
     #[inline]
@@ -95,7 +91,13 @@ impl<'a, K: Keys, C: Suite> ring::Host<'a> for World<'a, K, C> {
     }
 
     fn send_relay_probe(&mut self, at: LinkRef, to: &PublicKey) -> Option<Proof> {
-        self.send_pad_once(at, to, &[])
+        let sealed = self
+            .session
+            .seal_pad::<K, C>(&mut self.cx, &self.me, to, &[])?;
+        self.open
+            .ring()?
+            .neighbours
+            .queue_envelope(&mut self.cx, at, &sealed)
     }
 
     fn close_link(&mut self, id: LinkId) {
@@ -111,7 +113,10 @@ impl<K: Keys, C: Suite> Relaying for World<'_, K, C> {
         let reference = message.reference;
         let taken_by = message.taken_by();
         #[cfg(not(target_family = "wasm"))]
-        if let Some(to) = self.message_to_guest(query) {
+        if self.open.has_pointer_to(query.dst)
+            && let Some((mut guests, cx, routing, mut ring)) = self.guests()
+            && let Some(to) = guests.route_own(cx, routing, &mut ring, query)
+        {
             return Some(to);
         }
         ring::route_own(self, reference, query, taken_by)
@@ -124,7 +129,13 @@ impl<K: Keys, C: Suite> Relaying for World<'_, K, C> {
         }
         let hint = ring::route_copy(self, arrival, query);
         #[cfg(not(target_family = "wasm"))]
-        let hint = self.copy_to_guest(query, hint);
+        let hint = if self.open.has_pointer_to(query.dst)
+            && let Some((mut guests, cx, routing, mut ring)) = self.guests()
+        {
+            guests.route_copy(cx, routing, &mut ring, query, hint)
+        } else {
+            hint
+        };
         let hint = hint.or_else(
             || match self.routing.choose(&self.cx.out, self.cx.now, query) {
                 Choice::Over(to) => Some(RouteHint::Over(to)),
@@ -183,27 +194,34 @@ impl<K: Keys, C: Suite> Relaying for World<'_, K, C> {
     #[inline]
     fn note_received(&mut self, receipt: &Receipt, len: usize) {
         if self.cx.config.open.is_some() {
-            self.note_relayed(receipt, len);
+            self.open.credit_relayed(
+                &self.cx,
+                &self.session.contacts,
+                &self.routing,
+                receipt,
+                len,
+            );
         }
     }
 
     fn proven_quietly(&mut self, settled: &Settled, at: LinkRef) {
-        self.credit_proof(settled, at);
+        self.open.credit_proof(&self.cx, settled, at);
     }
 
     fn proven_over_relay(&mut self, settled: &Settled, at: LinkRef) -> bool {
         #[cfg(not(target_family = "wasm"))]
-        self.prove_pointer(settled.contact.handle, at);
-        if self.credit_proof(settled, at).is_some()
+        self.open
+            .prove_pointer(&self.cx, settled.contact.handle, at);
+        if self.open.credit_proof(&self.cx, settled, at).is_some()
             && let Some(mut accounts) = self.open.accounts()
         {
             let took = self.cx.now.since(settled.accepted);
             accounts.note_proof(took, settled.session.is_some());
         }
         if crate::flow::calls_in(&self.session.contacts, settled.contact) {
-            self.withdraw_proven(settled, at);
+            Withdrawals::of(&mut self.cx, &mut self.session, &self.delivery).on_proven(settled, at);
             // It has only its gateway. Spec DEV-18.
-            if !self.has_peer_record(settled.contact.handle) {
+            if !self.open.has_peer_record(settled.contact.handle) {
                 return false;
             }
         }
@@ -218,33 +236,6 @@ impl<K: Keys, C: Suite> Relaying for World<'_, K, C> {
 }
 
 impl<K: Keys, C: Suite> World<'_, K, C> {
-    pub(super) fn has_peer_record(&mut self, peer: Handle) -> bool {
-        let ring = self.open.ring();
-        ring.is_some_and(|ring| ring.peers.get(peer).is_some())
-    }
-
-    /// A stranger's message counts for nothing, or anybody could earn credit and steer this node's links.
-    /// Spec ACC-4, MRT-6, RNG-39.
-    fn note_relayed(&mut self, receipt: &Receipt, len: usize) -> Option<()> {
-        let sender = receipt.contact;
-        let relay = self.cx.out.link(receipt.arrival.link)?.handle;
-        if relay == sender.handle || !self.session.contacts.get(sender)?.chosen {
-            return None;
-        }
-        self.open.accounts()?.credit(&self.cx, relay, len);
-        let is_conversation = receipt.in_session
-            && !receipt.port.has(PortHeader::LIVE)
-            && !is_quiet(&self.session.contacts, sender)
-            && self.routing.linked_to(&self.cx, sender.handle).is_none();
-        if is_conversation && self.cx.config.has_windows() {
-            let Overlay {
-                mut ring, upkeep, ..
-            } = self.open.overlay()?;
-            upkeep.relay.note_message(&mut ring, &self.cx);
-        }
-        Some(())
-    }
-
     /// Returns whether two nodes have talked enough for an introduction. If that has brought no link, they meet
     /// at the recipient's home. Spec RNG-23, OVL-22.
     fn shorten_route(&mut self, settled: &Settled, at: LinkRef) -> bool {
@@ -283,45 +274,23 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         }
         settled.session.is_some()
     }
+}
 
-    /// Sends a short 0-RTT PAD through a neighbour. An empty one is a probe, and asks for the proof that is
-    /// returned. Spec RNG-27.
-    pub(super) fn send_pad_once(
+impl Network<'_> {
+    pub(super) fn has_peer_record(&mut self, peer: Handle) -> bool {
+        let ring = self.ring();
+        ring.is_some_and(|ring| ring.peers.get(peer).is_some())
+    }
+
+    /// The direct link, or else a known route, or else the next hop on the ring.
+    pub(super) fn first_hop_to(
         &mut self,
-        at: LinkRef,
-        to: &PublicKey,
-        body: &[u8],
-    ) -> Option<Proof> {
-        let life = RELAY_PROBE_LIFE + self.cx.config.skew.as_secs();
-        let expiry = u32::try_from(self.cx.unix()?.saturating_add(life)).ok()?;
-        let head = ContentHead {
-            kind: ContentKind::Pad,
-            asks_ack: body.is_empty(),
-            orig: None,
-        };
-        let request = SealRequest {
-            contact: self.session.obtain_contact(&mut self.cx, to, false).ok()?,
-            content_len: self.cx.put_content(head, body).ok()?,
-            class: Class::Normal,
-            trace: false,
-            expiry,
-            wants_ack: head.asks_ack,
-            prekey: None,
-            cover: IfHeap::default(),
-            pair_key: IfHeap::default(),
-        };
-        let sealed = self.seal_for_custody(request)?;
-        let cx = &mut self.cx;
-        let mut frame = [0; 256];
-        let envelope = frame.get_mut(ENVELOPE_AT..ENVELOPE_AT + sealed.len)?;
-        envelope.copy_from_slice(cx.scratch.get(..sealed.len)?);
-        set_path(envelope, 0, MAX_HOPS);
-        let len = wrap_envelope(&mut frame, sealed.len, &Trailers::NONE).ok()?;
-        let mut neighbours = self.open.ring()?.neighbours;
-        let sent = neighbours.queue_frame(&mut cx.out, cx.now, at, &[frame.get(..len)?]);
-        sent.then_some(Proof {
-            reference: sealed.id.reference(),
-            secret: sealed.secret,
-        })
+        cx: &Context<'_>,
+        routing: &Router<'_>,
+        dst: Handle,
+    ) -> Option<LinkRef> {
+        let direct = routing.linked_to(cx, dst);
+        let known = direct.or_else(|| routing.known_hop(cx, dst));
+        known.or_else(|| self.ring()?.sight().first_hop(cx, Aim::at(point(dst), 0)))
     }
 }

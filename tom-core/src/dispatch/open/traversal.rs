@@ -12,7 +12,7 @@ use crate::egress::LinkRef;
 use crate::error::DropReason;
 use crate::identity::{Keys, PublicKey};
 use crate::neighbour::observed;
-use crate::open::traversal::{Host, NatStatus};
+use crate::open::traversal::Host;
 use crate::session::ContactRef;
 use crate::time::Span;
 use crate::wire::punch::Signal;
@@ -149,14 +149,5 @@ impl<K: Keys, C: Suite> Traversal for World<'_, K, C> {
                 .well_linked_to(&self.cx, dst)
                 .is_some_and(|at| message.link() == Some(at))
             && self.routing.has_route(&self.cx.out, dst)
-    }
-}
-
-impl<K: Keys, C: Suite> World<'_, K, C> {
-    pub(crate) fn nat(&mut self) -> NatStatus {
-        self.open
-            .traversal()
-            .map(|traversal| traversal.status(&self.cx))
-            .unwrap_or_default()
     }
 }

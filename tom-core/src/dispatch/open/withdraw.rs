@@ -1,30 +1,40 @@
-//! A message that is recalled, proven or sealed again may still wait in the mailbox of a gateway. Spec DEV-8.
+//! Best-effort cancellation of stored copies. A message that is recalled, proven or sealed again may still wait in the
+//! mailbox of a gateway, so a WITHDRAW follows it over its last hops. Spec: devices, "Taking a command back"; DEV-8.
 
-use crate::bounded::Idx;
-use crate::crypto::Suite;
-use crate::delivery::{Purpose, Settled};
-use crate::dispatch::World;
+use crate::bounded::Table;
+use crate::context::Context;
+use crate::delivery::{Messages, Proof, Purpose, Settled};
 use crate::egress::{Encoded, LinkJob, LinkRef};
 use crate::flow::{self, Ways};
-use crate::identity::Keys;
-use crate::open::ring::{Aim, point};
-use crate::session::ContactRef;
+use crate::session::{ContactRef, Contacts, Sessions};
 use crate::wire::open::Withdraw;
 use crate::wire::{Handle, MessageId, Reference};
 
 /// A mailbox has no more envelopes of one message.
 const MOST_ENVELOPES: usize = 8;
 
-impl<K: Keys, C: Suite> World<'_, K, C> {
-    /// Remembers where the last copy of a message went, before the next takes another way.
-    pub(in crate::dispatch) fn note_way(&mut self, idx: Idx) -> Option<()> {
-        let message = self.delivery.outbox.get(idx)?;
-        Ways::to(&mut self.session.contacts, message.contact)?.note(message.link());
-        Some(())
+/// The hops that each contact's copies took, and the envelopes that each message has had.
+pub(in crate::dispatch) struct Withdrawals<'b, 'a> {
+    cx: &'b mut Context<'a>,
+    contacts: &'b mut Contacts<'a>,
+    proofs: &'b Table<'a, Proof>,
+}
+
+impl<'b, 'a> Withdrawals<'b, 'a> {
+    pub(in crate::dispatch) const fn of(
+        cx: &'b mut Context<'a>,
+        session: &'b mut Sessions<'a>,
+        delivery: &'b Messages<'a>,
+    ) -> Self {
+        Self {
+            cx,
+            contacts: &mut session.contacts,
+            proofs: &delivery.proofs,
+        }
     }
 
     /// `deposited` is an envelope of the message that only custody knows.
-    pub(super) fn withdraw_recalled(
+    pub(super) fn on_recalled(
         &mut self,
         id: MessageId,
         dst: Handle,
@@ -33,10 +43,10 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         last_link: Option<LinkRef>,
     ) -> Option<()> {
         let ways = match contact {
-            Some(at) => *Ways::to(&mut self.session.contacts, at)?,
+            Some(at) => *Ways::to(self.contacts, at)?,
             None => Ways::default(),
         };
-        let last_link = last_link.or_else(|| self.first_hop_to(dst));
+
         let [one, other] = ways.other_than(&self.cx.out, last_link);
         self.send_withdraws(
             dst,
@@ -48,12 +58,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
 
     /// A device that has changed its gateway may meet the earlier one again, when it has forgotten this message.
     #[cold]
-    pub(super) fn withdraw_proven(
-        &mut self,
-        settled: &Settled,
-        proven_over: LinkRef,
-    ) -> Option<()> {
-        let mut ways = *Ways::to(&mut self.session.contacts, settled.contact)?;
+    pub(super) fn on_proven(&mut self, settled: &Settled, proven_over: LinkRef) -> Option<()> {
+        let mut ways = *Ways::to(self.contacts, settled.contact)?;
         ways.note(settled.link);
         let links = ways.other_than(&self.cx.out, Some(proven_over));
         // Only those that were retried need the search for their envelopes.
@@ -64,20 +70,20 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             &links,
         );
         if settled.purpose == Purpose::Application {
-            *Ways::to(&mut self.session.contacts, settled.contact)? = Ways::default();
+            *Ways::to(self.contacts, settled.contact)? = Ways::default();
         }
         Some(())
     }
 
     /// Otherwise a sleeper's mailbox would fill with old requests for a session, whose answers are of no use.
-    pub(in crate::dispatch) fn withdraw_replaced(
+    pub(in crate::dispatch) fn on_replaced(
         &mut self,
         to: ContactRef,
         old: Reference,
         last_link: Option<LinkRef>,
     ) -> Option<()> {
-        flow::calls_in(&self.session.contacts, to).then_some(())?;
-        let ways = *Ways::to(&mut self.session.contacts, to)?;
+        flow::calls_in(self.contacts, to).then_some(())?;
+        let ways = *Ways::to(self.contacts, to)?;
         let [one, other] = ways.other_than(&self.cx.out, last_link);
         self.send_withdraws(to.handle, &[old], &[last_link, one, other]);
         Some(())
@@ -88,7 +94,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         id: MessageId,
         deposited: Option<Reference>,
     ) -> heapless::Vec<Reference, MOST_ENVELOPES> {
-        let sent = self.delivery.proofs.filter(|proof| proof.id == id);
+        let sent = self.proofs.filter(|proof| proof.id == id);
         let all = deposited.into_iter().chain(sent.map(|it| it.reference));
         all.take(MOST_ENVELOPES).collect()
     }
@@ -104,28 +110,18 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             }
         }
     }
+}
 
-    fn first_hop_to(&mut self, dst: Handle) -> Option<LinkRef> {
-        let direct = self.routing.linked_to(&self.cx, dst);
-        let known = direct.or_else(|| self.routing.known_hop(&self.cx, dst));
-        known.or_else(|| {
-            self.open
-                .ring()?
-                .sight()
-                .first_hop(&self.cx, Aim::at(point(dst), 0))
-        })
-    }
-
-    pub(crate) fn encode_withdraw(&self, withdraw: Withdraw, space: &mut [u8]) -> Encoded {
-        let end = self
-            .cx
-            .unix()
-            .map(|unix| unix + self.cx.config.skew.as_secs());
-        let Some(expiry) = end.and_then(|end| u32::try_from(end).ok()) else {
-            return Encoded::Gone;
-        };
-        withdraw
-            .emit(expiry, space)
-            .map_or(Encoded::NoRoom, Encoded::Done)
-    }
+pub(in crate::dispatch) fn encode(
+    cx: &Context<'_>,
+    withdraw: Withdraw,
+    space: &mut [u8],
+) -> Encoded {
+    let end = cx.unix().map(|unix| unix + cx.config.skew.as_secs());
+    let Some(expiry) = end.and_then(|end| u32::try_from(end).ok()) else {
+        return Encoded::Gone;
+    };
+    withdraw
+        .emit(expiry, space)
+        .map_or(Encoded::NoRoom, Encoded::Done)
 }

@@ -6,13 +6,13 @@
 mod announce;
 mod concern;
 mod follow;
+mod next_hop;
 mod pointers;
 #[cfg(test)]
 mod tests;
 
 pub(crate) use announce::LinkState;
 pub(crate) use concern::{Borrowed, Host, on_frame};
-pub(crate) use follow::{Way, is_pointers_turn};
 
 use alloc::collections::BTreeMap;
 

@@ -5,7 +5,9 @@ use crate::bounded::Chain;
 use crate::context::Context;
 use crate::egress::{Egress, Encoded, LinkRef, OverlayJob, Queue};
 use crate::flow;
+use crate::session::Sealed;
 use crate::time::{Instant, Span};
+use crate::wire::{ENVELOPE_AT, MAX_HOPS, Proof, Trailers, set_path, wrap_envelope};
 
 /// How long a frame waits. Spec RNG-25.
 const LIFE: Span = Span::from_secs(5);
@@ -77,5 +79,25 @@ impl Neighbours<'_> {
             cx.out.pool.free(frame.bytes);
             self.queued.discard(idx);
         }
+    }
+
+    /// Queues the short envelope in the scratch buffer once, and returns the proof that its ACK would have.
+    pub(crate) fn queue_envelope(
+        &mut self,
+        cx: &mut Context<'_>,
+        at: LinkRef,
+        sealed: &Sealed,
+    ) -> Option<Proof> {
+        let mut frame = [0; 256];
+        let envelope = frame.get_mut(ENVELOPE_AT..ENVELOPE_AT + sealed.len)?;
+        envelope.copy_from_slice(cx.scratch.get(..sealed.len)?);
+        set_path(envelope, 0, MAX_HOPS);
+        let len = wrap_envelope(&mut frame, sealed.len, &Trailers::NONE).ok()?;
+
+        let sent = self.queue_frame(&mut cx.out, cx.now, at, &[frame.get(..len)?]);
+        sent.then_some(Proof {
+            reference: sealed.id.reference(),
+            secret: sealed.secret,
+        })
     }
 }

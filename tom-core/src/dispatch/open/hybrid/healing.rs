@@ -85,7 +85,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         if !self.open.custody()?.has_room_for_letter() {
             return self.offer_after(at, LATER);
         }
-        let prekey = self.own_prekey_date();
+        let prekey = self.open.own_prekey_date(&self.cx);
         let mut hybrid = self.open.hybrid()?;
         let is_sign_known = hybrid.pair(peer)?.has_answered();
         let offer = hybrid.write_offer::<C>(&mut self.cx, peer, prekey)?;
@@ -117,7 +117,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             // A later run with a store can still use it. Spec LET-8.
             return Err(DropReason::RateLimited);
         }
-        let prekey = self.own_prekey_date();
+        let prekey = self.open.own_prekey_date(&self.cx);
         let Some((custody, contact)) = self.open.custody().zip(self.session.contacts.get(at))
         else {
             return Ok(());
@@ -142,17 +142,11 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             self.mail_letter(at, &reply);
             self.offer_after(at, Span::ZERO);
         }
-        self.outdate_prekey(at, letter.prekey);
+        self.open.outdate_prekey(&self.cx, at, letter.prekey);
         if self.current_key(&peer) != before {
             self.key_changed(at);
         }
         Ok(())
-    }
-
-    fn own_prekey_date(&mut self) -> u32 {
-        let unix = self.cx.unix().unwrap_or_default();
-        let newest = self.open.prekeys().and_then(|all| all.newest(unix));
-        newest.map_or(0, |prekey| prekey.created)
     }
 
     /// Spec LET-1.
@@ -174,7 +168,9 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             cover: IfHeap::default(),
             pair_key: IfHeap::default(),
         };
-        let sealed = self.seal_for_custody(request)?;
+        let sealed = self
+            .session
+            .seal_one_off::<K, C>(&mut self.cx, &self.me, request)?;
         self.open.custody()?.deposit_letter(&mut self.cx, &sealed);
         Some(())
     }
@@ -189,7 +185,10 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         let message = self.delivery.outbox.get(idx)?;
         let at = message.contact;
         let expiry = message.expiry;
-        let prekey = self.prekey_for(at, expiry).map(|prekey| prekey.created);
+        let prekey = self
+            .open
+            .prekey_for(&self.cx, at, expiry)
+            .map(|prekey| prekey.created);
         if refused.prekey.differs_from(prekey) {
             let mut custody = self.open.custody()?;
             custody.withdraw(&mut self.cx, refused.id);

@@ -68,7 +68,7 @@ impl<K: Keys, C: Suite> Hybrid for World<'_, K, C> {
         let Some(cover) = cover.filter(|cover| cover.sealing != Sealing::Exchange) else {
             return;
         };
-        let silence = SILENCE.plus(self.exchange_slack(message.contact));
+        let silence = SILENCE.plus(self.slow_paths().exchange_slack(message.contact));
         let is_unproven = message.sends > 1 && self.cx.now.since(message.accepted) >= silence;
         if is_unproven || cover.sealing != Sealing::InHybridSession {
             self.ask_for(
@@ -242,7 +242,7 @@ impl<K: Keys, C: Suite> Hybrid for World<'_, K, C> {
             is_chosen: contact.chosen,
             max_strangers: self.max_strangers(),
         };
-        let slack = self.exchange_slack(at);
+        let slack = self.slow_paths().exchange_slack(at);
         let before = self.current_key(&peer);
         let link = self.cx.out.link(receipt.arrival.link);
         // The exchange would take minutes of airtime, so it answers as a classical node does. Spec HYB-19.
@@ -423,7 +423,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         policy: Policy,
         work: impl FnOnce(&mut Pair) -> T,
     ) -> Option<T> {
-        let slack = self.exchange_slack(at);
+        let slack = self.slow_paths().exchange_slack(at);
         let contact = self.session.contacts.get(at)?;
         let mut hybrid = self.open.hybrid()?;
         let is_known = || hybrid.pair(&contact.key).is_some() || hybrid.has_bare_pin(&contact.key);

@@ -1,0 +1,77 @@
+//! A snapshot of the application's messages that have no proof yet, with their copies in custody.
+
+use alloc::vec::Vec;
+
+use crate::bounded::Idx;
+use crate::delivery::{Found, Messages, Purpose};
+use crate::dispatch::World;
+use crate::open::custody::Custody;
+use crate::report::UnsettledMessage;
+use crate::session::{Contacts, Sealing};
+use crate::time::{Instant, UnixTime};
+use crate::wire::MessageId;
+
+pub(crate) struct Unsettled<'b, 'a> {
+    now: Instant,
+    contacts: &'b Contacts<'a>,
+    delivery: &'b Messages<'a>,
+    custody: Option<Custody<'b>>,
+}
+
+impl<'a, K, C> World<'a, K, C> {
+    pub(crate) fn unsettled(&mut self) -> Unsettled<'_, 'a> {
+        Unsettled {
+            now: self.cx.now,
+            contacts: &self.session.contacts,
+            delivery: &self.delivery,
+            custody: self.open.custody(),
+        }
+    }
+}
+
+impl Unsettled<'_, '_> {
+    pub(crate) fn all(&self) -> Vec<UnsettledMessage> {
+        let mut all = Vec::new();
+        let mut next = self.delivery.outbox.oldest();
+        while let Some(idx) = next {
+            next = self.delivery.outbox.after(idx);
+            all.extend(self.at(idx));
+        }
+        all
+    }
+
+    pub(crate) fn get(&self, id: MessageId) -> Option<UnsettledMessage> {
+        match self.delivery.find_id(id)? {
+            Found::Live(idx) => self.at(idx),
+            Found::Past(_) => None,
+        }
+    }
+
+    fn at(&self, idx: Idx) -> Option<UnsettledMessage> {
+        let message = self.delivery.outbox.get(idx)?;
+        if message.purpose != Purpose::Application {
+            return None;
+        }
+        let custody = self.custody.as_ref();
+        let copies = custody
+            .map(|custody| custody.copies(message.id))
+            .unwrap_or_default();
+        Some(UnsettledMessage {
+            id: message.id,
+            to: self.contacts.get(message.contact)?.key,
+            state: message.state,
+            wait: message.wait(),
+            age: self.now.since(message.accepted),
+            end: UnixTime::from_secs(message.expiry.into()),
+            len: message.envelope.len(),
+            holders: copies.holders,
+            carriers: copies.carriers,
+            awaits_key: message.cover.is(Sealing::AwaitsKey)
+                || copies.is_refused
+                || message
+                    .cover
+                    .get()
+                    .is_some_and(|cover| cover.mail_awaits_key),
+        })
+    }
+}
