@@ -391,7 +391,8 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
     #[cfg(feature = "hybrid")]
     #[must_use]
     pub fn pair_status(&mut self, peer: &PublicKey) -> Option<crate::api::PairStatus> {
-        self.world().pair_status(peer)
+        let mut world = self.world();
+        world.open.hybrid()?.status(world.cx.now, peer)
     }
 
     /// The id of the application's newest unsettled message to a recipient's port 0. Spec ORD-1.

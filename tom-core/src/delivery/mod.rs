@@ -17,6 +17,8 @@ mod inbox;
 mod limits;
 mod offers;
 mod outbox;
+#[cfg(feature = "hybrid")]
+mod pair_keys;
 mod persist;
 mod probing;
 mod prove;

@@ -17,6 +17,8 @@ pub(crate) use link::{FRAME_EXTRA, FRAME_FLOOR, Link, LinkRef, Speed, Told};
 
 use crate::api::{Event, LinkId, Ticket};
 use crate::bounded::{List, Pool, Slab, Table};
+#[cfg(feature = "hybrid")]
+use crate::config::CARRIED_BY_ALL;
 use crate::flow::{IfHeap, Rooms};
 use crate::identity::PublicKey;
 use crate::time::Instant;
@@ -350,5 +352,12 @@ impl Egress<'_> {
         };
         let (idx, link) = to_peer.min_by_key(|(_, link)| cost(link))?;
         Some(LinkRef { idx, id: link.id })
+    }
+
+    /// Whether no link is fit for an exchange of keys.
+    #[cfg(feature = "hybrid")]
+    pub(crate) fn lacks_fast_link(&self) -> bool {
+        let mut links = self.links.values();
+        links.all(|link| link.is_scarce() || link.max_frame < CARRIED_BY_ALL)
     }
 }

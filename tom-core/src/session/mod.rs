@@ -32,6 +32,8 @@ pub(crate) use seal::{Recover, SealRequest, Sealed, is_for_application};
 
 use crate::bounded::{Entry, Idx, Table};
 use crate::config::{MAX_ENVELOPE, Profile, Settings};
+#[cfg(feature = "hybrid")]
+use crate::context::Context;
 use crate::crypto::noise::Initiator;
 use crate::crypto::{self, Key, Suite};
 use crate::entropy::{Draw, Drbg};
@@ -392,6 +394,18 @@ impl Sessions<'_> {
                 self.drop_pending(idx);
             }
         }
+    }
+
+    /// Whether a hybrid session carries the next message, and the pair's entry needs no news.
+    #[cfg(feature = "hybrid")]
+    #[inline]
+    pub(crate) fn has_hybrid_session(&self, cx: &Context<'_>, at: ContactRef) -> bool {
+        let is_current = self.contacts.get(at).is_some_and(|contact| {
+            let pairing = contact.pairing.get();
+            pairing.is_some_and(|pairing| pairing.has_key && pairing.is_chosen == contact.chosen)
+        });
+        let session = self.sending(cx.now, cx.config, at);
+        is_current && session.is_some_and(|session| session.is_hybrid.is_set())
     }
 }
 

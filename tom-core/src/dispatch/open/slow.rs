@@ -9,15 +9,12 @@ use crate::error::DropReason;
 use crate::identity::Keys;
 use crate::open::ring::find_shortcut;
 use crate::open::spare::SlowHop;
-#[cfg(feature = "hybrid")]
-use crate::session::ContactRef;
 use crate::wire::open::Slow;
 
 impl<K: Keys, C: Suite> World<'_, K, C> {
     /// Spec CAR-25.
     pub(crate) fn on_slow(&mut self, at: LinkRef, body: &[u8]) -> Step {
         let slow = Slow::parse(body)?;
-
         if let Some(message) = self.delivery.outbox.by_key(&slow.reference.0) {
             let to = message.contact;
             let speed = Speed::from_frame(slow);
@@ -27,7 +24,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                 Some(SlowHop::new(speed.believable(), self.cx.now));
             self.cx.own.has_met_slow_link = true;
             #[cfg(feature = "hybrid")]
-            self.update_exchange_slack(to);
+            self.key_exchange(to).update_slack();
             return Ok(None);
         }
         self.routing.pass_slow(&mut self.cx, at, slow)
@@ -43,14 +40,5 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         if over.is_some_and(|at| self.cx.out.link_is(at, Link::is_spare)) {
             find_shortcut(self, settled.contact.handle, 1);
         }
-    }
-
-    /// An exchange may be under way already.
-    #[cfg(feature = "hybrid")]
-    fn update_exchange_slack(&mut self, with: ContactRef) -> Option<()> {
-        let slack = self.slow_paths().exchange_slack(with);
-        let peer = &self.session.contacts.get(with)?.key;
-        self.open.hybrid()?.allow_slack(peer, slack);
-        Some(())
     }
 }

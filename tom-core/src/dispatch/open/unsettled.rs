@@ -11,6 +11,7 @@ use crate::session::{Contacts, Sealing};
 use crate::time::{Instant, UnixTime};
 use crate::wire::MessageId;
 
+/// The outbox, read together with the contacts and custody.
 pub(crate) struct Unsettled<'b, 'a> {
     now: Instant,
     contacts: &'b Contacts<'a>,

@@ -35,7 +35,7 @@ impl Way {
 }
 
 /// Every third try goes where it would go without pointers, so that a false one takes no way away. Spec GST-9.
-pub(crate) const fn is_pointers_turn(tries: u32) -> bool {
+pub(super) const fn is_pointers_turn(tries: u32) -> bool {
     tries % 3 != 2
 }
 

@@ -1,8 +1,12 @@
 //! Questions and offers that no message's timer causes. They wait for a link. Spec LET-2, HYB-24.
 
 use super::{Pairs, pair_id};
+use crate::context::Context;
 use crate::identity::PublicKey;
-use crate::time::Instant;
+use crate::time::{Instant, Span};
+
+/// The pause between errands while the outbox is busy. A restore may bring thousands.
+const PACE: Span = Span::from_millis(250);
 
 /// What a pair's timer is for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -42,7 +46,33 @@ impl Pairs<'_> {
         Some(at.max(self.state.errands_from?))
     }
 
-    pub(crate) fn take_errand(&mut self) -> Option<(PublicKey, Errand)> {
+    /// Plans an offer after `wait`, if one is due. Spec LET-2.
+    pub(crate) fn plan_offer(&mut self, cx: &Context<'_>, peer: &PublicKey, wait: Span) {
+        if self.must_offer(cx, peer) {
+            self.plan(peer, Errand::Offer, cx.now.plus(wait));
+        }
+    }
+
+    /// Takes the next errand that is due. They are paced while the outbox is busy, and stop without a fast link.
+    pub(crate) fn take_due_errand(
+        &mut self,
+        cx: &Context<'_>,
+        is_outbox_busy: bool,
+    ) -> Option<(PublicKey, Errand)> {
+        if cx.now < self.next_errand_at()? || !cx.out.has_room() {
+            return None;
+        }
+        if cx.out.lacks_fast_link() {
+            self.state.errands_from = None;
+            return None;
+        }
+        if is_outbox_busy {
+            self.state.errands_from = Some(cx.now.plus(PACE));
+        }
+        self.take_errand()
+    }
+
+    fn take_errand(&mut self) -> Option<(PublicKey, Errand)> {
         let (_, idx) = self.errands.next()?;
         self.errands.clear(idx);
         self.pairs.get(idx).map(|pair| (pair.peer, pair.errand))

@@ -24,6 +24,7 @@ pub(crate) use pad::{LIFE, Pad, question};
 pub(crate) use pair::{Choice, NoKeyCause, PATIENCE, Pair, Wish};
 
 use super::maker::Maker;
+use crate::api::PairStatus;
 use crate::config::Settings;
 use crate::context::Context;
 use crate::crypto::Suite;
@@ -155,6 +156,15 @@ impl Pairs<'_> {
                 offer.is_answered = true;
             }
             self.store(cx, peer);
+        }
+    }
+
+    /// What the application learns of a pair. `None`: the peer has neither an entry nor a pin.
+    pub(crate) fn status(&self, now: Instant, peer: &PublicKey) -> Option<PairStatus> {
+        match self.pair(peer) {
+            Some(pair) => Some(pair.status(now)),
+            None if self.has_bare_pin(peer) => Some(Pair::pinned(*peer).status(now)),
+            None => None,
         }
     }
 }

@@ -93,7 +93,6 @@ impl Neighbours<'_> {
         envelope.copy_from_slice(cx.scratch.get(..sealed.len)?);
         set_path(envelope, 0, MAX_HOPS);
         let len = wrap_envelope(&mut frame, sealed.len, &Trailers::NONE).ok()?;
-
         let sent = self.queue_frame(&mut cx.out, cx.now, at, &[frame.get(..len)?]);
         sent.then_some(Proof {
             reference: sealed.id.reference(),

@@ -1,29 +1,29 @@
 //! Keys that are fetched without a message, or without a meeting. Spec: letters.
 
 use crate::api::Event;
-use crate::context::WORK;
+use crate::context::{Context, WORK};
 use crate::crypto::{self, Suite};
-use crate::delivery::Found;
+use crate::delivery::{Found, Messages};
 use crate::dispatch::World;
 use crate::error::DropReason;
-use crate::flow::IfHeap;
 use crate::identity::{Keys, PublicKey};
-use crate::open::custody::LATER;
+use crate::open::Network;
 use crate::open::hybrid::{self, Ends, Errand, Letter, PATIENCE};
-use crate::session::{ContactRef, Cover, SealRequest};
+use crate::session::{ContactRef, Contacts, Cover};
 use crate::time::Span;
-use crate::wire::{Class, ContentHead, ContentKind, Reference};
+use crate::wire::Reference;
 
-/// The pause between errands while one entry in so many of the outbox is in use. A restore may bring thousands.
-const PACE: Span = Span::from_millis(250);
+/// The outbox is busy while one entry in so many is in use.
 const BUSY_OUTBOX: u32 = 16;
-/// A sender that is online answers NO_KEY with an exchange within this time. Spec LET-6.
-const LIVE_HEALING: Span = Span::from_secs(2);
 
 impl<'a, K: Keys, C: Suite> hybrid::Host<'a> for World<'a, K, C> {
     fn run_errands(&mut self) {
         for _ in 0..WORK {
-            let Some((peer, errand)) = self.next_errand() else {
+            let outbox = &self.delivery.outbox;
+            let is_busy = outbox.len() > outbox.capacity() / BUSY_OUTBOX;
+            let pairs = self.open.hybrid();
+            let due = pairs.and_then(|mut pairs| pairs.take_due_errand(&self.cx, is_busy));
+            let Some((peer, errand)) = due else {
                 return;
             };
             self.run_errand(&peer, errand);
@@ -32,79 +32,23 @@ impl<'a, K: Keys, C: Suite> hybrid::Host<'a> for World<'a, K, C> {
 }
 
 impl<K: Keys, C: Suite> World<'_, K, C> {
-    fn next_errand(&mut self) -> Option<(PublicKey, Errand)> {
-        let now = self.cx.now;
-        let due_at = self.open.hybrid()?.next_errand_at()?;
-        if now < due_at || !self.cx.out.has_room() {
-            return None;
-        }
-        let lacks_fast_link = self.lacks_fast_link();
-        let mut hybrid = self.open.hybrid()?;
-        if lacks_fast_link {
-            hybrid.state.errands_from = None;
-            return None;
-        }
-        let outbox = &self.delivery.outbox;
-        if outbox.len() > outbox.capacity() / BUSY_OUTBOX {
-            hybrid.state.errands_from = Some(now.plus(PACE));
-        }
-        hybrid.take_errand()
-    }
-
     fn run_errand(&mut self, peer: &PublicKey, errand: Errand) -> Option<()> {
         let at = self
             .session
             .obtain_contact(&mut self.cx, peer, false)
             .ok()?;
         if errand == Errand::Offer {
-            return self.mail_offer(at, peer);
+            let prekey = self.open.own_prekey_date(&self.cx);
+            return self.letters()?.mail_offer(at, peer, prekey);
         }
         let cover = Cover {
             policy: self.cx.config.policy(),
             ..Cover::default()
         };
-        self.ask_for(at, self.wish(at, cover, false), false);
+        let wish = self.key_exchange(at).wish(cover, false);
+        self.ask_for(at, wish, false);
         // A peer that is online answers sooner, also one that knows no letters.
-        self.offer_after(at, PATIENCE)
-    }
-
-    /// Plans an offer, if one is due. Spec LET-2.
-    pub(super) fn offer_after(&mut self, at: ContactRef, wait: Span) -> Option<()> {
-        let peer = self.session.contacts.get(at)?.key;
-        let mut hybrid = self.open.hybrid()?;
-        if hybrid.must_offer(&self.cx, &peer) {
-            hybrid.plan(&peer, Errand::Offer, self.cx.now.plus(wait));
-        }
-        Some(())
-    }
-
-    fn mail_offer(&mut self, at: ContactRef, peer: &PublicKey) -> Option<()> {
-        if !self.open.hybrid()?.must_offer(&self.cx, peer) {
-            return None;
-        }
-        if !self.open.custody()?.has_room_for_letter() {
-            return self.offer_after(at, LATER);
-        }
-        let prekey = self.open.own_prekey_date(&self.cx);
-        let mut hybrid = self.open.hybrid()?;
-        let is_sign_known = hybrid.pair(peer)?.has_answered();
-        let offer = hybrid.write_offer::<C>(&mut self.cx, peer, prekey)?;
-        self.mail_letter(at, &offer);
-        if is_sign_known {
-            return Some(());
-        }
-        let negation = peer.with_sign(*peer == peer.with_sign(false));
-        let contact = self.session.obtain_contact(&mut self.cx, &negation, false);
-        self.mail_letter(contact.ok()?, &offer)
-    }
-
-    /// Its sender may be away until the message has expired, and would then never hear of NO_KEY. Spec LET-6.
-    pub(super) fn heal_unreadable(&mut self, sender: &PublicKey) -> Option<()> {
-        self.open.custody()?;
-        let mut hybrid = self.open.hybrid()?;
-        hybrid.note_unreadable(&mut self.cx, sender)?;
-        hybrid.plan(sender, Errand::Offer, self.cx.now.plus(LIVE_HEALING));
-        Some(())
+        self.key_exchange(at).offer_after(PATIENCE)
     }
 
     /// Spec LET-3, LET-4.
@@ -130,76 +74,58 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             own: self.me.public,
             peer: &peer,
             is_chosen: contact.chosen,
-            max_strangers: self.max_strangers(),
+            max_strangers: self.delivery.max_strangers(),
         };
-        let before = self.current_key(&peer);
+        let before = self.open.current_key(self.cx.now, &peer);
         let Some(mut hybrid) = self.open.hybrid() else {
             return Ok(());
         };
         let reply = hybrid.on_letter::<C>(&mut self.cx, ends, letter, prekey)?;
         crypto::scrub();
         if let Some(reply) = reply {
-            self.mail_letter(at, &reply);
-            self.offer_after(at, Span::ZERO);
+            if let Some(mut letters) = self.letters() {
+                letters.mail(at, &reply);
+            }
+            self.key_exchange(at).offer_after(Span::ZERO);
         }
         self.open.outdate_prekey(&self.cx, at, letter.prekey);
-        if self.current_key(&peer) != before {
+        if self.open.current_key(self.cx.now, &peer) != before {
             self.key_changed(at);
         }
         Ok(())
     }
+}
 
-    /// Spec LET-1.
-    fn mail_letter(&mut self, at: ContactRef, body: &[u8]) -> Option<()> {
-        let life = self.cx.config.max_lifetime().as_secs();
-        let head = ContentHead {
-            kind: ContentKind::Pad,
-            asks_ack: true,
-            orig: None,
-        };
-        let request = SealRequest {
-            contact: at,
-            content_len: self.cx.put_content(head, body).ok()?,
-            class: Class::Normal,
-            trace: false,
-            expiry: u32::try_from(self.cx.unix()?.saturating_add(life)).ok()?,
-            wants_ack: true,
-            prekey: None,
-            cover: IfHeap::default(),
-            pair_key: IfHeap::default(),
-        };
-        let sealed = self
-            .session
-            .seal_one_off::<K, C>(&mut self.cx, &self.me, request)?;
-        self.open.custody()?.deposit_letter(&mut self.cx, &sealed);
-        Some(())
-    }
-
+impl Network<'_> {
     /// A holder says that an envelope was unreadable. `None`: it is none of this node's. Spec LET-5.
-    pub(super) fn on_refused_mail(&mut self, reference: Reference) -> Option<()> {
-        self.open.hybrid()?;
-        let refused = self.open.custody()?.note_refused(reference)?;
-        let Found::Live(idx) = self.delivery.find_id(refused.id)? else {
+    pub(super) fn on_refused_mail(
+        &mut self,
+        cx: &mut Context<'_>,
+        contacts: &Contacts<'_>,
+        delivery: &Messages<'_>,
+        reference: Reference,
+    ) -> Option<()> {
+        self.hybrid()?;
+        let refused = self.custody()?.note_refused(reference)?;
+        let Found::Live(idx) = delivery.find_id(refused.id)? else {
             return None;
         };
-        let message = self.delivery.outbox.get(idx)?;
+        let message = delivery.outbox.get(idx)?;
         let at = message.contact;
         let expiry = message.expiry;
-        let prekey = self
-            .open
-            .prekey_for(&self.cx, at, expiry)
-            .map(|prekey| prekey.created);
+        let prekey = self.prekey_for(cx, at, expiry).map(|prekey| prekey.created);
         if refused.prekey.differs_from(prekey) {
-            let mut custody = self.open.custody()?;
-            custody.withdraw(&mut self.cx, refused.id);
-            custody.state.deposit_at = Some(self.cx.now);
+            let mut custody = self.custody()?;
+            custody.withdraw(cx, refused.id);
+            custody.state.deposit_at = Some(cx.now);
         }
         if !refused.is_refused {
             let id = refused.id;
-            self.cx.out.notify(Event::Kept { id, holders: 0 });
-            let peer = self.session.contacts.get(at)?.key;
-            self.open.hybrid()?.pair_mut(&peer)?.is_mail_refused = true;
-            self.offer_after(at, Span::ZERO);
+            cx.out.notify(Event::Kept { id, holders: 0 });
+            let peer = contacts.get(at)?.key;
+            let mut pairs = self.hybrid()?;
+            pairs.pair_mut(&peer)?.is_mail_refused = true;
+            pairs.plan_offer(cx, &peer, Span::ZERO);
         }
         Some(())
     }

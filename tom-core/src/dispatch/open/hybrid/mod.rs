@@ -1,33 +1,32 @@
 //! Messages wait for a pair key, `session` seals them under it, and `delivery` carries the exchange. Spec: hybrid.
 
 mod healing;
+mod key_exchange;
+mod letters;
 
-use crate::api::{PairStatus, Policy};
+use crate::api::Policy;
 use crate::bounded::Idx;
-use crate::config::CARRIED_BY_ALL;
-use crate::context::{Arrival, Fault, Step, Trace};
+use crate::context::{Arrival, Context, Fault, Step, Trace};
 use crate::crypto::{self, Suite};
-use crate::delivery::{Found, Phase, Purpose, Receipt, RetryCause, STORE_AGAIN, Settled};
+use crate::delivery::{Messages, Purpose, Receipt, RetryCause, STORE_AGAIN, Settled};
 use crate::dispatch::door::Hybrid;
 use crate::dispatch::post::Post;
 use crate::dispatch::{World, flow, ports};
 use crate::error::{DropReason, Refusal};
-use crate::flow::{IfHeap, SendQueue};
+use crate::flow::IfHeap;
 use crate::identity::{Keys, PublicKey};
+use crate::open::Network;
 use crate::open::hybrid::{
-    Answer, Choice, Ends, Errand, LIFE, Letter, NoKeyCause, PATIENCE, Pad, Pair, Reply, Wish,
-    question,
+    Answer, Choice, Ends, Errand, Letter, NoKeyCause, PATIENCE, Pad, Pair, Reply, Wish, question,
 };
-use crate::session::{ContactRef, Cover, Pairing, SealRequest, Sealing};
-use crate::time::Span;
+use crate::session::{ContactRef, Cover, SealRequest, Sealing};
+use crate::time::{Instant, Span};
 use crate::wire::{Class, ContentHead, ContentKind, MessageId, Reference};
 
 /// A hybrid message that has no proof after this time may have reached a node that cannot read it. Spec HYB-15.
 const SILENCE: Span = Span::from_secs(5);
 /// About how long storage takes for a record.
 const STORING: Span = Span::from_millis(250);
-/// Strangers' exchanges, of two PADs each, get one entry in so many of the outbox. Spec HYB-18.
-const OUTBOX_PER_STRANGER: usize = 8;
 
 /// The body of a content that is a PAD.
 fn pad_body(content: &[u8]) -> Option<&[u8]> {
@@ -46,13 +45,15 @@ impl<K: Keys, C: Suite> Hybrid for World<'_, K, C> {
         };
         if let Some(cover) = request.cover.get_mut().filter(|cover| cover.was_classical) {
             let now = self.cx.now;
-            let reads_mark = self.with_pair(request.contact, Policy::Any, |it| it.reads_mark(now));
+            let reads_mark = self
+                .key_exchange(request.contact)
+                .with_pair(Policy::Any, |it| it.reads_mark(now));
             cover.is_marked = reads_mark == Some(true);
         }
-        if !is_mail && self.has_hybrid_session(request.contact) {
+        if !is_mail && self.session.has_hybrid_session(&self.cx, request.contact) {
             return request;
         }
-        match self.choose(request.contact, cover, is_mail) {
+        match self.key_exchange(request.contact).choose(cover, is_mail) {
             Choice::Hybrid(key) => request.pair_key = IfHeap::new(Some(key)),
             Choice::Classical => {}
             Choice::Wait(_) => request.cover = request.cover.with(Sealing::AwaitsKey),
@@ -71,32 +72,32 @@ impl<K: Keys, C: Suite> Hybrid for World<'_, K, C> {
         let silence = SILENCE.plus(self.slow_paths().exchange_slack(message.contact));
         let is_unproven = message.sends > 1 && self.cx.now.since(message.accepted) >= silence;
         if is_unproven || cover.sealing != Sealing::InHybridSession {
-            self.ask_for(
-                message.contact,
-                self.wish(message.contact, cover, false),
-                is_unproven,
-            );
+            let at = message.contact;
+            let wish = self.key_exchange(at).wish(cover, false);
+            self.ask_for(at, wish, is_unproven);
         }
     }
 
     fn ask_sender(&mut self, at: ContactRef) {
         let sender = ports::admission(self).zip(self.session.contacts.get(at));
         let is_blocked = sender.is_some_and(|(door, contact)| door.is_blocked(&contact.key));
-        if is_blocked || !self.begin_exchange(at) {
+        if is_blocked || !self.key_exchange(at).begin() {
             return;
         }
         let cover = Cover {
             policy: Some(Policy::Require),
             ..Cover::default()
         };
-        self.ask_for(at, self.wish(at, cover, false), true);
+        let wish = self.key_exchange(at).wish(cover, false);
+        self.ask_for(at, wish, true);
     }
 
     fn apply_pair_key(&mut self, idx: Idx) -> bool {
-        let Some((at, cover)) = self.outside_hybrid_session(idx) else {
-            return self.gives_up_question(idx);
+        let Some((at, cover)) = self.delivery.outside_hybrid_session(idx) else {
+            let overdue = self.delivery.overdue_pad(self.cx.now, idx, PATIENCE);
+            return overdue.is_some_and(|(at, id)| self.key_exchange(at).cancel_if_question(id));
         };
-        let choice = self.choose(at, cover, false);
+        let choice = self.key_exchange(at).choose(cover, false);
         let Some(message) = self.delivery.outbox.get_mut(idx) else {
             return false;
         };
@@ -104,7 +105,7 @@ impl<K: Keys, C: Suite> Hybrid for World<'_, K, C> {
             Choice::Wait(wait) if !message.is_sealed() => {
                 message.cover = message.cover.with(Sealing::AwaitsKey);
                 self.delivery.wake_at(&self.cx, idx, wait);
-                self.step_aside_if_hopeless(at, idx);
+                self.key_exchange(at).avoid_head_of_line_blocking(idx);
                 return true;
             }
             _ if !message.is_sealed() => cover.sealing == Sealing::AwaitsKey,
@@ -130,12 +131,12 @@ impl<K: Keys, C: Suite> Hybrid for World<'_, K, C> {
         let cover = message.cover.with_policy()?;
         let at = message.contact;
         let is_sealed = message.is_sealed();
-        let choice = self.choose(at, cover, true);
+        let choice = self.key_exchange(at).choose(cover, true);
         let message = self.delivery.outbox.get_mut(idx)?;
         message.cover.get_mut()?.mail_awaits_key = matches!(choice, Choice::Wait(_));
         match choice {
             Choice::Wait(wait) => {
-                self.offer_after(at, Span::ZERO);
+                self.key_exchange(at).offer_after(Span::ZERO);
                 Some(wait)
             }
             Choice::Classical if !cover.was_classical => {
@@ -151,7 +152,13 @@ impl<K: Keys, C: Suite> Hybrid for World<'_, K, C> {
     fn claims_no_key(&mut self, reference: Reference) -> bool {
         // A withdrawn envelope has been dealt with. Spec CUS-12.
         let is_withdrawn = (self.open.custody()).is_some_and(|it| it.has_withdrawn(reference));
-        is_withdrawn || self.on_refused_mail(reference).is_some()
+        if is_withdrawn {
+            return true;
+        }
+        let (contacts, delivery) = (&self.session.contacts, &self.delivery);
+        self.open
+            .on_refused_mail(&mut self.cx, contacts, delivery, reference)
+            .is_some()
     }
 
     fn defers_unreadable(&mut self, arrival: Arrival, bytes: &[u8], trace: &Trace) -> Option<Step> {
@@ -169,7 +176,9 @@ impl<K: Keys, C: Suite> Hybrid for World<'_, K, C> {
             return Some(Ok(None));
         }
         let awaits_reply = hybrid.pair(&sender).is_some_and(Pair::awaits_reply);
-        self.heal_unreadable(&sender);
+        if let Some(mut letters) = self.letters() {
+            letters.on_unreadable(&sender);
+        }
         // NO_KEY would make a holder wipe mail that has only overtaken the reply.
         let mut hybrid = self.open.hybrid().filter(|_| awaits_reply)?;
         hybrid.pair_mut(&sender)?.is_doubted = true;
@@ -203,7 +212,7 @@ impl<K: Keys, C: Suite> Hybrid for World<'_, K, C> {
     }
 
     fn heeds_no_key(&mut self, idx: Idx) -> bool {
-        let Some((at, cover)) = self.outside_hybrid_session(idx) else {
+        let Some((at, cover)) = self.delivery.outside_hybrid_session(idx) else {
             let message = self.delivery.outbox.get(idx);
             return message.is_none_or(|message| message.purpose != Purpose::Exchange);
         };
@@ -213,13 +222,17 @@ impl<K: Keys, C: Suite> Hybrid for World<'_, K, C> {
         let now = self.cx.now;
         let message = self.delivery.outbox.get(idx);
         let sent = message.and_then(|message| message.sent).unwrap_or(now);
-        let cause = self.with_pair(at, Policy::Any, |pair| pair.on_no_key(serial, sent, now));
+        let cause = self
+            .key_exchange(at)
+            .with_pair(Policy::Any, |pair| pair.on_no_key(serial, sent, now));
         self.ask_for_key_if_due(idx);
         match cause {
             Some(NoKeyCause::Early { is_confirmed: true }) => {
                 self.delivery.wake_at(&self.cx, idx, Span::ZERO);
             }
-            Some(NoKeyCause::Early { .. } | NoKeyCause::Doubted) => self.repeat_at_next_key(idx),
+            Some(NoKeyCause::Early { .. } | NoKeyCause::Doubted) => {
+                self.delivery.repeat_at_next_key(idx)
+            }
             Some(NoKeyCause::Outdated) | None => {}
         }
         matches!(cause, Some(NoKeyCause::Doubted))
@@ -240,10 +253,10 @@ impl<K: Keys, C: Suite> Hybrid for World<'_, K, C> {
             own: self.me.public,
             peer: &peer,
             is_chosen: contact.chosen,
-            max_strangers: self.max_strangers(),
+            max_strangers: self.delivery.max_strangers(),
         };
         let slack = self.slow_paths().exchange_slack(at);
-        let before = self.current_key(&peer);
+        let before = self.open.current_key(self.cx.now, &peer);
         let link = self.cx.out.link(receipt.arrival.link);
         // The exchange would take minutes of airtime, so it answers as a classical node does. Spec HYB-19.
         let declines = matches!(pad, Pad::Question { insists: false })
@@ -261,12 +274,13 @@ impl<K: Keys, C: Suite> Hybrid for World<'_, K, C> {
         crypto::scrub();
         receipt.secret = receipt.secret.filter(|_| answer.is_acknowledged);
         for id in answer.outdated {
-            self.withdraw(id);
+            self.delivery
+                .cancel_pad(&mut self.cx, &mut self.session, id);
         }
         if let Some(reply) = answer.reply {
             self.post_reply(peer, &reply);
         }
-        if self.current_key(&peer) != before {
+        if self.open.current_key(self.cx.now, &peer) != before {
             self.key_changed(at);
         }
         outcome
@@ -302,161 +316,6 @@ impl<K: Keys, C: Suite> Hybrid for World<'_, K, C> {
 }
 
 impl<K: Keys, C: Suite> World<'_, K, C> {
-    pub(crate) fn pair_status(&mut self, peer: &PublicKey) -> Option<PairStatus> {
-        let now = self.cx.now;
-        let hybrid = self.open.hybrid()?;
-        match hybrid.pair(peer) {
-            Some(pair) => Some(pair.status(now)),
-            None if hybrid.has_bare_pin(peer) => Some(Pair::pinned(*peer).status(now)),
-            None => None,
-        }
-    }
-
-    /// Ends a question that has had its time, if others need its room. Spec HYB-28.
-    fn gives_up_question(&mut self, idx: Idx) -> bool {
-        let outbox = &self.delivery.outbox;
-        let Some(pad) = outbox.get(idx).filter(|it| it.purpose.is_exchange()) else {
-            return false;
-        };
-        let is_crowded = outbox.len() > outbox.capacity() / 4 * 3;
-        if !is_crowded || self.cx.now.since(pad.accepted) < PATIENCE {
-            return false;
-        }
-        let id = pad.id;
-        let question = self.with_pair(pad.contact, Policy::Any, |pair| pair.question.id());
-        let is_question = question.flatten() == Some(id);
-        if is_question {
-            self.withdraw(id);
-        }
-        is_question
-    }
-
-    fn has_bare_pin(&mut self, at: ContactRef) -> bool {
-        let both = self.open.hybrid().zip(self.session.contacts.get(at));
-        both.is_some_and(|(hybrid, contact)| hybrid.has_bare_pin(&contact.key))
-    }
-
-    fn max_strangers(&self) -> usize {
-        self.delivery.outbox.capacity() as usize / OUTBOX_PER_STRANGER
-    }
-
-    /// Returns false if the contact is a stranger, and those have their share. Spec HYB-18.
-    fn begin_exchange(&mut self, at: ContactRef) -> bool {
-        let Some(contact) = self.session.contacts.get(at) else {
-            return false;
-        };
-        let ends = Ends {
-            own: self.me.public,
-            peer: &contact.key,
-            is_chosen: contact.chosen,
-            max_strangers: self.max_strangers(),
-        };
-        let (now, mut answer) = (self.cx.now, Answer::default());
-        let hybrid = self.open.hybrid();
-        let has_room =
-            hybrid.is_some_and(|mut hybrid| hybrid.begin_exchange(now, ends, &mut answer).is_ok());
-        for id in answer.outdated {
-            self.withdraw(id);
-        }
-        has_room
-    }
-
-    fn current_key(&mut self, peer: &PublicKey) -> Option<u8> {
-        let now = self.cx.now;
-        self.open.hybrid()?.pair(peer)?.serial(now)
-    }
-
-    /// Whether a hybrid session carries the next message, and the pair's entry needs no news.
-    fn has_hybrid_session(&self, at: ContactRef) -> bool {
-        let is_current = self.session.contacts.get(at).is_some_and(|contact| {
-            let pairing = contact.pairing.get();
-            pairing.is_some_and(|pairing| pairing.has_key && pairing.is_chosen == contact.chosen)
-        });
-        let session = self.session.sending(self.cx.now, self.cx.config, at);
-        is_current && session.is_some_and(|session| session.is_hybrid.is_set())
-    }
-
-    /// The recipient and the cover of a message that depends on the pair's entry.
-    fn outside_hybrid_session(&self, idx: Idx) -> Option<(ContactRef, Cover)> {
-        let message = self.delivery.outbox.get(idx)?;
-        let cover = message.cover.with_policy()?;
-        let is_exempt = matches!(cover.sealing, Sealing::InHybridSession | Sealing::Exchange);
-        (!is_exempt).then_some((message.contact, cover))
-    }
-
-    /// A command that needs a key which its device cannot make must not hold up the others. Spec DEV-2.
-    fn step_aside_if_hopeless(&mut self, at: ContactRef, idx: Idx) -> Option<()> {
-        let (now, lane) = (self.cx.now, self.delivery.outbox.get(idx)?.lane());
-        flow::queue(self, lane).filter(SendQueue::is_for_small_device)?;
-        let status = self.with_pair(at, Policy::Any, |pair| pair.status(now))?;
-        let mut queue = flow::queue(self, lane).filter(|_| status.is_classical)?;
-        queue.exempt(now, idx);
-        Some(())
-    }
-
-    fn lacks_fast_link(&self) -> bool {
-        let mut links = self.cx.out.links.values();
-        links.all(|link| link.is_scarce() || link.max_frame < CARRIED_BY_ALL)
-    }
-
-    fn wish(&self, to: ContactRef, cover: Cover, is_mail: bool) -> Wish {
-        let has_link = !self.cx.out.links.is_empty();
-        // One that wants a key asks for it. Spec DEV-17.
-        let is_slow =
-            has_link && self.lacks_fast_link() || crate::flow::calls_in(&self.session.contacts, to);
-        // A node that roams may meet a carrier for only a moment.
-        let roams = self.cx.config.open.is_some_and(|open| open.roaming);
-        let is_hopeless = is_slow || roams && !has_link;
-        Wish {
-            policy: cover.policy.unwrap_or(Policy::Any),
-            may_wait: !cover.was_classical && !is_hopeless,
-            is_mail,
-            has_link,
-            is_slow,
-        }
-    }
-
-    /// Runs `work` on the pair of a contact. A message that wants no key makes no entry.
-    fn with_pair<T>(
-        &mut self,
-        at: ContactRef,
-        policy: Policy,
-        work: impl FnOnce(&mut Pair) -> T,
-    ) -> Option<T> {
-        let slack = self.slow_paths().exchange_slack(at);
-        let contact = self.session.contacts.get(at)?;
-        let mut hybrid = self.open.hybrid()?;
-        let is_known = || hybrid.pair(&contact.key).is_some() || hybrid.has_bare_pin(&contact.key);
-        if policy == Policy::Any && !is_known() {
-            return None;
-        }
-        let pair = hybrid.obtain(&mut self.cx, &contact.key, contact.chosen)?;
-        pair.slack = slack;
-        Some(work(pair))
-    }
-
-    /// Spec HYB-9, HYB-11.
-    fn choose(&mut self, at: ContactRef, cover: Cover, is_mail: bool) -> Choice {
-        let (now, wish) = (self.cx.now, self.wish(at, cover, is_mail));
-        let look = |pair: &mut Pair| (pair.choose(wish, now), pair.serial(now).is_some());
-        let (choice, has_key) = match self.with_pair(at, wish.policy, look) {
-            Some(found) => found,
-            None if wish.policy == Policy::Require || self.has_bare_pin(at) => {
-                (Choice::Wait(LIFE), false)
-            }
-            None => (Choice::Classical, false),
-        };
-        if let Some(contact) = self.session.contacts.get_mut(at) {
-            let is_chosen = contact.chosen;
-            contact.pairing = IfHeap::new(Pairing { has_key, is_chosen });
-        }
-        match choice {
-            // No question can leave, and a new link wakes the message.
-            Choice::Wait(_) if !wish.has_link => Choice::Wait(LIFE),
-            Choice::Hybrid(_) | Choice::Classical | Choice::Wait(_) => choice,
-        }
-    }
-
     /// Sends a question, if one is due.
     fn ask_for(&mut self, at: ContactRef, wish: Wish, is_unproven: bool) {
         let (now, unix) = (self.cx.now, self.cx.unix().unwrap_or_default());
@@ -464,15 +323,18 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             let is_due = wish.has_link && pair.must_ask(wish, is_unproven, now, unix);
             is_due.then(|| question(pair.must_be_hybrid(wish)))
         };
-        let body = self.with_pair(at, wish.policy, due).flatten();
+        let body = self.key_exchange(at).with_pair(wish.policy, due).flatten();
         let peer = self.session.contacts.get(at).map(|contact| contact.key);
         let Some((body, peer)) = body.zip(peer) else {
             return;
         };
         let id = self.post_pad(peer, body);
-        let earlier = self.with_pair(at, Policy::Any, |pair| pair.note_question(id, now));
+        let earlier = self
+            .key_exchange(at)
+            .with_pair(Policy::Any, |pair| pair.note_question(id, now));
         if let Some(earlier) = earlier.flatten() {
-            self.withdraw(earlier);
+            self.delivery
+                .cancel_pad(&mut self.cx, &mut self.session, earlier);
         }
     }
 
@@ -497,26 +359,13 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         }
     }
 
-    /// Stops repeating a PAD.
-    fn withdraw(&mut self, id: MessageId) {
-        if let Some(Found::Live(idx)) = self.delivery.find_id(id) {
-            self.delivery.expire(&mut self.cx, &mut self.session, idx);
-        }
-    }
-
-    /// Repeats a SEAL as soon as a key is made or confirmed. Spec HYB-12, HYB-15.
-    fn repeat_at_next_key(&mut self, idx: Idx) {
-        if let Some(message) = self.delivery.outbox.get_mut(idx) {
-            message.wants_new_keys = true;
-        }
-    }
-
     /// Lets the messages to a contact choose again.
     fn key_changed(&mut self, at: ContactRef) {
         if let Some(contact) = self.session.contacts.get_mut(at) {
             contact.pairing = IfHeap::default();
             let peer = contact.key;
-            self.take_back_envelopes(at, &peer);
+            self.open
+                .take_back_envelopes(&mut self.cx, &mut self.delivery, at, &peer);
         }
         flow::session_ready(self, at);
         // What got NO_KEY needs no session now.
@@ -527,31 +376,31 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             custody.state.deposit_at = Some(self.cx.now);
         }
     }
+}
+
+impl Network<'_> {
+    /// The serial number of the key under which messages to a peer are sealed.
+    fn current_key(&mut self, now: Instant, peer: &PublicKey) -> Option<u8> {
+        self.hybrid()?.pair(peer)?.serial(now)
+    }
 
     /// Takes what was sealed before the current key out of the links' queues and out of custody. Spec HYB-12.
-    fn take_back_envelopes(&mut self, at: ContactRef, peer: &PublicKey) {
-        let Some(serial) = self.current_key(peer) else {
+    fn take_back_envelopes(
+        &mut self,
+        cx: &mut Context<'_>,
+        delivery: &mut Messages<'_>,
+        at: ContactRef,
+        peer: &PublicKey,
+    ) {
+        let Some(serial) = self.current_key(cx.now, peer) else {
             return;
         };
-        let is_pinned = self.pair_status(peer).is_some_and(|pair| pair.is_pinned);
-        let mut next = self.delivery.outbox.oldest();
-        while let Some(idx) = next {
-            next = self.delivery.outbox.after(idx);
-            let message = self.delivery.outbox.get(idx);
-            let Some(message) = message.filter(|message| message.contact == at) else {
-                continue;
-            };
-            if is_pinned && let Some(mut custody) = self.open.custody() {
-                custody.withdraw(&mut self.cx, message.id);
+        let status = self.hybrid().and_then(|pairs| pairs.status(cx.now, peer));
+        let is_pinned = status.is_some_and(|pair| pair.is_pinned);
+        delivery.unqueue_outdated(cx, at, serial, |cx, id| {
+            if is_pinned && let Some(mut custody) = self.custody() {
+                custody.withdraw(cx, id);
             }
-            let sealing = self
-                .outside_hybrid_session(idx)
-                .map(|(_, cover)| cover.sealing);
-            if message.phase() == Phase::Queued
-                && sealing.is_some_and(|old| old != Sealing::UnderKey(serial))
-            {
-                self.delivery.unqueue(&mut self.cx, idx);
-            }
-        }
+        });
     }
 }
