@@ -6,7 +6,7 @@ use crate::bounded::Idx;
 use crate::concern::{Concern, NewCopy};
 use crate::context::{Arrival, Context};
 use crate::crypto::Suite;
-use crate::delivery::{Purpose, Receipt, RetryCause, Settled};
+use crate::delivery::{Receipt, RetryCause, Settled};
 use crate::dispatch::door::Relaying;
 use crate::dispatch::{World, each_concern};
 use crate::egress::{Encoded, LinkRef, Queue, RoutingJob};
@@ -16,14 +16,9 @@ use crate::open::Network;
 use crate::open::guests::Host as _;
 use crate::open::neighbours::head;
 use crate::open::overlay::Overlay;
-use crate::open::ring::{self, Aim, dial_relays, find_shortcut, point};
+use crate::open::ring::{self, Aim, point};
 use crate::routing::{Choice, RouteHint, RouteQuery, Router};
 use crate::wire::{Handle, Head, Proof, Reference, set_path};
-
-/// From this session counter on, a conversation is worth a lasting link. Spec ACC-20.
-const SUBNET_FROM: u32 = 8;
-/// From this one on, its recipient may have found a nearer relay. Spec RNG-40.
-const FOLLOW_FROM: u32 = 4;
 
 impl<'a, K: Keys, C: Suite> ring::Host<'a> for World<'a, K, C> {
     #[inline]
@@ -225,54 +220,13 @@ impl<K: Keys, C: Suite> Relaying for World<'_, K, C> {
                 return false;
             }
         }
-        self.shorten_route(settled, at)
+        ring::shorten_route(self, settled, at)
     }
 
     fn may_probe_reach(&mut self, dst: Handle) -> bool {
         self.open.ring().is_none_or(|mut ring| {
             self.routing.reaches(&self.cx, dst) || ring.peers.may_probe_reach(dst, self.cx.now)
         })
-    }
-}
-
-impl<K: Keys, C: Suite> World<'_, K, C> {
-    /// Returns whether two nodes have talked enough for an introduction. If that has brought no link, they meet
-    /// at the recipient's home. Spec RNG-23, OVL-22.
-    fn shorten_route(&mut self, settled: &Settled, at: LinkRef) -> bool {
-        let Some(Overlay {
-            mut ring, upkeep, ..
-        }) = self.open.overlay()
-        else {
-            return true;
-        };
-        if ring.is_small() {
-            return settled.session.is_some() || !upkeep.waiting.is_crowded(&ring);
-        }
-        let dst = settled.contact.handle;
-        // The first two session messages leave the introduction time to work.
-        let counter = settled
-            .session
-            .filter(|_| settled.purpose != Purpose::Protocol)
-            .map_or(0, |(_, n)| n);
-        if counter > 1 && !ring::is_last_relay(&ring, &self.cx, at, dst) {
-            find_shortcut(self, dst, 1);
-            return true;
-        }
-        if counter >= FOLLOW_FROM
-            && settled.purpose == Purpose::Application
-            && self.cx.config.has_windows()
-            && self.routing.linked_to(&self.cx, dst).is_none()
-            && upkeep.conversations.is_due(dst, self.cx.now)
-        {
-            upkeep.finds.start(&mut ring, &mut self.cx, dst, 1);
-        }
-        if counter >= SUBNET_FROM
-            && let Some(other) = upkeep.join_subnet(&mut ring, &self.cx, at, dst)
-        {
-            self.routing.keep_routes(dst, |over| over != at);
-            dial_relays(self, dst, |_, relay| relay == other);
-        }
-        settled.session.is_some()
     }
 }
 

@@ -1,5 +1,5 @@
 //! Best-effort cancellation of stored copies. A message that is recalled, proven or sealed again may still wait in the
-//! mailbox of a gateway, so a WITHDRAW follows it over its last hops. Spec: devices, "Taking a command back"; DEV-8.
+//! mailbox of a gateway, so a WITHDRAW follows it over its last hops. Spec DEV-8.
 
 use crate::bounded::Table;
 use crate::context::Context;

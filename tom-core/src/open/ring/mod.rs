@@ -36,6 +36,7 @@ mod place;
 mod relay_probes;
 mod requests;
 mod route;
+mod route_optimisation;
 mod shortcuts;
 mod sight;
 mod silence;
@@ -52,7 +53,8 @@ pub(crate) use observers::{RingArc, ask_who_is_near, reach_member, survey};
 pub(crate) use relay_probes::{is_relay_probe, on_relay_probe_proof, send_relay_probes};
 pub(crate) use requests::{Requester, RouteHead, Via};
 pub(crate) use route::{route_copy, route_own};
-pub(crate) use shortcuts::{dial_relays, dial_towards, find_shortcut, is_last_relay};
+pub(crate) use route_optimisation::shorten_route;
+pub(crate) use shortcuts::{dial_towards, find_shortcut, is_last_relay};
 pub(crate) use silence::{LinkState, watch};
 pub(crate) use upkeep::Upkeep;
 

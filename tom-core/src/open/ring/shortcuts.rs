@@ -40,7 +40,7 @@ pub(crate) fn dial_towards<'a>(host: &mut impl Host<'a>, dst: Handle, most: u8) 
 }
 
 /// Dials a destination, or the relays in its peer record that `which` selects by number and handle.
-pub(crate) fn dial_relays<'a>(
+pub(super) fn dial_relays<'a>(
     host: &mut impl Host<'a>,
     dst: Handle,
     which: impl Fn(usize, Handle) -> bool,
