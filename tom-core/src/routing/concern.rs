@@ -142,7 +142,8 @@ impl Router<'_> {
         }
     }
 
-    /// Queues a control job of `frame` bytes on the next hop towards `dst`, without a probe. Returns whether it is queued.
+    /// Queues a control job of `frame` bytes on the next hop towards `dst`, without a probe.
+    /// False: no link leads there, or it has no room.
     #[inline]
     pub(crate) fn send_control(
         &self,

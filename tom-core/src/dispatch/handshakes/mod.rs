@@ -11,7 +11,7 @@ use crate::delivery::{Messages, Purpose};
 use crate::flow::{Lane, SendQueue};
 use crate::session::{ContactRef, Sessions};
 
-/// The pending handshakes and the outbox. It seals and sends nothing, and only brings timers forward.
+/// The pending handshakes and the outbox. It may bring a retransmission forward, but seals and sends nothing.
 pub(super) struct Handshakes<'b, 'a> {
     cx: &'b Context<'a>,
     session: &'b mut Sessions<'a>,
