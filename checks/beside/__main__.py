@@ -11,13 +11,15 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
+from checks.process import Failure
+
 from . import programs
 from .files import FILE_COUNTS, MEGABYTES, SMALL_FILE_BYTES, Outcome
 from .nodes import HOMES, Network, Turn
 
 ROUNDS = 5
 WINDOWS = (1, 16, 256)
-FAULTS = (OSError, ValueError, IndexError, subprocess.CalledProcessError)
+FAULTS = (Failure, OSError, ValueError, IndexError, subprocess.CalledProcessError)
 
 
 @dataclass

@@ -18,8 +18,10 @@ from collections.abc import Callable
 from contextlib import ExitStack
 from pathlib import Path
 
-from .files import cpu_of_ended_children, running
-from .nodes import HOMES, Process
+from checks.process import Process
+
+from .files import cpu_of_ended_children
+from .nodes import HOMES, cpu_seconds, spawn
 
 ROUNDS = 5
 MESSAGES = 10_000
@@ -51,8 +53,8 @@ class Pair:
 
     def start(self, *command: str) -> str:
         """Returns the first line of a command that keeps running."""
-        self.processes.append(self.stack.enter_context(running(*command)))
-        return self.processes[-1].hear()
+        self.processes.append(self.stack.enter_context(spawn(*command)))
+        return self.processes[-1].next_line()
 
     def run(self, *command: str, source: Path = Path(os.devnull)) -> Path:
         """Returns a file with the command's output."""
@@ -62,7 +64,7 @@ class Pair:
         return out
 
     def cpu(self) -> float:
-        return cpu_of_ended_children() + sum(process.cpu() for process in self.processes)
+        return cpu_of_ended_children() + sum(map(cpu_seconds, self.processes))
 
 
 def expect(is_right: bool) -> None:
@@ -85,9 +87,9 @@ def stress(pair: Pair) -> None:
 
 
 def file(pair: Pair) -> None:
-    with running(*pair.ann, "--json", "send", pair.ben_address, "--file", HOMES / "large") as sender:
+    with spawn(*pair.ann, "--json", "send", pair.ben_address, "--file", HOMES / "large") as sender:
         pair.run(*pair.ben, "--json", "get", pair.ann_address)
-        sender.child.wait(PATIENCE)
+        sender.wait(PATIENCE)
     expect(filecmp.cmp(HOMES / "large", pair.home / "large", shallow=False))
     (pair.home / "large").unlink()
 

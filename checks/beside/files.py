@@ -11,11 +11,13 @@ import shutil
 import subprocess
 import sys
 import time
-from collections.abc import Callable, Iterator
-from contextlib import ExitStack, contextmanager
+from collections.abc import Callable
+from contextlib import ExitStack
 from pathlib import Path
 
-from .nodes import HOMES, Process
+from checks.process import Failure
+
+from .nodes import HOMES, spawn
 
 MEGABYTES = 1_000
 FILE_COUNTS = (10_000, 100_000)
@@ -33,16 +35,6 @@ Transfer = Callable[[str, Path], None]
 Outcome = dict[str, float | str]
 
 
-@contextmanager
-def running(*command: str | Path) -> Iterator[Process]:
-    process = Process(*command)
-    try:
-        yield process
-    finally:
-        process.child.kill()
-        process.child.communicate()
-
-
 def run(*command: str | Path) -> None:
     result = subprocess.run(command, cwd=INTO, capture_output=True, text=True, timeout=PATIENCE)
     if result.returncode:
@@ -53,17 +45,17 @@ def with_tom(tom: str, source: Path) -> None:
     a, b = ([tom, "--json", "--data", str(TURN / name)] for name in "ab")
     node = ["node", "--listen", "127.0.0.1:0", "--no-lan", "--no-port-mapping"]
     with ExitStack() as stack:
-        sender = json.loads(stack.enter_context(running(*a, *node)).hear())["ready"]
-        recipient = json.loads(stack.enter_context(running(*b, *node, "--peer", sender["peer"])).hear())["ready"]
-        send = stack.enter_context(running(*a, "send", recipient["address"], "--file", source))
+        sender = json.loads(stack.enter_context(spawn(*a, *node)).next_line())["ready"]
+        recipient = json.loads(stack.enter_context(spawn(*b, *node, "--peer", sender["peer"])).next_line())["ready"]
+        send = stack.enter_context(spawn(*a, "send", recipient["address"], "--file", source))
         run(*b, "get", sender["address"])
-        send.child.wait(PATIENCE)
+        send.wait(PATIENCE)
 
 
 def with_sendme(sendme: str, source: Path) -> None:
     local = ["--relay", "disabled", "--no-progress", "--magic-ipv4-addr", "127.0.0.1:0"]
-    with running(sendme, "send", "--ticket-type", "addresses", *local, source) as send:
-        while not (line := send.hear()).startswith("sendme receive "):
+    with spawn(sendme, "send", "--ticket-type", "addresses", *local, source) as send:
+        while not (line := send.next_line()).startswith("sendme receive "):
             pass
         run(sendme, "receive", *local, line.split()[-1])
 
@@ -71,9 +63,9 @@ def with_sendme(sendme: str, source: Path) -> None:
 def with_wormhole(wormhole: str, source: Path) -> None:
     local = [wormhole, "--relay-url", f"ws://127.0.0.1:{MAILBOX_PORT}/v1", "--transit-helper", ""]
     code = "1-large-file"
-    with running(*local, "send", "--hide-progress", "--no-qr", "--code", code, source) as send:
+    with spawn(*local, "send", "--hide-progress", "--no-qr", "--code", code, source) as send:
         run(*local, "receive", "--hide-progress", "--accept-file", code)
-        send.child.wait(PATIENCE)
+        send.wait(PATIENCE)
 
 
 def with_rsync(rsync: str, source: Path) -> None:
@@ -98,7 +90,7 @@ def turn(transfer: Transfer, program: str, source: Path) -> Outcome:
         cpu, wall = cpu_of_ended_children() - cpu, time.monotonic() - wall
         run("diff", "--recursive", "--brief", source, INTO / source.name)
         return {"cpu": cpu, "wall": wall}
-    except (OSError, ValueError, subprocess.TimeoutExpired) as error:
+    except (Failure, OSError, ValueError, subprocess.TimeoutExpired) as error:
         return {"fault": f"{type(error).__name__}: {error}"}
     finally:
         os.chdir(HOMES)
@@ -112,7 +104,7 @@ def large_file(sendme: str, tom: str, wormhole: str) -> list[list[Outcome]]:
     port = f"--port=tcp:{MAILBOX_PORT}:interface=127.0.0.1"
     mailbox = [f"--log-file={HOMES}/mailbox.log", "wormhole-mailbox", port, f"--channel-db={HOMES}/mailbox.sqlite"]
     # The mailbox server ends after the last turn, so its time counts for none.
-    with running(Path(wormhole).with_name("twist"), *mailbox):
+    with spawn(Path(wormhole).with_name("twist"), *mailbox):
         try:
             with source.open("wb") as file:
                 file.writelines(os.urandom(1_000_000) for _ in range(MEGABYTES))

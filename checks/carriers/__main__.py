@@ -2,7 +2,6 @@
 
 import hashlib
 import statistics
-import subprocess
 import sys
 import tempfile
 import time
@@ -13,9 +12,11 @@ from contextlib import ExitStack
 from functools import partial
 from pathlib import Path
 
+from checks.process import Process
+
 from . import ssh
 from .line import BAUD, BYTES_PER_S, Line
-from .nodes import QUIET, TOM, Node, end, make_file, wait_for
+from .nodes import PATIENCE_S, QUIET, TOM, Node, make_file, poll_for
 
 FILE_BYTES = 100_000
 NOISE = 1 / 10_000
@@ -34,9 +35,10 @@ class Pair:
             node.start("--carrier", f"serial:{device},{BAUD}{more}")
 
     def wait_for_link(self) -> float:
-        took = wait_for("link", lambda: None not in self._ages())
+        start = time.monotonic()
+        poll_for("link", lambda: None not in self._ages())
         self._linked_at = time.monotonic()
-        return took
+        return self._linked_at - start
 
     def _ages(self) -> list[int | None]:
         return [self.a.link_age_s(self.b), self.b.link_age_s(self.a)]
@@ -104,7 +106,7 @@ def unplugged(ends: ExitStack, folder: Path) -> Figures:
     pair = Pair(ends, folder)
     pair.a.send(pair.b, 20)
     pair.line.unplug()
-    wait_for("hint", lambda: "plugged in" in pair.a.trouble())
+    poll_for("hint", lambda: "plugged in" in pair.a.trouble())
     assert pair.a.link_age_s(pair.b) is None
     pair.a.run("send", "--no-wait", pair.b.address, "meanwhile")
     time.sleep(20)
@@ -142,7 +144,7 @@ def through_ssh(ends: ExitStack, folder: Path, far_node_runs: bool) -> Figures:
         far.start()
         words = "attach"
     near.start("--carrier", f"exec:{ssh.serve(ends, folder)} {TOM} --data {far.folder} {words}")
-    wait_for("link", lambda: near.link_age_s(far) is not None)
+    poll_for("link", lambda: near.link_age_s(far) is not None)
     assert near.send(far, 60_000)["protection"] == "hybrid"
     near.call(far)
     took = near.send_file(far, make_file(folder, 1_000_000))
@@ -157,29 +159,24 @@ def through_ssh(ends: ExitStack, folder: Path, far_node_runs: bool) -> Figures:
 def reticulum(ends: ExitStack, folder: Path) -> Figures:
     line = Line(folder)
 
-    def start(role: str, device: Path, *more: str) -> subprocess.Popen[str]:
+    def start(role: str, device: Path, *more: str) -> Process:
         script = str(Path(__file__).with_name("reticulum.py"))
         words = [sys.executable, script, role, str(folder / role), str(device), str(BAUD), *more]
-        process = subprocess.Popen(words, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
-        ends.callback(end, process)
-        return process
-
-    def answer(process: subprocess.Popen[str]) -> str:
-        return process.stdout.readline().strip() if process.stdout else ""
+        return ends.enter_context(Process(*words, patience_s=PATIENCE_S))
 
     def order(words: str) -> None:
-        print(words, file=source.stdin, flush=True)
-        assert answer(source) == "proven"
+        source.write_line(words)
+        assert source.next_line() == "proven"
 
     sink = start("sink", line.ends[1])
-    source = start("source", line.ends[0], answer(sink))
-    assert answer(source) == "ready"
+    source = start("source", line.ends[0], sink.next_line())
+    assert source.next_line() == "ready"
     figures = {f"bytes, {kind}": bytes_of(line, partial(order, kind)) for kind in ("single", "linked")}
     path = make_file(folder, FILE_BYTES)
     began = time.monotonic()
     order(f"file {path}")
     took = time.monotonic() - began
-    assert answer(sink) == hashlib.sha256(path.read_bytes()).hexdigest()
+    assert sink.next_line() == hashlib.sha256(path.read_bytes()).hexdigest()
     return {**figures, "file, s": took, "% of the line": 100 * FILE_BYTES / BYTES_PER_S / took}
 
 

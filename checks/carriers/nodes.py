@@ -7,29 +7,20 @@ import socket
 import subprocess
 import threading
 import time
-from collections.abc import Callable
 from contextlib import ExitStack
+from functools import partial
 from pathlib import Path
 from typing import Any
+
+from checks.process import Process, wait_for
 
 TOM = os.path.abspath(os.environ["TOM"])
 PATIENCE_S = 600
 # The only options that differ from a user's.
 QUIET = ["--no-lan", "--no-port-mapping"]
 
-
-def wait_for(what: str, is_done: Callable[[], object], seconds: float = 90) -> float:
-    """Returns how long it took."""
-    start = time.monotonic()
-    while not is_done():
-        assert time.monotonic() < start + seconds, f"no {what} in {seconds} s"
-        time.sleep(0.5)
-    return time.monotonic() - start
-
-
-def end(process: subprocess.Popen[Any]) -> None:
-    process.kill()
-    process.wait()
+# Each poll starts a command.
+poll_for = partial(wait_for, patience_s=90, pause_s=0.5)
 
 
 def make_file(folder: Path, size: int) -> Path:
@@ -57,19 +48,17 @@ class Node:
         assert done.returncode == 0, f"tom {words[0]} ends with {done.returncode}: {done.stdout[-500:]} {done.stderr}"
         return json.loads(done.stdout.splitlines()[-1])
 
-    def spawn(self, *words: str) -> subprocess.Popen[bytes]:
-        with open(self.folder.with_suffix(".log"), "ab") as log:
-            process = subprocess.Popen(self._words(*words), stdin=subprocess.DEVNULL, stdout=log, stderr=log)
-        self._ends.callback(end, process)
-        return process
+    def spawn(self, *words: str) -> Process:
+        log = self.folder.with_suffix(".log")
+        return self._ends.enter_context(Process(*self._words(*words), log=log, errors=log))
 
     def start(self, *options: str) -> None:
         self._options = options
         self.process = self.spawn("node", *QUIET, *options)
-        wait_for("node", lambda: subprocess.run(self._words("status"), capture_output=True).returncode == 0)
+        poll_for("node", lambda: subprocess.run(self._words("status"), capture_output=True).returncode == 0)
 
     def reset(self) -> None:
-        end(self.process)
+        self.process.kill()
         self.start(*self._options)
 
     def link_age_s(self, other: "Node") -> int | None:

@@ -6,7 +6,7 @@ import subprocess
 from contextlib import ExitStack
 from pathlib import Path
 
-from .nodes import end, wait_for
+from checks.process import Process, wait_for
 
 # The step's own /etc/passwd has this user. As root, sshd would need an account and a folder of the system.
 AS_USER = ["unshare", "--map-user=1000", "--map-group=1000"]
@@ -29,7 +29,6 @@ def serve(ends: ExitStack, folder: Path) -> str:
     )
     sshd = shutil.which("sshd")
     assert sshd, "there is no sshd"
-    server = subprocess.Popen([*AS_USER, sshd, "-D", "-E", folder / "sshd.log", "-f", folder / "sshd_config"])
-    ends.callback(end, server)
+    ends.enter_context(Process(*AS_USER, sshd, "-D", "-E", folder / "sshd.log", "-f", folder / "sshd_config"))
     wait_for("ssh server", (folder / "pid").exists, 20)
     return f"ssh -F {folder}/ssh_config far"

@@ -1,10 +1,10 @@
 """A private BitTorrent DHT, as one site of the lab."""
 
-import subprocess
 from pathlib import Path
 
+from checks.process import Process
+
 from .network import Host, Internet
-from .sandbox import Failure
 
 # Invites take no range for documentation for the internet, and libtorrent ignores 11/8. The lab has no route out.
 SITE = "12.1.0"
@@ -24,14 +24,10 @@ class Dht(Host):
         self.ip(*(f"addr add {it}/32 dev wan" for it in NODES))
         program = [*self.prefix.split(), "/usr/bin/python3", "-I", str(Path(__file__).with_name("dht_nodes.py"))]
         log = logs / "dht.log"
-        with log.open("w") as errors:
-            self.process = subprocess.Popen(
-                [*program, *(f"{it}:{PORT}" for it in NODES)],
-                stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=errors,
-            )  # fmt: skip
-        assert self.process.stdout
-        if not self.process.stdout.readline():
-            raise Failure(f"the DHT did not start: {log.read_text()[-500:]}")
+        log.unlink(missing_ok=True)
+        self.process = Process(*program, *(f"{it}:{PORT}" for it in NODES), errors=log)
+        # Its first line says that it has started.
+        self.process.next_line()
         self.silence(DEAD)
 
     def silence(self, nodes: list[str]) -> None:

@@ -4,9 +4,11 @@ import subprocess
 import time
 from pathlib import Path
 
+from checks.process import Process
+
 from .network import Host, Internet, Nat, Router
 from .rows import Row
-from .sandbox import FILES, PATIENCE, Failure, wait_until
+from .sandbox import FILES, PATIENCE, Failure
 from .trials import Result
 
 # Neither miniupnpd nor an invite takes the ranges for documentation for the internet. The lab has no route out.
@@ -19,13 +21,10 @@ class Person:
         self.tom = [*host.prefix.split(), str(programs / "tom"), "--data", str(FILES / name)]
 
     def start(self, *flags: str) -> None:
-        with self.log.open("w") as log:
-            subprocess.Popen([*self.tom, "node", "--name", self.name, *flags], stdout=log, stderr=log)
-        self.wait_for("joined" if flags else "tom invite")
-
-    def wait_for(self, text: str) -> None:
-        if not wait_until(lambda: text in self.log.read_text()):
-            raise Failure(f"{self.name}'s node never said {text!r}: {self.log.read_text()[-500:]}")
+        self.log.unlink(missing_ok=True)
+        words = [*self.tom, "node", "--name", self.name, *flags]
+        self.process = Process(*words, patience_s=PATIENCE, log=self.log, errors=self.log)
+        self.process.wait_for_line("joined" if flags else "tom invite")
 
     def type(self, *words: str) -> subprocess.CompletedProcess[str]:
         try:

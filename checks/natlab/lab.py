@@ -77,12 +77,12 @@ class Lab:
                 node.host.ip("link del mobile")
                 routers[-1].attach(node.host)
             case Change.SLEEP:
-                node.process.send_signal(signal.SIGSTOP)
+                node.process.popen.send_signal(signal.SIGSTOP)
                 node.host.nft("table inet asleep { chain input { type filter hook input priority 0; policy drop; }; }")
                 time.sleep(40)
                 routers[0].forget_mappings()
                 node.host.nft("delete table inet asleep")
-                node.process.send_signal(signal.SIGCONT)
+                node.process.popen.send_signal(signal.SIGCONT)
 
     def unplug_seeds(self) -> None:
         self.internet.ip(*(f"link set {seed.host.name} down" for seed in self.seeds))

@@ -2,7 +2,6 @@
 
 import json
 import socket
-import subprocess
 import threading
 import time
 from abc import ABC, abstractmethod
@@ -10,8 +9,9 @@ from collections.abc import Iterator
 from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
-from queue import Empty, Queue
 from typing import Any
+
+from checks.process import Process
 
 from .network import SEED_NETWORKS, Host
 from .sandbox import FILES, PATIENCE, Failure
@@ -34,38 +34,29 @@ class Node(ABC):
         self.host = host
         # When each peer was first reached directly.
         self.direct_at: dict[str, float] = {}
-        self.lines: Queue[str] = Queue()
         name, *arguments = command.split()
         drop = "-net_admin,-net_raw" + ("" if low_ports else ",-net_bind_service")
         wrapper = f"{host.prefix} setpriv --bounding-set={drop} --inh-caps=-all".split()
         self.log = programs.logs / f"{host.name}.log"
-        with self.log.open("w") as log:
-            self.process = subprocess.Popen(
-                [*wrapper, programs.folder / name, *arguments],
-                stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log, text=True,
-            )  # fmt: skip
-        threading.Thread(target=self.read_output, daemon=True).start()
+        self.log.unlink(missing_ok=True)
+        words = [*wrapper, str(programs.folder / name), *arguments]
+        self.process = Process(*words, patience_s=PATIENCE, errors=self.log, on_line=self.on_line)
 
-    def read_output(self) -> None:
-        for line in self.process.stdout or ():
-            self.on_line(line.strip())
-        self.lines.put("")
+    def on_line(self, line: str) -> None:  # noqa: B027
+        """Sees each line as soon as it is printed."""
 
-    def on_line(self, line: str) -> None:
-        self.lines.put(line)
+    def is_answer(self, line: str) -> bool:
+        return True
 
-    def next_line(self, limit: float = PATIENCE) -> str:
-        try:
-            line = self.lines.get(timeout=limit)
-        except Empty:
-            raise Failure(f"node {self.host.name} did not answer in {limit:g} s") from None
-        if not line:
-            raise Failure(f"node {self.host.name} has ended: {self.log.read_text()[-500:]}")
+    def next_answer(self, limit: float = PATIENCE) -> str:
+        deadline = time.monotonic() + limit
+        while not self.is_answer(line := self.process.next_line(deadline - time.monotonic())):
+            pass
         return line
 
     def tell(self, line: str, limit: float = PATIENCE) -> str:
-        print(line, file=self.process.stdin, flush=True)
-        return self.next_line(limit)
+        self.process.write_line(line)
+        return self.next_answer(limit)
 
     def ping(self, peer: "Node", limit: float) -> float | None:
         """Seconds from sending a message to its proof. None if that takes longer than `limit`."""
@@ -77,7 +68,7 @@ class Node(ABC):
 
     def inspect(self) -> None:
         """Fails if the node has ended."""
-        if self.process.poll() is not None:
+        if not self.process.is_running:
             raise Failure(f"node {self.host.name} has ended")
 
     @abstractmethod
@@ -94,9 +85,7 @@ class Tom(Node):
         self.data = FILES / host.name
         command = f"tom --json --log {programs.log_level} --data {self.data} node --no-lan {flags}"
         super().__init__(host, programs, command, low_ports)
-        while "ready" not in (line := json.loads(self.next_line())):
-            pass
-        self.address = line["ready"]["address"]
+        self.address = self.process.ready()["address"]
         for stream in ("events", "listen"):
             answers = self.ask(None, do=stream)
             next(answers)
@@ -159,11 +148,10 @@ class Smol(Node):
         seeds = ", ".join(f"{network}.0/24" for network in SEED_NETWORKS)
         host.count("direct", input=f"ip saddr != {{ {seeds} }} udp length 700-1000")
         super().__init__(host, programs, f"tom-smol {flags} chat {to}", low_ports)
-        self.address = self.next_line().partition("@")[0]
+        self.address = self.next_answer().partition("@")[0]
 
-    def on_line(self, line: str) -> None:
-        if ": " not in line:
-            super().on_line(line)
+    def is_answer(self, line: str) -> bool:
+        return ": " not in line
 
     def send(self, peer: Node, limit: float) -> bool:
         return self.tell("x" * 700, limit) == "delivered"
@@ -178,13 +166,14 @@ class Iroh(Node):
 
     def __init__(self, host: Host, programs: Programs, arguments: str, low_ports: bool) -> None:
         super().__init__(host, programs, f"iroh-node {arguments}", low_ports)
-        self.address, _, self.relay = self.next_line().partition(" ")
+        self.address, _, self.relay = self.next_answer().partition(" ")
 
     def on_line(self, line: str) -> None:
         if line.startswith("direct "):
             self.direct_at.setdefault(line.split()[1], time.monotonic())
-        else:
-            super().on_line(line)
+
+    def is_answer(self, line: str) -> bool:
+        return not line.startswith("direct ")
 
     def send(self, peer: Node, limit: float) -> bool:
         assert isinstance(peer, Iroh)

@@ -12,13 +12,11 @@ import time
 from collections.abc import Callable
 from pathlib import Path
 
+from checks.process import Failure
+
 ROOT = Path(__file__).resolve().parents[2]
 FILES = Path("/run")
 PATIENCE = 60.0
-
-
-class Failure(Exception):
-    """A run could not go on."""
 
 
 def isolated(*arguments: str) -> list[str]:

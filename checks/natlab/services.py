@@ -11,6 +11,8 @@ from typing import Any
 
 from mcp import Client, MCPError, StdioServerParameters
 
+from checks.process import Process
+
 from . import sandbox
 from .lab import Lab
 from .network import RESOLVERS, Internet
@@ -31,9 +33,7 @@ class Home:
 
     def start(self, *words: str) -> Any:
         """Returns the command's first line."""
-        process = subprocess.Popen([*self.tom, *words], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE)
-        assert process.stdout
-        return json.loads(process.stdout.readline())
+        return json.loads(Process(*self.tom, *words).next_line())
 
     def client(self, *words: str) -> Client:
         server = StdioServerParameters(command=self.tom[0], args=[*self.tom[1:], "mcp", "connect", *words])

@@ -4,32 +4,19 @@ import argparse
 import hashlib
 import json
 import os
-import re
 import subprocess
-import sys
 import time
-from collections.abc import Callable
 from contextlib import ExitStack
 from pathlib import Path
 from typing import Any
+
+from checks.process import Process, expect, wait_for
 
 MB = 1_000_000
 MOST_WHEN_IDLE = 40 * MB
 MOST_RESIDENT = 80 * MB
 # How long nothing may happen, in seconds. A stream gives up after 120.
 PATIENCE = 180
-
-
-def expect(holds: object, otherwise: str) -> None:
-    if not holds:
-        sys.exit(f"error: {otherwise}")
-
-
-def wait_for(what: str, has_happened: Callable[[], object]) -> None:
-    end = time.monotonic() + PATIENCE
-    while not has_happened():
-        expect(time.monotonic() < end, f"waited in vain for {what}")
-        time.sleep(0.1)
 
 
 class Node:
@@ -42,25 +29,15 @@ class Node:
 
     def start(self) -> None:
         local = ["--listen", "127.0.0.1:0", "--no-lan", "--no-port-mapping", "--with-parent"]
-        command = [*self.tom, "node", *local, *self.flags]
-        self.process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE)
-        assert self.process.stdout
-        ready = json.loads(self.process.stdout.readline())["ready"]
+        self.process = Process(*self.tom, "node", *local, *self.flags)
+        ready = json.loads(self.process.next_line())["ready"]
         self.address: str = ready["address"]
         self.peer: str = ready["peer"]
 
-    def memory(self, field: str) -> int:
-        status = Path(f"/proc/{self.process.pid}/status").read_text()
-        return int(status.split(f"{field}:")[1].split()[0]) * 1024
-
     def kill(self) -> None:
-        if self.process.returncode is None:
-            status = Path(f"/proc/{self.process.pid}/status").read_text()
-            self.process.kill()
-            self.process.communicate()
-            peaks = re.findall(r"VmHWM:\s*(\d+) kB", status)
-            expect(peaks, f"the {self.name} has ended by itself")
-            self.most_resident = max(self.most_resident, int(peaks[0]) * 1024)
+        if self.process.popen.returncode is None:
+            with self.process:
+                self.most_resident = max(self.most_resident, self.process.memory("VmHWM"))
 
     def run(self, *words: str | Path) -> subprocess.CompletedProcess[str]:
         command = [*self.tom, *words]
@@ -127,7 +104,7 @@ def crashes(network: Network, megabytes: int) -> None:
     source, into, size = network.folder / "large", network.folder / "in", megabytes * MB
     digest = make_file(source, megabytes)
     into.mkdir()
-    idle = network.recipient.memory("VmRSS")
+    idle = network.recipient.process.memory("VmRSS")
     print(f"an idle node has {idle / MB:.0f} MB resident")
     expect(idle < MOST_WHEN_IDLE, f"the limit is {MOST_WHEN_IDLE // MB} MB")
     transfer, started = network.offer(source), time.monotonic()
@@ -136,13 +113,9 @@ def crashes(network: Network, megabytes: int) -> None:
         network.wait_until_arrived(source.name, share * size)
         print(f"{time.monotonic() - started:5.0f} s  {share:4.0%}  {then}", flush=True)
 
-    get = [*network.recipient.tom, "get", transfer, "--into", into]
-    with subprocess.Popen(get, stdout=subprocess.DEVNULL) as command:
-        try:
-            reach(0.25, "the busier relay dies")
-        finally:
-            # From here on, nothing but the nodes keeps the transfer going.
-            command.kill()
+    with Process(*network.recipient.tom, "get", transfer, "--into", into):
+        reach(0.25, "the busier relay dies")
+    # From here on, nothing but the nodes keeps the transfer going.
     forwarded = {relay: relay.count("bytes_out") for relay in network.relays}
     survivor, victim = sorted(network.relays, key=forwarded.__getitem__)
     victim.kill()

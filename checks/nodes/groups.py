@@ -4,13 +4,14 @@ import argparse
 import json
 import socket
 import subprocess
-import sys
 import time
-from collections.abc import Callable, Iterable
+from collections.abc import Iterable
 from contextlib import ExitStack
 from itertools import cycle
 from pathlib import Path
-from typing import IO, Any
+from typing import Any
+
+from checks.process import Process, expect, wait_for
 
 MEMBERS = 12
 POSTS_A_SECOND = 2
@@ -24,18 +25,6 @@ with Client(sys.argv[1], listen=sys.argv[2]) as node:
     for line in sys.stdin:
         print("reply:", json.dumps(node.call(json.loads(line))), flush=True)
 """
-
-
-def expect(holds: object, otherwise: str) -> None:
-    if not holds:
-        sys.exit(f"error: {otherwise}")
-
-
-def wait_for(what: str, has_happened: Callable[[], object]) -> None:
-    end = time.monotonic() + PATIENCE
-    while not has_happened():
-        expect(time.monotonic() < end, f"waited in vain for {what}")
-        time.sleep(0.2)
 
 
 class Node:
@@ -56,48 +45,29 @@ class Node:
         self.address: str = self.ask("status")["address"]
 
     def start(self) -> None:
-        # A file, because a node whose output nobody reads would stop.
         self.ends = ExitStack()
-        log = self.home.with_suffix(".log")
-        output = self.ends.enter_context(log.open("w"))
-        self.process = self.ends.enter_context(subprocess.Popen(self.command, stdin=subprocess.PIPE, stdout=output))
-        assert self.process.stdin
-        self.requests: IO[bytes] = self.process.stdin
-        self.replies: IO[bytes] = self.ends.enter_context(log.open("rb"))
+        self.process = self.ends.enter_context(Process(*self.command))
         if self.language == "Rust":
-            wait_for(f"{self.name} to start", lambda: "ready" in log.read_text())
+            self.process.ready()
             control = self.ends.enter_context(socket.socket(socket.AF_UNIX))
             control.settimeout(PATIENCE)
             control.connect(str(self.home / "control"))
-            self.requests = self.ends.enter_context(control.makefile("wb"))
-            self.replies = self.ends.enter_context(control.makefile("rb"))
+            self.control = self.ends.enter_context(control.makefile("rw"))
 
     def kill(self) -> None:
-        self.process.kill()
         self.ends.close()
 
-    @property
-    def is_running(self) -> bool:
-        return self.process.poll() is None
-
-    def reply(self) -> bytes:
+    def exchange(self, request: str) -> str:
         if self.language == "Rust":
-            return self.replies.readline()
-        line, end = b"", time.monotonic() + PATIENCE
-        while self.is_running and time.monotonic() < end:
-            line += self.replies.readline()
-            if not line.endswith(b"\n"):
-                time.sleep(0.005)
-            elif line.startswith(b"reply: "):
-                return line.removeprefix(b"reply: ")
-            else:
-                line = b""
-        sys.exit(f"error: {self.name} does not answer")
+            print(request, file=self.control, flush=True)
+            return self.control.readline()
+        self.process.write_line(request)
+        while not (line := self.process.next_line()).startswith("reply: "):
+            pass
+        return line.removeprefix("reply: ")
 
     def ask(self, do: str, **fields: object) -> Any:
-        self.requests.write(json.dumps({"do": do, **fields}).encode() + b"\n")
-        self.requests.flush()
-        reply = json.loads(self.reply())
+        reply = json.loads(self.exchange(json.dumps({"do": do, **fields})))
         expect(not isinstance(reply, dict) or "error" not in reply, f"{self.name}: {do}: {reply}")
         return reply
 
@@ -142,7 +112,7 @@ class Group:
         return post
 
     def talk(self, seconds: float) -> None:
-        end, authors = time.monotonic() + seconds, cycle(node for node in self.members if node.is_running)
+        end, authors = time.monotonic() + seconds, cycle(node for node in self.members if node.process.is_running)
         while time.monotonic() < end:
             self.post(next(authors))
             time.sleep(1 / POSTS_A_SECOND)

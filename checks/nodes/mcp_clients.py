@@ -1,4 +1,4 @@
-"""The official MCP clients against `tom mcp`, on loopback. Usage: mcp_clients.py TOM CLIENT..."""
+"""The official MCP clients against `tom mcp`, on loopback. Usage: python3 -m checks.nodes.mcp_clients TOM CLIENT..."""
 
 import asyncio
 import json
@@ -12,6 +12,8 @@ from dataclasses import dataclass
 from typing import Any
 
 from mcp import Client, StdioServerParameters
+
+from checks.process import Process
 
 TOOLS = """send receive peers status trace find_service call_service groups post read_posts proofs members
     change_group publish read_topic send_file transfers get_file""".split()
@@ -37,10 +39,7 @@ def run(*command: str) -> subprocess.CompletedProcess[str]:
 
 def start(stack: ExitStack, *command: str) -> Any:
     """Returns its first line."""
-    process = stack.enter_context(subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE))
-    stack.callback(process.kill)
-    assert process.stdout
-    return json.loads(process.stdout.readline())
+    return json.loads(stack.enter_context(Process(*command)).next_line())
 
 
 async def converse(client: Client, server: Server) -> None:

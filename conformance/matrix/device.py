@@ -7,7 +7,6 @@ The rows run side by side, since they mostly wait for the nodes' timers.
 
 from __future__ import annotations
 
-import json
 import re
 import shutil
 import subprocess
@@ -18,7 +17,7 @@ from contextlib import ExitStack
 from dataclasses import dataclass
 from pathlib import Path
 
-from seats import BUILT, HERE, PORT, Missing, Process
+from seats import BUILT, HERE, PORT, Failure, Process, spawn
 
 TESTER: list[str | Path] = [BUILT / "tom-conformance", "device", "--patience", "20000"]
 TEST_MESSAGE = "a test message from tom-conformance"
@@ -54,7 +53,7 @@ FAULTS = [
 
 
 def start(ends: ExitStack, *command: str | Path) -> Process:
-    process = Process(*command)
+    process = spawn(*command)
     ends.callback(process.end)
     return process
 
@@ -68,7 +67,7 @@ def start_tester(ends: ExitStack, *options: str) -> subprocess.Popen[str]:
 def report_of(tester: subprocess.Popen[str], code: int = 0) -> str:
     said, _ = tester.communicate()
     if tester.returncode != code:
-        raise Missing(f"exit code {tester.returncode}\n{said}")
+        raise Failure(f"exit code {tester.returncode}\n{said}")
     return said
 
 
@@ -76,17 +75,17 @@ def tom(ends: ExitStack) -> str:
     data = ends.enter_context(tempfile.TemporaryDirectory(prefix="tom-"))
     options = [*HERE, "--tcp", "127.0.0.1:0", "--no-port-mapping", "--no-lan", "--with-parent"]
     node = start(ends, BUILT / "tom", "--data", data, "--json", "node", *options)
-    ready = json.loads(node.wait("ready"))["ready"]
+    ready = node.ready()
     tcp_port = ready["tcp"][0].rpartition(":")[2]
     return report_of(start_tester(ends, f"tom://{ready['peer']}?name=Ann", "--tcp", tcp_port))
 
 
 def chat(ends: ExitStack, *command: str | Path) -> str:
     node = start(ends, *command, *HERE, "chat")
-    said = report_of(start_tester(ends, node.wait("^tom1.*@")))
+    said = report_of(start_tester(ends, node.wait_for_line("^tom1.*@")))
     messages = [line for line in node.lines() if re.match(r"tom1\w+: ", line)]
     if len(messages) != 1 or TEST_MESSAGE not in messages[0]:
-        raise Missing(f"its application got {messages} instead of one test message")
+        raise Failure(f"its application got {messages} instead of one test message")
     return said
 
 
@@ -111,7 +110,7 @@ def plant(fault: Fault, folder: Path) -> None:
     source = folder / "tom/noiselink" / fault.file
     text = source.read_text("utf-8")
     if text.count(fault.old) != 1:
-        raise Missing(f"{fault} no longer fits its file")
+        raise Failure(f"{fault} no longer fits its file")
     source.write_text(text.replace(fault.old, fault.new), "utf-8")
 
 
@@ -122,12 +121,12 @@ def faulty(ends: ExitStack) -> str:
         plant(fault, folder)
     node = start(ends, sys.executable, folder / PORT.name, "--closed", *HERE, "chat")
     cases = ",".join(fault.case for fault in FAULTS)
-    said = report_of(start_tester(ends, node.wait("^tom1.*@"), "--only", cases), code=1)
+    said = report_of(start_tester(ends, node.wait_for_line("^tom1.*@"), "--only", cases), code=1)
     for fault in FAULTS:
         is_reported = re.search(rf"FAIL device:{fault.case} \[[^]]*{fault.rule}\b", said)
         # About one node in 256 has a key so small that the tester draws no smaller one.
         if not is_reported and f"SKIP device:{fault.case}: hardly any key" not in said:
-            raise Missing(f"{fault} is not reported\n{said}")
+            raise Failure(f"{fault} is not reported\n{said}")
     return said
 
 
@@ -138,7 +137,7 @@ def play(row: str) -> bool:
     try:
         with ExitStack() as ends:
             said = ROWS[row](ends)
-    except Missing as why:
+    except Failure as why:
         print(f"device {row}: {why}", file=sys.stderr)
         return False
     tally = next(line for line in said.splitlines() if line.endswith("not run"))

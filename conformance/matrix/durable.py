@@ -6,26 +6,16 @@ import json
 import socket
 import sys
 import tempfile
-import time
 from collections.abc import Callable
 from contextlib import ExitStack
+from functools import partial
 from typing import Any
 
-from seats import BUILT, HERE, PATIENCE, PORT, Missing, Process
+from seats import BUILT, HERE, PATIENCE, PORT, expect, spawn, wait_for
 
 Fields = dict[str, Any]
 
-
-def expect(holds: bool, what: str) -> None:
-    if not holds:
-        raise Missing(what)
-
-
-def until(what: str, holds: Callable[[], object], patience: int = 4 * PATIENCE) -> None:
-    end = time.monotonic() + patience
-    while not holds():
-        expect(time.monotonic() < end, f"no {what} within {patience} s")
-        time.sleep(0.25)
+until = partial(wait_for, patience_s=4 * PATIENCE, pause_s=0.25)
 
 
 class Control:
@@ -56,9 +46,9 @@ class Rust:
 
     def start(self, seed: str | None) -> None:
         options = ["--with-parent", "--no-lan", "--no-port-mapping", *HERE, *(["--seed", seed] if seed else [])]
-        self.process = Process(BUILT / "tom", "--data", self.folder, "--json", "node", *options)
+        self.process = spawn(BUILT / "tom", "--data", self.folder, "--json", "node", *options)
         self._ends.callback(self.process.end)
-        self.place: str = json.loads(self.process.wait("ready"))["ready"]["peer"]
+        self.place: str = self.process.ready()["peer"]
         self.address = self.place.split("@")[0]
         self.api = self.control()
         self._ears = self.control()
@@ -97,9 +87,9 @@ class Python:
     def start(self, seed: str, *command: str) -> None:
         files = ["--seed-file", f"{self.folder}/seed", "--store", f"{self.folder}/records"]
         command = command or ("chat", self._to)
-        self.process = Process(sys.executable, PORT, "--json", "--echo", *files, *HERE, "--peer", seed, *command)
+        self.process = spawn(sys.executable, PORT, "--json", "--echo", *files, *HERE, "--peer", seed, *command)
         self._ends.callback(self.process.end)
-        ready = json.loads(self.process.wait("ready"))
+        ready = json.loads(self.process.wait_for_line("ready"))
         self.address: str = ready["address"]
         self.place = f"{self.address}@127.0.0.1:{ready['port']}"
 

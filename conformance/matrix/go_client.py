@@ -7,7 +7,6 @@ CHAT is the example of conformance/ports/go. Everything runs in the NAT lab's sa
 
 from __future__ import annotations
 
-import json
 import os
 import sys
 import time
@@ -17,7 +16,7 @@ from contextlib import ExitStack
 from checks.natlab import sandbox
 from checks.natlab.network import RESOLVERS, Host, Internet, Nat
 from durable import Fields, Rust, expect, until
-from seats import PATIENCE, Missing, Process
+from seats import PATIENCE, Failure, spawn
 from twenty import is_one_ring
 
 NODES = 30
@@ -35,9 +34,9 @@ class Node(Rust):
         options = ["--with-parent", "--no-lan", "--no-port-mapping", *join]
         # This keeps each node's notes out of the figures. A failed start still shows them.
         quiet = ["sh", "-c", 'exec "$@" 2>&1', "sh", *host.prefix.split()]
-        self.process = Process(*quiet, tom, "--data", self.folder, "--json", "node", *options)
+        self.process = spawn(*quiet, tom, "--data", self.folder, "--json", "node", *options)
         ends.callback(self.process.end)
-        self.address = json.loads(self.process.wait('"ready":'))["ready"]["address"]
+        self.address = self.process.ready()["address"]
         self.api, self._ears = self.control(), self.control()
         self._ears.ask("listen")
 
@@ -46,9 +45,9 @@ class Client:
     def __init__(self, ends: ExitStack, chat: str, host: Host, invite: str, port: int) -> None:
         self.name = f"the {host.name} client"
         options = ["-seed", f"{sandbox.FILES}/{host.name}.seed", "-join", invite, "-listen", f":{port}"]
-        self.process = Process(*host.prefix.split(), chat, *options)
+        self.process = spawn(*host.prefix.split(), chat, *options)
         ends.callback(self.process.end)
-        self.address = self.process.wait("^address ").split()[1]
+        self.address = self.process.wait_for_line("^address ").split()[1]
 
 
 def write_to_clients(nodes: list[Node], clients: list[Client], text: str, is_done: Callable[[Fields], bool]) -> None:
@@ -61,11 +60,11 @@ def write_to_clients(nodes: list[Node], clients: list[Client], text: str, is_don
             while not is_done(report):
                 report = control.next()
         except TimeoutError:
-            raise Missing(f"{text!r} from {node.name} to {client.name} is stuck: {report}") from None
+            raise Failure(f"{text!r} from {node.name} to {client.name} is stuck: {report}") from None
 
 
 def expect_shown(nodes: list[Node], clients: list[Client], text: str) -> int:
-    return len([client.process.wait(f'^got {node.address} "{text}"$') for client in clients for node in nodes])
+    return len([client.process.wait_for_line(f'^got {node.address} "{text}"$') for client in clients for node in nodes])
 
 
 def strangers(nodes: list[Node], clients: list[Client], count: int) -> list[Node]:
@@ -79,12 +78,12 @@ def write_to_strangers(nodes: list[Node], clients: list[Client], subject: str) -
     pairs = [(client, node) for node in strangers(nodes, clients, STRANGERS) for client in clients]
     for client, node in pairs:
         text = f"{subject} from {client.name} to {node.name}"
-        client.process.type(f"{node.address} {text}")
-        client.process.wait(f"^proven {text}$")
+        client.process.write_line(f"{node.address} {text}")
+        client.process.wait_for_line(f"^proven {text}$")
         try:
             expect(node.hear(text)["from"] == client.address, f"{text!r} names another sender")
         except TimeoutError:
-            raise Missing(f"{text!r} is proven, but not shown") from None
+            raise Failure(f"{text!r} is proven, but not shown") from None
     return len(pairs)
 
 
@@ -107,7 +106,7 @@ def play(ends: ExitStack, tom: str, chat: str) -> None:
     router.attach(private)
     clients = [Client(ends, chat, public, invite, 4000), Client(ends, chat, private, invite, 4000)]
     for client in clients:
-        client.process.wait("^home ")
+        client.process.wait_for_line("^home ")
     passed(f"{len(clients)} clients have a home, one of them from behind a NAT")
 
     write_to_clients(nodes, clients, "hello", lambda report: report["delivered"])
@@ -140,7 +139,7 @@ def main(tom: str, chat: str) -> None:
         sandbox.prepare(RESOLVERS)
         with ExitStack() as ends:
             play(ends, tom, chat)
-    except (Missing, sandbox.Failure) as why:
+    except Failure as why:
         sys.exit(f"error: {why}")
 
 

@@ -11,7 +11,7 @@ from __future__ import annotations
 import sys
 from contextlib import ExitStack
 
-from seats import Missing, Process, Smol, Tom, linked
+from seats import Failure, Smol, Tom, linked, spawn
 
 
 def play(host: str, image: str) -> None:
@@ -22,19 +22,19 @@ def play(host: str, image: str) -> None:
         node = Tom(relay.place, None, "--no-store")
         ends.callback(node.end)
         linked(node, relay)
-        board = Process(host, image, node.address, relay.place)
+        board = spawn(host, image, node.address, relay.place)
         ends.callback(board.end, 5)  # it has an emulator to end
         leaf = node.hear("a one-shot from a leaf")
         node.say(leaf, "opened, here is one in session")
-        if node.hear("and one in session") != leaf or board.exit() != 0:
-            raise Missing("the leaf has not all its proofs")
+        if node.hear("and one in session") != leaf or board.wait() != 0:
+            raise Failure("the leaf has not all its proofs")
         print(f"leaf {leaf}: two messages there and one back over {relay.name}, all proven")
 
 
 def main() -> int:
     try:
         play(*sys.argv[1:])
-    except Missing as why:
+    except Failure as why:
         print(f"error: {why}", file=sys.stderr)
         return 1
     return 0

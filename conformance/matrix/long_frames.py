@@ -11,7 +11,7 @@ import sys
 from contextlib import ExitStack
 from functools import partial
 
-from seats import Missing, Python, Seat, Smol, Tom, linked, report
+from seats import Failure, Python, Seat, Smol, Tom, linked, report
 
 LENGTH = 60_000
 
@@ -20,7 +20,7 @@ def prove(sender: Seat, recipient: Seat) -> None:
     text = secrets.token_hex(LENGTH // 2)
     sender.say(recipient.address, text)
     if recipient.hear(text) != sender.address:
-        raise Missing("the message has another sender")
+        raise Failure("the message has another sender")
 
 
 def play(dialling: type[Seat], dialled: type[Seat]) -> None:

@@ -17,7 +17,7 @@ from functools import partial
 from itertools import permutations
 from pathlib import Path
 
-from seats import BUILT, HERE, PATIENCE, Missing, Process, Wheel, report
+from seats import BUILT, HERE, PATIENCE, Failure, Wheel, report, spawn
 
 LENGTH = 60_000
 
@@ -28,17 +28,17 @@ class Chat:
     command: list[str]
 
     def __init__(self, ends: ExitStack, invite: str | None, to: str | None) -> None:
-        self._node = Process(*self.command, *HERE, *(["--join", invite] if invite else []), *([to] if to else []))
+        self._node = spawn(*self.command, *HERE, *(["--join", invite] if invite else []), *([to] if to else []))
         ends.callback(self._node.end)
-        self.address = self._node.wait("^tom1.*@").split("@")[0]
-        self.invite = self._node.wait("^tom://")
+        self.address = self._node.wait_for_line("^tom1.*@").split("@")[0]
+        self.invite = self._node.wait_for_line("^tom://")
 
     def say(self, _to: str, text: str) -> None:
-        self._node.type(text)
-        self._node.wait("^delivered$")
+        self._node.write_line(text)
+        self._node.wait_for_line("^delivered$")
 
     def hear(self, sender: str) -> str:
-        return self._node.wait(f"^{sender}: ").split(": ")[1]
+        return self._node.wait_for_line(f"^{sender}: ").split(": ")[1]
 
 
 class C(Chat):
@@ -59,24 +59,24 @@ class Rust:
     def __init__(self, ends: ExitStack, invite: str | None, _to: str | None) -> None:
         self._tom = [str(BUILT / "tom"), "--data", ends.enter_context(tempfile.TemporaryDirectory(prefix="tom-"))]
         options = [*HERE, "--no-lan", "--no-port-mapping", *(["--join", invite] if invite else [])]
-        node = Process(*self._tom, "--json", "node", "--with-parent", *options)
+        node = spawn(*self._tom, "--json", "node", "--with-parent", *options)
         ends.callback(node.end)
-        self.address = json.loads(node.wait("ready"))["ready"]["peer"].split("@")[0]
+        self.address = node.ready()["peer"].split("@")[0]
         self.invite = json.loads(self._run("--json", "invite"))["invite"]
-        self._ears = Process(*self._tom, "--json", "listen")
+        self._ears = spawn(*self._tom, "--json", "listen")
         ends.callback(self._ears.end)
 
     def _run(self, *arguments: str) -> str:
         command = subprocess.run([*self._tom, *arguments], capture_output=True, text=True)
         if command.returncode != 0:
-            raise Missing(command.stdout + command.stderr)
+            raise Failure(command.stdout + command.stderr)
         return command.stdout
 
     def say(self, to: str, text: str) -> None:
         self._run("send", "--wait", str(PATIENCE), to, text)
 
     def hear(self, sender: str) -> str:
-        return str(json.loads(self._ears.wait(f'"from":"{sender}"'))["text"])
+        return str(json.loads(self._ears.wait_for_line(f'"from":"{sender}"'))["text"])
 
 
 Member = C | JavaScript | Python | Rust
@@ -86,7 +86,7 @@ def prove(sender: Member, recipient: Member) -> None:
     text = secrets.token_hex(LENGTH // 2)
     sender.say(recipient.address, text)
     if recipient.hear(sender.address) != text:
-        raise Missing("the message has changed")
+        raise Failure("the message has changed")
 
 
 def play(first: type[Member], middle: type[Member], last: type[Member]) -> None:

@@ -9,7 +9,7 @@ from __future__ import annotations
 import sys
 from contextlib import ExitStack
 
-from seats import C, Missing, Python, Tom, Wheel
+from seats import C, Failure, Python, Tom, Wheel
 
 Node = C | Python | Tom | Wheel
 KINDS: dict[str, type[Node]] = {"C": C, "Python": Wheel, "Rust": Tom, "port": Python}
@@ -31,7 +31,7 @@ def is_proven(kind: type[Node], relay: Node, recipient: Node) -> bool:
             text = f"from {sender.address}"
             sender.say(recipient.address, text)
             return recipient.hear(text) == sender.address
-        except Missing as why:
+        except Failure as why:
             print(why, file=sys.stderr)
             return False
 

@@ -11,7 +11,7 @@ import time
 from contextlib import ExitStack
 from itertools import permutations
 
-from seats import Missing, Python, Seat, Smol, Tom, linked
+from seats import Failure, Python, Seat, Smol, Tom, linked
 
 ROW = "{:9} {:9} {:9} {:>9} {:>6} {:>8} {:>8} {:>8}"
 
@@ -48,7 +48,7 @@ def play(order: tuple[type[Seat], ...]) -> bool:
             linked(a, b)
             relay.end()
             times["direct"] = message(a, b, "directly", row)
-        except Missing as why:
+        except Failure as why:
             print(why, file=sys.stderr)
     print(ROW.format(*(kind.name for kind in order), *(f"{n} of 3" for n in row.values()), *times.values()), flush=True)
     return row == {"delivered": 3, "proven": 3}

@@ -9,7 +9,7 @@ from __future__ import annotations
 import sys
 from contextlib import ExitStack
 
-from seats import PORT, Missing, Python, Tom
+from seats import PORT, Failure, Python, Tom
 
 
 class OpenPython(Python):
@@ -45,7 +45,7 @@ def play() -> None:
 def main() -> int:
     try:
         play()
-    except Missing as why:
+    except Failure as why:
         print(f"error: {why}", file=sys.stderr)
         return 1
     return 0

@@ -4,15 +4,15 @@ from __future__ import annotations
 
 import json
 import os
-import re
 import subprocess
 import sys
 import tempfile
-import threading
-import time
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
+from checks.process import Failure, Process, expect, wait_for
 
 PATIENCE = 30  # seconds, for anything to happen
 HERE = ["--listen", "127.0.0.1:0"]
@@ -20,71 +20,9 @@ PORT = Path(__file__).resolve().parent.parent / "ports/python/node.py"
 BUILT = Path(os.environ.get("CARGO_TARGET_DIR", "target")) / "debug"
 
 
-class Missing(Exception):
-    """What did not happen in time."""
-
-
-class Process:
-    """A program and what it says. All here end with their input, and so with this process, however that ends."""
-
-    def __init__(self, *command: str | Path) -> None:
-        self._process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
-        self._lines: list[str] = []
-        self._ended = False
-        self._news = threading.Condition()
-        threading.Thread(target=self._read, daemon=True).start()
-
-    def _read(self) -> None:
-        for line in self._process.stdout or ():
-            with self._news:
-                self._lines.append(line.rstrip("\n"))
-                self._news.notify_all()
-        with self._news:
-            self._ended = True
-            self._news.notify_all()
-
-    def wait(self, pattern: str, times: int = 1) -> str:
-        """The line that is so many times like this."""
-
-        def found() -> list[str]:
-            return [line for line in self._lines if re.search(pattern, line)][times - 1 :]
-
-        with self._news:
-            self._news.wait_for(lambda: found() or self._ended, PATIENCE)
-            if not found():
-                raise Missing(f"{self._process.args}: no {pattern[:200]!r} in {[line[:200] for line in self._lines]}")
-            return found()[0]
-
-    def lines(self) -> list[str]:
-        with self._news:
-            return list(self._lines)
-
-    def kill(self) -> None:
-        self._process.kill()
-        self._process.wait()
-
-    def type(self, line: str) -> None:
-        """A line of input."""
-        assert self._process.stdin is not None
-        self._process.stdin.write(line + "\n")
-        self._process.stdin.flush()
-
-    def exit(self) -> int:
-        """Its exit code, when it has done its work."""
-        try:
-            return self._process.wait(PATIENCE)
-        except subprocess.TimeoutExpired:
-            raise Missing(f"{self._process.args}: it does not end") from None
-
-    def end(self, patience: float = 0) -> None:
-        """Ends its input, and the process too if it is still there so many seconds later."""
-        assert self._process.stdin is not None
-        self._process.stdin.close()
-        try:
-            self._process.wait(patience)
-        except subprocess.TimeoutExpired:
-            self._process.kill()
-            self._process.wait()
+def spawn(*command: str | Path) -> Process:
+    """All programs here end with their input, and so with this process, however that ends."""
+    return Process(*command, patience_s=PATIENCE)
 
 
 class Chat:
@@ -95,20 +33,20 @@ class Chat:
 
     def __init__(self, relay: str | None = None, to: str | None = None) -> None:
         peer = [] if relay is None else ["--peer", relay]
-        self._node = Process(*self.command, *HERE, *peer, *self.subcommand, *([] if to is None else [to]))
-        self.place = self._node.wait("^tom1.*@")
+        self._node = spawn(*self.command, *HERE, *peer, *self.subcommand, *([] if to is None else [to]))
+        self.place = self._node.wait_for_line("^tom1.*@")
         self.address = self.place.split("@")[0]
         self._said = 0
 
     def say(self, _to: str, text: str) -> None:
         """Until it is proven delivered. To whom it knows."""
         self._said += 1
-        self._node.type(text)
-        self._node.wait("^delivered$", self._said)
+        self._node.write_line(text)
+        self._node.wait_for_line("^delivered$", self._said)
 
     def hear(self, text: str) -> str:
         """Who wrote this; until its application has it."""
-        return self._node.wait(f"^tom1.*: {text}$").split(":")[0]
+        return self._node.wait_for_line(f"^tom1.*: {text}$").split(":")[0]
 
     def end(self) -> None:
         self._node.end()
@@ -129,7 +67,7 @@ class Python(Chat):
 
     def meet(self, peer: str) -> None:
         """Until there is a link."""
-        self._node.wait(f"^linked to {peer}$")
+        self._node.wait_for_line(f"^linked to {peer}$")
 
 
 class C(Chat):
@@ -141,7 +79,7 @@ class C(Chat):
 
     def meet(self, peer: str) -> None:
         """Until there is a link."""
-        self._node.wait(f"^linked to {peer}$")
+        self._node.wait_for_line(f"^linked to {peer}$")
 
 
 class Wheel(Python):
@@ -162,34 +100,30 @@ class Tom:
         self._dir = tempfile.TemporaryDirectory(prefix="tom-")
         peer = self.alone if relay is None else ["--peer", relay]
         node = ["node", "--with-parent", "--link", "quic,noise", *options]
-        self._node = Process(*self._tom(), "--json", *node, *HERE, *peer)
-        self.place = json.loads(self._node.wait("ready"))["ready"]["noise"]
+        self._node = spawn(*self._tom(), "--json", *node, *HERE, *peer)
+        self.place = self._node.ready()["noise"]
         self.address = self.place.split("@")[0]
-        self._ears = Process(*self._tom(), "listen")
+        self._ears = spawn(*self._tom(), "listen")
 
     def _tom(self) -> list[str | Path]:
         return [BUILT / "tom", "--data", self._dir.name]
 
     def say(self, to: str, text: str) -> None:
         send = subprocess.run([*self._tom(), "send", "--wait", str(PATIENCE), to, text], capture_output=True, text=True)
-        if send.returncode != 0:
-            raise Missing(send.stdout + send.stderr)
+        expect(send.returncode == 0, send.stdout + send.stderr)
 
     def hear(self, text: str) -> str:
-        return self._ears.wait(f"^tom1.*: {text}$").split(":")[0]
+        return self._ears.wait_for_line(f"^tom1.*: {text}$").split(":")[0]
 
     def meet(self, peer: str) -> None:
         self.until(f"link to {peer}", lambda status: any(link["peer"] == peer for link in status["links"]))
 
     def until(self, what: str, shows: Callable[[Any], bool]) -> None:
         """Waits for its status to show something."""
-        until = time.monotonic() + PATIENCE
-        while time.monotonic() < until:
-            status = subprocess.run([*self._tom(), "--json", "status"], capture_output=True, check=True)
-            if shows(json.loads(status.stdout)):
-                return
-            time.sleep(0.05)
-        raise Missing(f"no {what}")
+        wait_for(what, lambda: shows(self._status()), PATIENCE, pause_s=0.05)
+
+    def _status(self) -> Any:
+        return json.loads(subprocess.run([*self._tom(), "--json", "status"], capture_output=True, check=True).stdout)
 
     def end(self) -> None:
         self._ears.end()
@@ -212,7 +146,7 @@ def report(row: str, play: Callable[[], None]) -> bool:
     """Plays a row, and prints and returns whether all of it was proven."""
     try:
         play()
-    except Missing as why:
+    except Failure as why:
         print(why, file=sys.stderr)
         print(f"{row}: MISSING", flush=True)
         return False

@@ -13,20 +13,20 @@ from functools import partial
 from pathlib import Path
 
 from members import JavaScript
-from seats import BUILT, HERE, PATIENCE, C, Process, Python, Smol, Wheel, report
+from seats import BUILT, HERE, PATIENCE, C, Python, Smol, Wheel, report, spawn
 
 
 def play(command: Sequence[str | Path]) -> None:
     with ExitStack() as ends:
-        peer = Process(*Python.command, *HERE, "chat")
+        peer = spawn(*Python.command, *HERE, "chat")
         ends.callback(peer.end)
-        place = peer.wait("^tom1.*@")
+        place = peer.wait_for_line("^tom1.*@")
         folder = ends.enter_context(tempfile.TemporaryDirectory(prefix="tom-"))
-        node = Process(*(str(word).format(peer=place, folder=folder) for word in command))
+        node = spawn(*(str(word).format(peer=place, folder=folder) for word in command))
         ends.callback(node.end)
-        peer.wait("^linked to ")
+        peer.wait_for_line("^linked to ")
         node.end(PATIENCE)
-        peer.wait("^no link to ")
+        peer.wait_for_line("^no link to ")
 
 
 def main() -> int:

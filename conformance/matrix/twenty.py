@@ -11,7 +11,7 @@ import time
 from contextlib import ExitStack
 
 from durable import Python, Rust, expect, until
-from seats import PATIENCE, Missing
+from seats import PATIENCE, Failure
 
 EACH = 10
 LISTS_LAG = 25  # seconds, until no list shows a member that has left (RNG-17)
@@ -42,7 +42,7 @@ def hears_hybrid(recipient: Member, sender: Member, text: str) -> None:
 def mail(pythons: list[Python], rusts: list[Rust]) -> None:
     """The two directions use different pairs, so that each implementation both asks for a key and answers."""
     for at, (python, rust) in enumerate(zip(pythons, rusts, strict=True)):
-        python.process.type("from Python")
+        python.process.write_line("from Python")
         hears_hybrid(rust, python, "from Python")
         python.wait("state", state="delivered")
         rust.say(pythons[at - 1].address, "from Rust", lambda report: report["delivered"])
@@ -60,7 +60,7 @@ def calls(python: Python, rust: Rust, seed: str) -> None:
     expect(accepted["request"] == request, f"another request: {accepted}")
     rust.api.ask("reply", stream=accepted["stream"], hex=b"pong".hex())
     python.wait("called", outcome="replied", text="pong")
-    expect(python.process.exit() == 0, "the call ends with an error")
+    expect(python.process.wait() == 0, "the call ends with an error")
     python.start(seed)
 
 
@@ -74,7 +74,7 @@ def custody(pythons: list[Python], rusts: list[Rust]) -> None:
     # Until then a way may end at the wrong node, and the holders need not be five in a row.
     time.sleep(LISTS_LAG)
     known = len(pythons[2].said("kept"))
-    pythons[2].process.type("kept")
+    pythons[2].process.write_line("kept")
     rusts[6].say(pythons[5].address, "kept", lambda report: report["holders"])
     until("holder", lambda: any(it["holders"] for it in pythons[2].said("kept")[known:]))
     time.sleep(SPREAD)
@@ -112,7 +112,7 @@ def play() -> None:
 def main() -> int:
     try:
         play()
-    except Missing as why:
+    except Failure as why:
         print(f"error: {why}", file=sys.stderr)
         return 1
     return 0

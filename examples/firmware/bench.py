@@ -2,12 +2,15 @@
 
 import json
 import subprocess
+import sys
 import tempfile
-import time
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
+from checks.process import Process, read_lines, wait_for
 
 # Seconds for anything that should happen. A busy machine needs many.
 PATIENCE = 180
@@ -16,15 +19,6 @@ PAGE_AT = 0x7F000
 SECTOR = 4096
 SLOT_AT = 4 * SECTOR
 SLOT_LEN = 64 * SECTOR
-
-
-def wait_for(what: str, condition: Callable[[], Any], pause_s: float = 0.1) -> Any:
-    end = time.monotonic() + PATIENCE
-    while not (result := condition()):
-        if time.monotonic() > end:
-            raise TimeoutError(f"waited in vain for {what}")
-        time.sleep(pause_s)
-    return result
 
 
 def sizes(image: str) -> tuple[int, int]:
@@ -43,26 +37,24 @@ class Bench:
     def __init__(self, folder: Path, tom: str):
         self.folder = folder
         self.binary = tom
-        self.processes: dict[str, subprocess.Popen[bytes]] = {}
+        self.processes: dict[str, Process] = {}
 
     def start(self, name: str, *words: str) -> None:
-        with (self.folder / f"{name}.log").open("ab") as log:
-            self.processes[name] = subprocess.Popen(words, cwd=self.folder, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+        log = self.folder / f"{name}.log"
+        self.processes[name] = Process(*words, log=log, errors=log, cwd=self.folder)
 
     def kill(self, name: str) -> None:
-        process = self.processes.pop(name)
-        process.kill()
-        process.wait()
+        self.processes.pop(name).kill()
 
     def lines(self, name: str, prefix: str = "") -> list[str]:
         """The rest of each whole line that starts with `prefix`."""
-        if self.processes[name].poll() is not None:
+        if not self.processes[name].is_running:
             raise RuntimeError(f"{name} has ended")
         return self.logged(name, prefix)
 
     def logged(self, name: str, prefix: str = "") -> list[str]:
         """As `lines`, for a process that may have ended."""
-        lines = (self.folder / f"{name}.log").read_text(errors="replace").split("\n")[:-1]
+        lines = read_lines(self.folder / f"{name}.log")
         return [line.removeprefix(prefix) for line in lines if line.startswith(prefix)]
 
     def tom(self, name: str, *words: str, stdin: bytes = b"") -> bytes:
@@ -73,8 +65,7 @@ class Bench:
         (self.folder / f"{name}.log").unlink(missing_ok=True)
         node = [self.binary, "--data", name, "--json", "node", "--no-lan", "--no-port-mapping", *options]
         self.start(name, "env", *environment, *node)
-        found = wait_for(name, lambda: [line for line in self.lines(name) if line.startswith('{"ready"')])
-        ready: dict[str, str] = json.loads(found[0])["ready"]
+        ready: dict[str, str] = self.processes[name].ready()
         return ready
 
     def provision(self, node: str, gateway: dict[str, str], udp: str, *options: str, file: str = "page.bin") -> bytes:

@@ -14,7 +14,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 
-from bench import PATIENCE, SECTOR, SLOT_AT, SLOT_LEN, Bench, Owner, open_bench, through_nat, wait_for
+from bench import PATIENCE, SECTOR, SLOT_AT, SLOT_LEN, Bench, Owner, Process, open_bench, through_nat, wait_for
 from update_server import PIECE_LEN
 
 TOM = sys.argv[1]
@@ -52,7 +52,7 @@ class PcBoard:
 
     def run_until(self, what: str, condition: Callable[[], object]) -> Any:
         def step() -> object:
-            code = self.bench.processes["board"].poll()
+            code = self.bench.processes["board"].popen.poll()
             assert code in (None, EXIT_RESET), f"the board has ended with {code}"
             if code == EXIT_RESET:
                 self.start()
@@ -139,7 +139,7 @@ def verify_slot(bench: Bench) -> None:
     imgtool(bench, "verify", "--key", "key.pem", "slot.bin")
 
 
-def start_update(bench: Bench, *arguments: str) -> subprocess.Popen[bytes]:
+def start_update(bench: Bench, *arguments: str) -> Process:
     device = wait_for("the device's address", lambda: bench.logged("board", "address "))[0]
     bench.start("server", sys.executable, "-B", str(UPDATE_SERVER), "gateway", device, *arguments)
     return bench.processes["server"]
@@ -160,7 +160,7 @@ def check_update(bench: Bench) -> str:
     chance.shuffle(cuts)
     board = PcBoard(bench, "update", cuts)
     server = start_update(bench, "signed.bin")
-    board.run_until("the end of the update", lambda: server.poll() is not None)
+    board.run_until("the end of the update", lambda: not server.is_running)
     assert verdict(bench) == (0, "ready")
     assert len(board.logged("cut ")) == len(cuts)
     verify_slot(bench)

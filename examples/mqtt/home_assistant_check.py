@@ -10,7 +10,7 @@ from contextlib import closing
 from typing import Any
 
 from homeassistant import auth, bootstrap, config_entries, core, loader
-from rig import Rig, wait_for
+from rig import Rig, poll_for
 
 EXPIRY_S = 6
 AIR = """
@@ -68,7 +68,7 @@ class Check:
         return str(found.state) if found else None
 
     def expect(self, entity: str, state: str | None) -> None:
-        wait_for(f"{entity} to be {state}", lambda: self.state(entity) == state)
+        poll_for(f"{entity} to be {state}", lambda: self.state(entity) == state)
         print(f"ok  {entity}: {state}", flush=True)
 
     def expect_attribute(self, entity: str, name: str, value: str) -> None:
@@ -90,7 +90,7 @@ class Check:
         self.expect_attribute(entity, "friendly_name", "{{ 6 * 7 }} plain Reading")
         self.rig.report("plain", b"{{ 1 + 1 }}")
         self.expect(entity, "{{ 1 + 1 }}")
-        wait_for("a time", lambda: "T" in str(self.state("sensor.6_7_plain_time")))
+        poll_for("a time", lambda: "T" in str(self.state("sensor.6_7_plain_time")))
 
     def json_becomes_values_with_units(self) -> None:
         self.rig.report("air", b'{"air": {"t": 21.5}, "doors": ["open"]}')

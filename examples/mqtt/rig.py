@@ -1,32 +1,26 @@
 """For the tests: a broker, nodes and the bridge, on loopback in a temporary folder."""
 
 import getpass
-import json
 import os
+import re
 import socket
 import subprocess
 import sys
 import tempfile
-import time
-from collections.abc import Callable
 from contextlib import closing
+from functools import partial
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
 from node import Node
 
+sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
+from checks.process import Process, read_lines, wait_for
+
 PATIENCE_S = 60
 BRIDGE = Path(__file__).with_name("bridge.py")
-T = TypeVar("T")
 
-
-def wait_for(what: str, condition: Callable[[], T]) -> T:
-    end = time.monotonic() + PATIENCE_S
-    while not (result := condition()):
-        if time.monotonic() > end:
-            raise TimeoutError(f"waited in vain for {what}")
-        time.sleep(0.05)
-    return result
+poll_for = partial(wait_for, patience_s=PATIENCE_S, pause_s=0.05)
 
 
 def free_port() -> int:
@@ -39,7 +33,7 @@ class Rig:
         self.tom = str(Path(os.environ["TOM"]).resolve())
         self.temporary = tempfile.TemporaryDirectory()
         self.folder = Path(self.temporary.name)
-        self.processes: dict[str, subprocess.Popen[bytes]] = {}
+        self.processes: dict[str, Process] = {}
         self.port = free_port()
         self.listen = "127.0.0.1:0"
         self.gateway = ""
@@ -50,27 +44,26 @@ class Rig:
         self.temporary.cleanup()
 
     def start(self, name: str, *words: str, **variables: str) -> None:
-        with (self.folder / f"{name}.log").open("wb") as log:
-            self.processes[name] = subprocess.Popen(
-                words,
-                cwd=self.folder,
-                env=os.environ | variables,
-                stdin=subprocess.DEVNULL,
-                stdout=log,
-                stderr=log,
-            )
+        log = self.folder / f"{name}.log"
+        log.unlink(missing_ok=True)
+        self.processes[name] = Process(
+            *words,
+            patience_s=PATIENCE_S,
+            log=log,
+            errors=log,
+            cwd=self.folder,
+            env=variables,
+        )
 
     def kill(self, name: str) -> None:
-        process = self.processes.pop(name)
-        process.kill()
-        process.wait()
+        self.processes.pop(name).kill()
 
     def lines(self, name: str, part: str = "") -> list[str]:
-        text = (self.folder / f"{name}.log").read_text(errors="replace")
-        return [line for line in text.split("\n")[:-1] if part in line]
+        lines = read_lines(self.folder / f"{name}.log")
+        return [line for line in lines if part in line]
 
     def await_line(self, name: str, part: str) -> str:
-        return wait_for(f"{part!r} from {name}", lambda: self.lines(name, part))[0]
+        return self.processes[name].wait_for_line(re.escape(part))
 
     def logs(self) -> str:
         names = sorted(path.stem for path in self.folder.glob("*.log"))
@@ -84,7 +77,7 @@ class Rig:
     def start_node(self, name: str, *options: str) -> Any:
         words = [self.tom, "--data", name, "--json", "node", "--no-lan", *options]
         self.start(name, *words)
-        return json.loads(self.await_line(name, '{"ready"'))["ready"]
+        return self.processes[name].ready()
 
     def start_gateway(self) -> None:
         ready = self.start_node("gateway", "--listen", self.listen)
@@ -128,7 +121,7 @@ class Rig:
             self.publish("homeassistant/probe", "probe")
             return self.published("homeassistant/probe")
 
-        wait_for("the watcher", is_watching)
+        poll_for("the watcher", is_watching)
 
     def published(self, topic: str) -> list[str]:
         return [line.split("\t")[1] for line in self.lines("watcher", f"{topic}\t")]
@@ -137,7 +130,7 @@ class Rig:
         def found() -> list[str]:
             return [it for it in self.published(topic) if part in it]
 
-        return wait_for(f"{part!r} in {topic}", found)[-1]
+        return poll_for(f"{part!r} in {topic}", found)[-1]
 
     def start_bridge(self, sensors: str, *options: str, **variables: str) -> None:
         (self.folder / "sensors.txt").write_text(sensors, encoding="utf-8")

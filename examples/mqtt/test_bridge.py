@@ -11,7 +11,7 @@ from typing import Any
 from commands import MAX_FOR_ONE_SENSOR
 from proxy import Filter, Proxy
 from readings import MAX_KEPT
-from rig import Rig, free_port, wait_for
+from rig import Rig, free_port, poll_for
 
 CONNACK = 0x20
 PUBACK = 0x40
@@ -104,7 +104,7 @@ class ReadingTest(BridgeTest):
         self.assertIn("dropped", self.rig.await_line("bridge", "<1>"))
         self.assert_carries("meanwhile")
         self.allow("tom/#")
-        self.rig.processes["broker"].send_signal(signal.SIGHUP)
+        self.rig.processes["broker"].popen.send_signal(signal.SIGHUP)
         self.rig.await_published(f"tom/{new}/reading", readings[-1])
         self.assertEqual(self.rig.published(f"tom/{new}/reading"), readings[2:])
 
@@ -114,7 +114,7 @@ class ReadingTest(BridgeTest):
         self.rig.ask("gateway", do="set_name", address=new, name="New")
         for _ in range(1_500):
             self.rig.report("new", bytes(1_000))
-        wait_for("the proofs", lambda: not self.rig.ask("new", do="outbox"))
+        poll_for("the proofs", lambda: not self.rig.ask("new", do="outbox"))
         self.allow(f"tom/{self.sensor}/#")
         self.start("acl_file acl")
         self.assert_carries("behind them")
@@ -168,7 +168,7 @@ class CommandTest(BridgeTest):
         self.rig.await_published(self.delivery, "do-unlock")
         self.rig.kill("bridge")
         self.rig.start_bridge(self.list, "--port", str(free_port()))
-        wait_for("the recall", lambda: not self.rig.ask("gateway", do="outbox"))
+        poll_for("the recall", lambda: not self.rig.ask("gateway", do="outbox"))
         self.rig.kill("bridge")
         self.rig.start_bridge(self.list)
         self.rig.start_sensor("sensor")
@@ -239,7 +239,7 @@ class BrokerTest(BridgeTest):
         self.assert_carries("21.5")
         self.assertNotIn("availability", self.description())
         self.rig.publish("homeassistant/status", "online")
-        wait_for("discovery", lambda: len(self.rig.published(self.config)) == 2)
+        poll_for("discovery", lambda: len(self.rig.published(self.config)) == 2)
 
     def test_a_broker_with_only_qos_0_gets_readings(self) -> None:
         def add_limit(packet: bytes, is_from_broker: bool) -> bytes:
@@ -319,7 +319,7 @@ class ListedTest(BridgeTest):
         self.rig.publish(foreign, json.dumps(self.description()), "--retain")
         self.rig.kill("bridge")
         self.rig.start_bridge(f"{other} Other\n")
-        wait_for("the removal", lambda: self.rig.published(self.config)[-1] == "")
+        poll_for("the removal", lambda: self.rig.published(self.config)[-1] == "")
         self.rig.await_published(f"homeassistant/device/{other}/config")
         self.assertEqual(len(self.rig.published(foreign)), 1)
 

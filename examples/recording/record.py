@@ -17,6 +17,9 @@ from pathlib import Path
 
 import svg
 
+sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
+from checks.process import Process
+
 PATIENCE_S = 60
 
 
@@ -28,9 +31,9 @@ class Person:
     def start(self, *options: str) -> None:
         local = ["--listen", "127.0.0.1:0", "--no-lan", "--no-port-mapping"]
         command = [*self.command, "--json", "node", "--name", self._name, *local, *options]
-        node = self._ends.enter_context(subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL))
+        node = Process(*command, patience_s=PATIENCE_S, errors=Path(os.devnull))
         self._ends.callback(node.terminate)
-        assert node.stdout and b"ready" in node.stdout.readline()
+        node.ready()
 
     def run(self, *arguments: str) -> str:
         return subprocess.run([*self.command, *arguments], capture_output=True, text=True, check=True).stdout

@@ -6,17 +6,18 @@ OTHER is a `tom` for this machine. Without an emulator the test also fills the n
 """
 
 import json
-import select
 import socket
 import struct
 import subprocess
 import sys
 import tempfile
-import time
 from collections.abc import Callable
 from contextlib import ExitStack
 from pathlib import Path
 from typing import Any
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
+from checks.process import Process, expect, wait_for
 
 MAX_SIZE = 2_460_000
 # The compiler has no compact instructions for MIPS.
@@ -25,18 +26,6 @@ MAX_RESIDENT = 8_000_000
 KEPT = 512
 SENDERS = 16
 PATIENCE = 300
-
-
-def check(holds: object, what: str) -> None:
-    if not holds:
-        raise SystemExit(f"error: {what}")
-
-
-def until(what: str, holds: Callable[[], object]) -> None:
-    end = time.monotonic() + PATIENCE
-    while not holds():
-        check(time.monotonic() < end, f"waited in vain for {what}")
-        time.sleep(0.1)
 
 
 class Node:
@@ -51,25 +40,18 @@ class Node:
 
     def run(self, *words: str) -> Any:
         done = subprocess.run([*self.command, *words], capture_output=True, text=True, timeout=2 * PATIENCE)
-        check(done.returncode == 0, f"tom {' '.join(words)}: {done.stdout}{done.stderr}")
+        expect(done.returncode == 0, f"tom {' '.join(words)}: {done.stdout}{done.stderr}")
         return json.loads(done.stdout.splitlines()[-1])
 
     def start(self, *options: str) -> None:
         words = [*self.command, "node", "--no-lan", "--listen", self.listen, *options]
-        self.process = subprocess.Popen(words, stdout=subprocess.PIPE)
-        self.stack.callback(self.kill)
-        assert self.process.stdout
-        check(select.select([self.process.stdout], [], [], PATIENCE)[0], "the node does not start")
-        ready = json.loads(self.process.stdout.readline())["ready"]
+        self.process = self.stack.enter_context(Process(*words, patience_s=PATIENCE))
+        ready = json.loads(self.process.next_line())["ready"]
         self.listen, self.noise = ready["listen"], ready["noise"]
-
-    def kill(self) -> None:
-        self.process.kill()
-        self.process.wait()
 
     def send(self, to: "Node", text: str) -> None:
         self.run("send", "--wait", str(PATIENCE), to.address, text)
-        check(to.run("listen", "--count", "1")["text"] == text, f"{text!r} arrived changed")
+        expect(to.run("listen", "--count", "1")["text"] == text, f"{text!r} arrived changed")
 
     def post(self, to: str, count: int, size: int = 1_000) -> None:
         """Hands over messages without waiting for their proofs."""
@@ -81,15 +63,11 @@ class Node:
                 request = {"do": "send", "to": to, "hex": n.to_bytes(2).ljust(size).hex(), "wait_ms": 0}
                 api.sendall(json.dumps(request).encode() + b"\n")
                 answers = lines.readline() + lines.readline()
-                check("error" not in answers, f"message {n}: {answers}")
+                expect("error" not in answers, f"message {n}: {answers}")
 
     def outbox(self) -> int:
         done = subprocess.run([*self.command, "outbox"], capture_output=True, check=True, timeout=PATIENCE)
         return len(done.stdout.splitlines())
-
-    def peak_memory(self) -> int:
-        status = Path(f"/proc/{self.process.pid}/status").read_text()
-        return 1024 * int(status.split("VmHWM:")[1].split()[0])
 
 
 def is_static(elf: bytes) -> bool:
@@ -108,19 +86,19 @@ def sends_and_keeps_its_store(router: Node, other: Node, count: int) -> list[int
 
     unread = count // 8
     other.post(router.address, unread)
-    until("unread messages", lambda: router.run("status")["waiting"] == unread)
-    other.kill()
+    wait_for("unread messages", lambda: router.run("status")["waiting"] == unread, PATIENCE)
+    other.process.kill()
     router.post(other.address, count)
-    peaks = [router.peak_memory()]
-    router.kill()
+    peaks = [router.process.memory("VmHWM")]
+    router.process.kill()
 
     router.start("--link", "noise", "--peer", other.noise)
-    check(router.outbox() == count, "the outbox did not survive a kill")
-    check(router.run("status")["waiting"] == unread, "the inbox did not survive a kill")
+    expect(router.outbox() == count, "the outbox did not survive a kill")
+    expect(router.run("status")["waiting"] == unread, "the inbox did not survive a kill")
     other.start("--link", "noise", "--closed")
-    until("all proofs", lambda: router.outbox() == 0)
-    check(other.run("status")["waiting"] == count, "proven messages are missing")
-    return [*peaks, router.peak_memory()]
+    wait_for("all proofs", lambda: router.outbox() == 0, PATIENCE)
+    expect(other.run("status")["waiting"] == count, "proven messages are missing")
+    return [*peaks, router.process.memory("VmHWM")]
 
 
 def holds_messages_for_others(router: Node, new: Callable[[], Node]) -> int:
@@ -131,16 +109,16 @@ def holds_messages_for_others(router: Node, new: Callable[[], Node]) -> int:
         sender.start("--link", "noise", "--advertise", "none", "--seed", router.noise)
         for _ in range(KEPT // SENDERS // 4):
             sender.post(new().address, 4, 350)
-    until("a full custody", lambda: router.run("status")["network"]["kept"] == KEPT)
-    return router.peak_memory()
+    wait_for("a full custody", lambda: router.run("status")["network"]["kept"] == KEPT, PATIENCE)
+    return router.process.memory("VmHWM")
 
 
 def main(other: str, binary: str, *emulator: str) -> None:
     elf = Path(binary).read_bytes()
-    check(is_static(elf), "the binary is not static")
+    expect(is_static(elf), "the binary is not static")
     small = "quic" not in Path(binary).name
     most = MAX_MIPS_SIZE if "mips" in Path(binary).name else MAX_SIZE
-    check(len(elf) <= most or not small, f"{len(elf):,} bytes are more than {most:,}")
+    expect(len(elf) <= most or not small, f"{len(elf):,} bytes are more than {most:,}")
     said = f"{Path(binary).name}: {len(elf):,} B, proven both ways, store survives a kill"
     with ExitStack() as stack:
         peaks = sends_and_keeps_its_store(Node(stack, *emulator, binary), Node(stack, other), 8 if emulator else KEPT)
@@ -152,7 +130,7 @@ def main(other: str, binary: str, *emulator: str) -> None:
         if not emulator:
             held = holds_messages_for_others(Node(stack, binary), lambda: Node(stack, binary))
             said += f"; peak memory {max(peaks):,} B with {KEPT} messages in the outbox, {held:,} B with {KEPT} in custody"
-            check(max(*peaks, held) <= MAX_RESIDENT, said)
+            expect(max(*peaks, held) <= MAX_RESIDENT, said)
     print(said)
 
 

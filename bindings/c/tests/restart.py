@@ -5,42 +5,42 @@ import tempfile
 from contextlib import ExitStack
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[3] / "conformance/matrix"))
-import seats
+sys.path.insert(0, str(Path(__file__).resolve().parents[3]))
+from checks.process import Process
+
+PATIENCE_S = 120
 
 
 def main() -> None:
-    seats.PATIENCE = 120
     with tempfile.TemporaryDirectory() as folder, ExitStack() as ends:
 
-        def start(name: str, *arguments: str) -> seats.Process:
-            node = seats.Process(*sys.argv[1:], "--store", f"{folder}/{name}", *arguments)
-            ends.callback(node.end)
-            return node
+        def start(name: str, *arguments: str) -> Process:
+            command = [*sys.argv[1:], "--store", f"{folder}/{name}", *arguments]
+            return ends.enter_context(Process(*command, patience_s=PATIENCE_S))
 
         bob = start("bob")
-        place = bob.wait("^tom1.*@")
-        assert start("bob").exit() == 1, "a second node may not use the same records"
+        place = bob.wait_for_line("^tom1.*@")
+        assert start("bob").wait() == 1, "a second node may not use the same records"
 
         alice = start("alice", place)
-        address = alice.wait("^tom1.*@").split("@")[0]
-        alice.type("written before the crash")
-        alice.wait("^accepted$")
+        address = alice.wait_for_line("^tom1.*@").split("@")[0]
+        alice.write_line("written before the crash")
+        alice.wait_for_line("^accepted$")
         alice.end()
 
-        alice = start("alice", "--join", bob.wait("^tom://"))
-        bob.wait(f"^{address}: written before the crash$")
-        alice.wait("^delivered$")
-        bob.type("a reply")
-        bob.wait("^delivered$")
-        alice.end(seats.PATIENCE)
+        alice = start("alice", "--join", bob.wait_for_line("^tom://"))
+        bob.wait_for_line(f"^{address}: written before the crash$")
+        alice.wait_for_line("^delivered$")
+        bob.write_line("a reply")
+        bob.wait_for_line("^delivered$")
+        alice.end(PATIENCE_S)
 
         alice = start("alice", place)
-        alice.type("to a contact " + "." * 60_000)
-        bob.wait(f"^{address}: to a contact [.]{{60000}}$")
+        alice.write_line("to a contact " + "." * 60_000)
+        bob.wait_for_line(f"^{address}: to a contact [.]{{60000}}$")
         for node in alice, bob:
-            node.end(seats.PATIENCE)
-            assert node.exit() == 0
+            node.end(PATIENCE_S)
+            assert node.wait() == 0
     print("a stored message and a contact survive a restart")
 
 

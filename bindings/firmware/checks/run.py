@@ -9,25 +9,18 @@ import sys
 import tempfile
 import time
 from collections import defaultdict
-from collections.abc import Callable, Iterator
-from contextlib import ExitStack, contextmanager, suppress
+from collections.abc import Callable
+from contextlib import ExitStack, suppress
 from pathlib import Path
-from typing import Any
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[3]))
+from checks.process import Process
 
 PACKET, ADDRESS, COMMAND, PROOF, FAILURE, TURN_ENDS = b"PACOF."
 MAX_PACKET = 1305
 TURN_S = 0.05
 # Seconds for anything that should happen. A busy machine needs many.
 PATIENCE = 60
-
-
-@contextmanager
-def running(command: list[str], **streams: Any) -> Iterator[subprocess.Popen[bytes]]:
-    with subprocess.Popen(command, **streams) as process:
-        try:
-            yield process
-        finally:
-            process.kill()
 
 
 class Sensor:
@@ -76,9 +69,9 @@ def exchange(tom: list[str], sensor: Sensor) -> None:
     assert reading["from"] == address, reading
     assert reading["text"] == "21.5", reading
 
-    with running([*tom, "send", "--wait", str(PATIENCE), address, "heat on"], stdout=subprocess.DEVNULL) as sender:
-        sensor.run_until("the command's proof at the node", lambda: sender.poll() is not None)
-    assert sender.returncode == 0
+    with Process(*tom, "send", "--wait", str(PATIENCE), address, "heat on") as sender:
+        sensor.run_until("the command's proof at the node", lambda: not sender.is_running)
+    assert sender.wait() == 0
     assert sensor.told[COMMAND] == [b"heat on"]
 
 
@@ -86,9 +79,8 @@ def check(binary: str, command: list[str]) -> None:
     with ExitStack() as stack:
         folder = Path(stack.enter_context(tempfile.TemporaryDirectory()))
         tom = [binary, "--data", str(folder / "node"), "--json"]
-        node = stack.enter_context(running([*tom, "node", "--listen", "127.0.0.1:0"], stdout=subprocess.PIPE))
-        assert node.stdout
-        ready = json.loads(node.stdout.readline())["ready"]
+        node = stack.enter_context(Process(*tom, "node", "--listen", "127.0.0.1:0"))
+        ready = json.loads(node.next_line())["ready"]
         page = folder / "page.bin"
         provision = [*tom, "provision", str(page), "--gateway", ready["address"], "--udp", ready["listen"]]
         subprocess.run(provision, check=True, capture_output=True)
@@ -101,7 +93,8 @@ def check(binary: str, command: list[str]) -> None:
         stack.enter_context(line)
         line.settimeout(PATIENCE)
         with far_end:
-            stack.enter_context(running(command, stdin=far_end, stdout=far_end))
+            firmware = stack.enter_context(subprocess.Popen(command, stdin=far_end.fileno(), stdout=far_end.fileno()))
+        stack.callback(firmware.kill)
         exchange(tom, Sensor(line, udp, page.read_bytes()))
 
 

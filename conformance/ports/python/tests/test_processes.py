@@ -23,10 +23,10 @@ class Networks(Processes):
     def test_a_chat_answers_whoever_writes_first(self) -> None:
         b = self.start("b", "--closed", "chat")
         a = self.start("a", "--closed", "--peer", b.place, "chat", b.address)
-        a.type("hello")
+        a.process.write_line("hello")
         self.assertEqual(b.wait("message")["text"], "hello")
         a.wait("state", state="delivered")
-        b.type("hello yourself")
+        b.process.write_line("hello yourself")
         self.assertEqual(a.wait("message")["text"], "hello yourself")
         b.wait("state", state="delivered")
 

@@ -140,10 +140,10 @@ class Killed(Processes):
         first = self.start("a", *kept[0], "send", b.address, "one")
         self.assertEqual(first.process.wait(PATIENCE), 0)
         self.assertFalse(b.wait("message")["session"])
-        b.kill()
+        b.process.kill()
         a = self.start("a", *kept[0], "send", b.address, "two")
         id_ = a.wait("state", state="pending")["message"]
-        a.kill()
+        a.process.kill()
         b = self.start("b", *kept[1], "listen")
         b.wait("link", up=True)
         again = self.start("a", *kept[0], "listen")

@@ -6,48 +6,19 @@ import socket
 import subprocess
 import sys
 import time
-from collections.abc import Callable
+from functools import partial
 from pathlib import Path
 from typing import Any
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[4]))
+from checks.process import Process, wait_for
 
 EMULATOR = Path(__file__).parents[2] / "rnode_emulator.py"
 FAST = ["--sf", "7", "--bandwidth", "500"]
 # Seconds for anything that should happen. A busy machine needs many.
 PATIENCE = 120
 
-
-def wait_for(what: str, condition: Callable[[], Any]) -> Any:
-    end = time.monotonic() + PATIENCE
-    while not (result := condition()):
-        assert time.monotonic() < end, f"waited in vain for {what}"
-        time.sleep(0.25)
-    return result
-
-
-class Process:
-    def __init__(self, log: Path, *words: Any):
-        self.out, self.err = log.with_suffix(".out"), log.with_suffix(".err")
-        with self.out.open("w") as out, self.err.open("w") as err:
-            command = [str(it) for it in words]
-            self.child = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=out, stderr=err, text=True)
-
-    def lines(self) -> list[str]:
-        return self.out.read_text().split("\n")[:-1]
-
-    def line(self, number: int) -> str:
-        wait_for(f"line {number} of {self.out.name}", lambda: self.lines()[number:] or self.child.poll() is not None)
-        assert self.lines()[number:], f"{self.out.stem} has ended"
-        return self.lines()[number]
-
-    def say(self, line: str) -> None:
-        print(line, file=self.child.stdin, flush=True)
-
-    def end(self) -> None:
-        self.child.terminate()
-        try:
-            self.child.wait(10)
-        except subprocess.TimeoutExpired:
-            self.child.kill()
+poll_for = partial(wait_for, patience_s=PATIENCE, pause_s=0.25)
 
 
 class Node:
@@ -55,8 +26,9 @@ class Node:
 
     def __init__(self, lab: "Lab", name: str, *options: Any):
         self.tom = [os.environ["TOM"], "--data", str(lab.folder / name)]
+        self._errors = lab.folder / f"{name}.err"
         self.process = lab.start(name, *self.tom, "--json", "node", "--listen", "127.0.0.1:0", *options)
-        ready = json.loads(self.process.line(0))["ready"]
+        ready = json.loads(self.process.next_line())["ready"]
         self.address, self.peer = ready["address"], ready["peer"]
 
     def run(self, *words: str) -> subprocess.CompletedProcess[str]:
@@ -73,6 +45,9 @@ class Node:
             api.connect(f"{self.tom[-1]}/control")
             api.sendall(json.dumps(request).encode() + b"\n")
             return json.loads(api.makefile().readline())
+
+    def errors(self) -> str:
+        return self._errors.read_text()
 
     def radio(self) -> Any:
         return self.ask("status")["radio"]
@@ -94,11 +69,14 @@ class Lab:
         folder = self.folder / "ports"
         self.emulator = self.start("air", sys.executable, EMULATOR, folder, "--modems", modems, "--loss", loss)
         ports = [folder / str(number) for number in range(modems)]
-        wait_for("the ports", ports[-1].exists)
+        poll_for("the ports", ports[-1].exists)
         return ports
 
     def start(self, name: str, *words: Any) -> Process:
-        self.processes.append(Process(self.folder / name, *words))
+        out, err = self.folder / f"{name}.out", self.folder / f"{name}.err"
+        for log in (out, err):
+            log.unlink(missing_ok=True)
+        self.processes.append(Process(*map(str, words), patience_s=PATIENCE, log=out, errors=err))
         return self.processes[-1]
 
     def packets(self) -> list[Any]:
@@ -109,7 +87,7 @@ class Lab:
         return sum(it["airtime_ms"] for it in self.packets() if it["modem"] == modem)
 
     def wait_for_silence(self, seconds: int) -> None:
-        wait_for("silence", lambda: time.time() - self.emulator.out.stat().st_mtime > seconds)
+        poll_for("silence", lambda: time.time() - (self.folder / "air.out").stat().st_mtime > seconds)
 
     def story(self) -> str:
         logs = sorted(it for it in self.folder.iterdir() if it.suffix in (".out", ".err") and it.stat().st_size)
@@ -117,4 +95,4 @@ class Lab:
 
     def end(self) -> None:
         for process in reversed(self.processes):
-            process.end()
+            process.terminate()
