@@ -10,7 +10,7 @@
 //! | `report` | results as JSON, JUnit, Markdown and one page |
 //! | `generate` | generates the vectors |
 //! | `transcript` | reads, replays and shrinks transcripts |
-//! | `record` | records the transcripts |
+//! | `record` | runs nodes in random networks and soak tests; lists the frozen transcripts |
 //! | `behaviour` | judges what a node does among scripted peers, and among real nodes |
 //! | `device` | tests a running node over its Noise link |
 //! | `mutants` | broken variants of the reference, and what noticed each |
@@ -19,7 +19,7 @@
 //! | `output` | all that the program prints |
 //! | `profile` | what a port can claim |
 //!
-//! `generate`, `mutants`, `musts` and the recording of the transcripts need the default feature `generators`.
+//! `generate`, `mutants`, `musts`, `record::all` and `record::record` need the default feature `generators`.
 #![warn(
     clippy::print_stdout,
     clippy::print_stderr,

@@ -9,6 +9,7 @@ mod musts;
 mod other_ports;
 mod reference;
 mod soak;
+mod transcripts;
 mod vectors;
 mod verdicts;
 mod watch;

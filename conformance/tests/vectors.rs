@@ -5,7 +5,6 @@ use std::path::{Path, PathBuf};
 
 use tom_conformance::cases::{File, files, read};
 use tom_conformance::generate::{census, generate};
-use tom_conformance::record::record;
 use tom_conformance::transcript;
 
 fn home() -> PathBuf {
@@ -26,22 +25,6 @@ fn they_are_what_the_generator_makes() {
         generate(&home().join("vectors"), false).unwrap(),
         0,
         "run `tom-conformance generate --bless`"
-    );
-}
-
-#[test]
-fn transcripts_are_what_the_reference_does() {
-    let directory = home().join("transcripts");
-    assert_eq!(
-        record(&directory, false).unwrap(),
-        0,
-        "run `tom-conformance generate --bless`"
-    );
-    let there = files(&directory).unwrap().len();
-    assert_eq!(
-        there,
-        tom_conformance::record::all().unwrap().len(),
-        "none is left over"
     );
 }
 

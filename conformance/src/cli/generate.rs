@@ -1,4 +1,4 @@
-//! `tom-conformance generate`: checks or rewrites the vectors and transcripts.
+//! `tom-conformance generate`: checks or rewrites the vectors, and checks the frozen transcripts.
 
 use crate::cases;
 use crate::generate::{census, generate};
@@ -15,14 +15,14 @@ pub(super) struct Args {
 }
 
 pub(super) fn run(args: &Args) -> anyhow::Result<u8> {
-    let (directory, courses) = args.sources.directories();
-    let different = generate(&directory, args.bless)? + record(&courses, args.bless)?;
+    let (directory, transcripts) = args.sources.directories();
+    let different = generate(&directory, args.bless)? + record(&transcripts, args.bless)?;
     let mut files = Vec::new();
     for path in cases::files(&directory)? {
         files.push((path.display().to_string(), cases::read(&path)?));
     }
     to_stdout(census(&files)?);
-    say!("{} transcripts", cases::files(&courses)?.len());
+    say!("{} transcripts", cases::files(&transcripts)?.len());
     if different > 0 && !args.bless {
         remark!("tom-conformance: {different} files differ; --bless writes them");
         return Ok(1);

@@ -64,7 +64,7 @@ enum What {
     Mutants(mutants::Args),
     /// Check or write the table of how each rule is tested
     Musts(musts::Args),
-    /// Check or write the generated vectors and transcripts
+    /// Check or write the generated vectors, and check the frozen transcripts
     Generate(generate::Args),
 }
 

@@ -1,4 +1,4 @@
-//! What the generators of vectors and transcripts share. They import all of it, like a prelude.
+//! What the generators of vectors and the tests of nodes share. They import all of it, like a prelude.
 
 mod draw;
 mod drops;

@@ -111,20 +111,9 @@ pub fn all() -> Result<Vec<(&'static str, File)>> {
 /// # Errors
 /// The reference does not agree with a case, or a file cannot be written.
 pub fn generate(directory: &Path, bless: bool) -> Result<usize> {
-    let files = all()?.into_iter();
-    let texts = files.map(|(name, file)| Ok((name.to_owned(), text(&file)?)));
-    keep(directory, bless, texts)
-}
-
-/// Returns how many files differ from their texts. `bless` rewrites them.
-pub(crate) fn keep(
-    directory: &Path,
-    bless: bool,
-    texts: impl Iterator<Item = Result<(String, String)>>,
-) -> Result<usize> {
     let mut different = 0;
-    for named in texts {
-        let (name, text) = named?;
+    for (name, file) in all()? {
+        let text = text(&file)?;
         let path = directory.join(format!("{name}.json"));
         if std::fs::read_to_string(&path).is_ok_and(|known| known == text) {
             continue;

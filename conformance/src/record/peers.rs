@@ -1,21 +1,13 @@
 //! What scripted peers send to the node, and what they read from it.
 
 use anyhow::{Context, Result};
-use serde_json::{Value, json};
-use tom_core::crypto::{Suite, Tom1};
+use serde_json::Value;
 
 use super::script::Script;
 use crate::craft::*;
 
 /// The usual lifetime of a peer's envelope, in seconds.
 const LIFE: u32 = 80_000;
-
-/// The proof of an envelope over a link, as [`crate::transcript::Outputs`] lists it.
-pub(super) fn proof_over(link: u32, of: &Sealed) -> String {
-    // An ACK without flags or destination: attempt 0, hop 8 (ENV-2, ENV-4, ENV-5, RTE-13).
-    let head = "1400080000000000000000";
-    format!("{link}:{head}:{}:{}", hex(&of.reference), hex(&of.secret))
-}
 
 impl Script {
     /// Connects a new full node.
@@ -36,25 +28,6 @@ impl Script {
 
     fn expiry_in(&self, seconds: u32) -> u32 {
         UNIX + (self.now / 1_000) as u32 + seconds
-    }
-
-    /// A peer record, signed now. A peer with an address serves.
-    pub(super) fn beat(&self, of: &Peer, ip: Option<&str>) -> Result<Vec<u8>> {
-        let addresses = ip.map(|ip| json!([{ "ip": ip, "port": 4_711 }]));
-        let fields = json!({ "serves": ip.is_some(), "addresses": addresses });
-        self.signed_beat(of, fields)
-    }
-
-    /// A peer record with prekey 7, made at `created` from this secret.
-    pub(super) fn beat_with(&self, of: &Peer, created: u32, secret: &[u8]) -> Result<Vec<u8>> {
-        let spk = Tom1::x25519_base(secret.try_into()?);
-        let prekey = json!({ "kid": 7, "created": created, "spk": hex(&spk) });
-        self.signed_beat(of, json!({ "serves": false, "prekey": prekey }))
-    }
-
-    pub(super) fn signed_beat(&self, of: &Peer, fields: Value) -> Result<Vec<u8>> {
-        let fields = with(fields, json!({ "time": unix_at(self.now), "service": 3 }));
-        unhex(&inspect("signBeat", &json!({ "seed": of.seed, "fields": fields }))?["bytes"])
     }
 
     /// The request for a SEAL that expires in `life` seconds.
@@ -137,34 +110,8 @@ impl Script {
         self.arrives(link, &copy.bytes).map(|()| copy)
     }
 
-    /// The node sends a message, which must leave over `link` as a SEAL.
-    pub(super) fn send_seal(&mut self, link: u32, to: &Peer, payload: &[u8]) -> Result<Sealed> {
-        self.send(to, payload)?;
-        self.sent_seal(link, to)
-    }
-
-    /// The SEAL that left in the last step, decrypted by its recipient.
-    pub(super) fn sent_seal(&self, link: u32, to: &Peer) -> Result<Sealed> {
-        to.decrypt(self.sent(link, SEAL).pop().context("no SEAL")?)
-    }
-
     /// The DATA that left in the last step, decrypted by its recipient.
     pub(super) fn sent_data(&self, link: u32, session: &Session, to: &Peer) -> Result<Sealed> {
         session.decrypt(to, self.sent(link, DATA).pop().context("no DATA")?, None)
-    }
-
-    /// A neighbour sends TAKEN for an envelope.
-    pub(super) fn taken(&mut self, link: u32, envelope: &Sealed) -> Result<()> {
-        self.datagram(link, &frame(TAKEN, &cat![[1], envelope.reference]))
-    }
-
-    /// The recipient's proof of a SEAL arrives.
-    pub(super) fn prove(&mut self, link: u32, to: &Peer, seal: &[u8]) -> Result<()> {
-        self.arrives(link, &to.decrypt(seal.to_vec())?.ack())
-    }
-
-    /// Whether the proof of an envelope left over a link in the last step.
-    pub(super) fn proves(&self, link: u32, envelope: &Sealed) -> bool {
-        self.out.proofs.contains(&proof_over(link, envelope))
     }
 }

@@ -36,7 +36,7 @@ use crate::cases::Unreadable;
 use crate::profile::{Addon, Profile};
 
 pub use play::Seat;
-pub(crate) use play::{Stuck, ask, disk, drawn, nothing, since, step, until};
+pub(crate) use play::{Stuck, ask, disk, drawn, nothing, step, until};
 pub use replay::play;
 pub(crate) use replay::play_to_fault;
 pub use same::{Outputs, difference};

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result};
 use serde_json::{Value, json};
 
 use super::Village;
@@ -53,31 +53,6 @@ impl Village {
         id.context("the message was refused")
     }
 
-    /// Sends a message that lives for `ms` milliseconds.
-    pub(crate) fn send_for(
-        &mut self,
-        from: usize,
-        to: usize,
-        payload: &[u8],
-        ms: u64,
-    ) -> Result<String> {
-        let id = self.try_send(from, to, payload, Some(ms))?;
-        id.context("the message was refused")
-    }
-
-    /// Sends a message, runs for `ms` milliseconds, and checks that it was delivered.
-    pub(crate) fn deliver(
-        &mut self,
-        from: usize,
-        to: usize,
-        payload: &[u8],
-        ms: u64,
-    ) -> Result<String> {
-        let message = self.send(from, to, payload)?;
-        self.run(ms)?;
-        self.ends_in(from, &message, "delivered").map(|()| message)
-    }
-
     /// An application marks its latest message as read, if it has one.
     pub(crate) fn read(&mut self, at: usize) -> Result<()> {
         let Some(last) = self.seen(at, "deliver").last() else {
@@ -87,37 +62,15 @@ impl Village {
         self.input(at, read).map(drop)
     }
 
-    /// Sets a node's wall clock.
-    pub(crate) fn clock(&mut self, at: usize, unix: u32) -> Result<()> {
-        self.input(at, json!({ "is": "clock", "unix": unix }))
-            .map(drop)
-    }
-
     /// A node's outputs of one kind, in order.
     pub(crate) fn seen(&self, at: usize, is: &'static str) -> impl Iterator<Item = &Value> {
         self.houses[at].seen.iter().filter(move |it| it["is"] == is)
-    }
-
-    pub(crate) fn saw(&self, at: usize, is: &'static str) -> usize {
-        self.seen(at, is).count()
-    }
-
-    /// How many messages an application got.
-    pub(crate) fn delivered(&self, at: usize) -> usize {
-        self.saw(at, "deliver")
     }
 
     /// The states that a message went through at its sender.
     pub(crate) fn states(&self, at: usize, message: &str) -> Vec<&str> {
         let states = self.seen(at, "state").filter(|it| it["message"] == message);
         states.filter_map(|it| it["state"].as_str()).collect()
-    }
-
-    /// Checks the latest state of a message.
-    pub(crate) fn ends_in(&self, from: usize, message: &str, state: &str) -> Result<()> {
-        let states = self.states(from, message);
-        ensure!(states.last() == Some(&state), "{states:?}");
-        Ok(())
     }
 
     /// How often a node counted this drop.

@@ -1,7 +1,7 @@
-//! Links, dials, delay and loss.
+//! Links, delay and loss.
 
 use anyhow::{Context, Result};
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use super::{DELAY, Village};
 use crate::craft::*;
@@ -9,8 +9,8 @@ use crate::craft::*;
 /// Maps sender, receiver and datagram to a delay, or to `None` if the datagram is lost.
 pub(super) type Weather = Box<dyn FnMut(usize, usize, &[u8]) -> Option<u64>>;
 
-/// How long a dial takes.
-const DIALS: u64 = 30;
+/// The longest frame of each link, in bytes.
+const LONGEST_FRAME: u32 = 65_538;
 
 pub(super) fn calm() -> Weather {
     Box::new(|_, _, _| Some(DELAY))
@@ -25,11 +25,6 @@ pub(super) struct Link {
     pub(super) there: u32,
 }
 
-/// The address of a node.
-fn address(at: usize) -> Value {
-    json!({ "ip": format!("192.0.2.{}", at + 1), "port": 4_433 })
-}
-
 impl Village {
     /// Connects two nodes. `a` is the one that dialled.
     pub(crate) fn join(&mut self, a: usize, b: usize) -> Result<()> {
@@ -40,10 +35,7 @@ impl Village {
         self.houses[a].links.push(link(at_a, b, at_b));
         self.houses[b].links.push(link(at_b, a, at_a));
         for (here, there, link, dialed) in [(a, b, at_a, true), (b, a, at_b, false)] {
-            let mut up = input::up(link, self.pk(there), self.frame, dialed);
-            if self.dials.is_some() {
-                up["observed"] = address(there);
-            }
+            let up = input::up(link, self.pk(there), LONGEST_FRAME, dialed);
             self.input(here, up)?;
         }
         Ok(())
@@ -72,23 +64,6 @@ impl Village {
         let link = links.iter().find(|it| it.peer == b).context("no link")?.id;
         self.input(a, input::link(link, is))?;
         Ok(())
-    }
-
-    /// From here on nodes know their own address and the ones they see, and dials succeed, or fail.
-    pub(crate) const fn dials(&mut self, succeed: bool) {
-        self.dials = Some(succeed);
-    }
-
-    /// A node is told by its driver where it can be dialled.
-    pub(crate) fn knows_its_address(&mut self, at: usize) -> Result<()> {
-        let list = json!({ "is": "candidates", "candidates": [address(at)] });
-        self.input(at, list)?;
-        Ok(())
-    }
-
-    /// Sets the frame limit of new links.
-    pub(crate) const fn frames(&mut self, longest: u32) {
-        self.frame = longest;
     }
 
     /// From here on every datagram arrives twice.
@@ -136,13 +111,6 @@ impl Village {
         Ok(())
     }
 
-    pub(super) fn dialled(&mut self, at: usize, output: &Value) {
-        if let Some(succeeds) = self.dials {
-            let is = if succeeds { "join" } else { "dialFailed" };
-            self.later(DIALS, at, json!({ "is": is, "pk": output["pk"] }));
-        }
-    }
-
     /// A node closed a link: its other end hears of it.
     pub(super) fn closed(&mut self, at: usize, output: &Value) -> Result<()> {
         let id = output["link"].as_u64().context("no link")?;
@@ -160,11 +128,6 @@ impl Village {
     pub(super) fn happen(&mut self, at: usize, input: Value) -> Result<()> {
         let up = |link: &Value| self.houses[at].links.iter().any(|it| *link == it.id);
         match input["is"].as_str() {
-            Some("join") => {
-                let pk = input["pk"].as_str().unwrap_or_default();
-                let other = self.houses.iter().position(|house| house.node.pk == pk);
-                self.join(at, other.context("a dial to nobody")?)
-            }
             Some("datagram") if !up(&input["link"]) => Ok(()),
             Some("down") => {
                 let links = &mut self.houses[at].links;

@@ -3,8 +3,8 @@
 //! | file | subject |
 //! |---|---|
 //! | `mod.rs` | nodes, time, what becomes of outputs |
-//! | `links.rs` | links, dials, delay and loss |
-//! | `app.rs` | applications, wall clocks, what they saw |
+//! | `links.rs` | links, delay and loss |
+//! | `app.rs` | applications, and what they saw |
 //! | `restart.rs` | nodes that restart |
 //! | `supply.rs` | entropy for long runs |
 
@@ -23,7 +23,6 @@ use super::player::Player;
 use super::recording::{Recording, Title, answered};
 use crate::craft::*;
 use crate::profile::Profile;
-use crate::profile::Profile::Full;
 use crate::transcript::{Step, Transcript, drawn, step};
 use links::{Link, Weather};
 use network::Network;
@@ -44,8 +43,6 @@ struct House {
     next_link: u32,
     confirms: bool,
     restarted: bool,
-    /// The last copy of its disk.
-    copy: Value,
     /// What its application saw.
     seen: Vec<Value>,
 }
@@ -59,12 +56,8 @@ pub(super) struct Village {
     rng: ChaCha8Rng,
     weather: Weather,
     copies: u64,
-    /// The longest frame of a link that comes up, in bytes.
-    frame: u32,
     /// Whether a step's entropy is cut to what was drawn.
     cuts: bool,
-    /// Whether nodes have addresses, see each other's, and reach each other when they dial.
-    dials: Option<bool>,
     /// Set in long runs.
     supply: Option<Supply>,
 }
@@ -82,9 +75,7 @@ impl Village {
             rng: seeded(name, 0x5E),
             weather: links::calm(),
             copies: 1,
-            frame: 65_538,
             cuts: true,
-            dials: None,
             supply: None,
         }
     }
@@ -115,30 +106,12 @@ impl Village {
         json!({ "e": e, "sid": sid, "id": id, "nonce": nonce })
     }
 
-    /// Sets the section of the book and the rules that the course shows.
+    /// Sets the section of the book and the rules that its transcripts cite.
     pub(super) const fn cites(&mut self, section: &'static str, rules: &'static [&str]) {
         self.title.cites = (section, rules);
     }
 
-    /// Adds volatile nodes that the reference plays. Nodes are numbered from 0.
-    pub(super) fn add(&mut self, profiles: &[Profile]) -> Result<()> {
-        profiles
-            .iter()
-            .try_for_each(|profile| self.seat(*profile, Player::reference()))
-    }
-
-    /// Adds a node with one field of its `reset` changed.
-    pub(super) fn add_with(&mut self, profile: Profile, path: &str, value: Value) -> Result<()> {
-        let at = self.houses.len();
-        self.add(&[profile])?;
-        self.houses[at].node.set(path, value)
-    }
-
-    /// Adds a node that has the same key as another one.
-    pub(super) fn twin(&mut self, of: usize) -> Result<()> {
-        self.add_with(Full, "/seed", self.houses[of].node.reset["seed"].clone())
-    }
-
+    /// Adds a volatile node. Nodes are numbered from 0.
     pub(super) fn seat(&mut self, profile: Profile, player: Player) -> Result<()> {
         self.seat_with(profile, player, json!({}))
     }
@@ -159,7 +132,6 @@ impl Village {
             next_link: 1,
             confirms: true,
             restarted: false,
-            copy: Value::Null,
             seen: Vec::new(),
         });
         Ok(())
@@ -194,7 +166,6 @@ impl Village {
     fn carry(&mut self, at: usize, output: Value) -> Result<()> {
         match output["is"].as_str() {
             Some("transmit") => return self.transmit(at, &output),
-            Some("dial") => self.dialled(at, &output),
             Some("close") => self.closed(at, &output)?,
             Some("deliver") if self.houses[at].confirms => {
                 let confirm = input::confirm(&output["from"], &output["message"]);

@@ -1,33 +1,20 @@
-//! Restarts and backups.
+//! Restarts.
 
 use anyhow::Result;
+use serde_json::Value;
 
 use super::Village;
 use super::links::Link;
 use crate::craft::*;
 use crate::record::recording::answered;
-use crate::transcript::{Disk, Outputs, Step, disk};
+use crate::transcript::{Outputs, Step, disk};
 
 impl Village {
     /// A node restarts; its links are gone at the other ends too.
     pub(crate) fn restart(&mut self, at: usize) -> Result<()> {
-        self.begin_again(at, None)
-    }
-
-    /// Copies a node's disk while the node keeps running.
-    pub(crate) fn back_up(&mut self, at: usize) -> Result<()> {
-        self.disk(at, Some(Disk::Copied))
-    }
-
-    /// A node restarts with the last copy of its disk.
-    pub(crate) fn put_back(&mut self, at: usize) -> Result<()> {
-        self.begin_again(at, Some(Disk::Restored))
-    }
-
-    fn begin_again(&mut self, at: usize, from: Option<Disk>) -> Result<()> {
         let links = std::mem::take(&mut self.houses[at].links);
         self.network.retain(|(_, (node, _))| *node != at);
-        self.disk(at, from)?;
+        self.restore(at)?;
         for Link { peer, there, .. } in links {
             self.houses[peer].links.retain(|it| it.id != there);
             self.input(peer, input::link(there, "down"))?;
@@ -35,24 +22,28 @@ impl Village {
         Ok(())
     }
 
-    fn disk(&mut self, at: usize, what: Option<Disk>) -> Result<()> {
+    fn restore(&mut self, at: usize) -> Result<()> {
         let entropy = self.entropy();
         let (now, unix) = (self.now, unix_at(self.now).into());
         let house = &mut self.houses[at];
         let recorded = Step {
             now,
             entropy,
-            input: what.map(Disk::input),
+            input: None,
             unix: Some(unix),
             out: Outputs::default(),
             drops: Vec::new(),
         };
         let reset = serde_json::from_value(house.node.reset.clone())?;
-        let restarted = disk(&mut house.node.player, &reset, &recorded, &mut house.copy);
-        if answered(restarted)? {
-            house.node.wake = Some(now);
-            house.restarted = true;
-        }
+        let mut no_backup = Value::Null;
+        answered(disk(
+            &mut house.node.player,
+            &reset,
+            &recorded,
+            &mut no_backup,
+        ))?;
+        house.node.wake = Some(now);
+        house.restarted = true;
         house.node.steps.push(recorded);
         Ok(())
     }

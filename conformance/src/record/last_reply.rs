@@ -1,11 +1,11 @@
-//! Stories in which the book leaves some outputs open. Only the last reply is compared.
+//! The stories of four vectors, in which the book leaves some outputs open. Only the last reply is compared.
 
 use anyhow::{Context, Result, ensure};
 use serde_json::{Value, json};
 
+use super::script::Script;
 use crate::craft::*;
 use crate::profile::Profile::{Leaf, Relay};
-use crate::record::script::Script;
 
 /// The comment, the script and the expected last reply of each story.
 pub(crate) fn all() -> Result<Vec<(&'static str, Script, Value)>> {
