@@ -1,4 +1,4 @@
-//! A gateway, a repeater and hourly sleepers on one channel. Packets that overlap destroy each other.
+//! A gateway, a repeater and hourly sleepers on one channel.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -13,6 +13,7 @@ use tom_core::wire::MessageId;
 use tom_device::{Air, AirSettings, Device, Memory, Start, Volatile};
 use tom_flash::{Store, simulated::at_once};
 
+use crate::channel::{Channel, Transmission};
 use crate::common::{EPOCH, HOUR, Log, address, secret};
 
 pub(crate) const GATEWAY: usize = 0;
@@ -97,13 +98,6 @@ pub(crate) enum Keeps {
     Flash,
 }
 
-struct Packet {
-    by: usize,
-    from: u64,
-    until: u64,
-    bytes: Option<Vec<u8>>,
-}
-
 pub(crate) struct Cell {
     pub(crate) stations: Vec<Station>,
     pub(crate) now: u64,
@@ -118,7 +112,7 @@ pub(crate) struct Cell {
     pub(crate) loss_percent: u64,
     /// The seconds by which the gateway's clock is wrong from its next start.
     pub(crate) clock_error: i64,
-    air: Vec<Packet>,
+    channel: Channel<u64>,
     rng: Drbg,
 }
 
@@ -154,7 +148,7 @@ impl Cell {
             are_hidden: false,
             loss_percent: 0,
             clock_error: 0,
-            air: Vec::new(),
+            channel: Channel::default(),
             rng,
         }
     }
@@ -208,17 +202,9 @@ impl Cell {
                 .zip(0..)
                 .min()
                 .unwrap();
-            let flying = self
-                .air
-                .iter()
-                .zip(0..)
-                .filter(|(it, _)| it.bytes.is_some());
-            let (lands, packet) = flying
-                .map(|(it, at)| (it.until, at))
-                .min()
-                .unwrap_or((u64::MAX, 0));
+            let lands = self.channel.next_end().unwrap_or(u64::MAX);
             self.now = due.min(lands).min(end);
-            if lands == self.now {
+            if let Some(packet) = self.channel.take_ended(self.now) {
                 self.land(packet);
             } else if due == self.now {
                 self.step(station);
@@ -268,10 +254,7 @@ impl Cell {
             self.boot(number);
         }
         let time = self.now;
-        let is_busy = self
-            .air
-            .iter()
-            .any(|it| it.from < time && time < it.until && self.hears(it.by, number));
+        let is_busy = self.channel.is_busy(time, |by| self.hears(by, number));
         let station = &mut self.stations[number];
         let now = Instant::from_millis(time - station.booted);
         let device = station.device.as_mut().unwrap();
@@ -292,12 +275,8 @@ impl Cell {
             station.sends_until = time + MEDIUM.airtime(bytes.len()).as_millis();
             station.airtime += station.sends_until - time;
             station.listened += station.listens_since.take().map_or(0, |since| time - since);
-            self.air.push(Packet {
-                by: number,
-                from: time,
-                until: station.sends_until,
-                bytes: Some(bytes.to_vec()),
-            });
+            self.channel
+                .transmit(number, time, station.sends_until, bytes.to_vec());
         }
         let sleep = call!(device, run(now, &mut station.log));
         if sleep.listens {
@@ -322,31 +301,21 @@ impl Cell {
         }
     }
 
-    fn land(&mut self, packet: usize) {
-        let mut bytes = self.air[packet].bytes.take().unwrap();
-        let Packet {
-            by, from, until, ..
-        } = self.air[packet];
-        self.air.retain(|it| it.until + 10_000 > until);
+    fn land(&mut self, mut packet: Transmission<u64>) {
         for number in 0..self.stations.len() {
-            let overlaps = |it: &Packet| it.by != by && it.from < until && from < it.until;
             if self.stations[number]
                 .listens_since
-                .is_none_or(|since| since > from)
-                || !self.hears(by, number)
-                || self
-                    .air
-                    .iter()
-                    .any(|it| overlaps(it) && self.hears(it.by, number))
+                .is_none_or(|since| since > packet.from)
+                || !packet.reaches(number, |by| self.hears(by, number))
                 || self.rng.below(100) < self.loss_percent
             {
                 continue;
             }
             let station = &mut self.stations[number];
-            let now = Instant::from_millis(until - station.booted);
+            let now = Instant::from_millis(packet.until - station.booted);
             call!(
                 station.device.as_mut().unwrap(),
-                receive(now, &mut bytes, 0, &mut station.log)
+                receive(now, &mut packet.bytes, 0, &mut station.log)
             );
             self.step(number);
         }

@@ -1,5 +1,6 @@
 //! The integration tests, in one binary.
 
+mod air;
 // `.ci/steps/boards` runs these.
 #[cfg(feature = "lora-phy")]
 mod phy;

@@ -1,4 +1,4 @@
-//! Nodes with their meshes on one channel. Radios are half duplex, and two packets that overlap destroy each other.
+//! Nodes with their meshes on one channel.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,6 +14,7 @@ use tom_core::time::{Instant, Span, UnixTime};
 use tom_core::wire::MessageId;
 use tom_core::{Node, Settings};
 
+use super::channel::Channel;
 use crate::common::EPOCH;
 use crate::network::Network;
 
@@ -74,7 +75,8 @@ pub struct Air<const N: usize, const B: usize, const G: usize> {
     /// The packets, by their number in `log`, that nobody gets.
     pub lost: BTreeSet<usize>,
     pub log: Vec<Sent>,
-    /// The packets that have not ended.
+    channel: Channel<Instant>,
+    /// The numbers of the packets on the channel, by their ends.
     flying: Network<Instant, usize>,
     rng: Drbg,
 }
@@ -89,6 +91,7 @@ impl<const N: usize, const B: usize, const G: usize> Air<N, B, G> {
             node_settings: Settings::default(),
             lost: BTreeSet::new(),
             log: Vec::new(),
+            channel: Channel::default(),
             flying: Network::new(),
             rng: Drbg::new(&Seed::new([seed; 32]), "air"),
         }
@@ -260,10 +263,9 @@ impl<const N: usize, const B: usize, const G: usize> Air<N, B, G> {
         if !self.stations[at].mesh.wants_air(now) {
             return;
         }
-        // A packet that starts in this very moment is not heard yet.
-        let mut flying = self.flying.iter().map(|(_, number)| &self.log[*number]);
-        assert!(flying.clone().all(|it| it.by != at), "two packets at once");
-        if flying.any(|it| it.from < now && self.snr.contains_key(&(it.by, at))) {
+        assert!(!self.channel.is_sending(at), "two packets at once");
+        let hears = |sender| self.snr.contains_key(&(sender, at));
+        if self.channel.is_busy(now, hears) {
             return self.stations[at].mesh.busy(now);
         }
         let mesh = &mut self.stations[at].mesh;
@@ -274,6 +276,7 @@ impl<const N: usize, const B: usize, const G: usize> Air<N, B, G> {
         let settings = *mesh.settings();
         assert!(bytes.len() <= settings.packet.into());
         let until = now.plus(settings.medium.airtime(bytes.len()));
+        self.channel.transmit(at, now, until, bytes.clone());
         self.flying.send(until, self.log.len());
         self.log.push(Sent {
             by: at,
@@ -296,17 +299,12 @@ impl<const N: usize, const B: usize, const G: usize> Air<N, B, G> {
     }
 
     fn land(&mut self, number: usize) {
-        let sent = self.log[number].clone();
+        let sent = self.channel.take_ended(self.now).unwrap();
         for at in 0..self.stations.len() {
             let Some(&snr) = self.snr.get(&(sent.by, at)) else {
                 continue;
             };
-            let destroys = |it: &Sent| {
-                let overlaps = it.by != sent.by && it.from < sent.until && sent.from < it.until;
-                overlaps && (it.by == at || self.snr.contains_key(&(it.by, at)))
-            };
-            let destroyed = self.log.iter().rev().take(64).any(destroys);
-            if !destroyed
+            if sent.reaches(at, |sender| self.snr.contains_key(&(sender, at)))
                 && !self.lost.contains(&number)
                 && self.rng.below(100) >= self.loss_percent
             {

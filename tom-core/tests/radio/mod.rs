@@ -8,6 +8,7 @@
 mod air;
 mod airtime;
 mod bounds;
+mod channel;
 mod gateway;
 mod parts;
 mod sleep;

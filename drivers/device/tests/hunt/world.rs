@@ -13,6 +13,7 @@ use tom_device::{Channel, Page, SecondGateway};
 
 use super::computer::{Computer, socket};
 use super::firmware::{DEVICE, Firmware, Model};
+use crate::channel;
 use crate::common::address;
 
 pub(super) const GATEWAYS: [usize; 2] = [1, 2];
@@ -48,8 +49,13 @@ impl Nat {
 }
 
 enum Packet {
-    Udp { from: SocketAddr, to: SocketAddr },
-    Radio { by: usize, began: u64 },
+    Udp {
+        from: SocketAddr,
+        to: SocketAddr,
+        bytes: Vec<u8>,
+    },
+    /// The next packet on the radio channel ends.
+    Radio,
 }
 
 pub(super) struct World {
@@ -62,10 +68,10 @@ pub(super) struct World {
     nat: Nat,
     radio: MeshSettings,
     /// By their arrival, and then by their number.
-    packets: BTreeMap<(u64, usize), (Packet, Vec<u8>)>,
+    packets: BTreeMap<(u64, usize), Packet>,
     sent: usize,
-    /// Who has lately used the air, from when and until when.
-    on_air: Vec<(usize, u64, u64)>,
+    /// All radios hear each other.
+    air: channel::Channel<u64>,
 }
 
 impl World {
@@ -93,7 +99,7 @@ impl World {
             radio,
             packets: BTreeMap::new(),
             sent: 0,
-            on_air: Vec::new(),
+            air: channel::Channel::default(),
             rng,
         }
     }
@@ -163,8 +169,8 @@ impl World {
             let arrival = self.packets.keys().next().map_or(u64::MAX, |key| key.0);
             self.now = due.min(arrival).min(end).max(self.now);
             if arrival <= self.now {
-                let (packet, bytes) = self.packets.pop_first().unwrap().1;
-                self.deliver(&packet, bytes);
+                let (_, packet) = self.packets.pop_first().unwrap();
+                self.deliver(packet);
             } else if due <= self.now && number == DEVICE {
                 self.step_device(None);
             } else if due <= self.now {
@@ -178,13 +184,19 @@ impl World {
         self.rng.below(100) < self.loss_percent
     }
 
-    fn deliver(&mut self, packet: &Packet, mut bytes: Vec<u8>) {
+    fn deliver(&mut self, packet: Packet) {
         let now = self.instant();
-        match *packet {
-            Packet::Udp { from, to } if self.nat.admits(self.now, from, to) => {
-                self.reach_device(&mut bytes)
-            }
-            Packet::Udp { from, to } => {
+        match packet {
+            Packet::Udp {
+                from,
+                to,
+                mut bytes,
+            } if self.nat.admits(self.now, from, to) => self.reach_device(&mut bytes),
+            Packet::Udp {
+                from,
+                to,
+                mut bytes,
+            } => {
                 if let Some(number) = (0..STRANGERS.end).find(|number| socket(*number) == to)
                     && let Some(running) = &mut self.computers[number].running
                 {
@@ -195,11 +207,10 @@ impl World {
                     self.step_computer(number);
                 }
             }
-            Packet::Radio { by, began } => {
-                let overlaps =
-                    |it: &(usize, u64, u64)| it.0 != by && it.1 < self.now && began < it.2;
-                if !self.on_air.iter().any(overlaps) {
-                    self.spread(by, &mut bytes);
+            Packet::Radio => {
+                let mut packet = self.air.take_ended(self.now).unwrap();
+                if !packet.has_collided() {
+                    self.spread(packet.by, &mut packet.bytes);
                 }
             }
         }
@@ -229,10 +240,7 @@ impl World {
     }
 
     fn is_clear(&self) -> bool {
-        !self
-            .on_air
-            .iter()
-            .any(|it| it.1 < self.now && self.now < it.2)
+        !self.air.is_busy(self.now, |_| true)
     }
 
     fn step_device(&mut self, packet: Option<&mut [u8]>) {
@@ -243,7 +251,7 @@ impl World {
                 self.transmit(DEVICE, bytes);
             } else if !self.is_lost() {
                 let from = self.nat.map(self.now, to);
-                self.launch(DELAY_MS, Packet::Udp { from, to }, bytes);
+                self.launch(DELAY_MS, Packet::Udp { from, to, bytes });
             }
         }
     }
@@ -252,7 +260,7 @@ impl World {
         let (now, is_clear, from) = (self.instant(), self.is_clear(), socket(number));
         let (packets, on_air) = self.computers[number].step(now, is_clear);
         for (to, bytes) in packets {
-            self.launch(DELAY_MS, Packet::Udp { from, to }, bytes);
+            self.launch(DELAY_MS, Packet::Udp { from, to, bytes });
         }
         if let Some(bytes) = on_air {
             self.transmit(number, bytes);
@@ -260,16 +268,14 @@ impl World {
     }
 
     fn transmit(&mut self, by: usize, bytes: Vec<u8>) {
-        let (began, takes) = (self.now, self.radio.medium.airtime(bytes.len()).as_millis());
-        self.on_air.retain(|it| began < it.2 + 10_000);
-        self.on_air.push((by, began, began + takes));
-        self.launch(takes, Packet::Radio { by, began }, bytes);
+        let takes = self.radio.medium.airtime(bytes.len()).as_millis();
+        self.air.transmit(by, self.now, self.now + takes, bytes);
+        self.launch(takes, Packet::Radio);
     }
 
-    fn launch(&mut self, takes: u64, packet: Packet, bytes: Vec<u8>) {
+    fn launch(&mut self, takes: u64, packet: Packet) {
         self.sent += 1;
-        self.packets
-            .insert((self.now + takes, self.sent), (packet, bytes));
+        self.packets.insert((self.now + takes, self.sent), packet);
     }
 }
 

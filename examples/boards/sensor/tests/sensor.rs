@@ -1,12 +1,12 @@
 //! The sensor and a gateway on radios in memory, in time that jumps from one wake-up to the next.
 #![allow(clippy::unwrap_used, clippy::indexing_slicing, reason = "tests")]
 
-use std::cell::{Cell, RefCell};
-use std::collections::VecDeque;
-use std::convert::Infallible;
-use std::future::poll_fn;
+#[path = "../../../../drivers/radio/tests/air.rs"]
+mod air;
+
+use std::cell::Cell;
 use std::pin::{Pin, pin};
-use std::task::{Context, Poll, Waker};
+use std::task::{Context, Waker};
 
 use embedded_storage::nor_flash::{ErrorType, NorFlash, NorFlashErrorKind, ReadNorFlash};
 use tom_core::api::{Outgoing, Output};
@@ -17,90 +17,25 @@ use tom_core::storage::{RelayMcu, Sensor};
 use tom_core::time::{Instant, Span, UnixTime};
 use tom_core::{Node, Settings};
 use tom_device::{Channel, Memory, Start};
-use tom_radio::{Clock, Heard, Radio, Station};
+use tom_radio::{Clock, Station};
 use tom_sensor::{identity, provisioned, sensor};
+
+use air::{Air, End};
 
 const EVERY: Span = Span::from_secs(3_600);
 const MEDIUM: Medium = Medium::Lora(Lora::sf(9).preamble(18));
+/// A chip needs eight symbols to sense the channel, and then interrupts.
+const SENSING: Span = Span::from_millis(33);
 const SENSOR: usize = 0;
 const GATEWAY: usize = 1;
 
 #[derive(Default)]
-struct Air {
-    now: Cell<Instant>,
-    alarms: [Cell<Option<Instant>>; 2],
-    arrived: [RefCell<VecDeque<Vec<u8>>>; 2],
+struct Counts {
     readings: Cell<u64>,
     commands: Cell<u64>,
-    /// The radio sleeps or sends.
-    is_deaf: [Cell<bool>; 2],
 }
 
-#[derive(Clone, Copy)]
-struct End<'a>(&'a Air, usize);
-
-impl Clock for End<'_> {
-    fn now(&self) -> Instant {
-        self.0.now.get()
-    }
-
-    async fn sleep_until(&self, at: Instant) {
-        poll_fn(|_| {
-            self.0.alarms[self.1].set(Some(at));
-            if self.now() < at {
-                Poll::Pending
-            } else {
-                Poll::Ready(())
-            }
-        })
-        .await;
-    }
-}
-
-impl Radio for End<'_> {
-    type Error = Infallible;
-
-    fn medium(&self) -> Medium {
-        MEDIUM
-    }
-
-    async fn send(&mut self, packet: &[u8]) -> Result<(), Infallible> {
-        self.0.is_deaf[self.1].set(true);
-        self.sleep_until(self.now().plus(MEDIUM.airtime(packet.len())))
-            .await;
-        self.0.is_deaf[self.1].set(false);
-        if !self.0.is_deaf[1 - self.1].get() {
-            self.0.arrived[1 - self.1]
-                .borrow_mut()
-                .push_back(packet.into());
-        }
-        Ok(())
-    }
-
-    async fn sleep(&mut self) -> Result<(), Infallible> {
-        self.0.is_deaf[self.1].set(true);
-        Ok(())
-    }
-
-    async fn receive(&mut self, buf: &mut [u8; 255]) -> Result<Heard, Infallible> {
-        self.0.is_deaf[self.1].set(false);
-        let next = || self.0.arrived[self.1].borrow_mut().pop_front();
-        let packet = poll_fn(|_| next().map_or(Poll::Pending, Poll::Ready)).await;
-        let len = packet.len();
-        buf[..len].copy_from_slice(&packet);
-        Ok(Heard { len, snr: 0 })
-    }
-
-    /// A chip needs eight symbols for this, and then interrupts.
-    async fn is_clear(&mut self) -> Result<bool, Infallible> {
-        self.0.is_deaf[self.1].set(false);
-        self.sleep_until(self.now().plus(Span::from_millis(33)))
-            .await;
-        Ok(true)
-    }
-}
-
-impl sensor::Hardware for &Air {
+impl sensor::Hardware for &Counts {
     fn read<'b>(&mut self, _: &'b mut [u8]) -> &'b [u8] {
         b"open"
     }
@@ -111,7 +46,7 @@ impl sensor::Hardware for &Air {
 }
 
 /// It answers the tenth reading with a command.
-async fn gateway(air: &Air, keys: &SoftKeys) {
+async fn gateway(air: &Air, counts: &Counts, keys: &SoftKeys) {
     let (now, seed, unix) = (
         air.now.get(),
         Seed::new([3; 32]),
@@ -139,8 +74,8 @@ async fn gateway(air: &Air, keys: &SoftKeys) {
         });
         let (id, from) = reading.await.unwrap().unwrap();
         station.node.confirm(air.now.get(), id).unwrap();
-        air.readings.set(air.readings.get() + 1);
-        if air.readings.get() == 10 {
+        counts.readings.set(counts.readings.get() + 1);
+        if counts.readings.get() == 10 {
             station
                 .node
                 .send_message(air.now.get(), Outgoing::new(from, b"lock"))
@@ -152,7 +87,8 @@ async fn gateway(air: &Air, keys: &SoftKeys) {
 /// Runs the sensor for a day and two hours, with a gateway that starts this late. Returns the sensor's wake-ups in the
 /// last 24 hours, and all readings that arrived. A wake-up is a timer or an interrupt of the radio.
 fn day(late: Span) -> (u64, u64) {
-    let (air, keys) = (&Air::default(), SoftKeys::from_seed([1; 32]));
+    let (air, counts) = (&Air::new(MEDIUM, SENSING), &Counts::default());
+    let keys = SoftKeys::from_seed([1; 32]);
     let (end, memory) = (
         End(air, SENSOR),
         Box::leak(Box::new(Memory::new(Sensor::new()))),
@@ -161,32 +97,38 @@ fn day(late: Span) -> (u64, u64) {
     page.channel = Channel::new(868_300_000, 14, &MeshSettings::lora(9).medium(MEDIUM));
     let start = Start::new(&[2; 32], Seed::new([4; 32]), Instant::ZERO);
     let sensor = async {
-        sensor::run(memory, &start, &page, end, end, air).await;
+        sensor::run(memory, &start, &page, end, end, counts).await;
     };
     let gateway = async {
         End(air, GATEWAY)
             .sleep_until(Instant::ZERO.plus(late))
             .await;
-        air.arrived[GATEWAY].take();
-        gateway(air, &keys).await;
+        air.ends[GATEWAY].arrived.take();
+        gateway(air, counts, &keys).await;
     };
     let mut tasks: [Pin<&mut dyn Future<Output = ()>>; 2] = [pin!(sensor), pin!(gateway)];
     let [from, to] = [2, 26].map(|hours| Instant::ZERO.plus(EVERY.times(hours)));
     let (mut wake_ups, mut awake_ms) = (0, 0);
-    air.alarms.iter().for_each(|it| it.set(Some(Instant::ZERO)));
+    for end in &air.ends {
+        end.alarm.set(Some(Instant::ZERO));
+    }
     while air.now.get() < to {
         // Twice, so that each hears what the other has just sent.
         for who in [SENSOR, GATEWAY, SENSOR] {
-            let due = air.alarms[who].get().is_some_and(|at| at <= air.now.get());
-            if due || !air.arrived[who].borrow().is_empty() {
+            let due = air.ends[who]
+                .alarm
+                .get()
+                .is_some_and(|at| at <= air.now.get());
+            if due || !air.ends[who].arrived.borrow().is_empty() {
                 wake_ups += u64::from(who == SENSOR && air.now.get() >= from);
-                air.alarms[who].set(None);
+                air.ends[who].alarm.set(None);
                 let context = &mut Context::from_waker(Waker::noop());
                 assert!(tasks[who].as_mut().poll(context).is_pending());
             }
         }
-        let next = air.alarms.iter().filter_map(Cell::get).min().unwrap();
-        if !air.is_deaf[SENSOR].get() && air.now.get() >= from.plus(late) {
+        let alarms = air.ends.iter().filter_map(|end| end.alarm.get());
+        let next = alarms.min().unwrap();
+        if !air.ends[SENSOR].is_deaf.get() && air.now.get() >= from.plus(late) {
             awake_ms += next.since(air.now.get()).as_millis();
         }
         air.now.set(next);
@@ -195,8 +137,8 @@ fn day(late: Span) -> (u64, u64) {
     // After the command it listens for a round trip, in case another follows.
     let (reading_ms, command_ms) = (500, 16_000);
     assert!(awake_ms < 24 * reading_ms + command_ms);
-    assert_eq!(air.commands.get(), 1);
-    (wake_ups, air.readings.get())
+    assert_eq!(counts.commands.get(), 1);
+    (wake_ups, counts.readings.get())
 }
 
 #[test]
