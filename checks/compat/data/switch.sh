@@ -7,6 +7,8 @@
 . "$ROOT/checks/compat/common/sensor.sh"
 
 program=$COMPAT/0.6/switch
+# The library of the tests has the features of the whole workspace, and so needs more memory than a shipped one.
+sed -i 's/define TOM_DEVICE_WIDE_MEMORY .*/define TOM_DEVICE_WIDE_MEMORY (1 << 18)/' "$program/tom_device.h"
 check "the library is there" make_archive || finish
 check "the program links with it" cc -std=gnu11 -I"$program" -I"$program/sources/board" \
     "$program"/sources/{switch,device,ring,board/emulated,board/pc}.c libtom.a -Wl,--gc-sections,--strip-all \
@@ -15,9 +17,12 @@ check "the program links with it" cc -std=gnu11 -I"$program" -I"$program/sources
 power_on() {
     env --chdir switch "$work/program" 2>switch.log &
     pid[switch]=$!
-    check "the switch starts" until_true grep -q '^address ' switch.log || finish
+    check "the switch starts" until_true grep -q '^address ' switch.log || { cat switch.log; finish; }
     device=$(sed -n 's/^address //p' switch.log)
 }
+
+# The switch also sends empty messages, to try its gateway.
+is_reported() { until_true hears ann "$1"; }
 
 # provision FILE OPTION...: Ann owns it in any case.
 provision() { as ann provision "$1" --to "${address[ann]}" "${@:2}"; }
@@ -31,12 +36,12 @@ if [ -n "$save" ]; then
     as ben id >ben.id
     check "a first page" provision switch/page.bin --gateway "${address[ann]}" --udp 127.0.0.1:5001
     power_on
-    check "it reports" hears ann "started off"
+    check "it reports" is_reported "started off"
     check "a command" as ann send "$device" on --wait "$PATIENCE"
-    check "it reports that" hears ann on
+    check "it reports that" is_reported on
     check "a second page" provision page.bin --gateway "${address[ben]}" --second-gateway "${address[ann]}" "${second[@]}"
     check "it is sent" as ann send "$device" --wait "$PATIENCE" <page.bin
-    check "and kept" hears ann "page kept"
+    check "and kept" is_reported "page kept"
     date +%s >when
     for who in switch ann ben; do stop $who; done
     rm switch/page.bin
@@ -49,6 +54,6 @@ node ann "$tom" --listen 127.0.0.1:5001
 check "today's command writes a page" provision today.bin --gateway "$(cat ben.id)" --second-gateway "${address[ann]}" "${second[@]}"
 check "which is the same" cmp today.bin page.bin
 power_on
-check "it turns to its second gateway, in the state that it had" hears ann "started on"
+check "it turns to its second gateway, in the state that it had" is_reported "started on"
 check "a command is proven" as ann send "$device" off --wait "$PATIENCE"
-check "and carried out" hears ann off
+check "and carried out" is_reported off

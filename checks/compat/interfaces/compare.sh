@@ -53,16 +53,18 @@ needs_no_more_memory() {
          END { exit bad }' "$2" "$1"
 }
 
-# exports HEADER LIBRARY: the library defines each function of the header.
+# exports HEADER LIBRARY: the library defines each function of the header, but the one that firmware has to supply.
 exports() {
-    header_of "$1" | grep -oP '\btom_\w+(?= \()' >old.txt
+    header_of "$1" | grep -oP '\btom_\w+(?= \()' | grep -vx tom_device_panic >old.txt
     nm --defined-only --extern-only --format just-symbols "$2" 2>/dev/null >new.txt
     nothing_gone old.txt new.txt
 }
 
+# Those that name a data set are left out, since no release has the data.
 loads_scenarios() {
-    find "$OLD_SOURCE/drivers/sim/scenarios" -name '*.toml' | sort >scenarios.txt
-    [ -s scenarios.txt ] && xargs -I {} "$sim" explain {} --seed 3 <scenarios.txt >/dev/null
+    grep -rLE --include '*.toml' '\.(gz|csv|txt)"' "$OLD_SOURCE/drivers/sim/scenarios" >scenarios.txt
+    [ -s scenarios.txt ] || return
+    xargs -I {} "$sim" explain {} --seed 3 <scenarios.txt >/dev/null 2>errors.txt || { grep -v warning: errors.txt; return 1; }
 }
 
 # No binary of an old simulator is kept, so its help is.

@@ -38,8 +38,8 @@ function comparison(file, specifier) {
     "type Within<Before extends After, After> = Before;",
     "export type Values = Within<keyof typeof Old, keyof typeof New>;",
     ...names.map((name) => {
-      // The only generic type takes the name of a request.
-      const type = name === "Answer" ? 'Answer<"status">' : name;
+      // The only generic type takes a request.
+      const type = name === "Answer" ? 'Answer<{ do: "status" }>' : name;
       return `export type ${name} = Within<keyof Old.${type}, keyof New.${type}>;`;
     }),
   ].join("\n");

@@ -22,10 +22,11 @@ const cases = {
     const heard = new Promise((resolve) => ann.onMessage(resolve));
     await bob.send(ann.address, "hello", WAIT);
     assert.equal((await heard).text, "hello");
+    bob.onMessage(({ text }) => assert.equal(text, "hello too"));
     await ann.send(bob.address, "hello too", WAIT);
 
-    await ann.topics.subscribe("news");
-    const news = await bob.topics.subscribe("news");
+    await ann.subscribe("news");
+    const news = await bob.subscribe("news");
     await news.waitForPeer(WAIT);
     await bob.close();
     await ann.close();

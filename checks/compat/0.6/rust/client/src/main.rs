@@ -23,6 +23,9 @@ async fn main() -> Outcome {
     let (hers, his) = tokio::io::duplex(256);
     let _hers = ann.attach(Carrier::bytes(), hers).await?;
     let _his = ben.attach(Carrier::bytes(), his).await?;
-    let _proof = ann.deliver(ben.address(), b"over a line").await?;
+    let mut messages = ben.messages();
+    let (proof, heard) = tokio::join!(ann.deliver(ben.address(), b"over a line"), messages.next());
+    proof?;
+    assert!(heard.is_some_and(|it| it.text() == "over a line"));
     Ok(())
 }
