@@ -156,6 +156,7 @@ impl Custody<'_> {
     }
 
     /// Wipes and removes an envelope. Returns its reference. Spec CUS-11.
+    #[inline]
     pub(crate) fn forget(&mut self, idx: Idx) -> Option<Reference> {
         self.ends.clear(idx);
         let item = self.items.remove(idx)?;

@@ -165,6 +165,7 @@ impl Custody<'_> {
         Some(proof.reference).filter(|it| self.withdrawn.find(&it.0).is_none())
     }
 
+    #[inline]
     fn decrement_unannounced(&mut self, place: Handle) {
         if let Some(idx) = self.places.find(&place.0)
             && let Some(entry) = self.places.get_mut(idx)
