@@ -140,8 +140,14 @@ async fn two_that_keep_each_other_do_not_redial_while_a_link_stands() {
     let up = |event: &Event| matches!(event, Event::Up { .. });
     b.never(Duration::from_millis(500), up).await;
     a.transport.close(first.link);
-    b.down().await;
-    b.up().await;
+    // A dials again at once, so B may report the new link before the end of the old one.
+    let (mut is_down, mut is_up) = (false, false);
+    b.until(|event| {
+        is_down |= matches!(event, Event::Down { .. });
+        is_up |= up(&event);
+        (is_down && is_up).then_some(())
+    })
+    .await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
