@@ -42,7 +42,9 @@ fn the_simulator_has_the_records_of_each_release() {
         let dir = place.path().parent().unwrap();
         let mut tar = Command::new("tar");
         tar.args(["--zstd", "--no-same-owner", "-xf"]);
-        tar.arg(root.join(format!("checks/compat/data/stores/{release}/killed.tar.zst")));
+        tar.arg(root.join(format!(
+            "checks/compat/data/stores/{release}/killed.tar.zst"
+        )));
         assert!(tar.current_dir(dir).status().unwrap().success());
 
         let when = fs::read_to_string(dir.join("when")).unwrap();
