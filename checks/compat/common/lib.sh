@@ -138,7 +138,12 @@ node() {
     until_true is_ready_or_gone "$who"
     peer[$who]=$(jq -r '.ready.peer // empty' "$work/$who.out")
     address[$who]=${peer[$who]%@*}
-    [ -n "${peer[$who]}" ] || { echo "the node of $who does not start:"; cat "$work/$who".{out,err}; exit 1; }
+    if [ -z "${peer[$who]}" ]; then
+        echo "FAIL  the node of $who does not start:"
+        cat "$work/$who".{out,err}
+        failed=$((failed + 1))
+        finish
+    fi
 }
 
 # stop WHO [SIGNAL]: ends a node and waits for it.

@@ -1,7 +1,7 @@
 // usage: javascript.mjs OLD NEW. Fails if an export of the old npm packages, or a member of one, is gone in the new.
 // Both are folders like bindings/js, and the new one is built. TypeScript compares them, in the working folder.
 
-import { execFileSync } from "node:child_process";
+import { execFileSync, spawnSync } from "node:child_process";
 import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 
@@ -10,7 +10,10 @@ const old = resolve("old/bindings/js");
 const PACKAGES = ["tom-protocol", "tom-sdk"];
 
 /** @param {string[]} words */
-const tsc = (...words) => execFileSync(join(today, "node_modules/.bin/tsc"), words, { stdio: "inherit" });
+function tsc(...words) {
+  const { status } = spawnSync(join(today, "node_modules/.bin/tsc"), words, { stdio: "inherit" });
+  if (status !== 0) process.exit(1);
+}
 
 function declareOld() {
   cpSync(source, old, { recursive: true });

@@ -17,6 +17,10 @@ check "it has the carrier and the release" holds '.carriers[0].error == null and
 run cat --listen 127.0.0.1:4003 --closed --carrier "exec,bus=200,speed=960,gateway:sleep infinity"
 check "status on a bus" has_keys status-bus status cat
 
+echo "# a node that is reached by TCP"
+run dan --listen 127.0.0.1:4004 --closed --api 127.0.0.1:0
+check "id" has_keys id-api bounded "$tom" --api-file "$work/dan/api.json" --json id
+
 echo "# meeting"
 check "invite --meet" has_keys invite as ann --json invite --meet
 check "it has a ticket" holds '.invite | contains("via=")'

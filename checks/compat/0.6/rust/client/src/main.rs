@@ -12,6 +12,8 @@ async fn start() -> Outcome<tom_tokio::Client> {
         .identity(Identity::generate()?)
         .listen(([127, 0, 0, 1], 0).into())
         .lan_when_alone(false)
+        .meet(true)
+        .dht_router("127.0.0.1:9")
         .patience(Duration::from_secs(120));
     Ok(builder.start().await?)
 }
