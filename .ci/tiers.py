@@ -117,7 +117,7 @@ def make_parser(tiers: dict[str, list[Job]]) -> argparse.ArgumentParser:
     parser = argparse.ArgumentParser(
         ".ci/run",
         description="Run `check` while you work, `merge` before a merge, and `release` before a release. "
-        f"That one may be followed by its parts, and skips what {LEDGER} has as passed.",
+        f"That one may be followed by its parts or steps, and skips what {LEDGER} has as passed.",
         epilog="\n\n".join(textwrap.fill(steps, 120) for steps in lists),
         formatter_class=argparse.RawDescriptionHelpFormatter,
     )
@@ -134,9 +134,12 @@ def choose_jobs(words: list[str], tiers: dict[str, list[Job]], parser: argparse.
     if first in tiers and not rest:
         return tiers[first]
     if first == "release":
-        for word in set(rest) - set(release.PARTS):
-            parser.error(f"{word} is no part of `release`; they are: {' '.join(release.PARTS)}")
-        return release.jobs_of(dict.fromkeys(rest))
+        for word in rest:
+            if not release.jobs_of([word]):
+                parser.error(f"{word} is no part or step of `release`; the parts are: {' '.join(release.PARTS)}")
+        return release.jobs_of(rest)
+    if first in tiers:
+        parser.error(f"the tier `{first}` takes no steps; name either a tier or steps")
     known = [job for tier_jobs in tiers.values() for job in tier_jobs]
     for word in set(words) - {job.step for job in known}:
         parser.error(f"{word} is no step")
@@ -154,10 +157,10 @@ def run_jobs(chosen: list[Job], tier: str, keep_going: bool, ledger: Ledger) -> 
     of_release = {job.name for job in release.jobs_of(release.PARTS)}
 
     def record(result: Result) -> None:
-        if result.job.name in of_release and result.passed:
-            ledger.record_pass(result.job.name, seed, result.seconds)
-        elif result.job.name in of_release:
+        if result.job.name in of_release and not result.passed:
             ledger.record_failure(result.job.name)
+        elif tier == "release":
+            ledger.record_pass(result.job.name, seed, result.seconds)
 
     exit_on_signals()
     cache.restore()
@@ -178,13 +181,16 @@ def main() -> bool:
     whole_release = release.jobs_of(release.PARTS)
     tiers = {"check": check_tier(), "merge": merge_tier(), "release": whole_release, "night": jobs("long_hunt")}
     parser = make_parser(tiers)
-    options = parser.parse_args()
+    options = parser.parse_intermixed_args()
     tier = options.words[0]
     chosen = choose_jobs(options.words, tiers, parser)
     if options.record and tier != "merge":
         parser.error("--record needs the whole tier `merge`")
     if (options.open or options.again) and tier != "release":
         parser.error("--open and --again need the tier `release`")
+
+    if not (os.environ.get("TOM_SEED") or "1").isdigit():
+        parser.error("TOM_SEED must be a number")
 
     ledger = Ledger(LEDGER)
     if tier == "release" and not options.again:
@@ -193,7 +199,8 @@ def main() -> bool:
         print(release.report(ledger))
         return not chosen
     if tier == "release" and not ledger.commit:
-        parser.error("commit your changes first: the release check records on which commit each job has passed")
+        changed = release.name_some(ledger.changes_since("HEAD") or ["all"])
+        parser.error(f"the release check records on which commit each job passes, so commit or remove: {changed}")
 
     passed, results = run_jobs(chosen, tier, options.keep_going, ledger)
     if tier == "merge":
