@@ -23,4 +23,5 @@ each_case run_case
 [ -z "$save" ] || "$uses" write >"$(saved_file "records-$RELEASE.txt")"
 # Each file is what this program wrote with the library of the release in whose folder it lies.
 mapfile -t files < <(saved_files "records-$RELEASE.txt")
+if grep -qF '"restore"' "$base/uses.c"; then check "its records are there" test ${#files[@]} != 0; fi
 for file in "${files[@]}"; do check "${file#"$COMPAT_HOME/"}" bounded "$uses" restore "$file"; done

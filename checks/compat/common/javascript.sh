@@ -16,7 +16,8 @@ each_case uses
 
 # Each archive is what this program wrote with the packages of the release in whose folder it lies.
 mapfile -t archives < <(saved_files "state-$RELEASE.tar.zst")
-if [[ -n $save || ${#archives[@]} != 0 ]]; then
+if grep -q reopen uses.mjs; then
+    [ -n "$save" ] || check "its archives are there" test ${#archives[@]} != 0
     check "folders are written" uses save state || finish
     [ -z "$save" ] || tar -c state | zstd -19 -q -f -o "$(saved_file "state-$RELEASE.tar.zst")"
     check "they open again" uses reopen state

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Opens folders with a recall under way, a bare pin, a saved carrier, and a node that does not slow strangers.
+# Opens folders with a recall under way, a bare pin and a saved carrier.
 #   Ann has recalled a message to Ben while its holders, Cat and Dan, were off. Her backup has become `restored`.
 # shellcheck source=../common/folders.sh
 . "$ROOT/checks/compat/common/folders.sh"
@@ -32,6 +32,7 @@ if [ -n "$save" ]; then
 
     check "the backup opens" as restored restore "$work/ann.backup"
     node restored "$tom" --listen 127.0.0.1:5005
+    # Its record is only loaded with the others: no check looks at its effect.
     check "it stops slowing strangers" answers .ok restored '{"do":"slow_strangers","on":false}'
     stop restored
     echo 'carrier = ["exec:./line"]' >>restored/config.toml

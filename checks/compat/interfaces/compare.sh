@@ -50,7 +50,7 @@ needs_no_more_memory() {
     awk '$1 != "#define" || $2 !~ /._MEMORY$/ { next }
          NR == FNR { now[$2] = $3; next }
          !($2 in now) || now[$2] > $3 { print $2 " was " $3; bad = 1 }
-         END { exit bad }' "$2" "$1"
+         END { exit bad || NR == FNR }' "$2" "$1"
 }
 
 # exports HEADER LIBRARY: the library defines each function of the header, but the one that firmware has to supply.
