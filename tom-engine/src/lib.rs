@@ -99,6 +99,8 @@ mod groups;
 mod guard;
 mod invite;
 mod join;
+#[doc(hidden)]
+pub mod kinds;
 mod links;
 mod messenger;
 pub mod noise;

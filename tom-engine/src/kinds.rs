@@ -1,0 +1,124 @@
+//! What each kind of node promises. A node keeps a promise or declines it, and never accepts a request that it will
+//! not carry out. Spec: kinds.
+//!
+//! The engine declines by this table, the simulator judges by it, and the manual's page is generated from it.
+
+use crate::api::Code;
+
+/// A kind of node. One node may be of several kinds, and then declines what any of them declines.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub enum Kind {
+    /// A durable member of the open network.
+    Default,
+    /// It stays out of the ring, and holds less mail for others.
+    Phone,
+    /// It forgets everything when it stops.
+    WithoutStore,
+    /// It talks only to the peers that it was given.
+    Closed,
+    /// It forwards and holds nothing for others.
+    Leaf,
+    /// Its tables are small.
+    Small,
+    /// Its only links are point-to-point carriers.
+    GuestOnLine,
+    /// Its only links are on a shared medium.
+    GuestOnBus,
+    /// Its only links are carriers on which each byte is paid for.
+    MeteredGuest,
+    /// Its gateway is a guest too.
+    GuestOfGuest,
+}
+
+/// Something that an application relies on.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub enum Promise {
+    /// Others hold its mail while it is away.
+    MailForIt,
+    /// Others hold the mail that it has written, so that it can leave.
+    MailFromIt,
+    /// One sender's messages come in order, or are marked as late.
+    Order,
+    /// A recall reaches the holders, and its sender learns which are left.
+    Recall,
+    /// A blocked sender stays shut out.
+    Blocks,
+    /// Mail is readable again after a loss of keys, even if the two ends are never online together.
+    Healing,
+    /// Calls and streams to services.
+    Calls,
+    /// Transfers of files.
+    Files,
+    /// Groups.
+    Groups,
+    /// Topics.
+    Topics,
+}
+
+/// What one kind of node does about one promise.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Cell {
+    /// It is kept.
+    Kept,
+    /// The request fails at once, with this code and reason.
+    Refused(Code, &'static str),
+    /// The request succeeds, and the node says that it gives this up.
+    GivenUp(&'static str),
+}
+
+impl Kind {
+    /// Every kind, in the order of the manual.
+    pub const ALL: [Self; 10] = [
+        Self::Default,
+        Self::Phone,
+        Self::WithoutStore,
+        Self::Closed,
+        Self::Leaf,
+        Self::Small,
+        Self::GuestOnLine,
+        Self::GuestOnBus,
+        Self::MeteredGuest,
+        Self::GuestOfGuest,
+    ];
+
+    /// The table.
+    #[must_use]
+    pub const fn cell(self, promise: Promise) -> Cell {
+        match (self, promise) {
+            (Self::WithoutStore, Promise::MailForIt | Promise::Healing) => Cell::GivenUp(
+                "its keys end with the run, so mail that was sealed to them waits for its sender",
+            ),
+            (Self::WithoutStore, Promise::Blocks) => Cell::GivenUp("a block ends with the run"),
+            (Self::Closed, Promise::Topics) => Cell::Refused(
+                Code::Unsupported,
+                "subscribers find each other in the open network",
+            ),
+            (
+                Self::GuestOnLine | Self::GuestOnBus | Self::MeteredGuest | Self::GuestOfGuest,
+                Promise::MailFromIt | Promise::Healing,
+            ) => Cell::GivenUp(
+                "nobody holds its mail, so it has to be online together with the recipient",
+            ),
+            _ => Cell::Kept,
+        }
+    }
+}
+
+impl Promise {
+    /// Every promise, in the order of the manual.
+    pub const ALL: [Self; 10] = [
+        Self::MailForIt,
+        Self::MailFromIt,
+        Self::Order,
+        Self::Recall,
+        Self::Blocks,
+        Self::Healing,
+        Self::Calls,
+        Self::Files,
+        Self::Groups,
+        Self::Topics,
+    ];
+}
