@@ -99,8 +99,8 @@ pub struct NetworkSettings {
     pub peers: u32,
     /// How many broadcasts to remember, 64 to 65,536. One in 32 keeps its payload, which takes a kilobyte.
     pub heard: u32,
-    /// How many envelopes to hold for offline recipients, including the node's own: 64 to 65,536, or 0 to turn custody
-    /// off. Each takes a kilobyte. Spec: custody.
+    /// How many envelopes to hold for offline recipients, including the node's own: 64 to 65,536, or 0 to hold none for
+    /// others (see [`Settings::deposits`]). Each takes a kilobyte. Spec: custody.
     pub custody: u32,
     /// The average number of 256-byte blocks for each envelope in custody, 1 to 255. With more than 2, the blocks are
     /// allocated on first use.
@@ -206,6 +206,14 @@ pub struct Settings {
     pub max_envelope: u32,
     /// Whether records survive a restart. If so, nothing is acknowledged before its record is durable.
     pub durable: bool,
+    /// Whether a volatile node that holds nothing for others gives its own mail to holders. Any other node on the heap
+    /// does. Outside the open network, its holders are those of its peers that are inside. Default: no. Spec CUS-24.
+    #[cfg(feature = "open")]
+    pub deposits: bool,
+    /// Whether a leaf or a relay asks its senders for one message at a time, since it cannot put them in order itself.
+    /// Holders then keep only the first. Default: yes. Spec DEV-23.
+    #[cfg(feature = "open")]
+    pub takes_commands: bool,
     /// How many 0-RTT messages to decrypt per second, 1 to 10,000. Aim for under a quarter of the CPU.
     pub seal_opens_per_second: u32,
     /// How long to wait for a proof before the first retry, if the round-trip time is unknown.
@@ -280,6 +288,10 @@ impl Default for Settings {
             skew: Span::from_secs(300),
             max_envelope: MAX_ENVELOPE,
             durable: false,
+            #[cfg(feature = "open")]
+            deposits: false,
+            #[cfg(feature = "open")]
+            takes_commands: true,
             seal_opens_per_second: 500,
             retry_first: Span::from_millis(700),
             retry_max: Span::from_secs(3_600),
@@ -332,6 +344,8 @@ impl Settings {
         resumes_sessions: bool,
         #[cfg(feature = "hybrid")] pairs: u32,
         #[cfg(feature = "open")] open: Option<NetworkSettings>,
+        #[cfg(feature = "open")] deposits: bool,
+        #[cfg(feature = "open")] takes_commands: bool,
         #[cfg(feature = "open")] tell_seen: bool,
         #[cfg(feature = "open")] guests: bool,
         #[cfg(feature = "open")] unlisted: bool,
@@ -408,6 +422,21 @@ impl Settings {
             return false;
         }
         cfg!(feature = "heap")
+    }
+
+    /// Whether it has custody of its own envelopes, even if it holds none for others. Spec CUS-24.
+    #[cfg(feature = "open")]
+    pub(crate) const fn has_own_custody(&self) -> bool {
+        self.serves_devices() && (self.durable || self.deposits)
+    }
+
+    /// Whether its terms ask for a narrow window. Spec DEV-23.
+    pub(crate) const fn is_small_device(&self) -> bool {
+        #[cfg(feature = "open")]
+        if !self.takes_commands {
+            return false;
+        }
+        !matches!(self.profile, Profile::Full)
     }
 
     /// Whether the node has an owner, and this is somebody else.

@@ -85,8 +85,12 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
         storage.capacities().check(&config)?;
         storage.seed(&seed, config.seal_opens_per_second);
         #[cfg(feature = "open")]
-        if config.has_open_concerns() && !storage.join(&config, &seed, now) {
-            return Err(ConfigError::NotBuilt);
+        if config.has_open_concerns() || config.has_own_custody() {
+            // Fixed tables do without custody.
+            let has_joined = storage.join(&config, &seed, now);
+            if !has_joined && config.has_open_concerns() {
+                return Err(ConfigError::NotBuilt);
+            }
         }
         let public = *keys.public();
         let frame = storage.capacities().scratch as usize + FRAME_EXTRA;

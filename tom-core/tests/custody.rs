@@ -8,7 +8,8 @@ use crate::common::{Village, Wire, small};
 use helpers::*;
 use tom_core::Node;
 use tom_core::api::{
-    Command, Event, Input, LinkEvent, LinkId, MessageState, Outgoing, Output, RecordKind, Verdict,
+    Command, Event, Input, LinkEvent, LinkId, MessageState, Outgoing, Output, RecordKey,
+    RecordKind, Verdict,
 };
 use tom_core::config::{NetworkSettings, Settings};
 use tom_core::entropy::Seed;
@@ -193,6 +194,11 @@ fn a_read_receipt_waits_like_any_message() {
     village.assert_sound();
 }
 
+/// Whether a record has an envelope or its proof, and not the list of a place's replicas.
+fn is_of_envelope(key: &RecordKey) -> bool {
+    key.kind == RecordKind::Custody && key.id[8..] == [0; 8]
+}
+
 #[test]
 fn nothing_is_kept_past_its_end() {
     let mut village = without_one(5);
@@ -349,7 +355,7 @@ fn one_tick_seals_a_few_messages_for_others_and_the_next_ones_the_rest() {
             node.handle_input(now, Input::Persisted { key, version, ok });
             while node.poll_output(&mut buf).unwrap().is_some() {}
         }
-        let kept = (written.iter()).filter(|(key, _)| key.kind == RecordKind::Custody);
+        let kept = (written.iter()).filter(|(key, _)| is_of_envelope(key));
         (kept.count(), node.next_deadline())
     };
     let (unix, error) = (UnixTime::from_secs(1_800_000_000), Span::ZERO);

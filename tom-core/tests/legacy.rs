@@ -97,7 +97,7 @@ fn a_traced_message_crosses_a_relay_alike_through_both_interfaces() {
     let (report, path) = (old.path(id).unwrap(), new.message_path(id).unwrap());
     assert_eq!(report.state, output::State::Delivered);
     assert_eq!(report.attempts[0].neighbour, path.attempts()[0].neighbour);
-    assert!(old.tables().eq(new.storage().usage()));
+    assert!(old.tables().eq(new.table_usage()));
     assert_eq!(Settings::from(*old.config()), *new.settings());
 }
 

@@ -1,5 +1,5 @@
 //! What each kind of node promises. A node keeps a promise or declines it, and never accepts a request that it will
-//! not carry out. Spec: kinds.
+//! not carry out. Spec DRV-45.
 //!
 //! The engine declines by this table, the simulator judges by it, and the manual's page is generated from it.
 
@@ -69,6 +69,17 @@ pub enum Cell {
     GivenUp(&'static str),
 }
 
+impl Cell {
+    /// Why it is declined. `None`: it is kept.
+    #[must_use]
+    pub const fn reason(self) -> Option<&'static str> {
+        match self {
+            Self::Kept => None,
+            Self::Refused(_, reason) | Self::GivenUp(reason) => Some(reason),
+        }
+    }
+}
+
 impl Kind {
     /// Every kind, in the order of the manual.
     pub const ALL: [Self; 10] = [
@@ -84,18 +95,36 @@ impl Kind {
         Self::GuestOfGuest,
     ];
 
+    /// Its name in the manual.
+    #[must_use]
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Default => "default",
+            Self::Phone => "phone",
+            Self::WithoutStore => "without a store",
+            Self::Closed => "closed",
+            Self::Leaf => "leaf",
+            Self::Small => "small",
+            Self::GuestOnLine => "guest on a line",
+            Self::GuestOnBus => "guest on a bus",
+            Self::MeteredGuest => "metered guest",
+            Self::GuestOfGuest => "guest of a guest",
+        }
+    }
+
     /// The table.
     #[must_use]
     pub const fn cell(self, promise: Promise) -> Cell {
         match (self, promise) {
-            (Self::WithoutStore, Promise::MailForIt | Promise::Healing) => Cell::GivenUp(
-                "its keys end with the run, so mail that was sealed to them waits for its sender",
+            (Self::WithoutStore, Promise::Healing) => Cell::GivenUp(
+                "a peer that has pinned an earlier run's key can write only while both are online",
             ),
-            (Self::WithoutStore, Promise::Blocks) => Cell::GivenUp("a block ends with the run"),
-            (Self::Closed, Promise::Topics) => Cell::Refused(
-                Code::Unsupported,
-                "subscribers find each other in the open network",
-            ),
+            (Self::WithoutStore, Promise::Blocks) => {
+                Cell::GivenUp("a block ends with the run, unless the driver stores decisions")
+            }
+            (Self::Closed, Promise::Topics) => {
+                Cell::GivenUp("it finds only the subscribers that its own peers know of")
+            }
             (
                 Self::GuestOnLine | Self::GuestOnBus | Self::MeteredGuest | Self::GuestOfGuest,
                 Promise::MailFromIt | Promise::Healing,
@@ -121,4 +150,21 @@ impl Promise {
         Self::Groups,
         Self::Topics,
     ];
+
+    /// Its name in JSON and in the manual.
+    #[must_use]
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::MailForIt => "mail_for_it",
+            Self::MailFromIt => "mail_from_it",
+            Self::Order => "order",
+            Self::Recall => "recall",
+            Self::Blocks => "blocks",
+            Self::Healing => "healing",
+            Self::Calls => "calls",
+            Self::Files => "files",
+            Self::Groups => "groups",
+            Self::Topics => "topics",
+        }
+    }
 }

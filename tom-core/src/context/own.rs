@@ -31,6 +31,9 @@ pub(crate) struct Own {
     /// Until there was a slow link, here or at a relay, no way needs to be looked at.
     #[cfg(feature = "open")]
     pub(crate) has_met_slow_link: bool,
+    /// Whether this run has left the record of a key or a pin unread. Spec LET-8.
+    #[cfg(feature = "open")]
+    pub(crate) has_unread_keys: bool,
     /// The driver describes a spare link before it comes up.
     #[cfg(feature = "open")]
     pub(crate) next_spare: Option<crate::open::spare::Figures>,
@@ -55,6 +58,8 @@ impl Own {
             ring_rtt: crate::open::ring::RING_RTT,
             #[cfg(feature = "open")]
             has_met_slow_link: false,
+            #[cfg(feature = "open")]
+            has_unread_keys: false,
             #[cfg(feature = "open")]
             next_spare: None,
             candidates: CandidateList::new(),

@@ -57,10 +57,20 @@ impl Context<'_> {
         self.out.push(arrival.link, Queue::Control, job);
     }
 
-    /// A volatile node may have left its keys in a store, so holders should keep the SEAL. Spec LET-8.
+    /// Whether a later run of this node may have keys that this one lacks. Spec LET-8.
+    #[inline]
+    pub(crate) const fn may_lack_keys(&self) -> bool {
+        #[cfg(feature = "open")]
+        if self.config.serves_devices() {
+            return !self.config.durable || self.own.has_unread_keys;
+        }
+        self.config.policy().is_some() && !self.config.durable
+    }
+
+    /// Holders should keep a SEAL that a later run may read.
     #[inline]
     pub(crate) fn nack_unreadable_seal(&mut self, arrival: Arrival) {
-        let is_for_now = self.config.policy().is_some() && !self.config.durable;
+        let is_for_now = self.may_lack_keys();
         let arg = if is_for_now { NO_KEY_FOR_NOW } else { 0 };
         self.nack(arrival, NackCode::NoKey, arg);
     }

@@ -125,6 +125,8 @@ pub(crate) enum CustodyJob {
     },
     /// The marked ACK of a recalled envelope.
     Recalled(Reference),
+    /// Asks a holder about an envelope that this node no longer has.
+    CheckWithdrawn(Reference),
     /// All envelopes of a place, for their recipient.
     HandOver(Handle),
 }

@@ -31,7 +31,7 @@ pub(crate) use persist::session_key;
 pub(crate) use seal::{Recover, SealRequest, Sealed, is_for_application};
 
 use crate::bounded::{Entry, Idx, Table};
-use crate::config::{MAX_ENVELOPE, Profile, Settings};
+use crate::config::{MAX_ENVELOPE, Settings};
 #[cfg(feature = "hybrid")]
 use crate::context::Context;
 use crate::crypto::noise::Initiator;
@@ -217,9 +217,10 @@ keyed! { Offered, |pending| -> [u8; 8] { pending.reference.0 } }
 pub(crate) fn own_terms(config: &Settings) -> Terms {
     Terms {
         persists: config.keeps_records(),
-        window: match config.profile {
-            Profile::Leaf | Profile::Relay => Window::Narrow,
-            Profile::Full => Window::Wide,
+        window: if config.is_small_device() {
+            Window::Narrow
+        } else {
+            Window::Wide
         },
         max_envelope: match config.max_envelope {
             ..4_096 => MaxEnvelope::B1200,

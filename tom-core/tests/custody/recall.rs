@@ -88,7 +88,7 @@ fn recalls_beyond_their_room_push_out_the_oldest() {
     }
     village.run(Span::from_secs(30));
     let records = village.houses[SENDER].store.keys();
-    let count = records.filter(|it| it.kind == RecordKind::Custody).count();
+    let count = records.filter(|it| is_of_envelope(it)).count();
     assert!((32..=64).contains(&count), "{count}");
     assert_eq!(kept(&mut village), 0);
 }

@@ -118,6 +118,9 @@ replies! {
         received: u64,
         /// How many publications this node has received, including duplicates.
         copies: u64,
+        /// What this kind of node gives up in carrying out the request, if anything.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        given_up: Option<String>,
     }
     /// A publication in a topic. Each subscriber keeps it for 90 s.
     Publication {

@@ -16,8 +16,8 @@ pub use super::services::{
     Accepted, Called, Chunk, Connected, Granted, OpenedPort, Provider, Served, Transfer,
 };
 pub use super::status::{
-    Counters, DropCount, LinkStatus, Network, Queue, Queues, Rendezvous, Score, Slowed, Sought,
-    Status, Table, VitalSigns,
+    Counters, Declined, DropCount, LinkStatus, Network, Queue, Queues, Rendezvous, Score, Slowed,
+    Sought, Status, Table, VitalSigns,
 };
 use super::{Address, Code, Hex, Id, Protection, RequestError, State};
 
@@ -127,7 +127,7 @@ impl Reply {
     pub(crate) const OK: Self = Self::done(true);
 
     pub(crate) const fn done(ok: bool) -> Self {
-        Self::Done(Done { ok })
+        Self::Done(Done { ok, given_up: None })
     }
 }
 
@@ -147,6 +147,9 @@ replies! {
     Done {
         /// True, except in the reply to a `dial` that has made no link.
         ok: bool,
+        /// What this kind of node gives up in carrying out the request, if anything.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        given_up: Option<String>,
     }
     /// The reply to `submit`: the message is in the outbox, and is not delivered yet.
     Submitted {

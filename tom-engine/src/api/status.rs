@@ -103,10 +103,19 @@ replies! {
         slowed: Vec<Slowed>,
         /// The recipients that say that they are taking this node's messages slowly, at most 64.
         slowed_by: Vec<Address>,
+        /// The promises that this kind of node does not keep.
+        declines: Vec<Declined>,
         /// How the node meets others through the DHT, if its user has turned that on.
         #[serde(skip_serializing_if = "Option::is_none")]
         #[cfg_attr(any(tom_router, target_family = "wasm"), serde(skip))]
         rendezvous: Option<Rendezvous>,
+    }
+    /// A promise that a node does not keep.
+    Declined {
+        /// The promise's name in the manual's table of kinds, such as `topics`.
+        promise: String,
+        /// What is given up, in words.
+        reason: String,
     }
     /// The search for contacts in the DHT.
     Rendezvous {

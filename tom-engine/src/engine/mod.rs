@@ -4,6 +4,7 @@
 mod board;
 mod carriers;
 mod config;
+mod declines;
 mod links;
 mod messages;
 mod peers;

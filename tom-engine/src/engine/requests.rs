@@ -11,8 +11,10 @@ use tom_core::identity::Keys;
 use tom_core::time::Instant;
 
 use super::Engine;
+use super::declines::Declines;
 use crate::HAS_STREAMS;
-use crate::api::{Code, Reply, Request, RequestError, RequestId};
+use crate::api::{Code, Reply, Request, RequestError, RequestId, reply};
+use crate::kinds::Promise;
 use crate::messenger::{Submission, submitted};
 use crate::safety_number;
 
@@ -207,6 +209,7 @@ impl<K: Keys> Engine<K> {
             }
             Request::Ports(_) => Now(Reply::Ports(rooms.ports.list())),
             Request::Block(request) => {
+                let given_up = Declines::of(messenger).check(Promise::Blocks)?;
                 let peer = request.address.0;
                 rooms.ports.block(&mut messenger.base.outputs, peer)?;
                 messenger.command_if_hybrid(Command::Unprepare(peer));
@@ -214,7 +217,7 @@ impl<K: Keys> Engine<K> {
                 if HAS_STREAMS {
                     rooms.drop_peer(messenger, &peer);
                 }
-                Handled::OK
+                Now(Reply::Done(reply::Done { ok: true, given_up }))
             }
             Request::Unblock(request) => {
                 rooms
@@ -420,10 +423,14 @@ impl<K: Keys> Engine<K> {
 
             // Topics.
             Request::Subscribe(request) => {
+                let given_up = Declines::of(messenger).check(Promise::Topics)?;
                 let topic = rooms
                     .topics
                     .subscribe(messenger, &mut rooms.directory, &request)?;
-                Now(Reply::Subscription(topic))
+                Now(Reply::Subscription(reply::Subscription {
+                    given_up,
+                    ..topic
+                }))
             }
             Request::Unsubscribe(request) => {
                 rooms
@@ -433,10 +440,13 @@ impl<K: Keys> Engine<K> {
             }
             Request::Subscriptions(_) => Now(Reply::Subscriptions(rooms.topics.list())),
             Request::Publish(request) => {
+                let given_up = Declines::of(messenger).check(Promise::Topics)?;
                 let (topics, below) = rooms.topics_room();
-                Now(Reply::Subscription(
-                    topics.publish(messenger, &below, &request)?,
-                ))
+                let topic = topics.publish(messenger, &below, &request)?;
+                Now(Reply::Subscription(reply::Subscription {
+                    given_up,
+                    ..topic
+                }))
             }
             Request::Publications(request) => {
                 match rooms.topics.publications(messenger, id, &request)? {

@@ -36,7 +36,8 @@ const NATIVE_CAPACITIES: Capacities = Capacities::desktop()
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Setup {
-    /// The core's settings. Whatever they say, the node sends in no session that it has read from its store.
+    /// The core's settings. Whatever they say, the node sends in no session that it has read from its store, and gives
+    /// its mail to holders.
     pub settings: Settings,
     /// The sizes of the core's tables. Default: a computer's.
     pub capacities: Capacities,
@@ -75,6 +76,7 @@ impl Setup {
         let traversal = TraversalSettings::default().search(false);
         let settings = Settings::default()
             .open(Some(NetworkSettings::default().ample_custody()))
+            .takes_commands(false)
             .guests(true)
             .traversal(Some(traversal))
             .hybrid(Some(Policy::Prefer));
@@ -175,7 +177,7 @@ impl Setup {
             Heap::with_capacities(self.capacities)
         };
         // No driver can tell whether an image of its disk was put back. Spec HRD-14.
-        let mut settings = self.settings.resumes_sessions(false);
+        let mut settings = self.settings.resumes_sessions(false).deposits(true);
         settings.unlisted |= self.config.transport.is_some_and(|it| it.proxied);
         let node = Node::with_settings(tables, keys.clone(), settings, seeds.seed(), now)?;
         Ok(Engine::new(node, keys, self.config, &seeds.seed(), now))

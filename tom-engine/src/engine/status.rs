@@ -6,6 +6,7 @@ use tom_core::error::DropReason;
 use tom_core::identity::Keys;
 
 use super::Engine;
+use super::declines::Declines;
 use crate::HAS_STREAMS;
 use crate::api::Address;
 use crate::api::reply::{DropCount, LinkStatus, Status, Table};
@@ -44,6 +45,7 @@ impl<K: Keys> Engine<K> {
         let doubts_grants = HAS_STREAMS && self.doubts_grants();
         let rendezvous = self.messenger.rendezvous.status(base.now);
         let queues = self.queues();
+        let declines = Declines::of(&mut self.messenger).list();
         let base = &mut self.messenger.base;
         Status {
             address: base.address().into(),
@@ -63,6 +65,7 @@ impl<K: Keys> Engine<K> {
             drops,
             tables,
             queues,
+            declines,
             rendezvous,
             slowed: self.messenger.pacing.slowed(base.now),
             slowed_by: self.messenger.pacing.slowed_by(base.now),

@@ -82,9 +82,7 @@ impl Outbox {
             .unwrap_or_else(|| self.numbering.first());
         spool.store_outgoing(clock, &mut base.outputs, id, header, &message);
         base.outputs.note_message(id, Port(header.port));
-        if base.node.settings().open.is_some() {
-            base.outputs.emit(Event::NotKept { id });
-        }
+        base.outputs.emit(Event::NotKept { id });
         Ok(id)
     }
 

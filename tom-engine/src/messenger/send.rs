@@ -145,7 +145,7 @@ impl<K: Keys> Messenger<K> {
         match self.command(Command::Send(message)) {
             Ok(Some(id)) => {
                 self.base.outputs.note_message(id, Port(header.port));
-                self.unkept.on_sent(&self.base);
+                self.unkept.on_sent(self.base.now);
                 Ok(id)
             }
             Err(Refusal::Misuse(Misuse::TooLong { max })) if message.on_port => {

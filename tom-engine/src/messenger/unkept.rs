@@ -25,13 +25,10 @@ pub(super) struct UnkeptTimer {
 }
 
 impl UnkeptTimer {
-    /// The core has taken a message. Only the open network has holders.
-    pub(super) fn on_sent<K: Keys>(&mut self, base: &Base<K>) {
-        if base.node.settings().open.is_some() {
-            let newest = base.now;
-            let from = self.unchecked.map_or(newest, |known| known.from);
-            self.unchecked = Some(Interval { from, newest });
-        }
+    /// The core has taken a message.
+    pub(super) fn on_sent(&mut self, now: Instant) {
+        let from = self.unchecked.map_or(now, |known| known.from);
+        self.unchecked = Some(Interval { from, newest: now });
     }
 
     #[inline]

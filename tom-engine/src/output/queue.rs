@@ -91,6 +91,10 @@ impl Outputs {
         self.is_durable || self.stores_decisions && key.is_decision()
     }
 
+    pub(crate) const fn stores_decisions(&self) -> bool {
+        self.stores_decisions
+    }
+
     /// Writes one of the engine's own records. It has no expiry, since the driver's clock may jump: the engine
     /// removes it.
     pub(crate) fn store(&mut self, key: StoreKey, bytes: Vec<u8>) {

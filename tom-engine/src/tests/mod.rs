@@ -4,6 +4,7 @@ mod above;
 mod beside_a_transport;
 mod guests;
 mod joining;
+mod kinds;
 mod long_messages;
 mod mail;
 #[path = "../../../tom-core/tests/network.rs"]
@@ -77,6 +78,8 @@ struct Net {
     /// The rate at which each node's packets leave, if it is limited.
     uplink_bytes_per_ms: Option<u64>,
     capacities: Capacities,
+    /// Whether a node may refuse some of its records.
+    may_lack_room: bool,
     bytes_sent: usize,
     spool: crate::SpoolLimits,
     /// The ends that are not classical.
@@ -127,6 +130,7 @@ impl Net {
             queue: usize::MAX,
             uplink_bytes_per_ms: None,
             capacities: Capacities::desktop(),
+            may_lack_room: false,
             bytes_sent: 0,
             spool: crate::SpoolLimits::default(),
             files: above::Files::default(),
@@ -144,9 +148,8 @@ impl Net {
         records.sort_by_key(|(key, (place, ..))| (key.0[0], *place));
         let writes = disk.values().map(|(place, ..)| *place).max().unwrap_or(0);
         for (key, (_, version, bytes)) in records {
-            engine
-                .restore(self.now, *key, *version, bytes, Span::ZERO)
-                .unwrap();
+            let result = engine.restore(self.now, *key, *version, bytes, Span::ZERO);
+            assert!(result.is_ok() || self.may_lack_room, "{result:?}");
         }
         let (received, events, replies, others) = Default::default();
         self.hosts.insert(

@@ -71,6 +71,7 @@ impl Subscription {
             peers: self.peers.len() as u32,
             received: self.tree.received,
             copies: self.tree.copies,
+            given_up: None,
         }
     }
 

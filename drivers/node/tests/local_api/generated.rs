@@ -5,6 +5,7 @@ use std::path::Path;
 
 use serde_json::{Map, Value, json};
 use tom::api::Code;
+use tom_engine::kinds::{Cell, Kind, Promise};
 
 fn check(name: &str, generated: impl FnOnce(&str) -> String) {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("api").join(name);
@@ -140,5 +141,40 @@ fn the_table_of_codes_is_up_to_date() {
     check("../../../spec/src/manual/errors.md", |page| {
         let (text, _) = page.split_once(head).unwrap();
         format!("{text}{head}{rows}")
+    });
+}
+
+/// The word in a cell of the table of kinds.
+fn word(cell: Cell) -> String {
+    match cell {
+        Cell::Kept => "kept".into(),
+        Cell::Refused(code, _) => format!("**refused**, `{code}`"),
+        Cell::GivenUp(_) | _ => "**given up**".into(),
+    }
+}
+
+#[test]
+fn the_table_of_kinds_is_up_to_date() {
+    let row = |first: &str, cells: [String; Promise::ALL.len()]| {
+        format!("| {first} | {} |\n", cells.join(" | "))
+    };
+    let mut tables = row("", Promise::ALL.map(|it| it.name().replace('_', " ")));
+    tables += &"|---".repeat(1 + Promise::ALL.len());
+    tables += "|\n";
+    for kind in Kind::ALL {
+        tables += &row(kind.name(), Promise::ALL.map(|it| word(kind.cell(it))));
+    }
+    tables += "\n| kind | promise | what it says |\n|---|---|---|\n";
+    for kind in Kind::ALL {
+        for promise in Promise::ALL {
+            if let Some(reason) = kind.cell(promise).reason() {
+                tables += &format!("| {} | `{}` | {reason} |\n", kind.name(), promise.name());
+            }
+        }
+    }
+    check("../../../spec/src/manual/kinds.md", |page| {
+        let mark = "<!-- generated -->\n";
+        let (text, _) = page.split_once(mark).unwrap();
+        format!("{text}{mark}\n{tables}")
     });
 }

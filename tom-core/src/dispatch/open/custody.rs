@@ -11,12 +11,12 @@ use crate::egress::LinkRef;
 use crate::error::DropReason;
 use crate::flow::SendQueue;
 use crate::identity::Keys;
-use crate::open::Network;
-use crate::open::custody::{self, Deposit, Due, Host as _, LATER, Proven};
+use crate::open::custody::{self, Deposit, Due, Host as _, LATER, Proven, Reach};
 use crate::open::encounters::Host as _;
 #[cfg(not(target_family = "wasm"))]
 use crate::open::guests::Host as _;
 use crate::open::ring::Via;
+use crate::open::{Network, accounts, overlay};
 use crate::session::Sealing;
 use crate::time::{Instant, Span};
 use crate::wire::open::{CustodyFrame, CustodyFrameType};
@@ -24,6 +24,11 @@ use crate::wire::{Acks, Handle, MessageId, Proof, Reference};
 
 /// How often a queue that moves is checked for a stall.
 const LOOK_AGAIN: Span = Span::from_secs(1);
+
+#[inline]
+fn reach(overlay: &mut Option<overlay::Store>) -> Reach<'_> {
+    Reach(overlay.as_mut().map(|overlay| overlay.view().ring))
+}
 
 /// Spec CUS-19.
 fn is_hurried<K, C>(world: &mut World<'_, K, C>, idx: Idx) -> bool {
@@ -73,29 +78,23 @@ impl<'a, K: Keys, C: Suite> custody::Host<'a> for World<'a, K, C> {
     #[inline]
     fn custody(&mut self) -> Option<custody::Borrowed<'_, 'a>> {
         let stores = self.open.0.as_mut()?;
-        let (custody, overlay) = (stores.custody.as_mut()?, stores.overlay.as_mut()?);
-        Some((
-            custody.view(),
-            &mut self.cx,
-            &mut self.routing,
-            overlay.view().ring,
-        ))
+        let custody = stores.custody.as_mut()?.view();
+        let reach = reach(&mut stores.overlay);
+        Some((custody, &mut self.cx, &mut self.routing, reach))
     }
 
     fn custody_frame(&mut self, via: Via, kind: CustodyFrameType, body: &[u8]) -> Option<Step> {
         let stores = self.open.0.as_mut()?;
-        let (mut custody, mut ring, mut accounts) = (
-            stores.custody.as_mut()?.view(),
-            stores.overlay.as_mut()?.view().ring,
-            stores.accounts.as_mut()?.view(),
-        );
+        let mut custody = stores.custody.as_mut()?.view();
+        let mut reach = reach(&mut stores.overlay);
+        let mut accounts = stores.accounts.as_mut().map(accounts::Store::view);
         let frame = CustodyFrame::parse(kind, body).map_err(Into::into);
         Some(frame.and_then(|frame| {
             custody.on_frame(
                 &mut self.cx,
                 &self.routing,
-                &mut ring,
-                &mut accounts,
+                &mut reach,
+                accounts.as_mut(),
                 via,
                 frame,
             )
@@ -190,8 +189,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         {
             let current = false;
             self.on_settled(Settled { current, ..settled }, Some(link));
-        } else if let Some((mut custody, cx, _, mut ring)) = self.custody() {
-            custody.accept_proof(cx, &mut ring, link, proof, place, dst);
+        } else if let Some((mut custody, cx, _, mut reach)) = self.custody() {
+            custody.accept_proof(cx, &mut reach, link, proof, place, dst);
         }
         Ok(true)
     }
@@ -236,7 +235,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         if deposit == Deposit::Made {
             let proof = delivery::Proof::of(message, sealed.id.reference(), sealed.secret);
             self.delivery.remember(proof);
-            if let Some((mut encounters, cx, mut custody, _)) = self.encounters() {
+            if let Some((mut encounters, cx, mut custody)) = self.encounters() {
                 encounters.offer_all(cx, &mut custody);
             }
         }
@@ -256,12 +255,12 @@ impl Network<'_> {
     ) -> Option<Step> {
         let stores = self.0.as_mut()?;
         let mut custody = stores.custody.as_mut()?.view();
-        let mut ring = stores.overlay.as_mut()?.view().ring;
+        let mut reach = reach(&mut stores.overlay);
         for proof in acks {
-            custody.on_recall_answer(cx, via, proof.reference, false);
+            custody.on_recall_ack(cx, via, proof.reference);
         }
         let proof = acks.recalled()?;
-        let was_own = custody.accept_recall::<C>(cx, &mut ring, proof);
+        let was_own = custody.accept_recall::<C>(cx, &mut reach, proof);
         if was_own == Ok(true) {
             forget_proof(proof.reference);
         }

@@ -17,7 +17,6 @@ impl<'a, K: Keys, C: Suite> encounters::Host<'a> for World<'a, K, C> {
             stores.encounters.as_mut()?.view(),
             &mut self.cx,
             stores.custody.as_mut()?.view(),
-            stores.overlay.as_mut()?.view().ring,
         ))
     }
 

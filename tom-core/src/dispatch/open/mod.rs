@@ -112,17 +112,21 @@ impl<K: Keys, C: Suite> Door for World<'_, K, C> {
         let hello = &hello;
         let encounter = self
             .encounters()
-            .is_some_and(|(mut encounters, cx, mut custody, _)| {
+            .is_some_and(|(mut encounters, cx, mut custody)| {
                 encounters.on_hello(cx, &mut custody, at, hello)
             });
         if !encounter {
             crate::open::overlay::on_hello(self, at, hello, first);
         }
-        if first
-            && let Some(mut custody) = self.open.custody()
-            && let Some(peer) = self.cx.out.link(at).map(|link| link.handle)
-        {
+        let Some(mut custody) = self.open.custody() else {
+            return;
+        };
+        if self.cx.config.open.is_none() {
+            custody.on_peer(&mut self.cx, at, hello);
+        }
+        if first && let Some(peer) = self.cx.out.link(at).map(|link| link.handle) {
             custody.on_route(&mut self.cx, peer, at);
+            custody.turn_recalls_for(self.cx.now, peer);
         }
     }
 
@@ -132,7 +136,7 @@ impl<K: Keys, C: Suite> Door for World<'_, K, C> {
         job: EncounterJob,
         space: &mut [u8],
     ) -> Option<Encoded> {
-        let (encounters, cx, custody, _) = self.encounters()?;
+        let (encounters, cx, custody) = self.encounters()?;
         encounters.encode_job(cx, &custody, at, job, space)
     }
 

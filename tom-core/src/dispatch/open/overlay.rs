@@ -87,8 +87,8 @@ impl<'a, K: Keys, C: Suite> overlay::Host<'a> for World<'a, K, C> {
     }
 
     fn holder_found(&mut self, place: Handle, at: LinkRef) {
-        if let Some((mut custody, cx, _, mut ring)) = self.custody() {
-            custody.ask_also(cx, &mut ring, place, at);
+        if let Some((mut custody, cx, ..)) = self.custody() {
+            custody.ask_also(cx, place, at);
         }
     }
 

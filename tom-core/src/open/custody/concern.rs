@@ -1,9 +1,11 @@
 //! How custody plugs into the node: its frames, its timers, and what it needs from others.
 
 use super::persist::{reference_of, restore};
-use super::record::RECALL_VERSION;
+use super::reach::lacks_holders;
+use super::record::{RECALL_VERSION, write_list};
+use super::replicas::listed_place;
 use super::timers::run_timers;
-use super::{Custody, Store};
+use super::{Custody, Reach, Store};
 use crate::api::{Command, Record, RecordKey, RecordKind};
 use crate::concern::{Concern, Inputs, Lend, UNKNOWN_FRAME};
 use crate::context::{Context, Step};
@@ -20,7 +22,7 @@ pub(crate) type Borrowed<'t, 'a> = (
     Custody<'t>,
     &'t mut Context<'a>,
     &'t mut routing::Router<'a>,
-    ring::Ring<'t>,
+    Reach<'t>,
 );
 
 /// The node around custody.
@@ -46,21 +48,30 @@ impl Concern for Custody<'_> {
         next.add(Timer::Custody, self.wake());
     }
 
-    fn streams(&mut self, _: &mut impl FnMut(&mut Drbg)) {}
+    fn streams(&mut self, visit: &mut impl FnMut(&mut Drbg)) {
+        if !self.state.holds_for_others {
+            visit(&mut self.state.rng);
+        }
+    }
 
     fn on_clock(&mut self, cx: &Context<'_>) {
         self.reset_ends(cx);
     }
 
     fn has_ageing(&mut self) -> bool {
-        !self.state.refusals.is_empty()
+        !self.state.refusals.is_empty() || self.state.doubts_until.is_some()
     }
 
     fn housekeeping(&mut self, cx: &mut Context<'_>) {
         self.state.refusals.purge(cx.unix().unwrap_or(u64::MAX));
+        self.state.doubts_until.take_if(|until| *until <= cx.now);
     }
 
     fn write_record(&mut self, key: RecordKey, buf: &mut [u8]) -> Option<(u32, usize)> {
+        if let Some(place) = listed_place(key) {
+            let list = self.lists.by_key(&place.0)?;
+            return Some((list.version, write_list(list, buf).ok()?));
+        }
         (key.kind == RecordKind::Custody).then(|| self.write(reference_of(key), buf))?
     }
 
@@ -88,6 +99,9 @@ impl<'a, H: Host<'a>> Inputs<H> for Store {
         let (Command::Deposit, (Some(store), cx)) = (command, host.lend()) else {
             return None;
         };
+        if lacks_holders(cx) {
+            return None;
+        }
         store.state.hurried_at = Some(cx.now);
         store.state.deposit_at = Some(cx.now);
         Some(Ok(None))
@@ -100,8 +114,8 @@ impl<'a, H: Host<'a>> Inputs<H> for Store {
     }
 
     fn on_message_settled(host: &mut H, id: MessageId) {
-        if let Some((mut custody, cx, _, mut ring)) = host.custody() {
-            custody.on_settled(cx, &mut ring, id);
+        if let Some((mut custody, cx, _, mut reach)) = host.custody() {
+            custody.on_settled(cx, &mut reach, id);
         }
     }
 
@@ -114,10 +128,12 @@ impl<'a, H: Host<'a>> Inputs<H> for Store {
     }
 
     fn persisted(host: &mut H, key: RecordKey, version: u32) {
-        if key.kind == RecordKind::Custody
-            && version == RECALL_VERSION
-            && let (Some(store), cx) = host.lend()
-        {
+        let (RecordKind::Custody, (Some(store), cx)) = (key.kind, host.lend()) else {
+            return;
+        };
+        if let Some(place) = listed_place(key) {
+            store.view().on_list_stored(cx, place, version);
+        } else if version == RECALL_VERSION {
             store.view().on_recall_stored(cx, reference_of(key));
         }
     }
@@ -136,6 +152,7 @@ impl Custody<'_> {
             CustodyJob::Store { nonce, reference } => self.encode_store(nonce, reference, space),
             CustodyJob::Stored { nonce, reference } => self.encode_stored(nonce, reference, space),
             CustodyJob::Recalled(reference) => self.encode_recalled(reference, space),
+            CustodyJob::CheckWithdrawn(reference) => self.encode_check_withdrawn(reference, space),
             CustodyJob::HandOver(place) => self.encode_hand_over(cx, at, place, space),
         }
     }

@@ -2,11 +2,11 @@
 
 use super::burst::ROUND_STEP;
 use super::persist::{forgets, persist};
-use super::{Custody, LETTERS, NewItem};
+use super::reach::lacks_holders;
+use super::{Custody, LETTERS, NewItem, Reach};
 use crate::context::Context;
 use crate::delivery::{Message, Phase, SEAL_OVERHEAD};
 use crate::open::accounts::FULL_WEIGHT;
-use crate::open::ring;
 use crate::session::Sealed;
 use crate::time::{Instant, Span};
 use crate::wire::open::{Prekey, place_of};
@@ -64,6 +64,9 @@ fn sealed_len(message: &Message) -> u32 {
 impl Custody<'_> {
     /// Schedules the deposit of a new message, in case no proof comes.
     pub(crate) fn deposit_soon(&mut self, cx: &Context<'_>) {
+        if lacks_holders(cx) {
+            return;
+        }
         let at = cx.now.plus(AFTER);
         let deposit_at = &mut self.state.deposit_at;
         *deposit_at = Some(deposit_at.map_or(at, |deposit_at| deposit_at.min(at)));
@@ -86,6 +89,10 @@ impl Custody<'_> {
             return Due::Done;
         }
         if message.direct_only(cx) {
+            return Due::Done;
+        }
+        // A link to a holder asks for another look. Spec CUS-24.
+        if lacks_holders(cx) {
             return Due::Done;
         }
         let due = message.accepted.plus(AFTER.max(message.patience(cx)));
@@ -167,6 +174,9 @@ impl Custody<'_> {
         if !self.put(&new, forgets(cx.config, &mut cx.out)) {
             return Deposit::NoRoom;
         }
+        if id.is_some() {
+            self.open_list(cx, reference);
+        }
         persist(cx, reference);
         // The deposits of a burst share a turn.
         let large = self.place_at(place).is_some_and(|place| place.is_large(cx));
@@ -178,13 +188,13 @@ impl Custody<'_> {
     pub(crate) fn on_settled(
         &mut self,
         cx: &mut Context<'_>,
-        ring: &mut ring::Ring<'_>,
+        reach: &mut Reach<'_>,
         id: MessageId,
     ) {
         self.forget_replaced(cx, id);
         let proof = self.own_deposit(id);
         if let Some(place) = proof.and_then(|proof| self.mark_proven(cx, proof)) {
-            self.tell_soon(cx, ring, place);
+            self.tell_soon(cx, reach, place);
         }
     }
 }

@@ -4,7 +4,7 @@ use super::persist::{forgets, persist};
 use super::replicate::note_progress;
 use super::routed::{asks_leaf_set, is_nearest};
 use super::timers::{SPREAD, TURN};
-use super::{Custody, NewItem};
+use super::{Custody, NewItem, Reach};
 use crate::api::Event;
 use crate::concern::UNKNOWN_FRAME;
 use crate::config::MAX_LIFE;
@@ -44,17 +44,44 @@ pub(crate) enum Proven {
     },
 }
 
+/// The node whose answer came this way.
+pub(super) fn responder(cx: &Context<'_>, via: Via) -> Option<Handle> {
+    match via {
+        Via::Link(at) => Some(cx.out.link(at)?.handle),
+        Via::Reply(_, from) => Some(from),
+        Via::Route(..) => None,
+    }
+}
+
 impl Custody<'_> {
     /// Handles a frame that came over a link or along the ring. Spec CUS-2.
     pub(crate) fn on_frame(
         &mut self,
         cx: &mut Context<'_>,
         routing: &routing::Router<'_>,
-        ring: &mut ring::Ring<'_>,
-        accounts: &mut accounts::Accounts<'_>,
+        reach: &mut Reach<'_>,
+        accounts: Option<&mut accounts::Accounts<'_>>,
         via: Via,
         frame: CustodyFrame<'_>,
     ) -> Step {
+        if let CustodyFrame::Stored {
+            nonce,
+            reference,
+            proof,
+        } = frame
+            && !matches!(via, Via::Route(..))
+        {
+            let stored = Stored {
+                nonce,
+                reference,
+                proof,
+            };
+            return self.on_stored(cx, reach, accounts, via, stored);
+        }
+        let as_holder = reach.ring().zip(accounts);
+        let Some((ring, accounts)) = as_holder.filter(|_| self.state.holds_for_others) else {
+            return UNKNOWN_FRAME;
+        };
         match (frame, via) {
             (CustodyFrame::Check { nonce, references }, Via::Link(_) | Via::Route(..)) => {
                 self.on_check(cx, ring, via, nonce, references)
@@ -75,21 +102,6 @@ impl Custody<'_> {
                     self.tell_stored(cx, ring, via, nonce, reference);
                 }
                 Ok(None)
-            }
-            (
-                CustodyFrame::Stored {
-                    nonce,
-                    reference,
-                    proof,
-                },
-                Via::Link(_) | Via::Reply(..),
-            ) => {
-                let stored = Stored {
-                    nonce,
-                    reference,
-                    proof,
-                };
-                self.on_stored(cx, ring, accounts, via, stored)
             }
             _ => UNKNOWN_FRAME,
         }
@@ -121,7 +133,12 @@ impl Custody<'_> {
         let from_leaf_set = matches!(via, Via::Link(at) if cx.out.link_is(at, in_leaf_set));
         let now = cx.now;
         let wait = ring.jitter(TURN);
+        let mut previous = None;
         for reference in references {
+            let is_mark = previous.replace(reference) == Some(reference.inverted());
+            if is_mark && !self.confirms_recall(cx, reference.inverted()) {
+                continue;
+            }
             if self.tell_proof(cx, ring, via, reference) {
                 continue;
             }
@@ -202,8 +219,8 @@ impl Custody<'_> {
     fn on_stored(
         &mut self,
         cx: &mut Context<'_>,
-        ring: &mut ring::Ring<'_>,
-        accounts: &mut accounts::Accounts<'_>,
+        reach: &mut Reach<'_>,
+        accounts: Option<&mut accounts::Accounts<'_>>,
         via: Via,
         stored: Stored,
     ) -> Step {
@@ -213,7 +230,8 @@ impl Custody<'_> {
             return Ok(noted.map(|()| None).ok_or(DropReason::ReceiptUnknown)?);
         };
         let item = self.items.get(idx).ok_or(DropReason::ReceiptUnknown)?;
-        let (place, envelope) = (item.place, item.envelope);
+        let (place, envelope, is_own) = (item.place, item.envelope, item.own.is_some());
+        let holder = responder(cx, via).ok_or(DropReason::UnknownLink)?;
         let place = self.place(place).ok_or(DropReason::ReceiptUnknown)?;
         let from = if let Via::Reply(_, from) = via {
             // A node that was also asked directly counts once.
@@ -228,7 +246,7 @@ impl Custody<'_> {
             }
             Some(Handle::NONE)
         } else {
-            cx.out.link(at).map(|link| link.handle)
+            Some(holder)
         };
         let asked = place.asked.iter().position(|asked| Some(*asked) == from);
         let asked = asked.filter(|_| place.nonce == nonce);
@@ -240,7 +258,8 @@ impl Custody<'_> {
             let carried = cx.out.link_is(at, |link| link.carries(frame));
             if item.given & bit == 0 && carried {
                 item.given |= bit;
-                if matches!(via, Via::Reply(..)) {
+                self.note_replica(cx, reference, holder);
+                if let (Via::Reply(..), Some(ring)) = (via, reach.ring()) {
                     self.route_store(cx, ring, nonce, idx);
                 } else {
                     let job = CustodyJob::Store { nonce, reference };
@@ -260,7 +279,7 @@ impl Custody<'_> {
             return Err(DropReason::BadProof.into());
         }
         item.held |= bit;
-        if let Some(holder) = item.own.and(from) {
+        if let Some((holder, accounts)) = item.own.and(from).zip(accounts) {
             accounts.credit(cx, holder, envelope.len() as usize);
             accounts.note_work(holder);
         }
@@ -269,6 +288,10 @@ impl Custody<'_> {
         if let Some(id) = item.own.filter(|id| holders > item.told && is_readable(id)) {
             item.told = holders;
             cx.out.notify(Event::Kept { id, holders });
+        }
+        // A routed STORE may have ended at another member than its CHECK.
+        if is_own {
+            self.note_replica(cx, reference, holder);
         }
         note_progress(self, cx, idx);
         Ok(None)
@@ -300,7 +323,8 @@ impl Custody<'_> {
             self.state.refusals.note(item);
         }
         // A later run of the recipient may have the key. Spec LET-8.
-        let may_be_read_later = is_unreadable && arg == NO_KEY_FOR_NOW;
+        let heeds_arg = is_unreadable || code == NackCode::NoKey && cx.config.serves_devices();
+        let may_be_read_later = heeds_arg && arg == NO_KEY_FOR_NOW;
         if (code == NackCode::Full || may_be_read_later)
             && cx.config.has_windows()
             && let Some(item) = self.items.by_key_mut(&reference.0)
@@ -342,7 +366,7 @@ impl Custody<'_> {
     pub(crate) fn accept_recall<C: Suite>(
         &mut self,
         cx: &mut Context<'_>,
-        ring: &mut ring::Ring<'_>,
+        reach: &mut Reach<'_>,
         proof: Proof,
     ) -> Result<bool, DropReason> {
         if self.items.find(&proof.reference.0).is_none() {
@@ -354,7 +378,8 @@ impl Custody<'_> {
         if let Some(place) = self.mark_proven(cx, proof) {
             self.note_recalled(proof.reference);
             // Its sender knows only some of the holders.
-            self.tell_soon(cx, ring, place);
+            self.pass_on_recall(cx, proof.reference);
+            self.tell_soon(cx, reach, place);
         }
         if own.is_some() {
             self.state.deposit_at = Some(cx.now);
@@ -366,7 +391,7 @@ impl Custody<'_> {
     pub(crate) fn accept_proof(
         &mut self,
         cx: &mut Context<'_>,
-        ring: &mut ring::Ring<'_>,
+        reach: &mut Reach<'_>,
         link: LinkRef,
         proof: Proof,
         place: Handle,
@@ -379,8 +404,8 @@ impl Custody<'_> {
         });
         if let Some(place) = self.mark_proven(cx, proof) {
             // The holder that handed it over tells the nearest member, which tells its leaf set.
-            if from == Some(dst) || over == Some(link) || is_nearest(cx, ring, dst) {
-                self.tell_soon(cx, ring, place);
+            if from == Some(dst) || over == Some(link) || reach.is_nearest(cx, dst) {
+                self.tell_soon(cx, reach, place);
             } else {
                 // The node that sent us the proof also tells the others.
                 self.mark_announced(proof.reference);

@@ -3,7 +3,7 @@
 use super::burst::Pace;
 use super::burst::Rest;
 use super::chain::{ItemList, ListEnds, ListNode};
-use super::{Custody, Item, LETTERS, OwnDeposit, Place, SealedTo, Travel};
+use super::{Custody, Item, LETTERS, OwnDeposit, Place, ReplicaSet, SealedTo, Travel};
 use crate::bounded::Idx;
 use crate::time::Instant;
 use crate::wire::{Commit, Handle, KID_AT, MessageId, PATH_AT, Proof, Reference, Secret};
@@ -95,6 +95,7 @@ impl Custody<'_> {
             checked: 0,
             held: 0,
             given: 0,
+            replicas: ReplicaSet::EMPTY,
             told: 0,
             handed: 0,
             rest: Rest::default(),

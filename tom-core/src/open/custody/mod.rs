@@ -8,11 +8,14 @@
 //! Envelopes are grouped by *place*: one recipient and one day. All those of a place are checked, handed over and repaired
 //! together.
 //!
+//! A closed node or a leaf holds only its own envelopes, and a closed node's holders are its peers.
+//!
 //! This concern never decrypts an envelope.
 
 mod burst;
 mod chain;
 mod concern;
+mod confirm;
 mod deposit;
 mod encode;
 mod frames;
@@ -20,9 +23,11 @@ mod hand_over;
 mod keep;
 mod persist;
 mod proofs;
+mod reach;
 mod recall;
 mod record;
 mod refusals;
+mod replicas;
 mod replicate;
 mod routed;
 mod share;
@@ -35,24 +40,29 @@ pub(crate) use deposit::{Deposit, Due, LATER, SealedTo};
 pub(crate) use frames::{Proven, STORES_PER_MINUTE};
 pub(crate) use keep::NewItem;
 pub(crate) use proofs::StoredProof;
+pub(crate) use reach::{LinkState, Reach};
 pub(crate) use record::{Restored, custody_end, read as read_record};
 pub(crate) use share::Source;
 
 use super::maker::Maker;
 use crate::bounded::{Chain, HeapPool, Idx};
-use crate::config::Settings;
+use crate::config::{NetworkSettings, Settings};
 use crate::egress::LinkRef;
+use crate::entropy::Drbg;
 use crate::error::TableName;
 use crate::report::TableUsage;
 use crate::time::Instant;
 use crate::wire::{Commit, Handle, MessageId, Proof, Reference};
 use chain::{ItemList, ListEnds, ListNode};
 use recall::Withdrawn;
+use replicas::{ReplicaList, ReplicaSet};
 
 /// The most nodes asked about a place. Each has one bit in a mask. Spec CUS-4.
 pub(crate) const ASKED: usize = 8;
 /// Up to this many blocks for each envelope are allocated at the start.
 const EAGER_BLOCKS_EACH: u32 = 2;
+/// The room of a compact node that holds only its own envelopes.
+const COMPACT_ROOM: u32 = 64;
 
 /// The payer of this node's letters. It holds them as it does the envelopes of others. Spec LET-1.
 const LETTERS: Handle = Handle([0xFF; 8]);
@@ -77,6 +87,8 @@ pub(crate) struct Item {
     pub(crate) checked: u8,
     pub(crate) held: u8,
     pub(crate) given: u8,
+    /// The nodes that have it from us, in any round.
+    replicas: ReplicaSet,
     /// The number of holders last reported to the application.
     pub(crate) told: u8,
     /// The last round of hand-over that included it.
@@ -194,8 +206,15 @@ pub(crate) struct OwnDeposit {
 keyed! { OwnDeposit, |mine| -> [u8; 16] { mine.id.0 } }
 
 /// The concern's small state.
-#[derive(Clone, Debug)]
+#[derive(Debug)]
+#[cfg_attr(feature = "sim-suites", derive(Clone))]
 pub(crate) struct State {
+    /// If not, the node holds only its own envelopes.
+    holds_for_others: bool,
+    /// Only a closed node draws from it.
+    rng: Drbg,
+    /// Until then an envelope may exist that no table knows, so no recall counts as complete.
+    doubts_until: Option<Instant>,
     /// When to scan the outbox for messages to deposit.
     pub(crate) deposit_at: Option<Instant>,
     /// The messages that were accepted until then are due at once.
@@ -231,15 +250,34 @@ store! {
         withdrawn: Table<Withdrawn>,
         /// When each withdrawn envelope has its next round, or ends.
         recall_turns: Timers,
+        lists: Table<ReplicaList>,
+        /// When each list is offered to storage again, or ends.
+        list_turns: Timers,
     }
     pub(crate) state: State;
 }
 
 impl Store {
     /// Empty tables, unless the settings switch this concern off.
-    pub(crate) fn join(settings: &Settings, make: Maker, _: Instant) -> Option<Self> {
-        let rules = settings.open?;
-        (rules.custody > 0).then(|| Self::new(rules.custody, rules.custody_blocks.into(), make))
+    pub(crate) fn join(settings: &Settings, mut make: Maker, _: Instant) -> Option<Self> {
+        if let Some(rules) = settings.open.filter(|rules| rules.custody > 0) {
+            return Some(Self::new(rules.custody, rules.custody_blocks.into(), make));
+        }
+        if !settings.has_own_custody() {
+            return None;
+        }
+        // The outbox bounds what it uses of that room.
+        let ample = NetworkSettings::default().ample_custody();
+        let is_compact = settings.open.is_some_and(|rules| rules.compact);
+        let capacity = if is_compact {
+            COMPACT_ROOM
+        } else {
+            ample.custody
+        };
+        make.lazily();
+        let mut store = Self::new(capacity, ample.custody_blocks.into(), make);
+        store.state.holds_for_others = false;
+        Some(store)
     }
 
     pub(crate) fn usage(&self) -> [TableUsage; 1] {
@@ -267,7 +305,12 @@ impl Store {
             },
             withdrawn: make.lazily().table(capacity),
             recall_turns: make.lazily().timers(capacity),
+            lists: make.table(capacity),
+            list_turns: make.timers(capacity),
             state: State {
+                holds_for_others: true,
+                rng: make.rng,
+                doubts_until: None,
                 deposit_at: None,
                 hurried_at: None,
                 restored_at: None,
@@ -289,6 +332,7 @@ impl Custody<'_> {
             self.resends.next(),
             self.paces.next(),
             self.next_recall_turn(),
+            self.list_turns.next(),
         ];
         let due = timers.into_iter().flatten().map(|(at, _)| at);
         due.chain(self.state.deposit_at).min()

@@ -3,17 +3,21 @@
 use super::concern::Host;
 use super::proofs::proof_expiry;
 use super::recall::{Stage, Withdrawn};
+use super::record::read_list;
+use super::replicas::listed_place;
 use super::timers::TURN;
-use super::{Custody, NewItem, Restored, read_record};
+use super::{Custody, LETTERS, NewItem, Reach, ReplicaSet, Restored, read_record};
 use crate::api::{Record, RecordKey, RecordKind};
 use crate::config::{MAX_LIFE, Settings};
 use crate::context::{BAD, Context, Step};
 use crate::egress::{Egress, LocalJob};
 use crate::open::accounts::{BLOCK_WEIGHT, FULL_WEIGHT};
-use crate::open::ring;
-use crate::time::Instant;
+use crate::time::{Instant, Span};
 use crate::wire::open::place_of;
 use crate::wire::{Envelope, Handle, Proof, Reference, message_id};
+
+/// The wait before a record that is not durable yet is offered again.
+pub(super) const STORE_AGAIN: Span = Span::from_secs(5);
 
 /// The record key of an envelope in custody, and of the proof that replaces it.
 const fn custody_key(reference: Reference) -> RecordKey {
@@ -39,15 +43,23 @@ pub(super) const fn reference_of(key: RecordKey) -> Reference {
     Reference([a, b, c, d, e, f, g, h])
 }
 
-/// Reads a record back, and forgets it if it has expired or finds no room. A node without custody leaves it alone, for
+/// Reads a record back, and forgets it if it has expired. One that this run has no use or no room for is left alone, for
 /// a later run. Spec DRV-43.
 pub(super) fn restore<'a>(host: &mut impl Host<'a>, record: Record<'_>) -> Step {
+    if let Some(place) = listed_place(record.key) {
+        let list = read_list(record.bytes, record.version);
+        let list = list.filter(|list| list.place == place).ok_or(BAD)?;
+        if let Some((mut custody, cx, ..)) = host.custody() {
+            custody.restore_list(cx, list);
+        }
+        return Ok(None);
+    }
     let reference = reference_of(record.key);
     let restored = read_record(record.bytes).ok_or(BAD)?;
     let Some((mut custody, cx, ..)) = host.custody() else {
         return Ok(None);
     };
-    let is_kept = match restored {
+    let has_expired = match restored {
         Restored::Done {
             place,
             expiry,
@@ -61,7 +73,7 @@ pub(super) fn restore<'a>(host: &mut impl Host<'a>, record: Record<'_>) -> Step 
             if is_recalled {
                 custody.note_recalled(reference);
             }
-            has_room
+            !has_room && until <= cx.now
         }
         Restored::Withdrawn {
             id,
@@ -76,8 +88,8 @@ pub(super) fn restore<'a>(host: &mut impl Host<'a>, record: Record<'_>) -> Step 
                 Stage::Replaced
             };
             let proof = Proof { reference, secret };
-            custody.keep_withdrawn(cx, Withdrawn::new(id, proof, dst, expiry, stage));
-            true
+            custody.restore_withdrawn(cx, Withdrawn::restored(id, proof, dst, expiry, stage));
+            false
         }
         Restored::Held {
             source,
@@ -104,39 +116,43 @@ pub(super) fn restore<'a>(host: &mut impl Host<'a>, record: Record<'_>) -> Step 
                 end: end.min(latest),
                 since: cx.now,
             };
-            new.end > cx.now && restore_held(host, &new) == Some(true)
+            let has_expired = new.end <= cx.now;
+            if !has_expired {
+                restore_held(host, &new);
+            }
+            has_expired
         }
     };
-    if !is_kept {
+    if has_expired {
         host.lend().1.out.push_local(LocalJob::Forget(record.key));
     }
     Ok(None)
 }
 
-/// Returns whether the envelope's record is still needed.
-fn restore_held<'a>(host: &mut impl Host<'a>, new: &NewItem<'_>) -> Option<bool> {
+fn restore_held<'a>(host: &mut impl Host<'a>, new: &NewItem<'_>) -> Option<()> {
     let Some((id, secret)) = new.own else {
-        let (mut custody, cx, _, mut ring) = host.custody()?;
-        return Some(custody.hold_again(cx, &mut ring, new));
+        let (mut custody, cx, _, mut reach) = host.custody()?;
+        if custody.state.holds_for_others || new.source == LETTERS {
+            custody.hold_again(cx, &mut reach, new);
+        }
+        return Some(());
     };
     let reference = new.reference;
     let proof = Proof { reference, secret };
     // The original may have recalled its message, and so have published the secret. Spec HRD-6.
     let may_be_recalled = host.lend().1.config.copied;
     let is_under_way = !may_be_recalled && host.remember_own(id, proof);
-    let (mut custody, cx, _, mut ring) = host.custody()?;
-    if is_under_way {
-        return Some(custody.hold_again(cx, &mut ring, new));
+    let (mut custody, cx, _, mut reach) = host.custody()?;
+    if is_under_way && custody.hold_again(cx, &mut reach, new) {
+        return Some(());
     }
-    // Otherwise a run without custody has ended the message, and has told no holder.
-    let stage = if may_be_recalled {
+    let withdrawn = Withdrawn::restored(id, proof, new.dst, new.expiry, Stage::Replaced);
+    custody.restore_withdrawn(cx, withdrawn);
+    // Such a message gets a new envelope. Any other may only have found no room in this run, and keeps its record.
+    if may_be_recalled || is_under_way {
         persist(cx, reference);
-        Stage::Replaced
-    } else {
-        Stage::Storing
-    };
-    custody.keep_withdrawn(cx, Withdrawn::new(id, proof, new.dst, new.expiry, stage));
-    Some(true)
+    }
+    Some(())
 }
 
 impl Custody<'_> {
@@ -151,17 +167,32 @@ impl Custody<'_> {
         Some(place)
     }
 
-    /// Stores an envelope again that was read back from its record.
+    /// Stores an envelope again that was read back from its record. Those that it displaces keep theirs.
     fn hold_again(
         &mut self,
         cx: &mut Context<'_>,
-        ring: &mut ring::Ring<'_>,
+        reach: &mut Reach<'_>,
         new: &NewItem<'_>,
     ) -> bool {
-        let stored = self.put(new, forgets(cx.config, &mut cx.out));
-        let wait = ring.jitter(TURN);
+        let mut has_left_some = false;
+        let is_held = self.put(new, |_| has_left_some = true);
+        if let Some(item) = self.items.by_key_mut(&new.reference.0) {
+            item.replicas = ReplicaSet::RESTORED;
+        }
+        if has_left_some || !is_held && new.own.is_none() {
+            self.state.doubts_until = Some(cx.now.plus(MAX_LIFE));
+        }
+        let wait = reach.jitter(TURN);
         self.plan_turn(cx, new.place, wait);
-        stored
+        is_held
+    }
+
+    fn restore_withdrawn(&mut self, cx: &mut Context<'_>, withdrawn: Withdrawn) {
+        if self.withdrawn.is_full() {
+            self.doubt_recalls(cx, withdrawn.expiry);
+        } else {
+            self.keep_withdrawn(cx, withdrawn);
+        }
     }
 }
 

@@ -2,7 +2,7 @@
 
 use core::iter::successors;
 
-use super::Custody;
+use super::{Custody, ReplicaSet};
 use crate::bounded::Idx;
 use crate::config::{MAX_LIFE, MAX_SKEW};
 use crate::time::Instant;
@@ -18,6 +18,8 @@ pub(crate) struct StoredProof {
     pub(super) is_own: bool,
     /// Whether its sender has given the secret away, so that it proves nothing. Spec CUS-23.
     pub(super) is_recalled: bool,
+    /// The nodes that had its envelope from this one. They count only for a recall, until they are asked.
+    pub(super) replicas: ReplicaSet,
     /// Whether the other holders know about it.
     announced: bool,
     /// The previous proof of its place. That slot may have been reused since.
@@ -69,7 +71,7 @@ impl Custody<'_> {
     ) -> Option<Handle> {
         let item = self.items.get(idx)?;
         let (place, expiry, payer) = (item.place, item.expiry, item.source);
-        let is_own = item.own.is_some();
+        let (is_own, replicas) = (item.own.is_some(), item.replicas);
         let at = self.places.find(&place.0).unwrap_or(Idx::NONE);
         let prev_in_place = self.places.get_mut(at).map_or(Idx::NONE, |place| {
             place.unannounced += 1;
@@ -84,6 +86,7 @@ impl Custody<'_> {
             secret,
             is_own,
             is_recalled: false,
+            replicas,
             announced: false,
             prev_in_place,
             payer,
@@ -119,6 +122,7 @@ impl Custody<'_> {
             secret,
             is_own,
             is_recalled: false,
+            replicas: ReplicaSet::RESTORED,
             announced: true,
             prev_in_place: Idx::NONE,
             payer: Handle::NONE,
@@ -152,7 +156,7 @@ impl Custody<'_> {
         self.proofs.oldest()
     }
 
-    /// Removes a proof. Returns its reference, unless its record is that of a withdrawn envelope.
+    /// Removes a proof. Returns its reference, unless its record is that of an own withdrawn envelope.
     pub(crate) fn drop_proof(&mut self, idx: Idx) -> Option<Reference> {
         self.proof_ends.clear(idx);
         let proof = self.proofs.remove(idx)?;
@@ -162,7 +166,7 @@ impl Custody<'_> {
         if !proof.announced {
             self.decrement_unannounced(proof.place);
         }
-        Some(proof.reference).filter(|it| self.withdrawn.find(&it.0).is_none())
+        Some(proof.reference).filter(|it| self.own_withdrawn(*it).is_none())
     }
 
     #[inline]

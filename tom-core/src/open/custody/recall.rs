@@ -1,25 +1,13 @@
-//! This node's envelopes that only others still hold, and how those are told of a recall. Spec: custody, "Taking it back".
+//! Envelopes that only others still hold: this node's own, and those whose recall it passes on. Spec: custody,
+//! "Taking it back". `confirm.rs` tells the holders.
 
-use super::concern::Host;
-use super::persist::{forgets, persist, proof_end};
-use super::routed::route_proofs;
-use super::timers::TURN;
-use super::{ASKED, Custody};
+use super::confirm::Unconfirmed;
+use super::persist::{STORE_AGAIN, forgets, persist, proof_end};
+use super::{Custody, ReplicaSet, StoredProof};
 use crate::bounded::Idx;
 use crate::context::Context;
-use crate::open::ring::{self, Aim, Requester, Via, point};
-use crate::policy::backoff;
-use crate::routing;
-use crate::time::{Instant, Span};
-use crate::wire::open::{CheckWriter, MAX_CHECKED, place_of};
+use crate::wire::open::place_of;
 use crate::wire::{Handle, MessageId, Proof, Reference};
-
-/// The first wait for the holders' answers. Spec CUS-22.
-const FIRST_WAIT: Span = Span::from_secs(1);
-/// The pause between the rounds for two recipients, or two batches.
-const PACE: Span = Span::from_millis(250);
-/// The wait before a record that is not durable yet is offered again.
-const STORE_AGAIN: Span = Span::from_secs(5);
 
 /// What has become of the message of a withdrawn envelope.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -31,23 +19,26 @@ pub(crate) enum Stage {
     Recalled,
 }
 
-/// An envelope that this node has taken out of its own custody. Spec CUS-21.
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// An envelope that this node has taken out of its custody. Spec CUS-21.
+#[derive(Clone, Debug)]
 pub(crate) struct Withdrawn {
-    pub(super) id: MessageId,
+    /// This node's message in it. `None`: its sender has recalled it.
+    pub(super) id: Option<MessageId>,
     pub(super) proof: Proof,
     pub(super) dst: Handle,
     pub(super) expiry: u32,
     pub(super) stage: Stage,
-    /// The nodes that may hold it. `Handle::NONE` stands for the ring.
-    unconfirmed: heapless::Vec<Handle, ASKED>,
-    rounds: u32,
+    /// The nodes that had it from this one. The first round of a recall moves them to `unconfirmed`.
+    pub(super) replicas: ReplicaSet,
+    pub(super) unconfirmed: Unconfirmed,
+    pub(super) rounds: u32,
 }
 
 keyed! { Withdrawn, |withdrawn| -> [u8; 8] { withdrawn.proof.reference.0 } }
 
 impl Withdrawn {
-    pub(super) const fn new(
+    /// An own envelope that was read back from its record.
+    pub(super) fn restored(
         id: MessageId,
         proof: Proof,
         dst: Handle,
@@ -55,20 +46,24 @@ impl Withdrawn {
         stage: Stage,
     ) -> Self {
         Self {
-            id,
+            id: Some(id),
             proof,
             dst,
             expiry,
             stage,
-            unconfirmed: heapless::Vec::new(),
+            replicas: ReplicaSet::RESTORED,
+            unconfirmed: Unconfirmed::default(),
             rounds: 0,
         }
     }
 
-    fn suspect(&mut self, holder: Handle) {
-        if !self.unconfirmed.contains(&holder) {
-            let _others_ask_in_their_rounds = self.unconfirmed.push(holder);
-        }
+    pub(super) fn is_of_place(&self, dst: Handle, place: Handle) -> bool {
+        self.dst == dst && place_of(dst, self.expiry) == place
+    }
+
+    /// Whether it is recalled, and no node is known to have it.
+    pub(super) fn is_complete(&self) -> bool {
+        self.stage == Stage::Recalled && self.rounds > 0 && self.unconfirmed.count() == 0
     }
 }
 
@@ -78,8 +73,10 @@ impl Custody<'_> {
         let proof = self.own_deposit(id)?;
         let idx = self.items.find(&proof.reference.0)?;
         let item = self.items.get(idx)?;
-        let mut withdrawn = Withdrawn::new(id, proof, item.dst, item.expiry, Stage::Replaced);
-        withdrawn.unconfirmed = self.place_at(item.place)?.asked.clone();
+        let withdrawn = Withdrawn {
+            replicas: item.replicas,
+            ..Withdrawn::restored(id, proof, item.dst, item.expiry, Stage::Replaced)
+        };
         self.forget(idx);
         self.keep_withdrawn(cx, withdrawn);
         persist(cx, proof.reference);
@@ -88,10 +85,7 @@ impl Custody<'_> {
 
     pub(super) fn keep_withdrawn(&mut self, cx: &mut Context<'_>, withdrawn: Withdrawn) {
         if self.withdrawn.is_full() {
-            let replaced = self.withdrawn.position(|it| it.stage == Stage::Replaced);
-            if let Some(spare) = replaced.or(self.withdrawn.oldest()) {
-                self.drop_withdrawn(cx, spare);
-            }
+            self.evict_withdrawn(cx);
         }
         let (stage, expiry) = (withdrawn.stage, withdrawn.expiry);
         let Ok(idx) = self.withdrawn.insert(withdrawn) else {
@@ -104,9 +98,27 @@ impl Custody<'_> {
         }
     }
 
-    fn drop_withdrawn(&mut self, cx: &mut Context<'_>, idx: Idx) {
+    fn evict_withdrawn(&mut self, cx: &mut Context<'_>) -> Option<()> {
+        let complete = self.withdrawn.position(Withdrawn::is_complete);
+        let replaced = || self.withdrawn.position(|it| it.stage == Stage::Replaced);
+        let spare = complete.or_else(replaced).or(self.withdrawn.oldest())?;
+        if complete.is_none() {
+            self.doubt_recalls(cx, self.withdrawn.get(spare)?.expiry);
+        }
+        self.drop_withdrawn(cx, spare);
+        Some(())
+    }
+
+    /// An envelope with this expiry may exist although no table knows it.
+    pub(super) fn doubt_recalls(&mut self, cx: &Context<'_>, expiry: u32) {
+        let until = &mut self.state.doubts_until;
+        *until = Some(proof_end(cx, expiry, true)).max(*until);
+    }
+
+    pub(super) fn drop_withdrawn(&mut self, cx: &mut Context<'_>, idx: Idx) {
         self.recall_turns.clear(idx);
-        let Some(withdrawn) = self.withdrawn.remove(idx) else {
+        // Another node's envelope has only its proof's record.
+        let Some(withdrawn) = self.withdrawn.remove(idx).filter(|it| it.id.is_some()) else {
             return;
         };
         let reference = withdrawn.proof.reference;
@@ -116,9 +128,14 @@ impl Custody<'_> {
         forgets(cx.config, &mut cx.out)(reference);
     }
 
+    pub(super) fn own_withdrawn(&self, reference: Reference) -> Option<(MessageId, &Withdrawn)> {
+        let withdrawn = self.withdrawn.by_key(&reference.0)?;
+        Some((withdrawn.id?, withdrawn))
+    }
+
     fn replaced_of(&self, id: MessageId) -> Option<Idx> {
         self.withdrawn
-            .position(|it| it.id == id && it.stage == Stage::Replaced)
+            .position(|it| it.id == Some(id) && it.stage == Stage::Replaced)
     }
 
     /// The recipient of a proven message acknowledges its earlier envelopes itself.
@@ -147,7 +164,7 @@ impl Custody<'_> {
         }
     }
 
-    fn store_recall(&mut self, cx: &mut Context<'_>, idx: Idx) {
+    pub(super) fn store_recall(&mut self, cx: &mut Context<'_>, idx: Idx) {
         if !cx.config.keeps_records() {
             self.publish_recall(cx, idx);
         } else if let Some(withdrawn) = self.withdrawn.get(idx) {
@@ -186,161 +203,50 @@ impl Custody<'_> {
         }
     }
 
-    /// A node has found its first neighbour. Spec CUS-12.
-    pub(super) fn turn_recalls(&mut self, now: Instant) {
-        let mut next = self.withdrawn.oldest();
-        while let Some(idx) = next {
-            next = self.withdrawn.after(idx);
-            let withdrawn = self.withdrawn.get_mut(idx);
-            if let Some(withdrawn) = withdrawn.filter(|it| it.stage != Stage::Storing) {
-                withdrawn.rounds = 0;
-                self.recall_turns.set(idx, now);
-            }
+    /// Begins to tell the nodes that had a recalled envelope from this holder. Without room, the recall stays open, and
+    /// the next question about it tries again. Spec CUS-26.
+    pub(super) fn pass_on_recall(&mut self, cx: &Context<'_>, reference: Reference) -> Option<()> {
+        let stored = self.recall_to_pass_on(reference)?;
+        let (place, expiry, secret) = (stored.place, stored.expiry, stored.secret);
+        let replicas = self.replicas(place, stored.replicas, false);
+        let unconfirmed = Unconfirmed::from(replicas);
+        if unconfirmed.count() > 0 {
+            // The other half is for this node's own.
+            (self.withdrawn.len() < self.withdrawn.capacity() / 2).then_some(())?;
+            let withdrawn = Withdrawn {
+                id: None,
+                proof: Proof { reference, secret },
+                dst: self.lists.by_key(&place.0)?.dst,
+                expiry,
+                stage: Stage::Recalled,
+                replicas: ReplicaSet::EMPTY,
+                unconfirmed,
+                rounds: 0,
+            };
+            let idx = self.withdrawn.insert(withdrawn).ok()?;
+            self.recall_turns.set(idx, cx.now);
         }
+        self.proofs.by_key_mut(&reference.0)?.replicas = ReplicaSet::EMPTY;
+        Some(())
     }
 
-    pub(super) fn next_recall_turn(&self) -> Option<(Instant, Idx)> {
-        let (at, idx) = self.recall_turns.next()?;
-        Some((at.max(self.state.recalls_from), idx))
+    fn recall_to_pass_on(&self, reference: Reference) -> Option<&StoredProof> {
+        let stored = self.proofs.by_key(&reference.0);
+        stored.filter(|it| it.is_recalled && !it.is_own && it.replicas != ReplicaSet::EMPTY)
     }
 
-    /// How many nodes have yet to confirm the recall of a message. It is at least one until any has been asked.
-    pub(crate) fn unconfirmed_holders(&self, id: MessageId) -> u32 {
-        let of_message = self.withdrawn.filter(|it| it.id == id);
-        let counts = of_message.map(|it| it.unconfirmed.len().max(usize::from(it.rounds == 0)));
-        counts.max().unwrap_or(0) as u32
+    /// Whether neither this holder nor any node that had the envelope from it may still have it. Spec CUS-26.
+    pub(super) fn confirms_recall(&mut self, cx: &Context<'_>, reference: Reference) -> bool {
+        self.pass_on_recall(cx, reference);
+        let withdrawn = self.withdrawn.by_key(&reference.0);
+        self.items.find(&reference.0).is_none()
+            && withdrawn.is_none_or(|it| it.id.is_some())
+            && self.recall_to_pass_on(reference).is_none()
+            && self.state.doubts_until.is_none()
     }
 
     #[cfg(feature = "hybrid")]
     pub(crate) fn has_withdrawn(&self, reference: Reference) -> bool {
-        self.withdrawn.find(&reference.0).is_some()
+        self.own_withdrawn(reference).is_some()
     }
-
-    /// Takes a node's word on whether it holds an envelope. `None`: this node has not asked about that one.
-    /// Spec CUS-12, CUS-22.
-    pub(crate) fn on_recall_answer(
-        &mut self,
-        cx: &Context<'_>,
-        via: Via,
-        reference: Reference,
-        is_held: bool,
-    ) -> Option<()> {
-        let idx = self.withdrawn.find(&reference.0)?;
-        let recalled = self.withdrawn.get_mut(idx)?;
-        if recalled.stage != Stage::Recalled {
-            return (recalled.stage == Stage::Replaced).then_some(());
-        }
-        let holder = match via {
-            Via::Link(at) => cx.out.link(at)?.handle,
-            Via::Reply(..) => Handle::NONE,
-            Via::Route(..) => return None,
-        };
-        if !is_held {
-            recalled.unconfirmed.retain(|other| *other != holder);
-        } else if !recalled.unconfirmed.contains(&holder) {
-            recalled.suspect(holder);
-            self.recall_turns.set(idx, cx.now.plus(FIRST_WAIT));
-        }
-        Some(())
-    }
-
-    /// The envelopes of one recipient and stage whose round is due, as far as one CHECK can name them.
-    fn due_recalls(&self, now: Instant, first: Idx) -> heapless::Vec<Idx, MAX_CHECKED> {
-        let kind = self.withdrawn.get(first).map(|it| (it.dst, it.stage));
-        let others = self.withdrawn.iter().filter(|(idx, it)| {
-            let is_due = self.recall_turns.get(*idx).is_some_and(|at| at <= now);
-            *idx != first && Some((it.dst, it.stage)) == kind && is_due
-        });
-        let all = core::iter::once(first).chain(others.map(|(idx, _)| idx));
-        all.take(MAX_CHECKED).collect()
-    }
-
-    /// Gives the secrets of recalled envelopes to those who may hold them, and asks all holders. Spec CUS-12, CUS-22.
-    fn run_recall_round(
-        &mut self,
-        cx: &mut Context<'_>,
-        routing: &routing::Router<'_>,
-        ring: &mut ring::Ring<'_>,
-        dst: Handle,
-        due: &[Idx],
-    ) -> Option<()> {
-        let mut asked = Self::holders_for(cx, ring, dst, true, core::iter::empty());
-        let holders = asked.clone();
-        let mut frame = [0; 8 + 8 * MAX_CHECKED];
-        let mut check = CheckWriter::start(&mut frame, ring.draw_nonce()).ok()?;
-        for &idx in due {
-            let recalled = self.withdrawn.get_mut(idx)?;
-            let reference = recalled.proof.reference;
-            let _they_are_few_enough = check.push(reference);
-            if recalled.stage == Stage::Replaced {
-                let end = proof_end(cx, recalled.expiry, true);
-                self.recall_turns.set(idx, end);
-                continue;
-            }
-            let is_way = |holder: &Handle| !holder.is_none() || holders.contains(holder);
-            recalled.unconfirmed.retain(is_way);
-            if recalled.rounds == 0 {
-                holders.iter().for_each(|holder| recalled.suspect(*holder));
-            }
-            recalled.rounds += u32::from(!holders.is_empty());
-            let wait = if recalled.unconfirmed.is_empty() {
-                TURN
-            } else {
-                backoff(FIRST_WAIT, TURN, recalled.rounds)
-            };
-            self.recall_turns.set(idx, cx.now.plus(wait));
-            for holder in recalled.unconfirmed.clone() {
-                if holder.is_none() {
-                    route_proofs(self, cx, ring, dst, &[reference]);
-                } else if let Some(at) = routing.well_linked_to(cx, holder) {
-                    self.tell_proof(cx, ring, Via::Link(at), reference);
-                } else {
-                    ring.peers.dial_peer(cx, routing, holder, None);
-                }
-                if !asked.contains(&holder) {
-                    let _is_asked_in_a_later_round = asked.push(holder);
-                }
-            }
-        }
-        let len = check.finish().ok()?;
-        let check = frame.get(..len)?;
-        for holder in asked {
-            if holder.is_none() {
-                ring.request(cx, Aim::at(point(dst), 0), Requester::Mail, check);
-            } else if let Some(at) = routing.well_linked_to(cx, holder) {
-                ring.neighbours
-                    .queue_frame(&mut cx.out, cx.now, at, &[check]);
-            }
-        }
-        Some(())
-    }
-}
-
-/// The timer of a withdrawn envelope has run out.
-pub(super) fn turn<'a>(host: &mut impl Host<'a>, idx: Idx) -> Option<()> {
-    let (mut custody, cx, routing, mut ring) = host.custody()?;
-    custody.recall_turns.set(idx, cx.now.plus(TURN));
-    let Withdrawn {
-        dst, expiry, stage, ..
-    } = *custody.withdrawn.get(idx)?;
-    // Without wall time, the end would move on with each turn.
-    let has_no_end = stage == Stage::Replaced && cx.unix().is_none();
-    if has_no_end || proof_end(cx, expiry, true) <= cx.now {
-        custody.drop_withdrawn(cx, idx);
-    } else if stage == Stage::Storing {
-        custody.store_recall(cx, idx);
-    } else {
-        custody.state.recalls_from = cx.now.plus(PACE);
-        let due = custody.due_recalls(cx.now, idx);
-        custody.run_recall_round(cx, routing, &mut ring, dst, &due);
-        // Spec BRG-7.
-        if ring.peers.is_among_old_nodes() {
-            host.look_up_among_old_nodes(place_of(dst, expiry), 0);
-        }
-        for idx in due.into_iter().filter(|_| stage == Stage::Recalled) {
-            let Withdrawn { id, proof, .. } = *host.custody()?.0.withdrawn.get(idx)?;
-            host.on_recall_round(id, dst, proof.reference);
-        }
-    }
-    Some(())
 }

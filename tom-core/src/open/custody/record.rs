@@ -2,6 +2,7 @@
 
 use super::proofs::proof_expiry;
 use super::recall::{Stage, Withdrawn};
+use super::replicas::ReplicaList;
 use super::{Custody, Item, StoredProof};
 use crate::record::{RecordReader, RecordWriter};
 use crate::wire::{Envelope, Handle, MessageId, Reference, Secret, TooShort};
@@ -11,6 +12,7 @@ const OWN_PROOF: u8 = 3;
 const RECALLED_PROOF: u8 = 4;
 const REPLACED: u8 = 5;
 const RECALLED: u8 = 6;
+const LIST: u8 = 7;
 /// The version of the record of this node's recalled envelope. All others are lower.
 pub(super) const RECALL_VERSION: u32 = 3;
 
@@ -45,8 +47,8 @@ impl Custody<'_> {
     /// Writes an envelope's record and returns its version and length. Returns `None` if it is gone
     /// or `out` is too short.
     pub(crate) fn write(&self, reference: Reference, out: &mut [u8]) -> Option<(u32, usize)> {
-        if let Some(withdrawn) = self.withdrawn.by_key(&reference.0) {
-            return write_withdrawn(withdrawn, out).ok();
+        if let Some((id, withdrawn)) = self.own_withdrawn(reference) {
+            return write_withdrawn(id, withdrawn, out).ok();
         }
         if let Some(item) = self.items.by_key(&reference.0) {
             return Some((1, self.write_item(item, out).ok()?));
@@ -83,22 +85,62 @@ fn write_done(done: &StoredProof, out: &mut [u8]) -> Result<usize, TooShort> {
     Ok(w.finish())
 }
 
-fn write_withdrawn(withdrawn: &Withdrawn, out: &mut [u8]) -> Result<(u32, usize), TooShort> {
+fn write_withdrawn(
+    id: MessageId,
+    withdrawn: &Withdrawn,
+    out: &mut [u8],
+) -> Result<(u32, usize), TooShort> {
     let (tag, version) = match withdrawn.stage {
         Stage::Replaced => (REPLACED, 2),
         Stage::Storing | Stage::Recalled => (RECALLED, RECALL_VERSION),
     };
     let mut w = RecordWriter::new(out)?;
     w.put(&[tag])?
-        .put(&withdrawn.id.0)?
+        .put(&id.0)?
         .put(&withdrawn.proof.secret.0)?
         .put(&withdrawn.dst.0)?
         .put(&withdrawn.expiry.to_le_bytes())?;
     Ok((version, w.finish()))
 }
 
+pub(super) fn write_list(list: &ReplicaList, out: &mut [u8]) -> Result<usize, TooShort> {
+    let mut w = RecordWriter::new(out)?;
+    w.put(&[LIST, list.is_partial.into()])?
+        .put(&list.place.0)?
+        .put(&list.dst.0)?
+        .put(&list.stored_end().to_le_bytes())?;
+    for node in &list.nodes {
+        w.put(&node.0)?;
+    }
+    Ok(w.finish())
+}
+
+/// Returns `None` if the record is no list, or is malformed.
+pub(super) fn read_list(bytes: &[u8], version: u32) -> Option<ReplicaList> {
+    let mut r = RecordReader::new(bytes)?;
+    let [LIST, is_partial @ (0 | 1)] = r.array()? else {
+        return None;
+    };
+    let mut list = ReplicaList {
+        place: Handle(r.array()?),
+        dst: Handle(r.array()?),
+        end: r.u32()?,
+        nodes: heapless::Vec::new(),
+        is_partial: is_partial == 1,
+        version,
+        is_stored: true,
+    };
+    while let Some(node) = r.array() {
+        list.nodes.push(Handle(node)).ok()?;
+    }
+    r.rest().is_empty().then_some(list)
+}
+
 /// When a custody record expires, in Unix seconds.
 pub(crate) fn custody_end(bytes: &[u8]) -> Option<u64> {
+    if let Some(list) = read_list(bytes, 0) {
+        return Some(list.end.into());
+    }
     match read(bytes)? {
         Restored::Done { expiry, is_own, .. } => Some(proof_expiry(expiry, is_own)),
         Restored::Withdrawn { expiry, .. } => Some(proof_expiry(expiry, true)),

@@ -1,12 +1,11 @@
 //! The other holders of a place are asked, given what they lack, and told of proofs.
 //! Spec CUS-4, CUS-5, CUS-9.
 
-use super::routed::{asks_leaf_set, is_nearest, route_proofs};
-use super::{ASKED, Custody};
+use super::routed::route_proofs;
+use super::{ASKED, Custody, Reach};
 use crate::bounded::Idx;
 use crate::context::Context;
 use crate::egress::{CustodyJob, LinkRef, Queue};
-use crate::open::ring::{self, Via};
 use crate::routing;
 use crate::time::Span;
 use crate::wire::Handle;
@@ -19,89 +18,54 @@ const TOLD: usize = 16;
 const RESENDS: u8 = 3;
 
 impl Custody<'_> {
-    /// Whom a round for a recipient asks. `Handle::NONE` stands for the ring, and comes first. Spec CUS-4.
-    pub(super) fn holders_for(
-        cx: &Context<'_>,
-        ring: &mut ring::Ring<'_>,
-        dst: Handle,
-        is_sender: bool,
-        others: impl Iterator<Item = Handle>,
-    ) -> heapless::Vec<Handle, ASKED> {
-        let nearest = is_nearest(cx, ring, dst);
-        let along_ring = (!nearest).then_some(Handle::NONE);
-        let spreads = asks_leaf_set(cx, ring, dst);
-        let leaf_set = ring.sight().leaf_set().into_iter().filter(|_| spreads);
-        let more = ring.more_holders(dst).filter(|_| nearest);
-        let debtor = ring.state.advice.debtor.filter(|_| is_sender);
-        let homes = ring
-            .sight()
-            .homes()
-            .into_iter()
-            .filter(|_| is_sender || ring.is_small());
-        let mut asked = heapless::Vec::new();
-        let first = along_ring.into_iter().chain(debtor).chain(leaf_set);
-        for handle in first.chain(homes).chain(more).chain(others) {
-            if handle != dst && !asked.contains(&handle) {
-                let _room = asked.push(handle);
-            }
-        }
-        asked
-    }
-
     /// Sends CHECK and the unannounced proofs of a place to its other holders. Spec CUS-4, CUS-9.
     pub(super) fn ask_holders(
         &mut self,
         cx: &mut Context<'_>,
         routing: &routing::Router<'_>,
-        ring: &mut ring::Ring<'_>,
+        reach: &mut Reach<'_>,
         place: Handle,
     ) {
-        let nonce = ring.draw_nonce();
+        let nonce = self.draw_nonce(reach);
         let proven = self.unannounced_proofs::<TOLD>(place);
         let Some(entry) = self.place(place) else {
             return;
         };
         let dst = entry.dst;
-        let nearest = is_nearest(cx, ring, dst);
+        let nearest = reach.is_nearest(cx, dst);
         // Whoever was asked before needs the proofs.
         let before = entry.asked.iter().copied();
         let before = before.filter(|asked| !proven.is_empty() && !asked.is_none());
-        let asked = Self::holders_for(cx, ring, dst, entry.is_sender(), before);
+        let asked = reach.holders_for(cx, dst, entry.is_sender(), before);
         begin_round(self, cx, place, nonce, &asked, !nearest);
         for handle in &asked {
             if let Some(at) = routing.well_linked_to(cx, *handle) {
                 for reference in &proven {
-                    self.tell_proof(cx, ring, Via::Link(at), *reference);
+                    self.give_proof(cx, at, *reference);
                 }
                 cx.out.push(at, Queue::Bulk, CustodyJob::Check(place));
             }
         }
-        if !nearest {
+        if let Some(ring) = reach.ring().filter(|_| !nearest) {
             route_proofs(self, cx, ring, dst, &proven);
         }
-        self.route_round(cx, ring, place);
+        self.route_round(cx, reach, place);
         if !cx.out.links.is_empty() {
             for reference in proven {
                 self.mark_announced(reference);
             }
             if self.place(place).is_some_and(|place| place.has_news()) {
-                self.tell_soon(cx, ring, place);
+                self.tell_soon(cx, reach, place);
             }
         }
     }
 
     /// Adds a node that a lookup found to the place's round, and gives it the latest proofs. Spec BRG-7.
-    pub(crate) fn ask_also(
-        &mut self,
-        cx: &mut Context<'_>,
-        ring: &mut ring::Ring<'_>,
-        place: Handle,
-        at: LinkRef,
-    ) {
+    pub(crate) fn ask_also(&mut self, cx: &mut Context<'_>, place: Handle, at: LinkRef) {
         let latest = core::iter::successors(self.proofs.newest(), |idx| self.proofs.before(*idx));
         let proofs = latest.filter_map(|idx| self.proofs.get(idx));
         for proof in proofs.filter(|proof| proof.place == place).take(TOLD) {
-            self.tell_proof(cx, ring, Via::Link(at), proof.reference);
+            self.give_proof(cx, at, proof.reference);
         }
         if let Some((entry, link)) = self.place(place).zip(cx.out.link(at))
             && link.handle != entry.dst
@@ -112,8 +76,8 @@ impl Custody<'_> {
         }
     }
 
-    pub(super) fn tell_soon(&mut self, cx: &Context<'_>, ring: &mut ring::Ring<'_>, place: Handle) {
-        let wait = ring.jitter(TELL);
+    pub(super) fn tell_soon(&mut self, cx: &Context<'_>, reach: &mut Reach<'_>, place: Handle) {
+        let wait = reach.jitter(TELL);
         self.plan_turn(cx, place, wait);
     }
 }

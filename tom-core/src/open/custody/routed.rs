@@ -2,7 +2,7 @@
 
 use super::burst::{ASK_AGAIN, ROUND_STEP, ROUND_UNITS};
 use super::encode::write_check;
-use super::{ASKED, Custody};
+use super::{ASKED, Custody, Reach};
 use crate::bounded::Idx;
 use crate::context::Context;
 use crate::egress::{CustodyJob, Encoded, LinkJob, LinkRef, Queue};
@@ -40,7 +40,7 @@ impl Custody<'_> {
     pub(super) fn route_round(
         &mut self,
         cx: &mut Context<'_>,
-        ring: &mut ring::Ring<'_>,
+        reach: &mut Reach<'_>,
         place: Handle,
     ) -> Option<()> {
         let idx = self.places.find(&place.0)?;
@@ -60,6 +60,7 @@ impl Custody<'_> {
                 cx.now.plus(if entry.stepping { ROUND_STEP } else { again }),
             );
         }
+        let ring = reach.ring()?;
         // A STORE in a ROUTE is dropped if it has to wait.
         let blocked = || {
             ring.sight()
@@ -82,14 +83,14 @@ impl Custody<'_> {
         &mut self,
         cx: &mut Context<'_>,
         routing: &routing::Router<'_>,
-        ring: &mut ring::Ring<'_>,
+        reach: &mut Reach<'_>,
         idx: Idx,
     ) -> Option<()> {
         self.resends.clear(idx);
         let entry = self.places.get_mut(idx)?;
         let (place, large) = (entry.place, entry.is_large(cx));
         if core::mem::take(&mut entry.stepping) {
-            return self.route_round(cx, ring, place);
+            return self.route_round(cx, reach, place);
         }
         entry.resends = entry.resends.checked_sub(1)?;
         let asked = entry.asked.clone();
@@ -110,7 +111,7 @@ impl Custody<'_> {
             cx.out.push(at, Queue::Bulk, CustodyJob::Check(place));
         }
         if missing != 0 {
-            self.route_round(cx, ring, place);
+            self.route_round(cx, reach, place);
         }
         Some(())
     }
@@ -162,34 +163,41 @@ impl Custody<'_> {
         }
     }
 
-    /// Gives a node the proof of an envelope, if there is one here. Spec CUS-8.
-    pub(crate) fn tell_proof(
+    /// Answers with the proof of an envelope, if there is one here. Spec CUS-8.
+    pub(super) fn tell_proof(
         &self,
         cx: &mut Context<'_>,
         ring: &mut ring::Ring<'_>,
         via: Via,
         reference: Reference,
     ) -> bool {
+        if let Via::Link(at) = via {
+            return self.give_proof(cx, at, reference);
+        }
+        let mut frame = [0; ACK_FRAME];
+        let frame = self.ack_frame(reference, &mut frame);
+        frame.map(|frame| ring.reply(cx, via, frame)).is_some()
+    }
+
+    /// Gives a link's peer the proof of an envelope, if there is one here.
+    pub(crate) fn give_proof(
+        &self,
+        cx: &mut Context<'_>,
+        at: LinkRef,
+        reference: Reference,
+    ) -> bool {
         let Some(proof) = self.proofs.by_key(&reference.0) else {
             return false;
         };
-        match via {
-            Via::Link(at) if proof.is_recalled => {
-                cx.out.push_control(at, CustodyJob::Recalled(reference));
-            }
-            Via::Link(at) => {
-                let ack = LinkJob::Ack {
-                    reference,
-                    secret: proof.secret,
-                    expiry: proof.expiry,
-                };
-                cx.out.push_control(at, ack);
-            }
-            Via::Route(..) | Via::Reply(..) => {
-                if let Some(frame) = self.ack_frame(reference, &mut [0; ACK_FRAME]) {
-                    ring.reply(cx, via, frame);
-                }
-            }
+        if proof.is_recalled {
+            cx.out.push_control(at, CustodyJob::Recalled(reference));
+        } else {
+            let ack = LinkJob::Ack {
+                reference,
+                secret: proof.secret,
+                expiry: proof.expiry,
+            };
+            cx.out.push_control(at, ack);
         }
         true
     }

@@ -5,7 +5,7 @@
 use super::burst::continue_hand_over;
 use super::concern::Host;
 use super::persist::forgets;
-use super::{Custody, recall};
+use super::{Custody, confirm};
 use crate::bounded::Idx;
 use crate::config::MAX_LIFE;
 use crate::context::{Context, WORK};
@@ -25,7 +25,7 @@ pub(super) const SPREAD: Span = Span::from_millis(500);
 pub(super) fn run_timers<'a>(host: &mut impl Host<'a>) {
     let mut seals = WORK;
     for _ in 0..WORK {
-        let Some((mut custody, cx, routing, mut ring)) = host.custody() else {
+        let Some((mut custody, cx, routing, mut reach)) = host.custody() else {
             return;
         };
         let now = cx.now;
@@ -41,9 +41,11 @@ pub(super) fn run_timers<'a>(host: &mut impl Host<'a>) {
         } else if let Some(idx) = custody.turns.due(now) {
             turn(host, idx);
         } else if let Some((_, idx)) = custody.next_recall_turn().filter(|(at, _)| *at <= now) {
-            recall::turn(host, idx);
+            confirm::turn(host, idx);
+        } else if let Some(idx) = custody.list_turns.due(now) {
+            custody.turn_list(cx, idx);
         } else if let Some(idx) = custody.resends.due(now) {
-            custody.resend(cx, routing, &mut ring, idx);
+            custody.resend(cx, routing, &mut reach, idx);
         } else if let Some(idx) = custody.paces.due(now) {
             continue_hand_over(&mut custody, cx, idx);
         } else if seals > 0 && custody.state.deposit_at.take_if(|at| *at <= now).is_some() {
@@ -58,7 +60,7 @@ pub(super) fn run_timers<'a>(host: &mut impl Host<'a>) {
 /// Spec CUS-7, CUS-9.
 fn turn<'a>(host: &mut impl Host<'a>, idx: Idx) -> Option<()> {
     let gateway = gateway_for(host, idx);
-    let (mut custody, cx, routing, mut ring) = host.custody()?;
+    let (mut custody, cx, routing, mut reach) = host.custody()?;
     custody.turns.clear(idx);
     let place = custody.places.get_mut(idx)?;
     let (name, dst, holds, news) = (place.place, place.dst, place.is_holder(), place.has_news());
@@ -69,14 +71,16 @@ fn turn<'a>(host: &mut impl Host<'a>, idx: Idx) -> Option<()> {
     } else {
         TURN
     };
-    custody.turns.set(idx, cx.now.plus(ring.jitter(wait)));
+    custody.turns.set(idx, cx.now.plus(reach.jitter(wait)));
     let here = routing.linked_to(cx, dst);
     let route = here
         .or(gateway)
-        .or_else(|| ring.sight().naming(cx, dst))
+        .or_else(|| reach.ring()?.sight().naming(cx, dst))
         .or_else(|| routing.known_hop(cx, dst));
     let handing = route.filter(|_| holds).map(|at| {
-        ring.expect_answer(cx, at);
+        if let Some(ring) = reach.ring() {
+            ring.expect_answer(cx, at);
+        }
         custody.hand_over(cx, name, at)
     });
     // A hand-over may keep failing, so the others are asked anyway about new envelopes, and in slow turns.
@@ -85,8 +89,9 @@ fn turn<'a>(host: &mut impl Host<'a>, idx: Idx) -> Option<()> {
     if repeats && !news || cx.unix().is_none() {
         return None;
     }
-    custody.ask_holders(cx, routing, &mut ring, name);
+    custody.ask_holders(cx, routing, &mut reach, name);
     // Spec BRG-7, BRG-8.
+    let ring = reach.ring()?;
     let for_old_node = holds && ring.peers.is_old_node(dst);
     if (sends || news) && ring.peers.is_among_old_nodes() {
         host.look_up_among_old_nodes(name, 0);

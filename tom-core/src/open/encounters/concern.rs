@@ -8,18 +8,12 @@ use crate::egress::LinkRef;
 use crate::entropy::Drbg;
 use crate::error::DropReason;
 use crate::open::custody;
-use crate::open::ring::{self, Via};
 use crate::timer::{Deadlines, Timer};
 use crate::wire::Reference;
 use crate::wire::open::{EncounterFrame, EncounterFrameType};
 
 /// The tables of encounters and those they borrow.
-pub(crate) type Borrowed<'t, 'a> = (
-    Encounters<'t>,
-    &'t mut Context<'a>,
-    custody::Custody<'t>,
-    ring::Ring<'t>,
-);
+pub(crate) type Borrowed<'t, 'a> = (Encounters<'t>, &'t mut Context<'a>, custody::Custody<'t>);
 
 /// The node around encounters.
 pub(crate) trait Host<'a> {
@@ -46,7 +40,7 @@ impl<'a, H: Host<'a>> Inputs<H> for Store {
 
     fn frame(host: &mut H, at: LinkRef, ftype: u8, body: &[u8]) -> Step {
         let kind = EncounterFrameType::from_code(ftype).ok_or(DropReason::UnknownFrame)?;
-        let (mut encounters, cx, mut custody, mut ring) =
+        let (mut encounters, cx, mut custody) =
             host.encounters().ok_or(DropReason::UnknownFrame)?;
         let frame = EncounterFrame::parse(kind, body)?;
         if let Err(reason) = admit(cx, at, &frame) {
@@ -58,9 +52,7 @@ impl<'a, H: Host<'a>> Inputs<H> for Store {
             return Err(reason.into());
         }
         match frame {
-            EncounterFrame::Offer(offers) => {
-                encounters.on_offer(cx, &custody, &mut ring, at, offers)
-            }
+            EncounterFrame::Offer(offers) => encounters.on_offer(cx, &custody, at, offers),
             EncounterFrame::Want { reference, level } => {
                 return encounters.on_want(cx, &mut custody, at, reference, level);
             }
@@ -72,8 +64,8 @@ impl<'a, H: Host<'a>> Inputs<H> for Store {
                 // Whatever came in another way must not pass for this neighbour's.
                 encounters.number(&mut custody);
                 let reference = host.hold(at, envelope)?;
-                if let Some((mut encounters, cx, mut custody, mut ring)) = host.encounters()
-                    && !custody.tell_proof(cx, &mut ring, Via::Link(at), reference)
+                if let Some((mut encounters, cx, mut custody)) = host.encounters()
+                    && !custody.give_proof(cx, at, reference)
                 {
                     encounters.on_carried(cx, &mut custody, at, reference, budget, mark);
                 }
@@ -83,13 +75,13 @@ impl<'a, H: Host<'a>> Inputs<H> for Store {
     }
 
     fn on_link_up(host: &mut H, at: LinkRef) {
-        if let Some((mut encounters, cx, mut custody, _)) = host.encounters() {
+        if let Some((mut encounters, cx, mut custody)) = host.encounters() {
             encounters.on_link_up(cx, &mut custody, at);
         }
     }
 
     fn tick(host: &mut H) {
-        if let Some((mut encounters, cx, mut custody, _)) = host.encounters()
+        if let Some((mut encounters, cx, mut custody)) = host.encounters()
             && encounters.state.round.is_some_and(|at| at <= cx.now)
         {
             encounters.round(cx, &mut custody);

@@ -6,7 +6,6 @@ use crate::egress::{Encoded, EncounterJob, LinkRef, Queue};
 use crate::error::DropReason;
 use crate::open::custody::{self, STORES_PER_MINUTE};
 use crate::open::neighbours::{may_hash, may_request};
-use crate::open::ring::{self, Via};
 use crate::time::{Instant, Span};
 use crate::wire::Reference;
 use crate::wire::open::{CARRIED_ENVELOPE_AT, EncounterFrame, MAX_BUDGET, Offers};
@@ -38,14 +37,13 @@ impl Encounters<'_> {
         &mut self,
         cx: &mut Context<'_>,
         custody: &custody::Custody<'_>,
-        ring: &mut ring::Ring<'_>,
         at: LinkRef,
         offers: Offers<'_>,
     ) {
         let gateway = cx.out.links.any(|link| link.is_active());
         for offer in offers {
             let (reference, level) = (offer.reference, self.level(offer.head));
-            if !custody.tell_proof(cx, ring, Via::Link(at), reference)
+            if !custody.give_proof(cx, at, reference)
                 && (gateway || level >= offer.bar)
                 && cx.unix().is_some()
                 && custody.items.find(&reference.0).is_none()
@@ -89,7 +87,8 @@ impl Encounters<'_> {
         if !link.carries(CARRIED_ENVELOPE_AT + item.envelope.len() as usize) {
             return Ok(None);
         }
-        let (taker, mark) = (head(link.handle), self.mark(item).max(level));
+        let carrier = link.handle;
+        let (taker, mark) = (head(carrier), self.mark(item).max(level));
         let travel = &mut item.travel;
         let again = travel.taker == taker;
         let share = if again { 0 } else { travel.budget / 2 };
@@ -101,6 +100,7 @@ impl Encounters<'_> {
         if cx.out.push(at, Queue::Bulk, job) {
             (travel.budget, travel.mark, travel.taker) = (travel.budget - share, mark, taker);
             travel.given = travel.given.saturating_add((!again).into());
+            custody.note_replica(cx, reference, carrier);
         }
         Ok(None)
     }

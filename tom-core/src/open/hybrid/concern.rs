@@ -155,8 +155,11 @@ impl<'a, H: Host<'a>> Inputs<H> for Store {
     fn restored(host: &mut H, record: Record<'_>) -> Option<Step> {
         (record.key.kind == RecordKind::Pair).then(|| {
             let pair = record::read(record.bytes, record.version).ok_or(BAD)?;
-            if let (Some(store), cx) = host.lend() {
-                store.view().restore(cx, pair).ok_or(BAD)?;
+            let (store, cx) = host.lend();
+            let is_read = store.map(|store| store.view().restore(cx, pair).is_some());
+            cx.own.has_unread_keys |= is_read != Some(true);
+            if is_read == Some(false) {
+                return Err(BAD.into());
             }
             Ok(None)
         })

@@ -52,6 +52,7 @@ impl<'a, H: Host<'a>> Inputs<H> for Store {
             let (store, cx) = host.lend();
             let restored = super::read_record(record.bytes).ok_or(BAD)?;
             let unix = cx.unix().ok_or(Refusal::NoClock)?;
+            cx.own.has_unread_keys |= store.is_none();
             if store.is_some_and(|store| !store.view().restore::<H::Suite>(restored, cx.now, unix))
             {
                 cx.out.push_local(LocalJob::Forget(record.key));

@@ -1,4 +1,5 @@
 use super::*;
+use crate::config::Profile;
 use crate::crypto::{commit, verify_proof};
 use crate::error::Misuse;
 use crate::identity::Keys;

@@ -1,4 +1,5 @@
 use super::*;
+use crate::config::Profile;
 use crate::wire::{MaxEnvelope, Window};
 
 fn config(profile: Profile, durable: bool, max_envelope: u32) -> Settings {

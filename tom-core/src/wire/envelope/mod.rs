@@ -189,12 +189,18 @@ pub struct Proof {
     pub secret: Secret,
 }
 
+impl Reference {
+    /// The reference in the mark of its recall, and the reverse. Spec CUS-23.
+    pub(crate) const fn inverted(self) -> Self {
+        Self((!u64::from_ne_bytes(self.0)).to_ne_bytes())
+    }
+}
+
 impl Proof {
     /// What stands before this entry in an ACK to say that its message was recalled. Spec CUS-23.
     pub(crate) const fn mark(self) -> Self {
-        let inverted = !u64::from_ne_bytes(self.reference.0);
         Self {
-            reference: Reference(inverted.to_ne_bytes()),
+            reference: self.reference.inverted(),
             secret: self.secret,
         }
     }

@@ -57,14 +57,16 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         at: ContactRef,
         letter: Letter<'_>,
     ) -> Result<(), DropReason> {
-        if !self.cx.config.keeps_records() {
-            // A later run with a store can still use it. Spec LET-8.
-            return Err(DropReason::RateLimited);
+        let is_hybrid = self.open.hybrid().is_some();
+        if !is_hybrid && !self.cx.may_lack_keys() {
+            return Ok(());
         }
         let prekey = self.open.own_prekey_date(&self.cx);
-        let Some((custody, contact)) = self.open.custody().zip(self.session.contacts.get(at))
-        else {
-            return Ok(());
+        let both = self.open.custody().zip(self.session.contacts.get(at));
+        // Otherwise a later run can still use it. Spec LET-8.
+        let is_usable = is_hybrid && self.cx.config.keeps_records();
+        let Some((custody, contact)) = both.filter(|_| is_usable) else {
+            return Err(DropReason::RateLimited);
         };
         if !custody.has_room_for_letter() && letter.is_offer() {
             return Err(DropReason::RateLimited);

@@ -99,6 +99,12 @@ impl Topic {
         let subscribe = subscribe.secret(secret);
         let mut node = Connection::running(common).await?;
         let subscription = node.call(subscribe.clone()).await?;
+        if let Some(what) = &subscription.given_up {
+            say::note(
+                json!({ "given_up": "topics" }),
+                &format!("this kind of node is limited: {what}"),
+            );
+        }
         Ok(Self {
             id: subscription.topic,
             node,

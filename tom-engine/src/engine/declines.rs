@@ -1,0 +1,79 @@
+//! What this node declines, by the [table of kinds](crate::kinds). Spec DRV-45.
+
+use alloc::string::String;
+use alloc::vec::Vec;
+
+use tom_core::config::Profile;
+use tom_core::identity::Keys;
+
+use crate::api::{RequestError, reply};
+use crate::kinds::{Cell, Kind, Promise};
+use crate::messenger::Messenger;
+use crate::{HAS_BUS, TransportKind};
+
+/// The kinds that a node is of at the moment, as far as it can tell and they decline anything.
+pub(super) struct Declines {
+    kinds: [Option<Kind>; 4],
+    stores_decisions: bool,
+}
+
+impl Declines {
+    pub(super) fn of<K: Keys>(messenger: &mut Messenger<K>) -> Self {
+        let guest = guest_kind(messenger);
+        let settings = messenger.base.node.settings();
+        Self {
+            kinds: [
+                (!settings.durable).then_some(Kind::WithoutStore),
+                settings.open.is_none().then_some(Kind::Closed),
+                (settings.profile == Profile::Leaf).then_some(Kind::Leaf),
+                guest,
+            ],
+            stores_decisions: messenger.base.outputs.stores_decisions(),
+        }
+    }
+
+    fn cell(&self, promise: Promise) -> Cell {
+        // The command stores decisions even without a store for mail.
+        let has_store = promise == Promise::Blocks && self.stores_decisions;
+        let kinds = self.kinds.into_iter().flatten();
+        let mut cells = kinds
+            .filter(|kind| !(has_store && *kind == Kind::WithoutStore))
+            .map(|kind| kind.cell(promise));
+        cells.find(|cell| *cell != Cell::Kept).unwrap_or(Cell::Kept)
+    }
+
+    /// What the reply to a request for this promise has to say. An error: the request is refused.
+    pub(super) fn check(&self, promise: Promise) -> Result<Option<String>, RequestError> {
+        match self.cell(promise) {
+            Cell::Kept => Ok(None),
+            Cell::GivenUp(what) => Ok(Some(what.into())),
+            Cell::Refused(code, why) => Err(RequestError::coded(code, why)),
+        }
+    }
+
+    pub(super) fn list(&self) -> Vec<reply::Declined> {
+        let declined = |promise: Promise| {
+            Some(reply::Declined {
+                promise: promise.name().into(),
+                reason: self.cell(promise).reason()?.into(),
+            })
+        };
+        Promise::ALL.into_iter().filter_map(declined).collect()
+    }
+}
+
+/// A node cannot tell whether its gateway is a guest too.
+fn guest_kind<K: Keys>(messenger: &mut Messenger<K>) -> Option<Kind> {
+    let network = &mut messenger.network;
+    let has_bus = HAS_BUS && network.carriers.mesh().is_some();
+    let mut links = network.links();
+    if links.any(|(_, link)| link.transport != TransportKind::Carrier) {
+        None
+    } else if network.links().any(|(id, _)| !network.is_metered(id)) {
+        Some(Kind::GuestOnLine)
+    } else if has_bus {
+        Some(Kind::GuestOnBus)
+    } else {
+        network.links().next().map(|_| Kind::MeteredGuest)
+    }
+}

@@ -1,0 +1,288 @@
+//! Closed nodes, leaves and runs with other settings keep the promises about mail. Spec CUS-24 to CUS-26, DRV-43, DRV-45.
+
+use tom_core::api::RecordKind;
+use tom_core::config::{CARRIED_BY_ALL, Profile};
+
+use super::*;
+use crate::Setup;
+use crate::api::{Id, request};
+
+const SEED: u8 = 1;
+const ANN: u8 = 101;
+const BEN: u8 = 102;
+
+fn closed() -> Setup {
+    let mut setup = Setup::durable();
+    setup.settings.open = None;
+    setup
+}
+
+fn leaf() -> Setup {
+    let mut setup = Setup::durable();
+    let network = NetworkSettings::default().custody(0).service(0);
+    setup.settings = setup.settings.profile(Profile::Leaf).open(Some(network));
+    setup
+}
+
+/// What an engine of the bindings is without the option `member`.
+fn no_member() -> Setup {
+    let mut setup = closed();
+    setup.settings = setup.settings.hybrid(None).traversal(None);
+    setup.settings.max_envelope = CARRIED_BY_ALL;
+    setup
+}
+
+fn start(net: &mut Net, number: u8, setup: Setup) {
+    let is_closed = setup.settings.open.is_none();
+    net.start(number, setup.settings.deposits(true), setup.config);
+    if is_closed {
+        net.keep(number, SEED);
+    } else if number != SEED {
+        net.host(number).engine.join(peer(SEED)).unwrap();
+    }
+}
+
+/// Members, and Ann and Ben, who have written to each other. Ben has left.
+fn town(members: u8, ann: Setup, ben: Setup) -> Net {
+    let mut net = Net::new();
+    for number in 1..=members {
+        start(&mut net, number, Setup::durable());
+        net.run(1);
+    }
+    start(&mut net, ANN, ann);
+    start(&mut net, BEN, ben);
+    net.run(60);
+    for (from, to) in [(BEN, ANN), (ANN, BEN)] {
+        let id = net.send(from, to, b"hi");
+        net.run_until(30, |net| net.is_proven(from, id));
+    }
+    net.stop(BEN);
+    net.run(60);
+    net
+}
+
+/// Ann leaves, and Ben comes for a minute.
+fn take_turns(net: &mut Net, ben: Setup) {
+    net.stop(ANN);
+    net.run(60);
+    start(net, BEN, ben);
+    net.run(60);
+}
+
+fn recall(net: &mut Net, id: MessageId) {
+    net.call(ANN, request::Recall::new(Id::from(id))).unwrap();
+}
+
+fn recalling_at(net: &mut Net, id: MessageId) -> u32 {
+    let path = net.host(ANN).engine.messenger.base.path(id.into());
+    path.unwrap().recalling_at.unwrap()
+}
+
+/// The nodes whose disk has an envelope of another node, also those that are off.
+fn holders(net: &Net) -> Vec<u8> {
+    let running = net.hosts.iter().map(|(number, host)| (number, &host.disk));
+    let holds = |disk: &Disk| {
+        let mut records = disk.iter();
+        records.any(|(key, (.., bytes))| key.0[0] == RecordKind::Custody.code() && bytes[1] == 0)
+    };
+    let all = running.chain(&net.disks);
+    all.filter(|(_, disk)| holds(disk))
+        .map(|(number, _)| *number)
+        .collect()
+}
+
+/// Runs until Ann says that her recall is complete, and checks that it is.
+fn await_true_confirmation(net: &mut Net, id: MessageId) {
+    for _ in 0..6_000 {
+        if recalling_at(net, id) == 0 {
+            return assert_eq!(holders(net), [0; 0]);
+        }
+        net.run_while(DELAY, |_| true);
+    }
+    panic!("{} have not confirmed", recalling_at(net, id));
+}
+
+#[test]
+fn the_mail_of_every_kind_of_node_outlasts_its_turn() {
+    let without_store = |setup: Setup| setup.with_store(false);
+    for ann in [closed(), leaf(), no_member(), without_store(closed())] {
+        let mut net = town(12, ann, Setup::durable());
+        net.offer((ANN, BEN), 0..3, 100);
+        net.run(10);
+        let is_not_kept = |event: &Event| matches!(event, Event::NotKept { .. });
+        assert_eq!(net.host(ANN).count_events(is_not_kept), 0);
+        take_turns(&mut net, Setup::durable());
+        assert_in_order(net.host(BEN), 3);
+    }
+}
+
+#[test]
+fn a_closed_node_links_only_to_its_peer() {
+    let mut net = town(12, closed(), Setup::durable());
+    let id = net.send(ANN, BEN, b"regret");
+    net.run(30);
+    recall(&mut net, id);
+    net.run(120);
+    let peers: Vec<_> = net
+        .host(ANN)
+        .engine
+        .links()
+        .map(|(_, it)| it.peer)
+        .collect();
+    assert_eq!(peers, [key(SEED)]);
+}
+
+#[test]
+fn among_closed_nodes_a_message_is_reported_as_not_kept_and_stored_once() {
+    let mut net = Net::new();
+    net.start(SEED, closed().settings, closed().config);
+    start(&mut net, ANN, no_member());
+    net.send(ANN, BEN, b"hello");
+    net.run(30);
+    let ann = net.host(ANN);
+    assert_eq!(
+        ann.count_events(|it| matches!(it, Event::NotKept { .. })),
+        1
+    );
+    assert!(
+        ann.disk
+            .keys()
+            .all(|it| it.0[0] != RecordKind::Custody.code())
+    );
+}
+
+#[test]
+fn holders_keep_all_messages_for_a_leaf_with_short_envelopes() {
+    let mut ben = no_member();
+    ben.settings.profile = Profile::Leaf;
+    let mut net = town(1, Setup::durable(), ben.clone());
+    net.offer((ANN, BEN), 0..3, 100);
+    net.run(30);
+    take_turns(&mut net, ben);
+    assert_in_order(net.host(BEN), 3);
+}
+
+#[test]
+fn a_recall_is_called_complete_only_when_no_holder_is_left() {
+    let kinds = [Setup::durable as fn() -> Setup, closed, leaf];
+    for (members, kind) in [8, 25]
+        .into_iter()
+        .flat_map(|it| kinds.map(|kind| (it, kind)))
+    {
+        let mut net = town(members, kind(), Setup::durable());
+        for restarts in [false, true] {
+            let id = net.send(ANN, BEN, b"regret");
+            net.run(20);
+            assert!(holders(&net).len() > 1);
+            if restarts {
+                start(&mut net, ANN, kind());
+                net.run(30);
+            }
+            recall(&mut net, id);
+            await_true_confirmation(&mut net, id);
+        }
+    }
+}
+
+#[test]
+fn any_holder_that_is_off_keeps_a_recall_open_until_it_is_back() {
+    for turn in 0..4 {
+        let mut net = town(16, closed(), Setup::durable());
+        let id = net.send(ANN, BEN, b"regret");
+        net.run(20);
+        let beyond_her_peer: Vec<_> = holders(&net).into_iter().filter(|it| *it != SEED).collect();
+        let holder = beyond_her_peer[turn % beyond_her_peer.len()];
+        net.stop(holder);
+        recall(&mut net, id);
+        net.run(20);
+        assert!(recalling_at(&mut net, id) > 0);
+        start(&mut net, holder, Setup::durable());
+        net.run(120);
+        await_true_confirmation(&mut net, id);
+    }
+}
+
+#[test]
+fn a_recall_stays_open_if_the_store_does_not_say_who_holds_the_message() {
+    let mut net = town(3, Setup::durable(), Setup::durable());
+    let id = net.send(ANN, BEN, b"regret");
+    net.run(20);
+    net.stop(ANN);
+    // Release 0.6 has stored no such list.
+    let is_list = |key: &StoreKey| key.0[0] == RecordKind::Custody.code() && key.0[9] == 1;
+    net.disks
+        .get_mut(&ANN)
+        .unwrap()
+        .retain(|key, _| !is_list(key));
+    start(&mut net, ANN, Setup::durable());
+    net.run(30);
+    recall(&mut net, id);
+    net.run(60);
+    assert_eq!((recalling_at(&mut net, id), holders(&net)), (1, vec![]));
+}
+
+#[test]
+fn a_run_with_smaller_tables_recalls_nothing_and_erases_nothing() {
+    let mut net = town(1, Setup::durable(), Setup::durable());
+    assert_eq!(net.offer((ANN, BEN), 0..300, 100), 300);
+    net.run(60);
+    let mut small = Setup::durable();
+    small.settings.open = Some(NetworkSettings::default().custody(128));
+    (net.capacities, net.may_lack_room) = (Capacities::phone(), true);
+    start(&mut net, SEED, small.clone());
+    start(&mut net, ANN, small);
+    net.run(60);
+    net.stop(ANN);
+    net.capacities = Capacities::desktop();
+    start(&mut net, SEED, Setup::durable());
+    take_turns(&mut net, Setup::durable());
+    assert_eq!(net.host(BEN).received.len(), 300);
+}
+
+#[test]
+fn a_run_without_hybrid_encryption_leaves_mail_with_its_holders() {
+    let mut net = town(1, Setup::durable(), Setup::durable());
+    net.offer((ANN, BEN), 0..1, 100);
+    net.run(30);
+    take_turns(&mut net, no_member());
+    assert_eq!(net.host(BEN).received.len(), 0);
+    take_turns(&mut net, Setup::durable());
+    assert_in_order(net.host(BEN), 1);
+}
+
+#[test]
+fn a_closed_node_heals_after_a_move_without_meeting_its_friend() {
+    let mut net = town(3, Setup::durable(), closed());
+    net.disks.remove(&BEN);
+    for number in 0..3 {
+        start(&mut net, ANN, Setup::durable());
+        net.run(30);
+        net.offer((ANN, BEN), number..number + 1, 100);
+        net.run(30);
+        take_turns(&mut net, closed());
+        if net.host(BEN).numbers().contains(&number) {
+            return assert!(number > 0, "his keys were not lost");
+        }
+        net.stop(BEN);
+    }
+    panic!("he reads nothing");
+}
+
+#[test]
+fn a_node_says_what_its_kind_gives_up() {
+    let mut net = Net::new();
+    start(&mut net, SEED, Setup::durable());
+    start(&mut net, ANN, closed().with_store(false));
+    for (node, expected) in [(SEED, &[][..]), (ANN, &["blocks", "healing", "topics"])] {
+        let declines = net.host(node).engine.status().declines;
+        let promises: Vec<_> = declines.iter().map(|it| it.promise.as_str()).collect();
+        assert_eq!(promises, expected);
+        let block = net.call(node, request::Block::new(key(BEN).into()));
+        let subscribe = net.call(node, request::Subscribe::new("news".into()));
+        let (Ok(Reply::Done(block)), Ok(Reply::Subscription(topic))) = (block, subscribe) else {
+            panic!("a request has failed");
+        };
+        let says = [block.given_up.is_some(), topic.given_up.is_some()];
+        assert_eq!(says, [node == ANN; 2]);
+    }
+}
