@@ -1,5 +1,5 @@
 //! What each kind of node promises. A node keeps a promise or declines it, and never accepts a request that it will
-//! not carry out. Spec DRV-45.
+//! not carry out. Spec DRV-46.
 //!
 //! The engine declines by this table, the simulator judges by it, and the manual's page is generated from it.
 

@@ -1,4 +1,4 @@
-//! What this node declines, by the [table of kinds](crate::kinds). Spec DRV-45.
+//! What this node declines, by the [table of kinds](crate::kinds). Spec DRV-46.
 
 use alloc::string::String;
 use alloc::vec::Vec;

@@ -1,4 +1,4 @@
-//! Closed nodes, leaves and runs with other settings keep the promises about mail. Spec CUS-24 to CUS-26, DRV-43, DRV-45.
+//! Closed nodes, leaves and runs with other settings keep the promises about mail. Spec CUS-24 to CUS-26, DRV-43, DRV-46.
 
 use tom_core::api::RecordKind;
 use tom_core::config::{CARRIED_BY_ALL, Profile};
