@@ -27,7 +27,7 @@ const HISTORY_LOCK: &str = "history.lock";
 /// The token of a node that was killed.
 const API_TOKEN: &str = "api.json";
 /// These hold no secret and no text, and name nobody.
-const HARMLESS_FILES: [&str; 10] = [
+const HARMLESS_FILES: [&str; 11] = [
     "airtime",
     "control",
     "dht",
@@ -38,6 +38,7 @@ const HARMLESS_FILES: [&str; 10] = [
     "key",
     "other-port",
     "port",
+    super::turn::LOCK_FILE,
 ];
 /// The folders that locking cannot cover, and what is in them.
 const UNCOVERED_FOLDERS: [(&str, &str); 2] = [
