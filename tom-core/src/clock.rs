@@ -1,8 +1,15 @@
 //! The node's wall time. It comes from the driver or from authenticated neighbours, and advances
 //! with the monotonic clock. Spec: conventions, "Time".
 
+#[cfg(feature = "open")]
+mod unconfirmed;
+
 use crate::policy::Bucket;
 use crate::time::{Instant, Span, UnixTime};
+#[cfg(feature = "open")]
+use unconfirmed::Doubt;
+#[cfg(feature = "open")]
+pub use unconfirmed::Unconfirmed;
 
 /// Once the time has settled, neighbours may move it by one second in this many. Spec CON-14.
 const SLEW: u64 = 16;
@@ -17,6 +24,10 @@ const SET: u64 = 60;
 /// How many corrections neighbours may cause, in a burst and per minute. Spec CON-15.
 const STEPS: u32 = 8;
 
+/// Nothing that ends with a message, not even its proof, is needed for longer. Spec DRV-29.
+#[cfg(feature = "open")]
+const LONGEST_KEPT: Span = Span::from_secs(49 * 3_600);
+
 /// The node's estimate of wall time. It only converts expiries into instants of the monotonic
 /// clock; no timer runs on it. Spec CON-10.
 #[derive(Clone, Copy, Debug, Default)]
@@ -25,6 +36,8 @@ pub(crate) struct Clock {
     from: Source,
     #[cfg(feature = "open")]
     checked: Checked,
+    #[cfg(feature = "open")]
+    doubt: Doubt,
 }
 
 /// The correction of the driver's clock, and the steps of the node's time.
@@ -214,5 +227,28 @@ impl Clock {
         self.checked
             .stepped
             .is_none_or(|stepped| Some(stepped) < secs(then))
+    }
+}
+
+/// Spec: conventions, "A time that is not confirmed".
+#[cfg(feature = "open")]
+impl Clock {
+    pub(crate) fn unconfirmed(&self, now: Instant) -> Unconfirmed {
+        self.doubt.amount(now)
+    }
+
+    pub(crate) const fn set_unconfirmed(&mut self, now: Instant, amount: Unconfirmed) {
+        self.doubt = Doubt::new(now, amount);
+    }
+
+    /// Returns the seconds that this step takes back of the time that seemed to pass while the node was off.
+    pub(crate) fn note_step(&mut self, now: Instant, by: i64) -> u64 {
+        self.doubt.note_step(now, by)
+    }
+
+    /// The moment when the confirmed time reaches `unix` seconds. Spec CON-26.
+    pub(crate) fn when_confirmed(&self, now: Instant, unix: u64) -> Option<Instant> {
+        let delayed = self.when(unix.saturating_add(self.unconfirmed(now).secs()))?;
+        Some(delayed.min(now.plus(LONGEST_KEPT)).max(self.when(unix)?))
     }
 }

@@ -411,6 +411,22 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
         messages.next().map(|message| message.id)
     }
 
+    /// How far wall time has moved ahead without a witness. Spec CON-26.
+    #[cfg(feature = "open")]
+    #[doc(hidden)]
+    pub fn unconfirmed_time(&self, now: Instant) -> crate::report::Unconfirmed {
+        self.clock.unconfirmed(now)
+    }
+
+    /// Tells the node so after a restart, before it gets its records. Spec DRV-45.
+    #[cfg(feature = "open")]
+    #[doc(hidden)]
+    pub fn set_unconfirmed_time(&mut self, now: Instant, amount: crate::report::Unconfirmed) {
+        if self.settings().serves_devices() {
+            self.clock.set_unconfirmed(now, amount);
+        }
+    }
+
     /// Whether this sender's unconfirmed messages take so much room that more should wait elsewhere. Spec FLW-25.
     #[cfg(feature = "open")]
     #[doc(hidden)]

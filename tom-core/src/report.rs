@@ -1,6 +1,9 @@
 //! Reports on messages, peers and tables. Spec: delivery, "Path report".
 
 #[cfg(feature = "open")]
+#[doc(hidden)]
+pub use crate::clock::Unconfirmed;
+#[cfg(feature = "open")]
 #[allow(deprecated, reason = "the path of release 0.1")]
 pub use crate::legacy::open::{PeerView, Vitals};
 #[allow(deprecated, reason = "the path of release 0.1")]

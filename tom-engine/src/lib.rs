@@ -35,7 +35,10 @@
 //!
 //! # A driver's duties
 //!
-//! 1. **Start** with a fresh seed. Then [`restore`](Engine::restore) every record, sorted by key, before any other input.
+//! 1. **Start** with a fresh seed and the time. Then [`restore`](Engine::restore) every record with its version, sorted
+//!    by key, before any other input. If you can tell that the clock was set while the node was off, first give the
+//!    [time](Engine::time) of the last run as it would have continued, and the new one after the records. Messages then
+//!    keep their lifetimes (`DRV-31`).
 //! 2. **Poll** after each input, until [`poll`](Engine::poll) returns `None`. If a call is refused with `Backpressure`, poll
 //!    and make it again.
 //! 3. **Send** each of the [`packets`](Engine::packets) and each [`Output::Check`] as a UDP packet of its own, and give each

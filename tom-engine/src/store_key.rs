@@ -49,6 +49,8 @@ macro_rules! kinds {
 kinds! {
     /// The recent jumps of the clock. Messages in the spool, which come next, depend on them.
     Jumps = 0x7f,
+    /// The pin of somebody who is no contact.
+    Pin = 0x8c,
     /// The tickets and invitees of a rendezvous.
     Tickets = 0x8d,
     /// The user has turned the slowing of strangers off.
@@ -79,7 +81,8 @@ impl Kind {
     /// Spec DRV-35.
     const fn is_decision(self) -> bool {
         match self {
-            Self::Tickets
+            Self::Pin
+            | Self::Tickets
             | Self::Unslowed
             | Self::Contact
             | Self::Blocked
@@ -116,6 +119,10 @@ impl Kind {
 }
 
 impl StoreKey {
+    /// The key of the confirmed time. All other records are judged by it, so it sorts first. Earlier releases take it
+    /// for the id of a confirmed message.
+    pub(crate) const TIME: Self = Self([0; 17]);
+
     /// The key of the peers of earlier runs, for a driver that stores only records.
     #[doc(hidden)]
     pub const CONTACTS: Self = Self([0xfe; 17]);

@@ -79,6 +79,15 @@ impl Context<'_> {
         self.clock.unix(self.now)
     }
 
+    /// The wall time by which something may be deleted. Spec CON-26.
+    #[inline(always)]
+    pub(crate) fn confirmed_unix(&self) -> Option<u64> {
+        let unix = self.unix();
+        #[cfg(feature = "open")]
+        let unix = unix.map(|unix| unix.saturating_sub(self.clock.unconfirmed(self.now).secs()));
+        unix
+    }
+
     /// Notes that a link carried an envelope, so it is not idle.
     #[cfg_attr(
         not(feature = "open"),

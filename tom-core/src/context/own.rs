@@ -22,6 +22,9 @@ pub(crate) struct Own {
     /// The newest sessions whose records came back without wall time.
     #[cfg(feature = "records")]
     pub(crate) undated: heapless::Vec<crate::wire::Sid, 3, u8>,
+    /// The version that the newest message in the inbox began with.
+    #[cfg(feature = "open")]
+    pub(crate) inbox_version: u32,
     /// When to check for two nodes with one key, in monotonic seconds. 0 means never.
     #[cfg(feature = "open")]
     pub(crate) twins: u32,
@@ -52,6 +55,8 @@ impl Own {
             offer_again: false,
             #[cfg(feature = "records")]
             undated: heapless::Vec::new(),
+            #[cfg(feature = "open")]
+            inbox_version: 0,
             #[cfg(feature = "open")]
             twins: 0,
             #[cfg(feature = "open")]

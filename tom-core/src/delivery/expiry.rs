@@ -12,7 +12,56 @@ use crate::session;
 use crate::time::Span;
 use crate::wire::{MAX_ATTEMPT, MessageId};
 
+/// A step of wall time, in seconds. Spec CON-16.
+#[cfg(feature = "open")]
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct ClockStep {
+    pub(crate) by: i64,
+    /// The part of a step back that undoes time which only seemed to pass while the node was off.
+    pub(crate) taken_back: u64,
+}
+
+#[cfg(feature = "open")]
+impl ClockStep {
+    /// How far an end moves that may have been set in an earlier run. One that lies beyond the `latest` possible was
+    /// set by the wrong clock. Spec CON-28.
+    const fn for_earlier_end(self, end: u64, latest: u64) -> i64 {
+        if end > latest {
+            self.by
+        } else {
+            self.by.saturating_add_unsigned(self.taken_back)
+        }
+    }
+}
+
 impl Messages<'_> {
+    /// Sets a restored message aside that has expired only by a time that is not confirmed. Returns false for any other.
+    /// Spec CON-26.
+    #[cfg(feature = "open")]
+    pub(crate) fn await_confirmed_time(
+        &mut self,
+        cx: &Context<'_>,
+        session: &mut session::Sessions<'_>,
+        idx: Idx,
+    ) -> bool {
+        let message = self.outbox.get(idx);
+        let Some(message) = message.filter(|message| message.position.is_restored()) else {
+            return false;
+        };
+        let end = end_of(cx, message.expiry) + 1;
+        let while_off = cx.clock.unconfirmed(cx.now).while_off;
+        let end = cx.clock.when(end.saturating_add(while_off));
+        let Some(end) = end.filter(|end| *end > cx.now) else {
+            return false;
+        };
+        let lane = message.lane();
+        if let Some(mut queue) = SendQueue::of(self, &mut session.contacts, lane) {
+            queue.exempt(cx.now, idx);
+        }
+        self.timers.set(idx, end);
+        true
+    }
+
     /// Ends a message that expired without a proof. Spec DLV-3.
     pub(crate) fn expire(
         &mut self,
@@ -66,7 +115,7 @@ impl Messages<'_> {
 
     /// Removes expired proof entries, with bounded work.
     pub(super) fn purge_proofs(&mut self, cx: &Context<'_>) {
-        let unix = cx.unix();
+        let unix = cx.confirmed_unix();
         let Some(unix) = unix else { return };
         for _ in 0..WORK * 16 {
             let Some(idx) = self.proofs.oldest() else {
@@ -86,7 +135,7 @@ impl Messages<'_> {
     /// Forgets expired 0-RTT messages. They expire in any order, so this scans the whole table.
     /// Without wall time, each stays for the maximum lifetime. Spec MEM-7, SES-7.
     pub(super) fn purge_decrypted(&mut self, cx: &mut Context<'_>) {
-        let (now, unix) = (cx.now, cx.unix());
+        let (now, unix) = (cx.now, cx.confirmed_unix());
         let skew = cx.config.skew;
         let mut next = self.decrypted.oldest();
         while let Some(idx) = next {
@@ -121,25 +170,36 @@ impl Messages<'_> {
     pub(crate) fn shift_expiries(
         &mut self,
         cx: &mut Context<'_>,
-        by: i64,
+        step: ClockStep,
         mut on_outdated: impl FnMut(&mut Context<'_>, MessageId),
     ) {
-        self.move_proof_ends(by);
+        let latest = cx.unix().unwrap_or_default() + MAX_LIFE.as_secs();
+        self.move_proof_ends(step, latest + MAX_LIFE.as_secs());
         let mut next = self.outbox.oldest();
         while let Some(idx) = next {
             next = self.outbox.after(idx);
-            if let Some(id) = self.move_end(cx, idx, by) {
+            let message = self.outbox.get(idx);
+            let restored = message.filter(|message| message.position.is_restored());
+            let by = restored.map_or(step.by, |message| {
+                step.for_earlier_end(message.expiry.into(), latest)
+            });
+            if by == 0 {
+                // It may have been set aside.
+                self.unqueue(cx, idx);
+            } else if let Some(id) = self.move_end(cx, idx, by) {
                 on_outdated(cx, id);
             }
         }
     }
 
     /// Shifts the expiry of proof entries after wall time stepped. Spec CON-16.
-    fn move_proof_ends(&mut self, by: i64) {
+    #[cfg(feature = "open")]
+    fn move_proof_ends(&mut self, step: ClockStep, latest: u64) {
         let mut next = self.proofs.oldest();
         while let Some(idx) = next {
             next = self.proofs.after(idx);
             if let Some(proof) = self.proofs.get_mut(idx) {
+                let by = step.for_earlier_end(proof.until, latest);
                 proof.until = proof.until.saturating_add_signed(by);
             }
         }

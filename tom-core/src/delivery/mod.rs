@@ -34,6 +34,8 @@ mod transmit;
 #[cfg(feature = "heap")]
 pub(crate) use aliases::{Alias, Aliases};
 pub(crate) use checksum::Checksum;
+#[cfg(feature = "open")]
+pub(crate) use expiry::ClockStep;
 pub(crate) use expiry::end_of;
 pub(crate) use inbox::{Again, DecryptedEntry, DeliveredEntry, InboxEntry, Seen};
 pub(crate) use limits::{check_frame_size, expiry_after, max_payload};

@@ -66,6 +66,10 @@ impl Messages<'_> {
             return Err(DropReason::InboxFull.into());
         }
         let payload = cx.out.pool.store(&[body]).ok_or(DropReason::InboxFull)?;
+        #[cfg(feature = "open")]
+        let version = self.next_inbox_version(cx);
+        #[cfg(not(feature = "open"))]
+        let version = 0;
         let entry = InboxEntry {
             id: receipt.id,
             reference: arrival.reference,
@@ -81,7 +85,7 @@ impl Messages<'_> {
             class: arrival.head.flags.class(),
             expiry: arrival.head.expiry,
             acknowledged: false,
-            version: 0,
+            version,
             port: receipt.port,
             checksum: receipt.checksum,
         };
@@ -118,6 +122,17 @@ impl Messages<'_> {
                 None
             }
         }
+    }
+
+    /// The versions of the inbox's records grow in the order of arrival, which thereby outlasts a restart. Spec ORD-10.
+    #[cfg(feature = "open")]
+    fn next_inbox_version(&self, cx: &mut Context<'_>) -> u32 {
+        /// Each attempt to write a record raises its version by one.
+        const STEP: u32 = 256;
+        let has_earlier = !self.inbox.is_empty() && cx.config.serves_devices();
+        let next = cx.own.inbox_version.wrapping_add(STEP);
+        cx.own.inbox_version = if has_earlier { next } else { 0 };
+        cx.own.inbox_version
     }
 
     /// The message that a queued job means, unless its slot has been reused.

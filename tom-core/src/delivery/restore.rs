@@ -1,10 +1,12 @@
 //! Messages that are read back after a restart. Spec: driver, "Records".
 
-use super::{DecryptedEntry, InboxEntry, Message, Messages, Phase, record as messages};
+use super::{DecryptedEntry, InboxEntry, Message, Messages, Phase, Purpose, record as messages};
 use crate::api::{LinkId, MessageState};
 use crate::bounded::Idx;
 use crate::context::{BAD, Context, Step};
 use crate::egress::{LinkRef, LocalJob};
+#[cfg(feature = "open")]
+use crate::flow::Lane;
 use crate::flow::{IfHeap, SendQueue};
 use crate::report::Transmissions;
 use crate::session;
@@ -33,7 +35,9 @@ impl Messages<'_> {
         if !fits || (!held && named != Some(restored.reference)) {
             return Err(BAD.into());
         }
-        let contact = session.obtain_contact(cx, &restored.to, true)?;
+        // A read receipt is no act of the user's. Spec PRT-13.
+        let is_chosen = !cx.config.serves_devices() || restored.purpose == Purpose::Application;
+        let contact = session.obtain_contact(cx, &restored.to, is_chosen)?;
         let envelope = cx.out.pool.store(&[restored.envelope]).ok_or(BAD)?;
         let mut cover = restored.cover;
         if let Some(cover) = cover.get_mut() {
@@ -89,6 +93,11 @@ impl Messages<'_> {
         self.add_alias(restored.id, restored.reference);
         session.contacts.pin(contact);
         SendQueue::enter(cx, self, &mut session.contacts, idx, None);
+        #[cfg(feature = "open")]
+        if let Some(mut queue) = SendQueue::of(self, &mut session.contacts, Lane::ordinary(contact))
+        {
+            queue.sort_restored(cx);
+        }
         self.wake_at(cx, idx, Span::ZERO);
 
         Ok(Some(restored.id))
@@ -123,6 +132,10 @@ impl Messages<'_> {
             checksum: super::Checksum::default(),
             version,
         };
+        #[cfg(feature = "open")]
+        {
+            cx.own.inbox_version = cx.own.inbox_version.max(version);
+        }
         let id = entry.delivery_id();
         let idx = self.insert_in_inbox(cx, session, entry).ok_or(BAD)?;
         cx.out.push_local(LocalJob::Deliver { idx, id });
@@ -137,5 +150,18 @@ impl Messages<'_> {
             self.remember_delivered(sender, id);
         }
         Ok(None)
+    }
+}
+
+#[cfg(feature = "open")]
+impl crate::api::Record<'_> {
+    /// The recipient and the port, if this is the record of a message that the application has written.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn addressee(&self) -> Option<(crate::identity::PublicKey, crate::wire::port::Port)> {
+        let is_message = self.key.kind == crate::api::RecordKind::Outbox;
+        let message = messages::read_message(self.bytes).filter(|_| is_message)?;
+        let port = message.port.header().unwrap_or_default().port;
+        (message.purpose == Purpose::Application).then_some((message.to, port))
     }
 }

@@ -66,6 +66,10 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         let end = end_of(&self.cx, message.expiry);
         let is_over = |unix| unix > end || is_misdated(end, unix);
         if self.cx.unix().is_some_and(is_over) {
+            #[cfg(feature = "open")]
+            if (self.delivery).await_confirmed_time(&self.cx, &mut self.session, idx) {
+                return;
+            }
             return self.delivery.expire(&mut self.cx, &mut self.session, idx);
         }
         let lane = message.lane();

@@ -41,6 +41,8 @@ pub(crate) struct Position {
     pub(super) held_back: bool,
     /// It is sealed in a session whose window is the narrow one.
     pub(super) has_narrow_window: bool,
+    /// It was written in an earlier run.
+    pub(super) is_restored: bool,
     /// If it is short and later ones have arrived: the time for one copy and its proof. Otherwise 0.
     repair_ms: u16,
 }
@@ -89,6 +91,11 @@ impl IfHeap<Position> {
     pub(crate) fn waits(&self) -> bool {
         self.get()
             .is_some_and(|position| position.stage == Stage::Waiting)
+    }
+
+    #[cfg(feature = "open")]
+    pub(crate) fn is_restored(&self) -> bool {
+        self.get().is_some_and(|position| position.is_restored)
     }
 
     /// The next message of its queue.

@@ -100,11 +100,14 @@ impl Outgoing {
         outbox: &'t Table<'_, Message>,
         port: Port,
     ) -> impl Iterator<Item = &'t Message> {
-        self.newest_first(outbox).filter(move |message| {
-            message.purpose == Purpose::Application
-                && message.port.header().unwrap_or_default().port == port
-        })
+        self.newest_first(outbox)
+            .filter(move |message| is_for_port(message, port))
     }
+}
+
+fn is_for_port(message: &Message, port: Port) -> bool {
+    message.purpose == Purpose::Application
+        && message.port.header().unwrap_or_default().port == port
 }
 
 /// One recipient's queue, borrowed. Whenever a message waits, another is in flight or the first has its timer due.
@@ -308,6 +311,36 @@ impl<'b, 'a> SendQueue<'b, 'a> {
             self.set_stage(idx, Stage::Waiting);
         } else if paced {
             self.release(idx);
+        }
+        Some(())
+    }
+
+    /// The last message was read back. Records come in any order, so those that were written after it move behind it.
+    /// Spec ORD-9.
+    #[cfg(feature = "open")]
+    pub(crate) fn sort_restored(&mut self, cx: &mut Context<'_>) -> Option<()> {
+        let restored = self.state.last;
+        self.position(restored)?.is_restored = true;
+        let message = self.outbox.get(restored)?;
+        let (id, port) = (message.id, message.port.header().unwrap_or_default().port);
+        if message.purpose != Purpose::Application || !cx.config.serves_devices() {
+            return None;
+        }
+        let others = self.state.of_port(self.outbox, port).skip(1);
+        let first_later = others.take_while(|other| other.id.follows(id)).last()?;
+        let before = first_later.position.get()?.before;
+        let first = self.state.first;
+        let mut idx = self.position(before).map_or(first, |before| before.after);
+        while idx != restored {
+            let message = self.outbox.get(idx)?;
+            let old = *message.position.get()?;
+            if is_for_port(message, port) {
+                self.remove(cx, old);
+                self.append(cx, idx)?;
+                self.position(idx)?.is_restored = true;
+                self.outbox.touch(idx);
+            }
+            idx = old.after;
         }
         Some(())
     }

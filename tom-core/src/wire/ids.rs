@@ -108,6 +108,19 @@ impl MessageId {
         Self(random)
     }
 
+    /// Whether this message was written after `earlier`, in the same run of messages. Spec: order, "Numbers".
+    #[cfg(feature = "open")]
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn follows(self, earlier: Self) -> bool {
+        /// Numbers that are further apart belong to different runs.
+        const SAME_RUN: u64 = 1 << 50;
+        let [.., last] = self.reference().0;
+        let own = u64::from_le_bytes(self.reference().0);
+        let ahead = own.wrapping_sub(u64::from_le_bytes(earlier.reference().0)) << 8 >> 8;
+        last == Self::FOLLOWS && ahead > 0 && ahead < SAME_RUN
+    }
+
     /// The first half of the id, by which receipts name the envelope.
     #[must_use]
     pub const fn reference(&self) -> Reference {

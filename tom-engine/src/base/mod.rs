@@ -2,6 +2,7 @@
 
 mod fullness;
 mod jumps;
+mod last_run;
 mod reports;
 mod time;
 
@@ -20,6 +21,7 @@ use tom_core::time::Instant;
 use crate::output::Outputs;
 use fullness::Fullness;
 use jumps::Jumps;
+use last_run::LastRun;
 
 /// Sees every input and output of the core, as a flight recorder does.
 pub trait Recorder: Send + Sync + UnwindSafe + RefUnwindSafe {
@@ -42,6 +44,7 @@ pub(crate) struct Base<K: Keys> {
     /// The driver's wall time less monotonic time, in seconds.
     wall_offset: Option<i64>,
     jumps: Jumps,
+    last_run: LastRun,
     fullness: Fullness,
 }
 
@@ -56,6 +59,7 @@ impl<K: Keys> Base<K> {
             recorder: None,
             wall_offset: None,
             jumps: Jumps::default(),
+            last_run: LastRun::default(),
             fullness: Fullness::default(),
         }
     }

@@ -5,6 +5,7 @@ use tom_core::time::{Instant, Span, UnixTime};
 
 use super::Base;
 use crate::store_key::{BadRecord, Kind};
+use crate::{Output, StoreKey};
 
 /// A jump of up to this many seconds is rounding or drift.
 const MAX_DRIFT_SECS: u64 = 3;
@@ -46,9 +47,63 @@ impl<K: Keys> Base<K> {
     }
 
     /// The time by which something that is kept for `life` is erased: [`time`](Self::time), without the jumps ahead
-    /// that have lasted less than that. Spec DRV-38.
+    /// that have lasted less than that, and without an unconfirmed absence. Spec DRV-38.
     pub(crate) fn steady_time(&self, life: Span) -> UnixTime {
+        let steady = self.time_without_jumps(life).as_secs();
+        UnixTime::from_secs(steady.saturating_sub(self.unconfirmed_while_off()))
+    }
+
+    pub(crate) fn time_without_jumps(&self, life: Span) -> UnixTime {
         self.jumps.discount(self.time(), self.offset_in_use(), life)
+    }
+
+    /// The seconds that only the clock says have passed between this node's runs. Spec DRV-45.
+    pub(crate) fn unconfirmed_while_off(&self) -> u64 {
+        self.node.unconfirmed_time(self.now).while_off
+    }
+
+    /// The time by which records are removed. Spec CON-26.
+    pub(crate) fn confirmed_time(&self) -> UnixTime {
+        let unconfirmed = self.node.unconfirmed_time(self.now).secs();
+        UnixTime::from_secs(self.time().as_secs().saturating_sub(unconfirmed))
+    }
+
+    pub(crate) fn restore_time(&mut self, record: &[u8]) -> Result<(), BadRecord> {
+        self.last_run.restore(record)?;
+        self.resume_time();
+        Ok(())
+    }
+
+    pub(crate) fn note_time_reached(&mut self, time: UnixTime) {
+        self.last_run.note_reached(time);
+        self.resume_time();
+    }
+
+    fn resume_time(&mut self) {
+        if self.wall_offset.is_some() {
+            let unconfirmed = self.last_run.resume(self.time());
+            self.node.set_unconfirmed_time(self.now, unconfirmed);
+        }
+    }
+
+    pub(crate) const fn has_stored_time(&self) -> bool {
+        self.last_run.is_stored()
+    }
+
+    /// Writes the confirmed time, if its record is out of date.
+    pub(crate) fn store_time(&mut self) {
+        if self.wall_offset.is_none() {
+            return;
+        }
+        let (time, unconfirmed) = (self.time(), self.node.unconfirmed_time(self.now));
+        if let Some(record) = self.last_run.due_record(self.now, time, unconfirmed) {
+            self.outputs.push(Output::Store {
+                key: StoreKey::TIME,
+                version: 1,
+                expires: None,
+                bytes: record.into(),
+            });
+        }
     }
 
     /// When a message with this expiry was written. Most messages live for as long as they can.

@@ -20,8 +20,9 @@ use earlier::Earlier;
 const MAX_CONTACTS: usize = 4_096;
 /// There is room for the pins of all contacts, and of all names and marks in the address book.
 const MAX_PINS: usize = MAX_CONTACTS + 2 * AddressBook::CAPACITY;
-/// One of these follows the key in the record of a pinned peer. The second makes no contact. Spec HYB-22.
+/// This follows the key in the record of a contact that is pinned. Spec HYB-22.
 const PINNED: u8 = 1;
+/// Release 0.6 stored the pin of anybody else as a contact with this flag, which earlier releases do not read.
 const ONLY_PINNED: u8 = 2;
 
 #[derive(Debug)]
@@ -80,7 +81,7 @@ impl ContactList {
         self.has(peer) || self.people.is_verified(peer)
     }
 
-    /// Leaves out the node itself, which [`Self::begin`] may have added.
+    /// Leaves out the node itself, which [`Self::note_stranger`] may have added.
     pub(crate) fn list(&self, own: &PublicKey) -> Vec<Contact> {
         let others = self.made.keys().filter(|peer| *peer != own);
         let contact = |peer: &PublicKey| Contact {
@@ -125,24 +126,26 @@ impl ContactList {
         if is_new {
             self.store(peer, outputs);
         }
-        if let Some(forgotten) = forgotten {
+        if let Some(forgotten) = forgotten.filter(|_| self.is_stored) {
             self.store(forgotten, outputs);
+            outputs.unstore(Kind::Contact.key(forgotten.as_bytes()));
         }
         is_new
     }
 
+    /// Writes the record of a contact, or the pin of anybody else.
     fn store(&self, peer: PublicKey, outputs: &mut Outputs) {
         if !self.is_stored {
             return;
         }
-        let key = Kind::Contact.key(peer.as_bytes());
-        let flag: &[u8] = match (self.made.contains_key(&peer), self.pinned.contains(&peer)) {
-            (true, true) => &[PINNED],
-            (true, false) => &[],
-            (false, true) => &[ONLY_PINNED],
-            (false, false) => return outputs.unstore(key),
-        };
-        outputs.store(key, [peer.as_bytes(), flag].concat());
+        let (kind, flag): (Kind, &[u8]) =
+            match (self.made.contains_key(&peer), self.pinned.contains(&peer)) {
+                (true, true) => (Kind::Contact, &[PINNED]),
+                (true, false) => (Kind::Contact, &[]),
+                (false, true) => (Kind::Pin, &[]),
+                (false, false) => return,
+            };
+        outputs.store(kind.key(peer.as_bytes()), [peer.as_bytes(), flag].concat());
     }
 
     /// Does nothing for somebody who is not [known](Self::known). A pin outlasts its name while there is room.
@@ -163,29 +166,54 @@ impl ContactList {
     pub(crate) fn unpin(&mut self, peer: PublicKey, outputs: &mut Outputs) {
         if self.pinned.remove(&peer) {
             self.store(peer, outputs);
+            // A contact may have one too, from before it became one.
+            outputs.unstore(Kind::Pin.key(peer.as_bytes()));
         }
     }
 
-    /// Without a list, the next start would take whomever this node has sent anything for a contact. So before a
-    /// message that makes none, an empty list gets the node itself.
-    pub(crate) fn begin(&mut self, own: PublicKey, outputs: &mut Outputs) {
+    /// Call it before the node writes to or befriends a peer without making it a contact. Without a list, the next
+    /// start would take that peer for one. So the list is stored from now on, and an empty one gets the node itself.
+    pub(crate) fn note_stranger(
+        &mut self,
+        peer: &PublicKey,
+        own: PublicKey,
+        outputs: &mut Outputs,
+    ) {
+        if !self.is_kept || self.made.contains_key(peer) {
+            return;
+        }
+        if !core::mem::replace(&mut self.is_stored, true) {
+            for known in self.made.keys().chain(self.pinned.iter()) {
+                self.store(*known, outputs);
+            }
+        }
         if self.made.is_empty() {
             self.make(own, outputs);
         }
     }
 
-    /// Returns the peer, and whether it was pinned.
-    pub(crate) fn restore(&mut self, record: &[u8]) -> Result<(PublicKey, bool), BadRecord> {
-        self.earlier = None;
+    /// Takes the record of a contact or of a pin. Returns the peer, and whether it was pinned.
+    pub(crate) fn restore(
+        &mut self,
+        kind: Kind,
+        record: &[u8],
+        outputs: &mut Outputs,
+    ) -> Result<(PublicKey, bool), BadRecord> {
         let mut reader = Reader(record);
         let peer = reader.key().ok_or(BadRecord)?;
         let flag = reader.u8();
-        if flag != Some(ONLY_PINNED) {
-            self.insert(peer);
-        }
-        let is_pinned = matches!(flag, Some(PINNED | ONLY_PINNED));
+        let is_pinned = kind == Kind::Pin || matches!(flag, Some(PINNED | ONLY_PINNED));
         if is_pinned {
             self.pinned.insert(peer);
+        }
+        // Whatever this run's settings say, a list that is not kept up would lose the contacts that it makes.
+        self.earlier = None;
+        self.is_stored = true;
+        if flag == Some(ONLY_PINNED) {
+            self.store(peer, outputs);
+            outputs.unstore(Kind::Contact.key(peer.as_bytes()));
+        } else if kind == Kind::Contact {
+            self.insert(peer);
         }
         Ok((peer, is_pinned))
     }

@@ -23,12 +23,13 @@ pub struct Config {
     /// A node that advertises a loopback address always does.
     pub loopback_when_local: bool,
     /// Whether the node remembers the ids of confirmed messages beyond the core's table. A durable node stores these
-    /// ids as separate records.
+    /// ids as separate records, and its confirmed time, without which a start with a fast clock may delete mail.
     pub stores_confirmations: bool,
     /// Whether the driver stores [decisions](crate::StoreKey::is_decision) even if the node is not durable. If so, the
     /// node refuses a grant in its own name that it has no record of, since a revocation would have been lost too.
     pub stores_decisions: bool,
-    /// Whether the list of contacts is among the stored decisions. If not, each start rebuilds it from the sessions.
+    /// Whether the list of contacts is always among the stored decisions. If not, each start rebuilds it from the
+    /// sessions, until the node writes to somebody who is no contact: from then on it is stored too.
     pub stores_contacts: bool,
     /// Whether a durable node that [remembers peers](JoinConfig::contacts) stores them as a record, in place of
     /// [`Output::Contacts`](crate::Output::Contacts).

@@ -181,6 +181,7 @@ impl<K: Keys> Engine<K> {
             unix: UnixTime::from_secs(unix_ms / 1_000),
             error: Span::from_secs(1),
         });
+        messenger.records.follow_time(&mut messenger.base);
         if HAS_STREAMS {
             messenger.base.note_jump();
             rooms.services.limit_doubt(messenger);

@@ -91,8 +91,13 @@ impl<K: Keys> Engine<K> {
         if !matches!(request, Request::Submit(_)) {
             messenger.news.is_due = true;
         }
-        for peer in request.invites().into_iter().flatten() {
-            if peer.address != messenger.base.address() {
+        let is_automatic = matches!(&request, Request::Submit(message) if message.automatic);
+        let own = messenger.base.address();
+        let invites = request.invites().into_iter().flatten();
+        for peer in invites.filter(|peer| peer.address != own) {
+            if is_automatic {
+                messenger.peering().reach(peer)?;
+            } else {
                 messenger.peering().join_and_store(peer)?;
             }
         }

@@ -3,7 +3,7 @@
 use tom_core::api::RecordKey;
 use tom_core::error::{Misuse, Refusal};
 use tom_core::identity::Keys;
-use tom_core::time::{Instant, Span};
+use tom_core::time::{Instant, Span, UnixTime};
 
 use super::Engine;
 use crate::pacing::Counted;
@@ -22,6 +22,22 @@ impl<K: Keys> Engine<K> {
     #[must_use]
     pub fn may_restore(&self, key: StoreKey) -> bool {
         self.messenger.base.outputs.is_stored(key) && self.messenger.records.is_in_turn(key)
+    }
+
+    /// Says that the last run's time has certainly reached `time`, as a driver knows whose machine was not restarted
+    /// since. Call it after [`clock`](Self::clock) and before [`restore`](Self::restore). Spec DRV-45.
+    #[doc(hidden)]
+    pub fn resume_from(&mut self, time: UnixTime) {
+        if self.messenger.records.is_in_turn(StoreKey::TIME) {
+            self.messenger.base.note_time_reached(time);
+        }
+    }
+
+    /// [`time`](Self::time), less what only the driver's clock vouches for. Delete by this time alone. Spec CON-26.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn confirmed_time(&self) -> UnixTime {
+        self.messenger.base.confirmed_time()
     }
 
     /// Restores a stored record. `age` is the time since it was first stored, or zero if that is not known.
@@ -66,7 +82,7 @@ impl<K: Keys> Engine<K> {
                 Ok(())
             }
             Kind::Tickets => messenger.rendezvous.restore(record, messenger.base.now),
-            Kind::Contact => messenger.restore_contact(record),
+            Kind::Pin | Kind::Contact => messenger.restore_contact(kind, record),
             Kind::Blocked => rooms.ports.restore_block(record),
             Kind::Port => rooms.ports.restore_port(record),
             // A crash has come between its writing and its removal.

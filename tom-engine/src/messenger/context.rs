@@ -105,7 +105,9 @@ impl<K: Keys> Context for Messenger<K> {
         header: PortHeader,
         bytes: &[u8],
     ) -> Result<MessageId, Refusal> {
-        self.accept_message(header, Outgoing::new(to, bytes))
+        let id = self.accept_message(header, Outgoing::new(to, bytes))?;
+        self.peering().note_stranger(&to);
+        Ok(id)
     }
 
     fn recall_message(&mut self, id: Reference) {

@@ -77,7 +77,7 @@ impl<K: Keys> Messenger<K> {
             }
             Core::Notify(event) => self.notify(event),
             Core::Persist(record) => {
-                self.records.persist(&mut base.outputs, &record);
+                self.records.persist(base, &record);
                 if record.key.kind == core_api::RecordKind::Pair {
                     self.contacts.on_pair_changed(base, record.key);
                 }
@@ -114,6 +114,8 @@ impl<K: Keys> Messenger<K> {
             Core::Message { id, state } => {
                 if state == core_api::MessageState::Delivered {
                     self.news.note_proven(id);
+                } else if state == core_api::MessageState::Expired {
+                    self.outbox.on_ended_unproven(id.reference());
                 }
                 self.spool.note_settled();
                 self.backlog.may_have_room = true;

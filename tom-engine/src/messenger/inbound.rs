@@ -11,6 +11,7 @@ use tom_core::wire::Trace;
 use tom_core::wire::port::PortHeader;
 
 use super::records::{Answer, Records};
+use super::restored::{Arrival, RestoredInbox};
 use crate::api::{Event, Id};
 use crate::base::Base;
 use crate::context::News;
@@ -27,6 +28,7 @@ pub(crate) struct Inbound<'a, K: Keys> {
     pub(super) base: &'a mut Base<K>,
     pub(super) network: &'a mut Network<K>,
     pub(super) records: &'a mut Records,
+    pub(super) restored: &'a mut RestoredInbox,
     pub(super) arrivals: &'a mut Arrivals,
     pub(super) spool: &'a mut MaybeSpool,
     pub(super) pacing: &'a mut Pacing,
@@ -43,6 +45,7 @@ impl<K: Keys> Inbound<'_, K> {
                 .note_arrived(message.from, Some(message.id), message.payload);
             return;
         }
+        let version = self.restored.take_version(&message.id.to_bytes());
         if self.records.is_redelivery(message.id) {
             return;
         }
@@ -66,14 +69,31 @@ impl<K: Keys> Inbound<'_, K> {
             ends,
             expiry: base.now.plus(left),
             late: false,
-            restored: self.records.is_restoring(),
+            restored: version.is_some(),
         };
         if arrived.restored {
             let age = Span::from_secs(time.as_secs().saturating_sub(arrived.written.as_secs()));
             self.charge_restored(&arrived.from, arrived.port, age);
         }
-        self.arrivals
-            .arrive(self.base.now, arrived, message.has_orig);
+        let has_orig = message.has_orig;
+        if let Some(version) = version {
+            let message = arrived;
+            return self.restored.hold(version, Arrival { message, has_orig });
+        }
+        self.release_restored();
+        self.arrivals.arrive(self.base.now, arrived, has_orig);
+    }
+
+    /// Lets the messages that were read back arrive again, once all have come. Returns whether there were any.
+    #[inline]
+    pub(super) fn release_restored(&mut self) -> bool {
+        if self.restored.is_empty() || self.records.may_restore_inbox() {
+            return false;
+        }
+        for (_, Arrival { message, has_orig }) in self.restored.take_all() {
+            self.arrivals.arrive(self.base.now, message, has_orig);
+        }
+        true
     }
 
     /// Passes on a message whose turn it is. The answer frees the core's entry of one that now waits in the store.
@@ -145,15 +165,16 @@ impl<K: Keys> Inbound<'_, K> {
     pub(super) fn restore_spooled(
         &mut self,
         id: [u8; 16],
+        version: u32,
         head: &[u8],
         age: Span,
     ) -> Result<(), BadRecord> {
         let now = self.base.now;
         let spool = self.spool.get_mut().ok_or(BadRecord)?;
-        let (from, port) = spool.restore_incoming(now, id, head)?;
+        let (from, port) = spool.restore_incoming(now, id, version, head)?;
         self.charge_restored(&from, port, age);
         // The core may have it too.
-        if self.records.note_spooled(id) {
+        if self.records.note_spooled(id, self.base.time()) {
             self.arrivals.restore(now, on_port(port, delivery_id(id)));
         }
         Ok(())

@@ -21,6 +21,8 @@
 //! | `outbox.rs`, `waits.rs` | `Outbox` | the ids and ages of outgoing messages, and what each waits for |
 //! | `unkept.rs` | `UnkeptTimer` | the timer for messages that find no holder |
 //! | `records.rs`, `confirmed.rs` | `Records` | how far restoring has come, and the confirmations |
+//! | `ends.rs` | `Ends` | when the core's records may be removed |
+//! | `restored.rs` | `RestoredInbox` | the received messages that were read back, until all have come |
 //! | `anchors.rs`, `deposit.rs`, `retry.rs` | `Anchors`, `Deposits`, `RetryDials` | requests that wait |
 //! | `inbound.rs` | `Inbound` | a borrow of the parts that a received message passes |
 //! | `peering.rs` | `Peering` | a borrow of those that a join or a new contact changes |
@@ -33,6 +35,7 @@ mod confirmed;
 mod context;
 mod deposit;
 mod drain;
+mod ends;
 mod inbound;
 mod links;
 mod outbox;
@@ -41,6 +44,7 @@ mod peering;
 mod receive;
 mod records;
 mod requests;
+mod restored;
 mod retry;
 mod send;
 mod spool;
@@ -69,7 +73,7 @@ use crate::order::Arrivals;
 use crate::pacing::Pacing;
 use crate::ports::{Ports, Shares};
 use crate::rendezvous::Rendezvous;
-use crate::spool::MaybeSpool;
+use crate::spool::{Clock, MaybeSpool};
 use anchors::Anchors;
 use backlog::Backlog;
 pub(crate) use backlog::{Caller, Submission, submitted};
@@ -78,6 +82,7 @@ use inbound::Inbound;
 use outbox::Outbox;
 use peering::Peering;
 use records::Records;
+use restored::RestoredInbox;
 use retry::RetryDials;
 use unkept::UnkeptTimer;
 
@@ -99,6 +104,7 @@ pub(crate) struct Messenger<K: Keys> {
     pub(crate) outbox: Outbox,
     /// The order of the messages that arrive.
     arrivals: Arrivals,
+    restored: RestoredInbox,
     unkept: UnkeptTimer,
     deposits: Deposits,
     anchors: Anchors,
@@ -140,6 +146,7 @@ impl<K: Keys> Messenger<K> {
             records: Records::new(is_durable, config),
             outbox: Outbox::new(Drbg::new(seed, "ids"), config.numbers_messages),
             arrivals: Arrivals::new(!is_durable),
+            restored: RestoredInbox::default(),
             unkept: UnkeptTimer::default(),
             deposits: Deposits::default(),
             anchors: Anchors::default(),
@@ -155,6 +162,7 @@ impl<K: Keys> Messenger<K> {
             base: &mut self.base,
             network: &mut self.network,
             records: &mut self.records,
+            restored: &mut self.restored,
             arrivals: &mut self.arrivals,
             spool: &mut self.spool,
             pacing: &mut self.pacing,
@@ -188,6 +196,7 @@ impl<K: Keys> Messenger<K> {
             || (self.network.may_have_noise_event() && self.take_noise_events())
             || self.take_redelivered()
             || self.take_core_output()
+            || self.inbound().release_restored()
             || self.move_spooled()
             || self.offer_backlog()
     }
@@ -204,8 +213,9 @@ impl<K: Keys> Messenger<K> {
             let _reported_again = self.command(notice);
         }
         if let Some(spool) = self.spool.get_mut() {
-            spool.sweep(now, &mut self.base.outputs);
+            spool.sweep(Clock::of(&self.base), &mut self.base.outputs);
         }
+        self.records.follow_time(&mut self.base);
         self.base.outputs.writes.tick(now);
         // These two need a tick first, since the core's ages are those of its last input.
         if self.unkept.is_due(now) {

@@ -9,8 +9,8 @@ use tom_core::error::{Misuse, Refusal};
 use tom_core::identity::{Handle, Keys};
 use tom_core::report::UnsettledMessage;
 use tom_core::time::Span;
-use tom_core::wire::MessageId;
 use tom_core::wire::port::PortHeader;
+use tom_core::wire::{MessageId, Reference};
 
 use super::waits;
 use crate::api::{Event, reply};
@@ -43,12 +43,22 @@ impl Outbox {
     /// The id that follows that of the last message under way, which lets the recipient put them in order. `None` if
     /// the message begins a run. Spec ORD-1.
     pub(super) fn next_id(&mut self, party: Handle, last: Option<MessageId>) -> Option<MessageId> {
+        let last = self.numbering.newest(party, last);
         let last = last.filter(|_| self.numbers_messages)?;
         Some(self.numbering.following(party, last))
     }
 
     pub(super) fn on_accepted(&mut self, party: Handle, id: MessageId) {
         self.numbering.note_accepted(party, id);
+    }
+
+    pub(super) fn on_ended_unproven(&mut self, id: Reference) {
+        self.numbering.note_ended(id);
+    }
+
+    /// The core has refused the record of one of its messages.
+    pub(super) fn on_refused(&mut self, party: Handle, id: MessageId) {
+        self.numbering.note_refused(party, id);
     }
 
     /// Spools a message that the core has no room for, or that must not overtake others. Spec FLW-23.
@@ -104,6 +114,7 @@ impl Outbox {
         base: &mut Base<K>,
         spool: &mut MaybeSpool,
         key: StoreKey,
+        version: u32,
         head: &[u8],
         age: Span,
     ) -> Result<(), BadRecord> {
@@ -114,7 +125,7 @@ impl Outbox {
             base.outputs.push(Output::Forget(key));
             return Ok(());
         }
-        spool.restore_outgoing(Clock::of(base), id, head, age)
+        spool.restore_outgoing(Clock::of(base), id, version, head, age)
     }
 
     /// The core has dropped a record, of any kind.

@@ -33,6 +33,12 @@ impl<K: Keys> Peering<'_, K> {
         self.rendezvous.seek_now(self.base, self.network, peer);
     }
 
+    /// The node deals with a peer that the user has not chosen.
+    pub(super) fn note_stranger(&mut self, peer: &PublicKey) {
+        self.contacts
+            .note_stranger(peer, self.base.address(), &mut self.base.outputs);
+    }
+
     /// Call it when all records are restored, and when the driver has named others.
     pub(crate) fn on_contacts_changed(&mut self) {
         self.forgive_contacts();
@@ -47,26 +53,44 @@ impl<K: Keys> Peering<'_, K> {
         self.pacing.forgive(self.base.now, &is_known);
     }
 
-    /// Dials a peer until it answers, and again whenever it is lost.
+    /// Makes a peer a contact, and stays linked with it.
     pub(crate) fn join(&mut self, peer: &Peer) -> Result<(), RequestError> {
+        self.befriend(peer)?;
+        self.make_contact(peer.address);
+        Ok(())
+    }
+
+    /// Dials a peer until it answers, and again whenever it is lost.
+    fn befriend(&mut self, peer: &Peer) -> Result<(), RequestError> {
         self.base.wake();
         if !self.network.seeker.invited_by(peer, self.base.now) {
             return Err(RequestError::TooManyPeers);
         }
         self.rendezvous.note_invite(peer, self.base.now);
-        self.make_contact(peer.address);
         self.contacts.prepare_later(peer.address);
         Ok(())
     }
 
-    /// Stores the invite before the request's reply, so that a crash after that does not lose it. Spec DRV-34.
     pub(crate) fn join_and_store(&mut self, peer: &Peer) -> Result<(), RequestError> {
         self.join(peer)?;
+        self.store_invite();
+        Ok(())
+    }
+
+    /// Uses an invite for an automatic message, which makes no contact.
+    pub(crate) fn reach(&mut self, peer: &Peer) -> Result<(), RequestError> {
+        self.befriend(peer)?;
+        self.note_stranger(&peer.address);
+        self.store_invite();
+        Ok(())
+    }
+
+    /// It comes before the request's reply, so that a crash after that does not lose the invite. Spec DRV-34.
+    fn store_invite(&mut self) {
         self.rendezvous.store(&mut self.base.outputs);
         if self.network.stores_peers {
             self.network.remember_peers(self.base);
         }
-        Ok(())
     }
 
     pub(crate) fn join_by_invite(

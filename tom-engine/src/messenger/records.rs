@@ -9,13 +9,16 @@ use alloc::vec::Vec;
 use tom_core::api::{DeliveryId, Input, Record, RecordKey, RecordKind};
 use tom_core::error::{Misuse, Refusal};
 use tom_core::identity::Keys;
-use tom_core::time::Span;
+use tom_core::time::{Span, UnixTime};
 
-use super::confirmed::Confirmed;
+use super::confirmed::{Confirmation, Confirmed};
+use super::ends::Ends;
 use crate::base::Base;
+use crate::order::{Arrivals, delivery_id};
 use crate::output::Outputs;
+use crate::spool::on_port;
 use crate::store_key::BadRecord;
-use crate::{Config, Output, StoreKey};
+use crate::{Config, Output, Port, StoreKey};
 
 /// The first byte of the key of a confirmed message. Kinds of the core's records begin at 1.
 pub(super) const CONFIRMED: u8 = 0;
@@ -23,6 +26,8 @@ pub(super) const CONFIRMED: u8 = 0;
 const CONFIRMED_LIFETIME: Span = Span::from_secs(26 * 3_600);
 /// The most answers that wait until all records are restored: twice the core's longest output queue.
 const MAX_DEFERRED: usize = 16_384;
+/// The most records of one sort that are removed at a time because they have ended.
+const MAX_ENDED: usize = 1_024;
 
 fn confirmed_key(id: [u8; 16]) -> StoreKey {
     let mut key = [CONFIRMED; 17];
@@ -64,6 +69,9 @@ pub(crate) struct Records {
     /// Answers that came meanwhile. Spec DRV-16.
     deferred: VecDeque<Answer>,
     confirmed: Option<Confirmed>,
+    /// `None` if the driver stores only the core's records. Nothing then tells the next run what time was confirmed,
+    /// so the driver removes them.
+    ends: Option<Ends>,
     /// Messages that were confirmed before the last restart. Their senders wait for the proof alone.
     redelivered: Vec<DeliveryId>,
     /// A subset of the core's inbox. `None` if nothing waits for the store.
@@ -73,11 +81,12 @@ pub(crate) struct Records {
 
 impl Records {
     pub(super) fn new(durable: bool, config: &Config) -> Self {
+        let has_own_records = config.stores_confirmations || config.spool.is_some();
         Self {
             restoring: (durable || config.stores_decisions).then_some(0),
             deferred: VecDeque::new(),
-            confirmed: (config.stores_confirmations || config.spool.is_some())
-                .then(Confirmed::default),
+            confirmed: has_own_records.then(Confirmed::default),
+            ends: (durable && has_own_records).then(Ends::default),
             redelivered: Vec::new(),
             unstored: (config.proof_waits_for_store || config.spool.is_some()).then(BTreeMap::new),
             proof_waits: config.proof_waits_for_store,
@@ -88,10 +97,17 @@ impl Records {
         self.restoring.is_some()
     }
 
+    pub(super) fn may_restore_inbox(&self) -> bool {
+        let inbox = RecordKind::Inbox.code();
+        self.restoring.is_some_and(|lowest| lowest <= inbox)
+    }
+
     /// Treats a message that waits in the store as one that the application has. Returns whether that is news.
-    pub(crate) fn note_spooled(&mut self, id: [u8; 16]) -> bool {
+    pub(crate) fn note_spooled(&mut self, id: [u8; 16], time: UnixTime) -> bool {
         let unknown = self.confirmed.as_mut().filter(|ids| !ids.has(&id));
-        unknown.map(|ids| ids.add(id)).is_some()
+        unknown
+            .map(|ids| ids.add(id, time.plus(CONFIRMED_LIFETIME)))
+            .is_some()
     }
 
     /// Whether the application has this message already. It is then confirmed at the next poll.
@@ -118,16 +134,63 @@ impl Records {
         self.restoring = Some(key.0[0]);
     }
 
-    pub(super) fn persist(&mut self, outputs: &mut Outputs, record: &Record<'_>) {
+    pub(super) fn persist<K: Keys>(&mut self, base: &mut Base<K>, record: &Record<'_>) {
         if let (RecordKind::Inbox, Some(unstored)) = (record.key.kind, &mut self.unstored) {
             unstored.entry(record.key.id).or_default().version = record.version;
         }
-        outputs.push(Output::Store {
+        let expires = record
+            .end()
+            .filter(|end| !self.takes_over(base, record.key, *end));
+        base.outputs.push(Output::Store {
             key: record.key.into(),
             version: record.version,
-            expires: record.end(),
+            expires,
             bytes: record.bytes.to_vec().into(),
         });
+    }
+
+    /// Returns false if the driver has to remove this record when it ends.
+    fn takes_over<K: Keys>(&mut self, base: &mut Base<K>, key: RecordKey, end: UnixTime) -> bool {
+        let Some(ends) = self.ends.as_mut().filter(|_| Ends::covers(key.kind)) else {
+            return false;
+        };
+        if !base.has_stored_time() {
+            base.store_time();
+        }
+        // The core forgets each message that it has, and there may be thousands a second.
+        if key.kind == RecordKind::Outbox {
+            ends.remove(key);
+            return true;
+        }
+        ends.note(key, end)
+    }
+
+    /// Call it whether or not the core takes the record: one that no run reads has to go too.
+    pub(super) fn note_end_of_restored(&mut self, record: &Record<'_>) {
+        if let Some((ends, end)) = self.ends.as_mut().zip(record.end())
+            && Ends::covers(record.key.kind)
+        {
+            let _noted_at_a_later_start = ends.note(record.key, end);
+        }
+    }
+
+    /// Stores the confirmed time, and removes the records that have ended by it. Spec DRV-29, DRV-45.
+    pub(crate) fn follow_time<K: Keys>(&mut self, base: &mut Base<K>) {
+        let (Some(ends), Some(confirmed), None) =
+            (&mut self.ends, &mut self.confirmed, self.restoring)
+        else {
+            return;
+        };
+        if base.has_stored_time() {
+            base.store_time();
+        }
+        let time = base.confirmed_time();
+        for key in ends.take_ended(time, MAX_ENDED) {
+            base.outputs.push(Output::Forget(key.into()));
+        }
+        for id in core::iter::from_fn(|| confirmed.take_ended(time)).take(MAX_ENDED) {
+            base.outputs.push(Output::Forget(confirmed_key(id)));
+        }
     }
 
     pub(super) fn forget(&mut self, outputs: &mut Outputs, key: RecordKey) {
@@ -136,6 +199,9 @@ impl Records {
         }
         if let (RecordKind::Inbox, Some(unstored)) = (key.kind, &mut self.unstored) {
             unstored.remove(&key.id);
+        }
+        if let Some(ends) = &mut self.ends {
+            ends.remove(key);
         }
         outputs.push(Output::Forget(key.into()));
     }
@@ -153,9 +219,37 @@ impl Records {
         unstored.remove(id)?.confirmed
     }
 
-    pub(super) fn restore_confirmed(&mut self, id: [u8; 16]) -> Result<(), BadRecord> {
-        self.confirmed.as_mut().ok_or(BadRecord)?.add(id);
-        Ok(())
+    pub(super) fn restore_confirmed(
+        &mut self,
+        id: [u8; 16],
+        version: u32,
+        record: &[u8],
+        time: UnixTime,
+    ) -> Result<(), BadRecord> {
+        let confirmation = Confirmation::read(id, record).unwrap_or(Confirmation {
+            id,
+            end: time.plus(CONFIRMED_LIFETIME),
+            port: Port::default(),
+        });
+        let confirmed = self.confirmed.as_mut().ok_or(BadRecord)?;
+        confirmed.restore(version, confirmation)
+    }
+
+    /// Goes through the confirmations that were read back, in their old order. Call it once all have come.
+    pub(super) fn replay_confirmed<K: Keys>(
+        &mut self,
+        base: &mut Base<K>,
+        arrivals: &mut Arrivals,
+    ) {
+        let Some(confirmed) = &mut self.confirmed else {
+            return;
+        };
+        for Confirmation { id, end, port } in confirmed.take_restored() {
+            arrivals.restore(base.now, on_port(port, delivery_id(id)));
+            if let Some(evicted) = confirmed.add(id, end) {
+                base.outputs.push(Output::Forget(confirmed_key(evicted)));
+            }
+        }
     }
 
     /// Returns the answers that were deferred, or `None` if restoring has ended before.
@@ -221,15 +315,24 @@ impl Records {
         let Some(confirmed) = self.confirmed.as_mut().filter(|ids| !ids.has(&id)) else {
             return;
         };
-        let evicted = confirmed.add(id);
+        let end = base.time().plus(CONFIRMED_LIFETIME);
+        let evicted = confirmed.add(id, end);
         if !base.node.settings().durable {
             return;
         }
+        if !base.has_stored_time() {
+            base.store_time();
+        }
+        let port = Port(
+            base.node
+                .port_of_received(delivery_id(id))
+                .unwrap_or_default(),
+        );
         base.outputs.push(Output::Store {
             key: confirmed_key(id),
-            version: 1,
-            expires: Some(base.time().plus(CONFIRMED_LIFETIME)),
-            bytes: Vec::new().into(),
+            version: confirmed.next_version(),
+            expires: None,
+            bytes: Confirmation { id, end, port }.to_record().into(),
         });
         if let Some(evicted) = evicted {
             base.outputs.push(Output::Forget(confirmed_key(evicted)));

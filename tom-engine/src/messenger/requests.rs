@@ -13,6 +13,7 @@ impl<K: Keys> Messenger<K> {
     pub(crate) fn recall(&mut self, id: Id) -> Result<(), Refusal> {
         let spool = self.spool.get_mut();
         if spool.is_some_and(|spool| spool.recall(id.0, &mut self.base.outputs)) {
+            self.outbox.on_ended_unproven(id.0);
             return Ok(());
         }
         let id = self.base.node.whole_id(id.0);

@@ -68,7 +68,9 @@ impl<K: Keys> Messenger<K> {
         if !submission.is_quiet {
             self.note_written_to(message.to);
         }
-        if !submission.is_automatic {
+        if submission.is_automatic {
+            self.peering().note_stranger(&message.to);
+        } else {
             self.make_contact(message.to);
         }
         if has_reply {
@@ -120,8 +122,6 @@ impl<K: Keys> Messenger<K> {
             }
         };
         self.outbox.on_accepted(party, id);
-        self.contacts
-            .begin(self.base.address(), &mut self.base.outputs);
         Ok(id)
     }
 

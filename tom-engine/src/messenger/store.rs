@@ -8,10 +8,9 @@ use tom_core::wire::MessageId;
 
 use super::records::{Answer, CONFIRMED};
 use super::{Messenger, accepted};
-use crate::order::delivery_id;
 use crate::spool::Direction;
-use crate::store_key::BadRecord;
-use crate::{Contacts, StoreKey};
+use crate::store_key::{BadRecord, Kind};
+use crate::{Contacts, Port, StoreKey};
 
 impl<K: Keys> Messenger<K> {
     /// Reads back a record about messages, sessions or peers. `age` is the time since it was first stored.
@@ -24,16 +23,23 @@ impl<K: Keys> Messenger<K> {
     ) -> Result<(), Refusal> {
         let now = self.base.now;
         let StoreKey([kind, id @ ..]) = key;
+        if key == StoreKey::TIME {
+            return Ok(self.base.restore_time(bytes)?);
+        }
         if kind == CONFIRMED {
-            self.records.restore_confirmed(id)?;
-            self.arrivals.restore(now, delivery_id(id));
-        } else if key.is_spooled() {
+            let time = self.base.time();
+            return Ok(self.records.restore_confirmed(id, version, bytes, time)?);
+        }
+        self.records
+            .replay_confirmed(&mut self.base, &mut self.arrivals);
+        if key.is_spooled() {
             match Direction::of(key).ok_or(BadRecord)? {
                 Direction::Outgoing => {
                     let Self { base, spool, .. } = self;
-                    self.outbox.restore_spooled(base, spool, key, bytes, age)?;
+                    self.outbox
+                        .restore_spooled(base, spool, key, version, bytes, age)?;
                 }
-                Direction::Incoming => self.inbound().restore_spooled(id, bytes, age)?,
+                Direction::Incoming => self.inbound().restore_spooled(id, version, bytes, age)?,
             }
         } else if key == StoreKey::CONTACTS {
             let memory = Contacts::parse(str::from_utf8(bytes).map_err(|_| BadRecord)?);
@@ -43,26 +49,45 @@ impl<K: Keys> Messenger<K> {
             self.network.seeker.restore(memory, now);
         } else {
             let key = RecordKey::from_bytes(key.0).ok_or(BadRecord)?;
-            accepted(self.feed_or_drain(|| {
-                Input::Restored(Record {
+            self.restore_to_core(
+                Record {
                     key,
                     version,
                     bytes,
-                })
-            }))?;
-            if key.kind == RecordKind::Outbox {
-                self.outbox.on_restored(&mut self.base, MessageId(id), age);
-            }
-            if let (RecordKind::Session, Some(earlier)) = (key.kind, &mut self.contacts.earlier) {
-                earlier.note_session(bytes);
-            }
+                },
+                age,
+            )?;
         }
         Ok(())
     }
 
-    /// The core has had all its records by now. Spec HYB-22.
-    pub(crate) fn restore_contact(&mut self, record: &[u8]) -> Result<(), BadRecord> {
-        let (peer, was_pinned) = self.contacts.restore(record)?;
+    fn restore_to_core(&mut self, record: Record<'_>, age: Span) -> Result<(), Refusal> {
+        let RecordKey { kind, id } = record.key;
+        self.records.note_end_of_restored(&record);
+        if let Err(refusal) = accepted(self.feed_or_drain(|| Input::Restored(record))) {
+            if let Some((to, port)) = record.addressee() {
+                self.outbox
+                    .on_refused(Port(port).party(to.handle()), MessageId(id));
+            }
+            return Err(refusal);
+        }
+        if kind == RecordKind::Outbox {
+            self.outbox.on_restored(&mut self.base, MessageId(id), age);
+        }
+        if kind == RecordKind::Inbox {
+            self.restored.note_record(id, record.version);
+        }
+        if let (RecordKind::Session, Some(earlier)) = (kind, &mut self.contacts.earlier) {
+            earlier.note_session(record.bytes);
+        }
+        Ok(())
+    }
+
+    /// Reads back a contact or a pin. The core has had all its records by now. Spec HYB-22.
+    pub(crate) fn restore_contact(&mut self, kind: Kind, record: &[u8]) -> Result<(), BadRecord> {
+        let (peer, was_pinned) = self
+            .contacts
+            .restore(kind, record, &mut self.base.outputs)?;
         if !was_pinned {
             return Ok(());
         }
@@ -76,6 +101,8 @@ impl<K: Keys> Messenger<K> {
     /// No record may be restored from now on. Spec DRV-16.
     pub(crate) fn end_restoring(&mut self) {
         if let Some(deferred) = self.records.end_restoring() {
+            self.records
+                .replay_confirmed(&mut self.base, &mut self.arrivals);
             self.peering().on_contacts_changed();
             for answer in deferred {
                 let _not_deferred_again = self.feed_or_defer(answer);

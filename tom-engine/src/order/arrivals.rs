@@ -57,19 +57,19 @@ struct Sender {
 
 impl Sender {
     fn note_handed(&mut self, number: Number) {
-        let before = self
-            .tips
-            .iter()
-            .position(|tip| tip.is_some_and(|tip| number.is_after(tip, 2)));
+        let before = self.tip_before(number);
         self.tips[..=before.unwrap_or(TIPS - 1)].rotate_right(1);
         self.tips[0] = Some(number);
     }
 
+    /// The position of the tip that this number comes right after.
+    fn tip_before(&self, number: Number) -> Option<usize> {
+        let is_before = |tip: Number| number.is_after(tip, 2) || number.resumes(tip);
+        self.tips.iter().position(|tip| tip.is_some_and(is_before))
+    }
+
     fn is_next(&self, number: Number) -> bool {
-        self.tips
-            .iter()
-            .flatten()
-            .any(|tip| number.is_after(*tip, 2))
+        self.tip_before(number).is_some()
     }
 
     /// Spec ORD-6.
@@ -86,7 +86,12 @@ impl Sender {
     }
 
     fn hand_over(&mut self, now: Instant, message: Message, out: &mut VecDeque<Message>) {
-        self.note_handed(Number::of(message.id.reference));
+        let number = Number::of(message.id.reference);
+        // A skip may hide messages after all, and these must then count as late.
+        if self.tips.iter().flatten().any(|tip| number.resumes(*tip)) {
+            self.skipped_to = Some((number, message.ends.as_secs()));
+        }
+        self.note_handed(number);
         self.moved = self.moved.max(now);
         out.push_back(message);
     }

@@ -3,23 +3,23 @@
 //! A recipient acknowledges a message whose id it knows without delivering it. So no id may ever be made twice.
 
 use alloc::collections::VecDeque;
+use alloc::vec::Vec;
 
 use tom_core::entropy::Drbg;
 use tom_core::identity::Handle;
-use tom_core::wire::MessageId;
+use tom_core::wire::{MessageId, Reference};
 
-use super::{FOLLOWS, Number};
+use super::{FOLLOWS, Number, SKIP_BITS, SKIP_LEAST, SKIP_UNIT};
 
-/// The recipients whose last number is remembered. Forgetting one delays its next message.
+/// The recipients whose last number is remembered. The next message to any other skips ahead.
 const CAPACITY: usize = 1_024;
-/// If the last number is not known, the next one skips at least this many, and a random number of `SKIP_BITS`.
-const SKIP_LEAST: u64 = 1 << 24;
-const SKIP_BITS: u32 = 40;
 
 #[derive(Debug)]
 pub(crate) struct Numbering {
     /// The recipient that was written to last comes first.
     last: VecDeque<(Handle, Number)>,
+    /// The newest stored message that this run has not read back, until the next one to its recipient is written.
+    refused: Vec<(Handle, MessageId)>,
     rng: Drbg,
 }
 
@@ -27,6 +27,7 @@ impl Numbering {
     pub(crate) const fn new(rng: Drbg) -> Self {
         Self {
             last: VecDeque::new(),
+            refused: Vec::new(),
             rng,
         }
     }
@@ -39,7 +40,8 @@ impl Numbering {
             None => {
                 // Unlike `below`, this is reseeded first, so two copies of a machine skip differently. Spec ENT-5.
                 let random = u64::from_le_bytes(self.rng.array()) >> (u64::BITS - SKIP_BITS);
-                Number::of(unsettled.reference()).plus(SKIP_LEAST + random)
+                let skipped = SKIP_LEAST + random - random % SKIP_UNIT;
+                Number::of(unsettled.reference()).plus(skipped + 1)
             }
         };
         let mut id = [0; 16];
@@ -55,7 +57,32 @@ impl Numbering {
         MessageId::beginning_a_run(self.rng.array())
     }
 
+    /// The newest unsettled message to a recipient, given the newest that this run has.
+    pub(crate) fn newest(&self, to: Handle, own: Option<MessageId>) -> Option<MessageId> {
+        let refused = self.refused.iter().find(|(known, _)| *known == to);
+        let refused = refused.map(|(_, id)| *id);
+        let is_newer = |id: &MessageId| own.is_none_or(|own| id.follows(own));
+        refused.filter(is_newer).or(own)
+    }
+
+    /// A stored message has found no room in this run. It is still unsettled, and holders may have it. Spec ORD-9.
+    pub(crate) fn note_refused(&mut self, to: Handle, id: MessageId) {
+        if let Some((_, newest)) = self.refused.iter_mut().find(|(known, _)| *known == to) {
+            if id.follows(*newest) {
+                *newest = id;
+            }
+        } else if self.refused.len() < CAPACITY {
+            self.refused.push((to, id));
+        }
+    }
+
+    /// A message has expired or was recalled. If it was the last, the next one must not wait for it. Spec ORD-2.
+    pub(crate) fn note_ended(&mut self, id: Reference) {
+        self.last.retain(|(_, last)| *last != Number::of(id));
+    }
+
     pub(crate) fn note_accepted(&mut self, to: Handle, id: MessageId) {
+        self.refused.retain(|(known, _)| *known != to);
         let known = self.last.iter().position(|(known, _)| *known == to);
         self.last.remove(known.unwrap_or(CAPACITY - 1));
         self.last.push_front((to, Number::of(id.reference())));

@@ -57,7 +57,8 @@ pub enum Output {
         key: StoreKey,
         /// The record's version.
         version: u32,
-        /// The time from which the record may be removed without a `Forget`.
+        /// The time from which the record may be removed without a `Forget`. There is none for a record that a wrong
+        /// clock must not remove, unless [`stores_confirmations`](crate::Config::stores_confirmations) is off.
         expires: Option<UnixTime>,
         /// The record's contents, which include secrets.
         bytes: Zeroizing<Vec<u8>>,

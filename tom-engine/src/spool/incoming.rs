@@ -24,13 +24,15 @@ pub(crate) fn on_port(port: Port, id: DeliveryId) -> DeliveryId {
 }
 
 /// A received message stays until it is confirmed, however old it is.
-const fn entry(id: [u8; 16], len: u32, since: Instant) -> Entry {
+const fn entry(id: [u8; 16], version: u32, len: u32, since: Instant) -> Entry {
     Entry {
         id,
+        version,
         len,
         age: 0,
         since,
         expiry: since,
+        stored_expiry: None,
         record: None,
         handed_over: false,
     }
@@ -95,15 +97,16 @@ impl Spool {
         for relay in &message.relays {
             extra.extend(relay.handle.into_iter().chain(relay.ms.to_le_bytes()));
         }
+        let version = self.incoming.next_version(&message.from, message.port);
         outputs.push(Output::Store {
             key: self.incoming.key(id),
-            version: 1,
+            version,
             expires: None,
             bytes: head.write(&extra, &message.payload),
         });
         let queue = self
             .incoming
-            .push(message.from, message.port, entry(id, len, now));
+            .push(message.from, message.port, entry(id, version, len, now));
         self.may_move |= queue.ahead + 1 == queue.entries.len();
         let is_released = has_room && queue.in_core == 0;
         if !is_released {
@@ -117,11 +120,12 @@ impl Spool {
         &mut self,
         now: Instant,
         id: [u8; 16],
+        version: u32,
         head: &[u8],
     ) -> Result<(PublicKey, Port), BadRecord> {
         let head = Head::read(head, None).ok_or(BadRecord)?;
         self.incoming
-            .push(head.party, head.port, entry(id, head.len, now));
+            .push(head.party, head.port, entry(id, version, head.len, now));
         self.may_move = true;
         Ok((head.party, head.port))
     }

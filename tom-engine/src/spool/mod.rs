@@ -74,6 +74,8 @@ pub(crate) struct Clock {
     pub(crate) time: UnixTime,
     /// Wall time without its recent jumps ahead.
     pub(crate) steady_time: UnixTime,
+    /// The seconds that only the clock says have passed since the last run.
+    pub(crate) unconfirmed: u64,
     /// The longest lifetime of a message.
     pub(crate) longest: Span,
 }
@@ -84,7 +86,8 @@ impl Clock {
         Self {
             now: base.now,
             time: base.time(),
-            steady_time: base.steady_time(longest),
+            steady_time: base.time_without_jumps(longest),
+            unconfirmed: base.unconfirmed_while_off(),
             longest,
         }
     }

@@ -64,6 +64,33 @@ fn life_left(clock: Clock, expiry: UnixTime) -> Span {
     Span::from_secs(if left <= longest { left } else { 0 })
 }
 
+fn entry(clock: Clock, id: [u8; 16], version: u32, head: Head) -> Entry {
+    Entry {
+        id,
+        version,
+        len: head.len,
+        age: 0,
+        since: clock.now,
+        expiry: clock.now.plus(life_left(clock, head.expiry)),
+        stored_expiry: None,
+        record: None,
+        handed_over: false,
+    }
+}
+
+/// Whether a message has expired for certain. Until the time is confirmed, a restored one follows each correction.
+fn has_expired(entry: &mut Entry, clock: Clock) -> bool {
+    if let Some(expiry) = entry.stored_expiry {
+        entry.expiry = clock.now.plus(life_left(clock, expiry));
+        let may_live = clock.time.as_secs() < expiry.as_secs().saturating_add(clock.unconfirmed);
+        if clock.unconfirmed > 0 && may_live {
+            return false;
+        }
+        entry.stored_expiry = None;
+    }
+    entry.expiry <= clock.now
+}
+
 /// The first message of a queue, while it is offered to the core.
 pub(crate) struct First {
     pub(crate) id: MessageId,
@@ -134,41 +161,39 @@ impl Spool {
             class: message.class,
             flags: trace | quiet | policy_flag(message.policy),
         };
+        let version = self.outgoing.next_version(&head.party, head.port);
         outputs.push(Output::Store {
             key: self.outgoing.key(id.0),
-            version: 1,
+            version,
             // The engine removes it when it expires, by a clock that may have been set meanwhile.
             expires: None,
             bytes: head.write(&[], message.payload),
         });
-        self.push_outgoing(clock, id.0, head, Span::ZERO);
+        self.push_outgoing(head, entry(clock, id.0, version, head));
     }
 
     pub(crate) fn restore_outgoing(
         &mut self,
         clock: Clock,
         id: [u8; 16],
+        version: u32,
         head: &[u8],
         age: Span,
     ) -> Result<(), BadRecord> {
         let head = Head::read(head, None).ok_or(BadRecord)?;
-        self.push_outgoing(clock, id, head, age);
+        let entry = Entry {
+            age: u32::try_from(age.as_secs()).unwrap_or(u32::MAX),
+            stored_expiry: (clock.unconfirmed > 0).then_some(head.expiry),
+            ..entry(clock, id, version, head)
+        };
+        self.push_outgoing(head, entry);
         Ok(())
     }
 
-    fn push_outgoing(&mut self, clock: Clock, id: [u8; 16], head: Head, age: Span) {
-        let entry = Entry {
-            id,
-            len: head.len,
-            age: u32::try_from(age.as_secs()).unwrap_or(u32::MAX),
-            since: clock.now,
-            expiry: clock.now.plus(life_left(clock, head.expiry)),
-            record: None,
-            handed_over: false,
-        };
+    fn push_outgoing(&mut self, head: Head, entry: Entry) {
+        self.sweep_at.get_or_insert(entry.since.plus(SWEEP));
         let queue = self.outgoing.push(head.party, head.port, entry);
         self.may_move |= queue.ahead + 1 == queue.entries.len();
-        self.sweep_at.get_or_insert(clock.now.plus(SWEEP));
     }
 
     pub(crate) fn loaded_outgoing(&mut self, id: [u8; 16], bytes: Option<&[u8]>) {
@@ -190,6 +215,9 @@ impl Spool {
     pub(crate) fn take_first(&mut self, now: Instant, at: usize) -> Option<First> {
         let queue = &mut self.outgoing.queues[at];
         let first = queue.entries.front_mut()?;
+        if first.stored_expiry.is_some() && first.expiry <= now {
+            return None;
+        }
         Some(First {
             record: first.record.take()?,
             id: MessageId(first.id),
@@ -220,7 +248,8 @@ impl Spool {
     }
 
     /// Removes what has expired, if it is time to look.
-    pub(crate) fn sweep(&mut self, now: Instant, outputs: &mut Outputs) {
+    pub(crate) fn sweep(&mut self, clock: Clock, outputs: &mut Outputs) {
+        let now = clock.now;
         if self.sweep_at.take_if(|at| *at <= now).is_none() {
             return;
         }
@@ -228,7 +257,7 @@ impl Spool {
         // From the end, since entries and queues are removed.
         for at in (0..side.queues.len()).rev() {
             for position in (0..side.queues[at].entries.len()).rev() {
-                if side.queues[at].entries[position].expiry <= now
+                if has_expired(&mut side.queues[at].entries[position], clock)
                     && let Some(entry) = side.remove((at, position), outputs)
                 {
                     outputs.emit(expired(entry.id));

@@ -4,7 +4,7 @@ use alloc::collections::VecDeque;
 use alloc::vec::Vec;
 
 use tom_core::identity::PublicKey;
-use tom_core::time::Instant;
+use tom_core::time::{Instant, UnixTime};
 use zeroize::Zeroizing;
 
 use super::SpoolLimits;
@@ -16,6 +16,8 @@ const MAX_PARTIES: usize = 1_024;
 const AHEAD_MESSAGES: usize = 64;
 const AHEAD_BYTES: u32 = 128 << 10;
 pub(super) const ALL_AHEAD_BYTES: u64 = 4 << 20;
+/// Releases up to 0.6 gave every record this version. Their drivers restore in the order of writing.
+const UNORDERED: u32 = 1;
 
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Usage {
@@ -26,12 +28,16 @@ pub(super) struct Usage {
 #[derive(Debug)]
 pub(super) struct Entry {
     pub(super) id: [u8; 16],
+    /// Of its record. Versions grow along a queue, so that its order outlasts a restart. Spec ORD-10.
+    pub(super) version: u32,
     /// Of its payload.
     pub(super) len: u32,
     /// How old it was at `since`, in seconds.
     pub(super) age: u32,
     pub(super) since: Instant,
     pub(super) expiry: Instant,
+    /// The expiry in its record, while the time that has passed since the last run is not confirmed. Spec CON-26.
+    pub(super) stored_expiry: Option<UnixTime>,
     /// Its record, once that has been read back.
     pub(super) record: Option<Zeroizing<Vec<u8>>>,
     /// Whether it is a received message that has gone to the application.
@@ -137,7 +143,17 @@ impl Side {
                 || friend && is_within(self.usage, 5, 4) && is_within(own, 1, 32))
     }
 
-    pub(super) fn push(&mut self, party: PublicKey, port: Port, entry: Entry) -> &mut Queue {
+    /// The version for the record of a new message.
+    pub(super) fn next_version(&self, party: &PublicKey, port: Port) -> u32 {
+        let last = self
+            .find(party, port)
+            .and_then(|at| self.queues[at].entries.back());
+        last.map_or(UNORDERED, |last| last.version)
+            .saturating_add(1)
+    }
+
+    /// Puts an entry where its version says. Only one that is read back may belong before others.
+    pub(super) fn push(&mut self, party: PublicKey, port: Port, mut entry: Entry) -> &mut Queue {
         let at = self.find(&party, port).unwrap_or_else(|| {
             let moved = entry.since;
             let paused_until = Instant::ZERO;
@@ -158,7 +174,13 @@ impl Side {
         self.usage.messages += 1;
         self.usage.bytes += u64::from(entry.len);
         queue.bytes += u64::from(entry.len);
-        queue.entries.push_back(entry);
+        if entry.version <= UNORDERED {
+            entry.version = queue.entries.back().map_or(UNORDERED, |last| last.version);
+        }
+        let at = queue
+            .entries
+            .partition_point(|other| other.version <= entry.version);
+        queue.entries.insert(at, entry);
         queue
     }
 

@@ -228,7 +228,7 @@ fn a_run_with_smaller_tables_recalls_nothing_and_erases_nothing() {
     net.run(60);
     let mut small = Setup::durable();
     small.settings.open = Some(NetworkSettings::default().custody(128));
-    (net.capacities, net.may_lack_room) = (Capacities::phone(), true);
+    (net.capacities, net.may_refuse) = (Capacities::phone(), true);
     start(&mut net, SEED, small.clone());
     start(&mut net, ANN, small);
     net.run(60);

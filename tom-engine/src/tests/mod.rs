@@ -2,6 +2,8 @@
 
 mod above;
 mod beside_a_transport;
+mod clocks;
+mod contacts;
 mod guests;
 mod joining;
 mod kinds;
@@ -19,7 +21,7 @@ mod spool;
 mod store_health;
 mod wires;
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::net::SocketAddr;
 use std::ops::Range;
 
@@ -32,7 +34,7 @@ use tom_core::time::{Instant, Span};
 use tom_core::wire::MessageId;
 
 use crate::api::{Event, Reply, Request, RequestError, RequestId};
-use crate::testing::{TestEngine, addr, engine_with, key, peer, rng};
+use crate::testing::{TestEngine, addr, engine_with, key, peer, rng, unclocked_engine};
 use crate::{Config, Contacts, Message, Output, StoreKey};
 use network::Network;
 
@@ -46,6 +48,10 @@ struct Host {
     at: SocketAddr,
     disk: Disk,
     writes: u64,
+    /// The records that the engine has left to its driver to remove.
+    expiring: BTreeSet<StoreKey>,
+    /// How many records it has refused at its start.
+    refused: usize,
     disk_hangs: bool,
     /// The writes that have come while it hung.
     hung_writes: Vec<(StoreKey, u32, Vec<u8>)>,
@@ -78,12 +84,14 @@ struct Net {
     /// The rate at which each node's packets leave, if it is limited.
     uplink_bytes_per_ms: Option<u64>,
     capacities: Capacities,
-    /// Whether a node may refuse some of its records.
-    may_lack_room: bool,
     bytes_sent: usize,
     spool: crate::SpoolLimits,
     /// The ends that are not classical.
     policies: BTreeMap<u8, tom_core::api::Policy>,
+    /// By how many seconds the clocks of the nodes that start from now on are ahead.
+    clock_error_s: u64,
+    /// Whether a node may refuse a record at its start.
+    may_refuse: bool,
     files: above::Files,
     wires: Vec<wires::Wire>,
     rng: Drbg,
@@ -130,9 +138,10 @@ impl Net {
             queue: usize::MAX,
             uplink_bytes_per_ms: None,
             capacities: Capacities::desktop(),
-            may_lack_room: false,
             bytes_sent: 0,
             spool: crate::SpoolLimits::default(),
+            clock_error_s: 0,
+            may_refuse: false,
             files: above::Files::default(),
             wires: Vec::new(),
             rng: rng(),
@@ -143,13 +152,15 @@ impl Net {
     fn start_at(&mut self, number: u8, at: SocketAddr, settings: Settings, config: Config) {
         self.stop(number);
         let disk = self.disks.remove(&number).unwrap_or_default();
-        let mut engine = engine_with(number, settings, self.capacities, config, self.now);
-        let mut records: Vec<_> = disk.iter().collect();
-        records.sort_by_key(|(key, (place, ..))| (key.0[0], *place));
+        let mut engine = unclocked_engine(number, settings, self.capacities, config, self.now);
+        let unix_ms = 1_800_000_000_000 + self.now.as_millis() + 1_000 * self.clock_error_s;
+        engine.clock(self.now, unix_ms);
         let writes = disk.values().map(|(place, ..)| *place).max().unwrap_or(0);
-        for (key, (_, version, bytes)) in records {
+        let mut refused = 0;
+        for (key, (_, version, bytes)) in &disk {
             let result = engine.restore(self.now, *key, *version, bytes, Span::ZERO);
-            assert!(result.is_ok() || self.may_lack_room, "{result:?}");
+            assert!(result.is_ok() || self.may_refuse, "{key:?}: {result:?}");
+            refused += usize::from(result.is_err());
         }
         let (received, events, replies, others) = Default::default();
         self.hosts.insert(
@@ -159,6 +170,8 @@ impl Net {
                 at,
                 disk,
                 writes,
+                expiring: BTreeSet::new(),
+                refused,
                 disk_hangs: false,
                 hung_writes: Vec::new(),
                 uplink_bytes_per_ms: None,
@@ -338,9 +351,12 @@ impl Host {
                 Output::Store {
                     key,
                     version,
+                    expires,
                     bytes,
-                    ..
-                } => self.write(now, key, version, bytes.to_vec()),
+                } => {
+                    self.expiring.extend(expires.map(|_| key));
+                    self.write(now, key, version, bytes.to_vec());
+                }
                 Output::Forget(key) => _ = self.disk.remove(&key),
                 Output::Load(_) if self.disk_hangs => {}
                 Output::Load(key) => {

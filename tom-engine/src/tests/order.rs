@@ -172,3 +172,144 @@ fn a_message_that_follows_none_ends_the_wait() {
     net.run(1);
     assert_in_order(net.host(3), 2);
 }
+
+fn outbox_key(MessageId(id): MessageId) -> StoreKey {
+    let kind = tom_core::api::RecordKind::Outbox;
+    tom_core::api::RecordKey { kind, id }.into()
+}
+
+/// Starts the recipient, and returns how long it takes from the first message that its application gets to the last.
+fn time_to_read(net: &mut Net, count: usize, start: impl Fn(&mut Net)) -> Span {
+    start(net);
+    net.run_until(120, |net| !net.hosts[&3].received.is_empty());
+    let first = net.now;
+    net.run_until(120, |net| net.hosts[&3].received.len() == count);
+    assert_in_order(net.host(3), count);
+    net.now.since(first)
+}
+
+/// ORD-9, ORD-11.
+#[test]
+fn held_mail_from_many_runs_comes_in_order_and_without_a_wait() {
+    let mut net = restarts::row(3);
+    net.stop(3);
+    for number in 0..8 {
+        restarts::start(&mut net, 2);
+        net.run(5);
+        net.offer((2, 3), number..number + 1, 8);
+        net.run(15);
+    }
+    net.stop(2);
+    let time = time_to_read(&mut net, 8, |net| restarts::start(net, 3));
+    assert!(time < Span::from_secs(1), "{time:?}");
+}
+
+/// ORD-2.
+#[test]
+fn nobody_waits_for_a_last_message_that_was_recalled() {
+    let mut net = line(true);
+    net.stop(3);
+    net.offer((1, 3), 0..1, 8);
+    let recalled = net.send(1, 3, &numbered(9, 8));
+    net.call(1, Recall::new(recalled.into())).unwrap();
+    net.offer((1, 3), 1..2, 8);
+    let time = time_to_read(&mut net, 2, |net| start(net, 3, true));
+    assert!(time < Span::from_secs(1), "{time:?}");
+}
+
+/// ORD-11.
+#[test]
+fn a_skip_does_not_hide_a_missing_message() {
+    let mut net = line(true);
+    let first = lose(&mut net, 0);
+    let second = lose(&mut net, 1);
+    net.stop(2);
+    start(&mut net, 1, true);
+    net.offer((1, 3), 2..3, 8);
+    net.drain();
+    let record = net.host(1).disk.remove(&outbox_key(second)).unwrap();
+    start(&mut net, 1, true);
+    start(&mut net, 2, true);
+    net.run_until(60, |net| net.is_proven(1, first));
+    net.run(1);
+    assert_in_order(net.host(3), 1);
+    net.host(1).disk.insert(outbox_key(second), record);
+    start(&mut net, 1, true);
+    net.run(2);
+    assert_in_order(net.host(3), 3);
+}
+
+/// ORD-9.
+#[test]
+fn a_message_follows_those_that_its_run_had_no_room_for() {
+    let mut net = line(true);
+    net.stop(3);
+    net.offer((1, 3), 0..3, 8);
+    net.run(1);
+    // The newest is made longer than any envelope that this run takes.
+    let newest = net.host(1).engine.core().newest_unsettled(&key(3)).unwrap();
+    let stored = outbox_key(newest);
+    let whole = net.host(1).disk[&stored].clone();
+    net.host(1)
+        .disk
+        .get_mut(&stored)
+        .unwrap()
+        .2
+        .resize(70_000, 0);
+    net.may_refuse = true;
+    start(&mut net, 1, true);
+    assert_eq!(net.host(1).refused, 1);
+    net.offer((1, 3), 3..4, 8);
+    net.run(1);
+    net.host(1).disk.insert(stored, whole);
+    start(&mut net, 1, true);
+    let time = time_to_read(&mut net, 4, |net| start(net, 3, true));
+    assert!(time < Span::from_secs(1), "{time:?}");
+    let ids = net
+        .host(3)
+        .disk
+        .keys()
+        .filter(|key| key.0[0] == 0 && key.0[16] == 0xA7);
+    let lowest: BTreeSet<u8> = ids.map(|key| key.0[9]).collect();
+    assert_eq!(lowest.len(), 3, "each has taken the next number");
+}
+
+/// ORD-10.
+#[test]
+fn unread_messages_of_many_runs_keep_their_order_across_a_restart() {
+    let mut net = line(true);
+    net.host(3).unread = Some(VecDeque::new());
+    for round in 0..2 {
+        for number in round * 6..round * 6 + 6 {
+            let id = net.send(1, 3, &numbered(number, 8));
+            net.run_until(60, |net| net.is_proven(1, id));
+        }
+        start(&mut net, 3, true);
+        net.host(3).unread.get_or_insert_default();
+        net.run(1);
+    }
+    let now = net.now;
+    net.host(3).read_all(now);
+    assert_in_order(net.host(3), 12);
+}
+
+/// ORD-10.
+#[test]
+fn a_recipient_that_restarts_knows_which_message_is_next() {
+    let mut net = line(true);
+    net.stop(3);
+    net.offer((1, 3), 0..40, 8);
+    start(&mut net, 3, true);
+    net.host(3).unread = Some(VecDeque::new());
+    net.run_until(120, |net| {
+        net.hosts[&3].unread.as_ref().unwrap().len() == 40
+    });
+    let now = net.now;
+    (0..30).for_each(|_| assert!(net.host(3).read_one(now)));
+    net.run(1);
+    start(&mut net, 3, true);
+    net.run(1);
+    let now = net.now;
+    net.host(3).read_all(now);
+    assert_eq!(net.host(3).numbers(), Vec::from_iter(30..40));
+}

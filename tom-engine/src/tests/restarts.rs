@@ -8,7 +8,7 @@ use crate::api::{Event, Reply, request};
 use crate::testing::{addr, key};
 use crate::{Config, Setup};
 
-fn start(net: &mut Net, number: u8) {
+pub(super) fn start(net: &mut Net, number: u8) {
     let setup = Setup::durable();
     net.start(number, setup.settings, setup.config);
     let now = net.now;
@@ -24,7 +24,7 @@ fn join(net: &mut Net, number: u8, other: u8) {
 }
 
 /// Each has joined the one before it.
-fn row(count: u8) -> Net {
+pub(super) fn row(count: u8) -> Net {
     let mut net = Net::new();
     for number in 1..=count {
         start(&mut net, number);

@@ -176,7 +176,7 @@ class Store:
     version: int
     data: bytes = field(repr=False)
     expires: int | None
-    """The Unix time at which the record should be deleted."""
+    """The Unix time at which the record should be deleted. With `None`, it stays until a `Forget`."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -2,8 +2,8 @@
 
 use std::sync::{Arc, Mutex};
 
-use tom_core::api::{RecordKey, RecordKind};
-use tom_core::time::{Span, UnixTime};
+use tom_core::api::{Record, RecordKey, RecordKind};
+use tom_core::time::UnixTime;
 use tom_engine::StoreKey;
 
 use super::Pump;
@@ -42,9 +42,10 @@ impl Pump {
                 tom_host::clock::unix()
             };
             self.engine.clock(now, then.as_secs().saturating_mul(1_000));
-            for key in store.take_confirmed() {
-                let _never_refused = self.engine.restore(now, key, 1, &[], Span::ZERO);
+            if let Some(confirmed) = store.confirmed_time() {
+                self.engine.resume_from(confirmed);
             }
+            store.restore_first(&mut self.engine, now);
             let refused = all
                 .iter()
                 .filter(|(key, kept)| !kept.restore(&mut self.engine, (*key).into(), now, then));
@@ -65,10 +66,14 @@ impl Pump {
 
     /// Sets the store's clock to the engine's time. Spec DRV-31.
     pub(super) fn sync_store_time(&mut self) {
-        // The messages that a node leaves alone keep the clock that they were written by.
         let is_durable = self.stores_messages();
-        if let Some(store) = self.store.as_mut().filter(|_| is_durable) {
-            store.set_time(self.engine.time());
+        let Some(store) = &mut self.store else { return };
+        let (time, confirmed) = (self.engine.time(), self.engine.confirmed_time());
+        // The messages that a node leaves alone keep the clock that they were written by. But that has stood still
+        // since a reboot, and they would never be erased.
+        let has_later_time = || confirmed == time && store.confirmed_time() < Some(time);
+        if is_durable || store.is_of_earlier_boot() && has_later_time() {
+            store.set_times(time, confirmed);
         }
     }
 
@@ -82,8 +87,14 @@ impl Pump {
         // First, so that a wrong clock does not expire the record.
         self.sync_store_time();
         let Some(store) = &mut self.store else { return };
-        let is_session =
-            RecordKey::from_bytes(key.0).is_some_and(|key| key.kind == RecordKind::Session);
+        let record = RecordKey::from_bytes(key.0).map(|key| Record {
+            key,
+            version,
+            bytes,
+        });
+        // The store erases by the confirmed time too, and also in a run that reads no mail.
+        let expires = expires.or_else(|| record?.end());
+        let is_session = record.is_some_and(|record| record.key.kind == RecordKind::Session);
         if self.is_confirming && is_session {
             // It only has to precede the removal of the message's record, so it can share the next message's sync.
             store.write_lazily(key.0, version, expires, bytes);

@@ -12,6 +12,8 @@ use super::record::{Kept, Key};
 
 /// The key of the clock's record. Other keys begin with an engine record kind, or 0.
 pub(super) const KEY: Key = [0xff; 17];
+/// The key of the seconds by which the confirmed time is behind that reading. Spec DRV-45.
+pub(super) const UNCONFIRMED: Key = [0xfa; 17];
 /// How often the reading is saved, in case the next start cannot tell how long the machine was off.
 const AGAIN: Span = Span::from_secs(3_600);
 /// The rounding error of counting whole seconds.
@@ -50,10 +52,51 @@ impl Reading {
 
     /// The current time according to this reading. After a reboot it is the wall clock's, unless that went back.
     pub(super) fn now(self) -> UnixTime {
-        if self.boot.is_some() && self.boot == clock::boot() {
-            return self.unix.plus(clock::now().since(self.at));
+        self.continued()
+            .unwrap_or_else(|| self.unix.max(clock::unix()))
+    }
+
+    /// `None` after a reboot.
+    fn continued(self) -> Option<UnixTime> {
+        let is_same_boot = self.boot.is_some() && self.boot == clock::boot();
+        is_same_boot.then(|| self.unix.plus(clock::now().since(self.at)))
+    }
+}
+
+/// The time by which records are erased. It never depends on the wall clock, unless the store has no reading.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Confirmed {
+    reading: Option<Reading>,
+    unconfirmed: u64,
+}
+
+impl Confirmed {
+    pub(super) fn of(all: &BTreeMap<Key, Kept>) -> Self {
+        let mut confirmed = Self::default();
+        for key in [KEY, UNCONFIRMED] {
+            confirmed.note(key, all.get(&key));
         }
-        self.unix.max(clock::unix())
+        confirmed
+    }
+
+    /// Takes one of the clock's two records, if it is there.
+    pub(super) fn note(&mut self, key: Key, kept: Option<&Kept>) {
+        let Some(Kept { bytes, .. }) = kept else {
+            return;
+        };
+        if key == KEY {
+            self.reading = Reading::read(bytes);
+        } else if let Some(secs) = bytes.first_chunk() {
+            self.unconfirmed = u64::from_le_bytes(*secs);
+        }
+    }
+
+    pub(super) fn now(self) -> UnixTime {
+        let Some(reading) = self.reading else {
+            return clock::unix();
+        };
+        let reached = reading.continued().unwrap_or(reading.unix);
+        UnixTime::from_secs(reached.as_secs().saturating_sub(self.unconfirmed))
     }
 }
 
@@ -95,6 +138,29 @@ impl Store {
         self.clock.now()
     }
 
+    /// The time that stored records have certainly reached. `None` if the store has no reading.
+    pub(crate) fn confirmed_time(&self) -> Option<UnixTime> {
+        self.confirmed.reading.map(|_| self.confirmed.now())
+    }
+
+    /// Whether the machine has restarted since the reading was written.
+    pub(crate) fn is_of_earlier_boot(&self) -> bool {
+        let reading = self.confirmed.reading;
+        reading.is_some_and(|reading| reading.continued().is_none())
+    }
+
+    /// The engine uses the time `unix` from now on, and deletes by `confirmed`.
+    pub(crate) fn set_times(&mut self, unix: UnixTime, confirmed: UnixTime) {
+        let unconfirmed = unix.as_secs().saturating_sub(confirmed.as_secs());
+        if unconfirmed != self.confirmed.unconfirmed {
+            self.confirmed.unconfirmed = unconfirmed;
+            self.write(UNCONFIRMED, 1, None, unconfirmed.to_le_bytes());
+            // Both records share a commit.
+            self.timed = false;
+        }
+        self.set_time(unix);
+    }
+
     /// The engine uses this time from now on.
     pub fn set_time(&mut self, unix: UnixTime) {
         let off = self.time().as_secs().abs_diff(unix.as_secs());
@@ -102,6 +168,7 @@ impl Store {
         if off > ROUNDED || !self.timed || new.at.since(self.clock.at) >= AGAIN {
             self.timed = true;
             self.clock = new;
+            self.confirmed.reading = Some(new);
             self.write(KEY, 1, None, new.to_bytes());
             self.flush();
         }

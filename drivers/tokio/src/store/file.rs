@@ -17,7 +17,7 @@ use tom_host::{beside, is_private, private_dir};
 
 use super::binding::Form;
 use super::cipher::Cipher;
-use super::clock::{self, Reading};
+use super::clock::{self, Confirmed};
 use super::disk;
 use super::earlier::{self, first};
 use super::keys::Keys;
@@ -39,7 +39,7 @@ pub(super) struct File {
     keys: Keys,
     pub(super) log: Log,
     /// What the clock's record says.
-    reading: Option<Reading>,
+    confirmed: Confirmed,
     /// The directory entry is durable, and all other keys are erased.
     settled: bool,
     /// It was a copy when it was opened.
@@ -127,13 +127,15 @@ impl File {
         mut log: Log,
         copied: bool,
     ) -> io::Result<Self> {
+        let mut confirmed = Confirmed::default();
+        for key in [clock::KEY, clock::UNCONFIRMED] {
+            confirmed.note(key, log.get(&key)?.as_ref());
+        }
         let mut file = Self {
             path: path.into(),
             owner: *owner,
             keys,
-            reading: log
-                .get(&clock::KEY)?
-                .and_then(|kept| Reading::read(&kept.bytes)),
+            confirmed,
             log,
             settled: false,
             copied,
@@ -184,10 +186,9 @@ impl File {
         let _as_after_a_kill = self.log.update_head(self.log.head.file);
     }
 
-    /// What time it is for the records, by their own clock.
+    /// What time it certainly is for the records, by their own clock.
     pub(super) fn time(&self) -> UnixTime {
-        self.reading
-            .map_or_else(tom_host::clock::unix, Reading::now)
+        self.confirmed.now()
     }
 
     /// All records, as [`heads`] gives them.
@@ -198,8 +199,9 @@ impl File {
     /// Commits the changes atomically. After an error the file has to be opened again.
     pub(super) fn write(&mut self, changes: &BTreeMap<Key, Change>) -> io::Result<()> {
         self.settle()?;
-        if let Some(Some(kept)) = changes.get(&clock::KEY) {
-            self.reading = Reading::read(&kept.bytes);
+        for key in [clock::KEY, clock::UNCONFIRMED] {
+            self.confirmed
+                .note(key, changes.get(&key).and_then(Option::as_ref));
         }
         self.log.commit(changes)
     }

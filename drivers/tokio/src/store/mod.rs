@@ -67,12 +67,14 @@ pub struct Store {
     writer: Option<JoinHandle<()>>,
     /// The position of the next new record.
     next: u64,
-    confirmed: Vec<StoreKey>,
+    /// The engine's records that come before the core's.
+    first: Vec<(Key, Kept)>,
     spooled: Vec<(Key, Kept)>,
     copied: bool,
     /// It has lost records, or was a copy when something that uses no sessions opened it.
     put_back: bool,
     clock: clock::Reading,
+    confirmed: clock::Confirmed,
     /// The clock's record was written in this run.
     timed: bool,
 }
@@ -100,7 +102,7 @@ impl Store {
     ) -> Result<Self, Error> {
         let location = Location::as_found(path, owner);
         let (mut store, _) = Self::open_at(location, wake)?;
-        store.confirmed.clear();
+        store.first.clear();
         store.spooled.retain(|(key, _)| decisions::is_decision(key));
         store.keep_put_back();
         Ok(store)
@@ -134,9 +136,9 @@ impl Store {
         let last = all.values().map(|kept| kept.place).max();
         let next = last.map_or(0, |last| last.saturating_add(1));
         let clock = clock::reading(&all);
-        let mut all = in_order(all, clock.now());
-        let engine_keys = all.iter().map(|(key, _)| StoreKey(*key));
-        let confirmed = engine_keys.take_while(|key| key.0[0] == 0).collect();
+        let confirmed = clock::Confirmed::of(&all);
+        let mut all = in_order(all, confirmed.now());
+        let first = all.extract_if(.., |(key, _)| key[0] == 0).collect();
         let spooled = all
             .extract_if(.., |(key, _)| {
                 StoreKey(*key).is_spooled() || StoreKey(*key).is_above()
@@ -155,11 +157,12 @@ impl Store {
             queue,
             writer: Some(writer),
             next,
-            confirmed,
+            first,
             spooled,
             copied,
             put_back,
             clock,
+            confirmed,
             timed: false,
         };
         // The first commit brings both files up to date.
@@ -186,9 +189,12 @@ impl Store {
         self.flush();
     }
 
-    /// Hands over the keys of the engine's own records, which have kind 0 and no contents, oldest first.
-    pub(crate) fn take_confirmed(&mut self) -> Vec<StoreKey> {
-        std::mem::take(&mut self.confirmed)
+    /// Gives an engine its records of kind 0: the confirmed time, and the ids of confirmed messages.
+    pub(crate) fn restore_first<K: Keys>(&mut self, engine: &mut Engine<K>, now: Instant) {
+        let then = self.time();
+        for (key, kept) in std::mem::take(&mut self.first) {
+            let _delivered_again_at_worst = kept.restore(engine, StoreKey(key), now, then);
+        }
     }
 
     /// Gives an engine the heads of the messages that wait here and its records about ports, and returns how many it has

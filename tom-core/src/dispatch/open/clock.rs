@@ -1,7 +1,9 @@
 //! What follows when this node's time steps. Spec: conventions, "A clock that is wrong".
 
+use crate::clock::Unconfirmed;
 use crate::concern::Inputs;
 use crate::crypto::Suite;
+use crate::delivery::ClockStep;
 use crate::dispatch::World;
 use crate::egress::LinkRef;
 use crate::identity::Keys;
@@ -29,10 +31,26 @@ impl<K: Keys, C: Suite> Inputs<World<'_, K, C>> for Clocks {
 impl<K: Keys, C: Suite> World<'_, K, C> {
     /// Compares this node's clock with its neighbours'. True: its time has stepped. Spec CON-15, CON-16.
     fn check_clock(&mut self) -> bool {
-        let Some(by) = clocks::compare_clocks(&mut self.cx) else {
-            return false;
+        let step = clocks::compare_clocks(&mut self.cx);
+        if let Some(by) = step {
+            self.follow_step(by);
+        }
+        let now = self.cx.now;
+        if self.cx.clock.unconfirmed(now).secs() > 0 && clocks::has_witness(&self.cx) {
+            self.cx.clock.set_unconfirmed(now, Unconfirmed::default());
+            self.clock_moved();
+        }
+        step.is_some()
+    }
+
+    fn follow_step(&mut self, by: i64) {
+        let taken_back = if self.cx.config.serves_devices() {
+            self.cx.clock.note_step(self.cx.now, by)
+        } else {
+            0
         };
-        self.delivery.shift_expiries(&mut self.cx, by, |cx, id| {
+        let step = ClockStep { by, taken_back };
+        self.delivery.shift_expiries(&mut self.cx, step, |cx, id| {
             if let Some(mut custody) = self.open.custody() {
                 custody.withdraw(cx, id);
             }
@@ -44,6 +62,5 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         }
         note_change(self);
         clocks::greet_all(&mut self.cx);
-        true
     }
 }

@@ -101,7 +101,8 @@ pub(super) fn restore<'a>(host: &mut impl Host<'a>, record: Record<'_>) -> Step 
             let commit = parsed.body.commit().filter(|_| named == Some(reference));
             let (dst, expiry) = (parsed.head.dst, parsed.head.expiry);
             let latest = cx.now.plus(MAX_LIFE);
-            let end = cx.clock.when(u64::from(expiry)).unwrap_or(latest);
+            let end = cx.clock.when_confirmed(cx.now, expiry.into());
+            let end = end.unwrap_or(latest);
             let new = NewItem {
                 reference,
                 place: place_of(dst, expiry),
@@ -203,6 +204,8 @@ pub(crate) fn persist(cx: &mut Context<'_>, reference: Reference) {
 }
 
 pub(super) fn proof_end(cx: &Context<'_>, expiry: u32, is_own: bool) -> Instant {
-    let end = cx.clock.when(proof_expiry(expiry, is_own));
+    let end = cx
+        .clock
+        .when_confirmed(cx.now, proof_expiry(expiry, is_own));
     end.unwrap_or(cx.now.plus(MAX_LIFE).plus(MAX_LIFE))
 }

@@ -127,7 +127,7 @@ impl Custody<'_> {
     /// Recomputes all expiry timers after wall time was set or stepped. Spec CUS-11.
     pub(super) fn reset_ends(&mut self, cx: &Context<'_>) {
         for (idx, item) in self.items.iter() {
-            if let Some(end) = cx.clock.when(u64::from(item.expiry)) {
+            if let Some(end) = cx.clock.when_confirmed(cx.now, item.expiry.into()) {
                 self.ends.set(idx, end.min(item.since.plus(MAX_LIFE)));
             }
         }

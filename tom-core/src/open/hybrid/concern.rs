@@ -24,7 +24,7 @@ impl Pairs<'_> {
     fn restore(&mut self, cx: &mut Context<'_>, mut pair: Pair) -> Option<()> {
         let is_bare = !pair.has_keys() && pair.offer.is_none();
         let most = self.state.most_kept + self.state.most_kept / 8;
-        let unix = cx.unix().unwrap_or_default();
+        let unix = cx.confirmed_unix().unwrap_or_default();
         let kept = || self.pairs.filter(move |pair| !pair.is_spare(unix));
         let is_crowded = self.pairs.len() >= most && kept().count() >= most as usize;
         if pair.is_chosen && pair.is_pinned && (is_bare || is_crowded) {

@@ -290,14 +290,18 @@ impl Pairs<'_> {
     }
 
     pub(super) fn wipe_old_offers(&mut self, cx: &mut Context<'_>) {
-        let Some(unix) = cx.unix().filter(|_| self.state.has_offers) else {
+        let times = cx.unix().zip(cx.confirmed_unix());
+        let Some((unix, confirmed)) = times.filter(|_| self.state.has_offers) else {
             return;
         };
+        // It may have been mailed by either time.
+        let is_old = |age: u64, confirmed_age: u64| age.min(confirmed_age) >= SECRET_LIFE;
         let mut next = self.pairs.oldest();
         while let Some(idx) = next.filter(|_| cx.out.has_room()) {
             next = self.pairs.after(idx);
             if let Some(pair) = self.pairs.get_mut(idx)
-                && (pair.offer.as_ref()).is_some_and(|offer| offer.age(unix) >= SECRET_LIFE)
+                && (pair.offer.as_ref())
+                    .is_some_and(|offer| is_old(offer.age(unix), offer.age(confirmed)))
             {
                 pair.offer = None;
                 let peer = pair.peer;

@@ -38,7 +38,7 @@ impl Pairs<'_> {
             };
             self.pairs.insert(pair).ok()?;
         }
-        let unix = cx.unix().unwrap_or_default();
+        let unix = cx.confirmed_unix().unwrap_or_default();
         let pair = self.pair_mut(peer)?;
         if !pair.has_answered() {
             // An unreadable SEAL has not shown the sign of its sender's key.
@@ -57,7 +57,7 @@ impl Pairs<'_> {
         if !self.pairs.is_full() {
             return;
         }
-        let unix = cx.unix().unwrap_or_default();
+        let unix = cx.confirmed_unix().unwrap_or_default();
         let spare = self.pairs.values().filter(|pair| pair.is_spare(unix));
         let idle = spare.filter(|pair| self.exchanges.find(pair.peer.as_bytes()).is_none());
         let cheapest = idle.min_by_key(|pair| {
@@ -78,7 +78,7 @@ impl Pairs<'_> {
 
     /// Makes a pair a kept one, if there is room.
     fn keep(&mut self, cx: &mut Context<'_>, peer: &PublicKey) -> bool {
-        let unix = cx.unix().unwrap_or_default();
+        let unix = cx.confirmed_unix().unwrap_or_default();
         let Some(pair) = self.pair(peer) else {
             return false;
         };
@@ -103,7 +103,7 @@ impl Pairs<'_> {
         if self.pairs.len() as usize <= most / 2 {
             return true;
         }
-        let unix = cx.unix().unwrap_or_default();
+        let unix = cx.confirmed_unix().unwrap_or_default();
         let has_promise = |pair: &&Pair| {
             !pair.is_spare(unix) || pair.is_kept && self.awaits_ciphertext(cx.now, &pair.peer)
         };

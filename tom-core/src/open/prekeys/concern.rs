@@ -31,8 +31,8 @@ impl Concern for Prekeys<'_> {
     }
 
     fn housekeeping(&mut self, cx: &mut Context<'_>) {
-        if let Some(unix) = cx.unix().filter(|_| self.state.signs_no_record) {
-            self.wipe_expired(cx, unix);
+        if self.state.signs_no_record {
+            self.wipe_expired(cx);
         }
     }
 
@@ -51,7 +51,7 @@ impl<'a, H: Host<'a>> Inputs<H> for Store {
         kid_of(record.key).map(|_| {
             let (store, cx) = host.lend();
             let restored = super::read_record(record.bytes).ok_or(BAD)?;
-            let unix = cx.unix().ok_or(Refusal::NoClock)?;
+            let unix = cx.confirmed_unix().ok_or(Refusal::NoClock)?;
             cx.own.has_unread_keys |= store.is_none();
             if store.is_some_and(|store| !store.view().restore::<H::Suite>(restored, cx.now, unix))
             {
@@ -78,14 +78,17 @@ impl Prekeys<'_> {
         if !cx.config.keeps_records() {
             return;
         }
-        self.wipe_expired(cx, unix);
+        self.wipe_expired(cx);
         self.renew::<C>(cx.now, unix);
         for kid in self.unwritten() {
             cx.out.push_local(LocalJob::Persist(prekey_key(kid)));
         }
     }
 
-    fn wipe_expired(&mut self, cx: &mut Context<'_>, unix: u64) {
+    fn wipe_expired(&mut self, cx: &mut Context<'_>) {
+        let Some(unix) = cx.confirmed_unix() else {
+            return;
+        };
         while let Some(kid) = self.wipe(cx.now, unix) {
             cx.out.push_local(LocalJob::Forget(prekey_key(kid)));
         }

@@ -43,7 +43,8 @@ class Numbers:
             return b""
         last = self._last.get((message.to, message.port))
         if last is None:
-            number = number_of(unsettled[-1].id) + 2**24 + un_le(self._node.entropy.id()[:5])  # ORD-2
+            skipped = 2**24 + 256 * un_le(self._node.entropy.id()[:4])  # ORD-2
+            number = number_of(unsettled[-1].id) + skipped + 1
         else:
             number = last + 1
         filler = H(message.to)[:8]

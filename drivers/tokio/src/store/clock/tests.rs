@@ -58,3 +58,26 @@ fn records_end_by_the_clock_they_were_written_by() {
     assert_eq!(left.len(), 1);
     assert_eq!(left[0].1.version, 2);
 }
+
+/// DRV-45. The reading is that of another boot and of three days ago, so the wall clock seems three days ahead.
+#[test]
+fn only_the_confirmed_time_erases_records() {
+    let place = Place::new("confirmed");
+    let then = UnixTime::from_secs(clock::unix().as_secs() - 3 * DAY);
+    let open = || Store::open(place.path(), owner(), || {}).unwrap();
+    let (mut store, _) = open();
+    store.set_time(then);
+    store.write([2; 17], 1, Some(then.plus(Span::from_secs(DAY))), "mail");
+    let reading = Reading {
+        boot: Some(1),
+        ..Reading::new(then)
+    };
+    store.write(KEY, 1, None, reading.to_bytes());
+    drop(store);
+    for confirmed in [then, clock::unix()] {
+        let (mut store, left) = open();
+        assert_eq!(left.len(), 1);
+        store.set_times(clock::unix(), confirmed);
+    }
+    assert!(open().1.is_empty());
+}

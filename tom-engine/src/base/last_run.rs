@@ -1,0 +1,100 @@
+//! The confirmed time of the last run, which tells how much of this run's time only the clock vouches for.
+//! Spec DRV-45.
+
+use alloc::vec::Vec;
+
+use tom_core::config::MAX_LIFE;
+use tom_core::report::Unconfirmed;
+use tom_core::time::{Instant, Span, UnixTime};
+
+use crate::store_key::BadRecord;
+use crate::wire::Reader;
+
+/// How often the record is written. An older one only delays deletions until a neighbour confirms the time.
+const WRITE_AGAIN: Span = Span::from_secs(3_600);
+
+/// What a run leaves for the next.
+#[derive(Clone, Copy, Debug)]
+struct Reading {
+    confirmed: UnixTime,
+    /// The part of the unconfirmed time that the expiries of messages have followed.
+    stepped: u64,
+    /// What the clock showed when it was first doubted.
+    doubted_since: UnixTime,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct LastRun {
+    stored: Option<Reading>,
+    /// What the driver knows to have been reached.
+    reached: Option<UnixTime>,
+    /// `None` while the time is confirmed.
+    doubted_since: Option<UnixTime>,
+    /// When the record was written in this run, and what was unconfirmed then.
+    written: Option<(Instant, Unconfirmed)>,
+}
+
+impl LastRun {
+    pub(super) fn restore(&mut self, record: &[u8]) -> Result<(), BadRecord> {
+        let mut reader = Reader(record);
+        let mut number = || reader.u64().ok_or(BadRecord);
+        self.stored = Some(Reading {
+            confirmed: UnixTime::from_secs(number()?),
+            stepped: number()?,
+            doubted_since: UnixTime::from_secs(number()?),
+        });
+        Ok(())
+    }
+
+    pub(super) const fn note_reached(&mut self, time: UnixTime) {
+        self.reached = Some(time);
+    }
+
+    /// How much of the `time` at which this run begins is not confirmed.
+    pub(super) fn resume(&mut self, time: UnixTime) -> Unconfirmed {
+        let mut confirmed = self.reached.max(self.stored.map(|last| last.confirmed));
+        self.doubted_since = None;
+        if let Some(last) = self.stored {
+            // Otherwise a node that never meets a neighbour, and runs only briefly, would keep everything.
+            if time >= last.doubted_since.plus(MAX_LIFE) {
+                confirmed = confirmed.max(Some(last.doubted_since));
+            } else if last.doubted_since > last.confirmed {
+                self.doubted_since = Some(last.doubted_since.min(time));
+            }
+        }
+        let confirmed = confirmed.unwrap_or(time);
+        let secs = time.as_secs().saturating_sub(confirmed.as_secs());
+        let stepped = self.stored.map_or(0, |last| last.stepped.min(secs));
+        Unconfirmed {
+            while_off: secs - stepped,
+            stepped,
+        }
+    }
+
+    /// Whether this node has such a record.
+    pub(super) const fn is_stored(&self) -> bool {
+        self.stored.is_some() || self.written.is_some()
+    }
+
+    /// The record, if it is time to write it.
+    pub(super) fn due_record(
+        &mut self,
+        now: Instant,
+        time: UnixTime,
+        unconfirmed: Unconfirmed,
+    ) -> Option<Vec<u8>> {
+        let is_current = |(at, then)| then == unconfirmed && now.since(at) < WRITE_AGAIN;
+        if self.written.is_some_and(is_current) {
+            return None;
+        }
+        self.written = Some((now, unconfirmed));
+        let since = self.doubted_since.unwrap_or(time);
+        self.doubted_since = (unconfirmed.secs() > 0).then_some(since);
+        let numbers = [
+            time.as_secs().saturating_sub(unconfirmed.secs()),
+            unconfirmed.stepped,
+            self.doubted_since.unwrap_or(time).as_secs(),
+        ];
+        Some(numbers.into_iter().flat_map(u64::to_le_bytes).collect())
+    }
+}

@@ -1,0 +1,46 @@
+//! Received messages that are read back. Their records come in any order, so they wait until all have come.
+//! Spec ORD-10.
+
+use alloc::vec::Vec;
+
+use crate::Message;
+use crate::sorted::SortedMap;
+
+#[derive(Debug)]
+pub(super) struct Arrival {
+    pub(super) message: Message,
+    pub(super) has_orig: bool,
+}
+
+/// The core's inbox bounds both tables.
+#[derive(Debug, Default)]
+pub(super) struct RestoredInbox {
+    /// The versions of the records that the core has taken but not delivered yet. They grow in the order of arrival.
+    versions: SortedMap<[u8; 16], u32>,
+    /// By version. Earlier releases gave all the same, and these stay as they came.
+    waiting: SortedMap<(u32, usize), Arrival>,
+}
+
+impl RestoredInbox {
+    pub(super) fn note_record(&mut self, id: [u8; 16], version: u32) {
+        self.versions.insert(id, version);
+    }
+
+    /// Returns the version of a message's record if it was read back.
+    pub(super) fn take_version(&mut self, id: &[u8; 16]) -> Option<u32> {
+        self.versions.remove(id)
+    }
+
+    pub(super) fn hold(&mut self, version: u32, arrival: Arrival) {
+        self.waiting.insert((version, self.waiting.len()), arrival);
+    }
+
+    pub(super) const fn is_empty(&self) -> bool {
+        self.waiting.is_empty()
+    }
+
+    /// All that wait, in the order in which they once arrived.
+    pub(super) fn take_all(&mut self) -> Vec<((u32, usize), Arrival)> {
+        self.waiting.take_if(|_, _| true)
+    }
+}

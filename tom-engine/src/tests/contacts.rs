@@ -1,0 +1,118 @@
+//! Only the user's own act makes a contact, however often the node restarts. Spec PRT-13.
+
+use super::*;
+use crate::api::{Hex, request};
+use crate::store_key::Kind;
+
+const ANN: u8 = 1;
+const EVE: u8 = 2;
+
+fn start_ann(net: &mut Net, stores_contacts: bool) {
+    let config = Config {
+        stores_contacts,
+        ..remembering()
+    };
+    net.start(ANN, Settings::default().durable(true), config);
+    net.run(1);
+}
+
+fn start_eve(net: &mut Net) {
+    net.start(EVE, Settings::default().durable(true), Config::default());
+    net.keep(EVE, ANN);
+}
+
+fn lets_eve_in(net: &mut Net) -> bool {
+    net.host(ANN).engine.admit_only_contacts(Some(Vec::new()));
+    start_eve(net);
+    let id = net.send(EVE, ANN, b"let me in");
+    net.run(60);
+    assert!(net.is_linked(EVE, ANN));
+    net.is_proven(EVE, id)
+}
+
+/// Eve has written to Ann, and left. Returns her message.
+fn after_a_message(stores_contacts: bool) -> (Net, Message) {
+    let mut net = Net::new();
+    start_ann(&mut net, stores_contacts);
+    start_eve(&mut net);
+    net.host(ANN).unread = Some(VecDeque::new());
+    net.send(EVE, ANN, b"hello");
+    net.run(5);
+    let message = net.host(ANN).unread.as_ref().unwrap()[0].clone();
+    let now = net.now;
+    net.host(ANN).read_all(now);
+    net.run(1);
+    net.stop(EVE);
+    (net, message)
+}
+
+fn message_for_eve() -> request::Submit {
+    request::Submit::new(key(EVE).into(), Hex(b"away".into()))
+}
+
+#[test]
+fn only_a_message_of_the_user_makes_a_contact_across_restarts() {
+    type Act = fn(&Message) -> Request;
+    let acts: [(Act, bool); 3] = [
+        (
+            |it| request::Read::new(it.from.into(), it.id.reference.into()).into(),
+            false,
+        ),
+        (|_| message_for_eve().automatic(true).into(), false),
+        (|_| message_for_eve().into(), true),
+    ];
+    for stores_contacts in [true, false] {
+        for (act, makes_contact) in acts {
+            let (mut net, message) = after_a_message(stores_contacts);
+            net.call(ANN, act(&message)).unwrap();
+            for _ in 0..3 {
+                start_ann(&mut net, stores_contacts);
+            }
+            let act = act(&message);
+            assert_eq!(
+                lets_eve_in(&mut net),
+                makes_contact,
+                "{act:?}, {stores_contacts}"
+            );
+        }
+    }
+}
+
+#[test]
+fn an_automatic_message_to_an_invite_arrives_and_makes_no_contact() {
+    for automatic in [true, false] {
+        let mut net = Net::new();
+        start_ann(&mut net, true);
+        net.start(EVE, Settings::default().durable(true), Config::default());
+        let Ok(Reply::Invite(made)) = net.call(EVE, request::Invite::new()) else {
+            panic!("no invite");
+        };
+        let to = made.invite;
+        let json = format!(r#"{{"do":"submit","to":"{to}","hex":"6869","automatic":{automatic}}}"#);
+        net.call(ANN, Request::parse(json.as_bytes()).unwrap())
+            .unwrap();
+        net.run_until(10, |net| net.hosts[&EVE].received == [b"hi"]);
+        assert_eq!(lets_eve_in(&mut net), !automatic);
+        start_ann(&mut net, true);
+        assert_eq!(lets_eve_in(&mut net), !automatic);
+    }
+}
+
+/// HYB-22. Releases up to 0.5 take every record of the contacts' kind for a contact.
+#[test]
+fn a_pin_that_was_stored_among_the_contacts_moves_out() {
+    let eve = key(EVE);
+    let [old, new] = [Kind::Contact, Kind::Pin].map(|kind| kind.key(eve.as_bytes()));
+    let record = [&eve.as_bytes()[..], &[2]].concat();
+    let mut net = Net::new();
+    net.disks.insert(ANN, [(old, (0, 1, record))].into());
+    for _ in 0..2 {
+        super::restarts::start(&mut net, ANN);
+        let ann = net.host(ANN);
+        assert!(ann.engine.core().pair_status(&eve).unwrap().is_pinned);
+        assert!(ann.disk.contains_key(&new) && !ann.disk.contains_key(&old));
+        assert!(!ann.engine.messenger.contacts.has(&eve));
+        // As in a backup.
+        ann.disk.retain(|key, _| key.is_decision());
+    }
+}
