@@ -297,19 +297,20 @@ fn unread_messages_of_many_runs_keep_their_order_across_a_restart() {
 #[test]
 fn a_recipient_that_restarts_knows_which_message_is_next() {
     let mut net = line(true);
-    net.stop(3);
-    net.offer((1, 3), 0..40, 8);
-    start(&mut net, 3, true);
+    // Far more runs than it remembers.
+    for _ in 0..60 {
+        let id = net.send(1, 3, b"hi");
+        net.run_until(5, |net| net.is_proven(1, id));
+    }
     net.host(3).unread = Some(VecDeque::new());
-    net.run_until(120, |net| {
-        net.hosts[&3].unread.as_ref().unwrap().len() == 40
-    });
+    net.offer((1, 3), 0..2, 8);
+    net.run(1);
     let now = net.now;
-    (0..30).for_each(|_| assert!(net.host(3).read_one(now)));
+    assert!(net.host(3).read_one(now));
     net.run(1);
     start(&mut net, 3, true);
     net.run(1);
     let now = net.now;
     net.host(3).read_all(now);
-    assert_eq!(net.host(3).numbers(), Vec::from_iter(30..40));
+    assert_eq!(net.host(3).numbers(), [1]);
 }
