@@ -1,6 +1,6 @@
 //! The keys of records: their kinds, and which of them are the user's decisions. Spec: driver, "Decisions".
 
-use tom_core::api::RecordKey;
+use tom_core::api::{RecordKey, RecordKind};
 use tom_core::error::{Misuse, Refusal};
 
 use crate::wire::{hash, prefix};
@@ -122,6 +122,23 @@ impl StoreKey {
     /// The key of the confirmed time. All other records are judged by it, so it sorts first. Earlier releases take it
     /// for the id of a confirmed message.
     pub(crate) const TIME: Self = Self([0; 17]);
+
+    /// The same for a driver that stores only the core's records. Sessions are the first of those, and the key of a real
+    /// one ends in zeros.
+    pub(crate) const TIME_AS_SESSION: Self = {
+        let mut key = [0xFF; 17];
+        key[0] = RecordKind::Session.code();
+        Self(key)
+    };
+
+    pub(crate) fn is_time(self) -> bool {
+        self == Self::TIME || self == Self::TIME_AS_SESSION
+    }
+
+    /// The core's key, if the core has written this record.
+    pub(crate) fn of_core(self) -> Option<RecordKey> {
+        RecordKey::from_bytes(self.0).filter(|_| !self.is_time())
+    }
 
     /// The key of the peers of earlier runs, for a driver that stores only records.
     #[doc(hidden)]

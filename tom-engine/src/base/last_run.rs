@@ -38,11 +38,18 @@ impl LastRun {
     pub(super) fn restore(&mut self, record: &[u8]) -> Result<(), BadRecord> {
         let mut reader = Reader(record);
         let mut number = || reader.u64().ok_or(BadRecord);
-        self.stored = Some(Reading {
+        let reading = Reading {
             confirmed: UnixTime::from_secs(number()?),
             stepped: number()?,
             doubted_since: UnixTime::from_secs(number()?),
-        });
+        };
+        // Runs with other settings use another key.
+        if self
+            .stored
+            .is_none_or(|it| it.confirmed <= reading.confirmed)
+        {
+            self.stored = Some(reading);
+        }
         Ok(())
     }
 

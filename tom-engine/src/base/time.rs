@@ -91,14 +91,14 @@ impl<K: Keys> Base<K> {
     }
 
     /// Writes the confirmed time, if its record is out of date.
-    pub(crate) fn store_time(&mut self) {
+    pub(crate) fn store_time(&mut self, key: StoreKey) {
         if self.wall_offset.is_none() {
             return;
         }
         let (time, unconfirmed) = (self.time(), self.node.unconfirmed_time(self.now));
         if let Some(record) = self.last_run.due_record(self.now, time, unconfirmed) {
             self.outputs.push(Output::Store {
-                key: StoreKey::TIME,
+                key,
                 version: 1,
                 expires: None,
                 bytes: record.into(),

@@ -1,6 +1,5 @@
 //! What a driver tells the engine of its store and its files. Spec: driver, "Records".
 
-use tom_core::api::RecordKey;
 use tom_core::error::{Misuse, Refusal};
 use tom_core::identity::Keys;
 use tom_core::time::{Instant, Span, UnixTime};
@@ -133,7 +132,7 @@ impl<K: Keys> Engine<K> {
         watched!(self.watch => stored(key, version, ok));
         let base = &mut self.messenger.base;
         base.outputs.writes.note_answer(base.now, key, version, ok);
-        if let Some(key) = RecordKey::from_bytes(key.0) {
+        if let Some(key) = key.of_core() {
             return self.messenger.stored(key, version, ok);
         }
         self.messenger.base.outputs.note_stored(key, version, ok);

@@ -69,9 +69,9 @@ pub(crate) struct Records {
     /// Answers that came meanwhile. Spec DRV-16.
     deferred: VecDeque<Answer>,
     confirmed: Option<Confirmed>,
-    /// `None` if the driver stores only the core's records. Nothing then tells the next run what time was confirmed,
-    /// so the driver removes them.
+    /// `None` if the node is volatile.
     ends: Option<Ends>,
+    time_key: StoreKey,
     /// Messages that were confirmed before the last restart. Their senders wait for the proof alone.
     redelivered: Vec<DeliveryId>,
     /// A subset of the core's inbox. `None` if nothing waits for the store.
@@ -86,7 +86,12 @@ impl Records {
             restoring: (durable || config.stores_decisions).then_some(0),
             deferred: VecDeque::new(),
             confirmed: has_own_records.then(Confirmed::default),
-            ends: (durable && has_own_records).then(Ends::default),
+            ends: durable.then(Ends::default),
+            time_key: if has_own_records {
+                StoreKey::TIME
+            } else {
+                StoreKey::TIME_AS_SESSION
+            },
             redelivered: Vec::new(),
             unstored: (config.proof_waits_for_store || config.spool.is_some()).then(BTreeMap::new),
             proof_waits: config.proof_waits_for_store,
@@ -155,7 +160,7 @@ impl Records {
             return false;
         };
         if !base.has_stored_time() {
-            base.store_time();
+            base.store_time(self.time_key);
         }
         // The core forgets each message that it has, and there may be thousands a second.
         if key.kind == RecordKind::Outbox {
@@ -176,19 +181,18 @@ impl Records {
 
     /// Stores the confirmed time, and removes the records that have ended by it. Spec DRV-29, DRV-45.
     pub(crate) fn follow_time<K: Keys>(&mut self, base: &mut Base<K>) {
-        let (Some(ends), Some(confirmed), None) =
-            (&mut self.ends, &mut self.confirmed, self.restoring)
-        else {
+        let (Some(ends), None) = (&mut self.ends, self.restoring) else {
             return;
         };
         if base.has_stored_time() {
-            base.store_time();
+            base.store_time(self.time_key);
         }
         let time = base.confirmed_time();
         for key in ends.take_ended(time, MAX_ENDED) {
             base.outputs.push(Output::Forget(key.into()));
         }
-        for id in core::iter::from_fn(|| confirmed.take_ended(time)).take(MAX_ENDED) {
+        let take_ended = || self.confirmed.as_mut()?.take_ended(time);
+        for id in core::iter::from_fn(take_ended).take(MAX_ENDED) {
             base.outputs.push(Output::Forget(confirmed_key(id)));
         }
     }
@@ -321,7 +325,7 @@ impl Records {
             return;
         }
         if !base.has_stored_time() {
-            base.store_time();
+            base.store_time(self.time_key);
         }
         let port = Port(
             base.node

@@ -23,7 +23,7 @@ impl<K: Keys> Messenger<K> {
     ) -> Result<(), Refusal> {
         let now = self.base.now;
         let StoreKey([kind, id @ ..]) = key;
-        if key == StoreKey::TIME {
+        if key.is_time() {
             return Ok(self.base.restore_time(bytes)?);
         }
         if kind == CONFIRMED {

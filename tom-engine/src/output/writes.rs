@@ -2,7 +2,6 @@
 
 use alloc::collections::BTreeMap;
 
-use tom_core::api::RecordKey;
 use tom_core::time::{Instant, Span};
 
 use crate::StoreKey;
@@ -59,7 +58,7 @@ impl Writes {
             self.has_failed |= !ok;
             return;
         };
-        let is_offered_again = RecordKey::from_bytes(key.0).is_some();
+        let is_offered_again = key.of_core().is_some();
         if ok && version == write.version {
             self.has_failed = false;
             self.close(key);

@@ -1,6 +1,6 @@
 //! A start with a wrong clock deletes nothing, and mail still ends. Spec CON-26 to CON-28, DRV-45.
 
-use tom_core::api::RecordKind;
+use tom_core::api::{RecordKey, RecordKind};
 
 use super::restarts::{row, start};
 use super::*;
@@ -72,6 +72,33 @@ fn a_holder_with_a_fast_clock_keeps_its_mail() {
     stop_and_purge(&mut net, HOLDER);
     start(&mut net, HOLDER);
     start(&mut net, BEN);
+    assert_ben_reads_it(&mut net);
+}
+
+#[test]
+fn a_program_that_stores_only_the_cores_records_keeps_its_mail_under_a_fast_clock() {
+    let start_ann = |net: &mut Net, ahead_s| {
+        let config = Config {
+            stores_confirmations: false,
+            ..Config::default()
+        };
+        if let Some(disk) = net.disks.get_mut(&ANN) {
+            disk.retain(|key, _| RecordKey::from_bytes(key.0).is_some());
+        }
+        net.clock_error_s = ahead_s;
+        net.start(ANN, Settings::default().durable(true), config);
+        net.clock_error_s = 0;
+    };
+    let mut net = Net::new();
+    start_ann(&mut net, 0);
+    net.send(ANN, BEN, NOTE);
+    for ahead_s in [3 * DAY, 0] {
+        net.run(900);
+        stop_and_purge(&mut net, ANN);
+        start_ann(&mut net, ahead_s);
+    }
+    net.start(BEN, Settings::default(), Config::default());
+    net.keep(ANN, BEN);
     assert_ben_reads_it(&mut net);
 }
 

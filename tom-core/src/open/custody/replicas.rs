@@ -203,7 +203,10 @@ impl Custody<'_> {
 
     /// The timer of a list has run out.
     pub(super) fn turn_list(&mut self, cx: &mut Context<'_>, idx: Idx) {
-        let goes_on = |list: &ReplicaList| cx.confirmed_unix().is_some_and(|unix| unix < list.end.into());
+        let goes_on = |list: &ReplicaList| {
+            cx.confirmed_unix()
+                .is_some_and(|unix| unix < list.end.into())
+        };
         if self.lists.get(idx).is_some_and(goes_on) {
             self.plan_list(cx, idx);
         } else {
