@@ -97,7 +97,9 @@ fn a_traced_message_crosses_a_relay_alike_through_both_interfaces() {
     let (report, path) = (old.path(id).unwrap(), new.message_path(id).unwrap());
     assert_eq!(report.state, output::State::Delivered);
     assert_eq!(report.attempts[0].neighbour, path.attempts()[0].neighbour);
-    assert!(old.tables().eq(new.table_usage()));
+    // A durable node also has custody, which is no part of its storage.
+    let fixed = new.storage().usage().len();
+    assert!(old.tables().take(fixed).eq(new.storage().usage()));
     assert_eq!(Settings::from(*old.config()), *new.settings());
 }
 

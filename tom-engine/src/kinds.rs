@@ -119,6 +119,9 @@ impl Kind {
             (Self::WithoutStore, Promise::Healing) => Cell::GivenUp(
                 "a peer that has pinned an earlier run's key can write only while both are online",
             ),
+            (Self::WithoutStore, Promise::Order) => {
+                Cell::GivenUp("messages of different runs come in any order")
+            }
             (Self::WithoutStore, Promise::Blocks) => {
                 Cell::GivenUp("a block ends with the run, unless the driver stores decisions")
             }

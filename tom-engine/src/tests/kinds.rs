@@ -251,6 +251,22 @@ fn a_run_without_hybrid_encryption_leaves_mail_with_its_holders() {
 }
 
 #[test]
+fn mail_for_a_node_that_has_given_up_its_store_is_readable() {
+    let mut classical = Setup::durable();
+    classical.settings.hybrid = None;
+    let mut net = town(1, classical, Setup::durable());
+    net.disks.remove(&BEN);
+    start(&mut net, BEN, closed().with_store(false));
+    let id = net.send(ANN, BEN, b"again");
+    net.run_until(120, |net| net.is_proven(ANN, id));
+    net.stop(BEN);
+    net.offer((ANN, BEN), 0..1, 100);
+    net.run(30);
+    take_turns(&mut net, Setup::volatile());
+    assert_eq!(net.host(BEN).numbers(), [0]);
+}
+
+#[test]
 fn a_closed_node_heals_after_a_move_without_meeting_its_friend() {
     let mut net = town(3, Setup::durable(), closed());
     net.disks.remove(&BEN);
@@ -273,7 +289,10 @@ fn a_node_says_what_its_kind_gives_up() {
     let mut net = Net::new();
     start(&mut net, SEED, Setup::durable());
     start(&mut net, ANN, closed().with_store(false));
-    for (node, expected) in [(SEED, &[][..]), (ANN, &["blocks", "healing", "topics"])] {
+    for (node, expected) in [
+        (SEED, &[][..]),
+        (ANN, &["order", "blocks", "healing", "topics"]),
+    ] {
         let declines = net.host(node).engine.status().declines;
         let promises: Vec<_> = declines.iter().map(|it| it.promise.as_str()).collect();
         assert_eq!(promises, expected);

@@ -219,7 +219,10 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             crypto::scrub();
             return Deposit::NoRoom;
         }
-        let request = self.with_prekey(request);
+        let mut request = self.with_prekey(request);
+        if request.prekey.is_some() && self.has_turned_volatile(request.contact) == Some(true) {
+            request.prekey = None;
+        }
         let Some(sealed) = self
             .session
             .seal_one_off::<K, C>(&mut self.cx, &self.me, request)

@@ -82,6 +82,15 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         }
     }
 
+    /// Whether a contact has run without its records since it last named its prekey. Spec PRE-14.
+    pub(super) fn has_turned_volatile(&mut self, at: ContactRef) -> Option<bool> {
+        let session = self.session.in_use(self.cx.now, at);
+        let session = session.filter(|it| !it.peer.persists && self.cx.config.serves_devices())?;
+        let age = session.age(self.cx.now);
+        let begun = self.cx.unix()?.saturating_sub(age.as_secs());
+        Some(u64::from(self.open.prekeys()?.signed_at(at.handle)?) <= begun)
+    }
+
     /// Seals a contact's unsent messages again, to its new prekey. Spec PRE-13.
     fn seal_to_prekey(&mut self, dst: Handle) {
         // A message that is sealed again moves to the end. Stop before reaching it again.

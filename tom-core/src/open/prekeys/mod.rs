@@ -232,6 +232,11 @@ impl Prekeys<'_> {
         (alive && !known.lost).then_some(known.prekey)
     }
 
+    /// When a contact's newest known peer record was signed.
+    pub(crate) fn signed_at(&self, handle: Handle) -> Option<u32> {
+        Some(self.known.by_key(&handle.0)?.signed)
+    }
+
     /// Marks a contact's prekey as lost, after the contact failed to decrypt with it. Spec PRE-6.
     pub(crate) fn lost(&mut self, handle: Handle) {
         if let Some(known) = self.known.by_key_mut(&handle.0) {
