@@ -80,7 +80,7 @@ pub(crate) trait Context {
     fn make_contact(&mut self, peer: PublicKey);
     /// Keeps the link to this peer from resting.
     fn note_traffic(&mut self, peer: PublicKey);
-    /// The same for something that the user sends or fetches. It may make a friend.
+    /// The same for something that the user sends or fetches. It may make a friend, so make a contact first.
     fn note_written_to(&mut self, peer: PublicKey);
 
     // Sending.

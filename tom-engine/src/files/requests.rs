@@ -59,8 +59,8 @@ impl Transfers {
             });
             None
         };
-        cx.note_written_to(peer);
         cx.make_contact(peer);
+        cx.note_written_to(peer);
         Ok(answer)
     }
 

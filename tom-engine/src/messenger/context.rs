@@ -94,6 +94,7 @@ impl<K: Keys> Context for Messenger<K> {
     }
 
     fn note_written_to(&mut self, peer: PublicKey) {
+        self.peering().note_stranger(&peer);
         let takes_only_contacts = self.contacts.is_exclusive();
         self.network
             .written_to(&mut self.base, peer, takes_only_contacts);
