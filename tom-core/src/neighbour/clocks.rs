@@ -74,21 +74,25 @@ pub(crate) fn compare_clocks(cx: &mut Context<'_>) -> Option<i64> {
     cx.clock.stepped(now, slack)
 }
 
-/// Whether a neighbour vouches for this node's time: by its own clock, or by the time that it uses if this node has
-/// dialled it. One that has dialled this node may only be repeating its time. Spec CON-27.
+/// Whether two clocks show this node's time, its own included. The times that neighbours use do not count, and one
+/// clock is not enough: a single wrong one may have set all of those. Spec CON-27.
 pub(crate) fn has_witness(cx: &Context<'_>) -> bool {
     let Some(unix) = cx.unix() else {
         return false;
     };
-    let own_base = unix.wrapping_sub(cx.now.as_secs()) as u32;
     let slack = cx.config.skew.as_secs() / 2;
+    let used_base = unix.wrapping_sub(cx.now.as_secs()) as u32;
     let is_near =
-        |base: u32| u64::from(base.wrapping_sub(own_base).cast_signed().unsigned_abs()) <= slack;
-    cx.out.links.any(|link| {
-        link.told >= Told::Clock
-            && (is_near(link.open.clocks.own_clock_base)
-                || link.dialed && link.time().is_some_and(is_near))
-    })
+        |base: &u32| u64::from(base.wrapping_sub(used_base).cast_signed().unsigned_abs()) <= slack;
+    let others = voices(&cx.out, |link| {
+        let clock = (link.told >= Told::Clock).then_some(link.open.clocks.own_clock_base);
+        clock.filter(is_near)
+    });
+    let own = cx
+        .clock
+        .own(cx.now)
+        .filter(|own| own.abs_diff(unix) <= slack);
+    others.len() + usize::from(own.is_some()) >= 2
 }
 
 /// The seconds by which this node's time is behind that of its fastest relay. Spec CON-25.

@@ -85,6 +85,7 @@ impl Custody<'_> {
         let due = |item: &&Item| {
             item.own.is_none()
                 && item.handed != round
+                && !item.has_expired(cx)
                 && item.rest.until <= cx.now
                 && carried(item.envelope.len())
         };

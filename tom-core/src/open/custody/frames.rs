@@ -256,7 +256,7 @@ impl Custody<'_> {
             // Send it only once per turn, because a full node will keep answering that it lacks it.
             let frame = STORED_ENVELOPE_AT + envelope.len() as usize;
             let carried = cx.out.link_is(at, |link| link.carries(frame));
-            if item.given & bit == 0 && carried {
+            if item.given & bit == 0 && carried && !item.has_expired(cx) {
                 item.given |= bit;
                 self.note_replica(cx, reference, holder);
                 if let (Via::Reply(..), Some(ring)) = (via, reach.ring()) {

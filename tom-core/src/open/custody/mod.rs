@@ -47,6 +47,7 @@ pub(crate) use share::Source;
 use super::maker::Maker;
 use crate::bounded::{Chain, HeapPool, Idx};
 use crate::config::{NetworkSettings, Settings};
+use crate::context::Context;
 use crate::egress::LinkRef;
 use crate::entropy::Drbg;
 use crate::error::TableName;
@@ -167,6 +168,11 @@ pub(crate) struct Copies {
 }
 
 impl Item {
+    /// It is then kept only because the time is not confirmed, and goes to nobody. Spec CON-26.
+    pub(crate) fn has_expired(&self, cx: &Context<'_>) -> bool {
+        cx.unix().is_some_and(|unix| unix >= self.expiry.into())
+    }
+
     /// The next item of the same place.
     pub(crate) const fn after(&self) -> Idx {
         self.next(ItemList::Place)

@@ -82,7 +82,7 @@ impl Encounters<'_> {
         let link = cx.out.link(at).ok_or(DropReason::UnknownLink)?;
         let item = custody.items.by_key_mut(&reference.0);
         // Spec ENC-10.
-        let item = item.filter(|_| cx.unix().is_some());
+        let item = item.filter(|item| cx.unix().is_some() && !item.has_expired(cx));
         let item = item.ok_or(DropReason::ReceiptUnknown)?;
         if !link.carries(CARRIED_ENVELOPE_AT + item.envelope.len() as usize) {
             return Ok(None);
