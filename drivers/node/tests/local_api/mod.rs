@@ -159,7 +159,7 @@ fn a_wrong_request_gets_an_error_and_the_connection_stays_usable() {
             assert_eq!(api.next().unwrap()["input"], true, "{line}");
         }
         let version = api.ask(json!({ "do": "version", "unknown": 1 }));
-        assert_eq!(version, json!({ "api": 5, "release": tom_engine::RELEASE }));
+        assert_eq!(version, json!({ "api": 6, "release": tom_engine::RELEASE }));
         api.write(b"\xff\n");
         assert_eq!(api.next(), None);
     }
@@ -173,7 +173,7 @@ fn a_line_over_256_kib_closes_the_connection_before_it_ends() {
     let longest = request.to_owned() + &" ".repeat((256 << 10) - request.len());
     for mut api in [Api::unix(&dir), Api::tcp(&dir)] {
         api.write(format!("{longest}\n"));
-        assert_eq!(api.next().unwrap()["api"], 5);
+        assert_eq!(api.next().unwrap()["api"], 6);
         api.write(format!("{longest} "));
         assert_eq!(api.next(), None);
     }
