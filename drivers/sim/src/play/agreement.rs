@@ -99,7 +99,7 @@ fn play_on_engines(mut run: Run, phases: &mut [Counts]) {
         player.sim.network.log = Some(Vec::new());
         player.run_before(end);
         count_packets(&player.sim.network.log.take().unwrap_or_default(), counts);
-        assert_eq!(player.violation, None);
+        assert_eq!(player.verdicts.violation, None);
         for node in 0..player.sim.node_count() {
             let engine = player.sim.host(node).running().expect("it runs");
             counts.link_ends += engine.links().count() as u64;

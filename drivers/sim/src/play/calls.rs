@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 
 use tom_engine::api::{Hex, Outcome, reply, request};
 
-use super::samples::Sample;
+use super::samples::{Sample, Samples, for_ever};
+use super::scene::{Scene, scene};
 use super::served::{QUICK_REPLY, Subject};
 use super::{Asked, recovery};
 use crate::check::Invariant;
@@ -340,7 +341,8 @@ impl Player {
                     };
                     self.expect(subject, from, provider);
                 }
-                let needed = presented.filter(|grant| self.must_admit(*grant, from, to));
+                let needed =
+                    presented.filter(|grant| self.calls.must_admit(scene!(self), *grant, from, to));
                 if let Some(provider) = to.filter(|_| needed.is_some()) {
                     self.expect(
                         recovery::Subject::Call(self.calls.all.len()),
@@ -401,21 +403,6 @@ impl Player {
         }
     }
 
-    /// Whether a provider has to run a call with this grant.
-    fn must_admit(&self, grant: usize, caller: u32, provider: Option<u32>) -> bool {
-        let grant = &self.calls.grants[grant];
-        let service = self.calls.services.get(&(grant.issuer, grant.service));
-        let is_willing = service.is_some_and(|it| !it.is_public && it.takes <= QUICK_REPLY);
-        // Any signer may have dated it wrongly, or be blocked.
-        let mut nodes = 0..self.sim.node_count();
-        let is_misdated = nodes.any(|node| self.had_wrong_clock(node, Time::ZERO));
-        (grant.holder, Some(grant.issuer)) == (caller, provider)
-            && is_willing
-            && !is_misdated
-            && !self.doors.is_in_a_block(grant.issuer)
-            && self.calls.is_sure(grant, self.now().plus(CLOCKS_DIFFER))
-    }
-
     fn call(
         &mut self,
         caller: u32,
@@ -424,7 +411,7 @@ impl Player {
         mut call: request::Call,
     ) -> Done {
         let samples = [
-            ("call_time", self.for_ever()),
+            ("call_time", for_ever(self.scenario())),
             ("call_ran", 0.0),
             ("call_replied", 0.0),
             ("call_refused", 0.0),
@@ -453,24 +440,6 @@ impl Player {
         self.ask(node, request::Revoke::new(bytes), Asked::Revoke(number))
     }
 
-    /// The user has been told that it is revoked.
-    pub(super) fn on_revoked(&mut self, node: u32, grant: usize) {
-        let (at, issuer) = (self.now(), self.calls.grants[grant].issuer);
-        if node == issuer {
-            self.calls.end_grant(grant, at);
-        } else if !self.is_hunt() && self.sim.runs(issuer) {
-            self.calls.end_grant(grant, at.plus(REVOCATION_TRAVELS));
-        } else {
-            self.count_promise("revocation");
-            self.calls.revocations_under_way.push(Revocation {
-                grant,
-                from: node,
-                to: issuer,
-                at,
-            });
-        }
-    }
-
     pub(super) fn on_call(&mut self, node: u32, service: u32, call: &reply::Accepted) -> Done {
         let request = call.request.clone().unwrap_or(Hex(Vec::new()));
         let number = request
@@ -489,7 +458,7 @@ impl Player {
         let result = self
             .calls
             .run(self.sim.now(), (node, service), number, call.rights);
-        self.check(node, result);
+        scene!(self).check(node, result);
         *self.samples.value(self.calls.all[number].samples[1]) = 1.0;
         let (takes, reply) = (
             self.calls.services[&(node, service)].takes,
@@ -502,13 +471,60 @@ impl Player {
             Asked::Accept(service),
         )
     }
+}
 
-    pub(super) fn on_outcome(&mut self, node: u32, number: usize, called: &reply::Called) {
-        let result = self.calls.end(number, called.outcome, &called.hex);
-        self.check(node, result);
-        let ([time, _, replied, refused], samples) =
-            (self.calls.all[number].samples, &mut self.samples);
-        samples.stop(time, self.sim.now());
+impl Calls {
+    /// Whether a provider has to run a call with this grant.
+    fn must_admit(
+        &self,
+        scene: &Scene<'_>,
+        grant: usize,
+        caller: u32,
+        provider: Option<u32>,
+    ) -> bool {
+        let grant = &self.grants[grant];
+        let service = self.services.get(&(grant.issuer, grant.service));
+        let is_willing = service.is_some_and(|it| !it.is_public && it.takes <= QUICK_REPLY);
+        // Any signer may have dated it wrongly, or be blocked.
+        let mut nodes = 0..scene.sim.node_count();
+        let is_misdated = nodes.any(|node| scene.had_wrong_clock(node, Time::ZERO));
+        (grant.holder, Some(grant.issuer)) == (caller, provider)
+            && is_willing
+            && !is_misdated
+            && !scene.doors.is_in_a_block(grant.issuer)
+            && self.is_sure(grant, scene.now().plus(CLOCKS_DIFFER))
+    }
+
+    /// The user has been told that it is revoked.
+    pub(super) fn on_revoked(&mut self, scene: &mut Scene<'_>, node: u32, grant: usize) {
+        let (at, issuer) = (scene.now(), self.grants[grant].issuer);
+        if node == issuer {
+            self.end_grant(grant, at);
+        } else if !scene.is_hunt() && scene.sim.runs(issuer) {
+            self.end_grant(grant, at.plus(REVOCATION_TRAVELS));
+        } else {
+            scene.count_promise("revocation");
+            self.revocations_under_way.push(Revocation {
+                grant,
+                from: node,
+                to: issuer,
+                at,
+            });
+        }
+    }
+
+    pub(super) fn on_outcome(
+        &mut self,
+        scene: &mut Scene<'_>,
+        samples: &mut Samples,
+        node: u32,
+        number: usize,
+        called: &reply::Called,
+    ) {
+        let result = self.end(number, called.outcome, &called.hex);
+        scene.check(node, result);
+        let [time, _, replied, refused] = self.all[number].samples;
+        samples.stop(time, scene.sim.now());
         *samples.value(replied) = (called.outcome == Outcome::Replied).into();
         *samples.value(refused) = (called.outcome == Outcome::Refused).into();
     }

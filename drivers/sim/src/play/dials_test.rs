@@ -90,7 +90,7 @@ fn success_with(settings: &[&str]) -> f64 {
     while player.now() < end {
         player.sim.network.log = Some(Vec::new());
         player.run_before(player.now().plus(STEP));
-        assert_eq!(player.violation, None);
+        assert_eq!(player.verdicts.violation, None);
         for packet in player.sim.network.log.take().unwrap_or_default() {
             dials.note(&player.sim, &packet);
         }

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Done, Player, Task, machines};
 use crate::check::Invariant;
+use crate::play::scene::scene;
 use crate::scenario::{Action, Deed, Origin, Overlaps, Settings};
 use crate::sim::{Fault, Restore};
 use crate::time::{Span, Time};
@@ -103,33 +104,21 @@ impl Player {
 
     /// Call it before a node leaves or moves.
     fn note_departure(&mut self, node: u32) {
-        if !self.is_hunt() || !self.is_relay(node) {
+        if !self.is_hunt() || !self.sim.host(node).machine.is_relay() {
             return;
         }
         self.faults.ring_changed = self.now();
         for other in 0..self.sim.node_count() {
-            if self.expect_link(other, node).is_ok() {
+            if scene!(self).is_linked(other, node) {
                 self.faults.of_mut(other).relay_lost = self.now();
             }
         }
-    }
-
-    pub(super) fn settings_of(&self, node: u32) -> Settings {
-        self.faults.of(node).settings
-    }
-
-    pub(super) fn has_upgraded(&self, node: u32) -> bool {
-        self.faults.has_struck("upgrade", &[node])
     }
 
     /// Notes something that may explain a failure, although it excuses none.
     pub(super) fn note_cause(&mut self, kind: &'static str, node: Option<u32>) {
         self.faults.struck.insert((kind, node));
         self.sim.tap.count("fault", kind, 1);
-    }
-
-    pub(super) fn has_filled_a_table(&self, node: u32) -> bool {
-        self.faults.has_struck("fill", &[node])
     }
 
     pub(super) fn strike(&mut self, kind: &'static str, node: Option<u32>, fault: Fault) -> Done {
@@ -185,8 +174,7 @@ impl Player {
 
     /// Whether the fault that this ends concerns others than its own node.
     fn is_in_the_way(&self, end: Option<&Fault>) -> bool {
-        let is_relays_clock =
-            matches!(end, Some(Fault::StepClock(node, _)) if self.is_relay(*node));
+        let is_relays_clock = matches!(end, Some(Fault::StepClock(node, _)) if self.sim.host(*node).machine.is_relay());
         is_relays_clock || matches!(end, Some(Fault::Heal | Fault::Loss(_)))
     }
 
@@ -255,7 +243,7 @@ impl Player {
             Action::BackUp { node } => {
                 self.doors.back_up(node);
                 self.calls.back_up(node);
-                self.back_up_pins(node);
+                self.pins.back_up(scene!(self), node);
                 Ok(self.sim.inject(Fault::BackUp(node))?)
             }
             Action::RollBack { node, with } => self.roll_back(node, with),
@@ -373,7 +361,7 @@ impl Player {
             self.pins.forget_all(node);
             self.calls.wipe(node);
             self.publishers.restore(node, None);
-            self.note_rolled_back(node);
+            self.group.note_rolled_back(self.sim.now(), node);
         }
         if moves {
             self.strike("move", Some(node), Fault::Move(node))?;
@@ -391,7 +379,7 @@ impl Player {
         *setup = machines::changed(setup, usual, settings);
         if !setup.settings.durable {
             self.pins.forget_pins(node);
-            self.note_rolled_back(node);
+            self.group.note_rolled_back(self.sim.now(), node);
         }
         let of_node = self.faults.of_mut(node);
         of_node.settings = settings;
@@ -402,7 +390,7 @@ impl Player {
         if let Err(why) = &started
             && !self.state(node).is_up
         {
-            self.check(node, Err((Invariant::Converges, why.to_string())));
+            scene!(self).check(node, Err((Invariant::Converges, why.to_string())));
         }
         started
     }
@@ -411,7 +399,7 @@ impl Player {
     pub(super) fn start(&mut self, node: u32) -> Done {
         self.sim.inject(Fault::Start(node))?;
         self.faults.changed = self.now();
-        if self.is_relay(node) {
+        if self.sim.host(node).machine.is_relay() {
             self.faults.ring_changed = self.now();
         }
         self.resume_audits();
@@ -433,14 +421,14 @@ impl Player {
             self.doors.wipe(self.sim.now(), node);
         } else if !host.machine.setup.settings.durable {
             // It keeps its groups, but not their posts.
-            self.note_rolled_back(node);
+            self.group.note_rolled_back(self.sim.now(), node);
         }
-        if self.has_lost_records(node, self.now()) {
+        if self.sim.host(node).disk.lost_at == Some(self.now()) {
             self.pins.forget_all(node);
         }
         self.notes.entry(node).or_default().streams.clear();
-        self.note_stopped(node, loses_writes);
-        self.end_subscription(node);
+        self.group.note_stopped(self.sim.now(), node, loses_writes);
+        self.topic.end_subscription(node);
         Ok(())
     }
 
@@ -448,7 +436,7 @@ impl Player {
         if !self.sim.has_backup(node) {
             return Err(format!("node {node} has no backup").into());
         }
-        self.audit_publishers();
+        self.publishers.audit(scene!(self));
         self.stop(node, false)?;
         let kind = match with {
             Restore::Image => "image",
@@ -460,7 +448,7 @@ impl Player {
         self.calls.restore(node, with);
         self.pins.restore(node, with);
         self.publishers.restore(node, Some(with));
-        self.note_rolled_back(node);
+        self.group.note_rolled_back(self.sim.now(), node);
         self.start(node)
     }
 

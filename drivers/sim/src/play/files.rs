@@ -5,11 +5,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use tom_engine::api::{Hex, TransferState, reply, request};
 
 use super::recovery::Subject;
-use super::samples::Sample;
+use super::samples::{Sample, Samples, for_ever};
+use super::scene::{Scene, scene};
 use super::served::{self, SMALL_FILE};
 use super::{Asked, Done, Player};
 use crate::check::Invariant;
-use crate::sim::file_number;
+use crate::sim::{Sim, file_number};
 use crate::time::Time;
 
 pub(super) const INBOX: &str = "/in";
@@ -78,7 +79,9 @@ impl Player {
             size: size.into(),
             offered: now,
             is_done: false,
-            time: self.samples.begin("file_time", now, self.for_ever()),
+            time: self
+                .samples
+                .begin("file_time", now, for_ever(&self.run.setup.scenario)),
             speed: self.samples.begin("file_speed", now, 0.0),
         };
         self.files.sent.insert(number, sent);
@@ -118,22 +121,14 @@ impl Player {
                 *self.samples.value(file.speed) = 8.0 * file.size as f64 / seconds;
             }
             let recipient = file.recipient;
-            self.check_done(node, number, recipient);
+            check_done(scene!(self), node, number, recipient);
         }
         transfer.error.map_or(Ok(()), |error| Err(error.into()))
     }
 
-    /// A node has called a transfer done. Spec FIL-4.
-    pub(super) fn check_done(&mut self, node: u32, file: usize, recipient: u32) {
-        if !self.sim.has_file(recipient, &file.to_string()) {
-            let what = format!("file {file} is called done, and its recipient lacks it");
-            self.check(node, Err((Invariant::NoFalseDelivered, what)));
-        }
-    }
-
     pub(super) fn post_file(&mut self, author: u32, size: u32) -> Done {
         let (file, path) = self.create_file(author, size)?;
-        let post = request::PostFile::new(self.group_id(), path);
+        let post = request::PostFile::new(self.group.id(), path);
         self.ask(author, post, Asked::PostFile(file))?;
         self.files.last_posted = Some(Posted {
             file,
@@ -143,13 +138,6 @@ impl Player {
             asked: BTreeSet::new(),
         });
         Ok(())
-    }
-
-    pub(super) fn on_file_posted(&mut self, file: usize, id: Hex) {
-        let last = self.files.last_posted.as_mut();
-        if let Some(posted) = last.filter(|posted| posted.file == file) {
-            posted.id = Some(id);
-        }
     }
 
     /// One member asks for the last posted file, or all do that have read its post.
@@ -170,40 +158,57 @@ impl Player {
             self.note_cause("crowd", Some(author));
         }
         for node in members {
-            let fetch = request::FetchFile::new(self.group_id(), id.clone(), INBOX.into());
-            let time = self
-                .samples
-                .begin("fetch_time", self.now(), self.for_ever());
+            let fetch = request::FetchFile::new(self.group.id(), id.clone(), INBOX.into());
+            let time =
+                self.samples
+                    .begin("fetch_time", self.now(), for_ever(&self.run.setup.scenario));
             self.ask(node, fetch, Asked::FetchFile(file, time))?;
             self.expect(Subject::Fetch(file, at), author, node);
         }
         Ok(())
     }
+}
 
-    pub(super) fn sample_files(&mut self) {
-        for (number, file) in &self.files.sent {
-            let copy = self.sim.files.copies.get(&(file.recipient, *number));
+impl Files {
+    pub(super) fn on_file_posted(&mut self, file: usize, id: Hex) {
+        let last = self.last_posted.as_mut();
+        if let Some(posted) = last.filter(|posted| posted.file == file) {
+            posted.id = Some(id);
+        }
+    }
+
+    pub(super) fn sample(&self, sim: &Sim, samples: &mut Samples) {
+        for (number, file) in &self.sent {
+            let copy = sim.files.copies.get(&(file.recipient, *number));
             let repeated = copy.map_or(0, |copy| copy.repeated) as f64;
-            self.samples.begin("file_repeated", file.offered, repeated);
+            samples.begin("file_repeated", file.offered, repeated);
         }
     }
 
     /// For each file that was under way on a `[[path]]`: its bytes in a window, divided by those that could have passed.
-    pub(super) fn file_shares(&self, (from, until): (Time, Time)) -> Vec<f64> {
+    pub(super) fn shares(&self, sim: &Sim, (from, until): (Time, Time)) -> Vec<f64> {
         let share = |(number, file): (&usize, &Sent)| {
-            let copy = self.sim.files.copies.get(&(file.recipient, *number));
+            let copy = sim.files.copies.get(&(file.recipient, *number));
             let last_write = copy.and_then(|copy| copy.progress.last());
             let whole = last_write.filter(|(_, len)| *len >= file.size);
             let from = from.max(file.offered);
-            let until = until.min(whole.map_or(self.now(), |(at, _)| *at));
+            let until = until.min(whole.map_or(sim.now(), |(at, _)| *at));
             if from >= until {
                 return None;
             }
-            let lanes = &self.sim.network.lanes;
+            let lanes = &sim.network.lanes;
             let capacity = lanes.capacity(file.sender, file.recipient, (from, until))?;
             let bytes = copy.map_or(0, |copy| copy.reached(until) - copy.reached(from));
             (capacity > 0).then(|| bytes as f64 / capacity as f64)
         };
-        self.files.sent.iter().filter_map(share).collect()
+        self.sent.iter().filter_map(share).collect()
+    }
+}
+
+/// A node has called a transfer done. Spec FIL-4.
+pub(super) fn check_done(scene: &mut Scene<'_>, node: u32, file: usize, recipient: u32) {
+    if !scene.sim.has_file(recipient, &file.to_string()) {
+        let what = format!("file {file} is called done, and its recipient lacks it");
+        scene.check(node, Err((Invariant::NoFalseDelivered, what)));
     }
 }

@@ -2,13 +2,15 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use tom_core::api::{DeliveryId, Outgoing};
+use tom_core::api::Outgoing;
 use tom_core::time as core_time;
-use tom_engine::api::{Id, Request, request};
+use tom_engine::api::{Id, request};
 use tom_engine::{Message, Port};
 
+use super::recovery::Subject;
+use super::scene::{Scene, scene};
 use super::{Done, Player};
-use crate::check::{Invariant, PAYLOAD_LEAST, Told};
+use crate::check::{Invariant, PAYLOAD_LEAST};
 use crate::draw::Stream;
 use crate::scenario::Action;
 use crate::time::{Span, Time};
@@ -39,8 +41,8 @@ pub(super) struct Doors {
     floods: BTreeSet<u32>,
     /// By sender and recipient, when the messages so far would be through at a steady pace.
     paces: BTreeMap<(u32, u32), Time>,
-    /// The highest number that was handed over, by sender, recipient and port.
-    newest: BTreeMap<(u32, u32, Port), (u32, Time)>,
+    /// The messages that their senders have recalled.
+    pub(super) recalled: BTreeSet<u32>,
 }
 
 impl Doors {
@@ -148,7 +150,7 @@ impl Player {
                     .class(class(priority));
                 let port = port.map(|number| Port::named(&port_name(number)));
                 let port = port.transpose()?.unwrap_or_default();
-                self.protect(number, from, to);
+                self.pins.protect(scene!(self), number, from, to);
                 let id = self.sim.send_on(from, port, message)?;
                 self.notes.entry(from).or_default().sent = id.reference().0;
                 self.note_sent(number, (from, to), port);
@@ -184,38 +186,38 @@ impl Player {
         self.pins.note_known(from, to, "submit", true);
         self.doors.note_pace(self.sim.now(), number, from, to);
         self.doors.ports.insert(number, port);
-        self.note_befriended(from, to);
+        self.judges
+            .rendezvous
+            .note_befriended(scene!(self), from, to);
         if self.doors.admits(to, from, port) {
-            self.expect_message(number, from, to, port);
+            if let Some(promise) = self.expect(Subject::Message(number), from, to) {
+                self.judges.deliveries.watch(number, port, promise);
+            }
         } else if self.doors.blocks(to, from) {
-            self.count_effect("block");
+            scene!(self).count_effect("block");
         } else {
-            self.count_effect("close_port");
+            scene!(self).count_effect("close_port");
         }
     }
 
     /// One that requires a pair key may wait for ever.
     pub(super) fn expect_submitted(&mut self, from: u32, id: Id, requires_hybrid: bool) {
-        let number = self.number_of_sent(from, id).filter(|_| !requires_hybrid);
+        let number = scene!(self)
+            .number_of_sent(from, id)
+            .filter(|_| !requires_hybrid);
         if let Some(told) = number.and_then(|number| self.sim.ledger.truth.get(number)) {
             self.note_sent(told.number, (from, told.to), Port::default());
         }
     }
 
-    pub(super) fn number_of_sent(&self, sender: u32, Id(reference): Id) -> Option<u32> {
-        let sender = self.address(sender).0.handle();
-        let (told, _) = self.sim.ledger.find(DeliveryId { sender, reference })?;
-        Some(told.number)
-    }
-
-    /// The message that a request marks as read.
-    pub(super) fn read_message(&self, request: &Request) -> Option<&Told> {
-        let Request::Read(read) = request else {
-            return None;
-        };
-        let id = read.id.to_string().parse().ok()?;
-        let number = self.number_of_sent(self.sim.node_at(read.from)?, id)?;
-        self.sim.ledger.truth.get(number)
+    pub(super) fn recall(&mut self, node: u32, id: Id) -> Done {
+        self.decide(node, request::Recall::new(id))?;
+        let number = scene!(self).number_of_sent(node, id);
+        if let Some(number) = number.filter(|_| self.is_hunt()) {
+            self.doors.recalled.insert(number);
+            self.judges.recalls.watch(scene!(self), number);
+        }
+        Ok(())
     }
 
     pub(super) fn close_port(&mut self, node: u32, port: u32) -> Done {
@@ -231,7 +233,10 @@ impl Player {
         self.doors.current.entry(node).or_default().is_unslowed = !is_on;
         Ok(())
     }
+}
 
+/// What the decisions mean for a message.
+impl Scene<'_> {
     /// Until when a recipient whose reader is away may refuse a message, or its proof.
     pub(super) fn refuses_until(&self, number: u32) -> Time {
         let Some(told) = self.sim.ledger.truth.get(number) else {
@@ -274,44 +279,22 @@ impl Player {
         ];
         shown.into_iter().filter(|it| it.1).map(|it| it.0).collect()
     }
+}
 
-    /// A message comes after the earlier ones of its sender, or says that it is late. Spec ORD-3, ORD-6.
-    pub(super) fn check_order(&mut self, node: u32, message: &Message) {
-        let Some((told, _)) = self.sim.ledger.find(message.id).filter(|_| self.is_hunt()) else {
-            return;
-        };
-        let (number, from, now) = (told.number, told.from, self.sim.now());
-        // The sender has given up one that it no longer has, and the later ones do not name it.
-        let is_awaited = told.deliveries == 1
-            && self.sim.ledger.truth.is_open(number)
-            && self.state(from).started_at <= told.accepted;
-        let started_at = self.state(node).started_at;
-        let key = (from, node, message.port);
-        let newest = self.doors.newest.entry(key).or_insert((number, now));
-        let (later, since) = *newest;
-        *newest = (later.max(number), if later > number { since } else { now });
-        if later > number && since >= started_at && is_awaited && !message.late {
-            let what =
-                format!("message {number} comes after message {later}, and is not called late");
-            self.check_between(node, &[from], Err((Invariant::Converges, what)));
-        }
+/// Spec PRT-6. What a node has admitted before a decision may be handed over after it.
+pub(super) fn check_admission(scene: &mut Scene<'_>, node: u32, message: &Message) {
+    let Some((told, entry)) = scene.sim.ledger.find(message.id) else {
+        return;
+    };
+    // A user's own application may have opened ports of its own.
+    if !scene.is_hunt() && !scene.doors.ports.contains_key(&told.number) {
+        return;
     }
-
-    /// Spec PRT-6. What a node has admitted before a decision may be handed over after it.
-    pub(super) fn check_admission(&mut self, node: u32, message: &Message) {
-        let Some((told, entry)) = self.sim.ledger.find(message.id) else {
-            return;
-        };
-        // A user's own application may have opened ports of its own.
-        if !self.is_hunt() && !self.doors.ports.contains_key(&told.number) {
-            return;
-        }
-        let sender = told.from;
-        let is_earlier = entry.admitted <= Some(self.doors.changed(node));
-        if !is_earlier && !self.doors.admits(node, sender, message.port) {
-            let port = message.port.number();
-            let what = format!("port {port} is closed to node {sender}, whose message has come");
-            self.check(node, Err((Invariant::NoFalseDelivered, what)));
-        }
+    let sender = told.from;
+    let is_earlier = entry.admitted <= Some(scene.doors.changed(node));
+    if !is_earlier && !scene.doors.admits(node, sender, message.port) {
+        let port = message.port.number();
+        let what = format!("port {port} is closed to node {sender}, whose message has come");
+        scene.check(node, Err((Invariant::NoFalseDelivered, what)));
     }
 }

@@ -13,9 +13,11 @@ mod faults;
 mod figures;
 mod files;
 mod group;
+mod judges;
 mod machines;
 mod messages;
 mod names;
+mod order;
 mod outcome;
 mod pins;
 mod publishers;
@@ -23,22 +25,23 @@ mod recovery;
 mod replay;
 mod requests;
 mod samples;
+mod scene;
 mod script;
 mod served;
 mod sessions;
 mod tasks;
 mod topic;
+mod verdicts;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use tom_engine::api::{Address, RequestId};
 
-use crate::check::Violation;
 use crate::draw::mix;
 use crate::run::{QueueKind, Wrong};
 use crate::scenario::{Action, EngineOptions, Scenario};
-use crate::sim::{Check, Error, NodeState, Sim};
+use crate::sim::{Error, NodeState, Sim};
 use crate::time::{Span, Time};
 use crate::trace::Trace;
 pub(crate) use effects::with_effects;
@@ -46,6 +49,7 @@ pub(crate) use figures::outcome_without_script;
 pub(crate) use outcome::{Played, Run};
 pub(crate) use recovery::{PROMISES, SETTLING, TURN, TURNS};
 pub(crate) use replay::Replay;
+use scene::scene;
 pub(crate) use script::{accompany, outcome_so_far};
 use tasks::{Asked, Task};
 
@@ -73,16 +77,10 @@ struct Player {
     topic: topic::Topic,
     publishers: publishers::Publishers,
     pins: pins::Pins,
-    effects: effects::Effects,
-    /// When a link last ended, by the node that has reported it and the peer.
-    unlinked: BTreeMap<(u32, u32), Time>,
     notes: BTreeMap<u32, requests::Notes>,
-    recovery: recovery::Recovery,
+    judges: judges::Judges,
     samples: samples::Samples,
-    /// The first violation that is not known, which ends the run.
-    violation: Option<Violation>,
-    /// The known failures that have come up.
-    known: BTreeSet<String>,
+    verdicts: verdicts::Verdicts,
     /// The plan's events that could not happen or did not hold.
     failures: Vec<Wrong>,
     /// How many repetitions of each kind of event could not happen.
@@ -117,13 +115,10 @@ impl Player {
             topic: topic::Topic::default(),
             publishers: publishers::Publishers::default(),
             pins: pins::Pins::default(),
-            effects: effects::Effects::default(),
-            unlinked: BTreeMap::new(),
             notes: BTreeMap::new(),
-            recovery: recovery::Recovery::default(),
+            judges: judges::Judges::default(),
             samples: samples::Samples::default(),
-            violation: None,
-            known: BTreeSet::new(),
+            verdicts: verdicts::Verdicts::default(),
             failures: Vec::new(),
             skipped: BTreeMap::new(),
         };
@@ -169,7 +164,7 @@ impl Player {
 
     /// Handles all that is due before `end`, up to the first violation.
     fn run_before(&mut self, end: Time) {
-        while self.violation.is_none() {
+        while self.verdicts.violation.is_none() {
             let until = self.next_task_at().min(end);
             if self.take_event(until) {
                 continue;
@@ -198,7 +193,7 @@ impl Player {
         match self.sim.next_event(until) {
             Ok(None) => return false,
             Ok(Some((node, event))) => self.on_event(node, event),
-            Err(Error::Violation(violation)) => self.raise(violation, &[]),
+            Err(Error::Violation(violation)) => scene!(self).raise(violation, &[]),
             Err(error) => self.fail("request", None, &error),
         }
         true
@@ -209,11 +204,11 @@ impl Player {
         reason = "each part takes its own, and passes the others on"
     )]
     fn act(&mut self, action: Action) -> Done {
-        self.recovery.acted_at = self.now();
+        self.judges.rest.acted_at = self.now();
         match action {
-            Action::OwnTopic { node } => self.own_topic(node)?,
-            Action::AdmitPublisher { node } => self.admit_publisher(node)?,
-            Action::RevokePublisher { node } => self.revoke_publisher(node)?,
+            Action::OwnTopic { node } => self.publishers.own(&self.topic, node)?,
+            Action::AdmitPublisher { node } => self.publishers.admit(scene!(self), node)?,
+            Action::RevokePublisher { node } => self.publishers.revoke(scene!(self), node)?,
             Action::Join { node, inviter } => self.sim.join(node, inviter)?,
             Action::JoinAll { over } => self.join_all(over),
             Action::ExpectLink { node, peer } => {
@@ -242,11 +237,9 @@ impl Player {
         Span(over.0 / count as u64 * place as u64)
     }
 
-    fn expect_link(&self, from: u32, to: u32) -> Done {
+    fn expect_link(&mut self, from: u32, to: u32) -> Done {
         self.ensure_runs(from)?;
-        let engine = self.sim.host(from).running();
-        let mut links = engine.into_iter().flat_map(|engine| engine.links());
-        if !links.any(|(_, link)| link.peer == self.address(to).0) {
+        if !scene!(self).is_linked(from, to) {
             return Err(format!("node {from} has no link to node {to}").into());
         }
         Ok(())
@@ -265,34 +258,5 @@ impl Player {
             detail: why.to_string(),
             message: None,
         });
-    }
-
-    fn check(&mut self, node: u32, result: Check) {
-        self.check_between(node, &[], result);
-    }
-
-    fn check_between(&mut self, node: u32, others: &[u32], result: Check) {
-        if let Err((invariant, what)) = result {
-            let violation = Violation {
-                invariant,
-                at: self.now(),
-                node,
-                what,
-                number: None,
-            };
-            self.raise(violation, others);
-        }
-    }
-
-    /// The run goes on after a known failure, so that this hides no other.
-    fn raise(&mut self, violation: Violation, others: &[u32]) {
-        let concerned = [&[violation.node], others].concat();
-        let has_met = |fault: &str| self.faults.has_struck(fault, &concerned);
-        let listed = self.run.plan.hunt.iter().flat_map(|hunt| &hunt.known);
-        let mut fitting = listed.filter(|known| known.explains(&violation.what, has_met));
-        match fitting.find(|known| known.full.iter().all(|table| self.sim.was_full(table))) {
-            Some(known) => _ = self.known.insert(known.name.clone()),
-            None => _ = self.violation.get_or_insert(violation),
-        }
     }
 }

@@ -3,7 +3,7 @@
 use tom_engine::api::{reply, request};
 
 use super::machines::old_nodes;
-use super::samples::Sample;
+use super::samples::{Sample, for_ever};
 use super::{Asked, Task};
 use crate::draw::Stream;
 use crate::play::{Done, Player};
@@ -52,9 +52,11 @@ impl Player {
 
     pub(super) fn find(&mut self, node: u32, number: u32) -> Done {
         self.ensure_runs(node)?;
-        let sample = self
-            .samples
-            .begin("find_time", self.sim.now(), self.for_ever());
+        let sample = self.samples.begin(
+            "find_time",
+            self.sim.now(),
+            for_ever(&self.run.setup.scenario),
+        );
         self.ask(
             node,
             request::Find::new(name(number)),

@@ -4,6 +4,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use super::{Player, figures};
 use crate::check::Violation;
+use crate::play::scene::scene;
 use crate::run::{Outcome, Progress, QueueKind, Verdict, milestones};
 use crate::scenario::model::SuiteKind;
 use crate::scenario::names::SKIPPED;
@@ -105,7 +106,7 @@ impl Run {
                 progress(player.now());
             }
             spent = player.sim.end_threads();
-            player.conclude(player.violation.clone().as_ref())
+            player.conclude(player.verdicts.violation.clone().as_ref())
         }));
         let mut outcome = played.unwrap_or_else(|panic| {
             let mut outcome = Outcome::blank(&self.setup, SuiteKind::Real);
@@ -130,9 +131,13 @@ impl Player {
             outcome.metrics.insert(name, count as f64);
         }
         outcome.wrong.clone_from(&self.failures);
-        self.take_last_samples();
-        outcome.metrics.extend(self.traffic_by_class());
-        let figure = |name: &str, window| self.sampled_figure(name, window);
+        let scene = scene!(self);
+        self.files.sample(scene.sim, &mut self.samples);
+        self.group.sample(scene, &mut self.samples);
+        self.topic.sample(scene, &mut self.samples);
+        self.samples.take_last_samples(scene);
+        outcome.metrics.extend(self.samples.traffic_by_class(scene));
+        let figure = |name: &str, window| self.samples.figure(&self.sim, &self.files, name, window);
         figures::judge(&self.sim, self.scenario(), figure, &mut outcome);
         if self.is_hunt() {
             self.report_coverage(&mut outcome);
@@ -157,7 +162,7 @@ impl Player {
                 outcome.situations.insert(format!("{kind}.{name}"), times);
             }
         }
-        for name in &self.known {
+        for name in &self.verdicts.known {
             outcome.situations.insert(format!("known.{name}"), 1);
         }
     }

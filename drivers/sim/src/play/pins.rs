@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use tom_engine::Message;
 
-use super::Player;
+use super::scene::Scene;
 use crate::check::Invariant;
 use crate::sim::Restore;
 use crate::time::Time;
@@ -54,59 +54,55 @@ impl Pins {
         }
         self.current.insert(node, book);
     }
-}
 
-impl Player {
     /// Returns whether the peer has to be pinned.
-    fn look_at_pin(&mut self, node: u32, peer: u32) -> bool {
-        let is_shown = self.sim.is_pinned(node, peer) && !self.faults.of(node).had_small_tables;
-        let pinned = &mut self.pins.current.entry(node).or_default().pinned;
+    fn look_at_pin(&mut self, scene: &mut Scene<'_>, node: u32, peer: u32) -> bool {
+        let is_shown = scene.sim.is_pinned(node, peer) && !scene.faults.of(node).had_small_tables;
+        let pinned = &mut self.current.entry(node).or_default().pinned;
         pinned.extend(is_shown.then_some(peer));
         pinned.contains(&peer)
     }
 
-    pub(super) fn back_up_pins(&mut self, node: u32) {
-        for peer in 0..self.sim.node_count() {
-            self.look_at_pin(node, peer);
+    pub(super) fn back_up(&mut self, scene: &mut Scene<'_>, node: u32) {
+        for peer in 0..scene.sim.node_count() {
+            self.look_at_pin(scene, node, peer);
         }
-        let host = self.sim.host(node);
+        let host = scene.sim.host(node);
         let is_on_disk = host.machine.setup.settings.durable && host.disk.is_idle();
-        let book = self.pins.current.get(&node).filter(|_| is_on_disk);
-        self.pins
-            .backups
-            .insert(node, book.cloned().unwrap_or_default());
+        let book = self.current.get(&node).filter(|_| is_on_disk);
+        self.backups.insert(node, book.cloned().unwrap_or_default());
     }
 
     /// Call it before the message is sent.
-    pub(super) fn protect(&mut self, number: u32, from: u32, to: u32) {
-        self.pins.protected.remove(&number);
-        if self.is_hunt() && self.look_at_pin(from, to) {
-            self.pins.protected.insert(number);
+    pub(super) fn protect(&mut self, scene: &mut Scene<'_>, number: u32, from: u32, to: u32) {
+        self.protected.remove(&number);
+        if scene.is_hunt() && self.look_at_pin(scene, from, to) {
+            self.protected.insert(number);
         }
     }
 
-    pub(super) fn check_pin(&mut self, message: &Message) {
-        let Some((told, entry)) = self.sim.ledger.find(message.id) else {
+    pub(super) fn check(&mut self, scene: &mut Scene<'_>, message: &Message) {
+        let Some((told, entry)) = scene.sim.ledger.find(message.id) else {
             return;
         };
         let (from, to, number) = (told.from, told.to, told.number);
-        let is_unpinned = self.faults.of(from).unpinned >= Some(told.accepted);
-        let may_be_lost = self.has_lost_records(from, Time(told.accepted.0 + 1));
-        if !self.pins.protected.contains(&number) || is_unpinned || may_be_lost {
+        let is_unpinned = scene.faults.of(from).unpinned >= Some(told.accepted);
+        let may_be_lost = scene.has_lost_records(from, Time(told.accepted.0 + 1));
+        if !self.protected.contains(&number) || is_unpinned || may_be_lost {
             return;
         }
         if entry.is_classical {
             let what = format!("message {number} went classically to the pinned node {to}");
-            self.check(from, Err((Invariant::NoPlaintext, what)));
+            scene.check(from, Err((Invariant::NoPlaintext, what)));
         }
-        self.count_effect("unpin");
-        if !self.has_all_decisions(from) {
-            let known = self.pins.current.get(&from).map(|book| book.known.clone());
+        scene.count_effect("unpin");
+        if !scene.has_all_decisions(from) {
+            let known = self.current.get(&from).map(|book| book.known.clone());
             let by_name = known
                 .into_iter()
                 .flatten()
                 .filter(|it| it.0 == to && it.1 != "submit");
-            by_name.for_each(|(_, request)| self.count_effect(request));
+            by_name.for_each(|(_, request)| scene.count_effect(request));
         }
     }
 }

@@ -4,8 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use tom_engine::api::{Hex, request};
 
-use super::topic::NAME;
-use super::{Done, Player};
+use super::Done;
+use super::scene::Scene;
+use super::topic::{NAME, Topic};
 use crate::sim::Restore;
 use crate::time::{Span, Time};
 
@@ -60,85 +61,84 @@ impl Publishers {
             }
         }
     }
-}
 
-impl Player {
-    pub(super) fn own_topic(&mut self, owner: u32) -> Done {
-        if !self.topic.is_unused() {
+    pub(super) fn own(&mut self, topic: &Topic, owner: u32) -> Done {
+        if !topic.is_unused() {
             return Err("the topic has had a subscriber".into());
         }
-        self.publishers.owner = Some(owner);
+        self.owner = Some(owner);
         Ok(())
     }
 
-    pub(super) fn admit_publisher(&mut self, node: u32) -> Done {
-        let owner = self.publishers.owner.ok_or("the topic has no owner")?;
-        if node == owner || self.publishers.all.contains_key(&node) {
+    pub(super) fn admit(&mut self, scene: &mut Scene<'_>, node: u32) -> Done {
+        let owner = self.owner.ok_or("the topic has no owner")?;
+        if node == owner || self.all.contains_key(&node) {
             return Err(format!("node {node} owns the topic or has had a grant").into());
         }
-        let grant = request::Grant::new(self.address(node), NAME.into());
-        let grant = self.decide(owner, grant.life_s(Some(GRANT_LIFE.as_secs())))?;
+        let grant = request::Grant::new(scene.address(node), NAME.into());
+        let grant = scene.decide(owner, grant.life_s(Some(GRANT_LIFE.as_secs())))?;
         let publisher = Publisher {
             grant: grant.grant,
             revoked: None,
             told: BTreeMap::new(),
         };
-        self.publishers.all.insert(node, publisher);
+        self.all.insert(node, publisher);
         Ok(())
     }
 
     /// The owner tells all other nodes.
-    pub(super) fn revoke_publisher(&mut self, node: u32) -> Done {
-        let owner = self.publishers.owner.ok_or("the topic has no owner")?;
-        let grant = self.publishers.grant_of(node);
-        let grant = grant.filter(|_| !self.publishers.is_revoked(node));
+    pub(super) fn revoke(&mut self, scene: &mut Scene<'_>, node: u32) -> Done {
+        let owner = self.owner.ok_or("the topic has no owner")?;
+        let grant = self.grant_of(node);
+        let grant = grant.filter(|_| !self.is_revoked(node));
         let grant = grant.ok_or("there is no such grant")?;
-        let others = (0..self.sim.node_count()).filter(|other| ![owner, node].contains(other));
+        let others = (0..scene.sim.node_count()).filter(|other| ![owner, node].contains(other));
         // A hunt's guests use no topics. They would refuse it, and its retries would keep their carriers from resting.
-        let others = others.filter(|other| !self.is_hunt() || self.run.plan.has_udp(*other));
-        let providers = others.map(|other| self.address(other)).collect();
-        self.decide(owner, request::Revoke::new(grant).providers(providers))?;
-        if let Some(publisher) = self.publishers.all.get_mut(&node) {
-            publisher.revoked = Some(self.sim.now());
-            publisher.told.insert(owner, self.sim.now());
+        let others = others.filter(|other| !scene.is_hunt() || scene.run.plan.has_udp(*other));
+        let providers = others.map(|other| scene.address(other)).collect();
+        scene.decide(owner, request::Revoke::new(grant).providers(providers))?;
+        if let Some(publisher) = self.all.get_mut(&node) {
+            publisher.revoked = Some(scene.sim.now());
+            publisher.told.insert(owner, scene.sim.now());
         }
         Ok(())
     }
 
     /// Notes the subscribers that the owner no longer lists as untold. Spec SRV-24.
-    pub(super) fn audit_publishers(&mut self) -> Option<()> {
-        let owner = self.publishers.owner?;
-        let nodes = self.sim.node_count();
+    pub(super) fn audit(&mut self, scene: &mut Scene<'_>) -> Option<()> {
+        let owner = self.owner?;
+        let nodes = scene.sim.node_count();
         let is_open = |it: &Publisher| it.revoked.is_some() && it.told.len() + 1 < nodes as usize;
         // A wrong clock hides grants from the list.
-        let is_reliable = self.has_all_decisions(owner) && !self.had_wrong_clock(owner, Time::ZERO);
-        (is_reliable && self.publishers.all.values().any(is_open)).then_some(())?;
-        let listed = self
+        let is_reliable =
+            scene.has_all_decisions(owner) && !scene.had_wrong_clock(owner, Time::ZERO);
+        (is_reliable && self.all.values().any(is_open)).then_some(())?;
+        let listed = scene
             .query(owner, request::Grants::new().revoking(true))
             .ok()?;
-        for (holder, publisher) in &mut self.publishers.all {
+        for (holder, publisher) in &mut self.all {
             let entry = listed.iter().find(|it| it.grant == publisher.grant);
             let untold = entry.iter().flat_map(|it| &it.revoking_at);
-            let untold: Vec<_> = untold.filter_map(|it| self.sim.node_at(*it)).collect();
+            let untold: Vec<_> = untold.filter_map(|it| scene.sim.node_at(*it)).collect();
             let is_told = |node: &u32| node != holder && !untold.contains(node);
             for node in (0..nodes)
                 .filter(is_told)
                 .filter(|_| publisher.revoked.is_some())
             {
-                publisher.told.entry(node).or_insert(self.sim.now());
+                publisher.told.entry(node).or_insert(scene.sim.now());
             }
         }
         Some(())
     }
 
     /// Whether a subscriber has a reason to refuse a publisher's grant.
-    pub(super) fn may_shut_out(&self, subscriber: u32, publisher: u32) -> bool {
-        let Some(owner) = self.publishers.owner.filter(|owner| *owner != publisher) else {
+    pub(super) fn may_shut_out(&self, scene: &Scene<'_>, subscriber: u32, publisher: u32) -> bool {
+        let Some(owner) = self.owner.filter(|owner| *owner != publisher) else {
             return false;
         };
         let is_misdated = [owner, publisher]
             .iter()
-            .any(|it| self.had_wrong_clock(*it, Time::ZERO));
-        self.publishers.is_revoked(publisher) || !self.has_all_decisions(subscriber) || is_misdated
+            .any(|it| scene.had_wrong_clock(*it, Time::ZERO));
+        self.is_revoked(publisher) || !scene.has_all_decisions(subscriber) || is_misdated
     }
 }

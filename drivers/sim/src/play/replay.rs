@@ -51,7 +51,7 @@ impl Steps for Replay {
     }
 
     fn violation(&self) -> Option<&Violation> {
-        self.player.violation.as_ref()
+        self.player.verdicts.violation.as_ref()
     }
 
     fn go(&mut self, to: Time) {

@@ -3,7 +3,7 @@
 //! These use services, groups and topics of their own, so the truth about the other applications stays true. A
 //! decision about a node goes into that truth instead.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use tom_core::identity::{Keys, SoftKeys};
 use tom_core::wire::Reference;
@@ -12,13 +12,13 @@ use tom_engine::api::{self, Address, GroupState, Hex, Id, Reply, Request, reques
 use super::files::INBOX;
 use super::{Asked, Done, Player};
 use crate::draw::Stream;
+use crate::play::scene::scene;
 use crate::scenario::{Action, RequestName};
 use crate::sim::Event;
+use crate::time::Time;
 
 /// The port that the messages of a hunt use too.
 const PORT: u32 = 1;
-/// Spec: groups, "Limits".
-const INVITATIONS_OF_STRANGER: usize = 4;
 const FILE_SIZE: u64 = 3_000;
 /// A message to an address that nobody has is soon over, as if its user had given up.
 const SHORT_LIFE_S: u64 = 5;
@@ -43,7 +43,11 @@ pub(super) struct Notes {
     /// The node's plain streams of this run, each with the node at its other end.
     pub(super) streams: Vec<(u32, u64)>,
     /// How many streams and calls it has ever begun, by provider.
-    opened: BTreeMap<u32, u32>,
+    pub(super) opened: BTreeMap<u32, u32>,
+    /// The broadcasts that it has heard.
+    pub(super) heard: BTreeSet<Vec<u8>>,
+    /// When it has last reported the end of a link, by the peer.
+    pub(super) unlinked: BTreeMap<u32, Time>,
 }
 
 impl Notes {
@@ -210,8 +214,16 @@ impl Player {
         let request = MAKERS[name.index()](self.arguments(node, peer)?);
         assert_eq!(request.name(), name.as_str(), "`MAKERS` is out of order");
         let id = self.sim.request(node, request.clone())?;
-        self.asked.insert(id, Asked::Blindly);
-        self.note_asked(id, request, peer);
+        let why = match (&request, peer) {
+            (Request::Submit(submit), Some(_)) if self.is_hunt() => Asked::Submit {
+                requires_hybrid: submit.require_hybrid,
+            },
+            _ => Asked::Blindly,
+        };
+        self.asked.insert(id, why);
+        self.judges
+            .effects
+            .note_asked(scene!(self), id, request, peer);
         Ok(())
     }
 
@@ -241,25 +253,6 @@ impl Player {
         let notes = self.notes.entry(node).or_default();
         notes.streams.extend(stream);
         notes.read(reply);
-    }
-
-    /// How many streams and calls either of two nodes has begun with the other.
-    pub(super) fn streams_opened(&self, one: u32, other: u32) -> u32 {
-        let opened = |node, peer| self.notes.get(&node)?.opened.get(&peer).copied();
-        opened(one, other).unwrap_or(0) + opened(other, one).unwrap_or(0)
-    }
-
-    /// A node's number for its stream with a peer, if they have only ever had one.
-    pub(super) fn stream_between(&self, node: u32, peer: u32) -> Option<u64> {
-        let mut streams = self.notes.get(&node)?.streams.iter();
-        let (_, stream) = streams.find(|(other, _)| *other == peer)?;
-        (self.streams_opened(node, peer) == 1).then_some(*stream)
-    }
-
-    /// Whether so many invitations wait at a node that it may have dropped one.
-    pub(super) fn has_many_groups(&mut self, node: u32) -> bool {
-        let groups = self.query(node, r::Groups::new());
-        groups.is_ok_and(|groups| groups.len() >= INVITATIONS_OF_STRANGER)
     }
 
     fn note_invitation(&mut self, node: u32, group: &Hex) -> Option<()> {
@@ -310,13 +303,13 @@ impl Player {
             Event::Message(message) => {
                 self.notes.entry(node).or_default().received = message.id.reference.0;
             }
-            Event::Report(api::Event::Group { group, state, .. }) if *group != self.group_id() => {
+            Event::Report(api::Event::Group { group, state, .. }) if *group != self.group.id() => {
                 self.notes.entry(node).or_default().group = group.0.clone();
                 if *state == GroupState::Invited {
                     self.note_invitation(node, group);
                 }
             }
-            Event::Report(api::Event::Post { group, id, .. }) if *group != self.group_id() => {
+            Event::Report(api::Event::Post { group, id, .. }) if *group != self.group.id() => {
                 self.notes.entry(node).or_default().post = id.0.clone();
             }
             _ => {}

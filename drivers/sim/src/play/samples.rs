@@ -3,8 +3,11 @@
 use std::collections::BTreeMap;
 
 use crate::check::quantile;
-use crate::play::{Player, Task};
+use crate::play::files::Files;
+use crate::play::scene::Scene;
+use crate::scenario::Scenario;
 use crate::scenario::names::{CLASS_RATE, FILE_SHARE, sampled};
+use crate::sim::Sim;
 use crate::time::{Span, Time};
 
 pub(super) const WEIGH_EVERY: Span = Span::from_secs(3_600);
@@ -49,44 +52,34 @@ impl Samples {
             .map(|(_, value)| *value)
             .collect()
     }
-}
 
-impl Player {
-    /// What stands for the time of something that never ends.
-    pub(super) fn for_ever(&self) -> f64 {
-        self.scenario().scenario.duration.0 as f64 / 1e9
-    }
-
-    pub(super) fn end_warm_up(&mut self) {
-        let nodes = 0..self.sim.node_count();
-        let hosts = nodes.map(|node| self.sim.host(node));
-        self.samples.bytes_in_warm_up = hosts
+    pub(super) fn end_warm_up(&mut self, sim: &Sim) {
+        let nodes = 0..sim.node_count();
+        let hosts = nodes.map(|node| sim.host(node));
+        self.bytes_in_warm_up = hosts
             .map(|host| (host.bytes_sent, host.bytes_received))
             .collect();
     }
 
     /// The bytes per second that each node has sent and received since the warm-up.
-    fn node_traffic(&self) -> Vec<(f64, f64)> {
-        let warm = Time(self.scenario().scenario.warmup.0);
-        let seconds = self.now().since(warm).0.max(1) as f64 / 1e9;
+    fn node_traffic(&self, scene: &Scene<'_>) -> Vec<(f64, f64)> {
+        let warm = Time(scene.scenario().scenario.warmup.0);
+        let seconds = scene.now().since(warm).0.max(1) as f64 / 1e9;
         let rates = |(node, (sent, received)): (u32, &(u64, u64))| {
-            let host = self.sim.host(node);
+            let host = scene.sim.host(node);
             (
                 (host.bytes_sent - sent) as f64 / seconds,
                 (host.bytes_received - received) as f64 / seconds,
             )
         };
-        (0..)
-            .zip(&self.samples.bytes_in_warm_up)
-            .map(rates)
-            .collect()
+        (0..).zip(&self.bytes_in_warm_up).map(rates).collect()
     }
 
-    pub(super) fn traffic_by_class(&self) -> BTreeMap<String, f64> {
+    pub(super) fn traffic_by_class(&self, scene: &Scene<'_>) -> BTreeMap<String, f64> {
         let mut classes = BTreeMap::<&str, (f64, f64)>::new();
-        for (node, (sent, received)) in (0..).zip(self.node_traffic()) {
+        for (node, (sent, received)) in (0..).zip(self.node_traffic(scene)) {
             let (sum, count) = classes
-                .entry(&self.sim.host(node).machine.class)
+                .entry(&scene.sim.host(node).machine.class)
                 .or_default();
             *sum += sent + received;
             *count += 1.0;
@@ -95,66 +88,77 @@ impl Player {
         classes.into_iter().map(mean).collect()
     }
 
-    pub(super) fn weigh_disks(&mut self) {
-        let nodes = self.sim.node_count();
-        let bytes: usize = (0..nodes).map(|node| self.sim.host(node).disk.size()).sum();
+    pub(super) fn weigh_disks(&mut self, sim: &Sim) {
+        let nodes = sim.node_count();
+        let bytes: usize = (0..nodes).map(|node| sim.host(node).disk.size()).sum();
         let mean = bytes as f64 / f64::from(nodes);
-        self.samples.begin("stored", self.sim.now(), mean);
-        self.later(WEIGH_EVERY, 0, Task::WeighDisks);
+        self.begin("stored", sim.now(), mean);
     }
 
     /// Divides the stored bytes of each later day by those of `base_day`, which counts from 1.
-    fn sample_growth(&mut self, series: &'static str, base_day: u64) {
+    fn sample_growth(&mut self, scene: &Scene<'_>, series: &'static str, base_day: u64) {
         let bounds = |day: u64| (Time((day - 1) * DAY.0), Time(day * DAY.0));
-        let base = self.sampled_figure("stored.mean", bounds(base_day));
+        let base = summarise(self.values("stored", bounds(base_day)), "mean");
         let Some(base) = base.filter(|bytes| *bytes > 0.0) else {
             return;
         };
-        for day in base_day + 1..=self.now().0 / DAY.0 {
+        for day in base_day + 1..=scene.now().0 / DAY.0 {
             let (begin, end) = bounds(day);
-            if let Some(bytes) = self.sampled_figure("stored.mean", (begin, end)) {
-                self.samples.begin(series, begin, bytes / base);
+            if let Some(bytes) = summarise(self.values("stored", (begin, end)), "mean") {
+                self.begin(series, begin, bytes / base);
             }
         }
     }
 
-    pub(super) fn take_last_samples(&mut self) {
+    pub(super) fn take_last_samples(&mut self, scene: &Scene<'_>) {
         // Messages first expire on day 2, and the proofs that holders keep on day 3. Spec CUS-8.
-        self.sample_growth("stored_growth", 2);
-        self.sample_growth("stored_drift", 3);
-        self.sample_files();
-        self.sample_group();
-        self.sample_topic();
-        for (told, entry) in self.sim.ledger.all() {
-            if let Some(wait) = self.sim.online_wait(told) {
-                self.samples
-                    .begin("online_wait", told.accepted, wait.0 as f64 / 1e9);
+        self.sample_growth(scene, "stored_growth", 2);
+        self.sample_growth(scene, "stored_drift", 3);
+        for (told, entry) in scene.sim.ledger.all() {
+            if let Some(wait) = scene.sim.online_wait(told) {
+                self.begin("online_wait", told.accepted, wait.0 as f64 / 1e9);
                 let share = entry.is_classical.into();
-                self.samples.begin("classical", told.accepted, share);
+                self.begin("classical", told.accepted, share);
             }
         }
-        let warm = Time(self.scenario().scenario.warmup.0);
-        for (sent, _) in self.node_traffic() {
-            self.samples.begin("node_traffic", warm, sent);
+        let warm = Time(scene.scenario().scenario.warmup.0);
+        for (sent, _) in self.node_traffic(scene) {
+            self.begin("node_traffic", warm, sent);
         }
     }
 
     /// A metric such as `call_time.p99`, or `None` if there is no sample for it.
-    pub(super) fn sampled_figure(&self, name: &str, window: (Time, Time)) -> Option<f64> {
+    pub(super) fn figure(
+        &self,
+        sim: &Sim,
+        files: &Files,
+        name: &str,
+        window: (Time, Time),
+    ) -> Option<f64> {
         let (series, statistic, _) = sampled(name)?;
         let values = match series {
-            FILE_SHARE => self.file_shares(window),
-            _ => self.samples.values(series, window),
+            FILE_SHARE => files.shares(sim, window),
+            _ => self.values(series, window),
         };
-        let values = values.into_iter();
-        match statistic {
-            "min" => quantile(values, 0.0),
-            "p50" => quantile(values, 0.5),
-            "p99" => quantile(values, 0.99),
-            "p999" => quantile(values, 0.999),
-            "max" => quantile(values, 1.0),
-            _ => Some(values.clone().sum::<f64>() / values.count() as f64)
-                .filter(|mean| !mean.is_nan()),
+        summarise(values, statistic)
+    }
+}
+
+fn summarise(values: Vec<f64>, statistic: &str) -> Option<f64> {
+    let values = values.into_iter();
+    match statistic {
+        "min" => quantile(values, 0.0),
+        "p50" => quantile(values, 0.5),
+        "p99" => quantile(values, 0.99),
+        "p999" => quantile(values, 0.999),
+        "max" => quantile(values, 1.0),
+        _ => {
+            Some(values.clone().sum::<f64>() / values.count() as f64).filter(|mean| !mean.is_nan())
         }
     }
+}
+
+/// What stands for the time of something that never ends.
+pub(super) fn for_ever(scenario: &Scenario) -> f64 {
+    scenario.scenario.duration.0 as f64 / 1e9
 }

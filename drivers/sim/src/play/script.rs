@@ -20,7 +20,7 @@ impl Accompanist {
         std::mem::swap(sim, &mut self.player.sim);
         let result = work(&mut self.player);
         std::mem::swap(sim, &mut self.player.sim);
-        if let Some(violation) = self.player.violation.take() {
+        if let Some(violation) = self.player.verdicts.violation.take() {
             self.first_violation
                 .get_or_insert_with(|| violation.clone());
             sim.violations.push_back(violation);

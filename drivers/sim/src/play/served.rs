@@ -9,7 +9,10 @@ use tom_core::api::LinkId;
 use tom_core::identity::PublicKey;
 use tom_engine::TransportKind;
 
-use super::machines::profile_of;
+use super::calls::Calls;
+use super::files::Files;
+use super::machines::{profile_of, users};
+use super::scene::{Scene, scene};
 use super::{SETTLING, Task};
 use crate::check::{Invariant, SKEW};
 use crate::draw::Chance;
@@ -51,121 +54,127 @@ pub(super) struct Promise {
 impl Player {
     /// Promises what is about to begin, if it has to finish.
     pub(super) fn promise(&mut self, subject: Subject, from: u32, to: u32) {
-        let is_promised = self.has_good_network()
-            && self.has_written(from, to)
-            && self.has_written(to, from)
+        let scene = scene!(self);
+        let is_promised = has_good_network(scene)
+            && has_written(scene, from, to)
+            && has_written(scene, to, from)
             && !self.calls.has_open_between(from, to)
             && !self.files.has_open_between(from, to)
-            && !self.doors.is_either_blocked(from, to);
+            && !scene.doors.is_either_blocked(from, to);
         if is_promised {
             let promise = Promise {
                 subject,
-                begun: self.now(),
-                from: self.end(from),
-                to: self.end(to),
+                begun: scene.now(),
+                from: end(scene, from),
+                to: end(scene, to),
             };
             self.later(WITHIN, from, Task::CheckServed(promise));
         }
     }
+}
 
-    pub(super) fn check_promise(&mut self, promise: &Promise) {
-        let (from, to) = (promise.from.node, promise.to.node);
-        let unfinished = match promise.subject {
-            Subject::Call(number) if !self.calls.was_replied(number) => {
+impl Promise {
+    pub(super) fn check(&self, scene: &mut Scene<'_>, calls: &Calls, files: &Files) {
+        let (from, to) = (self.from.node, self.to.node);
+        let unfinished = match self.subject {
+            Subject::Call(number) if !calls.was_replied(number) => {
                 format!("call {number} to its contact {to} has no reply")
             }
-            Subject::File(number) if self.files.was_refused(number) => return,
-            Subject::File(number) if !self.files.is_done(number) => {
+            Subject::File(number) if files.was_refused(number) => return,
+            Subject::File(number) if !files.is_done(number) => {
                 format!("small file {number} to its contact {to} is not done")
             }
             Subject::Call(_) | Subject::File(_) => return,
         };
-        let decided = self.doors.changed(from).max(self.doors.changed(to));
-        let is_undisturbed = decided <= promise.begun && self.has_good_network();
-        if is_undisturbed && self.were_connected(promise) && !self.doors.is_either_blocked(from, to)
+        let decided = scene.doors.changed(from).max(scene.doors.changed(to));
+        let is_undisturbed = decided <= self.begun && has_good_network(scene);
+        if is_undisturbed && were_connected(scene, self) && !scene.doors.is_either_blocked(from, to)
         {
             let what = format!("{unfinished} after {} s", WITHIN.as_secs());
-            self.check_between(from, &[to], Err((Invariant::Converges, what)));
+            scene.check_between(from, &[to], Err((Invariant::Converges, what)));
         }
     }
+}
 
-    fn has_good_network(&self) -> bool {
-        let scenario = self.scenario();
-        let topology = &scenario.topology;
-        let usual = Topology::default();
-        let mended = self.faults.others.over_since();
-        scenario.fault.is_empty()
-            && (mended == Time::ZERO || mended.plus(SETTLING) <= self.now())
-            && self.sim.ledger.clock_error < Span(SKEW.0 / 2)
-            && topology.loss == usual.loss
-            && topology.corrupt == Chance::NEVER
-            && topology.mtu >= usual.mtu
-    }
+fn has_good_network(scene: &Scene<'_>) -> bool {
+    let scenario = scene.scenario();
+    let topology = &scenario.topology;
+    let usual = Topology::default();
+    let mended = scene.faults.others.over_since();
+    scenario.fault.is_empty()
+        && (mended == Time::ZERO || mended.plus(SETTLING) <= scene.now())
+        && scene.sim.ledger.clock_error < Span(SKEW.0 / 2)
+        && topology.loss == usual.loss
+        && topology.corrupt == Chance::NEVER
+        && topology.mtu >= usual.mtu
+}
 
-    /// That makes the recipient a contact, also on a node that has just lost its disk.
-    fn has_written(&self, sender: u32, recipient: u32) -> bool {
-        let host = self.sim.host(sender);
-        self.sim
-            .ledger
-            .has_proven(sender, recipient, host.started_at)
-    }
+/// That makes the recipient a contact, also on a node that has just lost its disk.
+fn has_written(scene: &Scene<'_>, sender: u32, recipient: u32) -> bool {
+    let host = scene.sim.host(sender);
+    scene
+        .sim
+        .ledger
+        .has_proven(sender, recipient, host.started_at)
+}
 
-    fn end(&self, node: u32) -> End {
-        let host = self.sim.host(node);
-        let links = host.running().into_iter().flat_map(|engine| engine.links());
-        // A carrier may be too slow for any promise.
-        let links = links.filter(|(_, link)| link.transport != TransportKind::Carrier);
-        End {
-            node,
-            starts: host.starts,
-            links: links.map(|(id, link)| (id, link.peer)).collect(),
-        }
+fn end(scene: &Scene<'_>, node: u32) -> End {
+    let host = scene.sim.host(node);
+    let links = host.running().into_iter().flat_map(|engine| engine.links());
+    // A carrier may be too slow for any promise.
+    let links = links.filter(|(_, link)| link.transport != TransportKind::Carrier);
+    End {
+        node,
+        starts: host.starts,
+        links: links.map(|(id, link)| (id, link.peer)).collect(),
     }
+}
 
-    /// The nodes to which an end has had a good link ever since.
-    fn lasting_neighbours(&self, then: &End) -> BTreeSet<u32> {
-        let now = self.end(then.node);
-        if now.starts != then.starts || !self.is_well_equipped(then.node) {
-            return BTreeSet::new();
-        }
-        let lasting = now.links.iter().filter(|link| then.links.contains(link));
-        let is_good = |peer: &u32| {
-            self.is_well_equipped(*peer)
-                && !self.sim.network.cut.contains(&(then.node, *peer))
-                && self.sim.network.path.one_way(then.node, *peer) <= MAX_DELAY
-        };
-        let peers = lasting.filter_map(|(_, key)| self.sim.node_at(*key));
-        peers.filter(is_good).collect()
+/// The nodes to which an end has had a good link ever since.
+fn lasting_neighbours(scene: &Scene<'_>, then: &End) -> BTreeSet<u32> {
+    let now = end(scene, then.node);
+    if now.starts != then.starts || !is_well_equipped(scene, then.node) {
+        return BTreeSet::new();
     }
+    let lasting = now.links.iter().filter(|link| then.links.contains(link));
+    let is_good = |peer: &u32| {
+        is_well_equipped(scene, *peer)
+            && !scene.sim.network.cut.contains(&(then.node, *peer))
+            && scene.sim.network.path.one_way(then.node, *peer) <= MAX_DELAY
+    };
+    let peers = lasting.filter_map(|(_, key)| scene.sim.node_at(*key));
+    peers.filter(is_good).collect()
+}
 
-    /// Whether the two have had a link, or a relay between them, all the time.
-    fn were_connected(&self, promise: &Promise) -> bool {
-        let from = self.lasting_neighbours(&promise.from);
-        let to = self.lasting_neighbours(&promise.to);
-        let is_direct = from.contains(&promise.to.node) && to.contains(&promise.from.node);
-        let mut common = from.intersection(&to);
-        is_direct || common.any(|node| profile_of(&self.run, *node).relays)
-    }
+/// Whether the two have had a link, or a relay between them, all the time.
+fn were_connected(scene: &Scene<'_>, promise: &Promise) -> bool {
+    let from = lasting_neighbours(scene, &promise.from);
+    let to = lasting_neighbours(scene, &promise.to);
+    let is_direct = from.contains(&promise.to.node) && to.contains(&promise.from.node);
+    let mut common = from.intersection(&to);
+    is_direct || common.any(|node| profile_of(scene.run, *node).relays)
+}
 
-    /// Smaller tables are not divided, and a slow or changing path promises no time. Spec FLW-1.
-    fn is_well_equipped(&self, node: u32) -> bool {
-        let host = self.sim.host(node);
-        let profile = profile_of(&self.run, node);
-        let as_relay = self
-            .options
-            .relay_bandwidth
-            .filter(|_| !self.users.contains(&node));
-        let usual = self.scenario().topology.bandwidth;
-        let Bandwidth { up, down, .. } = as_relay.or(profile.bandwidth).unwrap_or(usual);
-        let is_fast = |speed: u64| speed == 0 || speed >= MIN_BITS_PER_SECOND;
-        host.is_up()
-            && self.settings_of(node) != Settings::Small
-            && profile.duty.is_none()
-            && matches!(profile.size, Size::Server | Size::Desktop | Size::Phone)
-            && is_fast(up)
-            && is_fast(down)
-            && !self.sim.network.lanes.has_any(node)
-    }
+/// Smaller tables are not divided, and a slow or changing path promises no time. Spec FLW-1.
+fn is_well_equipped(scene: &Scene<'_>, node: u32) -> bool {
+    let host = scene.sim.host(node);
+    let profile = profile_of(scene.run, node);
+    let as_relay = scene
+        .run
+        .plan
+        .engine
+        .and_then(|it| it.relay_bandwidth)
+        .filter(|_| !users(&scene.run.plan).contains(&node));
+    let usual = scene.scenario().topology.bandwidth;
+    let Bandwidth { up, down, .. } = as_relay.or(profile.bandwidth).unwrap_or(usual);
+    let is_fast = |speed: u64| speed == 0 || speed >= MIN_BITS_PER_SECOND;
+    host.is_up()
+        && scene.faults.of(node).settings != Settings::Small
+        && profile.duty.is_none()
+        && matches!(profile.size, Size::Server | Size::Desktop | Size::Phone)
+        && is_fast(up)
+        && is_fast(down)
+        && !scene.sim.network.lanes.has_any(node)
 }
 
 #[cfg(test)]
@@ -206,7 +215,10 @@ profile = [{ size = "desktop" }]
                 None => player.do_next_task(),
             }
         }
-        player.violation.map(|violation| violation.invariant)
+        player
+            .verdicts
+            .violation
+            .map(|violation| violation.invariant)
     }
 
     #[test]

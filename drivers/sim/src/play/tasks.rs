@@ -3,8 +3,11 @@
 use tom_engine::api::{self, Code, Reply, Request, RequestError, TypedRequest, request};
 
 use super::faults::SCHEDULE;
+use super::files::check_done;
+use super::messages::check_admission;
 use super::sessions::Session;
 use super::{Done, Player, recovery, samples, served};
+use crate::play::scene::scene;
 use crate::scenario::{Action, Origin};
 use crate::sim::{Event, Fault};
 use crate::time::{Span, Time};
@@ -49,8 +52,10 @@ pub(super) enum Asked {
     Perhaps,
     /// For the event `ask`.
     Blindly,
-    /// To see the effect of another node's request.
-    ToProbe,
+    /// The same, of a message whose fate is judged.
+    Submit {
+        requires_hybrid: bool,
+    },
     Accept(u32),
     Call(usize),
     Grant(usize),
@@ -123,12 +128,9 @@ impl Player {
         Ok(self.sim.ask_at_once(node, request)?)
     }
 
-    /// For a request whose effect the truth has to know. On a full disk it would neither succeed nor fail.
+    /// For a request whose effect the truth has to know.
     pub(super) fn decide<R: TypedRequest>(&mut self, node: u32, request: R) -> Done<R::Reply> {
-        if self.state(node).is_disk_full {
-            return Err(format!("the disk of node {node} is full").into());
-        }
-        self.query(node, request)
+        scene!(self).decide(node, request)
     }
 
     pub(super) fn do_next_task(&mut self) {
@@ -157,16 +159,19 @@ impl Player {
                 let _may_be_down = self.ask(node, prepare, Asked::Perhaps);
             }
             Task::EndWarmUp => {
-                self.end_warm_up();
+                self.samples.end_warm_up(&self.sim);
                 self.begin_sessions();
             }
-            Task::WeighDisks => self.weigh_disks(),
+            Task::WeighDisks => {
+                self.samples.weigh_disks(&self.sim);
+                self.later(samples::WEIGH_EVERY, 0, Task::WeighDisks);
+            }
             Task::Find(name) => {
                 let _may_be_down = self.find(node, name);
             }
             Task::ComeOrGo(up, down, is_first) => self.come_or_go(node, up, down, is_first)?,
-            Task::CheckServed(promise) => self.check_promise(&promise),
-            Task::CheckRecovered(promise) => self.check_recovered(&promise),
+            Task::CheckServed(promise) => promise.check(scene!(self), &self.calls, &self.files),
+            Task::CheckRecovered(promise) => self.check_deadline(&promise),
             Task::Audit => self.audit(),
             Task::Own(task) => self.do_own_task(node, start, task)?,
         }
@@ -218,15 +223,18 @@ impl Player {
         self.note_for_requests(node, &event);
         match event {
             Event::Message(message) => {
-                self.check_admission(node, &message);
-                self.check_order(node, &message);
-                self.check_pin(&message);
+                check_admission(scene!(self), node, &message);
+                self.judges.order.check(scene!(self), node, &message);
+                self.pins.check(scene!(self), &message);
             }
             Event::Reply(id, result) => {
-                if let Some(why) = self.asked.remove(&id) {
-                    if matches!(why, Asked::Blindly | Asked::ToProbe) {
-                        self.note_answered(node, id, &result);
-                    }
+                let (why, effects) = (self.asked.remove(&id), &mut self.judges.effects);
+                if effects.take_probe(id)
+                    || matches!(why, Some(Asked::Blindly | Asked::Submit { .. }))
+                {
+                    effects.note_answered(scene!(self), node, id, &result);
+                }
+                if let Some(why) = why {
                     self.on_reply(node, why, result)?;
                 }
             }
@@ -234,17 +242,17 @@ impl Player {
                 self.ask(node, request::Transfers::new(), Asked::Surely)?;
             }
             Event::Report(api::Event::NeighbourDown { peer, .. }) => {
-                let link = self.sim.node_at(peer).map(|peer| (node, peer));
-                self.unlinked
-                    .extend(link.map(|link| (link, self.sim.now())));
+                let ended = self.sim.node_at(peer).map(|peer| (peer, self.now()));
+                self.notes.entry(node).or_default().unlinked.extend(ended);
             }
             Event::Report(api::Event::Slowed { peer, .. }) if self.doors.is_unslowed(node) => {
                 let peer = self.sim.node_at(peer).unwrap_or(node);
-                self.miss_effect("slow_strangers", (node, peer), self.now());
+                let now = self.now();
+                scene!(self).miss_effect("slow_strangers", (node, peer), now);
             }
             Event::Report(event) => self.on_group_event(node, event),
             Event::Broadcast(payload) if self.is_hunt() => {
-                self.effects.heard.insert((node, payload));
+                self.notes.entry(node).or_default().heard.insert(payload);
             }
             Event::Broadcast(_) => {}
         }
@@ -254,35 +262,42 @@ impl Player {
     fn on_reply(&mut self, node: u32, why: Asked, result: Result<Reply, RequestError>) -> Done {
         match (why, result) {
             (Asked::Blindly, Ok(reply)) => self.note_reply(node, reply),
-            (Asked::ToProbe, _) => {}
+            (Asked::Submit { requires_hybrid }, Ok(Reply::Submitted(submitted))) => {
+                self.expect_submitted(node, submitted.id, requires_hybrid);
+                self.note_reply(node, Reply::Submitted(submitted));
+            }
             (Asked::Accept(service), Ok(Reply::Accepted(call))) => {
                 self.on_call(node, service, &call)?;
             }
             (Asked::Call(number), Ok(Reply::Called(called))) => {
-                self.on_outcome(node, number, &called);
+                self.calls
+                    .on_outcome(scene!(self), &mut self.samples, node, number, &called);
             }
             (Asked::Grant(number), Ok(Reply::Granted(granted))) => {
                 self.calls.note_signed(number, granted.grant);
             }
-            (Asked::Revoke(number), Ok(_)) => self.on_revoked(node, number),
+            (Asked::Revoke(number), Ok(_)) => self.calls.on_revoked(scene!(self), node, number),
             (Asked::Find(name, sample), Ok(Reply::Providers(found))) => {
                 self.on_found(name, sample, &found);
             }
-            (Asked::PostFile(file), Ok(Reply::Post(post))) => self.on_file_posted(file, post.id),
+            (Asked::PostFile(file), Ok(Reply::Post(post))) => {
+                self.files.on_file_posted(file, post.id)
+            }
             (Asked::FetchFile(file, time), Ok(_)) => {
                 self.samples.stop(time, self.sim.now());
-                self.check_done(node, file, node);
+                check_done(scene!(self), node, file, node);
             }
             (Asked::Transfer(file) | Asked::FetchFile(file, _), Err(error))
                 if self.is_hunt()
-                    && self.has_filled_a_table(node)
+                    && self.faults.has_struck("fill", &[node])
                     && error.code() == Code::Limit =>
             {
                 self.files.refused.insert((node, file));
             }
             (_, Ok(Reply::Publications(page))) => self.on_publications(node, &page)?,
             (_, Ok(Reply::Transfers(transfers))) => self.on_transfers(node, transfers),
-            (Asked::Perhaps | Asked::Blindly | Asked::Grant(_), _) | (_, Ok(_)) => {}
+            (Asked::Perhaps | Asked::Blindly | Asked::Submit { .. } | Asked::Grant(_), _)
+            | (_, Ok(_)) => {}
             (_, Err(error)) => return Err(error.into()),
         }
         Ok(())

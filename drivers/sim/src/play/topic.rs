@@ -5,6 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use tom_engine::api::{Hex, reply, request};
 
 use super::recovery::Subject;
+use super::samples::{Samples, for_ever};
+use super::scene::{Scene, scene};
 use super::tasks::OwnTask;
 use super::{Asked, Task};
 use crate::check::Invariant;
@@ -30,6 +32,11 @@ pub(super) struct Topic {
 impl Topic {
     pub(super) const fn is_unused(&self) -> bool {
         self.id.is_empty()
+    }
+
+    /// Nothing is due to a node that has stopped.
+    pub(super) fn end_subscription(&mut self, node: u32) {
+        self.subscribers.remove(&node);
     }
 
     pub(super) fn has_read(&self, number: usize, node: u32) -> bool {
@@ -60,11 +67,6 @@ impl Player {
         self.on_publications(node, &[])
     }
 
-    /// Nothing is due to a node that has stopped.
-    pub(super) fn end_subscription(&mut self, node: u32) {
-        self.topic.subscribers.remove(&node);
-    }
-
     pub(super) fn publish(&mut self, from: Option<u32>, size: u32) -> Done {
         let drawn = self.draw(self.topic.subscribers.len() as u64) as usize;
         let topic = &mut self.topic;
@@ -88,7 +90,7 @@ impl Player {
         let subject = Subject::Publication(self.topic.publications.len());
         for subscriber in read.keys() {
             if self.publishers.was_told(*subscriber, publisher, self.now()) {
-                self.count_effect("revoke");
+                scene!(self).count_effect("revoke");
             } else if self.sim.runs(*subscriber) && !self.publishers.is_revoked(publisher) {
                 self.expect(subject, publisher, *subscriber);
             }
@@ -114,7 +116,7 @@ impl Player {
                 .get(number)
                 .map(|made| self.address(made.publisher));
             if publisher != Some(got.publisher) {
-                self.check(
+                scene!(self).check(
                     node,
                     Err((
                         Invariant::NothingForged,
@@ -124,11 +126,11 @@ impl Player {
             } else if let Publication { publisher, at, .. } = self.topic.publications[number]
                 && self.publishers.was_told(node, publisher, at)
             {
-                self.miss_effect("revoke", (publisher, node), at);
+                scene!(self).miss_effect("revoke", (publisher, node), at);
             } else if let Some(read) = self.topic.publications[number].read.get_mut(&node)
                 && read.replace(self.sim.now()) > Some(self.state(node).started_at)
             {
-                self.check(
+                scene!(self).check(
                     node,
                     Err((
                         Invariant::NoDuplicateDelivery,
@@ -141,13 +143,15 @@ impl Player {
             .after(page.last().map_or(0, |last| last.place));
         self.ask(node, next.wait(true), Asked::Surely)
     }
+}
 
-    pub(super) fn sample_topic(&mut self) {
-        let (for_ever, topic, samples) = (self.for_ever(), &self.topic, &mut self.samples);
-        for Publication { at, read, .. } in &topic.publications {
+impl Topic {
+    pub(super) fn sample(&self, scene: &mut Scene<'_>, samples: &mut Samples) {
+        let for_ever = for_ever(scene.scenario());
+        for Publication { at, read, .. } in &self.publications {
             let due = read
                 .iter()
-                .filter(|(node, _)| topic.subscribers.contains(node));
+                .filter(|(node, _)| self.subscribers.contains(node));
             let times: Vec<_> = due
                 .map(|(_, read)| read.map_or(for_ever, |read| read.since(*at).0 as f64 / 1e9))
                 .collect();
@@ -160,12 +164,12 @@ impl Player {
                 times.into_iter().fold(0.0, f64::max),
             );
         }
-        for node in self.topic.subscribers.clone() {
-            if let Ok(all) = self.query(node, request::Subscriptions::new()) {
+        for node in self.subscribers.clone() {
+            if let Ok(all) = scene.query(node, request::Subscriptions::new()) {
                 all.iter()
                     .filter(|topic| topic.received > 0)
                     .for_each(|topic| {
-                        _ = self.samples.begin(
+                        _ = samples.begin(
                             "publication_copies",
                             Time::ZERO,
                             topic.copies as f64 / topic.received as f64,

@@ -59,6 +59,11 @@ impl Machine {
             reads: Chance::NEVER,
         }
     }
+
+    /// Others can dial it, so it may relay for them, hold their mail and keep their entries.
+    pub(crate) const fn is_relay(&self) -> bool {
+        matches!(self.nat, Nat::None | Nat::FullCone)
+    }
 }
 
 pub(crate) struct Host {

@@ -1,19 +1,21 @@
 //! One group. Its members accept every invitation and read every post.
 
+mod judge;
 mod stir;
 mod truth;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use tom_engine::api::{Address, Event, GroupState, Hex, MemberRole, reply, request};
+use tom_engine::api::{Event, GroupState, Hex, request};
 
 use super::Task;
 use super::recovery::Subject;
-use crate::check::Invariant;
 use crate::draw::Stream;
+use crate::play::scene::scene;
 use crate::play::{Done, Player};
 use crate::scenario::Action;
 use crate::time::{Span, Time};
+use judge::number_of;
 pub(super) use truth::LIFE;
 use truth::{Copy, Post, Truth};
 
@@ -32,6 +34,10 @@ pub(super) struct Group {
 }
 
 impl Group {
+    pub(super) fn id(&self) -> Hex {
+        Hex(self.id.clone())
+    }
+
     pub(super) fn has_stayed(&self, node: u32) -> bool {
         self.truth.has_stayed(node) && !self.truth.people[&node].is_in_doubt
     }
@@ -52,36 +58,6 @@ fn body(number: usize, size: u32) -> Vec<u8> {
 }
 
 impl Player {
-    pub(super) fn group_id(&self) -> Hex {
-        Hex(self.group.id.clone())
-    }
-
-    fn number_of(&self, address: &Address) -> u32 {
-        self.sim.node_at(*address).unwrap_or(u32::MAX)
-    }
-
-    fn group_at(&mut self, node: u32) -> Option<reply::Group> {
-        let groups = self.query(node, request::Groups::new()).ok()?;
-        let id = self.group_id();
-        groups.into_iter().find(|group| group.group == id)
-    }
-
-    /// `None`: the node is down, or no member.
-    fn roster_at(&mut self, node: u32) -> Option<BTreeMap<u32, MemberRole>> {
-        self.group_at(node)
-            .filter(|group| group.state == GroupState::Member)?;
-        let members = request::Members::new(self.group_id());
-        let members = self.query(node, members).ok()?;
-        let members = members
-            .iter()
-            .filter(|member| member.role != MemberRole::Invited);
-        Some(
-            members
-                .map(|member| (self.number_of(&member.address), member.role))
-                .collect(),
-        )
-    }
-
     #[expect(clippy::wildcard_enum_match_arm, reason = "the others are for calls")]
     pub(super) fn act_on_group(&mut self, action: Action) -> Done {
         match action {
@@ -109,7 +85,7 @@ impl Player {
             Action::Admin { member, is } => {
                 self.decide(
                     0,
-                    request::SetAdmin::new(self.group_id(), self.address(member), is),
+                    request::SetAdmin::new(self.group.id(), self.address(member), is),
                 )?;
                 (!is).then(|| self.group.truth.void_invitations_of(member));
                 Ok(())
@@ -120,19 +96,22 @@ impl Player {
                     .collect();
                 let (before, rest) = up.split_at(self.draw(up.len() as u64) as usize);
                 let mut drawn = rest.iter().chain(before).copied();
-                let author = from.or_else(|| drawn.find(|node| self.roster_at(*node).is_some()));
+                let author = from.or_else(|| {
+                    drawn.find(|node| self.group.roster_at(scene!(self), *node).is_some())
+                });
                 self.post(author.ok_or("no member runs")?, size)
             }
             Action::CrashKeeper { of, place } => {
                 let keeper = self
-                    .group_at(of)
+                    .group
+                    .group_at(scene!(self), of)
                     .and_then(|group| group.keepers.get(place as usize).copied())
                     .ok_or("there is no such keeper")?;
-                let keeper = self.number_of(&keeper);
+                let keeper = number_of(scene!(self), &keeper);
                 let _may_be_down = (keeper != of).then(|| self.stop(keeper, false));
                 Ok(())
             }
-            Action::ExpectGroup {} => self.expect_group(),
+            Action::ExpectGroup {} => self.group.expect_group(scene!(self)),
             Action::Stir {} => self.stir().or(Ok(())),
             Action::ComeAndGo { up, down } => {
                 (0..self.group.people)
@@ -146,7 +125,7 @@ impl Player {
     fn invite(&mut self, node: u32, member: u32) -> Done {
         self.decide(
             node,
-            request::InviteMember::new(self.group_id(), self.address(member)),
+            request::InviteMember::new(self.group.id(), self.address(member)),
         )?;
         let person = self.group.truth.person(member);
         person.invited = Some(self.sim.now());
@@ -157,7 +136,7 @@ impl Player {
     fn remove(&mut self, node: u32, member: u32) -> Done {
         self.decide(
             node,
-            request::RemoveMember::new(self.group_id(), self.address(member)),
+            request::RemoveMember::new(self.group.id(), self.address(member)),
         )?;
         let (now, truth) = (self.sim.now(), &mut self.group.truth);
         truth.distrust(member);
@@ -172,12 +151,14 @@ impl Player {
 
     fn post(&mut self, author: u32, size: u32) -> Done {
         let (roster, number) = (
-            self.roster_at(author).ok_or("it is no member")?,
+            self.group
+                .roster_at(scene!(self), author)
+                .ok_or("it is no member")?,
             self.group.truth.posts.len(),
         );
         let post = self.decide(
             author,
-            request::Post::new(self.group_id(), Hex(body(number, size))),
+            request::Post::new(self.group.id(), Hex(body(number, size))),
         )?;
         let truth = &mut self.group.truth;
         let copies = roster
@@ -207,23 +188,11 @@ impl Player {
             .runs
             .push((self.sim.now(), Time::NEVER));
         if node < self.group.people {
-            self.read_posts(node);
-            self.group_at(node)
+            self.group.read_posts(scene!(self), node);
+            self.group
+                .group_at(scene!(self), node)
                 .into_iter()
                 .for_each(|group| self.answer_invitation(node, group.state));
-        }
-    }
-
-    pub(in crate::play) fn note_stopped(&mut self, node: u32, loses_writes: bool) {
-        let (now, truth) = (self.sim.now(), &mut self.group.truth);
-        truth
-            .person(node)
-            .runs
-            .last_mut()
-            .into_iter()
-            .for_each(|(_, stop)| *stop = now);
-        if loses_writes {
-            truth.distrust(node);
         }
     }
 
@@ -231,7 +200,7 @@ impl Player {
         if state == GroupState::Invited {
             let (wait, accept) = (
                 Span(self.draw(self.group.hesitation.0)),
-                request::AcceptInvitation::new(self.group_id()),
+                request::AcceptInvitation::new(self.group.id()),
             );
             let (at, accepted) = (
                 self.sim.now().plus(wait),
@@ -248,10 +217,10 @@ impl Player {
     )]
     pub(super) fn on_group_event(&mut self, node: u32, event: Event) {
         match event {
-            Event::Group { group, state, .. } if group == self.group_id() => {
+            Event::Group { group, state, .. } if group == self.group.id() => {
                 self.answer_invitation(node, state)
             }
-            Event::Post { .. } => self.read_posts(node),
+            Event::Post { .. } => self.group.read_posts(scene!(self), node),
             Event::Proven { id, members, .. } => {
                 for (member, number) in members.iter().zip(
                     self.group
@@ -262,122 +231,12 @@ impl Player {
                         .into_iter()
                         .cycle(),
                 ) {
-                    let member = self.number_of(member);
+                    let member = number_of(scene!(self), member);
                     let result = self.group.truth.proven(self.sim.now(), number, member);
-                    self.check(node, result);
+                    scene!(self).check(node, result);
                 }
             }
             _ => {}
-        }
-    }
-
-    fn read_posts(&mut self, node: u32) {
-        while let after = self.group.places.get(&node).copied().unwrap_or(0)
-            && let Ok(page) = self.query(node, request::Posts::new(self.group_id()).after(after))
-            && let Some(last) = page.last()
-        {
-            self.group.places.insert(node, last.place);
-            for post in page {
-                if post.file.is_some() {
-                    let readers = self.group.file_readers.entry(post.id.0).or_default();
-                    readers.insert(node);
-                    continue;
-                }
-                let (author, truth) = (self.number_of(&post.author), &mut self.group.truth);
-                let is_genuine = |number: &usize| {
-                    let Post {
-                        author: writer,
-                        size,
-                        order,
-                        ..
-                    } = &truth.posts[*number];
-                    (*writer, order, body(*number, *size))
-                        == (author, &post.order, post.hex.0.clone())
-                };
-                let number = truth.numbers.get(&post.id.0).copied().filter(is_genuine);
-                let result = number.map_or(
-                    Err((
-                        Invariant::NothingForged,
-                        "it reads a post that nobody wrote".into(),
-                    )),
-                    |number| truth.read(self.sim.now(), node, number),
-                );
-                self.check(node, result);
-            }
-        }
-    }
-
-    /// What the authors answer when asked, beside what their events have said.
-    fn check_proofs(&mut self) {
-        for (id, number) in self.group.truth.numbers.clone() {
-            let author = self.group.truth.posts[number].author;
-            let Ok(proofs) = self.query(author, request::Proofs::new(self.group_id(), Hex(id)))
-            else {
-                continue;
-            };
-            for proof in proofs.iter().filter(|proof| proof.proven) {
-                let member = self.number_of(&proof.address);
-                let result = self.group.truth.proven(self.sim.now(), number, member);
-                self.check(author, result);
-            }
-        }
-    }
-
-    /// All members that run have one roster, which lacks those removed. None has a post that has expired.
-    fn expect_group(&mut self) -> Done {
-        self.check_proofs();
-        let rosters: Vec<_> = (0..self.group.people)
-            .filter_map(|node| Some((node, self.roster_at(node)?)))
-            .collect();
-        let (first, agreed) = rosters.first().ok_or("no member runs")?;
-        self.group
-            .truth
-            .note_roster(|node| agreed.contains_key(&node));
-        let truth = &self.group.truth;
-        let expired = truth
-            .posts
-            .iter()
-            .enumerate()
-            .rfind(|(_, post)| self.sim.now() > post.at.plus(LIFE).plus(Span::from_secs(2)));
-        for (node, roster) in &rosters {
-            if roster != agreed {
-                return Err(format!(
-                    "node {first} has the roster {agreed:?}, and node {node} has {roster:?}"
-                )
-                .into());
-            } else if expired.is_some_and(|(number, post)| {
-                self.sim.host(*node).disk.holds(&body(number, post.size))
-            }) {
-                return Err(format!("node {node} has a post that has expired").into());
-            }
-        }
-        let is_unaware = |node: u32| {
-            self.state(node).is_up
-                && truth.has_stayed(node)
-                && rosters.iter().all(|(member, _)| *member != node)
-        };
-        match agreed
-            .keys()
-            .find(|node| truth.is_out(**node, None) || is_unaware(**node))
-        {
-            Some(node) => Err(format!(
-                "node {node} is in the roster, and was removed or does not know it"
-            )
-            .into()),
-            None => Ok(()),
-        }
-    }
-
-    pub(in crate::play) fn sample_group(&mut self) {
-        let (for_ever, truth, samples) = (self.for_ever(), &self.group.truth, &mut self.samples);
-        for post in &truth.posts {
-            let seconds =
-                |at: Option<Time>| at.map_or(for_ever, |at| at.since(post.at).0 as f64 / 1e9);
-            for copy in truth.due(post, self.sim.now()) {
-                samples.begin("post_reached", post.at, copy.read.is_some().into());
-                samples.begin("post_time", post.at, seconds(copy.read));
-                samples.begin("post_proof_time", post.at, seconds(copy.proven));
-            }
         }
     }
 }

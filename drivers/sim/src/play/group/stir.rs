@@ -6,6 +6,7 @@ use tom_engine::api::{MemberRole, request};
 use tom_engine::wire::group::Frame;
 
 use super::Task;
+use crate::play::scene::scene;
 use crate::play::{Done, Player};
 use crate::scenario::Action;
 use crate::sim::Restore;
@@ -15,7 +16,7 @@ impl Player {
     /// One deed of a node, which may well be impossible.
     pub(super) fn stir(&mut self) -> Done {
         let [node, other] = [(); 2].map(|()| self.draw(self.group.people.into()) as u32);
-        let roster = self.roster_at(node).unwrap_or_default();
+        let roster = self.group.roster_at(scene!(self), node).unwrap_or_default();
         let admins: Vec<_> = roster
             .iter()
             .filter(|(_, role)| **role != MemberRole::Member)
@@ -36,7 +37,7 @@ impl Player {
                 is: !admins.contains(&other),
             }),
             80..82 if node > 0 && is_exposed(node) => {
-                self.decide(node, request::LeaveGroup::new(self.group_id()).force(true))?;
+                self.decide(node, request::LeaveGroup::new(self.group.id()).force(true))?;
                 self.group.truth.person(node).departed = Some(self.sim.now());
                 self.group.truth.distrust(node);
                 self.group.truth.void_invitations_of(node);
@@ -55,12 +56,6 @@ impl Player {
             }),
             _ => self.lie(node),
         }
-    }
-
-    pub(in crate::play) fn note_rolled_back(&mut self, node: u32) {
-        let person = self.group.truth.person(node);
-        (person.life, person.rolled_back) = (person.life + 1, Some(self.sim.now()));
-        self.group.truth.void_invitations_of(node);
     }
 
     /// Tells the author of the last post that every member has it.

@@ -1,16 +1,18 @@
 //! What excuses a promise: only what has happened to its two ends, or to the way between them.
 
-use super::{ALL_TURNS, SETTLING};
-use crate::play::Player;
+use super::Scene;
+use crate::play::recovery::{ALL_TURNS, SETTLING};
 use crate::scenario::Settings;
-use crate::scenario::model::Nat;
 use crate::time::Time;
 
-impl Player {
+impl Scene<'_> {
     /// Since when a node has run with nothing wrong with it. [`Time::NEVER`] if it does not.
-    pub(super) fn sound_since(&self, node: u32) -> Time {
+    pub(in crate::play) fn sound_since(&self, node: u32) -> Time {
         let host = self.sim.host(node);
-        let is_limited = matches!(self.settings_of(node), Settings::Closed | Settings::Small);
+        let is_limited = matches!(
+            self.faults.of(node).settings,
+            Settings::Closed | Settings::Small
+        );
         if !host.is_up() || is_limited {
             return Time::NEVER;
         }
@@ -26,19 +28,19 @@ impl Player {
     }
 
     /// Since when the network has had no fault, and the seed nodes have been sound.
-    pub(super) fn faultless_since(&self) -> Time {
+    pub(in crate::play) fn faultless_since(&self) -> Time {
         let seeds = (0..self.scenario().seeds()).map(|seed| self.sound_since(seed));
         let spells = [self.faults.cuts, self.faults.network].map(|spells| spells.over_since());
         seeds.chain(spells).max().unwrap_or_default()
     }
 
     /// Since when a node has been online. Its turns count from then.
-    pub(super) fn online_since(&self, node: u32) -> Time {
+    pub(in crate::play) fn online_since(&self, node: u32) -> Time {
         self.sound_since(node).max(self.faultless_since())
     }
 
     /// Since when two nodes have been online, and neither they nor their relays have changed.
-    pub(super) fn calm_since(&self, one: u32, other: u32) -> Time {
+    pub(in crate::play) fn calm_since(&self, one: u32, other: u32) -> Time {
         let calm = |node| {
             let of_node = self.faults.of(node);
             let changed = of_node.changed.max(of_node.relay_lost);
@@ -58,9 +60,8 @@ impl Player {
         met.plus(self.slack(one, other)) <= self.now()
     }
 
-    /// Others can dial it, so it may relay for them, hold their mail and keep their entries.
     pub(in crate::play) fn is_relay(&self, node: u32) -> bool {
-        matches!(self.sim.host(node).machine.nat, Nat::None | Nat::FullCone)
+        self.sim.host(node).machine.is_relay()
     }
 
     pub(in crate::play) fn has_lost_records(&self, node: u32, since: Time) -> bool {
@@ -77,7 +78,7 @@ impl Player {
     }
 
     /// When it last did something that may make mail for it unreadable.
-    pub(super) fn keys_lost_at(&self, node: u32) -> Option<Time> {
+    pub(in crate::play) fn keys_lost_at(&self, node: u32) -> Option<Time> {
         let of_node = self.faults.of(node);
         let on_disk = self.sim.host(node).disk.lost_at;
         // A clock that is ahead wipes prekeys.
@@ -91,5 +92,10 @@ impl Player {
     /// What a wrong clock has dated may have expired at once.
     pub(in crate::play) fn had_wrong_clock(&self, node: u32, since: Time) -> bool {
         self.faults.of(node).wrong_clock_until >= Some(since)
+    }
+
+    /// In so small a network every relay is asked about every message. Spec CUS-4.
+    pub(in crate::play) const fn is_village(&self) -> bool {
+        self.sim.node_count() <= 6
     }
 }
