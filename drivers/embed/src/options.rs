@@ -48,7 +48,9 @@ impl Options {
     }
 
     /// Each option that is off takes a feature out of the recipe, because programs of earlier releases do not expect it.
-    pub(crate) fn setup(self) -> Setup {
+    #[doc(hidden)]
+    #[must_use]
+    pub fn setup(self) -> Setup {
         let mut setup = Setup::durable().with_store(self.durable);
         setup.capacities = self.capacities();
 

@@ -12,8 +12,8 @@ use crate::scenario::error::Bad;
 use crate::scenario::model::{Latency, Pattern, SuiteKind};
 use crate::scenario::vary::{self, Setting};
 use crate::scenario::{
-    CarrierEntry, EngineOptions, Event, Files, Fleet, HuntOptions, HybridOptions, PathEntry, Plan,
-    Scenario, ScenarioError, Schedule, SessionsEntry, decode, expand,
+    CarrierEntry, EngineOptions, Event, Files, Fleet, HuntOptions, HybridOptions, NodeEntry,
+    PathEntry, Plan, Scenario, ScenarioError, Schedule, SessionsEntry, decode, expand,
 };
 use crate::world::{Restores, Setup};
 
@@ -32,6 +32,7 @@ pub struct Loaded {
     settings: Vec<(String, String)>,
     engine: Option<EngineOptions>,
     events: Vec<Event>,
+    nodes: Vec<NodeEntry>,
     paths: Vec<PathEntry>,
     carriers: Vec<CarrierEntry>,
     sessions: Vec<SessionsEntry>,
@@ -110,6 +111,7 @@ impl Loaded {
             mut scenario,
             engine,
             events,
+            nodes,
             paths,
             carriers,
             sessions,
@@ -134,6 +136,7 @@ impl Loaded {
                 .collect(),
             engine,
             events,
+            nodes,
             paths,
             carriers,
             sessions,
@@ -150,6 +153,7 @@ impl Loaded {
             scenario: (*self.scenario).clone(),
             engine: self.engine,
             events: self.events.clone(),
+            nodes: self.nodes.clone(),
             paths: self.paths.clone(),
             carriers: self.carriers.clone(),
             sessions: self.sessions.clone(),

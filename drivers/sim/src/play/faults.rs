@@ -208,12 +208,8 @@ impl Player {
                 self.start_as(node, moves, false)
             }
             Action::Upgrade { node } => {
-                let profile = machines::profile_of(&self.run, node);
-                let usual = machines::setup_of(&self.run, &profile);
-                let setup = self.sim.setup_mut(node);
-                setup.settings.hybrid = usual.settings.hybrid;
-                setup.config.stores_contacts = usual.config.stores_contacts;
-                setup.config.ports = usual.config.ports;
+                let settings = self.settings_of(node);
+                machines::upgrade(&mut self.sim, &self.run, node, settings);
                 self.note_fault("upgrade", Some(node));
                 self.act(Action::Restart { node, moves: false })
             }
@@ -373,11 +369,8 @@ impl Player {
         if self.state(node).is_up {
             self.stop(node, true)?;
         }
-        let profile = machines::profile_of(&self.run, node);
-        let usual = machines::setup_of(&self.run, &profile);
-        let setup = self.sim.setup_mut(node);
-        *setup = machines::changed(setup, usual, settings);
-        if !setup.settings.durable {
+        machines::set_up(&mut self.sim, &self.run, node, settings);
+        if !self.sim.host(node).machine.setup.settings.durable {
             self.pins.forget_pins(node);
             self.group.note_rolled_back(self.sim.now(), node);
         }

@@ -6,7 +6,7 @@ use tom_core::config::TraversalSettings;
 use tom_core::storage::Capacities;
 use tom_engine::Setup;
 
-use super::{Player, Run, Task};
+use super::{Player, Run, Task, programs};
 use crate::draw::{Stream, happens};
 use crate::net::clock::Clock;
 use crate::net::path::Path;
@@ -51,16 +51,23 @@ pub(super) fn build(run: &Run, users: &BTreeSet<u32>, queue: QueueKind) -> Sim {
         let chooses_board = options
             .board
             .is_some_and(|board| happens(choices.bits(), board.share));
+        let settings = run.plan.settings_of(node);
+        let setup = changed(run, setup_of(run, &profile), settings);
         sim.add_machine(Machine {
             class: profile.class.clone(),
-            setup: setup_of(run, &profile),
+            usual: setup.clone(),
+            is_program: settings.are_a_programs(),
+            restore_order: options.restores.unwrap_or_default(),
+            seeds: Vec::new(),
             nat: if has_udp { profile.nat } else { Nat::Blocked },
             has_udp,
-            uses_board: chooses_board && has_udp,
+            uplink: None,
+            uses_board: chooses_board && has_udp && setup.settings.open.is_some(),
             clock: Clock::drawn(&profile.clock.unwrap_or(topology.clock), seed, node),
             duty: profile.duty.map(|duty| (duty, phase.unwrap_or_default())),
             takes_after_ms: profile.takes_after_ms,
             reads: profile.reads,
+            setup,
         });
     }
     // The effects of such a request are looked for at both of its ends, as soon as it has a reply.
@@ -75,11 +82,12 @@ pub(super) fn build(run: &Run, users: &BTreeSet<u32>, queue: QueueKind) -> Sim {
     for carrier in &run.plan.carriers {
         sim.add_carrier(carrier.clone());
     }
+    sim.find_uplinks();
     if let Some(release) = options.records_of {
         sim.inherit(release);
     }
     for node in old_nodes(run, users) {
-        let setup = sim.setup_mut(node);
+        let setup = &mut sim.machine_mut(node).usual;
         setup.settings.hybrid = None;
         setup.config.ports = false;
     }
@@ -88,12 +96,29 @@ pub(super) fn build(run: &Run, users: &BTreeSet<u32>, queue: QueueKind) -> Sim {
     for event in run.plan.events.iter().filter(|_| !has_records) {
         if let Action::Upgrade { node } = event.action {
             // Release 0.3 stores neither pair keys nor contacts.
-            let setup = sim.setup_mut(node);
+            let setup = &mut sim.machine_mut(node).usual;
             setup.settings.hybrid = None;
             setup.config.stores_contacts = false;
         }
     }
+    for node in 0..topology.nodes {
+        set_up(&mut sim, run, node, Settings::Usual);
+    }
     sim
+}
+
+/// Gives a node the settings of its next runs.
+pub(super) fn set_up(sim: &mut Sim, run: &Run, node: u32, settings: Settings) {
+    let machine = sim.machine_mut(node);
+    machine.setup = changed(run, machine.usual.clone(), settings);
+    machine.is_program = settings.are_a_programs() || run.plan.settings_of(node).are_a_programs();
+}
+
+/// Gives a node what those of earlier releases lack. `settings` are those of its current run.
+pub(super) fn upgrade(sim: &mut Sim, run: &Run, node: u32, settings: Settings) {
+    let of_profile = setup_of(run, &profile_of(run, node));
+    sim.machine_mut(node).usual = changed(run, of_profile, run.plan.settings_of(node));
+    set_up(sim, run, node, settings);
 }
 
 pub(super) fn old_nodes(run: &Run, users: &BTreeSet<u32>) -> Vec<u32> {
@@ -139,12 +164,7 @@ pub(super) fn setup_of(run: &Run, profile: &Profile) -> Setup {
     }
 }
 
-/// A node's next setup. It keeps whom it joins, and what it lacks until an upgrade.
-pub(super) fn changed(last: &Setup, usual: Setup, settings: Settings) -> Setup {
-    let mut setup = usual;
-    setup.config.join.seeds.clone_from(&last.config.join.seeds);
-    setup.settings.hybrid = last.settings.hybrid;
-    setup.config.stores_contacts = last.config.stores_contacts;
+fn changed(run: &Run, mut setup: Setup, settings: Settings) -> Setup {
     match settings {
         Settings::Usual => {}
         Settings::Closed => setup.settings.open = None,
@@ -154,6 +174,17 @@ pub(super) fn changed(last: &Setup, usual: Setup, settings: Settings) -> Setup {
         }
         Settings::Phone => setup = setup.phone(),
         Settings::Small => shrink_tables(&mut setup),
+        Settings::Member
+        | Settings::Leaf
+        | Settings::SmallMember
+        | Settings::NoMember
+        | Settings::LeafNoMember => {
+            let options = run.plan.engine.unwrap_or_default();
+            let traverses = options.traversal.unwrap_or(run.setup.scenario.traversal());
+            setup = programs::setup(settings);
+            setup.settings.hybrid.take_if(|_| !options.hybrid);
+            setup.settings.traversal.take_if(|_| !traverses);
+        }
     }
     setup
 }

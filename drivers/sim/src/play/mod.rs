@@ -20,6 +20,7 @@ mod names;
 mod order;
 mod outcome;
 mod pins;
+mod programs;
 mod publishers;
 mod recovery;
 mod replay;

@@ -418,7 +418,7 @@ pub enum Action {
     StartWith {
         /// The node.
         node: u32,
-        /// How it differs from its profile.
+        /// How it differs from its usual runs.
         settings: Settings,
     },
     /// A node's application takes no message. They wait in its inbox and its store.
@@ -471,7 +471,7 @@ pub enum Settings {
     /// They do not.
     #[default]
     Usual,
-    /// It stays out of the open network, as with `--closed`.
+    /// It stays out of the open network, and keeps the seed nodes as its peers, as with `--peer`.
     Closed,
     /// It stores only decisions, as with `--no-store`.
     NoStore,
@@ -479,4 +479,26 @@ pub enum Settings {
     Phone,
     /// Its tables are about as small as they can be.
     Small,
+    /// It is a program with a binding's durable `Engine`, and the option `member`.
+    Member,
+    /// That, with the option `leaf`.
+    Leaf,
+    /// That, with the option `small`.
+    SmallMember,
+    /// Such a program without the option `member`: closed, classical, and for short messages.
+    NoMember,
+    /// That, with the option `leaf`.
+    LeafNoMember,
+}
+
+impl Settings {
+    /// Whether they replace all of a profile's, since they are not those of `tom node`.
+    pub(crate) const fn are_a_programs(self) -> bool {
+        match self {
+            Self::Usual | Self::Closed | Self::NoStore | Self::Phone | Self::Small => false,
+            Self::Member | Self::Leaf | Self::SmallMember | Self::NoMember | Self::LeafNoMember => {
+                true
+            }
+        }
+    }
 }

@@ -63,12 +63,12 @@ impl CarrierEntry {
     }
 
     /// What its user would tell an engine. Validation has checked the ranges.
-    pub(crate) fn description(&self, has_udp: bool) -> Carrier {
+    pub(crate) fn description(&self, is_gateway: bool) -> Carrier {
         let longest = self.longest.unwrap_or(0);
         let mut carrier = match self.medium {
             Medium::Bytes => Carrier::bytes(),
             Medium::Packets => Carrier::packets(longest as u16),
-            Medium::Bus if has_udp => Carrier::bus(longest as u8).gateway(),
+            Medium::Bus if is_gateway => Carrier::bus(longest as u8).gateway(),
             Medium::Bus => Carrier::bus(longest as u8),
         };
         if !self.undeclared {

@@ -32,6 +32,8 @@ pub(crate) mod line;
 pub mod model;
 pub mod names;
 #[cfg(tools)]
+mod node;
+#[cfg(tools)]
 mod overlap;
 #[cfg(tools)]
 pub(crate) mod parse;
@@ -90,6 +92,8 @@ pub(crate) use hunt::{FAULTS, HUNT_NODES, HuntOptions};
 pub(crate) use hybrid::HybridOptions;
 pub use line::{LineError, read_externals};
 pub use model::Scenario;
+#[cfg(tools)]
+pub(crate) use node::NodeEntry;
 #[cfg(tools)]
 pub(crate) use overlap::{Origin, Overlaps};
 #[cfg(tools)]

@@ -5,8 +5,8 @@ use serde::{Deserialize, Serialize};
 
 use super::model::{Bandwidth, Scenario};
 use super::{
-    Action, Behaviour, CarrierEntry, Deed, Fleet, HuntOptions, HybridOptions, PathEntry,
-    SessionsEntry,
+    Action, Behaviour, CarrierEntry, Deed, Fleet, HuntOptions, HybridOptions, NodeEntry, PathEntry,
+    SessionsEntry, Settings,
 };
 use crate::draw::Chance;
 use crate::time::Span;
@@ -21,6 +21,8 @@ pub struct Plan {
     pub engine: Option<EngineOptions>,
     /// The tables `[[event]]`. Events with the same time happen in this order.
     pub events: Vec<Event>,
+    /// The tables `[[node]]`.
+    pub(crate) nodes: Vec<NodeEntry>,
     /// The tables `[[path]]`.
     pub(crate) paths: Vec<PathEntry>,
     /// The tables `[[carrier]]`.
@@ -41,6 +43,7 @@ impl From<Scenario> for Plan {
             scenario,
             engine: None,
             events: Vec::new(),
+            nodes: Vec::new(),
             paths: Vec::new(),
             carriers: Vec::new(),
             sessions: Vec::new(),
@@ -52,6 +55,12 @@ impl From<Scenario> for Plan {
 }
 
 impl Plan {
+    /// How a node differs from its profile for its whole life.
+    pub(crate) fn settings_of(&self, node: u32) -> Settings {
+        let entry = self.nodes.iter().find(|entry| entry.node == node);
+        entry.map_or(Settings::Usual, |entry| entry.settings)
+    }
+
     pub(crate) fn has_udp(&self, node: u32) -> bool {
         let mut carriers = self.carriers.iter();
         !carriers.any(|carrier| carrier.without_udp.contains(&node))
@@ -82,6 +91,8 @@ pub struct EngineOptions {
     pub(crate) records_of: Option<crate::sim::Release>,
     /// The board of the rendezvous, and who uses it.
     pub(crate) board: Option<crate::sim::BoardOptions>,
+    /// The order in which nodes restore their records. Programs always do so by key.
+    pub(crate) restores: Option<crate::sim::RestoreOrder>,
 }
 
 impl Default for EngineOptions {
@@ -96,6 +107,7 @@ impl Default for EngineOptions {
             prepare: None,
             records_of: None,
             board: None,
+            restores: None,
         }
     }
 }

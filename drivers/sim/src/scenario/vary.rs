@@ -14,7 +14,7 @@ use super::units::read_share;
 
 const MAX_VARIANTS: usize = 10_000;
 /// The tables that a file may have several of.
-const LISTS: [&str; 10] = [
+const LISTS: [&str; 11] = [
     "profile",
     "sessions",
     "churn",
@@ -22,6 +22,7 @@ const LISTS: [&str; 10] = [
     "traffic",
     "adversary",
     "event",
+    "node",
     "path",
     "carrier",
     "assert",

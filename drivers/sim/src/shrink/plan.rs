@@ -153,6 +153,9 @@ impl Search {
         self.attempt(&|run| run.plan.scenario.topology.bandwidth = usual.bandwidth);
         self.attempt(&|run| run.plan.scenario.topology.loss = usual.loss);
         self.attempt(&keep_first_profile);
+        for index in (0..self.best.run.plan.nodes.len()).rev() {
+            self.attempt(&|run| _ = run.plan.nodes.remove(index));
+        }
         for index in (0..self.best.run.plan.carriers.len()).rev() {
             self.attempt(&|run| _ = run.plan.carriers.remove(index));
         }

@@ -123,7 +123,9 @@ impl Sim {
         let mut outcome = Ok(());
         for plug in host.plugs.iter_mut().filter(|plug| plug.id.is_none()) {
             let entry = &self.wires[plug.carrier].entry;
-            match engine.attach(now, entry.description(host.machine.has_udp)) {
+            let uplink = host.machine.uplink.as_ref();
+            let is_gateway = host.machine.has_udp || uplink.is_some_and(|it| it.carrier != *entry);
+            match engine.attach(now, entry.description(is_gateway)) {
                 Ok(id) => plug.id = Some(id),
                 Err(why) => outcome = Err((Invariant::NoBug, format!("cannot attach: {why}"))),
             }

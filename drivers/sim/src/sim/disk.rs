@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
+use serde::{Deserialize, Serialize};
 use tom_engine::StoreKey;
 
 use super::Restore;
@@ -10,11 +11,24 @@ use crate::time::{Span, Time};
 /// How long a write takes.
 pub(crate) const WRITE_TIME: Span = Span::from_millis(2);
 
+/// The order in which a driver gives its records to a new engine.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum RestoreOrder {
+    /// As the bindings ask of their users.
+    #[default]
+    ByKey,
+    /// By kind, and then in the order of writing, as `tom node` does.
+    AsWritten,
+}
+
 #[derive(Clone, Default)]
 pub(super) struct Record {
     pub(super) version: u32,
     pub(super) bytes: Vec<u8>,
     pub(super) first_stored: Time,
+    /// How many writes came before its first.
+    pub(super) place: u64,
     /// The engine leaves it to the store to remove it then.
     pub(super) expires: Option<Time>,
 }
@@ -38,6 +52,7 @@ pub(crate) struct Disk {
     /// Oldest first, with the time when each is done.
     pub(super) pending: VecDeque<(Time, StoreKey, Operation)>,
     pub(super) copy: Option<BTreeMap<StoreKey, Record>>,
+    writes: u64,
     pub(crate) fails: bool,
     /// Whether the next start can tell that the records are a copy.
     pub(super) is_known_copy: bool,
@@ -63,6 +78,14 @@ impl Disk {
         records.any(|record| record.bytes.ends_with(payload))
     }
 
+    pub(super) fn in_order(&self, order: RestoreOrder) -> Vec<(&StoreKey, &Record)> {
+        let mut records = Vec::from_iter(&self.records);
+        if order == RestoreOrder::AsWritten {
+            records.sort_by_key(|(key, it)| (key.0[0], (!key.is_decision()).then_some(it.place)));
+        }
+        records
+    }
+
     /// Carries out the oldest operation, if it is due by then.
     pub(super) fn finish_one(&mut self, by: Time) -> Option<(StoreKey, Answer)> {
         if self.fails {
@@ -72,7 +95,10 @@ impl Disk {
         let answer = match operation {
             Operation::Store(mut record) => {
                 let version = record.version;
+                record.place = self.writes;
+                self.writes += 1;
                 if let Some(old) = self.records.get(&key) {
+                    record.place = old.place;
                     record.first_stored = old.first_stored;
                 }
                 self.records.insert(key, record);

@@ -242,6 +242,7 @@ impl<'a> Driver<'a> {
                     version,
                     bytes: bytes.to_vec(),
                     first_stored: self.now.plus(WRITE_TIME),
+                    place: 0,
                     expires: life.map(|seconds| self.now.plus(Span::from_secs(seconds))),
                 };
                 self.ask_disk(key, Operation::Store(record));

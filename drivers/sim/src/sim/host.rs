@@ -1,7 +1,7 @@
 //! A machine, and its engine while that runs.
 
 use std::collections::BTreeMap;
-use std::net::Ipv4Addr;
+use std::net::{Ipv4Addr, SocketAddr};
 
 use tom_core::identity::{Keys, PublicKey, SoftKeys};
 use tom_core::time::Instant;
@@ -10,7 +10,8 @@ use tom_engine::{Engine, Setup};
 
 use super::adversary::Filter;
 use super::carriers::Plug;
-use super::disk::Disk;
+use super::disk::{Disk, RestoreOrder};
+use super::kinds::Uplink;
 use super::requests::Pending;
 use super::sockets::Sockets;
 use super::tap::{Heard, Shared};
@@ -30,10 +31,19 @@ const OWN_ENTRIES: u32 = 1 << 31;
 pub(crate) struct Machine {
     /// The name of its profile.
     pub(crate) class: String,
+    /// What its current run is built from.
     pub(crate) setup: Setup,
+    /// What its runs are built from, unless they have other settings.
+    pub(crate) usual: Setup,
+    /// A binding's `Engine` drives it, and not `tom node`.
+    pub(crate) is_program: bool,
+    pub(crate) restore_order: RestoreOrder,
+    /// The seed nodes, once its user has named them.
+    pub(crate) seeds: Vec<(PublicKey, SocketAddr)>,
     pub(crate) nat: Nat,
     /// Without it, only carriers reach it.
     pub(crate) has_udp: bool,
+    pub(crate) uplink: Option<Uplink>,
     /// Its user has chosen the rendezvous.
     pub(crate) uses_board: bool,
     pub(crate) clock: Clock,
@@ -49,9 +59,14 @@ impl Machine {
     pub(crate) fn new(setup: Setup, nat: Nat) -> Self {
         Self {
             class: "node".to_owned(),
+            usual: setup.clone(),
             setup,
+            is_program: false,
+            restore_order: RestoreOrder::ByKey,
+            seeds: Vec::new(),
             nat,
             has_udp: true,
+            uplink: None,
             uses_board: false,
             clock: Clock::new(0, Some(0)),
             duty: None,
@@ -63,6 +78,11 @@ impl Machine {
     /// Others can dial it, so it may relay for them, hold their mail and keep their entries.
     pub(crate) const fn is_relay(&self) -> bool {
         matches!(self.nat, Nat::None | Nat::FullCone)
+    }
+
+    /// Whether it stays linked with the seed nodes, as with `--peer` or a binding's `peer`. Others only join there.
+    pub(crate) const fn keeps_seeds(&self) -> bool {
+        self.is_program || self.setup.settings.open.is_none()
     }
 }
 

@@ -1,9 +1,13 @@
 //! A node starts, sleeps, moves and stops.
 
-use tom_core::entropy::Seed;
-use tom_core::time as core_time;
-use tom_engine::Setup;
+use std::net::SocketAddr;
 
+use tom_core::entropy::Seed;
+use tom_core::identity::PublicKey;
+use tom_core::time as core_time;
+use tom_engine::Peer;
+
+use super::disk::RestoreOrder;
 use super::driver::Driver;
 use super::jobs::Job;
 use super::sockets::Sockets;
@@ -13,6 +17,11 @@ use crate::net::sleep;
 use crate::scenario::model::Nat;
 use crate::time::{Span, Time};
 use crate::trace::Fact;
+
+fn as_peers(seeds: &[(PublicKey, SocketAddr)]) -> Vec<Peer> {
+    let peers = seeds.iter().map(|(key, addr)| Peer::at(*key, &[*addr]));
+    peers.collect()
+}
 
 impl Driver<'_> {
     fn build_engine(&mut self) -> Result<(), Error> {
@@ -25,6 +34,13 @@ impl Driver<'_> {
             host.disk.lost_at = Some(self.now);
         }
         let mut setup = host.machine.setup.clone();
+        if !host.machine.keeps_seeds() {
+            setup
+                .config
+                .join
+                .seeds
+                .extend(as_peers(&host.machine.seeds));
+        }
         // Thousands of nodes would not fit otherwise, and they have no real secrets.
         setup.allocates_on_demand = true;
         // A node without a store leaves that news for the next one that has one.
@@ -51,8 +67,19 @@ impl Driver<'_> {
         let Some(engine) = &mut host.engine else {
             return;
         };
-        for (key, record) in &host.disk.records {
-            let age = self.now.since(record.first_stored);
+        let is_program = host.machine.is_program;
+        let order = if is_program {
+            RestoreOrder::ByKey
+        } else {
+            host.machine.restore_order
+        };
+        for (key, record) in host.disk.in_order(order) {
+            // The bindings take no age.
+            let age = if is_program {
+                Span::ZERO
+            } else {
+                self.now.since(record.first_stored)
+            };
             let age = core_time::Span::from_millis(age.as_millis());
             let _may_have_expired = engine.restore(now, *key, record.version, &record.bytes, age);
         }
@@ -63,6 +90,24 @@ impl Driver<'_> {
         }
         if host.machine.uses_board {
             engine.use_board(false);
+        }
+        if host.machine.keeps_seeds() {
+            self.name_seeds();
+        }
+    }
+
+    /// Tells a running engine of the seed nodes. The caller drains it.
+    fn name_seeds(&mut self) {
+        let host = &mut *self.host;
+        let now = host.instant(self.now);
+        let Some(engine) = &mut host.engine else {
+            return;
+        };
+        if !host.machine.keeps_seeds() {
+            return engine.list_seeds(now, as_peers(&host.machine.seeds));
+        }
+        for (key, addr) in &host.machine.seeds {
+            let _may_keep_too_many = engine.keep(now, *key, &[*addr]);
         }
     }
 }
@@ -196,13 +241,10 @@ impl Sim {
             return;
         }
         let others = (0..seeds).filter(|seed| *seed != node);
-        let seeds: Vec<_> = others.flat_map(|seed| self.peer(seed)).collect();
-        self.setup_mut(node).config.join.seeds.clone_from(&seeds);
-        let host = &mut self.hosts[node as usize];
-        let now = host.instant(self.now);
-        if let Some(engine) = &mut host.engine {
-            engine.list_seeds(now, seeds);
-        }
+        let others = others.map(|seed| self.host(seed));
+        let seeds = Vec::from_iter(others.map(|seed| (seed.address(), seed.sockets.local())));
+        self.machine_mut(node).seeds = seeds;
+        self.drive(node, |driver| driver.name_seeds());
         if self.runs(node) {
             self.drain(node);
         }
@@ -213,10 +255,5 @@ impl Sim {
         let until = self.now.plus(lasts);
         let host = self.host_mut(node);
         host.reads_from = host.reads_from.max(until);
-    }
-
-    /// What a node is built from at its next start.
-    pub(crate) fn setup_mut(&mut self, node: u32) -> &mut Setup {
-        &mut self.host_mut(node).machine.setup
     }
 }

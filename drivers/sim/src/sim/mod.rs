@@ -38,6 +38,7 @@ mod files;
 mod foreign;
 mod host;
 mod jobs;
+mod kinds;
 mod lanes;
 mod ledger;
 mod life;
@@ -75,7 +76,7 @@ use crate::time::{Span, Time};
 use board::Board;
 pub(crate) use board::{BoardOptions, Written};
 use carriers::Wire;
-pub(crate) use disk::WRITE_TIME;
+pub(crate) use disk::{RestoreOrder, WRITE_TIME};
 use driver::Input;
 pub use event::{Error, Event};
 pub use fault::{Fault, Restore};
@@ -420,6 +421,11 @@ impl Sim {
 
     fn host_mut(&mut self, node: u32) -> &mut Host {
         &mut self.hosts[node as usize]
+    }
+
+    /// Changes take effect at the node's next start.
+    pub(crate) fn machine_mut(&mut self, node: u32) -> &mut Machine {
+        &mut self.host_mut(node).machine
     }
 
     fn ensure_exists(&self, node: u32) -> Result<(), Error> {

@@ -5,8 +5,8 @@ use toml::de::DeValue;
 
 use super::tree::{Item, entries, shorthand, tag};
 use crate::scenario::{
-    CarrierEntry, EngineOptions, Event, Fleet, HuntOptions, HybridOptions, PathEntry, Plan,
-    Scenario, SessionsEntry,
+    CarrierEntry, EngineOptions, Event, Fleet, HuntOptions, HybridOptions, NodeEntry, PathEntry,
+    Plan, Scenario, SessionsEntry,
 };
 
 impl Scenario {
@@ -33,6 +33,7 @@ impl Plan {
             fleet: Option<&'a Fleet>,
             hunt: Option<&'a HuntOptions>,
             sessions: &'a [SessionsEntry],
+            node: &'a [NodeEntry],
             event: &'a [Event],
             path: &'a [PathEntry],
             carrier: &'a [CarrierEntry],
@@ -43,6 +44,7 @@ impl Plan {
             fleet: self.fleet.as_ref(),
             hunt: self.hunt.as_ref(),
             sessions: &self.sessions,
+            node: &self.nodes,
             event: &self.events,
             path: &self.paths,
             carrier: &self.carriers,

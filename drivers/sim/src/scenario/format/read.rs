@@ -17,8 +17,8 @@ type Names = &'static [&'static str];
 type Result<T, E = Error> = std::result::Result<T, E>;
 
 /// The tables that a [`Plan`] has beside those of its scenario.
-pub(crate) const PLAN_TABLES: [&str; 8] = [
-    "engine", "event", "path", "carrier", "sessions", "hybrid", "hunt", "fleet",
+pub(crate) const PLAN_TABLES: [&str; 9] = [
+    "engine", "event", "node", "path", "carrier", "sessions", "hybrid", "hunt", "fleet",
 ];
 
 /// Reads a whole file. An error comes with its byte offset.
@@ -34,6 +34,7 @@ pub(crate) fn plan<'a>(item: &'a Item<'a>) -> Result<Plan, (usize, Bad)> {
         let [
             engine,
             events,
+            nodes,
             paths,
             carriers,
             sessions,
@@ -42,6 +43,7 @@ pub(crate) fn plan<'a>(item: &'a Item<'a>) -> Result<Plan, (usize, Bad)> {
             fleet,
         ] = PLAN_TABLES.map(table);
         let events = events.map(|events| events.read(PhantomData));
+        let nodes = nodes.map(|nodes| nodes.read(PhantomData));
         let paths = paths.map(|paths| paths.read(PhantomData));
         let carriers = carriers.map(|carriers| carriers.read(PhantomData));
         let sessions = sessions.map(|sessions| sessions.read(PhantomData));
@@ -49,6 +51,7 @@ pub(crate) fn plan<'a>(item: &'a Item<'a>) -> Result<Plan, (usize, Bad)> {
             scenario: de::Deserialize::deserialize(&root)?,
             engine: engine.map(|table| table.read(PhantomData)).transpose()?,
             events: events.transpose()?.unwrap_or_default(),
+            nodes: nodes.transpose()?.unwrap_or_default(),
             paths: paths.transpose()?.unwrap_or_default(),
             carriers: carriers.transpose()?.unwrap_or_default(),
             sessions: sessions.transpose()?.unwrap_or_default(),

@@ -58,6 +58,9 @@ pub(in crate::scenario) fn check(plan: &Plan) -> Check {
     for (index, event) in plan.events.iter().enumerate() {
         self::event(plan, &format!("event[{index}]"), event)?;
     }
+    for index in 0..plan.nodes.len() {
+        node_entry(plan, index)?;
+    }
     for index in 0..plan.paths.len() {
         path_entry(plan, index)?;
     }
@@ -210,6 +213,23 @@ fn sessions(plan: &Plan, index: usize) -> Check {
     }
     super::dist(&key("up"), &entry.up_s, true)?;
     super::dist(&key("down"), &entry.down_s, true)
+}
+
+fn node_entry(plan: &Plan, index: usize) -> Check {
+    let (node, key) = (plan.nodes[index].node, format!("node[{index}].node"));
+    ensure(
+        plan.engine.is_some(),
+        format!("node[{index}]"),
+        "[[node]] needs whole engines",
+        "write `schema = 3`",
+    )?;
+    events::node(&plan.scenario, &key, node)?;
+    ensure(
+        plan.nodes[..index].iter().all(|other| other.node != node),
+        key,
+        format!("node {node} has its settings already"),
+        "name it in one table",
+    )
 }
 
 fn path_entry(plan: &Plan, index: usize) -> Check {
