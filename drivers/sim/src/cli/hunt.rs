@@ -28,6 +28,9 @@ pub(super) struct Args {
     /// The seeds, both ends included
     #[arg(long, value_parser = super::sweep::seeds, default_value = "1..300", value_name = "A..B")]
     seeds: RangeInclusive<u64>,
+    /// Play each story twice, the second time with a change that must not matter, and compare the outcomes
+    #[arg(long)]
+    twins: bool,
     /// Let this known failure fail its runs, to get a small example of it
     #[arg(long, value_name = "NAME")]
     show: Option<String>,
@@ -84,7 +87,9 @@ fn load(args: &Args) -> anyhow::Result<Loaded> {
         None => Loaded::of_text(BUILT_IN, "hunt.toml", None, None)?,
     };
     let hunt = loaded.hunt.as_mut();
-    let known = &mut hunt.context("the scenario has no table [hunt]")?.known;
+    let hunt = hunt.context("the scenario has no table [hunt]")?;
+    hunt.twins |= args.twins;
+    let known = &mut hunt.known;
     if let Some(name) = &args.show {
         let names: Vec<_> = known.iter().map(|failure| failure.name.clone()).collect();
         let listed = names.join(", ");
@@ -197,6 +202,13 @@ fn print_verdicts(outcomes: &[Outcome]) {
         count("check", "guest"),
         count("check", "resting carrier")
     ));
+    if count("twins", "compared") > 0 {
+        say::line(&format!(
+            "  outcomes of twins that were compared: {}; excused: {}",
+            count("twins", "compared"),
+            count("twins", "excused")
+        ));
+    }
     let meetings = outcomes
         .iter()
         .filter(|it| it.situations.contains_key("check.meeting"));

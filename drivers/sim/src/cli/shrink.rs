@@ -61,6 +61,9 @@ fn write(path: &Path, setup: &Setup, outcome: &Outcome) -> anyhow::Result<()> {
 pub(super) fn print(smallest: &Smallest) {
     let Smallest { run, probes, .. } = smallest;
     say::line(&told(&smallest.outcome));
+    for table in run.plan.node_lines() {
+        say::line(&format!("  {table}"));
+    }
     for event in &run.plan.events {
         say::line(&format!("  {},", event.to_line()));
     }

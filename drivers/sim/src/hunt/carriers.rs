@@ -51,7 +51,7 @@ pub(super) fn draw(plan: &mut Plan, cast: [u32; 3], seed: u64) {
 }
 
 /// A clean byte stream of 9,600 baud.
-fn serial(nodes: Vec<u32>) -> CarrierEntry {
+pub(super) fn serial(nodes: Vec<u32>) -> CarrierEntry {
     CarrierEntry {
         nodes,
         without_udp: Vec::new(),
@@ -64,6 +64,7 @@ fn serial(nodes: Vec<u32>) -> CarrierEntry {
         queue: 4_096,
         metered: false,
         undeclared: false,
+        twin: false,
     }
 }
 

@@ -28,6 +28,15 @@ impl Dice {
         Self(Stream::new(seed, "hunt carriers"))
     }
 
+    /// Likewise for the kinds of node.
+    pub(super) fn for_kinds(seed: u64) -> Self {
+        Self(Stream::new(seed, "hunt kinds"))
+    }
+
+    pub(super) fn for_twins(seed: u64) -> Self {
+        Self(Stream::new(seed, "hunt twins"))
+    }
+
     pub(super) fn below(&mut self, bound: u32) -> u32 {
         self.0.below(bound.into()) as u32
     }

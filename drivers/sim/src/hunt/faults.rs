@@ -3,7 +3,6 @@
 use super::Story;
 use super::features::{ask, message};
 use crate::draw::Chance;
-use crate::play::{TURN, TURNS};
 use crate::scenario::{Action, Behaviour, Settings};
 use crate::sim::Restore;
 use crate::time::Span;
@@ -27,8 +26,6 @@ const SMALL_FILLING: u32 = 20;
 const SMALL_FILLING_PACE: Span = Span::from_millis(200);
 /// A few more than a stranger may write at once. Spec PAC-3.
 const FLOOD: u32 = 400;
-/// After two of the longest, a message has expired.
-const TURN_GAPS_S: [u64; 5] = [0, 0, 3_600, 12 * 3_600, 12 * 3_600];
 
 #[derive(Clone, Copy)]
 pub(super) enum Trouble {
@@ -159,52 +156,13 @@ impl Story {
         });
     }
 
-    /// Two people are online only one after the other, with up to half a day between them. A fault strikes first.
-    pub(super) fn take_turns(&mut self) {
-        let (mut away, mut here) = self.focus;
-        if self.dice.one_in(2) {
-            self.add(Action::Stop { node: away });
-            self.trouble(false);
-        } else {
-            self.trouble(false);
-            self.add(Action::Stop { node: away });
-        }
-        let gap = Span::from_secs(self.dice.pick(&TURN_GAPS_S));
-        let only_reader = self.dice.one_in(2).then_some(here);
-        // A town would cost minutes, and three nodes a second a day.
-        let are_all_off = self.nodes > 4 || !self.dice.one_in(6);
-        for turn in 0..=TURNS + 1 {
-            if only_reader != Some(here) {
-                self.wait(Span::from_secs(5));
-                self.send(here, away);
-            }
-            if turn < 2 {
-                let feature = self.dice.pick(&self.features);
-                self.use_once(feature, (here, away));
-            }
-            self.wait(TURN);
-            self.wait(Span::from_secs(10));
-            self.add(Action::Stop { node: here });
-            self.wait(Span::from_secs(1));
-            if gap > TURN && are_all_off {
-                self.add(Action::Pause { lasts: gap });
-            }
-            self.wait(gap);
-            self.wait(Span::from_secs(1));
-            self.add(Action::start(away));
-            std::mem::swap(&mut here, &mut away);
-        }
-        self.add(Action::start(away));
-    }
-
     /// Mail waits for a node, which runs for a while with other settings. Or that happens to another node, a holder.
     fn other_settings(&mut self, absent: u32) {
         self.add(Action::Stop { node: absent });
         self.live_through(Span::from_secs(20), false);
         let other = self.dice.below(self.nodes);
         let node = self.dice.pick(&[absent, absent, other]);
-        let all = [Settings::Closed, Settings::NoStore, Settings::Phone];
-        let settings = self.dice.pick(&all);
+        let settings = self.odd_settings(node);
         self.add(Action::StartWith { node, settings });
         self.use_some(2);
         let settings = Settings::Usual;

@@ -7,8 +7,12 @@ mod carriers;
 mod dice;
 mod faults;
 mod features;
+mod guests;
+mod kinds;
 mod network;
 mod town;
+mod turns;
+mod twins;
 
 use strum::VariantArray;
 
@@ -20,6 +24,8 @@ use faults::{TROUBLES, Trouble};
 use features::Feature;
 
 const CROWD: u32 = 10;
+/// One seed in so many of those without other carriers has a guest in its cast.
+const GUEST_RARITY: u32 = 3;
 const JOINING: Span = Span::from_secs(20);
 
 /// A scenario that is being drawn.
@@ -29,6 +35,8 @@ struct Story {
     seeds: u32,
     is_town: bool,
     phones: Vec<u32>,
+    /// How each node differs from its profile.
+    lives: Vec<Settings>,
     /// So many of the last nodes start late.
     newcomers: u32,
     features: Vec<Feature>,
@@ -42,34 +50,22 @@ struct Story {
 }
 
 pub(crate) fn draw(mut plan: Plan, seed: u64) -> Plan {
+    if plan.has_twins() {
+        return twins::draw(plan, seed);
+    }
     let mut dice = Dice::new(seed);
     let town_every = plan.hunt.as_ref().map_or(0, |hunt| hunt.town_every);
     let is_town = town_every > 0 && seed.is_multiple_of(town_every.into());
-    let file = plan.clone();
-    if is_town {
-        network::draw_town(&mut plan.scenario, &mut dice);
-    } else {
-        network::draw(&mut plan.scenario, &mut dice);
-    }
-    plan.keep_given(&file);
-    network::draw_settings(&mut plan, &mut dice);
-    plan.keep_given(&file);
-    plan.hunt.iter_mut().for_each(|hunt| hunt.given = None);
+    network::draw(&mut plan, is_town, &mut dice);
     network::draw_board(&mut plan, &mut Dice::for_board(seed));
-    let mut story = Story {
-        nodes: plan.scenario.topology.nodes,
-        seeds: plan.scenario.seeds(),
-        is_town,
-        phones: network::phones(&plan.scenario, seed),
-        newcomers: 0,
-        features: dice.few(Feature::VARIANTS),
-        troubles: dice.few(&TROUBLES),
-        cast: [0; 3],
-        focus: (0, 0),
-        now: JOINING,
-        events: Vec::new(),
-        dice,
-    };
+    let mut kinds_dice = Dice::for_kinds(seed);
+    if is_town {
+        kinds::draw_lives(&mut plan, &kinds::LIVES, 6, &mut kinds_dice);
+    } else if kinds_dice.one_in(2) {
+        kinds::draw_lives(&mut plan, &kinds::LIVES, 2, &mut kinds_dice);
+    }
+    let mut story = Story::new(&plan, seed, dice);
+    story.is_town = is_town;
     if story.nodes >= CROWD {
         story.involve_everybody();
     } else {
@@ -79,16 +75,44 @@ pub(crate) fn draw(mut plan: Plan, seed: u64) -> Plan {
     let has_records = plan.engine.is_some_and(|it| it.records_of.is_some());
     let starts_small = !has_records && story.dice.one_in(if is_town { 5 } else { 10 });
     story.tell(starts_small);
-    story.events.sort_by_key(|event| event.at);
-    plan.scenario.scenario.duration = story.now;
-    plan.events = story.events;
+    let cast = story.cast;
+    story.finish(&mut plan);
     if !is_town && plan.carriers.is_empty() {
-        carriers::draw(&mut plan, story.cast, seed);
+        carriers::draw(&mut plan, cast, seed);
     }
+    if plan.carriers.is_empty() && kinds_dice.one_in(GUEST_RARITY) {
+        guests::draw(&mut plan, cast, &mut kinds_dice);
+    }
+    kinds::fit_sizes(&mut plan);
     plan
 }
 
 impl Story {
+    fn new(plan: &Plan, seed: u64, mut dice: Dice) -> Self {
+        let nodes = plan.scenario.topology.nodes;
+        Self {
+            nodes,
+            seeds: plan.scenario.seeds(),
+            is_town: false,
+            phones: network::phones(&plan.scenario, seed),
+            lives: (0..nodes).map(|node| plan.settings_of(node)).collect(),
+            newcomers: 0,
+            features: dice.few(Feature::VARIANTS),
+            troubles: dice.few(&TROUBLES),
+            cast: [0; 3],
+            focus: (0, 0),
+            now: JOINING,
+            events: Vec::new(),
+            dice,
+        }
+    }
+
+    fn finish(mut self, plan: &mut Plan) {
+        self.events.sort_by_key(|event| event.at);
+        plan.scenario.scenario.duration = self.now;
+        plan.events = self.events;
+    }
+
     /// A large network is only worth its cost with a feature and a fault that concern all its nodes.
     fn involve_everybody(&mut self) {
         self.features[0] = self.dice.pick(&[Feature::Group, Feature::Topic]);
@@ -137,10 +161,10 @@ impl Story {
             }
             self.focus = self.pair();
             self.use_some(2);
-            if !self.is_town && self.dice.one_in(5) {
-                self.take_turns();
-            } else {
-                self.trouble(true);
+            match self.dice.below(8) {
+                0 | 1 if !self.is_town => self.take_turns(),
+                2 if !self.is_town => self.leave_mail(),
+                _ => self.trouble(true),
             }
             self.use_some(2);
         }

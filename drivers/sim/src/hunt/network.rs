@@ -6,9 +6,27 @@ use super::dice::Dice;
 use crate::draw::Chance;
 use crate::scenario::model::{Dist, Loss, Nat, Profile, Shape, Size};
 use crate::scenario::{HUNT_NODES, Plan, Scenario, assign};
-use crate::sim::{BoardOptions, Release};
+use crate::sim::{BoardOptions, Release, RestoreOrder};
 
-pub(super) fn draw(scenario: &mut Scenario, dice: &mut Dice) {
+/// Draws all of the network that the hunt's file does not give.
+pub(super) fn draw(plan: &mut Plan, is_town: bool, dice: &mut Dice) {
+    let file = plan.clone();
+    if is_town {
+        draw_town(&mut plan.scenario, dice);
+    } else {
+        draw_village(&mut plan.scenario, dice);
+    }
+    plan.keep_given(&file);
+    draw_settings(plan, dice);
+    plan.keep_given(&file);
+    plan.hunt.iter_mut().for_each(|hunt| hunt.given = None);
+    // The file may name nodes that a small network would lack.
+    let named = plan.nodes.iter().map(|entry| entry.node + 1).max();
+    let nodes = &mut plan.scenario.topology.nodes;
+    *nodes = named.unwrap_or(0).max(*nodes);
+}
+
+fn draw_village(scenario: &mut Scenario, dice: &mut Dice) {
     let topology = &mut scenario.topology;
     // Most faults need few nodes, and a run's cost grows with its links.
     let least = *HUNT_NODES.start();
@@ -47,7 +65,7 @@ pub(super) fn draw(scenario: &mut Scenario, dice: &mut Dice) {
 }
 
 /// Most of its nodes are behind NATs, some are phones, and packets are lost all the time.
-pub(super) fn draw_town(scenario: &mut Scenario, dice: &mut Dice) {
+fn draw_town(scenario: &mut Scenario, dice: &mut Dice) {
     let topology = &mut scenario.topology;
     topology.nodes = 20 + dice.pick(&[0, 0, 0, 0, 0, 1, 2, 2, 3, 4, 6, 10, 20, 40]);
     topology.shape = Shape::Open { seeds: 2 };
@@ -104,7 +122,7 @@ pub(super) fn draw_board(plan: &mut Plan, dice: &mut Dice) {
 }
 
 /// Most runs keep the defaults.
-pub(super) fn draw_settings(plan: &mut Plan, dice: &mut Dice) {
+fn draw_settings(plan: &mut Plan, dice: &mut Dice) {
     let profiles = &plan.scenario.profile;
     let options = plan.engine.get_or_insert_default();
     options.hybrid &= !dice.one_in(12);
@@ -114,4 +132,6 @@ pub(super) fn draw_settings(plan: &mut Plan, dice: &mut Dice) {
     if profiles.iter().all(|it| it.durable) && options.hybrid && dice.one_in(8) {
         options.records_of = Some(dice.pick(Release::VARIANTS));
     }
+    let order = dice.pick(&[RestoreOrder::AsWritten, RestoreOrder::ByKey]);
+    options.restores.get_or_insert(order);
 }

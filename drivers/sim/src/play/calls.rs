@@ -29,6 +29,7 @@ struct Call {
     caller: u32,
     /// `None` if the directory names it.
     provider: Option<u32>,
+    begun: Time,
     is_idempotent: bool,
     /// The grant that it needs.
     grant: Option<usize>,
@@ -172,6 +173,13 @@ impl Calls {
             requests.extend(self.grants[grant].was_confirmed.then_some("confirm_grants"));
         }
         requests
+    }
+
+    /// The time, the caller and the named provider of each call that has had its reply.
+    pub(super) fn replies(&self) -> impl Iterator<Item = (Time, u32, u32)> {
+        let all = self.all.iter();
+        let replied = all.filter(|call| call.outcome == Some(Outcome::Replied));
+        replied.filter_map(|call| Some((call.begun, call.caller, call.provider?)))
     }
 
     pub(super) fn was_replied(&self, number: usize) -> bool {
@@ -422,6 +430,7 @@ impl Player {
         self.calls.all.push(Call {
             caller,
             provider,
+            begun: self.sim.now(),
             is_idempotent: call.idempotent,
             grant,
             runs: 0,
@@ -539,6 +548,7 @@ mod tests {
         let (now, late) = (Time::ZERO, Time(9));
         let sample = super::super::samples::Samples::default().begin("call_time", now, 0.0);
         let call = |caller| Call {
+            begun: now,
             caller,
             is_idempotent: false,
             grant: None,

@@ -208,7 +208,7 @@ impl Player {
                 self.start_as(node, moves, false)
             }
             Action::Upgrade { node } => {
-                let settings = self.settings_of(node);
+                let settings = self.faults.of(node).settings;
                 machines::upgrade(&mut self.sim, &self.run, node, settings);
                 self.note_fault("upgrade", Some(node));
                 self.act(Action::Restart { node, moves: false })

@@ -49,6 +49,12 @@ impl Files {
         self.sent[&number].is_done
     }
 
+    /// The time of the offer, the sender and the recipient of each file that is done.
+    pub(super) fn arrivals(&self) -> impl Iterator<Item = (Time, u32, u32)> {
+        let done = self.sent.values().filter(|file| file.is_done);
+        done.map(|file| (file.offered, file.sender, file.recipient))
+    }
+
     pub(super) fn was_refused(&self, number: usize) -> bool {
         self.refused.iter().any(|(_, file)| *file == number)
     }

@@ -32,6 +32,7 @@ mod served;
 mod sessions;
 mod tasks;
 mod topic;
+mod twins;
 mod verdicts;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -91,6 +92,7 @@ struct Player {
 impl Player {
     /// The run at its first moment, with all nodes up.
     fn new(run: &Run, queue: QueueKind, trace: Option<Trace>) -> Self {
+        let run = &*twins::shown_play(run);
         let users = machines::users(&run.plan);
         let mut sim = machines::build(run, &users, queue);
         if let Some(trace) = trace {

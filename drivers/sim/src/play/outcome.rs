@@ -2,7 +2,7 @@
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
-use super::{Player, figures};
+use super::{Player, figures, twins};
 use crate::check::Violation;
 use crate::play::scene::scene;
 use crate::run::{Outcome, Progress, QueueKind, Verdict, milestones};
@@ -93,6 +93,20 @@ impl Run {
         trace: Option<Trace>,
         progress: Progress<'_>,
     ) -> Played {
+        if twins::are_compared(self) {
+            return twins::play(self, queue, trace, progress);
+        }
+        self.play_once(queue, trace, progress, |_| ())
+    }
+
+    /// `at_end` gets a run that has reached its end.
+    pub(super) fn play_once(
+        &self,
+        queue: QueueKind,
+        trace: Option<Trace>,
+        progress: Progress<'_>,
+        at_end: impl FnOnce(&mut Player),
+    ) -> Played {
         let started = cpu_ns();
         let mut player = None;
         let mut spent = None;
@@ -106,6 +120,9 @@ impl Run {
                 progress(player.now());
             }
             spent = player.sim.end_threads();
+            if player.verdicts.violation.is_none() {
+                at_end(player);
+            }
             player.conclude(player.verdicts.violation.clone().as_ref())
         }));
         let mut outcome = played.unwrap_or_else(|panic| {

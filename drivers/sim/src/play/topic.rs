@@ -39,6 +39,14 @@ impl Topic {
         self.subscribers.remove(&node);
     }
 
+    /// The time, the publisher and the reader of each publication that was read.
+    pub(super) fn readings(&self) -> impl Iterator<Item = (Time, u32, u32)> {
+        self.publications.iter().flat_map(|it| {
+            let readers = it.read.iter().filter(|(_, read)| read.is_some());
+            readers.map(|(reader, _)| (it.at, it.publisher, *reader))
+        })
+    }
+
     pub(super) fn has_read(&self, number: usize, node: u32) -> bool {
         self.publications[number].read[&node].is_some()
     }

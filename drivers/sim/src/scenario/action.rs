@@ -461,6 +461,27 @@ pub enum Action {
         /// How long that lasts.
         lasts: Span,
     },
+    /// In both plays of twins, a node runs as usual after some time. In the second it stops first if it is up, and
+    /// spends that time in a brief run.
+    #[non_exhaustive]
+    Detour {
+        /// The node.
+        node: u32,
+        /// How long the brief run lasts. By default there is none, and the node only restarts.
+        #[serde(default)]
+        lasts: Span,
+        /// Whether the first stop is a crash.
+        #[serde(default)]
+        crash: bool,
+        /// How the brief run differs from the usual ones.
+        #[serde(default)]
+        settings: Settings,
+        /// How far the wall clock is off during the brief run.
+        clock_off: Option<Span>,
+        /// Whether it is behind, and not ahead.
+        #[serde(default)]
+        behind: bool,
+    },
 }
 
 /// How a node's settings differ from those of its profile.

@@ -41,6 +41,9 @@ pub(crate) struct CarrierEntry {
     /// The engines are not told its speed.
     #[serde(default)]
     pub(crate) undeclared: bool,
+    /// Only the second play of twins has it.
+    #[serde(default)]
+    pub(crate) twin: bool,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]

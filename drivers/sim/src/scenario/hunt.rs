@@ -4,7 +4,7 @@ use std::ops::RangeInclusive;
 
 use serde::{Deserialize, Serialize};
 
-use super::Plan;
+use super::{Change, Plan, Play};
 
 /// What a hunt's file may give as the most nodes.
 pub(crate) const HUNT_NODES: RangeInclusive<u32> = 4..=200;
@@ -104,6 +104,14 @@ pub(crate) struct HuntOptions {
     pub(crate) town_every: u32,
     /// What the file gives, and no seed draws. A printed scenario has all keys, so it needs this list.
     pub(crate) given: Option<Vec<Drawn>>,
+    /// Each story is played twice, and the outcomes are compared.
+    pub(crate) twins: bool,
+    /// The changes that seeds draw for twins, if not all.
+    pub(crate) changes: Option<Vec<Change>>,
+    /// The second play has other keys, delays and randomness.
+    pub(crate) other_keys: bool,
+    /// Only this play of twins is run, to look at it.
+    pub(crate) play: Option<Play>,
     pub(crate) known: Vec<KnownFailure>,
 }
 
@@ -112,6 +120,10 @@ impl Default for HuntOptions {
         Self {
             town_every: 30,
             given: None,
+            twins: false,
+            changes: None,
+            other_keys: false,
+            play: None,
             known: Vec::new(),
         }
     }

@@ -55,6 +55,8 @@ mod times;
 mod traces;
 #[cfg(tools)]
 mod traffic;
+#[cfg(tools)]
+mod twins;
 pub(crate) mod units;
 #[cfg(tools)]
 mod valid;
@@ -108,5 +110,7 @@ pub use readers::{Contact, Matrix, Point, UpDown, Write};
 pub use request_name::RequestName;
 #[cfg(tools)]
 pub(crate) use sessions::SessionsEntry;
+#[cfg(tools)]
+pub(crate) use twins::{Change, Play};
 #[cfg(tools)]
 pub(crate) use warnings::warnings;

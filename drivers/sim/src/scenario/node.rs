@@ -9,4 +9,17 @@ use super::Settings;
 pub(crate) struct NodeEntry {
     pub(crate) node: u32,
     pub(crate) settings: Settings,
+    /// It holds only in the second play of twins, and replaces the node's other table there.
+    #[serde(default)]
+    pub(crate) twin: bool,
+}
+
+impl NodeEntry {
+    pub(crate) const fn new(node: u32, settings: Settings) -> Self {
+        Self {
+            node,
+            settings,
+            twin: false,
+        }
+    }
 }

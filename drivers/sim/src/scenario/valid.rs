@@ -4,6 +4,7 @@ mod carrier;
 mod events;
 pub(super) mod plan;
 pub(super) mod run;
+mod twins;
 
 use std::fmt::Display;
 use std::ops::RangeInclusive;

@@ -27,6 +27,18 @@ impl Uptime {
         let length = |(begin, end): &(Time, Time)| until.min(*end).since(from.max(*begin)).0;
         Span(within.map(length).sum())
     }
+
+    /// The longest time within a period for which both were online without a break.
+    pub(crate) fn longest_with(&self, other: &Self, from: Time, until: Time) -> Span {
+        let mut longest = Span::ZERO;
+        for (begin, end) in &self.periods {
+            for (other_begin, other_end) in &other.periods {
+                let first = from.max(*begin).max(*other_begin);
+                longest = longest.max(until.min(*end).min(*other_end).since(first));
+            }
+        }
+        longest
+    }
 }
 
 #[test]

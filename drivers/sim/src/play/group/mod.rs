@@ -42,6 +42,14 @@ impl Group {
         self.truth.has_stayed(node) && !self.truth.people[&node].is_in_doubt
     }
 
+    /// The time, the author and the reader of each post that was read.
+    pub(super) fn readings(&self) -> impl Iterator<Item = (Time, u32, u32)> {
+        self.truth.posts.iter().flat_map(|post| {
+            let readers = post.copies.iter().filter(|(_, copy)| copy.read.is_some());
+            readers.map(|(reader, _)| (post.at, post.author, *reader))
+        })
+    }
+
     pub(super) fn is_proven(&self, post: usize, member: u32) -> bool {
         self.truth.posts[post].copies[&member].proven.is_some()
     }

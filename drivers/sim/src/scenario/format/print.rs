@@ -24,6 +24,19 @@ impl Plan {
         self.scenario.to_toml() + &self.own_tables()
     }
 
+    /// The tables that say what kinds its nodes are of, one a line.
+    pub(crate) fn node_lines(&self) -> Vec<String> {
+        let nodes = self
+            .nodes
+            .iter()
+            .map(|it| format!("node {}", line("node", it)));
+        let carriers = self
+            .carriers
+            .iter()
+            .map(|it| format!("carrier {}", line("carrier", it)));
+        nodes.chain(carriers).collect()
+    }
+
     /// The tables that its scenario lacks, after an empty line.
     pub(crate) fn own_tables(&self) -> String {
         #[derive(Serialize)]
@@ -59,10 +72,14 @@ impl Plan {
 impl Event {
     /// The event as an inline table.
     pub(crate) fn to_line(&self) -> String {
-        let table = tables(&std::collections::BTreeMap::from([("event", [self])]));
-        let pairs: Vec<_> = table.lines().skip(1).collect();
-        format!("{{ {} }}", pairs.join(", "))
+        line("event", self)
     }
+}
+
+fn line(key: &str, entry: &impl Serialize) -> String {
+    let table = tables(&std::collections::BTreeMap::from([(key, [entry])]));
+    let pairs: Vec<_> = table.lines().skip(1).collect();
+    format!("{{ {} }}", pairs.join(", "))
 }
 
 fn tables(file: &impl Serialize) -> String {

@@ -4,13 +4,13 @@ use std::ops::RangeInclusive;
 
 use tom_core::error::TableName;
 
-use super::{Check, carrier, ensure, events, in_range};
+use super::{Check, carrier, ensure, events, in_range, twins};
 use crate::scenario::error::Bad;
 use crate::scenario::model::{Assert, Fault, Pick, Shape, SuiteKind, Transport};
 use crate::scenario::names::{Invariant, Metric, READ, is_of_account, sampled};
 use crate::scenario::{
-    Action, CapacityModel, Event, FAULTS, Fleet, HUNT_NODES, HuntOptions, HybridOptions, Plan,
-    Scenario,
+    Action, CapacityModel, Event, FAULTS, Fleet, HUNT_NODES, HuntOptions, HybridOptions, NodeEntry,
+    Plan, Scenario,
 };
 use crate::sim::{INVARIANTS, MAX_NODES, METRICS, Release};
 use crate::time::Span;
@@ -76,7 +76,7 @@ pub(in crate::scenario) fn check(plan: &Plan) -> Check {
     if let Some(options) = &plan.hunt {
         hunt(&plan.scenario, options)?;
     }
-    Ok(())
+    twins::check(plan)
 }
 
 fn hunt(scenario: &Scenario, options: &HuntOptions) -> Check {
@@ -216,7 +216,8 @@ fn sessions(plan: &Plan, index: usize) -> Check {
 }
 
 fn node_entry(plan: &Plan, index: usize) -> Check {
-    let (node, key) = (plan.nodes[index].node, format!("node[{index}].node"));
+    let NodeEntry { node, twin, .. } = plan.nodes[index];
+    let key = format!("node[{index}].node");
     ensure(
         plan.engine.is_some(),
         format!("node[{index}]"),
@@ -225,7 +226,9 @@ fn node_entry(plan: &Plan, index: usize) -> Check {
     )?;
     events::node(&plan.scenario, &key, node)?;
     ensure(
-        plan.nodes[..index].iter().all(|other| other.node != node),
+        plan.nodes[..index]
+            .iter()
+            .all(|other| (other.node, other.twin) != (node, twin)),
         key,
         format!("node {node} has its settings already"),
         "name it in one table",
@@ -344,6 +347,7 @@ fn action(scenario: &Scenario, path: &str, action: Action) -> Check {
         | Action::StartWith { node, .. }
         | Action::StayAway { node, .. }
         | Action::Unplug { node, .. }
+        | Action::Detour { node, .. }
         | Action::OwnTopic { node }
         | Action::AdmitPublisher { node }
         | Action::RevokePublisher { node }

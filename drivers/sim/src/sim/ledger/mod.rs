@@ -12,7 +12,7 @@ use tom_core::error::Refusal;
 use tom_core::identity::Handle;
 use tom_core::wire::{MessageId, Reference};
 use tom_engine::api::RequestId;
-use tom_engine::{Message, StoreKey};
+use tom_engine::{Message, Port, StoreKey};
 
 use super::Sim;
 use crate::check::truth::Truth;
@@ -92,6 +92,8 @@ pub(crate) struct Entry {
     /// When its recipient's core first took it. It may then wait for an earlier one. Spec ORD-3.
     pub(crate) admitted: Option<Time>,
     pub(crate) is_classical: bool,
+    /// It was first handed over after a later one of its sender to the same port, and not called late.
+    pub(crate) is_out_of_order: bool,
 }
 
 #[derive(Default)]
@@ -100,6 +102,8 @@ pub(crate) struct Ledger {
     /// By the bytes of their [`DeliveryId`].
     entries: BTreeMap<[u8; 16], Entry>,
     ids: BTreeMap<u32, DeliveryId>,
+    /// The highest number that was handed over, by sender, recipient and port.
+    newest: BTreeMap<(u32, u32, Port), u32>,
     /// Submitted messages whose ids are not known. One stays here if its node stops before it replies.
     pub(super) drafts: BTreeMap<RequestId, Draft>,
     /// By a message's number, the keys of the records in which holders keep its envelopes.
@@ -128,6 +132,7 @@ impl Ledger {
             draft,
             admitted: None,
             is_classical: false,
+            is_out_of_order: false,
         };
         let id = delivery_id(draft.sender, id);
         self.entries.insert(id.to_bytes(), entry);
@@ -227,6 +232,18 @@ impl Ledger {
             .delivered(number, start as u16, now, id, is_direct)
     }
 
+    fn note_order(&mut self, node: u32, message: &Message) {
+        let Some((told, _)) = self.find(message.id).filter(|it| it.0.deliveries == 1) else {
+            return;
+        };
+        let (number, queue) = (told.number, (told.from, node, message.port));
+        let newest = self.newest.entry(queue).or_default();
+        *newest = number.max(*newest);
+        if let Some(entry) = self.entries.get_mut(&message.id.to_bytes()) {
+            entry.is_out_of_order = number < *newest && !message.late;
+        }
+    }
+
     /// A sender reports a message's state. `lost_at` is when its disk last lost something, such as a proof.
     fn note_reported(
         &mut self,
@@ -280,6 +297,7 @@ impl Sim {
         let result =
             ledger.note_handed_over(self.now, recipient, message.id, &message.payload, is_direct);
         self.check(node, result);
+        self.ledger.note_order(node, message);
         let Some((told, entry)) = self.ledger.find_for(node, message.id.to_bytes()) else {
             return;
         };
