@@ -87,3 +87,50 @@ event = [
     let (_, cards) = said.split_once("board that were judged: ").unwrap();
     assert!(!cards.starts_with('0'), "{said}");
 }
+
+/// Node 1 leaves a message for node 2, and they are never online together again.
+fn twins(change: &str) -> String {
+    let story = r#"
+scenario = { schema = 3, name = "twins", duration = "20min" }
+topology = { nodes = 4, shape = { kind = "open", seeds = 1 } }
+hunt = { twins = true }
+event = [
+  { at = "30s", kind = "send", from = 1, to = 2 },
+  { at = "3min", kind = "stop", node = 2 },
+  { at = "4min", kind = "send", from = 1, to = 2 },
+  { at = "6min", kind = "stop", node = 1 },
+  { at = "7min", kind = "detour", node = 2, lasts = "30s", settings = "phone" },
+]
+"#;
+    format!("{story}{change}")
+}
+
+#[test]
+fn twins_that_agree_pass_and_replay_exactly() {
+    let folder = Folder::with(&twins(""));
+    let said = folder.expect(0, "hunt a.toml --seeds 1 --budget 0");
+    assert!(said.contains("were compared: 3; excused: 0"), "{said}");
+    folder.expect(0, "run a.toml --repro a.repro");
+    let replayed = folder.expect(0, "replay a.repro");
+    assert!(replayed.contains("the same again"), "{replayed}");
+}
+
+#[test]
+fn only_a_cell_of_the_table_excuses_a_difference() {
+    let guest = "carrier = [{ nodes = [0, 1], without_udp = [1], speed = '1Mbit/s', twin = true }]";
+    let said = Folder::with(&twins(guest)).expect(0, "hunt a.toml --seeds 1 --budget 0");
+    assert!(said.contains("were compared: 2; excused: 1"), "{said}");
+
+    // No cell says that a program which is no member refuses a long message.
+    let short = twins("node = [{ node = 1, settings = 'no-member', twin = true }]");
+    let long = short.replace("to = 2 }", "to = 2, size = 2000 }");
+    let said = Folder::with(&long).expect(4, "hunt a.toml --seeds 1 --budget 0");
+    assert!(said.contains("refused only in the second play"), "{said}");
+}
+
+#[test]
+fn what_belongs_to_twins_is_an_error_without_them() {
+    let folder = Folder::with(&twins("").replace("twins = true", "twins = false"));
+    let said = folder.expect(2, "run a.toml");
+    assert!(said.contains("this is only for twins"), "{said}");
+}

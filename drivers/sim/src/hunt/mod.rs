@@ -287,3 +287,6 @@ impl Story {
         self.wait(Span::from_millis(millis));
     }
 }
+
+#[cfg(test)]
+mod tests;

@@ -12,7 +12,7 @@ const TURN_GAPS_S: [u64; 5] = [0, 0, 3_600, 12 * 3_600, 12 * 3_600];
 /// How long a sender and its reader are both away, while the others run.
 const ABSENCES_S: [u64; 4] = [10, 10 * 60, 2 * 3_600, 3 * 3_600];
 /// Among so many nodes, all relays are asked about every message. Spec CUS-4.
-const VILLAGE: u32 = 6;
+pub(super) const VILLAGE: u32 = 6;
 
 impl Story {
     /// Two people are online only one after the other, with up to half a day between them. A fault strikes first.
@@ -86,7 +86,7 @@ impl Story {
     /// A reader who stays so long has had all that holders keep for it. Spec: recovery.
     pub(super) const fn time_for_held_mail(&self) -> Span {
         Span::from_secs(if self.nodes > VILLAGE {
-            35 * 60
+            33 * 60
         } else {
             5 * 60
         })

@@ -3,6 +3,8 @@
 //! The acts are minutes apart, so that the outcome of none depends on chance. People are seldom online together, and
 //! all mail expires before they meet at the end, since its senders would otherwise make up for what was lost.
 
+use std::collections::BTreeSet;
+
 use strum::VariantArray;
 
 use super::Story;
@@ -11,6 +13,7 @@ use super::features::{Feature, ask, message};
 use super::guests::{self, Way};
 use super::kinds::{self, BRIEF, LIVES};
 use super::network;
+use super::turns::VILLAGE;
 use crate::play::{SETTLING, TURN};
 use crate::scenario::{Action, Change, NodeEntry, Plan, Settings};
 use crate::sim::Restore;
@@ -53,8 +56,8 @@ enum Act {
     Write,
     Recall,
     Read,
+    /// Or unblock.
     Block,
-    Unblock,
     /// To another computer, with `tom backup` and `tom restore`.
     Move,
     UseFeature,
@@ -64,7 +67,7 @@ enum Act {
 const RARE_ACTS: [&[Act]; 6] = [
     &[Act::Recall, Act::Recall],
     &[Act::Read],
-    &[Act::Block, Act::Unblock, Act::Unblock],
+    &[Act::Block, Act::Block],
     &[Act::Move],
     &[Act::UseFeature, Act::UseFeature],
     &[Act::UseFeature, Act::UseFeature],
@@ -87,6 +90,13 @@ struct Twins {
     here: Vec<u32>,
     /// The most that are online together.
     crowd: usize,
+    /// By who has blocked whom.
+    blocks: BTreeSet<(u32, u32)>,
+    /// Those whose last message is not recalled yet.
+    writers: BTreeSet<u32>,
+    /// Those to whom somebody has written.
+    addressees: BTreeSet<u32>,
+    has_waited: bool,
 }
 
 pub(super) fn draw(mut plan: Plan, seed: u64) -> Plan {
@@ -99,7 +109,12 @@ pub(super) fn draw(mut plan: Plan, seed: u64) -> Plan {
     plan.engine.get_or_insert_default().records_of = None;
     // A guest behind a guest takes a node that is not in the cast.
     let least = plan.scenario.seeds() + if change == Change::Guest { 4 } else { 3 };
-    plan.scenario.topology.nodes = least.max(plan.scenario.topology.nodes);
+    let nodes = &mut plan.scenario.topology.nodes;
+    // A pair among more nodes costs as much as five others.
+    if plan.nodes.is_empty() && !dice.one_in(3) {
+        *nodes = VILLAGE.min(*nodes);
+    }
+    *nodes = least.max(*nodes);
     if dice.one_in(3) {
         kinds::draw_lives(&mut plan, &SHARED_LIVES, 2, &mut dice);
     }
@@ -111,6 +126,10 @@ pub(super) fn draw(mut plan: Plan, seed: u64) -> Plan {
         habit: None,
         here: story.cast.into(),
         crowd: story.dice.pick(&[1, 1, 1, 2, 2, 3]),
+        blocks: BTreeSet::new(),
+        writers: BTreeSet::new(),
+        addressees: BTreeSet::new(),
+        has_waited: false,
         story,
     };
     twins.apply(change, &mut plan);
@@ -202,7 +221,7 @@ impl Twins {
         let mut acts = vec![Act::Write; 4];
         acts.extend(story.dice.few(&RARE_ACTS).concat());
         let mut pair = story.pair();
-        for _ in 0..story.dice.pick(&[8, 12, 16]) {
+        for _ in 0..story.dice.pick(&[6, 10, 14]) {
             // People do a few things in a row, and answer each other.
             pair = match self.story.dice.below(4) {
                 0 => self.story.pair(),
@@ -238,9 +257,12 @@ impl Twins {
         if story.now > LAST_EVENING {
             return;
         }
-        match story.dice.below(10) {
-            0 => story.wait(Span::from_secs(2 * HOUR)),
-            1 => self.sleep(Span::from_secs(8 * HOUR)),
+        match story.dice.below(16) {
+            0 if !self.has_waited => {
+                self.has_waited = true;
+                story.wait(Span::from_secs(2 * HOUR));
+            }
+            1 | 2 => self.sleep(Span::from_secs(8 * HOUR)),
             _ => {}
         }
     }
@@ -278,7 +300,10 @@ impl Twins {
     fn act(&mut self, act: Act, (node, peer): (u32, u32)) {
         let story = &mut self.story;
         match act {
-            Act::Write => {
+            Act::Recall if self.writers.remove(&node) => story.add(ask(node, "recall", Some(peer))),
+            Act::Write | Act::Recall => {
+                self.writers.insert(node);
+                self.addressees.insert(peer);
                 let size = story.dice.pick(&[16, 200, 200, 3_000]);
                 let times = story.dice.pick(&[1, 1, 3, 10]);
                 story.repeat(
@@ -287,10 +312,14 @@ impl Twins {
                     Span::from_millis(10),
                 );
             }
-            Act::Recall => story.add(ask(node, "recall", Some(peer))),
             Act::Read => story.add(ask(node, "read", Some(peer))),
-            Act::Block => story.add(Action::Block { node, peer }),
-            Act::Unblock => story.add(Action::Unblock { node, peer }),
+            Act::Block if self.blocks.remove(&(node, peer)) => {
+                story.add(Action::Unblock { node, peer });
+            }
+            Act::Block => {
+                self.blocks.insert((node, peer));
+                story.add(Action::Block { node, peer });
+            }
             Act::Move => {
                 story.add(Action::BackUp { node });
                 let with = Restore::Backup;
@@ -298,6 +327,7 @@ impl Twins {
                 story.add(ask(node, "confirm_grants", Some(peer)));
             }
             Act::UseFeature => {
+                self.addressees.extend(story.cast);
                 let feature = story.dice.pick(&story.features);
                 story.use_once(feature, (node, peer));
                 // A restart ends calls and publications that are under way. Spec: recovery.
@@ -318,10 +348,10 @@ impl Twins {
         }
     }
 
-    /// Each comes once more, alone.
+    /// Each for whom mail may wait comes once more, alone.
     fn read_held_mail(&mut self) {
         self.crowd = 1;
-        for node in self.story.cast {
+        for node in self.addressees.clone() {
             self.bring(node);
             self.story.wait(self.story.time_for_held_mail());
         }
@@ -337,6 +367,6 @@ impl Twins {
             self.story.send(from, to);
             self.story.wait(MARGIN);
         }
-        self.story.wait(Span(TURN.0 * 6));
+        self.story.wait(SETTLING);
     }
 }

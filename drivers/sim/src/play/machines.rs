@@ -107,6 +107,14 @@ pub(super) fn build(run: &Run, users: &BTreeSet<u32>, queue: QueueKind) -> Sim {
     sim
 }
 
+/// The kinds of each node of a run.
+#[cfg(test)]
+pub(crate) fn kinds_at_start(run: &Run) -> Vec<Vec<tom_engine::kinds::Kind>> {
+    let sim = build(run, &BTreeSet::new(), QueueKind::Wheel);
+    let nodes = 0..sim.node_count();
+    nodes.map(|node| sim.host(node).machine.kinds()).collect()
+}
+
 /// Gives a node the settings of its next runs.
 pub(super) fn set_up(sim: &mut Sim, run: &Run, node: u32, settings: Settings) {
     let machine = sim.machine_mut(node);

@@ -48,6 +48,8 @@ use crate::time::{Span, Time};
 use crate::trace::Trace;
 pub(crate) use effects::with_effects;
 pub(crate) use figures::outcome_without_script;
+#[cfg(test)]
+pub(crate) use machines::kinds_at_start;
 pub(crate) use outcome::{Played, Run};
 pub(crate) use recovery::{PROMISES, SETTLING, TURN, TURNS};
 pub(crate) use replay::Replay;

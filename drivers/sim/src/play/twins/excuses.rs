@@ -1,6 +1,6 @@
 //! Why twins may differ. Each reason is a cell of the table of kinds, or a rule of the specification.
 
-use tom_engine::kinds::{Cell, Promise};
+use tom_engine::kinds::{Cell, Kind, Promise};
 
 use super::record::{Fact, Record, What};
 use crate::play::{SETTLING, TURN};
@@ -33,7 +33,7 @@ impl<'a> Excuses<'a> {
             What::Message => {
                 self.is_unwanted(fact) || self.may_miss_mail(fact) || self.may_miss_recall(fact)
             }
-            What::Disorder => either_declines(Promise::Order),
+            What::Disorder => either_declines(Promise::Order) || !self.is_order_known(fact),
             What::Post => {
                 either_declines(Promise::Groups)
                     || self.is_any_block_near(fact)
@@ -62,19 +62,16 @@ impl<'a> Excuses<'a> {
             .map(|it| Time(it.at.0))
     }
 
-    /// When a node first lost its keys and its mail, from some time on.
-    fn next_move(&self, mover: u32, since: Time) -> Option<Time> {
-        let mut moves =
-            self.times_of(|it| matches!(it, Action::RollBack { node, .. } if node == mover));
-        moves.find(|at| *at >= since)
-    }
-
     /// Whether the two ends were online together for long enough, while the sender had what it had begun.
+    #[expect(clippy::wildcard_enum_match_arm, reason = "the others lose nothing")]
     fn have_met(&self, fact: &Fact) -> bool {
-        let expiry = fact.begun.plus(LIFE);
-        let until = self
-            .next_move(fact.from, fact.begun)
-            .map_or(expiry, |at| at.min(expiry));
+        let is_end = |action| match action {
+            Action::RollBack { node, .. } => node == fact.from,
+            Action::Stop { node } => node == fact.from && self.forgets(node),
+            _ => false,
+        };
+        let lost = self.times_of(is_end).find(|at| *at >= fact.begun);
+        let until = fact.begun.plus(LIFE).min(lost.unwrap_or(Time::NEVER));
         let [from, to] = [fact.from, fact.to].map(|node| &self.sim.host(node).uptime);
         from.longest_with(to, fact.begun, until) >= Span(SETTLING.0 + TURN.0)
     }
@@ -85,7 +82,7 @@ impl<'a> Excuses<'a> {
         } = *fact;
         let has_moved = [from, to]
             .iter()
-            .any(|end| self.next_move(*end, Time::ZERO).is_some());
+            .any(|end| self.sim.host(*end).disk.replaced_at.is_some());
         let cannot_heal =
             self.declines(from, Promise::Healing) || self.declines(to, Promise::Healing);
         let uptime = &self.sim.host(to).uptime;
@@ -99,19 +96,35 @@ impl<'a> Excuses<'a> {
     }
 
     /// A recall names its sender's last message.
-    fn may_miss_recall(&self, fact: &Fact) -> bool {
-        let is_by_sender = |action| {
+    fn is_recalled(&self, fact: &Fact) -> bool {
+        let is_recall = |action| {
             matches!(action, Action::Ask { node, request, .. }
                 if node == fact.from && request.as_str() == "recall")
         };
         let is_send = |action| matches!(action, Action::Send { from, .. } if from == fact.from);
         let next_send = self.times_of(is_send).find(|at| *at > fact.begun);
         let period = fact.begun..next_send.unwrap_or(Time::NEVER);
-        let is_recalled = self.times_of(is_by_sender).any(|at| period.contains(&at));
-        is_recalled
+        self.times_of(is_recall).any(|at| period.contains(&at))
+    }
+
+    fn may_miss_recall(&self, fact: &Fact) -> bool {
+        self.is_recalled(fact)
             && (self.sim.node_count() > VILLAGE
+                || self.forgets(fact.from)
                 || self.declines(fact.from, Promise::Recall)
                 || self.declines(fact.to, Promise::Recall))
+    }
+
+    /// It is not after a recall, nor where an end has lost its records. Spec ORD-6.
+    fn is_order_known(&self, fact: &Fact) -> bool {
+        let has_lost_records = |node| self.sim.host(node).disk.lost_at >= Some(fact.begun);
+        !self.is_recalled(fact) && !has_lost_records(fact.from) && !has_lost_records(fact.to)
+    }
+
+    /// Nothing is promised for what was only in the memory of a run that has ended. Spec: recovery.
+    fn forgets(&self, node: u32) -> bool {
+        let mut plays = self.records.iter();
+        plays.any(|it| it.kinds[node as usize].contains(&Kind::WithoutStore))
     }
 
     /// Nothing is promised where either user has blocked the other. What a block keeps out is judged in each play.
