@@ -111,7 +111,7 @@ impl Subplot<'_> {
         }
     }
 
-    /// One on a line, or a few on a bus. They are new nodes, so the rest of the story leaves them out.
+    /// One on a line, a few on a bus, or one behind another. They are new nodes, so the rest of the story leaves them out.
     fn add_guests(&mut self) {
         let first = self.plan.scenario.topology.nodes;
         if first + MAX_GUESTS > *HUNT_NODES.end() {
@@ -119,15 +119,18 @@ impl Subplot<'_> {
         }
         let anybody = self.dice.below(first);
         let gateway = self.dice.pick(&[self.cast[0], self.cast[1], anybody]);
-        let mut carrier = if self.dice.one_in(4) {
-            self.bus(gateway, first)
-        } else {
-            self.line(gateway, first)
+        let carriers = match self.dice.below(4) {
+            0 => vec![self.bus(gateway, first)],
+            1 => vec![self.line(gateway, first), self.line(first, first + 1)],
+            _ => vec![self.line(gateway, first)],
         };
-        let guests = carrier.nodes[1..].to_vec();
-        let is_metered = carrier.metered;
-        carrier.without_udp.clone_from(&guests);
-        self.plan.carriers.push(carrier);
+        let is_metered = carriers.iter().any(|carrier| carrier.metered);
+        let mut guests = Vec::<u32>::new();
+        for mut carrier in carriers {
+            carrier.without_udp = carrier.nodes[1..].to_vec();
+            guests.extend(&carrier.without_udp);
+            self.plan.carriers.push(carrier);
+        }
         self.plan.scenario.topology.nodes += guests.len() as u32;
         for guest in &guests {
             self.live(*guest, gateway);
