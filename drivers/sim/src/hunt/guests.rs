@@ -71,11 +71,20 @@ pub(super) fn draw(plan: &mut Plan, cast: [u32; 3], dice: &mut Dice) {
     };
     let way = dice.pick(Way::VARIANTS);
     plan.carriers = connect(gateway, site, guest, way);
-    fit_sizes(plan);
+    fit_story(plan, guest, dice);
 }
 
-pub(super) fn fit_sizes(plan: &mut Plan) {
+/// People send less, and every other guest is a device that is switched off without notice.
+pub(super) fn fit_story(plan: &mut Plan, node: u32, dice: &mut Dice) {
     limit_sizes(plan, MAX_SIZE);
+    if dice.one_in(2) {
+        return;
+    }
+    for event in &mut plan.events {
+        if event.action == (Action::Stop { node }) {
+            event.action = Action::Crash { node };
+        }
+    }
 }
 
 fn needs_udp(event: &Event) -> bool {

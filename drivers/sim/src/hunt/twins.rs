@@ -135,8 +135,9 @@ pub(super) fn draw(mut plan: Plan, seed: u64) -> Plan {
     twins.apply(change, &mut plan);
     twins.tell();
     twins.story.finish(&mut plan);
-    if change == Change::Guest {
-        guests::fit_sizes(&mut plan);
+    let to_guest = plan.carriers.last().filter(|_| change == Change::Guest);
+    if let Some(guest) = to_guest.map(|carrier| carrier.without_udp[0]) {
+        guests::fit_story(&mut plan, guest, &mut Dice::for_kinds(seed));
     }
     kinds::fit_sizes(&mut plan);
     plan

@@ -67,7 +67,9 @@ impl<'a> Excuses<'a> {
     fn have_met(&self, fact: &Fact) -> bool {
         let is_end = |action| match action {
             Action::RollBack { node, .. } => node == fact.from,
-            Action::Stop { node } => node == fact.from && self.forgets(node),
+            Action::Stop { node } | Action::Crash { node } => {
+                node == fact.from && self.forgets(node)
+            }
             _ => false,
         };
         let lost = self.times_of(is_end).find(|at| *at >= fact.begun);
