@@ -21,6 +21,7 @@ LEDGER = Path(".ci/release.txt")
 UNRECORDED_SECONDS = 60
 QUICK = "format spec sizes rooms floors versions one_build schedule python added"
 CASE_FOLDERS = (".", "everyday", "guards", "presence", "proxy", "scripts", "simulator")
+HUNT_SEEDS = ("1..29", "30..49", "50..70", "1..20 --twins")
 WEB_SMOKE_IN_NODE = ("node", "sdk", "local")
 WEB_SMOKE_IN_BROWSER = ("demo", "packages")
 # The groups of checks/compat that mostly wait, and the builds that they use.
@@ -95,7 +96,7 @@ def merge_tier() -> list[Job]:
         *jobs("javascript_build c_build firmware_builds bare", Queue.BACKGROUND, after="tools"),
         Job("compat features", Queue.BACKGROUND, ("tools",)),
         *jobs("sim_smoke", Queue.BACKGROUND, after="build"),
-        *(Job(f"hunt {first}..{first + 29}", Queue.BACKGROUND, ("build",)) for first in range(1, 120, 30)),
+        *(Job(f"hunt {seeds}", Queue.BACKGROUND, ("build",)) for seeds in HUNT_SEEDS),
     ]
 
 

@@ -60,6 +60,9 @@ fn a_known_failure_is_excused_only_after_its_cause() {
         ("after = ['flood']", 2),
         ("full = 'Contacts'", 4),
         ("full = 'Bucket'", 2),
+        ("kinds = ['default']", 0),
+        ("kinds = ['guest-on-bus']", 4),
+        ("kinds = ['tree']", 2),
     ] {
         let known = format!("known = [{{ name = 'a', says = ['a message'], {cause} }}]");
         let folder = Folder::with(&format!("{BROKEN}{known}"));
@@ -96,10 +99,10 @@ topology = { nodes = 4, shape = { kind = "open", seeds = 1 } }
 hunt = { twins = true }
 event = [
   { at = "30s", kind = "send", from = 1, to = 2 },
-  { at = "3min", kind = "stop", node = 2 },
-  { at = "4min", kind = "send", from = 1, to = 2 },
-  { at = "6min", kind = "stop", node = 1 },
-  { at = "7min", kind = "detour", node = 2, lasts = "30s", settings = "phone" },
+  { at = "4min", kind = "stop", node = 2 },
+  { at = "5min", kind = "send", from = 1, to = 2 },
+  { at = "7min", kind = "stop", node = 1 },
+  { at = "8min", kind = "detour", node = 2, lasts = "30s", settings = "phone" },
 ]
 "#;
     format!("{story}{change}")
@@ -109,7 +112,7 @@ event = [
 fn twins_that_agree_pass_and_replay_exactly() {
     let folder = Folder::with(&twins(""));
     let said = folder.expect(0, "hunt a.toml --seeds 1 --budget 0");
-    assert!(said.contains("were compared: 3; excused: 0"), "{said}");
+    assert!(said.contains("were compared: 2; excused: 0"), "{said}");
     folder.expect(0, "run a.toml --repro a.repro");
     let replayed = folder.expect(0, "replay a.repro");
     assert!(replayed.contains("the same again"), "{replayed}");
@@ -119,7 +122,7 @@ fn twins_that_agree_pass_and_replay_exactly() {
 fn only_a_cell_of_the_table_excuses_a_difference() {
     let guest = "carrier = [{ nodes = [0, 1], without_udp = [1], speed = '1Mbit/s', twin = true }]";
     let said = Folder::with(&twins(guest)).expect(0, "hunt a.toml --seeds 1 --budget 0");
-    assert!(said.contains("were compared: 2; excused: 1"), "{said}");
+    assert!(said.contains("were compared: 1; excused: 1"), "{said}");
 
     // No cell says that a program which is no member refuses a long message.
     let short = twins("node = [{ node = 1, settings = 'no-member', twin = true }]");
@@ -133,4 +136,27 @@ fn what_belongs_to_twins_is_an_error_without_them() {
     let folder = Folder::with(&twins("").replace("twins = true", "twins = false"));
     let said = folder.expect(2, "run a.toml");
     assert!(said.contains("this is only for twins"), "{said}");
+}
+
+/// Node 3 is away while node 2 writes to it and takes that back.
+const ABSENT: &str = r#"
+scenario = { schema = 3, name = "absent", duration = "7min" }
+topology = { nodes = 4 }
+event = [
+  { at = "30s", kind = "stop", node = 3 },
+  { at = "40s", kind = "send", from = 2, to = 3, size = 1000 },
+  { at = "4min", kind = "ask", node = 2, request = "recall", peer = 3 },
+]
+[hunt]
+"#;
+
+/// CUS-3.
+#[test]
+fn mail_for_an_absent_node_has_to_get_a_holder() {
+    let said = Folder::with(ABSENT).expect(0, "hunt a.toml --seeds 1 --budget 0");
+    assert!(said.contains("had to get a holder: 1;"), "{said}");
+    assert!(said.contains("recall 100 % of 1"), "{said}");
+    let broken = ABSENT.replace("nodes = 4", "nodes = 4, mtu = 576");
+    let said = Folder::with(&broken).expect(4, "hunt a.toml --seeds 1 --budget 0");
+    assert!(said.contains("has no holder"), "{said}");
 }

@@ -174,11 +174,6 @@ impl Truth {
         self.told.len() as u32
     }
 
-    /// Whether its sender has reported neither a proof nor its expiry.
-    pub(crate) fn is_open(&self, number: u32) -> bool {
-        self.waiting.contains(&number)
-    }
-
     pub(crate) fn all(&self) -> impl DoubleEndedIterator<Item = &Told> {
         self.told.iter().flatten()
     }

@@ -209,6 +209,12 @@ fn print_verdicts(outcomes: &[Outcome]) {
             count("twins", "excused")
         ));
     }
+    say::line(&format!(
+        "  messages that had to get a holder: {}; claims that were compared with the truth: {}; refusals: {}",
+        count("check", "custody"),
+        count("check", "claim"),
+        count("check", "refusal")
+    ));
     let meetings = outcomes
         .iter()
         .filter(|it| it.situations.contains_key("check.meeting"));

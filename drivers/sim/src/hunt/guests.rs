@@ -11,6 +11,8 @@ use crate::time::Span;
 /// A guest's deadlines allow for so much in one act, and for so many repetitions.
 const MAX_SIZE: u32 = 2_000;
 const MAX_TIMES: u32 = 10;
+/// A guest on a bus counts as being on a radio, so its groups refuse longer posts. Spec: groups, "Limits".
+const MAX_POST: u32 = 800;
 
 /// How a guest reaches its gateway.
 #[derive(Clone, Copy, PartialEq, Eq, VariantArray)]
@@ -77,11 +79,11 @@ pub(super) fn draw(plan: &mut Plan, cast: [u32; 3], dice: &mut Dice) {
 /// People send less, and every other guest is a device that is switched off without notice.
 pub(super) fn fit_story(plan: &mut Plan, node: u32, dice: &mut Dice) {
     limit_sizes(plan, MAX_SIZE);
-    if dice.one_in(2) {
-        return;
-    }
+    let stops_cleanly = dice.one_in(2);
     for event in &mut plan.events {
-        if event.action == (Action::Stop { node }) {
+        if let Action::Post { size, .. } = &mut event.action {
+            *size = MAX_POST.min(*size);
+        } else if !stops_cleanly && event.action == (Action::Stop { node }) {
             event.action = Action::Crash { node };
         }
     }

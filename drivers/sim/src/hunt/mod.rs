@@ -24,6 +24,8 @@ use faults::{TROUBLES, Trouble};
 use features::Feature;
 
 const CROWD: u32 = 10;
+/// What is live is judged only between settled nodes, so a story ends with so many routines of requests.
+const CALM_ROUTINES: u32 = 4;
 /// One seed in so many of those without other carriers has a guest in its cast.
 const GUEST_RARITY: u32 = 3;
 const JOINING: Span = Span::from_secs(20);
@@ -190,7 +192,9 @@ impl Story {
             self.try_everything(round < 2);
             self.wait(TURN);
         }
-        self.try_requests();
+        for _ in 0..CALM_ROUTINES {
+            self.try_requests();
+        }
         self.wait(SETTLING);
     }
 

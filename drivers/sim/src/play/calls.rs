@@ -54,7 +54,8 @@ struct Grant {
     is_revoked_in_backup: bool,
     /// Its issuer has lost the revocation, and refuses it only until its user confirms it.
     is_in_doubt: bool,
-    /// Its issuer may refuse it for good: somebody has tried to revoke it, or the record of its root is lost.
+    /// Its issuer may refuse it for good: somebody has tried to revoke it, its signer has dated it wrongly, or the
+    /// record of its root is lost.
     may_be_void: bool,
     is_in_backup: bool,
     /// Its issuer has been restored, and has not confirmed it since.
@@ -321,7 +322,7 @@ impl Player {
                 self.serve(node, service, is_public)?;
                 let served = Service { is_public, takes };
                 self.calls.services.insert((node, service), served);
-                self.note_change(node);
+                self.faults.note_change(self.sim.now(), node);
                 Ok(())
             }
             Action::Call {
@@ -388,6 +389,7 @@ impl Player {
                     issuer,
                     rights,
                     until: now.plus(life),
+                    may_be_void: self.faults.runs.is_misdated(node, now),
                     ..Grant::default()
                 });
                 let (depth, parent) = (u8::from(parent.is_none()), calls.bytes_of(parent));
@@ -494,12 +496,9 @@ impl Calls {
         let grant = &self.grants[grant];
         let service = self.services.get(&(grant.issuer, grant.service));
         let is_willing = service.is_some_and(|it| !it.is_public && it.takes <= QUICK_REPLY);
-        // Any signer may have dated it wrongly, or be blocked.
-        let mut nodes = 0..scene.sim.node_count();
-        let is_misdated = nodes.any(|node| scene.had_wrong_clock(node, Time::ZERO));
         (grant.holder, Some(grant.issuer)) == (caller, provider)
             && is_willing
-            && !is_misdated
+            // Any signer may be blocked.
             && !scene.doors.is_in_a_block(grant.issuer)
             && self.is_sure(grant, scene.now().plus(CLOCKS_DIFFER))
     }

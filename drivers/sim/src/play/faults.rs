@@ -2,11 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::runs::{Ending, Runs};
 use super::{Done, Player, Task, machines};
 use crate::check::Invariant;
 use crate::play::scene::scene;
 use crate::scenario::{Action, Deed, Origin, Overlaps, Settings};
-use crate::sim::{Fault, Restore};
+use crate::sim::{Fault, Restore, Sim};
 use crate::time::{Span, Time};
 
 /// The origin of all that the scenario has drawn. Its overlaps are resolved already.
@@ -42,14 +43,12 @@ impl Spells {
 #[derive(Clone, Copy, Default)]
 pub(super) struct OfNode {
     pub(super) settings: Settings,
-    pub(super) had_small_tables: bool,
     /// When it last moved, or changed whom it admits or what it offers.
     pub(super) changed: Time,
     /// When a relay to which it had a link last left or moved.
     pub(super) relay_lost: Time,
     /// When its disk and its clock work again.
     pub(super) unsound_until: Time,
-    pub(super) wrong_clock_until: Option<Time>,
     pub(super) unpinned: Option<Time>,
 }
 
@@ -69,7 +68,10 @@ pub(super) struct Faults {
     begun: u32,
     paused_until: Time,
     nodes: BTreeMap<u32, OfNode>,
+    pub(super) runs: Runs,
     adversaries: BTreeSet<u32>,
+    /// When the last has become honest again.
+    pub(super) adversary_until: Time,
     /// The kinds of fault so far, each with its node if it has one.
     struck: BTreeSet<(&'static str, Option<u32>)>,
 }
@@ -83,6 +85,25 @@ impl Faults {
         self.nodes.entry(node).or_default()
     }
 
+    pub(super) fn note_change(&mut self, now: Time, node: u32) {
+        self.changed = now;
+        self.of_mut(node).changed = now;
+    }
+
+    fn note_unsound(&mut self, now: Time, node: u32, lasts: Span) {
+        let until = now.plus(lasts);
+        let of_node = self.of_mut(node);
+        of_node.unsound_until = of_node.unsound_until.max(until);
+    }
+
+    const fn spells_of(&mut self, end: Option<&Fault>) -> &mut Spells {
+        if matches!(end, Some(Fault::Repair(..))) {
+            &mut self.cuts
+        } else {
+            &mut self.others
+        }
+    }
+
     pub(super) fn has_struck(&self, kind: &str, nodes: &[u32]) -> bool {
         let concerns = |node: &Option<u32>| node.is_none_or(|node| nodes.contains(&node));
         let mut struck = self.struck.iter();
@@ -93,13 +114,9 @@ impl Faults {
 impl Player {
     pub(super) fn note_fault(&mut self, kind: &'static str, node: Option<u32>) {
         self.faults.changed = self.now();
-        node.into_iter().for_each(|node| self.note_change(node));
+        node.into_iter()
+            .for_each(|node| self.faults.note_change(self.sim.now(), node));
         self.note_cause(kind, node);
-    }
-
-    pub(super) fn note_change(&mut self, node: u32) {
-        self.faults.changed = self.now();
-        self.faults.of_mut(node).changed = self.now();
     }
 
     /// Call it before a node leaves or moves.
@@ -155,42 +172,21 @@ impl Player {
 
     /// `end` is for the fault that was begun last.
     fn mend_after(&mut self, lasts: Span, end: Option<Fault>) {
-        self.spells_of(end.as_ref()).active += 1;
-        self.faults.network.active += u32::from(self.is_in_the_way(end.as_ref()));
+        self.faults.spells_of(end.as_ref()).active += 1;
+        self.faults.network.active += u32::from(is_in_the_way(&self.sim, end.as_ref()));
         self.later(lasts, 0, Task::Mend(FIRST_EVENT + self.faults.begun, end));
     }
 
     pub(super) fn mend(&mut self, origin: Origin, end: Option<Fault>) -> Done {
         let now = self.now();
-        self.spells_of(end.as_ref()).end(now);
-        if self.is_in_the_way(end.as_ref()) {
+        self.faults.spells_of(end.as_ref()).end(now);
+        if is_in_the_way(&self.sim, end.as_ref()) {
             self.faults.network.end(now);
         }
         if let Some(end) = end {
             self.inject_beside_others(origin, end)?;
         }
         Ok(())
-    }
-
-    /// Whether the fault that this ends concerns others than its own node.
-    fn is_in_the_way(&self, end: Option<&Fault>) -> bool {
-        let is_relays_clock = matches!(end, Some(Fault::StepClock(node, _)) if self.sim.host(*node).machine.is_relay());
-        is_relays_clock || matches!(end, Some(Fault::Heal | Fault::Loss(_)))
-    }
-
-    fn note_unsound(&mut self, node: u32, lasts: Span) -> &mut OfNode {
-        let until = self.now().plus(lasts);
-        let of_node = self.faults.of_mut(node);
-        of_node.unsound_until = of_node.unsound_until.max(until);
-        of_node
-    }
-
-    const fn spells_of(&mut self, end: Option<&Fault>) -> &mut Spells {
-        if matches!(end, Some(Fault::Repair(..))) {
-            &mut self.faults.cuts
-        } else {
-            &mut self.faults.others
-        }
     }
 
     #[expect(clippy::wildcard_enum_match_arm, reason = "it passes the others on")]
@@ -273,7 +269,7 @@ impl Player {
             Action::FullDisk { node, lasts } => {
                 self.begin(kind, Some(node), Fault::FullDisk(node, true))?;
                 self.mend_after(lasts, Some(Fault::FullDisk(node, false)));
-                self.note_unsound(node, lasts);
+                self.faults.note_unsound(self.sim.now(), node, lasts);
             }
             Action::WrongClock {
                 node,
@@ -284,8 +280,11 @@ impl Player {
                 let by_ms = by.as_millis() as i64 * if behind { -1 } else { 1 };
                 self.begin(kind, Some(node), Fault::StepClock(node, by_ms))?;
                 self.mend_after(lasts, Some(Fault::StepClock(node, -by_ms)));
-                let of_node = self.note_unsound(node, lasts);
-                of_node.wrong_clock_until = Some(of_node.unsound_until);
+                self.faults.note_unsound(self.sim.now(), node, lasts);
+                let now = self.now();
+                self.faults
+                    .runs
+                    .note_wrong_clock(node, now..now.plus(lasts));
             }
             Action::Turn { node, into } => {
                 self.strike(kind, None, Fault::Turn(node, into))?;
@@ -296,6 +295,8 @@ impl Player {
                     self.faults.others.end(self.sim.now());
                     self.faults.network.end(self.sim.now());
                 }
+                let is_over = self.faults.adversaries.is_empty();
+                self.faults.adversary_until = if is_over { self.now() } else { Time::NEVER };
             }
             _ => self.act_on_messages(action)?,
         }
@@ -376,7 +377,6 @@ impl Player {
         }
         let of_node = self.faults.of_mut(node);
         of_node.settings = settings;
-        of_node.had_small_tables |= settings == Settings::Small;
         self.note_cause("start-with", Some(node));
         let started = self.start(node);
         // A hunt would skip the event, and so hide that its settings do not work.
@@ -391,6 +391,9 @@ impl Player {
     /// A node's applications start with it.
     pub(super) fn start(&mut self, node: u32) -> Done {
         self.sim.inject(Fault::Start(node))?;
+        self.faults
+            .runs
+            .begin(self.sim.now(), node, &self.sim.host(node).machine);
         self.faults.changed = self.now();
         if self.sim.host(node).machine.is_relay() {
             self.faults.ring_changed = self.now();
@@ -403,11 +406,17 @@ impl Player {
 
     pub(super) fn stop(&mut self, node: u32, is_clean: bool) -> Done {
         self.note_departure(node);
+        let disk = &self.sim.host(node).disk;
+        let ending = Ending {
+            has_lost_writes: !disk.is_idle() && (!is_clean || disk.fails),
+            was_crowded: self.is_hunt() && self.sim.is_crowded(node),
+        };
         if is_clean {
             self.strike("stop", Some(node), Fault::Stop(node))?;
         } else {
             self.strike("crash", Some(node), Fault::Crash(node))?;
         }
+        self.faults.runs.end(self.sim.now(), node, ending);
         let host = self.sim.host(node);
         let loses_writes = !is_clean || host.disk.fails;
         if !host.machine.setup.config.stores_decisions {
@@ -464,4 +473,11 @@ impl Player {
         }
         self.try_to_act(Action::start(node));
     }
+}
+
+/// Whether the fault that this ends concerns others than its own node.
+fn is_in_the_way(sim: &Sim, end: Option<&Fault>) -> bool {
+    let is_relays_clock =
+        matches!(end, Some(Fault::StepClock(node, _)) if sim.host(*node).machine.is_relay());
+    is_relays_clock || matches!(end, Some(Fault::Heal | Fault::Loss(_)))
 }

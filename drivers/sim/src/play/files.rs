@@ -55,6 +55,10 @@ impl Files {
         done.map(|file| (file.offered, file.sender, file.recipient))
     }
 
+    pub(super) fn last_author(&self) -> Option<u32> {
+        Some(self.last_posted.as_ref()?.author)
+    }
+
     pub(super) fn was_refused(&self, number: usize) -> bool {
         self.refused.iter().any(|(_, file)| *file == number)
     }
@@ -66,14 +70,9 @@ impl Files {
 }
 
 impl Player {
-    fn create_file(&mut self, node: u32, size: u32) -> Done<(usize, String)> {
-        let path = self.sim.create_file(node, size.into())?;
-        Ok((file_number(&path).ok_or("a file has no number")?, path))
-    }
-
     pub(super) fn send_file(&mut self, from: u32, to: u32, size: u32) -> Done {
         self.ensure_runs(from)?;
-        let (number, path) = self.create_file(from, size)?;
+        let (number, path) = create_file(&mut self.sim, from, size)?;
         if size <= SMALL_FILE {
             self.promise(served::Subject::File(number), from, to);
         }
@@ -133,7 +132,7 @@ impl Player {
     }
 
     pub(super) fn post_file(&mut self, author: u32, size: u32) -> Done {
-        let (file, path) = self.create_file(author, size)?;
+        let (file, path) = create_file(&mut self.sim, author, size)?;
         let post = request::PostFile::new(self.group.id(), path);
         self.ask(author, post, Asked::PostFile(file))?;
         self.files.last_posted = Some(Posted {
@@ -217,4 +216,9 @@ pub(super) fn check_done(scene: &mut Scene<'_>, node: u32, file: usize, recipien
         let what = format!("file {file} is called done, and its recipient lacks it");
         scene.check(node, Err((Invariant::NoFalseDelivered, what)));
     }
+}
+
+fn create_file(sim: &mut Sim, node: u32, size: u32) -> Done<(usize, String)> {
+    let path = sim.create_file(node, size.into())?;
+    Ok((file_number(&path).ok_or("a file has no number")?, path))
 }

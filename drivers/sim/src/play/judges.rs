@@ -1,11 +1,13 @@
 //! The judges of a hunt, and when they look.
 
+use super::contacts::Contacts;
 use super::effects::Effects;
 use super::order::Order;
 use super::recovery::{
-    Deadlines, Deliveries, Lasting, Promise, Recalls, Rendezvous, Rest, Subject, audit_requests,
-    audit_revocations, audit_ring,
+    Custody, Deadlines, Deliveries, Lasting, Promise, Recalls, Rendezvous, Rest, Subject,
+    audit_requests, audit_revocations, audit_ring,
 };
+use super::refusals::Refusals;
 use super::scene::scene;
 use super::{Player, Task};
 use crate::time::Span;
@@ -15,7 +17,10 @@ const INTERVAL: Span = Span::from_secs(5);
 #[derive(Default)]
 pub(super) struct Judges {
     pub(super) deliveries: Deliveries,
+    pub(super) custody: Custody,
     pub(super) order: Order,
+    pub(super) contacts: Contacts,
+    pub(super) refusals: Refusals,
     pub(super) recalls: Recalls,
     lasting: Lasting,
     pub(super) effects: Effects,
@@ -63,6 +68,8 @@ impl Player {
     pub(super) fn audit(&mut self) {
         let (judges, scene) = (&mut self.judges, scene!(self));
         judges.deliveries.audit(scene);
+        judges.custody.audit(scene);
+        judges.contacts.audit(scene);
         judges.recalls.audit(scene);
         judges.lasting.audit(scene, &deadlines!(self));
         audit_revocations(scene, &mut self.calls);
@@ -75,7 +82,7 @@ impl Player {
         let mut nodes = Vec::from_iter(0..scene.sim.node_count());
         nodes.retain(|node| scene.state(*node).is_up);
         for node in &nodes {
-            audit_requests(scene, *node);
+            audit_requests(scene, &self.files, *node);
         }
         judges.is_audit_planned = false;
         if !nodes.is_empty() {

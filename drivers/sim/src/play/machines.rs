@@ -6,6 +6,7 @@ use tom_core::config::TraversalSettings;
 use tom_core::storage::Capacities;
 use tom_engine::Setup;
 
+use super::tasks::spread;
 use super::{Player, Run, Task, programs};
 use crate::draw::{Stream, happens};
 use crate::net::clock::Clock;
@@ -161,6 +162,7 @@ pub(super) fn setup_of(run: &Run, profile: &Profile) -> Setup {
     }
     setup.settings.open = setup.settings.open.map(|open| open.ample_custody());
     setup.settings.guests = true;
+    setup.settings = setup.settings.takes_commands(false);
     // `tom node --no-store` keeps them too.
     setup.config.stores_decisions = true;
     if profile.size == Size::Phone {
@@ -228,7 +230,7 @@ impl Player {
             let drawn = public.get(draws.below(earlier as u64) as usize);
             let inviter = drawn.copied().unwrap_or(first);
             let join = Task::Act(Action::Join { node, inviter });
-            self.later(Self::spread(over, node, nodes), node, join);
+            self.later(spread(over, node, nodes), node, join);
         }
     }
 }

@@ -175,7 +175,7 @@ impl Player {
                 }
                 let door = self.doors.change(now, node);
                 door.blocked.retain(|blocked| *blocked != peer);
-                self.note_change(node);
+                self.faults.note_change(self.sim.now(), node);
             }
             _ => self.act_on_group(action)?,
         }
@@ -186,12 +186,14 @@ impl Player {
         self.pins.note_known(from, to, "submit", true);
         self.doors.note_pace(self.sim.now(), number, from, to);
         self.doors.ports.insert(number, port);
+        self.judges.contacts.note_chosen(self.sim.now(), from, to);
         self.judges
             .rendezvous
             .note_befriended(scene!(self), from, to);
         if self.doors.admits(to, from, port) {
             if let Some(promise) = self.expect(Subject::Message(number), from, to) {
                 self.judges.deliveries.watch(number, port, promise);
+                self.judges.custody.watch(number);
             }
         } else if self.doors.blocks(to, from) {
             scene!(self).count_effect("block");
@@ -237,7 +239,7 @@ impl Player {
 
 /// What the decisions mean for a message.
 impl Scene<'_> {
-    /// Until when a recipient whose reader is away may refuse a message, or its proof.
+    /// Until when a recipient whose reader is away may refuse a message, or its proof. Spec PAC-3, DLV-15.
     pub(super) fn refuses_until(&self, number: u32) -> Time {
         let Some(told) = self.sim.ledger.truth.get(number) else {
             return Time::ZERO;
@@ -250,7 +252,9 @@ impl Scene<'_> {
             .filter_map(|it| self.sim.ledger.truth.get(*it));
         let has_flooded = earlier.any(|it| (it.from, it.to) == (told.from, told.to));
         let is_slowed = has_flooded && !self.doors.is_unslowed(told.to);
-        if is_slowed || !host.machine.setup.settings.durable {
+        let setup = &host.machine.setup;
+        // Without a spool, unread messages fill its inbox. Spec FLW-2, FLW-25.
+        if is_slowed || !setup.settings.durable || setup.config.spool.is_none() {
             host.reads_from
         } else {
             Time::ZERO

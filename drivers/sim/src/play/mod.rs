@@ -2,10 +2,15 @@
 //!
 //! The applications act only through the public methods of [`Sim`]. Their checks and figures also read its ledger and
 //! its disks, since a node cannot be its own judge.
+#![expect(
+    clippy::unnecessary_mut_passed,
+    reason = "`scene!` serves the judges that only read too"
+)]
 
 #[cfg(test)]
 mod agreement;
 mod calls;
+mod contacts;
 #[cfg(test)]
 mod dials_test;
 mod effects;
@@ -23,8 +28,10 @@ mod pins;
 mod programs;
 mod publishers;
 mod recovery;
+mod refusals;
 mod replay;
 mod requests;
+mod runs;
 mod samples;
 mod scene;
 mod script;
@@ -44,7 +51,7 @@ use crate::draw::mix;
 use crate::run::{QueueKind, Wrong};
 use crate::scenario::{Action, EngineOptions, Scenario};
 use crate::sim::{Error, NodeState, Sim};
-use crate::time::{Span, Time};
+use crate::time::Time;
 use crate::trace::Trace;
 pub(crate) use effects::with_effects;
 pub(crate) use figures::outcome_without_script;
@@ -210,6 +217,7 @@ impl Player {
     )]
     fn act(&mut self, action: Action) -> Done {
         self.judges.rest.acted_at = self.now();
+        self.judges.contacts.note_tried(action);
         match action {
             Action::OwnTopic { node } => self.publishers.own(&self.topic, node)?,
             Action::AdmitPublisher { node } => self.publishers.admit(scene!(self), node)?,
@@ -217,8 +225,8 @@ impl Player {
             Action::Join { node, inviter } => self.sim.join(node, inviter)?,
             Action::JoinAll { over } => self.join_all(over),
             Action::ExpectLink { node, peer } => {
-                self.expect_link(node, peer)?;
-                self.expect_link(peer, node)?;
+                scene!(self).ensure_linked(node, peer)?;
+                scene!(self).ensure_linked(peer, node)?;
             }
             Action::SendFile { from, to, size } => self.send_file(from, to, size)?,
             Action::PostFile { from, size } => self.post_file(from, size)?,
@@ -233,19 +241,6 @@ impl Player {
                 peer,
             } => self.make_request(node, request, peer)?,
             _ => self.act_on_machines(action)?,
-        }
-        Ok(())
-    }
-
-    /// The share of a period that has passed when it is the turn of one among so many.
-    const fn spread(over: Span, place: u32, count: u32) -> Span {
-        Span(over.0 / count as u64 * place as u64)
-    }
-
-    fn expect_link(&mut self, from: u32, to: u32) -> Done {
-        self.ensure_runs(from)?;
-        if !scene!(self).is_linked(from, to) {
-            return Err(format!("node {from} has no link to node {to}").into());
         }
         Ok(())
     }

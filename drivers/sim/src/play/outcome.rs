@@ -4,7 +4,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use super::{Player, figures, twins};
 use crate::check::Violation;
-use crate::play::scene::scene;
+use crate::play::scene::{Scene, scene};
 use crate::run::{Outcome, Progress, QueueKind, Verdict, milestones};
 use crate::scenario::model::SuiteKind;
 use crate::scenario::names::SKIPPED;
@@ -157,7 +157,7 @@ impl Player {
         let figure = |name: &str, window| self.samples.figure(&self.sim, &self.files, name, window);
         figures::judge(&self.sim, self.scenario(), figure, &mut outcome);
         if self.is_hunt() {
-            self.report_coverage(&mut outcome);
+            report_coverage(scene!(self), &mut outcome);
         } else {
             outcome.wrong.extend(figures::nothing_sent(&self.sim));
         }
@@ -169,18 +169,18 @@ impl Player {
         }
         outcome
     }
+}
 
-    fn report_coverage(&mut self, outcome: &mut Outcome) {
-        for node in 0..self.sim.node_count() {
-            self.sim.count_drops(node);
+fn report_coverage(scene: &mut Scene<'_>, outcome: &mut Outcome) {
+    for node in 0..scene.sim.node_count() {
+        scene.sim.count_drops(node);
+    }
+    for ((kind, name), &times) in &scene.sim.tap.reached {
+        if times > 0 {
+            outcome.situations.insert(format!("{kind}.{name}"), times);
         }
-        for ((kind, name), &times) in &self.sim.tap.reached {
-            if times > 0 {
-                outcome.situations.insert(format!("{kind}.{name}"), times);
-            }
-        }
-        for name in &self.verdicts.known {
-            outcome.situations.insert(format!("known.{name}"), 1);
-        }
+    }
+    for name in &scene.verdicts.known {
+        outcome.situations.insert(format!("known.{name}"), 1);
     }
 }

@@ -57,7 +57,7 @@ impl Pins {
 
     /// Returns whether the peer has to be pinned.
     fn look_at_pin(&mut self, scene: &mut Scene<'_>, node: u32, peer: u32) -> bool {
-        let is_shown = scene.sim.is_pinned(node, peer) && !scene.faults.of(node).had_small_tables;
+        let is_shown = scene.sim.is_pinned(node, peer);
         let pinned = &mut self.current.entry(node).or_default().pinned;
         pinned.extend(is_shown.then_some(peer));
         pinned.contains(&peer)
@@ -76,7 +76,8 @@ impl Pins {
     /// Call it before the message is sent.
     pub(super) fn protect(&mut self, scene: &mut Scene<'_>, number: u32, from: u32, to: u32) {
         self.protected.remove(&number);
-        if scene.is_hunt() && self.look_at_pin(scene, from, to) {
+        let is_hybrid = scene.sim.host(from).machine.setup.settings.hybrid.is_some();
+        if scene.is_hunt() && is_hybrid && self.look_at_pin(scene, from, to) {
             self.protected.insert(number);
         }
     }
@@ -87,11 +88,14 @@ impl Pins {
         };
         let (from, to, number) = (told.from, told.to, told.number);
         let is_unpinned = scene.faults.of(from).unpinned >= Some(told.accepted);
-        let may_be_lost = scene.has_lost_records(from, Time(told.accepted.0 + 1));
+        let (is_classical, accepted) = (entry.is_classical, told.accepted);
+        // A full table undoes a pin too. Spec HYB-27.
+        let may_be_lost = scene.has_lost_records(from, Time(accepted.0 + 1))
+            || is_classical && self.protected.contains(&number) && scene.sim.was_full("Pins");
         if !self.protected.contains(&number) || is_unpinned || may_be_lost {
             return;
         }
-        if entry.is_classical {
+        if is_classical {
             let what = format!("message {number} went classically to the pinned node {to}");
             scene.check(from, Err((Invariant::NoPlaintext, what)));
         }

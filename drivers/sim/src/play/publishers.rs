@@ -14,6 +14,8 @@ const GRANT_LIFE: Span = Span::from_secs(30 * 86_400);
 
 struct Publisher {
     grant: Hex,
+    /// The owner has signed the grant with a wrong clock.
+    is_misdated: bool,
     revoked: Option<Time>,
     /// When each subscriber has proven the revocation.
     told: BTreeMap<u32, Time>,
@@ -79,6 +81,7 @@ impl Publishers {
         let grant = scene.decide(owner, grant.life_s(Some(GRANT_LIFE.as_secs())))?;
         let publisher = Publisher {
             grant: grant.grant,
+            is_misdated: scene.faults.runs.is_misdated(owner, scene.now()),
             revoked: None,
             told: BTreeMap::new(),
         };
@@ -111,7 +114,7 @@ impl Publishers {
         let is_open = |it: &Publisher| it.revoked.is_some() && it.told.len() + 1 < nodes as usize;
         // A wrong clock hides grants from the list.
         let is_reliable =
-            scene.has_all_decisions(owner) && !scene.had_wrong_clock(owner, Time::ZERO);
+            scene.has_all_decisions(owner) && !scene.faults.runs.has_redated(owner, Time::ZERO);
         (is_reliable && self.all.values().any(is_open)).then_some(())?;
         let listed = scene
             .query(owner, request::Grants::new().revoking(true))
@@ -133,12 +136,11 @@ impl Publishers {
 
     /// Whether a subscriber has a reason to refuse a publisher's grant.
     pub(super) fn may_shut_out(&self, scene: &Scene<'_>, subscriber: u32, publisher: u32) -> bool {
-        let Some(owner) = self.owner.filter(|owner| *owner != publisher) else {
+        if self.owner.is_none_or(|owner| owner == publisher) {
             return false;
-        };
-        let is_misdated = [owner, publisher]
-            .iter()
-            .any(|it| scene.had_wrong_clock(*it, Time::ZERO));
+        }
+        let is_misdated = self.all.get(&publisher).is_some_and(|it| it.is_misdated);
+        // A restored node holds earlier grants in doubt. Spec SRV-18.
         self.is_revoked(publisher) || !scene.has_all_decisions(subscriber) || is_misdated
     }
 }

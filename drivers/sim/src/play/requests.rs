@@ -12,9 +12,9 @@ use tom_engine::api::{self, Address, GroupState, Hex, Id, Reply, Request, reques
 use super::files::INBOX;
 use super::{Asked, Done, Player};
 use crate::draw::Stream;
-use crate::play::scene::scene;
+use crate::play::scene::{Scene, scene};
 use crate::scenario::{Action, RequestName};
-use crate::sim::Event;
+use crate::sim::{Event, Sim};
 use crate::time::Time;
 
 /// The port that the messages of a hunt use too.
@@ -44,6 +44,10 @@ pub(super) struct Notes {
     pub(super) streams: Vec<(u32, u64)>,
     /// How many streams and calls it has ever begun, by provider.
     pub(super) opened: BTreeMap<u32, u32>,
+    /// The groups of which it has told its application.
+    pub(super) groups: BTreeSet<Vec<u8>>,
+    /// Each invitation that it has shown: the group, and the inviter.
+    pub(super) inviters: BTreeSet<(Vec<u8>, u32)>,
     /// The broadcasts that it has heard.
     pub(super) heard: BTreeSet<Vec<u8>>,
     /// When it has last reported the end of a link, by the peer.
@@ -51,6 +55,18 @@ pub(super) struct Notes {
 }
 
 impl Notes {
+    #[expect(clippy::wildcard_enum_match_arm, reason = "the others bring no stream")]
+    pub(super) fn note_reply(&mut self, sim: &Sim, reply: Reply) {
+        let stream = match &reply {
+            Reply::Accepted(accepted) => Some((accepted.from, accepted.stream)),
+            Reply::Connected(connected) => Some((connected.provider, connected.stream)),
+            _ => None,
+        };
+        let stream = stream.and_then(|(peer, stream)| Some((sim.node_at(peer)?, stream)));
+        self.streams.extend(stream);
+        self.read(reply);
+    }
+
     #[expect(clippy::wildcard_enum_match_arm, reason = "the others name nothing")]
     fn read(&mut self, reply: Reply) {
         match reply {
@@ -182,7 +198,7 @@ impl Player {
                 let is_on = self.draw(4) == 0;
                 return self.slow_strangers(node, is_on);
             }
-            ("recall", Some(_)) => {
+            ("recall", _) => {
                 let sent = self.notes.entry(node).or_default().sent;
                 return self.recall(node, Id(Reference(sent)));
             }
@@ -222,8 +238,11 @@ impl Player {
         };
         self.asked.insert(id, why);
         self.judges
+            .refusals
+            .note_asked(scene!(self), node, id, name.as_str());
+        self.judges
             .effects
-            .note_asked(scene!(self), id, request, peer);
+            .note_asked(scene!(self), (node, id), request, peer);
         Ok(())
     }
 
@@ -240,27 +259,6 @@ impl Player {
             self.pins.note_known(node, peer, "set_name", false);
         }
         Ok(())
-    }
-
-    #[expect(clippy::wildcard_enum_match_arm, reason = "the others bring no stream")]
-    pub(super) fn note_reply(&mut self, node: u32, reply: Reply) {
-        let stream = match &reply {
-            Reply::Accepted(accepted) => Some((accepted.from, accepted.stream)),
-            Reply::Connected(connected) => Some((connected.provider, connected.stream)),
-            _ => None,
-        };
-        let stream = stream.and_then(|(peer, stream)| Some((self.sim.node_at(peer)?, stream)));
-        let notes = self.notes.entry(node).or_default();
-        notes.streams.extend(stream);
-        notes.read(reply);
-    }
-
-    fn note_invitation(&mut self, node: u32, group: &Hex) -> Option<()> {
-        let groups = self.query(node, r::Groups::new()).ok()?;
-        let is_it = |it: &&api::reply::Group| it.group == *group && it.state == GroupState::Invited;
-        let inviter = self.sim.node_at(groups.iter().find(is_it)?.inviter?)?;
-        self.notes.entry(node).or_default().invitation = Some((inviter, group.clone()));
-        Some(())
     }
 
     fn arguments(&mut self, node: u32, peer: Option<u32>) -> Done<Arguments> {
@@ -304,9 +302,15 @@ impl Player {
                 self.notes.entry(node).or_default().received = message.id.reference.0;
             }
             Event::Report(api::Event::Group { group, state, .. }) if *group != self.group.id() => {
-                self.notes.entry(node).or_default().group = group.0.clone();
-                if *state == GroupState::Invited {
-                    self.note_invitation(node, group);
+                let notes = self.notes.entry(node).or_default();
+                notes.group.clone_from(&group.0);
+                notes.groups.insert(group.0.clone());
+                if *state == GroupState::Invited
+                    && let Some(inviter) = inviter_of(scene!(self), node, group)
+                {
+                    let notes = self.notes.entry(node).or_default();
+                    notes.invitation = Some((inviter, group.clone()));
+                    notes.inviters.insert((group.0.clone(), inviter));
                 }
             }
             Event::Report(api::Event::Post { group, id, .. }) if *group != self.group.id() => {
@@ -315,4 +319,10 @@ impl Player {
             _ => {}
         }
     }
+}
+
+fn inviter_of(scene: &mut Scene<'_>, node: u32, group: &Hex) -> Option<u32> {
+    let groups = scene.query(node, r::Groups::new()).ok()?;
+    let is_it = |it: &&api::reply::Group| it.group == *group && it.state == GroupState::Invited;
+    scene.sim.node_at(groups.iter().find(is_it)?.inviter?)
 }

@@ -8,6 +8,7 @@ use std::collections::BTreeSet;
 use tom_core::api::LinkId;
 use tom_core::identity::PublicKey;
 use tom_engine::TransportKind;
+use tom_engine::kinds::Kind;
 
 use super::calls::Calls;
 use super::files::Files;
@@ -17,7 +18,6 @@ use super::{SETTLING, Task};
 use crate::check::{Invariant, SKEW};
 use crate::draw::Chance;
 use crate::play::Player;
-use crate::scenario::Settings;
 use crate::scenario::model::{Bandwidth, Size, Topology};
 use crate::time::{Span, Time};
 
@@ -169,7 +169,7 @@ fn is_well_equipped(scene: &Scene<'_>, node: u32) -> bool {
     let Bandwidth { up, down, .. } = as_relay.or(profile.bandwidth).unwrap_or(usual);
     let is_fast = |speed: u64| speed == 0 || speed >= MIN_BITS_PER_SECOND;
     host.is_up()
-        && scene.faults.of(node).settings != Settings::Small
+        && !scene.is_of(node, Kind::Small)
         && profile.duty.is_none()
         && matches!(profile.size, Size::Server | Size::Desktop | Size::Phone)
         && is_fast(up)

@@ -5,7 +5,7 @@ use tom_engine::api::request;
 use super::faults::SESSIONS;
 use super::{Asked, Done, Player, Task};
 use crate::draw::{Stream, happens};
-use crate::scenario::{Deed, SessionsEntry};
+use crate::scenario::{Deed, Plan, Scenario, SessionsEntry};
 use crate::sim::Fault;
 use crate::time::{Span, Time};
 
@@ -19,6 +19,12 @@ pub(super) struct Session {
     entry: usize,
     draws: Stream,
     next: Turn,
+}
+
+impl Session {
+    fn entry<'a>(&self, plan: &'a Plan) -> &'a SessionsEntry {
+        &plan.sessions[self.entry]
+    }
 }
 
 #[derive(Clone, Copy)]
@@ -42,35 +48,25 @@ impl Player {
         }
     }
 
-    fn entry_of(&self, session: &Session) -> &SessionsEntry {
-        &self.run.plan.sessions[session.entry]
-    }
-
-    /// Nobody leaves after this, and everybody is back by then if it comes before the end.
-    fn end_of_faults(&self) -> Time {
-        let head = &self.scenario().scenario;
-        head.faults_until.map_or(Time::NEVER, |until| Time(until.0))
-    }
-
     fn go_on(&mut self, wait: Span, node: u32, mut session: Box<Session>, next: Turn) {
         session.next = next;
         self.later(wait, node, Task::Session(session));
     }
 
     fn stay(&mut self, node: u32, mut session: Box<Session>) {
-        let up = self
-            .entry_of(&session)
+        let up = session
+            .entry(&self.run.plan)
             .up_s
             .sample_span(&mut session.draws)
             .max(SHORTEST);
-        if self.now().plus(up).plus(DEPOSITING) < self.end_of_faults() {
+        if self.now().plus(up).plus(DEPOSITING) < end_of_faults(self.scenario()) {
             self.go_on(up, node, session, Turn::Leave);
         }
     }
 
     pub(super) fn follow_session(&mut self, node: u32, mut session: Box<Session>) -> Done {
         match session.next {
-            Turn::Leave if happens(session.draws.bits(), self.entry_of(&session).sleeps) => {
+            Turn::Leave if happens(session.draws.bits(), session.entry(&self.run.plan).sleeps) => {
                 self.go_away(node, session, true)
             }
             Turn::Leave => {
@@ -92,9 +88,9 @@ impl Player {
     }
 
     fn go_away(&mut self, node: u32, mut session: Box<Session>, sleeps: bool) -> Done {
-        let entry = self.entry_of(&session);
+        let entry = session.entry(&self.run.plan);
         let lasts = entry.down_s.sample_span(&mut session.draws).max(SHORTEST);
-        let lasts = lasts.min(self.end_of_faults().since(self.now()));
+        let lasts = lasts.min(end_of_faults(self.scenario()).since(self.now()));
         let moves = happens(session.draws.bits(), entry.moves);
         self.go_on(lasts, node, session, Turn::Return);
         self.faults.overlaps.resolve(SESSIONS, Deed::Crash { node });
@@ -108,4 +104,10 @@ impl Player {
         }
         Ok(())
     }
+}
+
+/// Nobody leaves after this, and everybody is back by then if it comes before the end.
+fn end_of_faults(scenario: &Scenario) -> Time {
+    let until = scenario.scenario.faults_until;
+    until.map_or(Time::NEVER, |until| Time(until.0))
 }

@@ -94,7 +94,7 @@ impl Player {
         let topology = &scenario.topology;
         for node in 0..topology.nodes {
             let place = (node + 1).saturating_sub(scenario.seeds());
-            let wait = Self::spread(topology.dial_within, place, topology.nodes);
+            let wait = spread(topology.dial_within, place, topology.nodes);
             self.later(wait, node, Task::ListSeeds);
         }
     }
@@ -112,7 +112,12 @@ impl Player {
     }
 
     pub(super) fn ask(&mut self, node: u32, request: impl Into<Request>, why: Asked) -> Done {
+        let request = request.into();
+        let name = request.name();
         let id = self.sim.request(node, request)?;
+        self.judges
+            .refusals
+            .note_asked(scene!(self), node, id, name);
         self.asked.insert(id, why);
         Ok(())
     }
@@ -125,7 +130,7 @@ impl Player {
 
     /// For a request that only reads.
     pub(super) fn query<R: TypedRequest>(&mut self, node: u32, request: R) -> Done<R::Reply> {
-        Ok(self.sim.ask_at_once(node, request)?)
+        scene!(self).query(node, request)
     }
 
     /// For a request whose effect the truth has to know.
@@ -228,6 +233,8 @@ impl Player {
                 self.pins.check(scene!(self), &message);
             }
             Event::Reply(id, result) => {
+                let code = result.as_ref().err().map(RequestError::code);
+                self.judges.refusals.note_answered(scene!(self), id, code);
                 let (why, effects) = (self.asked.remove(&id), &mut self.judges.effects);
                 if effects.take_probe(id)
                     || matches!(why, Some(Asked::Blindly | Asked::Submit { .. }))
@@ -250,6 +257,9 @@ impl Player {
                 let now = self.now();
                 scene!(self).miss_effect("slow_strangers", (node, peer), now);
             }
+            Event::Report(api::Event::Kept { id, holders, .. }) if self.is_hunt() => {
+                recovery::check_holders(scene!(self), node, id.into(), holders);
+            }
             Event::Report(event) => self.on_group_event(node, event),
             Event::Broadcast(payload) if self.is_hunt() => {
                 self.notes.entry(node).or_default().heard.insert(payload);
@@ -261,10 +271,17 @@ impl Player {
 
     fn on_reply(&mut self, node: u32, why: Asked, result: Result<Reply, RequestError>) -> Done {
         match (why, result) {
-            (Asked::Blindly, Ok(reply)) => self.note_reply(node, reply),
+            (Asked::Blindly, Ok(reply)) => self
+                .notes
+                .entry(node)
+                .or_default()
+                .note_reply(&self.sim, reply),
             (Asked::Submit { requires_hybrid }, Ok(Reply::Submitted(submitted))) => {
                 self.expect_submitted(node, submitted.id, requires_hybrid);
-                self.note_reply(node, Reply::Submitted(submitted));
+                self.notes
+                    .entry(node)
+                    .or_default()
+                    .note_reply(&self.sim, Reply::Submitted(submitted));
             }
             (Asked::Accept(service), Ok(Reply::Accepted(call))) => {
                 self.on_call(node, service, &call)?;
@@ -302,4 +319,9 @@ impl Player {
         }
         Ok(())
     }
+}
+
+/// The share of a period that has passed when it is the turn of one among so many.
+pub(super) const fn spread(over: Span, place: u32, count: u32) -> Span {
+    Span(over.0 / count as u64 * place as u64)
 }

@@ -7,7 +7,7 @@ use tom_engine::api::{Hex, reply, request};
 use super::recovery::Subject;
 use super::samples::{Samples, for_ever};
 use super::scene::{Scene, scene};
-use super::tasks::OwnTask;
+use super::tasks::{OwnTask, spread};
 use super::{Asked, Task};
 use crate::check::Invariant;
 use crate::play::{Done, Player};
@@ -55,7 +55,7 @@ impl Topic {
 impl Player {
     pub(super) fn subscribe_all(&mut self, people: u32, over: Span) {
         for node in 0..people {
-            let wait = Self::spread(over, node, people);
+            let wait = spread(over, node, people);
             self.later(wait, node, Task::Own(OwnTask::Subscribe));
         }
     }
@@ -71,7 +71,7 @@ impl Player {
         let subscription = self.query(node, request::Subscribe::new(name))?;
         self.topic.id = subscription.topic.0;
         self.topic.subscribers.insert(node);
-        self.note_change(node);
+        self.faults.note_change(self.sim.now(), node);
         self.on_publications(node, &[])
     }
 

@@ -3,6 +3,7 @@
 use std::ops::RangeInclusive;
 
 use serde::{Deserialize, Serialize};
+use tom_engine::kinds::Kind;
 
 use super::{Change, Plan, Play};
 
@@ -139,13 +140,34 @@ pub(crate) struct KnownFailure {
     /// One of these kinds of fault has struck a node that it concerns, or the network. If empty, none need have.
     #[serde(default)]
     pub(crate) after: Vec<String>,
+    /// A node that it concerns is of one of these kinds. If empty, none need be.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) kinds: Vec<String>,
     /// This table has been full at some node.
     pub(crate) full: Option<String>,
 }
 
 impl KnownFailure {
-    pub(crate) fn explains(&self, violation: &str, has_struck: impl Fn(&str) -> bool) -> bool {
+    pub(crate) fn explains(
+        &self,
+        violation: &str,
+        has_struck: impl Fn(&str) -> bool,
+        has_kind: impl Fn(&str) -> bool,
+    ) -> bool {
         let has_cause = self.after.is_empty() || self.after.iter().any(|kind| has_struck(kind));
-        has_cause && self.says.iter().any(|words| violation.contains(words))
+        let is_of_kind = self.kinds.is_empty() || self.kinds.iter().any(|kind| has_kind(kind));
+        has_cause && is_of_kind && self.says.iter().any(|words| violation.contains(words))
     }
+}
+
+/// What a known failure calls a kind of node, such as `guest-on-bus`.
+pub(crate) fn kind_name(kind: Kind) -> String {
+    let mut name = String::new();
+    for letter in format!("{kind:?}").chars() {
+        if letter.is_ascii_uppercase() && !name.is_empty() {
+            name.push('-');
+        }
+        name.push(letter.to_ascii_lowercase());
+    }
+    name
 }

@@ -89,7 +89,7 @@ pub(crate) use files::decode;
 #[cfg(tools)]
 pub(crate) use fleet::Fleet;
 #[cfg(tools)]
-pub(crate) use hunt::{FAULTS, HUNT_NODES, HuntOptions};
+pub(crate) use hunt::{FAULTS, HUNT_NODES, HuntOptions, kind_name};
 #[cfg(tools)]
 pub(crate) use hybrid::HybridOptions;
 pub use line::{LineError, read_externals};

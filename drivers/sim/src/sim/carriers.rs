@@ -104,11 +104,6 @@ impl Sim {
         });
     }
 
-    pub(crate) fn carriers_of(&self, node: u32) -> impl Iterator<Item = &CarrierEntry> {
-        let plugs = self.host(node).plugs.iter();
-        plugs.map(|plug| &self.wires[plug.carrier].entry)
-    }
-
     /// Attaches a node's carriers, now or once they are plugged in again. The caller drains it.
     pub(super) fn attach_carriers(&mut self, node: u32) {
         let host = &mut self.hosts[node as usize];

@@ -1,4 +1,4 @@
-//! The kinds of node that a machine is of. Spec: kinds.
+//! The kinds of node that a machine is of. Spec DRV-46.
 
 use std::collections::BTreeSet;
 

@@ -84,6 +84,7 @@ use files::Files;
 pub(crate) use files::file_number;
 pub(crate) use host::{Host, Machine};
 use jobs::Job;
+pub(crate) use kinds::Uplink;
 pub(crate) use lanes::Lanes;
 pub(crate) use ledger::Ledger;
 pub(crate) use ledger::{Check, INVARIANTS, METRICS};

@@ -119,13 +119,17 @@ impl Sim {
         node: u32,
         request: R,
     ) -> Result<R::Reply, Error> {
+        typed::<R>(self.ask_any_at_once(node, request.into())?)
+    }
+
+    pub(crate) fn ask_any_at_once(&mut self, node: u32, request: Request) -> Result<Reply, Error> {
         let id = self.request(node, request)?;
         let mut step = |sim: &mut Self| {
             sim.drive(node, |driver| {
                 driver.finish_disk_operation(Time::NEVER).is_some()
             })
         };
-        typed::<R>(self.take_reply(id, &mut step)?)
+        self.take_reply(id, &mut step)
     }
 
     /// Takes steps until the reply is there, or `step` returns false.

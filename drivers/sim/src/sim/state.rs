@@ -1,5 +1,6 @@
 //! What an application can know of a node without asking it.
 
+use tom_core::error::TableName;
 use tom_engine::Peer;
 
 use super::{Error, Sim};
@@ -79,6 +80,13 @@ impl Sim {
         let engine = self.host_mut(node).engine.as_mut();
         let pair = engine.and_then(|engine| engine.core().pair_status(&peer));
         pair.is_some_and(|pair| pair.is_pinned)
+    }
+
+    /// Whether a running node has anything in its outbox or its custody.
+    pub(crate) fn has_waiting_mail(&mut self) -> bool {
+        let engines = self.hosts.iter_mut().flat_map(|host| &mut host.engine);
+        let mut tables = engines.flat_map(|engine| engine.core().table_usage());
+        tables.any(|it| matches!(it.table, TableName::Outbox | TableName::Custody) && it.len > 0)
     }
 
     /// Whether a long message or more than a few short ones are under way, or wait for a node.

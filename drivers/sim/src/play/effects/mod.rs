@@ -5,6 +5,7 @@
 
 mod probes;
 mod table;
+mod undoing;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -43,7 +44,11 @@ pub(super) struct Watch {
     /// The later requests that may have undone it.
     undoing: BTreeSet<RequestId>,
     is_seen: bool,
+    /// It invites to a group, and is the first request to do so for that node.
+    is_news: bool,
     probed_at: Option<Time>,
+    /// The last request of its probe.
+    probe_request: Option<RequestId>,
 }
 
 #[derive(Default)]
@@ -53,11 +58,20 @@ pub(super) struct Effects {
     watches: Vec<Watch>,
     /// The requests of the probes that have no reply yet.
     probing: BTreeSet<RequestId>,
+    /// Each node with the groups to which it has been invited.
+    invited: BTreeSet<(u32, Vec<u8>)>,
 }
 
 impl Watch {
     fn probe(&self) -> Option<Probe> {
         effect_of(self.request.name())?.probe
+    }
+
+    /// Whether it is a first invitation, to a node that has blocked the inviter ever since. Spec PRT-6.
+    fn is_shut_out(&self, scene: &Scene<'_>) -> bool {
+        self.is_news
+            && scene.doors.blocks(self.peer, self.node)
+            && scene.doors.changed(self.peer) < self.begun
     }
 }
 
@@ -70,13 +84,12 @@ impl Effects {
     pub(super) fn note_asked(
         &mut self,
         scene: &Scene<'_>,
-        id: RequestId,
+        (node, id): (u32, RequestId),
         request: Request,
         peer: Option<u32>,
     ) {
         for watch in &mut self.watches {
-            let effect = effect_of(watch.request.name());
-            if effect.is_some_and(|it| it.undone_by.contains(&request.name())) {
+            if watch.is_undone_by(scene, node, &request) {
                 watch.undoing.insert(id);
             }
         }
@@ -98,6 +111,11 @@ impl Effects {
             if result.is_err() {
                 watch.undoing.remove(&id);
             }
+            // A stream may end in a fault, and then says so. Spec STR-16.
+            let is_reset = result.is_err()
+                && watch.probe_request == Some(id)
+                && matches!(watch.request, Request::StreamWrite(_));
+            watch.is_seen |= is_reset && !scene.was_settled(watch.node, watch.peer, watch.begun);
             if let (Some(Probe::Reply { shows, .. }), Ok(reply)) = (watch.probe(), result) {
                 watch.is_seen |= watch.peer == node && shows(scene, watch, reply);
             }
@@ -116,6 +134,11 @@ impl Effects {
         (request, reply): (Request, Reply),
         begun: Time,
     ) {
+        let is_news = if let Request::InviteMember(invite) = &request {
+            self.invited.insert((peer, invite.group.0.clone()))
+        } else {
+            false
+        };
         let mut watch = Watch {
             node,
             peer,
@@ -124,7 +147,9 @@ impl Effects {
             begun,
             undoing: BTreeSet::new(),
             is_seen: false,
+            is_news,
             probed_at: None,
+            probe_request: None,
         };
         // A later request may have undone it meanwhile.
         let is_prompt = scene.now().since(begun) < MOMENT;
@@ -152,13 +177,19 @@ impl Effects {
         let Watch {
             node, peer, begun, ..
         } = *watch;
+        let is_due_if_settled = scene.was_settled(node, peer, begun)
+            && begun.plus(TURN).plus(scene.slack(node, peer)) <= scene.now();
         let is_due = match effect.due {
-            Due::AtOnce => begun.plus(MOMENT) <= scene.now(),
-            Due::Settled => begun.plus(TURN) <= scene.now(),
-            Due::Met => scene.have_met(node, peer, begun),
+            Due::AtOnce => begun.plus(MOMENT).plus(scene.slack(node, peer)) <= scene.now(),
+            Due::Settled => is_due_if_settled,
+            Due::Met | Due::MetInRun => is_due_if_settled || scene.have_met(node, peer, begun),
         };
         if !is_due {
+            watch.probed_at = None;
             return Some(true);
+        }
+        if watch.is_shut_out(scene) {
+            return check_shut_out(scene, watch);
         }
         let is_kept = match effect.probe? {
             Probe::State { holds, .. } => holds(scene, watch)?,
@@ -166,9 +197,11 @@ impl Effects {
             Probe::Reply { ask, .. } => {
                 // Its reply may take a while, and a stream gives one chunk at a time.
                 let since = *watch.probed_at.get_or_insert(scene.now());
-                if scene.now().since(since) < TURN {
+                if scene.now().since(since) < Span(TURN.0 + scene.slack(node, peer).0) {
                     let request = ask(scene, watch)?;
-                    self.probing.insert(scene.sim.request(peer, request).ok()?);
+                    let id = scene.sim.request(peer, request).ok()?;
+                    watch.probe_request = Some(id);
+                    self.probing.insert(id);
                     return Some(true);
                 }
                 false
@@ -183,19 +216,37 @@ impl Effects {
     }
 }
 
+/// Such an invitation has the opposite effect: its recipient never shows it.
+fn check_shut_out(scene: &mut Scene<'_>, watch: &Watch) -> Option<bool> {
+    let notes = scene.notes.get(&watch.peer);
+    let (group, _) = undoing::subject_of(&watch.request)?;
+    let is_shown = notes.is_some_and(|it| it.inviters.contains(&(group.0.clone(), watch.node)));
+    scene.count_verdict("effect");
+    scene.count_effect("block");
+    if is_shown {
+        scene.miss_effect("block", (watch.peer, watch.node), watch.begun);
+    }
+    None
+}
+
+/// Spec: recovery.
 fn has_lapsed(scene: &Scene<'_>, watch: &Watch, due: Due) -> bool {
     let Watch {
         node, peer, begun, ..
     } = *watch;
-    let is_upset = |end| {
-        let has_lost_it = scene.has_lost_records(end, begun);
-        has_lost_it || scene.faults.has_struck("fill", &[end]) || scene.had_wrong_clock(end, begun)
+    let is_upset =
+        |end| scene.has_lost_records(end, begun) || scene.faults.runs.has_redated(end, begun);
+    let has_stopped = |end| !scene.state(end).is_up || scene.state(end).started_at > begun;
+    let is_disturbed = match due {
+        Due::AtOnce => scene.calm_since(node, peer) > begun,
+        Due::Settled => !scene.was_settled(node, peer, begun),
+        Due::Met => false,
+        Due::MetInRun => has_stopped(node) || has_stopped(peer),
     };
-    let is_too_early = due != Due::Met && !scene.was_settled(node, peer, begun);
     !watch.undoing.is_empty()
-        || is_too_early
+        || is_disturbed
         || begun.plus(LIFE) <= scene.now()
-        || scene.doors.was_either_blocked_since(node, peer, begun)
+        || scene.doors.was_either_blocked_since(node, peer, begun) && !watch.is_shut_out(scene)
         || is_upset(node)
         || is_upset(peer)
 }

@@ -8,8 +8,10 @@ use tom_core::api::{MessageState, Protection};
 use tom_engine::api::{
     GroupState, Hex, MemberRole, Outcome, Reply, Request, TransferState, reply, request,
 };
+use tom_engine::kinds::Kind;
 
 use super::Watch;
+use super::undoing::subject_of;
 use crate::check::Told;
 use crate::play::scene::Scene;
 use crate::scenario::model::Nat;
@@ -48,6 +50,10 @@ const fn is_denied(watch: &Watch) -> bool {
 }
 
 const THE_PEER: OtherEnd = |_, watch| Some(watch.peer);
+
+/// Broadcasts and anchors exist only in the open network. Spec: gossip, presence.
+const AN_OPEN_PEER: OtherEnd =
+    |scene, watch| (!scene.is_of(watch.peer, Kind::Closed)).then_some(watch.peer);
 
 /// The request has the peer's own address, which is private behind a NAT.
 const A_PUBLIC_PEER: OtherEnd = |scene, watch| {
@@ -104,7 +110,7 @@ pub(super) const DEPOSIT: Probe = Probe::State {
 };
 
 pub(super) const BROADCAST: Probe = Probe::State {
-    at: THE_PEER,
+    at: AN_OPEN_PEER,
     holds: |scene, watch| {
         let Request::Broadcast(broadcast) = &watch.request else {
             return None;
@@ -132,8 +138,9 @@ pub(super) const DIAL: Probe = Probe::State {
 
 pub(super) const ANCHOR: Probe = Probe::Reply {
     // A node that has lost its last version signs an older one.
-    at: |scene, watch| scene.has_all_keys(watch.node).then_some(watch.peer),
+    at: |scene, watch| AN_OPEN_PEER(scene, watch).filter(|_| scene.has_all_keys(watch.node)),
     ask: |scene, watch| {
+        AN_OPEN_PEER(scene, watch).filter(|_| !scene.is_of(watch.node, Kind::Closed))?;
         let owner = scene.address(watch.node);
         Some(request::Anchor::new().of(Some(owner)).into())
     },
@@ -229,16 +236,7 @@ pub(super) const CANCEL: Probe = Probe::State {
 };
 
 fn group_of(watch: &Watch) -> Option<Hex> {
-    let group = match &watch.request {
-        Request::InviteMember(request) => &request.group,
-        Request::AcceptInvitation(request) => &request.group,
-        Request::DeclineInvitation(request) => &request.group,
-        Request::RemoveMember(request) => &request.group,
-        Request::SetAdmin(request) => &request.group,
-        Request::LeaveGroup(request) => &request.group,
-        _ => return None,
-    };
-    Some(group.clone())
+    Some(subject_of(&watch.request)?.0.clone())
 }
 
 /// How a node lists the group of a request, and any invitations to it.
@@ -263,11 +261,19 @@ fn role_of(scene: &mut Scene<'_>, node: u32, watch: &Watch) -> Option<Option<Mem
 pub(super) const INVITE: Probe = Probe::State {
     at: THE_PEER,
     holds: |scene, watch| {
-        let is_known = !states_at(scene, watch.peer, watch)?.is_empty();
-        let members = request::Members::new(group_of(watch)?);
-        let members = scene.query(watch.node, members).ok()?;
+        let group = group_of(watch)?;
+        let was_told = scene
+            .notes
+            .get(&watch.peer)
+            .is_some_and(|it| it.groups.contains(&group.0));
+        if was_told || !states_at(scene, watch.peer, watch)?.is_empty() {
+            return Some(true);
+        }
+        let members = scene
+            .query(watch.node, request::Members::new(group))
+            .unwrap_or_default();
         // Its user is told if the other node has had no room.
-        Some(is_known || members.iter().any(|it| it.dropped) || has_many_groups(scene, watch.peer))
+        Some(members.iter().any(|it| it.dropped) || has_many_groups(scene, watch.peer))
     },
 };
 
@@ -307,13 +313,29 @@ pub(super) const ADMIN: Probe = Probe::State {
 };
 
 pub(super) const LEAVE: Probe = Probe::State {
-    at: THE_PEER,
+    at: |scene, watch| Some(owner_for_plain_members(scene, watch).unwrap_or(watch.peer)),
     holds: |scene, watch| {
-        role_of(scene, watch.peer, watch)?.filter(|role| *role != MemberRole::Member)?;
         let role = role_of(scene, watch.node, watch)?;
-        Some(role.is_none_or(|role| role == MemberRole::Invited))
+        let needs_an_admin = owner_for_plain_members(scene, watch).is_some();
+        (!needs_an_admin).then_some(role.is_none_or(|role| role == MemberRole::Invited))
     },
 };
+
+/// The owner, if the other end lists both ends as plain members. Only an admin can remove either. Spec GRP-6.
+fn owner_for_plain_members(scene: &mut Scene<'_>, watch: &Watch) -> Option<u32> {
+    let members = scene
+        .query(watch.peer, request::Members::new(group_of(watch)?))
+        .ok()?;
+    let is_plain = |end: &u32| {
+        let mut plain = members.iter().filter(|it| it.role == MemberRole::Member);
+        plain.any(|it| it.address == scene.address(*end))
+    };
+    let owner = members.iter().find(|it| it.role == MemberRole::Owner)?;
+    scene
+        .sim
+        .node_at(owner.address)
+        .filter(|_| [watch.node, watch.peer].iter().all(is_plain))
+}
 
 pub(super) const UNSUBSCRIBE: Probe = Probe::State {
     at: THE_PEER,
@@ -324,9 +346,9 @@ pub(super) const UNSUBSCRIBE: Probe = Probe::State {
         let mut peers = Vec::new();
         for node in 0..scene.sim.node_count() {
             // One that has just gone silent still counts.
-            scene
-                .was_settled(node, watch.peer, watch.begun)
-                .then_some(())?;
+            let has_noticed = scene.was_settled(node, watch.peer, watch.begun)
+                || scene.have_met(node, watch.peer, watch.begun);
+            has_noticed.then_some(())?;
             let all = scene.query(node, request::Subscriptions::new()).ok()?;
             let same = all.iter().filter(|it| it.topic == unsubscribe.topic);
             peers.extend(same.map(|it| it.peers as usize));

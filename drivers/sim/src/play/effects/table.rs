@@ -11,8 +11,10 @@ pub(in crate::play) enum Due {
     AtOnce,
     /// Within a minute, if both ends have settled and stay so.
     Settled,
-    /// Once both ends have been online together for six minutes, whatever has happened before.
+    /// As soon, or else once both ends have been online together for six minutes, whatever has happened before.
     Met,
+    /// The same, unless either end stops. The request or its effect is not stored.
+    MetInRun,
 }
 
 #[derive(Clone, Copy)]
@@ -21,7 +23,7 @@ pub(in crate::play) struct Effect {
     pub(in crate::play) due: Due,
     /// `None`: the application that makes the request judges it.
     pub(in crate::play) probe: Option<Probe>,
-    /// After one of these, by any node, the probe could show something else.
+    /// After one of these, about the same subject, the probe could show something else.
     pub(in crate::play) undone_by: &'static [&'static str],
 }
 
@@ -58,10 +60,10 @@ const CLOSING: &[&str] = &["stream_close", "reply", "unserve"];
 /// In the order of [`Request::NAMES`]. A new request does not compile until it has its row here.
 #[rustfmt::skip]
 pub(in crate::play) const EFFECTS: [(&str, Option<Effect>); Request::NAMES.len()] = {
-    use Due::{AtOnce, Met, Settled};
+    use Due::{AtOnce, Met, MetInRun, Settled};
     [
         ("submit", judged(Settled, "its recipient has the message, after the earlier ones")),
-        ("read", probed(Settled, "its sender sees the message as read", probes::READ, &[])),
+        ("read", probed(MetInRun, "its sender sees the message as read", probes::READ, &[])),
         ("outbox", NONE),
         ("recall", judged(Settled, "no holder keeps the message, and it never arrives")),
         ("path", NONE),
@@ -74,11 +76,11 @@ pub(in crate::play) const EFFECTS: [(&str, Option<Effect>); Request::NAMES.len()
         ("peers", NONE),
         ("look_up", NONE),
         ("invite", NONE),
-        ("join", probed(Settled, "the inviter has a link to this node", probes::LINK, &[])),
-        ("keep", probed(Settled, "the peer has a link to this node", probes::LINK, &[])),
+        ("join", probed(MetInRun, "the inviter has a link to this node", probes::LINK, &[])),
+        ("keep", probed(MetInRun, "the peer has a link to this node", probes::LINK, &[])),
         ("dial", probed(AtOnce, "the peer has a link to this node, if the reply says so", probes::DIAL, &[])),
         ("anchor", NONE),
-        ("set_anchor", probed(Settled, "the others read the new state", probes::ANCHOR, &["set_anchor"])),
+        ("set_anchor", probed(Met, "the others read the new state", probes::ANCHOR, &["set_anchor"])),
         ("open_port", judged(Settled, "the messages of those that it allows arrive")),
         ("close_port", judged(AtOnce, "no message arrives on the port")),
         ("ports", NONE),
@@ -93,16 +95,16 @@ pub(in crate::play) const EFFECTS: [(&str, Option<Effect>); Request::NAMES.len()
         ("set_verified", judged(AtOnce, "a pinned peer gets nothing classical after a restore either")),
         ("safety_number", NONE),
         ("serve", judged(Settled, "callers find the service in the directory")),
-        ("unserve", probed(Settled, "calls are refused", probes::UNSERVE, &["serve"])),
+        ("unserve", probed(Met, "calls are refused", probes::UNSERVE, &["serve"])),
         ("services", NONE),
         ("accept", NONE),
         ("reply", judged(Settled, "the caller has the answer")),
         ("connect", probed(Settled, "the provider can accept the stream", probes::CONNECT, CLOSING)),
         ("call", judged(Settled, "the service runs it, and only once")),
         ("stream_read", NONE),
-        ("stream_write", probed(Settled, "the other end can read the bytes", probes::WRITE, CLOSING)),
+        ("stream_write", probed(MetInRun, "the other end can read the bytes, or learns that a fault has ended the stream", probes::WRITE, CLOSING)),
         ("stream_wait", NONE),
-        ("stream_close", probed(Settled, "the other end comes to the stream's end", probes::CLOSE, &[])),
+        ("stream_close", probed(MetInRun, "the other end comes to the stream's end", probes::CLOSE, &[])),
         ("find", NONE),
         ("grant", judged(Settled, "its holder's calls run, with no more than its rights")),
         ("grants", NONE),
@@ -115,19 +117,19 @@ pub(in crate::play) const EFFECTS: [(&str, Option<Effect>); Request::NAMES.len()
         ("create_group", NONE),
         ("groups", NONE),
         ("members", NONE),
-        ("invite_member", probed(Met, "the invited node knows the group", probes::INVITE, LEAVING)),
+        ("invite_member", probed(Met, "the invited node learns of the group", probes::INVITE, &[])),
         ("accept_invitation", probed(Met, "the inviter adds this node, or says that it cannot", probes::ACCEPT, &["accept_invitation"])),
         ("decline_invitation", probed(Met, "the inviter no longer lists the invitation", probes::DECLINE, JOINING)),
         ("remove_member", probed(Met, "the removed node knows that it is no member", probes::REMOVE, JOINING)),
         ("set_admin", probed(Met, "the member knows that it is an admin", probes::ADMIN, LEAVING)),
-        ("leave_group", probed(Met, "an admin no longer lists this node", probes::LEAVE, JOINING)),
+        ("leave_group", probed(Met, "the others no longer list this node", probes::LEAVE, JOINING)),
         ("post", judged(Settled, "each member proves the post, and no other node reads it")),
         ("posts", NONE),
         ("proofs", NONE),
         ("post_file", judged(Settled, "members can fetch the file")),
         ("fetch_file", judged(Settled, "a source hands the whole file over")),
         ("subscribe", judged(Settled, "the others' publications reach this node")),
-        ("unsubscribe", probed(Settled, "no subscriber counts this node as a peer", probes::UNSUBSCRIBE, &["subscribe"])),
+        ("unsubscribe", probed(Met, "no subscriber counts this node as a peer", probes::UNSUBSCRIBE, &["subscribe"])),
         ("subscriptions", NONE),
         ("publish", judged(Settled, "each subscriber reads it, and only once")),
         ("publications", NONE),

@@ -11,7 +11,7 @@ use tom_engine::api::{Event, GroupState, Hex, request};
 use super::Task;
 use super::recovery::Subject;
 use crate::draw::Stream;
-use crate::play::scene::scene;
+use crate::play::scene::{Scene, scene};
 use crate::play::{Done, Player};
 use crate::scenario::Action;
 use crate::time::{Span, Time};
@@ -36,6 +36,22 @@ pub(super) struct Group {
 impl Group {
     pub(super) fn id(&self) -> Hex {
         Hex(self.id.clone())
+    }
+
+    fn remove(&mut self, scene: &mut Scene<'_>, node: u32, member: u32) -> Done {
+        scene.decide(
+            node,
+            request::RemoveMember::new(self.id(), scene.address(member)),
+        )?;
+        let (now, truth) = (scene.sim.now(), &mut self.truth);
+        truth.distrust(member);
+        truth.void_invitations_of(member);
+        let is_member = truth.person(node).departed.is_none();
+        let person = truth.person(member);
+        if person.departed.replace(now).is_none() && is_member {
+            person.removed_by = Some((node, now));
+        }
+        Ok(())
     }
 
     pub(super) fn has_stayed(&self, node: u32) -> bool {
@@ -89,7 +105,7 @@ impl Player {
                     .try_for_each(|member| self.invite(0, member))
             }
             Action::Invite { node, member } => self.invite(node, member),
-            Action::Remove { node, member } => self.remove(node, member),
+            Action::Remove { node, member } => self.group.remove(scene!(self), node, member),
             Action::Admin { member, is } => {
                 self.decide(
                     0,
@@ -131,6 +147,7 @@ impl Player {
     }
 
     fn invite(&mut self, node: u32, member: u32) -> Done {
+        self.judges.contacts.allow(node, member);
         self.decide(
             node,
             request::InviteMember::new(self.group.id(), self.address(member)),
@@ -138,22 +155,6 @@ impl Player {
         let person = self.group.truth.person(member);
         person.invited = Some(self.sim.now());
         person.inviters.push(node);
-        Ok(())
-    }
-
-    fn remove(&mut self, node: u32, member: u32) -> Done {
-        self.decide(
-            node,
-            request::RemoveMember::new(self.group.id(), self.address(member)),
-        )?;
-        let (now, truth) = (self.sim.now(), &mut self.group.truth);
-        truth.distrust(member);
-        truth.void_invitations_of(member);
-        let is_member = truth.person(node).departed.is_none();
-        let person = truth.person(member);
-        if person.departed.replace(now).is_none() && is_member {
-            person.removed_by = Some((node, now));
-        }
         Ok(())
     }
 

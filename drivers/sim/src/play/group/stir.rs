@@ -5,8 +5,8 @@ use tom_core::wire::port::PortHeader;
 use tom_engine::api::{MemberRole, request};
 use tom_engine::wire::group::Frame;
 
-use super::Task;
-use crate::play::scene::scene;
+use super::{Group, Task};
+use crate::play::scene::{Scene, scene};
 use crate::play::{Done, Player};
 use crate::scenario::Action;
 use crate::sim::Restore;
@@ -31,7 +31,7 @@ impl Player {
         match self.draw(100) {
             ..45 => self.post(node, 100),
             45..63 => self.invite(admin, other),
-            63..70 if is_exposed(other) => self.remove(admin, other),
+            63..70 if is_exposed(other) => self.group.remove(scene!(self), admin, other),
             70..80 if is_exposed(other) => self.act(Action::Admin {
                 member: other,
                 is: !admins.contains(&other),
@@ -54,38 +54,8 @@ impl Player {
                 node: admin,
                 with: Restore::Image,
             }),
-            _ => self.lie(node),
+            _ => self.group.lie(scene!(self), node),
         }
-    }
-
-    /// Tells the author of the last post that every member has it.
-    fn lie(&mut self, node: u32) -> Done {
-        let group = &self.group;
-        let (id, number) = group
-            .truth
-            .numbers
-            .iter()
-            .max_by_key(|(_, number)| **number)
-            .ok_or("there is no post")?;
-        let receipt = |member: u16| {
-            [&id[..], &member.to_le_bytes(), &[0; 8]]
-                .concat()
-                .try_into()
-                .ok()
-        };
-        let receipts: Vec<_> = (0..group.people.min(56) as u16)
-            .filter_map(receipt)
-            .collect();
-        let mut bytes = PortHeader::new(tom_engine::wire::name::port("tom.groups"), 0)
-            .to_bytes()
-            .to_vec();
-        Frame::Receipts(&receipts).write(
-            group.id.first_chunk().ok_or("there is no group")?,
-            &mut bytes,
-        );
-        let mut message = Outgoing::new(self.address(group.truth.posts[*number].author).0, &bytes);
-        message.on_port = true;
-        Ok(self.sim.send_lie(node, message)?)
     }
 
     /// Both times are exponential, so the first state is drawn with their shares.
@@ -114,5 +84,36 @@ impl Player {
             Task::ComeOrGo(up, down, false),
         );
         Ok(())
+    }
+}
+
+impl Group {
+    /// Tells the author of the last post that every member has it.
+    fn lie(&self, scene: &mut Scene<'_>, node: u32) -> Done {
+        let (id, number) = self
+            .truth
+            .numbers
+            .iter()
+            .max_by_key(|(_, number)| **number)
+            .ok_or("there is no post")?;
+        let receipt = |member: u16| {
+            [&id[..], &member.to_le_bytes(), &[0; 8]]
+                .concat()
+                .try_into()
+                .ok()
+        };
+        let receipts: Vec<_> = (0..self.people.min(56) as u16)
+            .filter_map(receipt)
+            .collect();
+        let mut bytes = PortHeader::new(tom_engine::wire::name::port("tom.groups"), 0)
+            .to_bytes()
+            .to_vec();
+        Frame::Receipts(&receipts).write(
+            self.id.first_chunk().ok_or("there is no group")?,
+            &mut bytes,
+        );
+        let mut message = Outgoing::new(scene.address(self.truth.posts[*number].author).0, &bytes);
+        message.on_port = true;
+        Ok(scene.sim.send_lie(node, message)?)
     }
 }

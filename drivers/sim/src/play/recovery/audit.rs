@@ -4,6 +4,7 @@ use tom_engine::api::request;
 
 use crate::check::Invariant;
 use crate::play::calls::{Calls, Revocation};
+use crate::play::files::Files;
 use crate::play::scene::Scene;
 use crate::time::Time;
 
@@ -43,13 +44,14 @@ fn is_still_revoking(scene: &mut Scene<'_>, calls: &Calls, revocation: &Revocati
         .any(|it| calls.is_grant(revocation.grant, &it.grant) && it.revoking_at.contains(&provider))
 }
 
-pub(in crate::play) fn audit_requests(scene: &mut Scene<'_>, node: u32) {
+pub(in crate::play) fn audit_requests(scene: &mut Scene<'_>, files: &Files, node: u32) {
     let mut pending = scene.sim.host(node).requests.values();
     let overdue = pending.find(|request| {
         !OPEN_ENDED.contains(&request.name) && scene.have_met(node, node, request.since)
     });
     if let Some(request) = overdue {
         let what = format!("the request {} has no reply", request.name);
-        scene.check(node, Err((Invariant::Converges, what)));
+        let source = files.last_author().filter(|_| request.name == "fetch_file");
+        scene.miss(node, source.as_slice(), what);
     }
 }

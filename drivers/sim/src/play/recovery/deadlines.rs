@@ -53,6 +53,7 @@ impl Deadlines<'_> {
         if scene.was_settled(from, to, begun)
             && !has_lost_way
             && !promise.is_unwanted(scene)
+            && !promise.is_declined(scene)
             && let Some((is_kept, otherwise)) = self.verdict_on(scene, promise)
         {
             self.judge(
@@ -69,7 +70,7 @@ impl Deadlines<'_> {
         let Promise {
             from, to, begun, ..
         } = *promise;
-        // These go over other members, of which an end may have blocked some.
+        // These go over other members, of which an end may have blocked some. Spec: recovery.
         let is_passed_on = !scene.doors.is_in_a_block(from) && !scene.doors.is_in_a_block(to);
         let are_members = is_passed_on && self.group.has_stayed(from) && self.group.has_stayed(to);
         let is_alive = |since| scene.now().since(since) < group::LIFE;
@@ -95,9 +96,7 @@ impl Deadlines<'_> {
             Subject::File(number) => Some((self.files.is_done(number), "a file is not done")),
             Subject::Fetch(file, posted) => {
                 let has_it = scene.sim.has_file(to, &file.to_string());
-                let is_misdated = [from, to]
-                    .iter()
-                    .any(|end| scene.had_wrong_clock(*end, posted));
+                let is_misdated = scene.faults.runs.is_misdated(from, posted);
                 let is_offered = is_alive(posted) && !is_misdated;
                 (are_members && is_offered).then_some((has_it, "a posted file is not fetched"))
             }
@@ -133,9 +132,14 @@ impl Deadlines<'_> {
         } = *promise;
         // An offer that its recipient has lost looks like one that its user has not answered.
         let is_upset =
-            |end| scene.has_lost_records(end, begun) || scene.had_wrong_clock(end, begun);
+            |end| scene.has_lost_records(end, begun) || scene.faults.runs.has_redated(end, begun);
         let is_judged = promise.is_judged(scene);
-        if is_judged || is_upset(from) || is_upset(to) || promise.is_unwanted(scene) {
+        if is_judged
+            || is_upset(from)
+            || is_upset(to)
+            || promise.is_unwanted(scene)
+            || promise.is_declined(scene)
+        {
             return false;
         }
         if !scene.have_met(from, to, begun) {

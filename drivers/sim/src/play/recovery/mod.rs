@@ -3,15 +3,20 @@
 //! Each demand follows from what has happened in the run, and no event states one. So the shrinker may delete any.
 
 mod audit;
+mod custody;
 mod deadlines;
+mod healing;
 mod mail;
 mod recall;
 mod rendezvous;
 mod rest;
 
+use tom_engine::kinds;
+
 use super::scene::Scene;
 use crate::time::{Span, Time};
 pub(super) use audit::{audit_requests, audit_revocations};
+pub(super) use custody::{Custody, check_holders};
 pub(super) use deadlines::{Deadlines, Lasting};
 pub(super) use mail::Deliveries;
 pub(super) use recall::Recalls;
@@ -91,6 +96,18 @@ impl Promise {
             from, to, begun, ..
         } = *self;
         scene.doors.was_either_blocked_since(from, to, begun)
+    }
+
+    /// Whether the kind of either end has declined it. How messages go depends on several cells.
+    fn is_declined(&self, scene: &Scene<'_>) -> bool {
+        let promise = match self.subject {
+            Subject::Message(_) => return false,
+            Subject::Call(_) | Subject::Lookup(_) => kinds::Promise::Calls,
+            Subject::File(_) => kinds::Promise::Files,
+            Subject::Fetch(..) | Subject::Post(_) => kinds::Promise::Groups,
+            Subject::Publication(_) => kinds::Promise::Topics,
+        };
+        !scene.have_kept([self.from, self.to], promise, self.begun)
     }
 
     /// `requests` are those whose effect a kept promise shows.

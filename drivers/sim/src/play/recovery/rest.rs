@@ -1,5 +1,8 @@
 //! What holds of the network as a whole: who is in its ring, and what it sends at rest.
 
+use tom_engine::api::request;
+use tom_engine::kinds::Kind;
+
 use super::SETTLING;
 use crate::check::Invariant;
 use crate::play::scene::Scene;
@@ -25,6 +28,8 @@ struct Meter {
     since: Time,
     bytes: u64,
     carried: Vec<u64>,
+    /// Some message has waited since, at its sender or at a holder.
+    has_waiting: bool,
 }
 
 impl Rest {
@@ -41,6 +46,9 @@ impl Rest {
         let busy = mended.max(scene.faults.changed);
         let settled = busy.max(self.acted_at).plus(SETTLING);
         let rests_from = settled.plus(scene.most_slack());
+        if let Some(meter) = self.meter.as_mut().filter(|it| !it.carried.is_empty()) {
+            meter.has_waiting = meter.has_waiting || scene.sim.has_waiting_mail();
+        }
         let meter = self.meter.clone();
         let meter = meter.filter(|it| it.since >= rests_from);
         if meter
@@ -54,11 +62,12 @@ impl Rest {
             since: now,
             bytes,
             carried: carried(scene),
+            has_waiting: scene.sim.has_waiting_mail(),
         });
         let Some(meter) = meter.filter(|_| is_at_rest) else {
             return;
         };
-        audit_resting_carriers(scene, &meter.carried, now.since(meter.since));
+        audit_resting_carriers(scene, &meter);
         let running = nodes.filter(|node| scene.sim.runs(*node)).count() as u64;
         let each = (bytes - meter.bytes) / now.since(meter.since).as_secs() / running.max(1);
         scene.sim.tap.count("check", "rest", 1);
@@ -72,7 +81,7 @@ impl Rest {
 /// A node that has lost its records, or has no room for its peers, cannot know whom its NAT still admits. Spec OVL-12, OVL-43.
 pub(in crate::play) fn audit_ring(scene: &mut Scene<'_>) {
     for node in 0..scene.sim.node_count() {
-        let has_room = !scene.faults.of(node).had_small_tables;
+        let has_room = !scene.was_of(node, Kind::Small, Time::ZERO);
         let knows_its_peers = has_room && !scene.has_lost_records(node, Time::ZERO);
         if knows_its_peers && !scene.is_relay(node) && scene.sim.is_in_ring(node) {
             let what = "a node behind a filter is in the ring".to_owned();
@@ -86,20 +95,41 @@ fn carried(scene: &Scene<'_>) -> Vec<u64> {
     scene.sim.wires.iter().map(|wire| wire.bytes_sent).collect()
 }
 
-/// `before` is what they had [`carried`] when a rest of this length began.
-fn audit_resting_carriers(scene: &mut Scene<'_>, before: &[u64], rest: Span) {
-    for (index, earlier) in before.iter().enumerate() {
+fn audit_resting_carriers(scene: &mut Scene<'_>, meter: &Meter) {
+    let rest = scene.now().since(meter.since);
+    let has_waiting = meter.has_waiting;
+    for (index, earlier) in meter.carried.iter().enumerate() {
         let wire = &scene.sim.wires[index];
-        let (node, bytes) = (wire.entry.nodes[0], wire.bytes_sent - earlier);
-        let what = if wire.entry.metered && bytes > 0 {
-            Some(format!("a metered carrier has {bytes} bytes at rest"))
-        } else if wire.entry.time_for(bytes).0 > rest.0 / RESTING_SHARE {
-            Some(format!("a carrier is kept busy by {bytes} bytes at rest"))
-        } else {
-            None
-        };
+        let (carrier, bytes) = (wire.entry.clone(), wire.bytes_sent - earlier);
+        // A spare line is the last way left to an absent recipient. Spec CAR-23.
+        let is_last_way = has_waiting && carrier.without_udp.is_empty();
+        // The others knock while an end is away. Spec CAR-6.
+        let is_opening = carrier.metered && !carrier.nodes.iter().all(|node| scene.sim.runs(*node));
+        if is_last_way || is_opening || carrier.metered && has_upkeep(scene, &carrier.without_udp) {
+            continue;
+        }
         scene.sim.tap.count("check", "resting carrier", 1);
-        let outcome = what.map_or(Ok(()), |what| Err((Invariant::Converges, what)));
-        scene.check(node, outcome);
+        let when = if has_waiting {
+            "while a message waits"
+        } else {
+            "at rest"
+        };
+        let what = if carrier.metered && bytes > 0 {
+            format!("a metered carrier has {bytes} bytes {when}")
+        } else if carrier.time_for(bytes).0 > rest.0 / RESTING_SHARE {
+            format!("a carrier is kept busy by {bytes} bytes {when}")
+        } else {
+            continue;
+        };
+        scene.miss(carrier.nodes[0], &carrier.nodes[1..], what);
     }
+}
+
+/// Whether one of these renews an entry in the directory, for a service or a topic. Spec SRV-12.
+fn has_upkeep(scene: &mut Scene<'_>, nodes: &[u32]) -> bool {
+    nodes.iter().any(|node| {
+        let services = scene.query(*node, request::Services::new());
+        let topics = scene.query(*node, request::Subscriptions::new());
+        services.is_ok_and(|all| !all.is_empty()) || topics.is_ok_and(|all| !all.is_empty())
+    })
 }

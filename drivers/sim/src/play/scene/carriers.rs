@@ -4,6 +4,7 @@
 
 use super::Scene;
 use crate::scenario::{CarrierEntry, Medium};
+use crate::sim::Uplink;
 use crate::time::{Span, Time};
 
 /// What a guest may have under way at once, with the keys of a first contact, and twice that for repairs.
@@ -24,11 +25,15 @@ impl Scene<'_> {
         !self.sim.host(node).machine.has_udp
     }
 
-    /// A guest depends on these. Other nodes have none.
+    /// The steps of a guest's way to UDP. Other nodes have none.
+    fn uplinks_of(&self, node: u32) -> impl Iterator<Item = &Uplink> {
+        let uplink = |node: u32| self.sim.host(node).machine.uplink.as_ref();
+        std::iter::successors(uplink(node), move |last| uplink(last.gateway))
+    }
+
+    /// A guest depends on these.
     pub(in crate::play) fn gateways_of(&self, node: u32) -> impl Iterator<Item = u32> {
-        let carriers = self.sim.carriers_of(node);
-        let neighbours = carriers.flat_map(|carrier| carrier.nodes.iter().copied());
-        neighbours.filter(move |other| self.is_guest(node) && !self.is_guest(*other))
+        self.uplinks_of(node).map(|uplink| uplink.gateway)
     }
 
     /// Since when the carriers between a node and its gateways have been plugged in.
@@ -40,9 +45,8 @@ impl Scene<'_> {
 
     /// How much longer everything between two nodes may take, because of their carriers.
     pub(in crate::play) fn slack(&self, one: u32, other: u32) -> Span {
-        let guests = [one, other].into_iter().filter(|end| self.is_guest(*end));
-        let carriers = guests.flat_map(|guest| self.sim.carriers_of(guest));
-        Span(carriers.map(|carrier| slack_on(carrier).0).sum())
+        let uplinks = self.uplinks_of(one).chain(self.uplinks_of(other));
+        Span(uplinks.map(|uplink| slack_on(&uplink.carrier).0).sum())
     }
 
     /// The longest that any carrier may take to come to rest.

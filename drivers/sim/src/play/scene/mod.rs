@@ -2,20 +2,23 @@
 
 mod carriers;
 mod ends;
+mod kinds;
 
 use std::collections::BTreeMap;
 
 use tom_core::api::DeliveryId;
-use tom_engine::api::{Address, Id, TypedRequest};
+use tom_engine::api::{Address, Id, Request, TypedRequest};
+use tom_engine::kinds::Kind;
 
 use super::faults::Faults;
 use super::messages::Doors;
+use super::refusals::Expected;
 use super::requests::Notes;
 use super::verdicts::Verdicts;
 use super::{Done, Run};
 use crate::check::{Invariant, Violation};
-use crate::scenario::Scenario;
-use crate::sim::{Check, NodeState, Sim};
+use crate::scenario::{Scenario, kind_name};
+use crate::sim::{Check, Error, NodeState, Sim};
 use crate::time::Time;
 
 pub(super) struct Scene<'a> {
@@ -70,15 +73,35 @@ impl Scene<'_> {
         self.sim.runs(from) && links.any(|(_, link)| link.peer == self.address(to).0)
     }
 
+    pub(super) fn ensure_linked(&self, from: u32, to: u32) -> Done {
+        if !self.sim.runs(from) {
+            return Err(format!("node {from} is down or asleep").into());
+        }
+        if !self.is_linked(from, to) {
+            return Err(format!("node {from} has no link to node {to}").into());
+        }
+        Ok(())
+    }
+
     pub(super) fn number_of_sent(&self, sender: u32, Id(reference): Id) -> Option<u32> {
         let sender = self.address(sender).0.handle();
         let (told, _) = self.sim.ledger.find(DeliveryId { sender, reference })?;
         Some(told.number)
     }
 
-    /// For a request that only reads.
+    /// For a request that needs no other node.
     pub(super) fn query<R: TypedRequest>(&mut self, node: u32, request: R) -> Done<R::Reply> {
-        Ok(self.sim.ask_at_once(node, request)?)
+        let request: Request = request.into();
+        let expected = Expected::of(self, node, request.name());
+        let result = self.sim.ask_any_at_once(node, request);
+        match (expected, &result) {
+            (Some(expected), Ok(_)) => expected.check(self, None),
+            (Some(expected), Err(Error::Request(error))) => {
+                expected.check(self, Some(error.code()))
+            }
+            (None, _) | (_, Err(_)) => {}
+        }
+        Ok(R::reply_in(result?).ok_or("the reply is of another type")?)
     }
 
     /// For a request whose effect the truth has to know. On a full disk it would neither succeed nor fail.
@@ -125,7 +148,14 @@ impl Scene<'_> {
         let concerned = [&[violation.node], others].concat();
         let has_met = |fault: &str| self.faults.has_struck(fault, &concerned);
         let listed = self.run.plan.hunt.iter().flat_map(|hunt| &hunt.known);
-        let mut fitting = listed.filter(|known| known.explains(&violation.what, has_met));
+        let has_kind = |name: &str| {
+            let mut kinds = Kind::ALL
+                .into_iter()
+                .filter(|kind| kind_name(*kind) == name);
+            kinds.any(|kind| concerned.iter().any(|node| self.is_of(*node, kind)))
+        };
+        let fitting = listed.filter(|known| known.explains(&violation.what, has_met, has_kind));
+        let mut fitting = Vec::from_iter(fitting).into_iter();
         match fitting.find(|known| known.full.iter().all(|table| self.sim.was_full(table))) {
             Some(known) => _ = self.verdicts.known.insert(known.name.clone()),
             None => _ = self.verdicts.violation.get_or_insert(violation),

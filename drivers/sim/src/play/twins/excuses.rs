@@ -85,16 +85,25 @@ impl<'a> Excuses<'a> {
         let has_moved = [from, to]
             .iter()
             .any(|end| self.sim.host(*end).disk.replaced_at.is_some());
-        let cannot_heal =
-            self.declines(from, Promise::Healing) || self.declines(to, Promise::Healing);
         let uptime = &self.sim.host(to).uptime;
         let has_had_time = self.sim.node_count() <= VILLAGE
             || uptime.longest_with(uptime, begun, begun.plus(LIFE)) >= TWO_ROUNDS;
         let is_held = !self.declines(from, Promise::MailFromIt)
             && !self.declines(to, Promise::MailForIt)
-            && !(has_moved && cannot_heal)
+            && (!has_moved || self.must_heal_alike(fact))
             && has_had_time;
         !is_held && !self.have_met(fact)
+    }
+
+    /// After a move, mail may be unreadable in two turns. Other kinds may use fewer or more of them, and further runs
+    /// may save one. But no run may undo what has healed. Spec LET-6, DRV-43.
+    fn must_heal_alike(&self, fact: &Fact) -> bool {
+        let [first, second] = self.records;
+        let heals_alike = |node: u32| {
+            let index = node as usize;
+            first.kinds[index] == second.kinds[index] && !self.declines(node, Promise::Healing)
+        };
+        first.facts.contains(fact) && heals_alike(fact.from) && heals_alike(fact.to)
     }
 
     /// A recall names its sender's last message.

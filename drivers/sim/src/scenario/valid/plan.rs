@@ -100,6 +100,12 @@ fn hunt(scenario: &Scenario, options: &HuntOptions) -> Check {
             let path = format!("hunt.known[{index}].after");
             return Err((path, Bad::unknown("fault", kind, &FAULTS)));
         }
+        let kinds = tom_engine::kinds::Kind::ALL.map(crate::scenario::kind_name);
+        if let Some(kind) = known.kinds.iter().find(|it| !kinds.contains(it)) {
+            let path = format!("hunt.known[{index}].kinds");
+            let kinds = kinds.each_ref().map(String::as_str);
+            return Err((path, Bad::unknown("kind of node", kind, &kinds)));
+        }
         let tables: Vec<_> = TableName::ALL.iter().map(|it| it.name()).collect();
         if let Some(name) = known.full.as_deref().filter(|it| !tables.contains(it)) {
             let path = format!("hunt.known[{index}].full");
