@@ -237,7 +237,7 @@ impl Clock {
         self.doubt.amount(now)
     }
 
-    pub(crate) const fn set_unconfirmed(&mut self, now: Instant, amount: Unconfirmed) {
+    pub(crate) fn set_unconfirmed(&mut self, now: Instant, amount: Unconfirmed) {
         self.doubt = Doubt::new(now, amount);
     }
 

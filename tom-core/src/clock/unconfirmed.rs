@@ -20,25 +20,34 @@ impl Unconfirmed {
     }
 }
 
-/// An [`Unconfirmed`] that lapses.
+/// An [`Unconfirmed`] that lapses. Seconds in 32 bits keep an idle node small.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Doubt {
-    amount: Unconfirmed,
-    /// All that the node had before has by then lived its longest life, whatever the time is.
-    lapses: Instant,
+    while_off: u32,
+    stepped: u32,
+    /// On the monotonic clock. All that the node had before has by then lived its longest life, whatever the time is.
+    lapses: u32,
+}
+
+fn short(secs: u64) -> u32 {
+    u32::try_from(secs).unwrap_or(u32::MAX)
 }
 
 impl Doubt {
-    pub(super) const fn new(now: Instant, amount: Unconfirmed) -> Self {
+    pub(super) fn new(now: Instant, amount: Unconfirmed) -> Self {
         Self {
-            amount,
-            lapses: now.plus(MAX_LIFE),
+            while_off: short(amount.while_off),
+            stepped: short(amount.stepped),
+            lapses: short(now.plus(MAX_LIFE).as_secs()),
         }
     }
 
     pub(super) fn amount(&self, now: Instant) -> Unconfirmed {
-        if now < self.lapses {
-            self.amount
+        if now.as_secs() < self.lapses.into() {
+            Unconfirmed {
+                while_off: self.while_off.into(),
+                stepped: self.stepped.into(),
+            }
         } else {
             Unconfirmed::default()
         }
@@ -56,7 +65,7 @@ impl Doubt {
         let taken_back = secs.saturating_sub(amount.stepped).min(amount.while_off);
         amount.stepped = amount.stepped.saturating_sub(secs);
         amount.while_off -= taken_back;
-        self.amount = amount;
+        (self.while_off, self.stepped) = (short(amount.while_off), short(amount.stepped));
         taken_back
     }
 }

@@ -46,6 +46,16 @@ impl Maker {
         self
     }
 
+    /// The same, except on a microcontroller, whose arena has to suffice from the start.
+    pub(crate) const fn seldom_used(&mut self) -> &mut Self {
+        self.lazy |= !self.compact;
+        self
+    }
+
+    pub(crate) const fn is_compact(&self) -> bool {
+        self.compact
+    }
+
     /// An empty table with a hash seed of its own.
     pub(crate) fn table<T>(&mut self, capacity: u32) -> HeapTable<T> {
         let mut table = if self.lazy {

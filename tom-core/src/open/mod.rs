@@ -63,7 +63,6 @@ pub(crate) struct PerLink {
     pub(crate) ring: ring::LinkState,
     pub(crate) accounts: accounts::LinkState,
     pub(crate) mail: neighbours::MailBudget,
-    pub(crate) custody: custody::LinkState,
     pub(crate) traversal: traversal::LinkState,
     pub(crate) encounter: encounters::Encounter,
     #[cfg(not(target_family = "wasm"))]

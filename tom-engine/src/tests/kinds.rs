@@ -228,11 +228,13 @@ fn a_run_with_smaller_tables_recalls_nothing_and_erases_nothing() {
     net.run(60);
     let mut small = Setup::durable();
     small.settings.open = Some(NetworkSettings::default().custody(128));
-    (net.capacities, net.may_refuse) = (Capacities::phone(), true);
-    start(&mut net, SEED, small.clone());
-    start(&mut net, ANN, small);
-    net.run(60);
-    net.stop(ANN);
+    net.may_refuse = true;
+    for number in [ANN, SEED] {
+        net.capacities = Capacities::phone();
+        start(&mut net, number, small.clone());
+        net.run(60);
+        net.stop(ANN);
+    }
     net.capacities = Capacities::desktop();
     start(&mut net, SEED, Setup::durable());
     take_turns(&mut net, Setup::durable());

@@ -207,6 +207,7 @@ impl Builder {
         // A node with explicit addresses advertises no others.
         self.settings.tell_seen &= self.advertise == Advertise::Found;
         self.settings.guests = true;
+        self.settings.takes_commands = false;
         let hides = matches!(&self.advertise, Advertise::These(addrs) if addrs.is_empty());
         self.settings.unlisted |= hides || self.contacts_only;
         self.apply_connectivity()

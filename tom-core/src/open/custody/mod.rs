@@ -40,7 +40,7 @@ pub(crate) use deposit::{Deposit, Due, LATER, SealedTo};
 pub(crate) use frames::{Proven, STORES_PER_MINUTE};
 pub(crate) use keep::NewItem;
 pub(crate) use proofs::StoredProof;
-pub(crate) use reach::{LinkState, Reach};
+pub(crate) use reach::Reach;
 pub(crate) use record::{Restored, custody_end, read as read_record};
 pub(crate) use share::Source;
 
@@ -292,6 +292,11 @@ impl Store {
 
     fn new(capacity: u32, blocks_each: u32, mut make: Maker) -> Self {
         let blocks = capacity.saturating_mul(blocks_each);
+        let few = if make.is_compact() {
+            capacity / 4
+        } else {
+            capacity
+        };
         Self {
             items: make.table(capacity),
             ends: make.timers(capacity),
@@ -309,10 +314,10 @@ impl Store {
             } else {
                 make.pool(blocks)
             },
-            withdrawn: make.lazily().table(capacity),
-            recall_turns: make.lazily().timers(capacity),
-            lists: make.table(capacity),
-            list_turns: make.timers(capacity),
+            withdrawn: make.seldom_used().table(few),
+            recall_turns: make.timers(few),
+            lists: make.table(few),
+            list_turns: make.timers(few),
             state: State {
                 holds_for_others: true,
                 rng: make.rng,

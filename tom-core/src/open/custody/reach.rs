@@ -4,7 +4,6 @@ use super::routed::{asks_leaf_set, is_nearest};
 use super::{ASKED, Custody};
 use crate::context::Context;
 use crate::egress::{Link, LinkRef};
-use crate::open::neighbours::TAKES_PART;
 use crate::open::ring::Ring;
 use crate::time::Span;
 use crate::wire::{Handle, Hello};
@@ -12,15 +11,8 @@ use crate::wire::{Handle, Hello};
 /// How many of its peers a closed node asks. Each passes the mail on to the recipient's holders.
 const PEERS_ASKED: usize = 3;
 
-/// What a closed node notes about a link.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct LinkState {
-    /// Whether the peer is in the open network.
-    is_in_network: bool,
-}
-
 fn is_holder(link: &Link) -> bool {
-    link.open.custody.is_in_network && link.relays && link.speed.is_none()
+    link.is_in_network() && link.relays && link.speed.is_none()
 }
 
 /// Whether the node is closed, and none of its peers holds mail.
@@ -108,7 +100,7 @@ impl Custody<'_> {
             return;
         };
         let was_holder = is_holder(link);
-        link.open.custody.is_in_network = hello.features & TAKES_PART != 0;
+        link.open.neighbours.note_from_outside(hello.features);
         if is_holder(link) && !was_holder {
             self.state.deposit_at = Some(cx.now);
             self.turn_own(cx.now);

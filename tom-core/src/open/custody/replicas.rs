@@ -112,11 +112,12 @@ impl Custody<'_> {
             let unused = |list: &ReplicaList| self.places.find(&list.place.0).is_none();
             self.drop_list(cx, self.lists.position(unused)?);
         }
-        let is_restored = |replicas: ReplicaSet| replicas.has(ReplicaSet::RESTORED);
-        let mut own = self.items_of(place).filter(|item| item.own.is_some());
-        let is_partial = own.any(|item| is_restored(item.replicas))
-            || (self.withdrawn).any(|it| is_restored(it.replicas) && it.is_of_place(dst, place));
-        drop(own);
+        let is_unknown = |replicas: ReplicaSet, is_own: bool| {
+            replicas.has(ReplicaSet::UNLISTED) || is_own && replicas.has(ReplicaSet::RESTORED)
+        };
+        let is_partial = (self.items_of(place)).any(|it| is_unknown(it.replicas, it.own.is_some()))
+            || (self.withdrawn)
+                .any(|it| is_unknown(it.replicas, true) && it.is_of_place(dst, place));
         let list = ReplicaList {
             place,
             dst,
@@ -136,7 +137,16 @@ impl Custody<'_> {
         reference: Reference,
         node: Handle,
     ) -> Option<()> {
-        let idx = self.open_list(cx, reference)?;
+        cx.config.serves_devices().then_some(())?;
+        let list = self.open_list(cx, reference);
+        let index = list.and_then(|list| self.enter_in_list(cx, list, node));
+        let replicas = &mut self.items.by_key_mut(&reference.0)?.replicas;
+        replicas.add(index.map_or(ReplicaSet::UNLISTED, ReplicaSet::of));
+        Some(())
+    }
+
+    /// Returns the node's index, if the list has room for it.
+    fn enter_in_list(&mut self, cx: &mut Context<'_>, idx: Idx, node: Handle) -> Option<usize> {
         let list = self.lists.get_mut(idx)?;
         let before = (list.nodes.len(), list.is_partial);
         if !list.nodes.contains(&node) {
@@ -146,9 +156,7 @@ impl Custody<'_> {
         if before != (list.nodes.len(), list.is_partial) {
             self.store_list(cx, idx);
         }
-        let replicas = &mut self.items.by_key_mut(&reference.0)?.replicas;
-        replicas.add(index.map_or(ReplicaSet::UNLISTED, ReplicaSet::of));
-        Some(())
+        index
     }
 
     /// The nodes of a set. An own envelope whose list is missing may be anywhere.

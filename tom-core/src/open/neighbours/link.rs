@@ -85,6 +85,11 @@ impl LinkState {
         self.features = features as u8;
     }
 
+    /// A closed node notes only whether its peer takes part.
+    pub(crate) const fn note_from_outside(&mut self, features: u32) {
+        self.features = (features & TAKES_PART) as u8;
+    }
+
     /// The least time between two answers to a HELLO. An echo dies once this exceeds the round trip.
     fn greeting_pause_ms(&self) -> u64 {
         let doublings = self.greetings_answered.saturating_sub(FIRST_DOUBLING - 1);
@@ -104,6 +109,11 @@ impl Link {
 
     pub(crate) const fn takes_part(&self) -> bool {
         self.open.neighbours.takes_part
+    }
+
+    /// Whether the peer takes part in the open network, even if this node does not.
+    pub(crate) const fn is_in_network(&self) -> bool {
+        self.open.neighbours.features as u32 & TAKES_PART != 0
     }
 
     /// Whether the peer routes over the ring.
