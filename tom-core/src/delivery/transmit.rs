@@ -130,6 +130,13 @@ impl Messages<'_> {
         if !here {
             return Encoded::Gone;
         }
+        // Its timer ends it, or sets it aside until the time is confirmed. Spec CON-26.
+        #[cfg(feature = "open")]
+        if message.position.is_restored()
+            && (cx.unix()).is_some_and(|unix| unix > super::end_of(cx, message.expiry))
+        {
+            return Encoded::Gone;
+        }
         let attempt = message.attempt;
         let Some(len) = space
             .get_mut(ENVELOPE_AT..)

@@ -154,9 +154,13 @@ class BlockRequest(TypedDict):
     address: Address  # The address to block.
     do: Literal["block"]
 
-class Done(TypedDict):
+_Done = TypedDict("_Done", {
+    "ok": bool,  # True, except in the reply to a `dial` that has made no link.
+})
+
+class Done(_Done, total=False):
     """The reply to a request that was carried out and has no other result."""
-    ok: bool  # True, except in the reply to a `dial` that has made no link.
+    given_up: str | None  # What this kind of node gives up in carrying out the request, if anything.
 
 BlockAnswer: TypeAlias = Done
 
@@ -713,12 +717,16 @@ class PublishRequest(_PublishRequest, total=False):
     """Publishes in a topic that this node has subscribed to, without proof of delivery."""
     grant: Hex | None  # A grant from the topic's owner, made for the topic's name and with right 0.
 
-class Subscription(TypedDict):
+_Subscription = TypedDict("_Subscription", {
+    "copies": int,  # How many publications this node has received, including duplicates.
+    "peers": int,  # How many other subscribers this node exchanges publications with. While it is 0, no other node gets them.
+    "received": int,  # How many different publications this node has received from other subscribers.
+    "topic": Hex,  # The topic's id.
+})
+
+class Subscription(_Subscription, total=False):
     """A topic that this node has subscribed to."""
-    copies: int  # How many publications this node has received, including duplicates.
-    peers: int  # How many other subscribers this node exchanges publications with. While it is 0, no other node gets them.
-    received: int  # How many different publications this node has received from other subscribers.
-    topic: Hex  # The topic's id.
+    given_up: str | None  # What this kind of node gives up in carrying out the request, if anything.
 
 PublishAnswer: TypeAlias = Subscription
 
@@ -918,6 +926,11 @@ class Counters(TypedDict):
     sent: int  # The messages that the node has accepted from the application.
     sessions: int  # The sessions that were established.
 
+class Declined(TypedDict):
+    """A promise that a node does not keep."""
+    promise: str  # The promise's name in the manual's table of kinds, such as `topics`.
+    reason: str  # What is given up, in words.
+
 class DropCount(TypedDict):
     """How often the node has dropped input for one reason."""
     count: int  # How often input was dropped for this reason.
@@ -1016,6 +1029,7 @@ _Status = TypedDict("_Status", {
     "candidates": list[str],  # Each `HOST:PORT` at which the node tells others to dial it.
     "clock_ahead_s": int,  # How many seconds the node's clock is ahead of its neighbours' clocks, or 0 if they agree.
     "counters": Counters,  # The node's counts of messages, sessions and bytes.
+    "declines": list[Declined],  # The promises that this kind of node does not keep.
     "doubts_grants": bool,  # Whether earlier grants are refused until `confirm_grants`, because a revocation may have been lost.
     "drops": list[DropCount],  # How often the node has dropped input, for each reason.
     "handle": str,  # The node's handle, which is a short hash of its address.
