@@ -237,6 +237,9 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             }
             NackCode::TooBig | NackCode::Full | NackCode::NoRoute => {
                 self.routing.failed(dst, link, code == NackCode::NoRoute);
+                if code == NackCode::Full {
+                    self.note_full(contact);
+                }
                 // The recipient has to remember a 0-RTT message for a day. A session message needs no
                 // such room.
                 if code == NackCode::Full && !in_session {

@@ -186,6 +186,8 @@ pub(super) trait Hybrid {
     fn on_exchange(&mut self, receipt: &mut Receipt, content: &[u8]) -> Result<(), DropReason> {
         Ok(())
     }
+    /// NACK FULL explains why a contact's messages have no proof. Spec HYB-15.
+    fn note_full(&mut self, at: ContactRef) {}
     /// Asks for a key, since the peer has sent classical content that this node refuses. Spec HYB-20.
     fn ask_sender(&mut self, at: ContactRef) {}
     fn on_exchange_proven(&mut self, settled: &Settled) {}

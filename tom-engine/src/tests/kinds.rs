@@ -269,6 +269,19 @@ fn mail_for_a_node_that_has_given_up_its_store_is_readable() {
 }
 
 #[test]
+fn mail_for_a_full_inbox_is_not_sealed_again_and_again() {
+    let mut net = town(1, Setup::durable(), leaf());
+    net.capacities = Capacities::desktop().inbox(16);
+    start(&mut net, BEN, leaf());
+    net.host(BEN).unread = Some(VecDeque::new());
+    net.offer((ANN, BEN), 0..40, 100);
+    net.run(3_600);
+    // Each new key would add an envelope for each message.
+    let kept = net.host(SEED).engine.status().network.kept;
+    assert!((1..=2 * 40).contains(&kept), "{kept}");
+}
+
+#[test]
 fn a_closed_node_heals_after_a_move_without_meeting_its_friend() {
     let mut net = town(3, Setup::durable(), closed());
     net.disks.remove(&BEN);

@@ -13,6 +13,8 @@ use crate::wire::MessageId;
 const RENEW_AFTER: u64 = 23 * 3_600;
 const HOUR: Span = Span::from_secs(3_600);
 const SILENCE_PAUSE: Span = Span::from_secs(600);
+/// How long NACK FULL explains silence: longer than the longest pause between two retries.
+const FULL_FOR: Span = Span::from_secs(2 * 3_600);
 const FIRST_DOUBT_PAUSE: Span = Span::from_millis(500);
 const MAX_DOUBLINGS: u8 = 7;
 
@@ -34,7 +36,10 @@ impl Pair {
     /// Whether a question is due for a message. `is_unproven`: that message has long had no proof.
     pub(crate) fn must_ask(&self, wish: Wish, is_unproven: bool, now: Instant, unix: u64) -> bool {
         let reason = match self.current(now) {
-            Some(key) => self.reason_to_replace(key, wish, is_unproven, unix),
+            Some(key) => {
+                let is_silent = is_unproven && self.full_until <= now;
+                self.reason_to_replace(key, wish, is_silent, unix)
+            }
             None => self.reason_for_first_key(wish, is_unproven),
         };
         let Some(reason) = reason else {
@@ -42,6 +47,11 @@ impl Pair {
         };
         let pause = self.pause(reason, wish).max(self.slack);
         self.question.age(now).is_none_or(|age| age >= pause)
+    }
+
+    /// New keys would not help a peer that has no room, and four of them would push out that of its held mail.
+    pub(crate) const fn note_full(&mut self, now: Instant) {
+        self.full_until = now.plus(FULL_FOR);
     }
 
     fn reason_for_first_key(&self, wish: Wish, is_unproven: bool) -> Option<Reason> {

@@ -98,6 +98,8 @@ pub(crate) struct Pair {
     pub(crate) is_doubted: bool,
     /// How many questions in a row NO_KEY has caused.
     pub(super) doubts: u8,
+    /// Until then NACK FULL explains its silence.
+    pub(super) full_until: Instant,
     pub(crate) question: Question,
     /// Whether the application has asked for a key ahead of a message.
     pub(crate) is_prepared: bool,
@@ -128,6 +130,7 @@ impl Pair {
             is_classical: false,
             is_doubted: false,
             doubts: 0,
+            full_until: Instant::ZERO,
             question: Question::Unasked,
             is_prepared: false,
             is_mail_refused: false,

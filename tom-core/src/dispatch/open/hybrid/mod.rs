@@ -78,6 +78,13 @@ impl<K: Keys, C: Suite> Hybrid for World<'_, K, C> {
         }
     }
 
+    fn note_full(&mut self, at: ContactRef) {
+        let now = self.cx.now;
+        if self.cx.config.serves_devices() {
+            (self.key_exchange(at)).with_pair(Policy::Any, |pair| pair.note_full(now));
+        }
+    }
+
     fn ask_sender(&mut self, at: ContactRef) {
         let sender = ports::admission(self).zip(self.session.contacts.get(at));
         let is_blocked = sender.is_some_and(|(door, contact)| door.is_blocked(&contact.key));
