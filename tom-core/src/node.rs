@@ -346,7 +346,9 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
     #[doc(hidden)]
     #[must_use]
     pub fn whole_id(&mut self, name: crate::wire::Reference) -> Option<MessageId> {
-        self.world().delivery.whole_id(name)
+        let mut world = self.world();
+        let known = world.delivery.whole_id(name);
+        known.or_else(|| world.open.custody()?.recalled_id(name))
     }
 
     /// How many nodes have yet to confirm that they do not hold a recalled message. Spec CUS-22.

@@ -9,7 +9,10 @@ use crate::wire::MessageId;
 
 impl<K: Keys, C: Suite> World<'_, K, C> {
     pub(crate) fn path(&mut self, id: MessageId) -> Option<MessagePath> {
-        match self.delivery.find_id(id)? {
+        let Some(found) = self.delivery.find_id(id) else {
+            return self.path_of_recalled(id);
+        };
+        match found {
             Found::Live(idx) => {
                 let message = self.delivery.outbox.get(idx)?;
                 let id = message.id;
@@ -56,5 +59,32 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                 })
             }
         }
+    }
+
+    /// After a restart, only custody knows of a recall that goes on. Spec CUS-22.
+    #[cfg(feature = "open")]
+    fn path_of_recalled(&mut self, id: MessageId) -> Option<MessagePath> {
+        let reference = id.reference();
+        let recalled = self.open.custody()?.recalled_id(reference);
+        Some(MessagePath {
+            id: recalled.filter(|recalled| *recalled == id)?,
+            reference,
+            state: crate::api::MessageState::Expired,
+            wait: None,
+            age: crate::time::Span::ZERO,
+            sends: 0,
+            attempts: heapless::Vec::new(),
+            backups: heapless::Vec::new(),
+            next_attempt: None,
+            in_session: false,
+            protection: None,
+            holders: 0,
+            declared: self.open.declared_path(id),
+        })
+    }
+
+    #[cfg(not(feature = "open"))]
+    const fn path_of_recalled(&self, _: MessageId) -> Option<MessagePath> {
+        None
     }
 }

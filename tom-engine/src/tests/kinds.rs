@@ -203,6 +203,40 @@ fn any_holder_that_is_off_keeps_a_recall_open_until_it_is_back() {
 }
 
 #[test]
+fn a_recall_stays_open_across_a_restart_and_a_holders_run_without_its_store() {
+    let mut net = town(1, Setup::durable(), Setup::durable());
+    let id = net.send(ANN, BEN, b"regret");
+    net.run(20);
+    net.stop(SEED);
+    let store = net.disks.remove(&SEED).unwrap();
+    start(&mut net, SEED, Setup::volatile());
+    recall(&mut net, id);
+    for _ in 0..2 {
+        net.run(120);
+        assert!(net.is_linked(ANN, SEED) && recalling_at(&mut net, id) > 0);
+        start(&mut net, ANN, Setup::durable());
+    }
+    net.stop(SEED);
+    net.disks.insert(SEED, store);
+    start(&mut net, SEED, Setup::durable());
+    net.run(60);
+    await_true_confirmation(&mut net, id);
+}
+
+#[test]
+fn a_sender_of_any_kind_fetches_its_proof_in_a_short_visit() {
+    for ann in [Setup::durable(), closed(), leaf()] {
+        let mut net = town(3, ann.clone(), Setup::durable());
+        let id = net.send(ANN, BEN, b"hello");
+        net.run(20);
+        take_turns(&mut net, Setup::durable());
+        net.stop(BEN);
+        start(&mut net, ANN, ann);
+        net.run_until(15, |net| net.is_proven(ANN, id));
+    }
+}
+
+#[test]
 fn a_recall_stays_open_if_the_store_does_not_say_who_holds_the_message() {
     let mut net = town(3, Setup::durable(), Setup::durable());
     let id = net.send(ANN, BEN, b"regret");

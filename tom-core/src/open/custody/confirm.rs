@@ -31,12 +31,21 @@ const MOST_UNCONFIRMED: usize = LISTED + ASKED;
 
 type Handles = heapless::Vec<Handle, MOST_UNCONFIRMED>;
 
+/// What is known of a node that has yet to confirm.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Replica {
+    /// It is asked only because a round asks it. If another holder has given it a copy, that holder waits for it.
+    Unlikely,
+    Likely,
+    /// It has had one, and has yet to answer for the mark. A node of release 0.6 does that even while it has the copy.
+    Deleted,
+}
+
 #[derive(Clone, Copy, Debug)]
 struct Holder {
     /// `Handle::NONE` stands for the ring.
     handle: Handle,
-    /// Whether its own copy is gone. A node of release 0.6 says of any mark that the recall is complete.
-    has_deleted: bool,
+    replica: Replica,
 }
 
 /// The nodes that have yet to confirm a recall.
@@ -70,32 +79,32 @@ impl Unconfirmed {
         self.holders.iter().map(|holder| holder.handle).collect()
     }
 
-    fn add(&mut self, handle: Handle) {
+    fn add(&mut self, handle: Handle, replica: Replica) {
         if !self.contains(handle) {
-            let has_deleted = false;
-            self.has_unlisted |= self
-                .holders
-                .push(Holder {
-                    handle,
-                    has_deleted,
-                })
-                .is_err();
+            self.has_unlisted |= self.holders.push(Holder { handle, replica }).is_err();
         }
     }
 
     fn add_replicas(&mut self, replicas: Replicas) {
         self.has_unlisted |= replicas.has_unlisted;
-        replicas.nodes.into_iter().for_each(|node| self.add(node));
-    }
-
-    fn note_deleted(&mut self, via: Via, from: Handle) {
-        for holder in &mut self.holders {
-            holder.has_deleted |= holder.is_answered_by(via, from);
+        for node in replicas.nodes {
+            self.add(node, Replica::Likely);
         }
     }
 
-    fn note_complete(&mut self, via: Via, from: Handle) {
-        (self.holders).retain(|holder| !(holder.has_deleted && holder.is_answered_by(via, from)));
+    fn note(&mut self, via: Via, from: Handle, replica: Replica) {
+        for holder in &mut self.holders {
+            if holder.is_answered_by(via, from) {
+                holder.replica = replica;
+            }
+        }
+    }
+
+    /// Takes the node that has answered off the list, if this was all that was known of it.
+    fn remove(&mut self, via: Via, from: Handle, replica: Replica) {
+        let is_done =
+            |holder: &Holder| holder.replica == replica && holder.is_answered_by(via, from);
+        self.holders.retain(|holder| !is_done(holder));
     }
 }
 
@@ -151,6 +160,13 @@ impl Custody<'_> {
         counts.max().unwrap_or(0).max(in_doubt) as u32
     }
 
+    /// The recalled message whose id begins with this name. A restart forgets its other traces.
+    pub(crate) fn recalled_id(&self, name: Reference) -> Option<MessageId> {
+        let recalled = self.withdrawn.filter(|it| it.stage != Stage::Replaced);
+        let mut ids = recalled.filter_map(|it| it.id);
+        ids.find(|id| id.reference() == name)
+    }
+
     /// An ACK says that a node no longer has an envelope.
     pub(crate) fn on_recall_ack(
         &mut self,
@@ -159,7 +175,7 @@ impl Custody<'_> {
         reference: Reference,
     ) -> Option<()> {
         let recalled = self.withdrawn.by_key_mut(&reference.0)?;
-        recalled.unconfirmed.note_deleted(via, responder(cx, via)?);
+        (recalled.unconfirmed).note(via, responder(cx, via)?, Replica::Deleted);
         Some(())
     }
 
@@ -180,12 +196,17 @@ impl Custody<'_> {
         let from = responder(cx, via)?;
         let unconfirmed = &mut recalled.unconfirmed;
         match (is_held, of_envelope) {
-            (false, Some(_)) => unconfirmed.note_deleted(via, from),
-            (false, None) => unconfirmed.note_complete(via, from),
+            (false, Some(_)) => {
+                unconfirmed.remove(via, from, Replica::Unlikely);
+                unconfirmed.note(via, from, Replica::Deleted);
+            }
+            (false, None) => unconfirmed.remove(via, from, Replica::Deleted),
             // Two holders that waited for each other would never confirm.
-            (true, _) if recalled.id.is_none() || unconfirmed.contains(from) => {}
+            (true, _) if recalled.id.is_none() || unconfirmed.contains(from) => {
+                unconfirmed.note(via, from, Replica::Likely);
+            }
             (true, _) => {
-                unconfirmed.add(from);
+                unconfirmed.add(from, Replica::Likely);
                 self.recall_turns.set(idx, cx.now.plus(FIRST_WAIT));
             }
         }
@@ -245,7 +266,9 @@ impl Custody<'_> {
         let has_way = holders.contains(&Handle::NONE);
         (unconfirmed.holders).retain(|holder| has_way || !holder.handle.is_none());
         if recalled.rounds == 0 {
-            holders.iter().for_each(|holder| unconfirmed.add(*holder));
+            for holder in holders {
+                unconfirmed.add(*holder, Replica::Unlikely);
+            }
         }
         recalled.rounds += u32::from(!holders.is_empty() || unconfirmed.count() > 0);
         let wait = if unconfirmed.holders.is_empty() {

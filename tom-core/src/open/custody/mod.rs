@@ -46,7 +46,7 @@ pub(crate) use share::Source;
 
 use super::maker::Maker;
 use crate::bounded::{Chain, HeapPool, Idx};
-use crate::config::{NetworkSettings, Settings};
+use crate::config::{MAX_LIFE, NetworkSettings, Settings};
 use crate::context::Context;
 use crate::egress::LinkRef;
 use crate::entropy::Drbg;
@@ -221,6 +221,8 @@ pub(crate) struct State {
     rng: Drbg,
     /// Until then an envelope may exist that no table knows, so no recall counts as complete.
     doubts_until: Option<Instant>,
+    /// Until then a node without its records may have had an envelope in an earlier run. Spec CUS-26.
+    knows_all_from: Instant,
     /// When to scan the outbox for messages to deposit.
     pub(crate) deposit_at: Option<Instant>,
     /// The messages that were accepted until then are due at once.
@@ -265,9 +267,13 @@ store! {
 
 impl Store {
     /// Empty tables, unless the settings switch this concern off.
-    pub(crate) fn join(settings: &Settings, mut make: Maker, _: Instant) -> Option<Self> {
+    pub(crate) fn join(settings: &Settings, mut make: Maker, now: Instant) -> Option<Self> {
         if let Some(rules) = settings.open.filter(|rules| rules.custody > 0) {
-            return Some(Self::new(rules.custody, rules.custody_blocks.into(), make));
+            let mut store = Self::new(rules.custody, rules.custody_blocks.into(), make);
+            if !settings.durable || settings.copied {
+                store.state.knows_all_from = now.plus(MAX_LIFE);
+            }
+            return Some(store);
         }
         if !settings.has_own_custody() {
             return None;
@@ -322,6 +328,7 @@ impl Store {
                 holds_for_others: true,
                 rng: make.rng,
                 doubts_until: None,
+                knows_all_from: Instant::ZERO,
                 deposit_at: None,
                 hurried_at: None,
                 restored_at: None,

@@ -239,7 +239,9 @@ impl Custody<'_> {
     pub(super) fn confirms_recall(&mut self, cx: &Context<'_>, reference: Reference) -> bool {
         self.pass_on_recall(cx, reference);
         let withdrawn = self.withdrawn.by_key(&reference.0);
-        self.items.find(&reference.0).is_none()
+        let is_known = withdrawn.is_some() || self.proofs.find(&reference.0).is_some();
+        (is_known || self.state.knows_all_from <= cx.now)
+            && self.items.find(&reference.0).is_none()
             && withdrawn.is_none_or(|it| it.id.is_some())
             && self.recall_to_pass_on(reference).is_none()
             && self.state.doubts_until.is_none()

@@ -134,7 +134,7 @@ impl Ring<'_> {
         if link.routes() {
             cx.out.push_control(at, OverlayJob::Links { resend: false });
         }
-        if is_first && self.rules.custody > 0 {
+        if is_first && (self.rules.custody > 0 || cx.config.has_own_custody()) {
             // Holders may have news of this node's messages. Spec CUS-12.
             self.state.collected = false;
             self.tasks
