@@ -92,10 +92,15 @@ class Types:
             group[key] = self.expression(field, name + camel(key)), one_line(field)
         # Python 3.10 has no `NotRequired`, and a class cannot have a field such as `from`.
         base, fields = "TypedDict", required
-        if optional or any(map(keyword.iskeyword, required)):
+        if any(map(keyword.iskeyword, required)):
             base, fields = f"_{name}", optional
             pairs = "".join(f'    "{key}": {kind},{comment(doc)}\n' for key, (kind, doc) in required.items())
             self.declarations[base] = f'{base} = TypedDict("{base}", {{\n{pairs}}})'
+        elif optional:
+            # Tools see the inherited fields only if the base is a class too, and they ignore a private base.
+            base, fields = f"_{name}, TypedDict", optional
+            inherited = [f"    {key}: {kind}{comment(doc)}" for key, (kind, doc) in required.items()]
+            self.declarations[f"_{name}"] = "\n".join([f"class _{name}(TypedDict):", *(inherited or ["    pass"])])
         lines = [f"class {name}({base}{', total=False' if optional else ''}):"]
         doc = f'"""{one_line(schema) or name}"""'
         lines += textwrap.wrap(doc, 120, initial_indent="    ", subsequent_indent="    ")

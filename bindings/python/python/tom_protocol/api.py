@@ -111,11 +111,10 @@ class Group(TypedDict):
 
 AcceptInvitationAnswer: TypeAlias = Group
 
-_AnchorRequest = TypedDict("_AnchorRequest", {
-    "do": Literal["anchor"],
-})
+class _AnchorRequest(TypedDict):
+    do: Literal["anchor"]
 
-class AnchorRequest(_AnchorRequest, total=False):
+class AnchorRequest(_AnchorRequest, TypedDict, total=False):
     """Reads the 32 bytes that an identity has published. If the reply's `answered` is 0, nothing is known."""
     of: Address | None  # The address of the anchor's owner. Default: this node.
 
@@ -131,19 +130,18 @@ class AnchorChange(TypedDict):
     confirmed: bool  # Whether most of the observers that answered hold the new anchor. This node does not count.
     version: int | None  # The new anchor's version, or null if no observer answered. The node then keeps trying while it runs.
 
-_Anchor = TypedDict("_Anchor", {
-    "address": Address,  # The address of the anchor's owner.
-    "agree": int,  # How many of the observers that answered hold this anchor.
-    "answered": int,  # How many observers answered.
-    "days": int | None,  # On how many days the identity was seen.
-    "evidence": list[Claim] | None,  # Two different states that the owner signed as the same version, if it has done so.
-    "known_since": str | None,  # The day in UTC on which the identity was first seen, as in `2026-12-31`.
-    "last_seen": str | None,  # The day in UTC on which the identity was last seen.
-    "state": Hex | None,  # The anchor's 32 bytes.
-    "version": int | None,  # The anchor's version. 0 means that the observers hold no anchor.
-})
+class _Anchor(TypedDict):
+    address: Address  # The address of the anchor's owner.
+    agree: int  # How many of the observers that answered hold this anchor.
+    answered: int  # How many observers answered.
+    days: int | None  # On how many days the identity was seen.
+    evidence: list[Claim] | None  # Two different states that the owner signed as the same version, if it has done so.
+    known_since: str | None  # The day in UTC on which the identity was first seen, as in `2026-12-31`.
+    last_seen: str | None  # The day in UTC on which the identity was last seen.
+    state: Hex | None  # The anchor's 32 bytes.
+    version: int | None  # The anchor's version. 0 means that the observers hold no anchor.
 
-class Anchor(_Anchor, total=False):
+class Anchor(_Anchor, TypedDict, total=False):
     """What an identity's observers report about its anchor and its presence. Whatever is unknown is null."""
     set: AnchorChange | None  # What became of the new anchor. Only the reply to `set_anchor` has this field.
 
@@ -154,11 +152,10 @@ class BlockRequest(TypedDict):
     address: Address  # The address to block.
     do: Literal["block"]
 
-_Done = TypedDict("_Done", {
-    "ok": bool,  # True, except in the reply to a `dial` that has made no link.
-})
+class _Done(TypedDict):
+    ok: bool  # True, except in the reply to a `dial` that has made no link.
 
-class Done(_Done, total=False):
+class Done(_Done, TypedDict, total=False):
     """The reply to a request that was carried out and has no other result."""
     given_up: str | None  # What this kind of node gives up in carrying out the request, if anything.
 
@@ -177,13 +174,12 @@ class BroadcastRequest(TypedDict):
 
 BroadcastAnswer: TypeAlias = Done
 
-_CallRequest = TypedDict("_CallRequest", {
-    "do": Literal["call"],
-    "hex": Hex,  # The request, of at most 120,000 bytes.
-    "service": str,  # The service's name: `NAME` or `NAME@ADDRESS`.
-})
+class _CallRequest(TypedDict):
+    do: Literal["call"]
+    hex: Hex  # The request, of at most 120,000 bytes.
+    service: str  # The service's name: `NAME` or `NAME@ADDRESS`.
 
-class CallRequest(_CallRequest, total=False):
+class CallRequest(_CallRequest, TypedDict, total=False):
     """Sends a request to a service, and waits for the outcome."""
     deadline_ms: int | None  # How long to wait for the reply, in milliseconds. Default: 10,000, and more on a slow way.
     grant: Hex | None  # A grant that admits this node to the service.
@@ -244,11 +240,10 @@ class ClosePortRequest(TypedDict):
 
 ClosePortAnswer: TypeAlias = Done
 
-_ConfirmGrantsRequest = TypedDict("_ConfirmGrantsRequest", {
-    "do": Literal["confirm_grants"],
-})
+class _ConfirmGrantsRequest(TypedDict):
+    do: Literal["confirm_grants"]
 
-class ConfirmGrantsRequest(_ConfirmGrantsRequest, total=False):
+class ConfirmGrantsRequest(_ConfirmGrantsRequest, TypedDict, total=False):
     """Accepts grants again that are refused because a revocation may have been lost. Default: all that the request
     `grants` lists."""
     grants: list[Hex]  # The grants to accept again. Grants that were derived from them stay refused.
@@ -256,12 +251,11 @@ class ConfirmGrantsRequest(_ConfirmGrantsRequest, total=False):
 
 ConfirmGrantsAnswer: TypeAlias = Done
 
-_ConnectRequest = TypedDict("_ConnectRequest", {
-    "do": Literal["connect"],
-    "service": str,  # The service's name: `NAME` or `NAME@ADDRESS`.
-})
+class _ConnectRequest(TypedDict):
+    do: Literal["connect"]
+    service: str  # The service's name: `NAME` or `NAME@ADDRESS`.
 
-class ConnectRequest(_ConnectRequest, total=False):
+class ConnectRequest(_ConnectRequest, TypedDict, total=False):
     """Opens a stream to a service."""
     deadline_ms: int | None  # How long to try, in milliseconds. Default: 10,000, and more on a slow way.
     grant: Hex | None  # A grant that admits this node to the service.
@@ -306,12 +300,11 @@ class DepositRequest(TypedDict):
 
 DepositAnswer: TypeAlias = Done
 
-_DialRequest = TypedDict("_DialRequest", {
-    "do": Literal["dial"],
-    "peer": str,  # The peer, as `ADDRESS@HOST:PORT`.
-})
+class _DialRequest(TypedDict):
+    do: Literal["dial"]
+    peer: str  # The peer, as `ADDRESS@HOST:PORT`.
 
-class DialRequest(_DialRequest, total=False):
+class DialRequest(_DialRequest, TypedDict, total=False):
     """Dials a peer once, unless it is linked already. The reply's `ok` says whether there is a link now."""
     retry: bool  # Whether to keep dialling, as the request `join` does. The reply then comes within 5 s.
 
@@ -332,25 +325,23 @@ class Encryption(TypedDict):
 
 EncryptionAnswer: TypeAlias = Encryption
 
-_FetchFileRequest = TypedDict("_FetchFileRequest", {
-    "do": Literal["fetch_file"],
-    "group": Hex,  # The group's id.
-    "into": str,  # The absolute path of the existing folder to write into.
-    "post": Hex,  # The post's id.
-})
+class _FetchFileRequest(TypedDict):
+    do: Literal["fetch_file"]
+    group: Hex  # The group's id.
+    into: str  # The absolute path of the existing folder to write into.
+    post: Hex  # The post's id.
 
-class FetchFileRequest(_FetchFileRequest, total=False):
+class FetchFileRequest(_FetchFileRequest, TypedDict, total=False):
     """Fetches the file of a post, and replies once it is complete. The request `transfers` shows its progress."""
     rename: bool  # As for `get_file`.
 
 FetchFileAnswer: TypeAlias = Transfer
 
-_FindRequest = TypedDict("_FindRequest", {
-    "do": Literal["find"],
-    "service": str,  # The service's name: `NAME` or `NAME@ADDRESS`.
-})
+class _FindRequest(TypedDict):
+    do: Literal["find"]
+    service: str  # The service's name: `NAME` or `NAME@ADDRESS`.
 
-class FindRequest(_FindRequest, total=False):
+class FindRequest(_FindRequest, TypedDict, total=False):
     """Finds a service's providers in the directory. Anybody can offer a name that has no owner."""
     tags: list[str]  # The tags that a provider must all have.
 
@@ -361,25 +352,23 @@ class Provider(TypedDict):
 
 FindAnswer: TypeAlias = list[Provider]
 
-_GetFileRequest = TypedDict("_GetFileRequest", {
-    "do": Literal["get_file"],
-    "into": str,  # The absolute path of the existing folder to write into.
-    "transfer": Hex,  # The transfer's id.
-})
+class _GetFileRequest(TypedDict):
+    do: Literal["get_file"]
+    into: str  # The absolute path of the existing folder to write into.
+    transfer: Hex  # The transfer's id.
 
-class GetFileRequest(_GetFileRequest, total=False):
+class GetFileRequest(_GetFileRequest, TypedDict, total=False):
     """Accepts an offered file or folder, or resumes a failed transfer. It never overwrites anything."""
     rename: bool  # Choose another name where one is taken or the disk cannot hold it, instead of failing.
 
 GetFileAnswer: TypeAlias = Transfer
 
-_GrantRequest = TypedDict("_GrantRequest", {
-    "do": Literal["grant"],
-    "holder": Address,  # The address that gets the grant.
-    "service": str,  # The service's name.
-})
+class _GrantRequest(TypedDict):
+    do: Literal["grant"]
+    holder: Address  # The address that gets the grant.
+    service: str  # The service's name.
 
-class GrantRequest(_GrantRequest, total=False):
+class GrantRequest(_GrantRequest, TypedDict, total=False):
     """Signs a grant, which lets one address use a service. The grant is useless to anybody else."""
     depth: int  # How many times the grant may be passed on, at most 3.
     life_s: int | None  # The grant's lifetime in seconds, at most 30 days. Default: one day.
@@ -401,11 +390,10 @@ class Granted(TypedDict):
 
 GrantAnswer: TypeAlias = Granted
 
-_GrantsRequest = TypedDict("_GrantsRequest", {
-    "do": Literal["grants"],
-})
+class _GrantsRequest(TypedDict):
+    do: Literal["grants"]
 
-class GrantsRequest(_GrantsRequest, total=False):
+class GrantsRequest(_GrantsRequest, TypedDict, total=False):
     """Lists the valid grants that this node has signed."""
     revoking: bool  # Whether to list a revoked grant too, until each provider has proven that it knows.
 
@@ -417,11 +405,10 @@ class GroupsRequest(TypedDict):
 
 GroupsAnswer: TypeAlias = list[Group]
 
-_InviteRequest = TypedDict("_InviteRequest", {
-    "do": Literal["invite"],
-})
+class _InviteRequest(TypedDict):
+    do: Literal["invite"]
 
-class InviteRequest(_InviteRequest, total=False):
+class InviteRequest(_InviteRequest, TypedDict, total=False):
     """Creates an invite with which others can reach this node."""
     at: list[str]  # Each `HOST:PORT` to put in the invite. Default: all of the node's addresses, and relays if it is behind a NAT.
     name: str | None  # The name to claim in the invite. Default: the node's own name.
@@ -464,12 +451,11 @@ class KeepRequest(TypedDict):
 
 KeepAnswer: TypeAlias = Done
 
-_LeaveGroupRequest = TypedDict("_LeaveGroupRequest", {
-    "do": Literal["leave_group"],
-    "group": Hex,  # The group's id.
-})
+class _LeaveGroupRequest(TypedDict):
+    do: Literal["leave_group"]
+    group: Hex  # The group's id.
 
-class LeaveGroupRequest(_LeaveGroupRequest, total=False):
+class LeaveGroupRequest(_LeaveGroupRequest, TypedDict, total=False):
     """Leaves a group. An owner first hands it over to the earliest admin, or else to the earliest member."""
     force: bool  # Whether to leave even if some of this node's posts are not proven by every member, or nobody who stays can invite.
 
@@ -497,12 +483,11 @@ class Member(TypedDict):
 
 MembersAnswer: TypeAlias = list[Member]
 
-_OpenPortRequest = TypedDict("_OpenPortRequest", {
-    "do": Literal["open_port"],
-    "port": str,  # The port's name, such as `org.example.chat`.
-})
+class _OpenPortRequest(TypedDict):
+    do: Literal["open_port"]
+    port: str  # The port's name, such as `org.example.chat`.
 
-class OpenPortRequest(_OpenPortRequest, total=False):
+class OpenPortRequest(_OpenPortRequest, TypedDict, total=False):
     """Opens a port for messages, or changes who may write to it. The port stays open across restarts."""
     allow: list[Address]  # The addresses that may write to the port.
     public: bool  # Whether everybody may write to the port.
@@ -592,11 +577,10 @@ class KnownPeer(TypedDict):
 
 PeersAnswer: TypeAlias = list[KnownPeer]
 
-_PeopleRequest = TypedDict("_PeopleRequest", {
-    "do": Literal["people"],
-})
+class _PeopleRequest(TypedDict):
+    do: Literal["people"]
 
-class PeopleRequest(_PeopleRequest, total=False):
+class PeopleRequest(_PeopleRequest, TypedDict, total=False):
     """Lists the address book: everybody who has a name or is verified."""
     also: list[Address]  # Further addresses to list, for their marks.
 
@@ -644,24 +628,22 @@ class Post(TypedDict):
 
 PostAnswer: TypeAlias = Post
 
-_PostFileRequest = TypedDict("_PostFileRequest", {
-    "do": Literal["post_file"],
-    "group": Hex,  # The group's id.
-    "path": str,  # The absolute path of the file or folder.
-})
+class _PostFileRequest(TypedDict):
+    do: Literal["post_file"]
+    group: Hex  # The group's id.
+    path: str  # The absolute path of the file or folder.
 
-class PostFileRequest(_PostFileRequest, total=False):
+class PostFileRequest(_PostFileRequest, TypedDict, total=False):
     """Hashes a file or a folder, and then posts it to a group. Members fetch it from any member that has it."""
     skip_unsendable: bool  # As for `send_file`. The request `transfers` lists what was left out.
 
 PostFileAnswer: TypeAlias = Post
 
-_PostsRequest = TypedDict("_PostsRequest", {
-    "do": Literal["posts"],
-    "group": Hex,  # The group's id.
-})
+class _PostsRequest(TypedDict):
+    do: Literal["posts"]
+    group: Hex  # The group's id.
 
-class PostsRequest(_PostsRequest, total=False):
+class PostsRequest(_PostsRequest, TypedDict, total=False):
     """Returns a group's next posts in the order of arrival, including this node's own. Repeat the request for more."""
     after: int  # The `place` of the last post that you have seen. Default: 0, which starts at the oldest.
     wait: bool  # Whether to wait until there is at least one post.
@@ -689,12 +671,11 @@ class Proof(TypedDict):
 
 ProofsAnswer: TypeAlias = list[Proof]
 
-_PublicationsRequest = TypedDict("_PublicationsRequest", {
-    "do": Literal["publications"],
-    "topic": Hex,  # The topic's id.
-})
+class _PublicationsRequest(TypedDict):
+    do: Literal["publications"]
+    topic: Hex  # The topic's id.
 
-class PublicationsRequest(_PublicationsRequest, total=False):
+class PublicationsRequest(_PublicationsRequest, TypedDict, total=False):
     """Returns a topic's next publications in the order of arrival, including this node's own."""
     after: int  # The `place` of the last publication that you have seen. Default: 0, which starts at the oldest.
     wait: bool  # Whether to wait until there is at least one publication.
@@ -707,24 +688,22 @@ class Publication(TypedDict):
 
 PublicationsAnswer: TypeAlias = list[Publication]
 
-_PublishRequest = TypedDict("_PublishRequest", {
-    "do": Literal["publish"],
-    "hex": Hex,  # The publication's bytes, at most 16,384.
-    "topic": Hex,  # The topic's id.
-})
+class _PublishRequest(TypedDict):
+    do: Literal["publish"]
+    hex: Hex  # The publication's bytes, at most 16,384.
+    topic: Hex  # The topic's id.
 
-class PublishRequest(_PublishRequest, total=False):
+class PublishRequest(_PublishRequest, TypedDict, total=False):
     """Publishes in a topic that this node has subscribed to, without proof of delivery."""
     grant: Hex | None  # A grant from the topic's owner, made for the topic's name and with right 0.
 
-_Subscription = TypedDict("_Subscription", {
-    "copies": int,  # How many publications this node has received, including duplicates.
-    "peers": int,  # How many other subscribers this node exchanges publications with. While it is 0, no other node gets them.
-    "received": int,  # How many different publications this node has received from other subscribers.
-    "topic": Hex,  # The topic's id.
-})
+class _Subscription(TypedDict):
+    copies: int  # How many publications this node has received, including duplicates.
+    peers: int  # How many other subscribers this node exchanges publications with. While it is 0, no other node gets them.
+    received: int  # How many different publications this node has received from other subscribers.
+    topic: Hex  # The topic's id.
 
-class Subscription(_Subscription, total=False):
+class Subscription(_Subscription, TypedDict, total=False):
     """A topic that this node has subscribed to."""
     given_up: str | None  # What this kind of node gives up in carrying out the request, if anything.
 
@@ -775,12 +754,11 @@ class ReplyRequest(TypedDict):
 
 ReplyAnswer: TypeAlias = Done
 
-_RevokeRequest = TypedDict("_RevokeRequest", {
-    "do": Literal["revoke"],
-    "grant": Hex,  # The grant to revoke.
-})
+class _RevokeRequest(TypedDict):
+    do: Literal["revoke"]
+    grant: Hex  # The grant to revoke.
 
-class RevokeRequest(_RevokeRequest, total=False):
+class RevokeRequest(_RevokeRequest, TypedDict, total=False):
     """Revokes a grant that this node has signed, and all grants derived from it. Other providers honour it until they
     are told."""
     providers: list[Address]  # The providers or subscribers to tell, besides the grant's issuer.
@@ -799,13 +777,12 @@ class SafetyNumber(TypedDict):
 
 SafetyNumberAnswer: TypeAlias = SafetyNumber
 
-_SendFileRequest = TypedDict("_SendFileRequest", {
-    "do": Literal["send_file"],
-    "path": str,  # The absolute path of the file or folder.
-    "to": Address,  # The recipient's address.
-})
+class _SendFileRequest(TypedDict):
+    do: Literal["send_file"]
+    path: str  # The absolute path of the file or folder.
+    to: Address  # The recipient's address.
 
-class SendFileRequest(_SendFileRequest, total=False):
+class SendFileRequest(_SendFileRequest, TypedDict, total=False):
     """Offers a file or a folder. The node serves it, across restarts, until it has arrived or has been idle for a
     day."""
     more: int  # How many paths follow that are sent together with this one. They are offered in that order, and the recipient learns to expect them.
@@ -813,12 +790,11 @@ class SendFileRequest(_SendFileRequest, total=False):
 
 SendFileAnswer: TypeAlias = Transfer
 
-_ServeRequest = TypedDict("_ServeRequest", {
-    "do": Literal["serve"],
-    "service": str,  # The service's name: `NAME`, or `NAME@ADDRESS` to honour that address's grants too.
-})
+class _ServeRequest(TypedDict):
+    do: Literal["serve"]
+    service: str  # The service's name: `NAME`, or `NAME@ADDRESS` to honour that address's grants too.
 
-class ServeRequest(_ServeRequest, total=False):
+class ServeRequest(_ServeRequest, TypedDict, total=False):
     """Offers a service, which takes streams and calls. It admits only this node, allowed addresses and holders of
     grants."""
     allow: list[Address]  # The addresses that may use the service without a grant.
@@ -849,14 +825,13 @@ class Served(TypedDict):
 
 ServicesAnswer: TypeAlias = list[Served]
 
-_SetAdminRequest = TypedDict("_SetAdminRequest", {
-    "address": Address,  # The member's address.
-    "admin": bool,  # Whether the member is to be an admin.
-    "do": Literal["set_admin"],
-    "group": Hex,  # The group's id.
-})
+class _SetAdminRequest(TypedDict):
+    address: Address  # The member's address.
+    admin: bool  # Whether the member is to be an admin.
+    do: Literal["set_admin"]
+    group: Hex  # The group's id.
 
-class SetAdminRequest(_SetAdminRequest, total=False):
+class SetAdminRequest(_SetAdminRequest, TypedDict, total=False):
     """Promotes a member to admin or to owner, or demotes an admin. Only the group's owner may do this."""
     force: bool  # Whether an owner who has not founded the group acts even though members that run release 0.3 then get no more posts.
     owner: bool  # Whether promoting hands the group over, so that the member is its owner and this node an admin.
@@ -864,12 +839,11 @@ class SetAdminRequest(_SetAdminRequest, total=False):
 
 SetAdminAnswer: TypeAlias = Done
 
-_SetAnchorRequest = TypedDict("_SetAnchorRequest", {
-    "do": Literal["set_anchor"],
-    "hex": Hex,  # The anchor's new state, which has 32 bytes.
-})
+class _SetAnchorRequest(TypedDict):
+    do: Literal["set_anchor"]
+    hex: Hex  # The anchor's new state, which has 32 bytes.
 
-class SetAnchorRequest(_SetAnchorRequest, total=False):
+class SetAnchorRequest(_SetAnchorRequest, TypedDict, total=False):
     """Publishes the next version of this node's anchor, and reads it back from the observers."""
     unconfirmed: bool  # Whether to reply as soon as the anchor is signed, without reading it back.
 
@@ -891,12 +865,11 @@ class SetVerifiedRequest(TypedDict):
 
 SetVerifiedAnswer: TypeAlias = Person
 
-_SlowStrangersRequest = TypedDict("_SlowStrangersRequest", {
-    "do": Literal["slow_strangers"],
-    "on": bool,  # Whether to slow strangers.
-})
+class _SlowStrangersRequest(TypedDict):
+    do: Literal["slow_strangers"]
+    on: bool  # Whether to slow strangers.
 
-class SlowStrangersRequest(_SlowStrangersRequest, total=False):
+class SlowStrangersRequest(_SlowStrangersRequest, TypedDict, total=False):
     """Sets whether a stranger's messages are taken ever more slowly. Contacts and named ports are never slowed. It is
     on in `tom node` and off in a library. Once it is turned off, it stays off across restarts."""
     only_taken: bool  # Whether to change only `taken`, and leave slowing on or off as it is. A node of release 0.5 ignores this.
@@ -1024,30 +997,29 @@ class VitalSigns(TypedDict):
     probes: int  # The number of test messages that the node has sent through relays: the latest 32 of the past three hours. A ring of fewer than six members has none.
     prompt_percent: int | None  # The percentage of messages that were proven promptly.
 
-_Status = TypedDict("_Status", {
-    "address": Address,  # The node's address.
-    "candidates": list[str],  # Each `HOST:PORT` at which the node tells others to dial it.
-    "clock_ahead_s": int,  # How many seconds the node's clock is ahead of its neighbours' clocks, or 0 if they agree.
-    "counters": Counters,  # The node's counts of messages, sessions and bytes.
-    "declines": list[Declined],  # The promises that this kind of node does not keep.
-    "doubts_grants": bool,  # Whether earlier grants are refused until `confirm_grants`, because a revocation may have been lost.
-    "drops": list[DropCount],  # How often the node has dropped input, for each reason.
-    "handle": str,  # The node's handle, which is a short hash of its address.
-    "links": list[LinkStatus],  # The node's live links, except those over a radio.
-    "name": str | None,  # The name that the node claims in the open network.
-    "network": Network,  # The node's place in the open network. Outside that network, all figures are zero.
-    "queues": Queues | None,  # The messages that wait in the store because the tables are full. Null if the node stores no messages.
-    "role": Role,  # The work that the open network has recently given the node.
-    "score": Score,  # How much work the node has done for others, and they for it.
-    "slowed": list[Slowed],  # The strangers whose messages this node is taking slowly, at most 64.
-    "slowed_by": list[Address],  # The recipients that say that they are taking this node's messages slowly, at most 64.
-    "tables": list[Table],  # How full each of the node's tables is.
-    "twin": Address | None,  # The neighbour that reported a second node with this identity.
-    "uptime_s": int,  # The seconds since the node started.
-    "vital_signs": VitalSigns,  # The health of the open network.
-})
+class _Status(TypedDict):
+    address: Address  # The node's address.
+    candidates: list[str]  # Each `HOST:PORT` at which the node tells others to dial it.
+    clock_ahead_s: int  # How many seconds the node's clock is ahead of its neighbours' clocks, or 0 if they agree.
+    counters: Counters  # The node's counts of messages, sessions and bytes.
+    declines: list[Declined]  # The promises that this kind of node does not keep.
+    doubts_grants: bool  # Whether earlier grants are refused until `confirm_grants`, because a revocation may have been lost.
+    drops: list[DropCount]  # How often the node has dropped input, for each reason.
+    handle: str  # The node's handle, which is a short hash of its address.
+    links: list[LinkStatus]  # The node's live links, except those over a radio.
+    name: str | None  # The name that the node claims in the open network.
+    network: Network  # The node's place in the open network. Outside that network, all figures are zero.
+    queues: Queues | None  # The messages that wait in the store because the tables are full. Null if the node stores no messages.
+    role: Role  # The work that the open network has recently given the node.
+    score: Score  # How much work the node has done for others, and they for it.
+    slowed: list[Slowed]  # The strangers whose messages this node is taking slowly, at most 64.
+    slowed_by: list[Address]  # The recipients that say that they are taking this node's messages slowly, at most 64.
+    tables: list[Table]  # How full each of the node's tables is.
+    twin: Address | None  # The neighbour that reported a second node with this identity.
+    uptime_s: int  # The seconds since the node started.
+    vital_signs: VitalSigns  # The health of the open network.
 
-class Status(_Status, total=False):
+class Status(_Status, TypedDict, total=False):
     """A snapshot of a running node."""
     rendezvous: Rendezvous | None  # How the node meets others through the DHT, if its user has turned that on.
 
@@ -1079,26 +1051,24 @@ class StreamWaitRequest(TypedDict):
 
 StreamWaitAnswer: TypeAlias = Done
 
-_StreamWriteRequest = TypedDict("_StreamWriteRequest", {
-    "do": Literal["stream_write"],
-    "hex": Hex,  # The bytes to write, at most 120,000.
-    "stream": int,  # The stream's number.
-})
+class _StreamWriteRequest(TypedDict):
+    do: Literal["stream_write"]
+    hex: Hex  # The bytes to write, at most 120,000.
+    stream: int  # The stream's number.
 
-class StreamWriteRequest(_StreamWriteRequest, total=False):
+class StreamWriteRequest(_StreamWriteRequest, TypedDict, total=False):
     """Writes to a stream, and waits until there is room for more."""
     end: bool  # Whether these are the last bytes in this direction.
     flush: bool  # Reply only once the other node has all bytes so far. A reset then loses none of them.
 
 StreamWriteAnswer: TypeAlias = Done
 
-_SubmitRequest = TypedDict("_SubmitRequest", {
-    "do": Literal["submit"],
-    "hex": Hex,  # The message's payload.
-    "to": Address,  # The recipient's address.
-})
+class _SubmitRequest(TypedDict):
+    do: Literal["submit"]
+    hex: Hex  # The message's payload.
+    to: Address  # The recipient's address.
 
-class SubmitRequest(_SubmitRequest, total=False):
+class SubmitRequest(_SubmitRequest, TypedDict, total=False):
     """Puts a message into the outbox, or fails if the outbox is still full after `wait_ms`. Events report its
     progress."""
     automatic: bool  # Whether a program sends this unasked, as a bot does. The recipient then does not become a contact.
@@ -1115,12 +1085,11 @@ class Submitted(TypedDict):
 
 SubmitAnswer: TypeAlias = Submitted
 
-_SubscribeRequest = TypedDict("_SubscribeRequest", {
-    "do": Literal["subscribe"],
-    "name": str,  # The topic's name: `NAME`, or `NAME@ADDRESS` if only that address and the holders of its grants may publish.
-})
+class _SubscribeRequest(TypedDict):
+    do: Literal["subscribe"]
+    name: str  # The topic's name: `NAME`, or `NAME@ADDRESS` if only that address and the holders of its grants may publish.
 
-class SubscribeRequest(_SubscribeRequest, total=False):
+class SubscribeRequest(_SubscribeRequest, TypedDict, total=False):
     """Subscribes to a topic, until each `subscribe` has had its `unsubscribe` or the node stops."""
     secret: str | None  # Makes the topic private to those who know this secret. Choose one that nobody can guess.
 
