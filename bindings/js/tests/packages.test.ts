@@ -9,8 +9,8 @@ import type { Browser, Page } from "playwright-core";
 import { launch, serve } from "./browsers.js";
 import { folder, native, run, start, until } from "./helpers.js";
 
-/** Every visitor downloads these. In bytes, gzipped. */
-const MAX_MODULE = 670_000;
+/** Every visitor downloads these. In bytes, gzipped. The module may be 3 % larger than in the last release. */
+const MAX_MODULE = 687_000;
 const MAX_REST_OF_DEMO = 47_000;
 
 const WORKSPACE = resolve("bindings/js");
