@@ -4,7 +4,9 @@
 #[cfg(feature = "open")]
 mod unconfirmed;
 
-use crate::policy::Bucket;
+use core::num::NonZeroU32;
+
+use crate::policy::FixedBucket;
 use crate::time::{Instant, Span, UnixTime};
 #[cfg(feature = "open")]
 use unconfirmed::Doubt;
@@ -36,8 +38,6 @@ pub(crate) struct Clock {
     from: Source,
     #[cfg(feature = "open")]
     checked: Checked,
-    #[cfg(feature = "open")]
-    doubt: Doubt,
 }
 
 /// The correction of the driver's clock, and the steps of the node's time.
@@ -52,9 +52,12 @@ struct Checked {
     /// Whether `base` is set.
     based: bool,
     /// When the time last stepped or the driver's clock was set, in monotonic seconds.
-    stepped: Option<u32>,
+    /// It is stored plus one, to save space.
+    stepped: Option<NonZeroU32>,
     /// Limits the steps that neighbours cause. Each costs one seal per unsettled message.
-    steps: Bucket,
+    steps: FixedBucket<STEPS>,
+    #[cfg(feature = "open")]
+    doubt: Doubt,
 }
 
 impl Default for Checked {
@@ -65,14 +68,16 @@ impl Default for Checked {
             base: 0,
             based: false,
             stepped: None,
-            steps: Bucket::full(STEPS),
+            steps: FixedBucket::FULL,
+            #[cfg(feature = "open")]
+            doubt: Doubt::default(),
         }
     }
 }
 
-/// An instant in whole seconds, to save space.
-fn secs(at: Instant) -> Option<u32> {
-    u32::try_from(at.as_secs()).ok()
+/// An instant in whole seconds, plus one.
+fn secs(at: Instant) -> Option<NonZeroU32> {
+    NonZeroU32::MIN.checked_add(u32::try_from(at.as_secs()).ok()?)
 }
 
 /// Where the time came from.
@@ -217,7 +222,7 @@ impl Clock {
     /// Whether either clock stepped so recently that a neighbour may have missed the HELLO about
     /// it.
     pub(crate) fn stepped_lately(&self, now: Instant) -> bool {
-        let since = |then: u32| now.as_secs().saturating_sub(then.into());
+        let since = |then: NonZeroU32| now.as_secs().saturating_sub(u64::from(then.get() - 1));
         let stepped = self.checked.stepped;
         stepped.is_some_and(|stepped| since(stepped) < SETTLING.as_secs())
     }
@@ -234,16 +239,16 @@ impl Clock {
 #[cfg(feature = "open")]
 impl Clock {
     pub(crate) fn unconfirmed(&self, now: Instant) -> Unconfirmed {
-        self.doubt.amount(now)
+        self.checked.doubt.amount(now)
     }
 
     pub(crate) fn set_unconfirmed(&mut self, now: Instant, amount: Unconfirmed) {
-        self.doubt = Doubt::new(now, amount);
+        self.checked.doubt = Doubt::new(now, amount);
     }
 
     /// Returns the seconds that this step takes back of the time that seemed to pass while the node was off.
     pub(crate) fn note_step(&mut self, now: Instant, by: i64) -> u64 {
-        self.doubt.note_step(now, by)
+        self.checked.doubt.note_step(now, by)
     }
 
     /// The moment when the confirmed time reaches `unix` seconds. Spec CON-26.

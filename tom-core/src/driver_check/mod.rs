@@ -17,7 +17,7 @@
 //! ```
 //! use tom_core::{Node, Settings, driver_check, entropy::Seed, identity::{Keys, SoftKeys}};
 //! use tom_core::{storage::{Capacities, Heap}, time::{Instant, UnixTime}};
-//! let keys = SoftKeys::from_seed([1; 32]);
+//! let keys = SoftKeys::from_seed([11; 32]);
 //! let report = driver_check::expect(keys.public(), driver_check::Plan::quiet(7));
 //! // A driver whose clock runs backwards:
 //! let (tables, seed) = (Heap::with_capacities(Capacities::desktop()), Seed::new([2; 32]));
