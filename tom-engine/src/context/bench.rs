@@ -153,6 +153,8 @@ impl Context for Bench {
 
     fn note_written_to(&mut self, _peer: PublicKey) {}
 
+    fn note_stranger(&mut self, _peer: PublicKey) {}
+
     fn send_message(
         &mut self,
         to: PublicKey,

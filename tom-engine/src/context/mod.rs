@@ -80,8 +80,10 @@ pub(crate) trait Context {
     fn make_contact(&mut self, peer: PublicKey);
     /// Keeps the link to this peer from resting.
     fn note_traffic(&mut self, peer: PublicKey);
-    /// The same for something that the user sends or fetches. It may make a friend, so make a contact first.
+    /// The same for something that the user sends or fetches. It may make a friend.
     fn note_written_to(&mut self, peer: PublicKey);
+    /// The peer may have become a friend, but the user has not made it a contact.
+    fn note_stranger(&mut self, peer: PublicKey);
 
     // Sending.
 

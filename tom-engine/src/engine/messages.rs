@@ -53,10 +53,10 @@ impl<K: Keys> Engine<K> {
         let id = self.messenger.send(port, quiet, message)?;
         // Only now, since a message that is refused must not end the time for restoring.
         self.start(now);
-        self.messenger.make_contact(message.to);
         if !quiet {
             self.messenger.note_written_to(message.to);
         }
+        self.messenger.make_contact(message.to);
         Ok(id)
     }
 

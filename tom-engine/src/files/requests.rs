@@ -59,8 +59,8 @@ impl Transfers {
             });
             None
         };
-        cx.make_contact(peer);
         cx.note_written_to(peer);
+        cx.make_contact(peer);
         Ok(answer)
     }
 
@@ -72,6 +72,7 @@ impl Transfers {
     ) -> Result<reply::Transfer, RequestError> {
         let transfer = self.accept_offer(request)?;
         cx.note_written_to(transfer.peer.0);
+        cx.note_stranger(transfer.peer.0);
         Ok(transfer)
     }
 

@@ -93,8 +93,11 @@ impl<K: Keys> Context for Messenger<K> {
         self.network.note_traffic(&mut self.base, peer);
     }
 
-    fn note_written_to(&mut self, peer: PublicKey) {
+    fn note_stranger(&mut self, peer: PublicKey) {
         self.peering().note_stranger(&peer);
+    }
+
+    fn note_written_to(&mut self, peer: PublicKey) {
         let takes_only_contacts = self.contacts.is_exclusive();
         self.network
             .written_to(&mut self.base, peer, takes_only_contacts);

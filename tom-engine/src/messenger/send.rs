@@ -65,13 +65,13 @@ impl<K: Keys> Messenger<K> {
             self.base.outputs.check_room_for_reply(Change::Mail)?;
         }
         let id = self.send(submission.port, submission.is_quiet, message)?;
-        if submission.is_automatic {
-            self.peering().note_stranger(&message.to);
-        } else {
-            self.make_contact(message.to);
-        }
         if !submission.is_quiet {
             self.note_written_to(message.to);
+        }
+        if submission.is_automatic {
+            self.note_stranger(message.to);
+        } else {
+            self.make_contact(message.to);
         }
         if has_reply {
             self.base.outputs.hold_reply(submission.id, Change::Mail);
