@@ -354,3 +354,84 @@ fn a_node_says_what_its_kind_gives_up() {
         assert_eq!(says, [node == ANN; 2]);
     }
 }
+
+/// The key under which holders store the envelope that a node has deposited.
+fn deposit_of(host: &Host) -> StoreKey {
+    let is_own =
+        |key: &StoreKey, bytes: &[u8]| key.0[0] == RecordKind::Custody.code() && bytes[1] == 1;
+    let mut records = host.disk.iter();
+    let own = records.find(|(key, (.., bytes))| is_own(key, bytes));
+    *own.unwrap().0
+}
+
+/// Each sender writes to an absent friend, restarts and recalls. Returns how many were told that no holder is left.
+fn recall_after_restarts(net: &mut Net, senders: Range<u8>) -> usize {
+    let friend = |sender: u8| sender + senders.len() as u8;
+    for sender in senders.clone() {
+        start(net, sender, Setup::durable());
+        start(net, friend(sender), Setup::durable());
+    }
+    net.run(15);
+    for sender in senders.clone() {
+        net.send(sender, friend(sender), b"hello");
+    }
+    net.run(8);
+    senders.clone().for_each(|sender| net.stop(friend(sender)));
+    net.run(5);
+    let write = |sender| (sender, net.send(sender, friend(sender), b"regret"));
+    let messages: Vec<_> = senders.clone().map(write).collect();
+    net.run(20);
+    let mut open = Vec::new();
+    for (sender, id) in messages {
+        open.push((sender, id, deposit_of(net.host(sender))));
+        net.stop(sender);
+    }
+    net.run(30);
+    senders
+        .clone()
+        .for_each(|sender| start(net, sender, Setup::durable()));
+    net.run(30);
+    for (sender, id, _) in &open {
+        net.call(*sender, request::Recall::new(Id::from(*id)))
+            .unwrap();
+    }
+    for _ in 0..400 {
+        open.retain(|(sender, id, deposit)| {
+            let path = net.host(*sender).engine.messenger.base.path((*id).into());
+            let is_open = path.unwrap().recalling_at > Some(0);
+            let mut disks = net
+                .hosts
+                .values()
+                .map(|host| &host.disk)
+                .chain(net.disks.values());
+            let is_held =
+                disks.any(|disk| disk.get(deposit).is_some_and(|(.., bytes)| bytes[1] == 0));
+            assert!(is_open || !is_held, "the message of {sender} is still held");
+            is_open
+        });
+        net.run_while(Span::from_millis(50), |_| true);
+    }
+    senders.clone().for_each(|sender| net.stop(sender));
+    senders.len() - open.len()
+}
+
+#[test]
+#[ignore = "takes minutes"]
+fn none_of_a_thousand_recalls_after_a_restart_is_called_complete_too_early() {
+    let mut complete = 0;
+    for town in 0..10 {
+        let mut net = Net::new();
+        // A node's randomness depends on the time of its start.
+        net.run(town);
+        for number in 1..=25 {
+            start(&mut net, number, Setup::durable());
+            net.run(2);
+        }
+        net.run(240);
+        for first in (30..230).step_by(20) {
+            complete += recall_after_restarts(&mut net, first..first + 10);
+        }
+    }
+    println!("{complete} of 1,000 were called complete within 20 s");
+    assert!(complete >= 500, "{complete}");
+}
