@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { readFile, writeFile } from "node:fs/promises";
+import { createServer } from "node:net";
 import { join, resolve } from "node:path";
 import { type TestContext, test } from "node:test";
 import { setTimeout as pause } from "node:timers/promises";
@@ -141,6 +142,16 @@ test("a wrong request to a running node harms no other, and the node's end ends 
   await Promise.all(waits.map((wait) => assert.rejects(wait, { code: "node_stopped" })));
   await assert.rejects(ann.status(), { code: "node_stopped" });
   await assert.rejects(attach(data), { code: "node_stopped" });
+});
+
+test("a node that stops while a program attaches is reported once, by the error", async (t) => {
+  const data = folder();
+  const stopping = createServer((socket) => socket.destroy());
+  await new Promise<void>((resolve) => stopping.listen(join(data, "control"), resolve));
+  t.after(() => stopping.close());
+  const onStop = t.mock.fn();
+  await assert.rejects(attach(data, { onStop }), { code: "node_stopped" });
+  assert.equal(onStop.mock.callCount(), 0);
 });
 
 test("a running node is reached over TCP, if it shows its token", async (t) => {

@@ -44,11 +44,12 @@ class LocalNode implements Backend {
   #multiplexed!: Connection;
   #tags = 0;
   #closed: ClosedError | undefined;
+  /** A node that stops during `start` makes that throw instead. */
+  onStop: (error: Error) => void = () => {};
 
   constructor(
     private readonly access: Access,
     private readonly notify: (notice: Notice) => void,
-    private readonly onStop: (error: Error) => void,
   ) {}
 
   get secret(): never {
@@ -220,12 +221,13 @@ export async function useRunningNode(
   const access = await findNode(path).catch((cause) => {
     throw new ClosedError(`no node is found at ${path}: ${cause.message}`, { cause });
   });
-  const node = new LocalNode(access, notify, onStop);
+  const node = new LocalNode(access, notify);
   try {
     await node.start();
   } catch (error) {
     await node.close();
     throw error;
   }
+  node.onStop = onStop;
   return node;
 }
