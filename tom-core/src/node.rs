@@ -361,6 +361,24 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
         custody.map_or(0, |custody| custody.unconfirmed_holders(id))
     }
 
+    /// Whether a holder of a recalled message cannot say if it has passed that on. Spec CUS-22.
+    #[cfg(feature = "open")]
+    #[doc(hidden)]
+    #[must_use]
+    pub fn is_recall_unverified(&mut self, id: MessageId) -> bool {
+        let mut world = self.world();
+        let custody = world.open.custody();
+        custody.is_some_and(|custody| custody.is_recall_unverified(id))
+    }
+
+    /// Whether the node is closed, and has peers of which none holds mail. Spec CUS-24.
+    #[cfg(feature = "open")]
+    #[doc(hidden)]
+    #[must_use]
+    pub fn has_only_closed_peers(&mut self) -> bool {
+        crate::open::custody::has_only_closed_peers(&self.world().cx)
+    }
+
     /// The expiry of a received, unconfirmed message, by its sender's clock. Most messages live for
     /// [`Settings::max_lifetime`], so this also tells when they were written.
     #[must_use]
@@ -420,13 +438,21 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
         self.clock.unconfirmed(now)
     }
 
-    /// Tells the node so after a restart, before it gets its records. Spec DRV-45.
+    /// Tells the node so, usually before it gets its records. A time that has witnesses stays confirmed. Spec DRV-45.
     #[cfg(feature = "open")]
     #[doc(hidden)]
     pub fn set_unconfirmed_time(&mut self, now: Instant, amount: crate::report::Unconfirmed) {
-        if self.settings().serves_devices() {
+        let has_witness = crate::neighbour::clocks::has_witness(&self.world().cx);
+        if self.settings().serves_devices() && !has_witness {
             self.clock.set_unconfirmed(now, amount);
         }
+    }
+
+    /// Moves the restored messages whose expiry is among `ends` by some seconds. Spec DRV-47.
+    #[cfg(feature = "open")]
+    #[doc(hidden)]
+    pub fn redate_messages(&mut self, ends: &core::ops::Range<u64>, by: i64) {
+        self.world().redate_messages(ends, by);
     }
 
     /// Whether this sender's unconfirmed messages take so much room that more should wait elsewhere. Spec FLW-25.

@@ -7,6 +7,7 @@ use std::collections::{BTreeSet, VecDeque};
 use tom_core::api::{self, Command, Input, LinkId, MessageState, Outgoing, Output};
 use tom_core::config::{NetworkSettings, Open};
 use tom_core::entropy::Seed;
+use tom_core::error::TableName;
 use tom_core::identity::SoftKeys;
 use tom_core::storage::{Capacities, Heap, Leaf, Limits, Storage};
 use tom_core::tape::{Owned, OwnedInput};
@@ -98,8 +99,11 @@ fn a_traced_message_crosses_a_relay_alike_through_both_interfaces() {
     assert_eq!(report.state, output::State::Delivered);
     assert_eq!(report.attempts[0].neighbour, path.attempts()[0].neighbour);
     // A durable node also has custody, which is no part of its storage.
-    let fixed = new.storage().usage().len();
-    assert!(old.tables().take(fixed).eq(new.storage().usage()));
+    let custody = new
+        .table_usage()
+        .filter(|it| it.table == TableName::Custody);
+    let tables = new.storage().usage().into_iter();
+    assert!(old.tables().eq(tables.chain(custody.map(Into::into))));
     assert_eq!(Settings::from(*old.config()), *new.settings());
 }
 

@@ -28,7 +28,7 @@ pub const TOM_ERR_BUSY: c_int = -9;
 pub const TOM_ERR_FULL: c_int = -10;
 /// No unconfirmed message has this id.
 pub const TOM_ERR_UNKNOWN_ID: c_int = -11;
-/// The record is damaged or has expired.
+/// The record is damaged, has expired or finds no room.
 pub const TOM_ERR_BAD_RECORD: c_int = -12;
 /// The node lacks TOM_DURABLE, or a record came too late. Restore records first, sorted by key.
 pub const TOM_ERR_ORDER: c_int = -13;
@@ -77,7 +77,7 @@ pub(crate) const fn describe(code: c_int) -> &'static CStr {
         TOM_ERR_BUSY => c"outputs are waiting; poll them, then call again",
         TOM_ERR_FULL => c"a table is full; try again later",
         TOM_ERR_UNKNOWN_ID => c"no unconfirmed message has this id",
-        TOM_ERR_BAD_RECORD => c"the record is damaged or has expired",
+        TOM_ERR_BAD_RECORD => c"the record is damaged, has expired or finds no room",
         TOM_ERR_ORDER => c"records need TOM_DURABLE, and are restored first, sorted by key",
         TOM_ERR_IN_USE => c"another thread is using this node",
         TOM_ERR_ENTROPY => c"the system gives no random bytes",

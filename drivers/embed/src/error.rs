@@ -29,8 +29,8 @@ pub enum Error {
     /// No unconfirmed message has this id.
     #[error("no unconfirmed message has this id")]
     UnknownId,
-    /// The record is damaged or has expired.
-    #[error("the record is damaged or has expired")]
+    /// The record is damaged, has expired or finds no room.
+    #[error("the record is damaged, has expired or finds no room")]
     BadRecord,
     /// The node is not durable, or a record was restored too late.
     #[error("records need a durable node, and are restored first, sorted by key")]

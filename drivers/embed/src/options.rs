@@ -76,7 +76,6 @@ impl Options {
         config.join.contacts.take_if(|_| !self.remember);
         config.loopback_when_local = self.remember;
         config.stores_confirmations = self.remember;
-        config.stores_contacts = self.remember;
         config.stores_peers = self.remember;
         setup
     }

@@ -192,6 +192,32 @@ impl Messages<'_> {
         }
     }
 
+    /// Moves the restored messages whose expiry is among `ends`, and stores them again. Spec DRV-47.
+    #[cfg(feature = "open")]
+    pub(crate) fn redate(
+        &mut self,
+        cx: &mut Context<'_>,
+        ends: &core::ops::Range<u64>,
+        by: i64,
+        mut on_outdated: impl FnMut(&mut Context<'_>, MessageId),
+    ) {
+        let mut next = self.outbox.oldest();
+        while let Some(idx) = next {
+            next = self.outbox.after(idx);
+            let is_misdated =
+                |it: &&mut Message| it.position.is_restored() && ends.contains(&it.expiry.into());
+            let Some(message) = self.outbox.get_mut(idx).filter(is_misdated) else {
+                continue;
+            };
+            // A new envelope may have to wait for a key, and the next run would not know of the error.
+            message.version = message.version.wrapping_add(1);
+            message.step(PhaseEvent::RecordChanged);
+            if let Some(id) = self.move_end(cx, idx, by) {
+                on_outdated(cx, id);
+            }
+        }
+    }
+
     /// Shifts the expiry of proof entries after wall time stepped. Spec CON-16.
     #[cfg(feature = "open")]
     fn move_proof_ends(&mut self, step: ClockStep, latest: u64) {

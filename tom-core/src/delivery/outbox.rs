@@ -3,7 +3,7 @@
 use super::{Evidence, Messages, OnPort, Phase};
 use crate::api::{MessageState, Policy};
 use crate::bounded::{Chain, Idx};
-use crate::config::Settings;
+use crate::config::{MAX_LIFE, Settings};
 use crate::egress::LinkRef;
 use crate::flow::{IfHeap, Lane, Position};
 use crate::report::Transmissions;
@@ -281,15 +281,36 @@ impl Messages<'_> {
         Some(ended)
     }
 
-    /// Stores a proof entry. Evicts the oldest if necessary. Spec MEM-8.
+    /// Stores a proof entry. Evicts an old one if necessary. Spec MEM-8.
     pub(crate) fn remember(&mut self, proof: Proof) {
         self.forget_proof(proof.reference);
         if self.proofs.is_full()
-            && let Some(oldest) = self.proofs.oldest()
+            && let Some(spare) = self.proof_to_evict(&proof)
         {
-            self.discard_proof(oldest);
+            self.discard_proof(spare);
         }
         let _full = self.proofs.insert(proof);
+    }
+
+    /// The oldest entry. But the node's own traffic gives the application's messages a second chance, as in the clock
+    /// algorithm, or the heartbeats of a topic would flush all that wait for a read receipt.
+    fn proof_to_evict(&mut self, new: &Proof) -> Option<Idx> {
+        const MOST_SPARED: usize = 16;
+        let is_spared = |old: &Proof| {
+            old.purpose == Purpose::Application
+                && old.end == Some(MessageState::Delivered)
+                && new.accepted.since(old.accepted) < MAX_LIFE
+        };
+        if cfg!(feature = "open") && new.purpose != Purpose::Application {
+            for _ in 0..MOST_SPARED {
+                let oldest = self.proofs.oldest()?;
+                if !self.proofs.get(oldest).is_some_and(is_spared) {
+                    break;
+                }
+                self.proofs.touch(oldest);
+            }
+        }
+        self.proofs.oldest()
     }
 
     /// Removes the proof entry of one envelope.

@@ -123,6 +123,11 @@ pub(crate) enum CustodyJob {
         nonce: u32,
         reference: Reference,
     },
+    /// The STORED that confirms the recall of this envelope.
+    Confirmed {
+        nonce: u32,
+        reference: Reference,
+    },
     /// The marked ACK of a recalled envelope.
     Recalled(Reference),
     /// Asks a holder about an envelope that this node no longer has.

@@ -95,6 +95,23 @@ pub(crate) fn has_witness(cx: &Context<'_>) -> bool {
     others.len() + usize::from(own.is_some()) >= 2
 }
 
+/// Whether its neighbours would all refuse what this node dates. Spec LET-8.
+#[cfg(feature = "hybrid")]
+pub(crate) fn is_contradicted(cx: &Context<'_>) -> bool {
+    let own_base = cx.unix().unwrap_or_default().wrapping_sub(cx.now.as_secs()) as u32;
+    let is_far = |base: u32| {
+        u64::from(base.wrapping_sub(own_base).cast_signed().unsigned_abs())
+            > cx.config.skew.as_secs()
+    };
+    let mut times = cx
+        .out
+        .links
+        .values()
+        .filter_map(|link| link.time())
+        .peekable();
+    times.peek().is_some() && times.all(is_far)
+}
+
 /// The seconds by which this node's time is behind that of its fastest relay. Spec CON-25.
 pub(crate) fn lag_behind_relays(cx: &Context<'_>, unix: u64) -> u64 {
     let own_base = unix.wrapping_sub(cx.now.as_secs()) as u32;

@@ -155,6 +155,9 @@ replies! {
     Submitted {
         /// The message's id, which its recipient sees too.
         id: Id,
+        /// Set if this kind of node has nobody to hold the message.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        given_up: Option<String>,
     }
     /// An outgoing message that is still under way.
     Unsettled {
@@ -212,6 +215,9 @@ replies! {
         backups: Vec<String>,
         /// How many nodes have yet to confirm that they have deleted a recalled message. Null unless it has expired or was recalled.
         recalling_at: Option<u32>,
+        /// True if one of them runs release 0.6 or earlier, and so cannot confirm for the nodes that it has given a copy.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        recall_unverified: Option<bool>,
     }
     /// One transmission of a message.
     Attempt {
@@ -384,6 +390,7 @@ impl From<MessagePath> for Path {
             declared: path.relays().map(Relay::from).collect(),
             backups: path.backups().iter().map(ToString::to_string).collect(),
             recalling_at: None,
+            recall_unverified: None,
         }
     }
 }

@@ -1,7 +1,8 @@
 //! The confirmed time of the last run, which tells how much of this run's time only the clock vouches for.
-//! Spec DRV-45.
+//! Spec DRV-45, DRV-47.
 
 use alloc::vec::Vec;
+use core::ops::Range;
 
 use tom_core::config::MAX_LIFE;
 use tom_core::report::Unconfirmed;
@@ -21,6 +22,16 @@ struct Reading {
     stepped: u64,
     /// What the clock showed when it was first doubted.
     doubted_since: UnixTime,
+    time: UnixTime,
+    /// The latest time of any run since the time was last confirmed.
+    latest: UnixTime,
+}
+
+/// The restored messages whose expiry is among `ends` were dated by a wrong clock, and move by `secs`.
+#[derive(Debug)]
+pub(super) struct Redating {
+    pub(super) ends: Range<u64>,
+    pub(super) secs: i64,
 }
 
 #[derive(Debug, Default)]
@@ -32,6 +43,12 @@ pub(super) struct LastRun {
     doubted_since: Option<UnixTime>,
     /// When the record was written in this run, and what was unconfirmed then.
     written: Option<(Instant, Unconfirmed)>,
+    /// The confirmed time in the record.
+    confirmed: Option<UnixTime>,
+    /// Whether the time has gone back behind that.
+    was_behind: bool,
+    /// [`Reading::latest`], until the time is confirmed.
+    latest: Option<UnixTime>,
 }
 
 impl LastRun {
@@ -42,6 +59,8 @@ impl LastRun {
             confirmed: UnixTime::from_secs(number()?),
             stepped: number()?,
             doubted_since: UnixTime::from_secs(number()?),
+            time: UnixTime::from_secs(number()?),
+            latest: UnixTime::from_secs(number()?),
         };
         // Runs with other settings use another key.
         if self
@@ -49,6 +68,8 @@ impl LastRun {
             .is_none_or(|it| it.confirmed <= reading.confirmed)
         {
             self.stored = Some(reading);
+            self.confirmed = Some(reading.confirmed);
+            self.latest = Some(reading.latest);
         }
         Ok(())
     }
@@ -78,6 +99,48 @@ impl LastRun {
         }
     }
 
+    pub(super) fn is_behind(&self, time: UnixTime, skew: Span) -> bool {
+        Some(time.plus(skew)) < self.confirmed
+    }
+
+    /// Returns true once, when the time has gone back behind the confirmed time.
+    pub(super) fn note_time(&mut self, time: UnixTime, skew: Span) -> bool {
+        let is_behind = self.is_behind(time, skew);
+        !core::mem::replace(&mut self.was_behind, is_behind) && is_behind
+    }
+
+    /// Neighbours have corrected the time, so the one in the record may be wrong.
+    pub(super) const fn drop_confirmed(&mut self) {
+        self.confirmed = None;
+        self.written = None;
+    }
+
+    /// The messages of a last run whose clock was behind, unless this run's is too.
+    pub(super) fn dated_too_early(&self, time: UnixTime, skew: Span) -> Option<Redating> {
+        let last = self.stored?;
+        let was_behind = last.time.plus(skew) < last.confirmed;
+        (was_behind && last.confirmed <= time.plus(skew)).then_some(())?;
+        let last_possible = last.time.plus(WRITE_AGAIN).plus(MAX_LIFE);
+        Some(Redating {
+            ends: 0..last.confirmed.min(last_possible).as_secs(),
+            secs: (last.confirmed.as_secs() - last.time.as_secs()).cast_signed(),
+        })
+    }
+
+    /// The messages of an earlier run whose clock was ahead. Call it when `time` is confirmed.
+    pub(super) fn take_dated_too_late(
+        &mut self,
+        time: UnixTime,
+        uptime: Span,
+        skew: Span,
+    ) -> Option<Redating> {
+        let latest = self.latest.take().filter(|it| time.plus(skew) < *it)?;
+        Some(Redating {
+            ends: time.plus(MAX_LIFE).as_secs()..u64::MAX,
+            secs: -(latest.plus(uptime).as_secs() - time.as_secs()).cast_signed(),
+        })
+    }
+
     /// Whether this node has such a record.
     pub(super) const fn is_stored(&self) -> bool {
         self.stored.is_some() || self.written.is_some()
@@ -97,10 +160,17 @@ impl LastRun {
         self.written = Some((now, unconfirmed));
         let since = self.doubted_since.unwrap_or(time);
         self.doubted_since = (unconfirmed.secs() > 0).then_some(since);
+        let mut confirmed = UnixTime::from_secs(time.as_secs().saturating_sub(unconfirmed.secs()));
+        if unconfirmed.secs() > 0 {
+            confirmed = self.confirmed.map_or(confirmed, |it| it.max(confirmed));
+        }
+        self.confirmed = Some(confirmed);
         let numbers = [
-            time.as_secs().saturating_sub(unconfirmed.secs()),
+            confirmed.as_secs(),
             unconfirmed.stepped,
             self.doubted_since.unwrap_or(time).as_secs(),
+            time.as_secs(),
+            self.latest.map_or(time, |it| it.max(time)).as_secs(),
         ];
         Some(numbers.into_iter().flat_map(u64::to_le_bytes).collect())
     }

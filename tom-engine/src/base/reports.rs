@@ -17,6 +17,7 @@ impl<K: Keys> Base<K> {
         let mut path = reply::Path::from(self.node.message_path(id)?);
         if path.state.0 == MessageState::Expired {
             path.recalling_at = Some(self.node.unconfirmed_holders(id));
+            path.recall_unverified = self.node.is_recall_unverified(id).then_some(true);
         }
         Some(path)
     }

@@ -1,9 +1,11 @@
 //! Wall time: what the driver's clock shows, and the corrected time that the node uses.
 
 use tom_core::identity::{Keys, PublicKey};
+use tom_core::report::Unconfirmed;
 use tom_core::time::{Instant, Span, UnixTime};
 
 use super::Base;
+use super::last_run::Redating;
 use crate::store_key::{BadRecord, Kind};
 use crate::{Output, StoreKey};
 
@@ -86,6 +88,42 @@ impl<K: Keys> Base<K> {
         }
     }
 
+    /// Gives their lifetime back to the messages of a last run whose clock was behind. Call it once all are restored.
+    /// Spec DRV-47.
+    pub(crate) fn redate_restored(&mut self) {
+        let skew = self.node.settings().skew;
+        let redating = self.last_run.dated_too_early(self.time(), skew);
+        self.redate(redating);
+    }
+
+    fn redate(&mut self, redating: Option<Redating>) {
+        if let Some(Redating { ends, secs }) = redating.filter(|_| self.wall_offset.is_some()) {
+            self.node.redate_messages(&ends, secs);
+            self.wake();
+        }
+    }
+
+    /// Doubts a time that has gone back, and dates messages anew once the time is confirmed. Spec DRV-45, DRV-47.
+    fn check_time(&mut self) {
+        let (time, skew) = (self.time(), self.node.settings().skew);
+        if self.node.clock_ahead() != 0 && self.last_run.is_behind(time, skew) {
+            self.last_run.drop_confirmed();
+        }
+        if self.last_run.note_time(time, skew) {
+            // Any amount makes the core look for witnesses.
+            let least = Unconfirmed {
+                while_off: 1,
+                stepped: 0,
+            };
+            self.node.set_unconfirmed_time(self.now, least);
+        }
+        if self.node.unconfirmed_time(self.now).secs() == 0 {
+            let uptime = self.now.since(self.started);
+            let redating = self.last_run.take_dated_too_late(time, uptime, skew);
+            self.redate(redating);
+        }
+    }
+
     pub(crate) const fn has_stored_time(&self) -> bool {
         self.last_run.is_stored()
     }
@@ -95,6 +133,7 @@ impl<K: Keys> Base<K> {
         if self.wall_offset.is_none() {
             return;
         }
+        self.check_time();
         let (time, unconfirmed) = (self.time(), self.node.unconfirmed_time(self.now));
         if let Some(record) = self.last_run.due_record(self.now, time, unconfirmed) {
             self.outputs.push(Output::Store {

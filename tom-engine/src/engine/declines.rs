@@ -1,6 +1,5 @@
 //! What this node declines, by the [table of kinds](crate::kinds). Spec DRV-46.
 
-use alloc::string::String;
 use alloc::vec::Vec;
 
 use tom_core::config::Profile;
@@ -11,15 +10,23 @@ use crate::kinds::{Cell, Kind, Promise};
 use crate::messenger::Messenger;
 use crate::{HAS_BUS, TransportKind};
 
+const NO_HOLDER: &str =
+    "none of its peers is in the open network, so it has to be online together with the other end";
+const LEFT_IN_STORE: &str = "stored messages have found no room in this run's tables; `outbox` does not list them, and \
+                             later ones overtake them";
+
 /// The kinds that a node is of at the moment, as far as it can tell and they decline anything.
 pub(super) struct Declines {
     kinds: [Option<Kind>; 4],
     stores_decisions: bool,
+    has_only_closed_peers: bool,
+    has_left_messages: bool,
 }
 
 impl Declines {
     pub(super) fn of<K: Keys>(messenger: &mut Messenger<K>) -> Self {
         let guest = guest_kind(messenger);
+        let has_only_closed_peers = messenger.base.node.has_only_closed_peers();
         let settings = messenger.base.node.settings();
         Self {
             kinds: [
@@ -29,6 +36,8 @@ impl Declines {
                 guest,
             ],
             stores_decisions: messenger.base.outputs.stores_decisions(),
+            has_only_closed_peers,
+            has_left_messages: messenger.outbox.has_left_messages(),
         }
     }
 
@@ -39,14 +48,28 @@ impl Declines {
         let mut cells = kinds
             .filter(|kind| !(has_store && *kind == Kind::WithoutStore))
             .map(|kind| kind.cell(promise));
-        cells.find(|cell| *cell != Cell::Kept).unwrap_or(Cell::Kept)
+        let declined = cells.find(|cell| *cell != Cell::Kept);
+        declined.unwrap_or_else(|| self.cell_of_this_run(promise))
+    }
+
+    /// What its kind keeps, but only with the right peers and enough room.
+    const fn cell_of_this_run(&self, promise: Promise) -> Cell {
+        match promise {
+            Promise::MailForIt | Promise::MailFromIt | Promise::Healing
+                if self.has_only_closed_peers =>
+            {
+                Cell::GivenUp(NO_HOLDER)
+            }
+            Promise::Order if self.has_left_messages => Cell::GivenUp(LEFT_IN_STORE),
+            _ => Cell::Kept,
+        }
     }
 
     /// What the reply to a request for this promise has to say. An error: the request is refused.
-    pub(super) fn check(&self, promise: Promise) -> Result<Option<String>, RequestError> {
+    pub(super) fn check(&self, promise: Promise) -> Result<Option<&'static str>, RequestError> {
         match self.cell(promise) {
             Cell::Kept => Ok(None),
-            Cell::GivenUp(what) => Ok(Some(what.into())),
+            Cell::GivenUp(what) => Ok(Some(what)),
             Cell::Refused(code, why) => Err(RequestError::coded(code, why)),
         }
     }

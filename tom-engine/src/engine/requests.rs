@@ -104,10 +104,12 @@ impl<K: Keys> Engine<K> {
         Ok(match request {
             // Messages.
             Request::Submit(request) => {
+                let given_up = Declines::of(messenger).check(Promise::MailFromIt)?;
+                let now = messenger.base.now;
                 let (submission, message) =
-                    Submission::from_request(id, &request, messenger.base.now, &rooms.ports)?;
+                    Submission::from_request(id, &request, now, &rooms.ports, given_up)?;
                 match messenger.send_or_wait(submission, message)? {
-                    Some(message) => Now(submitted(message)),
+                    Some(message) => Now(submitted(message, given_up)),
                     None => Later,
                 }
             }
@@ -222,6 +224,7 @@ impl<K: Keys> Engine<K> {
                 if HAS_STREAMS {
                     rooms.drop_peer(messenger, &peer);
                 }
+                let given_up = given_up.map(Into::into);
                 Now(Reply::Done(reply::Done { ok: true, given_up }))
             }
             Request::Unblock(request) => {
@@ -433,7 +436,7 @@ impl<K: Keys> Engine<K> {
                     .topics
                     .subscribe(messenger, &mut rooms.directory, &request)?;
                 Now(Reply::Subscription(reply::Subscription {
-                    given_up,
+                    given_up: given_up.map(Into::into),
                     ..topic
                 }))
             }
@@ -449,7 +452,7 @@ impl<K: Keys> Engine<K> {
                 let (topics, below) = rooms.topics_room();
                 let topic = topics.publish(messenger, &below, &request)?;
                 Now(Reply::Subscription(reply::Subscription {
-                    given_up,
+                    given_up: given_up.map(Into::into),
                     ..topic
                 }))
             }

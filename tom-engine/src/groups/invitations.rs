@@ -164,6 +164,12 @@ impl Groups {
         {
             return;
         }
+        // A withdrawn invitation may come after the one that has replaced it.
+        let is_newer =
+            |old: &Invitation| old.group() == id && old.inviter == inviter && old.stay > stay;
+        if self.invitations.iter().any(is_newer) {
+            return;
+        }
         self.invitations.add(cx, invitation);
         cx.emit(Event::Group {
             group: Hex(id.into()),

@@ -26,7 +26,10 @@ const CAPACITY: usize = 131_072;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Caller {
     /// The request `submit`. It gets a reply.
-    Request { until: Instant },
+    Request {
+        until: Instant,
+        given_up: Option<&'static str>,
+    },
     /// A driver's own client. It waits unless the store's queue has stalled, and gets [`Output::Accepted`].
     Driver,
 }
@@ -49,6 +52,7 @@ impl Submission {
         request: &'a request::Submit,
         now: Instant,
         ports: &Ports,
+        given_up: Option<&'static str>,
     ) -> Result<(Self, Outgoing<'a>), RequestError> {
         let message = Outgoing::new(request.to.0, &request.hex.0)
             .lifetime(request.life_s.map(Span::from_secs))
@@ -61,7 +65,7 @@ impl Submission {
         let until = now.plus(Span::from_millis(request.wait_ms.into()));
         let submission = Self {
             id,
-            caller: Caller::Request { until },
+            caller: Caller::Request { until, given_up },
             port,
             is_quiet: request.quiet,
             is_automatic: request.automatic,
@@ -85,7 +89,7 @@ impl Submission {
         let is_full = matches!(refusal, Refusal::Full(_));
         let stalled = spool.stalled_queue(now, to).filter(|_| is_full);
         match self.caller {
-            Caller::Request { until } if now < until => None,
+            Caller::Request { until, .. } if now < until => None,
             Caller::Request { .. } => Some(Err(stalled.unwrap_or(refusal.into()))),
             Caller::Driver => stalled.map(Err),
         }
@@ -95,7 +99,9 @@ impl Submission {
     pub(super) fn answer(&self, outputs: &mut Outputs, result: Result<MessageId, RequestError>) {
         let id = self.id;
         match self.caller {
-            Caller::Request { .. } => outputs.reply(id, result.map(submitted)),
+            Caller::Request { given_up, .. } => {
+                outputs.reply(id, result.map(|message| submitted(message, given_up)));
+            }
             Caller::Driver => outputs.push(Output::Accepted { id, result }),
         }
     }
@@ -157,7 +163,7 @@ impl Backlog {
     /// A message must not overtake those that wait, unless it cannot wait at all.
     pub(super) fn may_bypass(&self, now: Instant, submission: &Submission, to: &PublicKey) -> bool {
         let is_first = self.find(to, submission.port).is_none();
-        is_first || submission.caller == Caller::Request { until: now }
+        is_first || matches!(submission.caller, Caller::Request { until, .. } if until == now)
     }
 
     pub(super) fn push(
@@ -192,7 +198,7 @@ impl Backlog {
     }
 
     fn note_deadline(&mut self, caller: Caller) {
-        if let Caller::Request { until } = caller {
+        if let Caller::Request { until, .. } = caller {
             self.expire_at = Some(self.expire_at.map_or(until, |known| known.min(until)));
         }
     }
@@ -253,8 +259,7 @@ impl Backlog {
         if self.expire_at.is_none_or(|at| now < at) {
             return;
         }
-        let is_late =
-            |late: &Submission| matches!(late.caller, Caller::Request { until } if until <= now);
+        let is_late = |late: &Submission| matches!(late.caller, Caller::Request { until, .. } if until <= now);
         for (to, submission) in self.remove(&is_late) {
             let table = TableName::Outbox;
             let capacity = base.capacity(table);
@@ -265,8 +270,11 @@ impl Backlog {
     }
 }
 
-pub(crate) fn submitted(id: MessageId) -> Reply {
-    Reply::Submitted(reply::Submitted { id: id.into() })
+pub(crate) fn submitted(id: MessageId, given_up: Option<&str>) -> Reply {
+    Reply::Submitted(reply::Submitted {
+        id: id.into(),
+        given_up: given_up.map(Into::into),
+    })
 }
 
 #[cfg(test)]

@@ -6,7 +6,7 @@ use alloc::vec::Vec;
 use tom_core::api::{DeliveryId, Incoming};
 use tom_core::config::MAX_LIFE;
 use tom_core::identity::{Keys, PublicKey};
-use tom_core::time::Span;
+use tom_core::time::{Span, UnixTime};
 use tom_core::wire::Trace;
 use tom_core::wire::port::PortHeader;
 
@@ -175,7 +175,10 @@ impl<K: Keys> Inbound<'_, K> {
         self.charge_restored(&from, port, age);
         // The core may have it too.
         if self.records.note_spooled(id, self.base.time()) {
-            self.arrivals.restore(now, on_port(port, delivery_id(id)));
+            let came = self.base.time().as_secs().saturating_sub(age.as_secs());
+            let ends = UnixTime::from_secs(came).plus(self.base.node.settings().max_lifetime());
+            self.arrivals
+                .restore(now, on_port(port, delivery_id(id)), ends);
         }
         Ok(())
     }

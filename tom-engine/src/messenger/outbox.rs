@@ -61,6 +61,11 @@ impl Outbox {
         self.numbering.note_refused(party, id);
     }
 
+    /// Whether stored messages have found no room in this run.
+    pub(crate) const fn has_left_messages(&self) -> bool {
+        self.numbering.has_refused()
+    }
+
     /// Spools a message that the core has no room for, or that must not overtake others. Spec FLW-23.
     pub(super) fn spool<K: Keys>(
         &mut self,

@@ -249,7 +249,9 @@ impl Records {
             return;
         };
         for Confirmation { id, end, port } in confirmed.take_restored() {
-            arrivals.restore(base.now, on_port(port, delivery_id(id)));
+            let came = end.as_secs().saturating_sub(CONFIRMED_LIFETIME.as_secs());
+            let ends = UnixTime::from_secs(came).plus(base.node.settings().max_lifetime());
+            arrivals.restore(base.now, on_port(port, delivery_id(id)), ends);
             if let Some(evicted) = confirmed.add(id, end) {
                 base.outputs.push(Output::Forget(confirmed_key(evicted)));
             }

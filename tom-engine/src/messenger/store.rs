@@ -104,6 +104,7 @@ impl<K: Keys> Messenger<K> {
             self.records
                 .replay_confirmed(&mut self.base, &mut self.arrivals);
             self.peering().on_contacts_changed();
+            self.base.redate_restored();
             for answer in deferred {
                 let _not_deferred_again = self.feed_or_defer(answer);
             }

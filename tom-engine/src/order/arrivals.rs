@@ -7,7 +7,7 @@ use alloc::vec::Vec;
 
 use tom_core::api::{Command, DeliveryId};
 use tom_core::identity::Handle;
-use tom_core::time::{Instant, Span};
+use tom_core::time::{Instant, Span, UnixTime};
 
 use super::{FOLLOWS, Number};
 use crate::Message;
@@ -113,18 +113,31 @@ impl Sender {
             let Some(held) = self.held.pop_front() else {
                 break;
             };
-            self.skipped_to = Some((held.number(), held.message.ends.as_secs()));
-            self.hand_over(now, held.message, out);
+            self.skip_gap(now, held.message, out);
         }
         self.release_next(now, out);
     }
 
+    fn skip_gap(&mut self, now: Instant, mut message: Message, out: &mut VecDeque<Message>) {
+        // A later one of its run may have waited in front of another run.
+        message.late = !message.restored && self.is_late(&message);
+        if message.late {
+            return out.push_back(message);
+        }
+        self.skipped_to = Some((Number::of(message.id.reference), message.ends.as_secs()));
+        self.hand_over(now, message, out);
+    }
+
+    /// Stops waiting for what is missing before the held messages that were not written after `number`.
     fn skip_gaps_before(&mut self, now: Instant, number: Number, out: &mut VecDeque<Message>) {
-        let earlier = self
-            .held
-            .iter()
-            .rposition(|held| !held.number().is_later_than(number));
-        self.skip_gaps(now, earlier.map_or(0, |at| at + 1), out);
+        let is_earlier = |held: &Held| !held.number().is_later_than(number);
+        // Runs from different lives of the sender may be mixed.
+        while let Some(at) = self.held.iter().position(is_earlier)
+            && let Some(held) = self.held.remove(at)
+        {
+            self.skip_gap(now, held.message, out);
+        }
+        self.release_next(now, out);
     }
 
     fn hold(&mut self, now: Instant, message: Message) {
@@ -214,10 +227,16 @@ impl Arrivals {
         at
     }
 
-    /// Notes a message that went to the application before the last restart.
-    pub(crate) fn restore(&mut self, now: Instant, id: DeliveryId) {
+    /// Notes a message that went to the application before the last restart, and does not expire after `ends`.
+    pub(crate) fn restore(&mut self, now: Instant, id: DeliveryId, ends: UnixTime) {
         let at = self.find(id.sender, now);
-        self.senders[at].note_handed(Number::of(id.reference));
+        let (sender, number) = (&mut self.senders[at], Number::of(id.reference));
+        let follows_tip = (sender.tips.iter().flatten()).any(|tip| number.is_after(*tip, 2));
+        // What was missing before it has to count as late. Spec ORD-6, ORD-10.
+        if id.reference.0[7] == FOLLOWS && !follows_tip {
+            sender.skipped_to = Some((number, ends.as_secs()));
+        }
+        sender.note_handed(number);
     }
 
     /// Notes that a message has come from the store. What is missing may wait for the room that this frees. Spec ORD-5.

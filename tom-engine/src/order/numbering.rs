@@ -76,6 +76,10 @@ impl Numbering {
         }
     }
 
+    pub(crate) const fn has_refused(&self) -> bool {
+        !self.refused.is_empty()
+    }
+
     /// A message has expired or was recalled. If it was the last, the next one must not wait for it. Spec ORD-2.
     pub(crate) fn note_ended(&mut self, id: Reference) {
         self.last.retain(|(_, last)| *last != Number::of(id));

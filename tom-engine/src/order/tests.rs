@@ -57,6 +57,40 @@ fn an_id_is_the_one_before_it_plus_one_and_wraps_around() {
 }
 
 #[test]
+fn the_runs_of_two_lives_of_a_sender_come_in_order_or_are_marked_as_late() {
+    let runs = [0x11, 0x77].map(|first| run(MessageId([first; 16]), &[false, false]));
+    // Each is a run and a position in it. The second order lacks the runs' first messages.
+    for order in [&[(0, 2), (1, 2), (0, 0)][..], &[(0, 2), (1, 2), (0, 1)]] {
+        let mut arrivals = Arrivals::new(false);
+        for &(run, at) in order {
+            arrivals.arrive(
+                Instant::ZERO,
+                message(2, runs[run][at], 3 * run + at),
+                at > 0,
+            );
+        }
+        arrivals.tick(Instant::ZERO.plus(Span::from_secs(60)));
+        let handed: Vec<_> = core::iter::from_fn(|| arrivals.take_ready()).collect();
+        assert_eq!(handed.len(), order.len());
+        let in_time = handed.iter().filter(|it| !it.late);
+        let of_first_run = in_time.map(|it| it.payload[7]).filter(|it| *it < 3);
+        assert!(of_first_run.is_sorted());
+    }
+}
+
+#[test]
+fn a_message_that_was_passed_over_before_a_restart_is_late() {
+    let (mut arrivals, ids) = (Arrivals::new(false), run(MessageId([1; 16]), &[true]));
+    arrivals.restore(
+        Instant::ZERO,
+        message(2, ids[1], 1).id,
+        UnixTime::from_secs(0),
+    );
+    arrivals.arrive(Instant::ZERO, message(2, ids[0], 0), false);
+    assert!(arrivals.take_ready().unwrap().late);
+}
+
+#[test]
 fn an_id_that_is_an_envelopes_own_waits_for_nothing() {
     let mut arrivals = Arrivals::new(false);
     arrivals.arrive(
@@ -79,6 +113,7 @@ fn many_senders_do_not_push_out_one_whose_message_waits() {
                 sender,
                 reference: ids[0].reference(),
             },
+            UnixTime::from_secs(0),
         );
     }
     arrivals.arrive(Instant::ZERO, message(2, ids[0], 0), true);

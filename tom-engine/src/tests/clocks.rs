@@ -21,7 +21,7 @@ fn stop_and_purge(net: &mut Net, number: u8) {
 }
 
 fn start_ahead(net: &mut Net, number: u8, secs: u64) {
-    net.clock_error_s = secs;
+    net.clock_error_s = secs.cast_signed();
     start(net, number);
     net.clock_error_s = 0;
 }
@@ -46,7 +46,8 @@ fn with_held_mail() -> Net {
     net.send(ANN, BEN, NOTE);
     net.call(ANN, Deposit::new()).unwrap();
     net.stop(ANN);
-    assert_eq!(count(net.host(HOLDER), RecordKind::Custody), 1);
+    // The envelope, and the list of its replicas.
+    assert_eq!(count(net.host(HOLDER), RecordKind::Custody), 2);
     net
 }
 
@@ -77,7 +78,7 @@ fn a_holder_with_a_fast_clock_keeps_its_mail() {
 
 #[test]
 fn a_program_that_stores_only_the_cores_records_keeps_its_mail_under_a_fast_clock() {
-    let start_ann = |net: &mut Net, ahead_s| {
+    let start_ann = |net: &mut Net, ahead_s: u64| {
         let config = Config {
             stores_confirmations: false,
             ..Config::default()
@@ -85,7 +86,7 @@ fn a_program_that_stores_only_the_cores_records_keeps_its_mail_under_a_fast_cloc
         if let Some(disk) = net.disks.get_mut(&ANN) {
             disk.retain(|key, _| RecordKey::from_bytes(key.0).is_some());
         }
-        net.clock_error_s = ahead_s;
+        net.clock_error_s = ahead_s.cast_signed();
         net.start(ANN, Settings::default().durable(true), config);
         net.clock_error_s = 0;
     };
@@ -130,6 +131,77 @@ fn a_sender_with_a_fast_clock_keeps_its_messages_and_their_expiry() {
     }
 }
 
+/// Ann runs for a minute with a wrong clock, reaches nobody, and writes to Ben.
+fn write_alone(net: &mut Net, error_s: i64) {
+    net.loss_percent = 100;
+    net.clock_error_s = error_s;
+    start(net, ANN);
+    net.clock_error_s = 0;
+    net.send(ANN, BEN, NOTE);
+    net.run(60);
+    net.stop(ANN);
+}
+
+#[test]
+fn a_message_that_a_wrong_clock_has_dated_arrives_in_a_later_run() {
+    for error_s in [-3 * 86_400, -25 * 3_600, 3_600, 3 * 86_400] {
+        for runs_alone_again in [false, true] {
+            let mut net = row(3);
+            net.stop(ANN);
+            write_alone(&mut net, error_s);
+            if runs_alone_again {
+                start(&mut net, ANN);
+                net.run(60);
+            }
+            net.loss_percent = 0;
+            start(&mut net, ANN);
+            assert_ben_reads_it(&mut net);
+        }
+    }
+}
+
+#[test]
+fn a_message_of_a_first_run_with_a_fast_clock_arrives() {
+    let mut net = row(2);
+    write_alone(&mut net, 3 * 86_400);
+    net.loss_percent = 0;
+    start(&mut net, ANN);
+    net.keep(ANN, BEN);
+    assert_ben_reads_it(&mut net);
+}
+
+#[test]
+fn a_message_that_a_slow_clock_has_dated_still_ends_within_a_day() {
+    let mut net = row(3);
+    net.stop(ANN);
+    write_alone(&mut net, -3 * 86_400);
+    net.stop(HOLDER);
+    net.stop(BEN);
+    net.run(DAY + HOUR);
+    net.loss_percent = 0;
+    for number in [HOLDER, BEN, ANN] {
+        start(&mut net, number);
+    }
+    net.run(120);
+    assert_eq!(count(net.host(ANN), RecordKind::Outbox), 0);
+    assert!(net.host(BEN).received.is_empty());
+}
+
+#[test]
+fn one_neighbour_with_a_fast_clock_does_not_make_a_holder_delete_mail() {
+    let mut net = with_held_mail();
+    // Until its links have ended.
+    net.run(120);
+    start_ahead(&mut net, 4, 3 * DAY);
+    net.keep(HOLDER, 4);
+    net.run(300);
+    assert!(net.host(HOLDER).engine.status().clock_ahead_s < 0);
+    net.stop(4);
+    start(&mut net, HOLDER);
+    start(&mut net, BEN);
+    assert_ben_reads_it(&mut net);
+}
+
 #[test]
 fn messages_that_wait_in_the_store_outlast_a_fast_clock() {
     let start = |net: &mut Net, number| {
@@ -146,7 +218,7 @@ fn messages_that_wait_in_the_store_outlast_a_fast_clock() {
     net.run(1);
     stop_and_purge(&mut net, ANN);
     start(&mut net, BEN);
-    net.clock_error_s = 3 * DAY;
+    net.clock_error_s = (3 * DAY).cast_signed();
     start(&mut net, ANN);
     net.run(60);
     net.keep(ANN, BEN);
@@ -181,7 +253,7 @@ fn mail_that_has_expired_goes_when_a_neighbour_confirms_the_time() {
     net.run(2 * DAY);
     start(&mut net, HOLDER);
     net.run(60);
-    assert_eq!(count(net.host(HOLDER), RecordKind::Custody), 1);
+    assert_eq!(count(net.host(HOLDER), RecordKind::Custody), 2);
     for number in [ANN, BEN] {
         start(&mut net, number);
     }
@@ -217,7 +289,7 @@ fn the_engine_removes_the_records_that_no_run_reads() {
     net.may_refuse = true;
     net.start(HOLDER, Settings::default().durable(true), Config::default());
     net.run(DAY - HOUR);
-    assert_eq!(count(net.host(HOLDER), RecordKind::Custody), 1);
+    assert_eq!(count(net.host(HOLDER), RecordKind::Custody), 2);
     net.run(3 * HOUR);
     assert_eq!(count(net.host(HOLDER), RecordKind::Custody), 0);
 }

@@ -5,7 +5,7 @@ use tom_core::config::{CARRIED_BY_ALL, Profile};
 
 use super::*;
 use crate::Setup;
-use crate::api::{Id, request};
+use crate::api::{Hex, Id, request};
 
 const SEED: u8 = 1;
 const ANN: u8 = 101;
@@ -78,6 +78,15 @@ fn recalling_at(net: &mut Net, id: MessageId) -> u32 {
     path.unwrap().recalling_at.unwrap()
 }
 
+fn declined(net: &mut Net, number: u8) -> Vec<String> {
+    let declines = net.host(number).engine.status().declines;
+    declines.into_iter().map(|it| it.promise).collect()
+}
+
+fn is_list(key: &StoreKey) -> bool {
+    key.0[0] == RecordKind::Custody.code() && key.0[9] == 1
+}
+
 /// The nodes whose disk has an envelope of another node, also those that are off.
 fn holders(net: &Net) -> Vec<u8> {
     let running = net.hosts.iter().map(|(number, host)| (number, &host.disk));
@@ -139,6 +148,13 @@ fn among_closed_nodes_a_message_is_reported_as_not_kept_and_stored_once() {
     start(&mut net, ANN, no_member());
     net.send(ANN, BEN, b"hello");
     net.run(30);
+    assert_eq!(
+        declined(&mut net, ANN),
+        ["mail_for_it", "mail_from_it", "healing", "topics"]
+    );
+    let submit = request::Submit::new(key(SEED).into(), Hex(vec![1]));
+    let reply = net.call(ANN, submit);
+    assert!(matches!(reply, Ok(Reply::Submitted(it)) if it.given_up.is_some()));
     let ann = net.host(ANN);
     assert_eq!(
         ann.count_events(|it| matches!(it, Event::NotKept { .. })),
@@ -243,7 +259,6 @@ fn a_recall_stays_open_if_the_store_does_not_say_who_holds_the_message() {
     net.run(20);
     net.stop(ANN);
     // Release 0.6 has stored no such list.
-    let is_list = |key: &StoreKey| key.0[0] == RecordKind::Custody.code() && key.0[9] == 1;
     net.disks
         .get_mut(&ANN)
         .unwrap()
@@ -255,6 +270,63 @@ fn a_recall_stays_open_if_the_store_does_not_say_who_holds_the_message() {
     assert_eq!((recalling_at(&mut net, id), holders(&net)), (1, vec![]));
 }
 
+/// Ann is closed, so only her peer knows the other holders. One of those is off while that peer loses what it knows.
+fn recall_after_a_loss(lose: impl Fn(&mut Disk), pause_s: u64) {
+    let mut net = town(8, closed(), Setup::durable());
+    let id = net.send(ANN, BEN, b"regret");
+    net.run(20);
+    let hidden = holders(&net).into_iter().find(|it| *it != SEED).unwrap();
+    net.stop(hidden);
+    net.stop(SEED);
+    lose(net.disks.get_mut(&SEED).unwrap());
+    if pause_s == 0 {
+        recall(&mut net, id);
+    }
+    start(&mut net, SEED, Setup::durable());
+    if pause_s > 0 {
+        net.run(pause_s);
+        assert!(holders(&net).contains(&SEED));
+        recall(&mut net, id);
+    }
+    net.run(900);
+    assert!(net.is_linked(ANN, SEED) && holders(&net).contains(&hidden));
+    assert!(recalling_at(&mut net, id) > 0);
+}
+
+#[test]
+fn a_holder_that_has_lost_its_disk_does_not_confirm_for_its_replicas() {
+    recall_after_a_loss(Disk::clear, 0);
+}
+
+#[test]
+fn a_holder_that_was_given_the_message_again_does_not_confirm_for_its_earlier_replicas() {
+    recall_after_a_loss(Disk::clear, 300);
+}
+
+#[test]
+fn a_holder_whose_store_has_no_list_does_not_confirm_for_its_replicas() {
+    recall_after_a_loss(|disk| disk.retain(|key, _| !is_list(key)), 300);
+}
+
+#[test]
+fn mail_for_more_recipients_than_a_holder_has_lists_leaves_room_for_its_own() {
+    let mut small = Setup::durable();
+    small.settings.open = Some(NetworkSettings::default().most(8).custody(64).compact(true));
+    let mut net = town(1, small, Setup::durable());
+    for stranger in 150..190 {
+        net.send(SEED, stranger, b"anybody?");
+    }
+    net.run(60);
+    let ann = net.host(ANN);
+    assert!(ann.engine.status().network.kept > 16);
+    assert_eq!(ann.disk.keys().filter(|key| is_list(key)).count(), 8);
+    let id = net.send(ANN, BEN, b"regret");
+    net.run(30);
+    recall(&mut net, id);
+    net.run(30);
+    assert_eq!(recalling_at(&mut net, id), 0);
+}
+
 #[test]
 fn a_run_with_smaller_tables_recalls_nothing_and_erases_nothing() {
     let mut net = town(1, Setup::durable(), Setup::durable());
@@ -263,12 +335,12 @@ fn a_run_with_smaller_tables_recalls_nothing_and_erases_nothing() {
     let mut small = Setup::durable();
     small.settings.open = Some(NetworkSettings::default().custody(128));
     net.may_refuse = true;
-    for number in [ANN, SEED] {
-        net.capacities = Capacities::phone();
+    net.capacities = Capacities::phone();
+    for number in [SEED, ANN] {
         start(&mut net, number, small.clone());
-        net.run(60);
-        net.stop(ANN);
     }
+    net.run(60);
+    assert_eq!(declined(&mut net, ANN), ["order"]);
     net.capacities = Capacities::desktop();
     start(&mut net, SEED, Setup::durable());
     take_turns(&mut net, Setup::durable());
@@ -342,9 +414,7 @@ fn a_node_says_what_its_kind_gives_up() {
         (SEED, &[][..]),
         (ANN, &["order", "blocks", "healing", "topics"]),
     ] {
-        let declines = net.host(node).engine.status().declines;
-        let promises: Vec<_> = declines.iter().map(|it| it.promise.as_str()).collect();
-        assert_eq!(promises, expected);
+        assert_eq!(declined(&mut net, node), expected);
         let block = net.call(node, request::Block::new(key(BEN).into()));
         let subscribe = net.call(node, request::Subscribe::new("news".into()));
         let (Ok(Reply::Done(block)), Ok(Reply::Subscription(topic))) = (block, subscribe) else {

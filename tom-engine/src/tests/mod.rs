@@ -89,7 +89,7 @@ struct Net {
     /// The ends that are not classical.
     policies: BTreeMap<u8, tom_core::api::Policy>,
     /// By how many seconds the clocks of the nodes that start from now on are ahead.
-    clock_error_s: u64,
+    clock_error_s: i64,
     /// Whether a node may refuse a record at its start.
     may_refuse: bool,
     files: above::Files,
@@ -153,7 +153,8 @@ impl Net {
         self.stop(number);
         let disk = self.disks.remove(&number).unwrap_or_default();
         let mut engine = unclocked_engine(number, settings, self.capacities, config, self.now);
-        let unix_ms = 1_800_000_000_000 + self.now.as_millis() + 1_000 * self.clock_error_s;
+        let unix_ms = (1_800_000_000_000 + self.now.as_millis())
+            .saturating_add_signed(1_000 * self.clock_error_s);
         engine.clock(self.now, unix_ms);
         let writes = disk.values().map(|(place, ..)| *place).max().unwrap_or(0);
         let mut refused = 0;

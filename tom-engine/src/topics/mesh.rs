@@ -198,6 +198,8 @@ impl Subscription {
         self.peers
             .retain(|key, _| guard.lets_in(key, Door::Handshake));
         self.lost.retain(|key| guard.lets_in(key, Door::Handshake));
+        // A JOIN would tell a blocked key that this node is there. Spec PRT-14.
+        (self.search).retain_candidates(|key| guard.lets_in(key, Door::Handshake));
     }
 
     /// Spec TOP-5.

@@ -71,6 +71,10 @@ impl Search {
         self.last_lookup_at = None;
     }
 
+    pub(super) fn retain_candidates(&mut self, is_wanted: impl FnMut(&PublicKey) -> bool) {
+        self.candidates.retain(is_wanted);
+    }
+
     pub(super) fn add_candidates(&mut self, subscribers: Vec<PublicKey>) {
         self.candidates.extend(subscribers);
         let excess = self.candidates.len().saturating_sub(MAX_CANDIDATES);

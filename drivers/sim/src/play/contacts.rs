@@ -11,8 +11,15 @@ use crate::time::{Span, Time};
 
 /// A node's list is read after each start, and then at this interval.
 const INTERVAL: Span = Span::from_secs(600);
-/// The requests that make their peer a contact.
-const CHOOSING: [&str; 5] = ["submit", "send_file", "invite_member", "join", "set_name"];
+/// The requests that may make their peer a contact.
+const CHOOSING: [&str; 6] = [
+    "submit",
+    "send_file",
+    "invite_member",
+    "join",
+    "dial",
+    "set_name",
+];
 
 /// All pairs are of a node and its contact.
 #[derive(Default)]

@@ -73,7 +73,6 @@ fn end_membership(setup: &mut Setup) {
     config.join.contacts = None;
     config.loopback_when_local = false;
     config.stores_confirmations = false;
-    config.stores_contacts = false;
     config.stores_peers = false;
 }
 

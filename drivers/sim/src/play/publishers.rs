@@ -96,8 +96,7 @@ impl Publishers {
         let grant = grant.filter(|_| !self.is_revoked(node));
         let grant = grant.ok_or("there is no such grant")?;
         let others = (0..scene.sim.node_count()).filter(|other| ![owner, node].contains(other));
-        // A hunt's guests use no topics. They would refuse it, and its retries would keep their carriers from resting.
-        let others = others.filter(|other| !scene.is_hunt() || scene.run.plan.has_udp(*other));
+        let others = others.filter(|other| is_addressed(scene, *other));
         let providers = others.map(|other| scene.address(other)).collect();
         scene.decide(owner, request::Revoke::new(grant).providers(providers))?;
         if let Some(publisher) = self.all.get_mut(&node) {
@@ -123,7 +122,11 @@ impl Publishers {
             let entry = listed.iter().find(|it| it.grant == publisher.grant);
             let untold = entry.iter().flat_map(|it| &it.revoking_at);
             let untold: Vec<_> = untold.filter_map(|it| scene.sim.node_at(*it)).collect();
-            let is_told = |node: &u32| node != holder && !untold.contains(node);
+            let is_told = |node: &u32| {
+                node != holder
+                    && !untold.contains(node)
+                    && (*node == owner || is_addressed(scene, *node))
+            };
             for node in (0..nodes)
                 .filter(is_told)
                 .filter(|_| publisher.revoked.is_some())
@@ -143,4 +146,10 @@ impl Publishers {
         // A restored node holds earlier grants in doubt. Spec SRV-18.
         self.is_revoked(publisher) || !scene.has_all_decisions(subscriber) || is_misdated
     }
+}
+
+/// Most of a hunt's guests use no topics. They would refuse a revocation, and its retries would keep their carriers
+/// from resting.
+fn is_addressed(scene: &Scene<'_>, node: u32) -> bool {
+    !scene.is_hunt() || scene.run.plan.has_udp(node)
 }

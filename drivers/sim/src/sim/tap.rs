@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use tom_core::api::{DeliveryId, Input, Output, Verdict};
-use tom_core::error::DropReason;
+use tom_core::error::{DropReason, TableName};
 use tom_core::identity::SoftKeys;
 use tom_core::time::Instant;
 use tom_core::wire::{Body, Envelope, Frame, Frames, Kind, MAX_HOPS, Reference};
@@ -56,7 +56,8 @@ pub(crate) struct Tap {
     /// Those digests alone.
     sealed: BTreeSet<u64>,
     /// The digest of each node's last RESP for a session id. A SEAL that outlives its session gets another, with new keys.
-    resps: BTreeMap<(u32, [u8; 4]), u64>,
+    /// A run without a store has other sessions than the runs around it, which the flag tells.
+    resps: BTreeMap<(u32, bool, [u8; 4]), u64>,
 }
 
 impl Tap {
@@ -172,6 +173,7 @@ impl Sim {
     }
 
     fn check_envelopes(&mut self, node: u32, datagram: &[u8]) -> Check {
+        let is_durable = self.host(node).machine.setup.settings.durable;
         for frame in Frames::new(datagram).flatten() {
             let Frame::Envelope { bytes, .. } = frame else {
                 continue;
@@ -189,7 +191,9 @@ impl Sim {
                 continue;
             }
             if let Body::Resp { sid, noise, .. } = body {
-                self.tap.resps.insert((node, sid.0), digest(noise));
+                self.tap
+                    .resps
+                    .insert((node, is_durable, sid.0), digest(noise));
             }
             if let Body::Data {
                 sid, n16, sealed, ..
@@ -201,7 +205,7 @@ impl Sim {
                 if !self.tap.sealed.insert(digest) {
                     continue;
                 }
-                let resp = self.tap.resps.get(&(node, sid.0)).copied();
+                let resp = self.tap.resps.get(&(node, is_durable, sid.0)).copied();
                 let earlier = self.tap.nonces.insert((node, sid.0, resp, n16), digest);
                 if earlier.is_some() {
                     let what = "it uses a key and a nonce twice";
@@ -239,6 +243,15 @@ impl Sim {
         let running = self.hosts.iter_mut().flat_map(|host| &mut host.engine);
         let mut at_running = running.flat_map(|engine| full_tables(engine));
         at_stopped || at_running.any(|name| name == table)
+    }
+
+    /// Whether any node tries to get through a NAT.
+    pub(crate) fn is_punching(&mut self) -> bool {
+        let mut running = self.hosts.iter_mut().flat_map(|host| &mut host.engine);
+        running.any(|engine| {
+            let mut tables = engine.core().table_usage();
+            tables.any(|it| it.table == TableName::Punches && it.len > 0)
+        })
     }
 
     /// Adds the drops and full tables of a node's engine to what has come up. Call it once, at the engine's end.

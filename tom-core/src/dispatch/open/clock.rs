@@ -1,5 +1,7 @@
 //! What follows when this node's time steps. Spec: conventions, "A clock that is wrong".
 
+use core::ops::Range;
+
 use crate::clock::Unconfirmed;
 use crate::concern::Inputs;
 use crate::crypto::Suite;
@@ -41,6 +43,16 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             self.clock_moved();
         }
         step.is_some()
+    }
+
+    /// Spec DRV-47.
+    pub(crate) fn redate_messages(&mut self, ends: &Range<u64>, by: i64) {
+        self.delivery.redate(&mut self.cx, ends, by, |cx, id| {
+            if let Some(mut custody) = self.open.custody() {
+                custody.withdraw(cx, id);
+            }
+        });
+        Concerns::on_message_accepted(self);
     }
 
     fn follow_step(&mut self, by: i64) {

@@ -151,6 +151,9 @@ impl Custody<'_> {
             CustodyJob::Check(place) => self.encode_check(cx, at, place, space),
             CustodyJob::Store { nonce, reference } => self.encode_store(nonce, reference, space),
             CustodyJob::Stored { nonce, reference } => self.encode_stored(nonce, reference, space),
+            CustodyJob::Confirmed { nonce, reference } => {
+                self.encode_confirmed(cx, nonce, reference, space)
+            }
             CustodyJob::Recalled(reference) => self.encode_recalled(reference, space),
             CustodyJob::CheckWithdrawn(reference) => self.encode_check_withdrawn(reference, space),
             CustodyJob::HandOver(place) => self.encode_hand_over(cx, at, place, space),

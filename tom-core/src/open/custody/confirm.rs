@@ -7,7 +7,7 @@ use super::concern::Host;
 use super::frames::responder;
 use super::persist::proof_end;
 use super::recall::{Stage, Withdrawn};
-use super::replicas::{LISTED, Replicas};
+use super::replicas::{LISTED, Replica, Replicas, unix_of};
 use super::routed::route_proofs;
 use super::timers::TURN;
 use super::{ASKED, Custody, Reach, ReplicaSet};
@@ -18,7 +18,7 @@ use crate::open::ring::{self, Aim, Requester, Via, point};
 use crate::policy::backoff;
 use crate::routing;
 use crate::time::{Instant, Span};
-use crate::wire::open::{CheckWriter, MAX_CHECKED, place_of};
+use crate::wire::open::{CheckWriter, MAX_CHECKED, confirmed_age, place_of};
 use crate::wire::{Handle, MessageId, Reference};
 
 /// The first wait for the holders' answers.
@@ -27,17 +27,19 @@ const FIRST_WAIT: Span = Span::from_secs(1);
 const PACE: Span = Span::from_millis(125);
 /// One CHECK names so many envelopes, each with its mark.
 const BATCH: usize = MAX_CHECKED / 2;
+/// A confirmation has travelled, and two clocks have rounded and drifted.
+const AGE_TOLERANCE_SECS: u32 = 5;
 const MOST_UNCONFIRMED: usize = LISTED + ASKED;
 
 type Handles = heapless::Vec<Handle, MOST_UNCONFIRMED>;
 
 /// What is known of a node that has yet to confirm.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Replica {
+enum Possession {
     /// It is asked only because a round asks it. If another holder has given it a copy, that holder waits for it.
     Unlikely,
     Likely,
-    /// It has had one, and has yet to answer for the mark. A node of release 0.6 does that even while it has the copy.
+    /// It has none now, and has yet to answer for the mark. A node of release 0.6 does that even while it has the copy.
     Deleted,
 }
 
@@ -45,7 +47,9 @@ enum Replica {
 struct Holder {
     /// `Handle::NONE` stands for the ring.
     handle: Handle,
-    replica: Replica,
+    possession: Possession,
+    /// It may have had the envelope from this node since then, in Unix seconds.
+    since: u32,
 }
 
 /// The nodes that have yet to confirm a recall.
@@ -54,7 +58,9 @@ pub(super) struct Unconfirmed {
     holders: heapless::Vec<Holder, MOST_UNCONFIRMED>,
     /// Whether there may be further ones, which this node cannot ask.
     has_unlisted: bool,
-    /// Of the latest CHECK.
+    /// Whether one has left the list that says nothing of its own replicas.
+    is_unverified: bool,
+    /// Of the latest CHECK. An answer to an earlier one is as good.
     nonce: u32,
 }
 
@@ -79,32 +85,48 @@ impl Unconfirmed {
         self.holders.iter().map(|holder| holder.handle).collect()
     }
 
-    fn add(&mut self, handle: Handle, replica: Replica) {
+    fn add(&mut self, handle: Handle, possession: Possession, since: u32) {
         if !self.contains(handle) {
-            self.has_unlisted |= self.holders.push(Holder { handle, replica }).is_err();
+            let holder = Holder {
+                handle,
+                possession,
+                since,
+            };
+            self.has_unlisted |= self.holders.push(holder).is_err();
         }
     }
 
     fn add_replicas(&mut self, replicas: Replicas) {
         self.has_unlisted |= replicas.has_unlisted;
-        for node in replicas.nodes {
-            self.add(node, Replica::Likely);
+        for Replica { handle, since } in replicas.nodes {
+            self.add(handle, Possession::Likely, since);
         }
     }
 
-    fn note(&mut self, via: Via, from: Handle, replica: Replica) {
+    fn note(&mut self, via: Via, from: Handle, possession: Possession) {
         for holder in &mut self.holders {
             if holder.is_answered_by(via, from) {
-                holder.replica = replica;
+                holder.possession = possession;
             }
         }
     }
 
-    /// Takes the node that has answered off the list, if this was all that was known of it.
-    fn remove(&mut self, via: Via, from: Handle, replica: Replica) {
+    /// Takes the node that has answered off the list, if this was all that was known of it. Returns whether it was.
+    fn remove(&mut self, via: Via, from: Handle, possession: Possession) -> bool {
+        let before = self.holders.len();
         let is_done =
-            |holder: &Holder| holder.replica == replica && holder.is_answered_by(via, from);
+            |holder: &Holder| holder.possession == possession && holder.is_answered_by(via, from);
         self.holders.retain(|holder| !is_done(holder));
+        self.holders.len() < before
+    }
+
+    /// Takes a node off the list if its confirmation covers all the time in which it may have had a copy.
+    fn confirm(&mut self, via: Via, from: Handle, complete_since: u32) {
+        self.holders.retain(|holder| {
+            holder.possession != Possession::Deleted
+                || !holder.is_answered_by(via, from)
+                || holder.since < complete_since
+        });
     }
 }
 
@@ -160,6 +182,11 @@ impl Custody<'_> {
         counts.max().unwrap_or(0).max(in_doubt) as u32
     }
 
+    /// Whether a holder of an earlier release has had a recalled message. Spec CUS-22.
+    pub(crate) fn is_recall_unverified(&self, id: MessageId) -> bool {
+        (self.withdrawn).any(|it| it.id == Some(id) && it.unconfirmed.is_unverified)
+    }
+
     /// The recalled message whose id begins with this name. A restart forgets its other traces.
     pub(crate) fn recalled_id(&self, name: Reference) -> Option<MessageId> {
         let recalled = self.withdrawn.filter(|it| it.stage != Stage::Replaced);
@@ -175,7 +202,7 @@ impl Custody<'_> {
         reference: Reference,
     ) -> Option<()> {
         let recalled = self.withdrawn.by_key_mut(&reference.0)?;
-        (recalled.unconfirmed).note(via, responder(cx, via)?, Replica::Deleted);
+        (recalled.unconfirmed).note(via, responder(cx, via)?, Possession::Deleted);
         Some(())
     }
 
@@ -185,7 +212,7 @@ impl Custody<'_> {
         cx: &mut Context<'_>,
         via: Via,
         reference: Reference,
-        is_held: bool,
+        proof: [u8; 8],
     ) -> Option<()> {
         let of_envelope = self.withdrawn.find(&reference.0);
         let idx = of_envelope.or_else(|| self.withdrawn.find(&reference.inverted().0))?;
@@ -195,18 +222,28 @@ impl Custody<'_> {
         }
         let from = responder(cx, via)?;
         let unconfirmed = &mut recalled.unconfirmed;
-        match (is_held, of_envelope) {
+        match (proof != [0; 8], of_envelope) {
             (false, Some(_)) => {
-                unconfirmed.remove(via, from, Replica::Unlikely);
-                unconfirmed.note(via, from, Replica::Deleted);
+                unconfirmed.remove(via, from, Possession::Unlikely);
+                unconfirmed.note(via, from, Possession::Deleted);
             }
-            (false, None) => unconfirmed.remove(via, from, Replica::Deleted),
+            (false, None) => {
+                if unconfirmed.remove(via, from, Possession::Deleted) {
+                    unconfirmed.is_unverified = true;
+                    // A holder has no way to say that to the sender.
+                    unconfirmed.has_unlisted |= recalled.id.is_none();
+                }
+            }
+            (true, None) => {
+                let age = confirmed_age(proof)?.saturating_add(AGE_TOLERANCE_SECS);
+                unconfirmed.confirm(via, from, unix_of(cx).saturating_sub(age));
+            }
             // Two holders that waited for each other would never confirm.
-            (true, _) if recalled.id.is_none() || unconfirmed.contains(from) => {
-                unconfirmed.note(via, from, Replica::Likely);
+            (true, Some(_)) if recalled.id.is_none() || unconfirmed.contains(from) => {
+                unconfirmed.note(via, from, Possession::Likely);
             }
-            (true, _) => {
-                unconfirmed.add(from, Replica::Likely);
+            (true, Some(_)) => {
+                unconfirmed.add(from, Possession::Likely, unix_of(cx));
                 self.recall_turns.set(idx, cx.now.plus(FIRST_WAIT));
             }
         }
@@ -259,7 +296,7 @@ impl Custody<'_> {
         }
         let place = place_of(withdrawn.dst, withdrawn.expiry);
         let set = core::mem::replace(&mut withdrawn.replicas, ReplicaSet::EMPTY);
-        let replicas = self.replicas(place, set, true);
+        let replicas = self.replicas(place, set);
         let recalled = self.withdrawn.get_mut(idx)?;
         let unconfirmed = &mut recalled.unconfirmed;
         unconfirmed.add_replicas(replicas);
@@ -267,7 +304,7 @@ impl Custody<'_> {
         (unconfirmed.holders).retain(|holder| has_way || !holder.handle.is_none());
         if recalled.rounds == 0 {
             for holder in holders {
-                unconfirmed.add(*holder, Replica::Unlikely);
+                unconfirmed.add(*holder, Possession::Unlikely, u32::MAX);
             }
         }
         recalled.rounds += u32::from(!holders.is_empty() || unconfirmed.count() > 0);

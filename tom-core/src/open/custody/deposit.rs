@@ -201,9 +201,10 @@ impl Custody<'_> {
 
 #[cfg(feature = "hybrid")]
 impl Custody<'_> {
-    pub(crate) fn has_room_for_letter(&self) -> bool {
+    /// Spec LET-8.
+    pub(crate) fn can_mail_letter(&self, cx: &Context<'_>) -> bool {
         const LONGEST_LETTER: u32 = 1_350;
-        self.has_room(LETTERS, LONGEST_LETTER)
+        self.has_room(LETTERS, LONGEST_LETTER) && !crate::neighbour::clocks::is_contradicted(cx)
     }
 
     /// Stores the letter in the scratch buffer. Spec LET-1.

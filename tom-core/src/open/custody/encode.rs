@@ -6,7 +6,7 @@ use super::{Custody, Item};
 use crate::bounded::Idx;
 use crate::context::Context;
 use crate::egress::{CustodyJob, Encoded, LinkRef, Queue};
-use crate::wire::open::{CheckWriter, CustodyFrame, proof_of};
+use crate::wire::open::{CheckWriter, CustodyFrame, confirmation, proof_of};
 use crate::wire::{
     ENVELOPE_AT, Handle, MAX_ATTEMPT, MAX_HOPS, Reference, Trailers, set_path, wrap_envelope,
 };
@@ -64,6 +64,21 @@ impl Custody<'_> {
             proof_of(nonce, self.pool.parts(item.envelope))
         });
         CustodyFrame::stored(space, nonce, reference, proof).map_or(Encoded::NoRoom, Encoded::Done)
+    }
+
+    /// Encodes the STORED that confirms an envelope's recall, if that is complete here. Spec CUS-26.
+    pub(super) fn encode_confirmed(
+        &self,
+        cx: &Context<'_>,
+        nonce: u32,
+        reference: Reference,
+        space: &mut [u8],
+    ) -> Encoded {
+        let Some(age) = self.age_of_confirmation(cx, reference) else {
+            return Encoded::Gone;
+        };
+        CustodyFrame::stored(space, nonce, reference.inverted(), confirmation(age))
+            .map_or(Encoded::NoRoom, Encoded::Done)
     }
 
     /// Encodes the next envelope for a recipient that is back. The job ends when none is left. Spec

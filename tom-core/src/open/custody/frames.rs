@@ -136,7 +136,9 @@ impl Custody<'_> {
         let mut previous = None;
         for reference in references {
             let is_mark = previous.replace(reference) == Some(reference.inverted());
-            if is_mark && !self.confirms_recall(cx, reference.inverted()) {
+            if is_mark {
+                self.pass_on_recall(cx, reference.inverted());
+                self.tell_confirmed(cx, ring, via, nonce, reference.inverted());
                 continue;
             }
             if self.tell_proof(cx, ring, via, reference) {
@@ -202,6 +204,7 @@ impl Custody<'_> {
                 since: now,
             };
             if self.put(&new, forgets(cx.config, &mut cx.out)) {
+                self.open_list(cx, reference);
                 persist(cx, reference);
                 accounts.carried(cx, bytes.len());
                 let passes_on = routed || !routes || asks_leaf_set(cx, ring, head.dst);
@@ -226,7 +229,7 @@ impl Custody<'_> {
     ) -> Step {
         let (nonce, reference, at) = (stored.nonce, stored.reference, via.link());
         let Some(idx) = self.items.find(&reference.0) else {
-            let noted = self.on_recall_answer(cx, via, reference, stored.proof != [0; 8]);
+            let noted = self.on_recall_answer(cx, via, reference, stored.proof);
             return Ok(noted.map(|()| None).ok_or(DropReason::ReceiptUnknown)?);
         };
         let item = self.items.get(idx).ok_or(DropReason::ReceiptUnknown)?;
@@ -339,7 +342,7 @@ impl Custody<'_> {
             && cx.out.link_is(link, |link| link.speed.is_none())
         {
             // On the air, anybody can speak for the recipient.
-            let gone = idx.and_then(|idx| self.forget(idx));
+            let gone = idx.and_then(|idx| self.evict(cx.now, idx));
             gone.into_iter().for_each(forgets(cx.config, &mut cx.out));
         }
         true

@@ -156,6 +156,15 @@ impl Custody<'_> {
         }
     }
 
+    /// Removes an envelope that is neither proven nor expired. Returns its reference. Spec CUS-26.
+    pub(super) fn evict(&mut self, now: Instant, idx: Idx) -> Option<Reference> {
+        let item = self.items.get(idx)?;
+        if item.replicas != ReplicaSet::EMPTY {
+            self.note_loss(now, item.place);
+        }
+        self.forget(idx)
+    }
+
     /// Wipes and removes an envelope. Returns its reference. Spec CUS-11.
     #[inline]
     pub(crate) fn forget(&mut self, idx: Idx) -> Option<Reference> {

@@ -40,13 +40,13 @@ pub(crate) use deposit::{Deposit, Due, LATER, SealedTo};
 pub(crate) use frames::{Proven, STORES_PER_MINUTE};
 pub(crate) use keep::NewItem;
 pub(crate) use proofs::StoredProof;
-pub(crate) use reach::Reach;
+pub(crate) use reach::{Reach, has_only_closed_peers};
 pub(crate) use record::{Restored, custody_end, read as read_record};
 pub(crate) use share::Source;
 
 use super::maker::Maker;
 use crate::bounded::{Chain, HeapPool, Idx};
-use crate::config::{MAX_LIFE, NetworkSettings, Settings};
+use crate::config::{NetworkSettings, Settings};
 use crate::context::Context;
 use crate::egress::LinkRef;
 use crate::entropy::Drbg;
@@ -219,10 +219,12 @@ pub(crate) struct State {
     holds_for_others: bool,
     /// Only a closed node draws from it.
     rng: Drbg,
-    /// Until then an envelope may exist that no table knows, so no recall counts as complete.
+    /// Until then an own envelope may exist that no table knows, so no recall counts as complete.
     doubts_until: Option<Instant>,
-    /// Until then a node without its records may have had an envelope in an earlier run. Spec CUS-26.
-    knows_all_from: Instant,
+    /// Since then the node has lost track of no envelope that it had passed on. Spec CUS-26.
+    complete_since: Instant,
+    /// Until then the store may have envelopes that have found no room in this run. Spec CUS-17.
+    unread_until: Instant,
     /// When to scan the outbox for messages to deposit.
     pub(crate) deposit_at: Option<Instant>,
     /// The messages that were accepted until then are due at once.
@@ -270,9 +272,7 @@ impl Store {
     pub(crate) fn join(settings: &Settings, mut make: Maker, now: Instant) -> Option<Self> {
         if let Some(rules) = settings.open.filter(|rules| rules.custody > 0) {
             let mut store = Self::new(rules.custody, rules.custody_blocks.into(), make);
-            if !settings.durable || settings.copied {
-                store.state.knows_all_from = now.plus(MAX_LIFE);
-            }
+            store.state.complete_since = now;
             return Some(store);
         }
         if !settings.has_own_custody() {
@@ -328,7 +328,8 @@ impl Store {
                 holds_for_others: true,
                 rng: make.rng,
                 doubts_until: None,
-                knows_all_from: Instant::ZERO,
+                complete_since: Instant::ZERO,
+                unread_until: Instant::ZERO,
                 deposit_at: None,
                 hurried_at: None,
                 restored_at: None,

@@ -163,7 +163,7 @@ impl Custody<'_> {
         let item = self.items.get(idx)?;
         let until = proof_end(cx, item.expiry, item.own.is_some());
         let gone = forgets(cx.config, &mut cx.out);
-        let place = self.replace_with_proof(idx, proof, until, gone)?;
+        let place = self.replace_with_proof(cx.now, idx, proof, until, gone)?;
         persist(cx, proof.reference);
         Some(place)
     }
@@ -180,8 +180,8 @@ impl Custody<'_> {
         if let Some(item) = self.items.by_key_mut(&new.reference.0) {
             item.replicas = ReplicaSet::RESTORED;
         }
-        if has_left_some || !is_held && new.own.is_none() {
-            self.state.doubts_until = Some(cx.now.plus(MAX_LIFE));
+        if cx.config.serves_devices() && (has_left_some || !is_held && new.own.is_none()) {
+            self.state.unread_until = cx.now.plus(MAX_LIFE);
         }
         let wait = reach.jitter(TURN);
         self.plan_turn(cx, new.place, wait);

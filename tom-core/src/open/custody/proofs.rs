@@ -28,6 +28,13 @@ pub(crate) struct StoredProof {
     payer: Handle,
 }
 
+impl StoredProof {
+    /// Whether it is another node's recall, of which this holder has yet to tell its replicas. Spec CUS-26.
+    pub(super) fn owes_recall(&self) -> bool {
+        self.is_recalled && !self.is_own && self.replicas != ReplicaSet::EMPTY
+    }
+}
+
 /// When a proof is no longer needed, in Unix seconds. It waits a day for a sender that is away. At the sender, it only
 /// has to outlast the copies, on any clock. Spec CUS-8.
 pub(super) fn proof_expiry(expiry: u32, is_own: bool) -> u64 {
@@ -64,6 +71,7 @@ impl Custody<'_> {
     /// place whose holders should be told. Calls `on_evict` for an evicted proof.
     pub(crate) fn replace_with_proof(
         &mut self,
+        now: Instant,
         idx: Idx,
         Proof { reference, secret }: Proof,
         keep_until: Instant,
@@ -78,7 +86,7 @@ impl Custody<'_> {
             place.newest_proof
         });
         self.forget(idx);
-        self.make_room_for_proof(on_evict);
+        self.make_room_for_proof(now, on_evict);
         let proof = StoredProof {
             reference,
             place,
@@ -98,10 +106,13 @@ impl Custody<'_> {
         Some(place)
     }
 
-    pub(super) fn make_room_for_proof(&mut self, on_evict: impl FnMut(Reference)) {
+    pub(super) fn make_room_for_proof(&mut self, now: Instant, on_evict: impl FnMut(Reference)) {
         if self.proofs.is_full()
             && let Some(spare) = self.proof_to_evict()
         {
+            if let Some(proof) = self.proofs.get(spare).filter(|it| it.owes_recall()) {
+                self.note_loss(now, proof.place);
+            }
             self.drop_proof(spare).into_iter().for_each(on_evict);
         }
     }

@@ -20,6 +20,12 @@ pub(super) fn lacks_holders(cx: &Context<'_>) -> bool {
     cx.config.open.is_none() && !cx.out.links.any(is_holder)
 }
 
+/// The same, if it has peers and all have said what they are.
+pub(crate) fn has_only_closed_peers(cx: &Context<'_>) -> bool {
+    let links = &cx.out.links;
+    lacks_holders(cx) && !links.is_empty() && !links.any(|link| !link.greeted)
+}
+
 /// The ring, unless the node is closed.
 pub(crate) struct Reach<'t>(pub(crate) Option<Ring<'t>>);
 

@@ -102,14 +102,23 @@ impl Custody<'_> {
         let complete = self.withdrawn.position(Withdrawn::is_complete);
         let replaced = || self.withdrawn.position(|it| it.stage == Stage::Replaced);
         let spare = complete.or_else(replaced).or(self.withdrawn.oldest())?;
-        if complete.is_none() {
-            self.doubt_recalls(cx, self.withdrawn.get(spare)?.expiry);
+        let &Withdrawn {
+            id, proof, expiry, ..
+        } = self.withdrawn.get(spare)?;
+        if id.is_none() {
+            self.state.complete_since = cx.now;
+            // The next question about it begins again.
+            if let Some(stored) = self.proofs.by_key_mut(&proof.reference.0) {
+                stored.replicas = ReplicaSet::RESTORED;
+            }
+        } else if complete.is_none() {
+            self.doubt_recalls(cx, expiry);
         }
         self.drop_withdrawn(cx, spare);
         Some(())
     }
 
-    /// An envelope with this expiry may exist although no table knows it.
+    /// An own envelope with this expiry may exist although no table knows it.
     pub(super) fn doubt_recalls(&mut self, cx: &Context<'_>, expiry: u32) {
         let until = &mut self.state.doubts_until;
         *until = Some(proof_end(cx, expiry, true)).max(*until);
@@ -190,7 +199,7 @@ impl Custody<'_> {
             proof, dst, expiry, ..
         } = *withdrawn;
         self.recall_turns.set(idx, cx.now);
-        self.make_room_for_proof(forgets(cx.config, &mut cx.out));
+        self.make_room_for_proof(cx.now, forgets(cx.config, &mut cx.out));
         let until = proof_end(cx, expiry, true);
         self.restore_proof(proof, place_of(dst, expiry), expiry, true, until);
         self.note_recalled(proof.reference);
@@ -208,7 +217,7 @@ impl Custody<'_> {
     pub(super) fn pass_on_recall(&mut self, cx: &Context<'_>, reference: Reference) -> Option<()> {
         let stored = self.recall_to_pass_on(reference)?;
         let (place, expiry, secret) = (stored.place, stored.expiry, stored.secret);
-        let replicas = self.replicas(place, stored.replicas, false);
+        let replicas = self.replicas(place, stored.replicas);
         let unconfirmed = Unconfirmed::from(replicas);
         if unconfirmed.count() > 0 {
             // The other half is for this node's own.
@@ -232,19 +241,25 @@ impl Custody<'_> {
 
     fn recall_to_pass_on(&self, reference: Reference) -> Option<&StoredProof> {
         let stored = self.proofs.by_key(&reference.0);
-        stored.filter(|it| it.is_recalled && !it.is_own && it.replicas != ReplicaSet::EMPTY)
+        stored.filter(|it| it.owes_recall())
     }
 
-    /// Whether neither this holder nor any node that had the envelope from it may still have it. Spec CUS-26.
-    pub(super) fn confirms_recall(&mut self, cx: &Context<'_>, reference: Reference) -> bool {
-        self.pass_on_recall(cx, reference);
+    /// For how many seconds this holder can say that neither it nor any node that had the envelope from it still has it.
+    /// `None`: one may. Spec CUS-26.
+    pub(super) fn age_of_confirmation(
+        &self,
+        cx: &Context<'_>,
+        reference: Reference,
+    ) -> Option<u32> {
         let withdrawn = self.withdrawn.by_key(&reference.0);
-        let is_known = withdrawn.is_some() || self.proofs.find(&reference.0).is_some();
-        (is_known || self.state.knows_all_from <= cx.now)
-            && self.items.find(&reference.0).is_none()
-            && withdrawn.is_none_or(|it| it.id.is_some())
-            && self.recall_to_pass_on(reference).is_none()
-            && self.state.doubts_until.is_none()
+        let is_open = self.items.find(&reference.0).is_some()
+            || withdrawn.is_some_and(|it| it.id.is_none())
+            || self.recall_to_pass_on(reference).is_some();
+        if is_open {
+            return None;
+        }
+        let place = self.proofs.by_key(&reference.0).map(|proof| proof.place);
+        Some(self.complete_for(cx, place))
     }
 
     #[cfg(feature = "hybrid")]

@@ -1,8 +1,10 @@
 //! Custody's records. Spec: driver, "Records".
 
+use core::num::NonZeroU32;
+
 use super::proofs::proof_expiry;
 use super::recall::{Stage, Withdrawn};
-use super::replicas::ReplicaList;
+use super::replicas::{Replica, ReplicaList};
 use super::{Custody, Item, StoredProof};
 use crate::record::{RecordReader, RecordWriter};
 use crate::wire::{Envelope, Handle, MessageId, Reference, Secret, TooShort};
@@ -108,9 +110,10 @@ pub(super) fn write_list(list: &ReplicaList, out: &mut [u8]) -> Result<usize, To
     w.put(&[LIST, list.is_partial.into()])?
         .put(&list.place.0)?
         .put(&list.dst.0)?
+        .put(&list.complete_since.map_or(0, NonZeroU32::get).to_le_bytes())?
         .put(&list.stored_end().to_le_bytes())?;
     for node in &list.nodes {
-        w.put(&node.0)?;
+        w.put(&node.handle.0)?.put(&node.since.to_le_bytes())?;
     }
     Ok(w.finish())
 }
@@ -124,14 +127,17 @@ pub(super) fn read_list(bytes: &[u8], version: u32) -> Option<ReplicaList> {
     let mut list = ReplicaList {
         place: Handle(r.array()?),
         dst: Handle(r.array()?),
+        complete_since: NonZeroU32::new(r.u32()?),
         end: r.u32()?,
         nodes: heapless::Vec::new(),
         is_partial: is_partial == 1,
         version,
         is_stored: true,
+        is_restored: true,
     };
-    while let Some(node) = r.array() {
-        list.nodes.push(Handle(node)).ok()?;
+    while let Some(handle) = r.array().map(Handle) {
+        let since = r.u32()?;
+        list.nodes.push(Replica { handle, since }).ok()?;
     }
     r.rest().is_empty().then_some(list)
 }

@@ -2,7 +2,10 @@
 //!
 //! A place has one list of nodes, and one record. Each envelope has a mask over that list, which a restart forgets.
 
+use core::num::NonZeroU32;
+
 use super::persist::STORE_AGAIN;
+use super::recall::Withdrawn;
 use super::{Custody, Item};
 use crate::api::{RecordKey, RecordKind};
 use crate::bounded::Idx;
@@ -41,18 +44,30 @@ impl ReplicaSet {
     }
 }
 
+/// A node that was given envelopes of a place.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Replica {
+    pub(super) handle: Handle,
+    /// When it got the first, in Unix seconds.
+    pub(super) since: u32,
+}
+
 /// The nodes that were given any envelope of a place.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct ReplicaList {
     pub(super) place: Handle,
     pub(super) dst: Handle,
+    /// Since when this node has lost track of none of them, in Unix seconds. `None`: it has.
+    pub(super) complete_since: Option<NonZeroU32>,
     /// When the last of those envelopes expires, in Unix seconds. The record has it rounded up.
     pub(super) end: u32,
-    pub(super) nodes: heapless::Vec<Handle, LISTED>,
+    pub(super) nodes: heapless::Vec<Replica, LISTED>,
     /// Whether further nodes may have some.
     pub(super) is_partial: bool,
     pub(super) version: u32,
     pub(super) is_stored: bool,
+    /// If not, it knows nothing of the envelopes that were read back.
+    pub(super) is_restored: bool,
 }
 
 keyed! { ReplicaList, |list| -> [u8; 8] { list.place.0 } }
@@ -60,7 +75,7 @@ keyed! { ReplicaList, |list| -> [u8; 8] { list.place.0 } }
 /// The nodes that may have an envelope from this node.
 #[derive(Debug, Default)]
 pub(super) struct Replicas {
-    pub(super) nodes: heapless::Vec<Handle, LISTED>,
+    pub(super) nodes: heapless::Vec<Replica, LISTED>,
     pub(super) has_unlisted: bool,
 }
 
@@ -92,11 +107,18 @@ impl Custody<'_> {
     pub(super) fn open_list(&mut self, cx: &mut Context<'_>, reference: Reference) -> Option<Idx> {
         cx.config.serves_devices().then_some(())?;
         let &Item {
-            place, dst, expiry, ..
+            place,
+            dst,
+            expiry,
+            own,
+            ..
         } = self.items.by_key(&reference.0)?;
         let idx = match self.lists.find(&place.0) {
             Some(idx) => idx,
-            None => self.insert_list(cx, place, dst)?,
+            None => {
+                self.make_room_for_list(cx, own.is_some())?;
+                self.insert_list(cx, place, dst)?
+            }
         };
         let list = self.lists.get_mut(idx)?;
         let before = list.stored_end();
@@ -107,25 +129,46 @@ impl Custody<'_> {
         Some(idx)
     }
 
-    fn insert_list(&mut self, cx: &mut Context<'_>, place: Handle, dst: Handle) -> Option<Idx> {
-        if self.lists.is_full() {
-            let unused = |list: &ReplicaList| self.places.find(&list.place.0).is_none();
-            self.drop_list(cx, self.lists.position(unused)?);
-        }
-        let is_unknown = |replicas: ReplicaSet, is_own: bool| {
-            replicas.has(ReplicaSet::UNLISTED) || is_own && replicas.has(ReplicaSet::RESTORED)
+    /// Drops a list whose envelopes are gone, if that is needed and possible. Nobody displaces a list that is in use.
+    fn make_room_for_list(&mut self, cx: &mut Context<'_>, is_own: bool) -> Option<()> {
+        let capacity = self.lists.capacity();
+        // With a list for each place, the payers' shares of custody are also their shares of the lists.
+        let is_scarce = capacity < self.places.capacity();
+        let limit = if is_scarce && !is_own {
+            capacity / 2
+        } else {
+            capacity
         };
-        let is_partial = (self.items_of(place)).any(|it| is_unknown(it.replicas, it.own.is_some()))
-            || (self.withdrawn)
-                .any(|it| is_unknown(it.replicas, true) && it.is_of_place(dst, place));
+        if self.lists.len() < limit {
+            return Some(());
+        }
+        let is_empty = |list: &ReplicaList| self.places.find(&list.place.0).is_none();
+        let is_unused = |list: &ReplicaList| {
+            let needs_it =
+                |it: &Withdrawn| !it.is_complete() && it.is_of_place(list.dst, list.place);
+            is_empty(list) && !self.withdrawn.any(needs_it)
+        };
+        let unused = self.lists.position(is_unused);
+        let spare = unused.or_else(|| self.lists.position(is_empty).filter(|_| is_own))?;
+        self.drop_list(cx, spare)
+    }
+
+    fn insert_list(&mut self, cx: &Context<'_>, place: Handle, dst: Handle) -> Option<Idx> {
+        let is_unknown = |replicas: ReplicaSet| replicas != ReplicaSet::EMPTY;
+        let is_partial = self.items_of(place).any(|it| is_unknown(it.replicas))
+            || (self.withdrawn).any(|it| is_unknown(it.replicas) && it.is_of_place(dst, place));
         let list = ReplicaList {
             place,
             dst,
+            complete_since: NonZeroU32::new(
+                unix_of(cx).saturating_sub(self.complete_for(cx, None)),
+            ),
             end: 0,
             nodes: heapless::Vec::new(),
             is_partial,
             version: 0,
             is_stored: false,
+            is_restored: false,
         };
         self.lists.insert(list).ok()
     }
@@ -145,49 +188,76 @@ impl Custody<'_> {
         Some(())
     }
 
+    /// This node forgets who has had an envelope of this place from it. Spec CUS-26.
+    pub(super) fn note_loss(&mut self, now: Instant, place: Handle) -> Option<()> {
+        self.state.complete_since = now;
+        let idx = self.lists.find(&place.0)?;
+        let list = self.lists.get_mut(idx)?;
+        if list.complete_since.take().is_some() {
+            list.version = list.version.saturating_add(1);
+            list.is_stored = false;
+            self.list_turns.set(idx, now);
+        }
+        Some(())
+    }
+
+    /// For how many seconds this node has lost track of no envelope, or of none of this place. Spec CUS-26.
+    pub(super) fn complete_for(&self, cx: &Context<'_>, place: Option<Handle>) -> u32 {
+        let list = place.and_then(|place| self.lists.by_key(&place.0));
+        let since = list.and_then(|list| list.complete_since);
+        let of_list = since.map_or(0, |since| unix_of(cx).saturating_sub(since.get()));
+        let of_run = cx.now.since(self.state.complete_since).as_secs();
+        u32::try_from(of_run).unwrap_or(u32::MAX).max(of_list)
+    }
+
     /// Returns the node's index, if the list has room for it.
     fn enter_in_list(&mut self, cx: &mut Context<'_>, idx: Idx, node: Handle) -> Option<usize> {
         let list = self.lists.get_mut(idx)?;
         let before = (list.nodes.len(), list.is_partial);
-        if !list.nodes.contains(&node) {
-            list.is_partial |= list.nodes.push(node).is_err();
+        let is_node = |listed: &Replica| listed.handle == node;
+        if !list.nodes.iter().any(is_node) {
+            let replica = Replica {
+                handle: node,
+                since: unix_of(cx),
+            };
+            list.is_partial |= list.nodes.push(replica).is_err();
         }
-        let index = list.nodes.iter().position(|listed| *listed == node);
+        let index = list.nodes.iter().position(is_node);
         if before != (list.nodes.len(), list.is_partial) {
             self.store_list(cx, idx);
         }
         index
     }
 
-    /// The nodes of a set. An own envelope whose list is missing may be anywhere.
-    pub(super) fn replicas(&self, place: Handle, set: ReplicaSet, is_own: bool) -> Replicas {
+    /// The nodes of a set. An envelope whose list is missing may be anywhere.
+    pub(super) fn replicas(&self, place: Handle, set: ReplicaSet) -> Replicas {
         let is_restored = set.has(ReplicaSet::RESTORED);
         let Some(list) = self.lists.by_key(&place.0) else {
-            let is_known = set == ReplicaSet::EMPTY || set == ReplicaSet::RESTORED && !is_own;
             return Replicas {
-                has_unlisted: !is_known,
+                has_unlisted: set != ReplicaSet::EMPTY,
                 ..Replicas::default()
             };
         };
+        let knows_earlier_runs = list.is_restored && !list.is_partial;
         let numbered = list.nodes.iter().enumerate();
         let given = numbered.filter(|(index, _)| is_restored || set.has(ReplicaSet::of(*index)));
         Replicas {
             nodes: given.map(|(_, node)| *node).collect(),
-            has_unlisted: set.has(ReplicaSet::UNLISTED) || is_restored && list.is_partial,
+            has_unlisted: set.has(ReplicaSet::UNLISTED) || is_restored && !knows_earlier_runs,
         }
     }
 
     fn store_list(&mut self, cx: &mut Context<'_>, idx: Idx) -> Option<()> {
         let list = self.lists.get_mut(idx)?;
         list.version = list.version.saturating_add(1);
-        list.is_stored = !cx.config.keeps_records();
+        list.is_stored = false;
         self.plan_list(cx, idx)
     }
 
     /// Offers a list's record until it is durable, and then waits for its end. Spec DRV-15.
     fn plan_list(&mut self, cx: &mut Context<'_>, idx: Idx) -> Option<()> {
         let list = self.lists.get(idx)?;
-        let at = if list.is_stored {
+        let at = if list.is_stored || !cx.config.keeps_records() {
             end_of(cx, list)
         } else {
             cx.out.push_local(LocalJob::Persist(list_key(list.place)));
@@ -249,6 +319,11 @@ impl Custody<'_> {
         }
         self.plan_list(cx, idx)
     }
+}
+
+/// 0 without wall time.
+pub(super) fn unix_of(cx: &Context<'_>) -> u32 {
+    cx.unix().map_or(0, |unix| unix as u32)
 }
 
 fn end_of(cx: &Context<'_>, list: &ReplicaList) -> Instant {

@@ -163,6 +163,24 @@ impl Custody<'_> {
         }
     }
 
+    /// Answers the question about an envelope's mark, if its recall is complete here. Spec CUS-26.
+    pub(super) fn tell_confirmed(
+        &self,
+        cx: &mut Context<'_>,
+        ring: &mut ring::Ring<'_>,
+        via: Via,
+        nonce: u32,
+        reference: Reference,
+    ) {
+        let mut frame = [0; FRAME_HEAD_LEN + 20];
+        if let Via::Link(at) = via {
+            cx.out
+                .push_control(at, CustodyJob::Confirmed { nonce, reference });
+        } else if let Encoded::Done(_) = self.encode_confirmed(cx, nonce, reference, &mut frame) {
+            ring.reply(cx, via, &frame);
+        }
+    }
+
     /// Answers with the proof of an envelope, if there is one here. Spec CUS-8.
     pub(super) fn tell_proof(
         &self,

@@ -1,7 +1,7 @@
 //! Quotas for the room in custody. Spec CUS-10.
 
 use super::chain::{ItemList, ListEnds};
-use super::{Custody, Item, NewItem, Place};
+use super::{Custody, Item, LETTERS, NewItem, Place};
 use crate::bounded::Idx;
 use crate::config::CARRIED_BY_ALL;
 use crate::open::accounts::{FULL_WEIGHT, load};
@@ -167,12 +167,18 @@ impl Custody<'_> {
         if new.own.is_none() && !recipient_takes(self, new) {
             return false;
         }
+        // The next run may have room for all that is stored. Spec DRV-43.
+        let keeps_records = new.since < self.state.unread_until;
+        if keeps_records && self.lacks(len) && new.own.is_none() && new.source != LETTERS {
+            return false;
+        }
         while self.lacks(len) {
             // This terminates: each round frees an item or returns.
             let Some(idx) = self.of_heaviest(new.source, load(share, new.weight)) else {
                 return false;
             };
-            self.forget(idx).into_iter().for_each(&mut gone);
+            let evicted = self.evict(new.since, idx).filter(|_| !keeps_records);
+            evicted.into_iter().for_each(&mut gone);
         }
         true
     }

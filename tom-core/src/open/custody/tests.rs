@@ -67,7 +67,7 @@ impl Custody<'_> {
         on_evict: impl FnMut(Reference),
     ) -> Option<Handle> {
         let idx = self.items.find(&proof.reference.0)?;
-        self.replace_with_proof(idx, proof, until, on_evict)
+        self.replace_with_proof(now(0), idx, proof, until, on_evict)
     }
 }
 

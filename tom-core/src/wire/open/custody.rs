@@ -51,6 +51,18 @@ pub fn proof_of<'a>(nonce: u32, parts: impl Iterator<Item = &'a [u8]>) -> [u8; 8
     head(hash.finalize().into())
 }
 
+/// The proof in the STORED that confirms a recall, for the last `age` seconds. Spec CUS-26.
+pub(crate) const fn confirmation(age: u32) -> [u8; 8] {
+    let [a, b, c, d] = age.to_le_bytes();
+    [b'g', b'o', b'n', b'e', a, b, c, d]
+}
+
+/// The age in a [`confirmation`].
+pub(crate) fn confirmed_age(proof: [u8; 8]) -> Option<u32> {
+    let age = u32::from_le_bytes(*proof.last_chunk()?);
+    (confirmation(age) == proof).then_some(age)
+}
+
 const fn head(digest: [u8; 32]) -> [u8; 8] {
     let [a, b, c, d, e, f, g, h, ..] = digest;
     [a, b, c, d, e, f, g, h]

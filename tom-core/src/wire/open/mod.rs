@@ -31,6 +31,7 @@ pub use custody::{
     CheckWriter, Checked, CustodyFrame, CustodyFrameType, MAX_CHECKED, STORED_ENVELOPE_AT,
     place_of, proof_of,
 };
+pub(crate) use custody::{confirmation, confirmed_age};
 pub use encounters::{
     CARRIED_ENVELOPE_AT, EncounterFrame, EncounterFrameType, MAX_BUDGET, MAX_LEVEL, MAX_OFFERED,
     Offered, Offers,

@@ -189,8 +189,10 @@ impl Stage {
         self.shown(of).pop().expect("an answer").2
     }
 
+    /// Without custody's lists of replicas.
     fn records(&self, kind: RecordKind) -> Vec<&[u8]> {
-        let all = self.disk.iter().filter(|(key, _)| key.kind == kind);
+        let is_list = |key: &RecordKey| key.kind == RecordKind::Custody && key.id[8] == 1;
+        let all = (self.disk.iter()).filter(|(key, _)| key.kind == kind && !is_list(key));
         all.map(|(_, (_, bytes))| &bytes[..]).collect()
     }
 

@@ -296,7 +296,11 @@ pub(super) const DECLINE: Probe = Probe::State {
         let (inviter, group) = scene.notes.get(&watch.node)?.invitation.clone()?;
         (group == group_of(watch)?).then_some(inviter)
     },
-    holds: |scene, watch| Some(role_of(scene, watch.node, watch)? != Some(MemberRole::Invited)),
+    holds: |scene, watch| {
+        // A further invitation may have been under way, and the user has yet to answer that one.
+        let has_another = states_at(scene, watch.node, watch)?.contains(&GroupState::Invited);
+        Some(has_another || role_of(scene, watch.node, watch)? != Some(MemberRole::Invited))
+    },
 };
 
 pub(super) const REMOVE: Probe = Probe::State {

@@ -6,10 +6,12 @@ use crate::check::Invariant;
 use crate::play::calls::{Calls, Revocation};
 use crate::play::files::Files;
 use crate::play::scene::Scene;
-use crate::time::Time;
+use crate::time::{Span, Time};
 
 /// These wait for another application, which may never act.
 const OPEN_ENDED: [&str; 4] = ["accept", "stream_read", "stream_wait", "publications"];
+/// A call allows for 192 kB before it, and a carrier's slack is for 32 kB.
+const SLACKS_OF_A_CALL: u64 = 6;
 
 /// From then on, a call with the grant violates an invariant.
 pub(in crate::play) fn audit_revocations(scene: &mut Scene<'_>, calls: &mut Calls) {
@@ -47,7 +49,15 @@ fn is_still_revoking(scene: &mut Scene<'_>, calls: &Calls, revocation: &Revocati
 pub(in crate::play) fn audit_requests(scene: &mut Scene<'_>, files: &Files, node: u32) {
     let mut pending = scene.sim.host(node).requests.values();
     let overdue = pending.find(|request| {
-        !OPEN_ENDED.contains(&request.name) && scene.have_met(node, node, request.since)
+        // An attempt whose way was slow for a while keeps its longer deadline. Spec CAR-27.
+        let is_attempt = ["call", "connect"].contains(&request.name);
+        let slack = if is_attempt {
+            SLACKS_OF_A_CALL * scene.most_slack().0
+        } else {
+            0
+        };
+        let since = request.since.plus(Span(slack));
+        !OPEN_ENDED.contains(&request.name) && scene.have_met(node, node, since)
     });
     if let Some(request) = overdue {
         let what = format!("the request {} has no reply", request.name);

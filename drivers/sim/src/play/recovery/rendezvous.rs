@@ -12,6 +12,8 @@ use crate::sim::Written;
 use crate::time::Time;
 
 const DAY_SECS: u64 = 86_400;
+/// Only towns have so many nodes.
+const LARGE_RING: u32 = 20;
 
 #[derive(Default)]
 pub(in crate::play) struct Rendezvous {
@@ -60,7 +62,10 @@ impl Rendezvous {
     }
 
     pub(in crate::play) fn note_befriended(&mut self, scene: &Scene<'_>, node: u32, peer: u32) {
+        // In a large ring, a single message over relays makes nobody worth a dial. Spec RDV-3, and its tuning.
+        let would_dial = scene.sim.node_count() < LARGE_RING || scene.is_linked(node, peer);
         if scene.sim.host(node).machine.uses_board
+            && would_dial
             && self.befriended_at(scene, node, peer).is_none()
         {
             let now = scene.now();

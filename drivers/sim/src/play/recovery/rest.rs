@@ -20,6 +20,8 @@ pub(in crate::play) struct Rest {
     /// When a user has last done something.
     pub(in crate::play) acted_at: Time,
     meter: Option<Meter>,
+    /// Whether the last measurement was above the limit.
+    was_excessive: bool,
 }
 
 /// The start of a measurement.
@@ -30,6 +32,8 @@ struct Meter {
     carried: Vec<u64>,
     /// Some message has waited since, at its sender or at a holder.
     has_waiting: bool,
+    /// Two nodes have tried to punch since. A port search sends thousands of checks. Spec NAT-20.
+    has_punched: bool,
 }
 
 impl Rest {
@@ -49,6 +53,9 @@ impl Rest {
         if let Some(meter) = self.meter.as_mut().filter(|it| !it.carried.is_empty()) {
             meter.has_waiting = meter.has_waiting || scene.sim.has_waiting_mail();
         }
+        if let Some(meter) = &mut self.meter {
+            meter.has_punched = meter.has_punched || scene.sim.is_punching();
+        }
         let meter = self.meter.clone();
         let meter = meter.filter(|it| it.since >= rests_from);
         if meter
@@ -63,6 +70,7 @@ impl Rest {
             bytes,
             carried: carried(scene),
             has_waiting: scene.sim.has_waiting_mail(),
+            has_punched: scene.sim.is_punching(),
         });
         let Some(meter) = meter.filter(|_| is_at_rest) else {
             return;
@@ -71,7 +79,10 @@ impl Rest {
         let running = nodes.filter(|node| scene.sim.runs(*node)).count() as u64;
         let each = (bytes - meter.bytes) / now.since(meter.since).as_secs() / running.max(1);
         scene.sim.tap.count("check", "rest", 1);
-        if each > BYTES_PER_SECOND {
+        // One search may fall into a time of rest, but not one into each.
+        let is_excused = meter.has_punched && !self.was_excessive;
+        self.was_excessive = each > BYTES_PER_SECOND;
+        if self.was_excessive && !is_excused {
             let what = format!("each node sends {each} bytes a second at rest");
             scene.check(0, Err((Invariant::Converges, what)));
         }

@@ -36,6 +36,7 @@ impl<'a> Excuses<'a> {
             What::Disorder => either_declines(Promise::Order) || !self.is_order_known(fact),
             What::Post => {
                 either_declines(Promise::Groups)
+                    || self.is_either_removed(fact)
                     || self.is_any_block_near(fact)
                     || self.may_miss_mail(fact)
             }
@@ -103,7 +104,15 @@ impl<'a> Excuses<'a> {
             let index = node as usize;
             first.kinds[index] == second.kinds[index] && !self.declines(node, Promise::Healing)
         };
-        first.facts.contains(fact) && heals_alike(fact.from) && heals_alike(fact.to)
+        // The letters of two moves may be answered in either order, so the first play may have been lucky.
+        let is_move = |action| matches!(action, Action::RollBack { node, .. } if [fact.from, fact.to].contains(&node));
+        let recent_moves = self
+            .times_of(is_move)
+            .filter(|at| *at <= fact.begun && at.plus(LIFE) > fact.begun);
+        first.facts.contains(fact)
+            && heals_alike(fact.from)
+            && heals_alike(fact.to)
+            && recent_moves.count() <= 1
     }
 
     /// A recall names its sender's last message.
@@ -142,6 +151,13 @@ impl<'a> Excuses<'a> {
     /// Spec: recovery.
     fn is_unwanted(&self, fact: &Fact) -> bool {
         self.blocks(fact.from, fact.to, fact.begun) || self.blocks(fact.to, fact.from, fact.begun)
+    }
+
+    /// A post that is under way when its author or its reader is removed may or may not arrive. Spec GRP-16, GRP-17.
+    fn is_either_removed(&self, fact: &Fact) -> bool {
+        let is_removal = |action| matches!(action, Action::Remove { member, .. } if [fact.from, fact.to].contains(&member));
+        let period = fact.begun..fact.begun.plus(LIFE);
+        self.times_of(is_removal).any(|at| period.contains(&at))
     }
 
     /// Posts and publications pass through other members. Spec: recovery.

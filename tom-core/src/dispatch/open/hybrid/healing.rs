@@ -68,7 +68,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         let Some((custody, contact)) = both.filter(|_| is_usable) else {
             return Err(DropReason::RateLimited);
         };
-        if !custody.has_room_for_letter() && letter.is_offer() {
+        if letter.is_offer() && !custody.can_mail_letter(&self.cx) {
             return Err(DropReason::RateLimited);
         }
         let peer = contact.key;

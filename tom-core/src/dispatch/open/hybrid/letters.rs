@@ -53,7 +53,7 @@ impl<K: Keys, C: Suite> Letters<'_, '_, K, C> {
         if !self.pairs.must_offer(self.cx, peer) {
             return None;
         }
-        if !self.custody.has_room_for_letter() {
+        if !self.custody.can_mail_letter(self.cx) {
             self.pairs.plan_offer(self.cx, peer, LATER);
             return Some(());
         }

@@ -95,10 +95,17 @@ pub(crate) async fn recall(common: &Common, id: String) -> anyhow::Result<u8> {
     };
     let path = await_holders(&mut node, id).await?;
     let recalling_at = path.as_ref().and_then(|path| path.recalling_at);
+    let is_unverified = path
+        .as_ref()
+        .is_some_and(|path| path.recall_unverified == Some(true));
     let is_delivered = path.is_some_and(|path| path.state.0 != MessageState::Expired);
     let text = match recalling_at {
         _ if is_delivered => "too late: its recipient has just proven that it has it".into(),
         None => "recalled: this node no longer sends it".into(),
+        Some(0) if is_unverified => format!(
+            "recalled: its holders have deleted it, but one runs an older release and cannot say whether it has passed \
+             it on{MAY_HAVE_ARRIVED}"
+        ),
         Some(0) => format!("recalled: no node is known to keep it any more{MAY_HAVE_ARRIVED}"),
         Some(count) => format!(
             "recalled here, but it can still arrive: {count} of its holders may not have deleted it yet; this node tells \
@@ -106,6 +113,7 @@ pub(crate) async fn recall(common: &Common, id: String) -> anyhow::Result<u8> {
         ),
     };
     answer["recalling_at"] = json!(recalling_at);
+    answer["recall_unverified"] = json!(is_unverified);
     common.report(answer, text);
     Ok(DONE)
 }

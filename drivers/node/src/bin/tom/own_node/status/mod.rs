@@ -106,6 +106,10 @@ fn lines(status: &Status, bus: Option<&Bus>, names: &Directory) -> Vec<String> {
             names.full_name(&stranger.address.to_string()),
         ));
     }
+    for declined in &status.declines {
+        let promise = declined.promise.replace('_', " ");
+        lines.push(format!("gives up   {promise}: {}", declined.reason));
+    }
     if network.kept > 0 {
         lines.push(format!(
             "custody    {} messages, {} bytes, for others who are away",
