@@ -544,8 +544,7 @@ class Relay(TypedDict):
     held_ms: int  # How long the relay says it held the message, in milliseconds.
     relay: Hex  # The first four bytes of the relay's handle.
 
-class Path(TypedDict):
-    """The attempts to deliver an outgoing message."""
+class _Path(TypedDict):
     age_ms: int  # The milliseconds since the node accepted the message.
     attempts: list[Attempt]  # The first attempt and the latest ones.
     backups: list[str]  # The handles of the neighbours to try next.
@@ -556,6 +555,10 @@ class Path(TypedDict):
     recalling_at: int | None  # How many nodes have yet to confirm that they have deleted a recalled message. Null unless it has expired or was recalled.
     sends: int  # How many times the message was transmitted.
     state: State  # The furthest state that the message has reached.
+
+class Path(_Path, TypedDict, total=False):
+    """The attempts to deliver an outgoing message."""
+    recall_unverified: bool | None  # True if one of them runs release 0.6 or earlier, and so cannot confirm for the nodes that it has given a copy.
 
 PathAnswer: TypeAlias = Path | None
 
@@ -1079,9 +1082,12 @@ class SubmitRequest(_SubmitRequest, TypedDict, total=False):
     trace: bool  # Whether to ask relays to name themselves. The request `path` lists them once the message is proven.
     wait_ms: int  # For how many milliseconds to wait for room in the outbox. Messages that wait for the same port of one recipient are accepted in order. Default: 0.
 
-class Submitted(TypedDict):
-    """The reply to `submit`: the message is in the outbox, and is not delivered yet."""
+class _Submitted(TypedDict):
     id: Id  # The message's id, which its recipient sees too.
+
+class Submitted(_Submitted, TypedDict, total=False):
+    """The reply to `submit`: the message is in the outbox, and is not delivered yet."""
+    given_up: str | None  # Set if this kind of node has nobody to hold the message.
 
 SubmitAnswer: TypeAlias = Submitted
 

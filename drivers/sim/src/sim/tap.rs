@@ -8,7 +8,7 @@ use tom_core::api::{DeliveryId, Input, Output, Verdict};
 use tom_core::error::{DropReason, TableName};
 use tom_core::identity::SoftKeys;
 use tom_core::time::Instant;
-use tom_core::wire::{Body, Envelope, Frame, Frames, Kind, MAX_HOPS, Reference};
+use tom_core::wire::{Body, Envelope, Frame, Frames, Handle, Kind, MAX_HOPS, Reference};
 use tom_engine::{Engine, Recorder};
 
 use super::driver::Driver;
@@ -36,8 +36,9 @@ pub(super) enum Heard {
     Sent(Vec<u8>),
 }
 
-/// The sender, the session's id, the digest of its RESP if the sender has made that, and the low bits of the counter.
-type Nonce = (u32, [u8; 4], Option<u64>, u16);
+/// The sender, the recipient, the session's id, the digest of its RESP if the sender has made that, and the low bits of
+/// the counter. Among thousands of seeds, one node's sessions with two peers get the same id by chance.
+type Nonce = (u32, Handle, [u8; 4], Option<u64>, u16);
 
 /// Set `checks_envelopes` before any node starts.
 #[derive(Default)]
@@ -56,8 +57,7 @@ pub(crate) struct Tap {
     /// Those digests alone.
     sealed: BTreeSet<u64>,
     /// The digest of each node's last RESP for a session id. A SEAL that outlives its session gets another, with new keys.
-    /// A run without a store has other sessions than the runs around it, which the flag tells.
-    resps: BTreeMap<(u32, bool, [u8; 4]), u64>,
+    resps: BTreeMap<(u32, [u8; 4]), u64>,
 }
 
 impl Tap {
@@ -173,7 +173,6 @@ impl Sim {
     }
 
     fn check_envelopes(&mut self, node: u32, datagram: &[u8]) -> Check {
-        let is_durable = self.host(node).machine.setup.settings.durable;
         for frame in Frames::new(datagram).flatten() {
             let Frame::Envelope { bytes, .. } = frame else {
                 continue;
@@ -191,9 +190,7 @@ impl Sim {
                 continue;
             }
             if let Body::Resp { sid, noise, .. } = body {
-                self.tap
-                    .resps
-                    .insert((node, is_durable, sid.0), digest(noise));
+                self.tap.resps.insert((node, sid.0), digest(noise));
             }
             if let Body::Data {
                 sid, n16, sealed, ..
@@ -205,8 +202,11 @@ impl Sim {
                 if !self.tap.sealed.insert(digest) {
                     continue;
                 }
-                let resp = self.tap.resps.get(&(node, is_durable, sid.0)).copied();
-                let earlier = self.tap.nonces.insert((node, sid.0, resp, n16), digest);
+                let resp = self.tap.resps.get(&(node, sid.0)).copied();
+                let earlier = self
+                    .tap
+                    .nonces
+                    .insert((node, head.dst, sid.0, resp, n16), digest);
                 if earlier.is_some() {
                     let what = "it uses a key and a nonce twice";
                     return Err((Invariant::NoPlaintext, what.into()));

@@ -3,7 +3,7 @@
 //! A field is an `Option` where the command has to tell that a node of an earlier release lacks it.
 #![expect(missing_docs, reason = "the manual describes the fields")]
 
-use tom_engine::api::reply::{Counters, Queues, Rendezvous, Score, Slowed};
+use tom_engine::api::reply::{Counters, Declined, Queues, Rendezvous, Score, Slowed};
 
 use crate::answers;
 
@@ -22,6 +22,7 @@ answers! {
         vital_signs: VitalSigns,
         slowed: Vec<Slowed>,
         slowed_by: Vec<String>,
+        declines: Vec<Declined>,
         network: Network,
         counters: Counters,
         drops: Vec<DropCount>,
