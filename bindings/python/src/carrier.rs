@@ -20,6 +20,17 @@ pub(crate) struct Described {
 }
 
 impl Described {
+    /// For asyncio's streams, which would join and split packets.
+    pub(crate) fn to_stream(&self) -> PyResult<tom::Carrier> {
+        let options = self.to_options()?;
+        if options.medium == Medium::Packets {
+            return Err(invalid(
+                "a stream does not keep packets apart; use the medium bytes, or an Engine",
+            ));
+        }
+        options.to_carrier().map_err(invalid)
+    }
+
     pub(crate) fn to_options(&self) -> PyResult<CarrierOptions> {
         let mut options = CarrierOptions::default();
         options.medium = match self.medium.as_str() {

@@ -11,11 +11,13 @@ use tom::{
 };
 
 use crate::call::Call;
+use crate::carrier::Described;
 use crate::convert::{
     Object, array, class, duration, id_at_recipient, invalid, make, parse, parse_invite, raised,
     score,
 };
 use crate::events::{Broadcasts, Events};
+use crate::line::Line;
 
 #[pyclass(frozen, module = "tom_protocol._native")]
 pub(crate) struct Node(pub(crate) Client);
@@ -124,6 +126,11 @@ impl Node {
             client.join(invite).await.map_err(raised)?;
             Ok(address)
         }))
+    }
+
+    fn attach(&self, carrier: Described) -> PyResult<Call> {
+        let carrier = carrier.to_stream()?;
+        Ok(Call::new(Line::attach(self.0.clone(), carrier)))
     }
 
     fn status(&self) -> Call {

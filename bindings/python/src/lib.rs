@@ -7,6 +7,7 @@ mod client;
 mod convert;
 mod engine;
 mod events;
+mod line;
 mod options;
 mod worker;
 
@@ -20,6 +21,7 @@ mod _native {
         client::{Held, Node, Progress},
         engine::Engine,
         events::{Broadcasts, Events},
+        line::Line,
         worker::Worker,
     };
 

@@ -106,7 +106,8 @@ impl Worker {
         self.wakeups.take().into_iter().collect()
     }
 
-    /// The result in a tuple, or `None` while it is pending. Only the call from `stop` may be polled `after_stop`.
+    /// The result in a tuple, or `None` while it is pending. Only the call from `stop`, and the reads and writes of a
+    /// `Line`, may be polled `after_stop`.
     fn poll(&self, call: &Call, token: u64, after_stop: bool) -> PyResult<Option<(Py<PyAny>,)>> {
         if self.is_forked() {
             return Err(ClosedError::new_err(

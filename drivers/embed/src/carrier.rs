@@ -70,7 +70,11 @@ fn checked_time(now: Instant) -> Result<Instant, CarrierError> {
 }
 
 impl CarrierOptions {
-    fn to_carrier(self) -> Result<Carrier, CarrierError> {
+    /// The engine's form of this description.
+    ///
+    /// # Errors
+    /// [`CarrierError::Impossible`] if the fields contradict each other.
+    pub fn to_carrier(self) -> Result<Carrier, CarrierError> {
         let mut carrier = self.bare_carrier()?;
         if self.bytes_per_second > 0 {
             carrier = carrier.speed(self.bytes_per_second, self.round_trip);

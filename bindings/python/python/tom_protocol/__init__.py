@@ -4,6 +4,7 @@
 the protocol without I/O. `tom_protocol.api` has the types of requests, their answers and events.
 """
 
+from ._carriers import Attachment
 from ._client import Client, Sending
 from ._errors import ClosedError, CodedError, RefusedError, StartError, TomError, UnknownOutcomeError, UnprovenError
 from ._files import Transfer
@@ -13,6 +14,7 @@ from ._streams import StreamWriter
 from ._topics import Publication, Topic
 from ._types import (
     Broadcast,
+    Carrier,
     Event,
     Message,
     Neighbour,
@@ -28,7 +30,9 @@ from ._types import (
 from .api import Code
 
 __all__ = [
+    "Attachment",
     "Broadcast",
+    "Carrier",
     "Client",
     "ClosedError",
     "Code",

@@ -12,13 +12,14 @@ from typing import Any, Literal
 from . import _services, _topics, api
 from ._bridge import Bridge, as_millis, deadline_after
 from ._calls import AsyncCalls
+from ._carriers import Attachment
 from ._closing import Work, worker
 from ._errors import ClosedError, InvalidError, RefusedError, UnknownOutcomeError, UnprovenError, coded
 from ._files import Transfer, absolute
 from ._groups import Group
 from ._native import Node, Progress, Worker
 from ._streams import StreamWriter
-from ._types import Broadcast, Event, Message, Priority, Role, Score, State, Status, Unsettled
+from ._types import Broadcast, Carrier, Event, Message, Priority, Role, Score, State, Status, Unsettled
 from ._waiting import Stream, arrivals
 
 _PROVEN = ("delivered", "read")
@@ -82,6 +83,7 @@ class Client(AsyncCalls):
         self._bridge: Bridge | None = None
         self._node: Node | None = None
         self._work = Work()
+        self._attachments: set[Attachment] = set()
 
     async def start(self) -> Client:
         """Starts the node. Raises `ValueError` for a wrong setting, and `StartError` for a folder or socket."""
@@ -110,6 +112,7 @@ class Client(AsyncCalls):
                 await self._work.finish(timeout)
             finally:
                 await self._bridge.close()
+                await asyncio.gather(*(attachment._finish() for attachment in self._attachments))
 
     async def __aenter__(self) -> Client:
         return await self.start()
@@ -401,6 +404,22 @@ class Client(AsyncCalls):
         """Starts dialling the node that made an invite, and returns its address."""
         bridge, node = self._started()
         return await bridge.run(node.join(invite))
+
+    async def attach(self, carrier: Carrier, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> Attachment:
+        """Links this node with whoever is at the other end of the streams, such as a serial port or a program's pipes.
+
+        The node frames, repairs, authenticates and paces. It owns the streams, and closes `writer` when the attachment
+        ends. The bytes move only while this event loop runs.
+
+        Raises `ValueError`, and leaves the streams alone, if the description is impossible, if the node has no room
+        for it, or for the medium `packets`, which a stream cannot keep apart.
+        """
+        bridge, node = self._started()
+        line = await bridge.run(node.attach(carrier))
+        attachment = Attachment(bridge, line, reader, writer)
+        self._attachments.add(attachment)
+        attachment._task.add_done_callback(lambda _: self._attachments.discard(attachment))
+        return attachment
 
     async def status(self) -> Status:
         """The node's current status."""

@@ -16,7 +16,7 @@ Endpoint: TypeAlias = tuple[str, int] | tuple[str, int, int, int]
 
 @dataclass(frozen=True, slots=True)
 class Carrier:
-    """Describes a serial line, Bluetooth, a bus or the like, for `Engine.attach`."""
+    """Describes a serial line, Bluetooth, a bus or the like, for `Client.attach` and `Engine.attach`."""
 
     medium: Literal["bytes", "packets", "bus"]
     """A stream that may damage bytes; packets that may be lost, repeated or reordered; or a medium that nodes share."""

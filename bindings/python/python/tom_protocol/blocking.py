@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import socket
 import threading
 import weakref
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
@@ -10,16 +11,27 @@ from contextlib import contextmanager
 from functools import wraps
 from typing import Any, Concatenate, Generic, Literal, ParamSpec, TypeVar
 
-from . import _errors, _files, _groups, _services, _topics, api
+from . import _carriers, _errors, _files, _groups, _services, _topics, api
 from ._calls import BlockingCalls
 from ._client import Client as AsyncClient
 from ._client import Sending as AsyncSending
 from ._closing import calling_thread
 from ._errors import ClosedError
 from ._streams import StreamWriter
-from ._types import Broadcast, Event, Message, State
+from ._types import Broadcast, Carrier, Event, Message, State
 
-__all__ = ["Client", "Group", "Incoming", "Sending", "Service", "Stream", "Topic", "Transfer", "UnprovenError"]
+__all__ = [
+    "Attachment",
+    "Client",
+    "Group",
+    "Incoming",
+    "Sending",
+    "Service",
+    "Stream",
+    "Topic",
+    "Transfer",
+    "UnprovenError",
+]
 
 _P = ParamSpec("_P")
 _T = TypeVar("_T")
@@ -170,6 +182,22 @@ class Client(BlockingCalls):
     def offers(self) -> Iterator[Transfer]:
         """Yields the unanswered offers of files, and then each new one. Anybody can send one."""
         return map(lambda transfer: Transfer(self, transfer), _Stream(self, self._client.offers()))
+
+    def attach(self, carrier: Carrier, connection: socket.socket) -> Attachment:
+        """Runs a carrier over a connected stream socket. See `tom_protocol.Client.attach`.
+
+        The node owns the socket, and also closes it if the description is refused.
+        """
+
+        async def start() -> _carriers.Attachment:
+            reader, writer = await asyncio.open_connection(sock=connection)
+            try:
+                return await self._client.attach(carrier, reader, writer)
+            except BaseException:
+                writer.close()
+                raise
+
+        return Attachment(self, self._run(start))
 
     close = _blocking(AsyncClient.close)
     send = _wrapping(AsyncClient.send, lambda client, sending: Sending(client, sending))
@@ -394,6 +422,16 @@ class Group(_Wrapper[_groups.Group], _groups.GroupView):
     fetch_file = _forwarding(_groups.Group.fetch_file)
     unproven = _forwarding(_groups.Group.unproven)
     wait_delivered = _forwarding(_groups.Group.wait_delivered)
+
+
+class Attachment(_Wrapper[_carriers.Attachment]):
+    """A carrier that a node runs. See `tom_protocol.Attachment`."""
+
+    def ended(self) -> Exception:
+        """Waits until the carrier is gone, and returns why."""
+        return self._client._run(self._inner.ended)
+
+    detach = _forwarding(_carriers.Attachment.detach)
 
 
 class Transfer(_Wrapper[_files.Transfer], _files.TransferView):
