@@ -1,4 +1,4 @@
-//! Two nodes over two pipes, with threads and no async runtime: what a driver for any medium does.
+//! Two cores over two pipes. This link has no authentication or repair: for those, see the example `own_transport`.
 //! `cargo run -p tom-core --example custom_io`; exits with 0 only if both messages were proven.
 #![expect(clippy::disallowed_methods, reason = "a driver reads the clock")]
 #![expect(clippy::wildcard_enum_match_arm, reason = "it needs no other output")]
