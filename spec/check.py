@@ -20,7 +20,7 @@ PREFIX = {"conventions": "CON", "identity": "IDN", "link": "LNK", "link-noise": 
           "delivery": "DLV", "routing": "RTE", "driver": "DRV", "entropy": "ENT", "drops": "DRP", "memory": "MEM", "flow": "FLW", "congestion": "BBR", "order": "ORD", "hardening": "HRD",
           "conformance": "CNF", "overlay": "OVL", "ring": "RNG", "bridge": "BRG",
           "accounts": "ACC", "presence": "PRS", "audits": "AUD", "merit": "MRT", "pacing": "PAC", "gossip": "GSP",
-          "link-quic": "QLK", "carriers": "CAR", "custody": "CUS", "guests": "GST", "prekeys": "PRE", "hybrid": "HYB", "letters": "LET", "traversal": "NAT", "invites": "INV", "rendezvous": "RDV", "radio": "RAD", "sleep": "SLP", "devices": "DEV",
+          "link-quic": "QLK", "carriers": "CAR", "custody": "CUS", "guests": "GST", "gateways": "GWY", "prekeys": "PRE", "hybrid": "HYB", "letters": "LET", "traversal": "NAT", "invites": "INV", "rendezvous": "RDV", "radio": "RAD", "sleep": "SLP", "devices": "DEV",
           "encounters": "ENC", "ports": "PRT", "streams": "STR", "services": "SRV", "files": "FIL",
           "groups": "GRP", "topics": "TOP", "web": "WEB"}
 # The sections of driver.md that have a table of stable numbers, each with its enum in the core.

@@ -255,6 +255,12 @@ local STRUCTS = {
   },
   unlisted = {
   },
+  gateway = {
+    { name = "services", type = "u8", size = 1 },
+  },
+  behind = {
+    { name = "handles", type = "bytes", size = "rest" },
+  },
   proof = {
     { name = "ref", type = "bytes", size = 8 },
     { name = "secret", type = "bytes", size = 16 },
@@ -401,7 +407,7 @@ local BITS = {
 }
 local ENUMS = {
   packet = { told = true, names = { [161] = "INIT", [162] = "RESP", [163] = "DATA", [164] = "COOKIE", [165] = "INIT2" }, of = { [161] = "init", [162] = "link_resp", [163] = "link_data", [164] = "cookie", [165] = "init2" } },
-  ftype = { told = true, names = { [1] = "HELLO", [2] = "ENVELOPE", [3] = "TAKEN", [4] = "PASSED", [5] = "REACH?", [6] = "REACH!", [7] = "CANDIDATES", [8] = "PING", [9] = "FRAG", [10] = "BUNDLE", [11] = "NEIGHBOUR", [12] = "PEERS", [13] = "MEET", [14] = "FIND", [15] = "FOUND", [16] = "KEEP", [17] = "GOSSIP", [18] = "IHAVE", [19] = "GRAFT", [20] = "PRUNE", [21] = "CHECK", [22] = "STORE", [23] = "STORED", [24] = "LINKS", [25] = "ROUTE", [26] = "REPLY", [27] = "NEAR", [28] = "MEMBERS", [29] = "VITALS", [30] = "PRESENCE?", [31] = "PRESENCE!", [32] = "AUDIT", [33] = "AUDITED", [34] = "OFFER", [35] = "WANT", [36] = "CARRY", [37] = "SLOW", [38] = "GUEST", [39] = "UNLISTED" }, of = { [1] = "hello", [2] = "carried", [3] = "taken", [4] = "passed", [5] = "reach_ask", [6] = "reach_answer", [7] = "candidates", [8] = "ping", [11] = "neighbour", [12] = "peers", [13] = "meet", [14] = "find", [15] = "found", [16] = "keep", [17] = "gossip", [18] = "ihave", [19] = "graft", [20] = "prune", [21] = "check", [22] = "store", [23] = "stored", [24] = "links", [25] = "route", [26] = "reply", [27] = "near", [28] = "members", [29] = "vitals", [30] = "presence_ask", [31] = "presence", [32] = "audit", [33] = "audited", [34] = "offer", [35] = "want", [36] = "carry", [37] = "slow", [38] = "guest", [39] = "unlisted" } },
+  ftype = { told = true, names = { [1] = "HELLO", [2] = "ENVELOPE", [3] = "TAKEN", [4] = "PASSED", [5] = "REACH?", [6] = "REACH!", [7] = "CANDIDATES", [8] = "PING", [9] = "FRAG", [10] = "BUNDLE", [11] = "NEIGHBOUR", [12] = "PEERS", [13] = "MEET", [14] = "FIND", [15] = "FOUND", [16] = "KEEP", [17] = "GOSSIP", [18] = "IHAVE", [19] = "GRAFT", [20] = "PRUNE", [21] = "CHECK", [22] = "STORE", [23] = "STORED", [24] = "LINKS", [25] = "ROUTE", [26] = "REPLY", [27] = "NEAR", [28] = "MEMBERS", [29] = "VITALS", [30] = "PRESENCE?", [31] = "PRESENCE!", [32] = "AUDIT", [33] = "AUDITED", [34] = "OFFER", [35] = "WANT", [36] = "CARRY", [37] = "SLOW", [38] = "GUEST", [39] = "UNLISTED", [40] = "GATEWAY", [41] = "BEHIND" }, of = { [1] = "hello", [2] = "carried", [3] = "taken", [4] = "passed", [5] = "reach_ask", [6] = "reach_answer", [7] = "candidates", [8] = "ping", [11] = "neighbour", [12] = "peers", [13] = "meet", [14] = "find", [15] = "found", [16] = "keep", [17] = "gossip", [18] = "ihave", [19] = "graft", [20] = "prune", [21] = "check", [22] = "store", [23] = "stored", [24] = "links", [25] = "route", [26] = "reply", [27] = "near", [28] = "members", [29] = "vitals", [30] = "presence_ask", [31] = "presence", [32] = "audit", [33] = "audited", [34] = "offer", [35] = "want", [36] = "carry", [37] = "slow", [38] = "guest", [39] = "unlisted", [40] = "gateway", [41] = "behind" } },
   nack = { told = false, names = { [1] = "NO_KEY", [2] = "TOO_BIG", [3] = "FULL", [4] = "NO_ROUTE" }, of = {  } },
   profile = { told = false, names = { [1] = "leaf", [2] = "relay", [3] = "full" }, of = {  } },
   neighbour = { told = false, names = { [1] = "ASK", [2] = "NEED", [3] = "YES", [4] = "NO", [5] = "BYE" }, of = {  } },

@@ -125,14 +125,14 @@ impl Kind {
             (Self::WithoutStore, Promise::Blocks) => {
                 Cell::GivenUp("a block ends with the run, unless the driver stores decisions")
             }
-            (Self::Closed, Promise::Topics) => {
-                Cell::GivenUp("it finds only the subscribers that its own peers know of")
-            }
+            (Self::Closed, Promise::Topics) => Cell::GivenUp(
+                "behind peers of release 0.6 or earlier, it finds only the subscribers that those know of",
+            ),
             (
                 Self::GuestOnLine | Self::GuestOnBus | Self::MeteredGuest | Self::GuestOfGuest,
-                Promise::MailFromIt | Promise::Healing,
+                Promise::Healing,
             ) => Cell::GivenUp(
-                "nobody holds its mail, so it has to be online together with the recipient",
+                "after a loss of keys, it may have to be online together with the other end",
             ),
             _ => Cell::Kept,
         }

@@ -249,7 +249,8 @@ fn the_status_shows_a_bus_and_its_guests() {
     assert!(status(&ben)["bus"]["heard"].as_u64().unwrap() > 0);
     let out = ben.run(&["status"]).1;
     assert!(out.contains("\nbus  "), "{out}");
-    assert!(out.contains("links      0 besides the bus"), "{out}");
+    assert!(out.contains("\nlinks      1\n"), "{out}");
+    assert!(out.contains("holds this node's mail"), "{out}");
 }
 
 #[test]

@@ -30,5 +30,5 @@ pub use protection::{PairStatus, Policy, Protection};
 pub use record::{Record, RecordKey, RecordKind};
 pub use socket::{Check, SocketId};
 #[doc(hidden)]
-pub use spare::{SlowWay, SpareLink};
+pub use spare::{Gateway, SlowWay, SpareLink};
 pub use wait::Wait;

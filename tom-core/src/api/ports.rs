@@ -182,4 +182,10 @@ impl<S: crate::storage::Storage, K: crate::identity::Keys, C: crate::crypto::Sui
         }
         world.slow_paths().slow_way(to)
     }
+
+    /// The neighbour through which a guest or a closed node reaches the open network. Spec GWY-3.
+    #[doc(hidden)]
+    pub fn gateway(&mut self) -> Option<super::Gateway> {
+        self.world().gateway()
+    }
 }

@@ -45,6 +45,10 @@ pub(super) trait Door {
     }
     /// Decides whether a link is an encounter or the overlay's. `first`: it is the link's first HELLO.
     fn greet(&mut self, at: LinkRef, hello: &Hello, first: bool) {}
+    /// The link to a gateway that holds a message, and over which no copy is to follow it. Spec GWY-5.
+    fn left_to_gateway(&mut self, idx: Idx) -> Option<LinkRef> {
+        None
+    }
     /// `None`: its subject is gone.
     fn encode_encounter(
         &mut self,

@@ -6,11 +6,15 @@ use crate::api::LinkId;
 use crate::concern::{Inputs, NewCopy, UNKNOWN_FRAME};
 use crate::context::{Arrival, Fault, Step, Trace};
 use crate::crypto::Suite;
+#[cfg(feature = "open")]
+use crate::egress::HAS_SPARE_LINKS;
 use crate::egress::LinkRef;
 use crate::error::DropReason;
 use crate::identity::Keys;
 use crate::neighbour;
 use crate::open::Concerns;
+#[cfg(feature = "open")]
+use crate::wire::open::{BEHIND, GATEWAY};
 use crate::wire::{Body, Commit, ENVELOPE_AT, Envelope, Frame, FrameType, Frames, Head, Kind};
 
 impl<K: Keys, C: Suite> World<'_, K, C> {
@@ -118,6 +122,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         let step = match frame {
             _ if used > self.cx.own.max_frame as usize => Err(DropReason::TooBig.into()),
             Ok((crate::wire::open::Slow::TYPE, body)) => self.on_slow(link, body),
+            Ok((GATEWAY, body)) if HAS_SPARE_LINKS => self.on_services(link, body),
+            Ok((BEHIND, body)) if HAS_SPARE_LINKS => self.on_behind(link, body),
             Ok((ftype, body)) if self.open.0.is_some() => Concerns::frame(self, link, ftype, body),
             Ok(_) => UNKNOWN_FRAME,
             Err(reason) => Err(reason.into()),
@@ -193,7 +199,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             .routing
             .relay(&mut self.cx, copy, bytes, commit.is_some(), trace, hint);
         #[cfg(feature = "open")]
-        if crate::egress::HAS_SPARE_LINKS && self.cx.own.has_met_slow_link && step.is_ok() {
+        if HAS_SPARE_LINKS && self.cx.own.has_met_slow_link && step.is_ok() {
             self.routing
                 .report_slow_hop(&mut self.cx, link, copy.arrival.reference);
         }

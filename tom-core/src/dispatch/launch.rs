@@ -5,7 +5,7 @@
 //! `on_message_timer` handles one whose wait is over. Events that concern many messages, such as a new route, only
 //! bring their timers forward, which bounds the work of one input. Both ask [`Wait`] what it lacks.
 
-use super::door::{Hybrid, Relaying, Traversal};
+use super::door::{Door, Hybrid, Relaying, Traversal};
 use super::{World, flow};
 use crate::api::Wait;
 use crate::bounded::Idx;
@@ -21,6 +21,8 @@ use crate::error::DropReason;
 use crate::flow::Ways;
 use crate::flow::{Lane, SendQueue};
 use crate::identity::Keys;
+#[cfg(feature = "open")]
+use crate::open::uplink::is_only_relay;
 use crate::routing::{Choice, Outcome, RouteQuery};
 use crate::time::Span;
 use crate::wire::{ReachAnswer, Reference};
@@ -170,6 +172,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         if is_dealt_with {
             return;
         }
+        let gateway = self.left_to_gateway(idx);
         let Some(message) = self.delivery.outbox.get(idx) else {
             return;
         };
@@ -180,7 +183,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         let skipped_attempts = u8::from(self.fails_over(message));
         let mut query = RouteQuery {
             dst: message.contact.handle,
-            from: None,
+            // No copy goes to where it is already.
+            from: gateway.map(|at| at.id),
             last: message.link().map(|link| link.id),
             attempt: message.attempt + skipped_attempts,
             frame: message.envelope.len() as usize + FRAMING,
@@ -217,6 +221,12 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         let is_dealt_with = self.apply_pair_key(idx);
         if is_dealt_with {
             return;
+        }
+        #[cfg(feature = "open")]
+        if let Some(gateway) = self.left_to_gateway(idx)
+            && (self.cx.out).link_is(gateway, |link| is_only_relay(&self.cx, link))
+        {
+            return self.delivery.wake_at(&self.cx, idx, NOWHERE_WAIT);
         }
         let Some(message) = self.delivery.outbox.get(idx) else {
             return;

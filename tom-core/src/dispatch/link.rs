@@ -126,6 +126,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         }
         self.session.on_direct_link(&mut self.cx, peer);
         Concerns::on_link_up(self, at);
+        #[cfg(feature = "open")]
+        self.review_gateways();
         self.delivery.retry_for(&self.cx, handle, RetryCause::Route);
         self.delivery.retry_stranded(&self.cx, Some(at));
         Ok(None)
@@ -166,6 +168,11 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         // A spare link cannot take over a part in the open network.
         let successor = successor.filter(|at| !self.cx.out.link_is(*at, Link::is_spare));
         Concerns::on_link_gone(self, &gone, successor);
+        #[cfg(feature = "open")]
+        if crate::open::uplink::may_have_carriers(&self.cx) {
+            self.forget_guests_of(&gone);
+            self.review_gateways();
+        }
     }
 
     #[cfg_attr(not(feature = "heap"), inline(never))]

@@ -133,6 +133,10 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             LinkJob::Slow(slow) => slow.emit(space).map_or(Encoded::NoRoom, Encoded::Done),
             #[cfg(feature = "open")]
             LinkJob::Withdraw(withdraw) => super::open::withdraw::encode(&self.cx, withdraw, space),
+            #[cfg(feature = "open")]
+            LinkJob::Gateway => self.encode_services(at, space),
+            #[cfg(feature = "open")]
+            LinkJob::Behind => self.encode_behind(at, space),
             LinkJob::Ack {
                 reference,
                 secret,

@@ -21,6 +21,10 @@ pub(crate) enum LinkJob {
     Slow(crate::wire::open::Slow),
     #[cfg(feature = "open")]
     Withdraw(crate::wire::open::Withdraw),
+    #[cfg(feature = "open")]
+    Gateway,
+    #[cfg(feature = "open")]
+    Behind,
     Ack {
         reference: Reference,
         secret: Secret,

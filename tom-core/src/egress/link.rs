@@ -241,6 +241,15 @@ impl Link {
         }
     }
 
+    /// Whether it is spare, and this node reaches the open network through its peer. Spec GWY-3.
+    #[inline(always)]
+    pub(crate) fn is_gateway(&self) -> bool {
+        core::cfg_select! {
+            feature = "open" => HAS_SPARE_LINKS && self.open.uplink.leads_up(),
+            _ => HAS_SPARE_LINKS,
+        }
+    }
+
     /// Whether its bytes are too dear for an exchange of keys that nobody insists on. Spec HYB-19.
     #[cfg(feature = "hybrid")]
     pub(crate) fn is_scarce(&self) -> bool {

@@ -3,7 +3,7 @@
 use super::voices;
 use crate::clock::Clock;
 use crate::context::Context;
-use crate::egress::{Egress, LinkJob, LinkRef, Queue, Told};
+use crate::egress::{Egress, Link, LinkJob, LinkRef, Queue, Told};
 use crate::time::Span;
 use crate::wire::Hello;
 
@@ -16,7 +16,7 @@ const OUTVOTED: u32 = 2;
 /// Clocks that agree seem to differ by fewer seconds, since HELLO rounds them.
 const LEAST_LAG: u64 = 2;
 
-/// Over a spare link with more patience than this, the time in a HELLO may be too old to judge a clock by.
+/// Over a spare link with more patience than this, the time in a HELLO may be old.
 const STALE_HELLO: Span = Span::from_secs(60);
 
 /// Names this check in the list of concerns. A step of the time moves messages, so `dispatch` has its inputs.
@@ -42,12 +42,15 @@ pub(crate) const fn clock_bits(clock: &Clock) -> u32 {
 /// Spec CON-15.
 pub(crate) fn hear_own_clock(cx: &mut Context<'_>, at: LinkRef, hello: &Hello) {
     let uptime = cx.now.as_secs() as u32;
+    let known = [cx.clock.own(cx.now), cx.unix()];
     if let Some(link) = cx.out.link_mut(at)
-        && let Some(unix) = hello.unix
+        && let Some(mut unix) = hello.unix
         && hello.profile.forwards()
-        // Spec CAR-22.
-        && !(link.is_spare() && link.patience(0) > STALE_HELLO)
     {
+        if link.is_spare() && link.patience(0) > STALE_HELLO {
+            unix = time_after_delay(link, unix, known);
+            link.clock_base = unix.wrapping_sub(uptime);
+        }
         let own = unix.wrapping_add(hello.features & AHEAD);
         link.open.clocks.own_clock_base = own.wrapping_sub(uptime);
         link.told = if hello.features & OUTVOTED == 0 {
@@ -56,6 +59,17 @@ pub(crate) fn hear_own_clock(cx: &mut Context<'_>, at: LinkRef, hello: &Hello) {
             Told::Outvoted
         };
     }
+}
+
+/// The time of a HELLO that may have been long on its way. One of this node's `known` times is right if the delay
+/// explains the difference. Spec CAR-22.
+fn time_after_delay(link: &Link, unix: u32, known: [Option<u64>; 2]) -> u32 {
+    let longest_delay = link.patience(0).as_secs();
+    let mut known = known.into_iter().flatten().map(|time| time as u32);
+    let explained = known.find(|time| u64::from(time.wrapping_sub(unix)) <= longest_delay);
+    // The patience for no bytes is three round trips.
+    let one_way = link.speed.map_or(0, |it| it.patience(0).as_secs() / 6);
+    explained.unwrap_or(unix.wrapping_add(one_way as u32))
 }
 
 /// Compares this node's clock with its neighbours'. Returns the seconds by which its time has stepped.
@@ -137,7 +151,7 @@ pub(crate) fn greet_all(cx: &mut Context<'_>) {
 /// The neighbours' verdict on a node whose clock shows `own`: the time that most clocks, including
 /// its own, show within `slack` seconds. A clock that is outvoted at its own node counts half. The
 /// times that neighbours use break a tie. A single neighbour is believed only if this node dialled
-/// it. Also returns whether several neighbours took part. Spec CON-15.
+/// it, or as its gateway. Also returns whether several neighbours took part. Spec CON-15.
 fn checked_clock_base(out: &Egress<'_>, own: u32, slack: u32) -> Option<(u32, bool)> {
     let voices = voices(out, |link| {
         (link.told >= Told::Clock).then_some(link.open.clocks.own_clock_base)
@@ -145,7 +159,7 @@ fn checked_clock_base(out: &Egress<'_>, own: u32, slack: u32) -> Option<(u32, bo
     if let [(only, _)] = voices.as_slice() {
         let mut links = out.links.iter().map(|(_, link)| link);
         let chosen = links.all(|link| link.handle != only.handle || link.dialed);
-        return Some((only.time().filter(|_| chosen)?, false));
+        return Some((only.time().filter(|_| chosen || only.is_gateway())?, false));
     }
     let votes = |time: u32| {
         let near = |said: u32| (said.wrapping_sub(time) as i32).unsigned_abs() <= slack;

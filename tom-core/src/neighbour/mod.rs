@@ -14,6 +14,7 @@ use crate::config::Profile;
 use crate::context::{Context, Fault, Step};
 use crate::egress::{Egress, Encoded, FRAME_FLOOR, Link, LinkJob, LinkRef, Queue, Told, emit};
 use crate::error::DropReason;
+use crate::radio::CHANNEL;
 use crate::time::UnixTime;
 use crate::wire::{Candidates, Frame, Hello, Ping, Profile as WireProfile};
 
@@ -139,6 +140,12 @@ fn median_clock_base(out: &Egress<'_>) -> Option<u32> {
     upper.min().filter(|_| said.len() >= 3)
 }
 
+/// A guest has no vote, unless there is nobody else. Spec GWY-9.
+fn has_vote(out: &Egress<'_>, link: &Link) -> bool {
+    let is_other = |other: &Link| other.handle != link.handle && other.peer != CHANNEL;
+    !link.is_spare() || link.is_gateway() || !out.links.any(is_other)
+}
+
 /// Collects one vote per neighbour, however many links it has.
 fn voices<'o>(
     out: &'o Egress<'_>,
@@ -147,6 +154,7 @@ fn voices<'o>(
     let mut voices = heapless::Vec::<(&Link, u32), VOICES>::new();
     for (_, link) in out.links.iter() {
         if let Some(clock_base) = said(link)
+            && has_vote(out, link)
             && voices.iter().all(|(other, _)| other.handle != link.handle)
             && voices.push((link, clock_base)).is_err()
         {

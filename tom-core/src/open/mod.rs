@@ -28,6 +28,7 @@ pub(crate) mod ring;
 pub(crate) mod spare;
 mod tasks;
 pub(crate) mod traversal;
+pub(crate) mod uplink;
 
 pub(crate) use network::{Concerns, Network, Node, Stores, assert_disjoint};
 
@@ -70,4 +71,5 @@ pub(crate) struct PerLink {
     pub(crate) clocks: clocks::LinkState,
     pub(crate) twin: twins::Twin,
     pub(crate) standing: spare::Standing,
+    pub(crate) uplink: uplink::LinkState,
 }

@@ -66,6 +66,9 @@ pub enum Medium {
         /// The medium's speed in bytes per second, at least 4.
         bytes_per_second: u32,
     },
+    /// A line on which a packet may start so many milliseconds late.
+    #[doc(hidden)]
+    Bus { bytes_per_second: u32, delay: u16 },
 }
 
 impl Medium {
@@ -75,16 +78,17 @@ impl Medium {
         let len = len.min(255) as u32;
         Span::from_millis(match self {
             Self::Lora(lora) => lora.airtime_ms(len + 1),
-            Self::Line { bytes_per_second } => {
-                (1_000 * len).div_ceil(*bytes_per_second.max(&1)).into()
-            }
+            Self::Line { bytes_per_second }
+            | Self::Bus {
+                bytes_per_second, ..
+            } => (1_000 * len).div_ceil(*bytes_per_second.max(&1)).into(),
         })
     }
 
     /// How late a packet may start.
     pub(super) fn delay(&self) -> Span {
         Span::from_millis(match self {
-            Self::Lora(lora) => lora.delay.into(),
+            Self::Lora(Lora { delay, .. }) | Self::Bus { delay, .. } => (*delay).into(),
             Self::Line { .. } => 0,
         })
     }
@@ -184,7 +188,10 @@ impl MeshSettings {
                     && (5..=8).contains(&lora.coding)
                     && lora.preamble >= 6
             }
-            Medium::Line { bytes_per_second } => bytes_per_second >= 4,
+            Medium::Line { bytes_per_second }
+            | Medium::Bus {
+                bytes_per_second, ..
+            } => bytes_per_second >= 4,
         };
         let longest = self.medium.airtime(self.room()).as_millis();
         if !sound || longest > 64_000 {

@@ -359,6 +359,14 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
         self.router.ways.roster.keys()
     }
 
+    /// Gives up a guest that the gateway's node reaches in a better way, and the mail for it.
+    #[doc(hidden)]
+    pub fn dismiss_guest(&mut self, guest: &PublicKey) {
+        self.router.ways.roster.dismiss(guest.handle());
+        self.router.ways.forget(guest.handle());
+        self.gateway.forget_mail_for(guest.handle());
+    }
+
     /// A number that changes whenever [`stored_guests`](Self::stored_guests) are worth storing again.
     #[must_use]
     pub const fn guests_version(&self) -> u32 {

@@ -4,6 +4,7 @@
 use super::Router;
 use crate::api::LinkId;
 use crate::bounded::{Chain, Entry};
+use crate::context::Arrival;
 use crate::egress::LinkRef;
 use crate::flow::Waiter;
 use crate::time::{Instant, Span};
@@ -79,6 +80,9 @@ keyed! { Return, |route| -> [u8; 8] { route.reference.0 } }
 /// An answer that has not come after so long is no longer expected. Spec FLW-29.
 const AWAITED: Span = Span::from_secs(30);
 
+/// The attempts of an envelope count as seen for so long after its last copy has left.
+const ATTEMPTS_REMEMBERED: Span = Span::from_secs(120);
+
 impl Return {
     pub(super) fn waiter(&self, now: Instant) -> Waiter {
         if self.proofs == 0 && self.attempts != 0 && now.since(self.at) < AWAITED {
@@ -129,6 +133,23 @@ impl Router<'_> {
             },
         );
         Copy::Fresh(None)
+    }
+
+    /// A holder has only 16 attempt numbers for a day, so it may use them again after a pause. Spec RTE-4.
+    #[cold]
+    pub(super) fn note_late_copy(&mut self, now: Instant, arrival: Arrival) -> Copy {
+        let entry = self.returning_mut(arrival.reference);
+        let Some(entry) = entry.filter(|entry| now.since(entry.at) >= ATTEMPTS_REMEMBERED) else {
+            return Copy::Seen;
+        };
+        (entry.at, entry.from) = (now, arrival.link);
+        entry.attempts = 1 << (arrival.head.attempt & 15);
+        (entry.proofs, entry.nacks, entry.answers) = (0, 0, 0);
+        #[cfg(feature = "open")]
+        {
+            entry.slows = 0;
+        }
+        Copy::Fresh(entry.to)
     }
 
     /// Forgets an attempt that could not be forwarded, so that another copy of it may be.

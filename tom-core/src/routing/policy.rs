@@ -4,7 +4,7 @@ use super::Router;
 use super::routes::{RANK_FAILED, Source, Via};
 use crate::api::LinkId;
 use crate::bounded::Idx;
-use crate::egress::{Egress, Link, LinkRef, relays};
+use crate::egress::{Egress, HAS_SPARE_LINKS, Link, LinkRef, relays};
 use crate::time::Instant;
 use crate::wire::Handle;
 
@@ -45,6 +45,16 @@ pub(crate) struct RouteQuery {
     pub(crate) frame: usize,
     /// Whether a probe has already ended. Without a route, the envelope then walks.
     pub(crate) asked: bool,
+}
+
+/// A gateway is the default route of a node with only slow links. Every fourth attempt may take those. Spec GWY-12.
+#[inline]
+fn takes_gateway(out: &Egress<'_>, query: RouteQuery, is_eligible: impl Fn(&Link) -> bool) -> bool {
+    let links = || relays::iter(&out.links).map(|(_, link)| link);
+    HAS_SPARE_LINKS
+        && query.attempt % 4 != 3
+        && links().all(|link| link.speed.is_some())
+        && links().any(|link| link.is_gateway() && is_eligible(link))
 }
 
 impl Router<'_> {
@@ -117,7 +127,14 @@ impl Router<'_> {
             let mut links = relays::iter(&out.links);
             query.attempt >= SPARE_FROM || !links.any(|(_, it)| is_eligible(it) && !it.is_spare())
         };
-        let open = |link: &Link| is_eligible(link) && (!link.is_spare() || takes_spare());
+        let takes_gateway = takes_gateway(out, query, is_eligible);
+        let open = |link: &Link| {
+            if takes_gateway {
+                is_eligible(link) && link.is_gateway()
+            } else {
+                is_eligible(link) && (!link.is_spare() || takes_spare())
+            }
+        };
         let mut candidates = 0u32;
         let mut others = 0u32;
         let mut only: Option<Idx> = None;

@@ -66,7 +66,11 @@ impl Router<'_> {
             slows: 0,
             passed: false,
         };
-        let last = match self.note_copy(entry, head.attempt) {
+        let mut copy = self.note_copy(entry, head.attempt);
+        if copy == Copy::Seen && cx.config.serves_devices() {
+            copy = self.note_late_copy(cx.now, arrival);
+        }
+        let last = match copy {
             Copy::Fresh(last) => last,
             Copy::Seen => {
                 if !cx.is_muted(link) {

@@ -16,8 +16,8 @@ pub use super::services::{
     Accepted, Called, Chunk, Connected, Granted, OpenedPort, Provider, Served, Transfer,
 };
 pub use super::status::{
-    Counters, Declined, DropCount, LinkStatus, Network, Queue, Queues, Rendezvous, Score, Slowed,
-    Sought, Status, Table, VitalSigns,
+    CarrierStats, Counters, Declined, DropCount, Gateway, LinkStatus, Network, Queue, Queues,
+    Rendezvous, Score, Slowed, Sought, Status, Table, VitalSigns,
 };
 use super::{Address, Code, Hex, Id, Protection, RequestError, State};
 

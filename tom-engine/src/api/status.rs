@@ -109,6 +109,62 @@ replies! {
         #[serde(skip_serializing_if = "Option::is_none")]
         #[cfg_attr(any(tom_router, target_family = "wasm"), serde(skip))]
         rendezvous: Option<Rendezvous>,
+        /// How each attached carrier is doing, if there is any.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        #[cfg_attr(target_family = "wasm", serde(skip))]
+        carrier_stats: Option<Vec<CarrierStats>>,
+        /// The neighbour that acts for this node, if it has only carriers.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        #[cfg_attr(target_family = "wasm", serde(skip))]
+        gateway: Option<Gateway>,
+    }
+    /// What a carrier has carried since it was attached.
+    CarrierStats {
+        /// The number that `attach` has returned.
+        id: u32,
+        /// `bytes`, `packets` or `bus`.
+        medium: String,
+        /// Whether either end has called it metered.
+        metered: bool,
+        /// The only node with which it may link, if its description names one.
+        named_peer: Option<Address>,
+        /// The nodes with which it has a link.
+        peers: Vec<Address>,
+        /// The guests on a bus whose gateway this node is.
+        guests: Vec<Address>,
+        /// The bytes that have arrived, whatever they were.
+        bytes_in: u64,
+        /// The bytes that were sent.
+        bytes_out: u64,
+        /// The packets of other nodes that have arrived undamaged.
+        packets_in: u64,
+        /// The packets that were sent.
+        packets_out: u64,
+        /// The packets that could not be read.
+        damaged: u64,
+        /// The packets that were lost, and whose bytes were sent again.
+        repeats: u64,
+        /// The node's own packets that have come back.
+        echoes: u64,
+        /// The speed of its link as measured, but at most the declared one. Null without a link.
+        bytes_per_s: Option<u32>,
+        /// The round trip of its link, in milliseconds. Null without a link.
+        round_trip_ms: Option<u64>,
+        /// Why it seems to give no link: `silence`, `garbage`, `echo` or `wrong_peer`. Null during the first tries.
+        hint: Option<String>,
+        /// What to do about the hint, in words.
+        advice: Option<String>,
+    }
+    /// The neighbour over a carrier that acts for a guest.
+    Gateway {
+        /// Its address.
+        address: Address,
+        /// The number of carriers between this node and the open network. 0: it does not lead there.
+        depth: u8,
+        /// Whether it holds this node's mail, so that this node can leave.
+        holds_mail: bool,
+        /// Whether this node takes its time from it. `clock_ahead_s` then says how wrong its own clock is.
+        gives_time: bool,
     }
     /// A promise that a node does not keep.
     Declined {

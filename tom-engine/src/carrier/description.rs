@@ -70,7 +70,8 @@ impl Carrier {
     /// A medium on which all nodes hear each other, and only one can send at a time, such as RS-485. A transmission has
     /// at most `longest` bytes, which is 40 or more. It needs a [`speed`](Self::speed).
     ///
-    /// A bus works like a [radio](tom_core::radio): it is silent at rest, and carries messages of up to 16 kB.
+    /// A bus is silent at rest. Call one of its nodes the [`gateway`](Self::gateway), and each other node has a link to
+    /// that. Without one it works like a [radio](tom_core::radio), more slowly and with messages of up to 16 kB.
     pub const fn bus(longest: u8) -> Self {
         Self::of(Medium::Bus(longest))
     }

@@ -20,6 +20,7 @@ const MAX_AHEAD: usize = 16;
 pub(super) struct Frames {
     deframer: Deframer,
     buf: Vec<u8>,
+    is_damaged: bool,
 }
 
 impl Frames {
@@ -27,14 +28,24 @@ impl Frames {
         Self {
             deframer: Deframer::new(),
             buf: vec![0; longest],
+            is_damaged: false,
         }
     }
 
     pub(super) fn feed(&mut self, byte: u8) -> Option<&[u8]> {
         match self.deframer.feed(byte, &mut self.buf) {
             Step::Frame(frame) => Some(frame),
-            Step::More | Step::Bad => None,
+            Step::More => None,
+            Step::Bad => {
+                self.is_damaged = true;
+                None
+            }
         }
+    }
+
+    /// Whether a frame has been too long or malformed since the last call.
+    pub(super) fn take_damage(&mut self) -> bool {
+        core::mem::take(&mut self.is_damaged)
     }
 }
 
@@ -166,13 +177,16 @@ impl Framing {
         Some(len)
     }
 
-    /// Reads from `bytes` up to the end of the next cell.
+    /// Reads from `bytes` up to the end of the next cell. A damaged frame gives an empty one.
     pub(super) fn next_cell(&mut self, bytes: &mut &[u8]) -> Option<Vec<u8>> {
         match &mut self.kind {
             Kind::Packets(parts) => parts.join(core::mem::take(bytes)),
             Kind::Stream(frames) => loop {
                 if let Some(cell) = frames.feed(*bytes.split_off_first()?) {
                     return Some(cell.to_vec());
+                }
+                if frames.take_damage() {
+                    return Some(Vec::new());
                 }
             },
         }

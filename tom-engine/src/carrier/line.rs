@@ -6,11 +6,14 @@ use alloc::vec::Vec;
 use tom_core::api::SpareLink;
 use tom_core::entropy::Drbg;
 use tom_core::identity::{Keys, PublicKey};
+use tom_core::link::packet::{INIT, INIT_LEN, RESP, RESP_LEN};
 use tom_core::time::{Instant, Span};
 
+use super::description::Medium;
 use super::framing::Framing;
+use super::health::Health;
 use super::link::Link;
-use super::opening::{Knock, Opening, Step};
+use super::opening::{Knock, Opening, Step, first_pause, longest_pause};
 use super::pacer::Pacer;
 use super::path::Path;
 use super::record::{Record, Terms};
@@ -26,6 +29,14 @@ const DIAL_PAUSE: Span = Span::from_millis(250);
 /// The pause after the core has closed a link, or has had no room for it.
 const REFUSED_PAUSE: Span = Span::from_secs(60);
 
+/// A message for anybody causes a try no more often than this, if the node has other links.
+const UNKNOWN_PEER_PAUSE: Span = Span::from_secs(600);
+/// An echo comes before so many further cells have left.
+const ECHOES_AWAITED: usize = 8;
+
+/// The last bytes of a cell, which tell it from all others. A KNOCK without a key is the same at both ends.
+type Tail = [u8; 8];
+
 /// What a line is lent for one call.
 pub(super) struct Surroundings<'a> {
     pub(super) now: Instant,
@@ -36,6 +47,11 @@ pub(super) struct Surroundings<'a> {
 #[derive(Debug)]
 pub(super) struct Line {
     carrier: Carrier,
+    /// The same with what the peer has last said, which outlasts the link. Spec CAR-7.
+    agreed: Carrier,
+    last_peer: Option<PublicKey>,
+    pub(super) health: Health,
+    sent: VecDeque<Tail>,
     /// It tells its address to nobody who merely knocks.
     is_private: bool,
     rng: Drbg,
@@ -68,6 +84,10 @@ impl Line {
         let mut line = Self {
             sessions: Sessions::new(around.keys.public(), carrier.peer, for_sessions, around.now),
             carrier,
+            agreed: carrier,
+            last_peer: carrier.peer,
+            health: Health::new(around.now),
+            sent: VecDeque::new(),
             is_private,
             rng,
             framing,
@@ -85,6 +105,20 @@ impl Line {
         line
     }
 
+    pub(super) const fn description(&self) -> Carrier {
+        self.agreed
+    }
+
+    /// The longest pause between two tries that a person would wait for.
+    pub(super) fn longest_pause(&self) -> Span {
+        let round_trip = self.agreed.round_trip;
+        if self.agreed.is_metered {
+            first_pause(&self.agreed, round_trip)
+        } else {
+            longest_pause(&self.agreed, round_trip)
+        }
+    }
+
     fn cell_len(&self) -> usize {
         let wanted = self.link.as_ref().map_or(0, |link| link.path.cell_len());
         self.framing.cell_len(wanted)
@@ -92,8 +126,8 @@ impl Line {
 
     fn begin(&mut self, now: Instant, step: Step) {
         let measured = self.link.as_ref().map(|link| link.path.round_trip());
-        let round_trip = measured.unwrap_or(self.carrier.round_trip);
-        self.opening = Some(Opening::new(step, &self.carrier, round_trip, now));
+        let round_trip = measured.unwrap_or(self.agreed.round_trip);
+        self.opening = Some(Opening::new(step, &self.agreed, round_trip, now));
     }
 
     /// Looks for a peer, from the start.
@@ -136,19 +170,74 @@ impl Line {
     }
 
     pub(super) fn input(&mut self, around: &mut Surroundings<'_>, mut bytes: &[u8]) {
+        let now = around.now;
+        self.health.note_input(now, bytes.len());
         while let Some(mut cell) = self.framing.next_cell(&mut bytes) {
-            if around.now < self.rests_until || around.reports.is_full() {
-                continue;
-            }
-            if is_sealed(&cell) {
-                self.take_sealed(around, &cell);
-            } else if let Some(knock) = Knock::parse(&cell) {
-                self.take_knock(around, &knock);
+            if cell.last_chunk().is_some_and(|it| self.sent.contains(it)) {
+                self.health.note_echo(now);
+            } else if now < self.rests_until || around.reports.is_full() {
+                self.health.note_sound(now);
+            } else if self.take_cell(around, &mut cell) {
+                self.health.note_sound(now);
             } else {
-                self.take_handshake(around, &mut cell);
+                self.health.note_damage(now);
             }
         }
         self.tick(around);
+    }
+
+    /// Returns false if it is damaged.
+    fn take_cell(&mut self, around: &mut Surroundings<'_>, cell: &mut [u8]) -> bool {
+        if is_sealed(cell) {
+            return self.take_sealed(around, cell);
+        }
+        if let Some(knock) = Knock::parse(cell) {
+            self.take_knock(around, &knock);
+            return true;
+        }
+        let is_whole = matches!(
+            (cell.first(), cell.len()),
+            (Some(&INIT), INIT_LEN) | (Some(&RESP), RESP_LEN)
+        );
+        self.take_handshake(around, cell);
+        is_whole
+    }
+
+    /// The peer has knocked for all nodes of a bus.
+    pub(super) fn take_knock_for_all(&mut self, around: &Surroundings<'_>) {
+        if let Some(link) = self.link.as_ref().filter(|_| self.is_private) {
+            // All guests answer together, so one answer would easily be lost.
+            self.dial(around, link.peer);
+        } else if around.now >= self.rests_until {
+            self.opening.iter_mut().for_each(Opening::hurry);
+            self.take_knock(around, &Knock(None));
+        }
+    }
+
+    /// The node has a new message. `is_only_way`: it has no link at all. Spec CAR-33.
+    pub(super) fn note_message(&mut self, to: &PublicKey, is_only_way: bool) {
+        let pause = match self.last_peer {
+            _ if is_only_way || self.link.is_some() => Span::ZERO,
+            Some(peer) if peer == *to => Span::ZERO,
+            Some(_) => return,
+            None => UNKNOWN_PEER_PAUSE,
+        };
+        if let Some(opening) = &mut self.opening {
+            opening.try_soon(pause);
+        }
+    }
+
+    /// On a bus, the turn to answer would be over before the receipt is due.
+    pub(super) fn acknowledge_now(&mut self, now: Instant) {
+        self.link.iter_mut().for_each(|it| it.acknowledge_now(now));
+    }
+
+    pub(super) fn has_output(&self, at: Instant) -> bool {
+        self.is_within_cell() || self.cell_due(at).is_some_and(|due| due <= at)
+    }
+
+    pub(super) fn is_within_cell(&self) -> bool {
+        self.framing.has_unsent()
     }
 
     /// Anybody can knock, so the link stays until a handshake shows that its peer has lost it. Spec CAR-4.
@@ -192,7 +281,7 @@ impl Line {
                 self.begin(now, Step::Confirm);
             }
             // The peer is there, and may have missed this end's INIT.
-            None if cell.first() == Some(&tom_core::link::packet::INIT) => {
+            None if cell.first() == Some(&INIT) => {
                 self.opening.iter_mut().for_each(Opening::hurry);
             }
             None => {}
@@ -207,9 +296,14 @@ impl Line {
         }
     }
 
-    fn take_sealed(&mut self, around: &mut Surroundings<'_>, cell: &[u8]) {
+    /// Returns false if it does not authenticate.
+    fn take_sealed(&mut self, around: &mut Surroundings<'_>, cell: &[u8]) -> bool {
         let Some(opened) = self.sessions.open(around.now, around.keys, cell) else {
-            return;
+            // The peer may have missed this end's restart. Spec CAR-33.
+            self.opening
+                .iter_mut()
+                .for_each(|it| it.try_soon(Span::ZERO));
+            return false;
         };
         if opened.begins_session {
             self.begin_session(around.now);
@@ -227,6 +321,7 @@ impl Line {
                 _ => {}
             }
         }
+        true
     }
 
     /// The link goes on if both ends still have it. Otherwise the responder numbers a new one. Spec CAR-7.
@@ -246,7 +341,15 @@ impl Line {
                 } else {
                     self.rng.next_u64().max(1)
                 };
-                let path = Path::new(&self.own_terms(), terms, handshake, around.now);
+                let mut path = Path::new(&self.own_terms(), terms, handshake, around.now);
+                path.is_silent_at_rest |= matches!(self.carrier.medium, Medium::Bus(_));
+                self.last_peer = Some(peer);
+                self.agreed = Carrier {
+                    bytes_per_second: path.declared_speed(),
+                    round_trip: path.declared_round_trip(),
+                    is_metered: path.is_metered,
+                    ..self.carrier
+                };
                 let link = Link::new(around.reports.new_link_id(), number, peer, path, around.now);
                 let description = *self.described.insert(link.description());
                 around.reports.push(News::Up {
@@ -266,6 +369,7 @@ impl Line {
     pub(super) fn end_link(&mut self, around: &mut Surroundings<'_>, is_cut: bool) {
         self.is_blocked = false;
         if let Some(link) = self.link.take() {
+            self.health.note_linked(around.now);
             around.reports.push(News::Down(link.id, is_cut));
         }
     }
@@ -288,7 +392,7 @@ impl Line {
         self.restart(around, false);
         self.rests_until = around.now.plus(REFUSED_PAUSE);
         if let Some(opening) = &mut self.opening {
-            opening.due = self.rests_until;
+            opening.hold_until(self.rests_until);
         }
     }
 
@@ -350,20 +454,6 @@ impl Line {
         }
     }
 
-    /// Why the peer that the user has named has no link, once it is reported as not answering.
-    pub(super) fn trouble(&self) -> Option<&'static str> {
-        let opening = self.opening.as_ref()?;
-        let is_dialling = self.carrier.peer.is_some() && matches!(opening.step, Step::Dial { .. });
-        if !is_dialling || opening.tries <= MAX_DIALS || self.link.is_some() {
-            return None;
-        }
-        Some(if opening.was_hurried() {
-            "a node is at its other end, but does not answer to the address given as `peer`; check that address"
-        } else {
-            "nobody answers at its other end; check that node, the connection and its speed"
-        })
-    }
-
     /// The KNOCK that has named the peer may have been damaged or forged.
     fn give_up_dial(&mut self, around: &mut Surroundings<'_>) {
         if self.link.is_some() && self.has_terms && self.sessions.is_fresh(around.now) {
@@ -374,7 +464,8 @@ impl Line {
     }
 
     fn report(&mut self, reports: &mut Reports) {
-        let Some(link) = &self.link else { return };
+        let Some(link) = &mut self.link else { return };
+        self.health.repeats += core::mem::take(&mut link.repeats);
         if self.is_blocked && !link.outbox.is_full(&link.path) {
             self.is_blocked = false;
             reports.push(News::Writable(link.id));
@@ -412,10 +503,13 @@ impl Line {
         self.tick(around);
         if !self.framing.has_unsent() && self.cell_due(now)? <= now {
             let cell = self.unsent.pop_front().or_else(|| self.next_of_link(now))?;
-            let agreed = self.link.as_ref().map(|link| link.path.declared_speed());
-            let speed = agreed.unwrap_or(self.carrier.bytes_per_second);
             let len = self.framing.send(&cell, self.pacer.has_paused(now));
-            self.pacer.note_sent(now, len, speed);
+            self.pacer.note_sent(now, len, self.agreed.bytes_per_second);
+            self.health.note_output(len);
+            if let Some(tail) = cell.last_chunk() {
+                self.sent.truncate(ECHOES_AWAITED - 1);
+                self.sent.push_front(*tail);
+            }
             self.report(around.reports);
         }
         self.framing.take(buf)

@@ -14,7 +14,7 @@ use super::record::{LANES, PIECE_HEAD, Record};
 use super::repair::{Arrivals, Flight, Flights, Piece};
 use super::sessions::OVERHEAD;
 
-/// A link that is not metered sends a PING after this much silence. Spec CAR-17.
+/// A link that is neither metered nor on a bus sends a PING after this much silence. Spec CAR-17.
 const KEEP_ALIVE: Span = Span::from_secs(25);
 /// A link ends after so many timeouts without a receipt, and no sooner than this. Spec CAR-18.
 const TIMEOUTS_UNTIL_DEAD: u64 = 8;
@@ -37,6 +37,8 @@ pub(super) struct Link {
     owes_ping: bool,
     /// The timeouts since the last receipt.
     timeouts: u32,
+    /// The cells whose bytes have had to be sent again, until the line takes this count.
+    pub(super) repeats: u64,
 }
 
 impl Link {
@@ -54,6 +56,7 @@ impl Link {
             waits_since: None,
             owes_ping: false,
             timeouts: 0,
+            repeats: 0,
         }
     }
 
@@ -116,7 +119,10 @@ impl Link {
                 }
                 for (flight, is_lost) in settled {
                     match flight.piece {
-                        Some(it) if is_lost => self.outbox.lanes[it.lane].note_lost(it.range),
+                        Some(it) if is_lost => {
+                            self.repeats += 1;
+                            self.outbox.lanes[it.lane].note_lost(it.range);
+                        }
                         Some(it) => self.outbox.note_received(now, it, &self.path),
                         None => {}
                     }
@@ -125,6 +131,10 @@ impl Link {
             Record::Terms(_) | Record::Closed => {}
         }
         Vec::new()
+    }
+
+    pub(super) fn acknowledge_now(&mut self, now: Instant) {
+        self.arrivals.hurry(now);
     }
 
     fn lane_to_send(&self, cell_len: usize) -> Option<usize> {
@@ -189,7 +199,7 @@ impl Link {
         let timeout = self.path.timeout(cell_len);
         match self.flights.last_sent() {
             Some(sent) => Some(sent.plus(timeout.times(1 << self.timeouts.min(1)))),
-            None if self.path.is_metered => None,
+            None if self.path.is_silent_at_rest => None,
             None => Some(self.heard.plus(KEEP_ALIVE.max(timeout))),
         }
     }

@@ -10,12 +10,14 @@
 //! | `link.rs` | one link, with its timers |
 //! | `repair.rs`, `path.rs` | receipts and losses; what they show of the carrier |
 //! | `lanes.rs`, `outbox.rs` | frames in order, and the core's datagrams on their way there |
+//! | `health.rs`, `report.rs` | its counters, and what the status says |
 //!
-//! A shared one is a [`Bus`]. Neither calls the core: what they find waits as [`News`].
+//! A shared one is a [`Bus`], which has a line for each guest. Neither calls the core: what they find waits as [`News`].
 
 mod bus;
 mod description;
 mod framing;
+mod health;
 mod lanes;
 mod line;
 mod link;
@@ -25,18 +27,20 @@ mod pacer;
 mod path;
 mod record;
 mod repair;
+mod report;
 mod sessions;
 
 use alloc::boxed::Box;
 use alloc::collections::VecDeque;
 use alloc::vec::Vec;
 
-use tom_core::api::{LinkId, SpareLink};
+use tom_core::api::{Input, LinkId, SpareLink};
 use tom_core::entropy::Drbg;
 use tom_core::identity::{Keys, PublicKey};
 use tom_core::radio::LargeMesh;
-use tom_core::time::Instant;
+use tom_core::time::{Instant, UnixTime};
 
+use crate::api::reply::CarrierStats;
 use bus::Bus;
 use description::Medium;
 pub use description::{Carrier, CarrierError, CarrierId};
@@ -94,10 +98,12 @@ impl Reports {
     }
 }
 
+type Attached<T> = (CarrierId, Box<T>);
+
 #[derive(Debug)]
 pub(crate) struct Carriers {
-    lines: Vec<(CarrierId, Box<Line>)>,
-    bus: Option<(CarrierId, Box<Bus>)>,
+    lines: Vec<Attached<Line>>,
+    bus: Option<Attached<Bus>>,
     attached: u32,
     /// Its node tells its address to nobody who merely knocks.
     is_private: bool,
@@ -173,15 +179,21 @@ impl Carriers {
         for (_, mut line) in self.lines.extract_if(.., |(other, _)| *other == id) {
             line.end_link(&mut Surroundings { now, keys, reports }, true);
         }
-        self.bus.take_if(|(other, _)| *other == id).is_some()
+        let Some((_, mut bus)) = self.bus.take_if(|(other, _)| *other == id) else {
+            return false;
+        };
+        for line in bus.lines_mut().filter(|_| crate::HAS_BUS) {
+            line.end_link(&mut Surroundings { now, keys, reports }, true);
+        }
+        true
     }
 
     pub(crate) fn input(&mut self, now: Instant, keys: &dyn Keys, id: CarrierId, bytes: &[u8]) {
         let reports = &mut self.reports;
         if let Some((_, line)) = self.lines.iter_mut().find(|(other, _)| *other == id) {
             line.input(&mut Surroundings { now, keys, reports }, bytes);
-        } else if let Some((_, bus)) = self.bus().filter(|(other, _)| *other == id) {
-            bus.input(now, keys, bytes);
+        } else if let Some((_, bus)) = bus_of(&mut self.bus).filter(|(other, _)| *other == id) {
+            bus.input(&mut Surroundings { now, keys, reports }, bytes);
         }
     }
 
@@ -196,25 +208,41 @@ impl Carriers {
         if let Some((_, line)) = self.lines.iter_mut().find(|(other, _)| *other == id) {
             return line.output(&mut Surroundings { now, keys, reports }, buf);
         }
-        let (_, bus) = self.bus().filter(|(other, _)| *other == id)?;
-        bus.output(now, buf)
-    }
-
-    fn bus(&mut self) -> Option<&mut (CarrierId, Box<Bus>)> {
-        if crate::HAS_BUS {
-            self.bus.as_mut()
-        } else {
-            None
-        }
+        let (_, bus) = bus_of(&mut self.bus).filter(|(other, _)| *other == id)?;
+        bus.output(&mut Surroundings { now, keys, reports }, buf)
     }
 
     pub(crate) fn mesh(&mut self) -> Option<&mut LargeMesh> {
-        Some(&mut self.bus()?.1.mesh)
+        Some(&mut bus_of(&mut self.bus)?.1.mesh)
     }
 
-    pub(crate) fn trouble(&self, id: CarrierId) -> Option<&'static str> {
-        let (_, line) = self.lines.iter().find(|(other, _)| *other == id)?;
-        line.trouble()
+    /// The next input that the mesh of the bus has for the core.
+    pub(crate) fn poll_mesh<'b>(
+        &mut self,
+        (now, time): (Instant, UnixTime),
+        buf: &'b mut [u8],
+    ) -> Option<Input<'b>> {
+        let (_, bus) = bus_of(&mut self.bus)?;
+        bus.mesh.clock(now, time);
+        bus.poll_input(now, buf)
+    }
+
+    /// In the order in which they were attached.
+    pub(crate) fn stats(&self, now: Instant) -> Vec<CarrierStats> {
+        let lines = self.lines.iter();
+        let mut all = Vec::from_iter(lines.map(|(id, line)| report::of_line(now, *id, line)));
+        if let Some((id, bus)) = self.bus.as_ref().filter(|_| crate::HAS_BUS) {
+            let at = all.partition_point(|line| line.id < id.0);
+            all.insert(at, report::of_bus(now, *id, bus));
+        }
+        all
+    }
+
+    /// The node has accepted a message. `has_link`: it has some link.
+    pub(crate) fn note_message(&mut self, to: &PublicKey, has_link: bool) {
+        for line in all_lines(&mut self.lines, &mut self.bus) {
+            line.note_message(to, !has_link);
+        }
     }
 
     pub(crate) fn next_news(&mut self) -> Option<News> {
@@ -226,7 +254,7 @@ impl Carriers {
         if let Some(mesh) = self.mesh().filter(|mesh| mesh.owns(link)) {
             mesh.transmit(now, link, datagram);
         }
-        line_of(&mut self.lines, link).is_some_and(|line| line.send(now, datagram))
+        line_of(&mut self.lines, &mut self.bus, link).is_some_and(|line| line.send(now, datagram))
     }
 
     pub(crate) fn close(&mut self, now: Instant, keys: &dyn Keys, link: LinkId) {
@@ -234,21 +262,19 @@ impl Carriers {
             mesh.close(now, link);
         }
         let reports = &mut self.reports;
-        if let Some(line) = line_of(&mut self.lines, link) {
+        if let Some(line) = line_of(&mut self.lines, &mut self.bus, link) {
             line.close(&mut Surroundings { now, keys, reports });
         }
     }
 
     pub(crate) fn announce_stop(&mut self) {
-        self.lines
-            .iter_mut()
-            .for_each(|(_, line)| line.say_closed());
+        all_lines(&mut self.lines, &mut self.bus).for_each(Line::say_closed);
     }
 
     /// The bytes that are under way on a link while it is fully used. `None`: it is not a line's.
     pub(crate) fn capacity(&mut self, link: LinkId) -> Option<usize> {
         Some(
-            line_of(&mut self.lines, link)?
+            line_of(&mut self.lines, &mut self.bus, link)?
                 .link
                 .as_ref()?
                 .path
@@ -261,23 +287,39 @@ impl Carriers {
         for (_, line) in &mut self.lines {
             line.tick(&mut Surroundings { now, keys, reports });
         }
-        if let Some((_, bus)) = self.bus() {
-            bus.tick(now);
+        if let Some((_, bus)) = bus_of(&mut self.bus) {
+            bus.tick(&mut Surroundings { now, keys, reports });
         }
     }
 
     pub(crate) fn deadline(&self, now: Instant) -> Option<Instant> {
         let lines = self.lines.iter().filter_map(|(_, line)| line.deadline(now));
         let bus = self.bus.as_ref().filter(|_| crate::HAS_BUS);
-        let bus = bus.and_then(|(_, bus)| bus.deadline());
+        let bus = bus.and_then(|(_, bus)| bus.deadline(now));
         let news = (!self.reports.news.is_empty()).then_some(now);
         lines.chain(bus).chain(news).min()
     }
 }
 
-fn line_of(lines: &mut [(CarrierId, Box<Line>)], link: LinkId) -> Option<&mut Line> {
-    let mut lines = lines.iter_mut().map(|(_, line)| &mut **line);
-    lines.find(|line| line.link.as_ref().is_some_and(|it| it.id == link))
+/// The linker drops the code of a bus from a build that has none.
+fn bus_of(bus: &mut Option<Attached<Bus>>) -> Option<&mut Attached<Bus>> {
+    bus.as_mut().filter(|_| crate::HAS_BUS)
+}
+
+fn all_lines<'c>(
+    lines: &'c mut [Attached<Line>],
+    bus: &'c mut Option<Attached<Bus>>,
+) -> impl Iterator<Item = &'c mut Line> {
+    let on_bus = bus_of(bus).into_iter().flat_map(|(_, bus)| bus.lines_mut());
+    lines.iter_mut().map(|(_, line)| &mut **line).chain(on_bus)
+}
+
+fn line_of<'c>(
+    lines: &'c mut [Attached<Line>],
+    bus: &'c mut Option<Attached<Bus>>,
+    link: LinkId,
+) -> Option<&'c mut Line> {
+    all_lines(lines, bus).find(|line| line.link.as_ref().is_some_and(|it| it.id == link))
 }
 
 #[cfg(test)]

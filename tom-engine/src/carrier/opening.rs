@@ -6,12 +6,15 @@ use tom_core::identity::PublicKey;
 use tom_core::time::{Instant, Span};
 
 use super::Carrier;
+use super::description::Medium;
 
 const KNOCK: &[u8] = b"\xa7ToM";
 /// About what crosses between a try and its answer, with room for a cell in the way.
 const TRY_BYTES: u64 = 400;
 const LEAST_PAUSE: Span = Span::from_secs(1);
 const LONGEST_PAUSE: Span = Span::from_secs(8);
+/// Many absent guests share a bus.
+const LONGEST_PAUSE_ON_BUS: Span = Span::from_secs(30);
 const LONGEST_METERED_PAUSE: Span = Span::from_secs(3_600);
 /// An end that has answered an INIT leaves its peer at least this long to go on.
 const ANSWERED_PAUSE: Span = Span::from_secs(60);
@@ -47,6 +50,22 @@ pub(super) enum Step {
     Confirm,
 }
 
+/// The pause after a first try. Spec CAR-6.
+pub(super) fn first_pause(carrier: &Carrier, round_trip: Span) -> Span {
+    let speed = carrier.bytes_per_second;
+    let crossing = speed.map_or(0, |speed| 1_000 * TRY_BYTES / u64::from(speed));
+    Span::from_millis(LEAST_PAUSE.as_millis() + crossing + 2 * round_trip.as_millis())
+}
+
+pub(super) fn longest_pause(carrier: &Carrier, round_trip: Span) -> Span {
+    let first = first_pause(carrier, round_trip);
+    match carrier.medium {
+        _ if carrier.is_metered => first.max(LONGEST_METERED_PAUSE),
+        Medium::Bus(_) => first.times(8).max(LONGEST_PAUSE_ON_BUS),
+        Medium::Bytes | Medium::Packets(_) => first.max(LONGEST_PAUSE),
+    }
+}
+
 /// A step, and when it is repeated. Spec CAR-6.
 #[derive(Debug)]
 pub(super) struct Opening {
@@ -56,6 +75,8 @@ pub(super) struct Opening {
     pub(super) tries: u32,
     doublings: u32,
     last_try: Instant,
+    /// Nothing is brought forward to before this.
+    held_until: Instant,
     first_pause: Span,
     longest_pause: Span,
 }
@@ -63,16 +84,6 @@ pub(super) struct Opening {
 impl Opening {
     /// `round_trip` is what was declared or measured.
     pub(super) fn new(step: Step, carrier: &Carrier, round_trip: Span, now: Instant) -> Self {
-        let crossing = carrier
-            .bytes_per_second
-            .map_or(0, |speed| 1_000 * TRY_BYTES / u64::from(speed));
-        let first_pause = LEAST_PAUSE.as_millis() + crossing + 2 * round_trip.as_millis();
-        let first_pause = Span::from_millis(first_pause);
-        let longest_pause = if carrier.is_metered {
-            LONGEST_METERED_PAUSE
-        } else {
-            LONGEST_PAUSE
-        };
         Self {
             step,
             began: now,
@@ -80,8 +91,9 @@ impl Opening {
             tries: 0,
             doublings: 0,
             last_try: now,
-            first_pause,
-            longest_pause: longest_pause.max(first_pause),
+            held_until: now,
+            first_pause: first_pause(carrier, round_trip),
+            longest_pause: longest_pause(carrier, round_trip),
         }
     }
 
@@ -99,15 +111,20 @@ impl Opening {
         self.doublings = 0;
     }
 
-    /// Whether the other end was heard during the latest tries.
-    pub(super) fn was_hurried(&self) -> bool {
-        self.doublings < self.tries.min(MAX_DOUBLINGS)
+    /// A link would be of use now, so one try is brought forward, to `pause` after the last. Spec CAR-33.
+    pub(super) fn try_soon(&mut self, pause: Span) {
+        let soon = self.last_try.plus(pause.max(self.first_pause));
+        self.due = self.due.min(soon.max(self.held_until));
+    }
+
+    pub(super) const fn hold_until(&mut self, until: Instant) {
+        (self.due, self.held_until) = (until, until);
     }
 
     /// This end has answered an INIT. A KNOCK would now make its peer begin again.
     pub(super) fn hold_knocks(&mut self, now: Instant) {
         if self.step == Step::Knock {
-            self.due = now.plus(self.first_pause.times(4).max(ANSWERED_PAUSE));
+            self.hold_until(now.plus(self.first_pause.times(4).max(ANSWERED_PAUSE)));
         }
     }
 }

@@ -4,6 +4,7 @@ use alloc::collections::VecDeque;
 use alloc::vec::Vec;
 
 use tom_core::time::{Instant, Span};
+use tom_core::wire::open::CustodyFrameType;
 use tom_core::wire::{Body, Class, Envelope, Frame, Frames, Head, Reference, message_id};
 
 use super::lanes::{SendLane, frame_len};
@@ -62,7 +63,9 @@ impl Outbox {
                     let fits =
                         self.unrepaired.len() + frame.len() <= MOST_UNREPAIRED.min(cell_room);
                     let is_idle = self.lanes.iter().all(SendLane::is_idle);
-                    let skips_repair = path.is_metered && fits && is_idle;
+                    // A repeated copy asks for a receipt, and so finds out whether the link is dead.
+                    let is_first = Head::parse(bytes).is_ok_and(|(head, _)| head.attempt == 0);
+                    let skips_repair = path.is_metered && fits && is_idle && is_first;
                     let overdue = skips_repair.then(|| now.plus(answer_time(path)));
                     self.push_envelope(now, frame, bytes, overdue);
                 }
@@ -75,7 +78,10 @@ impl Outbox {
                 }
                 _ => {
                     self.release_held();
-                    self.lanes[CONTROL].push(frame);
+                    // A CHECK must not overtake the STORE that it asks about.
+                    let kind = frame.first().copied().and_then(CustodyFrameType::from_code);
+                    let is_mail = kind.is_some_and(|kind| kind != CustodyFrameType::Stored);
+                    self.lanes[if is_mail { BULK } else { CONTROL }].push(frame);
                 }
             }
         }

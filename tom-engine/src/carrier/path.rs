@@ -41,6 +41,8 @@ pub(super) struct Path {
     declared_speed: Option<u32>,
     declared_round_trip: Span,
     pub(super) is_metered: bool,
+    /// Nothing is sent to show that the link is alive.
+    pub(super) is_silent_at_rest: bool,
     /// The bytes that arrive in a second.
     speed: u64,
     round: Round,
@@ -68,6 +70,7 @@ impl Path {
             declared_speed,
             declared_round_trip,
             is_metered: own.is_metered || peers.is_metered,
+            is_silent_at_rest: own.is_metered || peers.is_metered,
             speed: declared_speed.map_or(measured, u64::from),
             round: Round {
                 ends: now,
@@ -88,6 +91,10 @@ impl Path {
 
     pub(super) fn speed(&self) -> u32 {
         u32::try_from(self.speed).unwrap_or(u32::MAX)
+    }
+
+    pub(super) const fn declared_round_trip(&self) -> Span {
+        self.declared_round_trip
     }
 
     /// While no queue is in the way.

@@ -155,6 +155,10 @@ impl Arrivals {
         self.due.get_or_insert(now.plus(delay));
     }
 
+    pub(super) fn hurry(&mut self, now: Instant) {
+        self.due = self.due.map(|due| due.min(now));
+    }
+
     pub(super) const fn due(&self) -> Option<Instant> {
         self.due
     }

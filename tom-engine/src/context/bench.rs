@@ -125,6 +125,14 @@ impl Context for Bench {
         Vec::new()
     }
 
+    fn is_neighbour(&self, _peer: &PublicKey) -> bool {
+        false
+    }
+
+    fn gateway(&mut self) -> Option<tom_core::api::Gateway> {
+        None
+    }
+
     fn long_segment_len(&mut self, _peer: &PublicKey) -> Option<usize> {
         None
     }

@@ -14,7 +14,7 @@ mod returns;
 use alloc::vec::Vec;
 
 use tom_core::Settings;
-use tom_core::api::{Command, DeliveryId};
+use tom_core::api::{Command, DeliveryId, Gateway};
 use tom_core::error::Refusal;
 use tom_core::identity::{Keys, PublicKey};
 use tom_core::time::{Instant, Span, UnixTime};
@@ -67,6 +67,9 @@ pub(crate) trait Context {
     fn reach(&self) -> Reach;
     /// The first `most` peers to which it has a link. Metered links count only if it has no others.
     fn neighbours(&self, most: usize) -> Vec<PublicKey>;
+    fn is_neighbour(&self, peer: &PublicKey) -> bool;
+    /// The neighbour through which a guest or a closed node reaches the open network.
+    fn gateway(&mut self) -> Option<Gateway>;
     /// How long a segment for this peer should be, if the way carries many long frames at a time.
     fn long_segment_len(&mut self, peer: &PublicKey) -> Option<usize>;
     /// Whether the window and the pace allow one more live message to this peer. If not, a round follows when they do.

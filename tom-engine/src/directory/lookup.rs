@@ -1,7 +1,8 @@
 //! One OFFER or LIST, from the search for its keepers to their answers. Spec SRV-12.
 //!
 //! A name has two points on the ring. The core finds the members near each, and the nearest of those are its keepers.
-//! Where the ring is too small or missing, this node's neighbours stand in.
+//! Where the ring is too small or missing, this node's neighbours stand in. A guest or a closed node has its gateway
+//! search the ring.
 
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -11,10 +12,10 @@ use tom_core::identity::PublicKey;
 use tom_core::time::{Instant, Span};
 use tom_core::wire::Handle;
 
-use super::Name;
+use super::{Name, locate};
 use crate::api::{RequestId, reply};
 use crate::context::Context;
-use crate::wire::directory::Entry;
+use crate::wire::directory::{Entry, Location, MAX_LOCATED};
 use crate::wire::name;
 
 /// What has not answered within a step is asked again, or others are asked.
@@ -24,7 +25,7 @@ const GRACE: Span = Span::from_millis(100);
 const PATIENCE: Span = Span::from_secs(4);
 /// If the ring has named nobody after this many steps, the neighbours are asked.
 const STEPS_FOR_RING: u32 = 2;
-/// This many keepers should answer at each point.
+/// This many keepers should answer at each point, unless the way to them is metered.
 const KEEPERS: usize = 2;
 const MAX_MEMBERS: usize = 8;
 /// With fewer members the network is too small for a ring to say much.
@@ -42,6 +43,16 @@ pub(super) enum Purpose {
         tags: String,
         request: Option<RequestId>,
     },
+    /// They are not asked, but named to a neighbour.
+    Locate { asker: PublicKey, nonce: u64 },
+}
+
+/// The neighbour that searches the ring for this node.
+#[derive(Clone, Copy, Debug)]
+struct Guide {
+    peer: PublicKey,
+    is_carried: bool,
+    has_answered: bool,
 }
 
 #[derive(Debug)]
@@ -78,7 +89,11 @@ pub(super) struct Lookup {
     pub(super) found: Vec<reply::Provider>,
     started: Instant,
     steps: u32,
+    step: Span,
     until: Instant,
+    guide: Option<Guide>,
+    /// So many keepers should answer at each point.
+    wanted: usize,
 }
 
 impl Lookup {
@@ -104,12 +119,15 @@ impl Lookup {
             found: Vec::new(),
             started: now,
             steps: 0,
+            step: STEP,
             until: now.plus(PATIENCE),
+            guide: None,
+            wanted: KEEPERS,
         }
     }
 
     pub(super) fn deadline(&self) -> Instant {
-        let next_step = self.started.plus(STEP.times(self.steps.into()));
+        let next_step = self.started.plus(self.step.times(self.steps.into()));
         next_step.min(self.until)
     }
 
@@ -129,6 +147,50 @@ impl Lookup {
             members.push(member);
         }
         true
+    }
+
+    /// Takes the answer of the neighbour that has searched the ring.
+    pub(super) fn on_keepers(&mut self, from: PublicKey, points: [Vec<PublicKey>; 2]) {
+        let guide = self.guide.as_mut();
+        if let Some(guide) = guide.filter(|it| it.peer == from && !it.has_answered) {
+            guide.has_answered = true;
+            for (point, members) in self.points.iter_mut().zip(points) {
+                point.members = members;
+            }
+        }
+    }
+
+    /// What a neighbour is told that has asked for the keepers.
+    pub(super) fn nearest_members(&self, asker: &PublicKey) -> [Vec<PublicKey>; 2] {
+        self.points.each_ref().map(|point| {
+            let others = point.members.iter().filter(|member| *member != asker);
+            others.take(MAX_LOCATED).copied().collect()
+        })
+    }
+
+    /// Has the gateway search the ring, if this node has one. Spec GWY-13.
+    fn ask_gateway(&mut self, cx: &mut dyn Context) -> Option<()> {
+        let gateway = cx.gateway()?;
+        let slack = cx.short_slack(&gateway.peer);
+        self.step = STEP.plus(Span::from_millis(slack.as_millis() / 2));
+        // The gateway's own search has to end first.
+        let waits = PATIENCE.plus(slack).times(1 + u64::from(gateway.depth));
+        self.until = self.until.plus(waits.times(gateway.is_carried.into()));
+        self.wanted = if gateway.is_metered { 1 } else { KEEPERS };
+        self.guide = Some(Guide {
+            peer: gateway.peer,
+            is_carried: gateway.is_carried,
+            has_answered: !gateway.locates,
+        });
+        if gateway.locates {
+            let frame = Location::Locate {
+                nonce: self.nonce,
+                service: self.name.service,
+                owner: self.name.owner,
+            };
+            locate::send(cx, gateway.peer, &frame);
+        }
+        Some(())
     }
 
     /// Takes a keeper's answer. Only the first of one that was asked counts.
@@ -169,11 +231,18 @@ impl Lookup {
             return false;
         }
         let is_new_step = self.deadline() <= now;
+        if self.steps == 0 {
+            self.ask_gateway(cx);
+        }
         if is_new_step {
             self.steps += 1;
         }
-        let has_ring = cx.settings().open.is_some();
-        for keeper in self.next_keepers(cx, has_ring) {
+        let has_ring = cx.settings().open.is_some() && self.guide.is_none();
+        let keepers = match self.purpose {
+            Purpose::Locate { .. } => Vec::new(),
+            Purpose::Offer | Purpose::List { .. } => self.next_keepers(cx, has_ring),
+        };
+        for keeper in keepers {
             if !self.has_asked(&keeper) {
                 self.asked.push(Asked {
                     keeper,
@@ -200,15 +269,17 @@ impl Lookup {
                 continue;
             }
             let point = &mut self.points[at];
-            point.reach = (point.reach + KEEPERS).min(point.members.len());
-            point.ask_at = now.plus(STEP);
+            point.reach = (point.reach + self.wanted).min(point.members.len());
+            point.ask_at = now.plus(self.step);
             keepers.extend(point.keepers());
         }
         let needs_neighbours = match self.most_members() {
             0 => !has_ring || self.steps > STEPS_FOR_RING,
             members => members < FEW,
         };
-        if needs_neighbours {
+        keepers.extend(self.guide.map(|guide| guide.peer));
+        // The other neighbours of a guest are its own guests.
+        if needs_neighbours && self.guide.is_none_or(|guide| !guide.is_carried) {
             keepers.extend(cx.neighbours(FEW));
         }
         keepers
@@ -224,6 +295,12 @@ impl Lookup {
     }
 
     fn is_complete(&self, has_ring: bool) -> bool {
+        if self.guide.is_some_and(|guide| !guide.has_answered) {
+            return false;
+        }
+        if matches!(self.purpose, Purpose::Locate { .. }) {
+            return !has_ring || self.points.iter().all(|point| !point.members.is_empty());
+        }
         let all_have_answered = self.asked.iter().all(|asked| asked.has_answered);
         if all_have_answered && !has_ring {
             return true;
@@ -247,7 +324,7 @@ impl Lookup {
     fn is_answered_at(&self, point: &Point) -> bool {
         let counts = |asked: &&Asked| asked.has_answered && point.keepers().contains(&asked.keeper);
         let answers = self.asked.iter().filter(counts).count();
-        !point.members.is_empty() && answers >= KEEPERS.min(point.members.len())
+        !point.members.is_empty() && answers >= self.wanted.min(point.members.len())
     }
 }
 

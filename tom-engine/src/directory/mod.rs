@@ -5,6 +5,7 @@
 //! owner checks that owner's grant.
 
 mod keeper;
+mod locate;
 mod lookup;
 mod name;
 
@@ -20,7 +21,7 @@ use tom_core::wire::port::PortHeader;
 use crate::Port;
 use crate::api::{Code, Hex, Reply, RequestError, RequestId, request};
 use crate::context::{Context, live_payload};
-use crate::wire::directory::{Entry, Frame, MAX_MINUTES, are_tags};
+use crate::wire::directory::{Entry, Frame, Location, MAX_MINUTES, are_tags};
 use crate::wire::grant::{Grant, PROVIDE, Terms};
 use keeper::Keeper;
 use lookup::{Lookup, Purpose};
@@ -32,6 +33,7 @@ const MAX_LOOKUPS: usize = 256;
 /// the time for which an entry is kept.
 const FIRST_REFRESH: Span = Span::from_secs(5);
 const LAST_REFRESH: Span = Span::from_secs(600);
+const METERED_REFRESH: Span = Span::from_secs(1_200);
 /// An owner signs itself a new grant for each offer.
 const OWN_GRANT_LIFE: Span = Span::from_secs(86_400);
 /// An answer begins at a random one of its entries, of which there are far fewer than this.
@@ -58,6 +60,15 @@ impl Listing {
             self.keepers.remove(0);
         }
         self.keepers.push(keeper);
+    }
+
+    /// The time until its next offer. Over a carrier the last one needs longer, and each may cost money.
+    fn pause(&self, cx: &mut dyn Context) -> Span {
+        match cx.gateway().filter(|gateway| gateway.is_carried) {
+            Some(it) if it.is_metered && self.keepers.len() > 2 => METERED_REFRESH,
+            Some(it) => self.interval.max(cx.short_slack(&it.peer).times(3)),
+            None => self.interval,
+        }
     }
 
     /// The OFFER that asks a keeper to keep its entry for this many minutes.
@@ -217,7 +228,7 @@ impl Directory {
             Purpose::List { tags, request } => {
                 lookup.name == name && *tags == joined && request.is_none()
             }
-            Purpose::Offer => false,
+            Purpose::Offer | Purpose::Locate { .. } => false,
         };
         match self.lookups.iter().find(is_same) {
             Some(lookup) => Ok(lookup.nonce),
@@ -252,7 +263,7 @@ impl Directory {
     pub(crate) fn cancel(&mut self, id: RequestId) {
         self.lookups.retain(|lookup| match lookup.purpose {
             Purpose::List { request, .. } => request != Some(id),
-            Purpose::Offer => true,
+            Purpose::Offer | Purpose::Locate { .. } => true,
         });
     }
 
@@ -332,6 +343,10 @@ impl Directory {
             let ended = self.lookups.remove(at);
             match ended.purpose {
                 Purpose::Offer => {}
+                Purpose::Locate { asker, nonce } => {
+                    let points = ended.nearest_members(&asker);
+                    locate::send(cx, asker, &Location::Keepers { nonce, points });
+                }
                 Purpose::List {
                     request: Some(request),
                     ..
@@ -352,12 +367,12 @@ impl Directory {
         }
     }
 
-    fn refresh_listings(&mut self, cx: &dyn Context) {
+    fn refresh_listings(&mut self, cx: &mut dyn Context) {
         let now = cx.now();
         let mut listings = core::mem::take(&mut self.listings);
         for listing in &mut listings {
             if listing.refresh_at <= now {
-                listing.refresh_at = now.plus(listing.interval);
+                listing.refresh_at = now.plus(listing.pause(cx));
                 listing.interval = listing.interval.times(2).min(LAST_REFRESH);
                 self.offer(cx, listing, MAX_MINUTES);
             }

@@ -2,7 +2,6 @@
 
 use tom_core::api::{self as core_api, Input};
 use tom_core::identity::Keys;
-use tom_core::radio::LargeMesh;
 use tom_core::time::Instant;
 
 use super::Engine;
@@ -58,19 +57,6 @@ impl<K: Keys> Engine<K> {
         }
     }
 
-    /// Why a carrier has no link with the peer that it names, in words for people. `None` during the first tries.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn carrier_trouble(&self, id: CarrierId) -> Option<&'static str> {
-        self.messenger.network.carriers.trouble(id)
-    }
-
-    /// The mesh of the node's bus, whose nodes are not among the [`links`](Self::links).
-    #[doc(hidden)]
-    pub fn bus(&mut self) -> Option<&LargeMesh> {
-        self.messenger.network.carriers.mesh().map(|mesh| &*mesh)
-    }
-
     /// Gives the core the next thing that a carrier has for it. Returns false if there is none.
     #[inline(never)]
     pub(super) fn take_from_carriers(&mut self) -> bool {
@@ -92,16 +78,15 @@ impl<K: Keys> Engine<K> {
 
     fn take_from_bus(&mut self, now: Instant) -> bool {
         let (network, base) = (&mut self.messenger.network, &self.messenger.base);
-        let Some(mesh) = network.carriers.mesh() else {
+        if network.carriers.mesh().is_none() {
             return false;
-        };
-        mesh.clock(now, base.time());
+        }
         let mut buf = core::mem::take(&mut network.bus_buffer);
         buf.resize(base.node.max_output(), 0);
-        let input = mesh.poll_input(&mut buf);
+        let input = network.carriers.poll_mesh((now, base.time()), &mut buf);
         let has_input = input.is_some();
         if let Some(input) = input {
-            self.mesh_input(now, input);
+            self.radio_input(now, input);
         }
         self.messenger.network.bus_buffer = buf;
         has_input

@@ -12,6 +12,10 @@ use crate::{HAS_BUS, TransportKind};
 
 const NO_HOLDER: &str =
     "none of its peers is in the open network, so it has to be online together with the other end";
+const NO_GATEWAY: &str =
+    "no gateway holds its mail, so it has to be online together with the recipient";
+const NO_DIRECTORY: &str = "it has no gateway that searches the open network, so it finds only the subscribers that \
+                            its own peers know of";
 const LEFT_IN_STORE: &str = "stored messages have found no room in this run's tables; `outbox` does not list them, and \
                              later ones overtake them";
 
@@ -21,12 +25,16 @@ pub(super) struct Declines {
     stores_decisions: bool,
     has_only_closed_peers: bool,
     has_left_messages: bool,
+    /// It is a guest, and its gateway does not do that for it.
+    lacks_holder: bool,
+    lacks_directory: bool,
 }
 
 impl Declines {
     pub(super) fn of<K: Keys>(messenger: &mut Messenger<K>) -> Self {
         let guest = guest_kind(messenger);
         let has_only_closed_peers = messenger.base.node.has_only_closed_peers();
+        let gateway = guest.and_then(|_| messenger.base.node.gateway());
         let settings = messenger.base.node.settings();
         Self {
             kinds: [
@@ -37,6 +45,8 @@ impl Declines {
             ],
             stores_decisions: messenger.base.outputs.stores_decisions(),
             has_only_closed_peers,
+            lacks_holder: guest.is_some() && gateway.is_none_or(|it| !it.holds_mail),
+            lacks_directory: guest.is_some() && gateway.is_none_or(|it| !it.locates),
             has_left_messages: messenger.outbox.has_left_messages(),
         }
     }
@@ -60,6 +70,8 @@ impl Declines {
             {
                 Cell::GivenUp(NO_HOLDER)
             }
+            Promise::MailFromIt if self.lacks_holder => Cell::GivenUp(NO_GATEWAY),
+            Promise::Topics if self.lacks_directory => Cell::GivenUp(NO_DIRECTORY),
             Promise::Order if self.has_left_messages => Cell::GivenUp(LEFT_IN_STORE),
             _ => Cell::Kept,
         }
@@ -87,6 +99,9 @@ impl Declines {
 
 /// A node cannot tell whether its gateway is a guest too.
 fn guest_kind<K: Keys>(messenger: &mut Messenger<K>) -> Option<Kind> {
+    if !crate::HAS_CARRIERS {
+        return None;
+    }
     let network = &mut messenger.network;
     let has_bus = HAS_BUS && network.carriers.mesh().is_some();
     let mut links = network.links();

@@ -7,9 +7,9 @@ use tom_core::identity::Keys;
 
 use super::Engine;
 use super::declines::Declines;
-use crate::HAS_STREAMS;
 use crate::api::Address;
-use crate::api::reply::{DropCount, LinkStatus, Status, Table};
+use crate::api::reply::{DropCount, Gateway, LinkStatus, Status, Table};
+use crate::{HAS_CARRIERS, HAS_STREAMS};
 
 impl<K: Keys> Engine<K> {
     /// The node's status, as the request `status` returns it.
@@ -44,9 +44,18 @@ impl<K: Keys> Engine<K> {
         let twin = self.twin().map(Address);
         let doubts_grants = HAS_STREAMS && self.doubts_grants();
         let rendezvous = self.messenger.rendezvous.status(base.now);
+        let carriers = &self.messenger.network.carriers;
+        let carrier_stats = (!carriers.is_unused()).then(|| carriers.stats(base.now));
         let queues = self.queues();
         let declines = Declines::of(&mut self.messenger).list();
         let base = &mut self.messenger.base;
+        let gateway = HAS_CARRIERS.then(|| base.node.gateway()).flatten();
+        let gateway = gateway.filter(|it| it.is_carried).map(|it| Gateway {
+            address: it.peer.into(),
+            depth: it.depth,
+            holds_mail: it.holds_mail,
+            gives_time: it.depth > 0,
+        });
         Status {
             address: base.address().into(),
             handle: base.address().handle().to_string(),
@@ -67,6 +76,8 @@ impl<K: Keys> Engine<K> {
             queues,
             declines,
             rendezvous,
+            carrier_stats,
+            gateway,
             slowed: self.messenger.pacing.slowed(base.now),
             slowed_by: self.messenger.pacing.slowed_by(base.now),
         }

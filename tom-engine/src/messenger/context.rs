@@ -3,7 +3,7 @@
 use alloc::vec::Vec;
 
 use tom_core::Settings;
-use tom_core::api::{Command, DeliveryId, Input, Outgoing};
+use tom_core::api::{Command, DeliveryId, Gateway, Input, Outgoing};
 use tom_core::error::Refusal;
 use tom_core::identity::{Keys, PublicKey};
 use tom_core::time::{Instant, Span, UnixTime};
@@ -63,6 +63,14 @@ impl<K: Keys> Context for Messenger<K> {
         let is_usable = |id| !(has_free_link && network.is_metered(id));
         let links = network.links().filter(|(id, _)| is_usable(*id));
         links.take(most).map(|(_, link)| link.peer).collect()
+    }
+
+    fn is_neighbour(&self, peer: &PublicKey) -> bool {
+        self.network.links().any(|(_, link)| link.peer == *peer)
+    }
+
+    fn gateway(&mut self) -> Option<Gateway> {
+        crate::HAS_CARRIERS.then(|| self.base.node.gateway())?
     }
 
     fn long_segment_len(&mut self, peer: &PublicKey) -> Option<usize> {

@@ -122,6 +122,10 @@ impl<K: Keys> Messenger<K> {
             }
         };
         self.outbox.on_accepted(party, id);
+        if !self.network.carriers.is_unused() {
+            let has_link = self.network.links().next().is_some();
+            self.network.carriers.note_message(&message.to, has_link);
+        }
         Ok(id)
     }
 

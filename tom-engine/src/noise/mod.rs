@@ -1,7 +1,7 @@
 //! The Noise link, over packets and over streams. Spec: link-noise.
 //!
-//! An [`Engine`](crate::Engine) runs an [`Endpoint`] itself. A [`StreamLink`] belongs to one connection, and its
-//! driver feeds it to the engine like any other link.
+//! An [`Engine`](crate::Engine) runs an [`Endpoint`] itself. For a stream of bytes, use
+//! [`Engine::attach`](crate::Engine::attach).
 
 mod endpoint;
 // The conformance suite runs the links of another implementation with these.
@@ -12,4 +12,13 @@ mod stream;
 
 pub use endpoint::{Batch, Config, Datagram, DialError, Endpoint, Event, Path, Sending};
 pub(crate) use stream::IDLE_TIMEOUT;
-pub use stream::{StreamError, StreamLink};
+pub use stream::StreamError;
+// This project's drivers run it over TCP and WebSocket.
+#[doc(hidden)]
+pub use stream::NoiseStream;
+
+/// The Noise link of one connection. An error from any method ends the connection.
+#[deprecated(
+    note = "use `Engine::attach` with `Carrier::bytes`, which also repairs, paces and reconnects"
+)]
+pub type StreamLink<K> = NoiseStream<K>;

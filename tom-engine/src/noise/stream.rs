@@ -35,7 +35,7 @@ pub enum StreamError {
 
 /// The Noise link of one connection. An error from any method ends the connection.
 #[derive(Debug)]
-pub struct StreamLink<K> {
+pub struct NoiseStream<K> {
     keys: K,
     noise: NoiseLink,
     peer: Option<PublicKey>,
@@ -46,7 +46,7 @@ pub struct StreamLink<K> {
     answer_due: Option<Instant>,
 }
 
-impl<K: Keys> StreamLink<K> {
+impl<K: Keys> NoiseStream<K> {
     /// Dials `peer`, or accepts any peer if it is `None`. `seed` must be fresh, and `unix_ms` is wall time.
     ///
     /// # Errors
@@ -208,7 +208,7 @@ mod tests {
     use super::*;
     use crate::testing::key;
 
-    type Link = StreamLink<SoftKeys>;
+    type Link = NoiseStream<SoftKeys>;
     const START: Instant = Instant::ZERO;
 
     fn link(own: u8, peer: Option<u8>) -> Link {

@@ -64,6 +64,10 @@ impl Rooms {
             OwnPort::Directory => {
                 if let Some(frame) = directory::Frame::parse(bytes) {
                     self.directory.on_frame(cx, from, frame);
+                } else if crate::HAS_CARRIERS
+                    && let Some(frame) = directory::Location::parse(bytes)
+                {
+                    self.directory.on_location(cx, from, frame);
                 }
             }
             OwnPort::Revocations => {

@@ -18,6 +18,8 @@ pub(super) struct Model {
     pub(super) loss_percent: u64,
     /// Packets are late by up to this much, and one in ten comes twice.
     pub(super) jitter: Option<Span>,
+    /// A sender hears itself.
+    pub(super) has_echo: bool,
 }
 
 impl Model {
@@ -31,6 +33,7 @@ impl Model {
             bits_per_error: None,
             loss_percent: 0,
             jitter: None,
+            has_echo: false,
         }
     }
 }
@@ -116,7 +119,8 @@ impl Wire {
             if self.is_bus() && self.recent.iter().filter(overlaps).count() > 1 {
                 continue;
             }
-            for end in self.ends.iter().filter(|end| end.node != write.from) {
+            let hears = |end: &&End| self.model.has_echo || end.node != write.from;
+            for end in self.ends.iter().filter(hears) {
                 if let Some((host, id)) = hosts.get_mut(&end.node).zip(end.id) {
                     host.engine.carrier_input(now, id, &write.bytes);
                     host.drain(now);

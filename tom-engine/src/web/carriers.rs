@@ -9,7 +9,7 @@ use tom_core::time::{Instant, Span};
 
 use super::channels::Stage;
 use super::{Order, Report, Tab, UNKNOWN};
-use crate::noise::{StreamError, StreamLink};
+use crate::noise::{NoiseStream, StreamError};
 use crate::{Link, LinkEvent, Transmit, TransportKind};
 
 /// The time from the first order to an authenticated peer.
@@ -28,7 +28,7 @@ pub(super) struct Carrier<K> {
     pub(super) is_up: bool,
     is_full: bool,
     /// `None` until the browser has opened it.
-    pub(super) noise: Option<StreamLink<K>>,
+    pub(super) noise: Option<NoiseStream<K>>,
 }
 
 impl<K> Carrier<K> {
@@ -43,11 +43,11 @@ impl<K> Carrier<K> {
 
 impl<K: Keys> Carrier<K> {
     pub(super) fn deadline(&self) -> Option<Instant> {
-        self.noise.as_ref().map(StreamLink::deadline)
+        self.noise.as_ref().map(NoiseStream::deadline)
     }
 
     pub(super) fn is_initiator(&self) -> bool {
-        self.noise.as_ref().is_some_and(StreamLink::is_initiator)
+        self.noise.as_ref().is_some_and(NoiseStream::is_initiator)
     }
 }
 
@@ -100,7 +100,7 @@ impl<K: Keys + Clone> Tab<K> {
                 let peer = (!offered).then_some(carrier.peer);
                 let seed = self.rng.seed();
                 // Its milliseconds wrap within a second, and every connection is new to its responder anyway.
-                let noise = StreamLink::new(self.keys.clone(), peer, &seed, now, unix_ms);
+                let noise = NoiseStream::new(self.keys.clone(), peer, &seed, now, unix_ms);
                 let result = noise.map(|noise| carrier.noise = Some(noise));
                 self.settle(id, result);
             }
@@ -136,7 +136,7 @@ impl<K: Keys + Clone> Tab<K> {
             return;
         };
         let peer = carrier.peer;
-        let proven = carrier.noise.as_ref().and_then(StreamLink::peer);
+        let proven = carrier.noise.as_ref().and_then(NoiseStream::peer);
         // Spec WEB-9.
         if result.is_err() || proven.is_some_and(|proven| proven != peer) {
             return self.close(id);

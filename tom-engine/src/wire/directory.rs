@@ -19,6 +19,76 @@ mod frame_type {
     pub(super) const OFFER: u8 = 1;
     pub(super) const LIST: u8 = 2;
     pub(super) const ENTRIES: u8 = 3;
+    pub(super) const LOCATE: u8 = 4;
+    pub(super) const KEEPERS: u8 = 5;
+}
+
+/// The most keepers that a KEEPERS names at each point.
+pub(crate) const MAX_LOCATED: usize = 4;
+
+/// The frames with which a node has its gateway search the ring. Spec GWY-13.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Location {
+    Locate {
+        nonce: u64,
+        service: ServiceId,
+        owner: Option<PublicKey>,
+    },
+    Keepers {
+        nonce: u64,
+        points: [Vec<PublicKey>; 2],
+    },
+}
+
+impl Location {
+    pub(crate) fn parse(bytes: &[u8]) -> Option<Self> {
+        let reader = &mut Reader(bytes);
+        let (frame_type, nonce) = (reader.u8()?, reader.u64()?);
+        let mut keepers = || {
+            let count = reader.u8().filter(|it| usize::from(*it) <= MAX_LOCATED)?;
+            (0..count).map(|_| reader.key()).collect::<Option<_>>()
+        };
+        let frame = match frame_type {
+            frame_type::KEEPERS => Self::Keepers {
+                nonce,
+                points: [keepers()?, keepers()?],
+            },
+            frame_type::LOCATE => Self::Locate {
+                nonce,
+                service: reader.array()?,
+                owner: if reader.is_empty() {
+                    None
+                } else {
+                    Some(reader.key()?)
+                },
+            },
+            _ => return None,
+        };
+        reader.is_empty().then_some(frame)
+    }
+
+    /// Appends its bytes.
+    pub(crate) fn write(&self, out: &mut Vec<u8>) {
+        match self {
+            Self::Locate {
+                nonce,
+                service,
+                owner,
+            } => {
+                out.push(frame_type::LOCATE);
+                put_fields(out, &[&nonce.to_le_bytes(), service]);
+                out.extend(owner.iter().flat_map(PublicKey::as_bytes));
+            }
+            Self::Keepers { nonce, points } => {
+                out.push(frame_type::KEEPERS);
+                out.extend(nonce.to_le_bytes());
+                for keepers in points {
+                    out.push(keepers.len() as u8);
+                    out.extend(keepers.iter().flat_map(PublicKey::as_bytes));
+                }
+            }
+        }
+    }
 }
 
 /// One provider of a service.

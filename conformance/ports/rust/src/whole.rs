@@ -152,9 +152,9 @@ impl Whole {
             "writable" => engine.link_event(now, LinkEvent::Writable(link()?)),
             "blocked" => {
                 let blocked = tom_core::api::LinkEvent::Blocked { link: link()? };
-                engine.mesh_input(now, Input::Link(blocked));
+                engine.radio_input(now, Input::Link(blocked));
             }
-            "speed" => engine.mesh_input(now, crate::node::speed(ask)?),
+            "speed" => engine.radio_input(now, crate::node::speed(ask)?),
             "dialFailed" => {
                 engine.link_event(now, LinkEvent::DialFailed(key(ask, "pk")?, String::new()));
             }

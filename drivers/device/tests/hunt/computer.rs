@@ -139,7 +139,7 @@ impl Computer {
             mesh.clock(now, engine.time());
             mesh.tick(now);
             if let Some(input) = mesh.poll_input(&mut [0; 2_048]) {
-                engine.mesh_input(now, input);
+                engine.radio_input(now, input);
                 self.drain(now);
             } else if !mesh.wants_air(now) {
                 return None;

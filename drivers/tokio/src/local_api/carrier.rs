@@ -1,22 +1,17 @@
 //! Carriers as the command describes them, and the request `attach`.
 
-use std::time::Duration;
-
 use serde::{Deserialize, Serialize};
 use serde_json::json;
-use tom_engine::CarrierId;
 
 use super::WrongInput;
 use super::connection::Connection;
 use super::status::CarrierState;
-use crate::{Attachment, Carrier, Client, Span, flavour};
+use crate::{Attachment, Carrier, Client, Span};
 
 /// The round trip that is assumed if only a speed is given.
 const ROUND_TRIP_MS: u64 = 100;
 /// The bytes that wait between a connection and the pump, in each direction.
 const PIPE: usize = 16 << 10;
-/// How often the engine is asked whether a carrier's peer answers.
-const LOOK: Duration = Duration::from_secs(2);
 
 /// What is known about a byte stream.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -56,6 +51,12 @@ impl Description {
     }
 }
 
+/// The `id` of an attachment in the status.
+#[must_use]
+pub const fn id_of(attachment: &Attachment) -> u32 {
+    attachment.id.0
+}
+
 /// Makes the status say how the command's carrier with this number fares. The numbers count from zero.
 pub async fn set_state(client: &Client, number: usize, state: CarrierState) {
     let set = client.in_pump(move |pump| match pump.carriers.states.get_mut(number) {
@@ -63,42 +64,6 @@ pub async fn set_state(client: &Client, number: usize, state: CarrierState) {
         None => pump.carriers.states.push(state),
     });
     let _or_stopped = set.await;
-}
-
-/// For as long as a carrier is attached, warns when the peer that it names does not answer. The status says so too, if
-/// it is the command's carrier with this `number`. A router's build has no room for this.
-#[inline]
-pub fn watch_peer(client: &Client, attachment: &Attachment, number: Option<usize>) {
-    if !flavour::ROUTER {
-        crate::spawn(report_trouble(client.clone(), attachment.id, number));
-    }
-}
-
-async fn report_trouble(client: Client, id: CarrierId, number: Option<usize>) {
-    let mut said = None;
-    loop {
-        tokio::time::sleep(LOOK).await;
-        let looked = client.in_pump(move |pump| {
-            if !pump.carriers.has(id) {
-                return None;
-            }
-            let trouble = pump.engine.carrier_trouble(id);
-            let state = number.and_then(|number| pump.carriers.states.get_mut(number));
-            let name = state.map(|state| {
-                state.error = trouble.map(String::from);
-                state.name.clone()
-            });
-            Some((trouble, name))
-        });
-        let Ok(Some((trouble, name))) = looked.await else {
-            return;
-        };
-        if let Some(why) = trouble.filter(|_| trouble != said) {
-            let name = name.as_deref().unwrap_or("of `tom attach`");
-            tracing::warn!("the carrier {name} gives no link, and the node goes on trying: {why}");
-        }
-        said = trouble;
-    }
 }
 
 /// Makes the rest of a connection a carrier. The caller must close it afterwards, since its bytes come from a
@@ -109,8 +74,7 @@ pub(super) async fn serve(
     connection: &mut Connection,
 ) -> anyhow::Result<()> {
     let (mut near, far) = tokio::io::duplex(PIPE);
-    let attachment = client.attach(description.carrier()?, far).await?;
-    watch_peer(client, &attachment, None);
+    client.attach(description.carrier()?, far).await?;
     connection.put(&json!({ "ok": true })).await?;
     let _either_end_may_close = tokio::io::copy_bidirectional(&mut near, connection.stream()).await;
     Ok(())

@@ -5,11 +5,13 @@ use std::time::Duration;
 
 use serde::Serialize;
 use serde_json::{Value, json};
-use tom_core::radio::LargeMesh;
+use tom_engine::api::reply::CarrierStats;
 use tom_engine::api::{Hex, Id};
 
 use super::answers;
-use super::status::{self, Bus, BusStatus, DriverStatus, Mapping, Nat, Radio, Source};
+use super::status::{
+    self, Bus, BusStatus, CarrierState, DriverStatus, Mapping, Nat, Radio, Source,
+};
 use crate::{
     Address, AddressKind, Client, Error, Message, PortMapping, RadioStatus, Reachability, Sending,
     flavour,
@@ -22,12 +24,16 @@ use crate::{
 pub async fn status(client: &Client) -> Result<Value, Error> {
     let (mut status, report, carriers) = client
         .in_pump(|pump| {
-            let mut status = json!(pump.engine.status());
+            let of_engine = pump.engine.status();
+            let stats = of_engine.carrier_stats.as_deref().unwrap_or_default();
+            let mut status = json!(of_engine);
             if !flavour::ROUTER {
-                let bus = pump.engine.bus().map(bus);
+                let bus = stats.iter().find(|it| it.medium == "bus").map(bus);
                 add_fields(&mut status, json!(BusStatus { bus }));
             }
-            (status, pump.report(), pump.carriers.states.clone())
+            let states = pump.carriers.states.iter().cloned();
+            let carriers = states.map(|state| with_trouble(state, stats)).collect();
+            (status, pump.report(), carriers)
         })
         .await?;
     for (at, (link, transport)) in report.links.iter().zip(&report.transports).enumerate() {
@@ -159,12 +165,22 @@ fn radio(radio: &RadioStatus) -> Radio {
     }
 }
 
-fn bus(mesh: &LargeMesh) -> Bus {
+fn bus(stats: &CarrierStats) -> Bus {
     Bus {
-        sent: mesh.stats().sent.into(),
-        heard: mesh.stats().heard.into(),
-        guests: mesh.guests().map(ToString::to_string).collect(),
+        sent: stats.packets_out,
+        heard: stats.packets_in,
+        guests: stats.guests.iter().map(ToString::to_string).collect(),
     }
+}
+
+/// It is an error only if the user has named the peer, and so expects a link.
+fn with_trouble(mut state: CarrierState, all: &[CarrierStats]) -> CarrierState {
+    if let Some(stats) = all.iter().find(|it| Some(it.id) == state.id)
+        && stats.named_peer.is_some()
+    {
+        state.error.clone_from(&stats.advice);
+    }
+    state
 }
 
 fn reachability(report: &Reachability) -> status::Reachability {

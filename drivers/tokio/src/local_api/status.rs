@@ -3,7 +3,9 @@
 //! A field is an `Option` where the command has to tell that a node of an earlier release lacks it.
 #![expect(missing_docs, reason = "the manual describes the fields")]
 
-use tom_engine::api::reply::{Counters, Declined, Queues, Rendezvous, Score, Slowed};
+use tom_engine::api::reply::{
+    CarrierStats, Counters, Declined, Gateway, Queues, Rendezvous, Score, Slowed,
+};
 
 use crate::answers;
 
@@ -28,6 +30,8 @@ answers! {
         drops: Vec<DropCount>,
         queues: Option<Queues>,
         rendezvous: Option<Rendezvous>,
+        carrier_stats: Option<Vec<CarrierStats>>,
+        gateway: Option<Gateway>,
         ..DriverStatus
     }
     /// What the driver adds.
@@ -50,6 +54,8 @@ answers! {
     /// A `--carrier` of `tom node`.
     CarrierState {
         name: String,
+        /// Its `id` in `carrier_stats`, while it is open.
+        id: Option<u32>,
         /// Why it is not open, or has no link with the peer that it names.
         error: Option<String>,
     }

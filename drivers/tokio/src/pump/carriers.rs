@@ -60,11 +60,6 @@ impl Carriers {
         }
     }
 
-    #[cfg(feature = "local-api")]
-    pub(crate) fn has(&self, id: CarrierId) -> bool {
-        self.attached.iter().any(|carrier| carrier.id == id)
-    }
-
     pub(super) fn wake_with(&mut self, waker: &Waker) {
         self.waker.clone_from(waker);
     }

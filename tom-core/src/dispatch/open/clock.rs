@@ -32,7 +32,7 @@ impl<K: Keys, C: Suite> Inputs<World<'_, K, C>> for Clocks {
 
 impl<K: Keys, C: Suite> World<'_, K, C> {
     /// Compares this node's clock with its neighbours'. True: its time has stepped. Spec CON-15, CON-16.
-    fn check_clock(&mut self) -> bool {
+    pub(super) fn check_clock(&mut self) -> bool {
         let step = clocks::compare_clocks(&mut self.cx);
         if let Some(by) = step {
             self.follow_step(by);

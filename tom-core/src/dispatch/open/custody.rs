@@ -7,7 +7,7 @@ use crate::crypto::{self, Suite};
 use crate::delivery::{self, Found, Settled};
 use crate::dispatch::door::{Hybrid, Prekeys};
 use crate::dispatch::{World, flow};
-use crate::egress::LinkRef;
+use crate::egress::{Link, LinkRef};
 use crate::error::DropReason;
 use crate::flow::SendQueue;
 use crate::identity::Keys;
@@ -16,7 +16,7 @@ use crate::open::encounters::Host as _;
 #[cfg(not(target_family = "wasm"))]
 use crate::open::guests::Host as _;
 use crate::open::ring::Via;
-use crate::open::{Network, accounts, overlay};
+use crate::open::{Network, accounts, overlay, uplink};
 use crate::session::Sealing;
 use crate::time::{Instant, Span};
 use crate::wire::open::{CustodyFrame, CustodyFrameType};
@@ -24,6 +24,8 @@ use crate::wire::{Acks, Handle, MessageId, Proof, Reference};
 
 /// How often a queue that moves is checked for a stall.
 const LOOK_AGAIN: Span = Span::from_secs(1);
+/// A guest may be switched off at any time.
+const GUEST_LOOKS_AGAIN: Span = Span::from_secs(5);
 
 #[inline]
 fn reach(overlay: &mut Option<overlay::Store>) -> Reach<'_> {
@@ -105,6 +107,7 @@ impl<'a, K: Keys, C: Suite> custody::Host<'a> for World<'a, K, C> {
         let now = self.cx.now;
         let (mut left, mut made) = (seals, 0);
         let mut deposit_at: Option<Instant> = None;
+        let after_slow_hop = uplink::holder(&self.cx).map_or(LATER, |_| GUEST_LOOKS_AGAIN);
         if let Some(custody) = self.open.custody() {
             custody.state.deposit_at = None;
         }
@@ -119,7 +122,7 @@ impl<'a, K: Keys, C: Suite> custody::Host<'a> for World<'a, K, C> {
                 Due::At(at) => Some(at),
                 Due::Now if stays_with_sender(self, idx) == Some(true) => Some(now.plus(LATER)),
                 Due::Now if is_moving(self, idx) => Some(now.plus(LOOK_AGAIN)),
-                Due::Now if awaits_slow_hop(self, idx) => Some(now.plus(LATER)),
+                Due::Now if awaits_slow_hop(self, idx) => Some(now.plus(after_slow_hop)),
                 Due::Now if self.must_leave_room(idx) => Some(now.plus(LATER)),
                 Due::Now if let Some(wait) = self.mail_waits_for(idx) => Some(now.plus(wait)),
                 // Continue in the next tick, unless this one made no progress.
@@ -144,6 +147,9 @@ impl<'a, K: Keys, C: Suite> custody::Host<'a> for World<'a, K, C> {
 
     #[cfg(not(target_family = "wasm"))]
     fn gateway_of(&mut self, dst: Handle, turn: u32) -> Option<LinkRef> {
+        if let Some(at) = self.link_behind(dst, turn) {
+            return Some(at);
+        }
         let (mut guests, cx, routing, mut ring) = self.guests()?;
         guests.route_mail(cx, routing, &mut ring, dst, turn)
     }
@@ -151,10 +157,16 @@ impl<'a, K: Keys, C: Suite> custody::Host<'a> for World<'a, K, C> {
     fn on_recall_round(&mut self, id: MessageId, dst: Handle, deposited: Reference) {
         let contact = self.session.contacts.find_handle(dst);
         let first_hop = self.open.first_hop_to(&self.cx, &self.routing, dst);
+        // A carrier has not lost the first WITHDRAW.
+        if first_hop.is_some_and(|at| self.cx.out.link_is(at, Link::is_gateway)) {
+            return;
+        }
+        let is_member = self.open.has_peer_record(dst);
         Withdrawals::of(&mut self.cx, &mut self.session, &self.delivery).on_recalled(
             id,
             dst,
             contact,
+            is_member,
             Some(deposited),
             first_hop,
         );
@@ -196,7 +208,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
     }
 
     /// Whether a message is for somebody who has never answered, and such mail has its share. Spec HYB-28.
-    fn must_leave_room(&mut self, idx: Idx) -> bool {
+    pub(super) fn must_leave_room(&mut self, idx: Idx) -> bool {
         let message = self.delivery.outbox.get(idx);
         let contact = message.and_then(|message| self.session.contacts.get(message.contact));
         let Some(to) = contact.map(|contact| contact.key) else {
@@ -207,7 +219,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
     }
 
     /// Seals a message as a 0-RTT message, which needs no session, and gives that to custody.
-    fn deposit(&mut self, idx: Idx) -> Deposit {
+    pub(super) fn deposit(&mut self, idx: Idx) -> Deposit {
         let Some(request) = self
             .delivery
             .content_again::<C>(&mut self.cx, &self.session, idx)

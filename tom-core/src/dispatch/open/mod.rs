@@ -4,6 +4,7 @@ mod accounts;
 mod clock;
 mod custody;
 mod encounters;
+mod gateways;
 #[cfg(not(target_family = "wasm"))]
 mod guests;
 #[cfg(feature = "hybrid")]
@@ -20,6 +21,7 @@ mod traversal;
 mod unsettled;
 pub(super) mod withdraw;
 
+use crate::bounded::Idx;
 use crate::context::{Context, Step};
 use crate::crypto::{Suite, Tom1};
 use crate::delivery::Found;
@@ -34,7 +36,7 @@ use crate::open::encounters::Host as _;
 use crate::open::encounters::{Encounter, ROAMS};
 use crate::open::neighbours::{FEATURES, idlest};
 use crate::open::ring::{Via, on_relay_probe_proof};
-use crate::open::{Stores, assert_disjoint};
+use crate::open::{Stores, assert_disjoint, uplink};
 use crate::time::Instant;
 use crate::wire::{Acks, Hello, MessageId, NackCode, Proof, Reference};
 use withdraw::Withdrawals;
@@ -71,10 +73,12 @@ impl<K: Keys, C: Suite> Door for World<'_, K, C> {
         {
             let last_link =
                 last_link.or_else(|| self.open.first_hop_to(&self.cx, &self.routing, to.handle));
+            let is_member = self.open.has_peer_record(to.handle);
             Withdrawals::of(&mut self.cx, &mut self.session, &self.delivery).on_recalled(
                 id,
                 to.handle,
                 Some(to),
+                is_member,
                 None,
                 last_link,
             );
@@ -118,16 +122,21 @@ impl<K: Keys, C: Suite> Door for World<'_, K, C> {
         if !encounter {
             crate::open::overlay::on_hello(self, at, hello, first);
         }
-        let Some(mut custody) = self.open.custody() else {
-            return;
-        };
-        if self.cx.config.open.is_none() {
-            custody.on_peer(&mut self.cx, at, hello);
+        if let Some(mut custody) = self.open.custody() {
+            if self.cx.config.open.is_none() {
+                custody.on_peer(&mut self.cx, at, hello);
+            }
+            if first && let Some(peer) = self.cx.out.link(at).map(|link| link.handle) {
+                custody.on_route(&mut self.cx, peer, at);
+                custody.turn_recalls_for(self.cx.now, peer);
+            }
         }
-        if first && let Some(peer) = self.cx.out.link(at).map(|link| link.handle) {
-            custody.on_route(&mut self.cx, peer, at);
-            custody.turn_recalls_for(self.cx.now, peer);
-        }
+        self.review_gateways();
+    }
+
+    #[inline]
+    fn left_to_gateway(&mut self, idx: Idx) -> Option<LinkRef> {
+        uplink::may_have_carriers(&self.cx).then(|| self.gateway_holding(idx))?
     }
 
     fn encode_encounter(

@@ -11,9 +11,8 @@ use crate::dispatch::post::Post;
 use crate::dispatch::{World, ports};
 use crate::flow::{Lane, SendQueue};
 use crate::identity::{Keys, PublicKey};
-use crate::open::Network;
-use crate::open::notices;
 use crate::open::ring::Aim;
+use crate::open::{Network, notices, uplink};
 use crate::session::{Contact, ContactRef};
 use crate::time::Span;
 use crate::wire::{self, Class, ContentKind, MAX_TRACE_LEN, MessageId, Reference};
@@ -82,6 +81,11 @@ impl<K: Keys, C: Suite> Inputs<World<'_, K, C>> for notices::Store {
             world
                 .delivery
                 .retry_for(&world.cx, sender, RetryCause::Route);
+            if uplink::holder(&world.cx).is_some()
+                && let Some(mut custody) = world.open.custody()
+            {
+                custody.ask_gateway_about(&world.cx, sender);
+            }
         }
         true
     }

@@ -104,6 +104,9 @@ impl<K: Keys, C: Suite> Relaying for World<'_, K, C> {
     #[inline]
     fn route_own(&mut self, idx: Idx, query: RouteQuery) -> Option<LinkRef> {
         self.cx.config.open.as_ref()?;
+        if let Some(to) = self.link_behind_for(query) {
+            return Some(to);
+        }
         let message = self.delivery.outbox.get(idx)?;
         let reference = message.reference;
         let taken_by = message.taken_by();
@@ -122,9 +125,11 @@ impl<K: Keys, C: Suite> Relaying for World<'_, K, C> {
         if self.cx.config.open.is_none() {
             return RouteHint::None;
         }
-        let hint = ring::route_copy(self, arrival, query);
+        let behind = self.link_behind_for(query).map(RouteHint::Over);
+        let hint = behind.or_else(|| ring::route_copy(self, arrival, query));
         #[cfg(not(target_family = "wasm"))]
-        let hint = if self.open.has_pointer_to(query.dst)
+        let hint = if behind.is_none()
+            && self.open.has_pointer_to(query.dst)
             && let Some((mut guests, cx, routing, mut ring)) = self.guests()
         {
             guests.route_copy(cx, routing, &mut ring, query, hint)

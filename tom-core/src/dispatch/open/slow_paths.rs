@@ -1,7 +1,7 @@
 //! Estimates of a path's bottleneck bandwidth and RTT, from the first hop and from what a relay has reported, and the
 //! longer timeouts that follow from them. Spec: carriers, "Slow ways".
 
-use crate::api::SlowWay;
+use crate::api::{SlowWay, Wait};
 use crate::bounded::{Idx, Table};
 use crate::context::Context;
 use crate::delivery::Message;
@@ -10,6 +10,7 @@ use crate::dispatch::World;
 use crate::egress::Speed;
 use crate::egress::{HAS_SPARE_LINKS, Link};
 use crate::identity::PublicKey;
+use crate::open::uplink;
 use crate::routing::Router;
 #[cfg(feature = "hybrid")]
 use crate::session::ContactRef;
@@ -52,7 +53,10 @@ impl SlowPaths<'_, '_> {
             .speed
             .patience_behind_queue(message.envelope.len())
             .times(2);
-        let latest = message.accepted.plus(LONGEST_WAIT);
+        // A guest's copies end once its gateway has the message. Spec GWY-5.
+        let is_guest = uplink::holder(self.cx).is_some();
+        let longest = if is_guest { wait } else { LONGEST_WAIT };
+        let latest = message.accepted.plus(longest.min(LONGEST_WAIT));
         let until = hop.told().plus(wait).min(latest);
         (self.cx.now < until).then(|| until.since(self.cx.now))
     }
@@ -68,9 +72,16 @@ impl SlowPaths<'_, '_> {
         }
         let link = match message.link() {
             Some(at) => self.cx.out.link(at),
+            // It would cross only once, as mail. Spec GWY-5.
+            None if self.may_go_as_mail(message) => None,
             None => self.likely_first_hop(message.contact.handle),
         };
         link.is_some_and(|link| link.is_spare() && !link.is_metered())
+    }
+
+    fn may_go_as_mail(&self, message: &Message) -> bool {
+        let is_linked = self.routing.linked_to(self.cx, message.contact.handle);
+        uplink::holder(self.cx).is_some() && is_linked.is_none() && message.wait() != Wait::PairKey
     }
 
     /// Spec CAR-26.
@@ -95,8 +106,11 @@ impl SlowPaths<'_, '_> {
         if let Some(at) = known.or_else(|| self.routing.linked_to(self.cx, to)) {
             return self.cx.out.link(at);
         }
-        let links = self.cx.out.links.values();
-        links.min_by_key(|link| link.patience(0))
+        let rank = |link: &&Link| {
+            let is_slow = link.speed.is_some();
+            (is_slow, !link.is_gateway(), !link.relays, link.patience(0))
+        };
+        self.cx.out.links.values().min_by_key(rank)
     }
 
     /// How much longer than usual an exchange of keys with this contact may take. Spec CAR-27.

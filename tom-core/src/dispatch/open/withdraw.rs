@@ -39,14 +39,15 @@ impl<'b, 'a> Withdrawals<'b, 'a> {
         id: MessageId,
         dst: Handle,
         contact: Option<ContactRef>,
+        is_member: bool,
         deposited: Option<Reference>,
         last_link: Option<LinkRef>,
     ) -> Option<()> {
-        let ways = match contact {
-            Some(at) => *Ways::to(self.contacts, at)?,
-            None => Ways::default(),
-        };
-
+        // A computer on a radio has a mailbox too. It has no ways noted, and no peer record.
+        let ways = contact.map_or(Some(Ways::default()), |at| {
+            Ways::to(self.contacts, at).copied()
+        });
+        let ways = ways.or_else(|| (!is_member).then(Ways::default))?;
         let [one, other] = ways.other_than(&self.cx.out, last_link);
         self.send_withdraws(
             dst,

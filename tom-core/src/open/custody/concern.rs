@@ -9,13 +9,13 @@ use super::{Custody, Reach, Store};
 use crate::api::{Command, Record, RecordKey, RecordKind};
 use crate::concern::{Concern, Inputs, Lend, UNKNOWN_FRAME};
 use crate::context::{Context, Step};
-use crate::egress::{CustodyJob, Encoded, LinkRef};
+use crate::egress::{CustodyJob, Encoded, HAS_SPARE_LINKS, LinkRef};
 use crate::entropy::Drbg;
 use crate::open::ring::{self, Via};
 use crate::routing;
 use crate::timer::{Deadlines, Timer};
 use crate::wire::open::CustodyFrameType;
-use crate::wire::{Handle, MessageId, Proof};
+use crate::wire::{Handle, MessageId, Proof, Reference};
 
 /// Custody's tables and those it borrows.
 pub(crate) type Borrowed<'t, 'a> = (
@@ -38,7 +38,7 @@ pub(crate) trait Host<'a>: ring::Host<'a> + Lend<'a, Store> {
         None
     }
     /// A round of a recall has run for this deposited envelope. Spec DEV-8.
-    fn on_recall_round(&mut self, id: MessageId, dst: Handle, deposited: crate::wire::Reference);
+    fn on_recall_round(&mut self, id: MessageId, dst: Handle, deposited: Reference);
     /// A deposited envelope was read back, and can prove its message. False: the message is settled.
     fn remember_own(&mut self, id: MessageId, proof: Proof) -> bool;
 }
@@ -116,6 +116,16 @@ impl<'a, H: Host<'a>> Inputs<H> for Store {
     fn on_message_settled(host: &mut H, id: MessageId) {
         if let Some((mut custody, cx, _, mut reach)) = host.custody() {
             custody.on_settled(cx, &mut reach, id);
+        }
+    }
+
+    #[inline]
+    fn on_proof(host: &mut H, at: LinkRef, reference: Reference) {
+        if let (Some(store), _) = host.lend()
+            && HAS_SPARE_LINKS
+            && store.state.gateway == Some(at.id)
+        {
+            store.view().on_gateways_proof(reference);
         }
     }
 

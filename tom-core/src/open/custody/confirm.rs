@@ -5,6 +5,7 @@
 
 use super::concern::Host;
 use super::frames::responder;
+use super::gateway::{link_to_holder, pause_of_rounds};
 use super::persist::proof_end;
 use super::recall::{Stage, Withdrawn};
 use super::replicas::{LISTED, Replica, Replicas, unix_of};
@@ -15,6 +16,7 @@ use crate::bounded::Idx;
 use crate::context::Context;
 use crate::egress::{CustodyJob, Encoded, Queue};
 use crate::open::ring::{self, Aim, Requester, Via, point};
+use crate::open::uplink;
 use crate::policy::backoff;
 use crate::routing;
 use crate::time::{Instant, Span};
@@ -313,6 +315,7 @@ impl Custody<'_> {
         } else {
             backoff(FIRST_WAIT, TURN, recalled.rounds)
         };
+        let wait = pause_of_rounds(cx, wait);
         self.recall_turns.set(idx, cx.now.plus(wait));
         Some(unconfirmed.handles())
     }
@@ -345,7 +348,7 @@ impl Custody<'_> {
                 let _they_are_few_enough = routed_check.push(question);
             }
             for &holder in &told {
-                if let Some(at) = routing.well_linked_to(cx, holder) {
+                if let Some(at) = link_to_holder(cx, routing, holder) {
                     self.give_proof(cx, at, reference);
                 } else if let Some(ring) = reach.ring().filter(|_| holder.is_none()) {
                     route_proofs(self, cx, ring, dst, &[reference]);
@@ -353,9 +356,13 @@ impl Custody<'_> {
                     let _is_dialled_in_a_later_round = unlinked.push(holder);
                 }
             }
-            let others = holders.iter().filter(|holder| !told.contains(holder));
+            // A gateway that has confirmed gets no further copy.
+            let asks_others = uplink::holder(cx).is_none();
+            let others = holders
+                .iter()
+                .filter(|it| asks_others && !told.contains(it));
             for &holder in told.iter().chain(others) {
-                if let Some(at) = routing.well_linked_to(cx, holder) {
+                if let Some(at) = link_to_holder(cx, routing, holder) {
                     let job = CustodyJob::CheckWithdrawn(reference);
                     cx.out.push(at, Queue::Normal, job);
                 }

@@ -1,6 +1,7 @@
 //! This node gives its unproven messages to holders. Spec CUS-3.
 
 use super::burst::ROUND_STEP;
+use super::gateway::wait_for_proof;
 use super::persist::{forgets, persist};
 use super::reach::lacks_holders;
 use super::{Custody, LETTERS, NewItem, Reach};
@@ -95,7 +96,12 @@ impl Custody<'_> {
         if lacks_holders(cx) {
             return Due::Done;
         }
-        let due = message.accepted.plus(AFTER.max(message.patience(cx)));
+        let wait = match wait_for_proof(cx, message) {
+            Some(Span::ZERO) => Span::ZERO,
+            Some(wait) => AFTER.max(wait),
+            None => AFTER.max(message.patience(cx)),
+        };
+        let due = message.accepted.plus(wait);
         let len = sealed_len(message);
         if due > cx.now && !self.is_hurried(message) {
             Due::At(due)

@@ -1,5 +1,6 @@
 //! Answers CHECK, STORE and STORED, and the ACK or NACK of a held envelope. Spec: custody.
 
+use super::gateway::payer_of;
 use super::persist::{forgets, persist};
 use super::replicate::note_progress;
 use super::routed::{asks_leaf_set, is_nearest};
@@ -10,7 +11,7 @@ use crate::concern::UNKNOWN_FRAME;
 use crate::config::MAX_LIFE;
 use crate::context::{Context, Step};
 use crate::crypto::{self, Suite};
-use crate::egress::{CustodyJob, Link, LinkRef, Queue};
+use crate::egress::{CustodyJob, HAS_SPARE_LINKS, Link, LinkRef, Queue};
 use crate::error::DropReason;
 use crate::open::accounts;
 use crate::open::neighbours::{may_hash, may_request, may_send_mail};
@@ -156,6 +157,9 @@ impl Custody<'_> {
             {
                 self.turns.set(place, now.plus(wait));
             }
+            if cx.out.link_is(via.link(), Link::is_spare) {
+                self.on_guests_check(cx, reference);
+            }
             self.tell_refusal(cx, ring, via, reference);
             self.tell_stored(cx, ring, via, nonce, reference);
         }
@@ -176,6 +180,8 @@ impl Custody<'_> {
         let (now, routed) = (cx.now, matches!(via, Via::Route(..)));
         let routes = cx.out.link_is(via.link(), |link| link.routes());
         let payer = accounts.charge(cx, via.link(), bytes.len());
+        let guest = cx.out.link(via.link()).filter(|link| link.is_spare());
+        let guest = guest.map(payer_of);
         let envelope = Envelope::parse(bytes)?;
         let head = envelope.head;
         cx.check_life(&head, false)?;
@@ -196,7 +202,7 @@ impl Custody<'_> {
                 expiry: head.expiry,
                 commit,
                 envelope: bytes,
-                source: accounts.alias(payer),
+                source: guest.unwrap_or_else(|| accounts.alias(payer)),
                 weight: accounts.mail_weight(payer),
                 own: None,
                 ample: cx.config.has_windows(),
@@ -254,6 +260,10 @@ impl Custody<'_> {
         let asked = place.asked.iter().position(|asked| Some(*asked) == from);
         let asked = asked.filter(|_| place.nonce == nonce);
         let bit = 1u8 << asked.ok_or(DropReason::ReceiptUnknown)?;
+        let was_given = self.items.get(idx).is_some_and(|it| it.given & bit != 0);
+        if was_given && cx.out.link_is(at, Link::is_spare) {
+            self.note_gateways_room(reference, stored.proof != [0; 8]);
+        }
         let item = self.items.get_mut(idx).ok_or(DropReason::ReceiptUnknown)?;
         if stored.proof == [0; 8] {
             // Send it only once per turn, because a full node will keep answering that it lacks it.
@@ -405,7 +415,12 @@ impl Custody<'_> {
             place.pace.note_proof();
             place.over
         });
+        let item = self.items.by_key(&proof.reference.0);
+        let guest = item.filter(|it| it.is_from_guest()).map(|it| it.source);
         if let Some(place) = self.mark_proven(cx, proof) {
+            if let Some(guest) = guest.filter(|_| HAS_SPARE_LINKS) {
+                self.tell_guest(cx, (guest, link), proof.reference);
+            }
             // The holder that handed it over tells the nearest member, which tells its leaf set.
             if from == Some(dst) || over == Some(link) || reach.is_nearest(cx, dst) {
                 self.tell_soon(cx, reach, place);

@@ -121,6 +121,7 @@ impl Custody<'_> {
                 proof,
                 prekey,
                 is_refused: false,
+                lacks_room_at_gateway: false,
             });
         }
         self.chain(idx, new);

@@ -8,7 +8,8 @@
 //! Envelopes are grouped by *place*: one recipient and one day. All those of a place are checked, handed over and repaired
 //! together.
 //!
-//! A closed node or a leaf holds only its own envelopes, and a closed node's holders are its peers.
+//! A closed node or a leaf holds only its own envelopes, and a closed node's holders are its peers. A guest's holder is
+//! its gateway.
 //!
 //! This concern never decrypts an envelope.
 
@@ -19,6 +20,7 @@ mod confirm;
 mod deposit;
 mod encode;
 mod frames;
+mod gateway;
 mod hand_over;
 mod keep;
 mod persist;
@@ -45,6 +47,7 @@ pub(crate) use record::{Restored, custody_end, read as read_record};
 pub(crate) use share::Source;
 
 use super::maker::Maker;
+use crate::api::LinkId;
 use crate::bounded::{Chain, HeapPool, Idx};
 use crate::config::{NetworkSettings, Settings};
 use crate::context::Context;
@@ -207,6 +210,7 @@ pub(crate) struct OwnDeposit {
     proof: Proof,
     pub(crate) prekey: SealedTo,
     pub(crate) is_refused: bool,
+    lacks_room_at_gateway: bool,
 }
 
 keyed! { OwnDeposit, |mine| -> [u8; 16] { mine.id.0 } }
@@ -217,6 +221,8 @@ keyed! { OwnDeposit, |mine| -> [u8; 16] { mine.id.0 } }
 pub(crate) struct State {
     /// If not, the node holds only its own envelopes.
     holds_for_others: bool,
+    /// The link over which a guest deposits its mail.
+    pub(crate) gateway: Option<LinkId>,
     /// Only a closed node draws from it.
     rng: Drbg,
     /// Until then an own envelope may exist that no table knows, so no recall counts as complete.
@@ -326,6 +332,7 @@ impl Store {
             list_turns: make.timers(few),
             state: State {
                 holds_for_others: true,
+                gateway: None,
                 rng: make.rng,
                 doubts_until: None,
                 complete_since: Instant::ZERO,
@@ -355,6 +362,10 @@ impl Custody<'_> {
         ];
         let due = timers.into_iter().flatten().map(|(at, _)| at);
         due.chain(self.state.deposit_at).min()
+    }
+
+    pub(crate) const fn holds_for_others(&self) -> bool {
+        self.state.holds_for_others
     }
 
     /// The place with this name.

@@ -5,6 +5,7 @@ use super::{ASKED, Custody};
 use crate::context::Context;
 use crate::egress::{Link, LinkRef};
 use crate::open::ring::Ring;
+use crate::open::uplink;
 use crate::time::Span;
 use crate::wire::{Handle, Hello};
 
@@ -17,7 +18,7 @@ fn is_holder(link: &Link) -> bool {
 
 /// Whether the node is closed, and none of its peers holds mail.
 pub(super) fn lacks_holders(cx: &Context<'_>) -> bool {
-    cx.config.open.is_none() && !cx.out.links.any(is_holder)
+    cx.config.open.is_none() && !cx.out.links.any(is_holder) && uplink::holder(cx).is_none()
 }
 
 /// The same, if it has peers and all have said what they are.
@@ -58,9 +59,11 @@ impl<'t> Reach<'t> {
                 let _room = asked.push(handle);
             }
         };
-        match self.ring() {
-            Some(ring) => ask_in_ring(cx, ring, dst, is_sender, &mut ask),
-            None => ask_peers(cx, dst, &mut ask),
+        let gateway = uplink::holder(cx).and_then(|at| cx.out.link(at));
+        match (gateway, self.ring()) {
+            (Some(gateway), _) => ask(gateway.handle),
+            (None, Some(ring)) => ask_in_ring(cx, ring, dst, is_sender, &mut ask),
+            (None, None) => ask_peers(cx, dst, &mut ask),
         }
         others.for_each(ask);
         asked

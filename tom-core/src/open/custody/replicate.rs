@@ -6,6 +6,7 @@ use super::{ASKED, Custody, Reach};
 use crate::bounded::Idx;
 use crate::context::Context;
 use crate::egress::{CustodyJob, LinkRef, Queue};
+use crate::open::uplink;
 use crate::routing;
 use crate::time::Span;
 use crate::wire::Handle;
@@ -13,19 +14,25 @@ use crate::wire::Handle;
 /// The other holders learn of a proof within this time. Spec CUS-9.
 const TELL: Span = Span::from_secs(2);
 /// The most proofs announced at once.
-const TOLD: usize = 16;
+pub(super) const TOLD: usize = 16;
 /// How often a round's CHECK is repeated along the ring. Spec CUS-4.
 const RESENDS: u8 = 3;
 
 impl Custody<'_> {
     /// Sends CHECK and the unannounced proofs of a place to its other holders. Spec CUS-4, CUS-9.
+    /// `gateway` is that of the recipient.
     pub(super) fn ask_holders(
         &mut self,
         cx: &mut Context<'_>,
         routing: &routing::Router<'_>,
         reach: &mut Reach<'_>,
         place: Handle,
+        gateway: Option<Handle>,
     ) {
+        if let Some(at) = uplink::holder(cx) {
+            self.ask_gateway(cx, reach, place, at);
+            return;
+        }
         let nonce = self.draw_nonce(reach);
         let proven = self.unannounced_proofs::<TOLD>(place);
         let Some(entry) = self.place(place) else {
@@ -36,7 +43,12 @@ impl Custody<'_> {
         // Whoever was asked before needs the proofs.
         let before = entry.asked.iter().copied();
         let before = before.filter(|asked| !proven.is_empty() && !asked.is_none());
-        let asked = reach.holders_for(cx, dst, entry.is_sender(), before);
+        let asked = reach.holders_for(
+            cx,
+            dst,
+            entry.is_sender(),
+            gateway.into_iter().chain(before),
+        );
         begin_round(self, cx, place, nonce, &asked, !nearest);
         for handle in &asked {
             if let Some(at) = routing.well_linked_to(cx, *handle) {

@@ -4,13 +4,15 @@
 
 use super::burst::continue_hand_over;
 use super::concern::Host;
+use super::gateway::pause_of_rounds;
 use super::persist::forgets;
-use super::{Custody, confirm};
+use super::{Custody, Item, Reach, confirm};
 use crate::bounded::Idx;
 use crate::config::MAX_LIFE;
 use crate::context::{Context, WORK};
-use crate::egress::LinkRef;
-use crate::open::ring;
+use crate::egress::{HAS_SPARE_LINKS, LinkRef};
+use crate::open::ring::{self, Aim};
+use crate::open::uplink;
 use crate::policy::backoff;
 use crate::time::Span;
 use crate::wire::Handle;
@@ -71,12 +73,15 @@ fn turn<'a>(host: &mut impl Host<'a>, idx: Idx) -> Option<()> {
     } else {
         TURN
     };
-    custody.turns.set(idx, cx.now.plus(reach.jitter(wait)));
+    let wait = reach.jitter(pause_of_rounds(cx, wait));
+    custody.turns.set(idx, cx.now.plus(wait));
     let here = routing.linked_to(cx, dst);
-    let route = here
-        .or(gateway)
-        .or_else(|| reach.ring()?.sight().naming(cx, dst))
-        .or_else(|| routing.known_hop(cx, dst));
+    let listed = here.or(gateway);
+    let listed = listed.or_else(|| reach.ring()?.sight().naming(cx, dst));
+    let own_gateway = uplink::holder(cx);
+    let route = listed
+        .or_else(|| (routing.known_hop(cx, dst)).filter(|at| Some(*at) != own_gateway))
+        .or_else(|| first_hop_for_guest(&custody, cx, &mut reach, name, dst));
     let handing = route.filter(|_| holds).map(|at| {
         if let Some(ring) = reach.ring() {
             ring.expect_answer(cx, at);
@@ -85,11 +90,23 @@ fn turn<'a>(host: &mut impl Host<'a>, idx: Idx) -> Option<()> {
     });
     // A hand-over may keep failing, so the others are asked anyway about new envelopes, and in slow turns.
     // Without wall time only the recipient may get the envelopes. Spec CUS-11.
-    let repeats = handing.is_some_and(|again| again < FIRST_TURN) && !grown;
+    let repeats =
+        handing.is_some_and(|again| again < FIRST_TURN) && (!grown || own_gateway.is_some());
     if repeats && !news || cx.unix().is_none() {
         return None;
     }
-    custody.ask_holders(cx, routing, &mut reach, name);
+    // A guest that is silent gets its mail from its gateway when it is back. Spec GWY-8.
+    let is_guest = reach
+        .ring()
+        .is_some_and(|ring| ring.peers.get(dst).is_none());
+    let is_silent = handing.is_some_and(|again| again >= FIRST_TURN);
+    let its_gateway =
+        listed.filter(|_| HAS_SPARE_LINKS && cx.config.guests && is_guest && is_silent);
+    let its_gateway = its_gateway
+        .and_then(|at| cx.out.link(at))
+        .filter(|it| it.routes());
+    let its_gateway = its_gateway.map(|link| link.handle);
+    custody.ask_holders(cx, routing, &mut reach, name, its_gateway);
     // Spec BRG-7, BRG-8.
     let ring = reach.ring()?;
     let for_old_node = holds && ring.peers.is_old_node(dst);
@@ -100,6 +117,25 @@ fn turn<'a>(host: &mut impl Host<'a>, idx: Idx) -> Option<()> {
         ring::find_shortcut(host, dst, 2);
     }
     Some(())
+}
+
+/// A guest sends no copy of what its gateway holds, so the gateway tries the ring in its place. Spec GWY-7.
+fn first_hop_for_guest(
+    custody: &Custody<'_>,
+    cx: &Context<'_>,
+    reach: &mut Reach<'_>,
+    place: Handle,
+    dst: Handle,
+) -> Option<LinkRef> {
+    if !HAS_SPARE_LINKS || !custody.items_of(place).any(Item::is_from_guest) {
+        return None;
+    }
+    let ring = reach.ring()?;
+    let aim = Aim {
+        anywhere: !ring.is_small(),
+        ..Aim::at_node(dst, 0)
+    };
+    ring.sight().next_hop(cx, aim)
 }
 
 /// The link to the gateway of a place's recipient, if it is a guest. A gateway without a link is dialled.

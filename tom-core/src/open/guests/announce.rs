@@ -1,9 +1,12 @@
 //! A gateway announces its guests to their keepers. Spec: guests, "The gateway".
 
+use alloc::vec::Vec;
+
 use super::Guests;
 use super::pointers::entrances_of;
+use crate::api::LinkId;
 use crate::context::Context;
-use crate::egress::{Link, LinkRef};
+use crate::egress::Link;
 use crate::open::encounters::Encounter;
 use crate::open::ring::{Aim, Requester, Ring, point};
 use crate::radio::CHANNEL;
@@ -27,20 +30,22 @@ const LONGEST_FRAME: usize = FRAME_HEAD_LEN + 8 + MAX_BEAT;
 pub(crate) struct LinkState {
     /// The peer has sent UNLISTED.
     pub(super) is_unlisted: bool,
-    /// How often the guest was announced since the gateway's ways changed.
-    sent: u8,
 }
 
-/// The rest, once the guest has been announced. Few links need it, so it does not lie in their entries.
+/// When a guest is announced.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Schedule {
     due: Instant,
+    /// How often it was announced since the gateway's ways changed.
+    sent: u8,
+    /// Whether it is a guest of a guest.
+    is_behind: bool,
     /// The keeper that wants to hear it from the gateway itself.
     keeper: Option<Handle>,
 }
 
 /// Whether a link leads to a guest that may be announced. Spec GST-2.
-fn is_listed_guest(link: &Link) -> bool {
+pub(super) fn is_listed_guest(link: &Link) -> bool {
     link.greeted
         && !link.takes_part()
         && link.open.encounter != Encounter::Agreed
@@ -72,26 +77,44 @@ impl Guests<'_> {
         routing: &Router<'_>,
         ring: &mut Ring<'_>,
     ) {
-        let schedules = &mut self.state.schedules;
-        schedules.retain(|link, _| cx.out.find(*link).is_some());
-        if !is_gateway(cx) || !cx.out.links.any(is_listed_guest) {
+        self.list_guests(cx, ring);
+        if self.state.schedules.is_empty() {
             return;
         }
         self.state.plan(cx.now.plus(LOOK_AGAIN));
-        self.start_over_if_moved(cx, ring);
+        self.start_over_if_moved(ring);
         self.visit_keepers(cx, routing, ring);
         if !cx.out.links.any(Link::routes) {
             return;
         }
         // The budget ends this loop.
-        while let Some((at, due)) = self.next_guest(cx) {
+        while let Some((key, due)) = self.next_guest(cx.now) {
             if cx.now < due {
                 return self.state.plan(due);
             }
             if !self.may_announce(cx) {
                 return self.state.plan(cx.now.plus(SOON));
             }
-            self.announce_guest(cx, routing, ring, at);
+            self.announce_guest(cx, routing, ring, key);
+        }
+    }
+
+    /// Gives each node that is to be announced a schedule, and no other.
+    fn list_guests(&mut self, cx: &Context<'_>, ring: &Ring<'_>) {
+        let mut earlier = core::mem::take(&mut self.state.schedules);
+        if !is_gateway(cx) {
+            return;
+        }
+        let own = cx.out.links.filter(|link| is_listed_guest(link));
+        let own = own.map(|link| (link.handle, link.id, false));
+        let behind = ring.neighbours.state.behind.all().iter();
+        for (guest, link, is_behind) in own.chain(behind.map(|it| (it.0, it.1, true))) {
+            let key = (link, guest.0);
+            let schedule = earlier.remove(&key).unwrap_or(Schedule {
+                is_behind,
+                ..Schedule::default()
+            });
+            self.state.schedules.entry(key).or_insert(schedule);
         }
     }
 
@@ -101,7 +124,7 @@ impl Guests<'_> {
     }
 
     /// The keepers' pointers are of no use once this node has other addresses or relays.
-    fn start_over_if_moved(&mut self, cx: &mut Context<'_>, ring: &Ring<'_>) {
+    fn start_over_if_moved(&mut self, ring: &Ring<'_>) {
         let Ok(own) = Beat::parse(&ring.peers.state.own) else {
             return;
         };
@@ -110,25 +133,17 @@ impl Guests<'_> {
             return;
         }
         self.state.announced = entrances;
-        cx.out.links.for_each_mut(|link| link.open.guests.sent = 0);
+        for schedule in self.state.schedules.values_mut() {
+            (schedule.due, schedule.sent) = (Instant::ZERO, 0);
+        }
     }
 
     /// Repeats announcements over the links to the keepers that have asked for that. Spec GST-4.
     fn visit_keepers(&mut self, cx: &mut Context<'_>, routing: &Router<'_>, ring: &mut Ring<'_>) {
-        let mut next = cx.out.links.oldest();
-        while let Some(idx) = next {
-            next = cx.out.links.after(idx);
-            let link = cx.out.links.get(idx).filter(|link| is_listed_guest(link));
-            let keeper = link.and_then(|link| self.state.schedules.get(&link.id)?.keeper);
-            let Some((
-                &Link {
-                    id, handle: guest, ..
-                },
-                keeper,
-            )) = link.zip(keeper)
-            else {
-                continue;
-            };
+        let summoned = self.state.schedules.iter();
+        let summoned = summoned.filter_map(|(key, schedule)| Some((*key, schedule.keeper?)));
+        for (key, keeper) in Vec::from_iter(summoned) {
+            let guest = Handle(key.1);
             let to = routing.linked_to(cx, keeper);
             let waits = match to.and_then(|to| cx.out.link(to)) {
                 Some(link) => !link.greeted || !self.may_announce(cx),
@@ -138,7 +153,7 @@ impl Guests<'_> {
                 self.state.plan(cx.now.plus(SOON));
                 continue;
             }
-            if let Some(schedule) = self.state.schedules.get_mut(&id) {
+            if let Some(schedule) = self.state.schedules.get_mut(&key) {
                 schedule.keeper = None;
             }
             if let Some((to, frame)) = to.zip(own_frame(ring, guest)) {
@@ -156,9 +171,9 @@ impl Guests<'_> {
         guest: Handle,
         keeper: Handle,
     ) -> Option<()> {
-        let link = cx.out.link(routing.linked_to(cx, guest)?)?;
-        let schedule = self.state.schedules.get_mut(&link.id)?;
-        if !is_listed_guest(link) || schedule.keeper.is_some() {
+        let mut schedules = self.state.schedules.iter_mut();
+        let (_, schedule) = schedules.find(|((_, handle), _)| *handle == guest.0)?;
+        if schedule.sent == 0 || schedule.keeper.is_some() {
             return None;
         }
         schedule.keeper = Some(keeper);
@@ -169,16 +184,11 @@ impl Guests<'_> {
         Some(())
     }
 
-    /// The guest whose announcement is due first, and when.
-    fn next_guest(&self, cx: &Context<'_>) -> Option<(LinkRef, Instant)> {
-        let due = |link: &Link| match self.state.schedules.get(&link.id) {
-            Some(schedule) if link.open.guests.sent > 0 => schedule.due,
-            Some(_) | None => Instant::ZERO,
-        };
-        let guests = cx.out.links_where(is_listed_guest);
-        guests
-            .map(|(at, link)| (at, due(link)))
-            .min_by_key(|(_, due)| *due)
+    /// The guest whose announcement is due first, and when. Those that others have only named wait for its own.
+    fn next_guest(&self, now: Instant) -> Option<((LinkId, [u8; 8]), Instant)> {
+        let schedules = self.state.schedules.iter();
+        let first = schedules.min_by_key(|(_, it)| (it.due.max(now), it.is_behind, it.due));
+        first.map(|(key, schedule)| (*key, schedule.due))
     }
 
     /// Spec GST-3.
@@ -187,19 +197,16 @@ impl Guests<'_> {
         cx: &mut Context<'_>,
         routing: &Router<'_>,
         ring: &mut Ring<'_>,
-        at: LinkRef,
+        key: (LinkId, [u8; 8]),
     ) -> Option<()> {
-        let now = cx.now;
-        let link = cx.out.link_mut(at)?;
-        let state = &mut link.open.guests;
-        let pause = FIRST_PAUSES.get(usize::from(state.sent)).copied();
-        let schedule = self.state.schedules.entry(link.id).or_default();
-        schedule.due = now.plus(ring.jitter(pause.unwrap_or(ring.rules.epoch)));
-        state.sent = state.sent.saturating_add(1);
+        let schedule = self.state.schedules.get_mut(&key)?;
+        let pause = FIRST_PAUSES.get(usize::from(schedule.sent)).copied();
+        schedule.due = cx.now.plus(ring.jitter(pause.unwrap_or(ring.rules.epoch)));
+        schedule.sent = schedule.sent.saturating_add(1);
 
-        let guest = link.handle;
-        let best = routing.linked_to(cx, guest)?;
-        if cx.out.link_is(best, Link::takes_part) {
+        let guest = Handle(key.1);
+        let best = routing.linked_to(cx, guest);
+        if best.is_some_and(|best| cx.out.link_is(best, Link::takes_part)) {
             // This is a spare link to a node that has homes of its own.
             return None;
         }

@@ -4,7 +4,7 @@ use super::announce::{SOON, is_gateway, own_frame};
 use super::follow::seen_block;
 use super::pointers::{Claim, entrances_of};
 use super::{Guests, Store};
-use crate::concern::{Concern, Inputs};
+use crate::concern::{Concern, Inputs, Lend, UNKNOWN_FRAME};
 use crate::context::{Context, Step};
 use crate::egress::{Link, LinkRef};
 use crate::entropy::Drbg;
@@ -31,7 +31,7 @@ pub(crate) type Borrowed<'t, 'a> = (
 );
 
 /// The node around a gateway or a keeper.
-pub(crate) trait Host<'a>: overlay::Host<'a> {
+pub(crate) trait Host<'a>: overlay::Host<'a> + Lend<'a, Store> {
     /// `None`: the node is neither.
     fn guests(&mut self) -> Option<Borrowed<'_, 'a>>;
     /// Mail that is held here may have a new way to this guest.
@@ -53,7 +53,9 @@ impl<'a, H: Host<'a>> Inputs<H> for Store {
 
     /// Spec GST-1, GST-5.
     fn frame(host: &mut H, at: LinkRef, ftype: u8, body: &[u8]) -> Step {
-        let (_, cx, ..) = host.guests().ok_or(DropReason::UnknownFrame)?;
+        let (Some(_), cx) = Lend::<Self>::lend(host) else {
+            return UNKNOWN_FRAME;
+        };
         if ftype == GUEST {
             GuestFrame::parse(body)?;
             return Err(DropReason::WrongLink.into());
@@ -67,12 +69,19 @@ impl<'a, H: Host<'a>> Inputs<H> for Store {
     }
 
     fn tick(host: &mut H) {
+        let (Some(store), cx) = Lend::<Self>::lend(host) else {
+            return;
+        };
+        if store.state.due.take_if(|due| *due <= cx.now).is_none() {
+            return;
+        }
+        if cx.config.open.is_none() {
+            return store.view().tell_gateways(cx, &[]);
+        }
         let Some((mut guests, cx, routing, mut ring)) = host.guests() else {
             return;
         };
-        if guests.state.due.take_if(|due| *due <= cx.now).is_none() {
-            return;
-        }
+        guests.tell_gateways(cx, ring.neighbours.state.behind.all());
         guests.announce(cx, routing, &mut ring);
         guests.purge(cx.now);
         if !guests.pointers.is_empty() {

@@ -4,6 +4,7 @@
 //! to the gateway, and follows it when an envelope for the guest has nowhere else to go.
 
 mod announce;
+mod behind;
 mod concern;
 mod follow;
 mod next_hop;
@@ -15,6 +16,7 @@ pub(crate) use announce::LinkState;
 pub(crate) use concern::{Borrowed, Host, on_frame};
 
 use alloc::collections::BTreeMap;
+use alloc::vec::Vec;
 
 use crate::api::LinkId;
 use crate::config::Settings;
@@ -31,8 +33,10 @@ const POINTERS: u32 = 1_024;
 pub(crate) struct State {
     /// When guests and pointers are next looked at. `None` while there are none.
     due: Option<Instant>,
-    /// At most one for each link.
-    schedules: BTreeMap<LinkId, announce::Schedule>,
+    /// One for each guest, and for each node behind one, by the link and the handle.
+    schedules: BTreeMap<(LinkId, [u8; 8]), announce::Schedule>,
+    /// At most one for each link to a gateway of this node.
+    told: Vec<behind::Told>,
     /// The budget of announcements.
     announcements: FixedBucket<16>,
     /// The ways to this node that its guests' keepers were told.
@@ -61,7 +65,8 @@ store! {
 
 impl Store {
     pub(crate) fn join(settings: &Settings, mut make: Maker, _: Instant) -> Option<Self> {
-        settings.open.filter(|_| settings.guests)?;
+        // A closed node only names its guests to its own gateways.
+        (settings.guests && (settings.open.is_some() || settings.forwards())).then_some(())?;
         Some(Self {
             pointers: make.lazily().scaled_table(POINTERS),
             state: State {

@@ -99,7 +99,12 @@ impl Neighbours<'_> {
         });
         let links = &cx.out.links;
         let outsiders = links.filter(|link| link.greeted && !link.takes_part());
-        let all = neighbours.chain(outsiders.map(listed));
+        let behind = self.state.behind.all().iter().map(|(handle, _)| Listed {
+            delay: SLOWEST,
+            head: head(*handle),
+            ..Listed::default()
+        });
+        let all = neighbours.chain(outsiders.map(listed)).chain(behind);
         let entries: heapless::Vec<_, MAX_LISTED> = all
             .take(if cx.config.forwards() { MAX_LISTED } else { 0 })
             .collect();

@@ -221,7 +221,7 @@ impl<const GUESTS: usize> Roster<GUESTS> {
         self.links.push(link).ok()
     }
 
-    pub(super) fn dismiss(&mut self, handle: Handle) {
+    pub(in crate::radio) fn dismiss(&mut self, handle: Handle) {
         if let Some(at) = self.guests.iter().position(|guest| guest.handle == handle) {
             self.give_up(at);
         }

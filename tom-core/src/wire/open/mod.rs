@@ -2,7 +2,7 @@
 //!
 //! Their frame types start at 11. Those of the broadcast tree start at 17, those of custody
 //! at 21, those of the ring at 24, those of accounts, presence and audits at 29, those of encounters at 34,
-//! and those of guests at 38.
+//! those of guests at 38, and those of gateways at 40.
 //! A node outside the open network skips them like any unknown frame, so [`super::Frame`]
 //! does not include them.
 
@@ -11,6 +11,7 @@ mod contact;
 mod custody;
 mod encounters;
 mod frame;
+mod gateway;
 mod gossip;
 #[cfg(not(target_family = "wasm"))]
 mod guests;
@@ -37,6 +38,9 @@ pub use encounters::{
     Offered, Offers,
 };
 pub use frame::{Attachment, Beats, FoundWriter, MAX_BEATS, OpenFrame, OpenFrameType, PeersWriter};
+pub(crate) use gateway::{BEHIND, GATEWAY, Services, parse_behind};
+#[cfg(not(target_family = "wasm"))]
+pub(crate) use gateway::{MAX_BEHIND, emit_behind};
 pub use gossip::{
     GossipFrame, GossipFrameType, GossipId, HaveWriter, Haves, MAX_GOSSIP, MAX_HAVES,
 };

@@ -8,7 +8,7 @@ use tom_core::wire::Handle;
 use super::*;
 use crate::api::TransferState;
 use crate::tests::wires::{Model, Wire};
-use crate::{Carrier, CarrierError, CarrierId, Setup, Tamperer, TransportKind};
+use crate::{Carrier, CarrierError, Setup, Tamperer, TransportKind};
 
 const SEEDS: Range<u8> = 0..10;
 const GUEST: u8 = 1;
@@ -588,8 +588,9 @@ fn only_the_named_peer_gets_a_link_and_its_silence_is_reported() {
 }
 
 /// What the guest says of its carrier. It is the first that its engine has attached.
-fn trouble(lab: &mut Lab) -> Option<&'static str> {
-    lab.net.host(GUEST).engine.carrier_trouble(CarrierId(1))
+fn trouble(lab: &mut Lab) -> Option<String> {
+    let all = lab.net.host(GUEST).engine.status().carrier_stats;
+    all?.remove(0).advice
 }
 
 #[test]

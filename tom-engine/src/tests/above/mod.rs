@@ -9,6 +9,7 @@ mod file_faults;
 mod file_syncs;
 mod files;
 mod former_admins;
+mod gateways;
 mod grants;
 mod group_cost;
 mod group_files;

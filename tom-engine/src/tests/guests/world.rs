@@ -448,7 +448,7 @@ impl World {
             return None;
         };
         if let Some(input) = mesh.poll_input(&mut vec![0; 66_000]) {
-            engine.mesh_input(now, input);
+            engine.radio_input(now, input);
             return Some(());
         }
         let packet = mesh.poll_packet(now, &mut [0; 255])?.to_vec();

@@ -11,7 +11,7 @@ use tom_core::wire::MessageId;
 
 use super::super::*;
 use crate::api::{Event, Reply, Request};
-use crate::noise::StreamLink;
+use crate::noise::NoiseStream;
 use crate::testing::{TestEngine, addr, engine_with, key};
 use crate::tests::network::Network;
 use crate::{Config, Link, LinkEvent, TransportKind};
@@ -43,7 +43,7 @@ pub(super) struct Web {
     pub(super) events: Vec<(u8, Event)>,
     pub(super) wires: BTreeMap<End, End>,
     replies: Vec<Reply>,
-    accepted: BTreeMap<LinkId, StreamLink<SoftKeys>>,
+    accepted: BTreeMap<LinkId, NoiseStream<SoftKeys>>,
     network: Network<Instant, (End, Happens)>,
     gate: Gate,
 }
@@ -212,7 +212,11 @@ impl Web {
             self.carry_out(NATIVE, output);
         }
         for id in self.accepted.keys().copied().collect::<Vec<_>>() {
-            while let Some(packet) = self.accepted.get_mut(&id).and_then(StreamLink::poll_packet) {
+            while let Some(packet) = self
+                .accepted
+                .get_mut(&id)
+                .and_then(NoiseStream::poll_packet)
+            {
                 self.obey((NATIVE, id), Order::Send(packet));
             }
         }
@@ -263,7 +267,7 @@ impl Web {
                         SoftKeys::from_seed([NATIVE; 32]),
                         Seed::new([id.0 as u8; 32]),
                     );
-                    let link = StreamLink::new(keys, None, &seed, self.now, UNIX_MS).unwrap();
+                    let link = NoiseStream::new(keys, None, &seed, self.now, UNIX_MS).unwrap();
                     self.accepted.insert(id, link);
                     self.wires
                         .extend([(end, (NATIVE, id)), ((NATIVE, id), end)]);

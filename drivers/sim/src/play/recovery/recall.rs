@@ -80,7 +80,10 @@ impl Recall {
         // A full disk keeps what its node has wiped.
         let mut holders = scene.sim.holders_of(self.number).into_iter();
         let holder = holders.find(|node| scene.sim.host(*node).disk.is_idle());
-        let has_come_late = scene.sim.ledger.admitted_at(self.number) > Some(true_from)
+        // A link repairs the packets of a copy that has left. Spec CUS-13.
+        let arrived_by = scene.faults.network.over_since().plus(LAST_PACKETS);
+        let has_come_late = scene.sim.ledger.admitted_at(self.number)
+            > Some(true_from.max(arrived_by))
             && !scene.had_adversary(told.accepted);
         let what = match holder {
             Some(holder) if scene.sim.was_given_by_sender(self.number, holder) => {

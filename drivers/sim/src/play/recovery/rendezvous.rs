@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use tom_core::crypto::{Suite, Tom1};
 use tom_core::identity::Keys;
+use tom_engine::api::request;
 
 use crate::check::Invariant;
 use crate::net::nat::punches;
@@ -12,8 +13,6 @@ use crate::sim::Written;
 use crate::time::Time;
 
 const DAY_SECS: u64 = 86_400;
-/// Only towns have so many nodes.
-const LARGE_RING: u32 = 20;
 
 #[derive(Default)]
 pub(in crate::play) struct Rendezvous {
@@ -61,11 +60,10 @@ impl Rendezvous {
         Tom1::sha256(&[b"ToM1-dht", &slot]) == written.slot.signing_seed()
     }
 
-    pub(in crate::play) fn note_befriended(&mut self, scene: &Scene<'_>, node: u32, peer: u32) {
+    pub(in crate::play) fn note_befriended(&mut self, scene: &mut Scene<'_>, node: u32, peer: u32) {
         // In a large ring, a single message over relays makes nobody worth a dial. Spec RDV-3, and its tuning.
-        let would_dial = scene.sim.node_count() < LARGE_RING || scene.is_linked(node, peer);
         if scene.sim.host(node).machine.uses_board
-            && would_dial
+            && (scene.is_linked(node, peer) || !sees_large_ring(scene, node))
             && self.befriended_at(scene, node, peer).is_none()
         {
             let now = scene.now();
@@ -110,4 +108,10 @@ impl Rendezvous {
             }
         }
     }
+}
+
+/// Only then does it know the ring's size to within a factor. Spec RNG-6.
+fn sees_large_ring(scene: &mut Scene<'_>, node: u32) -> bool {
+    let status = scene.query(node, request::Status::new());
+    status.is_ok_and(|status| (1..100).contains(&status.network.size_error_percent))
 }

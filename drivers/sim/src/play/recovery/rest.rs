@@ -14,6 +14,8 @@ const WINDOW: Span = Span::from_secs(100);
 const BYTES_PER_SECOND: u64 = 1_000;
 /// At rest, a carrier that is not metered is busy for at most this part of the time.
 const RESTING_SHARE: u64 = 10;
+/// A guest now and then asks its gateway about the mail that waits there. Spec GWY-6.
+const ROUND_BYTES: u64 = 400;
 
 #[derive(Default)]
 pub(in crate::play) struct Rest {
@@ -125,7 +127,8 @@ fn audit_resting_carriers(scene: &mut Scene<'_>, meter: &Meter) {
         } else {
             "at rest"
         };
-        let what = if carrier.metered && bytes > 0 {
+        let allowed = if has_waiting { ROUND_BYTES } else { 0 };
+        let what = if carrier.metered && bytes > allowed {
             format!("a metered carrier has {bytes} bytes {when}")
         } else if carrier.time_for(bytes).0 > rest.0 / RESTING_SHARE {
             format!("a carrier is kept busy by {bytes} bytes {when}")

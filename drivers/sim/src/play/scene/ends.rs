@@ -20,9 +20,19 @@ impl Scene<'_> {
             host.asleep_until,
             self.faults.of(node).unsound_until,
             self.plugged_since(node),
+            self.unread_until(node),
         ];
         let of_gateways = self.gateways_of(node).map(|it| self.serving_since(it));
         of_gateways.chain(times).max().unwrap_or_default()
+    }
+
+    /// A small inbox keeps no shares, so messages that nobody reads shut out all else. Spec FLW-2.
+    fn unread_until(&self, node: u32) -> Time {
+        if self.is_of(node, Kind::Small) {
+            self.sim.host(node).reads_from
+        } else {
+            Time::ZERO
+        }
     }
 
     /// It runs without hybrid encryption, so the peers that have pinned it in an earlier run send it nothing. Spec

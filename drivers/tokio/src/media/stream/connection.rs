@@ -16,7 +16,7 @@ use tom_core::entropy::Seed;
 use tom_core::identity::PublicKey;
 use tom_core::link::{Gate, GateConfig};
 use tom_core::time::Instant;
-use tom_engine::noise::{StreamError, StreamLink};
+use tom_engine::noise::{NoiseStream, StreamError};
 use tom_host::{Identity, clock};
 use tom_quinn::{DownReason, Event, LinkId, SendOutcome};
 
@@ -141,7 +141,7 @@ impl Ends {
 /// A link on its wire.
 struct Io {
     wire: Wire,
-    link: StreamLink<Identity>,
+    link: NoiseStream<Identity>,
     local: Arc<Local>,
     /// The remote address, to which cookies are bound.
     source: String,
@@ -226,7 +226,7 @@ impl Connection {
         ends: Ends,
     ) -> io::Result<Box<Self>> {
         let seed = tom_host::seed().map_err(io::Error::other)?;
-        let link = StreamLink::new(
+        let link = NoiseStream::new(
             local.identity.clone(),
             peer,
             &seed,

@@ -163,7 +163,7 @@ impl Pump {
             .as_mut()
             .and_then(|air| air.mesh.poll_input(&mut buf))
         {
-            self.engine.mesh_input(now, input);
+            self.engine.radio_input(now, input);
             self.drain();
         }
         if let Some(air) = &mut self.air {

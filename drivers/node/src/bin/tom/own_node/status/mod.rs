@@ -125,12 +125,14 @@ fn lines(status: &Status, bus: Option<&Bus>, names: &Directory) -> Vec<String> {
     if let Some(radio) = &status.driver.radio {
         lines.extend(crate::shared::radio::lines(radio, names));
     }
-    lines.extend(crate::shared::carrier::lines(status));
+    lines.extend(crate::shared::carrier::lines(status, names));
     let mut links = format!("links      {}", status.links.len());
     if !tom::flavour::ROUTER {
         if let Some(bus) = bus {
             lines.extend(crate::shared::carrier::bus_lines(bus, names));
-            links += " besides the bus, which reaches its nodes without one";
+            if !status.links.iter().any(crate::shared::carrier::carries) {
+                links += " besides the bus, which reaches its nodes without one";
+            }
         } else if status.driver.radio.is_some() {
             links += " besides the radio, which reaches its nodes without one";
         }

@@ -6,7 +6,7 @@ use serde_json::json;
 use tokio::sync::watch;
 use tokio::time::{Instant, timeout};
 use tom::Client;
-use tom::local_api::carrier::{set_state, watch_peer};
+use tom::local_api::carrier::{id_of, set_state};
 use tom::local_api::status::CarrierState;
 
 use super::open::{GRACE, Open};
@@ -65,7 +65,6 @@ impl Keeper {
         let mut pause = FIRST_PAUSE;
         loop {
             if let Some(open) = open {
-                watch_peer(&self.client, &open.attachment, Some(self.number));
                 let since = Instant::now();
                 let why = open.lost().await;
                 if self.stop.has_changed().unwrap_or(true) {
@@ -78,7 +77,7 @@ impl Keeper {
                     pause = FIRST_PAUSE;
                     self.said = None;
                 }
-                self.report(Some(why)).await;
+                self.report(None, Some(why)).await;
             }
             if timeout(pause, self.stop.changed()).await.is_ok() {
                 return;
@@ -98,11 +97,12 @@ impl Keeper {
     async fn open(&mut self) -> Option<Open> {
         let opened = Open::attach(&self.client, &self.choice).await;
         let error = opened.as_ref().err().map(ToString::to_string);
-        self.report(error).await;
+        let id = opened.as_ref().ok().map(|open| id_of(&open.attachment));
+        self.report(id, error).await;
         opened.ok()
     }
 
-    async fn report(&mut self, error: Option<String>) {
+    async fn report(&mut self, id: Option<u32>, error: Option<String>) {
         let name = self.choice.device.to_string();
         if let Some(why) = &error
             && error != self.said
@@ -111,6 +111,6 @@ impl Keeper {
             say::note(json!({ "carrier": name }), &say::printable(&text));
             self.said.clone_from(&error);
         }
-        set_state(&self.client, self.number, CarrierState { name, error }).await;
+        set_state(&self.client, self.number, CarrierState { name, id, error }).await;
     }
 }

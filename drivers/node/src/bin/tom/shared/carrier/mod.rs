@@ -11,6 +11,7 @@ mod keep;
 mod open;
 pub(crate) mod option;
 
+use tom::api::reply::{CarrierStats, Gateway};
 use tom::local_api::status::{Bus, BusStatus, Link, Status};
 
 use crate::shared::Common;
@@ -20,20 +21,57 @@ use crate::shared::people::who::Directory;
 pub(crate) use keep::Kept;
 pub(crate) use open::{check_stdio, stdio};
 
-/// The lines of `tom status` about the carriers that are open.
-pub(crate) fn lines(status: &Status) -> impl Iterator<Item = String> {
+/// The lines of `tom status` about the carriers that are open, and about the gateway.
+pub(crate) fn lines(status: &Status, names: &Directory) -> Vec<String> {
     let aside = match status.driver.proxy {
         Some(_) => ", and does not go through the proxy",
         None => "",
     };
-    let carriers = status.driver.carriers.iter();
-    let open = carriers.filter(|carrier| carrier.error.is_none());
-    open.map(move |carrier| {
-        format!(
+    let mut lines = Vec::new();
+    for stats in status.carrier_stats.iter().flatten() {
+        let mut states = status.driver.carriers.iter();
+        let state = states.find(|state| state.id == Some(stats.id));
+        let name = state.map_or("of `tom attach`", |state| &state.name);
+        lines.push(format!(
             "carrier    {} is open{aside}",
-            say::printable(&carrier.name)
-        )
-    })
+            say::printable(name)
+        ));
+        lines.push(figures(stats));
+        // Otherwise it is among the warnings.
+        if state.is_none_or(|state| state.error.is_none()) {
+            lines.extend(stats.advice.iter().map(|why| format!("  no link: {why}")));
+        }
+    }
+    // A node of release 0.6 has no figures.
+    let states = status.driver.carriers.iter();
+    for state in states.filter(|state| state.id.is_none() && state.error.is_none()) {
+        let name = say::printable(&state.name);
+        lines.push(format!("carrier    {name} is open{aside}"));
+    }
+    lines.extend(status.gateway.iter().map(|it| gateway(it, names)));
+    lines
+}
+
+fn figures(stats: &CarrierStats) -> String {
+    let speed = stats.bytes_per_s.map(|it| format!(", {it} bytes a second"));
+    format!(
+        "  {} bytes in, {} out, {} packets damaged, {} repeated{}",
+        stats.bytes_in,
+        stats.bytes_out,
+        stats.damaged,
+        stats.repeats,
+        speed.unwrap_or_default(),
+    )
+}
+
+fn gateway(gateway: &Gateway, names: &Directory) -> String {
+    let does = match (gateway.holds_mail, gateway.gives_time) {
+        (true, true) => "holds this node's mail, and gives it the time",
+        (true, false) => "holds this node's mail",
+        (false, _) => "gives this node the time",
+    };
+    let name = names.name(&gateway.address.to_string());
+    format!("gateway    {name} {does}")
 }
 
 /// Those about the others.
