@@ -92,7 +92,7 @@
 //!
 //! [`Node::handle_input`] accepts every [`Input`](api::Input), and the typed calls above are
 //! shortcuts for it. For complete programs, see `examples/two_nodes.rs` (no I/O),
-//! `examples/custom_io.rs` (pipes) and, in the repository, firmware for a Cortex-M4. The
+//! `examples/custom_io.rs` (bare pipes, without authentication or repair) and, in the repository, firmware for a Cortex-M4. The
 //! crate `tom-engine` builds a whole node on this crate, still without I/O, and `tom` runs that node on a computer.
 //! To test your own driver, use `driver_check` with the feature `driver-check`.
 //!

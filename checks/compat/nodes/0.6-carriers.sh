@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Mixes two releases in what 0.6 added, each way: a carrier, a guest that a stranger reaches, and a recall at holders.
+# Mixes two releases in what 0.6 added, each way: a carrier, a bus, a guest that a stranger reaches, and a recall at holders.
 # shellcheck source=../common/interop.sh
 . "$ROOT/checks/compat/common/interop.sh"
 
@@ -14,6 +14,16 @@ reach_a_guest() {
     check "it arrives" hears gateway hello
     check "a stranger reaches the guest of $1" as stranger send "${address[guest]}" "who is there?" "${wait[@]}"
     check "it arrives there" hears guest "who is there?"
+}
+
+join_a_bus() {
+    local bus=bus,speed=100000
+    run rider "$2" --listen 127.0.0.1:5006 --closed --advertise none \
+        --carrier "exec,$bus:${runs[gateway]} --data $work/gateway attach $bus,gateway"
+    check "$2 writes over the bus of $1" as rider send "${address[stranger]}" "from the bus" "${wait[@]}"
+    check "it arrives beyond the gateway" hears stranger "from the bus"
+    check "the answer is proven" as stranger send "${address[rider]}" "to the bus" "${wait[@]}"
+    check "it arrives on the bus" hears rider "to the bus"
 }
 
 # The message that is not recalled shows when the holders have handed over all that they have.
@@ -37,6 +47,6 @@ recall() {
 }
 
 for mix in "old new" "new old"; do
-    for part in reach_a_guest recall; do $part "${mix% *}" "${mix#* }"; done
+    for part in reach_a_guest join_a_bus recall; do $part "${mix% *}" "${mix#* }"; done
     start_over
 done

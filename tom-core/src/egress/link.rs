@@ -250,6 +250,15 @@ impl Link {
         }
     }
 
+    /// Whether it is spare, and leads only to nodes that its peer has named. Spec GWY-12.
+    #[inline(always)]
+    pub(crate) fn is_dead_end(&self) -> bool {
+        core::cfg_select! {
+            feature = "open" => HAS_SPARE_LINKS && self.open.uplink.leads_down(),
+            _ => HAS_SPARE_LINKS,
+        }
+    }
+
     /// Whether its bytes are too dear for an exchange of keys that nobody insists on. Spec HYB-19.
     #[cfg(feature = "hybrid")]
     pub(crate) fn is_scarce(&self) -> bool {

@@ -11,7 +11,6 @@ pub(crate) mod relays;
 
 pub(crate) use encoded::{Encoded, Prepared, emit};
 pub(crate) use job::*;
-#[cfg(feature = "open")]
 pub(crate) use link::HAS_SPARE_LINKS;
 pub(crate) use link::{FRAME_EXTRA, FRAME_FLOOR, Link, LinkRef, Speed, Told};
 

@@ -117,12 +117,12 @@ pub(crate) fn is_contradicted(cx: &Context<'_>) -> bool {
         u64::from(base.wrapping_sub(own_base).cast_signed().unsigned_abs())
             > cx.config.skew.as_secs()
     };
-    let mut times = cx
-        .out
-        .links
-        .values()
-        .filter_map(|link| link.time())
-        .peekable();
+    // A neighbour that has no other may only repeat this node's time.
+    let time_of = |link: &Link| match link.told {
+        Told::Clock => Some(link.open.clocks.own_clock_base),
+        Told::Nothing | Told::Time | Told::Outvoted => link.time(),
+    };
+    let mut times = cx.out.links.values().filter_map(time_of).peekable();
     times.peek().is_some() && times.all(is_far)
 }
 

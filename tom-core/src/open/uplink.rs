@@ -14,6 +14,11 @@ pub(crate) struct LinkState {
 }
 
 impl LinkState {
+    /// Whether the peer is a guest that names all who are behind it.
+    pub(crate) fn leads_down(self) -> bool {
+        self.told.depth() > 0 && self.heard.depth() == 0 && self.heard != Services::default()
+    }
+
     pub(crate) const fn leads_up(self) -> bool {
         self.heard.depth() > 0 && self.told.depth() == 0
     }
@@ -36,9 +41,14 @@ pub(crate) fn is_only_relay(cx: &Context<'_>, link: &Link) -> bool {
 }
 
 /// How many carriers lie between a guest of this node and the open network.
-fn depth_of_guests(cx: &Context<'_>) -> Option<u8> {
+fn depth_of_guests(cx: &mut Context<'_>) -> Option<u8> {
     if is_inside(cx) {
+        cx.own.has_been_inside = true;
         return Some(1);
+    }
+    // It may be the last member that is left, and still has mail. With 1, two such nodes would each follow the other.
+    if cx.own.has_been_inside {
+        return Some(2);
     }
     let heard = cx.out.links.values().map(|it| it.open.uplink.heard.depth());
     Some(heard.filter(|depth| *depth > 0).min()? + 1)

@@ -132,7 +132,7 @@ impl Router<'_> {
             if takes_gateway {
                 is_eligible(link) && link.is_gateway()
             } else {
-                is_eligible(link) && (!link.is_spare() || takes_spare())
+                is_eligible(link) && (!link.is_spare() || !link.is_dead_end() && takes_spare())
             }
         };
         let mut candidates = 0u32;

@@ -53,7 +53,7 @@ requests! {
         /// The peer's address.
         address: Address,
     }
-    /// Gives the unproven messages to holders now, before the node stops or sleeps. The reply comes within 2 s, and is `ok` if each is proven or has a holder.
+    /// Gives the unproven messages to holders now, before the node stops or sleeps. The reply comes within 2 s, or later over a slow carrier, and is `ok` if each is proven or has a holder.
     "deposit" Deposit -> reply::Done {}
     /// Forgets the pair keys with a peer, so that messages to it may be classical again. Only the user should decide this.
     "unpin" Unpin -> reply::Done {

@@ -159,7 +159,7 @@ replies! {
     Gateway {
         /// Its address.
         address: Address,
-        /// The number of carriers between this node and the open network. 0: it does not lead there.
+        /// At most so many carriers lie between this node and the open network. 0: it does not lead there.
         depth: u8,
         /// Whether it holds this node's mail, so that this node can leave.
         holds_mail: bool,

@@ -173,11 +173,10 @@ impl Line {
         let now = around.now;
         self.health.note_input(now, bytes.len());
         while let Some(mut cell) = self.framing.next_cell(&mut bytes) {
+            let is_deaf = now < self.rests_until || around.reports.is_full();
             if cell.last_chunk().is_some_and(|it| self.sent.contains(it)) {
                 self.health.note_echo(now);
-            } else if now < self.rests_until || around.reports.is_full() {
-                self.health.note_sound(now);
-            } else if self.take_cell(around, &mut cell) {
+            } else if is_deaf || self.take_cell(around, &mut cell) {
                 self.health.note_sound(now);
             } else {
                 self.health.note_damage(now);

@@ -29,6 +29,8 @@ mod record;
 mod repair;
 mod report;
 mod sessions;
+#[cfg(test)]
+mod vectors;
 
 use alloc::boxed::Box;
 use alloc::collections::VecDeque;

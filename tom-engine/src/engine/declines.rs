@@ -73,7 +73,16 @@ impl Declines {
             Promise::MailFromIt if self.lacks_holder => Cell::GivenUp(NO_GATEWAY),
             Promise::Topics if self.lacks_directory => Cell::GivenUp(NO_DIRECTORY),
             Promise::Order if self.has_left_messages => Cell::GivenUp(LEFT_IN_STORE),
-            _ => Cell::Kept,
+            Promise::MailForIt
+            | Promise::MailFromIt
+            | Promise::Order
+            | Promise::Recall
+            | Promise::Blocks
+            | Promise::Healing
+            | Promise::Calls
+            | Promise::Files
+            | Promise::Groups
+            | Promise::Topics => Cell::Kept,
         }
     }
 

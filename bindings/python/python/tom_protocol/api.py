@@ -884,6 +884,26 @@ class StatusRequest(TypedDict):
     """Returns the node's address, links, role, score and counters."""
     do: Literal["status"]
 
+class CarrierStats(TypedDict):
+    """What a carrier has carried since it was attached."""
+    advice: str | None  # What to do about the hint, in words.
+    bytes_in: int  # The bytes that have arrived, whatever they were.
+    bytes_out: int  # The bytes that were sent.
+    bytes_per_s: int | None  # The speed of its link as measured, but at most the declared one. Null without a link.
+    damaged: int  # The packets that could not be read.
+    echoes: int  # The node's own packets that have come back.
+    guests: list[Address]  # The guests on a bus whose gateway this node is.
+    hint: str | None  # Why it seems to give no link: `silence`, `garbage`, `echo` or `wrong_peer`. Null during the first tries.
+    id: int  # The number that `attach` has returned.
+    medium: str  # `bytes`, `packets` or `bus`.
+    metered: bool  # Whether either end has called it metered.
+    named_peer: Address | None  # The only node with which it may link, if its description names one.
+    packets_in: int  # The packets of other nodes that have arrived undamaged.
+    packets_out: int  # The packets that were sent.
+    peers: list[Address]  # The nodes with which it has a link.
+    repeats: int  # The packets that were lost, and whose bytes were sent again.
+    round_trip_ms: int | None  # The round trip of its link, in milliseconds. Null without a link.
+
 class Counters(TypedDict):
     """What the node has counted since its start."""
     acks_passed: int  # The proofs that the node has forwarded for others.
@@ -912,6 +932,13 @@ class DropCount(TypedDict):
     count: int  # How often input was dropped for this reason.
     number: int  # The reason's number.
     reason: str  # The reason's name.
+
+class Gateway(TypedDict):
+    """The neighbour over a carrier that acts for a guest."""
+    address: Address  # Its address.
+    depth: int  # The number of carriers between this node and the open network. 0: it does not lead there.
+    gives_time: bool  # Whether this node takes its time from it. `clock_ahead_s` then says how wrong its own clock is.
+    holds_mail: bool  # Whether it holds this node's mail, so that this node can leave.
 
 class LinkStatus(TypedDict):
     """A live link to a neighbour."""
@@ -1024,6 +1051,8 @@ class _Status(TypedDict):
 
 class Status(_Status, TypedDict, total=False):
     """A snapshot of a running node."""
+    carrier_stats: list[CarrierStats] | None  # How each attached carrier is doing, if there is any.
+    gateway: Gateway | None  # The neighbour that acts for this node, if it has only carriers.
     rendezvous: Rendezvous | None  # How the node meets others through the DHT, if its user has turned that on.
 
 StatusAnswer: TypeAlias = Status

@@ -105,7 +105,7 @@ impl Guests<'_> {
         if !is_gateway(cx) {
             return;
         }
-        let own = cx.out.links.filter(|link| is_listed_guest(link));
+        let own = cx.out.links.filter(is_listed_guest);
         let own = own.map(|link| (link.handle, link.id, false));
         let behind = ring.neighbours.state.behind.all().iter();
         for (guest, link, is_behind) in own.chain(behind.map(|it| (it.0, it.1, true))) {

@@ -78,7 +78,10 @@ pub(crate) fn emit_behind(out: &mut [u8], guests: &[Handle]) -> Result<usize, To
 mod tests {
     use alloc::vec::Vec;
 
+    use serde_json::Value;
+
     use super::*;
+    use crate::wire::open::GuestFrame;
 
     /// The examples in gateways, "Frames".
     #[test]
@@ -92,6 +95,35 @@ mod tests {
         let len = emit_behind(&mut out, &guests).unwrap();
         assert_eq!(out[..len], [0x29, 8, 0, 1, 2, 3, 4, 5, 6, 7, 8]);
         assert_eq!(Vec::from_iter(parse_behind(&out[3..len]).unwrap()), guests);
+    }
+
+    #[test]
+    fn the_vectors_for_guests_and_gateways_pass() {
+        let path = concat!(
+            env!("CARGO_MANIFEST_DIR"),
+            "/../conformance/links/carriers.json"
+        );
+        let file: Value = serde_json::from_slice(&std::fs::read(path).unwrap()).unwrap();
+        for case in file["cases"].as_array().unwrap() {
+            let hex = case["input"].as_str().unwrap_or_default();
+            let byte = |at| u8::from_str_radix(&hex[at..at + 2], 16).unwrap();
+            let body = Vec::from_iter((0..hex.len()).step_by(2).map(byte));
+            let reads = &case["reads"];
+            let is_read_right = match case["layout"].as_str().unwrap() {
+                "guest" => GuestFrame::parse(&body).map(|it| it.guest.0 == body[..8]),
+                "gateway" => Services::parse(&body).map(|it| {
+                    reads["depth"] == it.depth()
+                        && reads["holds"] == it.holds_mail()
+                        && reads["locates"] == it.locates()
+                }),
+                "behind" => parse_behind(&body)
+                    .map(|it| Some(it.count()) == reads["handles"].as_array().map(Vec::len)),
+                _ => continue,
+            };
+            let outcome = is_read_right.map_err(|reason| alloc::format!("{reason:?}"));
+            let expected = case["drop"].as_str().map_or(Ok(true), |it| Err(it.into()));
+            assert_eq!(outcome, expected, "{}", case["name"]);
+        }
     }
 
     #[test]

@@ -5,7 +5,7 @@
 
 mod access;
 mod lines;
-mod packet;
+pub(super) mod packet;
 
 use alloc::boxed::Box;
 use alloc::collections::VecDeque;
@@ -182,15 +182,16 @@ impl Bus {
         let forwards = !is_waiting && (self.carrier.is_gateway || !self.lines.has_link());
         let (max_frame, buf) = match self.greeting {
             Some(told) if told.forwards != forwards => (told.max_frame, buf),
-            Some(_) | None => match self.mesh.poll_input(buf)? {
-                Input::Datagram { link, bytes } if link == channel => {
-                    let Some(Ok(Frame::Hello(hello))) = LinkFrames::new(bytes).next() else {
-                        return Some(Input::Datagram { link, bytes });
-                    };
-                    (hello.max_frame, bytes)
+            Some(_) | None => {
+                let input = self.mesh.poll_input(buf)?;
+                let Input::Datagram { link, bytes } = input else {
+                    return Some(input);
+                };
+                match LinkFrames::new(bytes).next() {
+                    Some(Ok(Frame::Hello(hello))) if link == channel => (hello.max_frame, bytes),
+                    Some(_) | None => return Some(Input::Datagram { link, bytes }),
                 }
-                other => return Some(other),
-            },
+            }
         };
         self.greeting = Some(Greeting {
             max_frame,

@@ -16,7 +16,7 @@ const MAGIC: u8 = 0xA8;
 const HAS_MORE: u8 = 1;
 const FROM_GATEWAY: u8 = 2;
 
-pub(super) type Checksum = [u8; CHECKSUM_LEN];
+pub(in crate::carrier) type Checksum = [u8; CHECKSUM_LEN];
 
 /// The first bytes of a node's handle.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -35,7 +35,7 @@ impl Name {
 
 /// What precedes a packet of a line. Spec CAR-30.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Header {
+pub(in crate::carrier) struct Header {
     pub(super) has_more: bool,
     pub(super) is_from_gateway: bool,
     pub(super) from: Name,
@@ -44,7 +44,7 @@ pub(super) struct Header {
 
 impl Header {
     /// Also returns the rest. `None`: the packet is not a line's.
-    pub(super) fn parse(packet: &[u8]) -> Option<(Self, &[u8])> {
+    pub(in crate::carrier) fn parse(packet: &[u8]) -> Option<(Self, &[u8])> {
         let (&[first, a, b, c, d, e, f, g, h], rest) = packet.split_first_chunk()?;
         let header = Self {
             has_more: first & HAS_MORE != 0,
@@ -83,7 +83,7 @@ fn checksum(packet: &[u8]) -> Checksum {
 }
 
 /// The packet in a frame, unless that is damaged. Spec CAR-28.
-pub(super) fn unframe(frame: &[u8]) -> Option<(&[u8], Checksum)> {
+pub(in crate::carrier) fn unframe(frame: &[u8]) -> Option<(&[u8], Checksum)> {
     let (packet, sum) = frame.split_last_chunk()?;
     (*sum == checksum(packet)).then_some((packet, *sum))
 }

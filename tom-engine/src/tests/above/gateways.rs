@@ -16,7 +16,7 @@ const SITE: u8 = 51;
 const HOUR: u64 = 3_600;
 const THREE_DAYS: i64 = 3 * 86_400;
 
-/// `TOM_GATEWAY_SEEDS=10` runs so many for each kind of guest. `.ci/run night` does.
+/// `TOM_GATEWAY_SEEDS=10` runs so many for each kind of guest. The step `ignored` does.
 fn seeds() -> Range<u8> {
     let count = std::env::var("TOM_GATEWAY_SEEDS").map_or(1, |it| it.parse().unwrap());
     0..count

@@ -14,8 +14,9 @@ const WINDOW: Span = Span::from_secs(100);
 const BYTES_PER_SECOND: u64 = 1_000;
 /// At rest, a carrier that is not metered is busy for at most this part of the time.
 const RESTING_SHARE: u64 = 10;
-/// A guest now and then asks its gateway about the mail that waits there. Spec GWY-6.
-const ROUND_BYTES: u64 = 400;
+/// A guest now and then asks its gateway about mail, and a holder that has missed a proof sends a short envelope again.
+/// Spec GWY-6, CUS-15.
+const ROUND_BYTES: u64 = 600;
 
 #[derive(Default)]
 pub(in crate::play) struct Rest {
