@@ -34,9 +34,6 @@ pub(crate) struct Own {
     /// Until there was a slow link, here or at a relay, no way needs to be looked at.
     #[cfg(feature = "open")]
     pub(crate) has_met_slow_link: bool,
-    /// Whether it has had a carrier and a neighbour in the open network at once.
-    #[cfg(feature = "open")]
-    pub(crate) has_been_inside: bool,
     /// Whether this run has left the record of a key or a pin unread. Spec LET-8.
     #[cfg(feature = "open")]
     pub(crate) has_unread_keys: bool,
@@ -66,8 +63,6 @@ impl Own {
             ring_rtt: crate::open::ring::RING_RTT,
             #[cfg(feature = "open")]
             has_met_slow_link: false,
-            #[cfg(feature = "open")]
-            has_been_inside: false,
             #[cfg(feature = "open")]
             has_unread_keys: false,
             #[cfg(feature = "open")]

@@ -41,13 +41,12 @@ pub(crate) fn is_only_relay(cx: &Context<'_>, link: &Link) -> bool {
 }
 
 /// How many carriers lie between a guest of this node and the open network.
-fn depth_of_guests(cx: &mut Context<'_>) -> Option<u8> {
+fn depth_of_guests(cx: &Context<'_>, has_been_inside: bool) -> Option<u8> {
     if is_inside(cx) {
-        cx.own.has_been_inside = true;
         return Some(1);
     }
     // It may be the last member that is left, and still has mail. With 1, two such nodes would each follow the other.
-    if cx.own.has_been_inside {
+    if has_been_inside {
         return Some(2);
     }
     let heard = cx.out.links.values().map(|it| it.open.uplink.heard.depth());
@@ -55,9 +54,10 @@ fn depth_of_guests(cx: &mut Context<'_>) -> Option<u8> {
 }
 
 /// Tells the peer of each spare link what this node does for it, if that has changed. Spec GWY-2.
-pub(crate) fn offer_services(cx: &mut Context<'_>, holds_mail: bool) {
+pub(crate) fn offer_services(cx: &mut Context<'_>, holds_mail: bool, has_been_inside: bool) {
     let forwards = cx.config.forwards();
-    let own = depth_of_guests(cx).filter(|depth| forwards && *depth <= Services::MAX_DEPTH);
+    let own = depth_of_guests(cx, has_been_inside)
+        .filter(|depth| forwards && *depth <= Services::MAX_DEPTH);
     let mut next = cx.out.links.oldest();
     while let Some(idx) = next {
         next = cx.out.links.after(idx);

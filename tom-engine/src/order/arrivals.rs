@@ -23,6 +23,8 @@ const CAPACITY: usize = 2_048;
 const TIPS: usize = 4;
 /// A message is late if one that is at most this many numbers further has been handed over.
 const NEAR: u64 = 1 << 20;
+/// How far a sender gets with a few restarts.
+const FEW_SKIPS: u64 = 1 << 42;
 
 #[derive(Debug)]
 struct Held {
@@ -34,6 +36,13 @@ struct Held {
 impl Held {
     const fn number(&self) -> Number {
         Number::of(self.message.id.reference)
+    }
+
+    /// Whether it continues the run that begins with this number. Spec ORD-4.
+    fn follows(&self, first: Number, written: UnixTime) -> bool {
+        // One run in 64 begins that near to another by chance, so far numbers need the time as a witness.
+        self.number().is_after(first, FEW_SKIPS)
+            || self.number().is_later_than(first) && self.message.written > written
     }
 
     const fn report_at(&self) -> Instant {
@@ -128,11 +137,15 @@ impl Sender {
         self.hand_over(now, message, out);
     }
 
-    /// Stops waiting for what is missing before the held messages that were not written after `number`.
-    fn skip_gaps_before(&mut self, now: Instant, number: Number, out: &mut VecDeque<Message>) {
-        let is_earlier = |held: &Held| !held.number().is_later_than(number);
+    /// Stops waiting for what is missing before the held messages that were not written after this one.
+    fn skip_gaps_before(
+        &mut self,
+        now: Instant,
+        (number, written): (Number, UnixTime),
+        out: &mut VecDeque<Message>,
+    ) {
         // Runs from different lives of the sender may be mixed.
-        while let Some(at) = self.held.iter().position(is_earlier)
+        while let Some(at) = (self.held.iter()).position(|it| !it.follows(number, written))
             && let Some(held) = self.held.remove(at)
         {
             self.skip_gap(now, held.message, out);
@@ -263,7 +276,7 @@ impl Arrivals {
         }
         if !has_orig || message.id.reference.0[7] != FOLLOWS {
             // Its sender has nothing earlier under way, so no gap before it will close. Spec ORD-4.
-            sender.skip_gaps_before(now, number, out);
+            sender.skip_gaps_before(now, (number, message.written), out);
         } else if !sender.is_next(number) {
             sender.hold(now, message);
             let due = now.plus(if self.reports_gaps {
@@ -282,7 +295,8 @@ impl Arrivals {
     /// Stops waiting for what is missing before this sender's restored messages, up to a number.
     pub(crate) fn release_before(&mut self, now: Instant, id: DeliveryId) {
         let at = self.find(id.sender, now);
-        self.senders[at].skip_gaps_before(now, Number::of(id.reference), &mut self.ready);
+        let last = (Number::of(id.reference), UnixTime::from_secs(0));
+        self.senders[at].skip_gaps_before(now, last, &mut self.ready);
     }
 
     #[inline]

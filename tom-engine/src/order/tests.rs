@@ -79,6 +79,19 @@ fn the_runs_of_two_lives_of_a_sender_come_in_order_or_are_marked_as_late() {
 }
 
 #[test]
+fn a_new_run_that_begins_a_little_below_an_old_one_releases_it() {
+    let old = run(MessageId([0x11; 16]), &[false]);
+    let mut new = MessageId([0x11; 16]);
+    new.0[6] -= 1;
+    let mut arrivals = Arrivals::new(false);
+    arrivals.arrive(Instant::ZERO, message(2, old[1], 1), true);
+    arrivals.arrive(Instant::ZERO, message(2, new, 2), false);
+    let handed = core::iter::from_fn(|| arrivals.take_ready());
+    let handed: Vec<_> = handed.map(|it| it.id.reference).collect();
+    assert_eq!(handed, [old[1].reference(), new.reference()]);
+}
+
+#[test]
 fn a_message_that_was_passed_over_before_a_restart_is_late() {
     let (mut arrivals, ids) = (Arrivals::new(false), run(MessageId([1; 16]), &[true]));
     arrivals.restore(

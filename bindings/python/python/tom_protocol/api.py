@@ -294,8 +294,8 @@ class DeclineInvitationRequest(TypedDict):
 DeclineInvitationAnswer: TypeAlias = Done
 
 class DepositRequest(TypedDict):
-    """Gives the unproven messages to holders now, before the node stops or sleeps. The reply comes within 2 s, and is
-    `ok` if each is proven or has a holder."""
+    """Gives the unproven messages to holders now, before the node stops or sleeps. The reply comes within 2 s, or later
+    over a slow carrier, and is `ok` if each is proven or has a holder."""
     do: Literal["deposit"]
 
 DepositAnswer: TypeAlias = Done
@@ -936,7 +936,7 @@ class DropCount(TypedDict):
 class Gateway(TypedDict):
     """The neighbour over a carrier that acts for a guest."""
     address: Address  # Its address.
-    depth: int  # The number of carriers between this node and the open network. 0: it does not lead there.
+    depth: int  # At most so many carriers lie between this node and the open network. 0: it does not lead there.
     gives_time: bool  # Whether this node takes its time from it. `clock_ahead_s` then says how wrong its own clock is.
     holds_mail: bool  # Whether it holds this node's mail, so that this node can leave.
 

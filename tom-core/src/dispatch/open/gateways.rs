@@ -26,8 +26,11 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         if !uplink::may_have_carriers(&self.cx) {
             return;
         }
-        let holds_mail = self.open.custody().is_some_and(|it| it.holds_for_others());
-        uplink::offer_services(&mut self.cx, holds_mail);
+        let (holds_mail, has_been_inside) = self.open.custody().map_or((false, false), |it| {
+            it.state.has_been_inside |= uplink::is_inside(&self.cx);
+            (it.holds_for_others(), it.state.has_been_inside)
+        });
+        uplink::offer_services(&mut self.cx, holds_mail, has_been_inside);
         let holder = uplink::holder(&self.cx).map(|at| at.id);
         if let Some(mut custody) = self.open.custody()
             && core::mem::replace(&mut custody.state.gateway, holder) != holder

@@ -223,6 +223,8 @@ pub(crate) struct State {
     holds_for_others: bool,
     /// The link over which a guest deposits its mail.
     pub(crate) gateway: Option<LinkId>,
+    /// Whether it has had a carrier and a neighbour in the open network at once. Spec GWY-2.
+    pub(crate) has_been_inside: bool,
     /// Only a closed node draws from it.
     rng: Drbg,
     /// Until then an own envelope may exist that no table knows, so no recall counts as complete.
@@ -333,6 +335,7 @@ impl Store {
             state: State {
                 holds_for_others: true,
                 gateway: None,
+                has_been_inside: false,
                 rng: make.rng,
                 doubts_until: None,
                 complete_since: Instant::ZERO,

@@ -9,6 +9,7 @@ use crate::tests::wires::{Model, Wire};
 use crate::{Carrier, Setup};
 
 const MEMBERS: Range<u8> = 10..40;
+const FEW_MEMBERS: Range<u8> = 10..22;
 const GATEWAY: u8 = 12;
 const FRIEND: u8 = 13;
 const GUEST: u8 = 50;
@@ -20,6 +21,11 @@ const THREE_DAYS: i64 = 3 * 86_400;
 fn seeds() -> Range<u8> {
     let count = std::env::var("TOM_GATEWAY_SEEDS").map_or(1, |it| it.parse().unwrap());
     0..count
+}
+
+/// Only then do all members run, and for all the hours.
+fn is_long_run() -> bool {
+    std::env::var_os("TOM_GATEWAY_SEEDS").is_some()
 }
 
 fn serial() -> Model {
@@ -75,7 +81,8 @@ impl Town {
     }
 
     fn with_guest(way: Way, seed: u8) -> Self {
-        let mut town = Self::of(seed, MEMBERS);
+        let members = if is_long_run() { MEMBERS } else { FEW_MEMBERS };
+        let mut town = Self::of(seed, members);
         town.add_guest(way);
         town.0.run(300);
         town
@@ -162,8 +169,7 @@ impl Town {
 
     /// One hour stands for them in the gate. Pointers and attempt numbers are gone by then too.
     fn pass_hours(&mut self, hours: u64) {
-        let is_long_run = std::env::var_os("TOM_GATEWAY_SEEDS").is_some();
-        let secs = if is_long_run { hours * HOUR } else { HOUR };
+        let secs = if is_long_run() { hours * HOUR } else { HOUR };
         self.0.run(secs);
     }
 }
@@ -365,13 +371,20 @@ fn a_guest_finds_a_service_and_is_found() {
             town.0.ok(provider, serve.list(true));
         }
         town.0.run(2 * way.limit());
-        for (asker, name, provider) in [(GUEST, "printer", FRIEND), (30, "pump", GUEST)] {
+        for (asker, name, provider) in [(GUEST, "printer", FRIEND), (20, "pump", GUEST)] {
             let asked = town.0.begin(asker, request::Find::new(name.into()));
             let found = reply_of!(Providers, town.0.finish(asker, asked));
             assert_eq!(found.len(), 1, "{way:?} {name}");
             assert_eq!(found[0].address, address(provider));
         }
     }
+}
+
+#[test]
+fn a_guest_refuses_a_broadcast() {
+    let mut town = Town::with_guest(Way::Line, 0);
+    let broadcast = request::Broadcast::new(crate::api::Hex(b"hello".to_vec()));
+    town.0.refuses(GUEST, broadcast, "carrier");
 }
 
 #[test]

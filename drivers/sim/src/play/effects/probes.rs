@@ -110,7 +110,11 @@ pub(super) const DEPOSIT: Probe = Probe::State {
 };
 
 pub(super) const BROADCAST: Probe = Probe::State {
-    at: AN_OPEN_PEER,
+    // Spec CAR-20.
+    at: |scene, watch| {
+        let has_guest = scene.is_guest(watch.node) || scene.is_guest(watch.peer);
+        AN_OPEN_PEER(scene, watch).filter(|_| !has_guest)
+    },
     holds: |scene, watch| {
         let Request::Broadcast(broadcast) = &watch.request else {
             return None;
