@@ -122,7 +122,14 @@ fn twins_that_agree_pass_and_replay_exactly() {
 fn only_a_cell_of_the_table_excuses_a_difference() {
     let guest = "carrier = [{ nodes = [0, 1], without_udp = [1], speed = '1Mbit/s', twin = true }]";
     let said = Folder::with(&twins(guest)).expect(0, "hunt a.toml --seeds 1 --budget 0");
-    assert!(said.contains("were compared: 1; excused: 1"), "{said}");
+    assert!(said.contains("were compared: 2; excused: 0"), "{said}");
+
+    // A node without a store gives up its blocks.
+    let volatile = twins("node = [{ node = 3, settings = 'no-store', twin = true }]");
+    let block = "event = [{ at = '10s', kind = 'block', node = 3, peer = 0 },";
+    let blocking = volatile.replace("event = [", block);
+    let said = Folder::with(&blocking).expect(0, "hunt a.toml --seeds 1 --budget 0");
+    assert!(said.contains("were compared: 2; excused: 1"), "{said}");
 
     // No cell says that a program which is no member refuses a long message.
     let short = twins("node = [{ node = 1, settings = 'no-member', twin = true }]");
