@@ -155,11 +155,11 @@ impl Sender {
 
     fn hold(&mut self, now: Instant, message: Message) {
         let number = Number::of(message.id.reference);
-        let later = self
-            .held
-            .iter()
-            .rev()
-            .take_while(|held| held.number().is_later_than(number));
+        // A sender that has forgotten a proven message may skip less far than it did for that one. Spec ORD-11.
+        let is_forgotten =
+            |held: &Held| number.resumes(held.number()) && held.message.written < message.written;
+        let later = (self.held.iter().rev())
+            .take_while(|held| held.number().is_later_than(number) && !is_forgotten(held));
         let at = self.held.len() - later.count();
         self.held.insert(
             at,

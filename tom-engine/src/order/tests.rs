@@ -92,6 +92,20 @@ fn a_new_run_that_begins_a_little_below_an_old_one_releases_it() {
 }
 
 #[test]
+fn of_two_skips_from_one_missing_message_the_older_comes_first() {
+    let skip_to = |high: u8| MessageId([1, 0, 0, 0, high, 0, 0, FOLLOWS, 0, 0, 0, 0, 0, 0, 0, 0]);
+    let (older, mut newer) = (message(2, skip_to(9), 1), message(2, skip_to(5), 2));
+    newer.written = UnixTime::from_secs(60);
+    let written = [older.id, newer.id];
+    let mut arrivals = Arrivals::new(false);
+    arrivals.arrive(Instant::ZERO, older, true);
+    arrivals.arrive(Instant::ZERO, newer, true);
+    arrivals.tick(Instant::ZERO.plus(Span::from_secs(60)));
+    let handed = core::iter::from_fn(|| arrivals.take_ready());
+    assert_eq!(handed.map(|it| it.id).collect::<Vec<_>>(), written);
+}
+
+#[test]
 fn a_message_that_was_passed_over_before_a_restart_is_late() {
     let (mut arrivals, ids) = (Arrivals::new(false), run(MessageId([1; 16]), &[true]));
     arrivals.restore(
