@@ -188,4 +188,10 @@ impl<S: crate::storage::Storage, K: crate::identity::Keys, C: crate::crypto::Sui
     pub fn gateway(&mut self) -> Option<super::Gateway> {
         self.world().gateway()
     }
+
+    /// Whether this guest has the only copy of an envelope of its own guests. Spec GWY-4.
+    #[doc(hidden)]
+    pub fn would_strand_guests(&mut self) -> bool {
+        self.world().would_strand_guests()
+    }
 }

@@ -107,6 +107,8 @@ pub(crate) fn gateway(cx: &Context<'_>) -> Option<LinkRef> {
 #[inline]
 pub(crate) fn holder(cx: &Context<'_>) -> Option<LinkRef> {
     best(cx, |link| {
-        link.open.uplink.heard.holds_mail() && (link.is_gateway() || is_only_relay(cx, link))
+        let LinkState { heard, told } = link.open.uplink;
+        let is_only_peer = told.depth() == 0 && is_only_relay(cx, link);
+        heard.holds_mail() && (link.is_gateway() || is_only_peer)
     })
 }

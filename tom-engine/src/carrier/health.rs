@@ -28,7 +28,7 @@ impl Hint {
                 "nobody answers at its other end; check that node, the connection and its speed"
             }
             Self::Garbage => {
-                "garbage arrives; check that both ends have the same speed and framing, and no XON/XOFF"
+                "garbage arrives; check that both ends have the same speed and framing, and no XON/XOFF, and that both or neither are on a bus"
             }
             Self::Echo => {
                 "this node hears its own bytes; turn the echo off, or describe a shared line as a bus"

@@ -75,8 +75,11 @@ impl Deposits {
     }
 }
 
-/// The age of the newest message that only this node has.
+/// The age of the newest message that only this node has. Those of its guests count as new.
 pub(super) fn youngest_unkept<K: Keys>(base: &mut Base<K>, spool: &MaybeSpool) -> Option<Span> {
+    if crate::HAS_CARRIERS && base.node.would_strand_guests() {
+        return Some(Span::ZERO);
+    }
     let mut messages = base.node.unsettled();
     if let Some(spool) = spool.get() {
         spool.list_outgoing(base.now, base.time(), &mut messages);

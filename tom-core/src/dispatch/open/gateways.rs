@@ -23,13 +23,14 @@ use crate::wire::open::{Services, parse_behind};
 impl<K: Keys, C: Suite> World<'_, K, C> {
     /// A link has come or gone, or its peer has said what it is. Spec GWY-2, GWY-10.
     pub(in crate::dispatch) fn review_gateways(&mut self) {
+        // The first carrier may come after the last neighbour has left.
+        let (holds_mail, has_been_inside) = self.open.custody().map_or((false, false), |it| {
+            it.state.has_been_inside = it.state.has_been_inside || uplink::is_inside(&self.cx);
+            (it.holds_for_others(), it.state.has_been_inside)
+        });
         if !uplink::may_have_carriers(&self.cx) {
             return;
         }
-        let (holds_mail, has_been_inside) = self.open.custody().map_or((false, false), |it| {
-            it.state.has_been_inside |= uplink::is_inside(&self.cx);
-            (it.holds_for_others(), it.state.has_been_inside)
-        });
         uplink::offer_services(&mut self.cx, holds_mail, has_been_inside);
         let holder = uplink::holder(&self.cx).map(|at| at.id);
         if let Some(mut custody) = self.open.custody()
@@ -167,6 +168,12 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         let message = self.delivery.outbox.get(idx);
         let is_long = message.is_some_and(|it| it.envelope.len() > crate::config::CARRIED_BY_ALL);
         is_long && self.cx.out.link_is(at, Link::is_metered) && !self.must_leave_room(idx)
+    }
+
+    /// Spec GWY-4.
+    pub(crate) fn would_strand_guests(&mut self) -> bool {
+        let custody = self.open.custody();
+        custody.is_some_and(|it| it.would_strand_guests(&self.cx))
     }
 
     /// The neighbour through which this node reaches the open network, if it is a guest or closed.

@@ -31,6 +31,10 @@ impl Item {
         self.own.is_none() && self.source.0.starts_with(&GUEST)
     }
 
+    fn strands_a_guest(&self, cx: &Context<'_>) -> bool {
+        self.is_from_guest() && self.held == 0 && !self.has_expired(cx)
+    }
+
     /// What a member holds for the network stays here, even while it has only its carrier.
     fn goes_over(&self, link: &Link) -> bool {
         let is_from_here = self.own.is_some() || self.source == LETTERS;
@@ -149,6 +153,23 @@ impl Custody<'_> {
         self.places.for_each_mut(|place| place.asked.clear());
         for (idx, _) in self.places.iter() {
             self.turns.set(idx, cx.now);
+        }
+    }
+
+    /// Whether a guest's envelope would stay behind if this node, which is a guest too, stopped. Spec GWY-4.
+    pub(crate) fn would_strand_guests(&self, cx: &Context<'_>) -> bool {
+        !uplink::is_inside(cx) && self.items.values().any(|item| item.strands_a_guest(cx))
+    }
+
+    /// Begins the rounds for such envelopes now.
+    pub(super) fn hurry_mail_of_guests(&mut self, cx: &Context<'_>) {
+        if uplink::holder(cx).is_none() {
+            return;
+        }
+        for (idx, place) in self.places.iter() {
+            if self.items_of(place.place).any(|it| it.strands_a_guest(cx)) {
+                self.turns.set(idx, cx.now);
+            }
         }
     }
 

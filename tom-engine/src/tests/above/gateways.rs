@@ -216,6 +216,33 @@ fn a_friend_gets_the_mail_of_a_guest_that_has_switched_off() {
 }
 
 #[test]
+fn a_site_deposits_the_mail_of_its_guests_before_it_stops() {
+    let mut town = Town::with_guest(Way::BusBehindLine, 0);
+    town.prove(GUEST, FRIEND, 300);
+    town.0.stop(FRIEND);
+    town.0.run(60);
+    town.0.send(GUEST, FRIEND, b"later");
+    for node in [GUEST, SITE] {
+        town.deposit(node);
+        town.0.stop(node);
+    }
+    town.0.run(600);
+    town.start(FRIEND);
+    town.await_mail(FRIEND, b"later", 60);
+}
+
+#[test]
+fn the_last_member_is_still_the_gateway_of_a_new_line() {
+    let mut town = Town::of(0, MEMBERS.start..GATEWAY + 1);
+    (MEMBERS.start..GATEWAY).for_each(|member| town.0.stop(member));
+    town.0.run(300);
+    town.add_guest(Way::Line);
+    town.0.run(60);
+    assert_eq!(town.status(GUEST).gateway.unwrap().depth, 2);
+    assert!(town.status(GATEWAY).gateway.is_none());
+}
+
+#[test]
 fn long_mail_for_an_absent_friend_crosses_a_satellite_once() {
     for seed in seeds() {
         let mut town = Town::with_guest(Way::Metered, seed);
