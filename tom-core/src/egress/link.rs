@@ -259,12 +259,6 @@ impl Link {
         }
     }
 
-    /// Whether its peer is a guest, to which any other way would cross a carrier too. Spec GWY-12.
-    #[inline(always)]
-    pub(crate) fn is_only_way(&self) -> bool {
-        cfg!(feature = "open") && self.is_dead_end() && !self.is_metered()
-    }
-
     /// Whether its bytes are too dear for an exchange of keys that nobody insists on. Spec HYB-19.
     #[cfg(feature = "hybrid")]
     pub(crate) fn is_scarce(&self) -> bool {
