@@ -2,7 +2,7 @@
 
 use alloc::vec::Vec;
 
-use tom_core::api::{MessageState, Protection};
+use tom_core::api::{Gateway, MessageState, Protection};
 use tom_core::identity::{Keys, PublicKey};
 use tom_core::report::PeerInfo;
 use tom_core::wire::MessageId;
@@ -12,6 +12,12 @@ use crate::Port;
 use crate::api::{Id, reply};
 
 impl<K: Keys> Base<K> {
+    /// The neighbour through which a guest or a closed node reaches the open network.
+    #[inline(always)]
+    pub(crate) fn gateway(&mut self) -> Option<Gateway> {
+        crate::HAS_CARRIERS.then(|| self.node.gateway())?
+    }
+
     pub(crate) fn path(&mut self, id: Id) -> Option<reply::Path> {
         let id = self.node.whole_id(id.0)?;
         let mut path = reply::Path::from(self.node.message_path(id)?);

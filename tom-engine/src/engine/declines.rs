@@ -34,7 +34,7 @@ impl Declines {
     pub(super) fn of<K: Keys>(messenger: &mut Messenger<K>) -> Self {
         let guest = guest_kind(messenger);
         let has_only_closed_peers = messenger.base.node.has_only_closed_peers();
-        let gateway = guest.and_then(|_| messenger.base.node.gateway());
+        let gateway = guest.and_then(|_| messenger.base.gateway());
         let settings = messenger.base.node.settings();
         Self {
             kinds: [

@@ -149,8 +149,7 @@ impl<K: Keys> Engine<K> {
             }
             Request::Broadcast(request) => {
                 // Gossip takes no spare link. Spec CAR-20.
-                let gateway = crate::HAS_CARRIERS.then(|| messenger.base.node.gateway());
-                if gateway.flatten().is_some_and(|it| it.is_carried) {
+                if messenger.base.gateway().is_some_and(|it| it.is_carried) {
                     return Err(RequestError::coded(
                         Code::Unsupported,
                         "a broadcast does not cross a carrier; publish on a topic",

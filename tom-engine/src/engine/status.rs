@@ -7,9 +7,9 @@ use tom_core::identity::Keys;
 
 use super::Engine;
 use super::declines::Declines;
+use crate::HAS_STREAMS;
 use crate::api::Address;
 use crate::api::reply::{DropCount, Gateway, LinkStatus, Status, Table};
-use crate::{HAS_CARRIERS, HAS_STREAMS};
 
 impl<K: Keys> Engine<K> {
     /// The node's status, as the request `status` returns it.
@@ -49,8 +49,7 @@ impl<K: Keys> Engine<K> {
         let queues = self.queues();
         let declines = Declines::of(&mut self.messenger).list();
         let base = &mut self.messenger.base;
-        let gateway = HAS_CARRIERS.then(|| base.node.gateway()).flatten();
-        let gateway = gateway.filter(|it| it.is_carried).map(|it| Gateway {
+        let gateway = base.gateway().filter(|it| it.is_carried).map(|it| Gateway {
             address: it.peer.into(),
             depth: it.depth,
             holds_mail: it.holds_mail,

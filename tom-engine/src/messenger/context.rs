@@ -70,7 +70,7 @@ impl<K: Keys> Context for Messenger<K> {
     }
 
     fn gateway(&mut self) -> Option<Gateway> {
-        crate::HAS_CARRIERS.then(|| self.base.node.gateway())?
+        self.base.gateway()
     }
 
     fn long_segment_len(&mut self, peer: &PublicKey) -> Option<usize> {

@@ -58,8 +58,7 @@ impl Deposits {
         let is_untried = |age| self.given_up.is_none_or(|at| age < now.since(at));
         let has_hope = unkept.is_some_and(is_untried);
         // A guest's mail has to cross its carrier first.
-        let gateway = crate::HAS_CARRIERS.then(|| base.node.gateway()).flatten();
-        let holder = gateway.filter(|gateway| gateway.holds_mail);
+        let holder = base.gateway().filter(|gateway| gateway.holds_mail);
         let timeout = TIMEOUT.plus(holder.map_or(Span::ZERO, |it| it.patience));
         for (id, asked) in core::mem::take(&mut self.waiting) {
             if has_hope && now.since(asked) < timeout {
