@@ -223,7 +223,7 @@ pub(crate) struct State {
     holds_for_others: bool,
     /// The link over which a guest deposits its mail.
     pub(crate) gateway: Option<LinkId>,
-    /// Whether it has had a carrier and a neighbour in the open network at once. Spec GWY-2.
+    /// Whether it has had a neighbour in the open network in this run. Spec GWY-2.
     pub(crate) has_been_inside: bool,
     /// Only a closed node draws from it.
     rng: Drbg,
