@@ -94,10 +94,21 @@ impl Sender {
                 .is_some_and(|(to, then)| to.is_later_than(number) && ends <= then)
     }
 
-    fn hand_over(&mut self, now: Instant, message: Message, out: &mut VecDeque<Message>) {
+    fn hand_over(
+        &mut self,
+        now: Instant,
+        mut message: Message,
+        is_past_gap: bool,
+        out: &mut VecDeque<Message>,
+    ) {
+        // A later one of its run may have been taken for another run, or have waited in front of one.
+        message.late = !message.restored && self.is_late(&message);
+        if message.late {
+            return out.push_back(message);
+        }
         let number = Number::of(message.id.reference);
         // A skip may hide messages after all, and these must then count as late.
-        if self.tips.iter().flatten().any(|tip| number.resumes(*tip)) {
+        if is_past_gap || self.tips.iter().flatten().any(|tip| number.resumes(*tip)) {
             self.skipped_to = Some((number, message.ends.as_secs()));
         }
         self.note_handed(number);
@@ -112,7 +123,7 @@ impl Sender {
             .position(|held| self.is_next(held.number()))
             && let Some(held) = self.held.remove(at)
         {
-            self.hand_over(now, held.message, out);
+            self.hand_over(now, held.message, false, out);
         }
     }
 
@@ -122,19 +133,9 @@ impl Sender {
             let Some(held) = self.held.pop_front() else {
                 break;
             };
-            self.skip_gap(now, held.message, out);
+            self.hand_over(now, held.message, true, out);
         }
         self.release_next(now, out);
-    }
-
-    fn skip_gap(&mut self, now: Instant, mut message: Message, out: &mut VecDeque<Message>) {
-        // A later one of its run may have waited in front of another run.
-        message.late = !message.restored && self.is_late(&message);
-        if message.late {
-            return out.push_back(message);
-        }
-        self.skipped_to = Some((Number::of(message.id.reference), message.ends.as_secs()));
-        self.hand_over(now, message, out);
     }
 
     /// Stops waiting for what is missing before the held messages that were not written after this one.
@@ -148,7 +149,7 @@ impl Sender {
         while let Some(at) = (self.held.iter()).position(|it| !it.follows(number, written))
             && let Some(held) = self.held.remove(at)
         {
-            self.skip_gap(now, held.message, out);
+            self.hand_over(now, held.message, true, out);
         }
         self.release_next(now, out);
     }
@@ -288,7 +289,7 @@ impl Arrivals {
             self.due = Some(self.due.map_or(due, |at| at.min(due)));
             return;
         }
-        sender.hand_over(now, message, out);
+        sender.hand_over(now, message, false, out);
         sender.release_next(now, out);
     }
 

@@ -147,6 +147,18 @@ fn many_senders_do_not_push_out_one_whose_message_waits() {
     assert_eq!(core::iter::from_fn(|| arrivals.take_ready()).count(), 2);
 }
 
+#[test]
+fn a_first_message_that_many_restarts_within_a_second_have_overtaken_is_late() {
+    let (mut arrivals, ids) = (Arrivals::new(false), run(MessageId([1; 16]), &[true; 20]));
+    for number in (1..=20).chain([0]) {
+        arrivals.arrive(Instant::ZERO, message(2, ids[number], number), true);
+    }
+    let read = Vec::from_iter(core::iter::from_fn(|| arrivals.take_ready()));
+    let (first, later) = read.split_last().unwrap();
+    assert_eq!((first.id.reference, first.late), (ids[0].reference(), true));
+    assert!(!later.is_empty() && later.iter().all(|it| !it.late));
+}
+
 proptest! {
     /// Each arrives after its own delay, so in any order.
     #[test]
