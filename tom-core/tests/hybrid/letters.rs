@@ -97,6 +97,21 @@ fn both_may_move_at_once() {
     assert_nothing_leaked(&village);
 }
 
+/// LET-4. Ann gets Ben's reply and his later offer in one turn, in an order that depends on the seed.
+#[test]
+fn a_late_reply_does_not_bring_back_a_key_that_its_writer_has_lost() {
+    for seed in 0..8 {
+        let mut village = absent_friends(seed);
+        move_house(&mut village, ANN);
+        turn(&mut village, BEN, Some(b"secret for Ann"));
+        move_house(&mut village, BEN);
+        turn(&mut village, ANN, Some(b"secret for Ben"));
+        turn(&mut village, BEN, None);
+        assert_eq!(village.times(ANN, b"secret for Ann"), 1, "{seed}");
+        assert_eq!(village.times(BEN, b"secret for Ben"), 1, "{seed}");
+    }
+}
+
 /// LET-5. Ben has lost his pin too, and leaves before he would mail an offer.
 #[test]
 fn a_sender_learns_that_her_mail_was_unreadable_and_seals_it_again() {

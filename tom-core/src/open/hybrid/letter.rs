@@ -70,12 +70,14 @@ pub(crate) struct Letter<'a> {
     has_unreadable_mail: bool,
     /// When its sender's newest prekey was created, or 0.
     pub(crate) prekey: u32,
+    /// That of the envelope in which it came. All letters live equally long, so it orders those of one writer.
+    expiry: u32,
     enclosure: Enclosure<'a>,
 }
 
 impl<'a> Letter<'a> {
     /// `None`: it is another kind of PAD.
-    pub(crate) fn parse(body: &'a [u8]) -> Option<Self> {
+    pub(crate) fn parse(body: &'a [u8], expiry: u32) -> Option<Self> {
         let (label, rest) = body.split_first_chunk::<4>()?;
         let (id, rest) = rest.split_first_chunk()?;
         let (flags, rest) = rest.split_first()?;
@@ -91,6 +93,7 @@ impl<'a> Letter<'a> {
             has_no_key: flags & HAS_NO_KEY != 0,
             has_unreadable_mail: flags & HAS_UNREADABLE_MAIL != 0,
             prekey: u32::from_le_bytes(*prekey),
+            expiry,
             enclosure,
         })
     }
@@ -188,6 +191,7 @@ impl Pairs<'_> {
             has_no_key: !pair.has_keys(),
             has_unreadable_mail: core::mem::take(&mut pair.has_unreadable_mail),
             prekey,
+            expiry: 0,
             enclosure: Enclosure::Key(&key),
         };
         pair.is_mail_refused = false;
@@ -248,6 +252,9 @@ impl Pairs<'_> {
         // The reply may never arrive, so it replaces no key that could still work.
         let has_nothing_to_lose = offer.has_no_key || !pair.has_key_for_mail(cx.now);
         let serial = pair.add(secret, offer.terms, cx.unix()?, cx.now);
+        if offer.has_no_key {
+            pair.lost_before = pair.lost_before.max(offer.expiry);
+        }
         if has_nothing_to_lose {
             pair.confirm(serial, cx.now);
         } else if offer.has_unreadable_mail {
@@ -262,6 +269,7 @@ impl Pairs<'_> {
             has_no_key: false,
             has_unreadable_mail: false,
             prekey,
+            expiry: 0,
             enclosure: Enclosure::Ciphertext(&ciphertext),
         };
         Some(reply.to_bytes())
@@ -285,7 +293,14 @@ impl Pairs<'_> {
         let shared = kem::decapsulate(seed, ciphertext);
         let secret = kem::pair_key::<C>(&shared, [peer, own], &hash, ciphertext);
         let serial = pair.add(secret, reply.terms, cx.unix()?, cx.now);
-        self.confirm(cx, peer, serial);
+        if reply.expiry < pair.lost_before {
+            // The writer has lost this key since, but its earlier mail may be sealed under it.
+            pair.keys.last_mut()?.fresh_until = cx.now;
+            pair.offer.as_mut()?.is_answered = true;
+            self.store(cx, peer);
+        } else {
+            self.confirm(cx, peer, serial);
+        }
         Some(())
     }
 

@@ -107,6 +107,8 @@ pub(crate) struct Pair {
     pub(crate) is_mail_refused: bool,
     /// Whether a SEAL that claims to be from the peer was unreadable here. Spec LET-6.
     pub(super) has_unreadable_mail: bool,
+    /// The expiry of the peer's latest offer with `no_key`. The key of an earlier reply is lost. Spec LET-4.
+    pub(super) lost_before: u32,
     pub(super) offer: Option<Box<MailedOffer>>,
     pub(super) errand: Errand,
     /// That of the last record, or 0 if there is none.
@@ -135,6 +137,7 @@ impl Pair {
             is_prepared: false,
             is_mail_refused: false,
             has_unreadable_mail: false,
+            lost_before: 0,
             offer: None,
             errand: Errand::Ask,
             version: 0,

@@ -104,15 +104,7 @@ impl<'a> Excuses<'a> {
             let index = node as usize;
             first.kinds[index] == second.kinds[index] && !self.declines(node, Promise::Healing)
         };
-        // The letters of two moves may be answered in either order, so the first play may have been lucky.
-        let is_move = |action| matches!(action, Action::RollBack { node, .. } if [fact.from, fact.to].contains(&node));
-        let recent_moves = self
-            .times_of(is_move)
-            .filter(|at| *at <= fact.begun && at.plus(LIFE) > fact.begun);
-        first.facts.contains(fact)
-            && heals_alike(fact.from)
-            && heals_alike(fact.to)
-            && recent_moves.count() <= 1
+        first.facts.contains(fact) && heals_alike(fact.from) && heals_alike(fact.to)
     }
 
     /// A recall names its sender's last message.

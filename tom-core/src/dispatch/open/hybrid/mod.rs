@@ -248,7 +248,8 @@ impl<K: Keys, C: Suite> Hybrid for World<'_, K, C> {
     fn on_exchange(&mut self, receipt: &mut Receipt, content: &[u8]) -> Result<(), DropReason> {
         let at = receipt.contact;
         let body = pad_body(content);
-        if let Some(letter) = body.and_then(Letter::parse) {
+        if let Some(letter) = body.and_then(|body| Letter::parse(body, receipt.arrival.head.expiry))
+        {
             return self.on_letter(at, letter);
         }
         let pad = body.and_then(Pad::parse);
