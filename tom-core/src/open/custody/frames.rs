@@ -5,7 +5,7 @@ use super::persist::{forgets, persist};
 use super::replicate::note_progress;
 use super::routed::{asks_leaf_set, is_nearest};
 use super::timers::{SPREAD, TURN};
-use super::{Custody, NewItem, Reach};
+use super::{Custody, NewItem, Reach, ReplicaSet};
 use crate::api::Event;
 use crate::concern::UNKNOWN_FRAME;
 use crate::config::MAX_LIFE;
@@ -359,10 +359,9 @@ impl Custody<'_> {
     }
 
     /// Checks a proof against the envelopes held here. Spec CUS-8.
-    pub(crate) fn check_proof<C: Suite>(&mut self, proof: Proof) -> Result<Proven, DropReason> {
+    pub(crate) fn check_proof<C: Suite>(&self, proof: Proof) -> Result<Proven, DropReason> {
         let Proof { reference, secret } = proof;
         let Some(item) = self.items.by_key(&reference.0) else {
-            self.mark_announced(reference);
             let done = self.proofs.find(&reference.0);
             return Ok(done.map_or(Proven::Nothing, |_| Proven::Before));
         };
@@ -400,6 +399,20 @@ impl Custody<'_> {
         Ok(own.is_some())
     }
 
+    /// Nobody else may know of the copies that this holder has given. Spec CUS-9.
+    fn must_tell_replicas(&self, cx: &Context<'_>, reference: Reference) -> bool {
+        let proof = self.proofs.by_key(&reference.0);
+        let has_replicas = proof.is_some_and(|it| !it.is_own && it.replicas != ReplicaSet::EMPTY);
+        has_replicas && cx.config.serves_devices()
+    }
+
+    /// Another node has sent a proof that is known here, and so tells the other holders too.
+    pub(crate) fn on_repeated_proof(&mut self, cx: &Context<'_>, reference: Reference) {
+        if !self.must_tell_replicas(cx, reference) {
+            self.mark_announced(reference);
+        }
+    }
+
     /// Replaces a held envelope by its checked proof. Spec CUS-8.
     pub(crate) fn accept_proof(
         &mut self,
@@ -422,7 +435,9 @@ impl Custody<'_> {
                 self.tell_guest(cx, (guest, link), proof.reference);
             }
             // The holder that handed it over tells the nearest member, which tells its leaf set.
-            if from == Some(dst) || over == Some(link) || reach.is_nearest(cx, dst) {
+            let has_handed_over = from == Some(dst) || over == Some(link);
+            let must_tell = has_handed_over || self.must_tell_replicas(cx, proof.reference);
+            if must_tell || reach.is_nearest(cx, dst) {
                 self.tell_soon(cx, reach, place);
             } else {
                 // The node that sent us the proof also tells the others.
