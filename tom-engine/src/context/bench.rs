@@ -126,7 +126,7 @@ impl Context for Bench {
     }
 
     fn is_neighbour(&self, _peer: &PublicKey) -> bool {
-        false
+        true
     }
 
     fn gateway(&mut self) -> Option<tom_core::api::Gateway> {

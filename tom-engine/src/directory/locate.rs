@@ -52,3 +52,23 @@ impl Directory {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::context::bench::Bench;
+    use crate::testing::{key, rng};
+
+    #[test]
+    fn one_guest_leaves_room_for_the_searches_of_others_and_all_are_bounded() {
+        let (bench, mut directory) = (Bench::new(1), Directory::new(rng()));
+        let name = Name::parse("printer").unwrap();
+        for (guest, earlier) in (2..20).zip(0..) {
+            for nonce in 0..100 {
+                directory.on_locate(&bench, key(guest), nonce, name);
+            }
+            let expected = MAX_SEARCHES.min((earlier + 1) * MAX_SEARCHES_EACH);
+            assert_eq!(directory.lookups.len(), expected);
+        }
+    }
+}

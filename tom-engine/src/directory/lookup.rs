@@ -154,6 +154,9 @@ impl Lookup {
         let guide = self.guide.as_mut();
         if let Some(guide) = guide.filter(|it| it.peer == from && !it.has_answered) {
             guide.has_answered = true;
+            if points[0] == points[1] {
+                self.wanted = MAX_LOCATED;
+            }
             for (point, members) in self.points.iter_mut().zip(points) {
                 point.members = members;
             }
@@ -161,10 +164,20 @@ impl Lookup {
     }
 
     /// What a neighbour is told that has asked for the keepers.
-    pub(super) fn nearest_members(&self, asker: &PublicKey) -> [Vec<PublicKey>; 2] {
-        self.points.each_ref().map(|point| {
-            let others = point.members.iter().filter(|member| *member != asker);
-            others.take(MAX_LOCATED).copied().collect()
+    pub(super) fn keepers_for(&self, cx: &dyn Context, asker: &PublicKey) -> [Vec<PublicKey>; 2] {
+        let mut lists = self.points.each_ref().map(|point| point.members.clone());
+        if self.guide.is_none() && self.most_members() < FEW {
+            let [mut all, second] = lists;
+            for other in second.into_iter().chain(cx.neighbours(FEW + 1)) {
+                if !all.contains(&other) {
+                    all.push(other);
+                }
+            }
+            lists = [all.clone(), all];
+        }
+        lists.map(|list| {
+            let others = list.into_iter().filter(|keeper| keeper != asker);
+            others.take(MAX_LOCATED).collect()
         })
     }
 

@@ -344,7 +344,7 @@ impl Directory {
             match ended.purpose {
                 Purpose::Offer => {}
                 Purpose::Locate { asker, nonce } => {
-                    let points = ended.nearest_members(&asker);
+                    let points = ended.keepers_for(cx, &asker);
                     locate::send(cx, asker, &Location::Keepers { nonce, points });
                 }
                 Purpose::List {
