@@ -257,8 +257,22 @@ fn the_status_shows_a_bus_and_its_guests() {
 fn the_end_that_names_a_wrong_peer_says_so() {
     let [ann, ben] = ["ann", "ben"].map(Dir::new);
     let wrong = format!("460800,peer={SOMEBODY}");
-    let ([_ann, other], _cable) = on_a_cable([&ann, &ben], [&wrong, "460800"]);
+    let ends = [&ann, &ben].map(|dir| format!("{}/tty", dir.text()));
+    let log = format!("{}/stderr", ben.text());
+    let other = start(&ben, &format!("serial:{},460800", ends[1]));
+    let mut command = crate::common::tom();
+    command.stderr(std::fs::File::create(&log).unwrap());
+    let carrier = format!("serial:{},{wrong}", ends[0]);
+    let _ann = Node::spawn(
+        command,
+        &ann,
+        &[&QUIET[..], &["--carrier", &carrier]].concat(),
+    );
+    let _cable = Cable::plug([&ends[0], &ends[1]]);
     let hint = "does not answer to the address given as `peer`";
+    wait_for("the warning", || {
+        std::fs::read_to_string(&log).unwrap().contains(hint)
+    });
     wait_for("the reason", || {
         let error = status(&ann)["carriers"][0]["error"].take();
         error.as_str().is_some_and(|why| why.contains(hint))

@@ -1,17 +1,21 @@
 //! Carriers as the command describes them, and the request `attach`.
 
+use std::time::Duration;
+
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use super::WrongInput;
 use super::connection::Connection;
 use super::status::CarrierState;
-use crate::{Attachment, Carrier, Client, Span};
+use crate::{Attachment, Carrier, Client, Span, flavour};
 
 /// The round trip that is assumed if only a speed is given.
 const ROUND_TRIP_MS: u64 = 100;
 /// The bytes that wait between a connection and the pump, in each direction.
 const PIPE: usize = 16 << 10;
+/// How often the engine is asked whether a carrier's peer answers.
+const CHECK_INTERVAL: Duration = Duration::from_secs(5);
 
 /// What is known about a byte stream.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -66,6 +70,33 @@ pub async fn set_state(client: &Client, number: usize, state: CarrierState) {
     let _or_stopped = set.await;
 }
 
+/// For as long as a carrier is attached, logs a warning when the peer that it names does not answer. A router's build
+/// has no room for this.
+#[inline]
+pub fn watch_peer(client: &Client, attachment: &Attachment, name: String) {
+    if !flavour::ROUTER {
+        crate::spawn(warn_of_trouble(client.clone(), id_of(attachment), name));
+    }
+}
+
+async fn warn_of_trouble(client: Client, id: u32, name: String) {
+    let mut said = None;
+    loop {
+        tokio::time::sleep(CHECK_INTERVAL).await;
+        let stats = client.in_pump(move |pump| {
+            let mut all = pump.engine.status().carrier_stats?.into_iter();
+            all.find(|it| it.id == id && it.named_peer.is_some())
+        });
+        let Ok(Some(stats)) = stats.await else {
+            return;
+        };
+        if let Some(why) = stats.advice.as_ref().filter(|_| stats.advice != said) {
+            tracing::warn!("the carrier {name} gives no link, and the node goes on trying: {why}");
+        }
+        said = stats.advice;
+    }
+}
+
 /// Makes the rest of a connection a carrier. The caller must close it afterwards, since its bytes come from a
 /// stranger and must never be read as requests.
 pub(super) async fn serve(
@@ -74,7 +105,8 @@ pub(super) async fn serve(
     connection: &mut Connection,
 ) -> anyhow::Result<()> {
     let (mut near, far) = tokio::io::duplex(PIPE);
-    client.attach(description.carrier()?, far).await?;
+    let attachment = client.attach(description.carrier()?, far).await?;
+    watch_peer(client, &attachment, "of `tom attach`".into());
     connection.put(&json!({ "ok": true })).await?;
     let _either_end_may_close = tokio::io::copy_bidirectional(&mut near, connection.stream()).await;
     Ok(())

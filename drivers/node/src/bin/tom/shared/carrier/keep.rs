@@ -6,7 +6,7 @@ use serde_json::json;
 use tokio::sync::watch;
 use tokio::time::{Instant, timeout};
 use tom::Client;
-use tom::local_api::carrier::{id_of, set_state};
+use tom::local_api::carrier::{id_of, set_state, watch_peer};
 use tom::local_api::status::CarrierState;
 
 use super::open::{GRACE, Open};
@@ -66,6 +66,11 @@ impl Keeper {
         loop {
             if let Some(open) = open {
                 let since = Instant::now();
+                watch_peer(
+                    &self.client,
+                    &open.attachment,
+                    self.choice.device.to_string(),
+                );
                 let why = open.lost().await;
                 if self.stop.has_changed().unwrap_or(true) {
                     return;

@@ -32,8 +32,9 @@ pub(crate) fn lines(status: &Status, names: &Directory) -> Vec<String> {
         let mut states = status.driver.carriers.iter();
         let state = states.find(|state| state.id == Some(stats.id));
         let name = state.map_or("of `tom attach`", |state| &state.name);
+        let metered = if stats.metered { " and metered" } else { "" };
         lines.push(format!(
-            "carrier    {} is open{aside}",
+            "carrier    {} is open{metered}{aside}",
             say::printable(name)
         ));
         lines.push(figures(stats));
@@ -78,10 +79,11 @@ fn gateway(gateway: &Gateway, names: &Directory) -> String {
 pub(crate) fn warnings(status: &Status) -> impl Iterator<Item = String> {
     status.driver.carriers.iter().filter_map(|carrier| {
         let why = carrier.error.as_ref()?;
-        let line = format!(
-            "carrier    {} is tried again and again: {why}",
-            carrier.name
-        );
+        let trouble = match carrier.id {
+            Some(_) => "gives no link",
+            None => "is tried again and again",
+        };
+        let line = format!("carrier    {} {trouble}: {why}", carrier.name);
         Some(say::printable(&line))
     })
 }

@@ -111,6 +111,11 @@ fn clock(status: &Status) -> Option<String> {
     }
     let off = say::span(ahead.unsigned_abs());
     let which = if ahead > 0 { "ahead of" } else { "behind" };
+    if status.gateway.as_ref().is_some_and(|it| it.gives_time) {
+        return Some(format!(
+            "clock      {off} {which} the gateway's, whose time this node uses"
+        ));
+    }
     // With a single neighbour there is no majority.
     let advice = if status.links.len() < 2 {
         "check which of the two is wrong, and "
