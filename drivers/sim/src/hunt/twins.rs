@@ -177,8 +177,11 @@ impl Twins {
     fn make_guest(&mut self, guest: u32, plan: &mut Plan) {
         let story = &mut self.story;
         let others = (story.seeds..story.nodes).filter(|node| !story.cast.contains(node));
-        let others = Vec::from_iter(others);
-        let site = story.dice.one_in(3).then(|| story.dice.pick(&others));
+        // Behind a node that forwards nothing, a guest has no gateway and says so.
+        let forwards = |node: &u32| story.lives[*node as usize] == Settings::Usual;
+        let others = Vec::from_iter(others.filter(forwards));
+        let has_site = story.dice.one_in(3) && !others.is_empty();
+        let site = has_site.then(|| story.dice.pick(&others));
         let gateway = story.dice.below(story.seeds);
         let way = story.dice.pick(Way::VARIANTS);
         for mut carrier in guests::connect(gateway, site, guest, way) {

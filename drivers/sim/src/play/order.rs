@@ -22,6 +22,10 @@ impl Order {
         let Some((told, _)) = found.filter(|_| scene.is_hunt()) else {
             return;
         };
+        // One from an earlier release's records gets its number only now, which says nothing of when it was written.
+        if told.accepted == scene.now() {
+            return;
+        }
         let Told { number, from, .. } = *told;
         let this = (number, scene.now());
         let newest = self
