@@ -273,7 +273,8 @@ def hear_offer(link: Link) -> None:
         return [layouts.read_gateway(body) for body in link.bodies(0, GATEWAY)]
 
     link.until("the node offers a depth (GWY-2)", lambda: any(offer["depth"] for offer in offers()))
-    check(offers()[-1] == {"depth": 1, "holds": True, "locates": True}, f"{offers()} ends with a member's offer")
+    of_member = {"depth": 1, "holds": True, "locates": True, "only_way": False, "only_link": False}
+    check(offers()[-1] == of_member, f"{offers()} ends with a member's offer")
 
 
 def converse(pipes: Pipes, initiator: bool) -> None:

@@ -95,7 +95,9 @@ CASES: dict[str, list[tuple[str, object, str]]] = {
     "gateway": [
         ("a member of the open network", b"\x0d", "read"),
         ("no offer", b"\0", "read"),
-        ("other bits and further bytes", b"\xf3\xff", "read"),
+        ("a site that holds mail", b"\x14", "read"),
+        ("a guest without another link", b"\x30", "read"),
+        ("other bits and further bytes", b"\xc3\xff", "read"),
         ("empty", b"", "Truncated"),
     ],
     "behind": [

@@ -254,8 +254,17 @@ impl Link {
     #[inline(always)]
     pub(crate) fn is_dead_end(&self) -> bool {
         core::cfg_select! {
-            feature = "open" => HAS_SPARE_LINKS && self.open.uplink.leads_down(),
+            feature = "open" => HAS_SPARE_LINKS && self.open.uplink.is_dead_end(),
             _ => HAS_SPARE_LINKS,
+        }
+    }
+
+    /// Whether it is spare, and its peer has said that it has no better link. Spec GWY-12.
+    #[inline(always)]
+    pub(crate) fn is_only_way(&self) -> bool {
+        core::cfg_select! {
+            feature = "open" => HAS_SPARE_LINKS && self.open.uplink.heard.is_only_way(),
+            _ => false,
         }
     }
 

@@ -14,9 +14,10 @@ pub(crate) struct LinkState {
 }
 
 impl LinkState {
-    /// Whether the peer is a guest that names all who are behind it.
-    pub(crate) fn leads_down(self) -> bool {
-        self.told.depth() > 0 && self.heard.depth() == 0 && self.heard != Services::default()
+    /// Whether nobody is behind the peer, or it is a guest that names all who are.
+    pub(crate) fn is_dead_end(self) -> bool {
+        let is_guest = self.told.depth() > 0 && self.heard.depth() == 0;
+        self.heard.is_only_link() || is_guest && self.heard != Services::default()
     }
 
     pub(crate) const fn leads_up(self) -> bool {
@@ -53,6 +54,12 @@ fn depth_of_guests(cx: &Context<'_>, has_been_inside: bool) -> Option<u8> {
     Some(heard.filter(|depth| *depth > 0).min()? + 1)
 }
 
+/// Whether another link is not slow, or leads up for free while this one is metered.
+fn has_better_link(cx: &Context<'_>, link: &Link) -> bool {
+    let is_cheaper = |other: &Link| link.is_metered() && !other.is_metered() && other.is_gateway();
+    (cx.out.links).any(|other| other.speed.is_none() || is_cheaper(other))
+}
+
 /// Tells the peer of each spare link what this node does for it, if that has changed. Spec GWY-2.
 pub(crate) fn offer_services(cx: &mut Context<'_>, holds_mail: bool, has_been_inside: bool) {
     let forwards = cx.config.forwards();
@@ -75,6 +82,7 @@ pub(crate) fn offer_services(cx: &mut Context<'_>, holds_mail: bool, has_been_in
         // A router's build has no directory.
         let locates = depth > 0 && cfg!(not(tom_router));
         let services = Services::new(depth, forwards && holds_mail, locates);
+        let services = services.with_links(has_better_link(cx, link), cx.out.links.len() > 1);
         let at = LinkRef { idx, id: link.id };
         if services != told
             && cx.out.push_control(at, LinkJob::Gateway)

@@ -87,7 +87,8 @@ impl Router<'_> {
         let avoid = |id: LinkId| query.attempt > 0 && query.last == Some(id);
         // The direct link gets the first two attempts. After that it alternates with other routes.
         let due_direct = direct.filter(|direct| query.attempt < 2 || !avoid(direct.id));
-        if let Some(direct) = due_direct.filter(|_| !direct_link.is_some_and(Link::is_spare)) {
+        let is_fallback = |link: &Link| link.is_spare() && !link.is_only_way();
+        if let Some(direct) = due_direct.filter(|_| !direct_link.is_some_and(is_fallback)) {
             return Ok(direct);
         }
         // Spec CAR-23.

@@ -13,7 +13,7 @@ use crate::{HAS_BUS, TransportKind};
 const NO_HOLDER: &str =
     "none of its peers is in the open network, so it has to be online together with the other end";
 const NO_GATEWAY: &str =
-    "no gateway holds its mail, so it has to be online together with the recipient";
+    "no gateway holds its mail, so it has to be online together with the other end";
 const NO_DIRECTORY: &str = "it has no gateway that searches the open network, so it finds only the subscribers that \
                             its own peers know of";
 const LEFT_IN_STORE: &str = "stored messages have found no room in this run's tables; `outbox` does not list them, and \
@@ -25,6 +25,8 @@ pub(super) struct Declines {
     stores_decisions: bool,
     has_only_closed_peers: bool,
     has_left_messages: bool,
+    /// It is a guest, and no peer says that it leads to the open network.
+    lacks_gateway: bool,
     /// It is a guest, and its gateway does not do that for it.
     lacks_holder: bool,
     lacks_directory: bool,
@@ -45,6 +47,7 @@ impl Declines {
             ],
             stores_decisions: messenger.base.outputs.stores_decisions(),
             has_only_closed_peers,
+            lacks_gateway: guest.is_some() && gateway.is_none_or(|it| it.depth == 0),
             lacks_holder: guest.is_some() && gateway.is_none_or(|it| !it.holds_mail),
             lacks_directory: guest.is_some() && gateway.is_none_or(|it| !it.locates),
             has_left_messages: messenger.outbox.has_left_messages(),
@@ -70,6 +73,7 @@ impl Declines {
             {
                 Cell::GivenUp(NO_HOLDER)
             }
+            Promise::MailForIt if self.lacks_gateway => Cell::GivenUp(NO_GATEWAY),
             Promise::MailFromIt if self.lacks_holder => Cell::GivenUp(NO_GATEWAY),
             Promise::Topics if self.lacks_directory => Cell::GivenUp(NO_DIRECTORY),
             Promise::Order if self.has_left_messages => Cell::GivenUp(LEFT_IN_STORE),

@@ -44,7 +44,7 @@ impl Item {
     }
 }
 
-/// The link over which a holder is asked.
+/// The link over which a holder is told of a recall. A spare link serves if no better one can be dialled. Spec GWY-4.
 pub(super) fn link_to_holder(
     cx: &Context<'_>,
     routing: &Router<'_>,
@@ -52,7 +52,8 @@ pub(super) fn link_to_holder(
 ) -> Option<LinkRef> {
     routing.well_linked_to(cx, holder).or_else(|| {
         let at = routing.linked_to(cx, holder)?;
-        (cx.out.link_is(at, Link::is_gateway) || uplink::holder(cx) == Some(at)).then_some(at)
+        let has_no_better = |link: &Link| link.is_gateway() || link.is_only_way();
+        (cx.out.link_is(at, has_no_better) || !uplink::is_inside(cx)).then_some(at)
     })
 }
 

@@ -21,11 +21,30 @@ impl Services {
     pub(crate) const MAX_DEPTH: u8 = 3;
     const HOLDS_MAIL: u8 = 4;
     const LOCATES: u8 = 8;
+    const ONLY_WAY: u8 = 16;
+    const ONLY_LINK: u8 = 32;
 
     pub(crate) fn new(depth: u8, holds_mail: bool, locates: bool) -> Self {
         let holds_mail = if holds_mail { Self::HOLDS_MAIL } else { 0 };
         let locates = if locates { Self::LOCATES } else { 0 };
         Self(depth.min(Self::MAX_DEPTH) | holds_mail | locates)
+    }
+
+    /// Adds what the sender says about its other links.
+    pub(crate) const fn with_links(self, has_better: bool, has_other: bool) -> Self {
+        let only_way = if has_better { 0 } else { Self::ONLY_WAY };
+        let only_link = if has_other { 0 } else { Self::ONLY_LINK };
+        Self(self.0 | only_way | only_link)
+    }
+
+    /// Whether the sender has no other link at all.
+    pub(crate) const fn is_only_link(self) -> bool {
+        self.0 & Self::ONLY_LINK != 0
+    }
+
+    /// Whether the sender has no better link than this one.
+    pub(crate) const fn is_only_way(self) -> bool {
+        self.0 & Self::ONLY_WAY != 0
     }
 
     /// How many carriers lie between the receiver and the open network. 0: the sender does not lead there.
@@ -115,6 +134,8 @@ mod tests {
                     reads["depth"] == it.depth()
                         && reads["holds"] == it.holds_mail()
                         && reads["locates"] == it.locates()
+                        && reads["only_way"] == it.is_only_way()
+                        && reads["only_link"] == it.is_only_link()
                 }),
                 "behind" => parse_behind(&body)
                     .map(|it| Some(it.count()) == reads["handles"].as_array().map(Vec::len)),

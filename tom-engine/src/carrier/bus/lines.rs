@@ -193,3 +193,41 @@ impl Lines {
         lines.chain(self.knock_at.filter(|at| *at > now)).min()
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use tom_core::identity::SoftKeys;
+
+    use super::*;
+    use crate::carrier::Reports;
+    use crate::testing::rng;
+
+    #[test]
+    fn knocks_under_new_names_replace_the_oldest_line_without_a_link() {
+        let guest = Carrier::bus(250).speed(11_520, Span::ZERO);
+        let keys = SoftKeys::from_seed([1; 32]);
+        for (carrier, capacity) in [(guest.gateway(), MAX_GUESTS), (guest, MAX_GATEWAYS)] {
+            let mut lines = Lines::new(Instant::ZERO, carrier, (200, KNOCK_AGAIN), rng());
+            let knock_of = |number: u16| {
+                let ([a, b], first) = (
+                    number.to_le_bytes(),
+                    0xAA - 2 * u8::from(carrier.is_gateway),
+                );
+                Header::parse(&[first, a, b, 0, 0, 0xFF, 0xFF, 0xFF, 0xFF])
+                    .unwrap()
+                    .0
+            };
+            for number in 0..300 {
+                let around = &mut Surroundings {
+                    now: Instant::from_millis(number.into()),
+                    keys: &keys,
+                    reports: &mut Reports::default(),
+                };
+                lines.input(around, knock_of(number), &[0; 4]).unwrap();
+            }
+            let names = Vec::from_iter(lines.all.iter().map(|entry| entry.name));
+            let latest = (0..300).skip(300 - capacity).map(|it| knock_of(it).from);
+            assert_eq!(names, Vec::from_iter(latest));
+        }
+    }
+}

@@ -5,6 +5,7 @@ use tom_core::entropy::Seed;
 
 use super::*;
 use crate::api::Id;
+use crate::kinds::Promise;
 use crate::tests::wires::{Model, Wire};
 use crate::{Carrier, Setup};
 
@@ -286,6 +287,23 @@ fn a_recall_reaches_the_gateways_copies() {
 }
 
 #[test]
+fn a_guest_without_a_gateway_says_that_nobody_holds_its_mail() {
+    let declines_mail = |town: &mut Town| {
+        let declines = town.status(GUEST).declines;
+        let names = Vec::from_iter(declines.into_iter().map(|it| it.promise));
+        [Promise::MailForIt, Promise::MailFromIt].map(|it| names.contains(&it.name().into()))
+    };
+    assert_eq!(
+        declines_mail(&mut Town::with_guest(Way::Line, 0)),
+        [false; 2]
+    );
+    // Its only peer holds what it writes, but nobody else can write to it.
+    let mut town = pair(serial(), serial().carrier);
+    town.0.run(60);
+    assert_eq!(declines_mail(&mut town), [true, false]);
+}
+
+#[test]
 fn one_guest_does_not_crowd_out_the_mail_of_another() {
     let mut town = Town::of(0, 10..15);
     let mut setup = Setup::native();
@@ -476,6 +494,25 @@ fn thirty_guests_link_with_the_gateway_of_their_bus() {
     // The mesh takes over.
     town.0.stop(GATEWAY);
     town.prove(GUEST, GUEST + 29, 300);
+}
+
+#[test]
+fn a_guest_keeps_its_four_links_when_a_fifth_gateway_knocks() {
+    let mut town = Town::of(0, 10..15);
+    town.start(GUEST);
+    let ends = (10..15).map(|member| (member, rs485().carrier.gateway()));
+    let ends = ends.chain([(GUEST, rs485().carrier)]);
+    town.0.wires.push(Wire::new(rs485(), ends));
+    let mut peers_after = |secs| {
+        town.0.run(secs);
+        let mut peers = town.status(GUEST).carrier_stats.unwrap().remove(0).peers;
+        peers.sort_by_key(ToString::to_string);
+        peers
+    };
+    let first = peers_after(120);
+    assert_eq!(first.len(), 4);
+    assert_eq!(peers_after(600), first);
+    (10..15).for_each(|member| _ = town.prove(member, GUEST, 60));
 }
 
 fn pair(model: Model, at_gateway: Carrier) -> Town {
