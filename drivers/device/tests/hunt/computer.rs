@@ -7,17 +7,20 @@ use tom_core::api::{LinkId, MessageState};
 use tom_core::entropy::Drbg;
 use tom_core::identity::SoftKeys;
 use tom_core::radio::{LargeMesh, MeshSettings};
-use tom_core::time::{Instant, Span};
+use tom_core::time::{Instant, Span, UnixTime};
 use tom_core::wire::MessageId;
 use tom_engine::api::Event;
 use tom_engine::{Engine, Output, Peer, Setup, StoreKey};
 
+use super::hostile::Hostility;
 use crate::common::{EPOCH, address, secret};
 
 pub(super) const SEED: usize = 0;
 const RADIO_LINKS: LinkId = LinkId(0x7000_0000);
 
 type Datagram = (SocketAddr, Vec<u8>);
+/// Each record with its place in the order of first writing, and its version.
+type Disk = BTreeMap<StoreKey, (usize, u32, Vec<u8>)>;
 
 pub(super) fn socket(number: usize) -> SocketAddr {
     ([11, number as u8, 0, 1], 4433).into()
@@ -35,11 +38,14 @@ pub(super) struct Computer {
     pub(super) received: Vec<Vec<u8>>,
     /// The date of the last of those, in seconds.
     pub(super) last_written: u64,
-    pub(super) proven: Vec<MessageId>,
+    /// Each with the time of its proof.
+    pub(super) proven: BTreeMap<MessageId, u64>,
+    /// Its wall time when the world began, in seconds.
+    pub(super) epoch: u64,
+    pub(super) hostility: Hostility,
+    pub(super) disk: Disk,
     number: usize,
     radio: Option<MeshSettings>,
-    /// Each record with its place in the order of first writing, and its version.
-    disk: BTreeMap<StoreKey, (usize, u32, Vec<u8>)>,
     writes: usize,
     guests: Vec<u8>,
 }
@@ -52,7 +58,9 @@ impl Computer {
             due: u64::MAX,
             received: Vec::new(),
             last_written: 0,
-            proven: Vec::new(),
+            proven: BTreeMap::new(),
+            epoch: EPOCH,
+            hostility: Hostility::default(),
             number,
             radio,
             disk: BTreeMap::new(),
@@ -64,7 +72,7 @@ impl Computer {
     pub(super) fn start(&mut self, now: Instant, rng: &mut Drbg) {
         let mut setup = Setup::native();
         setup.allocates_on_demand = true;
-        let unix_ms = 1_000 * EPOCH + now.as_millis();
+        let unix_ms = 1_000 * self.epoch + now.as_millis();
         let mut engine = setup.start(self.keys, &rng.seed(), now, unix_ms).unwrap();
         let mut records: Vec<_> = self.disk.iter().collect();
         records.sort_by_key(|(key, (place, ..))| (key.0[0], *place));
@@ -136,7 +144,8 @@ impl Computer {
         loop {
             let Running { engine, mesh } = self.running.as_mut()?;
             let mesh = mesh.as_mut()?;
-            mesh.clock(now, engine.time());
+            let time = engine.time().as_secs() - self.hostility.lag_s;
+            mesh.clock(now, UnixTime::from_secs(time));
             mesh.tick(now);
             if let Some(input) = mesh.poll_input(&mut [0; 2_048]) {
                 engine.radio_input(now, input);
@@ -161,8 +170,9 @@ impl Computer {
                     self.received.push(message.payload);
                 }
                 (Output::Event(Event::Message { id, state, .. }), _) => {
-                    let is_proven = state == MessageState::Delivered.into();
-                    self.proven.extend(is_proven.then_some(id));
+                    if state == MessageState::Delivered.into() {
+                        self.proven.entry(id).or_insert(now.as_millis());
+                    }
                 }
                 (
                     Output::Store {
@@ -182,7 +192,11 @@ impl Computer {
                 (Output::Load(key), _) => {
                     engine.loaded(now, key, self.disk.get(&key).map(|record| &record.2[..]));
                 }
-                (Output::Transmit(it), Some(mesh)) => mesh.transmit(now, it.link, &it.bytes),
+                (Output::Transmit(it), Some(mesh)) => {
+                    for (link, bytes) in self.hostility.carry(it.link, &it.bytes) {
+                        mesh.transmit(now, link, &bytes);
+                    }
+                }
                 (Output::Close(link), Some(mesh)) => mesh.close(now, link),
                 _ => {}
             }

@@ -23,6 +23,8 @@ use crate::common::{EPOCH, secret};
 pub(super) const DEVICE: usize = 100;
 /// The firmware resets itself inside the callback for a command that ends with this byte.
 pub(super) const POISON: u8 = b'!';
+/// Its power fails just before the callback for one that ends with this byte, twice.
+pub(super) const BROWN_OUT: u8 = b'?';
 const BOOT_MS: u64 = 500;
 
 /// What differs between devices.
@@ -129,6 +131,7 @@ pub(super) struct Run {
     pub(super) id: Reference,
     pub(super) payload: Vec<u8>,
     pub(super) is_repeat: bool,
+    pub(super) has_returned: bool,
     /// The number of the device's start.
     pub(super) life: usize,
 }
@@ -151,26 +154,36 @@ struct App {
     packets: Vec<Vec<u8>>,
     /// The readings of this life that have had no outcome.
     open: Vec<MessageId>,
+    brown_outs: Vec<Reference>,
     witness: Witness,
 }
 
 impl App {
     fn handle(&mut self, message: &Incoming<'_>, is_repeat: bool) {
+        let id = message.id.reference;
+        let earlier = self.brown_outs.iter().filter(|it| **it == id).count();
+        let is_page = self.supply.has_failed.get() || self.pages.offer(message);
+        let last = message.payload.last().filter(|_| !is_page);
+        if last == Some(&BROWN_OUT) && earlier < 2 {
+            self.brown_outs.push(id);
+            self.supply.has_failed.set(true);
+        }
         if self.supply.has_failed.get() {
             return;
         }
-        self.witness.runs.push(Run {
-            at: self.now,
-            from: message.from,
-            id: message.id.reference,
-            payload: message.payload.to_vec(),
-            is_repeat,
-            life: self.witness.lives,
-        });
-        if !self.pages.offer(message) && message.payload.ends_with(&[POISON]) {
+        if last == Some(&POISON) {
             self.supply.fails_in.set(Some(0));
         }
         self.supply.spend(0);
+        self.witness.runs.push(Run {
+            at: self.now,
+            from: message.from,
+            id,
+            payload: message.payload.to_vec(),
+            is_repeat,
+            has_returned: !self.supply.has_failed.get(),
+            life: self.witness.lives,
+        });
     }
 }
 
@@ -203,6 +216,8 @@ pub(super) struct Firmware {
     pub(super) due: u64,
     /// Of its messages, in milliseconds.
     pub(super) lifetime: Option<u64>,
+    /// What its clock showed when the world began, if it has one.
+    pub(super) epoch: u64,
     next_reading: u64,
     /// What it sends once it may, before any reading.
     requests: Vec<Vec<u8>>,
@@ -223,6 +238,7 @@ impl Firmware {
             listens: false,
             due: starts,
             lifetime: None,
+            epoch: EPOCH,
             next_reading: starts,
             requests: Vec::new(),
             device: None,
@@ -239,6 +255,7 @@ impl Firmware {
                 pages: Pages::new(page),
                 packets: Vec::new(),
                 open: Vec::new(),
+                brown_outs: Vec::new(),
                 witness: Witness::default(),
             },
         }
@@ -286,7 +303,7 @@ impl Firmware {
         start.only_owner = model.only_owner;
         start.time = model
             .has_clock
-            .then(|| UnixTime::from_secs(EPOCH + now / 1_000));
+            .then(|| UnixTime::from_secs(self.epoch + now / 1_000));
         let (region, (write, erase)) = (0..self.chip.capacity() as u32, model.flash_sizes);
         let open = || at_once(Store::open_sized(self.chip.clone(), region, write, erase));
         let records = model.has_flash.then(open).transpose().ok()?;

@@ -4,7 +4,10 @@
 mod computer;
 mod episodes;
 mod firmware;
+mod hostile;
+mod judge;
 mod story;
+mod treachery;
 mod update;
 mod world;
 

@@ -1,33 +1,31 @@
-//! Draws a device and a few episodes from a seed, and judges them by what both ends have seen. Spec: devices.
+//! Draws a device and a few episodes from a seed, and plays them. Spec: devices.
 
 use tom_core::entropy::{Drbg, Seed};
 use tom_core::radio::MeshSettings;
 use tom_core::wire::MessageId;
 use tom_device::{Change, Page};
 
-use super::firmware::{DEVICE, Model, POISON, Run};
+use super::firmware::{DEVICE, Model, BROWN_OUT, POISON};
 use super::world::{GATEWAYS, OWNER, STRANGERS, World};
 use crate::common::{HOUR, MINUTE, address};
 
-const INTERVAL: u64 = 10 * MINUTE;
-/// A device's clock has whole seconds, and on the radio it is late by the time that a packet takes.
-const CLOCK_ERROR: u64 = 3_000;
-/// A recall is in time if it has so long to reach the gateway.
-const RECALL_TAKES: u64 = 10_000;
+pub(super) const INTERVAL: u64 = 10 * MINUTE;
 /// No computer has this number.
 pub(super) const NOWHERE: usize = 50;
 
 #[derive(Debug)]
-struct Command {
-    id: MessageId,
-    payload: Vec<u8>,
-    expiry: u64,
-    recalled: Option<u64>,
+pub(super) struct Command {
+    pub(super) id: MessageId,
+    pub(super) payload: Vec<u8>,
+    pub(super) expiry: u64,
+    pub(super) recalled: Option<u64>,
 }
 
 pub(super) struct Story {
     pub(super) world: World,
-    commands: Vec<Command>,
+    pub(super) commands: Vec<Command>,
+    /// A wrong or stepping clock may have let readings expire.
+    pub(super) has_misdated: bool,
 }
 
 impl Story {
@@ -39,8 +37,11 @@ impl Story {
             world.run_until(INTERVAL, has_reported),
             "the first reading has no proof"
         );
-        let commands = Vec::new();
-        Self { world, commands }
+        Self {
+            world,
+            commands: Vec::new(),
+            has_misdated: false,
+        }
     }
 
     pub(super) fn tell(seed: u64) {
@@ -67,29 +68,23 @@ impl Story {
         story.judge();
     }
 
-    pub(super) fn judge(&mut self) {
-        self.await_readings();
-        self.check_commands();
-        self.check_readings();
-    }
-
-    fn below(&mut self, bound: u64) -> u64 {
+    pub(super) fn below(&mut self, bound: u64) -> u64 {
         self.world.rng.below(bound)
     }
 
     /// From within a wake-up to several.
-    fn wait_a_while(&mut self) {
+    pub(super) fn wait_a_while(&mut self) {
         let longest = [100, 3_000, MINUTE, 2 * INTERVAL][self.below(4) as usize];
         let span = self.below(longest);
         self.world.run(span);
     }
 
-    fn note(&self, what: &str) {
+    pub(super) fn note(&self, what: &str) {
         println!("{:9} ms: {what}", self.world.now);
     }
 
     fn tell_episode(&mut self) {
-        match self.below(9) {
+        match self.below(15) {
             0 => self.burst_at_next_wake_up(),
             1 => self.bursts_with_loss(),
             2 => self.resets(),
@@ -98,11 +93,16 @@ impl Story {
             5 => self.expire_and_recall(),
             6 => self.strangers(),
             7 => self.move_device(),
-            _ => self.fail_over(),
+            8 => self.fail_over(),
+            9 => self.brown_outs(),
+            10 => self.reports_around_an_outage(),
+            11 => self.forgetful_owner(),
+            12 => self.gateway_put_back(),
+            _ => self.hostile_gateway(),
         }
     }
 
-    fn command(&mut self, len: usize, last: u8, life: Option<u64>) -> MessageId {
+    pub(super) fn command(&mut self, len: usize, last: u8, life: Option<u64>) -> MessageId {
         let mut payload = format!("command {}", self.commands.len()).into_bytes();
         payload.resize(len.max(16), b' ');
         payload.push(last);
@@ -131,7 +131,7 @@ impl Story {
     }
 
     pub(super) fn await_proof(&mut self, id: MessageId, within: u64) -> bool {
-        let is_proven = |world: &World| world.computers[OWNER].proven.contains(&id);
+        let is_proven = |world: &World| world.computers[OWNER].proven.contains_key(&id);
         self.world.run_until(within, is_proven)
     }
 
@@ -180,6 +180,24 @@ impl Story {
         let life = (!self.world.firmware.model.has_flash).then_some(2 * MINUTE);
         self.command(0, POISON, life);
         self.burst();
+    }
+
+    pub(super) fn brown_outs(&mut self) {
+        self.note("the power fails twice before the handler");
+        self.command(0, BROWN_OUT, None);
+        self.burst();
+    }
+
+    pub(super) fn reports_around_an_outage(&mut self) {
+        self.note("a report during an outage, and one after it");
+        for loss_percent in [100, 0] {
+            self.world.loss_percent = loss_percent;
+            let now = self.world.now;
+            let report = format!("report {now}").into_bytes();
+            self.world.firmware.request(now, report);
+            self.world.run(1);
+            self.wait_a_while();
+        }
     }
 
     pub(super) fn outage(&mut self) {
@@ -234,7 +252,7 @@ impl Story {
         self.burst();
     }
 
-    fn gateway_in_use(&self) -> usize {
+    pub(super) fn gateway_in_use(&self) -> usize {
         let gateway = self.world.firmware.page().gateway;
         GATEWAYS
             .into_iter()
@@ -320,87 +338,5 @@ impl Story {
             "a reading never gets its proof"
         );
         self.world.run(MINUTE);
-    }
-
-    /// A reading whose pauses have grown may be overtaken by later ones.
-    fn await_readings(&mut self) {
-        let have_arrived = |world: &World| {
-            let mut accepted = world.firmware.witness().accepted.iter();
-            accepted.all(|(_, payload)| world.computers[OWNER].received.contains(payload))
-        };
-        self.world.run_until(2 * HOUR, have_arrived);
-    }
-
-    fn runs_of(&self, command: &Command) -> Vec<&Run> {
-        let runs = self.world.firmware.witness().runs.iter();
-        runs.filter(|run| run.id == command.id.reference())
-            .collect()
-    }
-
-    fn check_commands(&self) {
-        let model = self.world.firmware.model;
-        let mut latest = 0;
-        for (number, command) in self.commands.iter().enumerate() {
-            let runs = self.runs_of(command);
-            let times: Vec<_> = runs
-                .iter()
-                .map(|run| (run.at, run.life, run.is_repeat))
-                .collect();
-            let what = format!("command {number} with the runs {times:?}");
-            let is_proven = self.world.computers[OWNER].proven.contains(&command.id);
-            assert!(!is_proven || !runs.is_empty(), "{what} is falsely proven");
-            let may_be_missed = command.recalled.is_some() || command.expiry < self.world.now;
-            assert!(is_proven || may_be_missed, "{what} is not proven");
-            assert!(
-                runs.iter().all(|run| run.payload == command.payload),
-                "{what} has changed"
-            );
-            let ends = command.recalled.map_or(u64::MAX, |at| at + RECALL_TAKES);
-            assert!(
-                runs.iter().all(|run| run.at <= ends),
-                "{what} has ignored its recall"
-            );
-            let ends = command.expiry + CLOCK_ERROR;
-            assert!(
-                runs.iter().all(|run| run.at <= ends),
-                "{what} has ignored its expiry"
-            );
-            for pair in runs.windows(2) {
-                assert_ne!(
-                    pair[0].life, pair[1].life,
-                    "{what} ran twice without a reset"
-                );
-                assert_eq!(pair[1].is_repeat, model.has_flash, "{what} is not marked");
-            }
-            assert!(!model.has_flash || runs.len() <= 2, "{what} ran too often");
-            if let Some(first) = runs.first().filter(|_| command.recalled.is_none()) {
-                assert!(latest <= first.at, "{what} has overtaken another");
-                latest = first.at;
-            }
-        }
-        let runs = &self.world.firmware.witness().runs;
-        let has_heard_stranger = runs.iter().any(|run| run.from != address(OWNER));
-        assert!(
-            !model.only_owner || !has_heard_stranger,
-            "a stranger has got in"
-        );
-    }
-
-    fn check_readings(&self) {
-        let (witness, received) = (
-            self.world.firmware.witness(),
-            &self.world.computers[OWNER].received,
-        );
-        let survives = self.world.firmware.model.has_flash || witness.cuts == 0;
-        let is_misdirected = witness.changes.contains(&Change::Reverted);
-        for (id, payload) in &witness.accepted {
-            let count = received.iter().filter(|it| *it == payload).count();
-            let least = usize::from(witness.proven.contains(id) || survives && !is_misdirected);
-            let text = String::from_utf8_lossy(payload);
-            assert!(
-                (least..=1).contains(&count),
-                "`{text}` has arrived {count} times"
-            );
-        }
     }
 }
