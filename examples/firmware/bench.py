@@ -19,6 +19,7 @@ PAGE_AT = 0x7F000
 SECTOR = 4096
 SLOT_AT = 4 * SECTOR
 SLOT_LEN = 64 * SECTOR
+IMAGE_AT = SLOT_AT + SECTOR
 
 
 def sizes(image: str) -> tuple[int, int]:
@@ -74,6 +75,15 @@ class Bench:
 
     def erase_flash(self) -> None:
         (self.folder / "flash.bin").write_bytes(b"\xff" * (SLOT_AT + SLOT_LEN))
+
+    def read_flash(self, at: int, length: int) -> bytes:
+        return (self.folder / "flash.bin").read_bytes()[at : at + length]
+
+    def change_flash(self, at: int, content: bytes) -> None:
+        """As a bootloader would, behind the program's back."""
+        with (self.folder / "flash.bin").open("r+b") as flash:
+            flash.seek(at)
+            flash.write(content)
 
     def board_address(self) -> str:
         address: str = wait_for("the device's address", lambda: self.lines("board", "address "))[0]

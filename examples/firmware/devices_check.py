@@ -14,8 +14,8 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 
-from bench import PATIENCE, SECTOR, SLOT_AT, SLOT_LEN, Bench, Owner, Process, open_bench, through_nat, wait_for
-from update_server import PIECE_LEN
+from bench import IMAGE_AT, PATIENCE, SECTOR, SLOT_AT, SLOT_LEN, Bench, Owner, Process, open_bench, through_nat, wait_for
+from update_server import IDLE, PIECE_LEN
 
 TOM = sys.argv[1]
 QEMU_IMAGES = Path(sys.argv[2])
@@ -25,6 +25,7 @@ SEED = int(os.environ.get("TOM_SEED", "1"))
 ANY_PORT = ("--listen", "127.0.0.1:0")
 EXIT_RESET = 75
 HOUR = 3600
+ERASED = b"\xff"
 
 # The settings with which c/board/pc.c cuts its own power.
 Cut = list[str]
@@ -59,6 +60,12 @@ class PcBoard:
             return condition()
 
         return wait_for(what, step, pause_s=0.01)
+
+    def restart(self, at: int, content: bytes) -> None:
+        """Its bootloader writes that to the flash."""
+        self.bench.kill("board")
+        self.bench.change_flash(at, content)
+        self.start()
 
     def skip_to(self, seconds: int) -> None:
         part = self.bench.folder / "skipped.part"
@@ -135,7 +142,7 @@ def imgtool(bench: Bench, *words: str) -> None:
 
 
 def verify_slot(bench: Bench) -> None:
-    (bench.folder / "slot.bin").write_bytes((bench.folder / "flash.bin").read_bytes()[SLOT_AT:])
+    (bench.folder / "slot.bin").write_bytes(bench.read_flash(IMAGE_AT, SLOT_LEN - SECTOR))
     imgtool(bench, "verify", "--key", "key.pem", "slot.bin")
 
 
@@ -175,6 +182,76 @@ def check_update(bench: Bench) -> str:
     return f"imgtool verifies {len(image)} bytes after {len(cuts)} power cuts; {len(offsets)} pieces in place of {needed}"
 
 
+def start_small_update(bench: Bench, program: str, cuts: Iterable[Cut] = ()) -> tuple[PcBoard, bytes]:
+    """Returns the board, and the image in small.bin."""
+    image = random.Random(SEED).randbytes(5 * SECTOR + 1)
+    (bench.folder / "small.bin").write_bytes(image)
+    gateway = bench.start_node("gateway", *ANY_PORT)
+    bench.provision("gateway", gateway, gateway["listen"], "--every", "2")
+    return PcBoard(bench, program, cuts), image
+
+
+def pieces_until_ready(board: PcBoard) -> list[str]:
+    """Offers small.bin, and returns the offsets that the board fetches."""
+    before = len(board.logged("piece "))
+    server = start_update(board.bench, "small.bin")
+    board.run_until("the end of the update", lambda: not server.is_running)
+    assert verdict(board.bench) == (0, "ready")
+    return board.logged("piece ")[before:]
+
+
+def check_changed_slot(bench: Bench) -> str:
+    board, image = start_small_update(bench, "update")
+    old = image[::-1]
+    whole = pieces_until_ready(board)
+
+    board.restart(SLOT_AT, old)
+    owner = Owner(bench, "gateway", bench.board_address())
+    wait_for("the report IDLE", lambda: any(it["hex"].startswith(IDLE.hex()) for it in owner.messages()))
+    bench.kill("inbox")
+    assert bench.read_flash(SLOT_AT, len(old)) == old, "the image for a revert is damaged without an offer"
+
+    for slot, pieces in [(old, whole), (ERASED * SLOT_LEN, whole), (old[:SECTOR], [])]:
+        board.restart(SLOT_AT, slot)
+        assert pieces_until_ready(board) == pieces
+        assert bench.read_flash(SLOT_AT, SECTOR + len(image)) == ERASED * SECTOR + image
+
+    bench.change_flash(IMAGE_AT + len(image) - 1, bytes([image[-1] ^ 1]))
+    assert pieces_until_ready(board) == whole
+    assert bench.read_flash(IMAGE_AT, len(image)) == image
+    return "`ready` means the image and an erased first sector, after a swap, an erasure and a wrong bit"
+
+
+def check_changed_part(bench: Bench) -> str:
+    # The 50th change of the flash is in the image's third sector.
+    board, image = start_small_update(bench, "update", [in_flash(50, 0)])
+    server = start_update(bench, "small.bin")
+    assert bench.processes["board"].wait(PATIENCE) == EXIT_RESET
+    assert SECTOR < int(board.logged("piece ")[-1]) < len(image) - SECTOR
+    bench.change_flash(IMAGE_AT, ERASED * SECTOR)
+    board.run_until("the end of the update", lambda: not server.is_running)
+    assert verdict(bench) == (0, "ready")
+    assert bench.read_flash(IMAGE_AT, len(image)) == image
+    assert board.logged("piece ").count("0") == 2
+    return "a download whose slot was changed halfway starts again, and ends with the image"
+
+
+def check_lost_ready(bench: Bench) -> str:
+    # The offer's record takes ten changes and the erasure of the first sector eight. The next two end the job.
+    board, image = start_small_update(bench, "update", [in_flash(20, 100)])
+    bench.change_flash(IMAGE_AT, image)
+    assert pieces_until_ready(board) == []
+    assert len(board.logged("cut in flash ")) == 1
+    return "the server gets its `ready` although the power failed just before that report"
+
+
+def check_update_at_start(bench: Bench) -> str:
+    board, image = start_small_update(bench, "update_at_start")
+    pieces_until_ready(board)
+    assert bench.read_flash(SLOT_AT, len(image)) == image
+    return "without an offset, the image starts in the slot's first sector"
+
+
 def check_update_in_qemu(bench: Bench) -> str:
     image = sign_image(bench)
     gateway = bench.start_node("gateway", *ANY_PORT)
@@ -182,7 +259,7 @@ def check_update_in_qemu(bench: Bench) -> str:
     bench.erase_flash()
     bench.start_board(str(QEMU_IMAGES / "update"), "user")
 
-    (bench.folder / "large.bin").write_bytes(bytes(SLOT_LEN - SECTOR + 1))
+    (bench.folder / "large.bin").write_bytes(bytes(SLOT_LEN - 2 * SECTOR + 1))
     start_update(bench, "large.bin")
     assert verdict(bench) == (1, "error: the image is too large for the slot")
     assert not bench.lines("board", "piece ")
@@ -245,6 +322,10 @@ def check_names(bench: Bench) -> str:
 CHECKS = {
     "logger": check_logger,
     "update": check_update,
+    "changed_slot": check_changed_slot,
+    "changed_part": check_changed_part,
+    "lost_ready": check_lost_ready,
+    "update_at_start": check_update_at_start,
     "update_in_qemu": check_update_in_qemu,
     "switch": check_switch,
     "names": check_names,

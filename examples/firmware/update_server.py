@@ -18,7 +18,7 @@ from typing import Any
 # c/update.c describes the messages.
 HEAD = struct.Struct("<cII")
 PIECE_LEN = 960
-OFFER, PIECE, FETCHING, READY = b"O", b"P", b"F", b"R"
+OFFER, PIECE, IDLE, FETCHING, READY = b"O", b"P", b"I", b"F", b"R"
 FAILURES = {b"H": "the image in the slot has another hash", b"L": "the image is too large for the slot"}
 LIFETIME_MS = 86_100_000
 
@@ -96,13 +96,17 @@ class Update:
 
     async def serve(self, sha256: bytes) -> None:
         """Always ends by raising, which also cancels the sends that still wait for their proofs."""
+        offer = HEAD.pack(OFFER, self.job, len(self.image)) + sha256
         async with asyncio.TaskGroup() as tasks:
-            tasks.create_task(self.send(HEAD.pack(OFFER, self.job, len(self.image)) + sha256))
+            offering = tasks.create_task(self.send(offer))
             async for status, offset in self.reports():
                 if status == READY:
                     raise Ready
                 if status in FAILURES:
                     raise UpdateFailed(FAILURES[status])
+                # The device has restarted before its READY arrived. Another offer makes it hash the slot again.
+                if status == IDLE and offering.done():
+                    offering = tasks.create_task(self.send(offer))
                 # The node repeats a piece until its proof comes. A second copy would only cost airtime.
                 if status == FETCHING and offset not in self.under_way:
                     print(f"{offset} of {len(self.image)} bytes", flush=True)

@@ -15,8 +15,8 @@ target_include_directories(sha256 SYSTEM PUBLIC ${MBEDTLS}/include)
 target_compile_definitions(sha256 PUBLIC MBEDTLS_CONFIG_FILE="${CMAKE_SOURCE_DIR}/board/mbedtls_options.h")
 
 # The sizes hold on the microcontroller. The link fails if a program outgrows its RAM.
-function(add_program name ram_kib stack_kib)
-  add_executable(${name} ${name}.c device.c ring.c board/emulated.c)
+function(add_program name source ram_kib stack_kib)
+  add_executable(${name} ${source} device.c ring.c board/emulated.c)
   target_include_directories(${name} PRIVATE board)
   target_compile_options(${name} PRIVATE -Wall -Wextra -Werror -Wno-unused-parameter)
   target_link_libraries(${name} PRIVATE tom::device)
@@ -32,9 +32,14 @@ function(add_program name ram_kib stack_kib)
   endif()
 endfunction()
 
-add_program(sensor 32 10)
+add_program(sensor sensor.c 32 10)
 # These write to the flash in a callback, on top of the library's stack.
-add_program(switch 36 11)
-add_program(logger 36 11)
-add_program(update 36 11)
+add_program(switch switch.c 36 11)
+add_program(logger logger.c 36 11)
+add_program(update update.c 36 11)
 target_link_libraries(update PRIVATE sha256)
+
+# The same for a bootloader that expects the image at the slot's start.
+add_program(update_at_start update.c 36 11)
+target_link_libraries(update_at_start PRIVATE sha256)
+target_compile_definitions(update_at_start PRIVATE FLASH_IMAGE_OFFSET=0)

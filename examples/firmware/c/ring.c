@@ -8,7 +8,7 @@ typedef struct seal {
     uint32_t checksum;
 } seal;
 
-static uint32_t crc32(uint32_t crc, const void *bytes, size_t len) {
+uint32_t ring_crc32(uint32_t crc, const void *bytes, size_t len) {
     for (size_t at = 0; at < len; at++) {
         crc ^= ((const uint8_t *)bytes)[at];
         for (int bit = 0; bit < 8; bit++) crc = (crc >> 1) ^ (crc & 1 ? 0xEDB88320 : 0);
@@ -17,8 +17,8 @@ static uint32_t crc32(uint32_t crc, const void *bytes, size_t len) {
 }
 
 static uint32_t checksum(const ring *ring, uint32_t number, const void *record) {
-    const uint32_t of_record = crc32(UINT32_MAX, record, ring->record_len);
-    return ~crc32(of_record, &number, sizeof number);
+    const uint32_t of_record = ring_crc32(UINT32_MAX, record, ring->record_len);
+    return ~ring_crc32(of_record, &number, sizeof number);
 }
 
 static uint32_t slot_len(const ring *ring) { return ring->record_len + sizeof(seal); }

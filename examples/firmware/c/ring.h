@@ -21,4 +21,7 @@ uint32_t ring_slots(const ring *ring);
 /* Reads a slot, counted from the oldest. Returns its record's number, or 0 if it has none. */
 uint32_t ring_read(const ring *ring, uint32_t index, void *record);
 
+/* The checksum of the records, for other uses too. Start with UINT32_MAX, and pass each result to the next call. */
+uint32_t ring_crc32(uint32_t crc, const void *bytes, size_t len);
+
 #endif

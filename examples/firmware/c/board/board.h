@@ -10,6 +10,10 @@
 /* The first four sectors are the program's. The bootloader's second slot follows. */
 #define FLASH_SLOT (4 * FLASH_SECTOR)
 #define FLASH_SLOT_LEN (64 * FLASH_SECTOR)
+/* Where in the slot an update starts: the second sector for MCUboot's "swap using offset", and 0 for its other modes. */
+#ifndef FLASH_IMAGE_OFFSET
+#define FLASH_IMAGE_OFFSET FLASH_SECTOR
+#endif
 
 /* The TOM_DEVICE_LONG_PAGE_LEN bytes where the file from `tom provision` is flashed. */
 const uint8_t *board_page(void);
