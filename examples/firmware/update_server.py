@@ -123,6 +123,7 @@ def main() -> None:
     options = parser.parse_args()
     if options.sha256 is not None and len(options.sha256) != 32:
         parser.error("--sha256 takes 64 digits")
+    failure = None
     try:
         image = options.image.read_bytes()
         if not image:
@@ -132,7 +133,9 @@ def main() -> None:
     except* Ready:
         print("ready")
     except* (UpdateFailed, OSError) as failures:
-        sys.exit(f"error: {failures.exceptions[0]}")
+        failure = f"error: {failures.exceptions[0]}"
+    # Within `except*`, Python 3.11.2 would wrap the exit in a group, and print a traceback.
+    sys.exit(failure)
 
 
 if __name__ == "__main__":
