@@ -17,6 +17,7 @@ from broker import Broker
 from commands import Commands
 from connection import BrokerLost, Settings
 from expiry import Expiry
+from marks import Marks, pause_for
 from names import name_sensors
 from node import Node, NodeLost, NodeRefuses
 from notices import complain, forget_complaints, log
@@ -69,10 +70,13 @@ class Bridge:
             pause_s = min(2 * pause_s, RETRY_S)
 
     def connect(self) -> None:
+        marks = Marks(self.address, pause_for(self.commands.sensors))
         # The broker finds the session by this name, which MQTT limits to 23 letters.
-        has_will = self.broker.connect(self.address[:23], self.announcer.will())
+        has_will = self.broker.connect(self.address[:23], self.announcer.will(), marks)
         forget_complaints()
         log.info("connected to the broker")
+        # First, so that a command in answer to `online` has a known age.
+        self.broker.send_mark_if_due()
         self.announcer.begin(has_will)
         self.readings.retry_now()
 
@@ -85,13 +89,14 @@ class Bridge:
                 is_subscribed = self.broker.subscribe_to_commands()
                 subscribe_at = time.monotonic() + RETRY_S
             self.announcer.work()
+            self.broker.send_mark_if_due()
             self.follow_node()
             # One of each in turn, so that neither kind holds up the other.
-            if self.broker.commands:
-                self.commands.take_next(self.requests)
+            self.commands.take_next(self.requests)
             self.readings.work()
             self.broker.publish_notes()
-            self.broker.link.exchange(0 if self.has_work() else 1, sockets)
+            wait_s = 0 if self.has_work() else min(1, self.broker.marks.due_in_s())
+            self.broker.link.exchange(wait_s, sockets)
 
     def has_work(self) -> bool:
         if self.broker.commands or self.announcer.has_work():
@@ -112,6 +117,9 @@ class Bridge:
 
 
 def run(data: Path, sensors: Sensors, settings: Settings) -> None:
+    for sensor in sensors.values():
+        if sensor.command_life == 1:
+            log.warning("%s gets no commands: give command_life 2 or more", sensor.name)
     expiry = Expiry(data)
     expiry.start()
     commands = Commands(Broker(settings), sensors, expiry)

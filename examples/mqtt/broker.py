@@ -14,6 +14,7 @@ from connection import (
     Settings,
     Unfit,
 )
+from marks import LEAF, Marks
 from notices import complain, log
 
 COMMANDS = "tom/+/command"
@@ -32,16 +33,27 @@ class Command:
     is_duplicate: bool
     # By time.monotonic().
     deadline: float | None
+    # By marks.clock(). None: it may have waited for any time.
+    published_after: float | None
 
     def fingerprint(self) -> int:
         return hash((self.address, self.payload))
+
+
+@dataclass
+class MarkToAcknowledge:
+    """It waits among the commands, since MQTT wants all PUBACKs in order."""
+
+    packet_id: int
+    qos: int
 
 
 class Broker:
     def __init__(self, settings: Settings) -> None:
         self.settings = settings
         self.connection: Connection | None = None
-        self.commands: deque[Command] = deque()
+        self.commands: deque[Command | MarkToAcknowledge] = deque()
+        self.marks = Marks("", None)
         # Messages of the bridge's own, which wait for the broker.
         self.notes: deque[Message] = deque()
         # Is given whatever arrives and is no command.
@@ -58,8 +70,9 @@ class Broker:
             raise BrokerLost("there is no connection to the broker")
         return self.connection
 
-    def connect(self, name: str, will: Message) -> bool:
+    def connect(self, name: str, will: Message, marks: Marks) -> bool:
         """Returns whether the broker has taken the will."""
+        self.marks = marks
         has_will = True
         try:
             self.open(name, will)
@@ -105,8 +118,40 @@ class Broker:
             log.warning("the broker grants QoS 0, so it may not keep commands")
         return True
 
+    def send_mark_if_due(self) -> None:
+        if self.marks.due_in_s() > 0:
+            return
+        mark = self.marks.make()
+        try:
+            if not self.marks.is_subscribed:
+                self.link.subscribe(mark.topic, qos=1, wants_retained=False)
+                self.marks.is_subscribed = True
+            # No two marks are equal, but a broker that hangs up on one does on all.
+            self.publish(mark, key=hash(mark.topic))
+        except Refused as why:
+            loss = "commands with a command_life expire"
+            complain(f"{loss}: the broker refuses {mark.topic}: {why}")
+
+    def on_mark(self, message: Any) -> None:
+        # With a lower QoS than the commands, it could overtake them.
+        if message.qos == self.link.qos():
+            self.marks.take(message.payload)
+        if message.qos > 0:
+            self.commands.append(MarkToAcknowledge(message.mid, message.qos))
+
+    def next_command(self) -> Command | None:
+        while self.commands:
+            oldest = self.commands.popleft()
+            if isinstance(oldest, Command):
+                return oldest
+            self.link.client.ack(oldest.packet_id, oldest.qos)
+        return None
+
     def on_message(self, message: Any) -> None:
         levels = message.topic.split("/")
+        if len(levels) == 3 and levels[::2] == ["tom", LEAF]:
+            self.on_mark(message)
+            return
         if len(levels) != 3 or levels[::2] != ["tom", "command"]:
             self.on_other(message)
             return
@@ -118,9 +163,16 @@ class Broker:
         deadline = None if expiry_s is None else time.monotonic() + expiry_s
         # One byte more shows that it is too long.
         payload = bytes(message.payload[: MAX_COMMAND_BYTES + 1])
-        self.commands.append(
-            Command(levels[1], payload, message.mid, message.qos, message.dup, deadline)
+        command = Command(
+            levels[1],
+            payload,
+            message.mid,
+            message.qos,
+            message.dup,
+            deadline,
+            published_after=self.marks.newest,
         )
+        self.commands.append(command)
 
     def was_handled(self, command: Command) -> bool:
         known = self.handled.get(command.packet_id)
@@ -132,9 +184,9 @@ class Broker:
             self.just_handled.add(command.packet_id)
             self.link.client.ack(command.packet_id, command.qos)
 
-    def publish(self, message: Message) -> None:
+    def publish(self, message: Message, key: int | None = None) -> None:
         """Some brokers refuse a message by hanging up. That must not go on for ever."""
-        key = hash(message)
+        key = hash(message) if key is None else key
         now = time.monotonic()
         breaks = [at for at in self.breaks.get(key, []) if now - at < SHUN_S]
         if len(breaks) >= MAX_BREAKS:

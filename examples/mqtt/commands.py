@@ -9,6 +9,7 @@ from typing import Any
 from broker import MAX_COMMAND_BYTES, Broker, Command
 from connection import Message
 from expiry import Expiry
+from marks import clock
 from node import Node, NodeRefuses
 from notices import complain, log
 from sensors import Sensor, Sensors
@@ -35,7 +36,9 @@ class Commands:
         self.under_way: dict[str, Order] = {}
 
     def take_next(self, node: Node) -> None:
-        command = self.broker.commands.popleft()
+        command = self.broker.next_command()
+        if command is None:
+            return
         if self.broker.was_handled(command):
             log.info("ignored the broker's repeat of a command for %r", command.address)
         elif command.address not in self.sensors:
@@ -50,12 +53,20 @@ class Commands:
     def submit(self, node: Node, command: Command) -> None:
         text = command.payload[:MAX_COMMAND_BYTES].decode(errors="replace")
         order = Order(self.sensors[command.address], text)
-        life_s = min(order.sensor.command_life or MAX_LIFE_S, MAX_LIFE_S)
+        life_s = MAX_LIFE_S
+        if listed_s := order.sensor.command_life:
+            if command.published_after is None:
+                mark = self.broker.marks.topic
+                self.expire(order, f"its age is unknown: it came before any {mark}")
+                return
+            # A node that hangs would start the life late. So wait for it first.
+            node.ask(do="status")
+            waited_s = clock() - command.published_after
+            life_s = min(life_s, math.floor(listed_s - waited_s))
         if command.deadline is not None:
             life_s = min(life_s, math.ceil(command.deadline - time.monotonic()))
         if life_s < 1:
-            log.warning("a command for %s has expired on its way", command.address)
-            self.report(order, "expired")
+            self.expire(order, "its life has ended on its way to the node")
             return
         if fault := self.fault_of(command):
             self.refuse(order, fault)
@@ -111,6 +122,10 @@ class Commands:
         self.report(order, state, id=message_id)
         if state in SETTLED:
             del self.under_way[message_id]
+
+    def expire(self, order: Order, why: str) -> None:
+        log.warning("dropped a command for %s: %s", order.sensor.address, why)
+        self.report(order, "expired", error=why)
 
     def refuse(self, order: Order, why: str) -> None:
         log.warning("refused a command for %s: %s", order.sensor.address, why)

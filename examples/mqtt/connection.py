@@ -59,6 +59,7 @@ class Message:
     payload: bytes
     labels: tuple[tuple[str, str], ...] = ()
     expiry_s: int | None = None
+    is_retained: bool = True
 
 
 def properties(packet: int, **values: object) -> Any:
@@ -137,9 +138,12 @@ class Connection:
     def limit(self, name: str, default: int) -> int:
         return int(getattr(self.limits, name, default))
 
+    def qos(self) -> int:
+        return min(1, self.limit("MaximumQoS", 1))
+
     def publish(self, message: Message) -> None:
         """Returns once the broker has accepted it."""
-        qos = min(1, self.limit("MaximumQoS", 1))
+        qos = self.qos()
         extras = properties(
             PacketTypes.PUBLISH,
             UserProperty=list(message.labels),
@@ -149,7 +153,7 @@ class Connection:
         most = self.limit("MaximumPacketSize", LARGEST_PACKET)
         if size > most:
             raise Unfit(f"its packet has {size} bytes, and the broker takes {most}")
-        retain = bool(self.limit("RetainAvailable", 1))
+        retain = message.is_retained and bool(self.limit("RetainAvailable", 1))
         self.verdict = None
         self.client.publish(message.topic, message.payload, qos, retain, extras)
         verdict = self.await_verdict()

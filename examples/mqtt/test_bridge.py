@@ -14,6 +14,7 @@ from readings import MAX_KEPT
 from rig import Rig, free_port, poll_for
 
 CONNACK = 0x20
+PUBLISH = 0x30
 PUBACK = 0x40
 SUBACK = 0x90
 
@@ -184,9 +185,10 @@ class CommandTest(BridgeTest):
 
     def test_the_list_limits_the_life_of_a_command_without_expiry(self) -> None:
         absent = self.rig.address_of("absent")
-        self.list += f"{absent} Lock\ncommand_life 1\n"
+        self.list += f"{absent} Lock\ncommand_life 3\n"
         self.start()
         self.rig.publish(f"tom/{absent}/command", "unlock")
+        self.rig.await_published(f"tom/{absent}/delivery", '"pending"')
         self.rig.await_published(f"tom/{absent}/delivery", '"expired"')
 
     def test_too_many_commands_for_one_sensor_stop_no_other(self) -> None:
@@ -202,6 +204,128 @@ class CommandTest(BridgeTest):
         self.start()
         self.rig.publish(self.command, "x" * 1_001)
         self.rig.await_published(self.delivery, '"refused"')
+
+
+class CommandLifeTest(BridgeTest):
+    LIFE_S = 5
+
+    def setUp(self) -> None:
+        super().setUp()
+        self.list += f"command_life {self.LIFE_S}\n"
+        self.mark = f"tom/{self.rig.gateway}/mark"
+
+    def restart_bridge(self) -> None:
+        self.rig.start_bridge(self.list)
+        poll_for("the bridge", lambda: len(self.rig.published(self.config)) == 2)
+
+    def signal(self, name: str, number: signal.Signals) -> None:
+        self.rig.processes[name].popen.send_signal(number)
+
+    def assert_dropped(self, text: str, why: str) -> None:
+        report = json.loads(self.rig.await_published(self.delivery, text))
+        self.assertEqual(report["state"], "expired")
+        self.assertIn(why, report["error"])
+        self.rig.await_line("bridge", why)
+
+    def assert_only_fresh_commands_run(self) -> None:
+        marks = len(self.rig.published(self.mark))
+        poll_for("new marks", lambda: len(self.rig.published(self.mark)) > marks + 1)
+        self.assertEqual(self.commands_until("do-last"), ["do-last"])
+
+    def test_a_command_for_a_bridge_that_is_down_is_reported_as_expired(self) -> None:
+        self.start()
+        self.rig.kill("bridge")
+        self.rig.publish(self.command, "do-unlock", "--retain")
+        self.restart_bridge()
+        self.assert_dropped("do-unlock", "its age is unknown")
+        self.assert_only_fresh_commands_run()
+
+    def test_a_session_from_before_the_setting_brings_no_old_command(self) -> None:
+        timed, self.list = self.list, f"{self.sensor} Cellar door\n"
+        self.start()
+        self.rig.kill("bridge")
+        self.assertEqual(self.rig.published(self.mark), [])
+        self.rig.publish(self.command, "do-unlock")
+        self.list = timed
+        self.restart_bridge()
+        self.assert_dropped("do-unlock", "its age is unknown")
+        self.assert_only_fresh_commands_run()
+
+    def test_the_commands_of_other_sensors_still_wait_for_the_bridge(self) -> None:
+        lock = self.rig.address_of("lock")
+        self.list = f"{self.sensor} Cellar door\n{lock} Lock\ncommand_life 5\n"
+        self.start()
+        self.rig.kill("bridge")
+        self.rig.publish(self.command, "do-meanwhile")
+        self.rig.start_bridge(self.list)
+        self.assertEqual(self.commands_until("do-last"), ["do-meanwhile", "do-last"])
+
+    def test_a_command_that_a_broken_connection_repeats_has_no_known_age(self) -> None:
+        self.start(alter=once(lambda packet, _: packet.endswith(b"do-unlock")))
+        self.rig.publish(self.command, "do-unlock")
+        self.assert_dropped("do-unlock", "its age is unknown")
+        self.assert_only_fresh_commands_run()
+
+    def test_the_wait_for_a_bridge_that_hangs_is_counted(self) -> None:
+        self.start()
+        self.signal("bridge", signal.SIGSTOP)
+        self.rig.publish(self.command, "do-unlock")
+        time.sleep(self.LIFE_S)
+        self.signal("bridge", signal.SIGCONT)
+        self.assert_dropped("do-unlock", "its life has ended")
+        self.assert_only_fresh_commands_run()
+
+    def test_the_wait_for_a_node_that_hangs_is_counted(self) -> None:
+        self.start()
+        self.signal("gateway", signal.SIGSTOP)
+        self.rig.publish(self.command, "do-unlock")
+        time.sleep(self.LIFE_S)
+        self.signal("gateway", signal.SIGCONT)
+        self.assert_dropped("do-unlock", "its life has ended")
+        self.assert_only_fresh_commands_run()
+
+    def test_a_shorter_wait_is_taken_from_the_life(self) -> None:
+        absent = self.rig.address_of("absent")
+        self.list += f"{absent} Lock\ncommand_life 60\n"
+        self.start()
+        self.signal("bridge", signal.SIGSTOP)
+        self.rig.publish(f"tom/{absent}/command", "unlock")
+        time.sleep(3)
+        self.signal("bridge", signal.SIGCONT)
+        self.rig.await_published(f"tom/{absent}/delivery", '"pending"')
+        [message] = self.rig.ask("gateway", do="outbox")
+        self.assertIn(message["left_s"], range(30, 57))
+
+    def test_marks_block_no_narrow_window_and_are_not_retained(self) -> None:
+        self.start("max_inflight_messages 1")
+        self.assert_only_fresh_commands_run()
+        self.rig.kill("bridge")
+        self.rig.kill("watcher")
+        self.rig.watch()
+        self.assertEqual(self.rig.published(self.mark), [])
+
+    def test_a_broker_that_refuses_marks_is_logged_and_nothing_runs(self) -> None:
+        self.allow(f"tom/{self.sensor}/#")
+        self.start("acl_file acl")
+        self.rig.await_line("bridge", f"refuses {self.mark}: Not authorized")
+        self.rig.publish(self.command, "do-unlock")
+        self.assert_dropped("do-unlock", "its age is unknown")
+
+    def test_a_broker_that_hangs_up_on_marks_still_gets_readings(self) -> None:
+        def hang_up(packet: bytes, _: bool) -> bytes | None:
+            is_mark = packet[0] & 0xF0 == PUBLISH and self.mark.encode() in packet
+            return None if is_mark else packet
+
+        self.start(alter=hang_up)
+        self.rig.await_line("bridge", f"refuses {self.mark}")
+        self.assert_carries("21.5")
+
+    def test_a_life_that_no_command_can_meet_is_logged(self) -> None:
+        self.list += "command_life 1\n"
+        self.start()
+        self.rig.await_line("bridge", "give command_life 2 or more")
+        self.rig.publish(self.command, "do-unlock")
+        self.assert_dropped("do-unlock", "its life has ended")
 
 
 class OutageTest(BridgeTest):
