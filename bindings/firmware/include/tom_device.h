@@ -57,7 +57,13 @@ enum {
 };
 
 /* NOR flash for records. Offsets count from the region's start. Each function blocks, and returns whether it succeeded.
- * Erase the region before its first use, and when its sizes change: other bytes give TOM_DEVICE_STORAGE. */
+ * Erase the region before its first use, and when its sizes change: other bytes give TOM_DEVICE_STORAGE.
+ *
+ * `read` must give 0xFF for each erased block of `write_len` bytes. An encrypted flash does not: it decrypts erased
+ * cells into noise, and the start gives TOM_DEVICE_STORAGE. On an ESP32 with flash encryption, set `write_len` to 16,
+ * and write with esp_partition_write(). In `read`, fetch each block with esp_partition_read_raw() first. If that is
+ * all 0xFF, return it, and otherwise return what esp_partition_read() gives. This has not been tried on a chip.
+ * A power cut in the very first write to an encrypted region can also give TOM_DEVICE_STORAGE. Erase it again then. */
 typedef struct tom_device_flash {
     uint32_t size;
     uint32_t len; /* of the region: at least two erasures and 8,192 bytes, and better 16,384 */
@@ -65,7 +71,7 @@ typedef struct tom_device_flash {
     bool (*read)(void *context, uint32_t offset, uint8_t *bytes, size_t len);
     bool (*write)(void *context, uint32_t offset, const uint8_t *bytes, size_t len);
     bool (*erase)(void *context, uint32_t offset, size_t len);
-    uint32_t write_len; /* reads and writes are multiples of it: 8 (or 0), 16 for an encrypted ESP32, 32 or 64 */
+    uint32_t write_len; /* reads and writes are multiples of it: 8 (or 0), 16, 32 or 64 */
     uint32_t erase_len; /* erasures are multiples of it, such as an STM32's sector; 0 means 4,096 */
 } tom_device_flash;
 
