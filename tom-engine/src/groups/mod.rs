@@ -146,6 +146,7 @@ impl Groups {
             };
             if self.is_back {
                 group.catching_up.begin(now);
+                group.peers.offer_again(now);
             }
             if group.run(cx, below, &mut self.rng) == Fate::Forget {
                 self.table.forget(cx, &id);

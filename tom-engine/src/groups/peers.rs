@@ -112,6 +112,14 @@ impl Peers {
         to.ranking.iter().copied().filter(is_present)
     }
 
+    /// This node has returned, so those who seemed to be away may only have been out of its reach.
+    pub(super) fn offer_again(&mut self, now: Instant) {
+        for peer in self.0.values_mut().filter(|peer| peer.offer_at.is_some()) {
+            peer.unanswered = peer.unanswered.min(OFFERS_UNTIL_AWAY);
+            peer.offer_by(now.plus(FIRST_OFFER));
+        }
+    }
+
     /// Each member for whom an offer is planned, with its time.
     pub(super) fn planned_offers(&self) -> Vec<(PublicKey, Instant)> {
         let mut offers = Vec::new();
