@@ -4,7 +4,7 @@ use crate::context::Step;
 use crate::crypto::Suite;
 use crate::delivery::Settled;
 use crate::dispatch::World;
-use crate::egress::{Link, LinkRef, Speed};
+use crate::egress::{LinkRef, Speed};
 use crate::error::DropReason;
 use crate::identity::Keys;
 use crate::open::ring::find_shortcut;
@@ -37,8 +37,18 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
                 .slow_hop
                 .take_if(|hop| hop.told() < settled.accepted);
         }
-        if over.is_some_and(|at| self.cx.out.link_is(at, Link::is_spare)) {
+        let Some(link) = over
+            .and_then(|at| self.cx.out.link(at))
+            .filter(|it| it.is_spare())
+        else {
+            return;
+        };
+        let is_fallback = !link.is_only_way() && !link.open.uplink.told.is_only_way();
+        let is_direct = link.handle == settled.contact.handle;
+        if self.cx.config.open.is_some() {
             find_shortcut(self, settled.contact.handle, 1);
+        } else if is_direct && is_fallback && !link.is_metered() && !settled.purpose.is_exchange() {
+            self.introduce(settled.contact);
         }
     }
 }
