@@ -4,6 +4,7 @@ mod backup;
 mod config;
 mod ending;
 mod hybrid;
+mod life;
 mod listing;
 #[cfg(unix)]
 mod lock;

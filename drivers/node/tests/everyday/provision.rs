@@ -6,6 +6,33 @@ use super::ok;
 use crate::common::Dir;
 
 #[test]
+fn a_page_for_another_owner_comes_with_a_warning() {
+    let [dir, other] = ["provision-owner", "provision-gateway"].map(Dir::new);
+    let [own, gateway] = [&dir, &other].map(|dir| ok(dir, &["id"]));
+    let file = dir.path().join("page.bin");
+    let command = [
+        "provision",
+        file.to_str().unwrap(),
+        "--gateway",
+        &gateway,
+        "--udp",
+        "127.0.0.1:9",
+    ];
+    for (options, owner) in [(&[][..], &gateway), (&["--to", &own], &own)] {
+        let (code, out, err) = dir.run(&[&command, options].concat());
+        assert!(
+            code == 0 && out.contains(&format!("the owner is {owner}")),
+            "{out}"
+        );
+        assert_eq!(
+            err.contains("the owner is not this node"),
+            *owner != own,
+            "{err}"
+        );
+    }
+}
+
+#[test]
 fn a_page_holds_its_options_and_replaces_only_another_page() {
     let dir = Dir::new("provision");
     let gateway = ok(&dir, &["id"]);

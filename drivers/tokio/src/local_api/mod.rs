@@ -59,6 +59,8 @@ pub enum Request {
         #[serde(skip_serializing_if = "Option::is_none")]
         tag: Option<u64>,
         #[serde(skip_serializing_if = "Option::is_none")]
+        life_s: Option<u64>,
+        #[serde(skip_serializing_if = "Option::is_none")]
         port: Option<String>,
         #[serde(default, skip_serializing_if = "core::ops::Not::not")]
         require_hybrid: bool,

@@ -88,6 +88,7 @@ impl Pipeline<'_> {
                 hex,
                 wait_ms,
                 tag: Some(tag),
+                life_s,
                 port,
                 require_hybrid,
             })) => match self
@@ -95,7 +96,8 @@ impl Pipeline<'_> {
                 .and_then(|to| Ok(outgoing(to, &hex, port)?))
             {
                 Ok(message) => {
-                    let message = message.require_hybrid(require_hybrid);
+                    let mut message = message.require_hybrid(require_hybrid);
+                    message.lifetime = life_s.map(Duration::from_secs);
                     let size = message.bytes.len() + OVERHEAD;
                     let wait = Duration::from_millis(wait_ms);
                     let accepted = self

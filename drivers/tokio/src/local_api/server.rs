@@ -257,12 +257,14 @@ async fn answer(
             to,
             hex,
             wait_ms,
+            life_s,
             port,
             require_hybrid,
             ..
         } => {
             let wait = Duration::from_millis(wait_ms);
-            let message = outgoing(recipient(&to)?, &hex, port)?.require_hybrid(require_hybrid);
+            let mut message = outgoing(recipient(&to)?, &hex, port)?.require_hybrid(require_hybrid);
+            message.lifetime = life_s.map(Duration::from_secs);
             return send(client, message, wait, out).await;
         }
         Request::Follow {

@@ -5,10 +5,10 @@ use std::io::{IsTerminal, Read};
 use std::time::Duration;
 
 use anyhow::Context;
-use clap::Args;
+use clap::{Args, value_parser};
 use serde_json::json;
 use tom::api::{Id, reply, request};
-use tom::local_api::answers::Delivery;
+use tom::local_api::answers::{Delivery, Version};
 use tom::{Outgoing, local_api};
 
 use crate::shared::control::patience::{self, accepted};
@@ -19,6 +19,9 @@ use crate::shared::{Common, DONE, Join, NOT_PROVEN, WrongInput, encryption, meet
 
 /// More than any message may have, but small enough to reach the node and get its error.
 const TOO_LONG: u64 = 80 << 10;
+const MAX_LIFE_S: u64 = 86_100;
+/// From this version of the local API on, `send` takes a lifetime.
+const API_WITH_LIFE: u32 = 6;
 
 const NO_ROOM: &str =
     "waiting for the node to accept the message; its disk or its outbox may be full";
@@ -41,6 +44,9 @@ pub(crate) struct SendArgs {
     /// Return as soon as the message is accepted, and so safe on disk, with exit code 0
     #[arg(long, conflicts_with = "wait")]
     no_wait: bool,
+    /// Let the message expire after so many seconds. A device runs no command later; a computer allows five more minutes for its clock
+    #[arg(long, value_name = "SECS", value_parser = value_parser!(u64).range(1..=MAX_LIFE_S))]
+    life: Option<u64>,
     /// Send to this port of the recipient instead of the default one
     #[arg(long, value_name = "NAME")]
     port: Option<String>,
@@ -49,7 +55,7 @@ pub(crate) struct SendArgs {
     require_hybrid: bool,
     /// Offer this file or folder, and wait until the recipient has fetched it with `tom get`. Further paths may follow, and `-` is stdin
     #[cfg(feature = "cli")]
-    #[arg(long, value_name = "PATH", conflicts_with_all = ["port", "wait", "require_hybrid"])]
+    #[arg(long, value_name = "PATH", conflicts_with_all = ["port", "wait", "require_hybrid", "life"])]
     file: Vec<std::path::PathBuf>,
     /// Leave out and list what cannot be sent of a folder: links, special or unreadable files, and names that cannot travel
     #[cfg(feature = "cli")]
@@ -116,12 +122,19 @@ pub(crate) async fn run(common: &Common, mut args: SendArgs) -> anyhow::Result<u
             // An older node would ignore that too.
             node.call(request::Encryption::new(to.into())).await?;
         }
+        if args.life.is_some() && node.ask::<Version>(&Request::Version).await?.api < API_WITH_LIFE
+        {
+            anyhow::bail!(
+                "the running node is too old for --life, and would ignore it; restart it"
+            );
+        }
         let wait_ms = u64::try_from(wait.as_millis()).unwrap_or(u64::MAX);
         node.put(&Request::Send {
             tag: None,
             to: to.to_string(),
             hex: say::hex(&bytes),
             wait_ms,
+            life_s: args.life,
             port: args.port,
             require_hybrid: args.require_hybrid,
         })
@@ -141,9 +154,12 @@ pub(crate) async fn run(common: &Common, mut args: SendArgs) -> anyhow::Result<u
     crate::shared::config::record_own_node(common)?;
     tom::spawn(invited::watch(client.clone(), args.join.invites));
     meet::watch(common, Some(client.clone()), to);
-    let message = Outgoing::new(to, bytes)
+    let mut message = Outgoing::new(to, bytes)
         .port(port.unwrap_or_default())
         .require_hybrid(args.require_hybrid);
+    if let Some(seconds) = args.life {
+        message = message.lifetime(Duration::from_secs(seconds));
+    }
     let submitted = patience::explain(NO_ROOM, client.submit(message));
     let mut sending = accepted(submitted).await??;
     let _read_below = patience::explain(patience::PROOF, sending.wait(wait)).await;
@@ -280,6 +296,12 @@ fn report(common: &Common, outcome: &Outcome, no_wait: bool) -> u8 {
     } else {
         let (state, meaning) = say::progress(&delivery.state, *carriers, delivery.holders > 0);
         let kept = say::kept(delivery.holders);
+        let has_ended = delivery.state == tom::MessageState::Expired.name();
+        let afterwards = if has_ended {
+            "it is not sent again"
+        } else {
+            afterwards
+        };
         say::line(format_args!(
             "not proven delivered: {state} ({meaning}){kept}; {afterwards}"
         ));

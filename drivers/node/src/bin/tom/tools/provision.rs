@@ -12,7 +12,7 @@ use crate::shared::options::headings;
 use crate::shared::output::say;
 use crate::shared::people::who;
 use crate::shared::radio::options::ChannelArgs;
-use crate::shared::{Common, DONE, WrongInput};
+use crate::shared::{Common, DONE, WrongInput, unlock};
 
 #[derive(Debug, Args)]
 #[command(group(ArgGroup::new("links").args(["udp", "radio"]).required(true).multiple(true)))]
@@ -22,7 +22,7 @@ pub(crate) struct ProvisionArgs {
     /// The gateway: its address, as `tom id` prints it there, or a name from `tom names`
     #[arg(long, value_name = "WHO")]
     gateway: String,
-    /// Who gets the readings, and may send commands [default: the gateway]
+    /// The owner, who gets the readings, and alone may send commands and new pages [default: the gateway]
     #[arg(long, value_name = "WHO")]
     to: Option<String>,
     /// The time between two readings
@@ -120,10 +120,31 @@ pub(crate) fn run(common: &Common, args: &ProvisionArgs) -> anyhow::Result<u8> {
     let mut room = [0; Page::LONG_LEN];
     let bytes = page.write(&mut room);
     std::fs::write(&args.file, bytes).with_context(|| format!("cannot write {file}"))?;
-    let json = json!({ "file": file.to_string(), "bytes": bytes.len() });
-    let text = format!("wrote {} bytes to {file}", bytes.len());
+    if own_address(common) != Some(recipient) {
+        let text = format!(
+            "the owner is not this node, so only {recipient} can command or move a device with this page; \
+             --to names the owner"
+        );
+        say::note(json!({ "other_owner": recipient.to_string() }), &text);
+    }
+    let owner = recipient.to_string();
+    let text = format!(
+        "wrote {} bytes to {file}; the owner is {owner}",
+        bytes.len()
+    );
+    let json = json!({ "file": file.to_string(), "bytes": bytes.len(), "owner": owner });
     common.report(json, text);
     Ok(DONE)
+}
+
+/// `None`: the data directory has no identity, and gets none for this.
+fn own_address(common: &Common) -> Option<tom::Address> {
+    let dir = common.dir().ok()?;
+    if let Some(locked) = unlock::locked_identity(&dir).ok()? {
+        return Some(locked.address());
+    }
+    let file = Some(dir.join("identity")).filter(|file| file.exists())?;
+    Some(tom::Identity::load_or_create(&file).ok()?.address())
 }
 
 /// Somebody may name the firmware's image, in the belief that the page is added to it.

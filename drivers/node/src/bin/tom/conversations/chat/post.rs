@@ -104,6 +104,7 @@ impl Post {
                 let wait_ms = if self.has_tags { UNTIL_SETTLED_MS } else { 0 };
                 requests.push(Request::Send {
                     port: None,
+                    life_s: None,
                     require_hybrid: false,
                     to: self.to.clone(),
                     hex: say::hex(&line),

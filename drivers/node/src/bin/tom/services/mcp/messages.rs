@@ -62,6 +62,7 @@ impl Tool for SendMessage {
         let request = Request::Send {
             tag: None,
             port: None,
+            life_s: None,
             require_hybrid: false,
             to: target::reach(&server.common, &self.to).await?.to_string(),
             hex: say::hex(self.text.as_bytes()),

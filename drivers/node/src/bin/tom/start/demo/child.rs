@@ -280,6 +280,7 @@ pub(crate) async fn send_over(
     let wait_ms = u64::try_from(wait.as_millis()).unwrap_or(u64::MAX);
     let request = Request::Send {
         port: None,
+        life_s: None,
         require_hybrid: false,
         tag: None,
         to: to.to_string(),

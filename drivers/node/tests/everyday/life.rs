@@ -1,0 +1,22 @@
+//! `tom send --life`.
+
+use super::*;
+use crate::common::SOMEBODY;
+
+#[test]
+fn a_message_gets_the_life_that_its_sender_gives_it_with_or_without_a_running_node() {
+    let dir = Dir::new("life");
+    let send = |life| {
+        dir.run(&["send", "--no-wait", "--life", life, SOMEBODY, "on"])
+            .0
+    };
+    assert_eq!([send("0"), send("86101"), send("600")], [2, 2, 0]);
+    let _node = Node::start(&dir, &LOCAL);
+    assert_eq!(send("1200"), 0);
+    let outbox = ok(&dir, &["--json", "outbox"]);
+    let left_s =
+        |line: &str| serde_json::from_str::<serde_json::Value>(line).unwrap()["left_s"].as_u64();
+    let mut left = Vec::from_iter(outbox.lines().filter_map(left_s));
+    left.sort_unstable();
+    assert!(matches!(left[..], [400..=901, 1_000..=1_501]), "{outbox}");
+}
