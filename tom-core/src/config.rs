@@ -278,6 +278,10 @@ pub struct Settings {
     /// Whether it refuses an envelope for itself from its expiry on, and while it has no wall time. Spec DEV-5.
     #[doc(hidden)]
     pub is_punctual: bool,
+    /// Whether it is a small device, which sends one message at a time, and takes commands only while they are fresh.
+    /// Spec DEV-24, DEV-26.
+    #[doc(hidden)]
+    pub is_device: bool,
     pub(crate) owner: Option<Owner>,
 }
 
@@ -323,6 +327,7 @@ impl Default for Settings {
             #[cfg(feature = "named-draws")]
             devices: true,
             is_punctual: false,
+            is_device: false,
             owner: None,
         }
     }
@@ -439,14 +444,14 @@ impl Settings {
         !matches!(self.profile, Profile::Full)
     }
 
-    /// Whether the node has an owner, and this is somebody else.
-    pub(crate) fn is_not_owner(&self, sender: &PublicKey) -> bool {
-        self.owner.as_ref().is_some_and(|owner| !owner.is(sender))
+    /// Whether this node is a device, and that its owner.
+    pub(crate) fn is_owner(&self, peer: &PublicKey) -> bool {
+        self.is_device && self.owner.as_ref().is_some_and(|owner| owner.is(peer))
     }
 
     /// Spec DEV-7.
     pub(crate) fn shuts_out(&self, sender: &PublicKey) -> bool {
-        self.owner.as_ref().is_some_and(|owner| owner.is_alone) && self.is_not_owner(sender)
+        (self.owner.as_ref()).is_some_and(|owner| owner.is_alone && !owner.is(sender))
     }
 
     /// Spec HRD-1, HRD-2.

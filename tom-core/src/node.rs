@@ -272,10 +272,22 @@ impl<S: Storage, K: Keys, C: Suite> Node<S, K, C> {
         }
     }
 
-    /// Keeps room for the messages of this node. With `is_alone`, it takes no others. Spec DEV-6, DEV-7.
+    /// Drops a delivered message without a proof, and tells its sender. Spec DEV-10.
+    #[doc(hidden)]
+    pub fn decline(&mut self, id: crate::api::DeliveryId) {
+        self.world().decline(id);
+    }
+
+    /// The messages of this node are commands. With `is_alone`, it takes no others. Spec DEV-7, DEV-24.
     #[doc(hidden)]
     pub fn set_owner(&mut self, owner: &PublicKey, is_alone: bool) {
         self.config.owner = Some(Owner::new(owner, is_alone));
+    }
+
+    /// No present session carries a command any more. Spec DEV-24.
+    #[doc(hidden)]
+    pub fn bar_sessions(&mut self, now: Instant) {
+        self.world().session.state.last_command = crate::session::LastCommand::barring_all(now);
     }
 
     /// Whether a contact is known to be a small device. Spec DEV-1.

@@ -162,6 +162,10 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize> Link for Mesh<N, B
         self.is_stranger()
     }
 
+    fn has_answered(&self) -> bool {
+        self.has_had_time()
+    }
+
     /// The frequency and the power are the firmware's to change. The mesh's times follow from the rest.
     fn can_follow(&self, page: &Page) -> bool {
         let own = self.settings();
@@ -169,10 +173,6 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize> Link for Mesh<N, B
         new.is_some_and(|new| {
             (new.medium, new.duty, new.packet) == (own.medium, own.duty, own.packet)
         })
-    }
-
-    fn ignore_gateway(&mut self, gateway: Option<&PublicKey>) {
-        self.ignore_gateway(gateway);
     }
 
     fn leave_gateway(&mut self, now: Instant) {

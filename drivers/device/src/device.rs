@@ -4,6 +4,7 @@ use core::mem::MaybeUninit;
 
 use tom_core::Node;
 use tom_core::api::{Event, Input, MessageState, Outgoing, Output, Record, RecordKey, RecordKind};
+use tom_core::config::Profile;
 use tom_core::entropy::{Drbg, Seed};
 use tom_core::error::{ConfigError, Refusal};
 use tom_core::identity::{PublicKey, SoftKeys};
@@ -153,7 +154,8 @@ impl<'m, T: Storage, L: Link, R: Records> Device<'m, T, L, R> {
         }
         let node = place(&mut memory.node, || {
             let keys = SoftKeys::from_seed(*start.secret);
-            let settings = L::node_settings(settings).durable(cursor.is_some());
+            let mut settings = L::node_settings(settings).durable(cursor.is_some());
+            settings.is_device = settings.profile != Profile::Full;
             Node::with_settings(tables, keys, settings, seeds.seed(), start.now)
                 .map_err(Error::Tables)
         })?;
@@ -365,8 +367,11 @@ impl<'m, T: Storage, L: Link, R: Records> Device<'m, T, L, R> {
                 // Spec DEV-10.
                 match core::mem::take(&mut replies.interruptions) {
                     0 => turn.app.on_message(&message),
-                    1 => turn.app.on_repeated_message(&message),
-                    _ => {}
+                    2.. if cfg!(feature = "records") => {
+                        turn.node.decline(message.id);
+                        return true;
+                    }
+                    _ => turn.app.on_repeated_message(&message),
                 }
                 reply = Some(Reply::Taken(message.id));
             }
@@ -383,7 +388,8 @@ impl<'m, T: Storage, L: Link, R: Records> Device<'m, T, L, R> {
                     self.records.clock(time);
                 }
                 let mut saved = record;
-                if record.key.kind == RecordKind::Inbox {
+                let is_inbox = record.key.kind == RecordKind::Inbox;
+                if is_inbox {
                     replies.interruptions = self.records.version_of(record.key);
                     saved = handling(record.key, replies.interruptions);
                 }
@@ -396,7 +402,8 @@ impl<'m, T: Storage, L: Link, R: Records> Device<'m, T, L, R> {
                     };
                 }
                 replies.has_failed_save |= !ok;
-                reply = Some(Reply::Persisted {
+                // The node would prove a message as soon as its record is durable. Spec DEV-10.
+                reply = (!is_inbox).then_some(Reply::Persisted {
                     key: record.key,
                     version: record.version,
                     ok,

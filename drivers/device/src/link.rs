@@ -133,14 +133,16 @@ pub trait Link: Sized {
         false
     }
 
+    /// Whether its gateway has answered since the last change of gateways.
+    #[doc(hidden)]
+    fn has_answered(&self) -> bool {
+        false
+    }
+
     #[doc(hidden)]
     fn can_follow(&self, _: &Page) -> bool {
         false
     }
-
-    /// This gateway stands by.
-    #[doc(hidden)]
-    fn ignore_gateway(&mut self, _gateway: Option<&PublicKey>) {}
 
     /// Its owner is about to move it to another gateway.
     #[doc(hidden)]

@@ -53,6 +53,8 @@ pub struct Pages {
     waits_since: Option<Instant>,
     /// Since the last proof.
     failovers: u8,
+    /// Whether the gateway that stands by has answered in its last turn.
+    is_spare_alive: bool,
     proofs: u64,
     /// How many messages it had sent at the last proof. If those still wait, the gateway is not to blame.
     sent_before_proof: Option<u64>,
@@ -70,6 +72,7 @@ impl Pages {
             trial: None,
             waits_since: None,
             failovers: 0,
+            is_spare_alive: false,
             proofs: 0,
             sent_before_proof: None,
             owes_greeting: false,
@@ -110,8 +113,6 @@ impl Pages {
             None => self.take_offer(device, now),
         };
         let change = change.or_else(|| self.watch_gateway(device, now));
-        let second = self.current.second.as_ref();
-        device.link.ignore_gateway(second.map(|second| &second.key));
         let has_new_probe =
             change.is_none() && (self.send_probe(device, now).is_some() || self.greet(device, now));
         let move_due = match self.trial {
@@ -119,7 +120,7 @@ impl Pages {
             Some(trial) => Some(trial.ends),
             None => self.offer.and_then(|offer| offer.due),
         };
-        let failover_due = self.failover_due(device.link.patience());
+        let failover_due = self.failover_due(device.link);
         let may_try_second = failover_due.is_some() && self.failovers == 0;
         sleep.may_power_off &= move_due.is_none() && !may_try_second;
         (
@@ -222,19 +223,26 @@ impl Pages {
         let lacks_proof = device.node.has_unsettled() && self.sent_before_proof != Some(sent);
         let waits = lacks_proof || device.time(now).is_none() || device.link.is_cut_off();
         self.waits_since = waits.then(|| self.waits_since.unwrap_or(now));
-        self.failover_due(device.link.patience())
-            .filter(|due| *due <= now)?;
+        self.failover_due(device.link).filter(|due| *due <= now)?;
         // The count keeps its parity, which says whether the gateways have changed places.
         self.failovers = self.failovers.checked_add(1).unwrap_or(u8::MAX - 1);
+        self.is_spare_alive = device.link.has_answered();
         let swapped = self.current.with_gateways_swapped();
         self.follow(device, now, &swapped);
         Some(Change::Moved)
     }
 
-    /// Both gateways get as long, and twice as long in the next round.
-    fn failover_due(&self, patience: Span) -> Option<Instant> {
+    /// Each round is twice as long as the last. But proofs may be missing only because the owner is away, so a silent
+    /// gateway does not keep the device from one that answers.
+    fn failover_due(&self, link: &impl Link) -> Option<Instant> {
         let since = self.waits_since.filter(|_| self.current.second.is_some())?;
-        let rounds = (self.failovers / 2).min(16);
+        let is_worse = self.is_spare_alive && !link.has_answered();
+        let rounds = if is_worse {
+            0
+        } else {
+            (self.failovers / 2).min(16)
+        };
+        let patience = link.patience();
         Some(since.plus(patience.times(1 << rounds).min(LONGEST_STAY.max(patience))))
     }
 
@@ -257,6 +265,10 @@ impl Pages {
         now: Instant,
         page: &Page,
     ) {
+        // A session from before has not asked for deadlines.
+        if page.recipient != self.current.recipient {
+            device.node.bar_sessions(now);
+        }
         self.current = *page;
         self.waits_since = None;
         self.owes_greeting = true;

@@ -172,6 +172,26 @@ impl Messages<'_> {
         })
     }
 
+    /// Frees a message's entry and payload.
+    #[inline]
+    pub(crate) fn remove_from_inbox(
+        &mut self,
+        cx: &mut Context<'_>,
+        session: &mut session::Sessions<'_>,
+        idx: Idx,
+    ) -> Option<InboxEntry> {
+        let entry = self.inbox.remove(idx)?;
+        cx.out.pool.free(entry.payload);
+        session.contacts.unpin(entry.contact);
+        flow::on_confirmed(
+            &mut cx.out,
+            &mut session.contacts,
+            entry.contact,
+            entry.payload.blocks(),
+        );
+        Some(entry)
+    }
+
     /// Handles the application's confirmation, and sends the ACK if it is still due.
     #[inline(never)]
     pub(crate) fn confirm(
@@ -187,15 +207,7 @@ impl Messages<'_> {
         if cx.out.jobs.free() < crate::egress::JOBS_PER_INPUT + 4 {
             return Err(Refusal::Backpressure.into());
         }
-        let entry = self.inbox.remove(idx).ok_or(unknown)?;
-        cx.out.pool.free(entry.payload);
-        session.contacts.unpin(entry.contact);
-        flow::on_confirmed(
-            &mut cx.out,
-            &mut session.contacts,
-            entry.contact,
-            entry.payload.blocks(),
-        );
+        let entry = self.remove_from_inbox(cx, session, idx).ok_or(unknown)?;
         if planted!(SkipDedup) {
             let decrypted = self.decrypted.find(&entry.reference.0);
             let _gone = decrypted.map(|idx| self.decrypted.discard(idx));

@@ -131,7 +131,8 @@ impl Messages<'_> {
         cx.out.pool.copy_out(message.envelope, buf)?;
         let content = session::Sessions::decrypt_own::<C>(buf, &message.recover, &recipient)?;
         session::take_mark(IfHeap::new(true), buf.get_mut(content.start));
-        let content_len = self.rewrap(cx, idx, content)?;
+        let len = session::without_deadline(buf.get_mut(content.clone())?);
+        let content_len = self.rewrap(cx, idx, content.start..content.start + len)?;
         let message = self.outbox.get(idx)?;
         Some(SealRequest {
             contact,

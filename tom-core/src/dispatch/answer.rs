@@ -157,6 +157,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         if flow::queue(self, lane).is_some_and(|queue| queue.first_waiting().is_some()) {
             flow::release(self, lane);
         }
+        self.release_later(lane.to);
     }
 
     /// Handles RESP, for our own handshake or for an envelope that we forwarded.

@@ -21,7 +21,7 @@ use crate::wire::{Class, ContentKind};
 pub(super) const BACK: &[u8] = b"back";
 /// A recipient may soon forget the key of a counter that is so far behind the highest it has seen. Spec SES-25.
 const FAR_BEHIND: u32 = 1_024;
-const NOTICE_LIFETIME: Span = Span::from_secs(60);
+pub(super) const NOTICE_LIFETIME: Span = Span::from_secs(60);
 
 #[inline(always)]
 pub(super) fn queue<'b, 'a, K, C>(
@@ -76,6 +76,22 @@ pub(super) fn wake<K, C>(world: &mut World<'_, K, C>, to: Lane) {
     }
 }
 
+/// Holds back a command that has expired, or while another leads. Returns whether it must not leave. Spec DEV-2.
+#[inline]
+pub(super) fn holds_command<K, C>(world: &mut World<'_, K, C>, idx: Idx) -> Option<bool> {
+    let cx = &world.cx;
+    let message = world.delivery.outbox.get(idx)?;
+    let (lane, expiry) = (message.lane(), message.expiry);
+    let queue = SendQueue::of(&mut world.delivery, &mut world.session.contacts, lane);
+    let mut queue = queue.filter(SendQueue::is_for_small_device)?;
+    if queue.is_from_copy(cx, idx) {
+        (world.delivery).expire(&mut world.cx, &mut world.session, idx);
+        return Some(true);
+    }
+    queue.pass_expired(cx);
+    Some(cx.is_over(cx.unix()?, expiry, false) || queue.hold_behind_leader(idx))
+}
+
 /// A small device has written, so it listens now, and perhaps only for two seconds. Spec DEV-4.
 #[inline]
 pub(super) fn note_heard<K: Keys, C: Suite>(
@@ -83,6 +99,9 @@ pub(super) fn note_heard<K: Keys, C: Suite>(
     from: ContactRef,
     over: LinkRef,
 ) -> Option<()> {
+    if cfg!(not(feature = "heap")) {
+        return None;
+    }
     let (cx, lane) = (&world.cx, Lane::ordinary(from));
     let queue = SendQueue::of(&mut world.delivery, &mut world.session.contacts, lane);
     let mut queue = queue.filter(SendQueue::is_for_small_device)?;
@@ -97,10 +116,13 @@ pub(super) fn note_heard<K: Keys, C: Suite>(
         #[cfg(feature = "open")]
         world.routing.prefer(from.handle, over);
     }
-    let session = world
-        .session
-        .sending(cx.now, cx.config, from)
-        .map(|it| it.sid);
+    // It may refuse a session at each wake-up. Spec DEV-24.
+    #[cfg(feature = "open")]
+    world.session.contacts.allow_renewal(from);
+    let session = world.session.in_use(cx.now, from).map(|it| it.sid);
+    if next.is_some() {
+        reserve_counters(world, from);
+    }
     // Those that wait behind the leader stay as they are. A request for a session does not wait.
     while let Some(idx) = next {
         #[cfg(feature = "open")]
@@ -111,8 +133,9 @@ pub(super) fn note_heard<K: Keys, C: Suite>(
         if message.phase() != Phase::Queued {
             message.out_link = None;
         }
-        // The device begins a session only when it has lost the last one.
-        let is_outdated = message.session.is_some() && message.session != session;
+        // The device begins a session only when it has lost the last one, and takes no command in a SEAL.
+        let needs_session = message.session.is_some() || message.purpose == Purpose::Application;
+        let is_outdated = needs_session && message.session != session;
         message.wants_new_keys |= is_outdated && !message.position.waits();
         world.delivery.hasten(&world.cx, idx, RetryCause::Route);
     }
@@ -163,10 +186,12 @@ fn release_first<K: Keys, C: Suite>(world: &mut World<'_, K, C>, lane: Lane) -> 
             true,
         ),
         Some(session) => {
+            // A device takes its commands in the order of their counters. Spec DEV-24.
+            let allowed = if session.has_deadlines { 0 } else { FAR_BEHIND };
             let far_behind = message
                 .recover
                 .n()
-                .is_some_and(|n| session.floor.saturating_sub(n) > FAR_BEHIND);
+                .is_some_and(|n| session.floor.saturating_sub(n) > allowed);
             (
                 spent || far_behind || message.session != Some(session.sid),
                 true,

@@ -65,16 +65,16 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         let Some(message) = self.delivery.outbox.get(idx) else {
             return;
         };
-        let end = end_of(&self.cx, message.expiry);
+        let (end, lane) = (end_of(&self.cx, message.expiry), message.lane());
         let is_over = |unix| unix > end || is_misdated(end, unix);
         if self.cx.unix().is_some_and(is_over) {
             #[cfg(feature = "open")]
             if (self.delivery).await_confirmed_time(&self.cx, &mut self.session, idx) {
                 return;
             }
-            return self.delivery.expire(&mut self.cx, &mut self.session, idx);
+            self.delivery.expire(&mut self.cx, &mut self.session, idx);
+            return self.release_later(lane.to);
         }
-        let lane = message.lane();
         match message.wait() {
             // A window that opens fires the timer of the first in its queue, even while that is being stored.
             Wait::Storage if message.position.waits() => self.wait_for_window(idx, lane),
@@ -171,6 +171,11 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         let is_dealt_with = self.apply_pair_key(idx);
         if is_dealt_with {
             return;
+        }
+        if self.earlier_than(idx).is_some()
+            || cfg!(feature = "heap") && flow::holds_command(self, idx) == Some(true)
+        {
+            return self.delivery.wake_at(&self.cx, idx, MAX_LIFE);
         }
         let gateway = self.left_to_gateway(idx);
         let Some(message) = self.delivery.outbox.get(idx) else {

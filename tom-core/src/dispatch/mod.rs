@@ -4,6 +4,7 @@
 //! The steps are `inline(never)`: as one function, each would need the stack of the deepest.
 
 mod answer;
+mod device;
 mod door;
 mod flow;
 mod frames;

@@ -34,14 +34,21 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         }
         self.delivery
             .room_to_receive(&mut self.cx, arrival, bytes.len())?;
-        // With shares it is decrypted all the same, since its sender needs a session. Spec FLW-6.
+        // With shares or an owner it is decrypted all the same, since its sender needs a session. Spec FLW-6, DEV-24.
         if !self.delivery.decrypted_room(None)
+            && self.cx.config.owner.is_none()
             && flow::admits_zero_rtt(&self.delivery, false).is_none()
         {
             self.cx.nack(arrival, NackCode::Full, 0);
             return Err(DropReason::OpenedFull.into());
         }
-        self.session.seal_budget(&mut self.cx, arrival.link)?;
+        if let Err(reason) = self.session.seal_budget(&mut self.cx, arrival.link) {
+            // Its gateway would wait for an answer, and hold the owner's mail back. Spec DEV-7.
+            if self.cx.config.is_device {
+                self.cx.nack(arrival, NackCode::Full, 0);
+            }
+            return Err(reason.into());
+        }
         let admission = ports::admission(self);
         let mut evicted = None;
         let decrypted = match self.decrypt_by_prekey(bytes, &arrival, &mut evicted) {
@@ -108,16 +115,21 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         let sender = decrypted.contact.handle;
         let contact = self.session.contacts.get(decrypted.contact);
         let stranger = contact.is_none_or(|contact| !contact.chosen);
-        // Spec DEV-6.
-        let seen = &self.delivery.decrypted;
-        let is_kept_for_owner = 2 * seen.len() >= seen.capacity()
-            && contact.is_some_and(|contact| self.cx.config.is_not_owner(&contact.key));
         let plaintext = bytes.get(decrypted.content.clone()).unwrap_or_default();
-        let has_room = !is_kept_for_owner
-            && self.delivery.decrypted_room(Some(sender))
+        let has_room = self.delivery.decrypted_room(Some(sender))
             && flow::admits_zero_rtt(&self.delivery, stranger) != Some(false);
-        // A newcomer still needs a key, and the exchange survives a replay. Spec HYB-28.
-        if !has_room && !self.is_exchange(plaintext) {
+        let is_admitted = if self
+            .session
+            .contacts
+            .is_owner(self.cx.config, decrypted.contact)
+        {
+            // A replay of anything but a command does no harm. Spec DEV-24.
+            !is_for_application(plaintext)
+        } else {
+            // A newcomer still needs a key, and the exchange survives a replay. Spec HYB-28.
+            has_room || self.is_exchange(plaintext)
+        };
+        if !is_admitted {
             // Do not remember it, because a later copy may find room. The RESP lets the sender
             // switch to a session, which needs no entry.
             self.cx.nack(arrival, NackCode::Full, 0);
@@ -200,6 +212,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         let mut lacks_key = IfHeap::default();
         let decrypted = self.session.decrypt_data::<K, C>(
             self.cx.now,
+            self.cx.config,
             &self.me,
             bytes,
             &arrival.head,
@@ -335,6 +348,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             }
             ContentBody::Pad(pad) => {
                 Concerns::content(self, receipt, ContentKind::Pad, pad);
+                self.on_declined(receipt.contact, pad);
                 self.delivery
                     .protocol_done(&mut self.cx, &self.routing, receipt);
                 Ok(None)

@@ -17,7 +17,7 @@ use crate::error::{Misuse, Refusal, TableName};
 use crate::flow::{self, IfHeap};
 use crate::identity::{Keys, PublicKey};
 use crate::open::Concerns;
-use crate::session::{Recover, SealRequest, Sealed, Sealing};
+use crate::session::{CAN_OWN_DEVICES, Recover, SealRequest, Sealed, Sealing};
 use crate::wire::port::{PortHeader, swap_with_bytes};
 use crate::wire::{Class, ContentHead, ContentKind, MessageId, Reference};
 
@@ -164,6 +164,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
             message.port = port;
             self.delivery.add_alias(id, envelope_id.reference());
         }
+        self.queue_behind_earlier(idx);
         if Message::is_stored(post.purpose, self.cx.config) {
             let id = envelope_id.reference();
             self.cx.out.push_local(LocalJob::PersistOutbox { idx, id });
@@ -199,8 +200,9 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         } else {
             self.with_prekey(request)
         };
+        let unix = CAN_OWN_DEVICES.then(|| self.cx.unix()).flatten();
         let sealed = self.session.seal::<K, C>(
-            self.cx.now,
+            (self.cx.now, unix.unwrap_or(u64::MAX)),
             self.cx.config,
             &self.me,
             &mut self.cx.scratch,

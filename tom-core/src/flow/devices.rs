@@ -21,21 +21,21 @@ pub(crate) enum Size {
     Large,
 }
 
-/// `has_begun_it`: this node is the initiator of the session.
+/// `calls_in`: the peer has begun the session, or has named this node as its owner.
 #[inline(always)]
 pub(crate) fn note_terms(
     config: &Settings,
     contacts: &mut Contacts<'_>,
     at: ContactRef,
     terms: Terms,
-    has_begun_it: bool,
+    calls_in: bool,
 ) {
     if config.serves_devices()
         && let Some(flow) = contacts.get_mut(at).and_then(|it| it.flow.get_mut())
     {
         let is_small = terms.window == Window::Narrow && terms.max_envelope == MaxEnvelope::B1200;
         flow.outgoing.size = if is_small { Size::Small } else { Size::Large };
-        flow.outgoing.calls_in = is_small && (flow.outgoing.calls_in || !has_begun_it);
+        flow.outgoing.calls_in = is_small && (flow.outgoing.calls_in || calls_in);
     }
 }
 
@@ -45,7 +45,7 @@ pub(crate) fn size_of_peer(contacts: &Contacts<'_>, at: ContactRef) -> Size {
     flow.map_or(Size::Unknown, |flow| flow.outgoing.size)
 }
 
-/// Whether a contact is a small device that has begun a session, and so comes for its commands. Spec DEV-1.
+/// Whether a contact is a small device that comes for its commands. Spec DEV-1.
 #[inline(always)]
 pub(crate) fn calls_in(contacts: &Contacts<'_>, at: ContactRef) -> bool {
     let flow = contacts.get(at).and_then(|contact| contact.flow.get());
@@ -132,6 +132,27 @@ impl SendQueue<'_, '_> {
         self.is_for_small_device()
             && self.entry(idx).is_some_and(waits)
             && self.leader() != Some(idx)
+    }
+
+    /// Takes back a message that was released before this node knew that it writes to a device. Returns whether it
+    /// was one. Spec DEV-2.
+    #[inline]
+    pub(crate) fn hold_behind_leader(&mut self, idx: Idx) -> bool {
+        let counts = |(_, position): (_, super::Position)| position.stage != Stage::Exempt;
+        let is_early = self.is_for_small_device()
+            && self.entry(idx).is_some_and(counts)
+            && self.leader() != Some(idx);
+        if is_early {
+            self.set_stage(idx, Stage::Waiting);
+        }
+        is_early
+    }
+
+    /// Whether a command is from a copy of this node's records, so that later ones may have run. Spec DEV-2.
+    #[inline]
+    pub(crate) fn is_from_copy(&self, cx: &Context<'_>, idx: Idx) -> bool {
+        let is_restored = |(_, position): (_, super::Position)| position.is_restored;
+        cx.config.copied && self.state.calls_in && self.entry(idx).is_some_and(is_restored)
     }
 
     /// Lets the others pass the messages that a device would refuse by now. Spec DEV-2.

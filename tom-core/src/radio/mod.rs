@@ -289,12 +289,6 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
         self.stay.pin(&self.router, keys, gateway);
     }
 
-    /// Makes a sensor deaf to the gateway that it does not use now. Spec DEV-22.
-    #[doc(hidden)]
-    pub fn ignore_gateway(&mut self, gateway: Option<&PublicKey>) {
-        self.stay.ignore(gateway);
-    }
-
     /// Tells a sensor's gateway that it will have another. Spec DEV-20.
     #[doc(hidden)]
     pub fn leave_gateway(&mut self, now: Instant) {
@@ -316,6 +310,13 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
     #[must_use]
     pub const fn is_stranger(&self) -> bool {
         self.stay.is_stranger
+    }
+
+    /// Whether the gateway of a sensor has answered a REJOIN. Spec DEV-15.
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn has_had_time(&self) -> bool {
+        self.stay.has_had_time
     }
 
     /// The longest time that an envelope and its proof should take.

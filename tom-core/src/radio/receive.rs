@@ -69,9 +69,6 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize, C: Suite> Mesh<N, 
             mark: None,
         };
         self.router.hop.air.on_heard();
-        if self.stay.ignored == Some(from) {
-            return Ok(());
-        }
         if arrival.direct {
             self.router.hop.air.speak_next();
         }

@@ -254,6 +254,12 @@ impl Contacts<'_> {
         Ok(())
     }
 
+    /// Whether this node is a device, and the contact its owner.
+    pub(crate) fn is_owner(&self, config: &crate::config::Settings, at: ContactRef) -> bool {
+        self.get(at)
+            .is_some_and(|contact| config.is_owner(&contact.key))
+    }
+
     /// Lifts the rate limit for the next [`Self::renew`].
     #[cfg(feature = "open")]
     pub(crate) fn allow_renewal(&mut self, at: ContactRef) {

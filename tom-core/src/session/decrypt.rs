@@ -186,6 +186,7 @@ impl Sessions<'_> {
     pub(crate) fn decrypt_data<K: Keys, C: Suite>(
         &mut self,
         now: Instant,
+        config: &Settings,
         me: &Me<'_, K>,
         bytes: &mut [u8],
         head: &Head,
@@ -244,6 +245,19 @@ impl Sessions<'_> {
         }
         let was_always_hybrid = take_mark(session.is_hybrid, body.first_mut());
         admit(&mut self.contacts, session, body)?;
+        let contact = session.contact;
+        let mut len = body.len();
+        if self.contacts.is_owner(config, contact) {
+            // That reason makes the owner begin a new session.
+            len =
+                (self.state.last_command.take(now, session, n, body)).ok_or(DropReason::TooOld)?;
+        }
+        if session.shows_reset(n)
+            && let Some(device) = self.contacts.get_mut(contact)
+            && device.send == Some(sid)
+        {
+            device.renew = true;
+        }
         if !session.rx.commit::<C>(n, now) {
             return Err(DropReason::Replay.into());
         }
@@ -251,8 +265,8 @@ impl Sessions<'_> {
         session.handshake = session.handshake.after_data();
         session.resp = super::CachedResp::NONE;
         Ok(DecryptedData {
-            contact: session.contact,
-            content: at..front.len(),
+            contact,
+            content: at..at + len,
             secret: proven.then_some(secret),
             sid,
             was_always_hybrid,

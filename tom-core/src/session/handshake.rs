@@ -1,7 +1,10 @@
 //! Creates sessions, as responder and as initiator. Spec: session, "Answer".
 
+use super::commands::owns_devices;
 use super::keys::{RxChain, TxChain};
-use super::{CROSSED, CachedResp, ContactRef, Handshake, Me, Session, Sessions, own_terms};
+use super::{
+    CROSSED, CachedResp, ContactRef, Handshake, Me, SIDS_FOR_OWNER, Session, Sessions, own_terms,
+};
 use crate::config::Settings;
 use crate::crypto::noise::{PAYLOAD2_AT, Responder, Split};
 use crate::crypto::{Suite, binding_sids};
@@ -41,9 +44,10 @@ const fn evicts_sessions_in_use(config: &Settings, capacity: u32) -> bool {
     config.has_windows() && capacity >= MANY_SESSIONS
 }
 
-/// Whether this node binds proofs, and the peer's session id shows that it does too. Spec HRD-2.
-fn is_bound<C: Suite>(config: &Settings, ck: &[u8; 32], peer_dir: u8, peer_sid: Sid) -> bool {
-    config.binds_proofs() && binding_sids::<C>(ck, peer_dir).contains(&peer_sid.0)
+/// Which of its binding ids the peer has chosen, if both ends bind proofs. Spec HRD-2.
+fn binding<C: Suite>(config: &Settings, ck: &[u8; 32], dir: u8, sid: Sid) -> Option<usize> {
+    let ids = config.binds_proofs().then(|| binding_sids::<C>(ck, dir))?;
+    ids.iter().position(|id| *id == sid.0)
 }
 
 impl Sessions<'_> {
@@ -91,11 +95,11 @@ impl Sessions<'_> {
         }
         self.make_room(config, at)?;
         let sid = if config.binds_proofs() {
-            self.binding_sid::<C>(responder.ck(), 1)?
+            self.binding_sid::<C>(responder.ck(), 1, self.contacts.is_owner(config, at))?
         } else {
             self.fresh_sid()
         };
-        let bound = is_bound::<C>(config, responder.ck(), 0, offer.sid);
+        let binding = binding::<C>(config, responder.ck(), 0, offer.sid);
         let mut noise = [0; NOISE2_LEN];
         if let Some(payload) = noise.get_mut(PAYLOAD2_AT..) {
             let own = RespPayload {
@@ -125,7 +129,7 @@ impl Sessions<'_> {
             config,
             at,
             Handshake::AFTER_SEAL,
-            bound,
+            binding,
             offer.is_hybrid,
             sid,
             offer.sid,
@@ -178,7 +182,13 @@ impl Sessions<'_> {
             terms: peer,
         } = RespPayload::parse(inner)?;
         let (at, is_hybrid) = (pending.contact, pending.is_hybrid);
-        let bound = is_bound::<C>(config, pending.initiator.ck(), 1, peer_sid);
+        let binding = binding::<C>(config, pending.initiator.ck(), 1, peer_sid);
+        // The RESP may have been withheld. Spec DEV-25.
+        let began = if self.contacts.is_owner(config, at) {
+            pending.created
+        } else {
+            now
+        };
         self.make_room(config, at).ok_or(DropReason::ContactsFull)?;
         self.pending.discard(idx);
         if let Some(contact) = self.contacts.get_mut(at) {
@@ -186,11 +196,11 @@ impl Sessions<'_> {
         }
         self.establish(
             me.public,
-            now,
+            began,
             config,
             at,
             Handshake::AFTER_RESP,
-            bound,
+            binding,
             is_hybrid,
             sid,
             peer_sid,
@@ -250,7 +260,7 @@ impl Sessions<'_> {
         config: &Settings,
         at: ContactRef,
         handshake: Handshake,
-        bound: bool,
+        binding: Option<usize>,
         is_hybrid: IfHeap<bool>,
         sid: Sid,
         peer_sid: Sid,
@@ -268,8 +278,9 @@ impl Sessions<'_> {
             peer_sid,
             contact: at,
             handshake,
-            bound,
+            bound: binding.is_some(),
             is_hybrid,
+            has_deadlines: owns_devices(config) && binding >= Some(SIDS_FOR_OWNER),
             created: now,
             aged: Span::ZERO,
             tx: TxChain::new(k_tx.clone()),
@@ -290,6 +301,7 @@ impl Sessions<'_> {
         let is_initiator = session.handshake.is_initiator();
         // A device begins a session only when it has lost the last one. Spec DEV-21.
         let has_restarted = !is_initiator && crate::flow::calls_in(&self.contacts, at);
+        let calls_in = !is_initiator || session.has_deadlines;
         let crossed = !has_restarted && self.crossed_by(own, at, &session);
         self.sessions.insert(session).ok()?;
         let contact = self.contacts.get_mut(at)?;
@@ -298,7 +310,7 @@ impl Sessions<'_> {
         if !crossed {
             contact.send = Some(sid);
         }
-        crate::flow::note_terms(config, &mut self.contacts, at, peer, is_initiator);
+        crate::flow::note_terms(config, &mut self.contacts, at, peer, calls_in);
         if cfg!(feature = "heap")
             && let Some(count) = crate::flow::unanswered_requests(&mut self.contacts, at)
         {

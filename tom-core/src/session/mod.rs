@@ -7,6 +7,7 @@
 //!
 //! `state.rs` has the transitions. This concern knows nothing about routes or the state of messages.
 
+mod commands;
 mod concern;
 mod contact;
 mod cover;
@@ -22,6 +23,7 @@ mod restore;
 mod seal;
 mod state;
 
+pub(crate) use commands::{CAN_OWN_DEVICES, LastCommand, without_deadline};
 pub(crate) use contact::{Contact, ContactRef, Contacts};
 pub(crate) use cover::{Cover, LentKey, PairKeys, Pairing, Sealing, take_mark};
 pub(crate) use decrypt::Decrypted;
@@ -58,6 +60,8 @@ pub(crate) const PARKED: usize = if cfg!(feature = "heap") { 16 } else { 2 };
 /// How many counters a record usually reserves. It is half the smallest window, so the first counters after
 /// a restart fit any recipient's window. Spec SES-20.
 pub(crate) const RESERVE: u32 = 64;
+/// Towards its owner, a device uses the binding ids from this one on. Spec DEV-25.
+const SIDS_FOR_OWNER: usize = 4;
 
 /// This node's own identity, with what is derived from it once.
 pub(crate) struct Me<'a, K> {
@@ -80,6 +84,8 @@ pub(crate) struct Session {
     pub(crate) bound: bool,
     /// Its handshake had a pair key. Spec HYB-1.
     pub(crate) is_hybrid: IfHeap<bool>,
+    /// Its peer is a device of this node, whose commands carry a deadline. Spec DEV-25.
+    pub(crate) has_deadlines: bool,
     /// When this process created or restored it, and its age at that time.
     pub(crate) created: Instant,
     pub(crate) aged: Span,
@@ -238,7 +244,8 @@ pub(crate) struct SessionState {
     pub(crate) rng: Drbg,
     pub(crate) opens: Bucket,
     /// Sessions dropped during this input, whose records must be removed too.
-    pub(crate) dropped: heapless::Vec<Sid, 16>,
+    pub(crate) dropped: heapless::Vec<Sid, 13, u8>,
+    pub(crate) last_command: LastCommand,
 }
 
 /// The concern's tables, lent by the storage for one input.
@@ -268,10 +275,14 @@ impl Sessions<'_> {
         }
     }
 
-    /// A session id that tells the peer that this node binds proofs. Spec HRD-1.
-    fn binding_sid<C: Suite>(&self, ck: &[u8; 32], dir: u8) -> Option<Sid> {
-        let mut candidates = crypto::binding_sids::<C>(ck, dir).into_iter();
-        candidates.find(|sid| self.is_free(*sid)).map(Sid)
+    /// A session id that tells the peer that this node binds proofs, and whether it is the owner. Spec HRD-1, DEV-25.
+    fn binding_sid<C: Suite>(&self, ck: &[u8; 32], dir: u8, is_to_owner: bool) -> Option<Sid> {
+        let all = crypto::binding_sids::<C>(ck, dir);
+        let mut at = if is_to_owner { SIDS_FOR_OWNER } else { 0 };
+        while !self.is_free(*all.get(at)?) {
+            at += 1;
+        }
+        all.get(at).copied().map(Sid)
     }
 
     /// Frees a slot in the sending window after a message was `proven`, expired or was sealed

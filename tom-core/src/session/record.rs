@@ -33,6 +33,9 @@ const BOUND: u8 = 1 << 4;
 /// Set if the session is hybrid. Spec HYB-1.
 const HYBRID: u8 = 1 << 5;
 
+/// The peer is a device of this node. Spec DEV-25.
+const HAS_DEADLINES: u8 = 1 << 6;
+
 /// A session read back, before it has a contact.
 pub(crate) struct Restored {
     pub(crate) peer: PublicKey,
@@ -129,6 +132,12 @@ fn write(
     let bits = bits | if peer.chosen { 0 } else { WITH_STRANGER };
     let bits = bits | if session.bound { BOUND } else { 0 };
     let bits = bits
+        | if session.has_deadlines {
+            HAS_DEADLINES
+        } else {
+            0
+        };
+    let bits = bits
         | if session.is_hybrid.is_set() {
             HYBRID
         } else {
@@ -203,6 +212,7 @@ pub(crate) fn read<C: Suite>(bytes: &[u8], now: Instant, unix: u64) -> Option<Re
         handshake: Handshake::after_restart(bits & 1 != 0, bits & 2 != 0),
         bound: bits & BOUND != 0,
         is_hybrid: IfHeap::new(bits & HYBRID != 0),
+        has_deadlines: bits & HAS_DEADLINES != 0,
         created: now,
         aged: age,
         tx,

@@ -1,7 +1,7 @@
 //! Crash recovery of a session: it resumes from its record, and reserves new counters before it sends.
 //! Spec: driver, "Records"; session, "Records put back".
 
-use super::{SESSION_LIFE, Sessions, record, session_key};
+use super::{LastCommand, SESSION_LIFE, Sessions, record, session_key};
 use crate::context::{BAD, Context, Step};
 use crate::crypto::Suite;
 use crate::error::Refusal;
@@ -47,11 +47,13 @@ impl Sessions<'_> {
             contact.renew = true;
         }
         let terms = restored.session.peer;
-        let is_initiator = restored.session.handshake.is_initiator();
-        crate::flow::note_terms(cx.config, &mut self.contacts, contact, terms, is_initiator);
+        let calls_in = !restored.session.handshake.is_initiator() || restored.session.has_deadlines;
+        crate::flow::note_terms(cx.config, &mut self.contacts, contact, terms, calls_in);
         if !self.restore_session(contact, restored.session, version) {
             return Err(BAD.into());
         }
+        // Its age would rest on the gateway's word. Spec DEV-24.
+        self.state.last_command = LastCommand::barring_all(cx.now);
         // The next block of counters has to be durable before the first of them is used.
         self.persist(cx, sid);
         Ok(None)

@@ -1,5 +1,6 @@
 //! Seals plaintext into envelopes. Spec: session, "0-RTT" and "Transport".
 
+use super::commands::{CAN_OWN_DEVICES, DEADLINE_LEN, put_deadline};
 use super::{ContactRef, Cover, LentKey, Me, Offered, Sealing, Sessions, own_terms};
 use crate::config::{CARRIED_BY_ALL, Settings};
 use crate::crypto::noise::{self, Reopen};
@@ -109,7 +110,7 @@ impl Sessions<'_> {
     /// long, which callers rule out. A handshake may have been evicted in that case.
     pub(crate) fn seal<K: Keys, C: Suite>(
         &mut self,
-        now: Instant,
+        (now, unix): (Instant, u64),
         config: &Settings,
         me: &Me<'_, K>,
         scratch: &mut [u8],
@@ -122,7 +123,7 @@ impl Sessions<'_> {
             return self.seal_one_shot::<K, C>(now, config, me, scratch, request, None);
         }
         match self.sendable(now, config, &request) {
-            Some(sid) => self.seal_data::<C>(scratch, request, sid, config),
+            Some(sid) => self.seal_data::<C>((now, unix), scratch, request, sid, config),
             None if request.content_len + ONE_SHOT > CARRIED_BY_ALL as usize => {
                 Ok(self.hold(request))
             }
@@ -189,7 +190,9 @@ impl Sessions<'_> {
         content_len: usize,
     ) -> Option<Sid> {
         let session = self.sending(now, config, at)?;
-        let fits = content_len + 29 + TAG_LEN <= session.peer.max_envelope.bytes() as usize;
+        let deadline = usize::from(CAN_OWN_DEVICES && session.has_deadlines) * DEADLINE_LEN;
+        let fits =
+            content_len + deadline + 29 + TAG_LEN <= session.peer.max_envelope.bytes() as usize;
         fits.then_some(session.sid)
     }
 
@@ -217,8 +220,9 @@ impl Sessions<'_> {
     /// Seals a session message. Its nonce is the full counter. Spec SES-19.
     fn seal_data<C: Suite>(
         &mut self,
+        (now, unix): (Instant, u64),
         scratch: &mut [u8],
-        request: SealRequest,
+        mut request: SealRequest,
         sid: Sid,
         config: &Settings,
     ) -> Result<Sealed, Refusal> {
@@ -230,8 +234,13 @@ impl Sessions<'_> {
 
         let head = request.head(Kind::Data, handle);
         let at = data_sealed_at(head.flags);
-        let end = at + request.content_len;
         let too_long = too_long(scratch.len(), at + TAG_LEN);
+        if CAN_OWN_DEVICES && session.has_deadlines {
+            let deadline = session.deadline(now, unix, request.expiry);
+            request.content_len =
+                put_deadline(scratch, request.content_len, deadline).ok_or(too_long)?;
+        }
+        let end = at + request.content_len;
         if end + TAG_LEN > scratch.len() {
             return Err(too_long);
         }
@@ -343,9 +352,10 @@ impl Sessions<'_> {
             let payload = scratch.get(payload_at..len - TAG_LEN).ok_or(too_long)?;
             e = crypto::hedged_ephemeral::<C>(&e, &prologue, payload);
         }
+        let is_to_owner = config.is_owner(&recipient);
         let mut bind = |ck: &[u8; 32], payload: &mut [u8]| {
             if offer.is_some() && config.binds_proofs() {
-                offer = self.binding_sid::<C>(ck, 0);
+                offer = self.binding_sid::<C>(ck, 0, is_to_owner);
                 if let (Some(sid), Some([_pflags, slot @ ..])) =
                     (offer, payload.first_chunk_mut::<{ 1 + Sid::LEN }>())
                 {

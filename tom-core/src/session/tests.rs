@@ -64,6 +64,7 @@ fn session(sid: u8, contact: ContactRef) -> Session {
         handshake: super::Handshake::AFTER_RESP,
         bound: false,
         created: NOW,
+        has_deadlines: false,
         aged: Span::ZERO,
         tx: TxChain::new(Key::new([sid; 32])),
         rx: RxChain::new(Key::new([sid ^ 0xFF; 32])),
@@ -165,7 +166,7 @@ impl End {
         let mut bytes = content.to_vec();
         bytes.resize(room, 0xEE);
         let (mut tables, config, me) = self.parts();
-        let sealed = tables.seal::<_, Tom1>(now, config, &me, &mut bytes, request)?;
+        let sealed = tables.seal::<_, Tom1>((now, 0), config, &me, &mut bytes, request)?;
         bytes.truncate(sealed.len);
         Ok(Sent { bytes, sealed })
     }
@@ -226,9 +227,19 @@ impl End {
             panic!("not a session message");
         };
         let (mut tables, _, me) = self.parts();
-        tables.decrypt_data::<_, Tom1>(now, &me, bytes, &head, sid, n16, commit, room, |_, _, _| {
-            Ok(())
-        })
+        let config = &Settings::default();
+        tables.decrypt_data::<_, Tom1>(
+            now,
+            config,
+            &me,
+            bytes,
+            &head,
+            sid,
+            n16,
+            commit,
+            room,
+            |_, _, _| Ok(()),
+        )
     }
 
     /// Decrypts a copy of a session message and returns its content.

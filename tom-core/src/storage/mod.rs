@@ -277,6 +277,7 @@ impl States {
                 rng: Drbg::unseeded(),
                 opens: Bucket::full(0),
                 dropped: heapless::Vec::new(),
+                last_command: crate::session::LastCommand::NONE,
             },
             routing: RoutingState {
                 rng: Drbg::unseeded(),
@@ -292,6 +293,7 @@ impl States {
                 rng: Drbg::new(seed, "session"),
                 opens,
                 dropped: heapless::Vec::new(),
+                last_command: crate::session::LastCommand::NONE,
             },
             routing: RoutingState {
                 rng: Drbg::new(seed, "routing"),

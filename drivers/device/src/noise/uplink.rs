@@ -67,6 +67,7 @@ pub struct Uplink {
     asks_at: Instant,
     /// The keep-alives that have had no answer.
     asks: u8,
+    has_answered: bool,
 }
 
 impl Uplink {
@@ -83,6 +84,7 @@ impl Uplink {
                 let heard = heard.ok()?;
                 self.asks_at = turn.now.plus(SILENCE);
                 self.asks = 0;
+                self.has_answered = true;
                 if let Heard::Datagram(bytes) = heard {
                     return Some(bytes);
                 }
@@ -149,6 +151,7 @@ impl Link for Uplink {
             pause: FIRST_PAUSE,
             asks_at: now,
             asks: 0,
+            has_answered: false,
         }))
     }
 
@@ -244,6 +247,10 @@ impl Link for Uplink {
         !self.settings.sleeps && self.peer.session.is_none()
     }
 
+    fn has_answered(&self) -> bool {
+        self.has_answered
+    }
+
     /// A serial line needs no address, but nobody moves a device on one.
     fn can_follow(&self, page: &Page) -> bool {
         page.address.is_some() && page.second.is_none_or(|second| second.address.is_some())
@@ -251,6 +258,7 @@ impl Link for Uplink {
 
     fn change_gateway(&mut self, now: Instant, _: &SoftKeys, gateway: &PublicKey) {
         self.settings.gateway = *gateway;
+        self.has_answered = false;
         self.peer.noise.set_accept(Accept::Only(*gateway));
         self.dial_again(now);
     }

@@ -44,6 +44,8 @@ pub(super) struct Computer {
     pub(super) epoch: u64,
     pub(super) hostility: Hostility,
     pub(super) disk: Disk,
+    /// Whether its store would notice at the next start that the disk is a copy.
+    pub(super) is_copy: bool,
     number: usize,
     radio: Option<MeshSettings>,
     writes: usize,
@@ -64,6 +66,7 @@ impl Computer {
             number,
             radio,
             disk: BTreeMap::new(),
+            is_copy: false,
             writes: 0,
             guests: Vec::new(),
         }
@@ -72,6 +75,7 @@ impl Computer {
     pub(super) fn start(&mut self, now: Instant, rng: &mut Drbg) {
         let mut setup = Setup::native();
         setup.allocates_on_demand = true;
+        setup.settings.copied = std::mem::take(&mut self.is_copy);
         let unix_ms = 1_000 * self.epoch + now.as_millis();
         let mut engine = setup.start(self.keys, &rng.seed(), now, unix_ms).unwrap();
         let mut records: Vec<_> = self.disk.iter().collect();

@@ -91,7 +91,7 @@ fn resets_and_outages_lose_no_reading_and_no_command() {
     });
 }
 
-/// DEV-6, DEV-7.
+/// DEV-7, DEV-24.
 #[test]
 fn strangers_do_not_lock_the_owner_out() {
     for only_owner in [false, true] {
@@ -132,7 +132,64 @@ fn a_device_keeps_a_new_page_only_if_a_proof_follows() {
     });
 }
 
-/// DEV-15, DEV-22.
+/// DEV-15.
+#[test]
+fn an_absent_owner_does_not_leave_the_device_at_a_dead_gateway() {
+    for (has_radio, minutes) in [false, true]
+        .into_iter()
+        .flat_map(|it| [(it, 50), (it, 70), (it, 100)])
+    {
+        let mut story = Story::begin(1, model(has_radio, false));
+        let page = story.world.page(GATEWAYS[0], Some(GATEWAYS[1]));
+        assert_eq!(story.send_page(&page), Change::Kept);
+        for number in [GATEWAYS[1], OWNER] {
+            story.world.computers[number].stop();
+        }
+        story.world.run(minutes * MINUTE);
+        story.world.start(OWNER);
+        let last = story.burst();
+        let within = if has_radio { 5 * MINUTE } else { 90_000 };
+        assert!(story.await_proof(last, within), "{has_radio}, {minutes}");
+    }
+}
+
+/// DEV-24, DEV-25.
+#[test]
+fn a_hostile_gateway_makes_no_command_run_late_or_again() {
+    tell_each(|story| {
+        for _ in 0..3 {
+            story.hostile_gateway();
+            story.calm_down();
+        }
+        story.gateway_put_back();
+    });
+}
+
+/// DEV-2, DEV-24.
+#[test]
+fn an_owner_that_has_forgotten_the_device_keeps_the_order() {
+    tell_each(|story| (0..3).for_each(|_| story.forgetful_owner()));
+}
+
+/// DEV-2.
+#[test]
+fn a_copied_owner_sends_no_old_command() {
+    tell_each(Story::owner_from_a_copy);
+}
+
+/// DEV-10.
+#[test]
+fn a_command_whose_handler_was_never_called_is_not_proven() {
+    tell_each(Story::brown_outs);
+}
+
+/// DEV-26.
+#[test]
+fn a_report_does_not_overtake_one_from_an_outage() {
+    tell_each(|story| (0..4).for_each(|_| story.reports_around_an_outage()));
+}
+
+/// DEV-15.
 #[test]
 fn a_device_turns_to_its_second_gateway() {
     tell_each(Story::fail_over);

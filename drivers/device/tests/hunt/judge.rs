@@ -20,7 +20,8 @@ impl Story {
         }
         self.check_readings();
         let firmware = &self.world.firmware;
-        let has_heard_stranger = (firmware.witness().runs.iter()).any(|it| it.from != address(OWNER));
+        let has_heard_stranger =
+            (firmware.witness().runs.iter()).any(|it| it.from != address(OWNER));
         assert!(
             !firmware.model.only_owner || !has_heard_stranger,
             "a stranger has got in"
@@ -42,7 +43,11 @@ impl Story {
     }
 
     fn check_order_of_commands(&self) {
-        let number_of = |run: &Run| self.commands.iter().position(|it| it.id.reference() == run.id);
+        let number_of = |run: &Run| {
+            self.commands
+                .iter()
+                .position(|it| it.id.reference() == run.id)
+        };
         let runs = self.world.firmware.witness().runs.iter();
         let numbers = Vec::from_iter(runs.filter_map(number_of));
         assert!(

@@ -1,6 +1,7 @@
 //! The hunt for devices: the real [`Device`](tom_device::Device) beside default engines, in stories drawn from seeds.
 //! `TOM_DEVICE_SEEDS=FIRST..LAST` chooses them, and `--nocapture` tells each story.
 
+mod airtime;
 mod computer;
 mod episodes;
 mod firmware;

@@ -5,7 +5,7 @@ use tom_core::radio::MeshSettings;
 use tom_core::wire::MessageId;
 use tom_device::{Change, Page};
 
-use super::firmware::{DEVICE, Model, BROWN_OUT, POISON};
+use super::firmware::{BROWN_OUT, DEVICE, Model, POISON};
 use super::world::{GATEWAYS, OWNER, STRANGERS, World};
 use crate::common::{HOUR, MINUTE, address};
 
@@ -84,7 +84,7 @@ impl Story {
     }
 
     fn tell_episode(&mut self) {
-        match self.below(15) {
+        match self.below(16) {
             0 => self.burst_at_next_wake_up(),
             1 => self.bursts_with_loss(),
             2 => self.resets(),
@@ -98,6 +98,7 @@ impl Story {
             10 => self.reports_around_an_outage(),
             11 => self.forgetful_owner(),
             12 => self.gateway_put_back(),
+            13 => self.owner_from_a_copy(),
             _ => self.hostile_gateway(),
         }
     }

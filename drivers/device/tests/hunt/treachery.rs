@@ -17,6 +17,10 @@ impl World {
     /// Only the wall clocks show them, since nothing has happened meanwhile.
     fn pass_three_days(&mut self) {
         self.firmware.epoch += THREE_DAYS_S;
+        // It reads its own clock only when it starts.
+        if self.firmware.model.has_clock {
+            self.firmware.cut_power(self.now);
+        }
         for computer in &mut self.computers {
             computer.stop();
             computer.epoch += THREE_DAYS_S;
@@ -45,6 +49,22 @@ impl Story {
         self.world.run(8_000);
         self.world.loss_percent = 0;
         self.burst();
+    }
+
+    /// The copy has a command that has run since, and so have many later ones.
+    pub(super) fn owner_from_a_copy(&mut self) {
+        self.note("the owner starts from a copied folder");
+        self.calm_down();
+        self.command(0, b'.', None);
+        let copy = self.world.computers[OWNER].disk.clone();
+        for _ in 0..20 {
+            self.command(0, b'.', None);
+        }
+        self.calm_down();
+        let owner = &mut self.world.computers[OWNER];
+        owner.stop();
+        (owner.disk, owner.is_copy) = (copy, true);
+        self.world.start(OWNER);
     }
 
     /// The gateway holds a command, and later returns to that moment, perhaps with its clock.

@@ -65,6 +65,8 @@ pub(super) struct World {
     pub(super) firmware: Firmware,
     /// On the device's link.
     pub(super) loss_percent: u64,
+    /// Of the device and of all gateways, in milliseconds.
+    pub(super) airtime: [u64; 2],
     nat: Nat,
     radio: MeshSettings,
     /// By their arrival, and then by their number.
@@ -90,6 +92,7 @@ impl World {
             computers,
             firmware: Firmware::new(model, page, INSTALLED_AT),
             loss_percent: 0,
+            airtime: [0; 2],
             nat: Nat {
                 port: 1_024,
                 remote: None,
@@ -269,6 +272,7 @@ impl World {
 
     fn transmit(&mut self, by: usize, bytes: Vec<u8>) {
         let takes = self.radio.medium.airtime(bytes.len()).as_millis();
+        self.airtime[usize::from(by != DEVICE)] += takes;
         self.air.transmit(by, self.now, self.now + takes, bytes);
         self.launch(takes, Packet::Radio);
     }

@@ -66,14 +66,19 @@ impl Handshakes<'_, '_> {
         let mut asked = self.session.pending.iter().filter(|(_, p)| p.contact == at);
         asked.find_map(|(_, p)| {
             let request = self.delivery.outbox.find(&p.reference.0);
-            request.filter(|idx| !self.cx.config.has_windows() || self.passes_relays(*idx))
+            request.filter(|idx| !self.cx.config.has_windows() || self.can_leave(*idx))
         })
     }
 
-    /// Its sender repeats a message for a while after relays have begun to drop it. Spec FLW-38.
+    /// Its sender repeats a message for a while after relays have begun to drop it, and one behind a device's leader
+    /// not at all. Spec FLW-38, DEV-2.
     #[inline]
-    fn passes_relays(&self, idx: Idx) -> bool {
+    fn can_leave(&self, idx: Idx) -> bool {
         let message = self.delivery.outbox.get(idx).zip(self.cx.unix());
-        message.is_none_or(|(message, unix)| unix <= message.expiry.into())
+        message.is_none_or(|(message, unix)| {
+            let is_behind = message.position.waits()
+                && crate::flow::calls_in(&self.session.contacts, message.contact);
+            unix <= message.expiry.into() && !is_behind
+        })
     }
 }

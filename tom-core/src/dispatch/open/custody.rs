@@ -54,15 +54,14 @@ fn is_restored<K, C>(world: &mut World<'_, K, C>, idx: Idx) -> bool {
     both.is_some_and(|(custody, message)| Some(message.accepted) <= custody.state.restored_at)
 }
 
-/// Holders would hand a small device its messages in any order, and perhaps after it has forgotten their ids.
-/// Spec DEV-3.
+/// Holders would hand a small device its commands in any order, and could replay them. Spec DEV-3.
 fn stays_with_sender<K: Keys, C: Suite>(world: &mut World<'_, K, C>, idx: Idx) -> Option<bool> {
     let lane = world.delivery.outbox.get(idx)?.lane();
     let queue = flow::queue(world, lane).filter(SendQueue::is_for_small_device)?;
     let is_behind = queue.is_behind_leader(idx);
     let calls_in = crate::flow::calls_in(&world.session.contacts, lane.to);
     let is_member = world.open.has_peer_record(lane.to.handle);
-    Some(!is_member && (is_behind || calls_in && !is_hurried(world, idx)))
+    Some(!is_member && (is_behind || calls_in))
 }
 
 /// Whether the recipient of a message is taking its queue. Spec FLW-15.

@@ -57,8 +57,8 @@ pub(super) struct Stay<const N: usize, const BYTES: usize, const GUESTS: usize> 
     pub(super) has_own_clock: bool,
     /// The last answer has said that its gateway does not know this node.
     pub(super) is_stranger: bool,
-    /// Its second gateway, whose mailbox may keep commands that have run long ago. Spec DEV-22.
-    pub(super) ignored: Option<Short>,
+    /// Its gateway has answered a REJOIN.
+    pub(super) has_had_time: bool,
     /// The node has yet to get a new wall time.
     pub(super) tell_time: bool,
 }
@@ -82,12 +82,6 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize> Stay<N, BYTES, GUE
 
     fn is_pinned(&self) -> bool {
         self.home.as_ref().is_some_and(|home| home.is_pinned)
-    }
-
-    pub(super) fn ignore(&mut self, gateway: Option<&PublicKey>) {
-        let home = self.home.as_ref().map(|home| Short::of(home.handle));
-        let name = gateway.map(|key| Short::of(key.handle()));
-        self.ignored = name.filter(|_| name != home);
     }
 
     pub(super) fn pin(
@@ -256,6 +250,7 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize> Stay<N, BYTES, GUE
         self.unanswered_rejoins = 0;
         self.is_calling = false;
         self.call_at = NEVER;
+        self.has_had_time = true;
         // A sleeper's own clock was probably set from an earlier answer.
         if router.settings().sleeps || !self.has_own_clock {
             router.wall = Some((UnixTime::from_secs(time.unix.into()), router.now()));
@@ -283,6 +278,9 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize> Stay<N, BYTES, GUE
         } else if self.is_stranger && self.rested_at <= router.now() {
             self.rejoin(router);
             self.rested_at = router.now().plus(LONGEST_REST);
+        } else if self.is_stranger && self.is_pinned() {
+            // The REJOIN has not helped. Its ways may lead through another gateway, although its own is in range.
+            router.ways.forget_all();
         }
     }
 }

@@ -1,0 +1,103 @@
+//! What a device does without windows: it keeps its messages in order, and declines a command that resets it.
+//! Spec DEV-10, DEV-26.
+
+use super::World;
+use super::flow::NOTICE_LIFETIME;
+use super::post::Post;
+use crate::api::DeliveryId;
+use crate::bounded::Idx;
+use crate::crypto::Suite;
+use crate::delivery::{Found, Purpose, RetryCause};
+use crate::identity::Keys;
+use crate::session::{CAN_OWN_DEVICES, ContactRef};
+use crate::wire::{Class, ContentKind, Reference};
+
+/// The start of the PAD that declines a command. Its id follows.
+const FAIL: &[u8; 4] = b"fail";
+/// The version of a record is stored, and grows by one with each envelope. Its upper half orders the messages.
+const VERSIONS_PER_MESSAGE: u32 = 1 << 16;
+
+const fn is_before(version: u32, other: u32) -> bool {
+    other.wrapping_sub(version).cast_signed() > 0
+}
+
+impl<K: Keys, C: Suite> World<'_, K, C> {
+    /// Puts a new message behind the others. One that is overdue leaves anew in its place, since the link may be back.
+    pub(super) fn queue_behind_earlier(&mut self, idx: Idx) -> Option<()> {
+        let outbox = &mut self.delivery.outbox;
+        let (mut version, mut next) = (0, outbox.oldest().filter(|_| self.cx.config.is_device));
+        while let Some(at) = next {
+            next = outbox.after(at);
+            let other = outbox.get(at)?.version;
+            if at != idx && !is_before(other, version) {
+                version = other.wrapping_add(VERSIONS_PER_MESSAGE);
+                outbox.get_mut(idx)?.version = version;
+            }
+        }
+        let earlier = self.earlier_than(idx)?;
+        (self.delivery.outbox.get(earlier)?.sends > 1 && self.reseal(earlier)).then_some(())
+    }
+
+    /// An unsettled message that this one has to wait for.
+    pub(super) fn earlier_than(&self, idx: Idx) -> Option<Idx> {
+        let outbox = &self.delivery.outbox;
+        let message = outbox.get(idx).filter(|_| self.cx.config.is_device)?;
+        let mut at = outbox.oldest()?;
+        loop {
+            let other = outbox.get(at)?;
+            if message.purpose == Purpose::Application
+                && other.purpose == Purpose::Application
+                && other.contact.idx == message.contact.idx
+                && is_before(other.version, message.version)
+            {
+                return Some(at);
+            }
+            at = outbox.after(at)?;
+        }
+    }
+
+    /// A message to this contact has ended, so the next may leave.
+    #[inline]
+    pub(super) fn release_later(&mut self, to: ContactRef) {
+        if self.cx.config.is_device {
+            (self.delivery).retry_for(&self.cx, to.handle, RetryCause::Route);
+        }
+    }
+
+    /// Drops a command without a proof, and tells its sender to go on with the next.
+    pub(crate) fn decline(&mut self, id: DeliveryId) -> Option<()> {
+        let idx = self.delivery.inbox.find(&id.to_bytes())?;
+        let entry = (self.delivery).remove_from_inbox(&mut self.cx, &mut self.session, idx)?;
+        let sender = self.session.contacts.get(entry.contact)?.key;
+        let mut body = [0; FAIL.len() + Reference::LEN];
+        *body.first_chunk_mut()? = *FAIL;
+        *body.last_chunk_mut()? = id.reference.0;
+        let notice = Post {
+            to: sender,
+            kind: ContentKind::Pad,
+            body: &body,
+            // A radio does not carry the class of other notices.
+            class: Class::Normal,
+            trace: false,
+            lifetime: NOTICE_LIFETIME,
+            purpose: Purpose::Protocol,
+        };
+        self.post(notice).ok().map(drop)
+    }
+
+    /// Gives up a message that its recipient has declined.
+    #[inline]
+    pub(super) fn on_declined(&mut self, from: ContactRef, pad: &[u8]) -> Option<()> {
+        if !CAN_OWN_DEVICES {
+            return None;
+        }
+        let id = pad.strip_prefix(FAIL)?;
+        let Found::Live(idx) = self.delivery.find_named(Reference(*id.as_array()?))? else {
+            return None;
+        };
+        (self.delivery.outbox.get(idx)?.contact == from).then_some(())?;
+        self.delivery.expire(&mut self.cx, &mut self.session, idx);
+        self.release_later(from);
+        Some(())
+    }
+}
