@@ -52,7 +52,7 @@ pub struct Start<'a> {
     pub now: Instant,
     /// Wall time, if it has a clock that runs through a restart.
     pub time: Option<UnixTime>,
-    /// Who commands it: the recipient of its [page](crate::Page). Strangers then cannot take the room for commands.
+    /// Who commands it: the recipient of its [page](crate::Page). Only its messages are guarded against replays and delays.
     pub owner: Option<PublicKey>,
     /// Whether it drops the messages of all but its `owner`, unproven and before it keeps anything of them.
     pub only_owner: bool,

@@ -66,7 +66,7 @@ pub trait Application {
     fn on_message(&mut self, message: &Incoming<'_>);
 
     /// Like [`on_message`](Self::on_message), for a message during whose first handling the device was reset. Only a
-    /// device with records knows that. If it is reset again, the message is proven without a third call.
+    /// device with records knows that. If it is reset again, the message gets no third call and no proof.
     fn on_repeated_message(&mut self, message: &Incoming<'_>) {
         self.on_message(message);
     }

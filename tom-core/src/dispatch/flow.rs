@@ -82,14 +82,17 @@ pub(super) fn holds_command<K, C>(world: &mut World<'_, K, C>, idx: Idx) -> Opti
     let cx = &world.cx;
     let message = world.delivery.outbox.get(idx)?;
     let (lane, expiry) = (message.lane(), message.expiry);
+    let session = message.session.filter(|_| cx.config.copied);
+    let is_command = session.is_some_and(|sid| world.session.has_deadlines(sid));
     let queue = SendQueue::of(&mut world.delivery, &mut world.session.contacts, lane);
     let mut queue = queue.filter(SendQueue::is_for_small_device)?;
-    if queue.is_from_copy(cx, idx) {
+    // Later ones may have run since the copy was made.
+    if is_command && queue.is_restored(idx) {
         (world.delivery).expire(&mut world.cx, &mut world.session, idx);
         return Some(true);
     }
     queue.pass_expired(cx);
-    Some(cx.is_over(cx.unix()?, expiry, false) || queue.hold_behind_leader(idx))
+    Some(cx.is_over(cx.unix()?, expiry, false) || queue.hold_behind_leader(cx.now, idx))
 }
 
 /// A small device has written, so it listens now, and perhaps only for two seconds. Spec DEV-4.

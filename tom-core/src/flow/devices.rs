@@ -10,6 +10,7 @@ use crate::delivery::Messages;
 #[cfg(feature = "open")]
 use crate::egress::{Egress, LinkRef};
 use crate::session::{ContactRef, Contacts};
+use crate::time::Instant;
 use crate::wire::{MaxEnvelope, Terms, Window};
 
 /// What the terms of its latest session say of a peer. Spec DEV-1.
@@ -137,22 +138,20 @@ impl SendQueue<'_, '_> {
     /// Takes back a message that was released before this node knew that it writes to a device. Returns whether it
     /// was one. Spec DEV-2.
     #[inline]
-    pub(crate) fn hold_behind_leader(&mut self, idx: Idx) -> bool {
+    pub(crate) fn hold_behind_leader(&mut self, now: Instant, idx: Idx) -> bool {
         let counts = |(_, position): (_, super::Position)| position.stage != Stage::Exempt;
         let is_early = self.is_for_small_device()
             && self.entry(idx).is_some_and(counts)
             && self.leader() != Some(idx);
         if is_early {
             self.set_stage(idx, Stage::Waiting);
+            self.wake(now);
         }
         is_early
     }
 
-    /// Whether a command is from a copy of this node's records, so that later ones may have run. Spec DEV-2.
-    #[inline]
-    pub(crate) fn is_from_copy(&self, cx: &Context<'_>, idx: Idx) -> bool {
-        let is_restored = |(_, position): (_, super::Position)| position.is_restored;
-        cx.config.copied && self.state.calls_in && self.entry(idx).is_some_and(is_restored)
+    pub(crate) fn is_restored(&self, idx: Idx) -> bool {
+        self.entry(idx).is_some_and(|(_, it)| it.is_restored)
     }
 
     /// Lets the others pass the messages that a device would refuse by now. Spec DEV-2.

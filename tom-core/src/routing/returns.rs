@@ -84,7 +84,10 @@ impl Router<'_> {
         let entry = self
             .returning_mut(reference)
             .ok_or(DropReason::NackUnknown)?;
-        if entry.to.is_none_or(|to| to.id != link.id) {
+        // A sleeper answers the copy in a mailbox, even if a later one went elsewhere. Spec DEV-4.
+        let is_recipient = cx.config.serves_devices()
+            && cx.out.link(link).is_some_and(|it| it.handle == entry.dst);
+        if !is_recipient && entry.to.is_none_or(|to| to.id != link.id) {
             return Err(DropReason::BadNack.into());
         }
         // Allow one NACK per copy. Its hop count restarts at each relay, so nothing else would stop

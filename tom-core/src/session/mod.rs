@@ -327,6 +327,11 @@ impl Sessions<'_> {
         self.is_renewing(at) || self.in_use(now, at).is_some_and(Session::waits_for_proofs)
     }
 
+    /// Whether this session is with a device of this node.
+    pub(crate) fn has_deadlines(&self, sid: Sid) -> bool {
+        (self.sessions.by_key(&sid.0)).is_some_and(|session| session.has_deadlines)
+    }
+
     /// Whether only missing proofs keep this session from sending.
     pub(crate) fn is_full(&self, sid: Sid) -> bool {
         let session = self.sessions.by_key(&sid.0);

@@ -23,3 +23,15 @@ fn devices_keep_their_promises_in_each_story() {
     let failed: Vec<_> = seeds.filter(fails).collect();
     assert!(failed.is_empty(), "these seeds fail: {failed:?}");
 }
+
+/// DEV-4.
+#[test]
+fn a_gateway_passes_a_sleepers_nack_after_a_retry_has_gone_elsewhere() {
+    Story::tell(1832);
+}
+
+/// SLP-9.
+#[test]
+fn copies_from_holders_do_not_keep_commands_out_of_a_mailbox() {
+    Story::tell(1907);
+}

@@ -5,7 +5,7 @@ use super::mailbox::Entry;
 use super::roster::{Guest, Habit};
 use crate::radio::HOUR;
 use crate::radio::budget::Lane;
-use crate::radio::packet::{Mark, Short};
+use crate::radio::packet::{Mark, Short, tag};
 use crate::radio::queue::{Item, Stage};
 use crate::radio::receive::Arrival;
 use crate::radio::router::Router;
@@ -18,13 +18,14 @@ const HANDOVERS: u8 = 4;
 const LONGEST_PAUSE: Span = HOUR.times(4);
 
 impl Entry {
-    fn new(routed: &Routed, len: usize, back: Back, until: Instant) -> Self {
+    fn new(routed: &Routed, envelope: &[u8], back: Back, until: Instant) -> Self {
         Self {
             dst: routed.dst,
             reference: routed.reference,
             back,
-            len: len as u16,
+            len: envelope.len() as u16,
             is_own: routed.hop == MAX_HOPS,
+            is_in_session: envelope.first() == Some(&tag::DATA),
             attempt: routed.attempt,
             hop: routed.hop,
             handovers_left: if routed.commit.is_some() {
@@ -51,7 +52,7 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize> Gateway<N, BYTES, 
         (envelope.len() <= router.hop.longest()).then_some(())?;
         let kept = self
             .mailbox
-            .put(Entry::new(routed, envelope.len(), back, until), envelope);
+            .put(Entry::new(routed, envelope, back, until), envelope);
         self.hand_over(router, routed.dst);
         kept
     }
@@ -76,7 +77,7 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize> Gateway<N, BYTES, 
             ..*routed
         };
         self.mailbox.put(
-            Entry::new(&relayed, envelope.len(), Back::Air(from), until),
+            Entry::new(&relayed, envelope, Back::Air(from), until),
             envelope,
         )
     }

@@ -23,6 +23,7 @@ pub(super) struct Entry {
     pub(super) len: u16,
     /// The gateway's own node wrote it.
     pub(super) is_own: bool,
+    pub(super) is_in_session: bool,
     pub(super) attempt: u8,
     pub(super) hop: u8,
     pub(super) handovers_left: u8,
@@ -38,6 +39,7 @@ impl Blank for Entry {
         back: Back::Air(Short::ALL),
         len: 0,
         is_own: false,
+        is_in_session: false,
         attempt: 0,
         hop: 0,
         handovers_left: 0,
@@ -85,8 +87,10 @@ impl<const GUESTS: usize> Mailbox<GUESTS> {
             .of(entry.dst)
             .filter(|other| other.is_own == entry.is_own);
         let alike_bytes: usize = alike.clone().map(|other| usize::from(other.len)).sum();
-        alike.count() < ENTRIES_PER_GUEST
-            && alike_bytes < BYTES_PER_LINK
+        // Holders offer SEALs that a guest refuses again and again, which must not keep a command out.
+        let is_first_in_session =
+            entry.is_in_session && alike.clone().all(|other| !other.is_in_session);
+        (is_first_in_session || alike.count() < ENTRIES_PER_GUEST && alike_bytes < BYTES_PER_LINK)
             && self.entries.free() > reserve(self.entries.capacity())
             && self.bytes.free() >= usize::from(entry.len) + reserve(self.bytes.capacity())
     }
