@@ -89,10 +89,10 @@ class Bench:
         address: str = wait_for("the device's address", lambda: self.lines("board", "address "))[0]
         return address
 
-    def start_board(self, image: str, nic: str) -> None:
+    def start_board(self, image: str, nic: str, page_at: int = PAGE_AT) -> None:
         """It has page.bin in its flash."""
         board = "qemu-system-arm -M mps2-an386 -display none -monitor none -serial none -semihosting".split()
-        self.start("board", *board, "-nic", nic, "-device", f"loader,file=page.bin,addr={PAGE_AT}", "-kernel", image)
+        self.start("board", *board, "-nic", nic, "-device", f"loader,file=page.bin,addr={page_at}", "-kernel", image)
 
 
 class Owner:

@@ -20,6 +20,8 @@ ARP_REQUEST = b"\x00\x01"
 ABSENT = "tom1qrgy4v3jws4mf2e6zd5t63s4unndqgj2kudqz6a0s5s2xvkfw7rnw4lysdd"
 # An nRF52840's.
 MAX_FLASH, MAX_RAM = 1_000_000, 256_000
+# As in member/src/board.rs.
+PAGE_AT = 0xFF000
 
 
 def submit(bench: Bench, name: str, to: str, count: int, life_s: int) -> None:
@@ -72,7 +74,7 @@ def check(bench: Bench, image: str) -> None:
     seed = switch_on(bench, "seed")
     bench.tom("seed", "provision", "page.bin", "--gateway", seed["address"], "--udp", seed["listen"])
     switch_off(bench, "seed")
-    bench.start_board(image, "tap,ifname=board,script=no,downscript=no")
+    bench.start_board(image, "tap,ifname=board,script=no,downscript=no", PAGE_AT)
     first = status()
     member = f"{first['address']}@{BOARD[0]}:{BOARD[1]}"
     switch_on(bench, "outsider", "--closed", "--link", "noise", "--peer", member)

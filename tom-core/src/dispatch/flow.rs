@@ -140,6 +140,10 @@ pub(super) fn note_heard<K: Keys, C: Suite>(
         let needs_session = message.session.is_some() || message.purpose == Purpose::Application;
         let is_outdated = needs_session && message.session != session;
         message.wants_new_keys |= is_outdated && !message.position.waits();
+        // The device was away, so those copies say nothing of the path.
+        if is_outdated {
+            message.rounds = 0;
+        }
         world.delivery.hasten(&world.cx, idx, RetryCause::Route);
     }
     Some(())

@@ -241,7 +241,9 @@ impl Sessions<'_> {
                     .iter()
                     .min_by_key(|(_, session)| (is_chosen(session), session.unacked > 0))
             };
-            let evicts = evicts_sessions_in_use(config, self.sessions.capacity());
+            // Without a new session, a device would take no command. Spec DEV-24.
+            let evicts = evicts_sessions_in_use(config, self.sessions.capacity())
+                || self.contacts.is_owner(config, at);
             let idx = spare.or_else(|| evicts.then(cheapest)?)?.0;
             self.drop_session(idx);
         }

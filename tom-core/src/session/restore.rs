@@ -1,11 +1,13 @@
 //! Crash recovery of a session: it resumes from its record, and reserves new counters before it sends.
 //! Spec: driver, "Records"; session, "Records put back".
 
-use super::{LastCommand, SESSION_LIFE, Sessions, record, session_key};
+use super::{LastCommand, SESSION_LIFE, Sessions, record};
 use crate::context::{BAD, Context, Step};
 use crate::crypto::Suite;
 use crate::error::Refusal;
-use crate::wire::{Handle, Reference, Sid};
+#[cfg(feature = "records")]
+use crate::wire::Sid;
+use crate::wire::{Handle, Reference};
 
 impl Sessions<'_> {
     /// Reads a session's record back. `on_delivered` gets the sender and the id of each message that it lists.
@@ -70,7 +72,7 @@ fn note_undated(cx: &mut Context<'_>, sid: Sid) {
         return;
     }
     if undated.is_full() {
-        let oldest = session_key(undated.remove(0));
+        let oldest = super::session_key(undated.remove(0));
         cx.out.push_local(crate::egress::LocalJob::Forget(oldest));
     }
     let _has_room = undated.push(sid);

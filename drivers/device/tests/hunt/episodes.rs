@@ -277,3 +277,53 @@ fn pages_for_an_absent_owner_leave_room_for_an_alarm() {
     story.world.run(5_000);
     assert!(story.world.computers[OWNER].received.contains(&alarm));
 }
+
+/// DEV-13, DEV-24. The former owner's session is in the way, with a report that waits for its proof.
+#[test]
+fn a_new_owner_commands_at_the_next_wake_up() {
+    let heir = GATEWAYS[1];
+    let kinds = [(false, false), (false, true), (true, false), (true, true)];
+    for ((has_radio, sleeps), has_flash) in
+        kinds.into_iter().flat_map(|it| [(it, false), (it, true)])
+    {
+        let model = Model {
+            has_flash,
+            powers_off: sleeps && has_flash,
+            ..model(has_radio, sleeps)
+        };
+        println!("{model:?}");
+        let mut story = Story::begin(1, model);
+        story.burst_at_next_wake_up();
+        let mut page = *story.world.firmware.page();
+        page.recipient = address(heir);
+        let id = story.world.send(OWNER, page.write(&mut [0; _]), None);
+        assert!(story.await_proof(id, 11 * MINUTE));
+        story.world.computers[OWNER].stop();
+        let report = b"to the former owner".to_vec();
+        story
+            .world
+            .firmware
+            .request(story.world.now, report.clone());
+        let is_kept = |it: &World| it.firmware.witness().changes.contains(&Change::Kept);
+        assert!(story.world.run_until(HOUR, is_kept));
+
+        let id = story.world.send(heir, b"from the heir", None);
+        let is_proven = |it: &World| it.computers[heir].proven.contains_key(&id);
+        let within = if sleeps { 11 * MINUTE } else { MINUTE };
+        assert!(story.world.run_until(within, is_proven));
+        let last_run = story
+            .world
+            .firmware
+            .witness()
+            .runs
+            .last()
+            .unwrap()
+            .payload
+            .clone();
+        assert_eq!(last_run, b"from the heir");
+
+        story.world.start(OWNER);
+        let has_report = |it: &World| it.computers[OWNER].received.contains(&report);
+        assert!(story.world.run_until(3 * HOUR, has_report));
+    }
+}

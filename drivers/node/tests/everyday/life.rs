@@ -20,3 +20,12 @@ fn a_message_gets_the_life_that_its_sender_gives_it_with_or_without_a_running_no
     left.sort_unstable();
     assert!(matches!(left[..], [400..=901, 1_000..=1_501]), "{outbox}");
 }
+
+#[test]
+fn a_wait_that_outlasts_the_life_does_not_end_with_a_promise_to_go_on() {
+    let dir = Dir::new("life-over");
+    let _node = Node::start(&dir, &LOCAL);
+    let said = dir.run(&["send", "--life", "1", "--wait", "2", SOMEBODY, "on"]);
+    assert_eq!(said.0, 3);
+    assert!(said.1.contains("its life is over"), "{said:?}");
+}

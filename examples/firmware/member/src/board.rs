@@ -14,8 +14,8 @@ use tom_device::Page;
 use crate::clock;
 
 /// The node takes its tables from this at the start, and nothing later. A report borrows a few bytes.
-const ARENA_LEN: usize = 217_000;
-const PAGE_AT: usize = 0x7_F000;
+const ARENA_LEN: usize = 221_500;
+const PAGE_AT: usize = 0xF_F000;
 
 #[global_allocator]
 pub(crate) static ARENA: LlffHeap = LlffHeap::empty();

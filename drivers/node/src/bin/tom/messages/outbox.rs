@@ -68,8 +68,12 @@ fn describe(message: &Answer<Unsettled>, people: &who::Directory) -> String {
         message.carriers,
         message.holders > 0,
     );
+    let end = match message.left_s {
+        0 => "; its life is over, but its proof may still come",
+        _ => "",
+    };
     format!(
-        "{id}  for {to}, since {}, {} left: {state} ({meaning}){}",
+        "{id}  for {to}, since {}, {} left: {state} ({meaning}){}{end}",
         say::span(message.age_s),
         say::span(message.left_s),
         say::kept(message.holders.into()),

@@ -20,6 +20,8 @@ use crate::shared::{Common, DONE, Join, NOT_PROVEN, WrongInput, encryption, meet
 /// More than any message may have, but small enough to reach the node and get its error.
 const TOO_LONG: u64 = 80 << 10;
 const MAX_LIFE_S: u64 = 86_100;
+/// Another node allows for clocks that differ, but a device does not. Spec DEV-25.
+const LIFE_IS_OVER: &str = "its life is over: no device runs it any more, but a computer may take it for five more minutes";
 /// From this version of the local API on, `send` takes a lifetime.
 const API_WITH_LIFE: u32 = 6;
 
@@ -107,6 +109,7 @@ pub(crate) async fn run(common: &Common, mut args: SendArgs) -> anyhow::Result<u
     }
     let bytes = message(args.text)?;
     let wait = Duration::from_secs(if args.no_wait { 0 } else { args.wait });
+    let outlasts_life = args.life.is_some_and(|life| life <= wait.as_secs());
 
     if let Some(mut node) = Connection::find(common).await? {
         args.join.nothing_beside(&dir)?;
@@ -139,7 +142,10 @@ pub(crate) async fn run(common: &Common, mut args: SendArgs) -> anyhow::Result<u
             require_hybrid: args.require_hybrid,
         })
         .await?;
-        let outcome = follow(common, &mut node, to, args.no_wait).await?;
+        let mut outcome = follow(common, &mut node, to, args.no_wait).await?;
+        if outlasts_life {
+            outcome.afterwards = LIFE_IS_OVER;
+        }
         return Ok(report(common, &outcome, args.no_wait));
     }
     if args.no_wait && args.join.no_store {
@@ -169,6 +175,8 @@ pub(crate) async fn run(common: &Common, mut args: SendArgs) -> anyhow::Result<u
         .await;
     let afterwards = if args.join.no_store {
         say::NOBODY_TRIES
+    } else if outlasts_life {
+        LIFE_IS_OVER
     } else {
         say::NEXT_NODE_TRIES
     };
