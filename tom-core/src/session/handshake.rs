@@ -241,10 +241,11 @@ impl Sessions<'_> {
                     .iter()
                     .min_by_key(|(_, session)| (is_chosen(session), session.unacked > 0))
             };
+            let evicts = evicts_sessions_in_use(config, self.sessions.capacity());
             // Without a new session, a device would take no command. Spec DEV-24.
-            let evicts = evicts_sessions_in_use(config, self.sessions.capacity())
-                || self.contacts.is_owner(config, at);
-            let idx = spare.or_else(|| evicts.then(cheapest)?)?.0;
+            let is_for_owner = self.contacts.is_owner(config, at);
+            let any = self.sessions.iter().next().filter(|_| is_for_owner);
+            let idx = spare.or_else(|| evicts.then(cheapest)?).or(any)?.0;
             self.drop_session(idx);
         }
         Some(())
