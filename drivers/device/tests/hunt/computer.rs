@@ -173,10 +173,10 @@ impl Computer {
                     self.last_written = message.written.as_secs();
                     self.received.push(message.payload);
                 }
-                (Output::Event(Event::Message { id, state, .. }), _) => {
-                    if state == MessageState::Delivered.into() {
-                        self.proven.entry(id).or_insert(now.as_millis());
-                    }
+                (Output::Event(Event::Message { id, state, .. }), _)
+                    if state == MessageState::Delivered.into() =>
+                {
+                    self.proven.entry(id).or_insert(now.as_millis());
                 }
                 (
                     Output::Store {
