@@ -349,6 +349,7 @@ impl<'m, T: Storage, L: Link, R: Records> Device<'m, T, L, R> {
             app,
         };
         let is_broken = self.health == StoreHealth::Broken;
+        let is_device = turn.node.settings().is_device;
         let Ok(Some(output)) = turn
             .node
             .poll_output(&mut self.buf[DATA_HEAD..DATA_HEAD + MAX_OUTPUT])
@@ -402,8 +403,8 @@ impl<'m, T: Storage, L: Link, R: Records> Device<'m, T, L, R> {
                     };
                 }
                 replies.has_failed_save |= !ok;
-                // The node would prove a message as soon as its record is durable. Spec DEV-10.
-                reply = (!is_inbox).then_some(Reply::Persisted {
+                // A full node would prove a message as soon as its record is durable. Spec DEV-10.
+                reply = (!is_inbox || is_device).then_some(Reply::Persisted {
                     key: record.key,
                     version: record.version,
                     ok,

@@ -152,7 +152,8 @@ impl Messages<'_> {
             cx.own.offer_again = true;
             return;
         }
-        if entry.version != version || entry.acknowledged {
+        // A device proves a message only when its handler has returned. Spec DEV-10.
+        if entry.version != version || entry.acknowledged || cx.config.is_device {
             return;
         }
         entry.acknowledged = true;
