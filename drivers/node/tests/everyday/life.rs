@@ -29,3 +29,20 @@ fn a_wait_that_outlasts_the_life_does_not_end_with_a_promise_to_go_on() {
     assert_eq!(said.0, 3);
     assert!(said.1.contains("its life is over"), "{said:?}");
 }
+
+#[test]
+fn a_node_that_stops_within_the_life_is_not_taken_for_its_end() {
+    let dir = Dir::new("life-stop");
+    let _node = Node::start(&dir, &LOCAL);
+    let said = std::thread::scope(|scope| {
+        let args = ["send", "--life", "600", "--wait", "600", SOMEBODY, "on"];
+        let dir = &dir;
+        let send = scope.spawn(move || dir.run(&args));
+        crate::common::wait_for("the message in the outbox", || {
+            ok(dir, &["--json", "outbox"]).contains("left_s")
+        });
+        ok(dir, &["stop"]);
+        send.join().unwrap()
+    });
+    assert!(said.1.contains("the node has stopped"), "{said:?}");
+}

@@ -142,10 +142,12 @@ pub(crate) async fn run(common: &Common, mut args: SendArgs) -> anyhow::Result<u
             require_hybrid: args.require_hybrid,
         })
         .await?;
-        let mut outcome = follow(common, &mut node, to, args.no_wait).await?;
-        if outlasts_life {
-            outcome.afterwards = LIFE_IS_OVER;
-        }
+        let after_the_wait = if outlasts_life {
+            LIFE_IS_OVER
+        } else {
+            say::NODE_TRIES
+        };
+        let outcome = follow(common, &mut node, to, args.no_wait, after_the_wait).await?;
         return Ok(report(common, &outcome, args.no_wait));
     }
     if args.no_wait && args.join.no_store {
@@ -201,6 +203,7 @@ async fn follow(
     node: &mut Connection,
     to: tom::Address,
     no_wait: bool,
+    after_the_wait: &'static str,
 ) -> anyhow::Result<Outcome> {
     let first = patience::explain(NO_ROOM, node.answer::<Delivery>());
     let first = accepted(first).await??;
@@ -216,7 +219,7 @@ async fn follow(
         is_classical: last.protection.as_deref() == Some(tom::Protection::Classical.name()),
         delivery: last,
         carriers: 0,
-        afterwards: say::NODE_TRIES,
+        afterwards: after_the_wait,
     };
     if no_wait || outcome.delivery.delivered {
         return Ok(outcome);
