@@ -7,13 +7,12 @@
 use super::Session;
 use crate::config::Settings;
 use crate::time::{Instant, Span};
-use crate::wire::ContentKind;
+use crate::wire::{ContentKind, KIND};
 
 pub(super) const DEADLINE_LEN: usize = 3;
 /// A sensor's firmware has no room for an owner's duties.
 pub(crate) const CAN_OWN_DEVICES: bool = cfg!(any(feature = "heap", feature = "relay"));
 
-const TYPE_BITS: u8 = 0x3F;
 const BYTES: u8 = ContentKind::Bytes as u8;
 const COMMAND: u8 = 7;
 
@@ -24,7 +23,7 @@ pub(super) const fn owns_devices(config: &Settings) -> bool {
 /// Makes a COMMAND of the BYTES of `len` at the start of `buf`. Returns the content's new length.
 pub(super) fn put_deadline(buf: &mut [u8], len: usize, seconds: u64) -> Option<usize> {
     let (content, rest) = buf.split_at_mut_checked(len)?;
-    let Some(first) = content.first_mut().filter(|it| **it & TYPE_BITS == BYTES) else {
+    let Some(first) = content.first_mut().filter(|it| **it & KIND == BYTES) else {
         return Some(len);
     };
     let [a, b, c, ..] = seconds.min((1 << (8 * DEADLINE_LEN)) - 1).to_le_bytes();
@@ -38,7 +37,7 @@ fn take_deadline(content: &mut [u8]) -> Option<u32> {
     let ([first, ..], [a, b, c]) = content.split_last_chunk_mut()? else {
         return None;
     };
-    (*first & TYPE_BITS == COMMAND).then(|| {
+    (*first & KIND == COMMAND).then(|| {
         *first ^= BYTES ^ COMMAND;
         u32::from_le_bytes([*a, *b, *c, 0])
     })
@@ -54,6 +53,11 @@ impl Session {
     /// For how many seconds from its start the session may deliver a message with this expiry.
     pub(super) fn deadline(&self, now: Instant, unix: u64, expiry: u32) -> u64 {
         (self.age(now).as_secs() + u64::from(expiry) + 1).saturating_sub(unix)
+    }
+
+    /// Whether its peer has begun it, or has named this node as its owner. Spec DEV-1.
+    pub(super) const fn peer_calls_in(&self) -> bool {
+        !self.handshake.is_initiator() || self.has_deadlines
     }
 
     /// Whether a device has skipped to this counter, as after a reset. It then takes no command in this session.
@@ -99,7 +103,7 @@ impl LastCommand {
     ) -> Option<usize> {
         let deadline = take_deadline(content);
         let len = content.len() - deadline.map_or(0, |_| DEADLINE_LEN);
-        if content.first().is_none_or(|it| it & TYPE_BITS != BYTES) {
+        if content.first().is_none_or(|it| it & KIND != BYTES) {
             return Some(len);
         }
         let life = Span::from_secs(deadline.unwrap_or(u32::MAX).into());

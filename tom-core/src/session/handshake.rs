@@ -304,7 +304,7 @@ impl Sessions<'_> {
         let is_initiator = session.handshake.is_initiator();
         // A device begins a session only when it has lost the last one. Spec DEV-21.
         let has_restarted = !is_initiator && crate::flow::calls_in(&self.contacts, at);
-        let calls_in = !is_initiator || session.has_deadlines;
+        let calls_in = session.peer_calls_in();
         let crossed = !has_restarted && self.crossed_by(own, at, &session);
         self.sessions.insert(session).ok()?;
         let contact = self.contacts.get_mut(at)?;

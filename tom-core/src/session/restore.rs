@@ -49,7 +49,7 @@ impl Sessions<'_> {
             contact.renew = true;
         }
         let terms = restored.session.peer;
-        let calls_in = !restored.session.handshake.is_initiator() || restored.session.has_deadlines;
+        let calls_in = restored.session.peer_calls_in();
         crate::flow::note_terms(cx.config, &mut self.contacts, contact, terms, calls_in);
         if !self.restore_session(contact, restored.session, version) {
             return Err(BAD.into());

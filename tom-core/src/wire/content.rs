@@ -10,7 +10,7 @@ use crate::error::DropReason;
 
 pub(super) const ASKS_ACK: u8 = 0x80;
 pub(super) const HAS_ORIG: u8 = 0x40;
-pub(super) const KIND: u8 = 0x3F;
+pub(crate) const KIND: u8 = 0x3F;
 
 coded! {
     /// The type of an envelope's content. Numbers 4 (PREKEY) and 5 (ACKMAP) are reserved.

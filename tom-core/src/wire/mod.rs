@@ -23,6 +23,7 @@ mod testing;
 
 pub use bytes::TooShort;
 pub use candidates::{Candidate, CandidateList, Candidates, MAX_CANDIDATES};
+pub(crate) use content::KIND;
 pub use content::{Content, ContentBody, ContentHead, ContentKind, References};
 pub use control::{Hello, MAX_REACH_TTL, Ping, Profile, REACH_UNKNOWN, ReachAnswer, ReachAsk};
 pub use describe::{
