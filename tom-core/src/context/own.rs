@@ -31,7 +31,7 @@ pub(crate) struct Own {
     /// The round trip assumed for a way along the ring, in ms. Spec ACC-19.
     #[cfg(feature = "open")]
     pub(crate) ring_rtt: u16,
-    /// Until there was a slow link, here or at a relay, no way needs to be looked at.
+    /// Until there was a slow link, here, at a relay or behind a guest, no way needs to be looked at.
     #[cfg(feature = "open")]
     pub(crate) has_met_slow_link: bool,
     /// Whether this run has left the record of a key or a pin unread. Spec LET-8.

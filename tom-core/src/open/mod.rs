@@ -17,6 +17,7 @@ pub(crate) mod gossip;
 pub(crate) mod guests;
 #[cfg(feature = "hybrid")]
 pub(crate) mod hybrid;
+pub(crate) mod named;
 pub(crate) mod neighbours;
 mod network;
 pub(crate) mod notices;

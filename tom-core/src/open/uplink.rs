@@ -74,8 +74,6 @@ pub(crate) fn offer_services(cx: &mut Context<'_>, holds_mail: bool, has_been_in
         let LinkState { heard, told } = link.open.uplink;
         let depth = match own {
             Some(own) if (1..own).contains(&heard.depth()) => 0,
-            // It keeps no table of the nodes behind its guests.
-            Some(_) if cx.config.open.is_none() => Services::MAX_DEPTH,
             Some(own) => own,
             None => 0,
         };

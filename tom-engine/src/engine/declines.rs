@@ -14,6 +14,8 @@ const NO_HOLDER: &str =
     "none of its peers is in the open network, so it has to be online together with the other end";
 const NO_GATEWAY: &str =
     "no gateway holds its mail, so it has to be online together with the other end";
+const NOT_VOUCHED_FOR: &str = "it has no gateway that holds its mail and announces it, so it may have to be online \
+                               together with the other end, and only nearby nodes may find it";
 const NO_DIRECTORY: &str = "it has no gateway that searches the open network, so it finds only the subscribers that \
                             its own peers know of";
 const LEFT_IN_STORE: &str = "stored messages have found no room in this run's tables; `outbox` does not list them, and \
@@ -73,7 +75,10 @@ impl Declines {
             {
                 Cell::GivenUp(NO_HOLDER)
             }
-            Promise::MailForIt if self.lacks_gateway => Cell::GivenUp(NO_GATEWAY),
+            // A closed gateway cannot tell whether its peers announce its guests.
+            Promise::MailForIt if self.lacks_gateway || self.lacks_holder => {
+                Cell::GivenUp(NOT_VOUCHED_FOR)
+            }
             Promise::MailFromIt if self.lacks_holder => Cell::GivenUp(NO_GATEWAY),
             Promise::Topics if self.lacks_directory => Cell::GivenUp(NO_DIRECTORY),
             Promise::Order if self.has_left_messages => Cell::GivenUp(LEFT_IN_STORE),

@@ -13,12 +13,24 @@ use crate::dispatch::door::Hybrid;
 use crate::egress::{Encoded, Link, LinkRef};
 use crate::identity::Keys;
 use crate::open::custody::Due;
+use crate::open::named::Named;
 use crate::open::ring::note_change;
-use crate::open::uplink;
+use crate::open::{Network, uplink};
 use crate::routing::RouteQuery;
 use crate::time::Span;
 use crate::wire::Handle;
 use crate::wire::open::{Services, parse_behind};
+
+impl Network<'_> {
+    /// `None`: this node is no gateway.
+    #[inline]
+    pub(super) fn named(&mut self) -> Option<&mut Named> {
+        core::cfg_select! {
+            target_family = "wasm" => None,
+            _ => Some(self.0.as_mut()?.guests.as_mut()?.named()),
+        }
+    }
+}
 
 impl<K: Keys, C: Suite> World<'_, K, C> {
     /// A link has come or gone, or its peer has said what it is. Spec GWY-2, GWY-10.
@@ -47,10 +59,7 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
 
     /// Spec GWY-11.
     pub(in crate::dispatch) fn forget_guests_of(&mut self, gone: &Link) {
-        let behind = self.open.ring().map(|ring| {
-            let behind = &mut ring.neighbours.state.behind;
-            behind.replace(gone.id, &[])
-        });
+        let behind = self.open.named().map(|it| it.replace(gone.id, &[]));
         #[cfg(not(target_family = "wasm"))]
         if let Some(mut guests) = self.open.guests() {
             for guest in behind.iter().flatten().chain([&gone.handle]) {
@@ -77,13 +86,17 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
 
     /// Handles BEHIND. Spec GWY-1, GWY-11.
     pub(in crate::dispatch) fn on_behind(&mut self, at: LinkRef, body: &[u8]) -> Step {
-        let is_spare = self.cx.out.link_is(at, Link::is_spare);
-        let Some(ring) = self.open.ring().filter(|_| is_spare) else {
+        let is_open = self.cx.config.open.is_some();
+        let is_closed_peer = |link: &Link| link.greeted && link.relays && !link.is_in_network();
+        let may_name = |link: &Link| link.is_spare() || is_open && is_closed_peer(link);
+        let may_name = self.cx.out.link_is(at, may_name);
+        let Some(table) = self.open.named().filter(|_| may_name) else {
             return UNKNOWN_FRAME;
         };
         let is_other = |node: &Handle| *node != self.cx.me && !node.is_none();
         let named = Vec::from_iter(parse_behind(body)?.filter(is_other));
-        for gone in ring.neighbours.state.behind.replace(at.id, &named) {
+        self.cx.own.has_met_slow_link = true;
+        for gone in table.replace(at.id, &named) {
             self.routing.failed(gone, at, true);
         }
         // One that is named again may have been away meanwhile.
@@ -124,8 +137,8 @@ impl<K: Keys, C: Suite> World<'_, K, C> {
         if !uplink::may_have_carriers(&self.cx) || turn % 3 == 2 {
             return None;
         }
-        let ring = self.open.ring()?;
-        let links = || ring.neighbours.state.behind.links_to(dst);
+        let table = self.open.named()?;
+        let links = || table.links_to(dst);
         let chosen = (turn as usize).checked_rem(links().count())?;
         let at = self.cx.out.find(links().nth(chosen)?)?;
         self.routing

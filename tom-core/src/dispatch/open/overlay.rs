@@ -86,6 +86,11 @@ impl<'a, K: Keys, C: Suite> overlay::Host<'a> for World<'a, K, C> {
             .is_some_and(|custody| custody.holds_for(dst))
     }
 
+    fn behind_guests(&mut self) -> alloc::vec::Vec<Handle> {
+        let named = self.open.named().map_or(&[][..], |it| it.all());
+        named.iter().map(|(node, _)| *node).collect()
+    }
+
     fn holder_found(&mut self, place: Handle, at: LinkRef) {
         if let Some((mut custody, cx, ..)) = self.custody() {
             custody.ask_also(cx, place, at);

@@ -103,10 +103,10 @@ impl<'a, K: Keys, C: Suite> ring::Host<'a> for World<'a, K, C> {
 impl<K: Keys, C: Suite> Relaying for World<'_, K, C> {
     #[inline]
     fn route_own(&mut self, idx: Idx, query: RouteQuery) -> Option<LinkRef> {
-        self.cx.config.open.as_ref()?;
         if let Some(to) = self.link_behind_for(query) {
             return Some(to);
         }
+        self.cx.config.open.as_ref()?;
         let message = self.delivery.outbox.get(idx)?;
         let reference = message.reference;
         let taken_by = message.taken_by();
@@ -122,10 +122,10 @@ impl<K: Keys, C: Suite> Relaying for World<'_, K, C> {
 
     #[inline]
     fn route_copy(&mut self, arrival: &Arrival, query: RouteQuery, bytes: &mut [u8]) -> RouteHint {
-        if self.cx.config.open.is_none() {
-            return RouteHint::None;
-        }
         let behind = self.link_behind_for(query).map(RouteHint::Over);
+        if self.cx.config.open.is_none() {
+            return behind.unwrap_or(RouteHint::None);
+        }
         let hint = behind.or_else(|| ring::route_copy(self, arrival, query));
         #[cfg(not(target_family = "wasm"))]
         let hint = if behind.is_none()

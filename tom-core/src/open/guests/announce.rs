@@ -77,7 +77,7 @@ impl Guests<'_> {
         routing: &Router<'_>,
         ring: &mut Ring<'_>,
     ) {
-        self.list_guests(cx, ring);
+        self.list_guests(cx);
         if self.state.schedules.is_empty() {
             return;
         }
@@ -100,14 +100,14 @@ impl Guests<'_> {
     }
 
     /// Gives each node that is to be announced a schedule, and no other.
-    fn list_guests(&mut self, cx: &Context<'_>, ring: &Ring<'_>) {
+    fn list_guests(&mut self, cx: &Context<'_>) {
         let mut earlier = core::mem::take(&mut self.state.schedules);
         if !is_gateway(cx) {
             return;
         }
         let own = cx.out.links.filter(is_listed_guest);
         let own = own.map(|link| (link.handle, link.id, false));
-        let behind = ring.neighbours.state.behind.all().iter();
+        let behind = self.state.named.all().iter();
         for (guest, link, is_behind) in own.chain(behind.map(|it| (it.0, it.1, true))) {
             let key = (link, guest.0);
             let schedule = earlier.remove(&key).unwrap_or(Schedule {

@@ -33,12 +33,13 @@ impl Guests<'_> {
         }
     }
 
-    /// Sends BEHIND wherever the last one is outdated. `further`: those behind this node's guests. Spec GWY-10.
-    pub(super) fn tell_gateways(&mut self, cx: &mut Context<'_>, further: &[(Handle, LinkId)]) {
+    /// Sends BEHIND wherever the last one is outdated. Spec GWY-10.
+    pub(super) fn tell_gateways(&mut self, cx: &mut Context<'_>) {
         let mut earlier = core::mem::take(&mut self.state.told);
         let links = cx.out.links_where(|link| {
-            link.is_gateway() || earlier.iter().any(|told| told.link == link.id)
+            leads_up(cx, link) || earlier.iter().any(|told| told.link == link.id)
         });
+        let further = self.state.named.all();
         let lists = links.map(|(at, link)| (at, guests_for(cx, link, further)));
         for (at, guests) in Vec::from_iter(lists) {
             let old = earlier.extract_if(.., |told| told.link == at.id).next();
@@ -64,13 +65,21 @@ impl Guests<'_> {
     }
 }
 
+/// Whether a link's peer has this node's guests announced. A closed node cannot do that itself.
+fn leads_up(cx: &Context<'_>, link: &Link) -> bool {
+    link.is_gateway()
+        || cx.config.open.is_none() && link.is_in_network() && link.relays && !link.is_spare()
+}
+
 /// The nodes that this node names to a link's peer. Its own guests come first.
 fn guests_for(cx: &Context<'_>, to: &Link, further: &[(Handle, LinkId)]) -> Vec<Handle> {
-    if !to.is_gateway() || !is_gateway(cx) {
+    if !leads_up(cx, to) || !is_gateway(cx) {
         return Vec::new();
     }
     let has_own_way = |link: &Link| link.is_in_network() || link.open.uplink.heard.depth() > 0;
     let own = (cx.out.links).filter(|link| is_listed_guest(link) && !has_own_way(link));
+    // The peers that a closed node has on the internet stay its own affair.
+    let own = own.filter(|link| to.is_gateway() || link.speed.is_some());
     let further = further.iter().filter(|(_, link)| *link != to.id);
     let all = own.map(|link| link.handle).chain(further.map(|it| it.0));
     let others = all.filter(|guest| *guest != to.handle);

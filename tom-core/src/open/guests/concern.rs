@@ -76,12 +76,12 @@ impl<'a, H: Host<'a>> Inputs<H> for Store {
             return;
         }
         if cx.config.open.is_none() {
-            return store.view().tell_gateways(cx, &[]);
+            return store.view().tell_gateways(cx);
         }
         let Some((mut guests, cx, routing, mut ring)) = host.guests() else {
             return;
         };
-        guests.tell_gateways(cx, ring.neighbours.state.behind.all());
+        guests.tell_gateways(cx);
         guests.announce(cx, routing, &mut ring);
         guests.purge(cx.now);
         if !guests.pointers.is_empty() {

@@ -21,6 +21,7 @@ use alloc::vec::Vec;
 use crate::api::LinkId;
 use crate::config::Settings;
 use crate::open::maker::Maker;
+use crate::open::named::Named;
 use crate::policy::FixedBucket;
 use crate::report::TableUsage;
 use crate::time::Instant;
@@ -35,6 +36,7 @@ pub(crate) struct State {
     due: Option<Instant>,
     /// One for each guest, and for each node behind one, by the link and the handle.
     schedules: BTreeMap<(LinkId, [u8; 8]), announce::Schedule>,
+    named: Named,
     /// At most one for each link to a gateway of this node.
     told: Vec<behind::Told>,
     /// The budget of announcements.
@@ -65,7 +67,7 @@ store! {
 
 impl Store {
     pub(crate) fn join(settings: &Settings, mut make: Maker, _: Instant) -> Option<Self> {
-        // A closed node only names its guests to its own gateways.
+        // A closed node only names its guests to others, who announce them.
         (settings.guests && (settings.open.is_some() || settings.forwards())).then_some(())?;
         Some(Self {
             pointers: make.lazily().scaled_table(POINTERS),
@@ -74,6 +76,10 @@ impl Store {
                 ..State::default()
             },
         })
+    }
+
+    pub(crate) const fn named(&mut self) -> &mut Named {
+        &mut self.state.named
     }
 
     pub(crate) fn usage(&self) -> [TableUsage; 0] {

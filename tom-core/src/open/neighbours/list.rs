@@ -77,8 +77,8 @@ impl Neighbours<'_> {
         self.table.for_each_mut(|neighbour| neighbour.owed = true);
     }
 
-    /// Spec RNG-16.
-    pub(crate) fn update_list(&mut self, cx: &Context<'_>, is_member: bool) {
+    /// `behind`: the guests of this node's guests. Spec RNG-16.
+    pub(crate) fn update_list(&mut self, cx: &Context<'_>, is_member: bool, behind: &[Handle]) {
         let listed = |link: &Link| Listed {
             delay: link.rtt.map_or(SLOWEST, |rtt| {
                 (rtt.as_millis() / 4).clamp(1, SLOWEST.into()) as u8
@@ -99,7 +99,7 @@ impl Neighbours<'_> {
         });
         let links = &cx.out.links;
         let outsiders = links.filter(|link| link.greeted && !link.takes_part());
-        let behind = self.state.behind.all().iter().map(|(handle, _)| Listed {
+        let behind = behind.iter().map(|handle| Listed {
             delay: SLOWEST,
             head: head(*handle),
             ..Listed::default()

@@ -1,7 +1,6 @@
 //! Active neighbours, whose links both ends keep up: their lists, how far each is trusted, and the frames that wait
 //! for them. `ring` decides who they are. Spec: overlay, "Neighbours".
 
-mod behind;
 mod link;
 mod list;
 mod queue;
@@ -118,7 +117,6 @@ impl Neighbour {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct State {
     pub(crate) list: OwnList,
-    pub(crate) behind: behind::Behind,
     /// The number of the latest queued frame.
     serial: u32,
 }

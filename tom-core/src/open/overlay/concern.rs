@@ -55,6 +55,8 @@ pub(crate) trait Host<'a>: ring::Host<'a> {
     /// A frame that came along the ring is not the overlay's own.
     fn mail(&mut self, via: Via, frame: &[u8]) -> Step;
     fn holds_mail_for(&mut self, dst: Handle) -> bool;
+    /// The nodes that this node's guests have named as their own guests.
+    fn behind_guests(&mut self) -> alloc::vec::Vec<Handle>;
     /// A lookup has ended at this link's peer. Its target may be a place of custody.
     fn holder_found(&mut self, place: Handle, at: LinkRef);
     /// It is time to ask holders for news of this node's messages.
@@ -244,8 +246,10 @@ fn review<'a>(host: &mut impl Host<'a>) {
         host.leaf_set_changed();
     }
     send_relay_probes(host);
+    let behind = host.behind_guests();
     if let Some((upkeep, (mut ring, cx, _))) = host.upkeep() {
-        ring.neighbours.update_list(cx, ring.position().is_some());
+        ring.neighbours
+            .update_list(cx, ring.position().is_some(), &behind);
         ring::send_lists(upkeep, &mut ring, cx);
     }
 }

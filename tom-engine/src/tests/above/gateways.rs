@@ -170,8 +170,9 @@ impl Town {
 
     /// One hour stands for them in the gate. Pointers and attempt numbers are gone by then too.
     fn pass_hours(&mut self, hours: u64) {
-        let secs = if is_long_run() { hours * HOUR } else { HOUR };
-        self.0.run(secs);
+        let hours = if is_long_run() { hours } else { 1 };
+        // One run has a bound on its steps, which thirty members at rest reach after ten hours.
+        (0..hours).for_each(|_| self.0.run(HOUR));
     }
 }
 
@@ -405,6 +406,33 @@ fn guests_of_guests_are_reached_to_the_stated_depth() {
     }
     let declines = town.status(53).declines;
     assert!(declines.iter().any(|it| it.promise == "topics"));
+}
+
+#[test]
+fn strangers_reach_the_guests_of_a_closed_node() {
+    const CLOSED: u8 = 45;
+    let mut town = Town::of(0, MEMBERS);
+    let mut setup = Setup::native();
+    setup.settings.open = None;
+    town.0.start(CLOSED, setup.settings, setup.config);
+    town.0.keep(CLOSED, GATEWAY);
+    [SITE, GUEST].into_iter().for_each(|it| town.start(it));
+    town.connect(serial(), CLOSED, [SITE]);
+    town.connect(rs485(), SITE, [GUEST]);
+    town.0.run(60);
+    for (sender, guest) in (20..30).zip([SITE, GUEST].into_iter().cycle()) {
+        town.prove(sender, guest, 20);
+    }
+
+    town.0.stop(GUEST);
+    town.0.run(300);
+    town.0.send(FRIEND, GUEST, b"held");
+    town.0.run(60);
+    town.deposit(FRIEND);
+    town.0.stop(FRIEND);
+    town.0.run(600);
+    town.start(GUEST);
+    town.await_mail(GUEST, b"held", 60);
 }
 
 #[test]
