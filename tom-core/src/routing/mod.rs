@@ -20,6 +20,8 @@ mod routes;
 mod slow;
 mod standby;
 mod waiting;
+#[cfg(feature = "open")]
+mod whereabouts;
 
 pub(crate) use forward::{Copy, Forward, Return};
 pub(crate) use policy::{Choice, RouteHint, RouteQuery};

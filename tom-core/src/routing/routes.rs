@@ -1,6 +1,8 @@
 //! What is known about reaching a destination.
 
 use super::Router;
+#[cfg(feature = "open")]
+use super::whereabouts::Whereabouts;
 use crate::api::LinkId;
 use crate::egress::LinkRef;
 use crate::policy::smooth;
@@ -24,8 +26,24 @@ pub(crate) struct Route {
     /// The link to the destination itself.
     pub(crate) direct: Option<LinkRef>,
     pub(crate) vias: heapless::Vec<Via, VIAS, u8>,
+    #[cfg(feature = "open")]
+    pub(crate) whereabouts: Option<Whereabouts>,
     /// The end of the quiet period after a probe found no route.
     pub(crate) quiet_until: Option<Instant>,
+}
+
+impl Route {
+    /// Whether the destination has just been heard over the direct link, and whether it has left that. Spec DEV-27.
+    #[inline(always)]
+    pub(super) fn is_heard_or_gone(&self) -> (bool, bool) {
+        core::cfg_select! {
+            feature = "open" => (
+                self.whereabouts == Some(Whereabouts::Heard),
+                self.whereabouts == Some(Whereabouts::Elsewhere),
+            ),
+            _ => (false, false),
+        }
+    }
 }
 
 keyed! { Route, |route| -> [u8; 8] { route.dst.0 } }
@@ -76,6 +94,8 @@ impl Router<'_> {
             dst,
             direct: None,
             vias: heapless::Vec::new(),
+            #[cfg(feature = "open")]
+            whereabouts: None,
             quiet_until: None,
         };
         let idx = self.routes.insert(route).ok()?;
@@ -104,6 +124,8 @@ impl Router<'_> {
     pub(crate) fn direct_up(&mut self, dst: Handle, link: LinkRef) {
         if let Some(route) = self.route_mut(dst) {
             route.direct = Some(link);
+            #[cfg(feature = "open")]
+            route.whereabouts.take();
             route.quiet_until = None;
         }
     }
@@ -132,6 +154,10 @@ impl Router<'_> {
             return;
         };
         route.quiet_until = None;
+        #[cfg(feature = "open")]
+        if route.whereabouts.is_some() && route.direct != Some(link) {
+            route.whereabouts = Some(Whereabouts::Elsewhere);
+        }
         if let Some(via) = route.vias.iter_mut().find(|via| via.link.id == link.id) {
             via.source = Source::Proof;
             via.rank = via.rank.max(RANK_PROOF).saturating_add(256).min(RANK_MAX);

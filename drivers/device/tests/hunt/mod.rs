@@ -30,6 +30,18 @@ fn a_gateway_passes_a_sleepers_nack_after_a_retry_has_gone_elsewhere() {
     Story::tell(1832);
 }
 
+/// DEV-27, SLP-12.
+#[test]
+fn a_sleeper_gets_its_command_although_another_gateway_has_answered() {
+    Story::tell(974);
+}
+
+/// DEV-27.
+#[test]
+fn a_gateway_that_a_sleeper_has_left_follows_its_proofs() {
+    Story::tell(1438);
+}
+
 /// SLP-9.
 #[test]
 fn copies_from_holders_do_not_keep_commands_out_of_a_mailbox() {

@@ -281,6 +281,8 @@ impl<const N: usize, const BYTES: usize, const GUESTS: usize> Stay<N, BYTES, GUE
         } else if self.is_stranger && self.is_pinned() {
             // The REJOIN has not helped. Its ways may lead through another gateway, although its own is in range.
             router.ways.forget_all();
+            // Its own may have heard the same item, and have mail.
+            self.linger(&router.hop.air);
         }
     }
 }
