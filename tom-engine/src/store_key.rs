@@ -49,6 +49,8 @@ macro_rules! kinds {
 kinds! {
     /// The recent jumps of the clock. Messages in the spool, which come next, depend on them.
     Jumps = 0x7f,
+    /// The lines that only their other end has called metered.
+    Metered = 0x8b,
     /// The pin of somebody who is no contact.
     Pin = 0x8c,
     /// The tickets and invitees of a rendezvous.
@@ -97,6 +99,7 @@ impl Kind {
             | Self::Verified
             | Self::Doubt => true,
             Self::Jumps
+            | Self::Metered
             | Self::Transfer
             | Self::Invitation
             | Self::Post

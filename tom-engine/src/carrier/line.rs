@@ -76,6 +76,7 @@ impl Line {
     pub(super) fn new(
         around: &mut Surroundings<'_>,
         carrier: Carrier,
+        agreed: Carrier,
         framing: Framing,
         is_private: bool,
         mut rng: Drbg,
@@ -84,7 +85,7 @@ impl Line {
         let mut line = Self {
             sessions: Sessions::new(around.keys.public(), carrier.peer, for_sessions, around.now),
             carrier,
-            agreed: carrier,
+            agreed,
             last_peer: carrier.peer,
             health: Health::new(around.now),
             sent: VecDeque::new(),
@@ -103,6 +104,10 @@ impl Line {
         };
         line.seek(around);
         line
+    }
+
+    pub(super) const fn declared(&self) -> Carrier {
+        self.carrier
     }
 
     pub(super) const fn description(&self) -> Carrier {

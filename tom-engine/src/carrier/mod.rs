@@ -10,6 +10,7 @@
 //! | `link.rs` | one link, with its timers |
 //! | `repair.rs`, `path.rs` | receipts and losses; what they show of the carrier |
 //! | `lanes.rs`, `outbox.rs` | frames in order, and the core's datagrams on their way there |
+//! | `metered.rs` | what a restart must not forget |
 //! | `health.rs`, `report.rs` | its counters, and what the status says |
 //!
 //! A shared one is a [`Bus`], which has a line for each guest. Neither calls the core: what they find waits as [`News`].
@@ -21,6 +22,7 @@ mod health;
 mod lanes;
 mod line;
 mod link;
+mod metered;
 mod opening;
 mod outbox;
 mod pacer;
@@ -43,11 +45,13 @@ use tom_core::radio::LargeMesh;
 use tom_core::time::{Instant, UnixTime};
 
 use crate::api::reply::CarrierStats;
+use crate::store_key::BadRecord;
 use bus::Bus;
 use description::Medium;
 pub use description::{Carrier, CarrierError, CarrierId};
 use framing::Framing;
 use line::{Line, Surroundings};
+use metered::{LineName, MeteredLines};
 
 const MAX_CARRIERS: usize = 256;
 /// While so much news waits for a poll, cells are dropped. Their senders repeat them.
@@ -102,11 +106,17 @@ impl Reports {
 
 type Attached<T> = (CarrierId, Box<T>);
 
+fn name_after(earlier: &[Attached<Line>], carrier: &Carrier) -> LineName {
+    let twins = earlier.iter().filter(|(_, it)| it.declared() == *carrier);
+    LineName::of(carrier, twins.count())
+}
+
 #[derive(Debug)]
 pub(crate) struct Carriers {
     lines: Vec<Attached<Line>>,
     bus: Option<Attached<Bus>>,
     attached: u32,
+    metered: MeteredLines,
     /// Its node tells its address to nobody who merely knocks.
     is_private: bool,
     reports: Reports,
@@ -119,6 +129,7 @@ impl Carriers {
             lines: Vec::new(),
             bus: None,
             attached: 0,
+            metered: MeteredLines::default(),
             is_private,
             reports: Reports::default(),
             rng,
@@ -166,13 +177,31 @@ impl Carriers {
                 return Ok(id);
             }
         };
+        let agreed = (self.metered).recall(name_after(&self.lines, &carrier), carrier);
         let reports = &mut self.reports;
         let around = &mut Surroundings { now, keys, reports };
         let rng = Drbg::new(&seed, "line");
-        let line = Line::new(around, carrier, framing, self.is_private, rng);
+        let line = Line::new(around, carrier, agreed, framing, self.is_private, rng);
         self.lines.push((id, Box::new(line)));
         self.attached = id.0;
         Ok(id)
+    }
+
+    pub(crate) fn restore_metered(&mut self, record: &[u8]) -> Result<(), BadRecord> {
+        self.metered = MeteredLines::restore(record)?;
+        Ok(())
+    }
+
+    /// A link has come up. Returns the record of the metered lines, if that has changed.
+    pub(crate) fn note_terms(&mut self, link: LinkId) -> Option<Vec<u8>> {
+        let has_link = |line: &Line| line.link.as_ref().is_some_and(|it| it.id == link);
+        let at = self.lines.iter().position(|(_, line)| has_link(line))?;
+        let (earlier, [(_, line), ..]) = self.lines.split_at(at) else {
+            return None;
+        };
+        let (declared, agreed) = (line.declared(), line.description());
+        let has_changed = (self.metered).note(name_after(earlier, &declared), &declared, &agreed);
+        has_changed.then(|| self.metered.to_record())
     }
 
     /// Returns whether it was the bus.

@@ -89,6 +89,10 @@ impl<K: Keys> Engine<K> {
                 messenger.base.outputs.unstore(key);
                 Ok(())
             }
+            Kind::Metered if crate::HAS_CARRIERS => {
+                messenger.network.carriers.restore_metered(record)
+            }
+            Kind::Metered => Err(BadRecord),
             _ if !HAS_STREAMS => Err(BadRecord),
             Kind::Name | Kind::Verified => messenger.contacts.people.restore(kind, record),
             Kind::Jumps => messenger.base.restore_jumps(record),

@@ -7,6 +7,7 @@ use super::Messenger;
 use crate::Link;
 use crate::api::Event;
 use crate::carrier::News;
+use crate::store_key::Kind;
 
 impl<K: Keys> Messenger<K> {
     pub(crate) fn take_carrier_news(&mut self, news: News) {
@@ -15,7 +16,12 @@ impl<K: Keys> Messenger<K> {
                 description,
                 peer,
                 dialed,
-            } => self.carried_link_up(description, Link::carried(peer, dialed)),
+            } => {
+                if let Some(record) = self.network.carriers.note_terms(description.link) {
+                    self.base.outputs.store(Kind::Metered.only_key(), record);
+                }
+                self.carried_link_up(description, Link::carried(peer, dialed));
+            }
             News::Changed(description) => {
                 let _is_always_taken = self.command(Command::Spare(description));
             }

@@ -94,6 +94,7 @@ impl Lines {
         let line = Line::new(
             around,
             self.carrier,
+            self.carrier,
             framing,
             !is_gateway,
             Drbg::new(&rng, "line"),

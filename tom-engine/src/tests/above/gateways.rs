@@ -583,6 +583,10 @@ fn an_end_remembers_that_its_peer_is_metered() {
     town.0.send(SITE, GUEST, &[0; 300]);
     town.0.run(24 * HOUR);
     assert!(sent(&mut town) - before <= 50);
+
+    town.start(SITE);
+    town.0.run(24 * HOUR);
+    assert!(sent(&mut town) <= 50);
 }
 
 #[test]
